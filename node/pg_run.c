@@ -10,8 +10,6 @@
 #include "node/hand_state.h"
 #include "node/pg_environment.h"
 
-_Static_assert(PG_RUN_ARGS - 1 <= RUN_ARGS_MAX, "the rest would be dropped");
-
 static void as_postgres(struct run_user *u, const struct hand *h)
 {
     *u = (struct run_user){

@@ -12,7 +12,10 @@
 #include "mesh/io/log.h"
 #include "mesh/io/run.h"
 
-enum { CHECK_MS = 60000 };
+enum {
+    CHECK_MS = 60000,
+    ARGS_MAX = 2 * LOOP_CLUSTERS_MAX + 2 /* --check, "--config FILE" for each cluster, "--" */
+};
 
 static struct {
     struct loop *loop;
@@ -54,15 +57,16 @@ static bool find_program(char path[static FILE_PATH_SIZE])
 /* Could a witness start with the files as they are now?  What speaks against it is logged. */
 static bool check_files(void)
 {
-    char program[FILE_PATH_SIZE], errors[1024] = "";
-    const char *args[RUN_ARGS_MAX] = {"--check"};
+    char program[FILE_PATH_SIZE], good[1], errors[1024] = "";
+    const char *args[ARGS_MAX + 1] = {"--check"};
     int n = 1;
-    for (char *const *a = watched.argv + 1; *a && n < RUN_ARGS_MAX - 1; a++)
+    for (char *const *a = watched.argv + 1; *a && n < ARGS_MAX; a++)
         args[n++] = *a;
     struct run check = {.program = program,
                         .args = args,
                         .timeout_ms = CHECK_MS,
-                        .output = {.at = errors, .size = sizeof errors, .newest = true}};
+                        .output = {.at = good, .size = sizeof good}, /* a line for each file that is right */
+                        .errors = {.at = errors, .size = sizeof errors, .newest = true}};
     if (find_program(program) && run_program(&check))
         return true;
     for (char *end = strchr(errors, '\n'); end; end = strchr(end, '\n'))

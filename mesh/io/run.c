@@ -181,18 +181,32 @@ static void begin(struct run *r)
     }
 }
 
+/* The program, then its arguments; to be freed.  NULL: out of memory. */
+static const char **make_argv(const struct run *r)
+{
+    size_t n = 0;
+    while (r->args && r->args[n])
+        n++;
+    const char **argv = calloc(n + 2, sizeof *argv);
+    if (argv == NULL)
+        return NULL;
+    argv[0] = r->program;
+    for (size_t i = 0; i < n; i++)
+        argv[i + 1] = r->args[i];
+    return argv;
+}
+
 bool run_program(struct run *r)
 {
     struct pipes p = {{-1, -1}, {-1, -1}, {-1, -1}};
-    const char *argv[RUN_ARGS_MAX + 2] = {r->program};
+    const char **argv = make_argv(r);
     bool grouped = r->timeout_ms > 0 || r->stop;
     instant begun = clock_now();
-    for (int i = 0; i < RUN_ARGS_MAX && r->args && r->args[i]; i++)
-        argv[i + 1] = r->args[i];
     begin(r);
-    pid_t pid = open_all(r, &p) ? fork() : -1;
+    pid_t pid = argv && open_all(r, &p) ? fork() : -1;
     if (pid == 0)
         child(r, argv, &p, grouped);
+    free(argv);
     close_one(&p.out[1]);
     close_one(&p.errors[1]);
     if (pid > 0) {

@@ -11,7 +11,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-enum { RUN_ARGS_MAX = 96, RUN_GROUPS_MAX = 64 };
+enum { RUN_GROUPS_MAX = 64 };
 
 /* Whom the program runs as; `drop` false: as we are. */
 struct run_user {
@@ -33,7 +33,7 @@ struct run_output {
 
 struct run {
     const char *program;         /* without a slash: looked for in PATH */
-    const char *const *args;     /* without the program; ends with NULL; at most RUN_ARGS_MAX */
+    const char *const *args;     /* without the program; ends with NULL */
     const char *const *env;      /* ends with NULL; NULL: ours */
     const char *folder;          /* where it starts; NULL: where we are */
     const char *input;           /* for its standard input; NULL: none */

@@ -32,3 +32,12 @@ tries=$(grep -c 'later format' wit.log)
 kill "$wit"
 wait "$wit"
 verdict 'the others are not tried once more when the process ends' [ "$(grep -c 'later format' wit.log)" = "$tries" ]
+
+# A reload checks the files of all clusters, however many they are.
+many=()
+for _ in {1..60}; do many+=(--config c1/wit1/node.conf); done
+start many "$witness" "${many[@]}" --config c2/wit1/node.conf
+wit=$!
+verdict 'a witness with 61 files starts' await "$pgmesh" members --config c1/wit1/node.conf
+kill -HUP "$wit"
+verdict 'a mistake in the last one refuses a reload' await grep -q 'reload_refused.*leese' many.log

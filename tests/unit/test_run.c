@@ -45,15 +45,16 @@ START_TEST(programs_end)
 }
 END_TEST
 
-/* A base backup names each tablespace in two of them. */
+/* A base backup names each tablespace in two of them, and so does a witness with each of its clusters. */
 START_TEST(every_argument_arrives)
 {
-    static const char *args[RUN_ARGS_MAX + 1] = {"-c", "echo $#", "sh"};
-    for (int i = 3; i < RUN_ARGS_MAX; i++)
+    enum { MANY = 2000 };
+    static const char *args[MANY + 1] = {"-c", "echo $#", "sh"};
+    for (int i = 3; i < MANY; i++)
         args[i] = "x";
     r = (struct run){.program = "sh", .args = args, .output = {.at = output, .size = sizeof output}};
     ck_assert(run_program(&r));
-    ck_assert_int_eq(atoi(output), RUN_ARGS_MAX - 3);
+    ck_assert_int_eq(atoi(output), MANY - 3);
 }
 END_TEST
 
