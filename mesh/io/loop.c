@@ -8,6 +8,7 @@
 #include "mesh/io/process.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,7 +18,7 @@
 
 enum { WAIT_MAX_MS = 1000, RETRY_MS = 10000, WINDOW_MS = 10000 };
 /* What a descriptor in the set belongs to: of the loop itself, or two for each cluster. */
-enum { KEY_HUB, KEY_WAKE, KEY_STATIONS, EVENTS_PER_TURN = 512 };
+enum { KEY_HUB, KEY_WAKE, KEY_FLUSHED, KEY_STATIONS, EVENTS_PER_TURN = 512 };
 
 /* ---- opening and closing --------------------------------------------------------------------------------------------- */
 
@@ -25,6 +26,16 @@ static bool watch(struct loop *l, int fd, uint32_t key)
 {
     struct epoll_event e = {.events = EPOLLIN, .data.u32 = key};
     return fd >= 0 && epoll_ctl(l->epoll, EPOLL_CTL_ADD, fd, &e) == 0;
+}
+
+/* What comes for a flushing station stays in its sockets, and must not keep the loop awake. */
+static void listen_for(struct loop *l, int i, bool listens)
+{
+    const int fds[] = {transport_fd(l->stations[i].transport), control_fd(l->stations[i].control)};
+    for (int k = 0; k < 2; k++) {
+        struct epoll_event e = {.events = listens ? EPOLLIN : 0, .data.u32 = (uint32_t)(KEY_STATIONS + 2 * i + k)};
+        epoll_ctl(l->epoll, EPOLL_CTL_MOD, fds[k], &e);
+    }
 }
 
 /* ZeroMQ closes its descriptor some time after the socket; the control socket's leaves the set by being closed. */
@@ -95,6 +106,8 @@ struct loop *loop_open(const struct loop_options *o, struct problem *err)
     }
     pthread_mutex_init(&l->lock, NULL);
     l->wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    if (pipe2(l->flushed, O_CLOEXEC | O_NONBLOCK) != 0)
+        l->flushed[0] = l->flushed[1] = -1;
     l->effects = malloc(sizeof *l->effects);
     l->stations = calloc((size_t)o->n, sizeof *l->stations);
     l->called = calloc((size_t)o->n, sizeof *l->called);
@@ -106,7 +119,8 @@ struct loop *loop_open(const struct loop_options *o, struct problem *err)
     if (!agenda_open(&l->agenda, o->n) || l->wake_fd < 0 || l->effects == NULL || l->stations == NULL ||
         l->called == NULL)
         problem_fact(err, "could not start: %s", strerror(errno));
-    else if (l->hub && (!watch(l, transport_hub_fd(l->hub), KEY_HUB) || !watch(l, l->wake_fd, KEY_WAKE)))
+    else if (l->hub && (!watch(l, transport_hub_fd(l->hub), KEY_HUB) || !watch(l, l->wake_fd, KEY_WAKE) ||
+                        !watch(l, l->flushed[0], KEY_FLUSHED)))
         problem_fact(err, "could not start: %s", strerror(errno));
     else if (l->hub && open_stations(l, o, err))
         return l;
@@ -124,6 +138,9 @@ void loop_close(struct loop **at)
     transport_hub_close(&l->hub);
     if (l->wake_fd >= 0)
         close(l->wake_fd);
+    for (int i = 0; i < 2; i++)
+        if (l->flushed[i] >= 0)
+            close(l->flushed[i]);
     if (l->epoll >= 0)
         close(l->epoll);
     pthread_mutex_destroy(&l->lock);
@@ -131,6 +148,7 @@ void loop_close(struct loop **at)
     free(l->called);
     free(l->stations);
     free(l->effects);
+    free(l->spare);
     free(l);
     *at = NULL;
 }
@@ -185,6 +203,15 @@ static void call(struct loop *l, int i)
     l->stations[i].called = true;
 }
 
+static void call_flushed(struct loop *l)
+{
+    int numbers[LOOP_CLUSTERS_MAX];
+    ssize_t got = read(l->flushed[0], numbers, sizeof numbers);
+    for (ssize_t i = 0; i < got / (ssize_t)sizeof *numbers; i++)
+        if (l->stations[numbers[i]].flush)
+            call(l, numbers[i]);
+}
+
 /* epoll_wait() counts in milliseconds, ppoll() does not.  Calls whose descriptors are ready, and all when something was posted. */
 static void await(struct loop *l, span wait)
 {
@@ -198,6 +225,8 @@ static void await(struct loop *l, span wait)
         int station = (int)(key - KEY_STATIONS) / 2;
         if (key == KEY_HUB) {
             l->hub_more = true;
+        } else if (key == KEY_FLUSHED) {
+            call_flushed(l);
         } else if (key == KEY_WAKE) {
             bool posted = read(l->wake_fd, &count, sizeof count) > 0;
             for (station = 0; posted && station < l->n; station++)
@@ -258,12 +287,22 @@ static void serve(struct loop *l, int i)
         begin_anew(l, i);
         return;
     }
-    station_drain(s);
-    if (s->running)
+    if (s->flush) {
+        if (!flush_is_over(s->flush))
+            return;
+        listen_for(l, i, true);
+        station_resume(s);
+    }
+    if (station_is_ready(s))
+        station_drain(s);
+    if (station_is_ready(s))
         station_tick(s, clock_now());
-    if (s->running && control)
+    if (station_is_ready(s) && control)
         station_control(s, now);
-    if (s->running)
+    if (s->flush) {
+        listen_for(l, i, false);
+        agenda_set(&l->agenda, i, instant_never());
+    } else if (s->running)
         agenda_set(&l->agenda, i, s->more ? now : station_wake(s));
     else
         put_away(l, i);

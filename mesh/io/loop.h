@@ -5,6 +5,9 @@
  * deadlines with EVENT_TICK, so that one's own lateness is never a peer's death (libzmq and czmq both run
  * timers before they read).
  *
+ * With several clusters a vote is written by a thread of its own (flush.h).  That cluster stands still meanwhile, as a process with one
+ * cluster does, and the others go on: when a site is lost all of them vote at once, and one after the other they would outlast a lease.
+ *
  * A STORE that fails drops the SENDs after it and halts that cluster: a voter that cannot write does not vote.  A
  * process with one cluster then returns from loop_run(); a witness with several goes on with the others and tries the
  * halted one again, as a new start, every ten seconds. */

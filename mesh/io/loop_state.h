@@ -4,6 +4,7 @@
 
 #include "mesh/io/agenda.h"
 #include "mesh/io/control.h"
+#include "mesh/io/flush.h"
 #include "mesh/io/invites.h"
 #include "mesh/io/journal.h"
 #include "mesh/io/loop.h"
@@ -39,6 +40,8 @@ struct follower {
 
 /* One cluster's member at work.
  *   running      everything below is open, the core takes events
+ *   flushing     running, in the middle of a step: the store belongs to `flush`, and nothing is taken in, sent or answered until
+ *                station_resume()
  *   not running  everything is closed; `end` says why; with several clusters the loop's agenda has when it starts anew */
 struct station {
     struct loop *loop;
@@ -53,6 +56,9 @@ struct station {
     struct transport *transport;
     struct control *control;
     struct core *core;
+    struct flush *flush;        /* NULL: not flushing */
+    struct effects *held;       /* while it is: the step's effects, */
+    int next_held;              /* and the first one that has to wait */
     bool asked;                 /* in this turn the control socket's did */
     bool called;                /* it is in the loop's list of this turn */
     bool more;                  /* packets may be waiting: the loop must not sleep */
@@ -97,6 +103,8 @@ struct loop {
     struct transport_hub *hub;
     bool hub_more;
     struct effects *effects; /* of the running step, whichever cluster's */
+    struct effects *spare;   /* takes their place when a station holds them; NULL: none yet */
+    int flushed[2];          /* a pipe: the numbers of the stations whose flush is over */
     int n_entropy;           /* randomness for so many steps is left */
     uint64_t entropy[ENTROPY_KEPT];
     struct station *stations;
@@ -114,10 +122,15 @@ struct loop {
     instant notified;
 };
 
+static inline bool station_is_ready(const struct station *s)
+{
+    return s->running && s->flush == NULL;
+}
+
 /* Opens everything and starts the core; its first effects are performed. */
 bool station_start(struct station *s, struct problem *err);
 void station_stop(struct station *s);
-/* Everything that waits: packets (a bounded number: `more`), then the sample. */
+/* Everything that waits: packets (a bounded number: `more`), then the sample.  This and station_tick() may leave it flushing. */
 void station_drain(struct station *s);
 /* Deadlines: the core's, the links'. */
 void station_tick(struct station *s, instant now);
@@ -126,8 +139,16 @@ void station_control(struct station *s, instant now);
 instant station_wake(const struct station *s);
 /* One event into the core, and what comes of it. */
 void station_step(struct station *s, struct event *e);
+/* Waits for the flush, and goes on with its step, which may begin another one. */
+void station_resume(struct station *s);
 /* For the log, of what others can make happen as often as they like: true once a minute, and then *told is `now`. */
 bool station_may_tell(instant *told, instant now);
+
+/* ---- station_effects.c ---- */
+/* The loop's effects; with `may_flush` only those before a STORE, for which a flush is begun. */
+void station_perform(struct station *s, bool may_flush);
+/* Ends the flush, then the same for the effects that waited for it. */
+void station_perform_held(struct station *s);
 
 /* ---- station_roster.c ---- */
 struct json_t;

@@ -1,6 +1,5 @@
 /* station.c: one cluster at work: events into its core, effects out of it. */
 #include "mesh/core_state.h"
-#include "mesh/io/answer_code.h"
 #include "mesh/io/clock.h"
 #include "mesh/io/json.h"
 #include "mesh/io/log.h"
@@ -35,150 +34,7 @@ bool station_may_tell(instant *told, instant now)
     return true;
 }
 
-/* ---- effects ----------------------------------------------------------------------------------------------------------- */
-
-static void halt(struct station *s, enum loop_end end)
-{
-    s->running = false;
-    s->end = end;
-}
-
-static void send_effect(struct station *s, const struct effect *e, instant now)
-{
-    for (int i = 0; i < s->folder->cluster.n; i++)
-        if (e->to & 1u << i)
-            transport_send(s->transport, s->folder->cluster.members[i].member.id, e->bytes, e->len, now);
-}
-
-static void decided_effect(struct station *s, const struct effect *e)
-{
-    struct certificate *cert = malloc(sizeof *cert);
-    uint64_t version = cert && wire_get_decided(cert, e->bytes, e->len) ? cert->proposal.record.version : 0;
-    journal_decided(&s->journal, e->term, version, e->bytes, e->len);
-    free(cert);
-}
-
-static void event_effect(struct station *s, const struct effect *e)
-{
-    static const char *const alarming[] = {"+store-lost",        "+primary-failing", "+lease-longer",
-                                           "+operator-needed",   "+sync-empty",      "+would-takeover",
-                                           "+foreign-directory", "+superseded"};
-    enum log_level level = strcmp(e->name, "+split-found") == 0 ? LOG_LEVEL_ERROR : LOG_LEVEL_INFO;
-    for (size_t i = 0; i < sizeof alarming / sizeof alarming[0]; i++)
-        if (strcmp(e->name, alarming[i]) == 0)
-            level = LOG_LEVEL_WARNING;
-    if (e->len > 0)
-        journal_order(&s->journal, e->term, e->bytes, e->len);
-    journal_event(&s->journal, e->term, e->name, e->text);
-    log_event(level, e->name, "%s", e->text);
-}
-
-static void answer_effect(struct station *s, const struct effect *e, instant now)
-{
-    for (int i = 0; i < CONTROL_CLIENTS_MAX; i++) {
-        struct awaited *a = &s->awaited[i];
-        if (a->client == 0 || a->id != e->answer.id)
-            continue;
-        json_t *json = json_pack("{s:I, s:b, s:b}", "id", (json_int_t)e->answer.id, "done",
-                                 (int)e->answer.done, "final", (int)e->answer.final);
-        const char *code =
-            e->answer.final ? answer_code_name(answer_code_of_sentence(e->answer.text)) : NULL;
-        json_object_set_new(json, "code", json_text_or_null(code));
-        json_object_set_new(json, "text", status_text(e->answer.text));
-        json_object_set_new(json, "detail", status_text(e->answer.detail));
-        json_object_set_new(json, "hint", status_text(e->answer.hint));
-        control_answer(s->control, a->client, json, e->answer.final, now);
-        if (e->answer.final)
-            a->client = 0;
-    }
-}
-
-/* Kept until the step is over: what comes of it is a step of its own. */
-static void roster_effect(struct station *s, const struct effect *e)
-{
-    free(s->told);
-    s->told = malloc(e->len);
-    s->told_len = s->told ? e->len : 0;
-    if (s->told)
-        memcpy(s->told, e->bytes, e->len);
-}
-
-static void store_effect(struct station *s, const struct effect *e)
-{
-    struct problem problem;
-    if (store_save(&s->store, e->bytes, e->len, &problem))
-        return;
-    log_problem(LOG_LEVEL_ERROR, "store-failed", &problem);
-    halt(s, LOOP_FAILED);
-}
-
-/* Without it the member goes on: others may have to lead who is far behind. */
-static void step_effect(struct station *s, const struct effect *e)
-{
-    struct problem problem;
-    if (!steps_keep_one(&s->steps, e->bytes, e->len, &problem))
-        log_problem(LOG_LEVEL_WARNING, "steps-failed", &problem);
-}
-
-/* In order.  Once a STORE has failed, only words are left: whatever else follows in the list may rest on it. */
-static void perform(struct station *s)
-{
-    const struct effects *out = s->loop->effects;
-    const struct loop_hand *h = &s->hand;
-    instant now = clock_now();
-    for (int i = 0; i < out->n; i++) {
-        const struct effect *e = &out->e[i];
-        bool good = s->running;
-        switch (e->kind) {
-        case EFFECT_STORE:
-            if (good)
-                store_effect(s, e);
-            now = clock_now();
-            break;
-        case EFFECT_STEP_KEEP:
-            if (good)
-                step_effect(s, e);
-            break;
-        case EFFECT_STEP_FIND: s->search = e->search; break;
-        case EFFECT_SEND:
-            if (good)
-                send_effect(s, e, now);
-            break;
-        case EFFECT_LEASE:
-            if (good && h->lease)
-                h->lease(h->arg, e->until, e->term);
-            break;
-        case EFFECT_GOAL:
-            if (good && h->goal)
-                h->goal(h->arg, &e->goal);
-            break;
-        case EFFECT_SYNC:
-            if (good && h->sync)
-                h->sync(h->arg, &e->sync);
-            break;
-        case EFFECT_ROSTER:
-            if (good)
-                roster_effect(s, e);
-            break;
-        case EFFECT_KEY:
-            s->key_due = good;
-            s->key_round = e->round;
-            break;
-        case EFFECT_ROUTE:
-            if (good && h->route)
-                h->route(h->arg, &e->route);
-            break;
-        case EFFECT_DECIDED: decided_effect(s, e); break;
-        case EFFECT_EVENT: event_effect(s, e); break;
-        case EFFECT_ANSWER: answer_effect(s, e, now); break;
-        case EFFECT_FATAL:
-            journal_event(&s->journal, e->term, "fatal", e->text);
-            log_event(LOG_LEVEL_ERROR, "fatal", "%s", e->text);
-            halt(s, LOOP_FATAL);
-            break;
-        }
-    }
-}
+/* ---- a step ------------------------------------------------------------------------------------------------------------- */
 
 /* The kernel is asked once for many steps. */
 static uint64_t entropy(struct loop *l)
@@ -190,12 +46,12 @@ static uint64_t entropy(struct loop *l)
     return l->entropy[--l->n_entropy];
 }
 
-static void event_take(struct station *s, struct event *e)
+static void event_take(struct station *s, struct event *e, bool may_flush)
 {
     e->entropy = entropy(s->loop);
     e->wall_s = (uint64_t)(clock_wall_us() / 1000000);
     core_step(s->core, e, s->loop->effects);
-    perform(s);
+    station_perform(s, may_flush);
 }
 
 /* Somebody is far behind, and the core has let go of the step that it needs. */
@@ -205,18 +61,18 @@ static void step_search(struct station *s, instant now)
     uint8_t *bytes = steps_find(&s->steps, s->search.after, &found.len);
     s->search.to = MEMBER_NONE;
     found.bytes = bytes;
-    event_take(s, &found);
+    event_take(s, &found, false);
     free(bytes);
 }
 
-void station_step(struct station *s, struct event *e)
+/* What the effects have left to do, once all of them are performed. */
+static void step_finish(struct station *s, instant now)
 {
     struct problem problem = {0};
-    event_take(s, e);
     if (s->search.to != MEMBER_NONE && s->running)
-        step_search(s, e->now);
+        step_search(s, now);
     if (s->running)
-        station_follow_go(s, e->now);
+        station_follow_go(s, now);
     if (s->key_due && s->running) {
         s->key_due = false;
         station_key_turn(s);
@@ -226,7 +82,7 @@ void station_step(struct station *s, struct event *e)
     uint8_t *text = s->told;
     s->told = NULL;
     bool good = station_take_roster(s, (const char *)text, s->told_len, "roster of another member", &problem);
-    if (!good && station_may_tell(&s->roster_refused_at, e->now)) {
+    if (!good && station_may_tell(&s->roster_refused_at, now)) {
         bool forked = s->folder->roster.forked;
         log_problem(forked ? LOG_LEVEL_ERROR : LOG_LEVEL_WARNING,
                     forked ? "reformed-twice" : "roster-refused", &problem);
@@ -234,6 +90,27 @@ void station_step(struct station *s, struct event *e)
             journal_event(&s->journal, 0, "reformed-twice", problem.fact);
     }
     free(text);
+}
+
+void station_step(struct station *s, struct event *e)
+{
+    event_take(s, e, false);
+    step_finish(s, e->now);
+}
+
+/* The same, but where other clusters are served too, a STORE is left to a flush. */
+static void step_begin(struct station *s, struct event *e)
+{
+    event_take(s, e, s->loop->n > 1);
+    if (s->flush == NULL)
+        step_finish(s, e->now);
+}
+
+void station_resume(struct station *s)
+{
+    station_perform_held(s);
+    if (s->flush == NULL)
+        step_finish(s, clock_now());
 }
 
 /* ---- starting and stopping ------------------------------------------------------------------------------------------- */
@@ -309,7 +186,7 @@ static bool start_core(struct station *s, struct problem *err)
         return false;
     }
     s->running = true;
-    perform(s);
+    station_perform(s, false);
     return s->running ||
            problem_fact(err, "could not write the store in \"%s\"", s->folder->config.state_dir);
 }
@@ -349,6 +226,8 @@ bool station_start(struct station *s, struct problem *err)
 
 void station_stop(struct station *s)
 {
+    while (s->flush) /* the journal still gets what the step has decided */
+        station_resume(s);
     s->running = false;
     transport_close(&s->transport);
     station_past_stop(s);
@@ -384,17 +263,17 @@ void station_drain(struct station *s)
     struct pg_sample sample;
     instant now = clock_now();
     enum transport_got got = TRANSPORT_PACKET;
-    for (int i = 0; i < PACKETS_PER_TURN && s->running && got != TRANSPORT_NOTHING; i++) {
+    for (int i = 0; i < PACKETS_PER_TURN && station_is_ready(s) && got != TRANSPORT_NOTHING; i++) {
         got = transport_receive(s->transport, now, &p);
         if (got != TRANSPORT_PACKET)
             continue;
-        station_step(s,
-                     &(struct event){
-                         .kind = EVENT_PACKET, .now = now, .from = p.from, .bytes = p.bytes, .len = p.len});
+        step_begin(s,
+                   &(struct event){
+                       .kind = EVENT_PACKET, .now = now, .from = p.from, .bytes = p.bytes, .len = p.len});
         now = clock_now();
     }
     s->more = s->running && got != TRANSPORT_NOTHING;
-    if (s->running && take_sample(s, &sample))
+    if (station_is_ready(s) && take_sample(s, &sample))
         station_step(s, &(struct event){.kind = EVENT_SAMPLE, .now = now, .sample = &sample});
 }
 
@@ -413,8 +292,8 @@ static void mention_refused(struct station *s, instant now)
 void station_tick(struct station *s, instant now)
 {
     if (instant_due_any(now, core_deadline(s->core)))
-        station_step(s, &(struct event){.kind = EVENT_TICK, .now = now});
-    if (s->running) {
+        step_begin(s, &(struct event){.kind = EVENT_TICK, .now = now});
+    if (station_is_ready(s)) {
         s->tend = transport_tend(s->transport, now);
         station_tend_persons(s, now);
         station_tend_invites(s, now);

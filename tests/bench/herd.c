@@ -1,15 +1,16 @@
 /* herd: the databases of many clusters in one process, to load a real pgmesh-witness that serves them all.
  *
- *     herd FOLDER CLUSTERS SECONDS [SETTLE]
+ *     herd FOLDER CLUSTERS SECONDS [SETTLE [lose]]
  *
  * FOLDER holds what `pgmesh init` made: FOLDER/c1/db1, FOLDER/c1/db2, FOLDER/c2/... .  Each db1 and db2 is a real core with a
  * real, encrypted link to its witness; what the two have to tell each other stays in the process.  PostgreSQL is there in
  * name only: every goal is reached at once.  Stores are read, and kept in memory.
  *
- * It waits until all serve (a minute at most), lets SETTLE seconds pass (10), and counts for SECONDS.
+ * It waits until all serve (a minute at most), lets SETTLE seconds pass (10), and counts for SECONDS.  With `lose` a site is lost when the
+ * counting begins, so that all clusters vote at once: it had the primary of every other cluster, and the standby of the rest.
  *
  * One line of JSON at the end: how many clusters serve; for how long each of the primaries' heartbeats waited for the witness's
- * grant; how often a lease was lost; how late this process itself was, which is part of that wait. */
+ * grant; how often a lease was lost; when all served again after a loss; how late this process itself was, which is part of that wait. */
 #define _GNU_SOURCE
 #include "mesh/core_state.h"
 #include "mesh/io/agenda.h"
@@ -45,7 +46,7 @@ struct host {
     struct pg_goal goal;
     struct pg_sample pg;
     instant wake, sampled, tend;
-    bool leased;
+    bool leased, lost;
     member_id witness;
     uint64_t granted_seq;
     int n_local; /* from the other one, within the process */
@@ -88,7 +89,7 @@ static void note(struct series *s, int64_t us)
 
 static void deliver(struct host *to, const struct effect *e)
 {
-    uint8_t *copy = to->n_local < LOCAL_MAX ? malloc(e->len) : NULL;
+    uint8_t *copy = !to->lost && to->n_local < LOCAL_MAX ? malloc(e->len) : NULL;
     if (copy == NULL)
         return; /* loss is expected */
     memcpy(copy, e->bytes, e->len);
@@ -198,7 +199,9 @@ static void sample(struct host *h, instant now)
     if (!instant_is_never(h->sampled) && instant_elapsed_most(now, h->sampled).ns < span_ms(SAMPLE_MS).ns)
         return;
     h->sampled = now;
-    p->n_standbys = p->phase == PG_PRIMARY && h->other->pg.phase == PG_RECOVERY;
+    p->n_standbys = p->phase == PG_PRIMARY && h->other->pg.phase == PG_RECOVERY && !h->other->lost;
+    if (h->other->lost)
+        p->upstream = MEMBER_NONE, p->upstream_age_ms = EVIDENCE_NEVER;
     p->standbys[0] = (struct pg_standby){.id = h->other->core->self,
                                          .dir = h->other->core->disk.dir,
                                          .streaming = true,
@@ -381,18 +384,39 @@ static void print(const char *name, struct series *s)
 static int serving(void)
 {
     int n = 0;
-    for (int i = 0; i < n_hosts; i += DATABASES)
+    for (int i = 0; i < n_hosts; i++)
         n += hosts[i].leased;
     return n;
 }
 
+static void lose_site(void)
+{
+    for (int i = 0; i < n_hosts; i += DATABASES) {
+        struct host *h = &hosts[i + i / DATABASES % 2];
+        epoll_ctl(epoll_fd, EPOLL_CTL_DEL, transport_fd(h->transport), NULL);
+        transport_close(&h->transport);
+        agenda_set(&agenda, (int)(h - hosts), instant_never());
+        h->lost = true;
+        h->leased = false;
+    }
+}
+
+/* Milliseconds until all serve, or -1. */
+static int64_t await_serving(int clusters, instant end)
+{
+    instant began = clock_now();
+    while (serving() < clusters && !instant_due_any(clock_now(), end))
+        wait_turn();
+    return serving() < clusters ? -1 : span_to_ms(instant_elapsed_most(clock_now(), began));
+}
+
 int main(int argc, char **argv)
 {
-    bool good = argc == 4 || argc == 5;
+    bool lose = argc == 6 && strcmp(argv[5], "lose") == 0, good = argc == 4 || argc == 5 || lose;
     int clusters = good ? atoi(argv[2]) : 0, seconds = good ? atoi(argv[3]) : 0,
-        settle = argc == 5 ? atoi(argv[4]) : SETTLE_S;
+        settle = argc >= 5 ? atoi(argv[4]) : SETTLE_S;
     if (clusters < 1 || clusters > CLUSTERS_MAX || seconds < 1) {
-        fprintf(stderr, "herd: FOLDER CLUSTERS SECONDS [SETTLE]; at most %d clusters\n", CLUSTERS_MAX);
+        fprintf(stderr, "herd: FOLDER CLUSTERS SECONDS [SETTLE [lose]]; at most %d clusters\n", CLUSTERS_MAX);
         return 2;
     }
     signal(SIGPIPE, SIG_IGN);
@@ -400,20 +424,23 @@ int main(int argc, char **argv)
     log_open("herd", CONFIG_LOG_ERROR, CONFIG_LOG_TEXT);
     process_harden(false);
     open_all(argv[1], clusters);
-    instant began = clock_now(), patience = instant_add(began, span_ms(60000));
-    while (serving() < clusters && !instant_due_any(clock_now(), patience))
-        wait_turn();
+    int64_t ms = await_serving(clusters, instant_add(clock_now(), span_ms(60000)));
     instant served = clock_now();
-    fprintf(stderr, "herd: %d of %d serve after %.1f s\n", serving(), clusters,
-            (double)span_to_ms(instant_elapsed_most(served, began)) / 1000);
+    fprintf(stderr, "herd: %d of %d serve after %lld ms\n", serving(), clusters, (long long)ms);
     for (instant end = instant_add(served, span_ms(1000 * settle)); !instant_due_any(clock_now(), end);)
         wait_turn();
     fprintf(stderr, "herd: counting\n");
     counting = true;
-    for (instant end = instant_add(clock_now(), span_ms(1000 * seconds)); !instant_due_any(clock_now(), end);)
+    instant end = instant_add(clock_now(), span_ms(1000 * seconds));
+    if (lose)
+        lose_site();
+    ms = await_serving(clusters, end);
+    while (!instant_due_any(clock_now(), end))
         wait_turn();
     printf("{\"clusters\": %d, \"serving\": %d, \"seconds\": %d, \"leases_lost\": %lu, ", clusters, serving(),
            seconds, losses);
+    if (lose)
+        printf("\"all_serve_ms\": %lld, ", (long long)ms);
     print("grant", &waits);
     printf(", ");
     print("herd_late", &lateness);

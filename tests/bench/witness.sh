@@ -6,6 +6,7 @@
 #   WITNESS_SECONDS=60     counted
 #   WITNESS_SETTLE=10      after the clusters have served for so many seconds
 #   WITNESS_DOWN=1         each cluster has a third database, whose host is down
+#   WITNESS_LOSE=1         a site is lost when the counting begins: half of the clusters lose their primary, the others their standby
 #   WITNESS_FOR=500        for so many clusters the last line is computed, not measured
 #
 # A real pgmesh-witness, one process, one --config for each cluster. Two databases of each cluster live in another process
@@ -23,6 +24,8 @@ if [ -z "${WITNESS_INSIDE:-}" ]; then
     WITNESS_INSIDE=1 exec unshare --net "$0" "$@"
 fi
 ip link set lo up
+durability=async
+[ -z "${WITNESS_LOSE:-}" ] || durability=sync # so that a lost standby takes a vote, too
 [ $# -gt 0 ] || set -- 1 50 100 200
 most=$(printf '%s\n' "$@" | sort -n | tail -n 1)
 work=$(mktemp -d /tmp/pgmesh-witness.XXXXXX)
@@ -38,7 +41,7 @@ trap end EXIT
 trap 'exit 130' INT TERM
 
 for ((i = 1; i <= most; i++)); do
-    "$build/pgmesh" init --open-root-key --cluster "c$i" --out "$work/c$i" --durability async \
+    "$build/pgmesh" init --open-root-key --cluster "c$i" --out "$work/c$i" --durability "$durability" \
         --member "db1,database,a,127.0.0.1:$((20000 + i))" --member "db2,database,b,127.0.0.2:$((20000 + i)),data=/nowhere" \
         ${WITNESS_DOWN:+--member "db3,database,b,127.0.0.4:$((20000 + i)),data=/nowhere"} \
         --member "wit1,witness,c,127.0.0.3:$((20000 + i))" >"$work/init.txt" 2>&1 || { cat "$work/init.txt"; exit 1; }
@@ -60,7 +63,7 @@ measure() { # clusters
     done
     "$build/pgmesh-witness" "${options[@]}" >"$work/witness.log" 2>&1 &
     witness=$!
-    "${realtime[@]}" "$build/bench/herd" "$work" "$1" "$seconds" "${WITNESS_SETTLE:-10}" >"$work/herd.json" 2>"$work/herd.log" &
+    "${realtime[@]}" "$build/bench/herd" "$work" "$1" "$seconds" "${WITNESS_SETTLE:-10}" ${WITNESS_LOSE:+lose} >"$work/herd.json" 2>"$work/herd.log" &
     herd=$!
     until counting || ended; do sleep 0.1; done
     before=$(ticks "$witness") herd_before=$(ticks "$herd")
