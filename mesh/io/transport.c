@@ -381,8 +381,8 @@ static bool take_token(const struct transport *t, struct peer *p, instant now)
     return true;
 }
 
-/* The first frame after the rest is echoed. */
-static bool wants_echo(const struct transport *t, struct peer *p, zmq_msg_t *id, instant now)
+/* The first frame of a connection is echoed, and the first one after the rest that is not `quiet`. */
+static bool wants_echo(const struct transport *t, struct peer *p, zmq_msg_t *id, bool quiet, instant now)
 {
     struct route *oldest = &p->routes[0];
     size_t n = zmq_msg_size(id);
@@ -391,24 +391,27 @@ static bool wants_echo(const struct transport *t, struct peer *p, zmq_msg_t *id,
     for (struct route *r = p->routes; r < p->routes + ROUTES; r++) {
         if (r->n == n && memcmp(r->id, zmq_msg_data(id), n) == 0) {
             r->heard = now;
-            if (instant_elapsed_least(now, r->echoed).ns < echo_rest(&t->identity).ns)
+            if (quiet || instant_elapsed_least(now, r->echoed).ns < echo_rest(&t->identity).ns)
                 return false;
             r->echoed = now;
             return true;
         }
-        if (r->echoed.boot_ns < oldest->echoed.boot_ns)
+        if (r->heard.boot_ns < oldest->heard.boot_ns)
             oldest = r;
     }
     memcpy(oldest->id, zmq_msg_data(id), n);
     oldest->n = (uint8_t)n;
-    oldest->echoed = oldest->heard = now;
+    oldest->echoed = oldest->heard = p->connected = now;
     return true;
 }
 
-static void echo(struct transport *t, struct peer *p, zmq_msg_t *route, instant now)
+static void echo(struct transport *t, struct peer *p, zmq_msg_t *route, uint8_t mark, instant now)
 {
+    static const uint8_t byte = ECHO_READS_MARKS;
     zmq_msg_t id;
-    if (!wants_echo(t, p, route, now))
+    p->came = true;
+    p->hears_us = p->hears_us || mark & MARK_HEARD;
+    if (!wants_echo(t, p, route, mark & MARK_QUIET, now))
         return;
     zmq_msg_init(&id);
     zmq_msg_copy(&id, route);
@@ -416,7 +419,7 @@ static void echo(struct transport *t, struct peer *p, zmq_msg_t *route, instant 
         zmq_msg_close(&id);
         return;
     }
-    if (zmq_send(t->router, "", 1, ZMQ_DONTWAIT) == 1)
+    if (zmq_send(t->router, &byte, 1, ZMQ_DONTWAIT) == 1)
         t->counters.echoes++;
 }
 
@@ -436,7 +439,25 @@ static enum transport_got taken(struct transport *t, struct peer *p, instant now
     return TRANSPORT_REFUSED;
 }
 
-/* One message: [route, frame]. */
+/* The rest of a message after its route: the frame into t->packet, and its mark.  false: it has another shape. */
+static bool receive_parts(struct transport *t, const zmq_msg_t *route, uint8_t *mark)
+{
+    zmq_msg_t part;
+    int parts = 0;
+    bool good = zmq_msg_more(route) && zmq_msg_recv(&t->packet, t->router, ZMQ_DONTWAIT) >= 0;
+    *mark = MARK_NONE;
+    zmq_msg_init(&part);
+    for (bool more = good && zmq_msg_more(&t->packet); more && zmq_msg_recv(&part, t->router, ZMQ_DONTWAIT) >= 0;
+         more = zmq_msg_more(&part)) {
+        good = ++parts == 1 && zmq_msg_size(&part) == 1;
+        if (good)
+            *mark = *(const uint8_t *)zmq_msg_data(&part);
+    }
+    zmq_msg_close(&part);
+    return good;
+}
+
+/* One message: [route, frame] or [route, frame, mark]. */
 static enum transport_got from_router(struct transport *t, instant now, struct packet *out)
 {
     enum transport_got got = TRANSPORT_REFUSED;
@@ -446,21 +467,17 @@ static enum transport_got from_router(struct transport *t, instant now, struct p
         zmq_msg_close(&route);
         return TRANSPORT_NOTHING;
     }
-    int parts = 0;
-    bool more = zmq_msg_more(&route);
-    while (more && zmq_msg_recv(&t->packet, t->router, ZMQ_DONTWAIT) >= 0) {
-        more = zmq_msg_more(&t->packet);
-        parts++;
-    }
+    uint8_t mark;
+    bool whole = receive_parts(t, &route, &mark);
     struct peer *p = sender(t, &t->packet);
     if (p == NULL)
         t->counters.refused_sender++;
-    else if (parts != 1)
+    else if (!whole)
         t->counters.refused_size++;
     else
         got = taken(t, p, now, out);
     if (got == TRANSPORT_PACKET)
-        echo(t, p, &route, now);
+        echo(t, p, &route, mark, now);
     zmq_msg_close(&route);
     return got;
 }

@@ -222,7 +222,7 @@ void link_open(struct link *l, void *context, const struct link_identity *id,
     l->tries = again ? l->tries + 1 : 0;
     l->opened = now;
     l->sent = l->asked = l->unheard = l->echoed = instant_never();
-    l->up = l->old = false;
+    l->up = l->old = l->reads_marks = false;
     /* Jitter, so that a whole mesh does not knock in step. */
     l->backoff = span_ms(ms + (int64_t)(keys_random_u64() % (uint64_t)(ms / 4)));
     watch_end(l, id);
@@ -302,22 +302,23 @@ static void step_forward(struct link *l, const struct link_identity *id, instant
 }
 
 /* One message of that socket: 1 an echo, 2 a frame, 0 none. */
-static int take(void *socket, zmq_msg_t *frame)
+static int take(struct link *l, void *socket, zmq_msg_t *frame)
 {
     if (socket == NULL || zmq_msg_recv(frame, socket, ZMQ_DONTWAIT) < 0)
         return 0;
+    l->reads_marks = zmq_msg_size(frame) == 1 && *(const uint8_t *)zmq_msg_data(frame) & ECHO_READS_MARKS;
     return zmq_msg_size(frame) <= 1 ? 1 : 2;
 }
 
 bool link_listen(struct link *l, const struct link_identity *id, zmq_msg_t *frame, instant now)
 {
-    for (int got; (got = take(l->socket, frame)) != 0;) {
+    for (int got; (got = take(l, l->socket, frame)) != 0;) {
         works(l, id, now);
         discard(l, id, &l->former.socket);
         if (got == 2)
             return watch_begin(l, id, now), true;
     }
-    int got = take(l->former.socket, frame);
+    int got = take(l, l->former.socket, frame);
     if (got == 0) {
         l->looked = now;
         return false;
@@ -331,20 +332,27 @@ bool link_listen(struct link *l, const struct link_identity *id, zmq_msg_t *fram
 
 /* ---- sending ------------------------------------------------------------------------------------------------------- */
 
-static bool hand_over(void *socket, const uint8_t *bytes, size_t n, instant *unheard, instant now)
+static bool hand_over(void *socket, const uint8_t *bytes, size_t n, uint8_t mark, instant *unheard,
+                      instant now)
 {
-    if (socket == NULL || zmq_send(socket, bytes, n, ZMQ_DONTWAIT) < 0)
+    if (socket == NULL || zmq_send(socket, bytes, n, ZMQ_DONTWAIT | (mark ? ZMQ_SNDMORE : 0)) < 0 ||
+        (mark && zmq_send(socket, &mark, 1, ZMQ_DONTWAIT) < 0))
         return false;
     if (unheard && instant_is_never(*unheard))
         *unheard = now;
     return true;
 }
 
-bool link_send(struct link *l, const struct link_identity *id, const uint8_t *bytes, size_t n, instant now)
+bool link_send(struct link *l, const struct link_identity *id, const uint8_t *bytes, size_t n, uint8_t mark,
+               instant now)
 {
-    bool asks = instant_elapsed_least(now, l->asked).ns >= echo_rest(id).ns;
-    bool former = hand_over(l->former.socket, bytes, n, asks ? &l->former.unheard : NULL, now);
-    bool stands = hand_over(l->socket, bytes, n, asks ? &l->unheard : NULL, now);
+    if (!l->up || !l->reads_marks || l->former.socket)
+        mark = MARK_NONE;
+    if (!instant_is_never(l->unheard))
+        mark &= (uint8_t)~MARK_QUIET;
+    bool asks = !(mark & MARK_QUIET) && instant_elapsed_least(now, l->asked).ns >= echo_rest(id).ns;
+    bool former = hand_over(l->former.socket, bytes, n, MARK_NONE, asks ? &l->former.unheard : NULL, now);
+    bool stands = hand_over(l->socket, bytes, n, mark, asks ? &l->unheard : NULL, now);
     if (asks && (former || stands))
         l->asked = now;
     if (stands)

@@ -16,6 +16,16 @@
 
 #include <zmq.h>
 
+/* The byte that may follow a frame as a second part of its message (transport.h). */
+enum {
+    MARK_NONE = 0,
+    MARK_PRESENT = 1,
+    MARK_HEARD = 2, /* since our last frame to you, one of yours has come over your own connection */
+    MARK_QUIET = 4, /* this one needs no echo */
+};
+/* The byte of an echo.  Programs that refuse a second part send 0. */
+enum { ECHO_READS_MARKS = 1 };
+
 /* What all links of a transport share. */
 struct link_identity {
     uint8_t public[KEY_SIZE], secret[KEY_SIZE]; /* X25519 */
@@ -38,6 +48,7 @@ struct link {
     instant echoed;  /* when the last echo was taken in */
     instant looked;  /* when we last looked and nothing more had come */
     bool up;
+    bool reads_marks;    /* the peer does, by the last echo */
     bool old;            /* of a key that one of both ends has replaced */
     span backoff;        /* the present try may last so long */
     unsigned tries;      /* since the last echo */
@@ -66,8 +77,9 @@ void link_close(struct link *l, const struct link_identity *id); /* keeps what i
 bool link_listen(struct link *l, const struct link_identity *id, zmq_msg_t *frame, instant now);
 /* Is its descriptor polled?  Ends the watch when its time is over. */
 bool link_watched(struct link *l, const struct link_identity *id, instant now);
-/* false: nothing stands to carry it. */
-bool link_send(struct link *l, const struct link_identity *id, const uint8_t *bytes, size_t n, instant now);
+/* false: nothing stands to carry it.  `mark` is left out where the peer may not read it, and MARK_QUIET while an echo is missing. */
+bool link_send(struct link *l, const struct link_identity *id, const uint8_t *bytes, size_t n, uint8_t mark,
+               instant now);
 /* An echo came lately enough, of those that were taken in. */
 bool link_is_up(struct link *l, const struct link_identity *id, instant now);
 /* Its echoes are to be taken in before it is judged. */

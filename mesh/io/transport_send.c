@@ -3,6 +3,7 @@
 
 enum {
     BACK_SILENCES = 2, /* a connection by which nothing came for so long is no way back */
+    PLAIN_SILENCES = 5, /* after a new connection of the peer, frames go without marks for so long */
     BIND_AGAIN_MS = 5, /* when a port that was given back is asked for again */
     YOUNG_MS = 700,
 };
@@ -41,9 +42,22 @@ static bool send_back(struct transport *t, const struct peer *p, const uint8_t *
            zmq_send(t->router, bytes, n, ZMQ_DONTWAIT) >= 0;
 }
 
-static bool send_on(struct transport *t, struct link *l, const uint8_t *bytes, size_t n, instant now)
+/* For the next frame to that peer.  One that has just connected may be an older program by now, which its echoes will tell.  Its word that
+ * it hears us stands for an echo only where we have a single way to it. */
+static uint8_t take_mark(const struct transport *t, struct peer *p, instant now)
 {
-    bool sent = link_send(l, &t->identity, bytes, n, now);
+    bool quiet = p->hears_us && p->known.n == 1 && !p->links[0].old && !t->renewal.active;
+    uint8_t mark = MARK_PRESENT | (p->came ? MARK_HEARD : 0) | (quiet ? MARK_QUIET : 0);
+    p->came = p->hears_us = false;
+    bool settled = !instant_is_never(p->connected) &&
+                   instant_elapsed_least(now, p->connected).ns > PLAIN_SILENCES * t->identity.silence.ns;
+    return settled ? mark : MARK_NONE;
+}
+
+static bool send_on(struct transport *t, struct link *l, const uint8_t *bytes, size_t n, uint8_t mark,
+                    instant now)
+{
+    bool sent = link_send(l, &t->identity, bytes, n, mark, now);
     if (sent)
         t->counters.sent++;
     else
@@ -58,6 +72,7 @@ void transport_send(struct transport *t, member_id to, const uint8_t *bytes, siz
     struct link *first = NULL;
     if (p == NULL)
         return;
+    uint8_t mark = take_mark(t, p, now);
     for (int i = 0; i < p->known.n; i++) {
         struct link *l = &p->links[i];
         if (l->socket == NULL && instant_is_never(l->opened))
@@ -68,11 +83,11 @@ void transport_send(struct transport *t, member_id to, const uint8_t *bytes, siz
     for (int i = 0; i < p->known.n; i++) {
         struct link *l = &p->links[i];
         bool wanted = first == NULL || l == first || link_wants_copy(l, &t->identity, now);
-        if (wanted && !send_on(t, l, bytes, n, now) && l == first)
+        if (wanted && !send_on(t, l, bytes, n, mark, now) && l == first)
             first = NULL; /* the rest of the links gets it as well */
     }
     if (t->renewal.active && t->renewal.peer == to)
-        send_on(t, &t->renewal.link, bytes, n, now);
+        send_on(t, &t->renewal.link, bytes, n, MARK_NONE, now);
     if (first == NULL && send_back(t, p, bytes, n, now))
         t->counters.sent_back++;
 }

@@ -33,6 +33,8 @@ struct peer {
     instant filled;
     struct link links[ADDRESSES_MAX];
     struct route routes[ROUTES];
+    instant connected;    /* when a frame last came over a connection that was new */
+    bool came, hears_us; /* since our last frame to it: one of its own came; one with MARK_HEARD did */
 };
 
 /* A link of new keys beside the one that it is to replace. */

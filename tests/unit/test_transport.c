@@ -29,6 +29,12 @@ struct end {
 static struct end ends[ENDS];
 static int silence_ms;
 static struct problem problem;
+static instant held; /* the clock, where a test moves it itself */
+
+static instant time_now(void)
+{
+    return instant_is_never(held) ? clock_now() : held;
+}
 
 static member_id id_of(int i)
 {
@@ -39,6 +45,7 @@ static void setup(void)
 {
     keys_begin();
     silence_ms = 200;
+    held = instant_never();
     for (int i = 0; i < ENDS; i++) {
         memset(&ends[i], 0, sizeof ends[i]);
         keys_generate(&ends[i].key, NULL);
@@ -88,14 +95,14 @@ static void serve(void)
             continue;
         transport_hub_serve(e->hub);
         for (enum transport_got got;
-             (got = transport_receive(e->transport, clock_now(), &p)) != TRANSPORT_NOTHING;)
+             (got = transport_receive(e->transport, time_now(), &p)) != TRANSPORT_NOTHING;)
             if (got == TRANSPORT_PACKET) {
                 e->got++;
                 e->from = p.from;
                 e->len = p.len;
                 e->first = p.bytes[0];
             }
-        transport_tend(e->transport, clock_now());
+        transport_tend(e->transport, time_now());
         fds[n++] = (struct pollfd){.fd = transport_hub_fd(e->hub), .events = POLLIN};
         fds[n++] = (struct pollfd){.fd = transport_fd(e->transport), .events = POLLIN};
     }
@@ -398,6 +405,46 @@ static struct transport_peer peer_of(int i, int at, const struct key *key, const
     }
     return p;
 }
+
+/* A frame that has arrived when this returns, unless a link is being made anew. */
+static void say_once(int from, int to)
+{
+    uint64_t got = ends[to].got;
+    transport_send(ends[from].transport, id_of(to), (const uint8_t *)"hello", 5, held);
+    for (int i = 0; i < 200 && ends[to].got == got; i++)
+        serve();
+}
+
+START_TEST(who_says_that_it_hears_us_need_not_echo)
+{
+    open_end(A, C, ends[C].key.public, -1, 0, 0);
+    open_end(B, A, ends[A].key.public, A, 0, 0);
+    struct transport_peer b = peer_of(B, B, &ends[B].key, NULL);
+    ck_assert(transport_add(ends[A].transport, &b, &problem));
+    held = clock_now();
+    for (uint64_t quiet = 0, echoes = 0; quiet < 30; echoes = counted(A).echoes + counted(B).echoes) {
+        held = instant_add(held, span_ms(100));
+        say_once(A, B);
+        say_once(B, A);
+        bool up = transport_link_up(ends[A].transport, id_of(B)) == 0;
+        quiet = up && echoes == counted(A).echoes + counted(B).echoes ? quiet + 1 : 0;
+    }
+    /* B goes on speaking, and takes nothing in any more. */
+    struct transport *deaf = ends[B].transport;
+    ends[B].transport = NULL;
+    for (int beat = 0; beat < 25; beat++) { /* longer than any echo is waited for */
+        uint64_t got = ends[A].got;
+        held = instant_add(held, span_ms(100));
+        transport_send(ends[A].transport, id_of(B), (const uint8_t *)"hello", 5, held);
+        transport_send(deaf, id_of(A), (const uint8_t *)"hello", 5, held);
+        for (int i = 0; i < 200 && ends[A].got == got; i++)
+            serve();
+    }
+    ends[B].transport = deaf;
+    ck_assert_int_eq(transport_link_up(ends[A].transport, id_of(B)), -1);
+}
+END_TEST
+
 static void renew(int i, const struct transport_peer *p)
 {
     ck_assert_msg(transport_renew(ends[i].transport, p, &problem), "%s", problem.fact);
@@ -529,6 +576,7 @@ int main(void)
     tcase_add_test(tcase, an_answer_by_a_link_that_nobody_polls_is_found);
     tcase_add_test(tcase, a_hanging_program_outlives_its_peers);
     tcase_add_test(tcase, few_frames_are_echoed);
+    tcase_add_test(tcase, who_says_that_it_hears_us_need_not_echo);
     tcase_add_test(tcase, descriptors_are_swept_once_for_all_clusters);
     tcase_add_test(tcase, any_address_of_both_families);
     tcase_add_test(tcase, an_address_in_use_is_told);

@@ -18,7 +18,7 @@ struct paced {
 
 static bool paced_send(struct paced *p, int64_t ms)
 {
-    return link_send(&p->link, &p->identity, (const uint8_t *)"x", 1, at_ms(ms));
+    return link_send(&p->link, &p->identity, (const uint8_t *)"x", 1, MARK_NONE, at_ms(ms));
 }
 
 static bool paced_up(struct paced *p, int64_t ms)
@@ -103,6 +103,45 @@ START_TEST(an_echo_that_waits_is_taken_in_before_a_link_is_judged)
 }
 END_TEST
 
+/* Sends a frame that wants no echo, and returns the mark with which it arrives. */
+static uint8_t send_quietly(struct paced *p, int64_t ms)
+{
+    uint8_t part[2], mark = MARK_NONE;
+    int more;
+    size_t size = sizeof more;
+    while (zmq_recv(p->peer, part, sizeof part, ZMQ_DONTWAIT) >= 0) {
+    }
+    ck_assert(
+        link_send(&p->link, &p->identity, (const uint8_t *)"x", 1, MARK_PRESENT | MARK_QUIET, at_ms(ms)));
+    ck_assert_int_eq(zmq_recv(p->peer, part, sizeof part, 0), 1);
+    ck_assert_int_eq(zmq_getsockopt(p->peer, ZMQ_RCVMORE, &more, &size), 0);
+    if (more)
+        ck_assert_int_eq(zmq_recv(p->peer, &mark, 1, 0), 1);
+    return mark;
+}
+
+static void echo_with(struct paced *p, uint8_t byte, int64_t ms)
+{
+    ck_assert_int_eq(zmq_send(p->peer, &byte, 1, 0), 1);
+    ck_assert(paced_up(p, ms));
+}
+
+START_TEST(marks_go_only_to_a_peer_that_reads_them)
+{
+    struct paced p;
+    paced_open(&p);
+    ck_assert_uint_eq(send_quietly(&p, 1000), MARK_NONE);
+    echo_with(&p, ECHO_READS_MARKS, 1150);
+    ck_assert_uint_eq(send_quietly(&p, 2000), MARK_PRESENT | MARK_QUIET);
+    ck_assert(paced_up(&p, 3000)); /* no echo is missing */
+    ck_assert(paced_send(&p, 3000));
+    ck_assert_uint_eq(send_quietly(&p, 3050), MARK_PRESENT); /* one is */
+    echo_with(&p, 0, 3150);                                  /* it was put back to an older version */
+    ck_assert_uint_eq(send_quietly(&p, 4000), MARK_NONE);
+    paced_close(&p);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("transport_link");
@@ -110,5 +149,6 @@ int main(void)
     tcase_add_test(tcase, a_slow_path_is_a_link);
     tcase_add_test(tcase, silence_counts_from_a_frame_that_wants_an_echo);
     tcase_add_test(tcase, an_echo_that_waits_is_taken_in_before_a_link_is_judged);
+    tcase_add_test(tcase, marks_go_only_to_a_peer_that_reads_them);
     return suite_run(suite);
 }
