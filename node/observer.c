@@ -17,7 +17,13 @@
 #include "node/route_file.h"
 #include "node/route_pgbouncer.h"
 
-enum { PRIMARY_EVERY_MS = 100, OTHERS_EVERY_MS = 10000, ASK_MS = 500, WRITE_MS = 3000 };
+enum {
+    PRIMARY_EVERY_MS = 200, /* as often as a calm member tells the others */
+    UNCONFIRMED_EVERY_MS = 100,
+    OTHERS_EVERY_MS = 10000,
+    ASK_MS = 500,
+    WRITE_MS = 3000
+};
 
 struct observer {
     struct observer_setup setup;
@@ -132,8 +138,7 @@ static void ask(struct observer *o, int i, const struct routing *route)
     if (getrandom(&q.nonce, sizeof q.nonce, 0) != sizeof q.nonce)
         return;
     enum pg_observer_answer a = pg_observer_ask(&o->conn[i], &q);
-    if (!primary) {
-        pg_observer_hang_up(&o->conn[i]);
+    if (!primary) { /* the session is kept: a login costs both ends as much as a hundred questions */
         if (a == PG_OBSERVER_PRIMARY && route->primary != MEMBER_NONE)
             log_event(LOG_LEVEL_WARNING, "second_primary", "%s answers as a primary too", m->name);
     } else if (counts(o, m, a, route->term)) {
@@ -170,7 +175,7 @@ static void *run(void *arg)
         post(o);
         struct pollfd p = {.fd = o->wake, .events = POLLIN};
         eventfd_t count;
-        if (poll(&p, 1, PRIMARY_EVERY_MS) > 0)
+        if (poll(&p, 1, o->confirmed == route.term ? PRIMARY_EVERY_MS : UNCONFIRMED_EVERY_MS) > 0)
             eventfd_read(o->wake, &count);
     }
     for (int i = 0; i < o->setup.n_members; i++)

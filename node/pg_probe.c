@@ -24,7 +24,8 @@
 enum {
     COMMITS_EVERY_MS = 500,
     STATUS_EVERY_MS = 50,
-    STATUS_CALM_MS = 150,
+    STATUS_CALM_MS = 250,
+    STATUS_CALM_LEAST_MS = 150,
     EAGER_TURNS = 100, /* so many at the first pace after a change; then at the calm one */
     POST_EVERY_MS = 200,
     PREFLIGHT_EVERY_MS = 5000,
@@ -45,6 +46,8 @@ struct status {
     struct pg_commits commits;
     bool commits_wait;
     char heard[64]; /* last_msg_receipt_time as last seen */
+    lsn_t replayed; /* as last seen */
+    bool replay_stands; /* it did not move then, though there was more */
     unsigned turn;  /* since something changed */
     struct pg_tls_watch tls;
     bool settled;   /* the timeline is known, and does not change before something else does */
@@ -69,17 +72,45 @@ static void status_close(struct status *s)
     "application_name, state, flush_lsn, replay_lsn, pg_current_wal_flush_lsn() AS flushed, " MAY_SEE \
     " FROM (SELECT 1) one LEFT JOIN pg_stat_replication ON true"
 
-/* What is asked several times a second is planned once in a session: planning these views takes twenty times as long as
- * reading them. */
+#define AS_STANDBY \
+    "r.status, coalesce(substring(r.conninfo FROM 'hostaddr=''?([^ '',]+)'), r.sender_host) AS sender_host, r.sender_port," \
+    " r.received_tli, r.last_msg_receipt_time::text AS heard, pg_last_wal_receive_lsn() AS received," \
+    " pg_last_wal_replay_lsn() AS replayed, pg_get_wal_replay_pause_state() <> 'not paused' AS paused, " MAY_SEE \
+    " FROM (SELECT 1) one LEFT JOIN pg_stat_wal_receiver r ON true"
+
+/* What is asked again and again is planned once in a session: planning these views takes twenty times as long as
+ * reading them.  pg_stat_activity is the dearest of them, and is read only when it has something to tell. */
 static const char PREPARE_SQL[] =
     "PREPARE as_primary AS SELECT " AS_PRIMARY ";"
     "PREPARE as_primary_and_commits AS SELECT (" PG_COMMITS_SQL ") AS oldest, " AS_PRIMARY ";"
-    "PREPARE as_standby AS"
-    " SELECT r.status, coalesce(substring(r.conninfo FROM 'hostaddr=''?([^ '',]+)'), r.sender_host) AS sender_host, r.sender_port, r.received_tli, r.last_msg_receipt_time::text AS heard,"
-    " pg_last_wal_receive_lsn() AS received, pg_last_wal_replay_lsn() AS replayed,"
-    " pg_get_wal_replay_pause_state() <> 'not paused' AS paused, " PG_SWITCH_HELD_UP " AS held_up, " MAY_SEE
-    " FROM (SELECT 1) one LEFT JOIN pg_stat_wal_receiver r ON true"
-    " LEFT JOIN pg_stat_activity s ON s.backend_type = 'startup'";
+    "PREPARE as_standby AS SELECT " AS_STANDBY ";"
+    "PREPARE as_standby_and_conflict AS SELECT " PG_SWITCH_HELD_UP " AS held_up, " AS_STANDBY
+    " LEFT JOIN pg_stat_activity s ON s.backend_type = 'startup';"
+    /* Templates sort nothing that anybody reads. */
+    "PREPARE versions AS SELECT string_agg(DISTINCT (CASE datlocprovider WHEN 'c' THEN 'libc ' ELSE 'ICU ' END"
+    " || pg_database_collation_actual_version(oid)) COLLATE \"C\", ', ') AS collation"
+    " FROM pg_database WHERE datlocprovider IN ('c', 'i') AND datallowconn AND NOT datistemplate;"
+    "PREPARE preflight AS SELECT (SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'client backend') AS clients,"
+    " (extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint AS started,"
+    " (extract(epoch FROM pg_conf_load_time()) * 1000000)::bigint AS loaded,"
+    " (extract(epoch FROM pg_last_xact_replay_timestamp()) * 1000000)::bigint AS replayed,"
+    " current_setting('max_connections') AS c, current_setting('max_worker_processes') AS w,"
+    " current_setting('max_wal_senders') AS s, current_setting('max_prepared_transactions') AS p,"
+    " current_setting('max_locks_per_transaction') AS l,"
+    " (SELECT coalesce(sum(checksum_failures), 0) FROM pg_stat_database) AS failures,"
+    " concat(current_setting('recovery_target'), current_setting('recovery_target_lsn'), current_setting('recovery_target_name'),"
+    "  current_setting('recovery_target_time'), current_setting('recovery_target_xid')) <> '' AS target,"
+    " CASE WHEN pg_is_in_recovery() THEN pg_get_wal_replay_pause_state() <> 'not paused' END AS paused,"
+    " current_setting('recovery_min_apply_delay') <> '0' AS delayed,"
+    " current_setting('recovery_end_command') <> '' OR current_setting('restore_command') <> '' AS slow,"
+    " current_setting('wal_log_hints') = 'off' AND current_setting('data_checksums') = 'off' AS no_rewind,"
+    " (SELECT string_agg(name, ', ' ORDER BY name) FROM pg_settings WHERE pending_restart) AS restart_for,"
+    " CASE current_setting('ssl') WHEN 'on' THEN current_setting('ssl_cert_file') END AS cert,"
+    " current_setting('ssl_key_file') AS key,"
+    " slot, kept FROM (SELECT 1) one LEFT JOIN (SELECT slot_name AS slot, pg_wal_lsn_diff(CASE WHEN pg_is_in_recovery()"
+    " THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END, restart_lsn)::int8 AS kept FROM pg_replication_slots"
+    " WHERE restart_lsn IS NOT NULL AND NOT (active AND slot_name LIKE 'pgmesh%') AND slot_name <> 'pgmesh_archive'"
+    " ORDER BY kept DESC LIMIT 1) slots ON kept > pg_size_bytes(current_setting('max_wal_size'))";
 
 static PGresult *ask(struct status *s, PGconn **c, enum pg_conn_kind kind, const char *sql)
 {
@@ -229,13 +260,16 @@ static void status_standby(struct status *s, uint32_t top)
     struct hand *h = s->h;
     uint32_t epoch = atomic_load(&h->setup.page->freezes);
     instant asked = fence_now();
-    PGresult *r = ask(s, &s->sql, PG_CONN_DUTY, "EXECUTE as_standby");
+    PGresult *r = ask(s, &s->sql, PG_CONN_DUTY,
+                      s->replay_stands ? "EXECUTE as_standby_and_conflict" : "EXECUTE as_standby");
     uint32_t took_us = (uint32_t)span_to_us(instant_elapsed_most(fence_now(), asked));
     if (s->trouble != PG_CONN_STARTING)
         pg_answers_note(h, &h->writer_ok, s->trouble, epoch, PG_RECOVERY, "question", s->why);
     const struct pg_place place = {.received = pg_conn_lsn(r, 0, "received"),
                                    .replayed = pg_conn_lsn(r, 0, "replayed"),
                                    .received_on = streams(r) ? (uint32_t)pg_conn_number(r, 0, "received_tli") : 0};
+    s->replay_stands = place.replayed == s->replayed && place.received != place.replayed;
+    s->replayed = place.replayed;
     PGresult *id = ask_identity(s, r && pg_place_is_open(&h->sample, &place));
     hand_edit(h);
     if (r)
@@ -275,28 +309,6 @@ static void status_standby(struct status *s, uint32_t top)
 
 /* ---- pre-flight -------------------------------------------------------------------------------------------------------- */
 
-static const char PREFLIGHT_SQL[] =
-    "SELECT (SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'client backend') AS clients,"
-    " (extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint AS started,"
-    " (extract(epoch FROM pg_conf_load_time()) * 1000000)::bigint AS loaded,"
-    " (extract(epoch FROM pg_last_xact_replay_timestamp()) * 1000000)::bigint AS replayed,"
-    " current_setting('max_connections') AS c, current_setting('max_worker_processes') AS w,"
-    " current_setting('max_wal_senders') AS s, current_setting('max_prepared_transactions') AS p,"
-    " current_setting('max_locks_per_transaction') AS l,"
-    " (SELECT coalesce(sum(checksum_failures), 0) FROM pg_stat_database) AS failures,"
-    " EXISTS (SELECT FROM pg_settings WHERE name IN ('recovery_target', 'recovery_target_lsn', 'recovery_target_name',"
-    "  'recovery_target_time', 'recovery_target_xid') AND setting <> '') AS target,"
-    " current_setting('recovery_min_apply_delay') <> '0' AS delayed,"
-    " current_setting('recovery_end_command') <> '' OR current_setting('restore_command') <> '' AS slow,"
-    " current_setting('wal_log_hints') = 'off' AND current_setting('data_checksums') = 'off' AS no_rewind,"
-    " (SELECT string_agg(name, ', ' ORDER BY name) FROM pg_settings WHERE pending_restart) AS restart_for,"
-    " CASE current_setting('ssl') WHEN 'on' THEN current_setting('ssl_cert_file') END AS cert,"
-    " current_setting('ssl_key_file') AS key,"
-    " slot, kept FROM (SELECT 1) one LEFT JOIN (SELECT slot_name AS slot, pg_wal_lsn_diff(CASE WHEN pg_is_in_recovery()"
-    " THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END, restart_lsn)::int8 AS kept FROM pg_replication_slots"
-    " WHERE restart_lsn IS NOT NULL AND NOT (active AND slot_name LIKE 'pgmesh%') AND slot_name <> 'pgmesh_archive'"
-    " ORDER BY kept DESC LIMIT 1) slots ON kept > pg_size_bytes(current_setting('max_wal_size'))";
-
 static uint32_t preflight_disk(struct hand *h)
 {
     struct statvfs v;
@@ -306,15 +318,9 @@ static uint32_t preflight_disk(struct hand *h)
     return (uint64_t)v.f_bavail * v.f_frsize < DISK_FREE_BYTES ? PREFLIGHT_DISK_FULL : 0;
 }
 
-/* Templates sort nothing that anybody reads. */
-static const char VERSIONS_SQL[] =
-    "SELECT string_agg(DISTINCT (CASE datlocprovider WHEN 'c' THEN 'libc ' ELSE 'ICU ' END"
-    " || pg_database_collation_actual_version(oid)) COLLATE \"C\", ', ') AS collation"
-    " FROM pg_database WHERE datlocprovider IN ('c', 'i') AND datallowconn AND NOT datistemplate";
-
 static void look_at_versions(struct status *s)
 {
-    PGresult *r = ask(s, &s->sql, PG_CONN_DUTY, VERSIONS_SQL);
+    PGresult *r = ask(s, &s->sql, PG_CONN_DUTY, "EXECUTE versions");
     if (!r)
         return;
     hand_edit(s->h);
@@ -335,12 +341,13 @@ static void preflight(struct status *s, enum pg_phase phase)
         s->sql = NULL;
     }
     look_at_versions(s);
-    PGresult *r = ask(s, &s->sql, PG_CONN_DUTY, PREFLIGHT_SQL);
+    PGresult *r = ask(s, &s->sql, PG_CONN_DUTY, "EXECUTE preflight");
     if (!r)
         return;
     uint32_t bits = preflight_disk(h);
-    /* On a standby pg_control carries the primary's settings as WAL told them. */
-    if (phase == PG_RECOVERY && pg_process_control(h, &control, NULL) &&
+    /* On a standby pg_control carries the primary's settings as WAL told them.  Where they are higher than ours, PostgreSQL pauses its
+     * replay (xlogrecovery.c, RecoveryRequiresIntParameter): only then is it worth starting a program to read them. */
+    if (phase == PG_RECOVERY && pg_conn_bool(r, 0, "paused") && pg_process_control(h, &control, NULL) &&
         (pg_conn_number(r, 0, "c") < control.max_connections ||
          pg_conn_number(r, 0, "w") < control.max_worker_processes ||
          pg_conn_number(r, 0, "s") < control.max_wal_senders ||
@@ -379,6 +386,13 @@ static void preflight(struct status *s, enum pg_phase phase)
     PQclear(r);
 }
 
+/* WAL counts as received when we see it.  The last of a dead primary must be seen well before its grant ends, or it would pass for a sign of life. */
+static int calm_pace_ms(const struct hand *h)
+{
+    int ms = (int)h->config->core.lease_ms * 5 / 12;
+    return ms > STATUS_CALM_MS ? STATUS_CALM_MS : ms < STATUS_CALM_LEAST_MS ? STATUS_CALM_LEAST_MS : ms;
+}
+
 void *pg_probe_status(void *hand)
 {
     struct status s = {.h = hand};
@@ -411,7 +425,7 @@ void *pg_probe_status(void *hand)
             s.h->sample.restart_for[0] = '\0';
             post_if_new(&s, false);
         }
-        int ms = !pg_answers(phase) ? POST_EVERY_MS : s.turn < EAGER_TURNS ? STATUS_EVERY_MS : STATUS_CALM_MS;
+        int ms = !pg_answers(phase) ? POST_EVERY_MS : s.turn < EAGER_TURNS ? STATUS_EVERY_MS : calm_pace_ms(s.h);
         if (pg_answers_rest(s.h, HAND_NUDGE_STATUS, ms)) {
             s.turn = 0;
             s.settled = false;
