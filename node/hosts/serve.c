@@ -14,6 +14,7 @@
 #include "node/hosts/served.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <sys/epoll.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -23,6 +24,7 @@ enum {
     PUSHES_PER_TURN = 64,
     READY_PER_TURN = 64,
     DRIVE_MS = 100,
+    GATHER_MS = 10,
     SUMS_MS = 1000,    /* between two reports to a member, */
     HOLDING_MS = 100,  /* where all poolers hold, or not any more: it then speaks to all members at once */
     SUMS_LEAST = 5000, /* and at least so often: it forgets what is old */
@@ -526,7 +528,10 @@ static void work(struct serve *s, struct files *f)
     log_event(LOG_LEVEL_INFO, "relay", "application hosts can connect to %s", s->advertised);
     process_notify("READY=1");
     while (!program_ends(check_files, f)) {
-        zpoller_wait(poller, more ? 0 : DRIVE_MS);
+        /* A turn for each PING would cost more than the PINGs: they gather for a moment.  News from a member does not wait. */
+        if (!more)
+            poll(&(struct pollfd){.fd = s->epoll, .events = POLLIN}, 1, GATHER_MS);
+        zpoller_wait(poller, more ? 0 : DRIVE_MS - GATHER_MS);
         gate_serve(s->gate);
         crowd_serve(s->count);
         take_members(s);

@@ -8,11 +8,12 @@
 #   HOSTS_CLUSTERS=60     of the witness, and of the relay beside it
 #   HOSTS_FOLLOWED=20     clusters that one host follows
 #   HOSTS_SECONDS=60      counted, without the relay and then with it
+#   HOSTS_AGED=540        the relay is weighed again when its hosts have been connected for so many seconds; 0: it is not
 #
 # The witness's grants are counted as by witness.sh (herd.c). In the second run all hosts connect at once; after a third of the time the relay is
 # killed and started anew, after two thirds it hangs for five seconds. Hosts are real connections of one process (links.c), real-time priority
 # is the witness's and the herd's alone.
-# Four lines of JSON: grants without hosts and with them, the relay at rest, the host at rest.
+# Lines of JSON: grants without hosts and with them, the relay at rest, the host at rest, the aged relay.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 build=${PGMESH_BUILD:-build/default} hosts=${HOSTS:-2000} clusters=${HOSTS_CLUSTERS:-60} followed=${HOSTS_FOLLOWED:-20} seconds=${HOSTS_SECONDS:-60}
@@ -134,5 +135,20 @@ jq -nc --argjson cpu "$(($(ticks "$host") - before))" --argjson bytes "$(($(traf
 kill "$host"
 wait "$host" || :
 host=
+
+# ---- a connection's queues are wholly in memory only after 512 messages each way -----------------------------------------------------
+
+: >"$work/aged.json"
+aged=${HOSTS_AGED:-540}
+if [ "$aged" != 0 ]; then
+    wait_for "$seconds" test -s "$work/herd.json"
+    "$build/bench/links" "$work/hosts/c1/door.key" 0 "$hosts" "$((aged + 5))" >"$work/links.json" 2>"$work/links.log" &
+    links=$!
+    sleep "$aged"
+    memory=$(pss "$relay")
+    wait "$links" || { cat "$work/links.log" >&2; exit 1; }
+    links=
+    jq -c --argjson s "$aged" --argjson pss "$memory" '{what: "aged relay", seconds: $s, pss_kb: $pss} + .' "$work/links.json" >"$work/aged.json"
+fi
 finish 'grants with hosts'
-cat "$work/relay.json" "$work/host.json"
+cat "$work/relay.json" "$work/host.json" "$work/aged.json"

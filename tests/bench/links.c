@@ -3,7 +3,7 @@
  *     links DOOR.KEY RELAY COUNT SECONDS
  *
  * DOOR.KEY is a host's (mesh/io/host_door.h), RELAY the number of the relay in it, from 0.  All connect at once, say HELLO, and PING once a
- * second; where the relay dies ZeroMQ connects again.  No host does anything about the news.
+ * second, each at a moment of its own; where the relay dies ZeroMQ connects again.  No host does anything about the news.
  *
  * One line of JSON at the end: how long after the start each had its first answer; how many answered in the last two seconds; how many
  * news came. */
@@ -78,8 +78,10 @@ static void listen_to(struct one *h, instant begun, instant now)
     struct hosts_refused refused;
     for (int n; (n = zmq_recv(h->socket, bytes, sizeof bytes, ZMQ_DONTWAIT)) >= 0;) {
         enum hosts_kind kind = hosts_kind(bytes, (size_t)n);
-        if (h->first_us == 0)
+        if (h->first_us == 0) {
             h->first_us = span_to_us(instant_elapsed_most(now, begun));
+            h->session.pinged = instant_sub(now, span_ms((h - hosts) * SESSION_PING_MS / count));
+        }
         h->heard = now;
         news += kind == HOSTS_NEWS;
         if (kind == HOSTS_REFUSED && wire_get_hosts_refused(&refused, bytes, (size_t)n) &&

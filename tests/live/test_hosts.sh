@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Twenty application hosts that are no members: two relays tell them of a switchover that fails no transaction, of a failover, and of what they
+# Twenty application hosts with PgBouncer that are no members: two relays tell them of a switchover that fails no transaction, of a failover, and of what they
 # missed while their site was cut off; one relay hangs, then the other one dies. PostgreSQL has no session more for them.
 # LIMIT: 300
 . "$(dirname "$0")/lib.sh"
@@ -16,13 +16,12 @@ MESH=("${MEMBERS[@]}")
 for i in {1..10}; do member "f$i" host fra; done
 for i in {1..10}; do member "a$i" host ams; done
 ALL=("${MEMBERS[@]:${#MESH[@]}}")
-POOLED=(f1 a1 a2)
+WRITING=(f1 a1 a2)
 live_network
 MEMBERS=("${MESH[@]}") # the others are in no file of the cluster
 mkdir "$work/hosts"
 declare -A RELAY=()
 
-runs_with() { [[ " ${POOLED[*]} " = *" $1 "* ]]; } # host: has it a PgBouncer?
 relay_start() { # witness
     on_host "$1" "$LIVE_BIN/pgmesh-hosts" --relay --config "$work/mesh/$1/node.conf" </dev/null >>"$work/log/relay-$1.log" 2>&1 &
     RELAY[$1]=$!
@@ -31,11 +30,9 @@ relay_start() { # witness
 host_start() { # host...: by the line of its site, as cloud-init would
     local name options site
     for name in "$@"; do
-        site=${SITE[$name]} options=(--set "member=$name" --out "$work/hosts/$name")
-        if runs_with "$name"; then
-            options+=(--set 'route_pgbouncer=host=127.0.0.1 port=6432 user=pgmesh_route dbname=pgbouncer'
-                --set "route_pgbouncer_file=$(POOLER_AT=$name pooler_folder)/pgmesh.ini" --set route_pgbouncer_databases=app)
-        fi
+        site=${SITE[$name]}
+        options=(--set "member=$name" --out "$work/hosts/$name" --set 'route_pgbouncer=host=127.0.0.1 port=6432 user=pgmesh_route dbname=pgbouncer'
+            --set "route_pgbouncer_file=$(POOLER_AT=$name pooler_folder)/pgmesh.ini" --set route_pgbouncer_databases=app)
         "$LIVE_BIN/pgmesh" hosts join "${LINE[$site]}" "${options[@]}" >>"$work/log/join.txt" 2>&1 || return 1
         install -m 600 <(echo '*:*:pgbouncer:pgmesh_route:route') "$work/hosts/$name/pg.pass"
         on_host "$name" "$LIVE_BIN/pgmesh-hosts" --config "$work/hosts/$name/host.conf" </dev/null >>"$work/log/$name.log" 2>&1 &
@@ -51,7 +48,7 @@ lead_to() { # member, host...: the file of each
 }
 follow() { lead_to "$(primary)" "$@"; } # host...
 seen() { field db1 "[.hosts[] | $1] | add"; } # jq expression for each site
-counted() { [ "$(seen .up)" = "$1" ] && [ "$(seen .poolers)" = "${#POOLED[@]}" ]; } # hosts
+counted() { [ "$(seen .up)" = "$1" ] && [ "$(seen .poolers)" = "$1" ]; } # hosts
 # pgmesh's own sessions that are there to stay; others come and go.
 sessions() { sql "$(primary)" "SELECT count(*) FROM pg_stat_activity WHERE usename <> 'app' AND backend_type IN ('client backend', 'walsender') AND backend_start < now() - interval '4 s'"; }
 has_sessions() { [ "$(sessions)" = "$1" ]; }
@@ -71,7 +68,7 @@ must 'each site has a line by which its hosts join' test -n "${LINE[fra]}" -a -n
 
 # ---- 2 hosts, then 20 ------------------------------------------------------------------------------------------------------
 
-for name in "${POOLED[@]}"; do POOLER_AT=$name pooler_prepare; done
+for name in "${ALL[@]}"; do POOLER_AT=$name pooler_prepare; done
 must 'two hosts join' host_start f1 f2
 must 'they know the primary' await 20 follow f1 f2
 sleep 5 # so that sessions that are there to stay are old enough to be counted
@@ -85,14 +82,20 @@ expect '"pgmesh where" works on a host' test "$(asks_host a7 --format host)" = "
 
 # ---- planned ----------------------------------------------------------------------------------------------------------------
 
-for i in "${!POOLED[@]}"; do
-    must "a PgBouncer serves on ${POOLED[i]}" eval 'POOLER_AT=${POOLED[i]} pooler_start >/dev/null'
-    must 'and a writer goes through it' eval 'POOLER_AT=${POOLED[i]} pooled_writer --first-id $(((i + 1) * 100000000 + 1))'
+start_poolers() { local name; for name in "${ALL[@]}"; do POOLER_AT=$name pooler_start >/dev/null || return 1; done; }
+poolers_lead_to() { # member
+    local name
+    for name in "${ALL[@]}"; do [ "$(POOLER_AT=$name pooled app 'SELECT inet_server_addr()')" = "${ADDRESS[$1]}" ] || return 1; done
+}
+must 'a PgBouncer serves on each host' start_poolers
+for i in "${!WRITING[@]}"; do
+    must "a writer goes through that of ${WRITING[i]}" eval 'POOLER_AT=${WRITING[i]} pooled_writer --first-id $(((i + 1) * 100000000 + 1))'
 done
-expect 'members see 20 hosts, three with a pooler, and those that are connected' await 20 eval 'counted 20 && [ "$(seen .connected)" -ge 3 ]'
+expect 'members see 20 hosts with their poolers, and those that are connected' await 20 eval 'counted 20 && [ "$(seen .connected)" -ge 3 ]'
 for to in db2 db1; do
     must "the primary moves to $to" logged "switchover-$to.txt" pgmesh_as db1 switchover --to "$to"
     expect 'all hosts follow' await 20 follow "${ALL[@]}"
+    expect 'and so do their poolers' await 20 poolers_lead_to "$to"
     for log in "${WRITER_LOGS[@]}"; do await 10 acks_after "$log" "$(clock)" || not_ok 'writes go on'; done
     must 'all stand again' await 60 settled 2
 done
@@ -143,6 +146,7 @@ kill -KILL "${RELAY[wit2]}"
 crash db1
 must 'another database takes over while a relay is dead' await 30 primary_is_not db1
 expect 'all hosts follow by the other one' await 20 follow "${ALL[@]}"
+expect 'and so do their poolers' await 30 poolers_lead_to "$(primary)"
 expect 'and each is counted once' await 20 eval '[ "$(field db2 "[.hosts[].up] | add")" = 20 ]'
 relay_start wit2
 start db1
