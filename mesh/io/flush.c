@@ -1,7 +1,9 @@
 /* flush.c: see flush.h. */
+#define _GNU_SOURCE
 #include "mesh/io/flush.h"
 
 #include <pthread.h>
+#include <sched.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -30,6 +32,18 @@ static void *save_store(void *arg)
     return NULL;
 }
 
+/* The caller waits for this thread in the end, so it must not rank lower; and SCHED_RESET_ON_FORK hands no priority down. */
+static void lend_priority(pthread_attr_t *attr)
+{
+    struct sched_param ours;
+    int policy = sched_getscheduler(0) & ~SCHED_RESET_ON_FORK;
+    if (policy != SCHED_RR || sched_getparam(0, &ours) != 0)
+        return;
+    pthread_attr_setinheritsched(attr, PTHREAD_EXPLICIT_SCHED);
+    pthread_attr_setschedpolicy(attr, policy);
+    pthread_attr_setschedparam(attr, &ours);
+}
+
 struct flush *flush_begin(struct store *store, const uint8_t *bytes, size_t n, int tell_fd, int mark)
 {
     pthread_attr_t attr;
@@ -39,6 +53,7 @@ struct flush *flush_begin(struct store *store, const uint8_t *bytes, size_t n, i
     *f = (struct flush){.store = store, .bytes = bytes, .n = n, .tell_fd = tell_fd, .mark = mark};
     pthread_attr_init(&attr);
     pthread_attr_setstacksize(&attr, STACK_SIZE);
+    lend_priority(&attr);
     bool runs = pthread_create(&f->thread, &attr, save_store, f) == 0;
     pthread_attr_destroy(&attr);
     if (runs)

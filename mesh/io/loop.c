@@ -22,6 +22,12 @@ enum { KEY_HUB, KEY_WAKE, KEY_FLUSHED, KEY_STATIONS, EVENTS_PER_TURN = 512 };
 
 /* ---- opening and closing --------------------------------------------------------------------------------------------- */
 
+static void speak_for(const struct loop *l, const struct station *s)
+{
+    if (l->n > 1)
+        log_as(s->folder->cluster.name, s->folder->config.member);
+}
+
 static bool watch(struct loop *l, int fd, uint32_t key)
 {
     struct epoll_event e = {.events = EPOLLIN, .data.u32 = key};
@@ -133,8 +139,10 @@ void loop_close(struct loop **at)
     struct loop *l = *at;
     if (l == NULL)
         return;
-    for (int i = 0; i < l->n; i++)
+    for (int i = 0; i < l->n; i++) {
+        speak_for(l, &l->stations[i]);
         station_stop(&l->stations[i]);
+    }
     transport_hub_close(&l->hub);
     if (l->wake_fd >= 0)
         close(l->wake_fd);
@@ -179,12 +187,6 @@ void loop_stop(struct loop *l)
 }
 
 /* ---- a turn -------------------------------------------------------------------------------------------------------------- */
-
-static void speak_for(const struct loop *l, const struct station *s)
-{
-    if (l->n > 1)
-        log_as(s->folder->cluster.name, s->folder->config.member);
-}
 
 /* How long nothing is due; at most a second. */
 static span until_due(const struct loop *l, instant now)

@@ -7,6 +7,8 @@
  *
  * With several clusters a vote is written by a thread of its own (flush.h).  That cluster stands still meanwhile, as a process with one
  * cluster does, and the others go on: when a site is lost all of them vote at once, and one after the other they would outlast a lease.
+ * What is rare or needs no flush stays on the loop's thread: a cluster's start, its journal and roster, the steps that an order causes.  And
+ * loop_close() waits for every flush.
  *
  * A STORE that fails drops the SENDs after it and halts that cluster: a voter that cannot write does not vote.  A
  * process with one cluster then returns from loop_run(); a witness with several goes on with the others and tries the

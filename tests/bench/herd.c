@@ -240,7 +240,7 @@ static void take_local(struct host *h)
 static void turn(struct host *h)
 {
     instant now = clock_now();
-    if (instant_due_any(now, h->wake))
+    if (!instant_is_never(h->sampled) && instant_due_any(now, h->wake)) /* a new goal is due at once */
         note(&lateness, span_to_us(instant_elapsed_most(now, h->wake)));
     drain(h);
     take_local(h);
@@ -389,6 +389,17 @@ static int serving(void)
     return n;
 }
 
+/* Every standby knows that it is in the sync set, and the record is at rest: before that none could take over. */
+static bool all_in_sync(void)
+{
+    for (int i = 1; i < n_hosts; i += DATABASES) {
+        const struct record *r = decided(hosts[i].core);
+        if (r->joint || !sync_set_find(&r->sync[0], hosts[i].core->self))
+            return false;
+    }
+    return true;
+}
+
 static void lose_site(void)
 {
     for (int i = 0; i < n_hosts; i += DATABASES) {
@@ -428,6 +439,9 @@ int main(int argc, char **argv)
     instant served = clock_now();
     fprintf(stderr, "herd: %d of %d serve after %lld ms\n", serving(), clusters, (long long)ms);
     for (instant end = instant_add(served, span_ms(1000 * settle)); !instant_due_any(clock_now(), end);)
+        wait_turn();
+    for (instant end = instant_add(clock_now(), span_ms(60000));
+         lose && !all_in_sync() && !instant_due_any(clock_now(), end);)
         wait_turn();
     fprintf(stderr, "herd: counting\n");
     counting = true;

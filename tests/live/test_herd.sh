@@ -27,7 +27,7 @@ view_of() { "$LIVE_BIN/pgmesh" members --timeout 2 --output json --control "$wor
 answers() { view_of "$1" | jq -e '.members | length == 3' >/dev/null; }
 must 'the witness has started' await 60 answers "$clusters"
 mkfifo "$work/c1/wit1/state/store.tmp" # to open it is to wait for a reader
-on_host lux "$LIVE_BIN/bench/herd" "$work" "$clusters" 600 1 lose </dev/null >"$work/log/lose.txt" 2>&1 &
+on_host lux "$LIVE_BIN/bench/herd" "$work" "$clusters" 600 2 lose </dev/null >"$work/log/lose.txt" 2>&1 &
 WRITER_PIDS+=($!)
 disown
 took_over() { # in every other cluster but the first
