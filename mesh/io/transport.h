@@ -5,8 +5,8 @@
  * once in 3/5 of `silence`: the echo by which the sender knows that this very link works, end to end, and not merely that
  * the peer's kernel or ZeroMQ's I/O thread acknowledges (facts: ZMTP heartbeats go on while the program hangs).
  *
- * Echoes would be nearly half of all messages, so between members that speak to each other anyway a *mark* behind each frame takes their
- * place: one byte, which says whether a frame of the other one has come since our last (transport_link.h).  While the peer says so, our frames
+ * Echoes would be nearly half of all messages, so between members that speak to each other anyway a *mark* behind a frame takes their
+ * place: one byte, which says that a frame of the other one has come since our last (transport_link.h).  While the peer says so, our frames
  * ask for no echo; the first one without that word asks again.  Marks go only to peers whose echoes say that they read them.
  *
  *   link states       arrow taken in

@@ -19,9 +19,8 @@
 /* The byte that may follow a frame as a second part of its message (transport.h). */
 enum {
     MARK_NONE = 0,
-    MARK_PRESENT = 1,
-    MARK_HEARD = 2, /* since our last frame to you, one of yours has come over your own connection */
-    MARK_QUIET = 4, /* this one needs no echo */
+    MARK_HEARD = 1, /* since our last frame to you, one of yours has come over your own connection */
+    MARK_QUIET = 2, /* this one needs no echo */
 };
 /* The byte of an echo.  Programs that refuse a second part send 0. */
 enum { ECHO_READS_MARKS = 1 };

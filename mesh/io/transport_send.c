@@ -42,16 +42,14 @@ static bool send_back(struct transport *t, const struct peer *p, const uint8_t *
            zmq_send(t->router, bytes, n, ZMQ_DONTWAIT) >= 0;
 }
 
-/* For the next frame to that peer.  One that has just connected may be an older program by now, which its echoes will tell.  Its word that
+/* For the next frame to that peer.  One that is silent or has just connected may be an older program by now, and gets none.  Its word that
  * it hears us stands for an echo only where we have a single way to it. */
 static uint8_t take_mark(const struct transport *t, struct peer *p, instant now)
 {
+    bool heard = p->came && instant_elapsed_least(now, p->connected).ns > PLAIN_SILENCES * t->identity.silence.ns;
     bool quiet = p->hears_us && p->known.n == 1 && !p->links[0].old && !t->renewal.active;
-    uint8_t mark = MARK_PRESENT | (p->came ? MARK_HEARD : 0) | (quiet ? MARK_QUIET : 0);
     p->came = p->hears_us = false;
-    bool settled = !instant_is_never(p->connected) &&
-                   instant_elapsed_least(now, p->connected).ns > PLAIN_SILENCES * t->identity.silence.ns;
-    return settled ? mark : MARK_NONE;
+    return !heard ? MARK_NONE : quiet ? MARK_HEARD | MARK_QUIET : MARK_HEARD;
 }
 
 static bool send_on(struct transport *t, struct link *l, const uint8_t *bytes, size_t n, uint8_t mark,

@@ -111,8 +111,7 @@ static uint8_t send_quietly(struct paced *p, int64_t ms)
     size_t size = sizeof more;
     while (zmq_recv(p->peer, part, sizeof part, ZMQ_DONTWAIT) >= 0) {
     }
-    ck_assert(
-        link_send(&p->link, &p->identity, (const uint8_t *)"x", 1, MARK_PRESENT | MARK_QUIET, at_ms(ms)));
+    ck_assert(link_send(&p->link, &p->identity, (const uint8_t *)"x", 1, MARK_HEARD | MARK_QUIET, at_ms(ms)));
     ck_assert_int_eq(zmq_recv(p->peer, part, sizeof part, 0), 1);
     ck_assert_int_eq(zmq_getsockopt(p->peer, ZMQ_RCVMORE, &more, &size), 0);
     if (more)
@@ -132,11 +131,11 @@ START_TEST(marks_go_only_to_a_peer_that_reads_them)
     paced_open(&p);
     ck_assert_uint_eq(send_quietly(&p, 1000), MARK_NONE);
     echo_with(&p, ECHO_READS_MARKS, 1150);
-    ck_assert_uint_eq(send_quietly(&p, 2000), MARK_PRESENT | MARK_QUIET);
+    ck_assert_uint_eq(send_quietly(&p, 2000), MARK_HEARD | MARK_QUIET);
     ck_assert(paced_up(&p, 3000)); /* no echo is missing */
     ck_assert(paced_send(&p, 3000));
-    ck_assert_uint_eq(send_quietly(&p, 3050), MARK_PRESENT); /* one is */
-    echo_with(&p, 0, 3150);                                  /* it was put back to an older version */
+    ck_assert_uint_eq(send_quietly(&p, 3050), MARK_HEARD); /* one is */
+    echo_with(&p, 0, 3150);                                /* it was put back to an older version */
     ck_assert_uint_eq(send_quietly(&p, 4000), MARK_NONE);
     paced_close(&p);
 }
