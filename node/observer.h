@@ -1,7 +1,7 @@
 /* observer.h: an application host's view: asks every database as an application would, and keeps the applications'
  * connection strings (route_file.h).
  *
- * A thread asks the primary ten times a second, and each of the other databases every ten seconds.  The question is a query
+ * A thread asks the primary five times a second, and each of the other databases every ten seconds.  The question is a query
  * that returns a number drawn for it, and pg_is_in_recovery().  The sample says when the primary of the routed term last
  * answered.  The primary of a new term counts as answering once a write of ours was committed there.  A PgBouncer, if one is
  * configured, is pointed at the primary as well (route_pgbouncer.h). */

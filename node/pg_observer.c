@@ -54,9 +54,12 @@ static enum pg_observer_answer ask(PGconn *c, const struct pg_observer_question 
 
 enum pg_observer_answer pg_observer_ask(void **conn, const struct pg_observer_question *q)
 {
-    if (!*conn)
-        *conn = dial(q, "postgres");
     enum pg_observer_answer answer = *conn ? ask(*conn, q) : PG_OBSERVER_SILENT;
+    if (PQstatus(*conn) != CONNECTION_OK) { /* none yet, or one that has ended since the last question */
+        pg_observer_hang_up(conn);
+        *conn = dial(q, "postgres");
+        answer = *conn ? ask(*conn, q) : PG_OBSERVER_SILENT;
+    }
     if (answer == PG_OBSERVER_SILENT)
         pg_observer_hang_up(conn);
     return answer;
