@@ -6,10 +6,11 @@ def percentile($p): if length * (100 - $p) / 100 >= 1 then rank($p) | round else
 def runs: [.[] | select(.fault)];
 def systems: ["pgmesh", "pgmesh-busy", "pgmesh-full", "pgmesh-held", "pgmesh-beside", "pgmesh-hanging", "patroni-fastest", "patroni"];
 def system_name: {"pgmesh-busy": "pgmesh, busy", "pgmesh-full": "pgmesh, full speed", "pgmesh-held": "pgmesh, held up",
-                 "pgmesh-beside": "pgmesh, a standby more", "pgmesh-hanging": "pgmesh, that one hangs", "patroni-fastest": "Patroni, fastest", patroni: "Patroni, default"}[.] // .;
-def faults: ["host_cut", "host_crash", "site_loss", "postmaster_kill", "agent_kill", "switchover", "host_stop"];
+                 "pgmesh-beside": "pgmesh, a standby more", "pgmesh-hanging": "pgmesh, that one hangs",
+                 "pgmesh-released": "pgmesh at commit 42651bc", "pgmesh-sham": "pgmesh, nothing halted", "patroni-fastest": "Patroni, fastest", patroni: "Patroni, default"}[.] // .;
+def faults: ["host_cut", "host_crash", "site_loss", "postmaster_kill", "postgres_halt", "postgres_mute", "agent_kill", "switchover", "host_stop"];
 def fault_name: {host_cut: "cable pulled", host_crash: "host crashes", site_loss: "site cut off", postmaster_kill: "PostgreSQL killed",
-                 agent_kill: "agent killed", switchover: "switchover", host_stop: "host shut down"}[.] // .;
+                 postgres_halt: "PostgreSQL halted", postgres_mute: "PostgreSQL silent", agent_kill: "agent killed", switchover: "switchover", host_stop: "host shut down"}[.] // .;
 def durabilities: ["sync", "strict", "async"];
 def steps: ["detect_ms", "seal_ms", "decide_ms", "promote_ms", "route_ms"];
 def order: (.fault as $f | faults | index($f)) as $fault | (.system as $s | systems | index($s)) as $system
@@ -50,21 +51,16 @@ def footprints: (["role", "system", "n", "PSS MiB", "RSS MiB", "CPU %", "kB/s"] 
        [.[0].role, (.[0].system | system_name), length, (most(.pss_kb) | tenths(1024)), (most(.rss_kb) | tenths(1024)),
         (most(.cpu_percent) | if . == null then "–" else . * 100 | round / 100 end), (most(.bytes_per_s) | tenths(1000))] | @tsv);
 
-# Each run without stands between two with: what is told is its ratio to their mean. The median of n such ratios lies, 19 times
-# in 20, between those of rank n/2 -+ sqrt(n) (the sign test's interval).
-def ratios: . as $runs | [range(length) as $i | select($i > 0 and $runs[$i].price == "without" and $runs[$i - 1].price == "with" and $runs[$i + 1].price? == "with")
-    | {tps: (($runs[$i - 1].tps + $runs[$i + 1].tps) / 2 / $runs[$i].tps),
-       cpu: (($runs[$i - 1].host_cpu_us_per_transaction + $runs[$i + 1].host_cpu_us_per_transaction) / 2 / $runs[$i].host_cpu_us_per_transaction)}];
+# The median of n ratios lies, 19 times in 20, between those of rank n/2 -+ sqrt(n) (the sign test's interval).
 def signed: . * 1000 | round / 10 | if . > 0 then "+\(.) %" elif . == 0 then "0 %" else "\(.) %" end;
 def median_and_interval: sort as $s | length as $n | ($n / 2 - ($n | sqrt) | floor | if . < 0 then 0 else . end) as $skip
     | "\(rank(50) - 1 | signed) (\($s[$skip] - 1 | signed) to \($s[$n - 1 - $skip] - 1 | signed))";
 def price: [.[] | select(.price)] | if length == 0 then empty else
-    (["durability, processors", "n", "tps with", "tps without", "µs of the host with", "without", "throughput", "processor time"] | @tsv),
-    (group_by([.pinned, .durability])[] | . as $all | ratios as $ratios
-     | def of($with; f): [$all[] | select(.price == $with) | f] | rank(50) | round;
-       [(.[0] | .durability + if .pinned then ", the primary's host on one" else ", all hosts on all" end), ($ratios | length), of("with"; .tps), of("without"; .tps),
-        of("with"; .host_cpu_us_per_transaction), of("without"; .host_cpu_us_per_transaction),
-        ($ratios | map(.tps) | median_and_interval), ($ratios | map(.cpu) | median_and_interval)] | @tsv)
+    (["system, durability", "n", "tps with", "tps without", "throughput", "ms a second, all hosts", "the primary's"] | @tsv),
+    (group_by([.system, .durability])[] | [.[] | select(.price == "throughput")] as $runs | [.[] | select(.price == "processor time")] as $times
+     | def median(f): map(f) | if . == [] then "–" else rank(50) | round end;
+       [(.[0] | (.system | system_name) + ", " + .durability), ($runs | length), ($runs | median(.tps_with)), ($runs | median(.tps_without)),
+        ($runs | map(.tps_with / .tps_without) | median_and_interval), ($times | median(.all_ms_per_s)), ($times | median(.primary_ms_per_s))] | @tsv)
     end;
 
 # The time of a commit on one site and on two, by what lies between them.

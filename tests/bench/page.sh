@@ -96,10 +96,10 @@ MD
         query price | markdown 1
         cat <<'MD'
 
-pgbench (`-N`, prepared, files in memory) against the primary, in turn with pgmesh and with the same three servers alone, under the same
-configuration; medians of the runs, and of the ratio of each run without pgmesh to its two neighbours with it, with the interval in which that median lies 19
-times in 20. *On one*: the primary's host has one processor of the machine for itself, pgbench and all other hosts share the rest.
-*Processor time*: of the primary's host, PostgreSQL's included, for a transaction.
+pgbench (`-N`, prepared, files in memory) against the primary, n runs of 10 s. Within each run all processes of pgmesh, on all six hosts, are halted about
+once a second for 0.25 s: *without* is the throughput then, *with* that between two halts. Medians of the runs and of their ratios, with the interval in
+which that median lies 19 times in 20. *Nothing halted* shows the error of the method. *ms a second*: processor time of pgmesh's processes, of their sessions in
+PostgreSQL and of making those, while pgbench runs.
 
 MD
     fi
@@ -128,7 +128,7 @@ or in pieces, each of which adds its lines to a file of the folder that the page
 
     BENCH_N=10 BENCH_FAULTS='host_cut switchover' BENCH_OUT=results/pgmesh.jsonl tests/bench/pgmesh.sh
     BENCH_N=3 BENCH_PEER=fastest BENCH_OUT=results/patroni.jsonl tests/bench/patroni.sh
-    BENCH_ROUNDS=3 BENCH_PINNED=1 PGMESH_LIVE_TMP=/dev/shm BENCH_OUT=results/price.jsonl tests/bench/price.sh
+    BENCH_ROUNDS=6 PGMESH_LIVE_TMP=/dev/shm BENCH_OUT=results/price.jsonl tests/bench/price.sh
     tests/bench/page.sh results docs/benchmarks
 MD
 } >"$to/README.md"

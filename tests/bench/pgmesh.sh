@@ -3,6 +3,7 @@
 #
 #     BENCH_N=30            runs of each fault
 #     BENCH_FAULTS='...'    which: host_cut host_crash postmaster_kill agent_kill switchover host_stop site_loss;
+#                           postgres_halt: all processes of the primary's PostgreSQL are halted; postgres_mute: all but one;
 #                           host_pause_MS: the primary's host stands still for 200, 300, 500, 700 or 1000 ms
 #     BENCH_IDLE=60         seconds of rest for the footprint; 0: none
 #     BENCH_DURABILITY=sync
@@ -26,6 +27,15 @@ harm_host_crash() { crash_now "$was"; }
 mend_host_crash() { await 10 is_dead "$was" && start "$was"; }
 harm_postmaster_kill() { kill -KILL "$postmaster"; }
 mend_postmaster_kill() { :; }
+harm_postgres_halt() { halt_postgres "$was"; }
+mend_postgres_halt() { :; }
+# The checkpointer goes on, so nothing shows that no answer can come.
+harm_postgres_mute() {
+    local others
+    mapfile -t others < <(pgrep -aP "$postmaster" | awk '!/checkpointer/ { print $1 }')
+    kill -STOP "$postmaster" "${others[@]}"
+}
+mend_postgres_mute() { :; }
 harm_agent_kill() { kill -KILL "$agent" && await 10 has_other_agent "$was" "$agent"; }
 mend_agent_kill() { :; }
 harm_switchover() { pgmesh_as app switchover --to "$target" >"$work/log/switchover.txt" 2>&1; }
@@ -78,7 +88,7 @@ must 'the servers have something to do' work_prepare
 [ "$idle" -eq 0 ] || footprint
 writer_start
 # shellcheck disable=SC2086 # words on purpose
-all_runs ${BENCH_FAULTS:-host_cut host_crash postmaster_kill agent_kill switchover host_stop site_loss} || :
+all_runs ${BENCH_FAULTS:-host_cut host_crash postmaster_kill postgres_halt postgres_mute agent_kill switchover host_stop site_loss} || :
 work_stop
 if [ "$durability" = async ]; then prove --allow-loss; else prove; fi
 record_proof "$failed"

@@ -1,113 +1,129 @@
 #!/usr/bin/env bash
-# What running pgmesh costs in throughput: pgbench against the same three servers, in turn with their agents and without.
+# What running pgmesh costs in throughput: pgbench while all of pgmesh's processes run, and while they are halted.
 #
-#     BENCH_ROUNDS=5        runs without, each between two with
-#     BENCH_SECONDS=20      seconds of each
+#     BENCH_ROUNDS=30       runs of pgbench with halts
+#     BENCH_SECONDS=10      seconds of each
 #     BENCH_CLIENTS=4       clients of pgbench
 #     BENCH_SCALE=10        of its tables
-#     BENCH_PINNED=0        1: the primary's host has processor 0 for itself, all other hosts and pgbench share the rest
+#     BENCH_SHAM=0          1: nothing is really halted, so the result is the error of the method
 #     BENCH_SET=OPTION=VALUE, BENCH_NAME=pgmesh   an option of node.conf that is tried, and what the series is called then
 #     BENCH_OUT=FILE        where a line of JSON for each run is added
 #
-# "Without" are the same data directories under the very configuration that pgmesh had given them, synchronous standbys
-# and all; only agents, guards, witnesses and the observer are gone.
+# On a virtual machine two runs of pgbench differ by more than pgmesh costs. So both sides are taken within one run: about once a second all
+# agents, guards and witnesses are halted for less than a lease has left. The moment after a halt counts for neither side: the members then make up
+# for what they have missed, and all speak at once. Every fifth run is followed by one without halts, in which processor time is counted.
 #
-# Six members on one machine cost it what six hosts would each pay a part of. Pinned, the primary's host is weighed alone:
-# the figure is that of a host with one processor that is never idle. A slow disk hides it and a capricious one drowns it:
-# PGMESH_LIVE_TMP=/dev/shm keeps the files in memory.
+# Six members on one machine cost it what six hosts would each pay a part of. A slow disk hides the price: PGMESH_LIVE_TMP=/dev/shm keeps the files
+# in memory.
 . "$(dirname "$0")/../live/lib.sh"
 live_begin price
 . "$(dirname "$0")/common.sh"
-pinned=${BENCH_PINNED:-0}
-sync_state=quorum
-[ "$durability" != async ] || sync_state=async
-last_cpu=$(($(getconf _NPROCESSORS_ONLN) - 1))
+seconds=${BENCH_SECONDS:-10} system=${BENCH_NAME:-pgmesh}
+[ "${BENCH_SHAM:-0}" = 0 ] || system=$system-sham
+HALT_S=0.25
+SETTLE_S=0.25
+COUNTED_S=12 # the slowest of the agent's questions comes once in that time
+hz=$(getconf CLK_TCK)
 
-serving() { primary; }
-log_tail() { tail -n 5 "$work/log/$1"; }
-
-by_hand() { # name: its server under the configuration that pgmesh left
-    on_host "$1" setpriv --reuid=postgres --regid=postgres --init-groups sh -c 'cd / && exec "$@"' sh \
-        "$PG_BIN/postgres" -D "$work/$1/data" -c "config_file=$work/$1/as_it_was.conf" </dev/null >>"$work/log/$1-by-hand.log" 2>&1 &
-    PID[$1]=$!
-    disown
-}
-both_stream() { [ "$(sql "$was" "SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming' AND sync_state = '$sync_state'" 2>/dev/null)" = 2 ]; }
-
-# What a process starts later stays where it is itself.
-pin() {
-    local name pid cpus
-    [ "$pinned" = 1 ] || return 0
-    for name in "${MEMBERS[@]}"; do
-        cpus=1-$last_cpu
-        [ "$name" != "$was" ] || cpus=0
-        for pid in $(pids_of "$name"); do taskset -acp "$cpus" "$pid" >/dev/null 2>&1 || :; done # one may just have ended
-    done
-}
-
-# Standbys go first, so that nobody takes over.
-agents_away() {
-    local name
-    for name in db1 db2 db3; do cp -p "$work/$name/data/pgmesh.conf" "$work/$name/as_it_was.conf"; done
-    for name in app db1 db2 db3; do [ "$name" = "$was" ] || stop "$name" || return 1; done
-    stop "$was" wit1 wit2 || return 1
-    for name in db1 db2 db3; do by_hand "$name"; done
-    await 30 both_stream
-}
-agents_back() {
-    local name
-    for name in db1 db2 db3; do
-        kill -INT "${PID[$name]}"
-        await 30 is_dead "$name" || return 1
-        unset "PID[$name]"
-    done
-    start_all
-    await 60 settled 2 && [ "$(primary)" = "$was" ]
-}
-
-# Processor time of the primary's host; 0 where there is no cgroup v2 to ask.
-host_cpu_us() { awk '$1 == "usage_usec" { n = $2 } END { print n + 0 }' "${cgroup:-/}/$was/cpu.stat" 2>/dev/null || echo 0; }
-
-# Processor time so far of all our own processes, on all hosts; PostgreSQL's sessions for them are not among them.
-ours_ns() {
+ours_on() { # member...: pgmesh's own processes
     local name pid
-    for name in "${MEMBERS[@]}"; do
+    for name; do
         for pid in $(pids_of "$name"); do
-            case $(readlink "/proc/$pid/exe" 2>/dev/null) in */pgmesh-*) cat "/proc/$pid"/task/*/schedstat 2>/dev/null || : ;; esac
+            case $(readlink "/proc/$pid/exe" 2>/dev/null) in */pgmesh-*) echo "$pid" ;; esac
         done
-    done | awk '{ n += $1 } END { printf "%.0f", n }'
+    done
+}
+run_pgbench() { # options
+    in_net app "$PG_BIN/pgbench" -h "${ADDRESS[$was]}" -U app -M prepared -N -n -c "${BENCH_CLIENTS:-4}" -j 2 "$@" app >"$work/log/pgbench.txt" 2>&1 ||
+        { tail -n 5 "$work/log/pgbench.txt"; return 1; }
 }
 
-measure() { # with or without
-    local tps latency cpu_us all ours
-    all=0-$last_cpu
-    [ "$pinned" = 0 ] || all=1-$last_cpu
-    pin
-    sql "$was" 'CHECKPOINT'
-    cpu_us=$(host_cpu_us) ours=$(ours_ns)
-    in_net app taskset -c "$all" "$PG_BIN/pgbench" -h "${ADDRESS[$was]}" -U app -M prepared -N -n -c "${BENCH_CLIENTS:-4}" -j 2 -T "${BENCH_SECONDS:-20}" app \
-        >"$work/log/pgbench.txt" 2>&1 || { log_tail pgbench.txt; return 1; }
-    cpu_us=$(($(host_cpu_us) - cpu_us)) ours=$(($(ours_ns) - ours))
-    tps=$(sed -n 's/^tps = \([0-9.]*\).*/\1/p' "$work/log/pgbench.txt")
-    latency=$(sed -n 's/^latency average = \([0-9.]*\).*/\1/p' "$work/log/pgbench.txt")
-    jq -cn --arg with "$1" --argjson round "$round" --argjson tps "$tps" --argjson latency "$latency" --arg durability "$durability" \
-        --argjson pinned "$pinned" --argjson cpu "$cpu_us" --argjson ours "$ours" --argjson s "${BENCH_SECONDS:-20}" \
-        --arg system "${BENCH_NAME:-pgmesh}" \
-        '{$system, price: $with, $round, $durability, pinned: ($pinned == 1), $tps, latency_ms: $latency,
-          host_cpu_us_per_transaction: ($cpu / $s / $tps * 10 | round / 10), members_ms_per_s: ($ours / $s / 100000 | round / 10)}' >>"$out"
+# A line for each halt: its beginning and its end, and the same of the calm time after it, in microseconds of the wall clock. No program is started
+# meanwhile, for that would take processor time on one side only.
+halt_in_turns() { # pid...
+    local until from to calm nap stop=STOP
+    [ "${BENCH_SHAM:-0}" = 0 ] || stop=CONT
+    exec {nap}<> <(:)
+    chrt -r -p 2 "$BASHPID" 2>/dev/null || :
+    read -rt 1 -u "$nap" || : # pgbench connects
+    until=$((${EPOCHREALTIME/./} + (seconds - 2) * 1000000))
+    while [ "${EPOCHREALTIME/./}" -lt "$until" ]; do
+        kill "-$stop" "$@"
+        from=${EPOCHREALTIME/./}
+        read -rt "$HALT_S" -u "$nap" || :
+        to=${EPOCHREALTIME/./}
+        kill -CONT "$@"
+        read -rt "$SETTLE_S" -u "$nap" || :
+        calm=${EPOCHREALTIME/./}
+        read -rt "0.$((400 + RANDOM % 400))" -u "$nap" || : # out of step with all timers
+        echo "$from $to $calm ${EPOCHREALTIME/./}"
+    done
 }
 
-[ "$pinned" = 0 ] || [ "$last_cpu" -gt 0 ] || { not_ok 'BENCH_PINNED needs a second processor'; exit 1; }
+measure_throughput() {
+    local ours halter
+    mapfile -t ours < <(ours_on "${MEMBERS[@]}")
+    sql "$was" CHECKPOINT
+    rm -f "$work"/transactions.*
+    halt_in_turns "${ours[@]}" >"$work/halts" &
+    halter=$!
+    run_pgbench -T $((seconds + 1)) --log --log-prefix "$work/transactions" || return 1
+    wait "$halter" || return 1
+    awk 'NR == FNR { n++; from[n] = $1; to[n] = $2; calm[n] = $3; end[n] = $4; halted_us += $2 - $1; running_us += $4 - $3; next }
+         { at = $5 * 1000000 + $6
+           for (i = 1; i <= n; i++) { halted += at >= from[i] && at < to[i]; running += at >= calm[i] && at < end[i] } }
+         END { printf "{\"tps_with\":%.1f,\"tps_without\":%.1f}\n", running * 1e6 / running_us, halted * 1e6 / halted_us }' "$work/halts" "$work"/transactions.* |
+        jq -c --arg system "$system" --arg durability "$durability" --argjson round "$round" '{$system, price: "throughput", $round, $durability} + .' >>"$out"
+}
+
+# Processor time so far in nanoseconds, on all hosts and on the primary's: of pgmesh's processes, of their sessions in PostgreSQL, and of the
+# postmasters with all their children that have ended.
+declare -A COUNTED=() POSTMASTER=()
+spent_ns() {
+    local name pid file ns stat all=0 here
+    for name in "${MEMBERS[@]}"; do
+        here=0
+        for pid in ${COUNTED[$name]}; do
+            for file in "/proc/$pid"/task/*/schedstat; do ! read -r ns _ 2>/dev/null <"$file" || here=$((here + ns)); done
+        done
+        if [ -n "${POSTMASTER[$name]:-}" ]; then
+            read -ra stat <"/proc/${POSTMASTER[$name]}/stat"
+            here=$((here + (stat[13] + stat[14] + stat[15] + stat[16]) * 1000000000 / hz))
+        fi
+        all=$((all + here))
+        [ "$name" != "$was" ] || local of_primary=$here
+    done
+    echo "$all $of_primary ${EPOCHREALTIME/./}"
+}
+clients_are_in() { [ "$(sql "$was" "SELECT count(*) FROM pg_stat_activity WHERE usename = 'app'")" = "${BENCH_CLIENTS:-4}" ]; }
+measure_processor_time() {
+    local name bench from to
+    for name in "${MEMBERS[@]}"; do COUNTED[$name]=$(ours_on "$name"); done
+    for name in $(databases); do
+        POSTMASTER[$name]=$(postmaster_of "$name")
+        COUNTED[$name]+=" $(sql "$name" "SELECT pid FROM pg_stat_activity WHERE backend_type = 'client backend' AND usename <> 'app' AND pid <> pg_backend_pid()")"
+    done
+    run_pgbench -T $((COUNTED_S + 3)) &
+    bench=$!
+    await 10 clients_are_in || return 1
+    read -ra from < <(spent_ns)
+    sleep "$COUNTED_S" # what is measured
+    read -ra to < <(spent_ns)
+    clients_are_in || return 1 # or their time is among that of the postmaster's children
+    wait "$bench" || return 1
+    jq -cn --arg system "$system" --arg durability "$durability" --argjson round "$round" \
+        --argjson all $((to[0] - from[0])) --argjson host $((to[1] - from[1])) --argjson us $((to[2] - from[2])) \
+        '{$system, price: "processor time", $round, $durability, all_ms_per_s: ($all * 10 / $us | round / 10), primary_ms_per_s: ($host * 10 / $us | round / 10)}' >>"$out"
+}
+
 three_databases
 live_cluster --durability "$durability" ${BENCH_SET:+--set "$BENCH_SET"}
 must 'the cluster is whole' await 30 settled 2
-was=$(primary)
-in_net app "$PG_BIN/pgbench" -h "${ADDRESS[$was]}" -U app -i -q -s "${BENCH_SCALE:-10}" app >"$work/log/pgbench-init.txt" 2>&1 || { log_tail pgbench-init.txt; exit 1; }
-round=0
-must 'first, with pgmesh' measure with
-for round in $(seq "${BENCH_ROUNDS:-5}"); do
-    must "round $round: its servers run without it" agents_away
-    must "round $round, without" measure without
-    must "round $round: it takes them back" agents_back
-    must "round $round, with pgmesh" measure with
+was=$(primary) before=$(term)
+must 'pgbench makes its tables' logged pgbench-init.txt in_net app "$PG_BIN/pgbench" -h "${ADDRESS[$was]}" -U app -i -q -s "${BENCH_SCALE:-10}" app
+sql "$was" 'ALTER TABLE pgbench_accounts SET (autovacuum_enabled = off); ALTER TABLE pgbench_history SET (autovacuum_enabled = off)' app # it would count as ours
+for round in $(seq "${BENCH_ROUNDS:-30}"); do
+    must "round $round: throughput" measure_throughput
+    [ $((round % 5)) != 0 ] || [ "${BENCH_SHAM:-0}" != 0 ] || must "round $round: processor time" measure_processor_time
 done
+expect 'the halts have not moved the primary' [ "$(term)" = "$before" ]

@@ -10,7 +10,7 @@
 #     BENCH_BETWEEN='1 10 50'           milliseconds between two sites, for the time of a commit on one and on two; '' for none
 #     BENCH_PEERS='fastest default'     '' for none
 #     BENCH_PEER_N=5                    runs of each fault for a peer (a cut host costs it half a minute)
-#     BENCH_ROUNDS=5                    pairs of pgbench runs for the price; 0: none
+#     BENCH_ROUNDS=30                   runs of pgbench for the price; 0: none
 #     BENCH_DIR=build/bench             results.jsonl, summary.txt, README.md and pictures; the page is made of all *.jsonl there
 #     BENCH_LOSSES=5                    losses of the site of the primary in each layout (layouts.sh), and restarts of all databases
 #                                       (daily.sh, with an upgrade to a newer major version); 0: none
@@ -52,7 +52,7 @@ for peer in ${BENCH_PEERS-fastest default}; do
     # Its arrangement is another one.
     [ -n "${BENCH_FAULTS-}" ] || BENCH_PEER=$peer BENCH_N=${BENCH_PEER_N:-5} BENCH_IDLE=0 BENCH_FAULTS=site_loss tests/bench/patroni.sh || failed=1
 done
-[ "${BENCH_ROUNDS:-5}" = 0 ] || tests/bench/price.sh || failed=1
+[ "${BENCH_ROUNDS:-30}" = 0 ] || for sham in 0 1; do BENCH_SHAM=$sham tests/bench/price.sh || failed=1; done
 
 echo
 tests/bench/page.sh "$dir"
