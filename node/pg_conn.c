@@ -182,7 +182,7 @@ PGconn *pg_conn_begin(struct hand *h, enum pg_conn_kind kind, const struct hand_
     return start(h, kind, to, "postgres");
 }
 
-/* An answer is late: can it come at all? */
+/* An answer is late: can it come at all?  The core learns by samples alone how long the silence has lasted, and no answer brings one now. */
 static void look_for_halt(struct hand *h)
 {
     hand_edit(h);
@@ -194,7 +194,7 @@ static void look_for_halt(struct hand *h)
     hand_edit(h);
     bool before = h->sample.halted;
     h->sample.halted = pg_halt_note(&h->halt, halted && h->sample.phase == PG_PRIMARY);
-    if (h->sample.halted != before)
+    if (h->sample.halted != before || !h->writer_ok)
         hand_post(h);
     else
         pthread_mutex_unlock(&h->lock);
