@@ -1,4 +1,4 @@
-/* diag.c: see diag.h.  One question for IPv4 and one for IPv6, whatever the number of places: the kernel leaves out what goes to other
+/* diag.c: see diag.h.  One question, whatever the number of places: the kernel leaves out what goes to other
  * ports, and we what goes to other addresses. */
 #define _GNU_SOURCE
 #include "node/hosts/diag.h"
@@ -6,7 +6,6 @@
 #include <errno.h>
 #include <linux/inet_diag.h>
 #include <linux/netlink.h>
-#include <linux/sock_diag.h>
 #include <linux/tcp.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -20,21 +19,21 @@ struct filter {
 };
 struct question {
     struct nlmsghdr head;
-    struct inet_diag_req_v2 request;
+    struct inet_diag_req request;
     struct nlattr about;
     struct filter filter;
 };
 
-static void fill(struct question *q, uint8_t family, uint16_t from, uint16_t to)
+/* The kernel walks its whole table of connections for each question, which is most of what a host costs.  The older form of the question gets
+ * IPv4 and IPv6 by one walk (net/ipv4/inet_diag.c, inet_diag_dump_compat). */
+static void fill(struct question *q, uint16_t from, uint16_t to)
 {
     const uint8_t step = 2 * sizeof(struct inet_diag_bc_op);
     *q = (struct question){
         .head = {.nlmsg_len = sizeof *q,
-                 .nlmsg_type = SOCK_DIAG_BY_FAMILY,
+                 .nlmsg_type = TCPDIAG_GETSOCK,
                  .nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP},
-        .request = {.sdiag_family = family,
-                    .sdiag_protocol = IPPROTO_TCP,
-                    .idiag_ext = 1 << (INET_DIAG_INFO - 1),
+        .request = {.idiag_ext = 1 << (INET_DIAG_INFO - 1),
                     .idiag_states = 1 << STATE_ESTABLISHED | 1 << STATE_SYN_SENT},
         .about = {.nla_len = sizeof q->about + sizeof q->filter, .nla_type = INET_DIAG_REQ_BYTECODE},
         /* `no` leads four bytes past the end: not wanted */
@@ -108,7 +107,7 @@ static bool read_answer(int fd, struct diag_place *places, int n)
         for (const struct nlmsghdr *h = (const void *)answer; NLMSG_OK(h, left); h = NLMSG_NEXT(h, left)) {
             if (h->nlmsg_type == NLMSG_DONE)
                 return true;
-            if (h->nlmsg_type != SOCK_DIAG_BY_FAMILY)
+            if (h->nlmsg_type != TCPDIAG_GETSOCK)
                 return false;
             take(places, n, h);
         }
@@ -128,11 +127,9 @@ bool diag_look(struct diag_place *places, int n)
     if (n == 0)
         return true;
     int fd = socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
-    bool good = fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &wait, sizeof wait) == 0;
-    for (int six = 0; good && six < 2; six++) {
-        fill(&q, six ? AF_INET6 : AF_INET, from, to);
-        good = send(fd, &q, sizeof q, 0) == (ssize_t)sizeof q && read_answer(fd, places, n);
-    }
+    fill(&q, from, to);
+    bool good = fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &wait, sizeof wait) == 0 &&
+                send(fd, &q, sizeof q, 0) == (ssize_t)sizeof q && read_answer(fd, places, n);
     if (fd >= 0)
         close(fd);
     for (int i = 0; !good && i < n; i++)
