@@ -24,7 +24,7 @@ enum {
     PUSHES_PER_TURN = 64,
     READY_PER_TURN = 64,
     DRIVE_MS = 100,
-    GATHER_MS = 10,
+    GATHER_MS = 20,
     SUMS_MS = 1000,    /* between two reports to a member, */
     HOLDING_MS = 100,  /* where all poolers hold, or not any more: it then speaks to all members at once */
     SUMS_LEAST = 5000, /* and at least so often: it forgets what is old */
@@ -470,9 +470,12 @@ static bool open_router(struct serve *s, struct problem *err)
     zsock_set_rcvhwm(r, 16);
     zsock_set_maxmsgsize(r, HOSTS_MESSAGE_MAX);
     zsock_set_handshake_ivl(r, 3000);
-    zsock_set_heartbeat_ivl(r,
-                            10000); /* a host that hangs, or is gone without a word, loses its connection */
-    zsock_set_heartbeat_timeout(r, 20000);
+    /* TCP ends the connection of a host that is gone without a word.  No ZMQ_HEARTBEAT_IVL: ZeroMQ searches the timers of all
+     * connections for each answer. */
+    zsock_set_tcp_keepalive(r, 1);
+    zsock_set_tcp_keepalive_idle(r, 10);
+    zsock_set_tcp_keepalive_intvl(r, 5);
+    zsock_set_tcp_maxrt(r, 20000);
     s->count = crowd_open(r, s->first.relay_listen, s->first.n_relay_listen, s->first.relay_hosts, err);
     return s->count != NULL;
 }

@@ -46,7 +46,7 @@ for ((i = 1; i <= clusters; i++)); do
     for member in db1 db2 wit1; do cp "$work/c$i/$member/state/store" "$work/c$i/$member/first"; done
 done
 
-ticks() { awk '{ print $14 + $15 }' "/proc/$1/stat"; } # pid: hundredths of a second of CPU
+used_us() { awk '{ n += $1 } END { printf "%.0f", n / 1000 }' "/proc/$1"/task/*/schedstat; } # pid: microseconds of CPU
 pss() { awk '/^Pss:/ { print $2 }' "/proc/$1/smaps_rollup"; }
 counting() { grep -q '^herd: counting' "$work/herd.log"; }
 wait_for() { # seconds, command...
@@ -103,9 +103,9 @@ wait_for 120 counting
 "$build/bench/links" "$work/hosts/c1/door.key" 0 "$hosts" "$((seconds - 2))" >"$work/links.json" 2>"$work/links.log" &
 links=$!
 sleep "$((seconds / 3 - 6))"
-before=$(ticks "$relay")
+before=$(used_us "$relay")
 sleep 5
-used=$(($(ticks "$relay") - before)) memory=$(pss "$relay")
+used=$(($(used_us "$relay") - before)) memory=$(pss "$relay")
 kill -KILL "$relay"
 wait "$relay" 2>/dev/null || :
 start_relay
@@ -115,7 +115,7 @@ sleep 5
 kill -CONT "$relay"
 wait "$links" || { cat "$work/links.log" >&2; exit 1; }
 links=
-jq -c --argjson cpu "$used" --argjson pss "$memory" '{what: "relay at rest", cpu_percent: ($cpu / 5), pss_kb: $pss} + .' "$work/links.json" >"$work/relay.json"
+jq -c --argjson cpu "$used" --argjson pss "$memory" '{what: "relay at rest", cpu_percent: ($cpu / 5000 | round / 10), pss_kb: $pss} + .' "$work/links.json" >"$work/relay.json"
 
 # ---- one host of many clusters; its connections count with the headers of IP and TCP ---------------------------------------------
 
@@ -128,10 +128,10 @@ host=$!
 all_known() { [ "$(find "$work/hosts" -path '*/state/followed' | wc -l)" = "$followed" ]; }
 wait_for 60 all_known
 sleep 5
-before=$(ticks "$host") bytes=$(traffic)
+before=$(used_us "$host") bytes=$(traffic)
 sleep 20
-jq -nc --argjson cpu "$(($(ticks "$host") - before))" --argjson bytes "$(($(traffic) - bytes))" --argjson pss "$(pss "$host")" --argjson n "$followed" \
-    '{what: "host at rest", clusters: $n, cpu_percent: ($cpu / 20), pss_kb: $pss, bytes_per_second: ($bytes / 20)}' >"$work/host.json"
+jq -nc --argjson cpu "$(($(used_us "$host") - before))" --argjson bytes "$(($(traffic) - bytes))" --argjson pss "$(pss "$host")" --argjson n "$followed" \
+    '{what: "host at rest", clusters: $n, cpu_percent: ($cpu / 2000 | round / 100), pss_kb: $pss, bytes_per_second: ($bytes / 20)}' >"$work/host.json"
 kill "$host"
 wait "$host" || :
 host=

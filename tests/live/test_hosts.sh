@@ -129,6 +129,8 @@ must 'another site takes over' await 30 eval '[[ $(field db2 .primary) = db[23] 
 new=$(field db2 .primary)
 expect 'hosts of other sites follow' await 20 lead_to "$new" "${ALL[@]:10}"
 expect 'those that are cut off keep what they know' lead_to db1 "${ALL[@]:0:10}"
+holds_ams_alone() { [ "$(in_net wit1 ss -Htn state established '( sport = :7410 )' | wc -l)" -le 10 ]; }
+expect 'their places at the other relay become free' await 60 holds_ams_alone
 uncut_site fra
 expect 'and learn what they missed when the site is back' await 30 lead_to "$new" "${ALL[@]}"
 must 'all stand again' await 60 settled 2
