@@ -14,7 +14,6 @@
 #include "node/hosts/served.h"
 
 #include <errno.h>
-#include <poll.h>
 #include <sys/epoll.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -527,14 +526,15 @@ static void work(struct serve *s, struct files *f)
 {
     zpoller_t *poller = zpoller_new(s->router, gate_socket(s->gate), crowd_socket(s->count), &s->epoll,
                                     program_signals(), NULL);
+    zpoller_t *urgent =
+        zpoller_new(gate_socket(s->gate), crowd_socket(s->count), &s->epoll, program_signals(), NULL);
     bool more = false;
     log_event(LOG_LEVEL_INFO, "relay", "application hosts can connect to %s", s->advertised);
     process_notify("READY=1");
     while (!program_ends(check_files, f)) {
-        /* A turn for each PING would cost more than the PINGs: they gather for a moment.  News from a member does not wait. */
-        if (!more)
-            poll(&(struct pollfd){.fd = s->epoll, .events = POLLIN}, 1, GATHER_MS);
-        zpoller_wait(poller, more ? 0 : DRIVE_MS - GATHER_MS);
+        /* A turn for each PING would cost more than the PINGs: they gather for a moment.  News and newcomers do not wait. */
+        if (!more && !zpoller_wait(urgent, GATHER_MS))
+            zpoller_wait(poller, DRIVE_MS - GATHER_MS);
         gate_serve(s->gate);
         crowd_serve(s->count);
         take_members(s);
@@ -545,6 +545,7 @@ static void work(struct serve *s, struct files *f)
         tell_refused(s, now);
         more = push(s) || more;
     }
+    zpoller_destroy(&urgent);
     zpoller_destroy(&poller);
 }
 

@@ -191,12 +191,16 @@ lost() { grep -c "relay_lost.*$net.2" host.log; }
 before=$(lost)
 python3 -c 'import socket, sys
 all = []
-try:
-    while len(all) < 100: all.append(socket.create_connection((sys.argv[1], 7410), timeout=0.3))
-except OSError: pass
-print(len(all), flush=True)
-sys.stdin.read()' "$net.2" < <(await grep -q relay_full relay.log; "$pgmesh" hosts "${socket[@]}" --output json >there.json) >strangers.txt
-verdict 'a relay is full' test "$(cat strangers.txt)" -lt 100
+def connect():
+    try: all.append(socket.create_connection((sys.argv[1], 7410), timeout=0.3))
+    except OSError: return False
+    return True
+for _ in range(100):
+    if not connect(): break
+sys.stdin.readline()
+print("taken" if connect() else "not answered", flush=True)
+sys.stdin.read()' "$net.2" < <(await grep -q relay_full relay.log; echo; await test -s strangers.txt; "$pgmesh" hosts "${socket[@]}" --output json >there.json) >strangers.txt
+verdict 'a relay is full' grep -qx 'not answered' strangers.txt
 out=$(cat there.json)
 holds 'who is there stays' '.hosts | length == 1'
 verdict 'and keeps its connection' [ "$(lost)" = "$before" ]
