@@ -189,6 +189,12 @@ verdict 'it is counted' await counted
 # Strangers open connections until nobody is answered any more.  The host that is there stays.
 lost() { grep -c "relay_lost.*$net.2" host.log; }
 before=$(lost)
+lead_strangers() { # a line when the relay is full; they go when this ends
+    await grep -q relay_full relay.log
+    echo
+    await test -s strangers.txt
+    "$pgmesh" hosts "${socket[@]}" --output json >there.json
+}
 python3 -c 'import socket, sys
 all = []
 def connect():
@@ -199,7 +205,7 @@ for _ in range(100):
     if not connect(): break
 sys.stdin.readline()
 print("taken" if connect() else "not answered", flush=True)
-sys.stdin.read()' "$net.2" < <(await grep -q relay_full relay.log; echo; await test -s strangers.txt; "$pgmesh" hosts "${socket[@]}" --output json >there.json) >strangers.txt
+sys.stdin.read()' "$net.2" < <(lead_strangers) >strangers.txt
 verdict 'a relay is full' grep -qx 'not answered' strangers.txt
 out=$(cat there.json)
 holds 'who is there stays' '.hosts | length == 1'
