@@ -138,7 +138,7 @@ static void ask(struct observer *o, int i, const struct routing *route)
     if (getrandom(&q.nonce, sizeof q.nonce, 0) != sizeof q.nonce)
         return;
     enum pg_observer_answer a = pg_observer_ask(&o->conn[i], &q);
-    if (!primary) { /* the session is kept: a login costs both ends as much as a hundred questions */
+    if (!primary) { /* the session is kept: a login costs both ends far more than a question */
         if (a == PG_OBSERVER_PRIMARY && route->primary != MEMBER_NONE)
             log_event(LOG_LEVEL_WARNING, "second_primary", "%s answers as a primary too", m->name);
     } else if (counts(o, m, a, route->term)) {
