@@ -81,30 +81,37 @@ logged() { # file, command...
     "${@:2}" >"$work/log/$1" 2>&1
 }
 
-# await SECONDS COMMAND...: until it succeeds; false when it did not in time. When the time is over, the machine is asked how
-# slow it is, and gets as much more. Between two questions there is a pause of LIVE_POLL seconds, or of what the question took:
-# many tests that wait must not keep the processors from what they wait for.
+# The pause between two questions: LIVE_POLL seconds at first, then a tenth of the time waited so far up to 0.4 s, and never less
+# than the question took. Many tests that wait must not keep the processors from what they wait for.
 LIVE_POLL=0.05
+pause_polling() { # when the waiting began, when the last question was asked (microseconds)
+    local now=${EPOCHREALTIME/./} pause
+    pause=$(((now - $1) / 10))
+    pause=$((pause > 400000 ? 400000 : pause))
+    pause=$((now - $2 > pause ? now - $2 : pause))
+    printf -v pause '%d.%06d' $((pause / 1000000)) $((pause % 1000000))
+    if [[ $pause < $LIVE_POLL ]]; then sleep "$LIVE_POLL"; else sleep "$pause"; fi
+}
+# await SECONDS COMMAND...: until it succeeds; false when it did not in time. When the time is over, the machine is asked how
+# slow it is, and gets as much more: SECONDS is patience, and proves no bound.
 await() { # its names have a line in front, for the command sees them
-    local _began=$SECONDS _limit=$(($1 + 1)) _slowness=100 _asked _took
+    local _began=$SECONDS _limit=$(($1 + 1)) _slowness=100 _first=${EPOCHREALTIME/./} _asked
     shift
     while _asked=${EPOCHREALTIME/./} && ! "$@"; do
-        _took=$((${EPOCHREALTIME/./} - _asked))
         if [ $((SECONDS - _began)) -ge $((_limit * _slowness / 100)) ]; then
             _slowness=$("$LIVE_ROOT/tests/patience.sh")
             [ $((SECONDS - _began)) -lt $((_limit * _slowness / 100)) ] || { say "not within its time: $*"; return 1; }
         fi
-        printf -v _took '%d.%06d' $((_took / 1000000)) $((_took % 1000000))
-        if [[ $_took < $LIVE_POLL ]]; then sleep "$LIVE_POLL"; else sleep "$_took"; fi
+        pause_polling "$_first" "$_asked"
     done
 }
 # never SECONDS COMMAND...: it must not succeed for so long.
 never() {
-    local until=$((SECONDS + $1))
+    local _until=$((SECONDS + $1)) _asked
     shift
-    while [ "$SECONDS" -lt "$until" ]; do
+    while _asked=${EPOCHREALTIME/./} && [ "$SECONDS" -lt "$_until" ]; do
         if "$@"; then say "came true: $*"; return 1; fi
-        sleep 0.05
+        pause_polling "$_asked" "$_asked"
     done
 }
 not() { ! "$@"; }
@@ -439,20 +446,15 @@ pgmesh_as() { # name, command...: with the operator's key, through that member
 field() { # name, jq expression
     status "$1" | jq -r "$2 // empty" 2>/dev/null || :
 }
-primary() { # the ready primary as the running members see it, or nothing
+statuses() { # of every running member
     local name
     for name in "${MEMBERS[@]}"; do
-        [ -n "${PID[$name]:-}" ] || continue
-        status "$name" | jq -r --arg self "$name" \
-            '.primary as $p | .members[] | select(.name == $p and .ready and (.name == $self or .state == "up")) | .name' 2>/dev/null
-    done | sort | uniq -c | sort -rn | awk 'NR == 1 { print $2 }' || :
+        [ -z "${PID[$name]:-}" ] || status "$name"
+    done
 }
-term() { # the highest that anybody knows
-    local name
-    for name in "${MEMBERS[@]}"; do
-        [ -z "${PID[$name]:-}" ] || field "$name" .term
-    done | sort -n | tail -n 1 || :
-}
+read_view() { awk -v question="$1" "${@:2}" -f "$LIVE_ROOT/tests/live/view.awk"; } # question, [-v NAME=VALUE]
+primary() { statuses | read_view primary || :; } # the ready primary as the running members see it, or nothing
+term() { statuses | read_view term || :; }       # the highest that anybody knows
 other_than() { # name: another database
     local name
     for name in "${MEMBERS[@]}"; do
@@ -467,13 +469,9 @@ whole() { # number of standbys
     local name
     name=$(primary)
     [ -n "$name" ] || return 1
-    status "$name" | jq -e --argjson n "$1" \
-        '.healthy and (.joint == null) and ([.members[] | select(.role == "database" and .streaming and .state == "up")] | length >= $n)
-         and (.durability == "async" or $n == 0 or (.sync.members | length >= $n) or (.commit_sites.wanted == 2 and .commit_sites.now == 2))' >/dev/null 2>&1
+    status "$name" | read_view whole -v n="$1"
 }
-is_standby() { # name: a healthy one
-    status "$1" | jq -e --arg n "$1" '.members[] | select(.name == $n) | .postgres == "recovery" and .streaming' >/dev/null 2>&1
-}
+is_standby() { status "$1" | read_view standby -v name="$1"; } # name: a healthy one
 copies() { grep -c ' cloned ' "$work/log/$1.log" || :; } # name: how many it has made of another one's data
 copied_since() { [ "$(copies "$1")" -gt "$2" ] && is_standby "$1"; } # name, copies before
 
