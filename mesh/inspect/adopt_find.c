@@ -9,6 +9,7 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 enum { ARGUMENTS_SIZE = 4096 };
@@ -42,6 +43,41 @@ static int find_debian(struct adopt_found found[static ADOPT_FOUND_MAX])
         n += take_debian(&found[n], g.gl_pathv[i]);
     globfree(&g);
     return n;
+}
+
+/* Without a data_directory, Debian's tools follow the link "pgdata", or take the directory of the configuration itself. */
+static bool names_data(const char *folder, const struct stat *data)
+{
+    char path[FILE_PATH_SIZE];
+    struct pgconf settings = {0};
+    struct problem ignored = {0};
+    struct stat named;
+    if (!file_path(path, folder, "postgresql.conf") || access(path, F_OK) != 0)
+        return false;
+    pgconf_read(&settings, path, &ignored);
+    const char *place = pgconf_value(&settings, "data_directory", "");
+    bool found = place[0] != '\0' ? stat(place, &named) == 0
+                                  : (file_path(path, folder, "pgdata") && stat(path, &named) == 0) ||
+                                        stat(folder, &named) == 0;
+    pgconf_close(&settings);
+    return found && named.st_dev == data->st_dev && named.st_ino == data->st_ino;
+}
+
+bool adopt_find_debian_owner(const char *data, char name[static FILE_PATH_SIZE])
+{
+    char pattern[FILE_PATH_SIZE];
+    const char *set = getenv("PG_CLUSTER_CONF_ROOT"), *root = set != NULL ? set : "/etc/postgresql";
+    struct stat ours;
+    glob_t g;
+    name[0] = '\0';
+    snprintf(pattern, sizeof pattern, "%s/*/*", root);
+    if (stat(data, &ours) != 0 || glob(pattern, 0, NULL, &g) != 0)
+        return false;
+    for (size_t i = 0; i < g.gl_pathc && name[0] == '\0'; i++)
+        if (names_data(g.gl_pathv[i], &ours))
+            snprintf(name, FILE_PATH_SIZE, "%s", g.gl_pathv[i] + strlen(root) + 1);
+    globfree(&g);
+    return name[0] != '\0';
 }
 
 /* ---- those that run ------------------------------------------------------------------------------------------------- */

@@ -27,6 +27,7 @@ void doctor_say(struct doctor *d, const char *area, enum finding level, const ch
 void doctor_files(struct doctor *d);
 void doctor_disks(struct doctor *d);
 void doctor_kept(struct doctor *d);
+void doctor_debian(struct doctor *d);
 void doctor_postgres(struct doctor *d);
 /* The judgement alone: `answer` is what PostgreSQL said, {"settings": {...}, "overrides": [...]}. */
 void doctor_settings(struct doctor *d, const json_t *answer);

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
+#include "mesh/inspect/adopt_find.h"
 #include "mesh/inspect/doctor.h"
 
 static unsigned long long bytes_seen; /* nftw takes no argument along */
@@ -60,6 +61,17 @@ static void tell_kept(struct doctor *d, const char *path, const char *rest, bool
                         text_bytes((long long)tree_size(path))),
                    "pgmesh never deletes it. Remove it when nobody needs it.");
     }
+}
+
+void doctor_debian(struct doctor *d)
+{
+    char cluster[FILE_PATH_SIZE];
+    if (adopt_find_debian_owner(d->config.data_dir, cluster))
+        doctor_say(d, "disk", FINDING_BAD,
+                   text("Debian's cluster %s names %s: pg_dropcluster and a purge of its package would "
+                        "delete these data",
+                        cluster, d->config.data_dir),
+                   text("As root: pgmesh-member protect %s", d->config.member));
 }
 
 void doctor_kept(struct doctor *d)

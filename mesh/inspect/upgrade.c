@@ -9,6 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "mesh/inspect/adopt_find.h"
 #include "mesh/inspect/ask_node.h"
 #include "mesh/inspect/problems.h"
 #include "mesh/inspect/rootkey.h"
@@ -189,12 +190,29 @@ static int ask(struct upgrade *u, const char *what)
     return output_problem(&u->x->out, EXIT_REFUSED, &p);
 }
 
+/* People purge the old packages after an upgrade, and the new data are where the old ones were. */
+static void warn_of_debian(const struct upgrade *u)
+{
+    static struct config c;
+    struct problem unused;
+    char cluster[FILE_PATH_SIZE];
+    if (config_load(u->file, &c, &unused) && adopt_find_debian_owner(c.data_dir, cluster))
+        output_notice(
+            &u->x->out,
+            text("Debian's cluster %s names %s: pg_dropcluster and a purge of its package would "
+                 "delete these data",
+                 cluster, c.data_dir),
+            text("As root: pgmesh-member protect %s. Run \"pgmesh doctor\" on the other hosts.", c.member));
+}
+
 static int look(struct upgrade *u)
 {
     char what[32];
     int code = u->back ? EXIT_OK : check_newer(u);
     if (code == EXIT_OK)
         code = find_node_conf(u);
+    if (code == EXIT_OK)
+        warn_of_debian(u);
     if (code == EXIT_OK && !u->back)
         code = check_hosts(u, u->to);
     if (code != EXIT_OK)
@@ -381,6 +399,8 @@ static int finish(struct upgrade *u)
     output_text(out, 4, "  pgmesh status            the standbys are being copied");
     output_text(out, 4, "  ALTER EXTENSION ... UPDATE, where an extension has a newer version");
     output_text(out, 4, "  a base backup: older ones belong to the version of before");
+    if (!u->back)
+        output_text(out, 4, "  pgmesh doctor            on every host, before you purge the old packages");
     if (!u->back && !u->link)
         output_text(
             out, 4,

@@ -120,7 +120,10 @@ for unit in "${units[@]}"; do
                 patroni) run "$unit" postgres patroni /etc/patroni/config.yml ;;
                 repmgrd) run "$unit" postgres repmgrd -f /etc/repmgr.conf --daemonize=false --no-pid-file ;;
                 postgresql@15-main) pg_ctlcluster 15 main start ;;
-                pgmesh-node@*) install -d -o postgres -m 700 "/var/lib/pgmesh/$name"; run "$unit" postgres pgmesh-node --config "/etc/pgmesh/$name/node.conf" ;;
+                pgmesh-node@*)
+                    install -d -o postgres -m 700 "/var/lib/pgmesh/$name"
+                    pgmesh-member protect "$name" >>"$HOST_LOG-$unit.log" 2>&1
+                    run "$unit" postgres pgmesh-node --config "/etc/pgmesh/$name/node.conf" ;;
                 pgmesh-witness@*) run "$unit" pgmesh pgmesh-witness --config "/etc/pgmesh/$name/node.conf" ;;
                 *) echo "systemctl: no unit $unit here" >&2; exit 5 ;;
             esac ;;
@@ -132,7 +135,7 @@ for unit in "${units[@]}"; do
             for _ in $(seq 600); do alive "$unit" || break; sleep 0.1; done
             ! alive "$unit" || { echo "systemctl: $unit does not end" >&2; exit 1; }
             rm -f "/run/units/$unit" ;;
-        is-active) alive "$unit" || exit 3 ;;
+        is-active | is-enabled) alive "$unit" || exit 3 ;;
         daemon-reload | mask | unmask) ;;
         *) echo "systemctl: no $verb here" >&2; exit 1 ;;
     esac
