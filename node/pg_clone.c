@@ -432,7 +432,10 @@ static bool make_copy(struct hand *h, const struct hand_member *from, const stru
         snprintf(why, size, "could not lend the program that copies the passwords: %s", strerror(errno));
         return false;
     }
-    if ((own ? run_command : run_basebackup)(h, from, s, c) != 0) {
+    int status = (own ? run_command : run_basebackup)(h, from, s, c);
+    if (own) /* it may have made the directory anew */
+        pg_dir_mark(c, c->fresh);
+    if (status != 0) {
         *what = own || s->standby ? PG_FAILED_ASIDE : kind_of_failure(run.output);
         snprintf(why, size, "%s: %s", own ? "copy_command" : "pg_basebackup", pg_run_first_error(&run));
         return false;

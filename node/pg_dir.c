@@ -16,10 +16,13 @@
 #include "mesh/io/log.h"
 #include "node/hand_state.h"
 #include "node/pg_process.h"
+#include "node/pg_remove.h"
 
-enum { KEPT_MAX = 999 };
+enum { KEPT_MAX = 999, NAMES_MAX = 9 };
 #define PLACE      "/pgmesh-" /* and a directory's id */
-#define INSIDE     "pgsql_tmp.pgmesh."
+#define INSIDE     PG_REMOVE_INSIDE
+#define MARK_NEW   "hand.made_new"
+#define MARK_OLD   "hand.made_old"
 #define LOST_FOUND "lost+found"
 
 /* ---- names ----------------------------------------------------------------------------------------------------------- */
@@ -50,6 +53,25 @@ static bool is_fixed(const char *root)
             (errno == EACCES || errno == EROFS));
 }
 
+static bool is_vacant(const char *path);
+
+/* The marked one of NAME, NAME.2, ... or else the first that is free.  The others are somebody else's. */
+static void choose_name(const struct pg_dir_copy *c, const char *suffix, const char *mark,
+                        char out[static PG_DIR_PATH])
+{
+    for (int pass = 0; pass < 2; pass++)
+        for (int i = 1; i <= NAMES_MAX; i++) {
+            snprintf(out, PG_DIR_PATH, i == 1 ? "%.*s%s" : "%.*s%s.%d", FILE_PATH_SIZE, c->root, suffix, i);
+            if (pass == 0 ? pg_remove_is_marked(c->state_dir, mark, out) : is_vacant(out))
+                return;
+        }
+}
+
+static bool is_ours(const struct pg_dir_copy *c, const char *mark, const char *path)
+{
+    return c->fixed || pg_remove_is_marked(c->state_dir, mark, path);
+}
+
 static void find_root(const struct hand *h, struct pg_dir_copy *c)
 {
     char *real = realpath(h->config->data_dir, NULL);
@@ -57,13 +79,20 @@ static void find_root(const struct hand *h, struct pg_dir_copy *c)
     snprintf(c->root, sizeof c->root, "%s", fits ? real : h->config->data_dir);
     free(real);
     c->fixed = is_fixed(c->root);
-    snprintf(c->fresh, sizeof c->fresh, c->fixed ? "%.*s/" INSIDE "new" : "%.*s.new", FILE_PATH_SIZE,
-             c->root);
+    snprintf(c->state_dir, sizeof c->state_dir, "%s", h->config->state_dir);
+    snprintf(c->data_dir, sizeof c->data_dir, "%s", h->config->data_dir);
+    if (c->fixed)
+        snprintf(c->fresh, sizeof c->fresh, "%.*s/" INSIDE "new", FILE_PATH_SIZE, c->root);
+    else
+        choose_name(c, ".new", MARK_NEW, c->fresh);
 }
 
 static void drop_name(const struct pg_dir_copy *c, char out[static PG_DIR_PATH])
 {
-    snprintf(out, PG_DIR_PATH, c->fixed ? "%.*s/" INSIDE "old" : "%.*s.old.drop", FILE_PATH_SIZE, c->root);
+    if (c->fixed)
+        snprintf(out, PG_DIR_PATH, "%.*s/" INSIDE "old", FILE_PATH_SIZE, c->root);
+    else
+        choose_name(c, ".old.drop", MARK_OLD, out);
 }
 
 /* The first of DATA.old, DATA.old.2, ... that is free. */
@@ -115,6 +144,35 @@ static bool is_empty(const char *path)
     return empty;
 }
 
+/* Nothing is there, or an empty directory, as after a crash between mkdir() and the mark. */
+static bool is_vacant(const char *path)
+{
+    struct stat s;
+    if (lstat(path, &s) < 0)
+        return true;
+    return S_ISDIR(s.st_mode) && s.st_nlink <= 2 && !is_mount(path) && is_empty(path);
+}
+
+bool pg_dir_find_foreign(struct hand *h, char out[static PG_DIR_PATH])
+{
+    struct pg_dir_copy c = {.n_spaces = 0};
+    find_root(h, &c);
+    snprintf(out, PG_DIR_PATH, "%.*s.new", FILE_PATH_SIZE, c.root);
+    return !is_ours(&c, MARK_NEW, out) && !is_vacant(out);
+}
+
+bool pg_dir_mark(const struct pg_dir_copy *c, const char *path)
+{
+    return c->fixed || pg_remove_mark(c->state_dir, MARK_NEW, path);
+}
+
+void pg_dir_mark_inherited(struct hand *h)
+{
+    char path[PG_DIR_PATH];
+    if (!pg_remove_knows_mark(h->config->state_dir, MARK_NEW) && pg_dir_find_foreign(h, path))
+        pg_remove_mark(h->config->state_dir, MARK_NEW, path);
+}
+
 bool pg_dir_is_empty(struct hand *h)
 {
     return is_empty(h->config->data_dir);
@@ -144,83 +202,93 @@ static bool is_wal(const char *name)
            (strspn(name, "0123456789ABCDEF") == 8 && name[8] == '.');
 }
 
-/* The folder of a link's target, where our directory was the first to use it: folders of later copies lie beside what goes, and
- * perhaps the operator's own.  `version`: how a tablespace's folder begins; NULL: it holds WAL. */
-static void remove_from_place(const char *place, const char *version)
+/* Held while a directory is removed, and while one is made or renamed: what is in use must not change meanwhile. */
+static pthread_mutex_t removal = PTHREAD_MUTEX_INITIALIZER;
+
+static bool remove_unused(const struct pg_dir_copy *c, const char *path)
+{
+    if (access(path, F_OK) < 0 && errno == ENOENT)
+        return true;
+    struct pg_used *used = pg_used_find(c->data_dir);
+    bool ok = pg_remove_unused(used, path);
+    pg_used_free(used);
+    return ok;
+}
+
+/* Removes a server's files from where `link` leads.  Other versions, later copies and the operator may have files there too.  `version`:
+ * how a tablespace's folder begins; NULL: the place holds WAL.  What was created before `since` stays. */
+static void remove_linked(const struct pg_used *used, const char *link, const char *version, int64_t since)
 {
     char path[PG_DIR_PATH];
-    DIR *dir = opendir(place);
+    struct stat s;
+    char *place = lstat(link, &s) == 0 && S_ISLNK(s.st_mode) ? realpath(link, NULL) : NULL;
+    DIR *dir = place ? opendir(place) : NULL;
     for (struct dirent *d; dir && (d = readdir(dir));) {
         if (version ? strncmp(d->d_name, version, strlen(version)) != 0 : !is_wal(d->d_name))
             continue;
         join(path, place, d->d_name);
-        if (path[0])
-            pg_process_remove_tree(path);
+        if (path[0] && (own_part(place) || pg_remove_read_birth(path) >= since))
+            pg_remove_unused(used, path);
     }
     if (dir)
         closedir(dir);
-}
-
-/* What `link` in a directory that goes leads to, unless `root` leads there, too.  `apart`: they are of two versions, for pg_upgrade puts
- * the folder of each into one place. */
-static void remove_linked(const char *from, const char *root, const char *link, const char *version,
-                          bool apart)
-{
-    char path[PG_DIR_PATH], place[PG_DIR_PATH], used[PG_DIR_PATH];
-    join(path, from, link);
-    if (!read_link(path, place))
-        return;
-    join(path, root, link);
-    bool shared = strcmp(from, root) != 0 && read_link(path, used) && strcmp(used, place) == 0;
-    if (shared && !apart)
-        return;
-    if (own_part(place) && !shared)
-        pg_process_remove_tree(place);
-    else
-        remove_from_place(place, version);
-}
-
-/* How the folders of its tablespaces begin: "PG_17_"; "": it is no server's directory. */
-static void read_version(const char *path, char out[static 24])
-{
-    char file[PG_DIR_PATH], number[8] = "";
-    join(file, path, "PG_VERSION");
-    int fd = open(file, O_RDONLY | O_CLOEXEC);
-    ssize_t n = fd >= 0 ? read(fd, number, sizeof number - 1) : 0;
-    if (fd >= 0)
-        close(fd);
-    number[n < 0 ? 0 : strcspn(number, "\n")] = '\0';
-    snprintf(out, 24, number[0] ? "PG_%s_" : "", number);
+    if (place && own_part(place) && !pg_used_includes(used, place))
+        rmdir(place);
+    free(place);
 }
 
 /* A whole server directory, with its folders elsewhere: those first, while there are links that name them. */
-static void remove_server(const char *path, const char *root)
+static bool remove_server(const struct pg_used *used, const char *path, int64_t since)
 {
-    char file[PG_DIR_PATH], link[64], version[24], now[24];
-    read_version(path, version);
-    read_version(root, now);
-    bool apart = now[0] && strcmp(version, now) != 0;
-    remove_linked(path, root, "pg_wal", NULL, false);
-    join(file, path, "pg_tblspc");
-    DIR *dir = version[0] ? opendir(file) : NULL;
+    char spaces[PG_DIR_PATH], link[PG_DIR_PATH], version[24];
+    if (pg_used_includes(used, path)) {
+        errno = EBUSY;
+        return false;
+    }
+    pg_remove_read_prefix(path, version);
+    join(link, path, "pg_wal");
+    remove_linked(used, link, NULL, since);
+    join(spaces, path, "pg_tblspc");
+    DIR *dir = version[0] ? opendir(spaces) : NULL;
     for (struct dirent *d; dir && (d = readdir(dir));) {
-        snprintf(link, sizeof link, "pg_tblspc/%.40s", d->d_name);
-        remove_linked(path, root, link, version, apart);
+        join(link, spaces, d->d_name);
+        remove_linked(used, link, version, since);
     }
     if (dir)
         closedir(dir);
-    pg_process_remove_tree(path);
+    return pg_remove_unused(used, path);
+}
+
+/* One that cannot be removed loses its mark, and is the operator's from then on. */
+static bool remove_marked(const struct pg_dir_copy *c, const char *mark, const char *path)
+{
+    if (access(path, F_OK) < 0 || !is_ours(c, mark, path))
+        return true;
+    /* A command that makes a copy may link to what was there before, such as the backup itself. */
+    int64_t since = strcmp(mark, MARK_NEW) == 0 ? pg_remove_read_birth(path) : 0;
+    struct pg_used *used = pg_used_find(c->data_dir);
+    bool ok = remove_server(used, path, since);
+    int error = errno;
+    pg_used_free(used);
+    if (!ok)
+        log_event(LOG_LEVEL_WARNING, "old_data_kept", "\"%s\" is not removed: %s", path,
+                  error == EBUSY ? "it is in use by the data directory, or contains a mount" : strerror(error));
+    if (!c->fixed)
+        pg_remove_mark(c->state_dir, mark, NULL);
+    errno = error;
+    return ok;
 }
 
 void pg_dir_discard(const struct pg_dir_copy *c)
 {
-    remove_server(c->fresh, c->root);
+    pthread_mutex_lock(&removal);
+    remove_marked(c, MARK_NEW, c->fresh);
     for (int i = -1; i < c->n_spaces; i++) { /* made, and never linked */
-        char place[PG_DIR_PATH];
-        snprintf(place, sizeof place, "%s", i < 0 ? c->wal : c->spaces[i]);
-        if (own_part(place) || (i >= 0 && c->inner[i].location[0]))
-            pg_process_remove_tree(place);
+        const char *place = i < 0 ? c->wal : c->spaces[i];
+        if (pg_remove_is_own_name(place))
+            remove_unused(c, place);
     }
+    pthread_mutex_unlock(&removal);
 }
 
 /* ---- a new one ------------------------------------------------------------------------------------------------------- */
@@ -261,24 +329,34 @@ static bool make_folder(struct hand *h, const char *path)
     return (mkdir(path, 0700) == 0 || errno == EEXIST) && (!h->drop || chown(path, h->uid, h->gid) == 0);
 }
 
+static bool is_used(const struct pg_dir_copy *c, const char *place)
+{
+    char *real = realpath(place, NULL);
+    struct pg_used *used = pg_used_find(c->data_dir);
+    bool is = !real || pg_used_includes(used, real);
+    pg_used_free(used);
+    free(real);
+    return is;
+}
+
 /* A folder for the copy at the place that `now` names: itself if nobody uses it. */
-static bool choose_place(struct hand *h, char out[static PG_DIR_PATH], const char *now, unsigned how,
-                         dir_id id)
+static bool choose_place(struct hand *h, const struct pg_dir_copy *c, char out[static PG_DIR_PATH],
+                         const char *now, unsigned how, dir_id id)
 {
     char base[PG_DIR_PATH];
     snprintf(base, sizeof base, "%s", now);
+    for (size_t n = strlen(base); n > 1 && base[n - 1] == '/'; n--)
+        base[n - 1] = '\0';
     char *own = own_part(base);
     if (own)
         *own = '\0';
     snprintf(out, PG_DIR_PATH, "%s", base);
-    if (access(base, F_OK) < 0)
-        return make_path(h, base);
-    if (is_empty(base) && !is_mount(base) && make_path(h, base))
+    if (access(base, F_OK) < 0 && !make_path(h, base))
+        return false;
+    if (is_empty(base) && !is_mount(base) && !is_used(c, base) && make_path(h, base))
         return true;
     snprintf(out, PG_DIR_PATH, "%.*s" PLACE "%016" PRIx64, FILE_PATH_SIZE, base, id);
-    if (!(how & PG_DIR_AGAIN))
-        pg_process_remove_tree(out);
-    return make_folder(h, out);
+    return ((how & PG_DIR_AGAIN) || remove_unused(c, out)) && make_folder(h, out);
 }
 
 /* What follows the data directory's name in a path inside of it, or NULL. */
@@ -287,7 +365,7 @@ static const char *path_inside(const struct hand *h, const struct pg_dir_copy *c
     const char *const names[] = {c->root, h->config->data_dir};
     for (int i = 0; i < 2; i++) {
         size_t n = strlen(names[i]);
-        if (strncmp(path, names[i], n) == 0 && path[n] == '/')
+        if (strncmp(path, names[i], n) == 0 && path[n] == '/' && !strstr(path + n, "/.."))
             return path + n;
     }
     return NULL;
@@ -299,10 +377,8 @@ static bool choose_inner(struct hand *h, struct pg_dir_copy *c, int i, uint32_t 
 {
     c->inner[i].oid = oid;
     snprintf(c->inner[i].location, PG_DIR_PATH, "%s", now);
-    snprintf(c->spaces[i], PG_DIR_PATH, "%.*s.%u", FILE_PATH_SIZE + 24, c->fresh, oid);
-    if (!(how & PG_DIR_AGAIN))
-        pg_process_remove_tree(c->spaces[i]);
-    return make_folder(h, c->spaces[i]);
+    snprintf(c->spaces[i], PG_DIR_PATH, "%.*s.pgmesh-%016x", FILE_PATH_SIZE + 22, c->fresh, oid);
+    return ((how & PG_DIR_AGAIN) || remove_unused(c, c->spaces[i])) && make_folder(h, c->spaces[i]);
 }
 
 /* fsck's folder belongs to root, and neither a base backup nor a rewind reads past it: it is PostgreSQL's from now on. */
@@ -325,19 +401,39 @@ static bool find_wal(const char *path, char out[static PG_DIR_PATH])
     return fits;
 }
 
+static bool make_fresh(struct hand *h, struct pg_dir_copy *c, unsigned how)
+{
+    char foreign[PG_DIR_PATH];
+    find_root(h, c);
+    if (!(how & PG_DIR_AGAIN)) {
+        if (!remove_marked(c, MARK_NEW, c->fresh) && c->fixed)
+            return false;
+        find_root(h, c);
+    }
+    if (!is_ours(c, MARK_NEW, c->fresh) && !is_vacant(c->fresh)) {
+        errno = EEXIST;
+        return false;
+    }
+    if (access(c->fresh, F_OK) < 0 && pg_dir_find_foreign(h, foreign))
+        log_event(LOG_LEVEL_WARNING, "old_data_kept",
+                  "\"%s\" does not bear pgmesh's mark and is left alone: \"%s\" is used instead", foreign,
+                  c->fresh);
+    return make_folder(h, c->fresh) && pg_dir_mark(c, c->fresh) && (!c->fixed || share_lost_found(h, c->root));
+}
+
 bool pg_dir_prepare(struct hand *h, struct pg_dir_copy *c, const struct pg_dir_space *spaces, int n,
                     unsigned how, dir_id id)
 {
     char path[PG_DIR_PATH], place[PG_DIR_PATH], link[32];
     *c = (struct pg_dir_copy){.n_spaces = 0};
-    find_root(h, c);
-    if (!(how & PG_DIR_AGAIN))
-        remove_server(c->fresh, c->root);
-    if (!make_folder(h, c->fresh) || (c->fixed && !share_lost_found(h, c->root)))
+    pthread_mutex_lock(&removal);
+    bool made = make_fresh(h, c, how);
+    pthread_mutex_unlock(&removal);
+    if (!made)
         return false;
     join(path, c->root, "pg_wal");
     const char *wal = find_wal(path, place) ? place : h->config->wal_dir;
-    if (wal[0] && !choose_place(h, c->wal, wal, how, id))
+    if (wal[0] && !choose_place(h, c, c->wal, wal, how, id))
         return false;
     for (int i = 0; i < n; i++) {
         snprintf(link, sizeof link, "pg_tblspc/%u", spaces[i].oid);
@@ -345,7 +441,7 @@ bool pg_dir_prepare(struct hand *h, struct pg_dir_copy *c, const struct pg_dir_s
         const char *now = (how & PG_DIR_OURS) && read_link(path, place) ? place : spaces[i].location;
         int n_now = c->n_spaces++;
         if (!(path_inside(h, c, now) ? choose_inner(h, c, n_now, spaces[i].oid, now, how)
-                                     : choose_place(h, c->spaces[n_now], now, how, id)))
+                                     : choose_place(h, c, c->spaces[n_now], now, how, id)))
             return false;
     }
     return true;
@@ -370,7 +466,7 @@ bool pg_dir_settle(const struct hand *h, const struct pg_dir_copy *c)
             continue;
         /* A base backup has made the folder, too: empty, or with the same in it. */
         join(path, c->fresh, path_inside(h, c, c->inner[i].location) + 1);
-        if (!pg_process_remove_tree(path) || rename(c->spaces[i], path) < 0)
+        if (!remove_unused(c, path) || rename(c->spaces[i], path) < 0)
             return false;
         snprintf(link, sizeof link, "pg_tblspc/%u", c->inner[i].oid);
         join(path, c->fresh, link);
@@ -443,7 +539,7 @@ static bool move_out(const struct pg_dir_copy *c, bool keep)
         errno = error;
         return moved;
     }
-    if (rename(c->root, old) < 0)
+    if ((!keep && !pg_remove_mark(c->state_dir, MARK_OLD, c->root)) || rename(c->root, old) < 0)
         return false;
     if (keep)
         log_event(LOG_LEVEL_WARNING, "old_data_kept",
@@ -455,9 +551,9 @@ static bool move_out(const struct pg_dir_copy *c, bool keep)
 static bool move_in(struct hand *h, const struct pg_dir_copy *c)
 {
     if (!c->fixed)
-        return (rename(c->fresh, c->root) == 0 || errno == ENOENT) && sync_parent(c);
+        return (rename(c->fresh, c->root) == 0 || errno == ENOENT) && sync_parent(c) && pg_dir_mark(c, NULL);
     bool whole =
-        access(c->fresh, F_OK) < 0 || (move_entries(c->fresh, c->root) && pg_process_remove_tree(c->fresh));
+        access(c->fresh, F_OK) < 0 || (move_entries(c->fresh, c->root) && remove_unused(c, c->fresh));
     return whole && set_mode(c->root) && (!h->drop || chown(c->root, h->uid, h->gid) == 0);
 }
 
@@ -475,14 +571,17 @@ bool pg_dir_replace(struct hand *h, const struct pg_dir_copy *c, bool keep, dir_
         errno = EBUSY;
         return false;
     }
+    pthread_mutex_lock(&removal);
     drop_name(c, old);
-    if (!keep)
-        remove_server(old, c->root);
-    if (note_swap(h, "out", keep, id) && finish_swap(h, c, true, keep, id))
+    bool room = keep || remove_marked(c, MARK_OLD, old) || !c->fixed;
+    pthread_mutex_unlock(&removal);
+    if (room && note_swap(h, "out", keep, id) && finish_swap(h, c, true, keep, id))
         return true;
     int error = errno;
     if (!c->fixed && access(c->root, F_OK) == 0 && access(c->fresh, F_OK) == 0)
         pg_process_note(h, "swap", NULL); /* nothing has moved */
+    if (!keep && pg_remove_is_marked(c->state_dir, MARK_OLD, c->root))
+        pg_remove_mark(c->state_dir, MARK_OLD, NULL);
     errno = error;
     return false;
 }
@@ -501,6 +600,7 @@ bool pg_dir_resume(struct hand *h, dir_id *id)
     if (!pg_process_noted(h, "swap", text, sizeof text) ||
         sscanf(text, "%7s %d %16" SCNx64, step, &keep, id) != 3)
         return false;
+    pg_dir_mark_inherited(h);
     find_root(h, &c);
     bool out = strcmp(step, "out") == 0;
     if (out && access(c.fresh, F_OK) < 0) { /* nothing is there to take the old one's place */
@@ -518,16 +618,33 @@ bool pg_dir_resume(struct hand *h, dir_id *id)
 /* ---- what is not needed any more ------------------------------------------------------------------------------------- */
 
 static _Atomic bool removing;
+static _Atomic int64_t refused = -1; /* the time of birth of a directory that could not be removed */
 
 static void *remove_dropped(void *copy)
 {
     struct pg_dir_copy *c = copy;
     char old[PG_DIR_PATH];
+    pthread_mutex_lock(&removal);
     drop_name(c, old);
-    remove_server(old, c->root);
+    if (!remove_marked(c, MARK_OLD, old))
+        atomic_store(&refused, pg_remove_read_birth(old));
+    pthread_mutex_unlock(&removal);
     free(c);
     atomic_store(&removing, false);
     return NULL;
+}
+
+/* A version without marks may have left it, but so may anybody. */
+static void report_unmarked(const struct pg_dir_copy *c)
+{
+    static bool told;
+    char old[PG_DIR_PATH];
+    snprintf(old, sizeof old, "%.*s.old.drop", FILE_PATH_SIZE, c->root);
+    if (told || atomic_load(&refused) >= 0 || is_vacant(old))
+        return;
+    told = true;
+    log_event(LOG_LEVEL_WARNING, "old_data_kept",
+              "\"%s\" does not bear pgmesh's mark and is left alone: remove it if it is not needed", old);
 }
 
 void pg_dir_tidy(struct hand *h)
@@ -542,7 +659,10 @@ void pg_dir_tidy(struct hand *h)
         return;
     find_root(h, c);
     drop_name(c, old);
-    bool there = access(old, F_OK) == 0;
+    bool there = access(old, F_OK) == 0 && is_ours(c, MARK_OLD, old) &&
+                 pg_remove_read_birth(old) != atomic_load(&refused);
+    if (!there && !c->fixed)
+        report_unmarked(c);
     atomic_store(&removing, there);
     if (there && pthread_create(&thread, NULL, remove_dropped, c) == 0) {
         pthread_detach(thread);

@@ -12,7 +12,10 @@
  *   DATA.old                 it holds what the cluster has not (another cluster's data; WAL that was not put aside): the operator's.
  *                            When there is one already, the next is DATA.old.2, and so on: none is ever overwritten or removed
  *
- * Inside a mount point the names are pgsql_tmp.pgmesh.new and .old: base backups leave out what begins so. */
+ * Inside a mount point the names are pgsql_tmp.pgmesh.new and .old: base backups leave out what begins so.
+ *
+ * Only what pgmesh has marked is removed, and nothing that is in use (node/pg_remove.h).  If DATA.new or DATA.old.drop is somebody
+ * else's, the name with .2 is taken, and so on. */
 #ifndef PGMESH_NODE_PG_DIR_H
 #define PGMESH_NODE_PG_DIR_H
 
@@ -37,6 +40,7 @@ struct pg_dir_copy {
     bool fixed;              /* it cannot be renamed */
     char fresh[PG_DIR_PATH]; /* where the copy is made */
     char wal[PG_DIR_PATH];   /* its WAL; "": inside */
+    char state_dir[FILE_PATH_SIZE], data_dir[FILE_PATH_SIZE]; /* as configured */
     int n_spaces;
     char spaces[PG_DIR_SPACES][PG_DIR_PATH]; /* of each tablespace, in their order */
     struct pg_dir_inner {                    /* those that belong inside: where; "": none */
@@ -57,6 +61,13 @@ bool pg_dir_prepare(struct hand *h, struct pg_dir_copy *c, const struct pg_dir_s
 bool pg_dir_is_empty(struct hand *h);
 /* Can the data directory be kept under another name? */
 bool pg_dir_is_fixed(struct hand *h);
+
+/* Is there a DATA.new that pgmesh has not marked?  `out` is its path. */
+bool pg_dir_find_foreign(struct hand *h, char out[static PG_DIR_PATH]);
+/* Marks the directory at `path` as the copy, before it is renamed to c->fresh or after a command has made it anew.  NULL: none is. */
+bool pg_dir_mark(const struct pg_dir_copy *c, const char *path);
+/* For a caller whose note proves that a version without marks has made DATA.new. */
+void pg_dir_mark_inherited(struct hand *h);
 
 /* Has an earlier try left anything in it? */
 bool pg_dir_is_begun(const struct pg_dir_copy *c);

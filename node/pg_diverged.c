@@ -257,8 +257,10 @@ static bool make_folder(const char *base, char *folder, size_t size)
         return false;
     snprintf(folder, size, "%s/%s", base, name);
     for (int i = 2; mkdir(folder, 0700) < 0; i++) {
-        if (errno != EEXIST || i > 99)
+        if (errno != EEXIST || i > 99) {
+            folder[0] = '\0'; /* It is not ours to remove. */
             return false;
+        }
         snprintf(folder, size, "%s/%s-%d", base, name, i);
     }
     return true;

@@ -113,6 +113,7 @@ static bool fetch_backup(struct restore *r)
         run = (struct pg_run){.program = "/bin/sh",
                               .args = {"-c", "cp -a -- \"$1/.\" \"$2\"", "sh", from, r->copy.fresh, NULL}};
     int status = run_long(r->h);
+    pg_dir_mark(&r->copy, r->copy.fresh); /* The command may have made the directory anew. */
     return status == 0 || fail(r, "restore_from ended with status %d: %s", status, pg_run_first_error(&run));
 }
 

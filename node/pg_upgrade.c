@@ -106,6 +106,10 @@ static bool find_made(struct hand *h, struct pg_dir_copy *c, const struct note *
 static void forget(struct hand *h, const struct note *n)
 {
     struct pg_dir_copy c;
+    if (n->how == PG_UPGRADE_BACK && n->step == NOTE_READY) { /* nothing was made */
+        pg_process_note(h, "upgrade", NULL);
+        return;
+    }
     bool there = find_made(h, &c, n);
     if (n->step == NOTE_UNDER_WAY)
         end_servers(h, &c);
@@ -115,6 +119,8 @@ static void forget(struct hand *h, const struct note *n)
     if (stays)
         log_event(LOG_LEVEL_ERROR, "upgrade_kept", "the data of before stay in %s: %s", c.fresh,
                   strerror(errno));
+    if (n->how == PG_UPGRADE_BACK && (stays || access(c.fresh, F_OK) < 0))
+        pg_dir_mark(&c, NULL);
     else if (there)
         pg_dir_discard(&c);
     pg_process_note(h, "upgrade", NULL);
@@ -132,6 +138,8 @@ uint64_t pg_upgrade_resume(struct hand *h)
     struct note n;
     if (!note_read(h, &n))
         return 0;
+    if (n.how != PG_UPGRADE_BACK || n.step != NOTE_READY)
+        pg_dir_mark_inherited(h);
     /* The agent died, and a server of pg_upgrade may run on the data: it is no stranger's. */
     if (n.step == NOTE_UNDER_WAY)
         forget(h, &n);
@@ -221,6 +229,10 @@ static bool make_ready(struct hand *h, const struct pg_upgrade_wish *w, struct p
         return false;
     json_object_set_new(found, "from", json_integer(t->from));
     json_object_set_new(found, "to", json_integer(t->to));
+    if (pg_dir_find_foreign(h, c.fresh)) {
+        problem_fact(err, "\"%s\" exists, and does not bear pgmesh's mark", c.fresh);
+        return problem_hint(err, "The upgrade needs that name. Move it away, or remove it if it is not needed.");
+    }
     if (!pg_dir_prepare(h, &c, NULL, 0, 0, n->id))
         return problem_fact(err, "could not make \"%s\": %s", c.fresh, strerror(errno));
     if (!note_write(h, n) || !pg_upgrade_open_work(h, t, &work))
@@ -347,7 +359,7 @@ static bool wake_kept(struct hand *h, const struct note *n, const struct pg_dir_
     char path[PG_DIR_PATH + 32];
     if (rmdir(c->fresh) < 0 && errno != ENOENT)
         return false;
-    if (rename(n->kept, c->fresh) < 0)
+    if (!pg_dir_mark(c, n->kept) || rename(n->kept, c->fresh) < 0)
         return false;
     snprintf(path, sizeof path, "%s/standby.signal", c->fresh);
     unlink(path);
@@ -409,7 +421,7 @@ enum pg_outcome pg_upgrade_run(struct hand *h)
     hand_phase(h, PG_BUSY);
     hand_progress(h, PG_GOAL_RUNNING, "%s", back ? "the data of before are made ready" : "pg_upgrade begins");
     n.step = NOTE_UNDER_WAY;
-    bool ok = note_write(h, &n) && find_made(h, &c, &n);
+    bool ok = find_made(h, &c, &n) && note_write(h, &n);
     ok = ok && (back ? wake_kept(h, &n, &c, &run) : upgrade(h, &n, &c, &run, &why));
     if (!ok && !why.fact[0])
         problem_fact(&why, "%s", run.n_output ? pg_run_first_error(&run) : strerror(errno));
