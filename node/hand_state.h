@@ -12,6 +12,7 @@
 #include "node/hand.h"
 #include "node/hand_told.h"
 #include "node/pg_config.h"
+#include "node/pg_drift_watch.h"
 #include "node/pg_halt.h"
 #include "node/pg_step.h"
 #include "node/pg_patience.h"
@@ -107,6 +108,7 @@ struct hand {
     instant answered; /* the writer, last; or since when it could */
     struct pg_halt halt;
     struct pg_parameters parameters;
+    struct pg_drift_watch drift;
     unsigned refused; /* bits of those probes whose questions PostgreSQL refuses: it lives, and more is not known */
 };
 

@@ -12,6 +12,7 @@
 #include "node/pg_conn.h"
 #include "node/pg_delayed.h"
 #include "node/pg_dir.h"
+#include "node/pg_drift_watch.h"
 #include "node/pg_from_backup.h"
 #include "node/pg_kept.h"
 #include "node/pg_least.h"
@@ -413,6 +414,8 @@ static void see_installed(struct hand *h)
 
 static void idle(struct hand *h, enum pg_state state)
 {
+    if (state == STATE_PRIMARY || state == STATE_RECOVERY)
+        pg_drift_repair(h);
     if (state == STATE_RECOVERY && meaning(h) == GOAL_FOLLOW) {
         pg_upstream_watch(h);
         starve_watch(h);

@@ -21,6 +21,7 @@
 #ifndef PGMESH_NODE_PG_CONFIG_H
 #define PGMESH_NODE_PG_CONFIG_H
 
+#include "mesh/io/file.h"
 #include "mesh/io/parameters.h"
 #include "mesh/io/text.h"
 #include "policy/record.h"
@@ -28,6 +29,7 @@
 struct hand_member;
 
 enum { PG_CONFIG_TEXT = 96 * 1024, PG_NAMES_SIZE = 1024, PG_APPLICATION_SIZE = 64 };
+enum { PG_CONNINFO_SIZE = 5 * FILE_PATH_SIZE };
 #define PG_NOBODY     "pgmesh_nobody"
 #define PG_CONFIG_MAP "pgmesh_tls" /* which certificates are our roles' */
 
@@ -100,13 +102,18 @@ size_t pg_config_ident(char *out, size_t size, const struct config *c, const str
 size_t pg_config_strip(char *out, size_t size, const char *text, int *removed);
 
 struct hand;
+struct stat;
 /* The directory's own settings, and those of the cluster, into *s; to be given to pg_config_forget_own(). */
 void pg_config_read_own(struct hand *h, struct pg_config_state *s);
 void pg_config_forget_own(struct pg_config_state *s);
 /* Writes all files for the next start, or pgmesh.conf alone for a running server (which then wants SIGHUP). */
 bool pg_config_write_all(struct hand *h, const struct pg_config_state *s, struct problem *err);
 bool pg_config_write(struct hand *h, const struct pg_config_state *s, struct problem *err);
-/* The same files, but pgmesh.pass, in another folder; the data directory is only read.  They name each other by their places in the
+/* Removes the lines that set one of `set` (node/pg_drift.h) from the postgresql.auto.conf of a running server; *removed: those found. */
+bool pg_config_strip_guarded(struct hand *h, unsigned set, unsigned *removed, struct problem *err);
+/* Do both describe one file with unchanged contents? */
+bool pg_config_same_file(const struct stat *a, const struct stat *b);
+/* The files of a start, but pgmesh.pass, in another folder; the data directory is only read.  They name each other by their places in the
  * data directory. */
 bool pg_config_write_apart(struct hand *h, const char *folder, const struct pg_config_state *s,
                            struct problem *err);

@@ -14,6 +14,8 @@
 #include "node/pg_tls.h"
 #include "node/pg_tls_cert.h"
 
+enum { STRIP_TRIES = 5 };
+
 /* Replaces FOLDER/name.  Not synced: what is written anew before every start need not survive a crash of the machine, and a seal
  * has no time for it. */
 static bool write_file(struct hand *h, const char *folder, const char *name, const char *text, size_t n,
@@ -105,6 +107,48 @@ static bool strip_auto(struct hand *h, const char *folder, struct problem *err)
     return ok;
 }
 
+bool pg_config_same_file(const struct stat *a, const struct stat *b)
+{
+    return a->st_ino == b->st_ino && a->st_size == b->st_size && a->st_mtim.tv_sec == b->st_mtim.tv_sec &&
+           a->st_mtim.tv_nsec == b->st_mtim.tv_nsec;
+}
+
+/* ALTER SYSTEM may run at the same time, and its change must not be lost: the file is replaced only if it is still the one that
+ * was read, and not by way of postgresql.auto.conf.tmp, which PostgreSQL uses.  It holds the user's settings, so it is flushed. */
+bool pg_config_strip_guarded(struct hand *h, unsigned set, unsigned *removed, struct problem *err)
+{
+    static const char name[] = "postgresql.auto.conf", next_name[] = "pgmesh.auto.conf";
+    char path[FILE_PATH_SIZE], next[FILE_PATH_SIZE];
+    *removed = 0;
+    if (!hand_path(path, h->config->data_dir, name) || !hand_path(next, h->config->data_dir, next_name))
+        return problem_fact(err, "the path of the data directory is too long");
+    for (int tries = 0; tries < STRIP_TRIES; tries++) {
+        struct stat before = {0}, after = {0};
+        char *text = NULL;
+        stat(path, &before);
+        hand_files_as_postgres(h, true);
+        bool ok = read_own(h, name, &text, err);
+        hand_files_as_postgres(h, false);
+        unsigned found = ok && text ? pg_drift_strip(text, set) : 0;
+        ok = ok && (!found || write_file(h, h->config->data_dir, next_name, text, strlen(text), err));
+        free(text);
+        if (!ok || !found)
+            return ok;
+        int fd = open(next, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+        ok = fd >= 0 && fsync(fd) == 0 && stat(path, &after) == 0;
+        bool same = ok && pg_config_same_file(&before, &after);
+        if (!ok || (same && rename(next, path) < 0))
+            ok = problem_fact(err, "could not write \"%s\": %s", path, strerror(errno));
+        if (fd >= 0)
+            close(fd);
+        unlink(next);
+        *removed = ok && same ? found : 0;
+        if (!ok || same)
+            return ok;
+    }
+    return problem_fact(err, "could not write \"%s\": it keeps changing", path);
+}
+
 /* The directory's own postgresql.conf, and behind it the one that node.conf names; NULL: there is neither.  To be freed. */
 static char *read_settings(struct hand *h)
 {
@@ -164,6 +208,29 @@ static bool write_conf(struct hand *h, const char *folder, const struct pg_confi
     return ok;
 }
 
+/* Tells the probe which values it is to find; returns what it expected before. */
+static struct pg_drift expect_settings(struct hand *h, const struct pg_config_state *s)
+{
+    char names[PG_NAMES_SIZE], conninfo[PG_CONNINFO_SIZE] = "";
+    if (s->upstream && !s->sealed)
+        pg_config_conninfo(&(struct text){conninfo, sizeof conninfo, 0}, h->config, s);
+    pg_config_names(names, s, h->setup.members, h->setup.n_members);
+    const struct pg_guarded_values wanted = {{[GUARDED_STANDBY_NAMES] = names,
+                                              [GUARDED_FSYNC] = "on",
+                                              [GUARDED_FULL_PAGE_WRITES] = "on",
+                                              [GUARDED_RESTART_AFTER_CRASH] = "off",
+                                              [GUARDED_PRIMARY_CONNINFO] = conninfo,
+                                              [GUARDED_RESTORE_COMMAND] = s->sealed ? "" : NULL}};
+    pthread_mutex_lock(&h->lock);
+    struct pg_drift before = h->drift.expected;
+    if (h->postmaster)
+        pg_drift_expect(&h->drift.expected, &wanted);
+    else
+        pg_drift_start(&h->drift.expected, &wanted);
+    pthread_mutex_unlock(&h->lock);
+    return before;
+}
+
 bool pg_config_write(struct hand *h, const struct pg_config_state *wanted, struct problem *err)
 {
     struct pg_config_state s = *wanted;
@@ -172,8 +239,16 @@ bool pg_config_write(struct hand *h, const struct pg_config_state *wanted, struc
         memcpy(s.least, h->conf.least, sizeof s.least);
         s.keeps_wal = h->conf.keeps_wal;
     }
-    if (!write_conf(h, h->config->data_dir, &s, err))
+    struct pg_drift before = expect_settings(h, &s); /* first: anybody's reload may apply the file at once */
+    if (!write_conf(h, h->config->data_dir, &s, err)) {
+        pthread_mutex_lock(&h->lock);
+        h->drift.expected = before;
+        pthread_mutex_unlock(&h->lock);
         return false;
+    }
+    char path[FILE_PATH_SIZE];
+    if (hand_path(path, h->config->data_dir, "pgmesh.conf"))
+        stat(path, &h->drift.own_conf);
     if (s.sealed) /* it asks no archive; if this cannot be had, a seal is better than none */
         strip_auto(h, h->config->data_dir, NULL);
     s.cluster = NULL; /* a start's alone */

@@ -12,6 +12,7 @@
 #include "node/pg_answers.h"
 #include "node/pg_commits.h"
 #include "node/pg_conn.h"
+#include "node/pg_drift_watch.h"
 #include "node/pg_log.h"
 #include "node/pg_place.h"
 #include "node/pg_parameters.h"
@@ -69,13 +70,14 @@ static void status_close(struct status *s)
 #define MAY_SEE "pg_has_role('pg_read_all_stats', 'USAGE') AS may"
 
 #define AS_PRIMARY \
-    "application_name, state, flush_lsn, replay_lsn, pg_current_wal_flush_lsn() AS flushed, " MAY_SEE \
+    "application_name, state, flush_lsn, replay_lsn, pg_current_wal_flush_lsn() AS flushed, " MAY_SEE ", " PG_DRIFT_COLUMNS \
     " FROM (SELECT 1) one LEFT JOIN pg_stat_replication ON true"
 
 #define AS_STANDBY \
     "r.status, coalesce(substring(r.conninfo FROM 'hostaddr=''?([^ '',]+)'), r.sender_host) AS sender_host, r.sender_port," \
     " r.received_tli, r.last_msg_receipt_time::text AS heard, pg_last_wal_receive_lsn() AS received," \
     " pg_last_wal_replay_lsn() AS replayed, pg_get_wal_replay_pause_state() <> 'not paused' AS paused, " MAY_SEE \
+    ", " PG_DRIFT_COLUMNS \
     " FROM (SELECT 1) one LEFT JOIN pg_stat_wal_receiver r ON true"
 
 /* What is asked again and again is planned once in a session: planning these views takes twenty times as long as
@@ -144,6 +146,15 @@ static PGresult *ask(struct status *s, PGconn **c, enum pg_conn_kind kind, const
     return NULL;
 }
 
+/* A question whose answer also has the settings that safety rests on. */
+static PGresult *ask_with_settings(struct status *s, const char *sql)
+{
+    struct pg_drift before = pg_drift_expected(s->h);
+    PGresult *r = ask(s, &s->sql, PG_CONN_DUTY, sql);
+    pg_drift_observe(s->h, &before, r);
+    return r;
+}
+
 /* Every few turns, until it has settled, and whenever something `open` rests on it. */
 static PGresult *ask_identity(struct status *s, bool open)
 {
@@ -203,8 +214,7 @@ static void judge_commits(struct status *s, const char *oldest)
 static PGresult *ask_primary(struct status *s)
 {
     bool due = instant_due_any(fence_now(), s->commits_at);
-    PGresult *r =
-        ask(s, &s->sql, PG_CONN_DUTY, due ? "EXECUTE as_primary_and_commits" : "EXECUTE as_primary");
+    PGresult *r = ask_with_settings(s, due ? "EXECUTE as_primary_and_commits" : "EXECUTE as_primary");
     if (due)
         s->commits_at = instant_add(fence_now(), span_ms(COMMITS_EVERY_MS));
     if (due && r)
@@ -260,8 +270,7 @@ static void status_standby(struct status *s, uint32_t top)
     struct hand *h = s->h;
     uint32_t epoch = atomic_load(&h->setup.page->freezes);
     instant asked = fence_now();
-    PGresult *r = ask(s, &s->sql, PG_CONN_DUTY,
-                      s->replay_stands ? "EXECUTE as_standby_and_conflict" : "EXECUTE as_standby");
+    PGresult *r = ask_with_settings(s, s->replay_stands ? "EXECUTE as_standby_and_conflict" : "EXECUTE as_standby");
     uint32_t took_us = (uint32_t)span_to_us(instant_elapsed_most(fence_now(), asked));
     if (s->trouble != PG_CONN_STARTING)
         pg_answers_note(h, &h->writer_ok, s->trouble, epoch, PG_RECOVERY, "question", s->why);
