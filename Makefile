@@ -386,7 +386,7 @@ runbooks: ## docs/runbooks as they stand, on real servers
 	+$(Q)$(MAKE) --no-print-directory all live-build
 	$(Q)tests/live/runbooks.sh
 
-migrate-test: ## docs/migration.md as it stands, with Debian's Patroni and repmgr
+migrate-test: ## docs/start/migrate.md as it stands, with Debian's Patroni and repmgr
 	$(Q)packaging/install-deps.sh peers
 	+$(Q)$(MAKE) --no-print-directory all live-build
 	$(Q)tests/live/run.sh migrate
@@ -416,7 +416,7 @@ format: ## clang-format over all C sources
 
 # What others read: Prometheus, Grafana, HAProxy, PgBouncer.
 SHARED = $(patsubst packaging/%,%,$(wildcard packaging/prometheus/*.yml packaging/grafana/*.json packaging/haproxy/* packaging/pgbouncer/*))
-MANUAL := README.md $(wildcard docs/*.md docs/*.webp docs/runbooks/*.md docs/benchmarks/*.md docs/benchmarks/*.svg)
+MANUAL := README.md $(wildcard docs/*.md docs/*/*.md docs/images/*)
 install: all man ## into DESTDIR, below PREFIX
 	install -d $(DESTDIR)$(BINDIR) $(DESTDIR)$(DOCDIR)
 	install -m 755 $(PROGRAMS) packaging/pgmesh-member $(DESTDIR)$(BINDIR)

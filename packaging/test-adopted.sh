@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # `make packages-test`: a host that boots Debian 12's own systemd has Debian's PostgreSQL, with settings, TLS, an archive and an application.
-# It is adopted and extended by the commands of docs/adopting.md, loses its power, and comes back. The application is asked after each step.
+# It is adopted and extended by the commands of docs/start/adopt.md, loses its power, and comes back. The application is asked after each step.
 #
 #     packaging/test-adopted.sh           with the packages that test-booted.sh has built
 #
@@ -9,7 +9,7 @@
 . "$(dirname "$0")/lib.sh"
 . tests/blocks.sh
 
-pages=(docs/adopting.md README.md)
+pages=(docs/start/adopt.md docs/start/quickstart.md)
 hosts=(db1 db2 db3 wit1 app1)
 members=(db1 db2 wit1)
 declare -A ADDRESS=([db1]=10.0.1.1 [db2]=10.0.2.1 [db3]=10.0.2.2 [wit1]=10.0.3.1 [app1]=10.0.9.1) # of those pages

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # `make packages-test`: six hosts boot Debian 12's own systemd, in namespaces; the packages are installed on them and a cluster is
-# started by the commands of README.md, as they stand there, typed at a terminal at which nobody answers a question. It grows by those of
-# docs/install.md, docs/keys.md and docs/app-hosts.md. Then it is upgraded under writes, hurt, switched off and on, and purged.
+# started by the commands of docs/start/quickstart.md, as they stand there, typed at a terminal at which nobody answers a question. It grows by those of
+# docs/security/keys.md and docs/guides/application-hosts.md. Then it is upgraded under writes, hurt, switched off and on, and purged.
 #
 #     packaging/test-booted.sh            PACKAGES_BUILT=1: with the packages of the last run
 #
@@ -13,7 +13,7 @@
 bin=$(cd "${PGMESH_BUILD:-$builddir/default}" && pwd)
 version=$(sed -n 's/^VERSION *:= *//p' Makefile)
 next=$version.1
-pages=(README.md docs/install.md docs/keys.md docs/app-hosts.md)
+pages=(docs/start/quickstart.md docs/security/keys.md docs/guides/application-hosts.md)
 hosts=(db1 db2 wit1 app1 db4 web1)
 members=(db1 db2 wit1) # those that are in the cluster by now
 declare -A ADDRESS=([db1]=10.0.1.1 [db2]=10.0.2.1 [wit1]=10.0.3.1 [app1]=10.0.3.9 [db4]=10.0.1.4 [web1]=10.0.3.21) # of those pages
@@ -64,16 +64,16 @@ installed() {
     expect "Debian's PostgreSQL has made no cluster of its own" empty "$(on db1 pg_lsclusters -h)"
 }
 
-# Does init print the command that the README gives? And without --start those of docs/install.md, where the folders are copied?
+# Does init print the command that the quick start gives? And without --start those of docs/start/quickstart.md, where the folders are copied?
 printed() {
     tr -d '\r' <"$scratch/init-db1.txt" | grep -qxF -- "    $(sed '/^$/d' "$scratch/others.sh")"
 }
 printed_by_hand() {
     local line count=0
-    block README.md init | unattended | sed 's/ --start//' >"$scratch/db1/root/root/by-hand.sh"
+    block docs/start/quickstart.md init | unattended | sed 's/ --start//' >"$scratch/db1/root/root/by-hand.sh"
     on db1 sh -euc 'mkdir /root/by-hand; cd /root/by-hand; bash -eu ../by-hand.sh; rm -r /root/by-hand' >"$scratch/by-hand.txt" || return 1
     while read -r line; do
-        grep -qxF -- "    $line" docs/install.md || { say "docs/install.md does not have: $line"; return 1; }
+        grep -qxF -- "    $line" docs/start/quickstart.md || { say "docs/start/quickstart.md does not have: $line"; return 1; }
         count=$((count + 1))
     done < <(sed -n 's/^    //p' "$scratch/by-hand.txt")
     [ "$count" = 6 ]
@@ -92,7 +92,7 @@ started() {
     must 'init prints a command for the other hosts' await 60 quietly token_of init db1
     token=$(token_of init db1)
     step others /root db2 wit1
-    expect 'it is that of the README' printed
+    expect 'it is that of the quick start' printed
     must 'db1 starts when they have joined' wait "$first"
     expect 'nobody but root can read the keys' empty "$(find "$scratch/db1/root/root/orders" -name '*.key' -perm /077)"
     expect "no copy of a member's key is left" empty "$(keys_left)"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# `make container-test`: a cluster of containers, by the commands of docs/containers.md and with the volumes and addresses of its compose.yaml.
+# `make container-test`: a cluster of containers, by the commands of docs/deploy/containers.md and with the volumes and addresses of its compose.yaml.
 # The primary's container is killed under writes, and made anew on its volumes. They run in namespaces, as a container engine would make
 # them; whether podman itself starts the image on this machine is told first.
 #
@@ -137,7 +137,7 @@ joined() {
     local first
     up db1
     must 'a container without a member waits for one' await 10 grep -q 'waiting for' "$scratch/db1.txt"
-    block docs/containers.md first-host | unattended | sed 's/^podman exec -it pgmesh //; s/10\.0\.\([123]\)\.1/10.89.16.1\1/' >"$scratch/volumes/db1-member/first.sh"
+    block docs/deploy/containers.md first-host | unattended | sed 's/^podman exec -it pgmesh //; s/10\.0\.\([123]\)\.1/10.89.16.1\1/' >"$scratch/volumes/db1-member/first.sh"
     inside db1 sh -eu /var/lib/pgmesh/first.sh >"$scratch/init-db1.txt" 2>&1 &
     first=$!
     must 'init prints a command for the other hosts' await 30 quietly token_of init db1
@@ -160,7 +160,7 @@ renewed() { # name, arguments
 
 composed() {
     local name
-    block docs/containers.md compose | unattended | sed '/^docker-compose up/d; s/^podman run .* pgmesh init/pgmesh init/' >"$scratch/project/init.sh"
+    block docs/deploy/containers.md compose | unattended | sed '/^docker-compose up/d; s/^podman run .* pgmesh init/pgmesh init/' >"$scratch/project/init.sh"
     must 'the first command makes the folders' contain_init
     for name in "${members[@]}"; do
         up "$name"

@@ -103,7 +103,7 @@ units() {
 
 inside() { chroot "$clean" env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin DEBIAN_FRONTEND=noninteractive "$@"; }
 
-# As docs/install.md has it, with no other source: what the packages need is there.
+# As docs/deploy/packages.md has it, with no other source: what the packages need is there.
 from_repository() {
     local package=$clean/repo/deb/pool/pgmesh_${version}_$(dpkg --print-architecture).deb
     GNUPGHOME=$(mktemp -d)

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds the rpm packages twice, reads them, and installs and erases them with their scripts in a clean Debian 12 root (root only).
-# What this cannot show stands in docs/install.md: they have never met EL or Fedora.
+# What this cannot show stands in docs/deploy/packages.md: they have never met EL or Fedora.
 # shellcheck source=packaging/lib.sh
 . "$(dirname "$0")/lib.sh"
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The tables of docs/layouts.md: what is left when a host or a site is lost, by `pgmesh simulate` over a calm cluster of each layout.
+# The tables of docs/deploy/planning.md: what is left when a host or a site is lost, by `pgmesh simulate` over a calm cluster of each layout.
 #
 #   tests/layouts.sh             holds the page against them
 #   tests/layouts.sh --update    writes them into the page
@@ -11,7 +11,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 . tests/jq.sh
 pgmesh=$(cd "${PGMESH_BUILD:-build/default}" && pwd)/pgmesh
-page=docs/layouts.md
+page=docs/deploy/planning.md
 
 # databases of site a, of b, ..., then the witnesses, which are in a site of their own; or, behind a slash, in that site
 layouts=('1 1 w1' '1 1 1 w0' '1 2 w2' '2 1 w1' '2 2 w1' '3 2 w1' '2 1 1 w1' '1 1 w1/b' '2 2 w1/b')

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # Does the manual fit the tree?  Every source file is in docs/files.md, every source file that a page names exists, every link
-# from one page to another arrives, and docs/reference-config.md has the options that the programs have.
+# from one page to another arrives, and docs/reference/configuration.md has the options that the programs have.
 #
 #   tests/manual.sh               checks this tree
-#   tests/manual.sh --update      writes docs/reference-config.md anew
+#   tests/manual.sh --update      writes docs/reference/configuration.md anew
 #   tests/manual.sh --self-test   breaks each of these in a copy, and demands that it is reported
 set -uo pipefail
 self=$(cd "$(dirname "$0")" && pwd)/$(basename "$0")
@@ -78,8 +78,8 @@ print_options() {
     "$pgmesh" config sample | sed 's/^\(.\)/    \1/'
 }
 outdated_options() {
-    print_options | cmp -s - docs/reference-config.md ||
-        echo 'docs/reference-config.md is not what the programs print: tests/manual.sh --update'
+    print_options | cmp -s - docs/reference/configuration.md ||
+        echo 'docs/reference/configuration.md is not what the programs print: tests/manual.sh --update'
 }
 
 self_test() {
@@ -101,16 +101,16 @@ self_test() {
 touch node/planted.c|node/planted is not in docs/files.md
 touch mesh/io/planted.h|mesh/io/planted is not in docs/files.md
 rm mesh/inspect/lint.[ch]|mesh/inspect/lint is in docs/files.md, and not in the folder
-mv policy/quorum.h policy/majority.h|docs/glossary.md names policy/quorum.h, which does not exist
-mv docs/sizing.md docs/size.md|README.md links to docs/sizing.md, which does not exist
-sed -i 's/^## Durability/## Commits/' docs/operating.md|docs/runbooks/README.md links to ../operating.md#durability, which does not exist
+mv policy/quorum.h policy/majority.h|docs/reference/glossary.md names policy/quorum.h, which does not exist
+mv docs/deploy/planning.md docs/size.md|docs/README.md links to deploy/planning.md, which does not exist
+sed -i 's/^## Durability/## Commits/' docs/guides/replication.md|docs/runbooks/README.md links to ../guides/replication.md#durability, which does not exist
 ROWS
 }
 
 case ${1:-} in
     '') ;;
     --self-test) self_test; exit "$status" ;;
-    --update) print_options >docs/reference-config.md; exit ;;
+    --update) print_options >docs/reference/configuration.md; exit ;;
     *) sed -n '2,/^set /{/^set /d;s/^# \{0,1\}//;p}' "$0" >&2; exit 2 ;;
 esac
 while read -r folder; do
@@ -119,6 +119,6 @@ done < <(sed -n 's/^## \([a-z/]*\):.*/\1/p' docs/files.md)
 verdict 'files that the manual names exist' "$(missing_files)"
 verdict 'links of the manual arrive' "$(broken_links)"
 if [ -x "$pgmesh" ]; then
-    verdict 'docs/reference-config.md has the options of the programs' "$(outdated_options)"
+    verdict 'docs/reference/configuration.md has the options of the programs' "$(outdated_options)"
 fi
 exit "$status"

@@ -49,8 +49,8 @@ while read -r call; do
 done < <(grep -oP 'event_say\(\s*c,.*?\);' <<<"$said")
 # scripts compare the codes, so the manual has them all
 while read -r code; do
-    if ! grep -q "\`$code\`" docs/reference-json.md; then
-        echo "not ok the code \"$code\" of an answer is not in docs/reference-json.md"
+    if ! grep -q "\`$code\`" docs/reference/json.md; then
+        echo "not ok the code \"$code\" of an answer is not in docs/reference/json.md"
         status=1
     fi
 done < <(sed -nE 's/^ +X\([A-Z_]+, "([a-z_]+)".*/\1/p' mesh/io/answer_code.h | sort -u)

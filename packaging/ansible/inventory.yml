@@ -1,5 +1,5 @@
 ---
-# An example: two databases and a witness, in three sites. docs/ansible.md describes the variables.
+# An example: two databases and a witness, in three sites. docs/deploy/ansible.md describes the variables.
 pgmesh:
   hosts:
     db1:

@@ -1,4 +1,4 @@
-# Two databases and a witness on one machine, to try it. docs/containers.md has the two commands that make and start them.
+# Two databases and a witness on one machine, to try it. docs/deploy/containers.md has the two commands that make and start them.
 x-member: &member
   image: pgmesh
   restart: unless-stopped

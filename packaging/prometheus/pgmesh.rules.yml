@@ -1,5 +1,5 @@
 # Alerts on what pgmesh-http serves at /metrics. They report; they never drive: whether there is a failover is decided by the
-# voters within a second, long before any of these fires. Thresholds are starting points, see docs/monitoring.md.
+# voters within a second, long before any of these fires. Thresholds are starting points, see docs/guides/monitoring.md.
 #
 # Every member tells its own view. Where one that is cut off must not cry for all, the best view of the cluster counts (max by).
 #
@@ -290,7 +290,7 @@ groups:
         annotations:
           summary: "WAL of {{ $labels.cluster }} has waited for the archive for {{ $value | humanizeDuration }}"
           description: "archive_command on {{ $labels.member }} fails, hangs or is too slow. No restore gets past that point, and pg_wal grows until the disk is full."
-          runbook: "docs/operating.md"
+          runbook: "docs/guides/backup.md"
 
       - alert: PgmeshArchiveFar
         expr: pgmesh_archive_waiting_bytes > pgmesh_archive_kept_bytes / 2
@@ -298,7 +298,7 @@ groups:
         annotations:
           summary: "{{ $value | humanize1024 }}B of WAL of {{ $labels.cluster }} wait for the archive, and standbys keep little more"
           description: "What is older than max_slot_wal_keep_size will be missing in the archive if {{ $labels.member }} is lost. Mend its archive_command."
-          runbook: "docs/operating.md"
+          runbook: "docs/guides/backup.md"
 
       - alert: PgmeshArchiveGap
         expr: pgmesh_archive_missing > 0
@@ -306,7 +306,7 @@ groups:
         annotations:
           summary: "WAL of {{ $labels.cluster }} is missing in the archive"
           description: "A former primary had not archived it, and no server has it: pgmesh status names the files. A restore of an older backup ends there. Make a base backup now."
-          runbook: "docs/operating.md"
+          runbook: "docs/guides/backup.md"
 
       - alert: PgmeshSlotKeepsWal
         expr: pgmesh_slot_wal_bytes > 0
@@ -347,4 +347,4 @@ groups:
         annotations:
           summary: "{{ $value | humanizePercentage }} of the application hosts in {{ $labels.site }} do not reach the primary of {{ $labels.cluster }}"
           description: "They are connected to a relay, and their applications' connections to the primary are stalled or cannot be made. Look at the network between that site and the primary's, and at the primary's max_connections. pgmesh hosts --site {{ $labels.site }} --state stalled names them on a relay's host."
-          runbook: "docs/app-hosts.md"
+          runbook: "docs/guides/application-hosts.md"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# How long writes are away when the site of the primary is lost, in the layouts of docs/layouts.md, each commit being on two sites.
+# How long writes are away when the site of the primary is lost, in the layouts of docs/deploy/planning.md, each commit being on two sites.
 #
 #     BENCH_LAYOUTS='fra:1+ams:1 fra:2+ams:2 ...'   databases by site; a witness is in a site of its own, two where two sites have an uneven number
 #     BENCH_N=5                                     runs of each

@@ -1,5 +1,5 @@
 # Arguments that nobody means: each is answered by an exit code of the documented ones, and as JSON by one JSON document.
-exceptions='completion|config' # text only, as docs/reference-json.md says: their complaints are JSON all the same
+exceptions='completion|config' # text only, as docs/reference/json.md says: their complaints are JSON all the same
 long=$(head -c 100000 /dev/zero | tr '\0' x)
 printf 'control = %s\n' "$PWD/nobody.sock" >nobody.conf
 printf '\xff\xfe = \x80\n' >bytes.conf

@@ -234,7 +234,7 @@ migrate_begin() { # peer, its programs...
     for tool in "${@:2}"; do
         command -v "$tool" >/dev/null || { echo "ok $live_name # SKIP there is no $tool (packaging/install-deps.sh peers)"; exit 0; }
     done
-    guide docs/migration.md
+    guide docs/start/migrate.md
     expect 'a test runs every block of the document' blocks_run "$GUIDE" "$LIVE_ROOT"/tests/live/{migrate,test_migrate_*}.sh
     host db1 database fra 10.0.1.1
     host db2 database ams 10.0.2.1

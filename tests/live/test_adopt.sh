@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# docs/adopting.md, as it stands there: Debian's cluster with settings in conf.d, TLS, an archive, and an application.  What worked before
+# docs/start/adopt.md, as it stands there: Debian's cluster with settings in conf.d, TLS, an archive, and an application.  What worked before
 # works after, after a failover, and on a standby that is added later.
 # LIMIT: 240
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/migrate.sh"
 live_begin adopt
-guide docs/adopting.md
+guide docs/start/adopt.md
 expect 'a test runs every block of the document' blocks_run "$GUIDE" "$LIVE_ROOT/tests/live/test_adopt.sh" "$LIVE_ROOT/packaging/test-adopted.sh"
 if [ "$("$PG_BIN/postgres" --version | grep -o '[0-9]*' | head -n 1)" != 15 ] || ! command -v pg_createcluster >/dev/null; then
     echo "ok $live_name # SKIP it is about Debian's PostgreSQL 15"

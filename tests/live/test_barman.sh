@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Barman beside a cluster that moves: it streams WAL by the slot that node.conf names, as docs/operating.md has it, and what it has recovers to
+# Barman beside a cluster that moves: it streams WAL by the slot that node.conf names, as docs/guides/backup.md has it, and what it has recovers to
 # the last row, over a switchover and a crash.
 # LIMIT: 300
 . "$(dirname "$0")/lib.sh"
@@ -20,7 +20,7 @@ sql db1 'CREATE ROLE barman SUPERUSER LOGIN; CREATE ROLE streaming_barman REPLIC
 hosts=${ADDRESS[db1]},${ADDRESS[db2]}
 {
     printf '[barman]\nbarman_user = postgres\nbarman_home = %s\nlog_file = %s/barman.log\n[orders]\ndescription = orders\npath_prefix = %s\n' "$home" "$home" "$PG_BIN"
-    sed -n '/^    conninfo = /,/^$/s/^    //p' "$LIVE_ROOT/docs/operating.md" | sed "s/db1.example,db2.example/$hosts/"
+    sed -n '/^    conninfo = /,/^$/s/^    //p' "$LIVE_ROOT/docs/guides/backup.md" | sed "s/db1.example,db2.example/$hosts/"
 } >"$home/barman.conf"
 must 'the manual has its lines' grep -q "^streaming_conninfo = host=$hosts" "$home/barman.conf"
 barman() { (cd / && in_net app setpriv --reuid=postgres --regid=postgres --init-groups barman -c "$home/barman.conf" "$@") >>"$work/log/barman.txt" 2>&1; }

@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# A standby that is restored from a backup, by the copy_command that docs/operating.md has for pgBackRest.
+# A standby that is restored from a backup, by the copy_command that docs/guides/backup.md has for pgBackRest.
 # LIMIT: 200
 . "$(dirname "$0")/lib.sh"
 live_begin copy_pgbackrest
 . "$(dirname "$0")/pgbackrest.sh"
-command=$(sed -n "s/^    copy_command = '\(pgbackrest .*\)'\$/\1/p" "$LIVE_ROOT/docs/operating.md")
+command=$(sed -n "s/^    copy_command = '\(pgbackrest .*\)'\$/\1/p" "$LIVE_ROOT/docs/guides/backup.md")
 must 'the manual has a command' [ -n "$command" ]
 member db1 database fra
 member db2 database ams

@@ -21,7 +21,7 @@ must 'a subscriber runs' await 20 eval 'sql app "SELECT 1" >/dev/null 2>&1'
 sql app 'CREATE TABLE t (n int PRIMARY KEY)'
 sql db1 'ALTER ROLE app REPLICATION'
 sql db1 'CREATE TABLE t (n int PRIMARY KEY); ALTER TABLE t OWNER TO app; CREATE PUBLICATION everything FOR TABLE t' app
-# As docs/routing.md has it.
+# As docs/guides/logical-replication.md has it.
 sql app "CREATE SUBSCRIPTION cdc CONNECTION 'host=${ADDRESS[db1]},${ADDRESS[db2]},${ADDRESS[db3]} dbname=app user=app
     target_session_attrs=read-write connect_timeout=2 tcp_user_timeout=2000' PUBLICATION everything WITH (failover = true)" 2>"$work/log/subscription.txt"
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# docs/migration.md, from Patroni and back, as it stands there: a cluster of Debian's Patroni and etcd, under a writer.
+# docs/start/migrate.md, from Patroni and back, as it stands there: a cluster of Debian's Patroni and etcd, under a writer.
 # LIMIT: 300
 # ONLY WHEN NAMED: it takes two minutes, and the peer's packages (make migrate-test).
 . "$(dirname "$0")/lib.sh"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# docs/migration.md, from repmgr and back, as it stands there: Debian's PostgreSQL in Debian's folders, repmgr and repmgrd from
+# docs/start/migrate.md, from repmgr and back, as it stands there: Debian's PostgreSQL in Debian's folders, repmgr and repmgrd from
 # its packages, under a writer.
 # LIMIT: 300
 # ONLY WHEN NAMED: it takes two minutes, and the peer's packages (make migrate-test).

@@ -2,7 +2,7 @@
 # LIMIT: 240
 # A rolling upgrade from one version of the protocol to the next, under writes, and back: each host has programs of its own,
 # which are replaced as packages do it. What is real is the two builds; what the next version says that this one does not is
-# made up (docs/development.md, "Two versions").
+# made up (docs/internals/testing.md, "Two versions").
 . "$(dirname "$0")/lib.sh"
 next=${PGMESH_NEXT:-build/next}
 case $next in /*) ;; *) next=$LIVE_ROOT/$next ;; esac

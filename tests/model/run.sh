@@ -13,7 +13,7 @@
 #   holds   the rule NAME is left out, and the search is complete and clean: another rule stands in for it
 #   wedge   the rule NAME is left out, and a state that a `reach` case has shown is reached no more
 #
-# The trail of an unexpected error is told in words. What the models hold and leave out: docs/model.md
+# The trail of an unexpected error is told in words. What the models hold and leave out: docs/internals/model.md
 set -uo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 keep=

@@ -1,6 +1,6 @@
 /* sites.pml: the rule "a commit on two sites": which set the primary forms, and what the loss of a site leaves.
  *
- * docs/model.md tells the scope.  Databases are bits; each is in one of the sites A, B and C.  WAL is a number of commits; a takeover
+ * docs/internals/model.md tells the scope.  Databases are bits; each is in one of the sites A, B and C.  WAL is a number of commits; a takeover
  * itself (ballots, seals, terms) is sync.pml's subject, and one step here.
  *
  *   -DA=m, -DB=m, -DC=m  the databases of each site, as bits    -DW=n  commits     -DGOES=n  standbys that go away

@@ -95,6 +95,6 @@ look clusters 17 healthy "the other cluster with its state and its sentence=$(sa
     "its own state stays its own=document.getElementById('banner').className === 'good'"
 
 if [ "${1:-}" = --update ] && [ "$failed" = 0 ]; then
-    for shot in healthy-wall lost-phone clusters-laptop; do cp "$shots/$shot.webp" "$root/docs/page-$shot.webp"; done
+    for shot in healthy-wall lost-phone clusters-laptop; do cp "$shots/$shot.webp" "$root/docs/images/page-$shot.webp"; done
 fi
 exit "$failed"

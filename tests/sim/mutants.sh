@@ -19,14 +19,14 @@ out=$(mktemp -d) || exit 2
 trap 'rm -rf "$out"' EXIT
 
 table() { # the same rows in policy/mutant.h and in the manual
-    local manual=$here/../../docs/protocol.md differ
+    local manual=$here/../../docs/internals/protocol.md differ
     differ=$(diff <(sort <<<"$list") \
         <(sed -nE 's/^\| `([A-Z_]+)` \| ([IL][^|]*) \| (.*) \|$/\1\t\2\t\3/p' "$manual" |
             awk -F '\t' '{printf "%-22s %-4s %s\n", $1, $2, $3}' | sort))
     if [ -z "$differ" ]; then
-        echo "ok the mutants of policy/mutant.h are those of docs/protocol.md"
+        echo "ok the mutants of policy/mutant.h are those of docs/internals/protocol.md"
     else
-        echo "not ok the mutants of policy/mutant.h (<) are those of docs/protocol.md (>)"
+        echo "not ok the mutants of policy/mutant.h (<) are those of docs/internals/protocol.md (>)"
         # shellcheck disable=SC2001
         sed 's/^/# /' <<<"$differ"
     fi

@@ -1,5 +1,5 @@
 ---
-# docs/ansible.md describes each.
+# docs/deploy/ansible.md describes each.
 pgmesh_group: pgmesh
 pgmesh_packages: ""
 pgmesh_repository: ""
