@@ -57,7 +57,10 @@ static inline bool member_rotates(const struct member *m)
 }
 
 /* The members and the text that proves them, as the edge has verified it (mesh/io/roster.h); the text in the sender's memory. */
-enum { ROSTER_MAX = 23 * 1024 };
+enum {
+    ROSTER_FRAME_MAX = 23 * 1024, /* in one frame; revocations can make the whole longer (mesh/io/roster_space.h) */
+    ROSTER_MAX = 37 * 1024
+};
 struct roster_news {
     uint8_t n;
     struct member members[MEMBERS_MAX];

@@ -67,6 +67,7 @@ struct peer {
     struct ballot pushed_at; /* and which record it knew then */
     bool pushed_step;        /* and whether that was the next step */
     instant roster_told;     /* when we last sent it our roster */
+    uint16_t roster_next;    /* where the next part begins, if the roster needs several frames */
     uint32_t rtt_us;         /* over our own link, smoothed; 0: not measured */
     uint64_t outage_term;    /* of the newest outage that it told of */
 };

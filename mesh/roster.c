@@ -65,6 +65,25 @@ void roster_set(struct core *c, const struct roster_news *news)
     reform_hear(c, news);
 }
 
+/* Writes the heading and as many whole lines from *next on as fit into a frame, so that each part is a roster by itself. */
+static size_t put_part(uint8_t *out, const struct roster_state *r, uint16_t *next)
+{
+    size_t head = 0, from = *next, to = r->len;
+    if (r->len <= ROSTER_FRAME_MAX) {
+        memcpy(out, r->text, r->len);
+        return r->len;
+    }
+    while (head < ROSTER_FRAME_MAX && r->text[head++] != '\n') {}
+    if (from < head || from >= r->len || r->text[from - 1] != '\n')
+        from = head;
+    while (to > from && (head + to - from > ROSTER_FRAME_MAX || r->text[to - 1] != '\n'))
+        to--;
+    memcpy(out, r->text, head);
+    memcpy(out + head, r->text + from, to - from);
+    *next = (uint16_t)to;
+    return head + to - from;
+}
+
 /* The other one lacks something that we have, or we something of its: each tells the other. */
 void roster_heard(struct core *c, int i, uint64_t digest)
 {
@@ -75,8 +94,7 @@ void roster_heard(struct core *c, int i, uint64_t digest)
         instant_elapsed_least(c->now, p->roster_told).ns < span_ms(TELL_AGAIN_MS).ns)
         return;
     p->roster_told = c->now;
-    memcpy(body_find_room(c), c->roster.text, c->roster.len);
-    send_to(c, FRAME_ROSTER, c->members[i].id, c->roster.len);
+    send_to(c, FRAME_ROSTER, c->members[i].id, put_part(body_find_room(c), &c->roster, &p->roster_next));
 }
 
 static bool knows_roster(const struct core *c, member_id id)
@@ -111,7 +129,7 @@ void roster_drive(struct core *c)
 /* To the edge, which verifies each line; what is new in it comes back as an event. */
 enum reject on_roster(struct core *c, const struct frame *f)
 {
-    if (f->body_len == 0 || f->body_len > ROSTER_MAX)
+    if (f->body_len == 0 || f->body_len > ROSTER_FRAME_MAX)
         return REJECT_BODY;
     struct effect *e = effect_add(c, EFFECT_ROSTER);
     e->bytes = f->body;

@@ -1,6 +1,7 @@
 /* doctor.c: pgmesh doctor: what is not as it should be, each with what to do about it. */
 #define _GNU_SOURCE
 #include "mesh/inspect/doctor.h"
+#include "mesh/inspect/doctor_roster.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -438,6 +439,7 @@ int command_doctor(struct inspect *x)
     if (d.status != NULL && x->from == NULL) {
         check_network(&d);
         check_persons(&d);
+        doctor_roster(&d);
     }
     if (x->from == NULL)
         check_clock(&d);

@@ -13,6 +13,7 @@
 #include "mesh/inspect/next.h"
 #include "mesh/inspect/problems.h"
 #include "mesh/inspect/rekey.h"
+#include "mesh/inspect/revocation.h"
 #include "mesh/inspect/voters.h"
 #include "mesh/io/answer_code.h"
 #include "mesh/io/file.h"
@@ -195,6 +196,8 @@ static int enlist(struct order *o, struct enlist *e, struct made *made, const st
         return problem(o->x, &err);
     member_fill(made, m, e->sign ? key : NULL, e->valid_s, root);
     roster_sign_member(line, &o->cluster, &made->cluster.members[at], o->roster.version + 1, root);
+    if ((code = rootkey_check_line(o, line)) != EXIT_OK)
+        return code;
     from.roster_len = roster_text(&o->roster, roster);
     from.roster_len += (size_t)snprintf(roster + from.roster_len, ROSTER_LINE_SIZE + 32, "%s%s\n",
                                         from.roster_len ? "" : "pgmesh-roster 1\n", line);
@@ -357,8 +360,12 @@ int enlist_revoke(struct order *o, struct inspect *x, const char *name, const st
     if (code != EXIT_OK)
         return code;
     const struct cluster_member *m = order_target(o, name, false, &code);
-    if (m != NULL && (code = rootkey_revoke(o, root_key, m->member.id)) == EXIT_OK)
-        output_text(&x->out, 2, "its certificate is revoked: every member refuses its key");
+    json_t *pending = NULL;
+    if (m != NULL && (code = rootkey_revoke(o, root_key, m->member.id)) == EXIT_OK &&
+        (code = revocation_confirm(o, name, &pending)) == EXIT_OK)
+        output_text(&x->out, 2, "its certificate is revoked%s",
+                    revocation_is_everywhere(pending) ? ": every member refuses its key" : "");
+    json_decref(pending);
     order_close(o);
     return code;
 }

@@ -5,10 +5,12 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "mesh/inspect/parameter.h"
 #include "mesh/inspect/problems.h"
 #include "mesh/inspect/rekey.h"
+#include "mesh/inspect/revocation.h"
 #include "mesh/inspect/rootkey.h"
 #include "mesh/inspect/secret.h"
 #include "mesh/io/clock.h"
@@ -248,6 +250,8 @@ static int add(struct inspect *x, const struct person *p)
         roster_sign_member(line, &order.cluster, &m, order.roster.version + 1, &root);
         if ((code = rootkey_tell_of_person(&order, line, &root)) == EXIT_OK)
             tell_added(&order, p, &m);
+        else if (p->out != NULL && rootkey_was_refused(&order, code) && !cluster_find(&order.cluster, p->name))
+            unlink(p->out);
     }
     keys_wipe(&root, sizeof root);
     order_close(&order);
@@ -289,18 +293,23 @@ static int remove_person(struct inspect *x, const struct person *p)
             &x->out, EXIT_UNKNOWN, text("\"%s\" is no operator of cluster %s", p->name, order.cluster.name),
             m != NULL ? "It is a member with a process." : NULL,
             m != NULL ? "\"pgmesh member remove\" is for those." : "\"pgmesh operator list\" names them.");
+    json_t *pending = NULL;
     if (code == EXIT_OK)
         code = rootkey_revoke(&order, &p->root, m->member.id);
+    if (code == EXIT_OK)
+        code = revocation_confirm(&order, p->name, &pending);
     if (code == EXIT_OK) {
         if (x->out.json)
-            output_json(&x->out, json_pack("{s:s,s:s,s:s,s:b}", "cluster", order.cluster.name, "command",
-                                           "operator", "name", p->name, "revoked", 1));
-        output_text(&x->out, 2, "the key of %s is revoked: no member takes an order of it any more", p->name);
+            output_json(&x->out, json_pack("{s:s,s:s,s:s,s:b,s:O}", "cluster", order.cluster.name, "command",
+                                           "operator", "name", p->name, "revoked", 1, "pending_on", pending));
+        output_text(&x->out, 2, "the key of %s is revoked%s", p->name,
+                    revocation_is_everywhere(pending) ? ": no member takes an order of it any more" : "");
         tell_parameters_of(&order, &m->member);
         if (admins_of(&order.cluster, m->member.id) == 0)
             output_notice(&x->out, "no admin is left: durability, votes and members cannot be changed",
                           "Add one with the root key: pgmesh operator add NAME --role admin.");
     }
+    json_decref(pending);
     order_close(&order);
     return code;
 }

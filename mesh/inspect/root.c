@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "mesh/inspect/problems.h"
 #include "mesh/inspect/rootkey.h"
@@ -140,8 +141,9 @@ static int hand_over(struct root *r, struct order *o, const struct key *present)
     char *lines = code == EXIT_OK ? lines_of(o, present, &next) : NULL;
     if (code == EXIT_OK && lines == NULL)
         code = output_fail(&r->x->out, EXIT_REFUSED, "out of memory", NULL, NULL);
-    if (code == EXIT_OK)
-        code = client_roster_add(&o->client, lines);
+    if (code == EXIT_OK && (code = client_roster_add(&o->client, lines)) != EXIT_OK &&
+        rootkey_was_refused(o, code) && memcmp(o->cluster.root, present->public, KEY_SIZE) == 0)
+        unlink(r->new);
     if (code == EXIT_OK)
         code = client_roster(&o->client, &o->roster, &o->cluster);
     if (code == EXIT_OK && memcmp(o->cluster.root, next.public, KEY_SIZE) != 0)

@@ -7,6 +7,7 @@
 #include "mesh/inspect/problems.h"
 #include "mesh/inspect/secret.h"
 #include "mesh/io/parameters.h"
+#include "mesh/io/roster_change.h"
 
 static bool ask(void *arg, struct passphrase *p, struct problem *err)
 {
@@ -46,17 +47,48 @@ int rootkey_for(struct inspect *x, const struct cluster *c, const struct roster 
                : "Each cluster has its own; init wrote it as root.key.");
 }
 
-int rootkey_tell_of_person(struct order *o, const char *line, const struct key *root)
+static bool would_be_taken(struct order *o, const char *lines, struct problem *err)
 {
+    static char whole[ROSTER_MAX];
+    int news;
+    snprintf(whole, sizeof whole, ROSTER_HEADING "\n%s\n", lines);
+    struct roster_change change = {.text = whole, .len = strlen(whole), .source = "the line", .command = true};
+    return roster_change_apply(&o->roster, &o->cluster, &change, &news, err);
+}
+
+/* `urgent`: the line goes alone if the parameters cannot be signed again, so that no admin can block a revocation. */
+static int tell_endorsed(struct order *o, const char *line, const struct key *root, bool urgent)
+{
+    struct problem err = {0};
     char *endorsed = parameters_endorse(&o->roster, &o->cluster, root), *lines = NULL;
     size_t n = strlen(line) + (endorsed ? strlen(endorsed) : 0) + 1;
     if (endorsed && (lines = malloc(n)) != NULL)
         snprintf(lines, n, "%s%s", line, endorsed);
-    int code = lines ? client_roster_add(&o->client, lines)
+    int code = lines ? client_roster_add(&o->client, urgent && !would_be_taken(o, lines, &err) ? line : lines)
                      : output_fail(&o->x->out, EXIT_REFUSED, "out of memory", NULL, NULL);
     free(endorsed);
     free(lines);
     return code;
+}
+
+int rootkey_tell_of_person(struct order *o, const char *line, const struct key *root)
+{
+    return tell_endorsed(o, line, root, false);
+}
+
+int rootkey_check_line(struct order *o, const char *line)
+{
+    struct problem err = {0};
+    return would_be_taken(o, line, &err) ? EXIT_OK : output_problem(&o->x->out, EXIT_REFUSED, &err);
+}
+
+bool rootkey_was_refused(struct order *o, int code)
+{
+    bool quiet = o->x->out.quiet;
+    o->x->out.quiet = true;
+    bool refused = code == EXIT_REFUSED && client_roster(&o->client, &o->roster, &o->cluster) == EXIT_OK;
+    o->x->out.quiet = quiet;
+    return refused;
 }
 
 int rootkey_revoke(struct order *o, const struct rootkey *r, member_id id)
@@ -68,7 +100,7 @@ int rootkey_revoke(struct order *o, const struct rootkey *r, member_id id)
         return code;
     roster_sign_revocation(line, &o->cluster, id, o->roster.version + 1, &root);
     const struct cluster_member *m = cluster_member(&o->cluster, id);
-    code = m && role_is_person(m->member.role) ? rootkey_tell_of_person(o, line, &root)
+    code = m && role_is_person(m->member.role) ? tell_endorsed(o, line, &root, true)
                                                : client_roster_add(&o->client, line);
     keys_wipe(&root, sizeof root);
     return code;

@@ -22,6 +22,10 @@ static inline int rootkey_of(struct order *o, const struct rootkey *r, struct ke
 /* A line about a person, or about how many persons an order takes, to the members.  What persons have set for the whole cluster goes
  * along in the root key's name: a member that hears of it later would else judge it by the persons of then. */
 int rootkey_tell_of_person(struct order *o, const char *line, const struct key *root);
+/* Checks that the roster has room for a line, before files are written for it. */
+int rootkey_check_line(struct order *o, const char *line);
+/* Whether the member answered with a refusal; o->cluster is then up to date.  After a timeout the change may have been made. */
+bool rootkey_was_refused(struct order *o, int code);
 /* Revokes a member's or a person's certificate, for good: every member refuses its key from now on. */
 int rootkey_revoke(struct order *o, const struct rootkey *r, member_id id);
 

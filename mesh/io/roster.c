@@ -4,13 +4,14 @@
 #include "mesh/io/doors.h"
 #include "mesh/io/file.h"
 #include "mesh/io/parameters.h"
+#include "mesh/io/roster_space.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-static const char heading[] = "pgmesh-roster 1";
+static const char heading[] = ROSTER_HEADING;
 static const char *const kinds[] = {"root",      "member",  "retire", "revoke", "reform", "two-persons",
                                     "parameter", "waiting", "data",   "relay",  "door"};
 /* What is about no member, and of which the newest line alone counts, goes by a number of no member. */
@@ -63,33 +64,18 @@ static bool replaces(const struct roster_line *new, const struct roster_line *ol
     return new->kind == ROSTER_MEMBER && old->kind == ROSTER_RETIRE &&new->id == old->id;
 }
 
-/* Beside those that it does not replace? */
-static bool has_room(const struct roster *r, const struct roster_line *new)
+static enum roster_limit limit_reached(const struct roster *r, const struct roster_line *new)
 {
-    size_t bytes = strlen(new->text) + 1, all = sizeof heading + bytes;
-    int lines = 1, left = 1, doors = 1;
-    for (int i = 0; i < r->n; i++) {
-        if (replaces(new, &r->line[i]))
-            continue;
-        size_t n = strlen(r->line[i].text) + 1;
-        bool parameter = roster_is_parameter(r->line[i].kind);
-        left++;
-        all += n;
-        lines += parameter;
-        doors += r->line[i].kind == ROSTER_DOOR;
-        bytes += parameter ? n : 0;
-    }
-    return left <= ROSTER_LINES_MAX && all <= ROSTER_MAX &&
-           (new->kind != ROSTER_DOOR || doors <= HOST_SITES_MAX) &&
-           (!roster_is_parameter(new->kind) ||
-            (lines <= ROSTER_PARAMETERS_MAX && bytes <= ROSTER_PARAMETERS_TEXT));
+    bool replaced[ROSTER_LINES_MAX];
+    for (int i = 0; i < r->n; i++)
+        replaced[i] = replaces(new, &r->line[i]);
+    return new->kind == ROSTER_ROOT && r->n_roots == ROSTER_ROOTS_MAX ? ROSTER_LIMIT_ROOTS
+                                                                      : roster_space_check(r, new, replaced);
 }
 
-/* In the place of those that it replaces. */
+/* In the place of those that it replaces.  take() has checked that there is room. */
 static bool keep(struct roster *r, const struct roster_line *new)
 {
-    if (!has_room(r, new))
-        return false;
     for (int i = r->n; i-- > 0;)
         if (replaces(new, &r->line[i]))
             drop(r, i);
@@ -117,6 +103,8 @@ static bool bad(const struct reading *in, const char *what, const char *detail)
     problem_fact(in->err, "%s:%d: %s", in->path, in->number, what);
     if (detail)
         problem_detail(in->err, "%s", detail);
+    if (in->r->judges) /* the line came from a command or from another member, not from the file */
+        return false;
     return problem_hint(in->err,
                         "A damaged \"roster\" is copied anew, while the member is stopped, from another "
                         "member's state folder.");
@@ -164,8 +152,7 @@ static bool take_root(struct reading *in, const struct roster_line *line, const 
         known = known || memcmp(next, r->roots[i], KEY_SIZE) == 0;
     if (known)
         return bad(in, "the new root key was one before", NULL);
-    if (r->n_roots == ROSTER_ROOTS_MAX || !keep(r, line))
-        return bad(in, "the root key was changed too often", NULL);
+    keep(r, line);
     memcpy(r->roots[r->n_roots++], in->c->root, KEY_SIZE);
     memcpy(in->c->root, next, KEY_SIZE);
     return in->new_root = true;
@@ -175,8 +162,7 @@ static bool take_member(const struct reading *in, const struct roster_line *line
 {
     char copy[ROSTER_LINE_SIZE];
     snprintf(copy, sizeof copy, "%s", words);
-    return cluster_take_member(in->c, copy, in->path, in->number, in->err) &&
-           (keep(in->r, line) || bad(in, "the roster is full", NULL));
+    return cluster_take_member(in->c, copy, in->path, in->number, in->err) && keep(in->r, line);
 }
 
 static bool take_retirement(const struct reading *in, const struct roster_line *line,
@@ -189,7 +175,7 @@ static bool take_retirement(const struct reading *in, const struct roster_line *
     if (line->version != roster_version(in->r, ROSTER_MEMBER, line->id) || !member_rotates(&m->member))
         return bad(in, "a retirement of a key that no line has replaced", m->member.name);
     m->member.former[0].round = round;
-    return keep(in->r, line) || bad(in, "the roster is full", NULL);
+    return keep(in->r, line);
 }
 
 static bool read_reform(struct reform *f, const char *words)
@@ -228,8 +214,7 @@ static bool take_reform(const struct reading *in, const struct roster_line *line
         return bad(in, "the voters were re-formed twice, on two sides",
                    "This member knows another re-formation of the same number, and stays with it.");
     }
-    if (!keep(in->r, line))
-        return bad(in, "the roster is full", NULL);
+    keep(in->r, line);
     in->r->forked = in->r->forked && f.epoch <= last.epoch;
     for (int i = 0; i < in->c->n_reforms; i++)
         if (in->c->reforms[i].epoch == f.epoch)
@@ -247,8 +232,7 @@ static bool take_data(const struct reading *in, const struct roster_line *line, 
     snprintf(again, sizeof again, "%llu %llu", (unsigned long long)r.from, (unsigned long long)r.to);
     if (strcmp(again, rest) != 0 || r.from == 0 || r.to == 0 || r.from == r.to)
         return bad(in, "malformed line about the cluster's data", NULL);
-    if (!keep(in->r, line))
-        return bad(in, "the roster is full", NULL);
+    keep(in->r, line);
     renewals_add(&in->c->renewals, r);
     return true;
 }
@@ -256,6 +240,9 @@ static bool take_data(const struct reading *in, const struct roster_line *line, 
 static bool take(struct reading *in, const struct roster_line *line, const char *words, const char *rest)
 {
     struct cluster_member *m = member(in->c, line->id);
+    enum roster_limit limit = limit_reached(in->r, line);
+    if (limit != ROSTER_FITS)
+        return roster_space_explain(limit, in->err);
     switch (line->kind) {
     case ROSTER_ROOT: return take_root(in, line, rest);
     case ROSTER_MEMBER: return take_member(in, line, words);
@@ -265,19 +252,16 @@ static bool take(struct reading *in, const struct roster_line *line, const char 
     case ROSTER_TWO_PERSONS:
         return (cluster_two_persons_parse(&in->c->two_persons, rest) ||
                 bad(in, "two-persons is auto, on or off", NULL)) &&
-               (keep(in->r, line) || bad(in, "the roster is full", NULL));
+               keep(in->r, line);
     case ROSTER_REVOKE:
         if (m == NULL)
             return bad(in, "a revocation is about nobody that is known", NULL);
         m->member.revoked = true;
-        return keep(in->r, line) || bad(in, "the roster is full", NULL);
+        return keep(in->r, line);
     case ROSTER_PARAMETER:
     case ROSTER_WAITING:
-        return keep(in->r, line) || bad(in, "there is no room for another parameter of the whole cluster",
-                                        "Those that are not set any more take room as well.");
-    case ROSTER_RELAY: return keep(in->r, line) || bad(in, "the roster is full", NULL);
-    case ROSTER_DOOR:
-        return keep(in->r, line) || bad(in, "there is no room for application hosts of another site", NULL);
+    case ROSTER_RELAY:
+    case ROSTER_DOOR: return keep(in->r, line);
     case ROSTER_KINDS: break;
     }
     return false;
@@ -531,7 +515,12 @@ bool roster_save(const struct roster *r, const char *state_dir, struct problem *
     char path[FILE_PATH_SIZE], *text = malloc(ROSTER_MAX);
     if (text == NULL)
         return problem_fact(err, "out of memory");
-    bool good = path_of(path, state_dir, err) && file_replace(path, text, roster_text(r, text), 0644, err);
+    bool good = path_of(path, state_dir, err);
+    if (good && r->n == 0) /* an empty file would not load */
+        good = unlink(path) == 0 || errno == ENOENT ||
+               problem_fact(err, "could not remove \"%s\": %s", path, strerror(errno));
+    else if (good)
+        good = file_replace(path, text, roster_text(r, text), 0644, err);
     free(text);
     return good;
 }

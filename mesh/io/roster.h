@@ -31,6 +31,8 @@
 
 #include "mesh/io/cluster.h"
 
+#define ROSTER_HEADING "pgmesh-roster 1"
+
 enum {
     ROSTER_LINE_SIZE = 1024,
     ROSTER_ROOTS_MAX = 8,

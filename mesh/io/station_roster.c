@@ -6,12 +6,16 @@
 #include "mesh/io/log.h"
 #include "mesh/io/loop_state.h"
 #include "mesh/io/parameters.h"
+#include "mesh/io/roster_change.h"
+#include "mesh/io/roster_space.h"
 #include "mesh/io/status_text.h"
+#include "mesh/members.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 enum { PERSONS_MS = 5000 }; /* how late the end of a person's validity may be noticed */
+enum { REACHABLE_MS = 2000 }; /* a member that stalls for a moment is still waited for */
 
 /* ---- the roster ---------------------------------------------------------------------------------------------------------- */
 
@@ -115,10 +119,11 @@ static void tell_lines(struct station *s, const struct roster *before)
 
 /* Verified line by line; what is good and new is on disk before anything follows from it.  Lines that are not, wherever they
  * stand, leave what was there. */
-bool station_take_roster(struct station *s, const char *text, size_t n, const char *from, struct problem *err)
+static bool take_change(struct station *s, const char *text, size_t n, const char *from, bool command,
+                        struct problem *err)
 {
     struct folder *f = s->folder;
-    struct problem saving;
+    struct roster_change change = {text, n, from, f->config.state_dir, command};
     struct roster_news *news = calloc(1, sizeof *news);
     struct roster *former = malloc(sizeof *former);
     char *room = malloc(ROSTER_MAX);
@@ -126,10 +131,7 @@ bool station_take_roster(struct station *s, const char *text, size_t n, const ch
     bool good = news && room && former;
     if (good) {
         *former = f->roster;
-        f->roster.judges = true;
-        good = roster_merge(&f->roster, &f->cluster, text, n, from, &count, err);
-        if (count > 0 && !roster_save(&f->roster, f->config.state_dir, &saving))
-            log_problem(LOG_LEVEL_ERROR, "roster-not-kept", &saving); /* told again after the next start */
+        good = roster_change_apply(&f->roster, &f->cluster, &change, &count, err);
         if (count > 0) {
             tell_transport(s, before);
             cluster_judge_persons(&s->folder->cluster, clock_wall_us() / 1000000);
@@ -145,6 +147,11 @@ bool station_take_roster(struct station *s, const char *text, size_t n, const ch
     free(former);
     free(room);
     return good;
+}
+
+bool station_take_roster(struct station *s, const char *text, size_t n, const char *from, struct problem *err)
+{
+    return take_change(s, text, n, from, false, err);
 }
 
 /* Whoever does not read such lines lacks some already, and one more changes nothing.  So an admin can be revoked while a member is away,
@@ -217,7 +224,7 @@ bool station_take_lines(struct station *s, const char *lines, const char *from, 
     if (text == NULL)
         return problem_fact(err, "out of memory");
     int n = snprintf(text, ROSTER_MAX, "pgmesh-roster 1\n%s\n", lines);
-    bool good = station_take_roster(s, text, n < ROSTER_MAX ? (size_t)n : 0, from, err);
+    bool good = take_change(s, text, n < ROSTER_MAX ? (size_t)n : 0, from, true, err);
     free(text);
     return good;
 }
@@ -305,6 +312,21 @@ json_t *station_key_answer(struct station *s)
 
 /* ---- requests ---------------------------------------------------------------------------------------------------------- */
 
+/* The members whose last heartbeat showed another roster.  A member shows a roster only after it has stored it. */
+static json_t *members_behind(const struct core *c)
+{
+    json_t *behind = json_array();
+    for (int i = 0; i < c->n_members; i++) {
+        const struct member *m = &c->members[i];
+        if (i == c->self_index || role_is_person(m->role) || m->revoked ||
+            (c->peers[i].heard && c->peers[i].beat.roster == c->roster.digest))
+            continue;
+        bool reachable = peer_fresh(c, i, span_ms(REACHABLE_MS + 2 * (int64_t)c->set.lease_ms));
+        json_array_append_new(behind, json_pack("{s:s, s:b}", "name", m->name, "reachable", (int)reachable));
+    }
+    return behind;
+}
+
 /* The roster as it is, after a line that the request may bring; and, where asked for, the decided record with its proof, from
  * which a new member begins. */
 json_t *station_roster_answer(struct station *s, const json_t *request)
@@ -318,8 +340,10 @@ json_t *station_roster_answer(struct station *s, const json_t *request)
     else if (line != NULL)
         station_take_lines(s, line, "the line", &problem);
     if (problem.fact[0] == '\0')
-        out = json_pack("{s:o, s:I}", "roster", json_stringn(text, roster_text(&s->folder->roster, text)),
-                        "version", (json_int_t)s->folder->roster.version);
+        out = json_pack("{s:o, s:I, s:I, s:o}", "roster", json_stringn(text, roster_text(&s->folder->roster, text)),
+                        "version", (json_int_t)s->folder->roster.version, "free_bytes",
+                        (json_int_t)roster_space_free(&s->folder->roster, &s->folder->cluster), "behind",
+                        members_behind(s->core));
     if (out != NULL && json_flag(request, "record"))
         json_object_set_new(out, "record", status_certificate(&s->core->disk.decided));
     free(text);

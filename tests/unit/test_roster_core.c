@@ -79,6 +79,26 @@ START_TEST(who_has_another_roster_is_told_ours)
 }
 END_TEST
 
+START_TEST(a_long_roster_is_told_in_parts)
+{
+    static uint8_t text[30 * 1000];
+    struct rig *r = rig_running(W1);
+    struct roster_news n = news_of(r);
+    for (size_t i = 0; i < sizeof text; i++)
+        text[i] = i % 1000 == 999 ? '\n' : (uint8_t)('A' + i / 1000);
+    n.text = text, n.len = sizeof text;
+    rig_roster(r, &n);
+    for (int i = 0; i < 3; i++) {
+        rig_clear(r);
+        r->core->peers[DB2 - 1].roster_told = instant_never();
+        rig_beat(r, DB2);
+        const struct rig_frame *f = rig_sent(r, FRAME_ROSTER);
+        ck_assert(f && f->len == (i == 1 ? 8000 : 23000) && memcmp(f->body, text, 1000) == 0);
+        ck_assert_mem_eq(f->body + 1000, text + (i == 1 ? 23000 : 1000), f->len - 1000);
+    }
+}
+END_TEST
+
 START_TEST(anothers_roster_goes_to_the_edge)
 {
     struct rig *r = rig_running(W1);
@@ -237,6 +257,7 @@ int main(void)
     tcase_add_test(tcase, an_old_acceptance_of_a_revoked_member_holds);
     tcase_add_test(tcase, a_member_that_came_later_is_heard);
     tcase_add_test(tcase, who_has_another_roster_is_told_ours);
+    tcase_add_test(tcase, a_long_roster_is_told_in_parts);
     tcase_add_test(tcase, anothers_roster_goes_to_the_edge);
     tcase = suite_case(suite, "rotation");
     tcase_add_test(tcase, both_keys_are_good_until_the_former_one_is_retired);
