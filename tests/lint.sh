@@ -4,12 +4,12 @@
 #   tests/lint.sh [FILE...]      all new files of this tree, or those named
 #   tests/lint.sh --self-test    plants faults in a small repository and demands that each is reported
 #
-# A file is new when the commit LINT_BASE did not have it; older ones are left as they are. Where git does not have that
-# commit (a shallow clone, an archive of the sources) new and old cannot be told apart: the check is skipped then.
+# tests/lint-exempt.txt lists the files that existed in the first release (42651bc), under their present paths. They are left
+# as they are. Update the list when you move or delete one of them, and never add a file to it.
 # LINT_CFLAGS: where the libraries' headers are, as `make lint` knows it. LINT_CACHE: a folder that notes what was found clean.
 set -euo pipefail
 
-base=${LINT_BASE:-42651bc88f67d03efa6e806305ff1d3543d90005}
+exempt=tests/lint-exempt.txt
 jobs=$(getconf _NPROCESSORS_ONLN)
 failed=0
 
@@ -29,10 +29,10 @@ pick_scripts() {
     done
 }
 
-# The files of this tree, committed or about to be, that the base does not have.
+# The files of this tree, committed or about to be, that are not exempt.
 list_new_files() {
     local file
-    LC_ALL=C comm -z -13 <(git ls-tree -rz --name-only "$base" | LC_ALL=C sort -z) \
+    LC_ALL=C comm -z -13 <(tr '\n' '\0' <"$exempt" | LC_ALL=C sort -z) \
         <(git ls-files -coz --exclude-standard | LC_ALL=C sort -zu) |
         while IFS= read -rd '' file; do
             [ ! -f "$file" ] || printf '%s\0' "$file"
@@ -108,15 +108,11 @@ self_test() {
     cp .clang-format .clang-tidy .shellcheckrc "$here"
     cd "$here"
     git init -q .
-    git config user.name nobody
-    git config user.email nobody@localhost
     mkdir tests
     cp "$script" tests/
     printf 'int  old( void ) { return 0; }\n' >old.c
     printf 'cd $1\n' >old.sh
-    git add . && git commit -qm old
-    LINT_BASE=$(git rev-parse HEAD)
-    export LINT_BASE
+    printf '%s\n' old.c old.sh tests/lint.sh >"$exempt"
     unset LINT_CFLAGS
     export LINT_CACHE=$here/clean
 
@@ -145,8 +141,12 @@ self_test() {
         expect "$tool finds a fault in $file" 1 "not ok lint: $tool"
         mv kept "$file"
     done
-    LINT_BASE=0123456789012345678901234567890123456789
-    expect 'without the history it is skipped' 0 '# SKIP'
+    mv old.c moved.c
+    expect 'a moved file that is still listed under its old path is reported' 1 'old.c does not exist'
+    sed -i 's/^old\.c$/moved.c/' "$exempt"
+    expect 'a moved file stays exempt under its new path' 0 'clang-tidy, 1 files'
+    rm -rf .git
+    expect 'outside a Git checkout it is skipped' 0 '# SKIP'
 }
 
 cd "$(dirname "$0")/.."
@@ -154,10 +154,13 @@ case ${1:-} in
     --self-test) self_test ;;
     -*) sed -n '2,/^set /{/^set /d;s/^# \{0,1\}//;p}' "$0" >&2; exit 2 ;;
     '')
-        if ! git rev-parse -q --verify "$base^{commit}" >/dev/null 2>&1; then
-            printf 'ok lint # SKIP git does not have commit %.7s here, so nothing tells which files are new\n' "$base"
+        if [ ! -e .git ]; then
+            echo 'ok lint # SKIP this is not a Git checkout, so sources cannot be told from generated files'
             exit 0
         fi
+        while read -r file; do
+            [ -e "$file" ] || { echo "not ok lint: $file does not exist; update $exempt"; failed=1; }
+        done <"$exempt"
         mapfile -d '' -t files < <(list_new_files)
         lint "${files[@]}"
         ;;
