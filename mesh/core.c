@@ -1,4 +1,5 @@
 /* core.c: the door of the machine: start, step, deadline, check; dispatch of packets; the list of effects. */
+#include "mesh/core/core.h"
 #include "mesh/core_state.h"
 #include "mesh/acceptor.h"
 #include "mesh/chain.h"

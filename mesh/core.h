@@ -1,8 +1,4 @@
-/* core.h: the door.  One deterministic machine: an event goes in, an ordered list of effects comes out.
- *
- * The daemons and the simulator drive the same door.  The caller stamps each event with the time and with fresh
- * randomness, and performs the effects in order: a STORE that stands before a SEND is on disk before the SEND goes out.
- * Nothing in here reads a clock, allocates or does I/O. */
+/* core.h: the types that every layer of the core shares: members, settings, events and effects. */
 #ifndef PGMESH_MESH_CORE_H
 #define PGMESH_MESH_CORE_H
 
@@ -206,19 +202,6 @@ struct effects {
     uint8_t arena[EFFECTS_ARENA];
 };
 
-struct
-    core; /* mesh/core_state.h, for core's own files, the inspector's view and the simulator's invariants */
-size_t core_size(void);
-
-/* Starts the machine in `core` (core_size() bytes, from the caller).  Raises the incarnation counter: the effects
- * begin with a STORE.  false and *why: a setup that cannot be right (self not in the roster, first record invalid, a
- * store that this program cannot read: to start without it would take its votes away). */
-bool core_start(struct core *core, const struct core_setup *setup, struct effects *out, const char **why);
-/* One event. */
-void core_step(struct core *core, const struct event *event, struct effects *out);
-/* When to call with EVENT_TICK if nothing else happens. */
-instant core_deadline(const struct core *core);
-/* Asserts every local invariant; called at the start and end of each step. */
-void core_check(const struct core *core);
+struct core;
 
 #endif

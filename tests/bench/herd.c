@@ -12,6 +12,7 @@
  * One line of JSON at the end: how many clusters serve; for how long each of the primaries' heartbeats waited for the witness's
  * grant; how often a lease was lost; when all served again after a loss; how late this process itself was, which is part of that wait. */
 #define _GNU_SOURCE
+#include "mesh/core/core.h"
 #include "mesh/core_state.h"
 #include "mesh/io/agenda.h"
 #include "mesh/io/clock.h"

@@ -3,6 +3,7 @@
  *
  * The input is a script: the first byte chooses who we are, then steps of an opcode and what it takes. */
 // LINK: tests/unit/rig.c tests/unit/rig_word.c
+#include "mesh/core/core.h"
 #include "tests/unit/kinds.h"
 #include "tests/unit/rig.h"
 

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "mesh/core/core.h"
 #include "policy/quorum.h"
 
 #include "tests/sim/sim.h"

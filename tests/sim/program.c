@@ -5,6 +5,7 @@
  * heartbeat in mesh/wire.h); envelopes it opens with the next one's reader, which reads both. */
 #include <stdlib.h>
 
+#include "mesh/core/core.h"
 #include "tests/sim/sim.h"
 
 size_t next_core_size(void);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "mesh/core/core.h"
 #include "tests/sim/sim.h"
 
 static struct {

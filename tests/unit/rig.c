@@ -1,6 +1,7 @@
 /* rig.c: the bench itself: the base, what comes out of the core, and how it is driven. */
 #include "tests/unit/rig.h"
 
+#include "mesh/core/core.h"
 #include "mesh/io/answer_code.h"
 
 #include <assert.h>

@@ -1,6 +1,7 @@
 /* What arrives at the door: forged, replayed, foreign or bent frames change nothing and are counted by their reason; who
  * lost its store, or runs twice, does not vote. */
 // LINK: tests/unit/rig.c tests/unit/rig_word.c
+#include "mesh/core/core.h"
 #include "tests/unit/rig_rows.h"
 #include "tests/unit/suite.h"
 

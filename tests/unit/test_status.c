@@ -1,6 +1,7 @@
 /* What a member's status says of its core: the votes that it refused; and what comes along with `why`. */
 // LINK: tests/unit/rig.c tests/unit/rig_word.c
 #define _GNU_SOURCE
+#include "mesh/core/core.h"
 #include "mesh/heartbeat.h"
 #include "mesh/io/journal.h"
 #include "mesh/io/keys.h"
