@@ -1,6 +1,6 @@
 /* hand_member.c: the databases as the hand, routes and poolers know them. */
 #include "mesh/io/cluster.h"
-#include "node/hand.h"
+#include "node/hand_member.h"
 
 #include <string.h>
 

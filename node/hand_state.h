@@ -9,7 +9,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
-#include "node/hand.h"
+#include "node/hand_setup.h"
 #include "node/hand_told.h"
 #include "node/pg_config.h"
 #include "node/pg_drift_watch.h"

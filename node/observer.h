@@ -8,7 +8,8 @@
 #ifndef PGMESH_NODE_OBSERVER_H
 #define PGMESH_NODE_OBSERVER_H
 
-#include "node/hand.h"
+#include "mesh/io/config.h"
+#include "node/hand_member.h"
 
 struct observer_setup {
     const struct config *config; /* must outlive the observer */

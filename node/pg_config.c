@@ -8,7 +8,7 @@
 #include <strings.h>
 
 #include "mesh/io/text.h"
-#include "node/hand.h"
+#include "node/hand_setup.h"
 #include "node/pg_tls.h"
 #include "node/pg_way.h"
 

@@ -2,7 +2,8 @@
 #ifndef PGMESH_NODE_PG_OBSERVER_H
 #define PGMESH_NODE_PG_OBSERVER_H
 
-#include "node/hand.h"
+#include "mesh/io/config.h"
+#include "node/hand_member.h"
 #include "policy/instant.h"
 
 /* WRITTEN: a primary, and the write that was asked for is committed: flushed, and confirmed by its synchronous standbys. */

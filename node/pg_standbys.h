@@ -2,7 +2,9 @@
 #ifndef PGMESH_NODE_PG_STANDBYS_H
 #define PGMESH_NODE_PG_STANDBYS_H
 
-#include "node/hand.h"
+#include "node/hand_setup.h"
+
+struct hand;
 #include "node/pg_conn.h"
 
 /* Rows of pg_stat_replication into the sample, which the caller has locked (hand_edit). */

@@ -5,7 +5,9 @@
 #ifndef PGMESH_NODE_PG_WAY_H
 #define PGMESH_NODE_PG_WAY_H
 
-#include "node/hand.h"
+#include "node/hand_setup.h"
+
+struct hand;
 
 /* Has the member two addresses? */
 static inline bool pg_way_is_choice(const struct hand_member *m)

@@ -9,7 +9,7 @@
 #define PGMESH_NODE_POOLER_DATABASES_H
 
 #include "mesh/io/config.h"
-#include "node/hand.h"
+#include "node/hand_member.h"
 
 enum {
     POOLER_NAME_SIZE = 64,                     /* PgBouncer's own limit */

@@ -12,8 +12,9 @@
 #ifndef PGMESH_NODE_PROMOTE_PROGRAM_H
 #define PGMESH_NODE_PROMOTE_PROGRAM_H
 
+#include "mesh/io/config.h"
 #include "mesh/io/folder.h"
-#include "node/hand.h"
+#include "node/hand_member.h"
 
 struct promote_program;
 

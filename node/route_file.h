@@ -7,7 +7,8 @@
 #ifndef PGMESH_NODE_ROUTE_FILE_H
 #define PGMESH_NODE_ROUTE_FILE_H
 
-#include "node/hand.h"
+#include "mesh/io/config.h"
+#include "node/hand_member.h"
 
 /* The highest term that was ever routed to here; 0: none, or it cannot be read. */
 uint64_t route_file_term(const struct config *c);

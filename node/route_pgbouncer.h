@@ -14,7 +14,8 @@
 #ifndef PGMESH_NODE_ROUTE_PGBOUNCER_H
 #define PGMESH_NODE_ROUTE_PGBOUNCER_H
 
-#include "node/hand.h"
+#include "mesh/io/config.h"
+#include "node/hand_member.h"
 
 /* Are the options complete and well formed?  true as well when no pooler is configured. */
 bool route_pgbouncer_check(const struct config *c, struct problem *err);
