@@ -8,18 +8,50 @@
 
 #include <pthread.h>
 #include <stdatomic.h>
+#include <sys/stat.h>
 
 #include "node/hand_setup.h"
 #include "node/hand_told.h"
 #include "node/pg_config.h"
-#include "node/pg_drift_watch.h"
+#include "node/pg_drift.h"
 #include "node/pg_halt.h"
 #include "node/pg_step.h"
 #include "node/pg_patience.h"
-#include "node/pg_parameters.h"
 
 enum { HAND_THREADS = 6, HAND_GROUPS = 64, HAND_HOME_SIZE = 256 };
 enum { HAND_NUDGE_WRITER, HAND_NUDGE_FRESH, HAND_NUDGE_STATUS, HAND_NUDGE_ARCHIVE, HAND_NUDGE_WATCH, HAND_NUDGES };
+
+/* The settings that safety rests on (pg_drift_watch.h). */
+struct pg_drift_watch {
+    /* under the hand's lock */
+    struct pg_drift expected;
+    unsigned foreign;      /* settings that the server was last seen to have from somebody else */
+    instant pending_since; /* never: it has shown the latest values */
+
+    _Atomic bool repair; /* the probe asks the worker to write the settings again */
+
+    /* the worker's own */
+    struct stat auto_conf, own_conf; /* as last read, and as last written */
+    instant retry_at;
+    bool failure_told;
+};
+
+/* The cluster-wide parameters on this host (pg_parameters.h). */
+struct pg_parameters {
+    _Atomic bool news, trying; /* `asked` was not tried yet, or is being tried */
+    _Atomic bool late;         /* the sample does not say yet what came of it */
+    /* under the hand's lock */
+    struct parameters asked, taken;
+    uint32_t tried;             /* digest of the set of which `taken` came */
+    int64_t told_us;            /* wall clock: when PostgreSQL was last told to read them */
+    instant tried_at;           /* never: in this start not yet */
+    bool refused;               /* some of them; tried again, for what was missing may be there by then */
+    char apart[PG_DETAIL_SIZE]; /* as in the sample */
+    /* the worker's alone */
+    struct parameters proven, started; /* `started`: those of the last start, */
+    bool has_proven, starts;           /* which has not answered yet */
+    bool goes_back;                    /* it was made with `proven` */
+};
 
 struct hand {
     struct hand_setup setup;

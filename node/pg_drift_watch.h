@@ -5,28 +5,11 @@
 #ifndef PGMESH_NODE_PG_DRIFT_WATCH_H
 #define PGMESH_NODE_PG_DRIFT_WATCH_H
 
-#include <stdatomic.h>
-#include <sys/stat.h>
-
 #include "node/pg_drift.h"
 #include "policy/instant.h"
 
 struct hand;
 struct pg_result;
-
-struct pg_drift_watch {
-    /* under the hand's lock */
-    struct pg_drift expected;
-    unsigned foreign;      /* settings that the server was last seen to have from somebody else */
-    instant pending_since; /* never: it has shown the latest values */
-
-    _Atomic bool repair; /* the probe asks the worker to write the settings again */
-
-    /* the worker's own */
-    struct stat auto_conf, own_conf; /* as last read, and as last written */
-    instant retry_at;
-    bool failure_told;
-};
 
 /* For the probe: what is expected now.  To be called before the question whose answer goes to pg_drift_observe(). */
 struct pg_drift pg_drift_expected(struct hand *h);

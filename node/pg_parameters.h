@@ -18,22 +18,6 @@
 struct hand;
 struct pg_config_state;
 
-struct pg_parameters {
-    _Atomic bool news, trying; /* `asked` was not tried yet, or is being tried */
-    _Atomic bool late;         /* the sample does not say yet what came of it */
-    /* under the hand's lock */
-    struct parameters asked, taken;
-    uint32_t tried;             /* digest of the set of which `taken` came */
-    int64_t told_us;            /* wall clock: when PostgreSQL was last told to read them */
-    instant tried_at;           /* never: in this start not yet */
-    bool refused;               /* some of them; tried again, for what was missing may be there by then */
-    char apart[PG_DETAIL_SIZE]; /* as in the sample */
-    /* the worker's alone */
-    struct parameters proven, started; /* `started`: those of the last start, */
-    bool has_proven, starts;           /* which has not answered yet */
-    bool goes_back;                    /* it was made with `proven` */
-};
-
 /* At the hand's start: what was taken before. */
 void pg_parameters_open(struct hand *h, const struct parameters *asked);
 /* The loop's: they are others now. */
