@@ -10,6 +10,7 @@
 
 #include "mesh/io/log.h"
 #include "node/hand_state.h"
+#include "node/pg_archive_mark.h"
 #include "node/pg_conn.h"
 #include "node/pg_run.h"
 #include "node/pg_wal_status.h"
@@ -24,12 +25,6 @@ enum {
 };
 
 #define FETCHED "pg_wal/pgmesh-from-archive"
-
-static struct wal_folder folder_of(const struct hand *h)
-{
-    return (struct wal_folder){
-        .data_dir = h->config->data_dir, .uid = h->drop ? h->uid : (uid_t)-1, .gid = h->gid};
-}
 
 /* ---- the former primary's notes --------------------------------------------------------------------------------------- */
 
@@ -50,54 +45,6 @@ char *pg_archive_done_by(struct hand *h, const struct hand_member *former)
     return done;
 }
 
-struct archived_until {
-    const struct wal_folder *wal;
-    uint32_t timeline;
-    uint64_t first, end; /* places: the first that is not archived; behind the last that is */
-    bool any;
-};
-
-static void find_until(void *arg, const struct wal_file *f)
-{
-    struct archived_until *u = arg;
-    if (f->history || f->timeline != u->timeline)
-        return;
-    bool archived = wal_status(u->wal, f->name) == WAL_STATUS_DONE;
-    u->any = u->any || archived;
-    if (!archived && f->place < u->first)
-        u->first = f->place;
-    if (archived && f->place >= u->end)
-        u->end = f->place + 1;
-}
-
-/* What the mark says already is not written again: who has not served leaves the directory as it is. */
-void pg_archive_known_mark(struct hand *h, uint32_t timeline)
-{
-    char folder[FILE_PATH_SIZE], name[sizeof WAL_ARCHIVED + WAL_NAME_SIZE];
-    struct wal_folder wal = folder_of(h);
-    struct archived_until u = {.wal = &wal, .timeline = timeline, .first = UINT64_MAX};
-    bool there = false;
-    wal_each(&wal, find_until, &u);
-    if (!u.any || !hand_path(folder, h->config->data_dir, "pg_wal"))
-        return;
-    snprintf(name, sizeof name, WAL_ARCHIVED "%08X%016" PRIX64, (unsigned)timeline,
-             u.first == UINT64_MAX ? u.end : u.first);
-    hand_files_as_postgres(h, true);
-    DIR *dir = opendir(folder);
-    for (struct dirent *d; dir && (d = readdir(dir));) {
-        if (strcmp(d->d_name, name) == 0)
-            there = true;
-        else if (strncmp(d->d_name, WAL_ARCHIVED, strlen(WAL_ARCHIVED)) == 0)
-            unlinkat(dirfd(dir), d->d_name, 0);
-    }
-    int fd = dir && !there ? openat(dirfd(dir), name, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600) : -1;
-    if (fd >= 0)
-        close(fd);
-    if (dir)
-        closedir(dir);
-    hand_files_as_postgres(h, false);
-}
-
 /* The worker's alone. */
 static struct notes {
     int n;
@@ -112,14 +59,14 @@ static void note_done(void *arg, const struct wal_file *f)
 
 void pg_archive_known_save(struct hand *h)
 {
-    struct wal_folder wal = folder_of(h);
+    struct wal_folder wal = pg_archive_wal_folder(h);
     notes.n = 0;
     wal_each(&wal, note_done, &wal);
 }
 
 void pg_archive_known_restore(struct hand *h)
 {
-    struct wal_folder wal = folder_of(h);
+    struct wal_folder wal = pg_archive_wal_folder(h);
     for (int i = 0; i < notes.n; i++)
         wal_status_set(&wal, notes.names[i], WAL_STATUS_DONE);
     notes.n = 0;

@@ -16,10 +16,6 @@ struct wal_folder;
  * standby yet.  To be freed. */
 char *pg_archive_done_by(struct hand *h, const struct hand_member *former);
 
-/* For the worker, after a stop in order of a primary of that timeline: leaves a file in pg_wal that says how far it has archived.  As a
- * standby it soon removes what was archived, and the notes with it. */
-void pg_archive_known_mark(struct hand *h, uint32_t timeline);
-
 /* For the thread of the archive on a primary whose archive stands still: looks at the file that was refused last.  `former` may be
  * NULL. */
 void pg_archive_known_look(struct hand *h, const struct wal_folder *wal, const struct hand_member *former);

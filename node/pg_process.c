@@ -21,7 +21,7 @@
 #include "mesh/io/listener.h"
 #include "mesh/io/log.h"
 #include "node/hand_state.h"
-#include "node/pg_archive_known.h"
+#include "node/pg_archive_mark.h"
 #include "node/pg_kept.h"
 #include "node/pg_environment.h"
 #include "node/pg_log.h"
@@ -357,7 +357,7 @@ void pg_process_look(struct hand *h)
     pid_t foreign = pg_process_foreign(h);
     uint32_t top = pg_process_timeline_max(h);
     if (known && control.clean && !control.standby && !foreign && !pg_process_adopts(h)) /* those are not ours yet */
-        pg_archive_known_mark(h, control.timeline);
+        pg_archive_mark_write(h, control.timeline);
 
     hand_edit(h);
     struct pg_sample *s = &h->sample;

@@ -1,5 +1,5 @@
 /* What a former primary has archived is known after a rewind, which brings another server's notes. */
-// LINK: tests/unit/hand_path.c node/fence_page.c node/pg_archive_known.c node/pg_wal_status.c
+// LINK: tests/unit/hand_path.c node/fence_page.c node/pg_archive_known.c node/pg_archive_mark.c node/pg_wal_status.c
 #define _GNU_SOURCE /* nftw */
 #include "node/pg_archive_known.h"
 
