@@ -7,6 +7,7 @@
 #include "mesh/http/dial.h"
 #include "mesh/http/server.h"
 #include "mesh/io/command_sign.h"
+#include "mesh/io/folder.h"
 #include "mesh/io/keys_sealed.h"
 #include "mesh/io/log.h"
 #include "mesh/io/own_address.h"

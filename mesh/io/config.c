@@ -439,35 +439,3 @@ bool config_print_option(const char *path, const char *name, struct problem *err
     puts(config_show(&c, o, value));
     return true;
 }
-
-bool config_check_cluster(const struct config *c, const struct cluster *cluster, struct problem *err)
-{
-    const struct cluster_member *m = cluster_find(cluster, c->member);
-    if (m == NULL) {
-        problem_fact_at(err, c->file, 0, "\"%s\" is not a member of cluster \"%s\"", c->member,
-                        cluster->name);
-        problem_detail(err, "The members are listed in \"%s\".", c->cluster_file);
-        return problem_hint(
-            err, "Name one of them in \"member\", or use the cluster file that names this member.");
-    }
-    if (m->member.role == ROLE_DATABASE && c->data_dir[0] == '\0') {
-        problem_fact_at(err, c->file, 0, "\"data_dir\" is not set");
-        problem_detail(err, "\"%s\" is a database.", c->member);
-        return problem_hint(err, "data_dir = /var/lib/postgresql/15/main");
-    }
-    if (m->member.role == ROLE_DATABASE && m->n_pg == 0) {
-        problem_fact_at(err, c->cluster_file, 0, "database \"%s\" has no pg= address", c->member);
-        return problem_hint(err, "The others replicate from that address: add pg=HOST:PORT to its line.");
-    }
-    if (c->core.lease_ms > cluster->first.lease_ms_max) {
-        problem_fact_at(err, c->file, 0, "\"lease\" is longer than the cluster allows");
-        return problem_detail(err, "It is %u ms; the longest agreed on is %u ms.", c->core.lease_ms,
-                              cluster->first.lease_ms_max);
-    }
-    if (c->n_listen == 0 && m->n_mesh == 0) {
-        problem_fact_at(err, c->file, 0, "\"listen\" is not set and \"%s\" has no mesh= address", c->member);
-        return problem_hint(err, "listen = ADDRESS:PORT");
-    }
-    return m->member.role != ROLE_DATABASE ||
-           (config_check_parameters(c, err) && config_check_initdb(c, err));
-}

@@ -164,9 +164,6 @@ bool config_parse(const char *text, size_t n, const char *path, struct config *c
 bool config_print_option(const char *path, const char *name, struct problem *err);
 
 struct cluster;
-/* Is the member in the roster, with a role that this configuration can serve (a database needs data_dir and pg=),
- * with timings that the record allows? */
-bool config_check_cluster(const struct config *c, const struct cluster *cluster, struct problem *err);
 
 /* What pgmesh gives PostgreSQL; `usual` is what PostgreSQL has by itself.  Both lists end with a NULL. */
 struct config_given {

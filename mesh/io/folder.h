@@ -19,4 +19,8 @@ struct folder {
 struct folder *folder_open(const char *config_path, unsigned roles, struct problem *err);
 void folder_close(struct folder **f);
 
+/* Is the member in the roster, with a role that this configuration can serve (a database needs data_dir and pg=),
+ * with timings that the record allows? */
+bool config_check_cluster(const struct config *c, const struct cluster *cluster, struct problem *err);
+
 #endif

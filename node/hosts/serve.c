@@ -3,6 +3,7 @@
 #include "node/hosts/serve.h"
 
 #include "mesh/io/clock.h"
+#include "mesh/io/folder.h"
 #include "mesh/io/json.h"
 #include "mesh/io/log.h"
 #include "mesh/io/own_address.h"

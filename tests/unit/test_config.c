@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include "mesh/io/cluster.h"
 #include "mesh/io/config.h"
+#include "mesh/io/folder.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
 
