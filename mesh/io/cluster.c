@@ -13,19 +13,7 @@ enum { LINE_SIZE = 1024, WORDS_MAX = 16, RECORD_PREFIX = 18, RECORD_BYTES_MAX = 
 static const char record_prefix[RECORD_PREFIX] = "pgmesh record v1";
 static const char certificate_prefix[23] = "pgmesh certificate v1";
 
-/* ---- names and roles -------------------------------------------------------------------------------------------- */
-
-bool cluster_name_valid(const char *name)
-{
-    size_t n = strlen(name);
-    if (n == 0 || n >= NAME_SIZE || !islower((unsigned char)name[0]))
-        return false;
-    for (size_t i = 1; i < n; i++)
-        if (!islower((unsigned char)name[i]) && !isdigit((unsigned char)name[i]) && name[i] != '_' &&
-            name[i] != '-')
-            return false;
-    return true;
-}
+/* ---- roles ------------------------------------------------------------------------------------------------------ */
 
 static const struct {
     enum role role;

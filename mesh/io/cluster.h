@@ -22,6 +22,7 @@
 #include "mesh/core.h"
 #include "mesh/io/address.h"
 #include "mesh/io/keys.h"
+#include "mesh/io/name.h"
 
 struct cluster_member {
     struct member member; /* id, name, role, site, key: what the core wants */
@@ -97,8 +98,6 @@ member_id cluster_next_id(const struct cluster *c);
 /* Whose keys are valid at that Unix second: of persons alone, since no clock may stop a cluster.  Has it changed? */
 bool cluster_judge_persons(struct cluster *c, int64_t wall_s);
 
-/* [a-z][a-z0-9_-]*, shorter than NAME_SIZE. */
-bool cluster_name_valid(const char *name);
 const char *cluster_role_name(enum role r);
 bool cluster_role_parse(enum role *r, const char *text);
 const char *cluster_two_persons_name(enum two_persons when); /* "auto", "on", "off" */

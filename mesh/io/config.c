@@ -2,10 +2,10 @@
 #define _GNU_SOURCE
 #include "mesh/io/config.h"
 
-#include "mesh/io/cluster.h"
 #include "mesh/io/config_line.h"
 #include "mesh/io/config_table.h"
 #include "mesh/io/moment.h"
+#include "mesh/io/name.h"
 #include "mesh/io/quantity.h"
 #include "mesh/io/text.h"
 
