@@ -139,6 +139,12 @@ void station_control(struct station *s, instant now);
 instant station_wake(const struct station *s);
 /* One event into the core, and what comes of it. */
 void station_step(struct station *s, struct event *e);
+/* The same, but follow-up work waits for the next step.  `may_flush`: a STORE may be left to another thread. */
+void station_take_event(struct station *s, struct event *e, bool may_flush);
+/* The roster's line for our own relay, or NULL; and a new such line, signed and taken in. */
+const struct roster_line *station_find_relay(const struct station *s);
+bool station_sign_relay(struct station *s, const struct address *at, const uint8_t relay[static KEY_SIZE],
+                        struct problem *err);
 /* Waits for the flush, and goes on with its step, which may begin another one. */
 void station_resume(struct station *s);
 /* For the log, of what others can make happen as often as they like: true once a minute, and then *told is `now`. */

@@ -21,14 +21,6 @@ enum { PARAMETERS_AHEAD_MAX = 1000000 };
 
 /* ---- the set of lines ----------------------------------------------------------------------------------------------- */
 
-uint64_t roster_version(const struct roster *r, enum roster_kind kind, member_id id)
-{
-    for (int i = 0; i < r->n; i++)
-        if (r->line[i].kind == kind && r->line[i].id == id)
-            return r->line[i].version;
-    return 0;
-}
-
 static uint64_t digest_of(const char *line)
 {
     uint8_t hash[HASH_SIZE];

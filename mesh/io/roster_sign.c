@@ -97,3 +97,11 @@ void roster_sign_root(char line[static ROSTER_LINE_SIZE], const struct cluster *
     hex_put(words + 5, next, KEY_SIZE);
     roster_sign_words(line, c, words, version, root);
 }
+
+uint64_t roster_version(const struct roster *r, enum roster_kind kind, member_id id)
+{
+    for (int i = 0; i < r->n; i++)
+        if (r->line[i].kind == kind && r->line[i].id == id)
+            return r->line[i].version;
+    return 0;
+}

@@ -18,7 +18,6 @@ enum {
     PACKETS_PER_TURN = 512,
     SILENT_HEARTBEATS = 4,
     SILENT_MIN_MS = 200,
-    TELL_AGAIN_MS = 60000,
     APPROVAL_S = 900 /* how old an order may be when its second signature comes */
 };
 
@@ -27,33 +26,7 @@ static instant earlier(instant a, instant b)
     return instant_is_never(a) ? b : instant_is_never(b) ? a : instant_min(a, b);
 }
 
-bool station_may_tell(instant *told, instant now)
-{
-    if (!instant_is_never(*told) && instant_elapsed_least(now, *told).ns < span_ms(TELL_AGAIN_MS).ns)
-        return false;
-    *told = now;
-    return true;
-}
-
 /* ---- a step ------------------------------------------------------------------------------------------------------------- */
-
-/* The kernel is asked once for many steps. */
-static uint64_t entropy(struct loop *l)
-{
-    if (l->n_entropy == 0) {
-        keys_random(l->entropy, sizeof l->entropy);
-        l->n_entropy = ENTROPY_KEPT;
-    }
-    return l->entropy[--l->n_entropy];
-}
-
-static void event_take(struct station *s, struct event *e, bool may_flush)
-{
-    e->entropy = entropy(s->loop);
-    e->wall_s = (uint64_t)(clock_wall_us() / 1000000);
-    core_step(s->core, e, s->loop->effects);
-    station_perform(s, may_flush);
-}
 
 /* Somebody is far behind, and the core has let go of the step that it needs. */
 static void step_search(struct station *s, instant now)
@@ -62,7 +35,7 @@ static void step_search(struct station *s, instant now)
     uint8_t *bytes = steps_find(&s->steps, s->search.after, &found.len);
     s->search.to = MEMBER_NONE;
     found.bytes = bytes;
-    event_take(s, &found, false);
+    station_take_event(s, &found, false);
     free(bytes);
 }
 
@@ -95,14 +68,14 @@ static void step_finish(struct station *s, instant now)
 
 void station_step(struct station *s, struct event *e)
 {
-    event_take(s, e, false);
+    station_take_event(s, e, false);
     step_finish(s, e->now);
 }
 
 /* The same, but where other clusters are served too, a STORE is left to a flush. */
 static void step_begin(struct station *s, struct event *e)
 {
-    event_take(s, e, s->loop->n > 1);
+    station_take_event(s, e, s->loop->n > 1);
     if (s->flush == NULL)
         step_finish(s, e->now);
 }

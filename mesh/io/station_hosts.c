@@ -1,7 +1,6 @@
 /* station_hosts.c: the member's part for application hosts: the relay beside it, as the roster says it (doors.h). */
 #include "mesh/io/doors.h"
 #include "mesh/io/json.h"
-#include "mesh/io/log.h"
 #include "mesh/io/loop_state.h"
 #include "mesh/io/status_text.h"
 
@@ -9,80 +8,7 @@
 
 enum { SUMS_KEPT_MS = 15000 };
 
-/* ---- told -------------------------------------------------------------------------------------------------------------- */
-
-static void tell(struct station *s, const char *name, const char *text)
-{
-    log_event(LOG_LEVEL_INFO, name, "%s", text);
-    journal_event(&s->journal, 0, name, text);
-}
-
-static void tell_relay(struct station *s, const struct roster_line *line)
-{
-    struct relay_line relay;
-    char text[TEXT_SIZE + ADDRESS_TEXT_SIZE], at[ADDRESS_TEXT_SIZE];
-    if (!relay_line_read(&relay, line->text))
-        return;
-    const char *name = cluster_member_name(&s->folder->cluster, relay.member);
-    if (relay.listens)
-        snprintf(text, sizeof text, "application hosts can connect to %s at %s", name,
-                 address_print(at, &relay.at));
-    else
-        snprintf(text, sizeof text, "%s has no relay for application hosts any more", name);
-    tell(s, relay.listens ? "+relay" : "-relay", text);
-}
-
-static void tell_door(struct station *s, const struct roster_line *line)
-{
-    struct door_line door;
-    char text[TEXT_SIZE * 3];
-    if (!door_line_read(&door, line->text))
-        return;
-    const char *who =
-        door.who == MEMBER_NONE ? "the root key" : cluster_member_name(&s->folder->cluster, door.who);
-    snprintf(text, sizeof text, "%s lets the application hosts of %s in by %s", who, door.site,
-             door.n_keys == 0   ? "no key any more"
-             : door.n_keys == 1 ? "one key alone"
-                                : "a new key, and for now by the former one");
-    tell(s, "+door", text);
-}
-
-void station_tell_hosts(struct station *s, const struct roster_line *line)
-{
-    if (line->kind == ROSTER_RELAY)
-        tell_relay(s, line);
-    else if (line->kind == ROSTER_DOOR)
-        tell_door(s, line);
-}
-
 /* ---- our own relay ------------------------------------------------------------------------------------------------------- */
-
-/* What the roster says of it; NULL: nothing. */
-static const struct roster_line *own_relay(const struct station *s)
-{
-    const struct folder *f = s->folder;
-    for (int i = 0; i < f->roster.n; i++)
-        if (f->roster.line[i].kind == ROSTER_RELAY && f->roster.line[i].id == f->self->member.id)
-            return &f->roster.line[i];
-    return NULL;
-}
-
-static bool sign(struct station *s, const struct address *at, const uint8_t relay[static KEY_SIZE],
-                 struct problem *err)
-{
-    const struct folder *f = s->folder;
-    char line[ROSTER_LINE_SIZE];
-    relay_sign(line, &f->cluster, &f->roster, f->self->member.id, at, relay, &f->key);
-    return station_take_lines(s, line, "our own relay", err);
-}
-
-bool station_relay_anew(struct station *s, struct problem *err)
-{
-    const struct roster_line *line = own_relay(s);
-    struct relay_line relay;
-    return line == NULL || !relay_line_read(&relay, line->text) ||
-           sign(s, relay.listens ? &relay.at : NULL, relay.key, err);
-}
 
 static bool read_request(const json_t *request, bool *listens, struct address *at,
                          uint8_t key[static KEY_SIZE], struct problem *err)
@@ -105,7 +31,7 @@ static bool read_request(const json_t *request, bool *listens, struct address *a
 static bool take_relay(struct station *s, const json_t *request, struct problem *err)
 {
     const struct folder *f = s->folder;
-    const struct roster_line *line = own_relay(s);
+    const struct roster_line *line = station_find_relay(s);
     struct relay_line known = {.listens = false};
     struct address at;
     uint8_t key[KEY_SIZE] = {0};
@@ -120,7 +46,7 @@ static bool take_relay(struct station *s, const json_t *request, struct problem 
         relay_line_read(&known, line->text);
     bool same = known.listens == listens &&
                 (!listens || (address_equal(&known.at, &at) && memcmp(known.key, key, KEY_SIZE) == 0));
-    return same || sign(s, listens ? &at : NULL, key, err);
+    return same || station_sign_relay(s, listens ? &at : NULL, key, err);
 }
 
 json_t *station_relay_answer(struct station *s, const json_t *request)
@@ -136,7 +62,7 @@ json_t *station_relay_answer(struct station *s, const json_t *request)
 
 static void tell_core(struct station *s, const struct host_sites *hosts, instant now)
 {
-    station_step(s, &(struct event){.kind = EVENT_HOSTS, .now = now, .hosts = hosts});
+    station_take_event(s, &(struct event){.kind = EVENT_HOSTS, .now = now, .hosts = hosts}, false);
 }
 
 void station_tend_hosts(struct station *s, instant now)

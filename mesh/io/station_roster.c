@@ -50,7 +50,7 @@ void station_news(const struct station *s, struct roster_news *news, char text[s
 static void news_step(struct station *s, struct roster_news *news, char room[static ROSTER_MAX])
 {
     station_news(s, news, room);
-    station_step(s, &(struct event){.kind = EVENT_ROSTER, .now = clock_now(), .roster = news});
+    station_take_event(s, &(struct event){.kind = EVENT_ROSTER, .now = clock_now(), .roster = news}, false);
 }
 
 /* As it is, to the core. */
@@ -250,7 +250,7 @@ static bool use_next(struct station *s, struct problem *err)
         news->secret = &f->key.secret;
         log_event(LOG_LEVEL_INFO, "key-used", "every voter knows the new key of %s: it is in use",
                   f->config.member);
-        station_step(s, &(struct event){.kind = EVENT_ROSTER, .now = clock_now(), .roster = news});
+        station_take_event(s, &(struct event){.kind = EVENT_ROSTER, .now = clock_now(), .roster = news}, false);
     } else
         good = false;
     keys_wipe(&next, sizeof next);
@@ -348,4 +348,21 @@ json_t *station_roster_answer(struct station *s, const json_t *request)
         json_object_set_new(out, "record", status_certificate(&s->core->disk.decided));
     free(text);
     return out != NULL ? out : status_refusal(&problem);
+}
+
+bool station_sign_relay(struct station *s, const struct address *at, const uint8_t relay[static KEY_SIZE],
+                        struct problem *err)
+{
+    const struct folder *f = s->folder;
+    char line[ROSTER_LINE_SIZE];
+    relay_sign(line, &f->cluster, &f->roster, f->self->member.id, at, relay, &f->key);
+    return station_take_lines(s, line, "our own relay", err);
+}
+
+bool station_relay_anew(struct station *s, struct problem *err)
+{
+    const struct roster_line *line = station_find_relay(s);
+    struct relay_line relay;
+    return line == NULL || !relay_line_read(&relay, line->text) ||
+           station_sign_relay(s, relay.listens ? &relay.at : NULL, relay.key, err);
 }

@@ -8,6 +8,15 @@ enum {
     OTHER_KEY_MS = 1000,
 };
 
+void transport_hear(struct transport *t, struct link *l, instant now)
+{
+    zmq_msg_t frame;
+    zmq_msg_init(&frame);
+    while (link_listen(l, &t->identity, &frame, now))
+        t->unsure = true;
+    zmq_msg_close(&frame);
+}
+
 struct peer *transport_peer_of(struct transport *t, member_id id)
 {
     for (int i = 0; i < t->n_peers; i++)

@@ -18,15 +18,6 @@ static bool works(struct transport *t, struct link *l, instant now)
     return link_is_up(l, &t->identity, now);
 }
 
-void transport_hear(struct transport *t, struct link *l, instant now)
-{
-    zmq_msg_t frame;
-    zmq_msg_init(&frame);
-    while (link_listen(l, &t->identity, &frame, now))
-        t->unsure = true;
-    zmq_msg_close(&frame);
-}
-
 /* By the connection by which it sends to us: ours may lack a handshake or a lost SYN yet. */
 static bool send_back(struct transport *t, const struct peer *p, const uint8_t *bytes, size_t n, instant now)
 {
