@@ -33,7 +33,7 @@ static void options_words(FILE *to, const struct option_row *rows)
         fprintf(to, " --%s", rows->name);
 }
 
-static void bash(FILE *to)
+static void bash(FILE *to, const struct command_row *commands, int commands_n)
 {
     fputs(
         "# bash completion for pgmesh; to be read by: . <(pgmesh completion bash)\n"
@@ -101,7 +101,7 @@ static void zsh_options(FILE *to, const struct option_row *rows)
     }
 }
 
-static void zsh(FILE *to)
+static void zsh(FILE *to, const struct command_row *commands, int commands_n)
 {
     fputs(
         "#compdef pgmesh\n# zsh completion for pgmesh; to be kept as _pgmesh in a folder of $fpath\n_pgmesh() {\n"
@@ -143,7 +143,7 @@ static int members(struct inspect *x)
     return code;
 }
 
-int command_completion(struct inspect *x)
+int completion_print(struct inspect *x, const struct command_row *commands, int commands_n)
 {
     const char *word = NULL, *more;
     int code = EXIT_OK, got = args_next(x, &word, &code);
@@ -159,8 +159,8 @@ int command_completion(struct inspect *x)
         return usage(x, word == NULL ? "bash or zsh?" : text("no completion for \"%s\"", word),
                      "It is written completion bash or completion zsh.");
     if (strcmp(word, "bash") == 0)
-        bash(x->out.to);
+        bash(x->out.to, commands, commands_n);
     else
-        zsh(x->out.to);
+        zsh(x->out.to, commands, commands_n);
     return EXIT_OK;
 }

@@ -20,21 +20,6 @@
 
 enum { CONNECT_MS = 2000, TARGETS_MAX = 128 };
 
-static const struct {
-    const char *name, *mark;
-    enum tone tone;
-} levels[] = {[FINDING_GOOD] = {"good", "✓", TONE_GOOD},
-              [FINDING_NOTE] = {"note", "·", TONE_FAINT},
-              [FINDING_WARN] = {"warning", "!", TONE_WARN},
-              [FINDING_BAD] = {"bad", "✗", TONE_BAD}};
-
-void doctor_say(struct doctor *d, const char *area, enum finding level, const char *fact, const char *hint)
-{
-    d->counts[level]++;
-    json_array_append_new(d->checks, json_pack("{s:s,s:s,s:s,s:s?}", "area", area, "level",
-                                               levels[level].name, "fact", fact, "hint", hint));
-}
-
 /* ---- the network ------------------------------------------------------------------------------------------------------ */
 
 struct target {
@@ -386,11 +371,11 @@ static void areas_print(struct doctor *d)
     json_array_foreach(d->checks, i, one)
     {
         int level = 0;
-        while (strcmp(levels[level].name, json_text(one, "level")) != 0)
+        while (strcmp(doctor_levels[level].name, json_text(one, "level")) != 0)
             level++;
         if (strcmp(area, json_text(one, "area")) != 0)
             output_tone(&d->x->out, TONE_STRONG, 2, "%s", area = json_text(one, "area"));
-        output_tone(&d->x->out, levels[level].tone, 4, "  %s %s", levels[level].mark, json_text(one, "fact"));
+        output_tone(&d->x->out, doctor_levels[level].tone, 4, "  %s %s", doctor_levels[level].mark, json_text(one, "fact"));
         if (*json_text(one, "hint") != '\0')
             output_text(&d->x->out, 4, "    %s", json_text(one, "hint"));
     }

@@ -20,6 +20,13 @@ struct doctor {
     struct view view;
 };
 
+/* How each `enum finding` is shown. */
+struct doctor_level {
+    const char *name, *mark;
+    enum tone tone;
+};
+extern const struct doctor_level doctor_levels[];
+
 /* `hint` may be NULL. */
 void doctor_say(struct doctor *d, const char *area, enum finding level, const char *fact, const char *hint);
 

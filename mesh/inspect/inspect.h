@@ -23,8 +23,6 @@ struct command_row {
     const struct option_row *options;
     int (*run)(struct inspect *x);
 };
-extern const struct command_row commands[];
-extern const int commands_n;
 
 struct inspect {
     struct output out;
@@ -63,7 +61,7 @@ int command_watch(struct inspect *x);
 int command_restart(struct inspect *x);
 int command_drill(struct inspect *x);
 int command_doctor(struct inspect *x);
-int command_completion(struct inspect *x);
+int completion_print(struct inspect *x, const struct command_row *commands, int commands_n);
 int command_where(struct inspect *x);
 int command_why(struct inspect *x);
 int command_why_not(struct inspect *x);

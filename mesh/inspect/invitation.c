@@ -26,42 +26,6 @@ bool invitation_valid(struct invitation *v, const char *value, struct problem *e
 
 /* ---- made, and left with a member ------------------------------------------------------------------------------------ */
 
-/* In memory where that is to be had: the folder holds a key and passwords, open. */
-static bool make_shelter(char path[static FILE_PATH_SIZE], struct problem *err)
-{
-    static const char *const places[] = {"/dev/shm", "/tmp"};
-    for (size_t i = 0; i < sizeof places / sizeof places[0]; i++) {
-        snprintf(path, FILE_PATH_SIZE, "%s/pgmesh-invite-XXXXXX", places[i]);
-        if (mkdtemp(path) != NULL)
-            return true;
-    }
-    return problem_fact(err, "cannot make a folder in /dev/shm or /tmp");
-}
-
-int invitation_give(struct order *o, struct enlist *e)
-{
-    static char out[FILE_PATH_SIZE];
-    char shelter[FILE_PATH_SIZE - 16];
-    struct problem err = {0};
-    struct inspect *x = o->x;
-    if (e->plan.out != NULL || e->sign != NULL)
-        return usage(
-            x, text("\"invite\" takes no --%s", e->sign ? "sign" : "out"),
-            "The folder waits with the member that is asked, closed by the token; \"add\" makes one here.");
-    if (e->invitation.token_file != NULL && access(e->invitation.token_file, F_OK) == 0)
-        return output_fail(&x->out, EXIT_REFUSED, text("\"%s\" exists", e->invitation.token_file), NULL,
-                           "Name another file for the token.");
-    if (!make_shelter(out, &err))
-        return output_problem(&x->out, EXIT_REFUSED, &err);
-    snprintf(shelter, sizeof shelter, "%s", out);
-    strcat(out, "/member");
-    e->plan.out = out;
-    int code = enlist_member(o, e);
-    make_remove(shelter);
-    keys_wipe(&e->invitation.token, sizeof e->invitation.token);
-    return code;
-}
-
 static const char *hex_text(const void *bytes, size_t n)
 {
     char hex[2 * SIGNATURE_SIZE + 1];

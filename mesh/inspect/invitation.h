@@ -20,8 +20,6 @@ struct invitation {
 struct enlist;
 /* "30min", "2h", "3d" */
 bool invitation_valid(struct invitation *v, const char *value, struct problem *err);
-/* All of "member invite SPEC", with a folder of its own that does not outlast it. */
-int invitation_give(struct order *o, struct enlist *e);
 /* Leaves the folder with the member that is asked: before the cluster hears of the newcomer, for the token is told last of all. */
 int invitation_leave(struct order *o, struct invitation *v, const char *folder,
                      const struct cluster_member *m, const struct key *root);

@@ -6,8 +6,10 @@
 #include <string.h>
 #include <strings.h>
 
+static int command_completion(struct inspect *x);
+
 // clang-format off
-const struct command_row commands[] = {
+static const struct command_row commands[] = {
     {"status", "", "the cluster at a glance: primary, lease, members, what if the primary died now",
      "Asks one member and prints what it knows: a headline, a table of the members, and who would take over.\n"
      "Exit code 0: a primary serves; 4: there is none, or this member does not reach a quorum.\n"
@@ -400,7 +402,11 @@ const struct command_row commands[] = {
 };
 // clang-format on
 enum { COMMANDS = sizeof commands / sizeof *commands };
-const int commands_n = COMMANDS;
+
+static int command_completion(struct inspect *x)
+{
+    return completion_print(x, commands, COMMANDS);
+}
 
 static int help(struct inspect *x)
 {

@@ -132,3 +132,31 @@ const char *why_lost(const struct why *w, const struct why_measured *m)
     return text("%s of WAL last heard of were lost%s", text_bytes(m->gap_bytes),
                 allowed ? ", as an operator allowed" : "");
 }
+
+const char *why_name(const struct why *w, member_id id)
+{
+    return id == MEMBER_NONE ? "nobody" : cluster_member_name(&w->cluster, id);
+}
+
+const char *why_former(const struct why *w)
+{
+    const char *name = why_name(w, w->dossier.certificate.proposal.why.former);
+    if (!dossier_takes_over(&w->dossier))
+        return "";
+    return dossier_former_proven(&w->dossier) ? name : text("%s (not proven)", name);
+}
+
+const char *why_kind(const struct why *w)
+{
+    const struct proposal *p = &w->dossier.certificate.proposal;
+    switch (w->dossier.kind) {
+    case DOSSIER_FIRST: return "the first record";
+    case DOSSIER_REFORMED: return "new voters by the root's word";
+    case DOSSIER_CHANGE: return "a change by the primary";
+    case DOSSIER_FAILOVER: return p->why.has_command ? "ordered failover" : "failover";
+    case DOSSIER_HANDOVER:
+        return strcmp(json_text(w->answer, "kind"), "switchover") == 0 ? "planned switchover" : "handover";
+    case DOSSIER_RETURN: return "return of the same primary";
+    }
+    return "";
+}

@@ -1,9 +1,12 @@
 /* member.c: pgmesh durability and pgmesh member: what changes the record's own facts. */
+#include <errno.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "mesh/inspect/enlist.h"
+#include "mesh/inspect/make.h"
 #include "mesh/inspect/problems.h"
 #include "mesh/inspect/readdress.h"
 #include "mesh/inspect/rekey.h"
@@ -12,6 +15,43 @@
 
 enum { WORDS_MAX = 3 };
 static struct order order;
+
+/* In memory where that is to be had: the folder holds a key and passwords, open. */
+static bool make_shelter(char path[static FILE_PATH_SIZE], struct problem *err)
+{
+    static const char *const places[] = {"/dev/shm", "/tmp"};
+    for (size_t i = 0; i < sizeof places / sizeof places[0]; i++) {
+        snprintf(path, FILE_PATH_SIZE, "%s/pgmesh-invite-XXXXXX", places[i]);
+        if (mkdtemp(path) != NULL)
+            return true;
+    }
+    return problem_fact(err, "cannot make a folder in /dev/shm or /tmp");
+}
+
+/* All of "member invite SPEC", with a folder of its own that does not outlast it. */
+static int invitation_give(struct order *o, struct enlist *e)
+{
+    static char out[FILE_PATH_SIZE];
+    char shelter[FILE_PATH_SIZE - 16];
+    struct problem err = {0};
+    struct inspect *x = o->x;
+    if (e->plan.out != NULL || e->sign != NULL)
+        return usage(
+            x, text("\"invite\" takes no --%s", e->sign ? "sign" : "out"),
+            "The folder waits with the member that is asked, closed by the token; \"add\" makes one here.");
+    if (e->invitation.token_file != NULL && access(e->invitation.token_file, F_OK) == 0)
+        return output_fail(&x->out, EXIT_REFUSED, text("\"%s\" exists", e->invitation.token_file), NULL,
+                           "Name another file for the token.");
+    if (!make_shelter(out, &err))
+        return output_problem(&x->out, EXIT_REFUSED, &err);
+    snprintf(shelter, sizeof shelter, "%s", out);
+    strcat(out, "/member");
+    e->plan.out = out;
+    int code = enlist_member(o, e);
+    make_remove(shelter);
+    keys_wipe(&e->invitation.token, sizeof e->invitation.token);
+    return code;
+}
 
 /* Up to WORDS_MAX words and no options; -1: return *code. */
 static int words(struct inspect *x, const char *word[static WORDS_MAX], int *code)

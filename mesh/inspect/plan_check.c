@@ -15,34 +15,7 @@
 #include "policy/spread.h"
 #include "mesh/io/installed.h"
 
-void plan_voters(const struct plan *p, struct voters *voters)
-{
-    memset(voters, 0, sizeof *voters);
-    for (int i = 0; i < p->n_members; i++) {
-        if (!p->members[i].votes || voters->n == VOTERS_MAX)
-            continue;
-        struct voter *v = &voters->v[voters->n++];
-        v->id = (member_id)(i + 1);
-        memcpy(v->site, p->members[i].site, NAME_SIZE);
-    }
-    voters->rule = p->rule_given ? p->rule : quorum_default_rule(voters);
-}
-
 /* ---- names and addresses -------------------------------------------------------------------------------------- */
-
-bool plan_name_rule(const char *name, struct problem *err)
-{
-    char like[NAME_SIZE];
-    size_t n = 0;
-    for (; name[n] != '\0' && name[n] != '.' && n + 1 < sizeof like; n++) /* a host name without its domain */
-        like[n] = (char)(isalnum((unsigned char)name[n]) ? tolower((unsigned char)name[n]) : '-');
-    like[n] = '\0';
-    problem_detail(err, "A name begins with a letter and has up to %d characters of a-z, 0-9, _ and -.",
-                   NAME_SIZE - 1);
-    return cluster_name_valid(like) && strcmp(like, name) != 0
-               ? problem_hint(err, "For example \"%s\".", like)
-               : false;
-}
 
 static bool check_names(const struct plan *p, struct problem *err)
 {
