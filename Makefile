@@ -56,7 +56,9 @@ export EMULATOR
 
 # ---- sources, ring by ring ----------------------------------------------------------------------------------
 
-CORE_SRC    := $(wildcard policy/*.c mesh/*.c mesh/hosts/*.c)
+below = $(sort $(shell find $(1) -name '*.c'))
+
+CORE_SRC    := $(call below,policy mesh/wire mesh/core mesh/hosts)
 IO_SRC      := $(wildcard mesh/io/*.c)
 GUARD_SRC   := $(wildcard node/guard*.c) node/watchdog.c
 FENCE_SRC   := $(wildcard node/fence*.c) node/virtual_address.c
@@ -68,7 +70,7 @@ HTTP_SRC    := $(wildcard mesh/http/*.c)
 HOSTS_SRC   := $(wildcard node/hosts/*.c) $(addprefix node/,hand_member.c hook_program.c pg_link.c pg_pooler.c pooler_databases.c \
                    route_file.c route_hook.c route_pgbouncer.c)
 SIM_SRC     := $(wildcard tests/sim/*.c tests/sim/*/*.c)
-SIM_CORE    := $(filter-out mesh/sign.c mesh/wire_hosts.c mesh/hosts/%,$(CORE_SRC))
+SIM_CORE    := $(filter-out mesh/wire/sign.c mesh/wire/wire_hosts.c mesh/hosts/%,$(CORE_SRC))
 UNIT_SRC    := $(wildcard tests/unit/test_*.c)
 FUZZ_SRC    := $(wildcard tests/fuzz/fuzz_*.c)
 LIVE_SRC    := $(wildcard tests/live/writer.c tests/live/checker.c tests/live/flood.c tests/live/wire.c tests/live/pageout.c tests/live/foe.c tests/live/mute.c)
@@ -114,9 +116,7 @@ LINK    = $(CC) $(CFLAGS) -fPIE -pie $(SANITIZE) -Wl,-z,relro -Wl,-z,now -Wl,--a
 TELLS_VERSION := -DPGMESH_VERSION='"$(VERSION)"'
 
 # What a directory's sources may see beyond the root and the system: the core has no threads and no libpq.
-FLAGS_policy       :=
-FLAGS_mesh         := $(MESH_CFLAGS)
-FLAGS_mesh/hosts   :=
+FLAGS_mesh/wire    := $(MESH_CFLAGS)
 FLAGS_mesh/io      := -pthread $(IO_CFLAGS)
 FLAGS_mesh/inspect := -pthread $(IO_CFLAGS) $(TELLS_VERSION)
 FLAGS_mesh/http    := -pthread $(IO_CFLAGS) $(HTTP_CFLAGS) $(TELLS_VERSION)
@@ -127,6 +127,9 @@ FLAGS_tests/unit   := -pthread $(HTTP_CFLAGS) $(MESH_CFLAGS) $(IO_CFLAGS) $(PQ_C
 FLAGS_tests/fuzz   := -pthread $(MESH_CFLAGS) $(IO_CFLAGS) $(TELLS_VERSION)
 FLAGS_tests/live   := $(PQ_CFLAGS)
 FLAGS_tests/bench  := -pthread $(MESH_CFLAGS) $(IO_CFLAGS)
+
+# A directory without flags of its own has those of the nearest directory above it.
+flags_of = $(if $(filter .,$(1)),,$(or $(FLAGS_$(1)),$(call flags_of,$(patsubst %/,%,$(dir $(1))))))
 
 # ---- programs -----------------------------------------------------------------------------------------------
 
@@ -176,7 +179,7 @@ $(LIBCORE) $(LIBIO): $(B)/sources
 $(B)/obj/%.o: %.c $(B)/flags
 	$(call say,CC,$<)
 	$(Q)mkdir -p $(@D)
-	$(Q)$(COMPILE) $(FLAGS_$(patsubst %/,%,$(dir $<))) -c -o $@ $<
+	$(Q)$(COMPILE) $(call flags_of,$(<D)) -c -o $@ $<
 
 # Two stamps, touched only when their text changes: other flags rebuild all, another list of sources links anew.
 $(B)/flags: TEXT = $(COMPILE) $(LINK) $(VERSION)

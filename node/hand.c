@@ -14,7 +14,7 @@
 
 #include "mesh/io/installed.h"
 #include "mesh/io/log.h"
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 #include "node/hand_state.h"
 #include "node/pg_kept.h"
 #include "node/pg_act.h"

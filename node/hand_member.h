@@ -3,7 +3,7 @@
 #define PGMESH_NODE_HAND_MEMBER_H
 
 #include "mesh/io/address.h"
-#include "mesh/pg.h"
+#include "mesh/wire/pg.h"
 #include "mesh/io/cluster.h"
 
 struct hand_member {

@@ -5,7 +5,7 @@
 #ifndef PGMESH_NODE_HAND_TOLD_H
 #define PGMESH_NODE_HAND_TOLD_H
 
-#include "mesh/pg.h"
+#include "mesh/wire/pg.h"
 
 enum { TOLD_AGAIN_S = 600 };
 

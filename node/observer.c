@@ -12,7 +12,7 @@
 
 #include "mesh/io/clock.h"
 #include "mesh/io/log.h"
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 #include "node/pg_observer.h"
 #include "node/route_file.h"
 #include "node/route_pgbouncer.h"

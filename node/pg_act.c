@@ -323,7 +323,7 @@ static void take_goal(struct hand *h)
             fresh = true;
         }
     } else if (h->has_wanted) {
-        /* The same order given anew for a primary that died is the decision to start it again (mesh/pg.h). */
+        /* The same order given anew for a primary that died is the decision to start it again (mesh/wire/pg.h). */
         bool same = pg_step_same(&h->goal, &h->wanted);
         again = same && h->sample.progress == PG_GOAL_FAILED;
         fresh = !same || again || (commands_primary(h->wanted.kind) && !h->postmaster);

@@ -3,7 +3,7 @@
 #ifndef PGMESH_NODE_PG_ANSWERS_H
 #define PGMESH_NODE_PG_ANSWERS_H
 
-#include "mesh/pg.h"
+#include "mesh/wire/pg.h"
 #include "node/pg_conn.h"
 
 /* Is it in a phase in which it should? */

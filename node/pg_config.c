@@ -43,7 +43,7 @@ bool pg_config_names(char out[static PG_NAMES_SIZE], const struct pg_config_stat
                      const struct hand_member *members, size_t n)
 {
     out[0] = '\0';
-    if (s->nobody || (s->sync.n == 0 && s->sync.k > 0)) /* mesh/pg.h: every commit waits */
+    if (s->nobody || (s->sync.n == 0 && s->sync.k > 0)) /* mesh/wire/pg.h: every commit waits */
         return snprintf(out, PG_NAMES_SIZE, "ANY 1 (\"%s\")", PG_NOBODY) > 0;
     if (s->sync.n == 0)
         return true;

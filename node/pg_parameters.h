@@ -13,7 +13,7 @@
 #include <stdatomic.h>
 
 #include "mesh/io/parameters.h"
-#include "mesh/pg.h"
+#include "mesh/wire/pg.h"
 
 struct hand;
 struct pg_config_state;

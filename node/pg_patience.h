@@ -4,7 +4,7 @@
  * answers.  A copy of a standby, or by the operator's command, may have moved a terabyte: pauses grow to ten minutes.  One of the primary
  * that had begun has cost it a checkpoint and a segment of WAL.  If only its link broke it is tried once more at once; else after ten
  * minutes.  A primary with nothing to do pays at most once in that time for all standbys that cannot be copied together: each tells the
- * others when its copy began, and the core says whose turn it is (mesh/copy_turn.h).  That holds for the first copy of a standby, too, if
+ * others when its copy began, and the core says whose turn it is (mesh/core/primary/clone_turn.h).  That holds for the first copy of a standby, too, if
  * another one's fails; while none does, nobody waits.  What would make it fail as well, files that the primary cannot read, is
  * looked at before (pg_source.h).
  * Another term is another primary, and everything begins anew; so it does when an operator orders a copy. */

@@ -6,7 +6,7 @@
 #ifndef PGMESH_NODE_PG_PLACE_H
 #define PGMESH_NODE_PG_PLACE_H
 
-#include "mesh/pg.h"
+#include "mesh/wire/pg.h"
 
 struct pg_place {
     lsn_t received, replayed;

@@ -7,7 +7,7 @@
 #include <sys/statvfs.h>
 
 #include "mesh/io/log.h"
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 #include "node/hand_state.h"
 #include "node/pg_answers.h"
 #include "node/pg_commits.h"

@@ -6,7 +6,7 @@
 #include <sys/types.h>
 
 #include "mesh/io/problem.h"
-#include "mesh/pg.h"
+#include "mesh/wire/pg.h"
 
 struct hand;
 

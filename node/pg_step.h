@@ -5,7 +5,7 @@
 #ifndef PGMESH_NODE_PG_STEP_H
 #define PGMESH_NODE_PG_STEP_H
 
-#include "mesh/pg.h"
+#include "mesh/wire/pg.h"
 
 /* enum pg_phase, with what the hand alone knows: a server that starts may come up as a primary. */
 enum pg_state {

@@ -39,7 +39,7 @@ struct history_row {
     uint64_t term;
 };
 
-/* What operators have ordered for a given time, or step by step; the primary carries it out (mesh/work_drive.h). */
+/* What operators have ordered for a given time, or step by step; the primary carries it out (mesh/core/commands/schedule_run.h). */
 enum work_kind { WORK_SWITCHOVER = 1, WORK_RESTART, WORK_RESTART_PENDING };
 /* It waits for its time; it is being carried out; it was not done, or not to its end, and `why` says why not. */
 enum work_state { WORK_WAITS = 1, WORK_GOES, WORK_STOPPED };
@@ -124,7 +124,7 @@ enum record_change {
     CHANGE_NONE, /* the same value */
     CHANGE_KEEP, /* same term, primary and timeline: a change by the primary */
     CHANGE_TAKEOVER, /* term + 1: another primary, or the same one after a RELEASE; sync, voters, databases as they were */
-    CHANGE_UPGRADE,  /* term + 1: the same primary, with data of another system id; needs the root's word (policy/renewal.h) */
+    CHANGE_UPGRADE,  /* term + 1: the same primary, with data of another system id; needs the root's word (policy/major_upgrade.h) */
     CHANGE_ILLEGAL
 };
 /* `why` (may be NULL) gets a sentence when the answer is CHANGE_ILLEGAL.  Checks: voters differ by at most one entry;

@@ -266,10 +266,10 @@ self_test() {
 reported|policy/planted.c|#include <time.h>
 reported|policy/planted.h|#include <stdio.h>
 reported|policy/planted.h|  #  include <stdlib.h>
-reported|policy/planted.c|#include "mesh/core.h"
+reported|policy/planted.c|#include "mesh/core/state/core_types.h"
 reported|policy/planted.c|#include "planted.h"
 reported|policy/planted.c|#include PLANTED_H
-reported|policy/planted.c|#include "policy/../mesh/core.h"
+reported|policy/planted.c|#include "policy/../mesh/core/state/core_types.h"
 reported|mesh/planted.c|#include <unistd.h>
 reported|mesh/planted.h|#include <sodium.h>
 reported|mesh/planted.c|#include <msgpack.h>
@@ -299,13 +299,13 @@ reported|node/planted.c|#include "tests/sim/planted.h"
 silent|policy/planted.c|#include <stdint.h>
 silent|policy/planted.c|#include <stdio.h>
 silent|mesh/planted.c|#include "policy/record.h"
-silent|mesh/hosts/planted.c|#include "mesh/wire_hosts.h"
+silent|mesh/hosts/planted.c|#include "mesh/wire/wire_hosts.h"
 silent|node/hosts/planted.c|#include "mesh/hosts/follow.h"
 silent|mesh/io/planted.c|#include <sys/socket.h>
 silent|mesh/io/planted.c|#include <sodium.h>
 silent|node/pg_planted.c|#include <libpq-fe.h>
 silent|node/planted.c|#include "mesh/io/store.h"
-silent|witness/planted.c|#include "mesh/core.h"
+silent|witness/planted.c|#include "mesh/core/state/core_types.h"
 silent|mesh/inspect/planted.c|#include "mesh/inspect/output.h"
 silent|mesh/http/planted.c|#include <microhttpd.h>
 silent|mesh/http/planted.c|#include "mesh/io/view.h"
@@ -336,8 +336,8 @@ reported|mesh/planted.c|long read(int, void *, unsigned long); long f(void *p) {
 reported|mesh/planted.c|char *getenv(const char *); char *f(void) { return getenv("X"); }
 reported|mesh/planted.c|__attribute__((weak)) int rand(void); int f(void) { return rand ? rand() : 0; }
 reported|mesh/planted.c|int crypto_sign_detached(void); int f(void) { return crypto_sign_detached(); }
-reported|mesh/sign.c|void randombytes_buf(void *, unsigned long); void f(void *p) { randombytes_buf(p, 8); }
-silent|mesh/sign.c|int crypto_sign_detached(void); int f(void) { return crypto_sign_detached(); }
+reported|mesh/wire/sign.c|void randombytes_buf(void *, unsigned long); void f(void *p) { randombytes_buf(p, 8); }
+silent|mesh/wire/sign.c|int crypto_sign_detached(void); int f(void) { return crypto_sign_detached(); }
 silent|policy/planted.c|int snprintf(char *, unsigned long, const char *, ...); int f(char *p) { return snprintf(p, 9, "%d", 1); }
 silent|policy/planted.c|void *memcpy(void *, const void *, unsigned long); void f(void *p, void *q, long n) { memcpy(p, q, n); }
 ROWS

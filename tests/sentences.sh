@@ -5,7 +5,7 @@ set -uo pipefail
 cd "$(dirname "$0")/.." || exit 1
 status=0 n=0
 # string literals in a row are one text
-said=$(cat mesh/*.c | tr '\n' ' ' | sed -E 's/"[[:space:]]+"//g')
+said=$(find mesh/core -name '*.c' -exec cat {} + | tr '\n' ' ' | sed -E 's/"[[:space:]]+"//g')
 answers=$(grep -oE '^ +X\([A-Z_]+, "[a-z_]+", "[^"]+"\)' mesh/io/answer_code.h | sed -E 's/.*, "([^"]+)"\)$/\1/')
 while read -r sentence; do
     n=$((n + 1))
@@ -13,7 +13,7 @@ while read -r sentence; do
     if [[ $said == *"\"$sentence\""* || ($sentence == *: && $said == *"\"$sentence"*) ]]; then
         echo "ok answer \"$sentence\" is said"
     else
-        echo "not ok answer \"$sentence\" is said nowhere in mesh/*.c: does it have a code under its new words?"
+        echo "not ok answer \"$sentence\" is said nowhere in mesh/core: does it have a code under its new words?"
         status=1
     fi
 done <<<"$answers"
@@ -27,7 +27,7 @@ while read -r event form; do
     if [[ $said == *"\"$event\""* && -z $words ]]; then
         echo "ok event $event is said with its fields"
     else
-        echo "not ok event $event: \"$words\" is said nowhere in mesh/*.c: does it have its fields under its new words?"
+        echo "not ok event $event: \"$words\" is said nowhere in mesh/core: does it have its fields under its new words?"
         status=1
     fi
 done <<<"$events"

@@ -7,7 +7,7 @@
 #ifndef PGMESH_MESH_CORE_CORE_H
 #define PGMESH_MESH_CORE_CORE_H
 
-#include "mesh/core.h"
+#include "mesh/core/state/core_types.h"
 
 /* Defined in core_state.h, for the core's own files, the status view and the simulator's invariants. */
 struct core;

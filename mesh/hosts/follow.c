@@ -1,8 +1,8 @@
 /* follow.c: what a host believes of one cluster (docs/protocol.md, "Application hosts"). */
 #include "mesh/hosts/follow.h"
 
-#include "mesh/belief.h"
-#include "mesh/hosts/rules.h"
+#include "mesh/core/state/quorum_proof.h"
+#include "mesh/hosts/mutants.h"
 
 #include <assert.h>
 #include <string.h>

@@ -2,20 +2,20 @@
  *
  * It has the cluster file and the roster, verified against the root's key by the edge, and one decided record that it believes:
  * at first that of the cluster file.  A newer one is believed if a quorum of the voters of the record believed so far, and a quorum of
- * its own voters, have accepted it: the rule of the members (mesh/belief.h).  Who has missed changes of voters is led from one to the next.
+ * its own voters, have accepted it: the rule of the members (mesh/core/state/quorum_proof.h).  Who has missed changes of voters is led from one to the next.
  * The record of `pgmesh recover` is believed because the root has signed its hash; the former voters are then no longer.
  *
  *   believed   only rises: ballot and term, across restarts too (follow_keep(), before anything is done about it)
  *   service    what each relay says of the primary: it is ready, and who takes readers.  It counts where it is about the believed
  *              record's term, and then for the primary that this record names
- *   route      where applications should go, by the rule of the members (mesh/routing.c)
+ *   route      where applications should go, by the rule of the members (mesh/core/state/routing.c)
  *
  * Relays are not trusted.  One that lies can withhold news and say "ready" too soon or never.  Pure: the caller does all I/O. */
 #ifndef PGMESH_MESH_HOSTS_FOLLOW_H
 #define PGMESH_MESH_HOSTS_FOLLOW_H
 
-#include "mesh/core.h"
-#include "mesh/wire_hosts.h"
+#include "mesh/core/state/core_types.h"
+#include "mesh/wire/wire_hosts.h"
 
 /* Who is a member, as the edge has verified it (mesh/io/cluster.h, roster.h). */
 struct follow_members {
@@ -48,7 +48,7 @@ enum follow_refusal {
 };
 const char *follow_refusal_name(enum follow_refusal r);
 
-enum { FOLLOW_LINKS = 2 }; /* relays at a time for one cluster: slots of choice.h */
+enum { FOLLOW_LINKS = 2 }; /* relays at a time for one cluster: slots of relay_choice.h */
 
 struct follow {
     struct cluster_id cluster;

@@ -10,7 +10,7 @@
 #ifndef PGMESH_MESH_HOSTS_RELAY_H
 #define PGMESH_MESH_HOSTS_RELAY_H
 
-#include "mesh/wire_hosts.h"
+#include "mesh/wire/wire_hosts.h"
 #include "policy/instant.h"
 
 enum {

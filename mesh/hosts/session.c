@@ -1,8 +1,8 @@
 /* session.c: a host's connection to one relay (session.h). */
 #include "mesh/hosts/session.h"
 
-#include "mesh/hosts/choice.h"
-#include "mesh/hosts/rules.h"
+#include "mesh/hosts/relay_choice.h"
+#include "mesh/hosts/mutants.h"
 
 static bool session_passed(instant now, instant then, int64_t ms)
 {

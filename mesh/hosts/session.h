@@ -4,7 +4,7 @@
 #ifndef PGMESH_MESH_HOSTS_SESSION_H
 #define PGMESH_MESH_HOSTS_SESSION_H
 
-#include "mesh/wire_hosts.h"
+#include "mesh/wire/wire_hosts.h"
 #include "policy/instant.h"
 
 enum {
@@ -40,7 +40,7 @@ void session_greet(struct session *s);
 void session_evidence_changed(struct session *s);
 /* A PONG; `own`: the digest of what we know by now. */
 void session_pong(struct session *s, uint64_t relays, uint64_t own, instant now);
-/* Has nothing come for as long as a relay may be silent (choice.h)?  The connection is dead then, or leads to nobody. */
+/* Has nothing come for as long as a relay may be silent (relay_choice.h)?  The connection is dead then, or leads to nobody. */
 bool session_is_silent(const struct session *s, instant now);
 /* Any message; `refused`: it was malformed, or its news was refused.  The answer: does the relay behave?  If not, give it up. */
 bool session_message(struct session *s, bool refused, instant now);

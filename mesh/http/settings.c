@@ -6,7 +6,7 @@
 #include "mesh/io/json.h"
 #include "mesh/io/parameters.h"
 #include "mesh/io/text.h"
-#include "mesh/wire_text.h"
+#include "mesh/wire/wire_text.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* dossier.c: see dossier.h. */
 #include "mesh/inspect/dossier.h"
 
-#include "mesh/right.h"
+#include "mesh/core/state/right.h"
 
 #include <stdarg.h>
 #include <stdio.h>

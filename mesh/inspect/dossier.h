@@ -4,7 +4,7 @@
  * for each statement by itself, so that a person can see who said what and whether the signature holds.  The keys are
  * those that the root's certificates bind to the members.  Pure: no I/O.
  *
- * What of a certificate stands under which signature (fields as in mesh/wire_schema.h):
+ * What of a certificate stands under which signature (fields as in mesh/wire/wire_schema.h):
  *
  *     proposal.ballot               each ACCEPTED names it
  *     proposal.record               each ACCEPTED has its hash; the first one and a re-formation's: the root's word
@@ -24,7 +24,7 @@
 #define PGMESH_INSPECT_DOSSIER_H
 
 #include "mesh/io/cluster.h"
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 
 enum dossier_kind {
     DOSSIER_FIRST,    /* the first record: the root's signature decides */

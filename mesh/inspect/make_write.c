@@ -12,7 +12,7 @@
 #include "mesh/inspect/output.h"
 #include "mesh/io/file.h"
 #include "mesh/io/store.h"
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 
 enum { PASSWORD_BYTES = 24, ROLES = 4 };
 

@@ -9,7 +9,7 @@
 #include "mesh/inspect/client.h"
 #include "mesh/io/roster.h"
 #include "mesh/io/view.h"
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 
 struct order {
     struct inspect *x;

@@ -3,7 +3,7 @@
 
 #include "mesh/inspect/dossier.h"
 #include "mesh/io/json.h"
-#include "mesh/right.h"
+#include "mesh/core/state/right.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -7,7 +7,7 @@
 #define PGMESH_INSPECT_ORDER_PROOF_H
 
 #include "mesh/io/cluster.h"
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 
 #include <jansson.h>
 

@@ -7,7 +7,7 @@
 #include "mesh/io/clock.h"
 #include "mesh/io/file.h"
 #include "mesh/io/roster.h"
-#include "mesh/right.h"
+#include "mesh/core/state/right.h"
 
 #include <stdlib.h>
 #include <string.h>

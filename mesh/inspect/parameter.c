@@ -14,7 +14,7 @@
 #include "mesh/io/installed.h"
 #include "mesh/io/parameters.h"
 #include "mesh/io/run.h"
-#include "mesh/wire_text.h"
+#include "mesh/wire/wire_text.h"
 
 enum { LOOK_MS = 200, WAIT_MS = 120000, KNOWN_SIZE = 256 * 1024, KNOWN_MAX = 1024 };
 

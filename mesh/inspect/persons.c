@@ -17,7 +17,7 @@
 #include "mesh/io/command_sign.h"
 #include "mesh/io/parameters.h"
 #include "mesh/io/text.h"
-#include "mesh/right.h"
+#include "mesh/core/state/right.h"
 
 enum { WORDS_MAX = 3, LIST_SIZE = 2048 };
 static struct order order;

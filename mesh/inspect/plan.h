@@ -5,10 +5,10 @@
 #ifndef PGMESH_INSPECT_PLAN_H
 #define PGMESH_INSPECT_PLAN_H
 
-#include "mesh/core.h"
+#include "mesh/core/state/core_types.h"
 #include "mesh/inspect/beside.h"
 #include "mesh/io/address.h"
-#include "policy/spread.h"
+#include "policy/two_sites.h"
 #include "mesh/io/config.h"
 
 enum {

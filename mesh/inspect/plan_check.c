@@ -12,7 +12,7 @@
 #include "mesh/io/cluster.h"
 #include "mesh/io/moment.h"
 #include "policy/quorum.h"
-#include "policy/spread.h"
+#include "policy/two_sites.h"
 #include "mesh/io/installed.h"
 
 /* ---- names and addresses -------------------------------------------------------------------------------------- */

@@ -7,7 +7,7 @@
 #include "mesh/io/own_address.h"
 #include "mesh/io/text.h"
 #include "policy/quorum.h"
-#include "policy/spread.h"
+#include "policy/two_sites.h"
 
 static void notice(struct plan *p, const char *fact, const char *hint)
 {
@@ -118,7 +118,7 @@ static bool notice_heirs(struct plan *p)
     return false;
 }
 
-/* What the sync set of the first primary can be at most (mesh/syncset.c). */
+/* What the sync set of the first primary can be at most (mesh/core/primary/syncset.c). */
 static void notice_confirmations(struct plan *p, const struct spread_place *places, unsigned n,
                                  unsigned primary)
 {

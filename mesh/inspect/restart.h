@@ -1,4 +1,4 @@
-/* restart.h: orders for PostgreSQL of one member after the other, or for a given time, which the record keeps (mesh/work.h). */
+/* restart.h: orders for PostgreSQL of one member after the other, or for a given time, which the record keeps (mesh/core/commands/schedule.h). */
 #ifndef PGMESH_INSPECT_RESTART_H
 #define PGMESH_INSPECT_RESTART_H
 

@@ -19,7 +19,7 @@
 #ifndef PGMESH_MESH_IO_CLUSTER_H
 #define PGMESH_MESH_IO_CLUSTER_H
 
-#include "mesh/core.h"
+#include "mesh/core/state/core_types.h"
 #include "mesh/io/address.h"
 #include "mesh/io/keys.h"
 #include "mesh/io/name.h"

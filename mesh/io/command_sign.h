@@ -7,7 +7,7 @@
 #define PGMESH_MESH_IO_COMMAND_SIGN_H
 
 #include "mesh/io/cluster.h"
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 
 struct json_t; /* jansson */
 

@@ -7,7 +7,7 @@
 #ifndef PGMESH_MESH_IO_CONFIG_H
 #define PGMESH_MESH_IO_CONFIG_H
 
-#include "mesh/core.h"
+#include "mesh/core/state/core_types.h"
 #include "mesh/io/address.h"
 #include "mesh/io/file.h"
 #include "mesh/io/problem.h"

@@ -15,7 +15,7 @@
 #define PGMESH_MESH_IO_DOORS_H
 
 #include "mesh/io/roster.h"
-#include "mesh/wire_hosts.h"
+#include "mesh/wire/wire_hosts.h"
 
 /* ---- relays ---- */
 

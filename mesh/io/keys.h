@@ -5,7 +5,7 @@
 #define PGMESH_MESH_IO_KEYS_H
 
 #include "mesh/io/problem.h"
-#include "mesh/sign.h"
+#include "mesh/wire/sign.h"
 
 struct key {
     uint8_t public[KEY_SIZE];

@@ -4,7 +4,7 @@
 #include "mesh/io/file.h"
 #include "mesh/io/terminal.h"
 #include "mesh/io/text.h"
-#include "mesh/wire_text.h"
+#include "mesh/wire/wire_text.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -87,7 +87,7 @@ struct station {
     instant hosts_until;    /* the relay's sums count until then; never: there are none */
     struct step_search search; /* EFFECT_STEP_FIND, until the step that asked is over; `to` MEMBER_NONE: none did */
 
-    bool key_due;           /* the rotation of our key may go a step further, see mesh/roster.c */
+    bool key_due;           /* the rotation of our key may go a step further, see mesh/core/consensus/roster.c */
     uint64_t key_round;     /* highest ballot round seen */
     instant key_refused_at; /* when it was last told that it cannot */
 

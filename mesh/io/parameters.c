@@ -9,7 +9,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "mesh/wire_text.h"
+#include "mesh/wire/wire_text.h"
 
 /* ---- names --------------------------------------------------------------------------------------------------------- */
 
@@ -235,7 +235,7 @@ uint64_t parameters_version(const struct roster *r)
     return highest + 1;
 }
 
-/* The same rule as for orders that destroy (mesh/right.c). */
+/* The same rule as for orders that destroy (mesh/core/state/right.c). */
 bool parameters_take_two(const struct cluster *c)
 {
     int admins = 0;

@@ -1,6 +1,6 @@
 #include "mesh/io/recover.h"
 
-#include "mesh/core_state.h"
+#include "mesh/core/state/core_state.h"
 #include "mesh/io/json.h"
 #include "mesh/io/status_text.h"
 

@@ -25,7 +25,7 @@
  *   revoke  final.
  *   reform  new voters, by the root's word (policy/reform.h).  Kept one beside the other; a second one of the highest epoch that is
  *           known is refused, and remembered as `forked`.
- *   data    the cluster may go on with the data of system identifier TO in the place of FROM's (policy/renewal.h). */
+ *   data    the cluster may go on with the data of system identifier TO in the place of FROM's (policy/major_upgrade.h). */
 #ifndef PGMESH_MESH_IO_ROSTER_H
 #define PGMESH_MESH_IO_ROSTER_H
 

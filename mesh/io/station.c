@@ -1,6 +1,6 @@
 /* station.c: one cluster at work: events into its core, effects out of it. */
 #include "mesh/core/core.h"
-#include "mesh/core_state.h"
+#include "mesh/core/state/core_state.h"
 #include "mesh/io/clock.h"
 #include "mesh/io/json.h"
 #include "mesh/io/log.h"

@@ -1,5 +1,5 @@
 /* station_effects.c: does what a step of the core asks for, in order. */
-#include "mesh/core_state.h"
+#include "mesh/core/state/core_state.h"
 #include "mesh/io/answer_code.h"
 #include "mesh/io/clock.h"
 #include "mesh/io/json.h"

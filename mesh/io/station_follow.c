@@ -4,14 +4,14 @@
  *   ballot   of the newest record that it has: the answer has those above it, as "status" writes it; without it: all
  *   roster   digest of the roster that it has: cluster file and roster are in the answer where ours is another one
  *
- * The answer: digest; news, a NEWS message in hex (mesh/wire_hosts.h); perhaps roster_digest, cluster_file and roster; and more, if
+ * The answer: digest; news, a NEWS message in hex (mesh/wire/wire_hosts.h); perhaps roster_digest, cluster_file and roster; and more, if
  * there are more records than fit. */
-#include "mesh/core_state.h"
+#include "mesh/core/state/core_state.h"
 #include "mesh/io/json.h"
 #include "mesh/io/loop_state.h"
 #include "mesh/io/status.h"
-#include "mesh/route.h"
-#include "mesh/wire_hosts.h"
+#include "mesh/core/state/route.h"
+#include "mesh/wire/wire_hosts.h"
 
 #include <stdlib.h>
 #include <string.h>

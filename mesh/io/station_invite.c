@@ -6,7 +6,7 @@
  *   {"command":"invite","recall":{id, word}}
  *   {"command":"invite","claim":HEX,"taker":HEX,"from":TEXT}      {"closed":BASE64, "name", "cluster"}, or
  *                                                   {"error", "reason": unknown, ended, used, recalled or failed} */
-#include "mesh/core_state.h"
+#include "mesh/core/state/core_state.h"
 #include "mesh/io/clock.h"
 #include "mesh/io/json.h"
 #include "mesh/io/log.h"

@@ -1,5 +1,5 @@
-/* station_roster.c: who is a member, as told to core and links; and the rotation of our own key, step by step (mesh/roster.c). */
-#include "mesh/core_state.h"
+/* station_roster.c: who is a member, as told to core and links; and the rotation of our own key, step by step (mesh/core/consensus/roster.c). */
+#include "mesh/core/state/core_state.h"
 #include "mesh/io/clock.h"
 #include "mesh/io/doors.h"
 #include "mesh/io/json.h"
@@ -9,7 +9,7 @@
 #include "mesh/io/roster_change.h"
 #include "mesh/io/roster_space.h"
 #include "mesh/io/status_text.h"
-#include "mesh/members.h"
+#include "mesh/core/state/members.h"
 
 #include <stdlib.h>
 #include <string.h>

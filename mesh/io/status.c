@@ -1,11 +1,11 @@
 /* status.c: the present: what the core holds, member by member. */
 #include "mesh/io/status.h"
 
-#include "mesh/core_state.h"
-#include "mesh/members.h"
-#include "mesh/notice.h"
-#include "mesh/spread.h"
-#include "mesh/version.h"
+#include "mesh/core/state/core_state.h"
+#include "mesh/core/state/members.h"
+#include "mesh/core/state/notice.h"
+#include "mesh/core/primary/two_sites.h"
+#include "mesh/core/state/version.h"
 #include "mesh/io/clock.h"
 #include "mesh/io/installed.h"
 #include "mesh/io/json.h"

@@ -1,5 +1,5 @@
 /* status_hosts.c: application hosts by site, summed over the members that have a relay. */
-#include "mesh/core_state.h"
+#include "mesh/core/state/core_state.h"
 #include "mesh/io/cluster.h"
 #include "mesh/io/json.h"
 #include "mesh/io/status.h"

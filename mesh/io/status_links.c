@@ -1,8 +1,8 @@
 /* status_links.c: who hears whom, as far as this member knows: at first hand for itself, from their heartbeats for others. */
 #include "mesh/io/status.h"
 
-#include "mesh/core_state.h"
-#include "mesh/notice.h"
+#include "mesh/core/state/core_state.h"
+#include "mesh/core/state/notice.h"
 #include "mesh/io/status_text.h"
 
 #include <jansson.h>

@@ -1,10 +1,10 @@
 /* status_parameters.c: PostgreSQL's parameters that are set for the whole cluster, and what became of them on each host. */
 #include "mesh/io/status.h"
 
-#include "mesh/core_state.h"
+#include "mesh/core/state/core_state.h"
 #include "mesh/io/parameters.h"
 #include "mesh/io/status_text.h"
-#include "mesh/members.h"
+#include "mesh/core/state/members.h"
 
 #include <jansson.h>
 #include <stdlib.h>

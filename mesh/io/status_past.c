@@ -2,7 +2,7 @@
 #define _GNU_SOURCE
 #include "mesh/io/status.h"
 
-#include "mesh/core_state.h"
+#include "mesh/core/state/core_state.h"
 #include "mesh/io/clock.h"
 #include "mesh/io/event_fields.h"
 #include "mesh/io/journal.h"

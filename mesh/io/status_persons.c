@@ -1,9 +1,9 @@
 /* status_persons.c: who may order what, and what waits for a second person. */
 #include "mesh/io/status.h"
 
-#include "mesh/core_state.h"
-#include "mesh/pending.h"
-#include "mesh/right.h"
+#include "mesh/core/state/core_state.h"
+#include "mesh/core/commands/pending.h"
+#include "mesh/core/state/right.h"
 #include "mesh/io/status_text.h"
 
 #include <jansson.h>

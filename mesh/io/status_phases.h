@@ -3,7 +3,7 @@
 #define PGMESH_MESH_IO_STATUS_PHASES_H
 
 #include "mesh/io/journal.h"
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 
 struct json_t; /* jansson */
 

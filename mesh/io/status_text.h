@@ -3,7 +3,7 @@
 #define PGMESH_MESH_IO_STATUS_TEXT_H
 
 #include "mesh/io/problem.h"
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 
 struct json_t; /* jansson; every function returns a new reference */
 

@@ -15,7 +15,7 @@
 #define PGMESH_MESH_IO_STEPS_H
 
 #include "mesh/io/file.h"
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 
 struct steps {
     char path[FILE_PATH_SIZE]; /* "": not in use */

@@ -3,7 +3,7 @@
 
 #include "mesh/io/clock.h"
 #include "mesh/io/file.h"
-#include "mesh/sign.h"
+#include "mesh/wire/sign.h"
 
 #include <errno.h>
 #include <fcntl.h>

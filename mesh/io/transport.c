@@ -2,7 +2,7 @@
 #define _GNU_SOURCE
 #include "mesh/io/transport.h"
 
-#include "mesh/frame.h"
+#include "mesh/wire/frame.h"
 #include "mesh/io/transport_state.h"
 
 #include <errno.h>

@@ -1,7 +1,7 @@
 #define _GNU_SOURCE
 #include "mesh/io/transport_link.h"
 
-#include "mesh/frame.h"
+#include "mesh/wire/frame.h"
 #include "mesh/io/keys.h"
 
 #include <errno.h>

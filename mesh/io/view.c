@@ -12,7 +12,7 @@
 #include "policy/candidate.h"
 #include "policy/durability.h"
 #include "policy/quorum.h"
-#include "policy/spread.h"
+#include "policy/two_sites.h"
 
 /* Is the member's name in the list? */
 static bool lists(const json_t *list, const struct view_member *m)

@@ -6,7 +6,7 @@
 
 #include <jansson.h>
 
-#include "mesh/core.h"
+#include "mesh/core/state/core_types.h"
 
 #define VIEW_DAY_US (86400 * 1000000LL)
 enum { VIEW_EXPIRY_DAYS = 30 }; /* a certificate that ends sooner is warned of */

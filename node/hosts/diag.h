@@ -4,7 +4,7 @@
 #ifndef PGMESH_NODE_HOSTS_DIAG_H
 #define PGMESH_NODE_HOSTS_DIAG_H
 
-#include "mesh/wire_hosts.h"
+#include "mesh/wire/wire_hosts.h"
 
 #include <netinet/in.h>
 

@@ -7,7 +7,7 @@
 #ifndef PGMESH_NODE_HOSTS_FOLLOWED_H
 #define PGMESH_NODE_HOSTS_FOLLOWED_H
 
-#include "mesh/hosts/choice.h"
+#include "mesh/hosts/relay_choice.h"
 #include "mesh/hosts/follow.h"
 #include "mesh/io/control.h"
 #include "mesh/io/folder.h"

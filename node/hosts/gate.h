@@ -5,7 +5,7 @@
 #ifndef PGMESH_NODE_HOSTS_GATE_H
 #define PGMESH_NODE_HOSTS_GATE_H
 
-#include "mesh/wire_hosts.h"
+#include "mesh/wire/wire_hosts.h"
 
 #include <czmq.h>
 

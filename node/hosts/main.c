@@ -4,7 +4,7 @@
 #include "mesh/io/keys.h"
 #include "mesh/io/log.h"
 #include "mesh/io/process.h"
-#include "mesh/wire_hosts.h"
+#include "mesh/wire/wire_hosts.h"
 #include "node/hosts/host.h"
 #include "node/hosts/program.h"
 #include "node/hosts/serve.h"

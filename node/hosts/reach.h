@@ -4,7 +4,7 @@
 #define PGMESH_NODE_HOSTS_REACH_H
 
 #include "mesh/io/address.h"
-#include "mesh/wire_hosts.h"
+#include "mesh/wire/wire_hosts.h"
 
 #include <czmq.h>
 

@@ -7,7 +7,7 @@
 #define PGMESH_NODE_HOSTS_ROUTES_H
 
 #include "mesh/io/folder.h"
-#include "mesh/pg.h"
+#include "mesh/wire/pg.h"
 
 /* Are the options about it good? */
 bool routes_check(const struct config *c, struct problem *err);

@@ -13,7 +13,7 @@
  * grant; how often a lease was lost; when all served again after a loss; how late this process itself was, which is part of that wait. */
 #define _GNU_SOURCE
 #include "mesh/core/core.h"
-#include "mesh/core_state.h"
+#include "mesh/core/state/core_state.h"
 #include "mesh/io/agenda.h"
 #include "mesh/io/clock.h"
 #include "mesh/io/folder.h"

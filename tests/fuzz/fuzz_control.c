@@ -6,7 +6,7 @@
 // LINK: tests/fuzz/witness.c mesh/inspect/ask_node.c mesh/inspect/beside.c mesh/inspect/plan.c mesh/inspect/plan_check.c mesh/inspect/plan_notices.c mesh/inspect/make.c mesh/inspect/make_write.c
 // LINK: mesh/inspect/output.c
 #define _GNU_SOURCE
-#include "mesh/core_state.h"
+#include "mesh/core/state/core_state.h"
 #include "mesh/io/clock.h"
 #include "mesh/io/command_sign.h"
 #include "mesh/io/view.h"

@@ -1,6 +1,6 @@
 /* The envelope, from bytes that anybody may send.  What opens must lie inside of what came, must be what a frame with
  * the same fields is sealed to, byte for byte, and verifies only if its signature is the right one. */
-#include "mesh/frame.h"
+#include "mesh/wire/frame.h"
 
 #include <assert.h>
 #include <stdbool.h>

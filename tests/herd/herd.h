@@ -12,7 +12,7 @@
 #ifndef PGMESH_TESTS_HERD_H
 #define PGMESH_TESTS_HERD_H
 
-#include "mesh/hosts/choice.h"
+#include "mesh/hosts/relay_choice.h"
 #include "mesh/hosts/follow.h"
 #include "mesh/hosts/relay.h"
 #include "mesh/hosts/session.h"

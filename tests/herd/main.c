@@ -1,11 +1,11 @@
 /* main.c: the situations in which a herd of hosts hears of a new primary, and what is measured (herd.h).
  *
  *   herd [--hosts N] [--relays PER-SITE] [--seed N] [--seeds N] [--only SITUATION] [--json]
- *   herd --rules     leaves out each rule of mesh/hosts/rules.h in turn: that must be noticed
+ *   herd --rules     leaves out each rule of mesh/hosts/mutants.h in turn: that must be noticed
  *
  * Each is the time from "the new primary is ready" until a host routes to it, of hosts that are up and not late themselves.  What must be
  * reached is checked, and so is what no host may believe (hosts.c).  The exit status tells. */
-#include "mesh/hosts/rules.h"
+#include "mesh/hosts/mutants.h"
 #include "tests/herd/herd.h"
 
 #include <stdlib.h>

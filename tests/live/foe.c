@@ -6,7 +6,7 @@
  * friend, and sends RATE frames a second, until it is killed: `unsigned` ones bear no signature, `forged` ones bear that of
  * another key.  Everything before the signature is as it should be. */
 #define _GNU_SOURCE
-#include "mesh/frame.h"
+#include "mesh/wire/frame.h"
 #include "mesh/io/clock.h"
 #include "mesh/io/folder.h"
 #include "mesh/io/log.h"

@@ -1,7 +1,7 @@
 /* fault.c: what goes wrong, begun and healed. */
 #include <string.h>
 
-#include "mesh/core_state.h"
+#include "mesh/core/state/core_state.h"
 #include "tests/sim/sim.h"
 
 static const struct {

@@ -1,4 +1,4 @@
-/* hand.c: the hand on PostgreSQL behind mesh/pg.h, as node/ is to be one: it works towards the newest goal from whatever
+/* hand.c: the hand on PostgreSQL behind mesh/wire/pg.h, as node/ is to be one: it works towards the newest goal from whatever
  * state it finds, one operation at a time, and reports by sampling.  Durations and failures are drawn. */
 #include <string.h>
 
@@ -250,7 +250,7 @@ static void work_primary(struct world *w, int i)
     if (p->phase == PG_PRIMARY && same)
         progress(w, i, PG_GOAL_REACHED);
     else if (p->phase == PG_DOWN && p->progress == PG_GOAL_REACHED)
-        return; /* it died: what follows is decided, not assumed (mesh/pg.h) */
+        return; /* it died: what follows is decided, not assumed (mesh/wire/pg.h) */
     else if (p->phase == PG_DOWN && same && !p->torn)
         start_primary(w, i);
     else if (p->phase != PG_STARTING && p->phase != PG_PROMOTING && p->phase != PG_STOPPING)

@@ -1,6 +1,6 @@
 #include "policy/quorum.h"
 
-#include "mesh/core_state.h"
+#include "mesh/core/state/core_state.h"
 #include "tests/sim/sim.h"
 
 #include <string.h>

@@ -2,7 +2,7 @@
 #include "policy/lineage.h"
 #include "policy/quorum.h"
 
-#include "mesh/core_state.h"
+#include "mesh/core/state/core_state.h"
 #include "tests/sim/sim.h"
 
 static const char *const durability_names[] = {"async", "sync", "strict"};

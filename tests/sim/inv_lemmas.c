@@ -31,7 +31,7 @@
 
 #include "policy/quorum.h"
 
-#include "mesh/core_state.h"
+#include "mesh/core/state/core_state.h"
 #include "tests/sim/sim.h"
 
 static struct durable *disk_of(struct world *w, int i)

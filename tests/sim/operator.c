@@ -2,10 +2,10 @@
  * commands from those who may not give them. */
 #include <string.h>
 
-#include "mesh/core_state.h"
-#include "mesh/proposer.h"
-#include "mesh/right.h"
-#include "mesh/send.h"
+#include "mesh/core/state/core_state.h"
+#include "mesh/core/consensus/proposer.h"
+#include "mesh/core/state/right.h"
+#include "mesh/core/state/send.h"
 #include "tests/sim/sim.h"
 
 /* A primary whose software is wrong proposes to admit two voters again in one step: no acceptor may let it pass. */

@@ -2,7 +2,7 @@
  * protocol to come (-DPGMESH_PROTOCOL_NEXT).  The core is linked in twice; the second one's names begin with next_ (Makefile).
  *
  * The rest of the simulator is of the present version.  Where it looks into a core's memory, both have the same layout (struct
- * heartbeat in mesh/wire.h); envelopes it opens with the next one's reader, which reads both. */
+ * heartbeat in mesh/wire/wire.h); envelopes it opens with the next one's reader, which reads both. */
 #include <stdlib.h>
 
 #include "mesh/core/core.h"

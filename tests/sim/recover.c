@@ -6,7 +6,7 @@
  * text of a few bytes here, which every member knows by heart. */
 #include <string.h>
 
-#include "mesh/core_state.h"
+#include "mesh/core/state/core_state.h"
 #include "policy/durability.h"
 #include "policy/quorum.h"
 #include "tests/sim/sim.h"

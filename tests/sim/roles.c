@@ -3,7 +3,7 @@
  *   L19  a delayed standby asks for no takeover, and nobody asks it for a seal that no record known there needs
  *   L20  under async a database asks for no takeover that loses more than max_loss of what the primary told it, unless an operator
  *        accepts the loss */
-#include "mesh/core_state.h"
+#include "mesh/core/state/core_state.h"
 
 #include "tests/sim/sim.h"
 

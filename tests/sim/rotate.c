@@ -5,7 +5,7 @@
  * does not know of yet, or not any more. */
 #include <string.h>
 
-#include "mesh/core_state.h"
+#include "mesh/core/state/core_state.h"
 #include "tests/sim/sim.h"
 
 enum { STEP_NONE, STEP_NEW, STEP_RETIRED };

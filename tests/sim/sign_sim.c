@@ -1,4 +1,4 @@
-/* sign_sim.c: the simulator's signatures: the functions of mesh/sign.h over a fast keyed 64-bit hash.
+/* sign_sim.c: the simulator's signatures: the functions of mesh/wire/sign.h over a fast keyed 64-bit hash.
  *
  * Unforgeable inside the model only: the enemy (net.c) may bend, replay and invent bytes, and never calls sign_make
  * with another's key.  The public key holds the secret one; nothing in the core knows that. */

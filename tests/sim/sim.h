@@ -4,7 +4,7 @@
  * it again gives the same one byte for byte.  Time is real time in nanoseconds since the start of the seed; each host
  * sees it through two bent clocks (clocks.c).  Memory is reserved once and reused: no allocation per event, none per seed.
  *
- * The machine under test is the one of the daemons: it is driven through mesh/core.h only.  The invariants look at what
+ * The machine under test is the one of the daemons: it is driven through mesh/core/state/core_types.h only.  The invariants look at what
  * passes that door and at the world's truth, never at the core's memory, so that a wrong belief cannot excuse itself. */
 #ifndef PGMESH_TESTS_SIM_SIM_H
 #define PGMESH_TESTS_SIM_SIM_H
@@ -15,7 +15,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
-#include "mesh/core.h"
+#include "mesh/core/state/core_types.h"
 #include "tests/sim/inv.h"
 #include "tests/sim/sim_base.h"
 #include "tests/sim/sim_fault.h"

@@ -2,7 +2,7 @@
 #ifndef PGMESH_TESTS_SIM_SIM_HOST_H
 #define PGMESH_TESTS_SIM_SIM_HOST_H
 
-#include "mesh/core.h"
+#include "mesh/core/state/core_types.h"
 #include "tests/sim/sim_base.h"
 
 /* ---- hosts -------------------------------------------------------------------------------------------------------- */

@@ -3,7 +3,7 @@
 #ifndef PGMESH_TESTS_DRAW_H
 #define PGMESH_TESTS_DRAW_H
 
-#include "mesh/wire_schema.h"
+#include "mesh/wire/wire_schema.h"
 
 #include <string.h>
 

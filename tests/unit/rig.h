@@ -9,7 +9,7 @@
 #ifndef PGMESH_TESTS_UNIT_RIG_H
 #define PGMESH_TESTS_UNIT_RIG_H
 
-#include "mesh/core_state.h"
+#include "mesh/core/state/core_state.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
 /* The voter: to whom it promises, what it accepts, and what a restart leaves of it. */
 // LINK: tests/unit/rig.c tests/unit/rig_word.c
-#include "mesh/statement.h"
+#include "mesh/core/state/statement.h"
 #include "tests/unit/proposals.h"
 #include "tests/unit/suite.h"
 

@@ -1,6 +1,6 @@
 /* Whose turn it is to copy an idle primary while copies fail: one in ten minutes, in an order that all agree on. */
 // LINK: tests/unit/rig.c tests/unit/rig_word.c
-#include "mesh/copy_turn.h"
+#include "mesh/core/primary/clone_turn.h"
 #include "tests/unit/rig_rows.h"
 #include "tests/unit/suite.h"
 

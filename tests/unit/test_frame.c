@@ -1,5 +1,5 @@
 /* The envelope: what is sealed opens as it was, and nothing else opens and verifies. */
-#include "mesh/frame.h"
+#include "mesh/wire/frame.h"
 #include "tests/unit/draw.h"
 #include "tests/unit/suite.h"
 

@@ -1,5 +1,5 @@
 /* Which relays a host keeps links to, and when it says HELLO and PING. */
-#include "mesh/hosts/choice.h"
+#include "mesh/hosts/relay_choice.h"
 #include "mesh/hosts/session.h"
 #include "tests/unit/suite.h"
 

@@ -7,7 +7,7 @@
 #include "mesh/inspect/plan.h"
 #include "mesh/io/folder.h"
 #include "mesh/io/store.h"
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 #include "policy/quorum.h"
 #include "tests/unit/suite.h"
 

@@ -1,8 +1,8 @@
 /* What is noticed for people: round trips, outages as observers saw them, takeovers considered and refused, followers. */
 // LINK: tests/unit/rig.c tests/unit/rig_word.c
-#include "mesh/heartbeat.h"
-#include "mesh/members.h"
-#include "mesh/notice.h"
+#include "mesh/core/consensus/heartbeat.h"
+#include "mesh/core/state/members.h"
+#include "mesh/core/state/notice.h"
 #include "tests/unit/rig.h"
 #include "tests/unit/suite.h"
 

@@ -1,6 +1,6 @@
 /* Operators' commands: who executes them, what is refused and in which words. */
 // LINK: tests/unit/rig.c tests/unit/rig_word.c
-#include "mesh/proposer.h"
+#include "mesh/core/consensus/proposer.h"
 #include "tests/unit/rig_rows.h"
 #include "tests/unit/suite.h"
 

@@ -1,6 +1,6 @@
 /* The pace of heartbeats: how many go to whom in twelve beats, calm and not. */
 // LINK: tests/unit/rig.c tests/unit/rig_word.c
-#include "mesh/pace.h"
+#include "mesh/core/state/pace.h"
 #include "tests/unit/rig_rows.h"
 #include "tests/unit/suite.h"
 

@@ -1,6 +1,6 @@
 /* The primary: when it is ready, when it gives its term up, when it starts PostgreSQL again. */
 // LINK: tests/unit/rig.c tests/unit/rig_word.c
-#include "mesh/statement.h"
+#include "mesh/core/state/statement.h"
 #include "tests/unit/rig_rows.h"
 #include "tests/unit/suite.h"
 

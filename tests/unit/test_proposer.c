@@ -1,6 +1,6 @@
 /* The proposer: what promises and seals come to, what was found undecided, and how a ballot ends. */
 // LINK: tests/unit/rig.c tests/unit/rig_word.c
-#include "mesh/certify.h"
+#include "mesh/core/consensus/certify.h"
 #include "tests/unit/takeover_base.h"
 
 /* ---- what the others answer -------------------------------------------------------------------------------------- */

@@ -1,7 +1,7 @@
 /* Who may order what: roles, the second person, orders that wait, and what of all that a voter checks again. */
 // LINK: tests/unit/rig.c tests/unit/rig_word.c
-#include "mesh/certify.h"
-#include "mesh/pending.h"
+#include "mesh/core/consensus/certify.h"
+#include "mesh/core/commands/pending.h"
 #include "tests/unit/rig.h"
 #include "tests/unit/suite.h"
 

@@ -1,6 +1,6 @@
 /* The roster in the core: members that came later or were revoked, and keys that turn. */
 // LINK: tests/unit/rig.c tests/unit/rig_word.c
-#include "mesh/members.h"
+#include "mesh/core/state/members.h"
 #include "tests/unit/rig.h"
 #include "tests/unit/suite.h"
 

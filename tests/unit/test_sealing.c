@@ -1,7 +1,7 @@
 /* Seals: when a database swears, in which order, and what it keeps of it. */
 // LINK: tests/unit/rig.c tests/unit/rig_word.c
 #include "mesh/core/core.h"
-#include "mesh/statement.h"
+#include "mesh/core/state/statement.h"
 #include "tests/unit/rig_rows.h"
 #include "tests/unit/suite.h"
 

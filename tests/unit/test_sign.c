@@ -1,5 +1,5 @@
 /* Signatures and hashes: the published vectors, and every forgery that needs no more than a signature. */
-#include "mesh/sign.h"
+#include "mesh/wire/sign.h"
 #include "tests/unit/suite.h"
 
 #include <stdio.h>

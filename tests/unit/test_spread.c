@@ -1,5 +1,5 @@
 /* Commits on two sites: which standbys are in the set, and how many of them confirm. */
-#include "policy/spread.h"
+#include "policy/two_sites.h"
 #include "tests/unit/suite.h"
 
 static const struct {

@@ -2,7 +2,7 @@
 // LINK: tests/unit/rig.c tests/unit/rig_word.c
 #define _GNU_SOURCE
 #include "mesh/core/core.h"
-#include "mesh/heartbeat.h"
+#include "mesh/core/consensus/heartbeat.h"
 #include "mesh/io/journal.h"
 #include "mesh/io/keys.h"
 #include "mesh/io/status.h"

@@ -1,6 +1,6 @@
 /* The planned switchover step by step: what is waited for and for how long, and what undoes it. */
 // LINK: tests/unit/rig.c tests/unit/rig_word.c
-#include "mesh/heartbeat.h"
+#include "mesh/core/consensus/heartbeat.h"
 #include "tests/unit/rig_rows.h"
 #include "tests/unit/suite.h"
 

@@ -1,6 +1,6 @@
 /* The transport on loopback: a known key passes and speaks for its member, any other is refused and counted. */
 #define _GNU_SOURCE
-#include "mesh/frame.h"
+#include "mesh/wire/frame.h"
 #include "mesh/io/clock.h"
 #include "mesh/io/transport.h"
 #include "tests/unit/cluster_base.h"

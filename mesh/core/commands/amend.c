@@ -1,0 +1,404 @@
+/* amend.c: an operator's changes of the record: durability, sites, databases, voters (docs/protocol.md, "The
+ * voters").
+ *
+ *   refused, or AMEND: wait for the moment -> propose -> decided -> NONE
+ *
+ * One change at a time, by the primary, under its lease; what the record may look like afterwards is checked by every
+ * acceptor (policy/record.c).  Here stands what would be legal and yet stop the cluster, which is refused, and what has to
+ * come first, which is waited for:
+ *
+ *   async -> sync, strict   the sync set: PostgreSQL waits for it, then one record names it together with the durability
+ *   commits on two sites    the sync set, in the same way: under strict they would wait without it
+ *   a database goes         no sync set lists it any more
+ *   a voter comes or goes   a lease has passed since the voters last changed: the guard may hold a deadline that a quorum
+ *                           of the voters before granted, and quorums are sure to meet over one change only */
+#include "mesh/core/commands/amend.h"
+
+#include "mesh/core/state/members.h"
+#include "mesh/core/state/operation.h"
+#include "mesh/core/consensus/proposer.h"
+#include "mesh/core/primary/two_sites.h"
+#include "mesh/core/primary/syncset.h"
+#include "mesh/core/commands/schedule.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* Why not, for the answer. */
+struct bar {
+    const char *text, *hint;
+    char detail[TEXT_SIZE * 2];
+};
+
+/* ---- the record as ordered --------------------------------------------------------------------------------------------- */
+
+static void voter_add(const struct core *c, struct record *r, member_id id)
+{
+    const struct member *m = member_of(c, id);
+    struct voter *v = &r->voters.v[r->voters.n++];
+    memset(v, 0, sizeof *v);
+    v->id = id;
+    memcpy(v->site, m->site, sizeof v->site);
+    memcpy(v->key, m->key, sizeof v->key);
+    v->epoch = (uint32_t)r->version; /* higher than any that this member may have voted under before */
+}
+
+static void voter_drop(struct record *r, member_id id)
+{
+    int i = record_voter_index(r, id);
+    if (i < 0)
+        return;
+    for (r->voters.n--; i < r->voters.n; i++)
+        r->voters.v[i] = r->voters.v[i + 1];
+    memset(&r->voters.v[i], 0, sizeof r->voters.v[i]);
+}
+
+static void database_drop(struct record *r, member_id id)
+{
+    unsigned i = 0;
+    while (i < r->n_databases && r->databases[i] != id)
+        i++;
+    if (i == r->n_databases)
+        return;
+    for (r->n_databases--; i < r->n_databases; i++)
+        r->databases[i] = r->databases[i + 1];
+    r->databases[i] = MEMBER_NONE;
+    if (r->switchover_from != id && r->switchover_to != id)
+        return;
+    r->switchover_from = r->switchover_to = MEMBER_NONE; /* left over: none is under way */
+    r->switchover_deadline_ms = 0;
+}
+
+static bool of_sites(enum command_kind kind)
+{
+    return kind == COMMAND_SITES_TWO || kind == COMMAND_SITES_ONE;
+}
+
+/* The decided record with the change that the command asks for; barred() has found it possible. */
+static struct record amended(const struct core *c, const struct command *m)
+{
+    struct record r = *decided(c);
+    enum durability d;
+    r.version++;
+    if (durability_ordered(m->kind, &d))
+        r.durability = d;
+    if (of_sites(m->kind))
+        r.commit_sites = m->kind == COMMAND_SITES_TWO ? 2 : 0;
+    if (m->kind == COMMAND_DATABASE_ADD)
+        r.databases[r.n_databases++] = m->target;
+    if (m->kind == COMMAND_VOTE_GIVE)
+        voter_add(c, &r, m->target);
+    if (m->kind == COMMAND_VOTE_TAKE || m->kind == COMMAND_MEMBER_REMOVE)
+        voter_drop(&r, m->target);
+    if (m->kind == COMMAND_MEMBER_REMOVE)
+        database_drop(&r, m->target);
+    if (m->kind == COMMAND_MEMBER_REMOVE)
+        work_forget_member(&r, m->target);
+    if (work_is_ordered_by(m->kind))
+        work_amend(c, m, &r);
+    return r;
+}
+
+/* Does the decided record say so already? */
+static bool fulfilled(const struct core *c, const struct command *m)
+{
+    const struct record *r = decided(c);
+    bool votes = record_voter(r, m->target) != NULL, database = record_is_database(r, m->target);
+    enum durability d;
+    if (durability_ordered(m->kind, &d))
+        return r->durability == d;
+    if (of_sites(m->kind))
+        return (r->commit_sites == 2) == (m->kind == COMMAND_SITES_TWO);
+    if (work_is_ordered_by(m->kind))
+        return work_is_fulfilled(c, m);
+    if (m->kind == COMMAND_DATABASE_ADD)
+        return database;
+    if (m->kind == COMMAND_VOTE_GIVE)
+        return votes;
+    return !votes && (m->kind == COMMAND_VOTE_TAKE || !database);
+}
+
+/* ---- what is refused ---------------------------------------------------------------------------------------------------- */
+
+static bool bars(struct bar *b, const char *text, const char *hint)
+{
+    b->text = text;
+    b->hint = hint;
+    return true;
+}
+
+/* It is heard, and knows what is decided. */
+static bool level(const struct core *c, int i)
+{
+    return i == c->self_index || (i >= 0 && peer_fresh(c, i, span_ms(c->set.lease_ms)) &&
+                                  ballot_cmp(c->peers[i].beat.decided, decided_ballot(c)) == 0);
+}
+
+static bool lost(const struct core *c, int i)
+{
+    return i == c->self_index ? c->disk.lost : i >= 0 && c->peers[i].beat.lost;
+}
+
+/* Heard, and voting; or, for one that shall vote, level with us and granting what we ask for. */
+static bool answers(const struct core *c, member_id id)
+{
+    int i = member_index(c, id);
+    if (!record_voter(decided(c), id))
+        return level(c, i) && !lost(c, i);
+    if (i == c->self_index)
+        return may_vote(c);
+    return i >= 0 && peer_fresh(c, i, span_ms(c->set.lease_ms)) && c->peers[i].beat.votes;
+}
+
+static bool voters_barred(const struct core *c, const struct voters *want, struct bar *b)
+{
+    uint32_t have = 0;
+    int n = 0;
+    for (int i = 0; i < want->n; i++)
+        if (answers(c, want->v[i].id)) {
+            have |= 1u << i;
+            n++;
+        }
+    if (want->n && quorum_reached(want, have))
+        return false;
+    snprintf(b->detail, sizeof b->detail, "Of the %d voters that would be left %d answer: no quorum.",
+             want->n, n);
+    return bars(b, want->n ? "too few voters would be left" : "the last voter cannot be removed",
+                "Bring voters back first, or give the vote to others that are alive.");
+}
+
+static bool vote_barred(const struct core *c, const struct command *m, struct bar *b)
+{
+    const struct member *who = member_of(c, m->target);
+    if (who->role != ROLE_DATABASE && who->role != ROLE_WITNESS)
+        return bars(b, "observers and operators never vote", "");
+    if (decided(c)->voters.n == VOTERS_MAX) {
+        snprintf(b->detail, sizeof b->detail, "There are %d, the most that there may be.", VOTERS_MAX);
+        return bars(b, "there are too many voters", "Take the vote from another first.");
+    }
+    int i = member_index(c, m->target);
+    if (level(c, i))
+        return false; /* one that lost its store needs a vote before it can be admitted to it */
+    snprintf(b->detail, sizeof b->detail, "%s",
+             peer_fresh(c, i, span_ms(c->set.lease_ms)) ? "It does not know the newest record yet."
+                                                        : "It is not heard by the primary.");
+    return bars(b, "the member is not fit to vote",
+                "Start it, and wait until \"pgmesh status\" calls it up.");
+}
+
+static bool durability_barred(const struct core *c, const struct command *m, struct bar *b)
+{
+    const struct record *r = decided(c);
+    int streaming = syncset_streaming(c, MEMBER_NONE);
+    int needed = m->kind == COMMAND_STRICT ? c->set.sync_standbys : m->kind == COMMAND_SYNC ? 1 : 0;
+    if (m->kind != COMMAND_ASYNC && r->durability == DURABILITY_STRICT)
+        return false; /* weaker */
+    if (m->kind == COMMAND_STRICT && r->commit_sites == 2 && !syncset_streaming_elsewhere(c, MEMBER_NONE))
+        return bars(b, "no standby in another site streams",
+                    "Each commit would wait for one; \"pgmesh durability sites 1\" lifts that rule.");
+    if (streaming >= needed)
+        return false;
+    snprintf(b->detail, sizeof b->detail, "%d stream%s from the primary, and %d %s to confirm each commit.",
+             streaming, streaming == 1 ? "s" : "", needed, needed == 1 ? "is" : "are");
+    return bars(b, "too few standbys", "\"pgmesh status\" shows what each of them does.");
+}
+
+static bool sites_barred(const struct core *c, const struct command *m, struct bar *b)
+{
+    bool heard = false;
+    const struct member *unread = spread_unread_by(c, &heard);
+    if (m->kind == COMMAND_SITES_ONE)
+        return false;
+    if (decided(c)->durability == DURABILITY_ASYNC)
+        return bars(b, "durability is async: no commit waits for a standby",
+                    "\"pgmesh durability sync\" first.");
+    if (unread != NULL) {
+        snprintf(b->detail, sizeof b->detail, "%s %s.", unread->name,
+                 heard ? "runs a version that does not know it"
+                       : "has not been heard since the primary's agent was started, and may not know it");
+        return bars(b, "not every member knows this rule",
+                    "Upgrade or start it first; one that is gone for good: \"pgmesh member remove\".");
+    }
+    return !syncset_streaming_elsewhere(c, MEMBER_NONE) && bars(b, "no standby in another site streams",
+                                                   "\"pgmesh status\" shows what each of them does.");
+}
+
+static bool listed(const struct record *r, member_id id)
+{
+    return sync_set_find(&r->sync[0], id) || (r->joint && sync_set_find(&r->sync[1], id));
+}
+
+static bool removal_barred(const struct core *c, const struct command *m, struct bar *b)
+{
+    const struct record *r = decided(c);
+    struct record want = amended(c, m);
+    bool votes = record_voter(r, m->target) != NULL;
+    if (m->target == r->primary)
+        return bars(b,
+                    m->kind == COMMAND_VOTE_TAKE ? "the primary's vote cannot be taken"
+                                                 : "the primary cannot be removed",
+                    "Switch over to another database first.");
+    if (votes && voters_barred(c, &want.voters, b))
+        return true;
+    if (r->durability == DURABILITY_STRICT && record_is_database(r, m->target) &&
+        !record_is_database(&want, m->target) && want.n_databases <= c->set.sync_standbys) {
+        snprintf(b->detail, sizeof b->detail, "Durability is strict, and each commit waits for %u of them.",
+                 (unsigned)c->set.sync_standbys);
+        return bars(b, "too few standbys would be left",
+                    "Add another database first, or \"pgmesh durability sync\".");
+    }
+    if (m->kind == COMMAND_VOTE_TAKE || !listed(r, m->target) || r->durability == DURABILITY_ASYNC)
+        return false;
+    if (r->durability == DURABILITY_STRICT && r->commit_sites == 2 && !syncset_streaming_elsewhere(c, m->target))
+        return bars(b, "no standby in another site would be left to confirm commits",
+                    "Add another database there first, or \"pgmesh durability sites 1\".");
+    int needed = r->durability == DURABILITY_STRICT ? c->set.sync_standbys : 1;
+    if (syncset_streaming(c, m->target) >= needed)
+        return false;
+    return bars(b, "no standby would be left to confirm commits",
+                "Add another database first, or \"pgmesh durability async\".");
+}
+
+/* What stands in the way now, and would not go away by itself. */
+static bool barred(const struct core *c, const struct command *m, struct bar *b)
+{
+    const struct member *who = member_of(c, m->target);
+    enum durability d;
+    memset(b, 0, sizeof *b);
+    if (durability_ordered(m->kind, &d))
+        return durability_barred(c, m, b);
+    if (of_sites(m->kind))
+        return sites_barred(c, m, b);
+    if (work_is_ordered_by(m->kind)) {
+        b->text = work_barred(c, m, b->detail, sizeof b->detail, &b->hint);
+        return b->text != NULL;
+    }
+    if (m->kind == COMMAND_VOTE_TAKE || m->kind == COMMAND_MEMBER_REMOVE)
+        return removal_barred(c, m, b);
+    if (who == NULL)
+        return bars(b, "the primary does not know the member",
+                    "Its certificate reaches all members within a second; try again.");
+    if (m->kind == COMMAND_DATABASE_ADD) {
+        if (who->role != ROLE_DATABASE)
+            return bars(b, "the member is no database", "");
+        return decided(c)->n_databases == DATABASES_MAX && bars(b, "there are too many databases", "");
+    }
+    if (vote_barred(c, m, b))
+        return true;
+    struct record want = amended(c, m);
+    return voters_barred(c, &want.voters, b);
+}
+
+/* ---- step by step -------------------------------------------------------------------------------------------------------- */
+
+/* What has to come first, or NULL.  The guard's deadline was told under the voters of then; no grant is longer than the
+ * longest lease. */
+static const char *awaited(const struct core *c, const struct command *m)
+{
+    const struct record *r = decided(c);
+    instant passed = instant_add(c->judged.voters_changed, span_ms(c->disk.lease_ms_max));
+    enum durability d;
+    bool durability = durability_ordered(m->kind, &d);
+    bool of_voters = m->kind == COMMAND_VOTE_GIVE || record_voter(r, m->target) != NULL;
+    if (work_is_ordered_by(m->kind))
+        return c->disk.has_own || c->proposer.phase != PROPOSER_IDLE ? "another change is under way" : NULL;
+    if (!durability && m->kind != COMMAND_DATABASE_ADD && of_voters && !instant_due_all(c->now, passed))
+        return "the voters have changed a moment ago";
+    if (m->kind == COMMAND_MEMBER_REMOVE && listed(r, m->target))
+        return "the sync set still lists it";
+    if (durability && m->kind != COMMAND_ASYNC && r->joint)
+        return "the sync set is changing";
+    if (durability && m->kind != COMMAND_ASYNC && r->durability == DURABILITY_ASYNC)
+        return "the sync set is not formed"; /* syncset.c proposes it, durability and all */
+    bool two = m->kind == COMMAND_SITES_TWO || (m->kind == COMMAND_STRICT && r->commit_sites == 2);
+    if (two && (r->joint || !spread_in_force(c)))
+        return "no standby in another site had to confirm commits"; /* syncset.c forms that set first */
+    if (m->kind == COMMAND_STRICT && r->sync[0].k < c->set.sync_standbys)
+        return "the sync set is too small";
+    return c->disk.has_own || c->proposer.phase != PROPOSER_IDLE ? "another change is under way" : NULL;
+}
+
+static const char *done_text(enum command_kind kind)
+{
+    switch (kind) {
+    case COMMAND_ASYNC: return "durability is async: commits are acknowledged before a standby has them";
+    case COMMAND_SYNC: return "durability is sync";
+    case COMMAND_STRICT: return "durability is strict";
+    case COMMAND_DATABASE_ADD: return "the cluster has one more database";
+    case COMMAND_VOTE_GIVE: return "the member votes";
+    case COMMAND_VOTE_TAKE: return "the member votes no more";
+    case COMMAND_MEMBER_REMOVE: return "the member is in the record no more";
+    case COMMAND_SITES_TWO: return "each commit is confirmed in another site than the primary's";
+    case COMMAND_SITES_ONE: return "commits may be in one site only";
+    case COMMAND_SWITCHOVER_AT:
+    case COMMAND_RESTART:
+    case COMMAND_RESTART_PENDING:
+    case COMMAND_CANCEL:
+    case COMMAND_REST:
+    case COMMAND_REST_END: return work_done_text(kind);
+    case COMMAND_SWITCHOVER:
+    case COMMAND_FAILOVER:
+    case COMMAND_PAUSE:
+    case COMMAND_RESUME:
+    case COMMAND_READMIT:
+    case COMMAND_REINIT:
+    case COMMAND_UPGRADE: break;
+    }
+    return "done";
+}
+
+/* A vote whose owner has lost its store counts for every quorum and is never given: its admission follows at once. */
+static void amend_done(struct core *c, const struct command *m, const char *detail)
+{
+    if (m->kind == COMMAND_VOTE_GIVE && lost(c, member_index(c, m->target)))
+        operation_readmit(c);
+    else
+        operation_finish(c, true, done_text(m->kind), detail, "");
+}
+
+void amend(struct core *c, const struct command *m, member_id from)
+{
+    struct bar b;
+    operation_begin(c, OPERATION_AMEND, m, from);
+    if (fulfilled(c, m))
+        amend_done(c, m, "It was so already.");
+    else if (barred(c, m, &b))
+        operation_finish(c, false, b.text, b.detail, b.hint);
+}
+
+void amend_drive(struct core *c)
+{
+    const struct command m = c->operation.command;
+    struct bar b;
+    if (decided(c)->term != m.term || !is_primary(c)) {
+        operation_finish(c, false, "another member took over",
+                         "The change was not made, or is yet to be seen.",
+                         "\"pgmesh status\" shows the record; give the command again.");
+        return;
+    }
+    if (fulfilled(c, &m)) {
+        amend_done(c, &m, work_warning(c, m.kind));
+        return;
+    }
+    const char *first = awaited(c, &m);
+    if (instant_elapsed_most(c->now, c->operation.started).ns > span_ms(c->set.switchover_timeout_ms).ns) {
+        snprintf(b.detail, sizeof b.detail, "Until now %s.", first ? first : "too few voters answer");
+        operation_finish(c, false, "the change was not made in time", b.detail,
+                         "Should it be decided yet, \"pgmesh status\" shows it.");
+        return;
+    }
+    if (first || !lease_held(c))
+        return;
+    if (barred(c, &m, &b)) {
+        operation_finish(c, false, b.text, b.detail, b.hint);
+        return;
+    }
+    struct record want = amended(c, &m);
+    const char *why = "";
+    if (record_classify(decided(c), &want, &why) !=
+        CHANGE_KEEP) { /* written down as our own, it would never be decided */
+        operation_finish(c, false, "the record cannot be changed so", why, "");
+        return;
+    }
+    propose_change(c, &want);
+}

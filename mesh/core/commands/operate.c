@@ -1,0 +1,439 @@
+/* operate.c: operators' signed commands: who executes one, which is refused, and what is no more than one change of the
+ * record (docs/protocol.md, "Commands").
+ *
+ * A command names the decided record that the operator saw and is valid on no other, so a replayed one does nothing.
+ * Any member takes it and carries it to the one that executes: the primary, or for failover and reinit the target.
+ * A planned switchover is carried out in switchover.c; changes of durability, databases and voters in amend.c. */
+#include "mesh/core/commands/operate.h"
+
+#include "mesh/core/consensus/acceptor.h"
+#include "mesh/core/commands/amend.h"
+#include "mesh/core/consensus/data_loss.h"
+#include "mesh/core/state/members.h"
+#include "mesh/core/state/operation.h"
+#include "mesh/core/commands/pending.h"
+#include "mesh/core/consensus/proposer.h"
+#include "mesh/core/state/right.h"
+#include "mesh/core/state/send.h"
+#include "mesh/core/commands/switchover.h"
+#include "mesh/core/commands/upgrade.h"
+
+#include <stdio.h>
+#include <string.h>
+
+enum reject on_answer(struct core *c, const struct answer *a)
+{
+    effect_add(c, EFFECT_ANSWER)->answer = *a;
+    return REJECT_NONE;
+}
+
+/* ---- changes of the record ------------------------------------------------------------------------------------------- */
+
+static bool propose_ordered(struct core *c, const struct record *want)
+{
+    if (c->disk.has_own ||
+        !propose_change(c, want)) /* of two changes with one version, which one was decided? */
+        return false;
+    c->operation.version = want->version;
+    c->operation.proposed = c->now;
+    return true;
+}
+
+static bool propose_pause(struct core *c, const struct command *m)
+{
+    struct record want = *decided(c);
+    want.version++;
+    want.paused = m->kind == COMMAND_PAUSE;
+    memset(want.paused_why, 0, sizeof want.paused_why);
+    if (want.paused)
+        snprintf(want.paused_why, sizeof want.paused_why, "%s", m->why);
+    return propose_ordered(c, &want);
+}
+
+static void pause_begin(struct core *c, const struct command *m, member_id from)
+{
+    operation_begin(c, OPERATION_WAIT_RECORD, m, from);
+    if (!propose_pause(c, m))
+        operation_finish(c, false, "another change is under way", "", "Try again in a moment.");
+}
+
+static void readmit_begin(struct core *c, const struct command *m, member_id from)
+{
+    if (record_voter(decided(c), m->target))
+        operation_begin(c, OPERATION_WAIT_RECORD, m, from);
+    else
+        operation_refuse(c, from, m, "not a voter", "Only a voter of the record can be admitted again.", "");
+}
+
+/* An admission is proposed only for one that says, knowing the record decided here, that its store is lost: then all that it
+ * ever promised is of before the proposal (docs/protocol.md, "Promises of a former life").
+ * A lost member that hears of its admission before it has learnt which epoch it lost takes the new one for that, and
+ * stays without a vote: then once more, which it cannot mistake any longer. */
+static void drive_readmit(struct core *c)
+{
+    const struct operation *o = &c->operation;
+    member_id who = o->command.target;
+    int i = member_index(c, who), v = record_voter_index(decided(c), who);
+    if (i < 0 || v < 0) /* a voter whose certificate has not reached us; one no more */
+        return;
+    const struct heartbeat *h = &c->peers[i].beat;
+    bool since =
+        peer_fresh(c, i, span_ms(c->set.lease_ms)) &&
+        instant_due_all(c->peers[i].at, o->started); /* before the order it may have lost nothing yet */
+    bool level = who == c->self || (since && ballot_cmp(h->decided, decided_ballot(c)) == 0);
+    bool lost = who == c->self ? c->disk.lost : h->lost;
+    if (MUTANT(ADMITTED_UNLOST) && !o->version)
+        level = lost = true;
+    if (!level)
+        return;
+    if (!lost) {
+        operation_finish(c, true, "admitted again", o->version ? "" : "It had lost nothing.", "");
+        return;
+    }
+    if (o->version && decided(c)->version >= o->version &&
+        instant_elapsed_least(c->now, o->proposed).ns < span_ms(c->set.lease_ms).ns)
+        return;
+    struct record want = *decided(c);
+    want.version++;
+    want.voters.v[v].epoch++;
+    propose_ordered(c, &want);
+}
+
+static void record_late(struct core *c)
+{
+    const struct operation *o = &c->operation;
+    if (o->version == 0)
+        operation_finish(c, false, "the member was not admitted",
+                         "It is not heard by the primary, or does not know the newest record.",
+                         "\"pgmesh status\" shows it; admit it again when it is up.");
+    else if (decided(c)->version >= o->version && decided(c)->term == o->command.term)
+        operation_finish(c, false, "the member was admitted, and has not been heard to vote", "",
+                         "\"pgmesh status\" shows it; admit it again when it is up.");
+    else
+        operation_finish(c, false, "the change was not decided in time", "Too few voters answer.",
+                         "\"pgmesh status\" shows them.");
+}
+
+/* A ballot that lost to a higher one before anything was accepted under it left nothing behind: once more. */
+static void drive_record(struct core *c)
+{
+    const struct operation *o = &c->operation;
+    const struct command m = o->command;
+    if (decided(c)->term == m.term && is_primary(c) && lease_held(c)) {
+        if (m.kind == COMMAND_READMIT)
+            drive_readmit(c);
+        else if (decided(c)->version < o->version)
+            propose_pause(c, &m);
+    }
+    if (o->phase != OPERATION_NONE &&
+        instant_elapsed_most(c->now, o->started).ns > span_ms(c->set.switchover_timeout_ms).ns)
+        record_late(c);
+}
+
+void operate_decided(struct core *c)
+{
+    struct operation *o = &c->operation;
+    if (o->phase == OPERATION_NONE || decided(c)->version < o->version || decided(c)->term != o->command.term)
+        return;
+    bool pause = o->command.kind == COMMAND_PAUSE;
+    if (o->phase == OPERATION_RECORD && decided(c)->switchover_to == o->command.target)
+        o->phase = OPERATION_POOLERS;
+    else if (o->phase == OPERATION_WAIT_RECORD && o->command.kind != COMMAND_READMIT) {
+        if (decided(c)->paused == pause)
+            operation_finish(c, true, pause ? "paused" : "resumed", "", "");
+        else
+            o->version = decided(c)->version + 1; /* that was another change */
+    }
+}
+
+/* ---- failover by an operator, when there is no primary ------------------------------------------------------------------ */
+
+static void failover(struct core *c, const struct command *m, member_id from)
+{
+    verdict_update(c);
+    if (!verdict_promises(c->judged.verdict, decided(c)->durability)) {
+        operation_refuse(c, from, m, "the primary is not gone",
+                         c->judged.verdict == VERDICT_ALIVE ? "This member granted it a lease that still runs."
+                                                     : "Its state is not known here.",
+                         "Use \"pgmesh switchover\" to move a primary that is alive.");
+        return;
+    }
+    const struct sealed self = {.id = c->self, .dir = c->disk.dir, .lsn = c->sample.lsn};
+    if (!m->allow_data_loss && loss_is_too_large(c, &self)) {
+        char missing[TEXT_SIZE], detail[TEXT_SIZE + 1];
+        loss_describe(c, missing, sizeof missing);
+        snprintf(detail, sizeof detail, "%s.", missing);
+        operation_refuse(c, from, m, "more would be lost than max_loss allows", detail,
+                         "\"pgmesh failover --allow-data-loss\" accepts that.");
+        return;
+    }
+    if (c->proposer.phase == PROPOSER_PREPARE && c->proposer.takeover)
+        proposer_stop(c, false); /* begun without the order */
+    c->failover.armed = true;
+    c->failover.command = *m;
+    c->failover.reply_to = from;
+    operation_begin(c, OPERATION_NONE, m, from);
+    event_say(c, "+failover", "an operator asks for a failover%s",
+              m->allow_data_loss ? ", accepting the loss of data" : "");
+}
+
+/* The takeover is decided; the order is done once applications can write. */
+static void drive_taken_over(struct core *c, bool late)
+{
+    const struct command *m = &c->failover.command;
+    member_id primary = decided(c)->primary;
+    int i = member_index(c, primary);
+    const struct heartbeat *h = i < 0 ? &(struct heartbeat){0} : &c->peers[i].beat;
+    bool self = primary == c->self;
+    bool ready = self ? c->hold.ready : h->pg.ready && h->decided_term == decided(c)->term;
+    char detail[TEXT_SIZE * 2];
+    if (m->target != MEMBER_NONE && primary != m->target) {
+        operation_answer(c, c->failover.reply_to, m, false, "another member took over",
+                         "It was better placed, or faster.",
+                         "\"pgmesh why\" tells the reason; \"pgmesh switchover\" moves the primary.");
+    } else if (ready) {
+        operation_answer(c, c->failover.reply_to, m, true, "failed over", "", "");
+    } else if (late) {
+        enum pg_phase phase = self ? c->sample.phase : h->pg.phase;
+        snprintf(detail, sizeof detail, "%s has taken over; its PostgreSQL is \"%s\"%s.",
+                 member_name(c, primary), pg_phase_name(phase),
+                 phase == PG_PRIMARY ? ", and waits for its lease or for a standby" : "");
+        operation_answer(c, c->failover.reply_to, m, false, "the new primary has not become ready in time",
+                         detail, "\"pgmesh status\" shows when it is; no second order is needed.");
+    } else {
+        return;
+    }
+    c->failover.decided = false;
+}
+
+static void drive_failover(struct core *c)
+{
+    const struct command *m = &c->failover.command;
+    int64_t waited = instant_elapsed_most(c->now, c->operation.started).ns;
+    if (c->failover.armed && decided(c)->term > m->term) {
+        c->failover.armed = false; /* it covers this takeover and no later one */
+        c->failover.decided = true;
+    }
+    if (c->failover.decided)
+        drive_taken_over(c, waited > span_ms(2 * (int64_t)c->set.switchover_timeout_ms).ns);
+    if (!c->failover.armed || waited <= span_ms(c->set.switchover_timeout_ms).ns)
+        return;
+    c->failover.armed = false;
+    bool alone = instant_is_never(c->quorum_since);
+    operation_answer(c, c->failover.reply_to, m, false, "the takeover was not decided in time",
+                     alone ? "No quorum of voters agrees that the primary is gone."
+                           : "The voters agree, but too few databases of the sync set could be sealed.",
+                     alone ? "\"pgmesh status\" shows who is alive; no order replaces the votes."
+                           : "Bring the others back, or accept the loss with --allow-data-loss.");
+}
+
+/* ---- dispatch ------------------------------------------------------------------------------------------------------------ */
+
+/* Would a command that is carried there arrive? */
+static bool reaches(const struct core *c, member_id to)
+{
+    int i = member_index(c, to);
+    return i >= 0 && peer_fresh(c, i, span_ms(2 * (int64_t)c->set.lease_ms));
+}
+
+/* By its own word.  Until our link to it is up, after a start of ours, a command would be lost without an answer. */
+static bool hears_us(const struct core *c, member_id to)
+{
+    int i = member_index(c, to);
+    return i >= 0 && heard_seq(&c->peers[i].beat, c->self, c->nonce) != 0;
+}
+
+static member_id executor(const struct core *c, const struct command *m)
+{
+    if ((m->kind == COMMAND_FAILOVER || m->kind == COMMAND_REINIT) && m->target != MEMBER_NONE)
+        return m->target;
+    bool primary = is_primary(c) ? lease_held(c) : reaches(c, decided(c)->primary);
+    if (primary && m->kind != COMMAND_FAILOVER)
+        return decided(c)->primary;
+    if (m->kind != COMMAND_FAILOVER && m->kind != COMMAND_RESUME)
+        return MEMBER_NONE;
+    if (c->role == ROLE_DATABASE && c->sample.phase == PG_RECOVERY)
+        return c->self;
+    for (int k = 0; k < c->n_members; k++)
+        if (k != c->self_index && database_eligible(c, k))
+            return c->members[k].id;
+    return MEMBER_NONE;
+}
+
+static void reinit(struct core *c, const struct command *m, member_id from)
+{
+    if (c->role != ROLE_DATABASE || is_primary(c)) {
+        operation_refuse(c, from, m, "only a standby can be copied anew", "", "");
+        return;
+    }
+    c->directory.reclone = true;
+    if (c->goal.kind != GOAL_CLONE || c->sample.phase != PG_BUSY) /* else it is being made */
+        c->directory.orders++;
+    event_say(c, "+reinit", "an operator asks for a fresh copy");
+    operation_answer(c, from, m, true, "the standby is being copied anew", "",
+                     "\"pgmesh status\" shows the progress.");
+}
+
+/* A replayed command does nothing: most change the record that they were signed for; this catches the others. */
+static bool seen(struct core *c, uint64_t id)
+{
+    for (int i = 0; i < COMMANDS_SEEN; i++)
+        if (c->executed.ids[i] == id)
+            return true;
+    c->executed.ids[c->executed.n++ % COMMANDS_SEEN] = id;
+    return false;
+}
+
+static void stale(struct core *c, const struct command *m, member_id from)
+{
+    operation_refuse(c, from, m, "the record has changed",
+                     "The command was signed for another version of the record.",
+                     "Look at the status and try again.");
+}
+
+static void execute(struct core *c, const struct command *m, member_id from)
+{
+    char deed[TEXT_SIZE * 2];
+    if (ballot_cmp(m->base, decided_ballot(c)) != 0 || m->term != decided(c)->term) {
+        stale(c, m, from);
+        return;
+    }
+    bool instead = c->failover.armed && m->kind == COMMAND_FAILOVER && m->allow_data_loss;
+    if (instead)
+        operation_answer(c, c->failover.reply_to, &c->failover.command, false, "another order took its place",
+                         "", "");
+    if (c->operation.phase != OPERATION_NONE || c->failover.decided || (c->failover.armed && !instead)) {
+        operation_refuse(c, from, m, "another operation is under way", "", "Wait for it to finish.");
+        return;
+    }
+    if (seen(c, m->id)) {
+        operation_refuse(c, from, m, "this command was executed already", "Its number was seen before.",
+                         "Give the command again.");
+        return;
+    }
+    right_describe(c, m, deed, sizeof deed);
+    event_say_order(c, m, "+order", "%s", deed);
+    switch (m->kind) {
+    case COMMAND_SWITCHOVER: switchover_begin(c, m, from); break;
+    case COMMAND_PAUSE: pause_begin(c, m, from); break;
+    case COMMAND_READMIT: readmit_begin(c, m, from); break;
+    case COMMAND_RESUME:
+        if (is_primary(c))
+            pause_begin(c, m, from);
+        else
+            failover(c, m, from);
+        break;
+    case COMMAND_FAILOVER: failover(c, m, from); break;
+    case COMMAND_REINIT: reinit(c, m, from); break;
+    case COMMAND_ASYNC:
+    case COMMAND_SYNC:
+    case COMMAND_STRICT:
+    case COMMAND_DATABASE_ADD:
+    case COMMAND_VOTE_GIVE:
+    case COMMAND_VOTE_TAKE:
+    case COMMAND_MEMBER_REMOVE:
+    case COMMAND_SITES_TWO:
+    case COMMAND_SITES_ONE:
+    case COMMAND_SWITCHOVER_AT:
+    case COMMAND_RESTART:
+    case COMMAND_RESTART_PENDING:
+    case COMMAND_CANCEL:
+    case COMMAND_REST:
+    case COMMAND_REST_END: amend(c, m, from); break;
+    case COMMAND_UPGRADE: upgrade_begin(c, m, from); break;
+    }
+}
+
+static void not_allowed(struct core *c, const struct command *m, member_id from, enum right right)
+{
+    const struct member *who = member_of(c, m->who);
+    char text[TEXT_SIZE * 2], detail[TEXT_SIZE * 2];
+    if (m->approved && right_reaches(who->role, right_role(m)) && !who->expired)
+        who = member_of(c, m->approval.who);
+    if (right == RIGHT_EXPIRED)
+        snprintf(text, sizeof text, "no permission: the key of %s is not valid now", who->name);
+    else
+        snprintf(text, sizeof text, "no permission: %s is %s", who->name, right_role_name(who->role));
+    snprintf(detail, sizeof detail,
+             right == RIGHT_EXPIRED ? "It has expired, or begins later, by the clock of %s."
+                                    : "\"%s\" takes %s.",
+             right == RIGHT_EXPIRED ? member_name(c, c->self) : right_deed(m->kind),
+             right_role_name(right_role(m)));
+    operation_refuse(c, from, m, text, detail, "\"pgmesh operator list\" shows who may what.");
+}
+
+static void await_second(struct core *c, const struct command *m, member_id from)
+{
+    char detail[TEXT_SIZE * 2], hint[TEXT_SIZE * 2];
+    if (ballot_cmp(m->base, decided_ballot(c)) != 0 || m->term != decided(c)->term) {
+        stale(c, m, from);
+        return;
+    }
+    pending_begin(c, m);
+    right_describe(c, m, detail, sizeof detail);
+    snprintf(hint, sizeof hint, "Another admin, within %d minutes: pgmesh approve %08x", PENDING_MS / 60000,
+             (unsigned)m->id);
+    operation_answer(c, from, m, false, "the order waits for a second person", detail, hint);
+}
+
+/* It would never answer. */
+static void not_heard(struct core *c, const struct command *m, member_id to)
+{
+    int i = member_index(c, to);
+    const char *self = member_name(c, c->self);
+    char detail[TEXT_SIZE * 2];
+    if (reaches(c, to))
+        snprintf(detail, sizeof detail, "%s has not heard %s since the start of %s.", member_name(c, to), self, self);
+    else if (i >= 0 && c->peers[i].heard)
+        snprintf(detail, sizeof detail, "%s heard it last %lld ms ago.", self,
+                 (long long)(instant_elapsed_least(c->now, c->peers[i].at).ns / 1000000));
+    else
+        snprintf(detail, sizeof detail, "%s never heard it since its own start.", self);
+    operation_refuse(c, c->self, m, "the target is not heard", detail,
+                     "Start it, or ask a member that hears it; \"pgmesh links\" shows who does.");
+}
+
+enum reject on_command(struct core *c, const struct command *m, const uint8_t *bytes, size_t n,
+                       member_id from)
+{
+    enum right right = right_judge(c, m);
+    switch (right) {
+    case RIGHT_FORGED: return REJECT_STATEMENT;
+    case RIGHT_REVOKED: return REJECT_REVOKED;
+    case RIGHT_EXPIRED:
+    case RIGHT_ROLE: not_allowed(c, m, from, right); return REJECT_NONE;
+    case RIGHT_SECOND: await_second(c, m, from); return REJECT_NONE;
+    case RIGHT_GIVEN: break;
+    }
+    member_id to = executor(c, m);
+    pending_drop(c, m->id);
+    if (to == c->self)
+        execute(c, m, from);
+    else if (to == MEMBER_NONE || from != c->self)
+        operation_refuse(c, from, m, "no member can execute this command now",
+                         "There is no primary that is heard from here.",
+                         "\"pgmesh status\" shows who is alive.");
+    else if (!reaches(c, to) || !hears_us(c, to))
+        not_heard(c, m, to);
+    else
+        frame_pass_on(c, bytes, n, mask_of(c, to));
+    return REJECT_NONE;
+}
+
+void operate_drive(struct core *c)
+{
+    drive_failover(c);
+    switch (c->operation.phase) {
+    case OPERATION_NONE:
+    case OPERATION_CHECKPOINT:
+    case OPERATION_RECORD:
+    case OPERATION_POOLERS:
+    case OPERATION_STOP:
+    case OPERATION_HANDOVER:
+    case OPERATION_RELEASED:
+    case OPERATION_UNDO: switchover_drive(c); break;
+    case OPERATION_WAIT_RECORD: drive_record(c); break;
+    case OPERATION_AMEND: amend_drive(c); break;
+    case OPERATION_UPGRADE: upgrade_drive(c); break;
+    }
+}

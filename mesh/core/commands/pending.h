@@ -1,0 +1,13 @@
+/* pending.h: orders that wait for a second person. */
+#ifndef PGMESH_MESH_CORE_COMMANDS_PENDING_H
+#define PGMESH_MESH_CORE_COMMANDS_PENDING_H
+
+#include "mesh/core/state/core_state.h"
+
+/* Is it one that waits still? */
+bool pending_runs(const struct core *c, const struct pending *p);
+void pending_begin(struct core *c, const struct command *m);
+void pending_drop(struct core *c, uint64_t id);
+enum reject on_pending(struct core *c, const struct command *m);
+
+#endif

@@ -1,0 +1,245 @@
+/* schedule.c: see schedule.h. */
+#include "mesh/core/commands/schedule.h"
+
+#include "mesh/core/state/members.h"
+#include "mesh/core/primary/two_sites.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* ---- the state of the cluster ------------------------------------------------------------------------------------------ */
+
+static const char *say(char *out, size_t size, const char *who, const char *what)
+{
+    snprintf(out, size, "%s %s", who, what);
+    return out;
+}
+
+const char *work_lacks(const struct core *c, char *out, size_t size)
+{
+    const struct record *r = decided(c);
+    if (!c->hold.ready)
+        return "the primary is not ready";
+    for (int i = 0; i < r->voters.n; i++) {
+        int m = member_index(c, r->voters.v[i].id);
+        bool votes = m == c->self_index ? may_vote(c)
+                                        : m >= 0 && peer_fresh(c, m, span_ms(2 * (int64_t)c->set.lease_ms)) &&
+                                              c->peers[m].beat.votes;
+        if (!votes && !record_rests(r, r->voters.v[i].id))
+            return say(out, size, member_name(c, r->voters.v[i].id), "does not vote");
+    }
+    for (int i = 0; i < r->n_databases; i++) {
+        int m = member_index(c, r->databases[i]);
+        if (m == c->self_index || record_rests(r, r->databases[i]))
+            continue;
+        const struct heartbeat *h = m < 0 ? NULL : &c->peers[m].beat;
+        if (!h || !peer_fresh(c, m, span_ms(2 * (int64_t)c->set.lease_ms)))
+            return say(out, size, member_name(c, r->databases[i]), "is not heard");
+        if (!h->pg.streaming && !h->delay_ms)
+            return say(out, size, member_name(c, r->databases[i]), "does not stream");
+    }
+    return NULL;
+}
+
+/* Standbys but that one that are to confirm commits; and of them, those that the sync set names. */
+static unsigned count_others(const struct core *c, member_id id, unsigned *confirm)
+{
+    const struct record *r = decided(c);
+    unsigned others = 0;
+    *confirm = 0;
+    for (int i = 0; i < r->n_databases; i++) {
+        int m = member_index(c, r->databases[i]);
+        if (r->databases[i] == r->primary || r->databases[i] == id || m < 0 || !database_confirms(c, m))
+            continue;
+        others++;
+        *confirm += sync_set_find(&r->sync[0], r->databases[i]) != NULL;
+    }
+    return others;
+}
+
+bool work_could_spare(const struct core *c, member_id id)
+{
+    unsigned confirm;
+    return decided(c)->durability != DURABILITY_STRICT ||
+           count_others(c, id, &confirm) >= c->set.sync_standbys;
+}
+
+bool work_can_spare(const struct core *c, member_id id)
+{
+    const struct record *r = decided(c);
+    unsigned confirm, others = count_others(c, id, &confirm);
+    if (r->durability == DURABILITY_ASYNC || MUTANT(RESTART_TOGETHER))
+        return true;
+    bool strict = r->durability == DURABILITY_STRICT;
+    unsigned least = others < c->set.sync_standbys && !strict ? others : c->set.sync_standbys;
+    return !r->joint && confirm >= least;
+}
+
+/* ---- the record as ordered ---------------------------------------------------------------------------------------------- */
+
+static bool plans(enum command_kind kind)
+{
+    return kind == COMMAND_SWITCHOVER_AT || kind == COMMAND_RESTART || kind == COMMAND_RESTART_PENDING;
+}
+
+bool work_is_ordered_by(enum command_kind kind)
+{
+    return plans(kind) || kind == COMMAND_CANCEL || kind == COMMAND_REST || kind == COMMAND_REST_END;
+}
+
+static void drop_id(member_id *ids, uint8_t *n, member_id id)
+{
+    unsigned kept = 0;
+    for (unsigned i = 0; i < *n; i++)
+        if (ids[i] != id)
+            ids[kept++] = ids[i];
+    memset(ids + kept, 0, (*n - kept) * sizeof *ids);
+    *n = (uint8_t)kept;
+}
+
+void work_end_rest(struct record *r, member_id id)
+{
+    drop_id(r->care.resting, &r->care.n_resting, id);
+    record_settle_care(r);
+}
+
+void work_forget_member(struct record *r, member_id id)
+{
+    drop_id(r->care.work.left, &r->care.work.n_left, id);
+    if (r->care.work.turn == id)
+        r->care.work.turn = MEMBER_NONE;
+    work_end_rest(r, id);
+}
+
+void work_amend(const struct core *c, const struct command *m, struct record *r)
+{
+    struct care *care = &r->care;
+    if (plans(m->kind)) {
+        care->planned = true;
+        care->work = (struct work){.kind = m->kind == COMMAND_RESTART           ? WORK_RESTART
+                                           : m->kind == COMMAND_RESTART_PENDING ? WORK_RESTART_PENDING
+                                                                                : WORK_SWITCHOVER,
+                                   .state = WORK_WAITS,
+                                   .id = (uint32_t)m->id,
+                                   .by = m->who,
+                                   .at = m->when ? m->when : c->wall_s,
+                                   .target = m->target};
+    } else if (m->kind == COMMAND_CANCEL) {
+        care->planned = false;
+    } else if (m->kind == COMMAND_REST && !record_rests(r, m->target) && care->n_resting < RESTING_MAX) {
+        care->resting[care->n_resting++] = m->target;
+    } else if (m->kind == COMMAND_REST_END) {
+        drop_id(care->resting, &care->n_resting, m->target);
+    }
+    record_settle_care(r);
+}
+
+bool work_is_fulfilled(const struct core *c, const struct command *m)
+{
+    const struct record *r = decided(c);
+    if (plans(m->kind))
+        return r->care.planned && r->care.work.id == (uint32_t)m->id;
+    if (m->kind == COMMAND_CANCEL)
+        return !r->care.planned;
+    return record_rests(r, m->target) == (m->kind == COMMAND_REST);
+}
+
+/* ---- what is refused ---------------------------------------------------------------------------------------------------- */
+
+static const char *plan_barred(const struct core *c, const struct command *m, char *detail, size_t size,
+                               const char **hint)
+{
+    const struct record *r = decided(c);
+    char lacks[TEXT_SIZE];
+    if (r->care.planned && r->care.work.state != WORK_STOPPED) {
+        snprintf(detail, size, "%s ordered it.", member_name(c, r->care.work.by));
+        *hint = "\"pgmesh status\" shows it; \"pgmesh restart --cancel\" calls it off.";
+        return "a planned order is not done yet";
+    }
+    if (m->target != MEMBER_NONE && !record_is_database(r, m->target))
+        return "the member is no database";
+    if (m->when && m->when + WORK_LATE_S < c->wall_s)
+        return "that time is over";
+    if (m->when) /* what is so now says little of then */
+        return NULL;
+    int i = member_index(c, m->target);
+    if (i >= 0 && i != c->self_index && !peer_fresh(c, i, span_ms(2 * (int64_t)c->set.lease_ms))) {
+        *hint = "Its PostgreSQL is restarted by its own agent: start that first.";
+        return "the target is not heard";
+    }
+    const char *why = m->target == MEMBER_NONE ? work_lacks(c, lacks, sizeof lacks) : NULL;
+    if (why) {
+        snprintf(detail, size, "Now %s.", why);
+        *hint = "Name one member to restart it alone; \"pgmesh ready\" tells what is missing.";
+        return "the cluster is not whole";
+    }
+    if (m->target != MEMBER_NONE && m->target != r->primary && !work_can_spare(c, m->target)) {
+        *hint = "Wait until \"pgmesh status\" shows others in sync, or take \"pgmesh durability sync\".";
+        return "commits would wait for the member";
+    }
+    return NULL;
+}
+
+static const char *rest_barred(const struct core *c, const struct command *m, const char **hint)
+{
+    const struct record *r = decided(c);
+    if (member_of(c, m->target) == NULL)
+        return "the primary does not know the member";
+    if (m->target == r->primary) {
+        *hint = "Switch over to another database first: pgmesh switchover.";
+        return "the primary cannot be put into maintenance";
+    }
+    if (r->care.n_resting == RESTING_MAX)
+        return "too many members are in maintenance";
+    if (record_is_database(r, m->target) && r->durability == DURABILITY_STRICT &&
+        !work_can_spare(c, m->target)) {
+        *hint = "Add another database first, or take \"pgmesh durability sync\".";
+        return "commits would wait for the member";
+    }
+    return NULL;
+}
+
+const char *work_barred(const struct core *c, const struct command *m, char *detail, size_t size,
+                        const char **hint)
+{
+    bool heard = false;
+    const struct member *unread = spread_unread_by(c, &heard);
+    *hint = "";
+    detail[0] = '\0';
+    if (m->kind == COMMAND_CANCEL || m->kind == COMMAND_REST_END)
+        return NULL; /* who does not read the next record does not read this one either */
+    if (unread != NULL) {
+        snprintf(detail, size, "%s %s.", unread->name,
+                 heard ? "runs a version that does not know it"
+                       : "has not been heard since the primary's agent was started, and may not know it");
+        *hint = "Upgrade or start it first; one that is gone for good: \"pgmesh member remove\".";
+        return "not every member knows this order";
+    }
+    return plans(m->kind) ? plan_barred(c, m, detail, size, hint) : rest_barred(c, m, hint);
+}
+
+const char *work_done_text(enum command_kind kind)
+{
+    return kind == COMMAND_CANCEL     ? "nothing is planned"
+           : kind == COMMAND_REST     ? "the member is in maintenance"
+           : kind == COMMAND_REST_END ? "the member is not in maintenance"
+                                      : "the order is kept";
+}
+
+/* Hosts that are worked on are switched off, sooner or later. */
+const char *work_warning(const struct core *c, enum command_kind kind)
+{
+    const struct record *r = decided(c);
+    uint32_t voters = 0;
+    bool heir = false;
+    if (kind != COMMAND_REST)
+        return "";
+    for (int i = 0; i < r->voters.n; i++)
+        voters |= record_rests(r, r->voters.v[i].id) ? 0 : 1u << i;
+    for (int i = 0; i < c->n_members; i++)
+        heir = heir || (i != c->self_index && database_eligible(c, i));
+    return !quorum_reached(&r->voters, voters)
+               ? "Without those in maintenance too few voters are left: if all of them are off, nobody serves."
+           : heir ? ""
+                  : "Until it ends nobody can take over from the primary.";
+}

@@ -1,0 +1,358 @@
+/* schedule_run.c: see schedule_run.h. */
+#include "mesh/core/commands/schedule_run.h"
+
+#include "mesh/core/state/members.h"
+#include "mesh/core/state/operation.h"
+#include "mesh/core/consensus/proposer.h"
+#include "mesh/core/commands/switchover.h"
+#include "mesh/core/commands/schedule.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* A server that says why it does not run is given so long to come back by itself. */
+enum { TROUBLE_MS = 20000 };
+/* Before the primary restarts where it is, for want of a successor. */
+enum { SUCCESSOR_MS = 10000, TRIES = 2 };
+/* What is to be done at once is seen so soon after its order. */
+enum { AT_ONCE_S = 2 };
+
+static const char *kind_name(const struct work *k)
+{
+    return k->kind == WORK_SWITCHOVER ? "switchover" : "restart";
+}
+
+/* ---- changes of the record ---------------------------------------------------------------------------------------------- */
+
+static void propose_work(struct core *c, const struct work *k)
+{
+    struct record want = *decided(c);
+    want.version++;
+    want.care.planned = k != NULL;
+    if (k != NULL)
+        want.care.work = *k;
+    record_settle_care(&want);
+    propose_change(c, &want);
+}
+
+static void stop(struct core *c, const char *why)
+{
+    struct work k = decided(c)->care.work;
+    bool begun = k.state == WORK_GOES;
+    k.state = WORK_STOPPED;
+    snprintf(k.why, sizeof k.why, "%s", why);
+    event_say(c, "+work-stopped", "the planned %s %s: %s", kind_name(&k),
+              begun ? "was stopped" : "was not carried out", why);
+    propose_work(c, &k);
+}
+
+static void finish(struct core *c)
+{
+    event_say(c, "-work", "the planned %s is done", kind_name(&decided(c)->care.work));
+    propose_work(c, NULL);
+}
+
+/* ---- whose turn --------------------------------------------------------------------------------------------------------- */
+
+static bool has_left(const struct work *k, member_id id)
+{
+    for (unsigned i = 0; i < k->n_left; i++)
+        if (k->left[i] == id)
+            return true;
+    return false;
+}
+
+static bool waits_for_restart(const struct core *c, member_id id)
+{
+    int i = member_index(c, id);
+    uint32_t found = id == c->self ? c->sample.preflight : i < 0 ? 0 : c->peers[i].beat.pg.preflight;
+    return (found & PREFLIGHT_RESTART) != 0;
+}
+
+/* The primary comes last: whoever takes over has the new parameters already. */
+static void list_members(const struct core *c, struct work *k)
+{
+    const struct record *r = decided(c);
+    k->n_left = 0;
+    for (int last = 0; last <= 1; last++)
+        for (int i = 0; i < r->n_databases; i++) {
+            member_id id = r->databases[i];
+            bool meant = k->target != MEMBER_NONE          ? id == k->target
+                         : record_rests(r, id)             ? false
+                         : k->kind == WORK_RESTART_PENDING ? waits_for_restart(c, id)
+                                                           : true;
+            if (meant && (id == r->primary) == (last == 1))
+                k->left[k->n_left++] = id;
+        }
+}
+
+/* A standby to switch over to: of those that qualify, the one with the highest priority. */
+static member_id choose_successor(const struct core *c)
+{
+    int best = -1;
+    char detail[TEXT_SIZE * 2];
+    for (int i = 0; i < c->n_members; i++) {
+        const struct pg_report *g = &c->peers[i].beat.pg;
+        if (c->members[i].role != ROLE_DATABASE ||
+            switchover_barred(c, c->members[i].id, detail, sizeof detail))
+            continue;
+        if (best < 0 || g->priority > c->peers[best].beat.pg.priority)
+            best = i;
+    }
+    return best < 0 ? MEMBER_NONE : c->members[best].id;
+}
+
+/* While the primary restarts where it is, poolers hold their clients back as for a switchover, and the record needs a name for that. */
+static member_id other_database(const struct core *c)
+{
+    for (int i = 0; i < decided(c)->n_databases; i++)
+        if (decided(c)->databases[i] != c->self)
+            return decided(c)->databases[i];
+    return MEMBER_NONE;
+}
+
+static struct command as_command(const struct core *c, const struct work *k, enum command_kind kind,
+                                 member_id target)
+{
+    return (struct command){.who = k->by,
+                            .id = k->id,
+                            .base = decided_ballot(c),
+                            .term = decided(c)->term,
+                            .kind = kind,
+                            .target = target};
+}
+
+/* ---- waiting ------------------------------------------------------------------------------------------------------------ */
+
+static void begin_switchover(struct core *c, const struct work *k)
+{
+    member_id to = k->target != MEMBER_NONE ? k->target : choose_successor(c);
+    char detail[TEXT_SIZE * 2] = "";
+    const char *why =
+        to == MEMBER_NONE ? "no standby qualifies" : switchover_barred(c, to, detail, sizeof detail);
+    if (why) {
+        snprintf(c->tending.why, sizeof c->tending.why, "%s", why);
+        return;
+    }
+    struct command m = as_command(c, k, COMMAND_SWITCHOVER, to);
+    c->tending.tries++;
+    switchover_begin(c, &m, c->self);
+}
+
+static void begin_restart(struct core *c, const struct work *waiting)
+{
+    struct work k = *waiting;
+    k.state = WORK_GOES;
+    list_members(c, &k);
+    event_say(c, "+work", "the planned restart begins: %d database%s", k.n_left, k.n_left == 1 ? "" : "s");
+    propose_work(c, &k);
+}
+
+static void await_time(struct core *c, const struct work *k)
+{
+    char lacks[TEXT_SIZE];
+    if (c->wall_s < k->at)
+        return;
+    if (k->kind == WORK_SWITCHOVER && k->target == c->self) { /* it has taken over meanwhile */
+        finish(c);
+        return;
+    }
+    if (c->tending.tries) { /* it was given up before anything was changed */
+        stop(c, "it was given up; the events before tell why");
+        return;
+    }
+    if (c->wall_s >= k->at + WORK_LATE_S) {
+        stop(c, c->tending.why[0] ? c->tending.why : "there was no primary at that time");
+        return;
+    }
+    bool alone = k->target != MEMBER_NONE && k->kind != WORK_SWITCHOVER;
+    const char *why = c->tending.ahead && decided(c)->paused
+                          ? "failover is paused" /* by somebody who works on it at this hour */
+                      : alone ? NULL
+                              : work_lacks(c, lacks, sizeof lacks);
+    if (why)
+        snprintf(c->tending.why, sizeof c->tending.why, "%s", why);
+    else if (k->kind == WORK_SWITCHOVER)
+        begin_switchover(c, k);
+    else
+        begin_restart(c, k);
+}
+
+/* ---- a restart, member by member ---------------------------------------------------------------------------------------- */
+
+static bool came_back(const struct core *c, const struct work *k)
+{
+    int i = member_index(c, k->turn);
+    if (k->turn == c->self)
+        return c->directory.restarted == k->id && c->hold.ready;
+    return i >= 0 && peer_fresh(c, i, span_ms(c->set.lease_ms)) && c->peers[i].beat.restarted == k->id &&
+           (c->peers[i].beat.pg.streaming ||
+            (c->peers[i].beat.delay_ms && c->peers[i].beat.pg.phase == PG_RECOVERY));
+}
+
+/* It is over with it: why, or NULL. */
+static const char *failed(const struct core *c, const struct work *k, char *out, size_t size)
+{
+    int i = member_index(c, k->turn);
+    int64_t ms = span_to_ms(instant_elapsed_least(c->now, c->tending.since));
+    const struct heartbeat *h = i < 0 ? NULL : &c->peers[i].beat;
+    bool trouble = h && k->turn != c->self && h->restarted == k->id && h->trouble[0] && ms > TROUBLE_MS;
+    if (!trouble && ms <= c->set.start_timeout_ms)
+        return NULL;
+    snprintf(out, size, "%s has not come back%s%.50s", member_name(c, k->turn), trouble ? ": " : "",
+             trouble ? h->trouble : "");
+    return out;
+}
+
+/* Has this step taken as long as any may? */
+static bool took_too_long(const struct core *c)
+{
+    return instant_elapsed_least(c->now, c->tending.since).ns > span_ms(c->set.start_timeout_ms).ns;
+}
+
+/* Each turn is waited for, and then its member, for no longer than that.  Later than by all of them together somebody had
+ * stopped: no power, or no primary.  The hour that was chosen is over. */
+static bool is_overdue(const struct core *c, const struct work *k)
+{
+    uint64_t turns_s = 2 * (uint64_t)decided(c)->n_databases * c->set.start_timeout_ms / 1000;
+    return c->wall_s > k->at + WORK_LATE_S + turns_s;
+}
+
+static void take_turn(struct core *c, const struct work *k)
+{
+    struct work next = *k;
+    next.turn = k->left[0];
+    if (next.turn != c->self && !work_can_spare(c, next.turn)) {
+        if (took_too_long(c) || !work_could_spare(c, next.turn))
+            stop(c, "too few other standbys confirm commits");
+        return;
+    }
+    propose_work(c, &next);
+}
+
+static void end_turn(struct core *c, const struct work *k)
+{
+    struct work next = *k;
+    next.n_left = 0;
+    for (unsigned i = 0; i < k->n_left; i++)
+        if (k->left[i] != k->turn)
+            next.left[next.n_left++] = k->left[i];
+    memset(next.left + next.n_left, 0, sizeof next.left - next.n_left * sizeof next.left[0]);
+    next.turn = MEMBER_NONE;
+    propose_work(c, &next);
+}
+
+/* Whoever has restarted already takes over, and we come back as a standby with the new values: on a busy host that is
+ * shorter than to wait for our own server.  Where nobody can, where this very member is meant, or where that would bring no
+ * new values, it restarts where it is. */
+static void restart_primary(struct core *c, const struct work *k)
+{
+    bool moves = k->target == MEMBER_NONE && decided(c)->n_databases > 1 && !decided(c)->paused &&
+                 !c->sample.restart_here; /* its successor would have the former values, and so would we */
+    member_id to = moves ? choose_successor(c) : MEMBER_NONE;
+    bool waits = moves && to == MEMBER_NONE &&
+                 instant_elapsed_least(c->now, c->tending.since).ns < span_ms(SUCCESSOR_MS).ns;
+    if (decided(c)->joint || !c->hold.ready || (waits && c->tending.tries == 0)) { /* in a moment */
+        if (took_too_long(c))
+            stop(c,
+                 decided(c)->joint ? "the sync set was changing all the time" : "the primary was not ready");
+        return;
+    }
+    if (c->tending.tries == TRIES) {
+        stop(c, "PostgreSQL of the primary was not restarted; the events before tell why");
+        return;
+    }
+    bool in_place = to == MEMBER_NONE || c->tending.tries > 0;
+    struct command m =
+        as_command(c, k, in_place ? COMMAND_RESTART : COMMAND_SWITCHOVER, in_place ? other_database(c) : to);
+    c->tending.tries++;
+    if (in_place)
+        switchover_restart(c, &m);
+    else
+        switchover_begin(c, &m, c->self);
+}
+
+static void restart_on(struct core *c, const struct work *k)
+{
+    char why[TEXT_SIZE];
+    if (k->turn == MEMBER_NONE) {
+        if (k->n_left == 0)
+            finish(c);
+        else if (is_overdue(c, k))
+            stop(c, "it was interrupted, and its time is over");
+        else
+            take_turn(c, k);
+        return;
+    }
+    if (came_back(c, k) || !has_left(k, k->turn)) {
+        end_turn(c, k);
+    } else if (k->turn == c->self && c->directory.restarted != k->id) {
+        if (is_overdue(c, k))
+            stop(c, "it was interrupted, and its time is over");
+        else
+            restart_primary(c, k);
+    } else if (failed(c, k, why, sizeof why)) {
+        stop(c, why);
+    }
+}
+
+/* ---- the next step ------------------------------------------------------------------------------------------------------ */
+
+/* A new step of the work has its own time, and its own try. */
+static void tend(struct core *c, const struct work *k)
+{
+    struct tending *t = &c->tending;
+    if (t->id == k->id && t->state == k->state && t->turn == k->turn && t->n_left == k->n_left)
+        return;
+    *t = (struct tending){.id = k->id,
+                          .state = k->state,
+                          .turn = k->turn,
+                          .n_left = k->n_left,
+                          .since = c->now,
+                          .ahead = c->wall_s < k->at || c->wall_s > k->at + AT_ONCE_S};
+}
+
+/* Whose maintenance is over without an order: our own, for we took over and are needed; and that of one whose certificate was
+ * revoked, for nobody can name it any more. */
+static member_id rests_no_more(const struct core *c)
+{
+    const struct care *care = &decided(c)->care;
+    for (unsigned i = 0; i < care->n_resting; i++) {
+        const struct member *m = member_of(c, care->resting[i]);
+        if (care->resting[i] == c->self || (m != NULL && m->revoked))
+            return care->resting[i];
+    }
+    return MEMBER_NONE;
+}
+
+void work_drive(struct core *c)
+{
+    const struct record *r = decided(c);
+    const struct work k = r->care.work;
+    if (!is_primary(c) || !lease_held(c) || !r->has_care)
+        return;
+    if (r->care.planned)
+        tend(c, &k);
+    if (c->operation.phase != OPERATION_NONE || c->disk.has_own || c->proposer.phase != PROPOSER_IDLE ||
+        r->switchover_to != MEMBER_NONE)
+        return;
+    member_id over = rests_no_more(c);
+    if (over != MEMBER_NONE) {
+        struct record want = *r;
+        want.version++;
+        work_end_rest(&want, over);
+        propose_change(c, &want);
+    } else if (!r->care.planned || k.state == WORK_STOPPED) {
+        return;
+    } else if (k.state == WORK_WAITS) {
+        await_time(c, &k);
+    } else if (k.kind != WORK_SWITCHOVER) {
+        restart_on(c, &k);
+    } else if (k.turn == c->self) {
+        stop(c, "it was undone; the events before tell why");
+    } else if (k.target != MEMBER_NONE && k.target != c->self) {
+        stop(c, "another member took over");
+    } else {
+        finish(c);
+    }
+}

@@ -1,0 +1,134 @@
+/* upgrade.c: a major upgrade of PostgreSQL, and the way back (docs/protocol.md, "A major upgrade").
+ *
+ *   ordered -> GOAL_UPGRADE: a clean stop, pg_upgrade beside the old data -> the new record proposed -> decided -> GOAL_PRIMARY
+ *                    |                                                             |
+ *                    +- failed, or the agent died: the old data serve again        +- undecided: nothing serves here
+ *
+ * The primary keeps its lease all the while, so a host that dies is taken over by a standby with the old data, as ever.  What decides
+ * between old and new is one record, agreed on like any other: from then on no directory of before can be sealed, followed or served. */
+#include "mesh/core/commands/upgrade.h"
+
+#include "mesh/core/state/members.h"
+#include "mesh/core/state/operation.h"
+#include "mesh/core/consensus/proposer.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* What the root has allowed last for the data of now; 0: nothing. */
+static uint64_t allowed_next(const struct core *c)
+{
+    for (int i = c->renewals.n; i-- > 0;)
+        if (c->renewals.r[i].from == decided(c)->system_id)
+            return c->renewals.r[i].to;
+    return 0;
+}
+
+/* A member that would not understand the new record; or does not know yet that the root allows it. */
+static const struct member *left_behind(const struct core *c, const char **text, const char **why)
+{
+    for (int i = 0; i < c->n_members; i++) {
+        const struct member *m = &c->members[i];
+        const struct peer *p = &c->peers[i];
+        bool matters = record_voter(decided(c), m->id) || record_is_database(decided(c), m->id);
+        if (i == c->self_index || m->revoked || !matters)
+            continue;
+        *text = "not every member is ready for an upgrade";
+        *why = "It is not heard.";
+        if (!peer_fresh(c, i, span_ms(4 * (int64_t)c->set.lease_ms)))
+            return m;
+        *why = "Its version of pgmesh knows no major upgrades.";
+        if (p->beat.roster_reads < ROSTER_READS_DATA)
+            return m;
+        *text = "not every member has heard the root key's word";
+        *why = "It has not heard it yet.";
+        if (p->beat.roster != c->roster.digest)
+            return m;
+    }
+    return NULL;
+}
+
+void upgrade_begin(struct core *c, const struct command *m, member_id from)
+{
+    const char *text, *why = "";
+    const struct member *behind = left_behind(c, &text, &why);
+    char detail[TEXT_SIZE * 2];
+    if (m->target != c->self || !c->hold.ready) {
+        operation_refuse(c, from, m, "the primary is another one, or does not serve", "",
+                         "\"pgmesh status\" shows it.");
+    } else if (allowed_next(c) == 0) {
+        operation_refuse(c, from, m, "the root key has not allowed other data", "",
+                         "\"pgmesh upgrade\" signs them with --root-key.");
+    } else if (behind) {
+        snprintf(detail, sizeof detail, "%s: %s", behind->name, why);
+        operation_refuse(c, from, m, text, detail,
+                         "Start or upgrade it first, or take it out; or try again in a moment.");
+    } else {
+        operation_begin(c, OPERATION_UPGRADE, m, from);
+        c->operation.system_id = allowed_next(c);
+        c->operation.timeline = timeline_next(c, decided(c)->timeline);
+        c->disk.dir_next = (c->entropy * 0x9E3779B97F4A7C15u) | 1;
+        state_store(c);
+        event_say(c, "+upgrade", "writes stop: PostgreSQL %s",
+                  m->allow_data_loss ? "goes back to its data of before" : "is upgraded");
+        operation_answer(c, from, m, true, "the upgrade has begun", "", "");
+    }
+}
+
+/* The old data serve again, in the same term. */
+static void give_up(struct core *c, const char *why)
+{
+    c->disk.dir_next = 0;
+    state_store(c);
+    event_say(c, "-upgrade", "the data of before go on: %s", why);
+    memset(&c->operation, 0, sizeof c->operation);
+    c->hold.seen_up = c->hold.ever_ready = false;
+    c->hold.restarted = true;
+    c->hold.fine = c->now;
+    c->upkeep.known = false;
+}
+
+static void propose(struct core *c)
+{
+    const struct operation *o = &c->operation;
+    struct record want = *decided(c);
+    want.version++;
+    want.term++;
+    want.system_id = o->system_id;
+    want.primary_dir = c->disk.dir_next;
+    want.timeline = o->timeline;
+    want.n_history = 1;
+    memset(want.history, 0, sizeof want.history);
+    want.history[0] = (struct history_row){.timeline = want.timeline, .switch_lsn = 0, .term = want.term};
+    want.joint = false;
+    memset(want.sync, 0, sizeof want.sync);
+    propose_change(c, &want);
+}
+
+void upgrade_drive(struct core *c)
+{
+    const struct operation *o = &c->operation;
+    const struct pg_sample *s = &c->sample;
+    bool told = s->goal_seq == c->goal.seq && c->goal.kind == GOAL_UPGRADE;
+    if (s->phase != PG_STOPPING)
+        c->operation.started =
+            c->now; /* since when it stops: a stop that hangs must not stop the application for good */
+    if (decided(c)->term != o->command.term) {
+        bool done = is_primary(c) && decided(c)->system_id == o->system_id;
+        event_say(c, done ? "+upgraded" : "-upgrade",
+                  done ? "the cluster goes on with the new data, in term %llu; standbys are copied from them"
+                       : "the data of before go on: another member took over term %llu",
+                  (unsigned long long)decided(c)->term);
+        memset(&c->operation, 0, sizeof c->operation);
+    } else if (upgrade_undecided(c)) {
+        return; /* the primary proposes it again until it is decided, or a takeover is */
+    } else if (told && s->progress == PG_GOAL_FAILED) {
+        give_up(c, s->detail);
+    } else if (s->phase == PG_ABSENT) {
+        give_up(c, "the data directory is gone");
+    } else if (instant_elapsed_most(c->now, o->started).ns > span_ms(c->set.switchover_timeout_ms).ns) {
+        give_up(c, "PostgreSQL did not stop in time");
+    } else if (told && s->progress == PG_GOAL_REACHED && s->renewed == o->system_id && lease_held(c)) {
+        propose(c);
+    }
+}

@@ -1,0 +1,51 @@
+#include "mesh/core/consensus/data_loss.h"
+
+#include <stdio.h>
+
+/* Its end was final when it gave the term up.  One that is down tells of no more than a lower bound. */
+void loss_hear(struct core *c)
+{
+    const struct record *r = decided(c);
+    struct written *w = &c->written;
+    int i = member_index(c, r->primary);
+    lsn_t end = 0;
+    if (w->term != r->term)
+        *w = (struct written){.term = r->term};
+    if (i >= 0 && i == c->self_index)
+        end = c->sample.phase == PG_PRIMARY ? c->sample.lsn : 0;
+    else if (i >= 0 && c->peers[i].heard && c->peers[i].beat.decided_term == r->term) {
+        const struct pg_report *g = &c->peers[i].beat.pg;
+        bool runs = g->phase == PG_PRIMARY || g->phase == PG_PROMOTING || g->phase == PG_RECOVERY;
+        end = runs ? g->lsn : 0;
+    }
+    if (c->disk.has_release && c->disk.release.term == r->term && c->disk.release.lsn > end)
+        end = c->disk.release.lsn;
+    if (end > w->lsn)
+        w->lsn = end;
+}
+
+static uint64_t missing(const struct core *c, lsn_t end)
+{
+    return c->written.lsn > end ? c->written.lsn - end : 0;
+}
+
+bool loss_is_too_large(const struct core *c, const struct sealed *s)
+{
+    const struct record *r = decided(c);
+    if (r->durability != DURABILITY_ASYNC || c->set.max_loss_kb == MAX_LOSS_ANY || MUTANT(LOSS_UNBOUNDED))
+        return false;
+    if ((s->id == r->primary && s->dir == r->primary_dir) || record_unserved(r))
+        return false; /* it has all that it wrote; or nobody has written anything */
+    return c->written.lsn == 0 || missing(c, s->lsn) > (uint64_t)c->set.max_loss_kb * 1024;
+}
+
+void loss_describe(const struct core *c, char *text, size_t size)
+{
+    const char *primary = member_name(c, decided(c)->primary);
+    if (c->written.lsn == 0)
+        snprintf(text, size, "how much %s wrote is not known here, and max_loss is %u kB", primary,
+                 c->set.max_loss_kb);
+    else
+        snprintf(text, size, "%llu bytes that %s wrote are missing here, and max_loss is %u kB",
+                 (unsigned long long)missing(c, c->sample.lsn), primary, c->set.max_loss_kb);
+}

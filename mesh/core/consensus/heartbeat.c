@@ -1,0 +1,259 @@
+/* heartbeat.c: our own heartbeat, what the others' say, and what of it is passed on to whom. */
+#include "mesh/core/consensus/heartbeat.h"
+
+#include "mesh/core/consensus/acceptor.h"
+#include "mesh/core/consensus/voter_history.h"
+#include "mesh/core/consensus/lease_grants.h"
+#include "mesh/core/state/members.h"
+#include "mesh/core/state/notice.h"
+#include "mesh/core/state/pace.h"
+#include "mesh/core/consensus/roster.h"
+#include "mesh/core/state/send.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* ---- hearing --------------------------------------------------------------------------------------------------- */
+
+/* Later than it should be: the member at index q without a heartbeat of the one at index o, for so long. */
+static bool heartbeat_is_late(const struct core *c, int o, int q, int64_t age_ns)
+{
+    return age_ns > beat_interval(c).ns * 5 / 2 + pace_slack(c, o, q).ns;
+}
+
+/* Could the member at index y have sent one of `o` to `q`? */
+static bool could_pass_on(const struct core *c, int y, int o, int q)
+{
+    const struct peer *p = &c->peers[y];
+    return p->heard && !heartbeat_is_late(c, y, c->self_index, instant_elapsed_most(c->now, p->at).ns) &&
+           !heartbeat_is_late(c, o, y, heard_age(&p->beat, c->members[o].id).ns) &&
+           !heartbeat_is_late(c, y, q, heard_age(&c->peers[q].beat, c->members[y].id).ns);
+}
+
+/* A heartbeat travels by any path: whoever lacks it, by its own word, gets a copy from the first two members (by
+ * position) that could send one.  While all links work nothing is passed on. */
+static void pass_on_heartbeat(struct core *c, member_id origin, const uint8_t *bytes, size_t n,
+                              member_id from)
+{
+    uint32_t to = 0;
+    int o = member_index(c, origin);
+    for (int q = 0; q < c->n_members; q++) {
+        const struct peer *p = &c->peers[q];
+        if (q == c->self_index || q == o || c->members[q].id == from)
+            continue;
+        if (c->members[q].role == ROLE_OBSERVER || !peer_fresh(c, q, span_ms(c->set.lease_ms)))
+            continue;
+        int64_t waits = instant_elapsed_most(c->now, p->at).ns - pace_slack(c, q, c->self_index).ns;
+        if (!heartbeat_is_late(c, o, q, heard_age(&p->beat, origin).ns + (waits > 0 ? waits : 0)))
+            continue;
+        int before = 0;
+        for (int y = 0; y < c->self_index; y++)
+            before += y != q && y != o && could_pass_on(c, y, o, q);
+        if (before < 2)
+            to |= 1u << q;
+    }
+    if (!to || c->out->used + n > EFFECTS_ARENA / 2)
+        return;
+    frame_pass_on(c, bytes, n, to);
+}
+
+/* The heartbeat of the primary renews its grant, that of a voter may carry one for us. */
+static void take_lease(struct core *c, const struct frame *f, const struct heartbeat *h)
+{
+    if (h->request_term) {
+        grant_consider(c, f, h);
+        if (c->role != ROLE_OBSERVER)
+            c->speech.answer |= mask_of(c, f->origin);
+    }
+    bool newcomer =
+        !record_voter(decided(c), f->origin) && !h->lost; /* counts where a record of ours names it */
+    if (h->grant_term && (h->votes || newcomer) && h->grant_holder == c->self && h->grant_nonce == c->nonce)
+        hold_granted(c, f->origin, h);
+}
+
+bool heartbeat_is_known(const struct core *c, const struct frame *f)
+{
+    const struct peer *p = &c->peers[member_index(c, f->origin)];
+    return f->kind == FRAME_HEARTBEAT && f->origin != c->self && f->nonce == p->nonce &&
+           f->counter <= p->counter && f->seq <= p->seq;
+}
+
+enum reject heartbeat_hear(struct core *c, const struct frame *f, const uint8_t *bytes, size_t n,
+                           member_id from)
+{
+    struct peer *p = &c->peers[member_index(c, f->origin)];
+    struct heartbeat h;
+    if (!wire_get_heartbeat(&h, f->body, f->body_len))
+        return REJECT_BODY;
+    if (from == f->origin)
+        p->direct = c->now;
+    if (f->seq <= p->seq)
+        return REJECT_REPLAY;
+    if (!p->heard && c->hold.asking)
+        c->speech.answer |=
+            mask_of(c, f->origin); /* our request must echo what it grants by: its lease may hang on that */
+    p->seq = f->seq;
+    p->heard = true;
+    p->at = c->now;
+    p->beat = h;
+    pass_on_heartbeat(c, f->origin, bytes, n, from);
+    const struct heard *self = heard_find(&h, c->self);
+    if (from == f->origin)
+        notice_link(c, member_index(c, from), self);
+    notice_outage(c, member_index(c, f->origin));
+    if (self)
+        members_heard_of_self(c, self);
+    members_find_epoch(c);
+    members_vouch(c);
+    roster_heard(c, member_index(c, f->origin), h.roster);
+    round_see(c, h.promised);
+    round_see(c, h.accepted);
+    round_see(c, h.sealed_for);
+    if (ballot_cmp(h.decided, decided_ballot(c)) < 0)
+        push_decided(c, member_index(c, f->origin));
+    take_lease(c, f, &h);
+    return REJECT_NONE;
+}
+
+/* ---- speaking -------------------------------------------------------------------------------------------------- */
+
+static void fill_postgres(const struct core *c, struct heartbeat *h)
+{
+    const struct pg_sample *s = &c->sample;
+    struct pg_report *g = &h->pg;
+    g->phase = s->phase;
+    g->ready = c->hold.ready;
+    g->upstream = s->upstream;
+    g->streaming = s->phase == PG_RECOVERY && s->upstream != MEMBER_NONE;
+    g->timeline = s->timeline;
+    g->timeline_max = s->timeline_max;
+    g->wal_term = record_term_of_timeline(decided(c), s->timeline);
+    g->lsn = s->lsn;
+    g->replay_lsn = s->replay_lsn;
+    g->system_id = s->system_id;
+    g->dir = c->disk.dir;
+    g->preflight = s->preflight;
+    g->priority = may_be_promoted(c) ? c->set.priority : 0;
+    const struct pg_report *up = NULL;
+    int i = member_index(c, s->upstream);
+    if (i >= 0 && i != c->self_index && c->peers[i].heard)
+        up = &c->peers[i].beat.pg;
+    g->lag_ms =
+        up && up->lsn > s->replay_lsn ? (uint32_t)span_to_ms(instant_elapsed_most(c->now, c->sampled)) : 0;
+    if (!g->ready && !g->streaming)
+        snprintf(h->trouble, sizeof h->trouble, "%s", s->detail);
+    if (!instant_is_never(s->copy_paid)) {
+        int64_t ms = span_to_ms(instant_elapsed_least(c->now, s->copy_paid));
+        h->copy_ms = ms < 1 ? 1 : ms > UINT32_MAX ? UINT32_MAX : (uint32_t)ms;
+    }
+    h->pg_version = s->version;
+    snprintf(h->restart_for, sizeof h->restart_for, "%s", s->restart_for);
+    snprintf(h->collation, sizeof h->collation, "%s", s->collation);
+    h->connections = s->connections;
+    h->connections_max = s->connections_max;
+    if (s->phase == PG_PRIMARY && s->archive_wait_s != EVIDENCE_NEVER)
+        h->archive_late = s->archive_wait_s + 1;
+    h->parameters = s->parameters;
+    snprintf(h->parameters_apart, sizeof h->parameters_apart, "%s", s->parameters_apart);
+    h->restarted = c->directory.restarted;
+    h->confirms_off = !c->set.confirms;
+    h->readers_off = !c->set.readers;
+    h->delay_ms = c->set.delay_ms;
+}
+
+/* Of those that the relay's hosts drive, all together. */
+static enum pooler_state hosts_pooler(const struct host_sites *h)
+{
+    enum pooler_state state = POOLER_NONE;
+    for (int i = 0; i < h->n; i++) {
+        if (h->of[i].holding < h->of[i].poolers)
+            return POOLER_OPEN;
+        if (h->of[i].poolers > 0)
+            state = POOLER_HELD;
+    }
+    return state;
+}
+
+/* Ours holds only if the hosts' do as well. */
+static enum pooler_state pooler_now(const struct core *c)
+{
+    enum pooler_state own = c->sample.pooler, others = hosts_pooler(&c->hosts);
+    return own == POOLER_NONE ? others : others == POOLER_NONE || own == others ? own : POOLER_OPEN;
+}
+
+void heartbeat_take_hosts(struct core *c, const struct host_sites *hosts)
+{
+    enum pooler_state before = pooler_now(c);
+    c->hosts = *hosts;
+    if (pooler_now(c) != before)
+        c->speech.beat_now = true;
+}
+
+void heartbeat_fill(struct core *c, struct heartbeat *h)
+{
+    memset(h, 0, sizeof *h);
+    h->decided = decided_ballot(c);
+    h->decided_term = decided(c)->term;
+    h->accepted = c->disk.accepted.ballot;
+    h->accepted_term = c->disk.accepted.record.term;
+    h->promised = c->disk.promised_takeover;
+    h->sealed_for = c->disk.sealed_for;
+    h->votes = may_vote(c);
+    h->roster = c->roster.digest;
+    h->reads = FRAME_VERSION;
+    h->roster_reads = ROSTER_READS;
+    h->pg_installed = c->sample.installed;
+#ifdef PGMESH_PROTOCOL_NEXT
+    h->next = FRAME_VERSION; /* something that the version before does not know */
+#endif
+    h->lost = c->disk.lost;
+    h->verdict = in_quarantine(c) && verdict_promises(c->judged.verdict, decided(c)->durability)
+                     ? VERDICT_UNKNOWN
+                     : c->judged.verdict;
+    h->quarantine_ms = quarantine_ms(c);
+    h->silent_ms = c->judged.silent_ms;
+    h->sql_seen_ms = EVIDENCE_NEVER;
+    h->outage_ms = notice_outage_ms(c);
+    h->pooler = pooler_now(c);
+    h->hosts = c->hosts;
+    if (c->hold.asking) {
+        h->request_term = decided(c)->term;
+        h->request_ms = c->hold.ask_ms;
+    }
+    grant_fill(c, h);
+    if (c->role == ROLE_DATABASE)
+        fill_postgres(c, h);
+    if (c->role == ROLE_OBSERVER && c->sample.sql_term == decided(c)->term &&
+        c->sample.sql_age_ms != EVIDENCE_NEVER)
+        h->sql_seen_ms =
+            c->sample.sql_age_ms + (uint32_t)span_to_ms(instant_elapsed_most(c->now, c->sampled));
+    h->flush_us = c->sample.flush_us;
+    for (int i = 0; i < c->n_members; i++) {
+        const struct peer *p = &c->peers[i];
+        if (p->counter == 0)
+            continue;
+        int64_t dwell = span_to_us(instant_elapsed_most(c->now, p->at));
+        h->heard[h->n_heard++] = (struct heard){.who = c->members[i].id,
+                                                .counter = p->counter,
+                                                .nonce = (uint32_t)p->nonce,
+                                                .seq = p->heard ? p->seq : 0,
+                                                .dwell_us = dwell > UINT32_MAX ? UINT32_MAX : (uint32_t)dwell,
+                                                .rtt_us = notice_rtt_us(c, i)};
+    }
+}
+
+void heartbeat_send(struct core *c, uint32_t to)
+{
+    struct heartbeat h;
+    if (c->hold.asking) { /* our own vote counts from the same instant as the request */
+        struct frame own = {.origin = c->self, .nonce = c->nonce, .seq = c->speech.seq + 1};
+        struct heartbeat request = {.request_term = decided(c)->term, .request_ms = c->hold.ask_ms};
+        c->speech.sent_at[(c->speech.seq + 1) % SENT_RING] = c->now;
+        grant_consider(c, &own, &request);
+    }
+    heartbeat_fill(c, &h);
+    send_all(c, FRAME_HEARTBEAT, to, wire_put_heartbeat(body_find_room(c), &h));
+    c->speech.beat_seq = c->speech.seq;
+    if (c->hold.asking && h.grant_holder == c->self && h.grant_nonce == c->nonce)
+        hold_granted(c, c->self, &h);
+}

@@ -1,0 +1,75 @@
+/* lease_grants.c: what the voters have granted to us, the primary (docs/protocol.md, "Heartbeat, grant, lease").
+ *
+ * Grants are kept by voter: under the record that is decided, and under a change of our own while that is undecided. */
+#include "mesh/core/consensus/lease_grants.h"
+
+#include "mesh/core/consensus/acceptor.h"
+
+#include <string.h>
+
+void hold_reset(struct core *c, bool confirmed)
+{
+    memset(&c->hold, 0, sizeof c->hold);
+    c->hold.term = decided(c)->term;
+    c->hold.confirmed = confirmed;
+    c->hold.ask_ms = c->set.lease_ms;
+    c->hold.fine = c->now;
+    c->hold.restarted = c->disk.served_term == decided(c)->term;
+}
+
+void hold_granted(struct core *c, member_id voter, const struct heartbeat *h)
+{
+    if (!is_primary(c) || h->grant_term != decided(c)->term || h->grant_seq > c->speech.seq)
+        return;
+    if (c->speech.seq - h->grant_seq >= SENT_RING)
+        return;
+    instant sent = MUTANT(LEASE_FROM_RECEIPT) ? c->now : c->speech.sent_at[h->grant_seq % SENT_RING];
+    instant until = lease_voter_until(sent, h->grant_ms, c->set.fence_ms);
+    int i = record_voter_index(decided(c), voter);
+    if (i >= 0)
+        c->hold.granted[i] = instant_max(c->hold.granted[i], until);
+    i = c->disk.has_own ? record_voter_index(&c->disk.own.record, voter) : -1;
+    if (i >= 0)
+        c->hold.granted_own[i] = instant_max(c->hold.granted_own[i], until);
+}
+
+/* A voter that was admitted again is another one: what it granted before is not taken over. */
+static void move_by_voter(instant to[static VOTERS_MAX], const struct voters *now,
+                          const instant from[static VOTERS_MAX], const struct voters *before)
+{
+    instant moved[VOTERS_MAX] = {{0, 0}};
+    for (int i = 0; i < now->n; i++)
+        for (int k = 0; k < before->n; k++)
+            if (now->v[i].id == before->v[k].id &&
+                (now->v[i].epoch == before->v[k].epoch || MUTANT(FORMER_GRANT_COUNTS)))
+                moved[i] = from[k];
+    memcpy(to, moved, sizeof moved);
+}
+
+void hold_voters(struct core *c, const struct voters *before, const struct voters *own)
+{
+    instant newcomers[VOTERS_MAX];
+    move_by_voter(newcomers, &decided(c)->voters, c->hold.granted_own, own);
+    move_by_voter(c->hold.granted, &decided(c)->voters, c->hold.granted, before);
+    for (int i = 0; i < decided(c)->voters.n; i++)
+        c->hold.granted[i] = instant_max(c->hold.granted[i], newcomers[i]);
+}
+
+void hold_own(struct core *c)
+{
+    const struct voters *own = &c->disk.own.record.voters;
+    struct heartbeat ours = {.lost = c->disk.lost};
+    move_by_voter(c->hold.granted_own, own, c->hold.granted, &decided(c)->voters);
+    grant_fill(c, &ours);
+    for (int i = 0; i < own->n; i++) {
+        int m = member_index(c, own->v[i].id);
+        if (m < 0 || record_voter(decided(c), own->v[i].id))
+            continue;
+        const struct heartbeat *h =
+            m == c->self_index ? &ours
+                               : &c->peers[m].beat; /* a newcomer has granted what we asked for already */
+        if ((h == &ours || c->peers[m].heard) && !h->lost && h->grant_holder == c->self &&
+            h->grant_nonce == c->nonce)
+            hold_granted(c, own->v[i].id, h);
+    }
+}

@@ -1,0 +1,12 @@
+/* roster.h: who is a member, as the root has signed it; the rotation of our own key. */
+#ifndef PGMESH_MESH_CORE_CONSENSUS_ROSTER_H
+#define PGMESH_MESH_CORE_CONSENSUS_ROSTER_H
+
+#include "mesh/core/state/core_state.h"
+
+void roster_set(struct core *c, const struct roster_news *news);
+void roster_heard(struct core *c, int index, uint64_t digest);
+void roster_drive(struct core *c);
+enum reject on_roster(struct core *c, const struct frame *f);
+
+#endif

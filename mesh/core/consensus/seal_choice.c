@@ -1,0 +1,161 @@
+#include "mesh/core/consensus/seal_choice.h"
+
+#include "mesh/core/consensus/data_loss.h"
+#include "mesh/core/state/members.h"
+#include "mesh/core/state/statement.h"
+
+#include <string.h>
+
+enum { SUCCESSOR_WAITS = 25 }; /* times seal_wait */
+
+bool sealed_by(const struct proposer *p, member_id id)
+{
+    for (int i = 0; i < p->n_seals; i++)
+        if (p->seals[i].sealed.id == id)
+            return true;
+    return false;
+}
+
+static bool seal_eligible(const struct core *c, const struct sealed_statement *s)
+{
+    if (s->sealed.id == c->self)
+        return may_be_promoted(c) && !(c->sample.preflight & PREFLIGHT_BARS);
+    int i = member_index(c, s->sealed.id);
+    const struct pg_report *g = &c->peers[i].beat.pg;
+    return peer_fresh(c, i, span_ms(c->set.lease_ms)) && g->priority > 0 && !(g->preflight & PREFLIGHT_BARS);
+}
+
+static struct candidate as_candidate(const struct core *c, const struct record *base,
+                                     const struct sealed_statement *s)
+{
+    struct candidate k = {.sealed = s->sealed, .eligible = true, .backlog_bytes = s->backlog_bytes};
+    int i = member_index(c, s->sealed.id), primary = member_index(c, base->primary);
+    k.named = c->proposer.has_command ? c->proposer.command.target == s->sealed.id
+                                      : c->disk.has_release && c->disk.release.term == base->term &&
+                                            c->disk.release.successor == s->sealed.id;
+    k.priority = s->sealed.id == c->self ? c->set.priority : c->peers[i].beat.pg.priority;
+    k.same_site = primary >= 0 && strcmp(c->members[i].site, c->members[primary].site) == 0;
+    return k;
+}
+
+/* Of two whose WAL ends at the same place, one that may be promoted comes first. */
+static bool seal_is_better(const struct core *c, const struct record *base, const struct sealed_statement *x,
+                           const struct sealed_statement *y)
+{
+    struct candidate a = as_candidate(c, base, x), b = as_candidate(c, base, y);
+    if (sealed_cmp(&a.sealed, &b.sealed) == 0 && seal_eligible(c, x) != seal_eligible(c, y))
+        return seal_eligible(c, x);
+    return candidate_cmp(&a, &b, NULL) < 0;
+}
+
+/* Seals of databases that must not be promoted are left out while the rest still suffices; otherwise the best of all must be fit, or
+ * nobody is proposed. */
+static int choose(const struct core *c, const struct record *base, struct sealed_statement *use, int *best)
+{
+    const struct proposer *p = &c->proposer;
+    bool loss = p->has_command && p->command.allow_data_loss;
+    if (MUTANT(RELEASE_SKIPS_SEALING))
+        loss |= c->judged.verdict == VERDICT_RELEASED;
+    for (int pass = 0; pass < 2; pass++) {
+        struct sealed s[DATABASES_MAX];
+        int n = 0;
+        for (int i = 0; i < p->n_seals; i++)
+            if (record_is_database(base, p->seals[i].sealed.id) && seal_counts(base, &p->seals[i].sealed) &&
+                (pass == 1 || seal_eligible(c, &p->seals[i]))) {
+                use[n] = p->seals[i];
+                s[n++] = p->seals[i].sealed;
+            }
+        if (n == 0 || !(loss || seals_prove(c, base, s, (size_t)n)))
+            continue;
+        *best = 0;
+        for (int i = 1; i < n; i++)
+            if (seal_is_better(c, base, &use[i], &use[*best]))
+                *best = i;
+        if (seal_eligible(c, &use[*best]) && (loss || !loss_is_too_large(c, &use[*best].sealed)))
+            return n;
+    }
+    return 0;
+}
+
+member_id seals_barred(const struct core *c, const struct record *base)
+{
+    const struct proposer *p = &c->proposer;
+    struct sealed s[DATABASES_MAX];
+    size_t n = 0;
+    const struct sealed_statement *best = NULL;
+    for (int i = 0; i < p->n_seals; i++) {
+        const struct sealed_statement *one = &p->seals[i];
+        if (!record_is_database(base, one->sealed.id) || !seal_counts(base, &one->sealed))
+            continue;
+        s[n++] = one->sealed;
+        if (best == NULL || seal_is_better(c, base, one, best))
+            best = one;
+    }
+    return best != NULL && seals_prove(c, base, s, n) && !seal_eligible(c, best) ? best->sealed.id
+                                                                                 : MEMBER_NONE;
+}
+
+/* Leaving rules out on purpose: a member that is not sealed proposes itself by what it last saw of its own WAL. */
+static int add_unsealed(const struct core *c, struct sealed_statement *use, int *best, int n)
+{
+    if (!(MUTANT(NO_SEALING) || (MUTANT(PROPOSED_NOT_SEALED) && n > 0)))
+        return n;
+    for (int i = 0; i < n; i++)
+        if (use[i].sealed.id == c->self)
+            return n;
+    if (n == DATABASES_MAX)
+        return n;
+    struct sealed_statement *s = &use[n];
+    memset(s, 0, sizeof *s);
+    s->ballot = c->proposer.ballot;
+    s->sealed = (struct sealed){.id = c->self,
+                                .dir = c->disk.dir,
+                                .timeline = c->sample.timeline,
+                                .lsn = c->sample.lsn,
+                                .wal_term = record_term_of_timeline(decided(c), c->sample.timeline)};
+    uint8_t bytes[STATEMENT_MAX];
+    sign_make(s->signature, &c->secret, bytes, sealed_bytes(bytes, &c->cluster, s));
+    *best = n;
+    return n + 1;
+}
+
+int seals_choose(const struct core *c, const struct record *base, struct sealed_statement *use, int *best)
+{
+    int n = choose(c, base, use, best);
+    return add_unsealed(c, use, best, n);
+}
+
+/* The successor that a planned switchover named has all the WAL: worth a longer wait than any other, and so it waits for
+ * its own seal, too, when it is the one that asks. */
+static bool successor_awaited(const struct core *c)
+{
+    const struct release *r = &c->disk.release;
+    if (!c->disk.has_release || r->term != decided(c)->term || r->successor == MEMBER_NONE)
+        return false;
+    int i = member_index(c, r->successor);
+    bool there = i == c->self_index ? may_be_promoted(c) && !(c->sample.preflight & PREFLIGHT_BARS)
+                                    : i >= 0 && database_eligible(c, i);
+    return there && !sealed_by(&c->proposer, r->successor) &&
+           !instant_due_any(c->now, instant_add(c->proposer.enough,
+                                                span_ms(SUCCESSOR_WAITS * (int64_t)c->set.seal_wait_ms)));
+}
+
+/* Is it worth the wait?  Under async all that is left is what some standby has.  Else those that confirm have every commit, and one that
+ * confirms nothing may hang for as long as it likes. */
+static bool is_awaited(const struct core *c, int i)
+{
+    const struct record *r = decided(c);
+    return r->durability == DURABILITY_ASYNC || database_confirms(c, i) || seal_needed(r, c->members[i].id);
+}
+
+bool seals_are_complete(const struct core *c)
+{
+    const struct proposer *p = &c->proposer;
+    if (successor_awaited(c))
+        return false;
+    bool all = sealed_by(p, c->self) || !may_be_promoted(c); /* others may suffice before our own is there */
+    for (int i = 0; i < c->n_members; i++)
+        all = all && (i == c->self_index || !database_eligible(c, i) || !is_awaited(c, i) ||
+                      sealed_by(p, c->members[i].id));
+    return all || instant_due_any(c->now, instant_add(p->enough, span_ms(c->set.seal_wait_ms)));
+}

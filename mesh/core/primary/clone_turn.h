@@ -1,0 +1,22 @@
+/* clone_turn.h: whose turn it is to copy an idle primary while copies fail.
+ *
+ * Each copy begins with a checkpoint of the primary.  Standbys whose copies fail say in their heartbeats how long ago the last one began,
+ * or failed, and the primary pays once in ten minutes for all of them together.  Who waited longest is first; one that had none yet
+ * comes before all others.  Between two turns is more time than passes between two looks of a standby (node/pg_patience.h), so each
+ * sees whether the one before it has begun.  While no copy fails there are no turns: standbys are copied side by side. */
+#ifndef PGMESH_MESH_CORE_PRIMARY_CLONE_TURN_H
+#define PGMESH_MESH_CORE_PRIMARY_CLONE_TURN_H
+
+#include "policy/instant.h"
+
+struct core;
+
+/* Not before then; never: no copy fails, and nobody has to wait. */
+instant copy_turn(const struct core *c);
+
+/* Is it known whether another one's copy fails?  Just after our start we may not have heard everybody yet. */
+bool copy_turn_known(const struct core *c);
+/* Turns are computed from what others say, and never twice the same to the millisecond. */
+bool copy_turn_same(instant a, instant b);
+
+#endif

@@ -1,0 +1,210 @@
+/* core_state.c: the ground floor of the core: looking up, what this member may do, and the list of effects.
+ *
+ * Nothing is decided here.  Every other file of the core rests on this one. */
+#include "mesh/core/state/core_state.h"
+
+#include <assert.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+/* ---- looking up ------------------------------------------------------------------------------------------------ */
+
+int member_index(const struct core *c, member_id id)
+{
+    for (int i = 0; i < c->n_members; i++)
+        if (c->members[i].id == id)
+            return i;
+    return -1;
+}
+
+const struct member *member_of(const struct core *c, member_id id)
+{
+    int i = member_index(c, id);
+    return i < 0 ? NULL : &c->members[i];
+}
+
+const char *member_name(const struct core *c, member_id id)
+{
+    const struct member *m = member_of(c, id);
+    return m ? m->name : "nobody";
+}
+
+uint32_t mask_of(const struct core *c, member_id id)
+{
+    int i = member_index(c, id);
+    return i < 0 ? 0 : 1u << i;
+}
+
+uint32_t mask_core(const struct core *c)
+{
+    uint32_t mask = 0;
+    for (int i = 0; i < c->n_members; i++)
+        if (i != c->self_index && !role_is_person(c->members[i].role) && !c->members[i].revoked)
+            mask |= 1u << i;
+    return mask;
+}
+
+span beat_interval(const struct core *c)
+{
+    return span_us((int64_t)c->set.lease_ms * 1000 / BEATS_PER_LEASE);
+}
+
+/* ---- what this member may -------------------------------------------------------------------------------------- */
+
+bool is_primary(const struct core *c)
+{
+    return decided(c)->primary == c->self;
+}
+
+bool reform_awaited(const struct core *c)
+{
+    return c->reform.epoch > ballot_epoch(decided_ballot(c)) && !MUTANT(REFORM_IGNORED);
+}
+
+bool upgrade_undecided(const struct core *c)
+{
+    uint64_t now = decided(c)->system_id;
+    return c->disk.has_own && now != 0 && c->disk.own.record.system_id != now;
+}
+
+bool reform_in_force(const struct core *c)
+{
+    return ballot_reforms(decided_ballot(c));
+}
+
+/* Nobody knows of anything that this member's store has forgotten. */
+static bool store_is_intact(const struct core *c)
+{
+    return (c->vouching.done || MUTANT(NO_INCARNATION_CHECK)) && !c->disk.lost && !c->vouching.twin &&
+           !reform_awaited(c);
+}
+
+bool may_vote(const struct core *c)
+{
+    const struct voter *v = record_voter(decided(c), c->self);
+    if (MUTANT(AMNESIAC_VOTES))
+        return v != NULL;
+    return v && v->epoch == c->disk.epoch && store_is_intact(c);
+}
+
+bool may_join(const struct core *c)
+{
+    return !record_voter(decided(c), c->self) && store_is_intact(c);
+}
+
+bool in_quarantine(const struct core *c)
+{
+    return !instant_due_all(c->now, c->votes_from);
+}
+
+uint32_t quarantine_ms(const struct core *c)
+{
+    return in_quarantine(c) ? (uint32_t)span_to_ms(instant_elapsed_most(c->votes_from, c->now)) + 1 : 0;
+}
+
+bool term_is_released(const struct core *c)
+{
+    return c->disk.released_term >= decided(c)->term;
+}
+
+/* A database that has sealed signed where its WAL ends, for a proposer whose takeover may still come.  Nothing is written under
+ * a record below that ballot, for the seal would not show it; the primary raises its record first. */
+bool record_is_below_seal(const struct core *c)
+{
+    return ballot_cmp(c->disk.sealed_for, decided_ballot(c)) > 0 && !MUTANT(SERVE_BELOW_SEAL);
+}
+
+bool lease_held(const struct core *c)
+{
+    const struct hold *h = &c->hold;
+    return is_primary(c) && h->term == decided(c)->term && h->confirmed && !term_is_released(c) &&
+           !record_is_below_seal(c) && !reform_awaited(c) && !instant_is_never(h->until) &&
+           !instant_due_any(c->now, h->until);
+}
+
+/* ---- effects --------------------------------------------------------------------------------------------------- */
+
+struct effect *effect_add(struct core *c, enum effect_kind kind)
+{
+    struct effects *out = c->out;
+    assert(out->n < EFFECTS_MAX);
+    struct effect *e = &out->e[out->n++];
+    memset(e, 0, offsetof(struct effect, goal));
+    e->kind = kind;
+    return e;
+}
+
+uint8_t *arena_find_room(struct core *c, size_t n)
+{
+    assert(c->out->used + n <= EFFECTS_ARENA);
+    return c->out->arena + c->out->used;
+}
+
+/* What is known of the others' stores goes to disk with every STORE. */
+static void keep_generations(struct core *c)
+{
+    c->disk.n_known = 0;
+    for (int i = 0; i < c->n_members; i++)
+        if (c->peers[i].counter)
+            c->disk.known[c->disk.n_known++] = (struct generation){
+                .who = c->members[i].id, .counter = c->peers[i].counter, .nonce = c->peers[i].nonce};
+}
+
+void state_store(struct core *c)
+{
+    c->disk.counter++;
+    keep_generations(c);
+    uint8_t *bytes = arena_find_room(c, DURABLE_MAX);
+    size_t n = wire_put_durable(bytes, &c->disk);
+    c->out->used += n;
+    struct effect *e = effect_add(c, EFFECT_STORE);
+    e->bytes = bytes;
+    e->len = n;
+}
+
+/* NULL: no room is left for it, since words yield to deeds. */
+__attribute__((format(printf, 3, 0))) static struct effect *event_add(struct core *c, const char *name,
+                                                                      const char *format, va_list args)
+{
+    if (c->out->n > EFFECTS_MAX - 32)
+        return NULL;
+    struct effect *e = effect_add(c, EFFECT_EVENT);
+    e->name = name;
+    e->term = decided(c)->term;
+    vsnprintf(e->text, sizeof e->text, format, args);
+    return e;
+}
+
+void event_say(struct core *c, const char *name, const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    event_add(c, name, format, args);
+    va_end(args);
+}
+
+void event_say_order(struct core *c, const struct command *m, const char *name, const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    struct effect *e = event_add(c, name, format, args);
+    va_end(args);
+    if (e == NULL)
+        return;
+    uint8_t *bytes = arena_find_room(c, STATEMENT_MAX);
+    e->bytes = bytes;
+    e->len = wire_put_command(bytes, m);
+    assert(e->len <= STATEMENT_MAX);
+    c->out->used += e->len;
+}
+
+void reject_count(struct core *c, enum reject r)
+{
+    c->rejected[r]++;
+}
+
+uint8_t *body_find_room(struct core *c)
+{
+    return arena_find_room(c, FRAME_MAX) + FRAME_HEADER;
+}

@@ -1,0 +1,394 @@
+/* core_state.h: the machine's whole state, for the core's own files, the status view and the simulator's invariants.
+ *
+ * One struct of fixed size.  What survives a restart is in `disk` and nowhere else; everything below it is memory.
+ *
+ *   file         what it does with the state
+ *   core.c       the door: start, step, deadline, check; dispatch of packets; what a decision means for the others
+ *   core_state.c looking up, what this member may do, the list of effects, STORE         (out, disk.known)
+ *   members.c    who is heard, in which incarnation; who could be promoted               (peers, vouching)
+ *   heartbeat.c  heartbeats in and out; which are passed on                              (peers, speech.answer, hosts)
+ *   version.c    in which version of the protocol we speak                               (speech.version)
+ *   send.c       frames leave                                                            (speech.seq, speech.sent_at)
+ *   pace.c       how often we speak to whom, and how late that lets others be            (speech.beat_...)
+ *   roster.c     who is a member                                                         (members, roster)
+ *   acceptor.c   promises and accepts; grants; releases heard; records decided          (disk.promised .. disk.decided, judged)
+ *   voter_history.c      changes of who votes, for members that are behind                      (disk.chain)
+ *   proposer.c   ballots of our own: changes by the primary, takeovers                   (proposer)
+ *   seal_choice.c which seals a takeover shows, and whom it proposes                    (reads only)
+ *   data_loss.c       how much a takeover under async would lose                              (written)
+ *   takeover.c   when a database starts a takeover                                       (quorum_since)
+ *   upgrade.c    other data in the place of the primary's: a major upgrade
+ *   reform.c     the voters re-formed by the root's word                                 (reform)
+ *   statement.c  is a statement signed by its speaker?                                   (reads only)
+ *   quorum_proof.c     was a record decided?  For hosts, too                                   (reads only)
+ *   certify.c    what makes a takeover acceptable and a record decided                   (reads only)
+ *   sealing.c    a database's seal                                                       (disk.sealed_for, sealing)
+ *   lease_grants.c       what the voters have granted to us                                      (hold.granted)
+ *   primary.c    the lease, health, release, readiness                                   (hold)
+ *   spread.c     commits on two sites: which standbys confirm                            (upkeep.one_site)
+ *   syncset.c    upkeep of the sync set                                                  (upkeep)
+ *   right.c      who may order what                                                      (reads only)
+ *   pending.c    orders that wait for a second person                                    (pending)
+ *   operation.c  the operation that a command has begun, and its answer                  (operation)
+ *   operate.c    who executes a command; what is one change of the record                (operation, failover, executed)
+ *   switchover.c the planned switchover                                                  (operation)
+ *   amend.c      an operator's changes of durability, databases and voters               (operation)
+ *   schedule.c       what is ordered for later, or member by member, in the record              (reads only)
+ *   schedule_run.c how the primary carries that out                                        (tending)
+ *   goals.c      what PostgreSQL should be doing                                         (goal, directory, sync_order)
+ *   clone_turn.c  when a standby may copy an idle primary, while copies fail              (reads only)
+ *   notice.c     what is noticed for people's sake                                       (notice, peer.rtt_us)
+ *   routing.c    how a route follows the record and its primary's word.  For hosts, too
+ *   route.c      where applications should go                                            (route) */
+#ifndef PGMESH_MESH_CORE_STATE_CORE_STATE_H
+#define PGMESH_MESH_CORE_STATE_CORE_STATE_H
+
+#include "mesh/core/state/core_types.h"
+#include "policy/candidate.h"
+#include "policy/lineage.h"
+#include "policy/mutant.h"
+#include "policy/quorum.h"
+
+enum { SENT_RING = 256, TALLIES = 4, COMMANDS_SEEN = 16 };
+/* So many orders wait for a second person, for so long. */
+enum { PENDING_MAX = 8, PENDING_MS = 10 * 60 * 1000 };
+
+/* disk.epoch of a lost member until it has seen the record in force. */
+#define EPOCH_UNKNOWN UINT32_MAX
+
+/* One other member, as far as it was heard in this start of ours. */
+struct peer {
+    bool heard; /* a heartbeat, ever */
+    uint64_t counter, nonce, seq;
+    instant at;              /* of its newest heartbeat, by any path */
+    instant direct;          /* over our own link */
+    struct heartbeat beat;   /* that heartbeat */
+    instant pushed;          /* when we last sent it a certificate that it lacked */
+    struct ballot pushed_at; /* and which record it knew then */
+    bool pushed_step;        /* and whether that was the next step */
+    instant roster_told;     /* when we last sent it our roster */
+    uint16_t roster_next;    /* where the next part begins, if the roster needs several frames */
+    uint32_t rtt_us;         /* over our own link, smoothed; 0: not measured */
+    uint64_t outage_term;    /* of the newest outage that it told of */
+};
+
+/* What we have sent, and when the next heartbeat is due. */
+struct speech {
+    uint64_t seq;                 /* of the last frame */
+    instant sent_at[SENT_RING];   /* by seq % SENT_RING */
+    uint8_t version;              /* of the protocol in which we spoke last, 0: not yet */
+    instant beat_at, beat_all_at; /* the last heartbeat that was due, and the last to all */
+    uint64_t beat_seq;            /* of the last heartbeat, to whomever */
+    bool beat_now;                /* any part asks for one at the end of this step */
+    uint32_t answer;              /* members that get one at the end of this step */
+};
+
+/* The roster as it was last taken in, and a new key of ours on its way. */
+struct roster_state {
+    uint64_t digest;
+    size_t len;
+    uint8_t text[ROSTER_MAX];
+    enum two_persons two_persons;
+    bool key_turning;
+    instant key_told; /* when EFFECT_KEY was last given */
+};
+
+/* Is our store the newest one that the others know of us? */
+struct vouching {
+    uint64_t start_counter; /* generation of this start: what frames say until `done` */
+    bool done;              /* a quorum was heard in this start: none knew a newer generation of our store */
+    bool twin;
+    instant kept; /* when the others' generations were last written for their own sake */
+    int losses;   /* how often others have known a newer generation of our store */
+};
+
+/* What we hold of the primary that the decided record names. */
+struct judgement {
+    enum verdict verdict;
+    const char *rule;
+    uint32_t silent_ms;
+    instant unfenced;       /* since when proof of life holds a takeover up */
+    instant watch;          /* since when that primary is being waited for */
+    bool learnt;            /* its term was decided in this start */
+    instant voters_changed; /* when the decided voters last changed, or the start */
+};
+
+/* What is to become of our data directory. */
+struct directory {
+    bool reclone; /* an operator asked for a fresh copy, or a rewind failed */
+    uint32_t orders; /* of operators, for a fresh copy */
+    int follow_failures;
+    uint32_t restarted; /* the planned work, by its id, since whose beginning our PostgreSQL has been down */
+    uint64_t foreign; /* the system id of a foreign data directory that was told of, 0: none */
+};
+
+/* A record was decided in this step, and the parts that it concerns are not told yet. */
+struct decision {
+    bool fresh;
+    struct record before;
+    struct voters own; /* of our own undecided change at that time */
+};
+
+/* ACCEPTED statements for one ballot, until a quorum makes it a certificate. */
+struct tally {
+    struct ballot ballot;
+    uint8_t hash[HASH_SIZE];
+    uint8_t n;
+    struct accepted accepted[VOTERS_MAX];
+};
+
+enum proposer_phase { PROPOSER_IDLE, PROPOSER_PREPARE, PROPOSER_ACCEPT };
+struct proposer {
+    enum proposer_phase phase;
+    bool takeover;
+    struct ballot ballot;
+    instant started, sent;
+    instant backoff;              /* no new attempt before */
+    struct record want;           /* not a takeover: the change */
+    uint32_t epochs[MEMBERS_MAX]; /* by member: the highest that was known when it was begun */
+    uint8_t n_promises;
+    struct promise promises[2 * VOTERS_MAX]; /* of the voters found and of those decided */
+    bool found;                              /* an accepted record above the decided one in a promise */
+    struct proposal highest;
+    uint8_t n_seals;
+    struct sealed_statement seals[DATABASES_MAX];
+    instant enough;  /* since when the seals suffice */
+    bool told_short; /* the operator was told that they do not */
+    bool has_command;
+    struct command command;
+    struct proposal proposal; /* PROPOSER_ACCEPT */
+};
+
+/* The primary's side of its lease. */
+struct hold {
+    uint64_t term;                   /* what `until` counts for */
+    bool confirmed;                  /* the record was decided, or read through a quorum, in this start */
+    instant granted[VOTERS_MAX];     /* by position in the decided record's voters */
+    instant granted_own[VOTERS_MAX]; /* by position in disk.own's voters */
+    instant until;                   /* of the lease; instant_never() without one */
+    instant told;                    /* what the guard was last told */
+    bool asking;
+    uint32_t ask_ms; /* length asked for */
+    instant heard;   /* since when a quorum of the voters is heard in this start */
+    instant fine;    /* PostgreSQL last answered, or was last given a new task */
+    instant reproposed;
+    instant release_sent;
+    bool ready, ever_ready; /* in this term and start */
+    bool seen_up;           /* PostgreSQL was writable in this term and start */
+    bool restarted;         /* this term was served before this start: readiness waits for the sync set */
+    lsn_t recovered;        /* where its WAL ended when it was first seen writable in this start */
+    lsn_t standbys;         /* the furthest that a standby of this term was before that */
+    const char *failing;    /* why PostgreSQL is being killed and the term given up; NULL: it is not */
+    char forbidden[TEXT_SIZE]; /* room for one that an operator's program gave */
+};
+
+enum operation_phase {
+    OPERATION_NONE,
+    OPERATION_CHECKPOINT,
+    OPERATION_RECORD,
+    OPERATION_POOLERS,
+    OPERATION_STOP,
+    OPERATION_HANDOVER,
+    OPERATION_UNDO,
+    OPERATION_RELEASED,
+    OPERATION_WAIT_RECORD,
+    OPERATION_AMEND,
+    OPERATION_UPGRADE
+};
+struct operation {
+    enum operation_phase phase;
+    struct command command;
+    member_id reply_to; /* the link it came from */
+    instant started;
+    uint64_t version; /* of the record that fulfils it */
+    instant proposed; /* a readmission: last; a switchover: since when the checkpoint stands */
+    lsn_t stop_lsn;
+    uint64_t system_id; /* an upgrade: of the data that are to come, */
+    uint32_t timeline;  /* and on which they begin */
+};
+
+/* A failover that an operator has ordered: it rides on the next takeover. */
+struct failover {
+    bool armed;   /* it waits for that one */
+    bool decided; /* it has found it: the answer waits until the new primary is ready */
+    struct command command;
+    member_id reply_to;
+};
+
+/* The last commands that were executed, by id: none is executed twice. */
+struct executed {
+    uint64_t ids[COMMANDS_SEEN];
+    unsigned n; /* ever */
+};
+
+/* An order with one signature of two; id 0: none. */
+struct pending {
+    struct command command;
+    instant until;
+};
+
+/* The step of the planned work that this primary is at. */
+struct tending {
+    uint32_t id;
+    enum work_state state;
+    member_id turn;
+    uint8_t n_left;
+    instant since;
+    uint8_t tries;       /* operations that were begun for it */
+    bool ahead;          /* its time had not come when this primary first saw it, or was over: nobody may be there */
+    char why[TEXT_SIZE]; /* what kept it from beginning */
+};
+
+struct upkeep {
+    struct sync_set in_pg; /* the last set PostgreSQL was told */
+    bool known;            /* in_pg is what it runs with, in force at in_force */
+    lsn_t in_force;
+    bool running; /* an order is under way */
+    instant ordered;
+    instant since[DATABASES_MAX]; /* by position in record.databases: streaming since / gone since */
+    bool up[DATABASES_MAX], came[DATABASES_MAX]; /* it streams; it has streamed in this term */
+    lsn_t mark[DATABASES_MAX]; /* where our WAL ended when that standby had last passed its former mark */
+    instant marked[DATABASES_MAX];
+    bool backwards; /* leaving the joint towards the old set */
+    instant turned; /* when the direction in which the joint is left was last chosen */
+    bool one_site;  /* it was told that commits are in one site only, against the rule */
+};
+
+/* The furthest that the primary of that term is known to have written; 0: not known. */
+struct written {
+    uint64_t term;
+    lsn_t lsn;
+    bool told; /* people know that too much is missing here */
+};
+
+struct sealing {
+    bool active;
+    struct ballot ballot;
+    member_id asked_by;
+};
+
+/* For people alone. */
+enum { OPINION_NONE = -1, OPINION_QUARANTINE = -2 };
+struct notice {
+    uint64_t served_term; /* an observer: of the primary that answered last, 0 none yet; when */
+    instant served;
+    uint64_t outage_term; /* ... and how long none answered before that term's did */
+    uint32_t outage_ms;
+    instant considered; /* since when our verdict would promise and no quorum agrees; never: it is not so */
+    uint64_t considered_term;
+    instant asked;               /* when `opinions` was last looked up */
+    bool told;                   /* +considered was said */
+    int8_t opinions[VOTERS_MAX]; /* by position in the decided record's voters: a verdict, or OPINION_... */
+    uint32_t followers;          /* a primary: members that stream from it, by position */
+};
+
+struct core {
+    /* given at the start */
+    struct cluster_id cluster;
+    member_id self;
+    int self_index;
+    enum role role;
+    struct secret_key secret;
+    int n_members; /* grows, and no member changes its place */
+    struct member members[MEMBERS_MAX];
+    struct roster_state roster;
+    struct reform reform; /* the newest that the root has signed */
+    bool reform_served;   /* we held a lease when we heard of it */
+    struct renewals renewals;
+    struct core_settings set;
+    uint64_t nonce;
+    instant started;
+    instant votes_from; /* quarantine: no takeover is promised or accepted, nothing sealed before */
+
+    struct durable disk; /* as last stored */
+
+    /* memory */
+    instant now; /* of the running step */
+    uint64_t wall_s; /* the same by the clock on the wall */
+    uint64_t entropy;
+    struct speech speech;
+    instant stepped;        /* the last step */
+    instant tilt;           /* after an unexplained gap: start nothing before */
+    struct vouching vouching;
+    struct peer peers[MEMBERS_MAX];
+    struct grant grant;
+    struct judgement judged;
+    struct written written;
+    instant quorum_since; /* since when a quorum's verdicts would promise */
+    struct tally tallies[TALLIES];
+    struct decision decision;
+    struct proposer proposer;
+    struct hold hold;
+    struct upkeep upkeep;
+    struct operation operation;
+    struct tending tending;
+    struct sealing sealing;
+    struct failover failover;
+    struct executed executed;
+    struct pending pending[PENDING_MAX];
+
+    struct pg_sample sample;
+    instant sampled;
+    struct host_sites hosts; /* for our heartbeats */
+    struct pg_goal goal;
+    instant goal_set;
+    struct directory directory;
+    struct pg_sync_order sync_order;
+    struct routing route; /* as last told */
+
+    struct notice notice;
+
+    uint64_t rejected[REJECT_COUNT];
+    uint64_t nacks[NACK_END]; /* sent, by reason */
+    struct effects *out;      /* of the running step */
+};
+
+int member_index(const struct core *c, member_id id);
+const struct member *member_of(const struct core *c, member_id id);
+const char *member_name(const struct core *c, member_id id);
+static inline const struct record *decided(const struct core *c)
+{
+    return &c->disk.decided.proposal.record;
+}
+static inline struct ballot decided_ballot(const struct core *c)
+{
+    return c->disk.decided.proposal.ballot;
+}
+bool is_primary(const struct core *c); /* the decided record names me, with any directory */
+bool may_vote(const struct core *c);
+/* No voter of the decided record, and fit to be one of the next. */
+bool may_join(const struct core *c);
+bool in_quarantine(const struct core *c);
+/* For how much longer, 0: it is over. */
+uint32_t quarantine_ms(const struct core *c);
+span beat_interval(const struct core *c);
+/* The decided term was given up by this member; it is never asked for again. */
+bool term_is_released(const struct core *c);
+/* This database has sealed for a ballot above the decided record: it serves and follows nobody under that. */
+bool record_is_below_seal(const struct core *c);
+/* The root has named new voters, and their record has not reached us: ours counts no longer. */
+bool reform_awaited(const struct core *c);
+/* The decided record is a re-formation itself: nobody serves under it. */
+bool reform_in_force(const struct core *c);
+/* We have proposed to go on with other data, and it is open whether that is decided: neither those nor the present ones may serve. */
+bool upgrade_undecided(const struct core *c);
+/* We are the primary, and hold the lease that says so. */
+bool lease_held(const struct core *c);
+
+struct effect *effect_add(struct core *c, enum effect_kind kind);
+/* The state on disk, as it is now: an effect. */
+void state_store(struct core *c);
+void event_say(struct core *c, const char *name, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+/* The same of somebody's order, which goes along as it was signed. */
+void event_say_order(struct core *c, const struct command *m, const char *name, const char *format, ...)
+    __attribute__((format(printf, 4, 5)));
+void reject_count(struct core *c, enum reject r);
+/* Where the next n bytes go; the arena's owner raises `used`. */
+uint8_t *arena_find_room(struct core *c, size_t n);
+/* Where the body of the next frame goes: write it there, then send it. */
+uint8_t *body_find_room(struct core *c);
+uint32_t mask_of(const struct core *c, member_id id);
+uint32_t mask_core(const struct core *c); /* all members with a process, observers included, but not self */
+
+#endif

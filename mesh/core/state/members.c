@@ -1,0 +1,270 @@
+/* members.c: who is heard, in which incarnation, and what that says of our own store; who could be promoted.
+ *
+ * A member's counter is the generation of its store: it rises with every STORE, and every start stores first.  So a
+ * frame from another start with a counter at or below one already heard is an echo, a twin, or a store rolled back. */
+#include "mesh/core/state/members.h"
+
+#include <stdio.h>
+#include <string.h>
+
+enum { KEEP_MS = 100 };
+enum { TWIN_LOSSES = 5 }; /* a store is rolled back once; two processes overtake each other again and again */
+
+/* ---- incarnations ---------------------------------------------------------------------------------------------- */
+
+/* Our own store is gone, older than what others heard of it, or in use by a twin: stop voting, and speak from a
+ * generation above the one they know, or nobody would listen. */
+void lost_store(struct core *c, uint64_t at_least, const char *why)
+{
+    if (!c->disk.lost) {
+        event_say(c, "+store-lost", "%s: this member does not vote until it is admitted again", why);
+        c->disk.lost = true;
+        if (c->role == ROLE_DATABASE)
+            c->disk.dir = 0;
+    }
+    c->disk.epoch = EPOCH_UNKNOWN; /* even if it was lost before: it may have been admitted since */
+    if (++c->vouching.losses == TWIN_LOSSES) {
+        c->vouching.twin = true;
+        snprintf(effect_add(c, EFFECT_FATAL)->text, TEXT_SIZE,
+                 "another process runs under this member's identity");
+    }
+    if (c->disk.counter <= at_least)
+        c->disk.counter = at_least + 1;
+    state_store(c);
+    c->vouching.start_counter = c->disk.counter;
+}
+
+/* What a peer's `heard` says about us (docs/protocol.md, "Restart"). */
+void members_heard_of_self(struct core *c, const struct heard *h)
+{
+    if (h->nonce == (uint32_t)c->nonce || h->counter < c->vouching.start_counter || MUTANT(NO_INCARNATION_CHECK))
+        return;
+    lost_store(c, h->counter, "others have heard a newer generation of this member's store");
+}
+
+/* A voter's store was heard to have moved on: kept on our disk too, soon, so that a restart of everybody does not help
+ * a store that is rolled back meanwhile.  No generation of our own: or two members would keep each other writing. */
+void members_keep(struct core *c)
+{
+    bool news = false;
+    for (int i = 0; i < c->n_members; i++) {
+        uint64_t kept = 0;
+        if (!record_voter(decided(c), c->members[i].id) || i == c->self_index)
+            continue;
+        for (int k = 0; k < c->disk.n_known; k++)
+            if (c->disk.known[k].who == c->members[i].id)
+                kept = c->disk.known[k].counter;
+        news |= c->peers[i].counter > kept;
+    }
+    if (!news || instant_elapsed_most(c->now, c->vouching.kept).ns < span_ms(KEEP_MS).ns)
+        return;
+    c->vouching.kept = c->now;
+    c->disk.counter--;
+    state_store(c);
+}
+
+/* A store that was rolled back looks like any other to its owner; the others know better.  So nobody votes in a new
+ * start before a quorum, itself included, was heard to know nothing newer of it. */
+void members_vouch(struct core *c)
+{
+    const struct voters *v = &decided(c)->voters;
+    uint32_t have = 0;
+    if (c->vouching.done)
+        return;
+    for (int i = 0; i < v->n; i++) {
+        int m = member_index(c, v->v[i].id);
+        if (m == c->self_index || (m >= 0 && c->peers[m].heard && !c->peers[m].beat.lost))
+            have |= 1u << i;
+    }
+    c->vouching.done = quorum_reached(v, have);
+    if (c->vouching.done)
+        c->speech.beat_now = true;
+}
+
+void members_recall(struct core *c)
+{
+    for (int k = 0; k < c->disk.n_known; k++) {
+        int i = member_index(c, c->disk.known[k].who);
+        if (i < 0 || i == c->self_index)
+            continue;
+        c->peers[i].counter = c->disk.known[k].counter;
+        c->peers[i].nonce = c->disk.known[k].nonce;
+    }
+    members_vouch(c); /* a single voter asks nobody */
+}
+
+enum reject members_incarnation(struct core *c, const struct frame *f)
+{
+    if (f->origin == c->self) {
+        struct heard h = {.who = c->self, .counter = f->counter, .nonce = (uint32_t)f->nonce};
+        if (f->nonce != c->nonce)
+            members_heard_of_self(c, &h);
+        return f->nonce == c->nonce ? REJECT_REPLAY : REJECT_TWIN;
+    }
+    struct peer *p = &c->peers[member_index(c, f->origin)];
+    if (p->counter == 0 || f->nonce == p->nonce) {
+        p->nonce = f->nonce;
+        if (f->counter > p->counter)
+            p->counter = f->counter;
+        return REJECT_NONE;
+    }
+    if (!MUTANT(NO_INCARNATION_CHECK)) {
+        if (f->counter < p->counter)
+            return REJECT_INCARNATION;
+        if (f->counter == p->counter)
+            return REJECT_TWIN;
+    }
+    p->nonce = f->nonce;
+    p->counter = f->counter;
+    p->seq = 0;
+    return REJECT_NONE;
+}
+
+const struct heard *heard_find(const struct heartbeat *h, member_id who)
+{
+    for (int i = 0; i < h->n_heard; i++)
+        if (h->heard[i].who == who)
+            return &h->heard[i];
+    return NULL;
+}
+
+/* A lost member learns which epoch was in force when it was lost: the one in a record that a quorum without it, heard in
+ * this start and answering it, has decided and accepted nothing above.  A record from one member alone may be older than
+ * an admission that this member has since been given, and has forgotten. */
+void members_find_epoch(struct core *c)
+{
+    const struct record *r = decided(c);
+    const struct voter *v = record_voter(r, c->self);
+    uint32_t have = 0;
+    if (!c->disk.lost || c->disk.epoch != EPOCH_UNKNOWN || !v)
+        return;
+    for (int i = 0; i < r->voters.n; i++) {
+        int m = member_index(c, r->voters.v[i].id);
+        if (m < 0 || m == c->self_index || !c->peers[m].heard)
+            continue;
+        const struct heartbeat *h = &c->peers[m].beat;
+        const struct heard *us = heard_find(h, c->self);
+        bool level =
+            ballot_cmp(h->decided, decided_ballot(c)) == 0 && ballot_cmp(h->accepted, decided_ballot(c)) == 0;
+        if (h->votes && level && us && us->nonce == (uint32_t)c->nonce)
+            have |= 1u << i;
+    }
+    if (!quorum_reached(&r->voters, have))
+        return;
+    c->disk.epoch = v->epoch;
+    state_store(c);
+}
+
+/* ---- hearing --------------------------------------------------------------------------------------------------- */
+
+bool peer_fresh(const struct core *c, int i, span within)
+{
+    const struct peer *p = &c->peers[i];
+    return p->heard && !c->members[i].revoked && instant_elapsed_most(c->now, p->at).ns <= within.ns;
+}
+
+span heard_age(const struct heartbeat *h, member_id who)
+{
+    const struct heard *e = heard_find(h, who);
+    return e && e->seq ? span_us(e->dwell_us) : span_ms(1000000);
+}
+
+uint64_t heard_seq(const struct heartbeat *h, member_id who, uint64_t nonce)
+{
+    const struct heard *e = heard_find(h, who);
+    return e && e->nonce == (uint32_t)nonce ? e->seq : 0;
+}
+
+/* Without a primary nobody can end a maintenance, so a person's order to fail over to this very member does. */
+bool may_be_promoted(const struct core *c)
+{
+    bool ordered = c->failover.armed && c->failover.command.target == c->self;
+    return c->set.candidate && (ordered || !record_rests(decided(c), c->self));
+}
+
+/* One that is restarted in turn leaves the sync set first: no commit waits for it. */
+bool database_confirms(const struct core *c, int i)
+{
+    member_id id = i < 0 ? MEMBER_NONE : c->members[i].id;
+    if (record_rests(decided(c), id) || (record_in_turn(decided(c), id) && !MUTANT(RESTART_IN_SET)))
+        return false;
+    return i == c->self_index ? c->set.confirms : !c->peers[i].beat.confirms_off;
+}
+
+bool database_takes_readers(const struct core *c, int i)
+{
+    if (record_rests(decided(c), c->members[i].id) || record_in_turn(decided(c), c->members[i].id))
+        return false;
+    return i == c->self_index ? c->set.readers : !c->peers[i].beat.readers_off;
+}
+
+uint32_t database_delay_ms(const struct core *c, int i)
+{
+    return i == c->self_index ? c->set.delay_ms : c->peers[i].beat.delay_ms;
+}
+
+/* Leaving the rule out on purpose. */
+static void forget_those_off(const struct core *c, struct sync_set *set)
+{
+    struct sync_set all = *set;
+    memset(set, 0, sizeof *set);
+    for (int i = 0; i < all.n; i++)
+        if (database_confirms(c, member_index(c, all.m[i].id)))
+            sync_set_add(set, all.m[i].id, all.m[i].dir);
+    set->k = all.k < set->n ? all.k : set->n;
+}
+
+bool seals_prove(const struct core *c, const struct record *base, const struct sealed *seals, size_t n)
+{
+    struct record r = *base;
+    if (MUTANT(SETTING_COUNTS)) {
+        forget_those_off(c, &r.sync[0]);
+        forget_those_off(c, &r.sync[1]);
+    }
+    return seals_suffice(&r, seals, n);
+}
+
+/* Of findings that bar a promotion, the first. */
+static const char *preflight_barred(uint32_t found)
+{
+    return found & PREFLIGHT_PARAMETERS
+               ? "Its max_connections, or a setting like that, is below the primary's."
+           : found & PREFLIGHT_RECOVERY_TARGET ? "A recovery_target is set there."
+           : found & PREFLIGHT_DELAYED         ? "It applies WAL with a delay (recovery_min_apply_delay)."
+           : found & PREFLIGHT_CHECKSUM        ? "Checksum failures were counted there."
+           : found & PREFLIGHT_FORBIDDEN       ? "Its promote_program forbade a promotion a moment ago."
+                                               : "Its disk is full.";
+}
+
+const char *database_barred(const struct core *c, int i)
+{
+    const struct peer *p = &c->peers[i];
+    const struct pg_report *g = &p->beat.pg;
+    if (c->members[i].role != ROLE_DATABASE || !record_is_database(decided(c), c->members[i].id))
+        return "It is no database of this cluster.";
+    if (record_rests(decided(c), c->members[i].id))
+        return "It is in maintenance.";
+    if (!peer_fresh(c, i, span_ms(c->set.lease_ms / 2)))
+        return "It is heard too seldom.";
+    if (g->phase == PG_BROKEN)
+        return "Its PostgreSQL does not start: its log tells why.";
+    if (g->phase != PG_RECOVERY || g->dir == 0)
+        return "Its PostgreSQL does not run as a standby yet.";
+    if (p->beat.delay_ms)
+        return "It applies WAL with a delay (delay).";
+    if (g->priority == 0)
+        return "It is configured never to be primary (candidate = off).";
+    if (g->preflight & PREFLIGHT_BARS)
+        return preflight_barred(g->preflight);
+    if (g->system_id != decided(c)->system_id)
+        return g->system_id ? "Its data are of another cluster."
+                            : "Its agent has not looked into its PostgreSQL yet: it needs a moment.";
+    return lineage_join(decided(c), g->timeline, g->lsn) == JOIN_FOLLOW
+               ? NULL
+               : "Its WAL is not on the primary's history yet.";
+}
+
+bool database_eligible(const struct core *c, int i)
+{
+    return database_barred(c, i) == NULL;
+}

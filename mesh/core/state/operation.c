@@ -1,0 +1,109 @@
+/* operation.c: the operation that an operator's command has begun: at most one at a time; its answer; and what it means for the
+ * parts that it does not belong to.  Who carries it out: operate.c, switchover.c, amend.c. */
+#include "mesh/core/state/operation.h"
+
+#include "mesh/core/state/send.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* ---- begun, and answered --------------------------------------------------------------------------------------- */
+
+void operation_answer(struct core *c, member_id to, const struct command *m, bool done, const char *text,
+                      const char *detail, const char *hint)
+{
+    struct answer a = {.id = m->id, .done = done, .final = true};
+    snprintf(a.text, sizeof a.text, "%s", text);
+    snprintf(a.detail, sizeof a.detail, "%s", detail);
+    snprintf(a.hint, sizeof a.hint, "%s", hint);
+    if (to == c->self)
+        effect_add(c, EFFECT_ANSWER)->answer = a;
+    else
+        send_to(c, FRAME_ANSWER, to, wire_put_answer(body_find_room(c), &a));
+}
+
+void operation_refuse(struct core *c, member_id to, const struct command *m, const char *text,
+                      const char *detail, const char *hint)
+{
+    event_say(c, "-command", "refused: %s", text);
+    operation_answer(c, to, m, false, text, detail, hint);
+}
+
+void operation_begin(struct core *c, enum operation_phase phase, const struct command *m, member_id from)
+{
+    memset(&c->operation, 0, sizeof c->operation);
+    c->operation.phase = phase;
+    c->operation.command = *m;
+    c->operation.reply_to = from;
+    c->operation.started = c->now;
+}
+
+void operation_finish(struct core *c, bool done, const char *text, const char *detail, const char *hint)
+{
+    struct operation o = c->operation;
+    memset(&c->operation, 0, sizeof c->operation);
+    event_say(c, done ? "+command" : "-command", "%s", text);
+    operation_answer(c, o.reply_to, &o.command, done, text, detail, hint);
+}
+
+void operation_readmit(struct core *c)
+{
+    struct operation *o = &c->operation;
+    o->phase = OPERATION_WAIT_RECORD;
+    o->command.kind = COMMAND_READMIT;
+    o->version = decided(c)->version;
+    o->proposed = c->now; /* it learns first which epoch it lost */
+}
+
+/* ---- what it means for others ---------------------------------------------------------------------------------- */
+
+bool operation_wants_checkpoint(const struct core *c)
+{
+    return c->operation.phase == OPERATION_CHECKPOINT;
+}
+
+bool operation_wants_stop(const struct core *c)
+{
+    return c->operation.phase == OPERATION_STOP || c->operation.phase == OPERATION_HANDOVER;
+}
+
+bool operation_restarts(const struct core *c)
+{
+    return c->operation.phase != OPERATION_NONE && c->operation.command.kind == COMMAND_RESTART;
+}
+
+member_id operation_successor(const struct core *c)
+{
+    return operation_restarts(c) ? MEMBER_NONE : c->operation.command.target;
+}
+
+bool durability_ordered(enum command_kind kind, enum durability *d)
+{
+    *d = kind == COMMAND_STRICT ? DURABILITY_STRICT
+         : kind == COMMAND_SYNC ? DURABILITY_SYNC
+                                : DURABILITY_ASYNC;
+    return kind == COMMAND_ASYNC || kind == COMMAND_SYNC || kind == COMMAND_STRICT;
+}
+
+enum durability operation_durability(const struct core *c)
+{
+    const struct record *r = decided(c);
+    enum durability d;
+    bool ordered = c->operation.phase == OPERATION_AMEND && durability_ordered(c->operation.command.kind, &d);
+    if (!ordered || r->durability != DURABILITY_ASYNC || (!r->joint && r->sync[0].n))
+        return r->durability;
+    return d;
+}
+
+uint8_t operation_commit_sites(const struct core *c)
+{
+    bool ordered = c->operation.phase == OPERATION_AMEND && c->operation.command.kind == COMMAND_SITES_TWO;
+    return ordered ? 2 : decided(c)->commit_sites;
+}
+
+member_id operation_leaving_member(const struct core *c)
+{
+    bool leaving =
+        c->operation.phase == OPERATION_AMEND && c->operation.command.kind == COMMAND_MEMBER_REMOVE;
+    return leaving ? c->operation.command.target : MEMBER_NONE;
+}

@@ -1,0 +1,70 @@
+/* quorum_proof.c: was a record decided?  (docs/protocol.md, "Ballots".)  Reads only. */
+#include "mesh/core/state/quorum_proof.h"
+
+#include "policy/mutant.h"
+#include "policy/quorum.h"
+
+#include <string.h>
+
+bool member_signed(const struct member *m, uint64_t round, const uint8_t *bytes, size_t n,
+                   const uint8_t signature[static SIGNATURE_SIZE])
+{
+    if (sign_holds(signature, m->key, bytes, n))
+        return true;
+    for (int i = 0; i < m->n_former; i++)
+        if ((round <= m->former[i].round || MUTANT(RETIRED_KEY_HOLDS)) &&
+            sign_holds(signature, m->former[i].key, bytes, n))
+            return true;
+    return false;
+}
+
+static const struct member *member_find(const struct belief *b, member_id id)
+{
+    for (int i = 0; i < b->n_members; i++)
+        if (b->members[i].id == id)
+            return &b->members[i];
+    return NULL;
+}
+
+static enum doubt accepted_judge(const struct belief *b, struct ballot ballot,
+                                 const uint8_t hash[static HASH_SIZE], const struct accepted *a)
+{
+    uint8_t bytes[STATEMENT_MAX];
+    const struct member *m = member_find(b, a->who);
+    if (ballot_cmp(a->ballot, ballot) != 0 || memcmp(a->record_hash, hash, HASH_SIZE) != 0)
+        return DOUBT_SIGNATURE;
+    if (!m)
+        return DOUBT_MEMBER;
+    size_t n = accepted_bytes(bytes, b->cluster, a);
+    return member_signed(m, a->ballot.round, bytes, n, a->signature) ? DOUBT_NONE : DOUBT_SIGNATURE;
+}
+
+enum doubt belief_judge(const struct belief *b, struct ballot ballot, const struct record *r,
+                        const struct accepted *accepted, int n)
+{
+    bool reforms = ballot_epoch(ballot) != ballot_epoch(b->ballot) || ballot_reforms(ballot);
+    uint8_t hash[HASH_SIZE];
+    const char *why;
+    if (reforms && (b->reform->epoch == 0 || n != 0 || ballot_cmp(ballot, reform_ballot(b->reform)) != 0))
+        return DOUBT_REFORM;
+    if (!record_valid(r, &why))
+        return DOUBT_RECORD;
+    if (memcmp(r->nonce, b->record->nonce, sizeof r->nonce) != 0)
+        return DOUBT_CLUSTER;
+    record_hash(hash, r);
+    if (reforms)
+        return memcmp(hash, b->reform->hash, sizeof hash) == 0 ? DOUBT_NONE : DOUBT_REFORM;
+    uint32_t have = 0, before = 0;
+    for (int i = 0; i < n; i++) {
+        enum doubt doubt = accepted_judge(b, ballot, hash, &accepted[i]);
+        if (doubt != DOUBT_NONE)
+            return doubt;
+        int v = record_voter_index(r, accepted[i].who), u = record_voter_index(b->record, accepted[i].who);
+        have |= v < 0 ? 0 : 1u << v;
+        before |= u < 0 ? 0 : 1u << u;
+    }
+    if (!quorum_reached(&r->voters, have))
+        return DOUBT_QUORUM;
+    return quorum_reached(&b->record->voters, before) || MUTANT(CERTIFICATE_ANY_VOTERS) ? DOUBT_NONE
+                                                                                        : DOUBT_VOTERS;
+}

@@ -1,0 +1,149 @@
+/* right.c: see right.h. */
+#include "mesh/core/state/right.h"
+
+#include "mesh/core/state/statement.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* ---- the table ---------------------------------------------------------------------------------------------------------- */
+
+enum role right_role(const struct command *m)
+{
+    switch (m->kind) {
+    case COMMAND_FAILOVER: return m->allow_data_loss ? ROLE_ADMIN : ROLE_OPERATOR;
+    case COMMAND_SWITCHOVER:
+    case COMMAND_PAUSE:
+    case COMMAND_RESUME:
+    case COMMAND_REINIT:
+    case COMMAND_SWITCHOVER_AT:
+    case COMMAND_RESTART:
+    case COMMAND_RESTART_PENDING:
+    case COMMAND_CANCEL:
+    case COMMAND_REST:
+    case COMMAND_REST_END: return ROLE_OPERATOR;
+    case COMMAND_READMIT:
+    case COMMAND_ASYNC:
+    case COMMAND_SYNC:
+    case COMMAND_STRICT:
+    case COMMAND_DATABASE_ADD:
+    case COMMAND_VOTE_GIVE:
+    case COMMAND_VOTE_TAKE:
+    case COMMAND_MEMBER_REMOVE:
+    case COMMAND_SITES_TWO:
+    case COMMAND_SITES_ONE:
+    case COMMAND_UPGRADE: break;
+    }
+    return ROLE_ADMIN;
+}
+
+bool right_reaches(enum role has, enum role least)
+{
+    return has == ROLE_ADMIN || (has == ROLE_OPERATOR && least == ROLE_OPERATOR);
+}
+
+bool right_destroys(const struct command *m)
+{
+    return m->kind == COMMAND_ASYNC || m->kind == COMMAND_MEMBER_REMOVE || m->allow_data_loss;
+}
+
+const char *right_deed(enum command_kind kind)
+{
+    switch (kind) {
+    case COMMAND_SWITCHOVER: return "switchover";
+    case COMMAND_FAILOVER: return "failover";
+    case COMMAND_PAUSE: return "pause";
+    case COMMAND_RESUME: return "resume";
+    case COMMAND_READMIT: return "readmit";
+    case COMMAND_REINIT: return "reinit";
+    case COMMAND_ASYNC: return "durability async";
+    case COMMAND_SYNC: return "durability sync";
+    case COMMAND_STRICT: return "durability strict";
+    case COMMAND_DATABASE_ADD: return "member add";
+    case COMMAND_VOTE_GIVE: return "member vote on";
+    case COMMAND_VOTE_TAKE: return "member vote off";
+    case COMMAND_MEMBER_REMOVE: return "member remove";
+    case COMMAND_SITES_TWO: return "durability sites 2";
+    case COMMAND_SITES_ONE: return "durability sites 1";
+    case COMMAND_UPGRADE: return "upgrade";
+    case COMMAND_SWITCHOVER_AT: return "switchover --at";
+    case COMMAND_RESTART: return "restart";
+    case COMMAND_RESTART_PENDING: return "restart --pending";
+    case COMMAND_CANCEL: return "cancel what is planned";
+    case COMMAND_REST: return "maintenance on";
+    case COMMAND_REST_END: return "maintenance off";
+    }
+    return "?";
+}
+
+const char *right_role_name(enum role r)
+{
+    switch (r) {
+    case ROLE_DATABASE: return "a database";
+    case ROLE_OBSERVER: return "an observer";
+    case ROLE_WITNESS: return "a witness";
+    case ROLE_OPERATOR: return "an operator";
+    case ROLE_VIEWER: return "a viewer";
+    case ROLE_ADMIN: return "an admin";
+    }
+    return "nobody";
+}
+
+/* ---- judging one order -------------------------------------------------------------------------------------------------- */
+
+bool right_two_persons(const struct core *c)
+{
+    int admins = 0;
+    for (int i = 0; i < c->n_members; i++)
+        admins += c->members[i].role == ROLE_ADMIN && !c->members[i].revoked && !c->members[i].expired;
+    switch (c->roster.two_persons) {
+    case TWO_PERSONS_ON: return true;
+    case TWO_PERSONS_OFF: return false;
+    case TWO_PERSONS_AUTO: break;
+    }
+    return admins >= 2; /* with one it could never be met */
+}
+
+static enum right judge_person(const struct core *c, const struct command *m, member_id id)
+{
+    const struct member *who = member_of(c, id);
+    if (who->revoked)
+        return RIGHT_REVOKED;
+    if (who->expired)
+        return RIGHT_EXPIRED;
+    return right_reaches(who->role, right_role(m)) || MUTANT(ROLES_IGNORED) ? RIGHT_GIVEN : RIGHT_ROLE;
+}
+
+enum right right_judge(const struct core *c, const struct command *m)
+{
+    if (!command_holds(c, m))
+        return RIGHT_FORGED;
+    enum right right = judge_person(c, m, m->who);
+    if (right == RIGHT_GIVEN && m->approved)
+        right = judge_person(c, m, m->approval.who);
+    bool second = m->approved && m->approval.who != m->who;
+    if (right == RIGHT_GIVEN && right_destroys(m) && right_two_persons(c) && !second &&
+        !MUTANT(ONE_PERSON_SUFFICES))
+        right = RIGHT_SECOND;
+    return right;
+}
+
+void right_put_sentence(char *out, size_t size, const struct command *m, const struct right_names *names)
+{
+    int n = snprintf(out, size, "%s (%s) orders: %s%s%s%s", names->who, right_role_name(names->role),
+                     right_deed(m->kind), m->target == MEMBER_NONE ? "" : " ",
+                     m->target == MEMBER_NONE ? "" : names->target,
+                     m->allow_data_loss ? ", data may be lost" : "");
+    if (m->approved && n > 0 && (size_t)n < size)
+        snprintf(out + n, size - (size_t)n, "; approved by %s", names->approver);
+}
+
+void right_describe(const struct core *c, const struct command *m, char *out, size_t size)
+{
+    const struct member *who = member_of(c, m->who);
+    struct right_names names = {.who = who ? who->name : "?",
+                                .role = who ? who->role : ROLE_VIEWER,
+                                .target = member_name(c, m->target),
+                                .approver = member_name(c, m->approval.who)};
+    right_put_sentence(out, size, m, &names);
+}

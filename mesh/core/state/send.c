@@ -1,0 +1,69 @@
+/* send.c: frames leave: our own, signed, in the version of the protocol that all read; and those of others, passed on as they are. */
+#include "mesh/core/state/send.h"
+
+#include "mesh/core/state/members.h"
+#include "mesh/core/state/pace.h"
+#include "mesh/core/state/version.h"
+
+#include <string.h>
+
+static void send_frame(struct core *c, enum frame_kind kind, member_id addressee, uint32_t to,
+                       size_t body_len)
+{
+    c->speech.sent_at[++c->speech.seq % SENT_RING] =
+        c->now; /* also when nobody else is there: our own vote counts by it */
+    if (!to)
+        return;
+    uint8_t *bytes = arena_find_room(c, FRAME_MAX);
+    struct frame f = {.version = kind == FRAME_HEARTBEAT ? FRAME_VERSION_MIN : version_spoken(c),
+                      .kind = kind,
+                      .origin = c->self,
+                      .addressee = addressee,
+                      .cluster = c->cluster,
+                      .counter = c->vouching.done ? c->disk.counter : c->vouching.start_counter,
+                      .nonce = c->nonce,
+                      .seq = c->speech.seq,
+                      .body = bytes + FRAME_HEADER,
+                      .body_len = (uint16_t)body_len};
+    size_t n = frame_seal(bytes, &f, &c->secret);
+    c->out->used += (n + 15) & ~(size_t)15;
+    struct effect *e = effect_add(c, EFFECT_SEND);
+    e->bytes = bytes;
+    e->len = n;
+    e->to = to;
+}
+
+void send_all(struct core *c, enum frame_kind kind, uint32_t to, size_t body_len)
+{
+    send_frame(c, kind, MEMBER_NONE, to & ~(1u << c->self_index), body_len);
+}
+
+/* Copies go by way of up to two members that hear the addressee, when our own link to it is bad. */
+void send_to(struct core *c, enum frame_kind kind, member_id to, size_t body_len)
+{
+    int i = member_index(c, to);
+    if (i < 0 || i == c->self_index || c->members[i].revoked)
+        return;
+    uint32_t mask = 1u << i;
+    if (link_is_bad(c, i)) {
+        int relays = 0;
+        for (int k = 0; k < c->n_members && relays < 2; k++)
+            if (k != i && k != c->self_index && peer_fresh(c, k, span_ms(c->set.lease_ms)) &&
+                !link_is_bad(c, k)) {
+                mask |= 1u << k;
+                relays++;
+            }
+    }
+    send_frame(c, kind, to, mask, body_len);
+}
+
+void frame_pass_on(struct core *c, const uint8_t *bytes, size_t n, uint32_t to)
+{
+    uint8_t *copy = arena_find_room(c, n);
+    memcpy(copy, bytes, n);
+    c->out->used += (n + 15) & ~(size_t)15;
+    struct effect *e = effect_add(c, EFFECT_SEND);
+    e->bytes = copy;
+    e->len = n;
+    e->to = to;
+}
