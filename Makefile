@@ -59,7 +59,7 @@ export EMULATOR
 below = $(sort $(shell find $(1) -name '*.c'))
 
 CORE_SRC    := $(call below,policy mesh/wire mesh/core mesh/hosts)
-IO_SRC      := $(wildcard mesh/io/*.c)
+IO_SRC      := $(call below,mesh/io)
 GUARD_SRC   := $(wildcard node/guard*.c) node/watchdog.c
 FENCE_SRC   := $(wildcard node/fence*.c) node/virtual_address.c
 NODE_SRC    := $(filter-out $(GUARD_SRC),$(wildcard node/*.c))
@@ -149,7 +149,7 @@ $(B)/pgmesh-node: LIBS = $(PQ_LIBS) $(IO_LIBS) -pthread
 
 # The fence must work when nothing else does: no library but libc. From the archive it takes only what it
 # names, and whatever wants libsodium or msgpack fails to link here.
-$(B)/pgmesh-guard: $(call object,$(GUARD_SRC) $(FENCE_SRC) mesh/io/process_notify.c) $(LIBCORE)
+$(B)/pgmesh-guard: $(call object,$(GUARD_SRC) $(FENCE_SRC) mesh/io/system/process_notify.c) $(LIBCORE)
 $(B)/pgmesh-guard: LIBS =
 
 $(B)/pgmesh-witness: $(call object,$(WITNESS_SRC)) $(LIBIO) $(LIBCORE)

@@ -12,9 +12,9 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
-#include "mesh/io/log.h"
-#include "mesh/io/loop.h"
-#include "mesh/io/process.h"
+#include "mesh/io/system/log.h"
+#include "mesh/io/member/loop.h"
+#include "mesh/io/system/process.h"
 #include "node/agent_check.h"
 #include "node/agent_reload.h"
 #include "node/guard.h"

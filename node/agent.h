@@ -2,7 +2,7 @@
 #ifndef PGMESH_NODE_AGENT_H
 #define PGMESH_NODE_AGENT_H
 
-#include "mesh/io/folder.h"
+#include "mesh/io/cluster/folder.h"
 
 /* Becomes the guard, which starts the agent; returns only when that failed. */
 bool agent_become_guard(const struct folder *f, const char *config_path, struct problem *err);

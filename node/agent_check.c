@@ -6,8 +6,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "mesh/io/installed.h"
-#include "mesh/io/own_address.h"
+#include "mesh/io/system/pg_install.h"
+#include "mesh/io/cluster/listen_check.h"
 #include "node/pg_slots_named.h"
 #include "node/promote_program.h"
 #include "node/route_hook.h"

@@ -2,7 +2,7 @@
 #ifndef PGMESH_NODE_AGENT_CHECK_H
 #define PGMESH_NODE_AGENT_CHECK_H
 
-#include "mesh/io/folder.h"
+#include "mesh/io/cluster/folder.h"
 #include "node/hand.h"
 
 /* What is looked at before every start: quick, and nothing that may come right by itself. */

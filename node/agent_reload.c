@@ -5,8 +5,8 @@
 #include <string.h>
 #include <sys/eventfd.h>
 
-#include "mesh/io/folder.h"
-#include "mesh/io/process.h"
+#include "mesh/io/cluster/folder.h"
+#include "mesh/io/system/process.h"
 #include "node/agent_check.h"
 #include "node/guard_service.h"
 

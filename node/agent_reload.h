@@ -7,8 +7,8 @@
 
 #include <pthread.h>
 
-#include "mesh/io/config.h"
-#include "mesh/io/problem.h"
+#include "mesh/io/config/config.h"
+#include "mesh/io/util/problem.h"
 
 struct agent_reload {
     int answered; /* eventfd: agent_reload_take() has something to take */

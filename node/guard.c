@@ -1,7 +1,7 @@
 #define _GNU_SOURCE /* SCHED_RESET_ON_FORK */
 #include "node/guard.h"
 
-#include "mesh/io/process.h"
+#include "mesh/io/system/process.h"
 #include "node/guard_address.h"
 #include "node/guard_anchor.h"
 #include "node/guard_say.h"

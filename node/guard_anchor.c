@@ -1,7 +1,7 @@
 #define _GNU_SOURCE /* pipe2, close_range */
 #include "node/guard_anchor.h"
 
-#include "mesh/io/process.h"
+#include "mesh/io/system/process.h"
 #include "node/guard_say.h"
 
 #include <fcntl.h>

@@ -15,7 +15,7 @@ void guard_say_json(void)
     tzset(); /* else the first gmtime_r() does, which reads a file: the disk may hang when the guard has something to say */
 }
 
-/* The log's fields (mesh/io/log.c), which the guard cannot share: it has no library.  What is not ASCII can only be a part of a path, and
+/* The log's fields (mesh/io/system/log.c), which the guard cannot share: it has no library.  What is not ASCII can only be a part of a path, and
  * may be no UTF-8. */
 static size_t put_object(char *line, size_t size, const char *text)
 {

@@ -12,8 +12,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "mesh/io/installed.h"
-#include "mesh/io/log.h"
+#include "mesh/io/system/pg_install.h"
+#include "mesh/io/system/log.h"
 #include "mesh/wire/wire.h"
 #include "node/hand_state.h"
 #include "node/pg_kept.h"

@@ -1,5 +1,5 @@
 /* hand_member.c: the databases as the hand, routes and poolers know them. */
-#include "mesh/io/cluster.h"
+#include "mesh/io/cluster/cluster.h"
 #include "node/hand_member.h"
 
 #include <string.h>

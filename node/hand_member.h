@@ -2,9 +2,9 @@
 #ifndef PGMESH_NODE_HAND_MEMBER_H
 #define PGMESH_NODE_HAND_MEMBER_H
 
-#include "mesh/io/address.h"
+#include "mesh/io/util/address.h"
 #include "mesh/wire/pg.h"
-#include "mesh/io/cluster.h"
+#include "mesh/io/cluster/cluster.h"
 
 struct hand_member {
     member_id id;

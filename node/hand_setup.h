@@ -2,8 +2,8 @@
 #ifndef PGMESH_NODE_HAND_SETUP_H
 #define PGMESH_NODE_HAND_SETUP_H
 
-#include "mesh/io/config.h"
-#include "mesh/io/parameters.h"
+#include "mesh/io/config/config.h"
+#include "mesh/io/cluster/roster_parameters.h"
 #include "node/fence.h"
 #include "node/fence_page.h"
 #include "node/hand_member.h"

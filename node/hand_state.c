@@ -7,7 +7,7 @@
 #include <sys/fsuid.h>
 #include <unistd.h>
 
-#include "mesh/io/log.h"
+#include "mesh/io/system/log.h"
 
 /* An order that is late by more than this many milliseconds is given up, not waited for. */
 enum { LATE_MS = 2000 };

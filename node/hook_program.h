@@ -5,8 +5,8 @@
 
 #include <jansson.h>
 
-#include "mesh/io/folder.h"
-#include "mesh/io/run.h"
+#include "mesh/io/cluster/folder.h"
+#include "mesh/io/system/run.h"
 
 /* Whom it runs as. */
 bool hook_program_user(const struct config *c, struct run_user *u, struct problem *err);

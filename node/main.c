@@ -10,9 +10,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "mesh/io/log.h"
-#include "mesh/io/own_address.h"
-#include "mesh/io/process.h"
+#include "mesh/io/system/log.h"
+#include "mesh/io/cluster/listen_check.h"
+#include "mesh/io/system/process.h"
 #include "node/agent.h"
 #include "node/agent_check.h"
 #include "node/guard.h"

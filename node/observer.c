@@ -10,8 +10,8 @@
 #include <sys/random.h>
 #include <unistd.h>
 
-#include "mesh/io/clock.h"
-#include "mesh/io/log.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/system/log.h"
 #include "mesh/wire/wire.h"
 #include "node/pg_observer.h"
 #include "node/route_file.h"

@@ -8,7 +8,7 @@
 #ifndef PGMESH_NODE_OBSERVER_H
 #define PGMESH_NODE_OBSERVER_H
 
-#include "mesh/io/config.h"
+#include "mesh/io/config/config.h"
 #include "node/hand_member.h"
 
 struct observer_setup {

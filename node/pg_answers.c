@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <sys/eventfd.h>
 
-#include "mesh/io/log.h"
+#include "mesh/io/system/log.h"
 #include "node/hand_state.h"
 #include "node/pg_probe.h"
 #include "node/pg_process.h"

@@ -8,8 +8,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "mesh/io/installed.h"
-#include "mesh/io/log.h"
+#include "mesh/io/system/pg_install.h"
+#include "mesh/io/system/log.h"
 #include "node/hand_state.h"
 #include "node/pg_archive.h"
 #include "node/pg_dir.h"

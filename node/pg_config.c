@@ -7,7 +7,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "mesh/io/text.h"
+#include "mesh/io/util/text.h"
 #include "node/hand_setup.h"
 #include "node/pg_tls.h"
 #include "node/pg_way.h"

@@ -21,9 +21,9 @@
 #ifndef PGMESH_NODE_PG_CONFIG_H
 #define PGMESH_NODE_PG_CONFIG_H
 
-#include "mesh/io/file.h"
-#include "mesh/io/parameters.h"
-#include "mesh/io/text.h"
+#include "mesh/io/util/file.h"
+#include "mesh/io/cluster/roster_parameters.h"
+#include "mesh/io/util/text.h"
 #include "policy/record.h"
 
 struct hand_member;

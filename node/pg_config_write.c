@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "mesh/io/installed.h"
+#include "mesh/io/system/pg_install.h"
 #include "node/hand_state.h"
 #include "node/pg_included.h"
 #include "node/pg_tls.h"

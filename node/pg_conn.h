@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-#include "mesh/io/problem.h"
+#include "mesh/io/util/problem.h"
 #include "policy/base.h"
 
 struct hand;

@@ -21,7 +21,7 @@
 
 #include <stdbool.h>
 
-#include "mesh/io/file.h"
+#include "mesh/io/util/file.h"
 #include "policy/base.h"
 
 struct hand;

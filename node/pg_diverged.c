@@ -12,7 +12,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "mesh/io/log.h"
+#include "mesh/io/system/log.h"
 #include "node/hand_state.h"
 #include "node/pg_conn.h"
 #include "node/pg_process.h"

@@ -11,10 +11,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "mesh/io/installed.h"
-#include "mesh/io/log.h"
-#include "mesh/io/moment.h"
-#include "mesh/io/text.h"
+#include "mesh/io/system/pg_install.h"
+#include "mesh/io/system/log.h"
+#include "mesh/io/util/timestamp.h"
+#include "mesh/io/util/text.h"
 #include "node/hand_state.h"
 #include "node/pg_config.h"
 #include "node/pg_dir.h"

@@ -9,9 +9,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "mesh/io/installed.h"
-#include "mesh/io/listener.h"
-#include "mesh/io/own_address.h"
+#include "mesh/io/system/pg_install.h"
+#include "mesh/io/system/port_owner.h"
+#include "mesh/io/cluster/listen_check.h"
 #include "node/hand_state.h"
 #include "node/pg_dir.h"
 #include "node/pg_process.h"

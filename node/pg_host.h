@@ -3,7 +3,7 @@
 #ifndef PGMESH_NODE_PG_HOST_H
 #define PGMESH_NODE_PG_HOST_H
 
-#include "mesh/io/problem.h"
+#include "mesh/io/util/problem.h"
 
 struct hand;
 

@@ -9,8 +9,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "mesh/io/clock.h"
-#include "mesh/io/file.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/util/file.h"
 
 bool pg_link_await(int fd, short events, const struct pg_link_wait *w)
 {

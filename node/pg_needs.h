@@ -4,7 +4,7 @@
 
 #include <stdbool.h>
 
-#include "mesh/io/problem.h"
+#include "mesh/io/util/problem.h"
 
 struct hand;
 struct pg_run;

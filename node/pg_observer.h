@@ -2,7 +2,7 @@
 #ifndef PGMESH_NODE_PG_OBSERVER_H
 #define PGMESH_NODE_PG_OBSERVER_H
 
-#include "mesh/io/config.h"
+#include "mesh/io/config/config.h"
 #include "node/hand_member.h"
 #include "policy/instant.h"
 

@@ -11,7 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "mesh/io/file.h"
+#include "mesh/io/util/file.h"
 #include "node/hand_state.h"
 #include "node/pg_process.h"
 

@@ -4,10 +4,10 @@
 #include <string.h>
 #include <sys/eventfd.h>
 
-#include "mesh/io/clock.h"
-#include "mesh/io/config_line.h"
-#include "mesh/io/log.h"
-#include "mesh/io/text.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/config/config_line.h"
+#include "mesh/io/system/log.h"
+#include "mesh/io/util/text.h"
 #include "node/hand_state.h"
 #include "node/pg_least.h"
 #include "node/pg_process.h"

@@ -12,7 +12,7 @@
 
 #include <stdatomic.h>
 
-#include "mesh/io/parameters.h"
+#include "mesh/io/cluster/roster_parameters.h"
 #include "mesh/wire/pg.h"
 
 struct hand;

@@ -9,7 +9,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#include "mesh/io/clock.h"
+#include "mesh/io/util/clock.h"
 #include "node/pg_link.h"
 
 enum {

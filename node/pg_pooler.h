@@ -9,8 +9,8 @@
 #ifndef PGMESH_NODE_PG_POOLER_H
 #define PGMESH_NODE_PG_POOLER_H
 
-#include "mesh/io/address.h"
-#include "mesh/io/problem.h"
+#include "mesh/io/util/address.h"
+#include "mesh/io/util/problem.h"
 #include "node/pooler_databases.h"
 #include "policy/instant.h"
 

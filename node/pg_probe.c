@@ -6,7 +6,7 @@
 #include <sys/eventfd.h>
 #include <sys/statvfs.h>
 
-#include "mesh/io/log.h"
+#include "mesh/io/system/log.h"
 #include "mesh/wire/wire.h"
 #include "node/hand_state.h"
 #include "node/pg_answers.h"

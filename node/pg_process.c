@@ -17,9 +17,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "mesh/io/installed.h"
-#include "mesh/io/listener.h"
-#include "mesh/io/log.h"
+#include "mesh/io/system/pg_install.h"
+#include "mesh/io/system/port_owner.h"
+#include "mesh/io/system/log.h"
 #include "node/hand_state.h"
 #include "node/pg_archive_mark.h"
 #include "node/pg_kept.h"

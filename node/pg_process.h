@@ -5,7 +5,7 @@
 
 #include <sys/types.h>
 
-#include "mesh/io/problem.h"
+#include "mesh/io/util/problem.h"
 #include "mesh/wire/pg.h"
 
 struct hand;

@@ -12,7 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "mesh/io/file.h"
+#include "mesh/io/util/file.h"
 
 enum { SEARCH_DEPTH = 5, LINKS_MAX = 40, MARK_SIZE = 64, ID_DIGITS = 16 };
 

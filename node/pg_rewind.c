@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "mesh/io/log.h"
+#include "mesh/io/system/log.h"
 #include "node/hand_state.h"
 #include "node/pg_archive_known.h"
 #include "node/pg_clone.h"

@@ -7,8 +7,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "mesh/io/log.h"
-#include "mesh/io/text.h"
+#include "mesh/io/system/log.h"
+#include "mesh/io/util/text.h"
 #include "node/hand_state.h"
 #include "node/pg_conn.h"
 #include "node/pg_dir.h"

@@ -10,7 +10,7 @@
 #ifndef PGMESH_NODE_PG_ROLES_H
 #define PGMESH_NODE_PG_ROLES_H
 
-#include "mesh/io/problem.h"
+#include "mesh/io/util/problem.h"
 #include "node/pg_step.h"
 
 struct hand;

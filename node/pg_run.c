@@ -5,8 +5,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "mesh/io/installed.h"
-#include "mesh/io/run.h"
+#include "mesh/io/system/pg_install.h"
+#include "mesh/io/system/run.h"
 #include "node/hand_state.h"
 #include "node/pg_environment.h"
 

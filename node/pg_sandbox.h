@@ -6,7 +6,7 @@
 
 #include <stdbool.h>
 
-#include "mesh/io/file.h"
+#include "mesh/io/util/file.h"
 
 struct hand;
 

@@ -9,7 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "mesh/io/file.h"
+#include "mesh/io/util/file.h"
 
 /* How pg_replslot/NAME/state begins (PostgreSQL's slot.c, ReplicationSlotOnDisk; the same from 15 to 18). */
 struct layout {

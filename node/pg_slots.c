@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "mesh/io/log.h"
+#include "mesh/io/system/log.h"
 #include "node/hand_state.h"
 #include "node/pg_conn.h"
 #include "node/pg_kept.h"

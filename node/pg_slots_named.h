@@ -11,7 +11,7 @@
 
 #include <stdbool.h>
 
-#include "mesh/io/config.h"
+#include "mesh/io/config/config.h"
 #include "policy/instant.h"
 #include <libpq-fe.h>
 

@@ -6,8 +6,8 @@
 #ifndef PGMESH_NODE_PG_TLS_H
 #define PGMESH_NODE_PG_TLS_H
 
-#include "mesh/io/config.h"
-#include "mesh/io/text.h"
+#include "mesh/io/config/config.h"
+#include "mesh/io/util/text.h"
 
 enum { PG_TLS_WORDS = 6, PG_TLS_LINE = 3 * FILE_PATH_SIZE };
 

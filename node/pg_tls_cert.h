@@ -6,8 +6,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "mesh/io/address.h"
-#include "mesh/io/problem.h"
+#include "mesh/io/util/address.h"
+#include "mesh/io/util/problem.h"
 
 struct pg_tls_cert {
     char name[ADDRESS_HOST_SIZE]; /* its common name, "": none, or too long */

@@ -9,7 +9,7 @@
 #ifndef PGMESH_NODE_PG_UPGRADE_H
 #define PGMESH_NODE_PG_UPGRADE_H
 
-#include "mesh/io/problem.h"
+#include "mesh/io/util/problem.h"
 #include "node/pg_step.h"
 
 struct hand;

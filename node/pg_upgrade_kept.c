@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "mesh/io/installed.h"
+#include "mesh/io/system/pg_install.h"
 #include "node/hand_state.h"
 #include "node/pg_process.h"
 

@@ -3,7 +3,7 @@
 #ifndef PGMESH_NODE_PG_UPGRADE_KEPT_H
 #define PGMESH_NODE_PG_UPGRADE_KEPT_H
 
-#include "mesh/io/problem.h"
+#include "mesh/io/util/problem.h"
 #include "node/pg_dir.h"
 
 struct json_t;

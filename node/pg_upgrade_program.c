@@ -7,8 +7,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "mesh/io/installed.h"
-#include "mesh/io/text.h"
+#include "mesh/io/system/pg_install.h"
+#include "mesh/io/util/text.h"
 #include "node/hand_state.h"
 #include "node/pg_needs.h"
 #include "node/pg_run.h"

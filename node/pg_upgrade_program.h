@@ -4,8 +4,8 @@
 
 #include <stdbool.h>
 
-#include "mesh/io/file.h"
-#include "mesh/io/problem.h"
+#include "mesh/io/util/file.h"
+#include "mesh/io/util/problem.h"
 
 struct hand;
 struct pg_run;

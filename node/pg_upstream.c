@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "mesh/io/log.h"
+#include "mesh/io/system/log.h"
 #include "node/hand_state.h"
 #include "node/pg_conn.h"
 #include "node/pg_kept.h"

@@ -4,7 +4,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "mesh/io/installed.h"
+#include "mesh/io/system/pg_install.h"
 #include "node/hand_state.h"
 #include "node/pg_run.h"
 

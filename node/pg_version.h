@@ -2,7 +2,7 @@
 #ifndef PGMESH_NODE_PG_VERSION_H
 #define PGMESH_NODE_PG_VERSION_H
 
-#include "mesh/io/problem.h"
+#include "mesh/io/util/problem.h"
 
 struct hand;
 

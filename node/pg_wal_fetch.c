@@ -7,7 +7,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "mesh/io/log.h"
+#include "mesh/io/system/log.h"
 #include "node/hand_state.h"
 #include "node/pg_conn.h"
 #include "node/pg_wal_status.h"

@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "mesh/io/file.h"
+#include "mesh/io/util/file.h"
 
 static const char HEX[] = "0123456789ABCDEF";
 

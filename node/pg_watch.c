@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "mesh/io/log.h"
+#include "mesh/io/system/log.h"
 #include "node/hand_state.h"
 #include "node/pg_parameters.h"
 #include "node/pg_trial.h"

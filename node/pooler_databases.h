@@ -8,7 +8,7 @@
 #ifndef PGMESH_NODE_POOLER_DATABASES_H
 #define PGMESH_NODE_POOLER_DATABASES_H
 
-#include "mesh/io/config.h"
+#include "mesh/io/config/config.h"
 #include "node/hand_member.h"
 
 enum {

@@ -8,7 +8,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-#include "mesh/io/log.h"
+#include "mesh/io/system/log.h"
 #include "node/hook_program.h"
 
 enum { OUTPUT_SIZE = 4096, STACK_BYTES = 256 * 1024, WHY_SIZE = 160 };

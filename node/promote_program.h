@@ -12,8 +12,8 @@
 #ifndef PGMESH_NODE_PROMOTE_PROGRAM_H
 #define PGMESH_NODE_PROMOTE_PROGRAM_H
 
-#include "mesh/io/config.h"
-#include "mesh/io/folder.h"
+#include "mesh/io/config/config.h"
+#include "mesh/io/cluster/folder.h"
 #include "node/hand_member.h"
 
 struct promote_program;

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/io/conninfo.h"
+#include "mesh/io/util/conninfo.h"
 
 static const char TERM_FILE[] = "route.term";
 

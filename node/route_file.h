@@ -7,7 +7,7 @@
 #ifndef PGMESH_NODE_ROUTE_FILE_H
 #define PGMESH_NODE_ROUTE_FILE_H
 
-#include "mesh/io/config.h"
+#include "mesh/io/config/config.h"
 #include "node/hand_member.h"
 
 /* The highest term that was ever routed to here; 0: none, or it cannot be read. */

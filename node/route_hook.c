@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/io/log.h"
+#include "mesh/io/system/log.h"
 #include "node/hook_program.h"
 
 enum { OUTPUT_SIZE = 4096, QUEUE_MAX = 32, STACK_BYTES = 256 * 1024 };

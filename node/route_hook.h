@@ -13,7 +13,7 @@
 #ifndef PGMESH_NODE_ROUTE_HOOK_H
 #define PGMESH_NODE_ROUTE_HOOK_H
 
-#include "mesh/io/folder.h"
+#include "mesh/io/cluster/folder.h"
 
 enum route_hook_event {
     HOOK_START,      /* databases: the agent starts, no PostgreSQL runs; gates */

@@ -9,9 +9,9 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-#include "mesh/io/clock.h"
-#include "mesh/io/log.h"
-#include "mesh/io/text.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/system/log.h"
+#include "mesh/io/util/text.h"
 #include "node/pg_pooler.h"
 
 enum {

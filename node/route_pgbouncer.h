@@ -14,7 +14,7 @@
 #ifndef PGMESH_NODE_ROUTE_PGBOUNCER_H
 #define PGMESH_NODE_ROUTE_PGBOUNCER_H
 
-#include "mesh/io/config.h"
+#include "mesh/io/config/config.h"
 #include "node/hand_member.h"
 
 /* Are the options complete and well formed?  true as well when no pooler is configured. */

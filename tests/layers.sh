@@ -273,11 +273,11 @@ reported|policy/planted.c|#include "policy/../mesh/core/state/core_types.h"
 reported|mesh/planted.c|#include <unistd.h>
 reported|mesh/planted.h|#include <sodium.h>
 reported|mesh/planted.c|#include <msgpack.h>
-reported|mesh/planted.c|#include "mesh/io/store.h"
+reported|mesh/planted.c|#include "mesh/io/storage/store.h"
 reported|mesh/planted.c|#include "node/guard.h"
 reported|mesh/planted.c|#include "mesh/hosts/follow.h"
 reported|mesh/hosts/planted.c|#include <time.h>
-reported|mesh/hosts/planted.c|#include "mesh/io/store.h"
+reported|mesh/hosts/planted.c|#include "mesh/io/storage/store.h"
 reported|node/planted.c|#include "mesh/hosts/follow.h"
 reported|mesh/io/planted.c|#include "node/guard.h"
 reported|mesh/io/planted.c|#include <libpq-fe.h>
@@ -304,11 +304,11 @@ silent|node/hosts/planted.c|#include "mesh/hosts/follow.h"
 silent|mesh/io/planted.c|#include <sys/socket.h>
 silent|mesh/io/planted.c|#include <sodium.h>
 silent|node/pg_planted.c|#include <libpq-fe.h>
-silent|node/planted.c|#include "mesh/io/store.h"
+silent|node/planted.c|#include "mesh/io/storage/store.h"
 silent|witness/planted.c|#include "mesh/core/state/core_types.h"
 silent|mesh/inspect/planted.c|#include "mesh/inspect/output.h"
 silent|mesh/http/planted.c|#include <microhttpd.h>
-silent|mesh/http/planted.c|#include "mesh/io/view.h"
+silent|mesh/http/planted.c|#include "mesh/io/client/view.h"
 ROWS
 
     # The linker's half stands alone: a tree of one source, compiled without any include.

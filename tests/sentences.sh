@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# Members tell each other sentences, and tables give them codes and fields (mesh/io/answer_code.h, mesh/io/event_fields.c).
+# Members tell each other sentences, and tables give them codes and fields (mesh/io/client/answer_code.h, mesh/io/system/event_fields.c).
 # A sentence that was reworded in the core would lose its code silently: each one in the tables must still be said there.
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit 1
 status=0 n=0
 # string literals in a row are one text
 said=$(find mesh/core -name '*.c' -exec cat {} + | tr '\n' ' ' | sed -E 's/"[[:space:]]+"//g')
-answers=$(grep -oE '^ +X\([A-Z_]+, "[a-z_]+", "[^"]+"\)' mesh/io/answer_code.h | sed -E 's/.*, "([^"]+)"\)$/\1/')
+answers=$(grep -oE '^ +X\([A-Z_]+, "[a-z_]+", "[^"]+"\)' mesh/io/client/answer_code.h | sed -E 's/.*, "([^"]+)"\)$/\1/')
 while read -r sentence; do
     n=$((n + 1))
     # said as a whole, or as the beginning of one
@@ -18,7 +18,7 @@ while read -r sentence; do
     fi
 done <<<"$answers"
 # the words between the fields of an event's form
-events=$(tr '\n' ' ' <mesh/io/event_fields.c | grep -oP '\{"[+-][a-z-]+",\s+"([^"\\]|\\.)*"\}' | sed -E 's/^\{"([^"]*)", +"(.*)"\}$/\1 \2/')
+events=$(tr '\n' ' ' <mesh/io/system/event_fields.c | grep -oP '\{"[+-][a-z-]+",\s+"([^"\\]|\\.)*"\}' | sed -E 's/^\{"([^"]*)", +"(.*)"\}$/\1 \2/')
 while read -r event form; do
     n=$((n + 1)) words=
     while read -r piece; do
@@ -42,7 +42,7 @@ while read -r call; do
         if sed -E 's/%(ll|08)?[duX]/1/g; s/%s/x/g' <<<"$format" | grep -qEf <(echo "$forms"); then
             echo "ok event \"$format\" has fields"
         else
-            echo "not ok event \"$format\" has no form in mesh/io/event_fields.c"
+            echo "not ok event \"$format\" has no form in mesh/io/system/event_fields.c"
             status=1
         fi
     done < <(grep -oP '"([^"\\]|\\.)*%([^"\\]|\\.)*"' <<<"$call" | sed -E 's/^"|"$//g; s/\\"/"/g')
@@ -53,6 +53,6 @@ while read -r code; do
         echo "not ok the code \"$code\" of an answer is not in docs/reference/json.md"
         status=1
     fi
-done < <(sed -nE 's/^ +X\([A-Z_]+, "([a-z_]+)".*/\1/p' mesh/io/answer_code.h | sort -u)
+done < <(sed -nE 's/^ +X\([A-Z_]+, "([a-z_]+)".*/\1/p' mesh/io/client/answer_code.h | sort -u)
 [ "$n" -gt 70 ] || { echo 'not ok sentences: hardly any was found'; status=1; }
 exit "$status"

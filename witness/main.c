@@ -1,9 +1,9 @@
 /* main.c: pgmesh-witness, a voter without a database: for one cluster, or for several in one process. */
 #define _GNU_SOURCE
-#include "mesh/io/log.h"
-#include "mesh/io/loop.h"
-#include "mesh/io/own_address.h"
-#include "mesh/io/process.h"
+#include "mesh/io/system/log.h"
+#include "mesh/io/member/loop.h"
+#include "mesh/io/cluster/listen_check.h"
+#include "mesh/io/system/process.h"
 
 #include "witness/signals.h"
 

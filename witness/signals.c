@@ -8,9 +8,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "mesh/io/file.h"
-#include "mesh/io/log.h"
-#include "mesh/io/run.h"
+#include "mesh/io/util/file.h"
+#include "mesh/io/system/log.h"
+#include "mesh/io/system/run.h"
 
 enum {
     CHECK_MS = 60000,

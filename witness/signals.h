@@ -6,7 +6,7 @@
 
 #include <stdbool.h>
 
-#include "mesh/io/loop.h"
+#include "mesh/io/member/loop.h"
 
 /* Before any other thread is started: they are to inherit what is blocked. */
 void signals_block(void);

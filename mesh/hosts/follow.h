@@ -17,7 +17,7 @@
 #include "mesh/core/state/core_types.h"
 #include "mesh/wire/wire_hosts.h"
 
-/* Who is a member, as the edge has verified it (mesh/io/cluster.h, roster.h). */
+/* Who is a member, as the edge has verified it (mesh/io/cluster/cluster.h, roster.h). */
 struct follow_members {
     uint8_t n;
     struct member member[MEMBERS_MAX]; /* revoked ones too: what they signed before holds */

@@ -1,7 +1,7 @@
 #include "mesh/http/answer.h"
 
 #include "mesh/http/patroni.h"
-#include "mesh/io/json.h"
+#include "mesh/io/system/json.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
 #include "mesh/http/client_cert.h"
 
-#include "mesh/io/cluster.h"
+#include "mesh/io/cluster/cluster.h"
 
 #include <gnutls/gnutls.h>
 #include <gnutls/x509.h>

@@ -1,6 +1,6 @@
 #include "mesh/http/course.h"
 
-#include "mesh/io/json.h"
+#include "mesh/io/system/json.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -5,7 +5,7 @@
 #ifndef PGMESH_HTTP_COURSE_H
 #define PGMESH_HTTP_COURSE_H
 
-#include "mesh/io/view.h"
+#include "mesh/io/client/view.h"
 
 enum { COURSE_STEP_S = 30, COURSE_STEPS = 120 };
 

@@ -3,9 +3,9 @@
 
 #include "mesh/http/answer.h"
 #include "mesh/http/client_cert.h"
-#include "mesh/io/json.h"
-#include "mesh/io/log.h"
-#include "mesh/io/quantity.h"
+#include "mesh/io/system/json.h"
+#include "mesh/io/system/log.h"
+#include "mesh/io/util/units.h"
 
 #include <jansson.h>
 #include <microhttpd.h>

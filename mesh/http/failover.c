@@ -1,8 +1,8 @@
 #include "mesh/http/failover.h"
 
-#include "mesh/io/clock.h"
-#include "mesh/io/json.h"
-#include "mesh/io/telling.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/system/json.h"
+#include "mesh/io/client/status_summary.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
 #include "mesh/http/gate.h"
 
-#include "mesh/io/keys.h"
+#include "mesh/io/crypto/keys.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 #include "mesh/http/health.h"
 
-#include "mesh/io/json.h"
+#include "mesh/io/system/json.h"
 
 #include <ctype.h>
 #include <stdlib.h>

@@ -4,7 +4,7 @@
 #ifndef PGMESH_HTTP_HEALTH_H
 #define PGMESH_HTTP_HEALTH_H
 
-#include "mesh/io/view.h"
+#include "mesh/io/client/view.h"
 
 enum health_check {
     HEALTH_PRIMARY,        /* holds the lease and is ready */

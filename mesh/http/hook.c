@@ -1,9 +1,9 @@
 #define _GNU_SOURCE
 #include "mesh/http/hook.h"
 
-#include "mesh/io/file.h"
-#include "mesh/io/log.h"
-#include "mesh/io/text.h"
+#include "mesh/io/util/file.h"
+#include "mesh/io/system/log.h"
+#include "mesh/io/util/text.h"
 
 #include <curl/curl.h>
 #include <limits.h>

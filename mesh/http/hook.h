@@ -8,7 +8,7 @@
 #define PGMESH_HTTP_HOOK_H
 
 #include "mesh/http/note.h"
-#include "mesh/io/problem.h"
+#include "mesh/io/util/problem.h"
 
 #include <stdatomic.h>
 

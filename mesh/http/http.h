@@ -27,8 +27,8 @@
 #include "mesh/http/snapshot.h"
 #include "mesh/http/token.h"
 #include "mesh/http/watch.h"
-#include "mesh/io/cluster.h"
-#include "mesh/io/config.h"
+#include "mesh/io/cluster/cluster.h"
+#include "mesh/io/config/config.h"
 
 struct order;
 struct join;

@@ -2,8 +2,8 @@
 
 #include "mesh/http/answer.h"
 #include "mesh/http/gate.h"
-#include "mesh/io/json.h"
-#include "mesh/io/log.h"
+#include "mesh/io/system/json.h"
+#include "mesh/io/system/log.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,4 +1,4 @@
-/* join.h: a new host fetches its folder by the token that it was given (mesh/io/invite.h): POST /join.
+/* join.h: a new host fetches its folder by the token that it was given (mesh/io/join/invite.h): POST /join.
  *
  * The token itself never comes here, only a claim that is derived from it.  The member judges the claim, and gives the folder, which
  * only the token opens, to one host at most.  Anybody may ask, so each address is limited (gate.h) before the member is asked, and

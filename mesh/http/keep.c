@@ -1,8 +1,8 @@
 #include "mesh/http/keep.h"
 
 #include "mesh/http/member.h"
-#include "mesh/io/clock.h"
-#include "mesh/io/json.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/system/json.h"
 
 enum {
     TIMEOUT_MS = 1000,

@@ -6,14 +6,14 @@
 #include "mesh/http/client_cert.h"
 #include "mesh/http/dial.h"
 #include "mesh/http/server.h"
-#include "mesh/io/command_sign.h"
-#include "mesh/io/folder.h"
-#include "mesh/io/keys_sealed.h"
-#include "mesh/io/log.h"
-#include "mesh/io/own_address.h"
-#include "mesh/io/process.h"
-#include "mesh/io/roster.h"
-#include "mesh/io/run.h"
+#include "mesh/io/client/command_sign.h"
+#include "mesh/io/cluster/folder.h"
+#include "mesh/io/crypto/keys_sealed.h"
+#include "mesh/io/system/log.h"
+#include "mesh/io/cluster/listen_check.h"
+#include "mesh/io/system/process.h"
+#include "mesh/io/cluster/roster.h"
+#include "mesh/io/system/run.h"
 
 #include <errno.h>
 #include <getopt.h>

@@ -3,8 +3,8 @@
 
 #include "mesh/http/failover.h"
 #include "mesh/http/patroni.h"
-#include "mesh/io/clock.h"
-#include "mesh/io/json.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/system/json.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -1,8 +1,8 @@
 #include "mesh/http/note.h"
 
-#include "mesh/io/clock.h"
-#include "mesh/io/event_fields.h"
-#include "mesh/io/json.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/system/event_fields.h"
+#include "mesh/io/system/json.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -6,7 +6,7 @@
 #ifndef PGMESH_HTTP_NOTE_H
 #define PGMESH_HTTP_NOTE_H
 
-#include "mesh/io/view.h"
+#include "mesh/io/client/view.h"
 
 enum { NOTE_LOOKS = 3, NOTES_MAX = 8, NOTE_TEXT_SIZE = 400, NOTE_KEY_SIZE = 160 };
 

@@ -1,12 +1,12 @@
 #include "mesh/http/order.h"
 
 #include "mesh/http/answer.h"
-#include "mesh/io/answer_code.h"
-#include "mesh/io/clock.h"
-#include "mesh/io/command_sign.h"
-#include "mesh/io/json.h"
-#include "mesh/io/log.h"
-#include "mesh/io/moment.h"
+#include "mesh/io/client/answer_code.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/client/command_sign.h"
+#include "mesh/io/system/json.h"
+#include "mesh/io/system/log.h"
+#include "mesh/io/util/timestamp.h"
 
 #include <stdarg.h>
 #include <stdlib.h>

@@ -2,9 +2,9 @@
 #include "mesh/http/others.h"
 
 #include "mesh/http/route.h"
-#include "mesh/io/file.h"
-#include "mesh/io/json.h"
-#include "mesh/io/text.h"
+#include "mesh/io/util/file.h"
+#include "mesh/io/system/json.h"
+#include "mesh/io/util/text.h"
 
 #include <curl/curl.h>
 #include <pthread.h>

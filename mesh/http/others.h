@@ -6,8 +6,8 @@
 #ifndef PGMESH_HTTP_OTHERS_H
 #define PGMESH_HTTP_OTHERS_H
 
-#include "mesh/io/cluster.h"
-#include "mesh/io/config.h"
+#include "mesh/io/cluster/cluster.h"
+#include "mesh/io/config/config.h"
 
 struct json_t; /* jansson */
 struct http;

@@ -1,9 +1,9 @@
 #include "mesh/http/overview.h"
 
 #include "mesh/http/course.h"
-#include "mesh/io/clock.h"
-#include "mesh/io/json.h"
-#include "mesh/io/telling.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/system/json.h"
+#include "mesh/io/client/status_summary.h"
 
 #include <string.h>
 

@@ -1,4 +1,4 @@
-/* overview.h: what the page at "/" shows of this cluster, in the words of "pgmesh status" and "pgmesh history" (mesh/io/telling.h). */
+/* overview.h: what the page at "/" shows of this cluster, in the words of "pgmesh status" and "pgmesh history" (mesh/io/client/status_summary.h). */
 #ifndef PGMESH_HTTP_OVERVIEW_H
 #define PGMESH_HTTP_OVERVIEW_H
 

@@ -1,8 +1,8 @@
 #include "mesh/http/patroni.h"
 
-#include "mesh/io/address.h"
-#include "mesh/io/clock.h"
-#include "mesh/io/json.h"
+#include "mesh/io/util/address.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/system/json.h"
 
 #include <string.h>
 

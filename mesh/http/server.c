@@ -6,8 +6,8 @@
 #include "mesh/http/join.h"
 #include "mesh/http/keep.h"
 #include "mesh/http/order.h"
-#include "mesh/io/clock.h"
-#include "mesh/io/log.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/system/log.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

@@ -2,10 +2,10 @@
 
 #include "mesh/http/answer.h"
 #include "mesh/http/order.h"
-#include "mesh/io/clock.h"
-#include "mesh/io/json.h"
-#include "mesh/io/parameters.h"
-#include "mesh/io/text.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/system/json.h"
+#include "mesh/io/cluster/roster_parameters.h"
+#include "mesh/io/util/text.h"
 #include "mesh/wire/wire_text.h"
 
 #include <stdio.h>

@@ -1,4 +1,4 @@
-/* settings.h: what Patroni calls the dynamic configuration: PostgreSQL's parameters of the whole cluster (mesh/io/parameters.h), and
+/* settings.h: what Patroni calls the dynamic configuration: PostgreSQL's parameters of the whole cluster (mesh/io/cluster/roster_parameters.h), and
  * whether automatic failover is paused.
  *
  * A change is signed here with the operator's key, as "pgmesh set" does, and the members take it if that is an admin's.  What lets

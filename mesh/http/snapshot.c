@@ -1,7 +1,7 @@
 #include "mesh/http/snapshot.h"
 
-#include "mesh/io/clock.h"
-#include "mesh/io/json.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/system/json.h"
 
 #include <stdio.h>
 #include <string.h>

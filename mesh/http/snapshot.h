@@ -7,8 +7,8 @@
 #define PGMESH_HTTP_SNAPSHOT_H
 
 #include "mesh/http/member.h"
-#include "mesh/io/takeover_counts.h"
-#include "mesh/io/view.h"
+#include "mesh/io/client/takeover_counts.h"
+#include "mesh/io/client/view.h"
 
 enum {
     SNAPSHOT_FRESH_MS = 100,

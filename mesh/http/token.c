@@ -1,10 +1,10 @@
 #define _GNU_SOURCE
 #include "mesh/http/token.h"
 
-#include "mesh/io/cluster.h"
-#include "mesh/io/file.h"
-#include "mesh/io/keys.h"
-#include "mesh/io/text.h"
+#include "mesh/io/cluster/cluster.h"
+#include "mesh/io/util/file.h"
+#include "mesh/io/crypto/keys.h"
+#include "mesh/io/util/text.h"
 
 #include <ctype.h>
 #include <stdlib.h>

@@ -10,7 +10,7 @@
 #ifndef PGMESH_HTTP_TOKEN_H
 #define PGMESH_HTTP_TOKEN_H
 
-#include "mesh/io/problem.h"
+#include "mesh/io/util/problem.h"
 #include "policy/base.h"
 
 enum { TOKENS_MAX = 64, TOKEN_MIN = 20, TOKEN_MAX = 256 };

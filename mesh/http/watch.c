@@ -1,7 +1,7 @@
 #include "mesh/http/watch.h"
 
 #include "mesh/http/health.h"
-#include "mesh/io/json.h"
+#include "mesh/io/system/json.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -4,7 +4,7 @@
 #ifndef PGMESH_HTTP_WATCH_H
 #define PGMESH_HTTP_WATCH_H
 
-#include "mesh/io/view.h"
+#include "mesh/io/client/view.h"
 
 struct watch_database {
     char name[NAME_SIZE];

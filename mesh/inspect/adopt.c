@@ -14,8 +14,8 @@
 #include "mesh/inspect/adopt_folders.h"
 #include "mesh/inspect/hba.h"
 #include "mesh/inspect/pgconf.h"
-#include "mesh/io/installed.h"
-#include "mesh/io/own_address.h"
+#include "mesh/io/system/pg_install.h"
+#include "mesh/io/cluster/listen_check.h"
 
 /* What PostgreSQL reads: its file, and then what ALTER SYSTEM has set, which stays in the data directory. */
 struct reading {

@@ -8,8 +8,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "mesh/io/config_line.h"
-#include "mesh/io/text.h"
+#include "mesh/io/config/config_line.h"
+#include "mesh/io/util/text.h"
 
 /* What the unit pgmesh-node@ lets in, and where nobody archives. */
 static bool is_open_anyway(const char *path)

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/io/clock.h"
-#include "mesh/io/moment.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/util/timestamp.h"
 
 const struct option_row options_none[] = {{NULL, NULL, NULL}};
 

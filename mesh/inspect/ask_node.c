@@ -5,8 +5,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "mesh/io/json.h"
-#include "mesh/io/run.h"
+#include "mesh/io/system/json.h"
+#include "mesh/io/system/run.h"
 
 enum { ANSWER_SIZE = 4096, WAIT_MS = 120000, NOT_JUDGED = 1 };
 

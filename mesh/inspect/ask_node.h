@@ -2,7 +2,7 @@
 #ifndef PGMESH_INSPECT_ASK_NODE_H
 #define PGMESH_INSPECT_ASK_NODE_H
 
-#include "mesh/io/folder.h"
+#include "mesh/io/cluster/folder.h"
 
 struct json_t;
 

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "mesh/io/keys.h"
+#include "mesh/io/crypto/keys.h"
 
 enum { LONGEST = 8 * 1024 * 1024 };
 

@@ -5,7 +5,7 @@
 #ifndef PGMESH_INSPECT_BESIDE_H
 #define PGMESH_INSPECT_BESIDE_H
 
-#include "mesh/io/file.h"
+#include "mesh/io/util/file.h"
 
 enum beside_kind {
     BESIDE_HBA,

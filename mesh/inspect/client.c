@@ -4,11 +4,11 @@
 
 #include "mesh/inspect/problems.h"
 #include "mesh/inspect/service.h"
-#include "mesh/io/clock.h"
-#include "mesh/io/config_line.h"
-#include "mesh/io/file.h"
-#include "mesh/io/roster.h"
-#include "mesh/io/text.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/config/config_line.h"
+#include "mesh/io/util/file.h"
+#include "mesh/io/cluster/roster.h"
+#include "mesh/io/util/text.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -12,7 +12,7 @@
 #define PGMESH_INSPECT_CLIENT_H
 
 #include "mesh/inspect/inspect.h"
-#include "mesh/io/json.h"
+#include "mesh/io/system/json.h"
 
 enum { CLIENT_PATH = 4096, CLIENT_SOCKETS = 64, CLIENT_LINE_MAX = 8 * 1024 * 1024 };
 

@@ -12,11 +12,11 @@
 #include "mesh/inspect/passfile.h"
 #include "mesh/inspect/pgconf.h"
 #include "mesh/inspect/problems.h"
-#include "mesh/io/cluster.h"
-#include "mesh/io/config_line.h"
-#include "mesh/io/config_table.h"
-#include "mesh/io/folder.h"
-#include "mesh/io/own_address.h"
+#include "mesh/io/cluster/cluster.h"
+#include "mesh/io/config/config_line.h"
+#include "mesh/io/config/config_table.h"
+#include "mesh/io/cluster/folder.h"
+#include "mesh/io/cluster/listen_check.h"
 
 /* ---- check -------------------------------------------------------------------------------------------------------- */
 

@@ -16,7 +16,7 @@
 #include "mesh/inspect/ready.h"
 #include "mesh/inspect/status_host.h"
 #include "mesh/inspect/voters.h"
-#include "mesh/io/clock.h"
+#include "mesh/io/util/clock.h"
 
 enum { CONNECT_MS = 2000, TARGETS_MAX = 128 };
 

@@ -5,7 +5,7 @@
 
 #include "mesh/inspect/client.h"
 #include "mesh/inspect/show.h"
-#include "mesh/io/config.h"
+#include "mesh/io/config/config.h"
 
 enum finding { FINDING_GOOD, FINDING_NOTE, FINDING_WARN, FINDING_BAD };
 

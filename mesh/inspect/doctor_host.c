@@ -17,10 +17,10 @@
 #include "mesh/inspect/ask_node.h"
 #include "mesh/inspect/doctor.h"
 #include "mesh/inspect/passfile.h"
-#include "mesh/io/config_line.h"
-#include "mesh/io/installed.h"
-#include "mesh/io/listener.h"
-#include "mesh/io/run.h"
+#include "mesh/io/config/config_line.h"
+#include "mesh/io/system/pg_install.h"
+#include "mesh/io/system/port_owner.h"
+#include "mesh/io/system/run.h"
 
 enum { WHY_SIZE = 400, PROBES = 9, PROBE_BYTES = 8192, ARCHIVE_LATE_S = 60, FIRST_WITH_LOGIN_TRIGGERS = 17 };
 
@@ -49,7 +49,7 @@ static void secret(struct doctor *d, const char *what, const char *path, mode_t 
                    NULL);
 }
 
-/* New configuration with such a path is refused; one that is in use is left where it is (mesh/io/config_line.h). */
+/* New configuration with such a path is refused; one that is in use is left where it is (mesh/io/config/config_line.h). */
 static void odd_paths(struct doctor *d)
 {
     char value[CONFIG_SHOWN_SIZE];

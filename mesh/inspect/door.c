@@ -15,7 +15,7 @@
 
 #include "mesh/inspect/make.h"
 #include "mesh/inspect/parcel.h"
-#include "mesh/io/json.h"
+#include "mesh/io/system/json.h"
 
 enum { BACKLOG = 16, REQUEST_S = 3, ANSWER_S = 10 };
 

@@ -1,7 +1,7 @@
 /* door.h: init --start, member add --start: the first host hands each other host its folder, so that nothing is copied by hand.
  *
  * Until all have theirs, `pgmesh init` listens at its own member's address, whose port is free: the member starts afterwards.  Beside a
- * member that runs, `member add` takes the port DOOR_PORT.  A new host connects with the token (mesh/io/invite.h), and each side says a line of JSON:
+ * member that runs, `member add` takes the port DOOR_PORT.  A new host connects with the token (mesh/io/join/invite.h), and each side says a line of JSON:
  *
  *   {"proof":HEX, "taker":HEX}                  {"cluster":NAME, "waiting":[{"name":NAME, "addresses":[HOST, ...]}, ...]}
  *   {..., "member":NAME}                        {"member":NAME, "closed":BASE64}: the folder, which the token alone opens
@@ -14,8 +14,8 @@
 #define PGMESH_INSPECT_DOOR_H
 
 #include "mesh/inspect/output.h"
-#include "mesh/io/address.h"
-#include "mesh/io/invite.h"
+#include "mesh/io/util/address.h"
+#include "mesh/io/join/invite.h"
 
 enum {
     DOOR_REQUEST_MAX = 1024,

@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "mesh/inspect/door.h"
-#include "mesh/io/clock.h"
+#include "mesh/io/util/clock.h"
 
 enum { TRY_MS = 5000, ANSWER_S = 15, PAUSE_MS = 500 };
 

@@ -4,8 +4,8 @@
 
 #include <jansson.h>
 
-#include "mesh/io/address.h"
-#include "mesh/io/problem.h"
+#include "mesh/io/util/address.h"
+#include "mesh/io/util/problem.h"
 
 /* Tries for so long as nobody listens there.  NULL and a problem: no answer came. */
 json_t *door_call(const struct address *at, const json_t *request, unsigned timeout_ms, struct problem *err);

@@ -23,7 +23,7 @@
 #ifndef PGMESH_INSPECT_DOSSIER_H
 #define PGMESH_INSPECT_DOSSIER_H
 
-#include "mesh/io/cluster.h"
+#include "mesh/io/cluster/cluster.h"
 #include "mesh/wire/wire.h"
 
 enum dossier_kind {

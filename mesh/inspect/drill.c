@@ -13,9 +13,9 @@
 
 #include "mesh/inspect/order.h"
 #include "mesh/inspect/ready.h"
-#include "mesh/io/answer_code.h"
-#include "mesh/io/clock.h"
-#include "mesh/io/terminal.h"
+#include "mesh/io/client/answer_code.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/crypto/tty_secret.h"
 
 enum { DRILL_TO, DRILL_ONE_WAY, DRILL_DEGRADED, DRILL_SETTLE };
 const struct option_row options_drill[] = {

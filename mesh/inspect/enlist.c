@@ -15,10 +15,10 @@
 #include "mesh/inspect/rekey.h"
 #include "mesh/inspect/revocation.h"
 #include "mesh/inspect/voters.h"
-#include "mesh/io/answer_code.h"
-#include "mesh/io/file.h"
-#include "mesh/io/own_address.h"
-#include "mesh/io/status_text.h"
+#include "mesh/io/client/answer_code.h"
+#include "mesh/io/util/file.h"
+#include "mesh/io/cluster/listen_check.h"
+#include "mesh/io/system/status_text.h"
 
 enum { SPREAD_TRIES = 25, SPREAD_MS = 200 };
 

@@ -1,4 +1,4 @@
-/* enlist.h: a member more, and a member's certificate revoked: what the cluster's root key signs (mesh/io/roster.h). */
+/* enlist.h: a member more, and a member's certificate revoked: what the cluster's root key signs (mesh/io/cluster/roster.h). */
 #ifndef PGMESH_INSPECT_ENLIST_H
 #define PGMESH_INSPECT_ENLIST_H
 

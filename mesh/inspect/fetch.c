@@ -1,7 +1,7 @@
 /* fetch.c: see fetch.h. */
 #include "mesh/inspect/fetch.h"
 
-#include "mesh/io/run.h"
+#include "mesh/io/system/run.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -3,7 +3,7 @@
 #ifndef PGMESH_INSPECT_FETCH_H
 #define PGMESH_INSPECT_FETCH_H
 
-#include "mesh/io/problem.h"
+#include "mesh/io/util/problem.h"
 
 #include <stddef.h>
 

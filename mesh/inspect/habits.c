@@ -3,7 +3,7 @@
 #include "mesh/inspect/habits.h"
 
 #include "mesh/inspect/service.h"
-#include "mesh/io/text.h"
+#include "mesh/io/util/text.h"
 
 #include <string.h>
 #include <strings.h>

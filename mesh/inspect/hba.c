@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "mesh/io/text.h"
+#include "mesh/io/util/text.h"
 
 enum { LONGEST = 8 * 1024 * 1024, DEPTH_MAX = 10 /* as in PostgreSQL */ };
 static const char BLANKS[] = " \t\r\n", ENDS[] = " \t\r\n,";

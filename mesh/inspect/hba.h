@@ -4,7 +4,7 @@
 #ifndef PGMESH_INSPECT_HBA_H
 #define PGMESH_INSPECT_HBA_H
 
-#include "mesh/io/file.h"
+#include "mesh/io/util/file.h"
 
 /* Heap, n bytes and a NUL; NULL and a problem: a file cannot be read. */
 char *hba_read(const char *path, size_t *n, struct problem *err);

@@ -4,7 +4,7 @@
 
 #include "mesh/inspect/client.h"
 #include "mesh/inspect/orders.h"
-#include "mesh/io/telling.h"
+#include "mesh/io/client/status_summary.h"
 
 enum { HISTORY_ORDERS, HISTORY_SINCE, HISTORY_VERIFY, HISTORY_CLUSTER_FILE, HISTORY_ROSTER };
 const struct option_row options_history[] = {

@@ -1,7 +1,7 @@
 /* hosts_join.c: pgmesh hosts join: this host follows a cluster from now on, by the line of "pgmesh hosts key".
  *
  *   /etc/pgmesh/hosts/CLUSTER/host.conf   options, as given with --set; what stands there otherwise stays
- *                             door.key    out of the line (mesh/io/host_door.h)
+ *                             door.key    out of the line (mesh/io/join/host_credentials.h)
  *                             state       -> /var/lib/pgmesh/hosts/CLUSTER, the service's own
  *
  * Given again, the same line changes nothing, so that Ansible and cloud-init may repeat it. */
@@ -20,10 +20,10 @@
 #include "mesh/inspect/client.h"
 #include "mesh/inspect/make.h"
 #include "mesh/inspect/problems.h"
-#include "mesh/io/config.h"
-#include "mesh/io/config_line.h"
-#include "mesh/io/host_line.h"
-#include "mesh/io/run.h"
+#include "mesh/io/config/config.h"
+#include "mesh/io/config/config_line.h"
+#include "mesh/io/join/host_token.h"
+#include "mesh/io/system/run.h"
 
 #define HOSTS_ETC "/etc/pgmesh/hosts"
 #define HOSTS_VAR "/var/lib/pgmesh/hosts"

@@ -1,15 +1,15 @@
 /* hosts_key.c: pgmesh hosts key: the line by which all application hosts of a site join; another key for them.
  *
- * The key is derived from the admin's own (doors.h), so the line can be printed again, and is kept nowhere. */
+ * The key is derived from the admin's own (roster_site_keys.h), so the line can be printed again, and is kept nowhere. */
 #define _GNU_SOURCE
 #include "mesh/inspect/hosts.h"
 
 #include <string.h>
 
 #include "mesh/inspect/order.h"
-#include "mesh/io/clock.h"
-#include "mesh/io/doors.h"
-#include "mesh/io/host_line.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/cluster/roster_site_keys.h"
+#include "mesh/io/join/host_token.h"
 
 struct site_key {
     struct order *o;

@@ -8,7 +8,7 @@
 #include "mesh/inspect/next.h"
 #include "mesh/inspect/problems.h"
 #include "mesh/inspect/start.h"
-#include "mesh/io/own_address.h"
+#include "mesh/io/cluster/listen_check.h"
 
 static const char *folder_of(const char *out, const struct cluster_member *m)
 {

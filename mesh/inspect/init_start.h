@@ -7,7 +7,7 @@
 
 #include "mesh/inspect/door.h"
 #include "mesh/inspect/inspect.h"
-#include "mesh/io/cluster.h"
+#include "mesh/io/cluster/cluster.h"
 
 /* Before anything is made or given: can it be done on this host?  Opens the door. */
 int init_start_prepare(struct inspect *x, const struct cluster *c, struct door *d);

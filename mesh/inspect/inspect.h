@@ -6,8 +6,8 @@
 #define PGMESH_INSPECT_INSPECT_H
 
 #include "mesh/inspect/output.h"
-#include "mesh/io/quantity.h"
-#include "mesh/io/text.h"
+#include "mesh/io/util/units.h"
+#include "mesh/io/util/text.h"
 
 struct inspect;
 

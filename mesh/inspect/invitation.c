@@ -11,9 +11,9 @@
 #include "mesh/inspect/make.h"
 #include "mesh/inspect/parcel.h"
 #include "mesh/inspect/problems.h"
-#include "mesh/io/clock.h"
-#include "mesh/io/file.h"
-#include "mesh/io/invites.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/util/file.h"
+#include "mesh/io/join/invites.h"
 
 bool invitation_valid(struct invitation *v, const char *value, struct problem *err)
 {

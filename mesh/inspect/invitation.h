@@ -1,10 +1,10 @@
 /* invitation.h: pgmesh member invite: the new member's folder, closed by a token, waits with the member that is asked, until the
- * new host fetches it (mesh/io/invite.h). */
+ * new host fetches it (mesh/io/join/invite.h). */
 #ifndef PGMESH_INSPECT_INVITATION_H
 #define PGMESH_INSPECT_INVITATION_H
 
 #include "mesh/inspect/rootkey.h"
-#include "mesh/io/invite.h"
+#include "mesh/io/join/invite.h"
 
 enum { INVITATION_VALID_S = 3600, INVITATION_VALID_MIN_S = 60 };
 

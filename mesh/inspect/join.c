@@ -7,7 +7,7 @@
 #include "mesh/inspect/join.h"
 #include "mesh/inspect/problems.h"
 #include "mesh/inspect/rekey.h"
-#include "mesh/io/file.h"
+#include "mesh/io/util/file.h"
 
 enum { JOIN_KEY, JOIN_REQUEST, JOIN_FOLDER, JOIN_FROM, JOIN_TOKEN_FILE, JOIN_CA_FILE, JOIN_OUT, JOIN_START, JOIN_MEMBER };
 const struct option_row options_join[] = {

@@ -1,4 +1,4 @@
-/* join_token.c: pgmesh join --from: the new host fetches its folder with the token that it was given (mesh/io/invite.h).
+/* join_token.c: pgmesh join --from: the new host fetches its folder with the token that it was given (mesh/io/join/invite.h).
  *
  * What comes is closed by the token, so whoever made it had the token; and its cluster's root key must be the one that the token
  * begins with.  It is judged as the daemon would judge it before it gets its name. */
@@ -17,10 +17,10 @@
 #include "mesh/inspect/problems.h"
 #include "mesh/inspect/secret.h"
 #include "mesh/inspect/start.h"
-#include "mesh/io/folder.h"
-#include "mesh/io/json.h"
-#include "mesh/io/own_address.h"
-#include "mesh/io/text.h"
+#include "mesh/io/cluster/folder.h"
+#include "mesh/io/system/json.h"
+#include "mesh/io/cluster/listen_check.h"
+#include "mesh/io/util/text.h"
 
 enum { TRIES_MS = 30000, PAUSE_MS = 1000, ANSWER_S = 15, URL_MAX = 1000, ROLES_ALL = -1 };
 

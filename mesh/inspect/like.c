@@ -9,7 +9,7 @@
 
 #include "mesh/inspect/hba.h"
 #include "mesh/inspect/output.h"
-#include "mesh/io/file.h"
+#include "mesh/io/util/file.h"
 
 enum { PASS_MAX = 16384 };
 

@@ -3,7 +3,7 @@
 #define PGMESH_INSPECT_LIKE_H
 
 #include "mesh/inspect/plan.h"
-#include "mesh/io/cluster.h"
+#include "mesh/io/cluster/cluster.h"
 
 struct like {
     const char *folder; /* as typed */

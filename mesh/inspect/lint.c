@@ -4,8 +4,8 @@
 
 #include "mesh/inspect/output.h"
 #include "mesh/inspect/pgconf.h"
-#include "mesh/io/config.h"
-#include "mesh/io/text.h"
+#include "mesh/io/config/config.h"
+#include "mesh/io/util/text.h"
 
 #include <ctype.h>
 #include <stdio.h>

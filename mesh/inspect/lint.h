@@ -2,7 +2,7 @@
 #ifndef PGMESH_INSPECT_LINT_H
 #define PGMESH_INSPECT_LINT_H
 
-#include "mesh/io/problem.h"
+#include "mesh/io/util/problem.h"
 
 #include <jansson.h>
 #include <stdbool.h>

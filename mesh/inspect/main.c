@@ -1,7 +1,7 @@
 /* main.c: pgmesh, the mesh inspector and the operator's hand: a table of commands. */
 #include "mesh/inspect/habits.h"
 #include "mesh/inspect/inspect.h"
-#include "mesh/io/process.h"
+#include "mesh/io/system/process.h"
 
 #include <string.h>
 #include <strings.h>

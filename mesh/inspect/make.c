@@ -11,7 +11,7 @@
 
 #include "mesh/inspect/ask_node.h"
 #include "mesh/inspect/output.h"
-#include "mesh/io/folder.h"
+#include "mesh/io/cluster/folder.h"
 #include "policy/quorum.h"
 
 bool make_target_free(const char *out, struct problem *err)

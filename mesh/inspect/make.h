@@ -6,8 +6,8 @@
 #define PGMESH_INSPECT_MAKE_H
 
 #include "mesh/inspect/plan.h"
-#include "mesh/io/cluster.h"
-#include "mesh/io/keys_sealed.h"
+#include "mesh/io/cluster/cluster.h"
+#include "mesh/io/crypto/keys_sealed.h"
 
 struct made {
     const struct plan *plan; /* since make_all() or make_node_conf() */

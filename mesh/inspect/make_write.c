@@ -10,8 +10,8 @@
 
 #include "mesh/inspect/make.h"
 #include "mesh/inspect/output.h"
-#include "mesh/io/file.h"
-#include "mesh/io/store.h"
+#include "mesh/io/util/file.h"
+#include "mesh/io/storage/store.h"
 #include "mesh/wire/wire.h"
 
 enum { PASSWORD_BYTES = 24, ROLES = 4 };

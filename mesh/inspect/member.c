@@ -11,7 +11,7 @@
 #include "mesh/inspect/readdress.h"
 #include "mesh/inspect/rekey.h"
 #include "mesh/inspect/show.h"
-#include "mesh/io/status_text.h"
+#include "mesh/io/system/status_text.h"
 
 enum { WORDS_MAX = 3 };
 static struct order order;

@@ -2,8 +2,8 @@
 #ifndef PGMESH_INSPECT_NEIGHBOURS_H
 #define PGMESH_INSPECT_NEIGHBOURS_H
 
-#include "mesh/io/cluster.h"
-#include "mesh/io/problem.h"
+#include "mesh/io/cluster/cluster.h"
+#include "mesh/io/util/problem.h"
 
 /* `m` is new, or has new addresses; what the cluster knows of it is not looked at. */
 bool neighbours_agree(const struct cluster *c, const struct cluster_member *m, struct problem *err);

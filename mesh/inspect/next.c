@@ -4,8 +4,8 @@
 
 #include <string.h>
 
-#include "mesh/io/own_address.h"
-#include "mesh/io/text.h"
+#include "mesh/io/cluster/listen_check.h"
+#include "mesh/io/util/text.h"
 
 const char *next_quote(const char *s)
 {

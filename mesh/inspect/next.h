@@ -3,7 +3,7 @@
 #define PGMESH_INSPECT_NEXT_H
 
 #include "mesh/inspect/output.h"
-#include "mesh/io/address.h"
+#include "mesh/io/util/address.h"
 
 struct next_folder {
     const char *path;              /* as this shell finds it */

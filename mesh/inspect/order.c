@@ -8,8 +8,8 @@
 
 #include "mesh/inspect/problems.h"
 #include "mesh/inspect/secret.h"
-#include "mesh/io/answer_code.h"
-#include "mesh/io/command_sign.h"
+#include "mesh/io/client/answer_code.h"
+#include "mesh/io/client/command_sign.h"
 
 enum { ORDER_TRIES = 20, ORDER_PAUSE_MS = 100, ORDER_TIMEOUT_MS = 60000 };
 

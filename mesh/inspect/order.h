@@ -7,8 +7,8 @@
 #define PGMESH_INSPECT_ORDER_H
 
 #include "mesh/inspect/client.h"
-#include "mesh/io/roster.h"
-#include "mesh/io/view.h"
+#include "mesh/io/cluster/roster.h"
+#include "mesh/io/client/view.h"
 #include "mesh/wire/wire.h"
 
 struct order {

@@ -2,7 +2,7 @@
 #include "mesh/inspect/order_proof.h"
 
 #include "mesh/inspect/dossier.h"
-#include "mesh/io/json.h"
+#include "mesh/io/system/json.h"
 #include "mesh/core/state/right.h"
 
 #include <stdarg.h>

@@ -6,7 +6,7 @@
 #ifndef PGMESH_INSPECT_ORDER_PROOF_H
 #define PGMESH_INSPECT_ORDER_PROOF_H
 
-#include "mesh/io/cluster.h"
+#include "mesh/io/cluster/cluster.h"
 #include "mesh/wire/wire.h"
 
 #include <jansson.h>

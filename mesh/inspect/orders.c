@@ -4,9 +4,9 @@
 
 #include "mesh/inspect/order_proof.h"
 #include "mesh/inspect/problems.h"
-#include "mesh/io/clock.h"
-#include "mesh/io/file.h"
-#include "mesh/io/roster.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/util/file.h"
+#include "mesh/io/cluster/roster.h"
 #include "mesh/core/state/right.h"
 
 #include <stdlib.h>

@@ -9,7 +9,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-#include "mesh/io/text.h"
+#include "mesh/io/util/text.h"
 
 enum {
     WIDTH_DEFAULT = 100,

@@ -15,8 +15,8 @@
 #include <stddef.h>
 #include <stdio.h>
 
-#include "mesh/io/nearest.h"
-#include "mesh/io/phrase.h"
+#include "mesh/io/util/suggest.h"
+#include "mesh/io/util/format.h"
 
 /* Exit codes of the program, documented in --help and docs/reference-json.md. */
 enum exit_code {
@@ -62,7 +62,7 @@ void output_json(struct output *o, json_t *document);
 /* PostgreSQL's manner: fact, DETAIL, HINT (either may be NULL); returns `code` for the caller to return. */
 int output_fail(struct output *o, enum exit_code code, const char *fact, const char *detail,
                 const char *hint);
-/* The same for an order that a member refused: `reason` is the member's own code (mesh/io/answer_code.h), or NULL. */
+/* The same for an order that a member refused: `reason` is the member's own code (mesh/io/client/answer_code.h), or NULL. */
 int output_refuse(struct output *o, enum exit_code code, const char *reason, const char *fact,
                   const char *detail, const char *hint);
 /* A NOTICE on standard error: worth knowing, stops nothing. */

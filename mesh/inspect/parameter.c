@@ -10,10 +10,10 @@
 #include "mesh/inspect/ask_node.h"
 #include "mesh/inspect/lint.h"
 #include "mesh/inspect/problems.h"
-#include "mesh/io/clock.h"
-#include "mesh/io/installed.h"
-#include "mesh/io/parameters.h"
-#include "mesh/io/run.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/system/pg_install.h"
+#include "mesh/io/cluster/roster_parameters.h"
+#include "mesh/io/system/run.h"
 #include "mesh/wire/wire_text.h"
 
 enum { LOOK_MS = 200, WAIT_MS = 120000, KNOWN_SIZE = 256 * 1024, KNOWN_MAX = 1024 };

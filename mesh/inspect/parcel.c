@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "mesh/inspect/output.h"
-#include "mesh/io/file.h"
+#include "mesh/io/util/file.h"
 
 static const char heading[] = "pgmesh-parcel 1\n";
 static const struct part {

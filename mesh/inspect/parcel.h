@@ -1,4 +1,4 @@
-/* parcel.h: a member's folder as "member add" makes it, in one piece, to be closed by a token (mesh/io/invite.h) and opened on the
+/* parcel.h: a member's folder as "member add" makes it, in one piece, to be closed by a token (mesh/io/join/invite.h) and opened on the
  * member's host.
  *
  *   pgmesh-parcel 1 LF, then for each file: PATH " " SIZE LF and its bytes.
@@ -8,7 +8,7 @@
 #ifndef PGMESH_INSPECT_PARCEL_H
 #define PGMESH_INSPECT_PARCEL_H
 
-#include "mesh/io/invite.h"
+#include "mesh/io/join/invite.h"
 
 /* The folder, heap, *n bytes; NULL and a problem: a file is missing, or all of them together are too large. */
 uint8_t *parcel_pack(const char *folder, size_t *n, struct problem *err);

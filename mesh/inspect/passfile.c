@@ -4,9 +4,9 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "mesh/io/file.h"
-#include "mesh/io/keys.h"
-#include "mesh/io/text.h"
+#include "mesh/io/util/file.h"
+#include "mesh/io/crypto/keys.h"
+#include "mesh/io/util/text.h"
 
 enum { PASSFILE_MAX = 65536 };
 

@@ -2,7 +2,7 @@
 #ifndef PGMESH_INSPECT_PASSFILE_H
 #define PGMESH_INSPECT_PASSFILE_H
 
-#include "mesh/io/problem.h"
+#include "mesh/io/util/problem.h"
 
 /* Then *p says what and where, without any password.  A file that cannot be opened is another matter: false. */
 bool passfile_is_misread(const char *path, struct problem *p);

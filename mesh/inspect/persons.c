@@ -1,6 +1,6 @@
 /* persons.c: pgmesh operator, pgmesh pending, pgmesh approve: who may order what, and the second person.
  *
- * A person is a member of the roster without a process (mesh/io/roster.h): name, role, key and validity under the root key's
+ * A person is a member of the roster without a process (mesh/io/cluster/roster.h): name, role, key and validity under the root key's
  * signature.  Who is added or revoked is the root key's word alone; so no role, however high, makes itself another. */
 #include <stdlib.h>
 #include <string.h>
@@ -13,10 +13,10 @@
 #include "mesh/inspect/revocation.h"
 #include "mesh/inspect/rootkey.h"
 #include "mesh/inspect/secret.h"
-#include "mesh/io/clock.h"
-#include "mesh/io/command_sign.h"
-#include "mesh/io/parameters.h"
-#include "mesh/io/text.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/client/command_sign.h"
+#include "mesh/io/cluster/roster_parameters.h"
+#include "mesh/io/util/text.h"
 #include "mesh/core/state/right.h"
 
 enum { WORDS_MAX = 3, LIST_SIZE = 2048 };

@@ -10,7 +10,7 @@
 #include <strings.h>
 #include <unistd.h>
 
-#include "mesh/io/text.h"
+#include "mesh/io/util/text.h"
 
 enum { DEPTH_MAX = 10 /* as in PostgreSQL */ };
 

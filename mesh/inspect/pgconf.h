@@ -6,7 +6,7 @@
 
 #include <stdio.h>
 
-#include "mesh/io/file.h"
+#include "mesh/io/util/file.h"
 
 enum { PGCONF_NAME_SIZE = 64, PGCONF_VALUE_SIZE = 4096, PGCONF_MAX = 512 };
 

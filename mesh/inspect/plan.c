@@ -7,9 +7,9 @@
 #include <string.h>
 
 #include "mesh/inspect/output.h"
-#include "mesh/io/cluster.h"
-#include "mesh/io/file.h"
-#include "mesh/io/text.h"
+#include "mesh/io/cluster/cluster.h"
+#include "mesh/io/util/file.h"
+#include "mesh/io/util/text.h"
 #include "policy/quorum.h"
 
 void plan_begin(struct plan *p)

@@ -7,9 +7,9 @@
 
 #include "mesh/core/state/core_types.h"
 #include "mesh/inspect/beside.h"
-#include "mesh/io/address.h"
+#include "mesh/io/util/address.h"
 #include "policy/two_sites.h"
-#include "mesh/io/config.h"
+#include "mesh/io/config/config.h"
 
 enum {
     PLAN_VALUES_MAX = 48,

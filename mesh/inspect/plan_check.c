@@ -7,13 +7,13 @@
 
 #include "mesh/inspect/output.h"
 #include "mesh/inspect/plan.h"
-#include "mesh/io/text.h"
-#include "mesh/io/clock.h"
-#include "mesh/io/cluster.h"
-#include "mesh/io/moment.h"
+#include "mesh/io/util/text.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/cluster/cluster.h"
+#include "mesh/io/util/timestamp.h"
 #include "policy/quorum.h"
 #include "policy/two_sites.h"
-#include "mesh/io/installed.h"
+#include "mesh/io/system/pg_install.h"
 
 /* ---- names and addresses -------------------------------------------------------------------------------------- */
 

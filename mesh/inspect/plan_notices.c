@@ -4,8 +4,8 @@
 
 #include "mesh/inspect/output.h"
 #include "mesh/inspect/plan.h"
-#include "mesh/io/own_address.h"
-#include "mesh/io/text.h"
+#include "mesh/io/cluster/listen_check.h"
+#include "mesh/io/util/text.h"
 #include "policy/quorum.h"
 #include "policy/two_sites.h"
 

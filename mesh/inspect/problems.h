@@ -3,7 +3,7 @@
 #define PGMESH_INSPECT_PROBLEMS_H
 
 #include "mesh/inspect/output.h"
-#include "mesh/io/problem.h"
+#include "mesh/io/util/problem.h"
 
 static inline int output_problem(struct output *o, enum exit_code code, const struct problem *p)
 {

@@ -5,7 +5,7 @@
 #include "mesh/inspect/make.h"
 #include "mesh/inspect/neighbours.h"
 #include "mesh/inspect/problems.h"
-#include "mesh/io/status_text.h"
+#include "mesh/io/system/status_text.h"
 
 /* The addresses as typed, checked as those of a new member are; PostgreSQL's port is the one that it has. */
 static int addresses_read(struct inspect *x, struct cluster_member *m, const char *addresses)

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "mesh/inspect/client.h"
-#include "mesh/io/concerns.h"
+#include "mesh/io/client/status_warnings.h"
 #include "mesh/inspect/links.h"
 #include "mesh/inspect/versions.h"
 

@@ -8,8 +8,8 @@
 #include <unistd.h>
 
 #include "mesh/inspect/problems.h"
-#include "mesh/io/terminal.h"
-#include "mesh/io/view.h"
+#include "mesh/io/crypto/tty_secret.h"
+#include "mesh/io/client/view.h"
 
 enum { SERVES_TRIES = 60, SERVES_MS = 500 };
 enum {

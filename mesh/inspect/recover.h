@@ -8,7 +8,7 @@
 
 #include "mesh/inspect/client.h"
 #include "mesh/inspect/rootkey.h"
-#include "mesh/io/roster.h"
+#include "mesh/io/cluster/roster.h"
 #include "mesh/wire/wire.h"
 
 /* A member as the one that was asked sees it. */

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "mesh/inspect/problems.h"
-#include "mesh/io/status_text.h"
+#include "mesh/io/system/status_text.h"
 #include "policy/durability.h"
 #include "policy/quorum.h"
 

@@ -10,7 +10,7 @@
 
 #include "mesh/inspect/problems.h"
 #include "mesh/inspect/rekey.h"
-#include "mesh/io/file.h"
+#include "mesh/io/util/file.h"
 
 enum { TURN_TRIES = 120, TURN_MS = 500, REQUEST_MAX = 4096 };
 static const char heading[] = "pgmesh-request 1", nobody[] = "-", blanks[] = " \t\r\n";

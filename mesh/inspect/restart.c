@@ -9,10 +9,10 @@
 
 #include "mesh/inspect/problems.h"
 #include "mesh/inspect/show.h"
-#include "mesh/io/clock.h"
-#include "mesh/io/local_time.h"
-#include "mesh/io/telling.h"
-#include "mesh/io/terminal.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/util/local_time.h"
+#include "mesh/io/client/status_summary.h"
+#include "mesh/io/crypto/tty_secret.h"
 
 enum { RESTART_PENDING, RESTART_AT, RESTART_CANCEL, RESTART_YES };
 const struct option_row options_restart[] = {

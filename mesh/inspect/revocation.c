@@ -2,7 +2,7 @@
 #include "mesh/inspect/revocation.h"
 
 #include "mesh/inspect/problems.h"
-#include "mesh/io/text.h"
+#include "mesh/io/util/text.h"
 
 #include <poll.h>
 

@@ -7,7 +7,7 @@
 #include "mesh/inspect/problems.h"
 #include "mesh/inspect/rootkey.h"
 #include "mesh/inspect/secret.h"
-#include "mesh/io/parameters.h"
+#include "mesh/io/cluster/roster_parameters.h"
 
 enum { ROOT_KEY, ROOT_PASSPHRASE_FILE, ROOT_NEW, ROOT_NEW_PASSPHRASE_FILE, ROOT_NO_PASSPHRASE };
 // clang-format off

@@ -6,8 +6,8 @@
 
 #include "mesh/inspect/problems.h"
 #include "mesh/inspect/secret.h"
-#include "mesh/io/parameters.h"
-#include "mesh/io/roster_change.h"
+#include "mesh/io/cluster/roster_parameters.h"
+#include "mesh/io/cluster/roster_change.h"
 
 static bool ask(void *arg, struct passphrase *p, struct problem *err)
 {

@@ -3,7 +3,7 @@
 #define PGMESH_INSPECT_ROOTKEY_H
 
 #include "mesh/inspect/order.h"
-#include "mesh/io/keys_sealed.h"
+#include "mesh/io/crypto/keys_sealed.h"
 
 struct rootkey {
     const char *file;            /* --root-key; NULL: not given */

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "mesh/inspect/output.h"
-#include "mesh/io/file.h"
+#include "mesh/io/util/file.h"
 
 /* One line of a descriptor, without its end. */
 static bool from_descriptor(const char *name, struct passphrase *p, struct problem *err)

@@ -6,7 +6,7 @@
 #define PGMESH_INSPECT_SECRET_H
 
 #include "mesh/inspect/inspect.h"
-#include "mesh/io/keys_sealed.h"
+#include "mesh/io/crypto/keys_sealed.h"
 
 /* A key file, sealed or plain; its passphrase is in `passphrase_file`, NULL: asked for on the terminal. */
 bool secret_key(const char *path, const char *passphrase_file, struct key *k, struct problem *err);

@@ -1,9 +1,9 @@
-/* show.h: a member's view (mesh/io/view.h), asked for. */
+/* show.h: a member's view (mesh/io/client/view.h), asked for. */
 #ifndef PGMESH_INSPECT_SHOW_H
 #define PGMESH_INSPECT_SHOW_H
 
 #include "mesh/inspect/inspect.h"
-#include "mesh/io/telling.h"
+#include "mesh/io/client/status_summary.h"
 
 /* Finds a member, asks it, reads; *answer is a new reference that `v` points into.  An exit code, complained.  An application host, which
  * knows nothing of how members do, is refused. */

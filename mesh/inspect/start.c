@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "mesh/inspect/make.h"
-#include "mesh/io/run.h"
+#include "mesh/io/system/run.h"
 
 int start_check(struct inspect *x)
 {

@@ -6,7 +6,7 @@
 #include "mesh/inspect/client.h"
 #include "mesh/inspect/show.h"
 #include "mesh/inspect/status_host.h"
-#include "mesh/io/clock.h"
+#include "mesh/io/util/clock.h"
 
 /* ---- the headline ------------------------------------------------------------------------------------------------- */
 

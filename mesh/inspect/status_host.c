@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "mesh/io/json.h"
+#include "mesh/io/system/json.h"
 
 bool status_host_is(const struct view *v)
 {

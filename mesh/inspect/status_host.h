@@ -3,7 +3,7 @@
 #define PGMESH_INSPECT_STATUS_HOST_H
 
 #include "mesh/inspect/output.h"
-#include "mesh/io/view.h"
+#include "mesh/io/client/view.h"
 
 /* Has an application host answered (node/hosts/tell.c)? */
 bool status_host_is(const struct view *v);

@@ -13,9 +13,9 @@
 #include "mesh/inspect/ask_node.h"
 #include "mesh/inspect/problems.h"
 #include "mesh/inspect/rootkey.h"
-#include "mesh/io/answer_code.h"
-#include "mesh/io/clock.h"
-#include "mesh/io/installed.h"
+#include "mesh/io/client/answer_code.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/system/pg_install.h"
 
 enum { LOOK_MS = 500, SPREAD_TRIES = 40, SILENT_TRIES = 120, MB = 1 << 20, COPY_MB_S = 100 };
 enum {

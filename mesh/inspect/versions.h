@@ -3,7 +3,7 @@
 #define PGMESH_INSPECT_VERSIONS_H
 
 #include "mesh/inspect/output.h"
-#include "mesh/io/view.h"
+#include "mesh/io/client/view.h"
 
 /* What is wrong and what to do, a sentence each; a new reference. */
 json_t *versions_findings(const struct view *v);

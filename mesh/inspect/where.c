@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "mesh/inspect/show.h"
-#include "mesh/io/conninfo.h"
-#include "mesh/io/json.h"
+#include "mesh/io/util/conninfo.h"
+#include "mesh/io/system/json.h"
 
 enum { WHERE_ROLE, WHERE_FORMAT, WHERE_ALL };
 const struct option_row options_where[] = {

@@ -9,10 +9,10 @@
 
 #include "mesh/inspect/client.h"
 #include "mesh/inspect/problems.h"
-#include "mesh/io/event_fields.h"
-#include "mesh/io/roster.h"
-#include "mesh/io/file.h"
-#include "mesh/io/view.h"
+#include "mesh/io/system/event_fields.h"
+#include "mesh/io/cluster/roster.h"
+#include "mesh/io/util/file.h"
+#include "mesh/io/client/view.h"
 
 enum { WHY_CERTIFICATE, WHY_CLUSTER_FILE, WHY_ROSTER, WHY_REPORT };
 const struct option_row options_why[] = {

@@ -5,7 +5,7 @@
 
 #include "mesh/inspect/dossier.h"
 #include "mesh/inspect/inspect.h"
-#include "mesh/io/roster.h"
+#include "mesh/io/cluster/roster.h"
 
 enum { WHY_BEFORE_MAX = 16 };
 struct why {

@@ -46,7 +46,7 @@ struct hosts_known {
     uint64_t counter;     /* of the service that this relay told it last over this link; 0: none */
     bool first;           /* this relay is the one that it wants to hear from first, and that counts it */
     uint8_t proof
-        [HOSTS_PROOF_SIZE]; /* that the host has a key of that cluster: the connection shows the key of one alone (doors.h) */
+        [HOSTS_PROOF_SIZE]; /* that the host has a key of that cluster: the connection shows the key of one alone (roster_site_keys.h) */
 };
 struct hosts_hello {
     uint8_t reads; /* HOSTS_VERSION of the sender */

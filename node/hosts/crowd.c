@@ -3,7 +3,7 @@
  * To unbind a socket would end all connections that came by it.  So ZeroMQ goes on listening, and the kernel drops what newcomers send. */
 #include "node/hosts/crowd.h"
 
-#include "mesh/io/log.h"
+#include "mesh/io/system/log.h"
 
 #include <errno.h>
 #include <linux/filter.h>

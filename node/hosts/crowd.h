@@ -3,8 +3,8 @@
 #ifndef PGMESH_NODE_HOSTS_CROWD_H
 #define PGMESH_NODE_HOSTS_CROWD_H
 
-#include "mesh/io/address.h"
-#include "mesh/io/problem.h"
+#include "mesh/io/util/address.h"
+#include "mesh/io/util/problem.h"
 
 #include <czmq.h>
 

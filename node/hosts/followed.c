@@ -2,9 +2,9 @@
 #define _GNU_SOURCE
 #include "node/hosts/followed.h"
 
-#include "mesh/io/clock.h"
-#include "mesh/io/doors.h"
-#include "mesh/io/log.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/cluster/roster_site_keys.h"
+#include "mesh/io/system/log.h"
 #include "node/hosts/tell.h"
 
 #include <errno.h>

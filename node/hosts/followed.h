@@ -1,7 +1,7 @@
 /* followed.h: one cluster that this host follows: its folder, what is believed of it (mesh/hosts/follow.h), and what is done about that.
  *
  *   host.conf      options, as node.conf has them
- *   door.key       what the host was given to join with (mesh/io/host_door.h)
+ *   door.key       what the host was given to join with (mesh/io/join/host_credentials.h)
  *   state/cluster, state/roster     who is a member, as relays told it and the root key proves it
  *   state/followed the newest record that is believed; state/route.term the highest term that was ever routed to */
 #ifndef PGMESH_NODE_HOSTS_FOLLOWED_H
@@ -9,9 +9,9 @@
 
 #include "mesh/hosts/relay_choice.h"
 #include "mesh/hosts/follow.h"
-#include "mesh/io/control.h"
-#include "mesh/io/folder.h"
-#include "mesh/io/host_door.h"
+#include "mesh/io/system/control.h"
+#include "mesh/io/cluster/folder.h"
+#include "mesh/io/join/host_credentials.h"
 #include "node/hosts/routes.h"
 
 struct link;

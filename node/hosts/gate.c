@@ -1,7 +1,7 @@
 /* gate.c: see gate.h.  The doors are sorted by key, then by cluster. */
 #include "node/hosts/gate.h"
 
-#include "mesh/io/keys.h"
+#include "mesh/io/crypto/keys.h"
 
 enum { ASKED_PER_TURN = 64, PARTS_MAX = 16 };
 

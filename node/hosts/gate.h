@@ -1,4 +1,4 @@
-/* gate.h: who may connect to this relay: whoever has the door key of a site, of any cluster that is served (mesh/io/doors.h).
+/* gate.h: who may connect to this relay: whoever has the door key of a site, of any cluster that is served (mesh/io/cluster/roster_site_keys.h).
  *
  * ZeroMQ asks during a connection's handshake (ZAP, RFC 27), and each message brings back what was answered then: the key.  A key that is not
  * valid any more lets no message in either, so that taking it back ends the connections that it made. */
@@ -16,7 +16,7 @@ struct gate_door {
     uint16_t cluster; /* the caller's number */
     char site[NAME_SIZE];
     uint8_t
-        proof[HOSTS_PROOF_SIZE]; /* that a host has it, whatever key its connection shows (mesh/io/doors.h) */
+        proof[HOSTS_PROOF_SIZE]; /* that a host has it, whatever key its connection shows (mesh/io/cluster/roster_site_keys.h) */
 };
 
 struct gate;

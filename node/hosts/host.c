@@ -4,10 +4,10 @@
 #define _GNU_SOURCE
 #include "node/hosts/host.h"
 
-#include "mesh/io/clock.h"
-#include "mesh/io/doors.h"
-#include "mesh/io/log.h"
-#include "mesh/io/process.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/cluster/roster_site_keys.h"
+#include "mesh/io/system/log.h"
+#include "mesh/io/system/process.h"
 #include "node/hosts/followed.h"
 #include "node/hosts/link.h"
 #include "node/hosts/program.h"

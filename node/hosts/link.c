@@ -1,7 +1,7 @@
 /* link.c: see link.h. */
 #include "node/hosts/link.h"
 
-#include "mesh/io/keys.h"
+#include "mesh/io/crypto/keys.h"
 
 static void connect_to(struct link *l, const uint8_t door[static KEY_SIZE])
 {

@@ -3,7 +3,7 @@
 #define PGMESH_NODE_HOSTS_LINK_H
 
 #include "mesh/hosts/session.h"
-#include "mesh/io/address.h"
+#include "mesh/io/util/address.h"
 
 #include <czmq.h>
 

@@ -1,7 +1,7 @@
 /* list.c: see list.h. */
 #include "node/hosts/list.h"
 
-#include "mesh/io/json.h"
+#include "mesh/io/system/json.h"
 
 #include <string.h>
 

@@ -1,9 +1,9 @@
 /* main.c: pgmesh-hosts: an application host that follows clusters of which it is no member, or the relay that such hosts connect to. */
 #define _GNU_SOURCE
-#include "mesh/io/config.h"
-#include "mesh/io/keys.h"
-#include "mesh/io/log.h"
-#include "mesh/io/process.h"
+#include "mesh/io/config/config.h"
+#include "mesh/io/crypto/keys.h"
+#include "mesh/io/system/log.h"
+#include "mesh/io/system/process.h"
 #include "mesh/wire/wire_hosts.h"
 #include "node/hosts/host.h"
 #include "node/hosts/program.h"

@@ -2,10 +2,10 @@
 #define _GNU_SOURCE
 #include "node/hosts/program.h"
 
-#include "mesh/io/clock.h"
-#include "mesh/io/file.h"
-#include "mesh/io/log.h"
-#include "mesh/io/process.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/util/file.h"
+#include "mesh/io/system/log.h"
+#include "mesh/io/system/process.h"
 
 #include <errno.h>
 #include <linux/close_range.h>

@@ -2,7 +2,7 @@
 #ifndef PGMESH_NODE_HOSTS_PROGRAM_H
 #define PGMESH_NODE_HOSTS_PROGRAM_H
 
-#include "mesh/io/problem.h"
+#include "mesh/io/util/problem.h"
 
 extern const char program_name[];
 

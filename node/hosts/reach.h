@@ -3,7 +3,7 @@
 #ifndef PGMESH_NODE_HOSTS_REACH_H
 #define PGMESH_NODE_HOSTS_REACH_H
 
-#include "mesh/io/address.h"
+#include "mesh/io/util/address.h"
 #include "mesh/wire/wire_hosts.h"
 
 #include <czmq.h>

@@ -1,8 +1,8 @@
 /* routes.c: see routes.h. */
 #include "node/hosts/routes.h"
 
-#include "mesh/io/clock.h"
-#include "mesh/io/log.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/system/log.h"
 #include "node/route_file.h"
 #include "node/route_hook.h"
 #include "node/route_pgbouncer.h"

@@ -6,7 +6,7 @@
 #ifndef PGMESH_NODE_HOSTS_ROUTES_H
 #define PGMESH_NODE_HOSTS_ROUTES_H
 
-#include "mesh/io/folder.h"
+#include "mesh/io/cluster/folder.h"
 #include "mesh/wire/pg.h"
 
 /* Are the options about it good? */

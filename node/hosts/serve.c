@@ -2,12 +2,12 @@
 #define _GNU_SOURCE
 #include "node/hosts/serve.h"
 
-#include "mesh/io/clock.h"
-#include "mesh/io/folder.h"
-#include "mesh/io/json.h"
-#include "mesh/io/log.h"
-#include "mesh/io/own_address.h"
-#include "mesh/io/process.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/cluster/folder.h"
+#include "mesh/io/system/json.h"
+#include "mesh/io/system/log.h"
+#include "mesh/io/cluster/listen_check.h"
+#include "mesh/io/system/process.h"
 #include "node/hosts/crowd.h"
 #include "node/hosts/gate.h"
 #include "node/hosts/list.h"

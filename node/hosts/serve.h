@@ -5,7 +5,7 @@
 #ifndef PGMESH_NODE_HOSTS_SERVE_H
 #define PGMESH_NODE_HOSTS_SERVE_H
 
-#include "mesh/io/problem.h"
+#include "mesh/io/util/problem.h"
 
 /* `files`: node.conf of the members.  Until a signal asks for the end; the exit status.  `check`: only looks whether it could start. */
 int serve_run(const char *const *files, int n, bool check);

@@ -2,8 +2,8 @@
 #define _GNU_SOURCE
 #include "node/hosts/served.h"
 
-#include "mesh/io/json.h"
-#include "mesh/io/log.h"
+#include "mesh/io/system/json.h"
+#include "mesh/io/system/log.h"
 #include "policy/reform.h"
 
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-/* served.h: one cluster that a relay serves, as the member beside it tells (mesh/io/station_follow.c).
+/* served.h: one cluster that a relay serves, as the member beside it tells (mesh/io/member/station_follow.c).
  *
  * The member is asked to answer once it knows more than it has told; each answer is passed on, and it is asked again.  While it does not
  * answer the hosts keep what they have, and "follow" is tried every half a second; after a while they are told, for another relay may know more. */
@@ -6,9 +6,9 @@
 #define PGMESH_NODE_HOSTS_SERVED_H
 
 #include "mesh/hosts/relay.h"
-#include "mesh/io/config.h"
-#include "mesh/io/control.h"
-#include "mesh/io/doors.h"
+#include "mesh/io/config/config.h"
+#include "mesh/io/system/control.h"
+#include "mesh/io/cluster/roster_site_keys.h"
 #include "node/hosts/gate.h"
 #include "node/hosts/talk.h"
 

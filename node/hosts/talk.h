@@ -1,4 +1,4 @@
-/* talk.h: a conversation with a member over its control socket (mesh/io/control.h): one request at a time, its answer never waited for.
+/* talk.h: a conversation with a member over its control socket (mesh/io/system/control.h): one request at a time, its answer never waited for.
  *
  *   CLOSED   nothing is asked.  A connection is made with the next request
  *   ASKED    the answer is awaited */

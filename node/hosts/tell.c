@@ -1,7 +1,7 @@
-/* tell.c: see tell.h.  The fields are a member's (mesh/io/status.c), as far as a host knows them. */
+/* tell.c: see tell.h.  The fields are a member's (mesh/io/status/status.c), as far as a host knows them. */
 #include "node/hosts/tell.h"
 
-#include "mesh/io/json.h"
+#include "mesh/io/system/json.h"
 
 #include <string.h>
 

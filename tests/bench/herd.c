@@ -14,13 +14,13 @@
 #define _GNU_SOURCE
 #include "mesh/core/core.h"
 #include "mesh/core/state/core_state.h"
-#include "mesh/io/agenda.h"
-#include "mesh/io/clock.h"
-#include "mesh/io/folder.h"
-#include "mesh/io/log.h"
-#include "mesh/io/process.h"
-#include "mesh/io/store.h"
-#include "mesh/io/transport.h"
+#include "mesh/io/member/timer_heap.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/cluster/folder.h"
+#include "mesh/io/system/log.h"
+#include "mesh/io/system/process.h"
+#include "mesh/io/storage/store.h"
+#include "mesh/io/transport/transport.h"
 
 #include <poll.h>
 #include <signal.h>

@@ -2,16 +2,16 @@
  *
  *     links DOOR.KEY RELAY COUNT SECONDS
  *
- * DOOR.KEY is a host's (mesh/io/host_door.h), RELAY the number of the relay in it, from 0.  All connect at once, say HELLO, and PING once a
+ * DOOR.KEY is a host's (mesh/io/join/host_credentials.h), RELAY the number of the relay in it, from 0.  All connect at once, say HELLO, and PING once a
  * second, each at a moment of its own; where the relay dies ZeroMQ connects again.  No host does anything about the news.
  *
  * One line of JSON at the end: how long after the start each had its first answer; how many answered in the last two seconds; how many
  * news came. */
 #define _GNU_SOURCE
 #include "mesh/hosts/session.h"
-#include "mesh/io/clock.h"
-#include "mesh/io/host_door.h"
-#include "mesh/io/process.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/join/host_credentials.h"
+#include "mesh/io/system/process.h"
 
 #include <poll.h>
 #include <stdlib.h>

@@ -5,7 +5,7 @@
 #define main inspect_main
 #include "mesh/inspect/main.c"
 #undef main
-#include "mesh/io/keys.h"
+#include "mesh/io/crypto/keys.h"
 
 #include <assert.h>
 #include <stdint.h>

@@ -1,5 +1,5 @@
 /* The cluster file: with signatures that nobody can forge, only what was signed is ever accepted. */
-#include "mesh/io/cluster.h"
+#include "mesh/io/cluster/cluster.h"
 
 #include <assert.h>
 

@@ -1,6 +1,6 @@
 /* node.conf: whatever is read keeps its limits, and is read the same again from the sample that it makes. */
 #define _GNU_SOURCE
-#include "mesh/io/config.h"
+#include "mesh/io/config/config.h"
 
 #include <assert.h>
 #include <string.h>

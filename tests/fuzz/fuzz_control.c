@@ -7,9 +7,9 @@
 // LINK: mesh/inspect/output.c
 #define _GNU_SOURCE
 #include "mesh/core/state/core_state.h"
-#include "mesh/io/clock.h"
-#include "mesh/io/command_sign.h"
-#include "mesh/io/view.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/client/command_sign.h"
+#include "mesh/io/client/view.h"
 #include "tests/fuzz/witness.h"
 #include "tests/unit/draw.h"
 

@@ -7,7 +7,7 @@
 #define _GNU_SOURCE
 #include "mesh/http/dial.h"
 #include "mesh/http/server.h"
-#include "mesh/io/command_sign.h"
+#include "mesh/io/client/command_sign.h"
 #include "tests/fuzz/witness.h"
 
 #include <assert.h>

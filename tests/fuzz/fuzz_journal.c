@@ -1,5 +1,5 @@
 /* A line of the journal: its parts lie within it. */
-#include "mesh/io/journal.h"
+#include "mesh/io/storage/journal.h"
 
 #include <assert.h>
 

@@ -3,7 +3,7 @@
  *
  * A byte 0xff stands for the next line that the root has signed, so that good and bad lines meet. */
 #define _GNU_SOURCE
-#include "mesh/io/roster.h"
+#include "mesh/io/cluster/roster.h"
 #include "tests/unit/cluster_base.h"
 
 #include <assert.h>

@@ -1,5 +1,5 @@
 /* A store file: what passes lies within the bytes given, and the checksum covers it. */
-#include "mesh/io/store.h"
+#include "mesh/io/storage/store.h"
 
 #include <assert.h>
 

@@ -2,7 +2,7 @@
 #include "tests/fuzz/witness.h"
 
 #include "mesh/inspect/make.h"
-#include "mesh/io/log.h"
+#include "mesh/io/system/log.h"
 
 #include <assert.h>
 #include <fcntl.h>

@@ -2,8 +2,8 @@
 #ifndef PGMESH_TESTS_FUZZ_WITNESS_H
 #define PGMESH_TESTS_FUZZ_WITNESS_H
 
-#include "mesh/io/folder.h"
-#include "mesh/io/loop_state.h"
+#include "mesh/io/cluster/folder.h"
+#include "mesh/io/member/loop_state.h"
 
 struct witness {
     char dir[64]; /* goes with the process */

@@ -7,10 +7,10 @@
  * another key.  Everything before the signature is as it should be. */
 #define _GNU_SOURCE
 #include "mesh/wire/frame.h"
-#include "mesh/io/clock.h"
-#include "mesh/io/folder.h"
-#include "mesh/io/log.h"
-#include "mesh/io/transport.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/cluster/folder.h"
+#include "mesh/io/system/log.h"
+#include "mesh/io/transport/transport.h"
 
 #include <poll.h>
 #include <signal.h>

@@ -12,8 +12,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "mesh/io/clock.h"
-#include "mesh/io/log.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/system/log.h"
 #include "node/hand.h"
 
 enum { N = 3, A = 0, B = 1, C = 2, LONG_MS = 60000 };

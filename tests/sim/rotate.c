@@ -1,4 +1,4 @@
-/* rotate.c: rotation of members' keys: what an edge does (mesh/io/station_roster.c), in miniature.
+/* rotate.c: rotation of members' keys: what an edge does (mesh/io/member/station_roster.c), in miniature.
  *
  * A line of the roster is one byte per member: 0 none, 1 it has a new key, 2 its former key is retired; and the round up to
  * which that one proves something.  Each member keeps what it was told across restarts, and refuses a link of a key that it

@@ -1,4 +1,4 @@
-/* steps.c: the file state/steps of each member (mesh/io/steps.h): every change of who votes that it has decided.  A record is decided once, so
+/* steps.c: the file state/steps of each member (mesh/io/storage/voter_history.h): every change of who votes that it has decided.  A record is decided once, so
  * all members' files are subsets of one list. */
 #include <string.h>
 

@@ -2,7 +2,7 @@
 #ifndef PGMESH_TESTS_UNIT_CLUSTER_BASE_H
 #define PGMESH_TESTS_UNIT_CLUSTER_BASE_H
 
-#include "mesh/io/cluster.h"
+#include "mesh/io/cluster/cluster.h"
 
 #include <string.h>
 

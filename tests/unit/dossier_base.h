@@ -4,7 +4,7 @@
 #define PGMESH_TESTS_UNIT_DOSSIER_BASE_H
 
 #include "mesh/inspect/dossier.h"
-#include "mesh/io/cluster.h"
+#include "mesh/io/cluster/cluster.h"
 #include "tests/unit/suite.h"
 
 #include <string.h>

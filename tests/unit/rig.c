@@ -2,7 +2,7 @@
 #include "tests/unit/rig.h"
 
 #include "mesh/core/core.h"
-#include "mesh/io/answer_code.h"
+#include "mesh/io/client/answer_code.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -205,7 +205,7 @@ static void expect_code(const char *name, const char *text)
         return;
     text += strncmp(text, refused, strlen(refused)) == 0 ? strlen(refused) : 0;
     if (answer_code_of_sentence(text) == ANSWER_OTHER) {
-        fprintf(stderr, "the answer \"%s\" has no code in mesh/io/answer_code.h\n", text);
+        fprintf(stderr, "the answer \"%s\" has no code in mesh/io/client/answer_code.h\n", text);
         abort();
     }
 }

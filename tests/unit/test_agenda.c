@@ -1,6 +1,6 @@
 /* Who is due next: the heap against a plain look at all. */
-// LINK: mesh/io/agenda.c
-#include "mesh/io/agenda.h"
+// LINK: mesh/io/member/timer_heap.c
+#include "mesh/io/member/timer_heap.h"
 #include "tests/unit/suite.h"
 
 #include <string.h>

@@ -1,6 +1,6 @@
 /* What a member's final answer means to the one who gave the order: by its code, or by the sentence of a member that gives none. */
-#include "mesh/io/answer_code.h"
-#include "mesh/io/command_sign.h"
+#include "mesh/io/client/answer_code.h"
+#include "mesh/io/client/command_sign.h"
 #include "tests/unit/suite.h"
 
 #include <jansson.h>

@@ -1,6 +1,6 @@
 /* The cluster file: what root signed is read, whatever else is refused; keys and folders that belong together. */
 #define _GNU_SOURCE
-#include "mesh/io/folder.h"
+#include "mesh/io/cluster/folder.h"
 #include "tests/unit/cluster_base.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"

@@ -1,5 +1,5 @@
 /* What "pgmesh ready" says of servers that serve, and will not for long. */
-#include "mesh/io/concerns.h"
+#include "mesh/io/client/status_warnings.h"
 #include "tests/unit/suite.h"
 
 #include <string.h>

@@ -1,8 +1,8 @@
 /* node.conf: what is read, what is refused, how it is told, and that help and sample come from the same table. */
 #define _GNU_SOURCE
-#include "mesh/io/cluster.h"
-#include "mesh/io/config.h"
-#include "mesh/io/folder.h"
+#include "mesh/io/cluster/cluster.h"
+#include "mesh/io/config/config.h"
+#include "mesh/io/cluster/folder.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
 

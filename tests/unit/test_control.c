@@ -1,6 +1,6 @@
 /* The control socket: one line in, one line out; whoever is late, too long or too many is no trouble to the others. */
 #define _GNU_SOURCE
-#include "mesh/io/control.h"
+#include "mesh/io/system/control.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
 

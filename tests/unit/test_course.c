@@ -1,7 +1,7 @@
 /* The last hour, as the page shows it. */
 // LINK: mesh/http/course.c
 #include "mesh/http/course.h"
-#include "mesh/io/json.h"
+#include "mesh/io/system/json.h"
 #include "tests/unit/suite.h"
 
 enum { LAST = COURSE_STEPS - 1 };

@@ -1,6 +1,6 @@
 /* Lines for application hosts: who may give them, and that members which hear of them in another order agree. */
-#include "mesh/io/doors.h"
-#include "mesh/io/parameters.h"
+#include "mesh/io/cluster/roster_site_keys.h"
+#include "mesh/io/cluster/roster_parameters.h"
 #include "tests/unit/cluster_base.h"
 #include "tests/unit/suite.h"
 

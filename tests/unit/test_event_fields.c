@@ -1,5 +1,5 @@
 /* Events as members of release 1 wrote them into their journals, and the fields that programs read in them. */
-#include "mesh/io/event_fields.h"
+#include "mesh/io/system/event_fields.h"
 #include "tests/unit/suite.h"
 
 #include <jansson.h>

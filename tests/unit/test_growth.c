@@ -2,8 +2,8 @@
  * not there.  Bytes in use and descriptors after many rounds are those after a few. */
 // LINK: node/pg_observer.c node/pg_refusal.c node/pg_link.c node/pg_tls.c
 #define _GNU_SOURCE
-#include "mesh/io/clock.h"
-#include "mesh/io/transport.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/transport/transport.h"
 #include "node/pg_observer.h"
 #include "tests/unit/suite.h"
 

@@ -1,11 +1,11 @@
 /* What load balancers are told, from what a member says. */
 // LINK: mesh/http/health.c mesh/http/watch.c mesh/http/token.c
 #include "mesh/http/health.h"
-#include "mesh/io/quantity.h"
+#include "mesh/io/util/units.h"
 #include "mesh/http/token.h"
 #include "mesh/http/watch.h"
-#include "mesh/io/json.h"
-#include "mesh/io/keys.h"
+#include "mesh/io/system/json.h"
+#include "mesh/io/crypto/keys.h"
 #include "tests/unit/suite.h"
 
 #include <stdlib.h>

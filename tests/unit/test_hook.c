@@ -10,9 +10,9 @@
 // LINK: mesh/http/note.c mesh/http/hook.c
 #define _GNU_SOURCE
 #include "mesh/http/hook.h"
-#include "mesh/io/clock.h"
-#include "mesh/io/json.h"
-#include "mesh/io/log.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/system/json.h"
+#include "mesh/io/system/log.h"
 #include "tests/unit/suite.h"
 
 #include <arpa/inet.h>

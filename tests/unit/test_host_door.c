@@ -1,6 +1,6 @@
 /* What an application host has been given to follow a cluster: written, read again, and refused when it is something else. */
 #define _GNU_SOURCE
-#include "mesh/io/host_door.h"
+#include "mesh/io/join/host_credentials.h"
 #include "tests/unit/cluster_base.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"

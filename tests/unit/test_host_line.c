@@ -1,5 +1,5 @@
 /* The line by which application hosts join: what was put in comes out; what was cut or changed is refused by name. */
-#include "mesh/io/host_line.h"
+#include "mesh/io/join/host_token.h"
 #include "tests/unit/suite.h"
 
 #include <string.h>

@@ -1,8 +1,8 @@
 /* What an application host does about a route, and when: the first one at once, that of a new term after a delay of its own. */
 // LINK: node/hosts/routes.c node/hand_member.c node/hook_program.c node/pg_link.c node/pg_pooler.c node/pooler_databases.c node/route_*.c
 #define _GNU_SOURCE
-#include "mesh/io/clock.h"
-#include "mesh/io/log.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/system/log.h"
 #include "node/hosts/routes.h"
 #include "tests/unit/cluster_base.h"
 #include "tests/unit/scratch.h"

@@ -1,7 +1,7 @@
 /* What a relay takes from the member beside it, and what of that it has for hosts. */
 // LINK: node/hosts/served.c node/hosts/talk.c
 #define _GNU_SOURCE
-#include "mesh/io/log.h"
+#include "mesh/io/system/log.h"
 #include "node/hosts/served.h"
 #include "policy/reform.h"
 #include "tests/unit/cluster_base.h"

@@ -3,9 +3,9 @@
 #include "mesh/http/order.h"
 #include "mesh/http/answer.h"
 #include "mesh/http/member.h"
-#include "mesh/io/clock.h"
-#include "mesh/io/json.h"
-#include "mesh/io/keys.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/system/json.h"
+#include "mesh/io/crypto/keys.h"
 #include "tests/unit/suite.h"
 
 #include <stdlib.h>

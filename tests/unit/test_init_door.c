@@ -9,7 +9,7 @@
 #include "mesh/inspect/door.h"
 #include "mesh/inspect/door_call.h"
 #include "mesh/inspect/parcel.h"
-#include "mesh/io/json.h"
+#include "mesh/io/system/json.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
 

@@ -1,6 +1,6 @@
 /* Where PostgreSQL's programs are, by the version of the data directory. */
 #define _GNU_SOURCE
-#include "mesh/io/installed.h"
+#include "mesh/io/system/pg_install.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
 

@@ -4,7 +4,7 @@
 #define _GNU_SOURCE
 #include "mesh/http/gate.h"
 #include "mesh/inspect/parcel.h"
-#include "mesh/io/invites.h"
+#include "mesh/io/join/invites.h"
 #include "tests/unit/cluster_base.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"

@@ -1,7 +1,7 @@
 /* The journal, and its newest events in memory. */
 #define _GNU_SOURCE
-#include "mesh/io/clock.h"
-#include "mesh/io/journal.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/storage/journal.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
 

@@ -1,6 +1,6 @@
 #define _GNU_SOURCE
 /* Key files: what is refused, and that a passphrase opens what it closed and nothing else does. */
-#include "mesh/io/keys_sealed.h"
+#include "mesh/io/crypto/keys_sealed.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
 

@@ -1,6 +1,6 @@
 /* Whose server listens: sockets and ports of this very process, and how owners are called. */
 #define _GNU_SOURCE
-#include "mesh/io/listener.h"
+#include "mesh/io/system/port_owner.h"
 #include "tests/unit/suite.h"
 
 #include <arpa/inet.h>

@@ -1,10 +1,10 @@
 /* A time to come as people type it, by the clock of their terminal. */
-// LINK: mesh/io/local_time.c mesh/io/moment.c mesh/io/clock.c mesh/io/text.c mesh/io/problem.c
+// LINK: mesh/io/util/local_time.c mesh/io/util/timestamp.c mesh/io/util/clock.c mesh/io/util/text.c mesh/io/util/problem.c
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
-#include "mesh/io/local_time.h"
+#include "mesh/io/util/local_time.h"
 #include "tests/unit/suite.h"
 
 /* 2026-11-21 21:30:00 UTC, an hour and a half before midnight in Berlin. */

@@ -1,7 +1,7 @@
 /* Lines of the log: as JSON they parse, whatever a hook or PostgreSQL printed. */
 // LINK: node/guard_say.c
 #define _GNU_SOURCE
-#include "mesh/io/log.h"
+#include "mesh/io/system/log.h"
 #include "node/guard_say.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"

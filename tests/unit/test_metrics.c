@@ -1,7 +1,7 @@
 /* What Prometheus reads, out of a member's status. */
 // LINK: mesh/http/metrics.c mesh/http/patroni.c mesh/http/failover.c mesh/http/health.c mesh/http/watch.c
 #include "mesh/http/metrics.h"
-#include "mesh/io/json.h"
+#include "mesh/io/system/json.h"
 #include "tests/unit/suite.h"
 
 #include <stdlib.h>

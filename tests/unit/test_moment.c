@@ -1,5 +1,5 @@
 /* A moment as people type it. */
-#include "mesh/io/moment.h"
+#include "mesh/io/util/timestamp.h"
 #include "tests/unit/suite.h"
 
 static const struct {

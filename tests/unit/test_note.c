@@ -3,7 +3,7 @@
 #define _GNU_SOURCE
 #include "mesh/http/hook.h"
 #include "mesh/http/note.h"
-#include "mesh/io/json.h"
+#include "mesh/io/system/json.h"
 #include "tests/unit/suite.h"
 
 #include <arpa/inet.h>

@@ -2,7 +2,7 @@
 // LINK: mesh/inspect/order_proof.c mesh/inspect/dossier.c
 #define _GNU_SOURCE
 #include "mesh/inspect/order_proof.h"
-#include "mesh/io/json.h"
+#include "mesh/io/system/json.h"
 #include "tests/unit/dossier_base.h"
 
 enum { BERT = MEMBERS, OTTO, PERSONS };

@@ -1,7 +1,7 @@
 /* Which other pgmesh-http are asked for the page, and whose word counts. */
 // LINK: mesh/http/others.c
 #include "mesh/http/others.h"
-#include "mesh/io/json.h"
+#include "mesh/io/system/json.h"
 #include "tests/unit/suite.h"
 
 #include <string.h>

@@ -1,7 +1,7 @@
 #define _GNU_SOURCE
 /* PostgreSQL's parameters for the whole cluster: who may set them, which line counts, and that members which hear of lines in
  * another order, or later, agree. */
-#include "mesh/io/parameters.h"
+#include "mesh/io/cluster/roster_parameters.h"
 #include "tests/unit/cluster_base.h"
 #include "tests/unit/suite.h"
 

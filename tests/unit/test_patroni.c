@@ -2,7 +2,7 @@
 // LINK: mesh/http/patroni.c mesh/http/health.c
 #define _GNU_SOURCE
 #include "mesh/http/patroni.h"
-#include "mesh/io/json.h"
+#include "mesh/io/system/json.h"
 #include "tests/unit/suite.h"
 
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* What PostgreSQL says of its configuration, as people are told; and a real one is asked, where one is installed. */
 // LINK: node/pg_*.c node/hand*.c node/fence.c node/fence_page.c
 #define _GNU_SOURCE
-#include "mesh/io/installed.h"
+#include "mesh/io/system/pg_install.h"
 #include "node/hand_state.h"
 #include "node/pg_host.h"
 #include "node/pg_process.h"

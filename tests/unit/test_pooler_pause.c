@@ -5,8 +5,8 @@
 // LINK: node/pooler_databases.c
 // LINK: node/pg_link.c
 #define _GNU_SOURCE
-#include "mesh/io/keys.h"
-#include "mesh/io/log.h"
+#include "mesh/io/crypto/keys.h"
+#include "mesh/io/system/log.h"
 #include "node/route_pgbouncer.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"

@@ -1,8 +1,8 @@
 /* What makes a process fit: libraries go on working when the pages that only linking needed are given back; no core dump holds a
  * key; descriptors that are closed and outputs that are full do no harm. */
 #define _GNU_SOURCE
-#include "mesh/io/keys.h"
-#include "mesh/io/process.h"
+#include "mesh/io/crypto/keys.h"
+#include "mesh/io/system/process.h"
 #include "tests/unit/suite.h"
 
 #include <fcntl.h>

@@ -1,5 +1,5 @@
 /* Spans of time and sizes: each way to write one means the same. */
-#include "mesh/io/quantity.h"
+#include "mesh/io/util/units.h"
 #include "tests/unit/draw.h"
 #include "tests/unit/suite.h"
 

@@ -1,6 +1,6 @@
 #define _GNU_SOURCE
 /* The roster: what is taken in, what is refused, and that what stood before stays. */
-#include "mesh/io/roster.h"
+#include "mesh/io/cluster/roster.h"
 #include "tests/unit/cluster_base.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"

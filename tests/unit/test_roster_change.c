@@ -1,8 +1,8 @@
 /* A full roster still takes every revocation, and a refused change alters neither memory nor disk. */
 #define _GNU_SOURCE
-#include "mesh/io/parameters.h"
-#include "mesh/io/roster_change.h"
-#include "mesh/io/roster_space.h"
+#include "mesh/io/cluster/roster_parameters.h"
+#include "mesh/io/cluster/roster_change.h"
+#include "mesh/io/cluster/roster_space.h"
 #include "tests/unit/cluster_base.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"

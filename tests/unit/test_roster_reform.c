@@ -1,6 +1,6 @@
 /* The roster's lines about re-formed voters: believed by the root's signature alone, one beside the other; two of one number on
  * two sides are refused, and a later one ends that. */
-#include "mesh/io/roster.h"
+#include "mesh/io/cluster/roster.h"
 #include "tests/unit/cluster_base.h"
 #include "tests/unit/suite.h"
 

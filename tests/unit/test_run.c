@@ -1,6 +1,6 @@
 /* Running other programs: input, output, limits, and who is waited for. */
 #define _GNU_SOURCE
-#include "mesh/io/run.h"
+#include "mesh/io/system/run.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
 

@@ -2,7 +2,7 @@
 // LINK: mesh/http/snapshot.c
 #include "mesh/http/snapshot.h"
 #include "mesh/http/member.h"
-#include "mesh/io/json.h"
+#include "mesh/io/system/json.h"
 #include "tests/unit/suite.h"
 
 static struct snapshot snapshot;

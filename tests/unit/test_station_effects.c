@@ -1,7 +1,7 @@
 /* What stands behind a STORE waits until it is on disk, also where a thread of its own writes it. */
 #define _GNU_SOURCE
-#include "mesh/io/keys.h"
-#include "mesh/io/loop_state.h"
+#include "mesh/io/crypto/keys.h"
+#include "mesh/io/member/loop_state.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
 

@@ -3,9 +3,9 @@
 #define _GNU_SOURCE
 #include "mesh/core/core.h"
 #include "mesh/core/consensus/heartbeat.h"
-#include "mesh/io/journal.h"
-#include "mesh/io/keys.h"
-#include "mesh/io/status.h"
+#include "mesh/io/storage/journal.h"
+#include "mesh/io/crypto/keys.h"
+#include "mesh/io/status/status.h"
 #include "tests/unit/rig.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"

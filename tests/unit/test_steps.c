@@ -1,6 +1,6 @@
 /* state/steps: the changes of who votes, on disk. */
 #define _GNU_SOURCE
-#include "mesh/io/steps.h"
+#include "mesh/io/storage/voter_history.h"
 #include "policy/reform.h"
 #include "tests/unit/draw.h"
 #include "tests/unit/scratch.h"

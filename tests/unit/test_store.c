@@ -1,6 +1,6 @@
 /* The store: whole or not at all, never an older one, one process. */
 #define _GNU_SOURCE
-#include "mesh/io/store.h"
+#include "mesh/io/storage/store.h"
 #include "mesh/wire/sign.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"

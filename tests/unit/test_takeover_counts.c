@@ -1,10 +1,10 @@
 /* The counts of takeovers never go down: whatever leaves the journal, and whatever is started anew. */
 // LINK: tests/unit/rig.c tests/unit/rig_word.c
 #define _GNU_SOURCE
-#include "mesh/io/clock.h"
-#include "mesh/io/json.h"
-#include "mesh/io/status_leaving.h"
-#include "mesh/io/takeover_counts.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/system/json.h"
+#include "mesh/io/status/journal_rollup.h"
+#include "mesh/io/client/takeover_counts.h"
 #include "tests/unit/rig.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"

@@ -1,5 +1,5 @@
 /* What "pgmesh status", "pgmesh history" and the page say of a member's answers. */
-#include "mesh/io/telling.h"
+#include "mesh/io/client/status_summary.h"
 #include "tests/unit/suite.h"
 
 #include <string.h>

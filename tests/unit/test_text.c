@@ -1,6 +1,6 @@
 /* A text put together piece by piece: whole, or known not to be; and words that were meant. */
-#include "mesh/io/nearest.h"
-#include "mesh/io/text.h"
+#include "mesh/io/util/suggest.h"
+#include "mesh/io/util/text.h"
 #include "tests/unit/suite.h"
 
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 /* The transport on loopback: a known key passes and speaks for its member, any other is refused and counted. */
 #define _GNU_SOURCE
 #include "mesh/wire/frame.h"
-#include "mesh/io/clock.h"
-#include "mesh/io/transport.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/transport/transport.h"
 #include "tests/unit/cluster_base.h"
 #include "tests/unit/suite.h"
 

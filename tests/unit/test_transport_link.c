@@ -1,5 +1,5 @@
 /* One link: when it counts as up, by the echoes that come. */
-#include "mesh/io/transport_link.h"
+#include "mesh/io/transport/transport_link.h"
 #include "tests/unit/suite.h"
 
 #include <zmq.h>

@@ -3,7 +3,7 @@
 #define _GNU_SOURCE
 #include "mesh/http/hook.h"
 #include "mesh/http/token.h"
-#include "mesh/io/config.h"
+#include "mesh/io/config/config.h"
 #include "tests/unit/draw.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"

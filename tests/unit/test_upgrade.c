@@ -1,8 +1,8 @@
 /* A major upgrade: the primary goes on with other data.  Who accepts that, what becomes of the directories of before, and that neither
  * the old nor the new data serve while it is open. */
 // LINK: tests/unit/rig.c tests/unit/rig_word.c
-#include "mesh/io/recover.h"
-#include "mesh/io/status_text.h"
+#include "mesh/io/status/recover.h"
+#include "mesh/io/system/status_text.h"
 #include "tests/unit/proposals.h"
 #include "tests/unit/suite.h"
 

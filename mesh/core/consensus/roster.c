@@ -1,4 +1,4 @@
-/* roster.c: who is a member is told by the root's signatures, which only the edge reads (mesh/io/roster.h): here the roster is a
+/* roster.c: who is a member is told by the root's signatures, which only the edge reads (mesh/io/cluster/roster.h): here the roster is a
  * text with a digest, told to whoever says another digest in its heartbeat, and the list of members that comes of it.
  *
  * Members are only ever added; a revoked one keeps its place and its key, so that what it signed as a voter still proves what

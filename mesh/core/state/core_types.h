@@ -52,9 +52,9 @@ static inline bool member_rotates(const struct member *m)
     return m->n_former > 0 && m->former[0].round == KEY_OPEN;
 }
 
-/* The members and the text that proves them, as the edge has verified it (mesh/io/roster.h); the text in the sender's memory. */
+/* The members and the text that proves them, as the edge has verified it (mesh/io/cluster/roster.h); the text in the sender's memory. */
 enum {
-    ROSTER_FRAME_MAX = 23 * 1024, /* in one frame; revocations can make the whole longer (mesh/io/roster_space.h) */
+    ROSTER_FRAME_MAX = 23 * 1024, /* in one frame; revocations can make the whole longer (mesh/io/cluster/roster_space.h) */
     ROSTER_MAX = 37 * 1024
 };
 struct roster_news {

@@ -1,0 +1,284 @@
+#define _GNU_SOURCE
+#include "mesh/io/client/status_summary.h"
+
+#include "mesh/io/util/clock.h"
+#include "mesh/io/client/status_warnings.h"
+#include "mesh/io/system/json.h"
+#include "mesh/io/util/local_time.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* ---- the whole ------------------------------------------------------------------------------------------------------ */
+
+enum telling_state telling_state(const struct view *v, const struct view_estimate *e)
+{
+    return !v->serving                    ? TELLING_NOT_SERVING
+           : v->healthy && e->who != NULL ? TELLING_HEALTHY
+                                          : TELLING_DEGRADED;
+}
+
+const char *telling_state_text(enum telling_state state)
+{
+    switch (state) {
+    case TELLING_HEALTHY: return "healthy";
+    case TELLING_DEGRADED: return "DEGRADED";
+    case TELLING_NOT_SERVING: break;
+    }
+    return "NOT SERVING";
+}
+
+enum tone telling_state_tone(enum telling_state state)
+{
+    return state == TELLING_HEALTHY ? TONE_GOOD : state == TELLING_DEGRADED ? TONE_WARN : TONE_BAD;
+}
+
+const char *telling_names(const json_t *list, const char *empty)
+{
+    char joined[512] = "";
+    size_t i, used = 0;
+    json_t *one;
+    json_array_foreach((json_t *)list, i, one)
+    {
+        const char *s = json_is_string(one) ? json_string_value(one) : "?";
+        int n = snprintf(joined + used, sizeof joined - used, "%s%s", used == 0 ? "" : ", ", s);
+        used += n > 0 && used + (size_t)n < sizeof joined ? (size_t)n : 0;
+    }
+    return used == 0 ? empty : text("%s", joined);
+}
+
+const char *telling_sync(const struct view *v)
+{
+    const json_t *sync = json_object_get(v->json, "sync"), *joint = json_object_get(v->json, "joint");
+    if (strcmp(v->durability, "async") == 0)
+        return "async";
+    if (json_array_size(json_object_get(sync, "members")) == 0 && !v->joint)
+        return text("%s, nobody confirms", v->durability);
+    const char *first = text("%s ANY %lld (%s)", v->durability, v->sync_k,
+                             telling_names(json_object_get(sync, "members"), "nobody"));
+    if (!json_is_object(joint))
+        return first;
+    return text("%s → ANY %lld (%s)", first, json_number(joint, "k", 0),
+                telling_names(json_object_get(joint, "members"), "nobody"));
+}
+
+const char *telling_hosts(const struct view_hosts *h)
+{
+    const char *first = text("%s up, %s connected", text_count(h->up), text_count(h->connected)),
+               *stalled = h->stalled > 0 ? text(", %s stalled", text_count(h->stalled)) : "";
+    return text("%s%s%s", first, stalled,
+                h->connecting > 0 ? text(", %s connecting", text_count(h->connecting)) : "");
+}
+
+enum tone telling_hosts_tone(const struct view_hosts *h)
+{
+    return (h->stalled + h->connecting) * 5 > h->up ? TONE_WARN
+                                                    : TONE_PLAIN; /* as the alert PgmeshHostsCutOff */
+}
+
+static void tell_concerns(const struct view *v, bool notes, telling_line *line, void *arg)
+{
+    json_t *list = concerns_list(v, notes), *one;
+    size_t i;
+    json_array_foreach(list, i, one) line(arg, notes ? TONE_PLAIN : TONE_WARN, json_string_value(one));
+    json_decref(list);
+}
+
+static void tell_planned(const struct view *v, telling_line *line, void *arg)
+{
+    const json_t *planned = json_object_get(v->json, "planned"),
+                 *rest = json_object_get(v->json, "maintenance");
+    const char *what = json_text(planned, "what"), *state = json_text(planned, "state"),
+               *turn = json_text(planned, "turn"), *target = json_text(planned, "target");
+    char at[LOCAL_TIME_SIZE];
+    if (json_array_size(rest) > 0)
+        line(arg, TONE_PLAIN, text("in maintenance: %s", telling_names(rest, "")));
+    if (!json_is_object(planned))
+        return;
+    local_time_print(at, (uint64_t)(clock_parse(json_text(planned, "at")) / 1000000));
+    if (strcmp(state, "waits") == 0)
+        line(arg, TONE_PLAIN,
+             text("planned for %s: %s%s%s, ordered by %s", at, what,
+                  *target == '\0'                   ? ""
+                  : strcmp(what, "switchover") == 0 ? " to "
+                                                    : " of ",
+                  target, json_text(planned, "by")));
+    else if (strcmp(state, "stopped") == 0)
+        line(arg, TONE_WARN,
+             text("the %s planned for %s was not done: %s (\"pgmesh %s --cancel\" clears this)", what, at,
+                  json_text(planned, "why"), what));
+    else
+        line(arg, TONE_PLAIN,
+             text("a %s is under way%s%s; left: %s", what, *turn == '\0' ? "" : ": ", turn,
+                  telling_names(json_object_get(planned, "left"), "nobody")));
+}
+
+/* What has to be done when nobody can take over because too few voters are heard. */
+static void tell_quorum(const struct view *v, telling_line *line, void *arg)
+{
+    struct view_side up;
+    view_side(v, view_up(v), &up);
+    if (v->serving || v->paused || up.quorum || up.voters == 0)
+        return;
+    line(
+        arg, TONE_BAD,
+        text(
+            "only %d of %d voters are there and vote: with enough of them a database serves again by itself (if they are "
+            "lost for good: \"pgmesh recover --dry-run\")",
+            up.votes, up.voters));
+}
+
+void telling_lines(const struct view *v, telling_line *line, void *arg)
+{
+    tell_quorum(v, line, arg);
+    if (view_commits_wait(v) != NULL)
+        line(arg, TONE_BAD, view_commits_wait(v));
+    for (int i = 0; i < v->n; i++)
+        if (v->members[i].heard && *v->members[i].trouble != '\0')
+            line(arg, TONE_BAD, text("%s: %s", v->members[i].name, v->members[i].trouble));
+    tell_concerns(v, false, line, arg);
+    tell_concerns(v, true, line, arg);
+    tell_planned(v, line, arg);
+    if (v->paused)
+        line(arg, TONE_WARN,
+             text("no automatic failover: paused%s%s", *v->paused_why == '\0' ? "" : ", ", v->paused_why));
+}
+
+json_t *view_estimate_json(const struct view_estimate *e)
+{
+    if (!e->known)
+        return json_null();
+    return json_pack("{s:s?,s:o,s:o,s:s?}", "takes_over", e->who == NULL ? NULL : e->who->name,
+                     "estimated_ms", e->who == NULL ? json_null() : json_integer(e->ms), "bytes_at_risk",
+                     e->who == NULL || e->bytes_at_risk < 0 ? json_null() : json_integer(e->bytes_at_risk),
+                     "blocked", e->blocked[0] == '\0' ? NULL : e->blocked);
+}
+
+const char *view_second(const struct view *v, const struct view_member *m, const struct view_member *best)
+{
+    long long bytes;
+    const char *step = view_behind(v, m, best, &bytes);
+    if (strcmp(step, "wal") == 0)
+        return text("it is %s behind %s", text_bytes(bytes), best->name);
+    if (strcmp(step, "confirms") == 0)
+        return "it confirms no commits, so nobody waits for it";
+    if (strcmp(step, "site") == 0)
+        return text("it is in another site than %s", v->primary);
+    return strcmp(step, "priority") == 0 ? "its priority is lower" : "equally good; its number is higher";
+}
+
+/* So long after its last word a lost primary is no reason to call for help: the usual takeover is over by then. */
+enum { DECIDING_MS = 3000 };
+
+/* A takeover that is under way, and for whose end nobody has to do anything; NULL: there is none. */
+static const char *under_way(const struct view *v, const struct view_estimate *e)
+{
+    const struct view_member *primary = view_find(v, v->primary);
+    if (v->serving || v->paused || primary == NULL)
+        return NULL;
+    if (primary->heard && strcmp(primary->postgres, "recovery") == 0)
+        return text("%s is taking over: its PostgreSQL is being promoted.", v->primary);
+    if (e->who == NULL && !primary->heard && primary->heard_ms >= 0 && primary->heard_ms < DECIDING_MS &&
+        view_quorum(v))
+        return text("%s fell silent %s ago: the others are deciding who takes over.", v->primary,
+                    text_duration(primary->heard_ms));
+    return NULL;
+}
+
+const char *view_estimate_text(const struct view *v, const struct view_estimate *e)
+{
+    if (!e->known)
+        return "The record names no primary.";
+    if (under_way(v, e) != NULL)
+        return under_way(v, e);
+    if (e->who == NULL)
+        return text(v->serving ? "If %s died now: nobody would take over by itself; %s."
+                               : "While %s does not serve: nobody takes over by itself; %s.",
+                    v->primary, e->blocked);
+    if (!v->serving)
+        return text("While %s does not serve: %s is the next to take over.", v->primary, e->who->name);
+    return text("If %s died now: %s takes over in about %.1f s, %s at risk.", v->primary, e->who->name,
+                (double)e->ms / 1000,
+                e->bytes_at_risk < 0    ? "an unknown number of bytes"
+                : e->bytes_at_risk == 0 ? "0 bytes"
+                                        : text_bytes(e->bytes_at_risk));
+}
+
+/* ---- one member ------------------------------------------------------------------------------------------------------ */
+
+const char *telling_postgres(const struct view *v, const struct view_member *m)
+{
+    if (!m->is_self && m->heard_ms < 0)
+        return "?";
+    if (!m->is_database)
+        return *m->postgres == '\0' || strcmp(m->postgres, "none") == 0 ? "–" : m->postgres;
+    if (!m->is_self && (strcmp(m->state, "silent") == 0 || strcmp(m->state, "revoked") == 0))
+        return text("was %s", strcmp(m->postgres, "recovery") == 0 ? "standby" : m->postgres);
+    if (strcmp(m->postgres, "primary") == 0)
+        return !m->is_primary ? "primary, NOT NAMED" : m->ready ? "primary" : "primary, not ready";
+    if (strcmp(m->postgres, "recovery") != 0)
+        return *m->postgres == '\0' ? "?" : m->postgres;
+    if (!view_follows(m))
+        return "standby, not streaming";
+    char purpose[VIEW_PURPOSE_SIZE];
+    view_purpose(purpose, m);
+    bool told = m->delay_ms > 0 || !m->confirms ||
+                strcmp(v->durability, "async") == 0; /* that no commit waits for it */
+    return text("standby%s%s%s",
+                m->in_sync ? " · sync"
+                : told     ? ""
+                           : " · async",
+                *purpose ? " · " : "", purpose);
+}
+
+const char *telling_lag(const struct view_member *m)
+{
+    if (m->is_primary || !m->is_database || m->lag_bytes < 0)
+        return "–";
+    const char *bytes = text_bytes(m->lag_bytes);
+    return m->lag_ms < 0 ? bytes : text("%s · %s", bytes, text_duration(m->lag_ms));
+}
+
+enum tone telling_member_tone(const struct view_member *m)
+{
+    return m->is_self || strcmp(m->state, "up") == 0 ? TONE_GOOD
+           : strcmp(m->state, "late") == 0           ? TONE_WARN
+                                                     : TONE_BAD;
+}
+
+/* One that was started a moment ago grants leases, and takes no part in a takeover yet. */
+const char *telling_vote(const struct view_member *m)
+{
+    return !m->voter              ? "–"
+           : !m->votes            ? "no"
+           : m->quarantine_ms > 0 ? text("in %s", text_duration(m->quarantine_ms))
+                                  : "yes";
+}
+
+/* ---- one change of the primary ------------------------------------------------------------------------------------- */
+
+const char *telling_lost(const json_t *row)
+{
+    long long bytes = json_number(row, "gap_bytes", -1);
+    if (json_object_get(row, "nothing_lost_proven") == NULL)
+        return "–";
+    if (json_flag(row, "nothing_lost_proven"))
+        return "none (proven)";
+    return bytes < 0 ? "not known" : text("%s heard of", text_bytes(bytes));
+}
+
+static const char *time_of(const json_t *row, const char *key)
+{
+    long long ms = json_number(row, key, -1);
+    return ms < 0 ? "–" : text_duration(ms);
+}
+
+const char *telling_outage(const json_t *row)
+{
+    return time_of(row, "outage_ms");
+}
+
+const char *telling_ready(const json_t *row)
+{
+    return time_of(row, "ready_ms");
+}

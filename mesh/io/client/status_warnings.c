@@ -1,0 +1,99 @@
+#define _GNU_SOURCE
+#include "mesh/io/client/status_warnings.h"
+
+#include <string.h>
+
+#include "mesh/io/system/json.h"
+#include "mesh/io/util/format.h"
+
+enum concern {
+    DISK,
+    PAGES,
+    ARCHIVE,
+    ARCHIVE_FAR,
+    ARCHIVE_GAP,
+    CONNECTIONS,
+    SLOTS,
+    CONFIGURATION,
+    CERTIFICATE,
+    RESTART,
+    CONCERNS
+};
+
+static const struct {
+    const char *finding; /* of the pre-flight, so every member knows it of all */
+    bool of_primary, note;
+    const char *words;
+} table[CONCERNS] = {
+    [DISK] = {"disk_full", true, false, "hardly any room is left for WAL: writes fail, or will soon"},
+    [PAGES] = {"checksum", true, false,
+               "PostgreSQL has found damaged pages (checksum_failures in pg_stat_database)"},
+    [ARCHIVE] = {"archive_late", true, false, "the archive is behind: archive_command fails or hangs"},
+    [ARCHIVE_FAR] =
+        {"archive_far", true, false,
+         "more than standbys keep waits for the archive, or soon will (max_slot_wal_keep_size): if this "
+         "server is lost, WAL will be missing in the archive"},
+    [ARCHIVE_GAP] = {"archive_gap", true, false,
+                     "WAL is missing in the archive, and no server has it: make a base backup now"},
+    [CONNECTIONS] = {"connections", true, false,
+                     "hardly any connection is left: pools are larger than max_connections, or leak"},
+    [SLOTS] = {"slot_wal", false, false, "a replication slot keeps WAL that nobody fetches"},
+    [CONFIGURATION] = {"configuration", false, false,
+                       "PostgreSQL would not start again with its configuration"},
+    [CERTIFICATE] = {"certificate", false, false,
+                     "a certificate by which databases know each other ends soon, or has ended"},
+    [RESTART] = {"restart", false, true, "a changed parameter waits for a restart of PostgreSQL"},
+};
+
+/* The member that was asked knows more of its own server. */
+static const char *words_of(const struct view *v, const struct view_member *m, enum concern which)
+{
+    const json_t *server = m->is_self ? json_object_get(v->json, "server") : NULL;
+    const json_t *slot = json_object_get(server, "slot");
+    const json_t *archive = json_object_get(server, "archive"),
+                 *missing = json_object_get(archive, "missing");
+    if (which == ARCHIVE_GAP && json_array_size(missing) == 2)
+        return text(
+            "WAL from %s to %s is missing in the archive, and no server has it: make a base backup now",
+            json_string_value(json_array_get(missing, 0)), json_string_value(json_array_get(missing, 1)));
+    if (which == SLOTS && json_is_object(slot))
+        return text("replication slot \"%s\" keeps %s of WAL that nobody fetches", json_text(slot, "name"),
+                    text_bytes(json_number(slot, "wal_bytes", 0)));
+    if (which == RESTART && *m->restart_for != '\0')
+        return text("PostgreSQL has to be restarted for the new value of %s", m->restart_for);
+    if (which == CERTIFICATE && *json_text(server, "certificate_until") != '\0')
+        return text("a certificate of PostgreSQL's ends on %.10s: renew it, and it is picked up by itself",
+                    json_text(server, "certificate_until"));
+    return m->is_self ? table[which].words
+                      : text("%s (\"pgmesh doctor\" on its host tells more)", table[which].words);
+}
+
+json_t *concerns_list(const struct view *v, bool notes)
+{
+    json_t *list = json_array();
+    if (!notes && view_one_site(v) != NULL)
+        json_array_append_new(list, json_string(view_one_site(v)));
+    for (int i = 0; i < v->n; i++) {
+        const struct view_member *m = &v->members[i];
+        bool serves = m->heard && (m->ready || m->streaming);
+        for (enum concern c = 0; c < CONCERNS && serves; c++)
+            if (table[c].note == notes && (m->is_primary || !table[c].of_primary) &&
+                view_has_finding(m, table[c].finding))
+                json_array_append_new(list, json_string(text("%s: %s", m->name, words_of(v, m, c))));
+    }
+    for (int i = 0; i < v->n && !notes && strcmp(v->durability, "strict") == 0 && !v->joint; i++)
+        if (v->members[i].in_sync && !v->members[i].confirms)
+            json_array_append_new(list,
+                                  json_string(text("%s confirms commits though it is not to: under strict "
+                                                   "too few others could",
+                                                   v->members[i].name)));
+    return list;
+}
+
+bool concerns_tells(const char *finding)
+{
+    for (enum concern c = 0; c < CONCERNS; c++)
+        if (strcmp(table[c].finding, finding) == 0)
+            return true;
+    return false;
+}

@@ -1,0 +1,506 @@
+/* view.c: see view.h. */
+#define _GNU_SOURCE
+#include "mesh/io/client/view.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "mesh/io/util/clock.h"
+#include "mesh/io/config/config_table.h"
+#include "mesh/io/system/json.h"
+#include "policy/candidate.h"
+#include "policy/durability.h"
+#include "policy/quorum.h"
+#include "policy/two_sites.h"
+
+/* Is the member's name in the list? */
+static bool lists(const json_t *list, const struct view_member *m)
+{
+    size_t i;
+    json_t *one;
+    json_array_foreach((json_t *)list, i, one)
+    {
+        if (json_is_string(one) && strcmp(json_string_value(one), m->name) == 0)
+            return true;
+    }
+    return false;
+}
+
+long long view_lsn(const char *text)
+{
+    unsigned high, low;
+    return sscanf(text, "%X/%X", &high, &low) == 2 ? (long long)high << 32 | low : -1;
+}
+
+/* A server that serves has no trouble: its detail is about a goal.  An older member that is asked knows its own detail only. */
+static void trouble_read(const struct view *v, struct view_member *m)
+{
+    const json_t *from = json_object_get(m->json, "trouble") != NULL ? m->json : m->is_self ? v->json : NULL;
+    bool serves = !m->is_database || m->streaming || m->ready;
+    m->trouble = serves || from == NULL ? "" : json_text(from, from == m->json ? "trouble" : "detail");
+}
+
+static void member_read(struct view_member *m, const json_t *j, const struct view *v)
+{
+    const json_t *sync = json_object_get(v->json, "sync");
+    *m = (struct view_member){.json = j};
+    m->id = (member_id)json_number(j, "id", 0);
+    m->name = json_text(j, "name");
+    m->role = json_text(j, "role");
+    m->site = json_text(j, "site");
+    m->state = json_text(j, "state");
+    m->postgres = json_text(j, "postgres");
+    m->verdict = json_text(j, "verdict");
+    m->lsn_text = json_text(j, "lsn");
+    m->lsn = view_lsn(m->lsn_text);
+    m->timeline = json_number(j, "timeline", -1);
+    m->lag_bytes = json_number(j, "lag_bytes", -1);
+    m->lag_ms = json_number(j, "lag_ms", -1);
+    m->heard_ms = json_number(j, "heard_ms", -1);
+    m->votes = json_flag(j, "vote");
+    m->quarantine_ms = json_number(j, "quarantine_ms", 0);
+    m->rotating = json_flag(j, "key_rotating");
+    m->expires_us = clock_parse(json_text(j, "valid_until"));
+    m->voter = lists(json_object_get(v->json, "voters"), m);
+    m->streaming = json_flag(j, "streaming");
+    m->ready = json_flag(j, "ready");
+    m->preflight = json_object_get(j, "preflight");
+    m->addresses = json_object_get(j, "addresses");
+    m->is_primary = *m->name != '\0' && strcmp(m->name, v->primary) == 0;
+    m->is_self = strcmp(m->name, v->self) == 0;
+    m->is_database = strcmp(m->role, "database") == 0;
+    m->heard = m->is_self || strcmp(m->state, "up") == 0 || strcmp(m->state, "late") == 0;
+    m->in_sync = lists(json_object_get(sync, "members"), m) ||
+                 lists(json_object_get(json_object_get(v->json, "joint"), "members"), m);
+    m->pg_version = json_number(j, "server_version_num", 0);
+    m->collation = json_text(j, "collation_version");
+    m->confirms = !json_is_false(json_object_get(j, "confirms"));
+    m->takes_readers = !json_is_false(json_object_get(j, "readers"));
+    m->delay_ms = json_number(j, "delay_ms", 0);
+    m->pending_restart = view_has_finding(m, "restart");
+    m->restart_for = json_text(j, "restart_for");
+    if (m->is_self && *m->restart_for == '\0') /* an older member tells it of itself alone */
+        m->restart_for = json_text(json_object_get(v->json, "server"), "restart_for");
+    m->connections = json_number(j, "connections", -1);
+    m->connections_max = json_number(j, "connections_max", -1);
+    m->archive_wait_s = json_number(j, "archive_wait_s", -1);
+    trouble_read(v, m);
+}
+
+/* Its certificate is revoked, or it is a database that the record does not name; and nothing rests on it. */
+static bool taken_out(const struct view_member *m)
+{
+    return (strcmp(m->state, "revoked") == 0 || strcmp(m->state, "outside") == 0) && !m->voter &&
+           !m->in_sync && !m->is_primary;
+}
+
+static void members_read(struct view *v, const json_t *members, bool out)
+{
+    size_t i;
+    json_t *one;
+    json_array_foreach((json_t *)members, i, one)
+    {
+        struct view_member *m = &v->members[v->n_all];
+        if (v->n_all == MEMBERS_MAX)
+            return;
+        member_read(m, one, v);
+        v->n_all += taken_out(m) == out;
+    }
+}
+
+static void hosts_read(struct view *v, const json_t *hosts)
+{
+    size_t i;
+    json_t *one;
+    json_array_foreach((json_t *)hosts, i, one)
+    {
+        if (v->n_hosts == HOST_SITES_MAX)
+            return;
+        v->hosts[v->n_hosts++] = (struct view_hosts){.site = json_text(one, "site"),
+                                                     .up = json_number(one, "up", 0),
+                                                     .connected = json_number(one, "connected", 0),
+                                                     .stalled = json_number(one, "stalled", 0),
+                                                     .connecting = json_number(one, "connecting", 0)};
+    }
+}
+
+void view_read(struct view *v, const json_t *answer)
+{
+    const json_t *members = json_object_get(answer, "members");
+    memset(v, 0, sizeof *v);
+    v->json = answer;
+    v->cluster = json_text(answer, "cluster");
+    v->durability = json_text(answer, "durability");
+    v->rule = json_text(answer, "rule");
+    v->primary = json_text(answer, "primary");
+    v->self = json_text(answer, "self");
+    v->verdict = json_text(answer, "verdict");
+    v->term = (unsigned long long)json_number(answer, "term", 0);
+    v->joint = json_is_object(json_object_get(answer, "joint"));
+    v->healthy = json_flag(answer, "healthy");
+    v->paused = json_flag(answer, "paused");
+    v->paused_why = json_text(answer, "paused_why");
+    v->lease_ms = json_number(answer, "lease_ms", -1);
+    v->lease_left_ms = json_number(answer, "lease_left_ms", -1);
+    v->sync_k = json_number(json_object_get(answer, "sync"), "k", 0);
+    v->sites_wanted = json_number(json_object_get(answer, "commit_sites"), "wanted", -1);
+    v->sites_now = json_number(json_object_get(answer, "commit_sites"), "now", -1);
+    members_read(v, members, false);
+    v->n = v->n_all;
+    members_read(v, members, true);
+    hosts_read(v, json_object_get(answer, "hosts"));
+    const struct view_member *primary = view_find(v, v->primary);
+    v->serving = primary != NULL && primary->heard && primary->ready;
+}
+
+const struct view_member *view_find(const struct view *v, const char *name)
+{
+    for (int i = 0; i < v->n_all; i++)
+        if (strcmp(v->members[i].name, name) == 0)
+            return &v->members[i];
+    return NULL;
+}
+
+void view_purpose(char out[static VIEW_PURPOSE_SIZE], const struct view_member *m)
+{
+    char late[24], delayed[40] = "";
+    if (m->delay_ms > 0)
+        snprintf(delayed, sizeof delayed, "delayed %s", config_print_time(late, m->delay_ms));
+    snprintf(out, VIEW_PURPOSE_SIZE, "%s%s%s", m->delay_ms > 0 ? delayed : m->confirms ? "" : "no confirms",
+             !m->takes_readers && (m->delay_ms > 0 || !m->confirms) ? " · " : "", m->takes_readers ? "" : "no readers");
+}
+
+bool view_follows(const struct view_member *m)
+{
+    return strcmp(m->postgres, "recovery") == 0 && (m->streaming || m->delay_ms > 0);
+}
+
+/* ---- if the primary died now -------------------------------------------------------------------------------------- */
+
+bool view_has_finding(const struct view_member *m, const char *name)
+{
+    size_t i;
+    json_t *one;
+    json_array_foreach((json_t *)m->preflight, i,
+                       one) if (json_is_string(one) && strcmp(json_string_value(one), name) == 0) return true;
+    return false;
+}
+
+const char *view_barred(const struct view_member *m)
+{
+    static const char *const bars[] = {"parameters", "recovery_target", "delayed", "checksum", "disk_full"};
+    for (size_t i = 0; i < sizeof bars / sizeof *bars; i++)
+        if (view_has_finding(m, bars[i]))
+            return bars[i];
+    return "";
+}
+
+static enum durability durability_of(const struct view *v)
+{
+    return strcmp(v->durability, "async") == 0    ? DURABILITY_ASYNC
+           : strcmp(v->durability, "strict") == 0 ? DURABILITY_STRICT
+                                                  : DURABILITY_SYNC;
+}
+
+uint32_t view_up(const struct view *v)
+{
+    uint32_t bits = 0;
+    for (int i = 0; i < v->n; i++)
+        bits |= v->members[i].heard ? 1u << i : 0;
+    return bits;
+}
+
+static void count_votes(const struct view *v, struct view_side *s)
+{
+    struct voters voters = {.rule = strcmp(v->rule, "sites") == 0 ? RULE_SITES : RULE_MAJORITY};
+    uint32_t have = 0;
+    for (int i = 0; i < v->n && voters.n < VOTERS_MAX; i++) {
+        const struct view_member *m = &v->members[i];
+        if (!m->voter)
+            continue;
+        struct voter *voter = &voters.v[voters.n];
+        voter->id = m->id;
+        snprintf(voter->site, sizeof voter->site, "%s", m->site);
+        if (m->votes && s->there >> i & 1) {
+            have |= 1u << voters.n;
+            s->votes++;
+        }
+        voters.n++;
+    }
+    s->voters = voters.n;
+    s->quorum = quorum_reached(&voters, have);
+}
+
+/* A sync set as the answer names it.  All directories are 1: a member's answer tells none. */
+static void set_read(const struct view *v, const char *key, struct sync_set *set)
+{
+    const json_t *j = json_object_get(v->json, key);
+    memset(set, 0, sizeof *set);
+    for (int i = 0; i < v->n; i++)
+        if (lists(json_object_get(j, "members"), &v->members[i]))
+            sync_set_add(set, v->members[i].id, 1);
+    set->k = (uint8_t)json_number(j, "k", 0);
+}
+
+static void base_read(const struct view *v, struct record *base)
+{
+    const struct view_member *primary = view_find(v, v->primary);
+    memset(base, 0, sizeof *base);
+    base->joint = v->joint;
+    base->durability = durability_of(v);
+    base->primary = primary == NULL ? MEMBER_NONE : primary->id;
+    base->primary_dir = 1;
+    set_read(v, "sync", &base->sync[0]);
+    set_read(v, "joint", &base->sync[1]);
+}
+
+/* Would the databases of this side be enough to be sealed?  The policy's own arithmetic. */
+static void count_seals(const struct view *v, struct view_side *s)
+{
+    struct record base;
+    struct sealed seals[DATABASES_MAX];
+    size_t n = 0;
+    base_read(v, &base);
+    for (int i = 0; i < v->n && n < DATABASES_MAX; i++)
+        if (s->there >> i & 1 && v->members[i].is_database)
+            seals[n++] = (struct sealed){.id = v->members[i].id, .dir = 1};
+    s->seals = seals_suffice(&base, seals, n);
+    s->wanted = base.durability == DURABILITY_ASYNC ? 0 : base.sync[0].k;
+    for (size_t i = 0; i < n; i++)
+        s->confirming += sync_set_find(&base.sync[0], seals[i].id) != NULL;
+    if (s->seals)
+        return;
+    if (base.sync[0].n == 0 || (base.joint && base.sync[1].n == 0))
+        snprintf(s->blocked, sizeof s->blocked,
+                 "no standby is known to have every commit, so only %s may come back by itself", v->primary);
+    else
+        snprintf(s->blocked, sizeof s->blocked,
+                 "too few of the standbys that confirm commits are there to prove that none is lost");
+}
+
+static struct candidate candidate_of(const struct view *v, const struct view_member *m)
+{
+    const struct view_member *primary = view_find(v, v->primary);
+    return (struct candidate){
+        .sealed = {.id = m->id, .wal_term = v->term, .lsn = m->lsn < 0 ? 0 : (lsn_t)m->lsn},
+        .eligible = *view_barred(m) == '\0',
+        .same_site = primary != NULL && strcmp(primary->site, m->site) == 0,
+        .priority = (uint16_t)json_number(m->json, "priority", 0)};
+}
+
+const char *view_unfit(const struct view *v, const struct view_member *m, uint32_t there)
+{
+    if (json_flag(m->json, "maintenance"))
+        return "it is in maintenance";
+    if ((there >> (m - v->members) & 1) == 0)
+        return m->heard_ms < 0 ? "it was never heard" : "it is not there";
+    if (strcmp(m->postgres, "recovery") != 0)
+        return m->is_primary ? "it is the primary" : "its PostgreSQL is no running standby";
+    if (m->delay_ms > 0)
+        return "it is a delayed standby";
+    if (*view_barred(m) != '\0')
+        return "its pre-flight check bars a promotion";
+    return json_number(m->json, "priority", 1) == 0 ? "it is configured as no candidate" : NULL;
+}
+
+/* Who confirms commits asks first, and waits for no other: <0 a, >0 b. */
+static int compare(const struct view *v, const struct view_member *a, const struct view_member *b, const char **step)
+{
+    const struct candidate x = candidate_of(v, a), y = candidate_of(v, b);
+    if (a->confirms == b->confirms || durability_of(v) == DURABILITY_ASYNC)
+        return candidate_cmp(&x, &y, step);
+    *step = "confirms";
+    return a->confirms ? -1 : 1;
+}
+
+const char *view_behind(const struct view *v, const struct view_member *m, const struct view_member *best,
+                        long long *bytes)
+{
+    const char *step = "";
+    compare(v, best, m, &step);
+    *bytes = (long long)(candidate_of(v, best).sealed.lsn - candidate_of(v, m).sealed.lsn);
+    return step;
+}
+
+static void choose(const struct view *v, struct view_side *s)
+{
+    for (int i = 0; i < v->n; i++) {
+        const struct view_member *m = &v->members[i];
+        if (!m->is_database || m->is_primary || view_unfit(v, m, s->there) != NULL)
+            continue;
+        const char *step;
+        if (s->who == NULL || compare(v, m, s->who, &step) < 0)
+            s->who = m;
+    }
+    const struct view_member *rests = NULL;
+    for (int i = 0; i < v->n; i++)
+        if (s->there >> i & 1 && json_flag(v->members[i].json, "maintenance") &&
+            strcmp(v->members[i].postgres, "recovery") == 0)
+            rests = &v->members[i];
+    if (s->who == NULL && rests != NULL)
+        snprintf(s->blocked, sizeof s->blocked,
+                 "%s is in maintenance, and no other database is fit to be promoted", rests->name);
+    else if (s->who == NULL)
+        snprintf(s->blocked, sizeof s->blocked, "no other database is fit to be promoted");
+}
+
+/* Are the databases that may be promoted too few to prove that none of them lacks a commit, and does one that may not be have more? */
+static void bound_barred(const struct view *v, struct view_side *s)
+{
+    struct record base;
+    struct sealed fit[DATABASES_MAX];
+    const struct view_member *ahead = NULL;
+    size_t n = 0;
+    for (int i = 0; i < v->n && s->who != NULL; i++) {
+        const struct view_member *m = &v->members[i];
+        if (!m->is_database || m->is_primary || (s->there >> i & 1) == 0 || m->delay_ms > 0)
+            continue;
+        if (view_unfit(v, m, s->there) == NULL && n < DATABASES_MAX)
+            fit[n++] = (struct sealed){.id = m->id, .dir = 1};
+        else if (m->lsn > s->who->lsn)
+            ahead = m;
+    }
+    base_read(v, &base);
+    if (ahead == NULL || seals_suffice(&base, fit, n))
+        return;
+    snprintf(s->blocked, sizeof s->blocked, "%s has commits that %s lacks, and may not be promoted", ahead->name,
+             s->who->name);
+    s->who = NULL;
+}
+
+/* Under async the best may lack more than max_loss of what the primary was last heard to have written. */
+static void bound_loss(const struct view *v, struct view_side *s)
+{
+    const struct view_member *primary = view_find(v, v->primary);
+    long long most_kb = json_number(json_object_get(v->json, "settings"), "max_loss_kb", -1);
+    if (s->who == NULL || most_kb < 0 || durability_of(v) != DURABILITY_ASYNC)
+        return;
+    bool known = primary != NULL && primary->lsn > 0 && s->who->lsn > 0;
+    long long missing = known ? primary->lsn - s->who->lsn : 0;
+    if (known && missing <= most_kb * 1024)
+        return;
+    if (known)
+        snprintf(s->blocked, sizeof s->blocked, "%s lacks %lld kB that %s wrote, and max_loss is %lld kB",
+                 s->who->name, (missing + 1023) / 1024, v->primary, most_kb);
+    else
+        snprintf(s->blocked, sizeof s->blocked,
+                 "how much would be lost is not known, and max_loss is %lld kB", most_kb);
+    s->who = NULL;
+}
+
+void view_side(const struct view *v, uint32_t there, struct view_side *s)
+{
+    const struct view_member *primary = view_find(v, v->primary);
+    *s = (struct view_side){.there = there};
+    s->primary = primary != NULL && (there >> (primary - v->members) & 1);
+    count_votes(v, s);
+    count_seals(v, s);
+    if (s->primary)
+        s->blocked[0] = '\0';
+    else if (v->paused)
+        snprintf(s->blocked, sizeof s->blocked, "failover is paused");
+    else if (!s->quorum)
+        snprintf(s->blocked, sizeof s->blocked, "the other voters that can be heard are no quorum");
+    else if (s->seals) {
+        choose(v, s);
+        bound_barred(v, s);
+        bound_loss(v, s);
+    }
+}
+
+const char *view_older(const struct view *v)
+{
+    const struct view_member *primary = view_find(v, v->primary);
+    if (json_object_get(v->json, "planned") == NULL)
+        return "The member that was asked";
+    return primary != NULL &&
+                   json_number(primary->json, "protocol", FRAME_VERSION_SITES) < FRAME_VERSION_SITES
+               ? primary->name
+               : NULL;
+}
+
+bool view_quorum(const struct view *v)
+{
+    struct view_side all;
+    view_side(v, view_up(v), &all);
+    return all.quorum;
+}
+
+void view_estimate(const struct view *v, struct view_estimate *e)
+{
+    const struct view_member *primary = view_find(v, v->primary);
+    struct view_side others;
+    memset(e, 0, sizeof *e);
+    if (primary == NULL)
+        return;
+    e->known = true;
+    view_side(v, view_up(v) & ~(1u << (primary - v->members)), &others);
+    e->who = others.who;
+    snprintf(e->blocked, sizeof e->blocked, "%s", others.blocked);
+    if (e->who == NULL)
+        return;
+    long long lease_ms = v->lease_ms > 0 ? v->lease_ms : 600, quarantine_ms = e->who->quarantine_ms;
+    e->ms = (quarantine_ms > lease_ms ? quarantine_ms : lease_ms) + VIEW_DECIDE_AND_PROMOTE_MS;
+    if (durability_of(v) == DURABILITY_ASYNC)
+        e->bytes_at_risk = primary->lsn < 0 || e->who->lsn < 0 ? -1
+                           : primary->lsn > e->who->lsn        ? primary->lsn - e->who->lsn
+                                                               : 0;
+}
+
+static bool set_waits(const struct view *v, const char *key)
+{
+    const json_t *set = json_object_get(v->json, key);
+    int streaming = 0;
+    for (int i = 0; i < v->n; i++)
+        streaming += v->members[i].heard && v->members[i].streaming &&
+                     lists(json_object_get(set, "members"), &v->members[i]);
+    return streaming < json_number(set, "k", 0);
+}
+
+const char *view_commits_wait(const struct view *v)
+{
+    bool wait =
+        v->serving && durability_of(v) != DURABILITY_ASYNC && (set_waits(v, "sync") || set_waits(v, "joint"));
+    return wait ? "commits wait: fewer standbys stream than must confirm them"
+           : v->serving && view_has_finding(view_find(v, v->primary), "commits_wait")
+               ? "commits wait: the standbys that stream do not confirm them, or do not replay them (remote_apply)"
+               : NULL;
+}
+
+/* ---- sites ------------------------------------------------------------------------------------------------------- */
+
+const char *view_one_site(const struct view *v)
+{
+    if (!v->serving || v->sites_wanted != 2 || v->sites_now != 1 || durability_of(v) == DURABILITY_ASYNC)
+        return NULL;
+    return durability_of(v) == DURABILITY_STRICT
+               ? "commits wait: no standby in another site confirms them"
+               : "commits are in the primary's site only: no standby in another site confirms them";
+}
+
+bool view_elsewhere(const struct view *v, uint32_t there, const struct view_member *than)
+{
+    for (int i = 0; i < v->n; i++)
+        if (there >> i & 1 && v->members[i].is_database && v->members[i].confirms && v->members[i].delay_ms == 0 &&
+            strcmp(v->members[i].site, than->site) != 0)
+            return true;
+    return false;
+}
+
+bool view_could_spread(const struct view *v)
+{
+    struct spread_place places[MEMBERS_MAX];
+    unsigned n = 0, primary = 0;
+    for (int i = 0; i < v->n; i++) {
+        const struct view_member *m = &v->members[i];
+        if (!m->is_database)
+            continue;
+        if (strcmp(m->name, v->primary) == 0)
+            primary = n;
+        places[n++] = (struct spread_place){.site = m->site,
+                                            .confirms = m->confirms && m->delay_ms == 0,
+                                            .leads = m->delay_ms == 0 && json_number(m->json, "priority", 1) > 0};
+    }
+    return n > 0 && spread_would_help(places, n, primary);
+}

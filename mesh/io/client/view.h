@@ -1,0 +1,112 @@
+/* view.h: a member's answer to {"command":"status"} as plain C, for programs that look at more than one field.
+ *
+ * What an answer lacks is empty or -1 here: an older or newer member never makes them fall over. */
+#ifndef PGMESH_MESH_IO_CLIENT_VIEW_H
+#define PGMESH_MESH_IO_CLIENT_VIEW_H
+
+#include <jansson.h>
+
+#include "mesh/core/state/core_types.h"
+
+#define VIEW_DAY_US (86400 * 1000000LL)
+enum { VIEW_EXPIRY_DAYS = 30 }; /* a certificate that ends sooner is warned of */
+struct view_member {
+    member_id id;
+    const char *name, *role, *site, *state, *postgres, *verdict, *lsn_text;
+    bool votes, voter, streaming, ready, in_sync, is_primary, is_self, is_database;
+    bool heard; /* lately: "up" or "late", or the very member that was asked */
+    long long lsn, lag_bytes, lag_ms, heard_ms, timeline; /* -1 unknown */
+    long long quarantine_ms; /* for how much longer it refuses takeovers; 0: not, or not known */
+    bool rotating;           /* both its keys are good */
+    long long expires_us;    /* wall-clock time of its certificate's end; -1: without an end, or not known */
+    const json_t *preflight, *addresses, *json;
+    bool confirms, takes_readers; /* as it is configured (docs/operating.md#roles-of-standbys); older members: true */
+    long long delay_ms;           /* a standby applies WAL so much later; 0: at once */
+    long long pg_version;  /* as server_version_num; 0: not known */
+    const char *collation; /* by what its databases sort text, "libc 2.36"; "": by bytes, or not known */
+    bool pending_restart;    /* a changed parameter of its PostgreSQL waits for a restart */
+    const char *restart_for; /* which ones, separated by commas; "": none, or not known */
+    long long connections, connections_max; /* of clients; -1: not known */
+    long long archive_wait_s; /* a primary: for so long the first file has waited for the archive; -1: there is none, or not known */
+    const char *trouble;   /* what keeps its PostgreSQL from serving, or what goes on there; "" */
+};
+struct view_hosts { /* application hosts of one site */
+    const char *site;
+    long long up, connected, stalled, connecting;
+};
+struct view {
+    const json_t *json; /* the answer; strings point into it */
+    const char *cluster, *durability, *rule, *primary, *self, *verdict;
+    unsigned long long term;
+    bool paused, joint, healthy, serving; /* serving: the primary is heard, and ready */
+    const char *paused_why;
+    long long lease_ms, lease_left_ms, sync_k;
+    long long sites_wanted, sites_now; /* on how many sites commits are to be, and are; -1: not known */
+    int n;     /* members that have to do with the cluster: all but those below */
+    int n_all; /* then come those taken out of it: shown, and missed by nobody */
+    struct view_member members[MEMBERS_MAX];
+    int n_hosts; /* sites that have any */
+    struct view_hosts hosts[HOST_SITES_MAX];
+};
+void view_read(struct view *v, const json_t *answer);
+const struct view_member *view_find(const struct view *v, const char *name);
+/* What a standby is not for, or when, as its owner has it: "delayed 1h · no readers"; "": it is like any other. */
+enum { VIEW_PURPOSE_SIZE = 64 };
+void view_purpose(char out[static VIEW_PURPOSE_SIZE], const struct view_member *m);
+/* Does the standby follow the primary as it should?  A delayed one receives again once it has applied what it has. */
+bool view_follows(const struct view_member *m);
+/* "0/5A3F0210" as a number; -1: it is no position. */
+long long view_lsn(const char *text);
+
+/* ---- what if: a side is the members that are there and hear each other; bit i stands for members[i] ------------ */
+
+uint32_t view_up(const struct view *v); /* those that the member asked hears */
+
+struct view_side {
+    uint32_t there;
+    int votes, voters;      /* voters that are there and vote; all */
+    bool quorum;            /* they may decide */
+    bool primary;           /* the primary is there */
+    bool seals;             /* without it: enough databases to prove that no acknowledged commit is missing */
+    int confirming, wanted; /* with it: standbys of the sync set that are there, how many must confirm */
+    const struct view_member *who; /* would take over if the primary is not there; NULL: nobody by itself */
+    char blocked[200];             /* why nobody */
+};
+void view_side(const struct view *v, uint32_t there, struct view_side *s);
+
+/* Whether this database could be promoted at all; else why not, as a clause ("it is silent").  NULL: it could. */
+const char *view_unfit(const struct view *v, const struct view_member *m, uint32_t there);
+/* Why `best` and not `m`, both fit: the policy's deciding step (policy/candidate.h), and by how much `m` is behind. */
+const char *view_behind(const struct view *v, const struct view_member *m, const struct view_member *best,
+                        long long *bytes);
+
+/* What a failover takes besides the rest of the lease: verdict, votes, seals, promotion (docs/timings.md). */
+enum { VIEW_DECIDE_AND_PROMOTE_MS = 120 };
+/* What would happen if the primary died now. */
+struct view_estimate {
+    bool known;                    /* the record names a primary */
+    const struct view_member *who; /* takes over, NULL: nobody by itself */
+    long long ms, bytes_at_risk;
+    char blocked[200]; /* why nobody */
+};
+void view_estimate(const struct view *v, struct view_estimate *e);
+/* Who has no answer to an order that the members keep (a restart, or one for a given time): "The member that was asked", or the
+ * primary's name; NULL: both know it. */
+const char *view_older(const struct view *v);
+/* Do the voters that can be heard, ourselves included, make a quorum? */
+bool view_quorum(const struct view *v);
+/* Why no commit returns though the primary serves, as a clause; NULL: nothing holds them up. */
+const char *view_commits_wait(const struct view *v);
+/* That commits are in one site although they are to be on two, as a clause; NULL: it is not so. */
+const char *view_one_site(const struct view *v);
+/* Would "a commit on two sites" change anything: may a standby in the primary's site alone confirm commits that one elsewhere could
+ * confirm, too? */
+bool view_could_spread(const struct view *v);
+/* Is a database on this side that may confirm commits, in another site than that member's? */
+bool view_elsewhere(const struct view *v, uint32_t there, const struct view_member *than);
+/* Does its pre-flight say so?  The names are in docs/reference-json.md. */
+bool view_has_finding(const struct view_member *m, const char *name);
+/* Names of pre-flight findings that bar a promotion; "" when there is none. */
+const char *view_barred(const struct view_member *m);
+
+#endif

@@ -1,0 +1,62 @@
+/* roster_change.c: see roster_change.h. */
+#include "mesh/io/cluster/roster_change.h"
+
+#include "mesh/io/cluster/roster_space.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* Copies only the lines in use, so that the rest stays untouched memory. */
+static void copy_roster(struct roster *to, const struct roster *from)
+{
+    memcpy(to, from, offsetof(struct roster, line) + (size_t)from->n * sizeof from->line[0]);
+    to->n_roots = from->n_roots;
+    memcpy(to->roots, from->roots, sizeof to->roots);
+}
+
+static bool store_roster(const struct roster *new, const struct roster *old, const char *state_dir,
+                         struct problem *err)
+{
+    struct problem cause = {0};
+    if (roster_save(new, state_dir, &cause))
+        return true;
+    /* The new file is already in place if only the sync of its directory failed. */
+    roster_save(old, state_dir, NULL);
+    problem_fact(err, "could not store the roster: %s", cause.fact);
+    problem_detail(err, "This member has not applied the change.");
+    return problem_hint(err,
+                        "Make the member's state directory writable, or send the command to another member.");
+}
+
+bool roster_change_apply(struct roster *r, struct cluster *c, const struct roster_change *change, int *news,
+                         struct problem *err)
+{
+    struct {
+        struct roster roster;
+        struct cluster cluster;
+    } *next = malloc(sizeof *next);
+    int count = 0;
+    *news = 0;
+    if (next == NULL)
+        return problem_fact(err, "out of memory");
+    copy_roster(&next->roster, r);
+    next->roster.judges = true;
+    next->cluster = *c;
+    bool good =
+        roster_merge(&next->roster, &next->cluster, change->text, change->len, change->source, &count, err);
+    if (change->command)
+        good = good && roster_space_admit(r, c, &next->roster, &next->cluster, err);
+    if (count > 0 && change->state_dir != NULL && (good || !change->command)) {
+        if (store_roster(&next->roster, r, change->state_dir, err)) {
+            copy_roster(r, &next->roster);
+            *c = next->cluster;
+            *news = count;
+        } else {
+            good = false;
+        }
+    }
+    if (!change->command)
+        r->forked = r->forked || next->roster.forked;
+    free(next);
+    return good;
+}

@@ -1,0 +1,21 @@
+/* roster_change.h: changes a member's roster on disk first and in memory afterwards, so that a refused change alters neither. */
+#ifndef PGMESH_MESH_IO_CLUSTER_ROSTER_CHANGE_H
+#define PGMESH_MESH_IO_CLUSTER_ROSTER_CHANGE_H
+
+#include "mesh/io/cluster/roster.h"
+
+struct roster_change {
+    const char *text; /* a roster, with its heading */
+    size_t len;
+    const char *source;    /* for messages */
+    const char *state_dir; /* NULL: only check the change, and alter nothing */
+    /* A command is taken whole or not at all, and must leave the reserve free (roster_space.h).  From the roster of another
+     * member every valid line is taken. */
+    bool command;
+};
+
+/* Returns false if anything was refused.  *news is the number of lines that were stored. */
+bool roster_change_apply(struct roster *r, struct cluster *c, const struct roster_change *change, int *news,
+                         struct problem *err);
+
+#endif

@@ -1,0 +1,58 @@
+/* roster_compat.c: which lines of the roster the members of earlier versions read. */
+#include "mesh/io/cluster/roster.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* Where in the line of a member its addresses stand: " mesh=... pg=... app=...". */
+static const char *addresses_of(const char *line, size_t *n)
+{
+    const char *at = strstr(line, " mesh="), *former = strstr(line, " was=");
+    *n = at == NULL ? 0 : former != NULL ? (size_t)(former - at) : strlen(at);
+    return at;
+}
+
+static bool is_plain(const struct cluster *c, const char *line)
+{
+    char known[ROSTER_LINE_SIZE];
+    unsigned id = 0;
+    size_t n, n_known;
+    const char *words = strstr(line, " member "), *at = addresses_of(line, &n), *before;
+    if (words == NULL || at == NULL || sscanf(words, " member %u", &id) != 1)
+        return true;
+    const struct cluster_member *m = cluster_member(c, (member_id)id);
+    if (m == NULL) {
+        const char *pg = strstr(at, " pg="), *app = strstr(at, " app=");
+        return app == NULL && (pg == NULL || memchr(pg, ',', strcspn(pg + 1, " ") + 1) == NULL);
+    }
+    cluster_member_line(known, sizeof known, m);
+    before = addresses_of(known, &n_known);
+    return before != NULL && n == n_known && memcmp(at, before, n) == 0;
+}
+
+/* A line's words, behind version and signature; "" where it has none. */
+static const char *words_of(const char *line)
+{
+    const char *at = strchr(line, ' ');
+    at = at ? strchr(at + 1, ' ') : NULL;
+    return at ? at + 1 : "";
+}
+
+uint8_t roster_reads_of(const struct cluster *c, const char *lines)
+{
+    char line[ROSTER_LINE_SIZE];
+    uint8_t reads = 0;
+    for (size_t n; *lines; lines += n + (lines[n] == '\n')) {
+        n = strcspn(lines, "\n");
+        snprintf(line, sizeof line, "%.*s", (int)n, lines);
+        const char *words = words_of(line);
+        uint8_t own = strncmp(words, "relay ", 6) == 0 || strncmp(words, "door ", 5) == 0 ? ROSTER_READS_HOSTS
+                      : strncmp(words, "data ", 5) == 0                                   ? ROSTER_READS_DATA
+                      : strncmp(words, "parameter ", 10) == 0 || strncmp(words, "waiting ", 8) == 0
+                          ? ROSTER_READS_PARAMETERS
+                      : is_plain(c, line) ? 0
+                                          : ROSTER_READS_ADDRESSES;
+        reads = own > reads ? own : reads;
+    }
+    return reads;
+}

@@ -1,0 +1,313 @@
+#define _GNU_SOURCE
+#include "mesh/io/cluster/roster_parameters.h"
+
+#include "mesh/io/cluster/roster_site_keys.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "mesh/wire/wire_text.h"
+
+/* ---- names --------------------------------------------------------------------------------------------------------- */
+
+static bool is_one_of(const char *name, const char *const *list)
+{
+    for (; *list; list++)
+        if (strcasecmp(*list, name) == 0)
+            return true;
+    return false;
+}
+
+const char *parameter_barred(const char *name)
+{
+    static const char *const directives[] = {"include", "include_if_exists", "include_dir", NULL};
+    size_t n = strlen(name);
+    if (n == 0 || n >= CONFIG_PARAMETER_NAME_SIZE ||
+        strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.") != n)
+        return "it is not the name of a parameter";
+    if (is_one_of(name, directives))
+        return "it names a file of one host";
+    return config_owns(name) ? "it is one that pgmesh sets itself" : NULL;
+}
+
+static bool ends_in(const char *name, const char *end)
+{
+    size_t n = strlen(name), length = strlen(end);
+    return n >= length && strcasecmp(name + n - length, end) == 0;
+}
+
+/* With the last two PostgreSQL writes and removes files wherever its user may: its log is then one more postgresql.auto.conf. */
+bool parameter_runs_program(const char *name)
+{
+    static const char *const ends[] = {"_command", "_library", "_libraries", "_program", "_script",
+                                       "_path",    "_init",    "_proc",      NULL};
+    static const char *const others[] = {"extension_destdir", "jit_provider", "external_pid_file",
+                                         "log_filename", NULL};
+    for (const char *const *end = ends; *end; end++)
+        if (ends_in(name, *end))
+            return strcasecmp(name, "search_path") != 0;
+    return strncasecmp(name, "pljava.", 7) == 0 || is_one_of(name, others);
+}
+
+bool parameter_risks_commits(const char *name)
+{
+    static const char *const list[] = {"synchronous_commit", "zero_damaged_pages", "ignore_invalid_pages",
+                                       NULL};
+    return is_one_of(name, list);
+}
+
+bool parameter_takes_two(const char *name)
+{
+    return parameter_runs_program(name) || parameter_risks_commits(name);
+}
+
+void parameter_unquote(char *value)
+{
+    size_t n = strlen(value), used = 0;
+    if (n < 2 || value[0] != '\'' || value[n - 1] != '\'')
+        return;
+    for (size_t i = 1; i + 1 < n; i++)
+        if (value[i] == '\'' && (++i + 1 == n || value[i] != '\''))
+            return;
+    for (size_t i = 1; i + 1 < n; i++) {
+        i += value[i] == '\'';
+        value[used++] = value[i];
+    }
+    value[used] = '\0';
+}
+
+/* ---- sets ---------------------------------------------------------------------------------------------------------- */
+
+const struct config_parameter *parameters_find(const struct parameters *p, const char *name)
+{
+    for (unsigned i = 0; p && i < p->n; i++)
+        if (strcasecmp(p->of[i].name, name) == 0)
+            return &p->of[i];
+    return NULL;
+}
+
+uint32_t parameters_digest(const struct parameters *p)
+{
+    uint32_t sum = 2166136261u;
+    for (unsigned i = 0; i < p->n; i++) {
+        const char *const texts[] = {p->of[i].name, p->of[i].value};
+        for (unsigned k = 0; k < 2; k++) {
+            for (const char *at = texts[k]; *at; at++)
+                sum = (sum ^ (uint8_t)*at) * 16777619u;
+            sum = (sum ^ '\n') * 16777619u;
+        }
+    }
+    return p->n == 0 ? 0 : sum != 0 ? sum : 1;
+}
+
+static int by_name(const void *a, const void *b)
+{
+    const struct config_parameter *x = a, *y = b;
+    return strcmp(x->name, y->name);
+}
+
+void parameters_of_roster(struct parameters *out, const struct roster *r)
+{
+    static const size_t size = sizeof out->of[0];
+    struct parameter_line line;
+    out->n = 0;
+    for (int i = 0; i < r->n; i++)
+        if (r->line[i].kind == ROSTER_PARAMETER && parameter_line_read(&line, r->line[i].text) &&
+            line.has_value && !parameter_barred(line.is.name) && out->n < PARAMETERS_MAX)
+            out->of[out->n++] = line.is;
+    qsort(out->of, out->n, size, by_name);
+}
+
+/* ---- lines --------------------------------------------------------------------------------------------------------- */
+
+static const size_t SIGNATURE_DIGITS = 2 * (size_t)SIGNATURE_SIZE;
+
+/* "5+6:HEX work_mem=64MB": behind the kind. */
+static bool read_persons(struct parameter_line *out, const char **at)
+{
+    char *end;
+    const char *p = *at;
+    if (*p < '0' || *p > '9')
+        return false;
+    unsigned long who = strtoul(p, &end, 10), second = MEMBER_NONE;
+    if (*end == '+') {
+        p = end + 1;
+        second = *p >= '1' && *p <= '9' ? strtoul(p, &end, 10) : MEMBER_NONE;
+        if (second == MEMBER_NONE || *end != ':' || strlen(end) < 1 + SIGNATURE_DIGITS ||
+            !hex_get(out->second_signature, SIGNATURE_SIZE, end + 1, SIGNATURE_DIGITS))
+            return false;
+        end += 1 + SIGNATURE_DIGITS;
+    }
+    out->who = (member_id)who;
+    out->second = (member_id)second;
+    *at = end + 1;
+    return who <= UINT16_MAX && second <= UINT16_MAX && *end == ' ';
+}
+
+bool parameter_line_read(struct parameter_line *out, const char *text)
+{
+    const char *at = strchr(text, ' ');
+    memset(out, 0, sizeof *out);
+    at = at && strlen(at) > 2 + SIGNATURE_DIGITS ? strchr(at + 2 + SIGNATURE_DIGITS, ' ') : NULL;
+    if (!at || (at++, !read_persons(out, &at)))
+        return false;
+    size_t n = strcspn(at, "=");
+    out->has_value = at[n] == '=';
+    const char *value = out->has_value ? at + n + 1 : "";
+    if (n == 0 || n >= sizeof out->is.name || strlen(value) >= sizeof out->is.value ||
+        !wire_text_valid(value, strlen(value))) /* it is told in JSON, and is one line of a configuration */
+        return false;
+    memcpy(out->is.name, at, n);
+    strcpy(out->is.value, value);
+    return strspn(out->is.name, "abcdefghijklmnopqrstuvwxyz0123456789_.") == n;
+}
+
+bool parameter_line_same(const struct roster_line *a, const struct roster_line *b)
+{
+    struct parameter_line x, y;
+    return parameter_line_read(&x, a->text) && parameter_line_read(&y, b->text) &&
+           strcmp(x.is.name, y.is.name) == 0;
+}
+
+/* What each of its signatures covers. */
+static void put_words(char words[static ROSTER_LINE_SIZE], const struct parameter_line *l)
+{
+    snprintf(words, ROSTER_LINE_SIZE, "parameter %u %s%s%s", (unsigned)l->who, l->is.name,
+             l->has_value ? "=" : "", l->is.value);
+}
+
+static bool may_set(const struct cluster_member *m, bool judges)
+{
+    return m && m->member.role == ROLE_ADMIN && !(judges && m->member.revoked);
+}
+
+static bool signature_holds(const struct cluster *c, member_id who,
+                            const uint8_t signature[static SIGNATURE_SIZE], uint64_t version,
+                            const char *words)
+{
+    uint8_t bytes[ROSTER_SIGNED_MAX];
+    const struct cluster_member *m = cluster_member(c, who);
+    const uint8_t *key = who == MEMBER_NONE ? c->root : m ? m->member.key : NULL;
+    return key && sign_holds(signature, key, bytes, roster_signed_bytes(bytes, c, version, words));
+}
+
+static bool refuse(const char **why, const char **detail, const char *fact, const char *more)
+{
+    *why = fact;
+    *detail = more;
+    return false;
+}
+
+bool parameter_line_holds(const struct cluster *c, const struct roster_line *line, bool judges,
+                          const char **why, const char **detail)
+{
+    struct parameter_line l;
+    uint8_t signature[SIGNATURE_SIZE];
+    char words[ROSTER_LINE_SIZE];
+    bool waits = line->kind == ROSTER_WAITING;
+    if (!parameter_line_read(&l, line->text) || (waits && (l.second != MEMBER_NONE || !l.has_value)))
+        return refuse(why, detail, "malformed parameter", NULL);
+    if ((l.who != MEMBER_NONE && !may_set(cluster_member(c, l.who), judges)) ||
+        (l.second != MEMBER_NONE && (l.second == l.who || !may_set(cluster_member(c, l.second), judges))))
+        return refuse(why, detail, "a parameter was set by somebody who may not", "It takes an admin.");
+    put_words(words, &l);
+    if (!hex_get(signature, SIGNATURE_SIZE, strchr(line->text, ' ') + 1, SIGNATURE_DIGITS) ||
+        !signature_holds(c, l.who, signature, line->version, words) ||
+        (l.second != MEMBER_NONE && !signature_holds(c, l.second, l.second_signature, line->version, words)))
+        return refuse(why, detail, "the signature under a parameter does not hold",
+                      "The line was changed, or is of another cluster.");
+    bool alone = l.who != MEMBER_NONE && l.second == MEMBER_NONE;
+    if (judges && alone && !waits && l.has_value && parameter_takes_two(l.is.name) && parameters_take_two(c))
+        return refuse(why, detail, "a parameter that takes two persons was set by one",
+                      "It takes two admins.");
+    return true;
+}
+
+uint64_t parameters_version(const struct roster *r)
+{
+    uint64_t highest = 0;
+    for (int i = 0; i < r->n; i++)
+        if (roster_is_parameter(r->line[i].kind) && r->line[i].version > highest)
+            highest = r->line[i].version;
+    return highest + 1;
+}
+
+/* The same rule as for orders that destroy (mesh/core/state/right.c). */
+bool parameters_take_two(const struct cluster *c)
+{
+    int admins = 0;
+    for (int i = 0; i < c->n; i++)
+        admins += c->members[i].member.role == ROLE_ADMIN && !c->members[i].member.revoked &&
+                  !c->members[i].member.expired;
+    return c->two_persons == TWO_PERSONS_ON || (c->two_persons == TWO_PERSONS_AUTO && admins >= 2);
+}
+
+/* ---- new lines ----------------------------------------------------------------------------------------------------- */
+
+static void sign_words(char hex[static 2 * SIGNATURE_SIZE + 1], const struct cluster *c, uint64_t version,
+                       const char *words, const struct key *key)
+{
+    uint8_t bytes[ROSTER_SIGNED_MAX], signature[SIGNATURE_SIZE];
+    sign_make(signature, &key->secret, bytes, roster_signed_bytes(bytes, c, version, words));
+    hex_put(hex, signature, sizeof signature);
+}
+
+void parameter_sign(char line[static ROSTER_LINE_SIZE], const struct cluster *c, member_id who,
+                    const char *name, const char *value, bool waits, uint64_t version, const struct key *key)
+{
+    struct parameter_line l = {.who = who, .has_value = value != NULL};
+    char words[ROSTER_LINE_SIZE], hex[2 * SIGNATURE_SIZE + 1];
+    for (size_t i = 0; name[i] && i + 1 < sizeof l.is.name; i++)
+        l.is.name[i] = (char)tolower((unsigned char)name[i]);
+    snprintf(l.is.value, sizeof l.is.value, "%s", value ? value : "");
+    put_words(words, &l);
+    sign_words(hex, c, version, words, key);
+    snprintf(line, ROSTER_LINE_SIZE, "%llu %s %s%s", (unsigned long long)version, hex,
+             waits ? "waiting" : "parameter", words + strlen("parameter"));
+}
+
+void parameter_approve(char line[static ROSTER_LINE_SIZE], const struct cluster *c,
+                       const struct roster_line *waits, member_id who, const struct key *key)
+{
+    struct parameter_line l;
+    char words[ROSTER_LINE_SIZE], hex[2 * SIGNATURE_SIZE + 1];
+    parameter_line_read(&l, waits->text);
+    put_words(words, &l);
+    sign_words(hex, c, waits->version, words, key);
+    snprintf(line, ROSTER_LINE_SIZE, "%llu %.*s parameter %u+%u:%s %s=%s", (unsigned long long)waits->version,
+             2 * SIGNATURE_SIZE, strchr(waits->text, ' ') + 1, (unsigned)l.who, (unsigned)who, hex, l.is.name,
+             l.is.value);
+}
+
+void parameter_number(char out[static PARAMETER_NUMBER_SIZE], const struct roster_line *line)
+{
+    snprintf(out, PARAMETER_NUMBER_SIZE, "%.*s", PARAMETER_NUMBER_SIZE - 1, strchr(line->text, ' ') + 1);
+}
+
+char *parameters_endorse(const struct roster *r, const struct cluster *c, const struct key *root)
+{
+    char *lines = NULL, line[ROSTER_LINE_SIZE];
+    size_t n = 0;
+    struct parameter_line l;
+    uint64_t version = parameters_version(r);
+    FILE *f = open_memstream(&lines, &n);
+    if (f == NULL)
+        return NULL;
+    for (int i = 0; i < r->n; i++) {
+        if (r->line[i].kind != ROSTER_PARAMETER || !parameter_line_read(&l, r->line[i].text))
+            continue;
+        parameter_sign(line, c, MEMBER_NONE, l.is.name, l.has_value ? l.is.value : NULL, false, version,
+                       root);
+        fprintf(f, "\n%s", line);
+    }
+    struct door_line doors[HOST_SITES_MAX];
+    for (int i = 0, n_doors = doors_of_roster(doors, r); i < n_doors; i++) {
+        doors[i].who = MEMBER_NONE;
+        door_sign(line, c, &doors[i], doors_version(r), root);
+        fprintf(f, "\n%s", line);
+    }
+    return fclose(f) == 0 ? lines : NULL;
+}

@@ -1,0 +1,227 @@
+/* roster_site_keys.c: see roster_site_keys.h. */
+#define _GNU_SOURCE
+#include "mesh/io/cluster/roster_site_keys.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { SIGNATURE_DIGITS = 2 * SIGNATURE_SIZE, KEY_DIGITS = 2 * KEY_SIZE };
+
+/* What is behind the kind; NULL: the line is cut. */
+static const char *words_of(const char *text, const char *kind)
+{
+    const char *at = strchr(text, ' ');
+    size_t n = strlen(kind);
+    if (at == NULL || strlen(at) < 2 + SIGNATURE_DIGITS + n + 1)
+        return NULL;
+    at += 2 + SIGNATURE_DIGITS;
+    return strncmp(at, kind, n) == 0 && at[n] == ' ' ? at + n + 1 : NULL;
+}
+
+static bool take_number(const char **at, unsigned long max, unsigned long *number)
+{
+    char *end;
+    if (**at < '0' || **at > '9' || (**at == '0' && (*at)[1] != ' '))
+        return false;
+    *number = strtoul(*at, &end, 10);
+    *at = end + 1;
+    return *end == ' ' && *number <= max;
+}
+
+/* The bytes under the line's signature: all words, the kind included. */
+static bool signature_holds(const struct cluster *c, const struct roster_line *line,
+                            const uint8_t key[static KEY_SIZE])
+{
+    uint8_t bytes[ROSTER_SIGNED_MAX], signature[SIGNATURE_SIZE];
+    const char *at = strchr(line->text, ' ') + 1;
+    return hex_get(signature, SIGNATURE_SIZE, at, SIGNATURE_DIGITS) &&
+           sign_holds(signature, key, bytes,
+                      roster_signed_bytes(bytes, c, line->version, at + SIGNATURE_DIGITS + 1));
+}
+
+/* ---- relays -------------------------------------------------------------------------------------------------------- */
+
+bool relay_line_read(struct relay_line *out, const char *text)
+{
+    const char *at = words_of(text, "relay");
+    unsigned long id;
+    memset(out, 0, sizeof *out);
+    if (at == NULL || !take_number(&at, UINT16_MAX, &id) || id == MEMBER_NONE)
+        return false;
+    out->member = (member_id)id;
+    if (strcmp(at, "-") == 0)
+        return true;
+    size_t n = strcspn(at, " ");
+    int bad;
+    out->listens = true;
+    return at[n] == ' ' && address_parse(&out->at, at, n, true) &&
+           address_unusable(&out->at, 1, &bad) == NULL &&
+           hex_get(out->key, KEY_SIZE, at + n + 1, strlen(at + n + 1));
+}
+
+enum relay_signed relay_line_signed(const struct cluster *c, const struct roster_line *line)
+{
+    const struct cluster_member *m = cluster_member(c, line->id);
+    if (m == NULL || (m->member.role != ROLE_WITNESS && m->member.role != ROLE_OBSERVER))
+        return RELAY_SIGNED_BY_NOBODY;
+    if (signature_holds(c, line, m->member.key))
+        return m->member.revoked ? RELAY_SIGNED_BEFORE : RELAY_SIGNED;
+    for (int i = 0; i < m->member.n_former; i++)
+        if (signature_holds(c, line, m->member.former[i].key))
+            return i == 0 && member_rotates(&m->member) && !m->member.revoked ? RELAY_SIGNED
+                                                                              : RELAY_SIGNED_BEFORE;
+    return RELAY_SIGNED_BY_NOBODY;
+}
+
+void relay_sign(char line[static ROSTER_LINE_SIZE], const struct cluster *c, const struct roster *r,
+                member_id id, const struct address *at, const uint8_t relay[static KEY_SIZE],
+                const struct key *key)
+{
+    char words[ROSTER_LINE_SIZE], place[ADDRESS_TEXT_SIZE], hex[KEY_DIGITS + 1];
+    hex_put(hex, relay, KEY_SIZE);
+    if (at != NULL)
+        snprintf(words, sizeof words, "relay %u %s %s", (unsigned)id, address_print(place, at), hex);
+    else
+        snprintf(words, sizeof words, "relay %u -", (unsigned)id);
+    roster_sign_words(line, c, words, roster_version(r, ROSTER_RELAY, id) + 1, key);
+}
+
+static int by_member(const void *a, const void *b)
+{
+    const struct relay_line *x = a, *y = b;
+    return (int)x->member - (int)y->member;
+}
+
+int relays_of_roster(struct relay_line *out, int max, const struct roster *r)
+{
+    int n = 0;
+    for (int i = 0; i < r->n && n < max; i++)
+        n += r->line[i].kind == ROSTER_RELAY && relay_line_read(&out[n], r->line[i].text) && out[n].listens;
+    qsort(out, (size_t)n, sizeof *out, by_member);
+    return n;
+}
+
+/* ---- doors --------------------------------------------------------------------------------------------------------- */
+
+bool door_line_read(struct door_line *out, const char *text)
+{
+    const char *at = words_of(text, "door");
+    unsigned long who, number;
+    memset(out, 0, sizeof *out);
+    if (at == NULL || !take_number(&at, UINT16_MAX, &who) || !take_number(&at, UINT32_MAX, &number) ||
+        number == 0)
+        return false;
+    size_t n = strcspn(at, " ");
+    if (n >= sizeof out->site)
+        return false;
+    out->who = (member_id)who;
+    out->number = (uint32_t)number;
+    memcpy(out->site, at, n);
+    for (at += n; *at == ' ' && out->n_keys < 2; at += 1 + KEY_DIGITS)
+        if (strlen(at) < 1 + KEY_DIGITS || !hex_get(out->keys[out->n_keys++], KEY_SIZE, at + 1, KEY_DIGITS))
+            return false;
+    return *at == '\0' && cluster_name_valid(out->site);
+}
+
+bool door_line_same(const struct roster_line *a, const struct roster_line *b)
+{
+    struct door_line x, y;
+    return door_line_read(&x, a->text) && door_line_read(&y, b->text) && strcmp(x.site, y.site) == 0;
+}
+
+static bool refuse(const char **why, const char **detail, const char *fact, const char *more)
+{
+    *why = fact;
+    *detail = more;
+    return false;
+}
+
+bool door_line_holds(const struct cluster *c, const struct roster_line *line, bool judges, const char **why,
+                     const char **detail)
+{
+    struct door_line door;
+    if (!door_line_read(&door, line->text))
+        return refuse(why, detail, "malformed door", NULL);
+    const struct cluster_member *m = cluster_member(c, door.who);
+    if (door.who != MEMBER_NONE && (!m || m->member.role != ROLE_ADMIN || (judges && m->member.revoked)))
+        return refuse(why, detail, "the key of a site's hosts was set by somebody who may not",
+                      "It takes an admin.");
+    return signature_holds(c, line, m ? m->member.key : c->root) ||
+           refuse(why, detail, "the signature under the key of a site's hosts does not hold",
+                  "The line was changed, or is of another cluster.");
+}
+
+uint64_t doors_version(const struct roster *r)
+{
+    uint64_t highest = 0;
+    for (int i = 0; i < r->n; i++)
+        if (r->line[i].kind == ROSTER_DOOR && r->line[i].version > highest)
+            highest = r->line[i].version;
+    return highest + 1;
+}
+
+void door_sign(char line[static ROSTER_LINE_SIZE], const struct cluster *c, const struct door_line *door,
+               uint64_t version, const struct key *key)
+{
+    char words[ROSTER_LINE_SIZE], hex[KEY_DIGITS + 1];
+    int n = snprintf(words, sizeof words, "door %u %u %s", (unsigned)door->who, (unsigned)door->number,
+                     door->site);
+    for (int i = 0; i < door->n_keys; i++) {
+        hex_put(hex, door->keys[i], KEY_SIZE);
+        n += snprintf(words + n, sizeof words - (size_t)n, " %s", hex);
+    }
+    roster_sign_words(line, c, words, version, key);
+}
+
+static int by_site(const void *a, const void *b)
+{
+    const struct door_line *x = a, *y = b;
+    return strcmp(x->site, y->site);
+}
+
+int doors_of_roster(struct door_line out[static HOST_SITES_MAX], const struct roster *r)
+{
+    int n = 0;
+    for (int i = 0; i < r->n && n < HOST_SITES_MAX; i++)
+        n += r->line[i].kind == ROSTER_DOOR && door_line_read(&out[n], r->line[i].text);
+    qsort(out, (size_t)n, sizeof *out, by_site);
+    return n;
+}
+
+void door_derive(uint8_t secret[static KEY_SIZE], uint8_t public[static KEY_SIZE], const struct key *admin,
+                 const char *site, uint32_t number)
+{
+    struct {
+        char domain[16];
+        uint8_t admin[SECRET_SIZE];
+        uint8_t number[4];
+        char site[NAME_SIZE];
+    } from = {.domain = "pgmesh door v1"};
+    _Static_assert(sizeof from == 16 + SECRET_SIZE + 4 + NAME_SIZE, "no byte between them");
+    memcpy(from.admin, admin->secret.b, SECRET_SIZE);
+    for (int i = 0; i < 4; i++)
+        from.number[i] = (uint8_t)(number >> (24 - 8 * i));
+    snprintf(from.site, sizeof from.site, "%s", site);
+    sign_hash(secret, &from, sizeof from);
+    keys_curve_base(public, secret);
+    keys_wipe(&from, sizeof from);
+}
+
+void door_proof(uint8_t proof[static HOSTS_PROOF_SIZE], const struct cluster_id *cluster,
+                const uint8_t secret[static KEY_SIZE], const uint8_t public[static KEY_SIZE])
+{
+    struct {
+        char domain[16];
+        uint8_t cluster[CLUSTER_ID_SIZE];
+        uint8_t shared[KEY_SIZE];
+    } from = {.domain = "pgmesh proof v1"};
+    uint8_t hash[HASH_SIZE];
+    memset(proof, 0, HOSTS_PROOF_SIZE);
+    if (!keys_curve_shared(from.shared, secret, public))
+        return;
+    memcpy(from.cluster, cluster->b, CLUSTER_ID_SIZE);
+    sign_hash(hash, &from, sizeof from);
+    memcpy(proof, hash, HOSTS_PROOF_SIZE);
+    keys_wipe(&from, sizeof from);
+}

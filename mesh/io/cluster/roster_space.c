@@ -1,0 +1,128 @@
+/* roster_space.c: see roster_space.h. */
+#include "mesh/io/cluster/roster_space.h"
+
+#include <string.h>
+
+enum {
+    VERSION_DIGITS_MAX = 10,
+    SIGNATURE_TEXT = 1 + 2 * SIGNATURE_SIZE + 1,
+    REVOCATION_MAX = VERSION_DIGITS_MAX + SIGNATURE_TEXT + sizeof "revoke 65535",
+    RETIREMENT_MAX = VERSION_DIGITS_MAX + SIGNATURE_TEXT + sizeof "retire 65535 " + 18,
+    /* The margin takes changes that two members admitted at the same time, and the line of "pgmesh recover". */
+    ORDINARY_MAX = ROSTER_FRAME_MAX + 1024
+};
+_Static_assert(sizeof ROSTER_HEADING + ORDINARY_MAX + (size_t)ROSTER_LINES_MAX * VERSION_DIGITS_MAX +
+                       (size_t)MEMBERS_MAX * (REVOCATION_MAX + RETIREMENT_MAX) <=
+                   ROSTER_MAX,
+               "every member can be revoked in a full roster");
+
+static bool is_reserved(enum roster_kind kind)
+{
+    return kind == ROSTER_REVOKE || kind == ROSTER_RETIRE;
+}
+
+/* The size of a line without its version.  A revocation signs all parameters again under a higher version, and one more digit
+ * there must not make it fail. */
+static size_t line_weight(const struct roster_line *line)
+{
+    return strlen(line->text) + 1 - strspn(line->text, "0123456789");
+}
+
+enum roster_limit roster_space_check(const struct roster *r, const struct roster_line *line,
+                                     const bool replaced[static ROSTER_LINES_MAX])
+{
+    size_t ordinary = 0, parameter_bytes = 0;
+    int lines = 0, parameters = 0, sites = 0;
+    for (int i = 0; i <= r->n; i++) {
+        if (i < r->n && replaced[i])
+            continue;
+        const struct roster_line *l = i < r->n ? &r->line[i] : line;
+        lines++;
+        sites += l->kind == ROSTER_DOOR;
+        parameters += roster_is_parameter(l->kind);
+        parameter_bytes += roster_is_parameter(l->kind) ? line_weight(l) : 0;
+        ordinary += is_reserved(l->kind) ? 0 : line_weight(l);
+    }
+    if (sites > HOST_SITES_MAX)
+        return ROSTER_LIMIT_SITES;
+    if (parameters > ROSTER_PARAMETERS_MAX || parameter_bytes > ROSTER_PARAMETERS_TEXT)
+        return ROSTER_LIMIT_PARAMETERS;
+    return lines > ROSTER_LINES_MAX || ordinary > ORDINARY_MAX ? ROSTER_LIMIT_SIZE : ROSTER_FITS;
+}
+
+struct usage {
+    size_t bytes, weight; /* both include the reserve */
+    size_t parameter_bytes, parameter_weight;
+};
+
+static struct usage measure_usage(const struct roster *r, const struct cluster *c)
+{
+    size_t reserve = 0;
+    for (int i = 0; i < c->n; i++) {
+        const struct member *m = &c->members[i].member;
+        if (roster_version(r, ROSTER_REVOKE, m->id) == 0)
+            reserve += REVOCATION_MAX;
+        if (member_rotates(m))
+            reserve += RETIREMENT_MAX;
+    }
+    struct usage u = {.bytes = sizeof ROSTER_HEADING + reserve, .weight = reserve};
+    for (int i = 0; i < r->n; i++) {
+        const struct roster_line *l = &r->line[i];
+        u.bytes += strlen(l->text) + 1;
+        u.weight += line_weight(l);
+        if (roster_is_parameter(l->kind)) {
+            u.parameter_bytes += strlen(l->text) + 1;
+            u.parameter_weight += line_weight(l);
+        }
+    }
+    return u;
+}
+
+bool roster_space_admit(const struct roster *before, const struct cluster *cluster_before,
+                        const struct roster *after, const struct cluster *cluster_after, struct problem *err)
+{
+    struct usage old = measure_usage(before, cluster_before), new = measure_usage(after, cluster_after);
+    if (new.parameter_bytes > ROSTER_PARAMETERS_TEXT &&new.parameter_weight > old.parameter_weight)
+        return roster_space_explain(ROSTER_LIMIT_PARAMETERS, err);
+    /* A cluster that has lost its quorum must be able to recover, however full its roster is. */
+    bool recovers = cluster_reform(cluster_after).epoch > cluster_reform(cluster_before).epoch;
+    if (new.bytes > ROSTER_FRAME_MAX &&new.weight > old.weight && !recovers)
+        return roster_space_explain(ROSTER_LIMIT_SIZE, err);
+    return true;
+}
+
+size_t roster_space_free(const struct roster *r, const struct cluster *c)
+{
+    size_t used = measure_usage(r, c).bytes;
+    return used < ROSTER_FRAME_MAX ? ROSTER_FRAME_MAX - used : 0;
+}
+
+bool roster_space_explain(enum roster_limit limit, struct problem *err)
+{
+    switch (limit) {
+    case ROSTER_FITS: break;
+    case ROSTER_LIMIT_SIZE:
+        problem_fact(err, "the roster is full");
+        problem_detail(err,
+                       "It holds %d kB of members, keys and parameters, including the space reserved for "
+                       "revocations. Removing a member or a parameter does not free its entry.",
+                       ROSTER_FRAME_MAX / 1024);
+        return problem_hint(err, "Keys can still be revoked and certificates renewed. To add more, "
+                                 "move the database to a new cluster.");
+    case ROSTER_LIMIT_PARAMETERS:
+        problem_fact(err, "there is no room for another parameter of the whole cluster");
+        problem_detail(err, "The roster holds %d parameter names in %d kB, including those that were unset.",
+                       ROSTER_PARAMETERS_MAX, ROSTER_PARAMETERS_TEXT / 1024);
+        return problem_hint(err, "Set it in node.conf on each database host instead: pg.NAME = VALUE.");
+    case ROSTER_LIMIT_SITES:
+        problem_fact(err, "there is no room for application hosts of another site");
+        problem_detail(err, "The roster holds keys for %d sites.", HOST_SITES_MAX);
+        return problem_hint(err, "Use the key of a site that has one already.");
+    case ROSTER_LIMIT_ROOTS:
+        problem_fact(err, "the root key was changed too often");
+        problem_detail(err, "The root key of a cluster can be replaced %d times.", ROSTER_ROOTS_MAX);
+        return problem_hint(err, "The current root key stays valid. If it was stolen, move the database to a "
+                                 "new cluster.");
+    }
+    return false;
+}

@@ -1,0 +1,35 @@
+/* roster_space.h: the limits of the roster, and the space that it reserves.
+ *
+ * A change is admitted only if the roster, together with a revocation for every member and the last step of every key rotation
+ * in progress, still fits into ROSTER_FRAME_MAX bytes, which is all that the released versions can store.  Those versions
+ * reserved nothing, so a roster may be full already.  Revocations and retirements therefore have space of their own beyond that
+ * size, up to ROSTER_MAX, and never fail for lack of space. */
+#ifndef PGMESH_MESH_IO_CLUSTER_ROSTER_SPACE_H
+#define PGMESH_MESH_IO_CLUSTER_ROSTER_SPACE_H
+
+#include "mesh/io/cluster/roster.h"
+
+enum roster_limit {
+    ROSTER_FITS,
+    ROSTER_LIMIT_SIZE,
+    ROSTER_LIMIT_PARAMETERS,
+    ROSTER_LIMIT_SITES,
+    ROSTER_LIMIT_ROOTS
+};
+
+/* Checks whether `line` can be stored next to the lines that it does not replace.  The result does not depend on the order in
+ * which lines arrive, so every member can store what one member has admitted. */
+enum roster_limit roster_space_check(const struct roster *r, const struct roster_line *line,
+                                     const bool replaced[static ROSTER_LINES_MAX]);
+
+/* Checks a whole change at the member that receives the command.  One that needs no more space than before always passes. */
+bool roster_space_admit(const struct roster *before, const struct cluster *cluster_before,
+                        const struct roster *after, const struct cluster *cluster_after, struct problem *err);
+
+/* Returns the bytes left for new lines, not counting the reserve. */
+size_t roster_space_free(const struct roster *r, const struct cluster *c);
+
+/* Explains a limit that was reached, and returns false. */
+bool roster_space_explain(enum roster_limit limit, struct problem *err);
+
+#endif

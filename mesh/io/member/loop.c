@@ -1,0 +1,337 @@
+/* loop.c: waiting, and the order of a turn. */
+#define _GNU_SOURCE
+#include "mesh/io/member/loop.h"
+
+#include "mesh/io/util/clock.h"
+#include "mesh/io/system/log.h"
+#include "mesh/io/member/loop_state.h"
+#include "mesh/io/system/process.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/epoll.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
+
+enum { WAIT_MAX_MS = 1000, RETRY_MS = 10000, WINDOW_MS = 10000 };
+/* What a descriptor in the set belongs to: of the loop itself, or two for each cluster. */
+enum { KEY_HUB, KEY_WAKE, KEY_FLUSHED, KEY_STATIONS, EVENTS_PER_TURN = 512 };
+
+/* ---- opening and closing --------------------------------------------------------------------------------------------- */
+
+static void speak_for(const struct loop *l, const struct station *s)
+{
+    if (l->n > 1)
+        log_as(s->folder->cluster.name, s->folder->config.member);
+}
+
+static bool watch(struct loop *l, int fd, uint32_t key)
+{
+    struct epoll_event e = {.events = EPOLLIN, .data.u32 = key};
+    return fd >= 0 && epoll_ctl(l->epoll, EPOLL_CTL_ADD, fd, &e) == 0;
+}
+
+/* What comes for a flushing station stays in its sockets, and must not keep the loop awake. */
+static void listen_for(struct loop *l, int i, bool listens)
+{
+    const int fds[] = {transport_fd(l->stations[i].transport), control_fd(l->stations[i].control)};
+    for (int k = 0; k < 2; k++) {
+        struct epoll_event e = {.events = listens ? EPOLLIN : 0, .data.u32 = (uint32_t)(KEY_STATIONS + 2 * i + k)};
+        epoll_ctl(l->epoll, EPOLL_CTL_MOD, fds[k], &e);
+    }
+}
+
+/* ZeroMQ closes its descriptor some time after the socket; the control socket's leaves the set by being closed. */
+static void finish(struct loop *l, struct station *s)
+{
+    if (s->transport)
+        epoll_ctl(l->epoll, EPOLL_CTL_DEL, transport_fd(s->transport), NULL);
+    station_stop(s);
+}
+
+static bool begin(struct loop *l, int i, struct problem *err)
+{
+    struct station *s = &l->stations[i];
+    if (!station_start(s, err))
+        return false;
+    agenda_set(&l->agenda, i, instant_min(clock_now(), station_wake(s)));
+    if (watch(l, transport_fd(s->transport), (uint32_t)(KEY_STATIONS + 2 * i)) &&
+        watch(l, control_fd(s->control), (uint32_t)(KEY_STATIONS + 2 * i + 1)))
+        return true;
+    problem_fact(err, "could not watch the sockets of cluster \"%s\": %s", s->folder->cluster.name,
+                 strerror(errno));
+    finish(l, s);
+    return false;
+}
+
+static void notify(struct loop *l, instant now)
+{
+    if (l->notify_ms == 0 || (!instant_is_never(l->notified) &&
+                              instant_elapsed_least(now, l->notified).ns < span_ms(l->notify_ms).ns))
+        return;
+    l->notified = now;
+    process_notify("WATCHDOG=1");
+}
+
+static bool open_stations(struct loop *l, const struct loop_options *o, struct problem *err)
+{
+    for (int i = 0; i < o->n; i++) {
+        struct station *s = &l->stations[i];
+        s->loop = l;
+        s->folder = o->folders[i];
+        s->hand = o->hands[i];
+        s->store = (struct store){.dir_fd = -1, .lock_fd = -1};
+        s->journal = (struct journal){.fd = -1};
+    }
+    for (l->n = 0; l->n < o->n; l->n++) {
+        struct station *s = &l->stations[l->n];
+        notify(l, clock_now()); /* hundreds take seconds, and systemd watches through a reload */
+        log_as(s->folder->cluster.name, s->folder->config.member);
+        if (begin(l, l->n, err))
+            continue;
+        if (o->n == 1)
+            return false;
+        log_problem(LOG_LEVEL_ERROR, "restart-failed", err); /* the others are served; it is tried again */
+        agenda_set(&l->agenda, l->n, instant_add(clock_now(), span_ms(RETRY_MS)));
+    }
+    l->left = l->n;
+    return true;
+}
+
+struct loop *loop_open(const struct loop_options *o, struct problem *err)
+{
+    struct loop *l = calloc(1, sizeof *l);
+    const char *watchdog = getenv("WATCHDOG_USEC");
+    if (l == NULL || o->n < 1 || o->n > LOOP_CLUSTERS_MAX) {
+        free(l);
+        problem_fact(err, "one to %d clusters fit in one process", LOOP_CLUSTERS_MAX);
+        return NULL;
+    }
+    pthread_mutex_init(&l->lock, NULL);
+    l->wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    if (pipe2(l->flushed, O_CLOEXEC | O_NONBLOCK) != 0)
+        l->flushed[0] = l->flushed[1] = -1;
+    l->effects = malloc(sizeof *l->effects);
+    l->stations = calloc((size_t)o->n, sizeof *l->stations);
+    l->called = calloc((size_t)o->n, sizeof *l->called);
+    l->hub = transport_hub_open(o->n, o->realtime, err);
+    l->epoll = epoll_create1(EPOLL_CLOEXEC);
+    l->hub_more = true;
+    l->window = clock_now();
+    l->notify_ms = watchdog ? atoll(watchdog) / 1000 / 3 : 0;
+    if (!agenda_open(&l->agenda, o->n) || l->wake_fd < 0 || l->effects == NULL || l->stations == NULL ||
+        l->called == NULL)
+        problem_fact(err, "could not start: %s", strerror(errno));
+    else if (l->hub && (!watch(l, transport_hub_fd(l->hub), KEY_HUB) || !watch(l, l->wake_fd, KEY_WAKE) ||
+                        !watch(l, l->flushed[0], KEY_FLUSHED)))
+        problem_fact(err, "could not start: %s", strerror(errno));
+    else if (l->hub && open_stations(l, o, err))
+        return l;
+    loop_close(&l);
+    return NULL;
+}
+
+void loop_close(struct loop **at)
+{
+    struct loop *l = *at;
+    if (l == NULL)
+        return;
+    for (int i = 0; i < l->n; i++) {
+        speak_for(l, &l->stations[i]);
+        station_stop(&l->stations[i]);
+    }
+    transport_hub_close(&l->hub);
+    if (l->wake_fd >= 0)
+        close(l->wake_fd);
+    for (int i = 0; i < 2; i++)
+        if (l->flushed[i] >= 0)
+            close(l->flushed[i]);
+    if (l->epoll >= 0)
+        close(l->epoll);
+    pthread_mutex_destroy(&l->lock);
+    agenda_close(&l->agenda);
+    free(l->called);
+    free(l->stations);
+    free(l->effects);
+    free(l->spare);
+    free(l);
+    *at = NULL;
+}
+
+/* ---- from other threads ----------------------------------------------------------------------------------------------- */
+
+static void wake(struct loop *l)
+{
+    uint64_t one = 1;
+    int kept = errno;
+    if (write(l->wake_fd, &one, sizeof one) < 0)
+        errno = kept; /* full: it is awake already */
+}
+
+void loop_post_sample(struct loop *l, int cluster, const struct pg_sample *sample)
+{
+    pthread_mutex_lock(&l->lock);
+    l->stations[cluster].sample = *sample;
+    l->stations[cluster].posted = true;
+    pthread_mutex_unlock(&l->lock);
+    wake(l);
+}
+
+void loop_stop(struct loop *l)
+{
+    atomic_store(&l->stop, true);
+    wake(l);
+}
+
+/* ---- a turn -------------------------------------------------------------------------------------------------------------- */
+
+/* How long nothing is due; at most a second. */
+static span until_due(const struct loop *l, instant now)
+{
+    instant first = agenda_first(&l->agenda);
+    int64_t most = span_ms(WAIT_MAX_MS).ns,
+            left = instant_is_never(first) ? most : -instant_elapsed_most(now, first).ns;
+    return l->hub_more || left < 0 ? (span){0} : (span){left < most ? left : most};
+}
+
+/* This turn is for that one, too. */
+static void call(struct loop *l, int i)
+{
+    if (!l->stations[i].called)
+        l->called[l->n_called++] = i;
+    l->stations[i].called = true;
+}
+
+static void call_flushed(struct loop *l)
+{
+    int numbers[LOOP_CLUSTERS_MAX];
+    ssize_t got = read(l->flushed[0], numbers, sizeof numbers);
+    for (ssize_t i = 0; i < got / (ssize_t)sizeof *numbers; i++)
+        if (l->stations[numbers[i]].flush)
+            call(l, numbers[i]);
+}
+
+/* epoll_wait() counts in milliseconds, ppoll() does not.  Calls whose descriptors are ready, and all when something was posted. */
+static void await(struct loop *l, span wait)
+{
+    struct pollfd all = {.fd = l->epoll, .events = POLLIN};
+    struct epoll_event events[EVENTS_PER_TURN];
+    struct timespec time = {wait.ns / 1000000000, wait.ns % 1000000000};
+    uint64_t count;
+    int n = ppoll(&all, 1, &time, NULL) > 0 ? epoll_wait(l->epoll, events, EVENTS_PER_TURN, 0) : 0;
+    for (int i = 0; i < n; i++) {
+        uint32_t key = events[i].data.u32;
+        int station = (int)(key - KEY_STATIONS) / 2;
+        if (key == KEY_HUB) {
+            l->hub_more = true;
+        } else if (key == KEY_FLUSHED) {
+            call_flushed(l);
+        } else if (key == KEY_WAKE) {
+            bool posted = read(l->wake_fd, &count, sizeof count) > 0;
+            for (station = 0; posted && station < l->n; station++)
+                if (l->stations[station].running) /* the agenda says when one that has failed is tried again */
+                    call(l, station);
+        } else {
+            l->stations[station].asked = l->stations[station].asked || key % 2 != KEY_STATIONS % 2;
+            call(l, station);
+        }
+    }
+}
+
+/* Own lateness, for status; no deadline is judged by it. */
+static void measure(struct loop *l, instant wanted, instant now)
+{
+    int64_t late = span_to_us(instant_elapsed_least(now, wanted));
+    if (instant_elapsed_least(now, l->window).ns > span_ms(WINDOW_MS).ns) {
+        l->late_before_us = l->late_us;
+        l->late_us = 0;
+        l->window = now;
+    }
+    if (late > 0 && (uint64_t)late > l->late_us)
+        l->late_us = (uint64_t)late;
+}
+
+/* Closes what has halted; with several clusters it starts anew after a while. */
+static void put_away(struct loop *l, int i)
+{
+    struct station *s = &l->stations[i];
+    bool again = l->n > 1 && s->end == LOOP_FAILED;
+    finish(l, s);
+    agenda_set(&l->agenda, i, again ? instant_add(clock_now(), span_ms(RETRY_MS)) : instant_never());
+    if (again)
+        return;
+    l->left--;
+    l->end = s->end;
+}
+
+static void begin_anew(struct loop *l, int i)
+{
+    struct problem problem;
+    if (begin(l, i, &problem))
+        return;
+    log_problem(LOG_LEVEL_ERROR, "restart-failed", &problem);
+    agenda_set(&l->agenda, i, instant_add(clock_now(), span_ms(RETRY_MS)));
+}
+
+/* Input first, and deadlines after that, of each cluster for itself.  One whose deadline has come is drained whatever its
+ * descriptor says: ZeroMQ's announces changes only, and one that went unnoticed must cost a heartbeat, never a lease. */
+static void serve(struct loop *l, int i)
+{
+    struct station *s = &l->stations[i];
+    instant now = clock_now();
+    bool control = s->asked || (!instant_is_never(s->control_wake) && instant_due_any(now, s->control_wake));
+    s->called = s->asked = false;
+    speak_for(l, s);
+    if (!s->running) {
+        begin_anew(l, i);
+        return;
+    }
+    if (s->flush) {
+        if (!flush_is_over(s->flush))
+            return;
+        listen_for(l, i, true);
+        station_resume(s);
+    }
+    if (station_is_ready(s))
+        station_drain(s);
+    if (station_is_ready(s))
+        station_tick(s, clock_now());
+    if (station_is_ready(s) && control)
+        station_control(s, now);
+    if (s->flush) {
+        listen_for(l, i, false);
+        agenda_set(&l->agenda, i, instant_never());
+    } else if (s->running)
+        agenda_set(&l->agenda, i, s->more ? now : station_wake(s));
+    else
+        put_away(l, i);
+}
+
+static void turn(struct loop *l, instant now)
+{
+    for (int due; (due = agenda_take(&l->agenda, now)) >= 0;)
+        call(l, due);
+    for (int i = 0; i < l->n_called; i++)
+        serve(l, l->called[i]);
+    l->n_called = 0;
+}
+
+enum loop_end loop_run(struct loop *l)
+{
+    process_notify("READY=1");
+    while (!atomic_load(&l->stop) && l->left > 0) {
+        instant before = clock_now();
+        span wait = until_due(l, before);
+        await(l, wait);
+        instant now = clock_now();
+        measure(l, instant_add(before, wait), now);
+        if (l->hub_more)
+            l->hub_more = transport_hub_serve(l->hub);
+        turn(l, now);
+        notify(l, now);
+    }
+    return atomic_load(&l->stop) ? LOOP_STOPPED : l->end;
+}

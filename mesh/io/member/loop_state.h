@@ -1,0 +1,210 @@
+/* loop_state.h: what loop.c (waiting) and station.c (one cluster at work) share. */
+#ifndef PGMESH_MESH_IO_MEMBER_LOOP_STATE_H
+#define PGMESH_MESH_IO_MEMBER_LOOP_STATE_H
+
+#include "mesh/io/member/timer_heap.h"
+#include "mesh/io/system/control.h"
+#include "mesh/io/storage/store_flush.h"
+#include "mesh/io/join/invites.h"
+#include "mesh/io/storage/journal.h"
+#include "mesh/io/member/loop.h"
+#include "mesh/io/storage/voter_history.h"
+#include "mesh/io/storage/store.h"
+#include "mesh/io/transport/transport.h"
+
+#include <pthread.h>
+#include <stdatomic.h>
+
+/* An operator's command whose answers a control client waits for. */
+struct awaited {
+    uint64_t id;
+    control_client client; /* 0: free */
+};
+
+/* A question about the past: the journal is read for it a piece a turn. */
+struct looking_back {
+    struct past *past; /* NULL: free */
+    control_client client;
+};
+
+/* A relay for application hosts that waits until this member knows more than it has told (station_follow.c). */
+enum { FOLLOWERS_MAX = 4 };
+struct follower {
+    control_client client; /* 0: free */
+    uint64_t after;        /* digest of what it was told; 0: nothing */
+    instant until;         /* answered then in any case */
+    struct ballot ballot;  /* of the newest record that it has */
+    bool has_roster;
+    uint64_t roster; /* digest of the one that it has */
+};
+
+/* One cluster's member at work.
+ *   running      everything below is open, the core takes events
+ *   flushing     running, in the middle of a step: the store belongs to `flush`, and nothing is taken in, sent or answered until
+ *                station_resume()
+ *   not running  everything is closed; `end` says why; with several clusters the loop's agenda has when it starts anew */
+struct station {
+    struct loop *loop;
+    struct folder *folder;
+    struct loop_hand hand;
+    bool running;
+    enum loop_end end;
+
+    struct store store;
+    struct steps steps;
+    struct journal journal;
+    struct transport *transport;
+    struct control *control;
+    struct core *core;
+    struct flush *flush;        /* NULL: not flushing */
+    struct effects *held;       /* while it is: the step's effects, */
+    int next_held;              /* and the first one that has to wait */
+    bool asked;                 /* in this turn the control socket's did */
+    bool called;                /* it is in the loop's list of this turn */
+    bool more;                  /* packets may be waiting: the loop must not sleep */
+    instant tend, control_wake; /* when transport_tend() and control_serve() want to be called again */
+    struct awaited awaited[CONTROL_CLIENTS_MAX];
+    struct looking_back back[CONTROL_CLIENTS_MAX];
+    int next_back;         /* whose turn it is */
+    struct follower followers[FOLLOWERS_MAX];
+    struct json_t *kept;   /* what pgmesh-http counted, for the next one; NULL: nothing */
+    struct past *counting; /* the history, read before journal.2 is removed; NULL: not now */
+    uint64_t refused_logged;
+    instant refused_at;
+
+    uint8_t *
+        told; /* a roster that another member sent, kept until the step that received it is over; NULL: none */
+    size_t told_len;
+    const struct certificate
+        *reformed;             /* while a line "reform" is taken: the record that belongs to it; else NULL */
+    instant roster_refused_at; /* when a wrong line was last told of */
+    instant persons_at;        /* when the validity of persons' keys is looked at next */
+
+    struct invites invites;
+    instant invites_at;     /* when they are looked at next */
+    instant invite_told_at; /* when a token that was shown twice was last told of */
+
+    instant hosts_until;    /* the relay's sums count until then; never: there are none */
+    struct step_search search; /* EFFECT_STEP_FIND, until the step that asked is over; `to` MEMBER_NONE: none did */
+
+    bool key_due;           /* the rotation of our key may go a step further, see mesh/core/consensus/roster.c */
+    uint64_t key_round;     /* highest ballot round seen */
+    instant key_refused_at; /* when it was last told that it cannot */
+
+    bool posted; /* under loop->lock, as is: */
+    struct pg_sample sample;
+};
+
+enum { ENTROPY_KEPT = 128 };
+struct loop {
+    int n;
+    bool realtime;
+    int epoll; /* all descriptors: what a turn costs does not grow with the clusters that are quiet */
+    struct transport_hub *hub;
+    bool hub_more;
+    struct effects *effects; /* of the running step, whichever cluster's */
+    struct effects *spare;   /* takes their place when a station holds them; NULL: none yet */
+    int flushed[2];          /* a pipe: the numbers of the stations whose flush is over */
+    int n_entropy;           /* randomness for so many steps is left */
+    uint64_t entropy[ENTROPY_KEPT];
+    struct station *stations;
+    struct agenda agenda; /* when something is due: what station_wake() returned last; or a new start */
+    int n_called, *called; /* those that this turn is for: what it costs does not grow with the others */
+    int left;              /* so many run, or will be tried again */
+    enum loop_end end;     /* why the last one stopped that will not */
+    pthread_mutex_t lock;
+    int wake_fd;
+    atomic_bool stop;
+    /* own lateness: the worst of this window and of the one before */
+    uint64_t late_us, late_before_us;
+    instant window;
+    int64_t notify_ms; /* systemd's watchdog, 0 without one */
+    instant notified;
+};
+
+static inline bool station_is_ready(const struct station *s)
+{
+    return s->running && s->flush == NULL;
+}
+
+/* Opens everything and starts the core; its first effects are performed. */
+bool station_start(struct station *s, struct problem *err);
+void station_stop(struct station *s);
+/* Everything that waits: packets (a bounded number: `more`), then the sample.  This and station_tick() may leave it flushing. */
+void station_drain(struct station *s);
+/* Deadlines: the core's, the links'. */
+void station_tick(struct station *s, instant now);
+void station_control(struct station *s, instant now);
+/* The next instant at which something is due. */
+instant station_wake(const struct station *s);
+/* One event into the core, and what comes of it. */
+void station_step(struct station *s, struct event *e);
+/* The same, but follow-up work waits for the next step.  `may_flush`: a STORE may be left to another thread. */
+void station_take_event(struct station *s, struct event *e, bool may_flush);
+/* The roster's line for our own relay, or NULL; and a new such line, signed and taken in. */
+const struct roster_line *station_find_relay(const struct station *s);
+bool station_sign_relay(struct station *s, const struct address *at, const uint8_t relay[static KEY_SIZE],
+                        struct problem *err);
+/* Waits for the flush, and goes on with its step, which may begin another one. */
+void station_resume(struct station *s);
+/* For the log, of what others can make happen as often as they like: true once a minute, and then *told is `now`. */
+bool station_may_tell(instant *told, instant now);
+
+/* ---- station_effects.c ---- */
+/* The loop's effects; with `may_flush` only those before a STORE, for which a flush is begun. */
+void station_perform(struct station *s, bool may_flush);
+/* Ends the flush, then the same for the effects that waited for it. */
+void station_perform_held(struct station *s);
+
+/* ---- station_roster.c ---- */
+struct json_t;
+void station_peer(struct transport_peer *p, const struct cluster_member *m);
+/* `text` is room for the roster, to which the news then point. */
+void station_news(const struct station *s, struct roster_news *news, char text[static ROSTER_MAX]);
+bool station_take_roster(struct station *s, const char *text, size_t n, const char *from,
+                         struct problem *err);
+/* The same of lines alone, without the heading of a roster. */
+bool station_take_lines(struct station *s, const char *lines, const char *from, struct problem *err);
+/* Persons whose keys have become or ceased to be valid. */
+void station_tend_persons(struct station *s, instant now);
+/* EFFECT_KEY */
+void station_key_turn(struct station *s);
+/* The answers to {"command":"roster"} and {"command":"key"}. */
+struct json_t *station_roster_answer(struct station *s, const struct json_t *request);
+struct json_t *station_key_answer(struct station *s);
+
+/* ---- station_hosts.c ---- */
+struct roster_line;
+/* A line that is new, for the log and the history; other kinds are not told here. */
+void station_tell_hosts(struct station *s, const struct roster_line *line);
+/* Signs the line about our own relay with the key that is in use now; good where there is none. */
+bool station_relay_anew(struct station *s, struct problem *err);
+/* Sums that the relay has not told for a while are forgotten. */
+void station_tend_hosts(struct station *s, instant now);
+/* The answers to {"command":"relay"} and {"command":"hosts"}. */
+struct json_t *station_relay_answer(struct station *s, const struct json_t *request);
+struct json_t *station_hosts_answer(struct station *s, const struct json_t *request, instant now);
+
+/* ---- station_past.c ---- */
+struct status_view;
+struct status_view station_view(const struct station *s, instant now);
+void station_past_ask(struct station *s, control_client client, const struct json_t *request, instant now);
+/* One piece for one of those who ask. */
+void station_past_go(struct station *s, instant now);
+bool station_past_waits(const struct station *s);
+void station_past_stop(struct station *s);
+
+/* ---- station_follow.c ---- */
+/* {"command":"follow"} */
+void station_follow_ask(struct station *s, control_client client, const struct json_t *request, instant now);
+/* Answers those who know less than we do by now. */
+void station_follow_go(struct station *s, instant now);
+
+/* ---- station_invite.c ---- */
+void station_invites_start(struct station *s);
+/* Invitations that have ended. */
+void station_tend_invites(struct station *s, instant now);
+/* The answer to {"command":"invite"}. */
+struct json_t *station_invite_answer(struct station *s, const struct json_t *request, instant now);
+
+#endif

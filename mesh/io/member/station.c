@@ -1,0 +1,450 @@
+/* station.c: one cluster at work: events into its core, effects out of it. */
+#include "mesh/core/core.h"
+#include "mesh/core/state/core_state.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/system/json.h"
+#include "mesh/io/system/log.h"
+#include "mesh/io/member/loop_state.h"
+#include "mesh/io/status/recover.h"
+#include "mesh/io/status/status.h"
+#include "mesh/io/system/status_text.h"
+
+#include <jansson.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    KEPT_MAX = 64 * 1024,
+    PACKETS_PER_TURN = 512,
+    SILENT_HEARTBEATS = 4,
+    SILENT_MIN_MS = 200,
+    APPROVAL_S = 900 /* how old an order may be when its second signature comes */
+};
+
+static instant earlier(instant a, instant b)
+{
+    return instant_is_never(a) ? b : instant_is_never(b) ? a : instant_min(a, b);
+}
+
+/* ---- a step ------------------------------------------------------------------------------------------------------------- */
+
+/* Somebody is far behind, and the core has let go of the step that it needs. */
+static void step_search(struct station *s, instant now)
+{
+    struct event found = {.kind = EVENT_STEP, .now = now, .search = s->search};
+    uint8_t *bytes = steps_find(&s->steps, s->search.after, &found.len);
+    s->search.to = MEMBER_NONE;
+    found.bytes = bytes;
+    station_take_event(s, &found, false);
+    free(bytes);
+}
+
+/* What the effects have left to do, once all of them are performed. */
+static void step_finish(struct station *s, instant now)
+{
+    struct problem problem = {0};
+    if (s->search.to != MEMBER_NONE && s->running)
+        step_search(s, now);
+    if (s->running)
+        station_follow_go(s, now);
+    if (s->key_due && s->running) {
+        s->key_due = false;
+        station_key_turn(s);
+    }
+    if (s->told == NULL)
+        return;
+    uint8_t *text = s->told;
+    s->told = NULL;
+    bool good = station_take_roster(s, (const char *)text, s->told_len, "roster of another member", &problem);
+    if (!good && station_may_tell(&s->roster_refused_at, now)) {
+        bool forked = s->folder->roster.forked;
+        log_problem(forked ? LOG_LEVEL_ERROR : LOG_LEVEL_WARNING,
+                    forked ? "reformed-twice" : "roster-refused", &problem);
+        if (forked)
+            journal_event(&s->journal, 0, "reformed-twice", problem.fact);
+    }
+    free(text);
+}
+
+void station_step(struct station *s, struct event *e)
+{
+    station_take_event(s, e, false);
+    step_finish(s, e->now);
+}
+
+/* The same, but where other clusters are served too, a STORE is left to a flush. */
+static void step_begin(struct station *s, struct event *e)
+{
+    station_take_event(s, e, s->loop->n > 1);
+    if (s->flush == NULL)
+        step_finish(s, e->now);
+}
+
+void station_resume(struct station *s)
+{
+    station_perform_held(s);
+    if (s->flush == NULL)
+        step_finish(s, clock_now());
+}
+
+/* ---- starting and stopping ------------------------------------------------------------------------------------------- */
+
+static bool start_transport(struct station *s, struct problem *err)
+{
+    const struct folder *f = s->folder;
+    struct transport_options *o = calloc(1, sizeof *o);
+    int64_t silence = (int64_t)f->config.core.lease_ms * SILENT_HEARTBEATS / BEATS_PER_LEASE;
+    if (o == NULL)
+        return problem_fact(err, "out of memory");
+    o->key = &f->key;
+    o->silence = span_ms(silence > SILENT_MIN_MS ? silence : SILENT_MIN_MS);
+    o->n_listen = f->config.n_listen ? f->config.n_listen : f->self->n_mesh;
+    memcpy(o->listen, f->config.n_listen ? f->config.listen : f->self->mesh, sizeof o->listen);
+    for (int i = 0; i < f->cluster.n; i++) {
+        const struct cluster_member *m = &f->cluster.members[i];
+        if (m == f->self || role_is_person(m->member.role) || m->member.revoked)
+            continue;
+        station_peer(&o->peers[o->n_peers++], m);
+    }
+    s->transport = transport_open(s->loop->hub, o, err);
+    free(o);
+    return s->transport != NULL;
+}
+
+static void set_up(const struct station *s, struct core_setup *setup)
+{
+    const struct folder *f = s->folder;
+    setup->cluster = f->cluster.id;
+    setup->self = f->self->member.id;
+    setup->secret = f->key.secret;
+    setup->n_members = f->cluster.n;
+    for (int i = 0; i < f->cluster.n; i++)
+        setup->members[i] = f->cluster.members[i].member;
+    setup->settings = f->config.core;
+    setup->first = f->cluster.first;
+    setup->nonce = keys_random_u64();
+    setup->now = clock_now();
+}
+
+static bool start_core(struct station *s, struct problem *err)
+{
+    struct core_setup *setup = calloc(1, sizeof *setup);
+    char *roster = malloc(ROSTER_MAX);
+    uint8_t *stored = malloc(DURABLE_MAX);
+    struct problem reading = {.fact = ""};
+    const char *why = "out of memory";
+    bool newer = false, good = setup && stored && roster && (s->core = malloc(core_size())) != NULL;
+    cluster_judge_persons(&s->folder->cluster, clock_wall_us() / 1000000);
+    if (good) {
+        set_up(s, setup);
+        station_news(s, &setup->roster, roster);
+        enum store_found found = store_load(&s->store, stored, DURABLE_MAX, &setup->stored_len, &reading);
+        setup->stored = found == STORE_GOOD ? stored : NULL;
+        if (found == STORE_MISSING || found == STORE_DAMAGED)
+            log_problem(LOG_LEVEL_ERROR, "store-lost", &reading);
+        newer = found == STORE_NEWER;
+        good = !newer && core_start(s->core, setup, s->loop->effects, &why);
+    }
+    if (setup)
+        keys_wipe(&setup->secret, sizeof setup->secret);
+    free(setup);
+    free(roster);
+    free(stored);
+    if (newer) {
+        *err = reading;
+        return false;
+    }
+    if (!good) {
+        problem_fact(err, "\"%s\" of cluster \"%s\" cannot start: %s", s->folder->config.member,
+                     s->folder->cluster.name, why);
+        return false;
+    }
+    s->running = true;
+    station_perform(s, false);
+    return s->running ||
+           problem_fact(err, "could not write the store in \"%s\"", s->folder->config.state_dir);
+}
+
+static bool steps_start(struct station *s, const char *state_dir)
+{
+    struct problem problem;
+    if (!steps_open(&s->steps, state_dir, &problem))
+        log_problem(LOG_LEVEL_WARNING, "steps-failed", &problem);
+    return true;
+}
+
+static control_handler on_request;
+
+bool station_start(struct station *s, struct problem *err)
+{
+    const struct config *c = &s->folder->config;
+    s->running = false;
+    s->store = (struct store){.dir_fd = -1, .lock_fd = -1};
+    s->journal = (struct journal){.fd = -1};
+    memset(s->awaited, 0, sizeof s->awaited);
+    s->tend = s->control_wake = s->persons_at = s->invites_at = s->invite_told_at = s->hosts_until = instant_never();
+    memset(s->followers, 0, sizeof s->followers);
+    s->more = true;
+    s->search.to = MEMBER_NONE;
+    bool good = store_open(&s->store, c->state_dir, err) && journal_open(&s->journal, c->state_dir, err) &&
+                steps_start(s, c->state_dir) && (s->control = control_open(c->control_socket, on_request, s, err)) != NULL &&
+                start_transport(s, err) && start_core(s, err);
+    if (good)
+        station_invites_start(s);
+    if (!good) {
+        station_stop(s);
+        s->end = LOOP_FAILED;
+    }
+    return good;
+}
+
+void station_stop(struct station *s)
+{
+    while (s->flush) /* the journal still gets what the step has decided */
+        station_resume(s);
+    s->running = false;
+    transport_close(&s->transport);
+    station_past_stop(s);
+    control_close(&s->control);
+    json_decref(s->kept);
+    s->kept = NULL;
+    journal_close(&s->journal);
+    store_close(&s->store);
+    if (s->core)
+        keys_wipe(s->core, core_size());
+    free(s->core);
+    free(s->told);
+    s->core = NULL;
+    s->told = NULL;
+}
+
+/* ---- a turn ------------------------------------------------------------------------------------------------------------ */
+
+static bool take_sample(struct station *s, struct pg_sample *sample)
+{
+    pthread_mutex_lock(&s->loop->lock);
+    bool posted = s->posted;
+    if (posted)
+        *sample = s->sample;
+    s->posted = false;
+    pthread_mutex_unlock(&s->loop->lock);
+    return posted;
+}
+
+void station_drain(struct station *s)
+{
+    struct packet p;
+    struct pg_sample sample;
+    instant now = clock_now();
+    enum transport_got got = TRANSPORT_PACKET;
+    for (int i = 0; i < PACKETS_PER_TURN && station_is_ready(s) && got != TRANSPORT_NOTHING; i++) {
+        got = transport_receive(s->transport, now, &p);
+        if (got != TRANSPORT_PACKET)
+            continue;
+        step_begin(s,
+                   &(struct event){
+                       .kind = EVENT_PACKET, .now = now, .from = p.from, .bytes = p.bytes, .len = p.len});
+        now = clock_now();
+    }
+    s->more = s->running && got != TRANSPORT_NOTHING;
+    if (station_is_ready(s) && take_sample(s, &sample))
+        station_step(s, &(struct event){.kind = EVENT_SAMPLE, .now = now, .sample = &sample});
+}
+
+static void mention_refused(struct station *s, instant now)
+{
+    struct transport_counters c;
+    transport_count(s->transport, &c);
+    if (c.refused_key == s->refused_logged || !station_may_tell(&s->refused_at, now))
+        return;
+    log_event(LOG_LEVEL_WARNING, "refused-key",
+              "%llu connections with a key that is in no certificate were refused",
+              (unsigned long long)(c.refused_key - s->refused_logged));
+    s->refused_logged = c.refused_key;
+}
+
+void station_tick(struct station *s, instant now)
+{
+    if (instant_due_any(now, core_deadline(s->core)))
+        step_begin(s, &(struct event){.kind = EVENT_TICK, .now = now});
+    if (station_is_ready(s)) {
+        s->tend = transport_tend(s->transport, now);
+        station_tend_persons(s, now);
+        station_tend_invites(s, now);
+        station_tend_hosts(s, now);
+        s->more = s->more || transport_unsure(s->transport);
+        mention_refused(s, now);
+        station_past_go(s, now);
+    }
+}
+
+void station_control(struct station *s, instant now)
+{
+    s->control_wake = control_serve(s->control, now);
+}
+
+instant station_wake(const struct station *s)
+{
+    instant due = earlier(earlier(core_deadline(s->core), s->tend), s->control_wake);
+    return station_past_waits(s) ? earlier(clock_now(), due) : due;
+}
+
+/* ---- requests ----------------------------------------------------------------------------------------------------------- */
+
+static void refuse(struct station *s, control_client client, const char *fact, const char *detail,
+                   instant now)
+{
+    json_t *json = json_pack("{s:b, s:b, s:s, s:s}", "final", 1, "done", 0, "error", fact, "text", fact);
+    if (detail)
+        json_object_set_new(json, "detail", json_string(detail));
+    control_answer(s->control, client, json, true, now);
+}
+
+static struct awaited *await(struct station *s, uint64_t id, control_client client)
+{
+    for (int i = 0; i < CONTROL_CLIENTS_MAX; i++) {
+        struct awaited *a = &s->awaited[i];
+        if (a->client != 0 && control_waits(s->control, a->client))
+            continue;
+        *a = (struct awaited){.id = id, .client = client};
+        return a;
+    }
+    return NULL;
+}
+
+/* Which reason for refusal was counted by the last step. */
+static const char *rejected_since(const struct core *c, const uint64_t before[static REJECT_COUNT])
+{
+    for (int i = 1; i < REJECT_COUNT; i++)
+        if (c->rejected[i] != before[i])
+            return reject_name((enum reject)i);
+    return NULL;
+}
+
+/* An operator's signed command enters like any packet, over a link that ends here. */
+static void submit(struct station *s, control_client client, const char *hex, instant now)
+{
+    uint8_t bytes[FRAME_MAX];
+    uint64_t before[REJECT_COUNT];
+    struct command command;
+    struct frame f;
+    size_t digits = hex ? strlen(hex) : 0, n = digits / 2;
+    if (n == 0 || n > sizeof bytes || !hex_get(bytes, n, hex, digits)) {
+        refuse(s, client, "\"frame\" is not the hexadecimal of a frame", NULL, now);
+        return;
+    }
+    enum reject r = frame_open(&f, bytes, n, &s->folder->cluster.id);
+    if (r != REJECT_NONE || f.kind != FRAME_COMMAND || !wire_get_command(&command, f.body, f.body_len)) {
+        refuse(s, client, "the frame is not a command to this cluster", r ? reject_name(r) : NULL, now);
+        return;
+    }
+    int64_t age_s = clock_wall_us() / 1000000 - (int64_t)(command.id >> 32); /* command_sign.h */
+    if (command.approved && (age_s > APPROVAL_S || age_s < -APPROVAL_S)) {
+        refuse(s, client, "the order is too old to be approved",
+               "A second person signs within minutes. Give the order again.", now);
+        return;
+    }
+    struct awaited *a = await(s, command.id, client);
+    if (a == NULL) {
+        refuse(s, client, "too many commands are under way", NULL, now);
+        return;
+    }
+    memcpy(before, s->core->rejected, sizeof before);
+    station_step(
+        s,
+        &(struct event){
+            .kind = EVENT_PACKET, .now = now, .from = s->folder->self->member.id, .bytes = bytes, .len = n});
+    const char *why = rejected_since(s->core, before);
+    if (why && a->client == client && control_waits(s->control, client)) {
+        a->client = 0;
+        refuse(s, client, "the command was refused", why, now);
+    }
+}
+
+/* The root's word on new voters, and their record, into this member; all others hear of it from here. */
+static void reform_take(struct station *s, const struct status_view *view, const json_t *request,
+                        struct problem *problem)
+{
+    struct certificate *cert = recover_read(request, problem);
+    if (cert == NULL || recover_barred(view, &cert->proposal.record, problem)) {
+        free(cert);
+        return;
+    }
+    s->reformed = cert;
+    station_take_lines(s, json_text(request, "line"), "the line", problem);
+    s->reformed = NULL;
+    if (problem->fact[0] == '\0')
+        roster_save(&s->folder->roster, s->folder->config.state_dir,
+                    problem); /* to be told to who comes back */
+    if (problem->fact[0] == '\0' &&
+        ballot_cmp(s->core->disk.decided.proposal.ballot, cert->proposal.ballot) != 0)
+        problem_fact(problem, "the record is not the one that the root has signed");
+    free(cert);
+}
+
+static json_t *recover_answer(struct station *s, const struct status_view *view, const json_t *request)
+{
+    struct problem p = {0};
+    if (json_object_get(request, "line") != NULL)
+        reform_take(s, view, request, &p);
+    return p.fact[0] == '\0' ? recover_survey(view) : status_refusal(&p);
+}
+
+/* {"command":"keep","kept":{...}}: something small that pgmesh-http wants to find again; without `kept` it asks for it. */
+static json_t *keep_answer(struct station *s, const json_t *request)
+{
+    json_t *kept = json_object_get(request, "kept");
+    char *text = json_is_object(kept) ? json_dumps(kept, JSON_COMPACT) : NULL;
+    bool small = text != NULL && strlen(text) <= KEPT_MAX;
+    free(text);
+    if (kept != NULL && !small)
+        return json_pack("{s:s}", "error", "what is to be kept is no object, or too long");
+    if (kept != NULL) {
+        json_decref(s->kept);
+        s->kept = json_incref(kept);
+    }
+    return json_pack("{s:O?}", "kept", s->kept);
+}
+
+static void on_request(void *arg, control_client client, struct json_t *request, instant now)
+{
+    struct station *s = arg;
+    const char *command = json_string_value(json_object_get(request, "command"));
+    const struct status_view view = station_view(s, now);
+    json_t *answer = NULL;
+    if (command == NULL || !s->running)
+        answer =
+            json_pack("{s:s}", "error", command ? "the member has stopped" : "the request names no command");
+    else if (strcmp(command, "status") == 0)
+        answer = status_json(&view);
+    else if (strcmp(command, "history") == 0 || strcmp(command, "why") == 0 || strcmp(command, "events") == 0)
+        station_past_ask(s, client, request, now);
+    else if (strcmp(command, "persons") == 0)
+        answer = status_persons(&view);
+    else if (strcmp(command, "parameters") == 0)
+        answer = status_parameters(&view, &s->folder->roster);
+    else if (strcmp(command, "roster") == 0)
+        answer = station_roster_answer(s, request);
+    else if (strcmp(command, "recover") == 0)
+        answer = recover_answer(s, &view, request);
+    else if (strcmp(command, "key") == 0)
+        answer = station_key_answer(s);
+    else if (strcmp(command, "invite") == 0)
+        answer = station_invite_answer(s, request, now);
+    else if (strcmp(command, "relay") == 0)
+        answer = station_relay_answer(s, request);
+    else if (strcmp(command, "hosts") == 0)
+        answer = station_hosts_answer(s, request, now);
+    else if (strcmp(command, "follow") == 0)
+        station_follow_ask(s, client, request, now);
+    else if (strcmp(command, "keep") == 0)
+        answer = keep_answer(s, request);
+    else if (strcmp(command, "submit") == 0)
+        submit(s, client, json_string_value(json_object_get(request, "frame")), now);
+    else
+        answer = json_pack(
+            "{s:s, s:s}", "error", "unknown command", "hint",
+            "Known are status, history, why, events, persons, parameters, roster, recover, key, invite, relay, follow, hosts, keep, submit.");
+    if (answer)
+        control_answer(s->control, client, answer, true, now);
+}

@@ -1,0 +1,35 @@
+/* station_event.c: gives one event to a cluster's core and performs its effects.
+ *
+ * What the effects leave to do later, such as a roster to verify, is finished by station.c after its next step.
+ * The files that react to such work can therefore raise events without calling back into station.c. */
+#include "mesh/core/core.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/member/loop_state.h"
+
+enum { TELL_AGAIN_MS = 60000 };
+
+bool station_may_tell(instant *told, instant now)
+{
+    if (!instant_is_never(*told) && instant_elapsed_least(now, *told).ns < span_ms(TELL_AGAIN_MS).ns)
+        return false;
+    *told = now;
+    return true;
+}
+
+/* The kernel is asked once for many steps. */
+static uint64_t draw_entropy(struct loop *l)
+{
+    if (l->n_entropy == 0) {
+        keys_random(l->entropy, sizeof l->entropy);
+        l->n_entropy = ENTROPY_KEPT;
+    }
+    return l->entropy[--l->n_entropy];
+}
+
+void station_take_event(struct station *s, struct event *e, bool may_flush)
+{
+    e->entropy = draw_entropy(s->loop);
+    e->wall_s = (uint64_t)(clock_wall_us() / 1000000);
+    core_step(s->core, e, s->loop->effects);
+    station_perform(s, may_flush);
+}

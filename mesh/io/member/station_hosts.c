@@ -1,0 +1,110 @@
+/* station_hosts.c: the member's part for application hosts: the relay beside it, as the roster says it (roster_site_keys.h). */
+#include "mesh/io/cluster/roster_site_keys.h"
+#include "mesh/io/system/json.h"
+#include "mesh/io/member/loop_state.h"
+#include "mesh/io/system/status_text.h"
+
+#include <string.h>
+
+enum { SUMS_KEPT_MS = 15000 };
+
+/* ---- our own relay ------------------------------------------------------------------------------------------------------- */
+
+static bool read_request(const json_t *request, bool *listens, struct address *at,
+                         uint8_t key[static KEY_SIZE], struct problem *err)
+{
+    const char *listen = json_text(request, "listen"), *hex = json_text(request, "key");
+    int bad;
+    *listens = !json_is_null(json_object_get(request, "listen"));
+    if (!*listens)
+        return true;
+    if (!address_parse(at, listen, strlen(listen), true))
+        return problem_fact(err, "\"%s\" is not where a relay can be reached", listen) ||
+               problem_hint(err, "It is written ADDRESS:PORT, without a name.");
+    const char *why = address_unusable(at, 1, &bad);
+    if (why != NULL)
+        return problem_fact(err, "%s %s", listen, why) ||
+               problem_hint(err, "Name the address at which application hosts reach this host.");
+    return hex_get(key, KEY_SIZE, hex, strlen(hex)) || problem_fact(err, "the relay's key is not one");
+}
+
+static bool take_relay(struct station *s, const json_t *request, struct problem *err)
+{
+    const struct folder *f = s->folder;
+    const struct roster_line *line = station_find_relay(s);
+    struct relay_line known = {.listens = false};
+    struct address at;
+    uint8_t key[KEY_SIZE] = {0};
+    bool listens;
+    if (f->self->member.role != ROLE_WITNESS && f->self->member.role != ROLE_OBSERVER) {
+        problem_fact(err, "%s is a database, and has no relay for application hosts", f->self->member.name);
+        return problem_hint(err, "A relay runs beside a witness or an observer.");
+    }
+    if (!read_request(request, &listens, &at, key, err))
+        return false;
+    if (line != NULL)
+        relay_line_read(&known, line->text);
+    bool same = known.listens == listens &&
+                (!listens || (address_equal(&known.at, &at) && memcmp(known.key, key, KEY_SIZE) == 0));
+    return same || station_sign_relay(s, listens ? &at : NULL, key, err);
+}
+
+json_t *station_relay_answer(struct station *s, const json_t *request)
+{
+    struct problem problem = {0};
+    if (!take_relay(s, request, &problem))
+        return status_refusal(&problem);
+    return json_pack("{s:s, s:O?}", "relay", s->folder->self->member.name, "listen",
+                     json_object_get(request, "listen"));
+}
+
+/* ---- its hosts, summed by site ------------------------------------------------------------------------------------------- */
+
+static void tell_core(struct station *s, const struct host_sites *hosts, instant now)
+{
+    station_take_event(s, &(struct event){.kind = EVENT_HOSTS, .now = now, .hosts = hosts}, false);
+}
+
+void station_tend_hosts(struct station *s, instant now)
+{
+    static const struct host_sites none;
+    if (instant_is_never(s->hosts_until) || !instant_due_any(now, s->hosts_until))
+        return;
+    s->hosts_until = instant_never();
+    tell_core(s, &none, now);
+}
+
+static bool read_count(const json_t *one, const char *name, uint32_t *count)
+{
+    long long n = json_number(one, name, 0);
+    *count = (uint32_t)n;
+    return n >= 0 && n <= UINT32_MAX;
+}
+
+static bool read_site(struct host_site *out, const json_t *one)
+{
+    const char *site = json_text(one, "site");
+    snprintf(out->site, sizeof out->site, "%.31s", site);
+    return cluster_name_valid(site) && read_count(one, "up", &out->up) &&
+           read_count(one, "connected", &out->connected) && read_count(one, "stalled", &out->stalled) &&
+           read_count(one, "connecting", &out->connecting) && read_count(one, "poolers", &out->poolers) &&
+           read_count(one, "holding", &out->holding);
+}
+
+json_t *station_hosts_answer(struct station *s, const json_t *request, instant now)
+{
+    struct host_sites hosts = {.n = 0};
+    const json_t *sites = json_object_get(request, "sites");
+    size_t i;
+    json_t *one;
+    if (!json_is_array(sites) || json_array_size(sites) > HOST_SITES_MAX)
+        return json_pack("{s:s}", "error", "\"sites\" is not a list of at most 8 sites");
+    json_array_foreach((json_t *)sites, i, one)
+    {
+        if (!read_site(&hosts.of[hosts.n++], one))
+            return json_pack("{s:s}", "error", "a site has a name and counts");
+    }
+    s->hosts_until = instant_add(now, span_ms(SUMS_KEPT_MS));
+    tell_core(s, &hosts, now);
+    return json_pack("{s:i}", "sites", (int)hosts.n);
+}

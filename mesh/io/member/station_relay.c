@@ -1,0 +1,59 @@
+/* station_relay.c: finds and reports the roster's lines about relays and site keys. */
+#include "mesh/io/cluster/roster_site_keys.h"
+#include "mesh/io/system/log.h"
+#include "mesh/io/member/loop_state.h"
+
+#include <stdio.h>
+
+static void report_event(struct station *s, const char *name, const char *text)
+{
+    log_event(LOG_LEVEL_INFO, name, "%s", text);
+    journal_event(&s->journal, 0, name, text);
+}
+
+static void tell_relay(struct station *s, const struct roster_line *line)
+{
+    struct relay_line relay;
+    char text[TEXT_SIZE + ADDRESS_TEXT_SIZE], at[ADDRESS_TEXT_SIZE];
+    if (!relay_line_read(&relay, line->text))
+        return;
+    const char *name = cluster_member_name(&s->folder->cluster, relay.member);
+    if (relay.listens)
+        snprintf(text, sizeof text, "application hosts can connect to %s at %s", name,
+                 address_print(at, &relay.at));
+    else
+        snprintf(text, sizeof text, "%s has no relay for application hosts any more", name);
+    report_event(s, relay.listens ? "+relay" : "-relay", text);
+}
+
+static void tell_door(struct station *s, const struct roster_line *line)
+{
+    struct door_line door;
+    char text[TEXT_SIZE * 3];
+    if (!door_line_read(&door, line->text))
+        return;
+    const char *who =
+        door.who == MEMBER_NONE ? "the root key" : cluster_member_name(&s->folder->cluster, door.who);
+    snprintf(text, sizeof text, "%s lets the application hosts of %s in by %s", who, door.site,
+             door.n_keys == 0   ? "no key any more"
+             : door.n_keys == 1 ? "one key alone"
+                                : "a new key, and for now by the former one");
+    report_event(s, "+door", text);
+}
+
+void station_tell_hosts(struct station *s, const struct roster_line *line)
+{
+    if (line->kind == ROSTER_RELAY)
+        tell_relay(s, line);
+    else if (line->kind == ROSTER_DOOR)
+        tell_door(s, line);
+}
+
+const struct roster_line *station_find_relay(const struct station *s)
+{
+    const struct folder *f = s->folder;
+    for (int i = 0; i < f->roster.n; i++)
+        if (f->roster.line[i].kind == ROSTER_RELAY && f->roster.line[i].id == f->self->member.id)
+            return &f->roster.line[i];
+    return NULL;
+}

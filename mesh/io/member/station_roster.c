@@ -1,0 +1,368 @@
+/* station_roster.c: who is a member, as told to core and links; and the rotation of our own key, step by step (mesh/core/consensus/roster.c). */
+#include "mesh/core/state/core_state.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/cluster/roster_site_keys.h"
+#include "mesh/io/system/json.h"
+#include "mesh/io/system/log.h"
+#include "mesh/io/member/loop_state.h"
+#include "mesh/io/cluster/roster_parameters.h"
+#include "mesh/io/cluster/roster_change.h"
+#include "mesh/io/cluster/roster_space.h"
+#include "mesh/io/system/status_text.h"
+#include "mesh/core/state/members.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum { PERSONS_MS = 5000 }; /* how late the end of a person's validity may be noticed */
+enum { REACHABLE_MS = 2000 }; /* a member that stalls for a moment is still waited for */
+
+/* ---- the roster ---------------------------------------------------------------------------------------------------------- */
+
+void station_peer(struct transport_peer *p, const struct cluster_member *m)
+{
+    p->id = m->member.id;
+    memcpy(p->key, m->member.key, KEY_SIZE);
+    p->rotates = member_rotates(&m->member);
+    if (p->rotates)
+        memcpy(p->former, m->member.former[0].key, KEY_SIZE);
+    p->n = m->n_mesh;
+    memcpy(p->addresses, m->mesh, sizeof p->addresses);
+}
+
+void station_news(const struct station *s, struct roster_news *news, char text[static ROSTER_MAX])
+{
+    const struct folder *f = s->folder;
+    news->n = f->cluster.n;
+    for (int i = 0; i < f->cluster.n; i++)
+        news->members[i] = f->cluster.members[i].member;
+    news->reform = cluster_reform(&f->cluster);
+    news->reformed = s->reformed;
+    news->renewals = f->cluster.renewals;
+    news->two_persons = f->cluster.two_persons;
+    news->digest = f->roster.digest;
+    news->len = roster_text(&f->roster, text);
+    news->text = (const uint8_t *)text;
+    news->secret = NULL;
+    news->turning = member_rotates(&f->self->member) || !transport_listens_anew(s->transport);
+}
+
+static void news_step(struct station *s, struct roster_news *news, char room[static ROSTER_MAX])
+{
+    station_news(s, news, room);
+    station_take_event(s, &(struct event){.kind = EVENT_ROSTER, .now = clock_now(), .roster = news}, false);
+}
+
+/* As it is, to the core. */
+static void tell_core(struct station *s)
+{
+    struct roster_news *news = calloc(1, sizeof *news);
+    char *room = malloc(ROSTER_MAX);
+    if (news && room)
+        news_step(s, news, room);
+    free(news);
+    free(room);
+}
+
+void station_tend_persons(struct station *s, instant now)
+{
+    if (!instant_is_never(s->persons_at) && !instant_due_any(now, s->persons_at))
+        return;
+    s->persons_at = instant_add(now, span_ms(PERSONS_MS));
+    if (cluster_judge_persons(&s->folder->cluster, clock_wall_us() / 1000000))
+        tell_core(s);
+}
+
+/* What changed, to the links: a key that is revoked is refused from now on. */
+static void tell_transport(struct station *s, int members_before)
+{
+    struct problem problem;
+    for (int i = 0; i < s->folder->cluster.n; i++) {
+        const struct cluster_member *m = &s->folder->cluster.members[i];
+        struct transport_peer peer = {0};
+        station_peer(&peer, m);
+        if (m->member.revoked)
+            transport_drop(s->transport, m->member.id);
+        else if (!role_is_person(m->member.role) && m != s->folder->self &&
+                 !(i >= members_before ? transport_add(s->transport, &peer, &problem)
+                                       : transport_renew(s->transport, &peer, &problem)))
+            log_problem(LOG_LEVEL_ERROR, "member-unreachable", &problem);
+    }
+}
+
+/* Who has set what, for the log and the history.  Values are not told: there may be a password in a command. */
+static void tell_lines(struct station *s, const struct roster *before)
+{
+    const struct folder *f = s->folder;
+    for (int i = 0; i < f->roster.n; i++) {
+        const struct roster_line *l = &f->roster.line[i];
+        struct parameter_line p;
+        char text[TEXT_SIZE * 3];
+        bool known = false;
+        for (int k = 0; k < before->n && !known; k++)
+            known = strcmp(before->line[k].text, l->text) == 0;
+        if (!known)
+            station_tell_hosts(s, l);
+        if (known || !roster_is_parameter(l->kind) || !parameter_line_read(&p, l->text))
+            continue;
+        const char *who = p.who == MEMBER_NONE ? "the root key" : cluster_member_name(&f->cluster, p.who);
+        snprintf(text, sizeof text, "%s %s parameter %s for the whole cluster%s%s", who,
+                 l->kind == ROSTER_WAITING ? "wants to set"
+                 : p.has_value             ? "sets"
+                                           : "does not set any more:",
+                 p.is.name, p.second == MEMBER_NONE ? "" : "; approved by ",
+                 p.second == MEMBER_NONE ? "" : cluster_member_name(&f->cluster, p.second));
+        log_event(LOG_LEVEL_INFO, "+parameter", "%s", text);
+        journal_event(&s->journal, s->core->disk.decided.proposal.record.term, "+parameter", text);
+    }
+}
+
+/* Verified line by line; what is good and new is on disk before anything follows from it.  Lines that are not, wherever they
+ * stand, leave what was there. */
+static bool take_change(struct station *s, const char *text, size_t n, const char *from, bool command,
+                        struct problem *err)
+{
+    struct folder *f = s->folder;
+    struct roster_change change = {text, n, from, f->config.state_dir, command};
+    struct roster_news *news = calloc(1, sizeof *news);
+    struct roster *former = malloc(sizeof *former);
+    char *room = malloc(ROSTER_MAX);
+    int before = f->cluster.n, count = 0;
+    bool good = news && room && former;
+    if (good) {
+        *former = f->roster;
+        good = roster_change_apply(&f->roster, &f->cluster, &change, &count, err);
+        if (count > 0) {
+            tell_transport(s, before);
+            cluster_judge_persons(&s->folder->cluster, clock_wall_us() / 1000000);
+            tell_lines(s, former);
+            news_step(s, news, room);
+            if (s->running && s->hand.roster)
+                s->hand.roster(s->hand.arg);
+        }
+    } else {
+        problem_fact(err, "out of memory");
+    }
+    free(news);
+    free(former);
+    free(room);
+    return good;
+}
+
+bool station_take_roster(struct station *s, const char *text, size_t n, const char *from, struct problem *err)
+{
+    return take_change(s, text, n, from, false, err);
+}
+
+/* Whoever does not read such lines lacks some already, and one more changes nothing.  So an admin can be revoked while a member is away,
+ * though the root key then signs all parameters anew. */
+static bool is_told(const struct roster *r, uint8_t format)
+{
+    bool told = false;
+    for (int i = 0; i < r->n; i++)
+        told = told || (format == ROSTER_READS_DATA && r->line[i].kind == ROSTER_DATA) ||
+               (format == ROSTER_READS_PARAMETERS && roster_is_parameter(r->line[i].kind)) ||
+               (format == ROSTER_READS_HOSTS && (r->line[i].kind == ROSTER_RELAY || r->line[i].kind == ROSTER_DOOR));
+    return told;
+}
+
+/* A member that refused the line would never agree with the others on who is a member. */
+static bool everybody_reads(const struct station *s, const char *lines, struct problem *err)
+{
+    const struct core *c = s->core;
+    uint8_t reads = roster_reads_of(&s->folder->cluster, lines);
+    static const struct {
+        const char *what, *why;
+    } formats[] = {
+        [ROSTER_READS_ADDRESSES] = {"such addresses", "Its version knows one address of PostgreSQL, and none that changes."},
+        [ROSTER_READS_PARAMETERS] = {"parameters of the whole cluster", "It runs a version that has them on each host alone."},
+        [ROSTER_READS_DATA] = {"major upgrades", "It runs a version of pgmesh without them."},
+        [ROSTER_READS_HOSTS] = {"application hosts", "It runs a version of pgmesh without them."}};
+    for (int i = 0; reads > 0 && !is_told(&s->folder->roster, reads) && i < c->n_members; i++) {
+        const struct member *m = &c->members[i];
+        const struct peer *p = &c->peers[i];
+        if (i == c->self_index || role_is_person(m->role) || m->revoked || (p->heard && p->beat.roster_reads >= reads))
+            continue;
+        problem_fact(err, "%s may not know %s", m->name, formats[reads].what);
+        problem_detail(err, "%s", p->heard ? formats[reads].why : "It has not been heard since the member that was asked began.");
+        return problem_hint(err, "%s, and give the command again.",
+                            p->heard ? "Upgrade it" : "Start it, or revoke it");
+    }
+    return true;
+}
+
+/* Looked at where an order comes in, and by no other member: what was set while the key was valid stays, also for one that hears
+ * of it later. */
+static bool persons_valid(const struct station *s, const char *lines, struct problem *err)
+{
+    char line[ROSTER_LINE_SIZE];
+    struct parameter_line p;
+    struct door_line door;
+    for (size_t n; *lines; lines += n + (lines[n] == '\n')) {
+        n = strcspn(lines, "\n");
+        snprintf(line, sizeof line, "%.*s", (int)n, lines);
+        if (door_line_read(&door, line))
+            p = (struct parameter_line){.who = door.who};
+        else if (roster_reads_of(&s->folder->cluster, line) != ROSTER_READS_PARAMETERS || !parameter_line_read(&p, line))
+            continue;
+        const struct cluster_member *who = cluster_member(&s->folder->cluster, p.who),
+                                    *second = cluster_member(&s->folder->cluster, p.second);
+        const struct cluster_member *expired = who && who->member.expired         ? who
+                                               : second && second->member.expired ? second
+                                                                                  : NULL;
+        if (expired)
+            return problem_fact(err, "the key of %s is not valid now", expired->member.name);
+    }
+    return true;
+}
+
+bool station_take_lines(struct station *s, const char *lines, const char *from, struct problem *err)
+{
+    if (!everybody_reads(s, lines, err) || !persons_valid(s, lines, err))
+        return false;
+    char *text = malloc(ROSTER_MAX);
+    if (text == NULL)
+        return problem_fact(err, "out of memory");
+    int n = snprintf(text, ROSTER_MAX, "pgmesh-roster 1\n%s\n", lines);
+    bool good = take_change(s, text, n < ROSTER_MAX ? (size_t)n : 0, from, true, err);
+    free(text);
+    return good;
+}
+
+/* ---- our own key ------------------------------------------------------------------------------------------------------ */
+
+/* The key that waits in the state folder takes the place of the one in use: first on disk, then in frames, then link by link. */
+static bool use_next(struct station *s, struct problem *err)
+{
+    struct folder *f = s->folder;
+    struct key next;
+    struct roster_news *news = calloc(1, sizeof *news);
+    char *room = malloc(ROSTER_MAX);
+    bool good = news != NULL && room != NULL ? keys_next(f->config.state_dir, false, &next, err)
+                                             : problem_fact(err, "out of memory");
+    if (good && memcmp(next.public, f->self->member.key, KEY_SIZE) != 0) {
+        problem_fact(err, "the new key of \"%s\" is not the one in its state folder", f->config.member);
+        good = problem_hint(err, "Rotate once more: \"pgmesh member rotate %s\".", f->config.member);
+    }
+    if (good && keys_use_next(f->config.state_dir, err) && transport_rekey(s->transport, &next, err)) {
+        f->key = next;
+        station_news(s, news, room);
+        news->secret = &f->key.secret;
+        log_event(LOG_LEVEL_INFO, "key-used", "every voter knows the new key of %s: it is in use",
+                  f->config.member);
+        station_take_event(s, &(struct event){.kind = EVENT_ROSTER, .now = clock_now(), .roster = news}, false);
+    } else
+        good = false;
+    keys_wipe(&next, sizeof next);
+    free(news);
+    free(room);
+    return good;
+}
+
+static bool retire_former(struct station *s, struct problem *err)
+{
+    const struct folder *f = s->folder;
+    member_id id = f->self->member.id;
+    char line[ROSTER_LINE_SIZE];
+    if (!station_relay_anew(s, err))
+        return false;
+    roster_sign_retirement(line, &f->cluster, id, s->key_round, roster_version(&f->roster, ROSTER_MEMBER, id),
+                           &f->key);
+    return station_take_lines(s, line, "our own retirement", err);
+}
+
+void station_key_turn(struct station *s)
+{
+    struct folder *f = s->folder;
+    struct problem problem = {0};
+    bool good = true;
+    if (memcmp(f->key.public, f->self->member.key, KEY_SIZE) != 0)
+        good = use_next(s, &problem);
+    else if (member_rotates(&f->self->member))
+        good = !transport_renewed(s->transport) || retire_former(s, &problem);
+    else {
+        transport_listen_anew(s->transport);
+        tell_core(s); /* until it listens anew, which may take a moment, this is tried again */
+    }
+    if (!good && station_may_tell(&s->key_refused_at, clock_now()))
+        log_problem(LOG_LEVEL_WARNING, "key-missing", &problem);
+}
+
+/* A key for us, made here and kept here: its public half, and the present key's word that it is ours. */
+json_t *station_key_answer(struct station *s)
+{
+    const struct folder *f = s->folder;
+    struct problem problem = {0};
+    struct key next;
+    char public[2 * KEY_SIZE + 1], signature[2 * SIGNATURE_SIZE + 1];
+    uint8_t proof[SIGNATURE_SIZE];
+    if (member_rotates(&f->self->member)) {
+        problem_fact(&problem, "a rotation of the key of \"%s\" is under way", f->config.member);
+        problem_hint(&problem,
+                     "It goes on when every voter has heard of it: \"pgmesh members\" tells who has not.");
+    } else if (keys_next(f->config.state_dir, true, &next, &problem)) {
+        cluster_request_sign(proof, &f->cluster.id, f->config.member, next.public, &f->key);
+        hex_put(public, next.public, KEY_SIZE);
+        hex_put(signature, proof, sizeof proof);
+        keys_wipe(&next, sizeof next);
+        return json_pack("{s:s, s:s, s:s}", "member", f->config.member, "key", public, "proof", signature);
+    }
+    return status_refusal(&problem);
+}
+
+/* ---- requests ---------------------------------------------------------------------------------------------------------- */
+
+/* The members whose last heartbeat showed another roster.  A member shows a roster only after it has stored it. */
+static json_t *members_behind(const struct core *c)
+{
+    json_t *behind = json_array();
+    for (int i = 0; i < c->n_members; i++) {
+        const struct member *m = &c->members[i];
+        if (i == c->self_index || role_is_person(m->role) || m->revoked ||
+            (c->peers[i].heard && c->peers[i].beat.roster == c->roster.digest))
+            continue;
+        bool reachable = peer_fresh(c, i, span_ms(REACHABLE_MS + 2 * (int64_t)c->set.lease_ms));
+        json_array_append_new(behind, json_pack("{s:s, s:b}", "name", m->name, "reachable", (int)reachable));
+    }
+    return behind;
+}
+
+/* The roster as it is, after a line that the request may bring; and, where asked for, the decided record with its proof, from
+ * which a new member begins. */
+json_t *station_roster_answer(struct station *s, const json_t *request)
+{
+    struct problem problem = {0};
+    const char *line = json_string_value(json_object_get(request, "line"));
+    char *text = malloc(ROSTER_MAX);
+    json_t *out = NULL;
+    if (text == NULL)
+        problem_fact(&problem, "out of memory");
+    else if (line != NULL)
+        station_take_lines(s, line, "the line", &problem);
+    if (problem.fact[0] == '\0')
+        out = json_pack("{s:o, s:I, s:I, s:o}", "roster", json_stringn(text, roster_text(&s->folder->roster, text)),
+                        "version", (json_int_t)s->folder->roster.version, "free_bytes",
+                        (json_int_t)roster_space_free(&s->folder->roster, &s->folder->cluster), "behind",
+                        members_behind(s->core));
+    if (out != NULL && json_flag(request, "record"))
+        json_object_set_new(out, "record", status_certificate(&s->core->disk.decided));
+    free(text);
+    return out != NULL ? out : status_refusal(&problem);
+}
+
+bool station_sign_relay(struct station *s, const struct address *at, const uint8_t relay[static KEY_SIZE],
+                        struct problem *err)
+{
+    const struct folder *f = s->folder;
+    char line[ROSTER_LINE_SIZE];
+    relay_sign(line, &f->cluster, &f->roster, f->self->member.id, at, relay, &f->key);
+    return station_take_lines(s, line, "our own relay", err);
+}
+
+bool station_relay_anew(struct station *s, struct problem *err)
+{
+    const struct roster_line *line = station_find_relay(s);
+    struct relay_line relay;
+    return line == NULL || !relay_line_read(&relay, line->text) ||
+           station_sign_relay(s, relay.listens ? &relay.at : NULL, relay.key, err);
+}

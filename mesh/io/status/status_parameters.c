@@ -1,0 +1,100 @@
+/* status_parameters.c: PostgreSQL's parameters that are set for the whole cluster, and what became of them on each host. */
+#include "mesh/io/status/status.h"
+
+#include "mesh/core/state/core_state.h"
+#include "mesh/io/cluster/roster_parameters.h"
+#include "mesh/io/system/status_text.h"
+#include "mesh/core/state/members.h"
+
+#include <jansson.h>
+#include <stdlib.h>
+#include <string.h>
+
+static json_t *person_or_root(const struct cluster *c, member_id who)
+{
+    return who == MEMBER_NONE ? json_null() : json_string(cluster_member_name(c, who));
+}
+
+static void add_line(json_t *set, json_t *waiting, const struct cluster *c, const struct roster_line *line)
+{
+    struct parameter_line p;
+    char number[PARAMETER_NUMBER_SIZE];
+    if (!roster_is_parameter(line->kind) || !parameter_line_read(&p, line->text) || !p.has_value)
+        return;
+    json_t *one =
+        json_pack("{s:s, s:o, s:b, s:o}", "name", p.is.name, "value", status_text(p.is.value), "runs_program",
+                  (int)parameter_runs_program(p.is.name), "by", person_or_root(c, p.who));
+    if (line->kind == ROSTER_WAITING) {
+        parameter_number(number, line);
+        json_object_set_new(one, "number", json_string(number));
+        json_array_append_new(waiting, one);
+        return;
+    }
+    json_object_set_new(one, "approved_by", person_or_root(c, p.second));
+    json_array_append_new(set, one);
+}
+
+/* "own work_mem=64MB; refused shared_buffers: out of memory" as a list. */
+static json_t *apart_json(const char *text)
+{
+    json_t *list = json_array();
+    for (size_t n; *text; text += n + strspn(text + n, "; ")) {
+        n = strcspn(text, ";");
+        size_t how = strcspn(text, " "), name = how < n ? strcspn(text + how + 1, "=:;") : 0;
+        const char *what = text + how + 1 + name;
+        if (how >= n || what >= text + n)
+            continue;
+        bool refused = *what == ':';
+        what += refused ? 2 : 1;
+        json_t *one = json_pack("{s:o, s:o}", "name", status_text_of(text + how + 1, name), "how",
+                                status_text_of(text, how));
+        json_object_set_new(one, refused ? "reason" : "value",
+                            status_text_of(what, what < text + n ? (size_t)(text + n - what) : 0));
+        json_array_append_new(list, one);
+    }
+    return list;
+}
+
+/* Has it looked at those that are set now, and is it there to do so? */
+static json_t *host_json(const struct status_view *v, const struct cluster_member *m, uint32_t digest)
+{
+    const struct core *c = v->core;
+    int i = member_index(c, m->member.id);
+    bool self = m->member.id == c->self,
+         up = self || (i >= 0 && peer_fresh(c, i, span_ms(2 * (int64_t)c->set.lease_ms)));
+    const struct heartbeat *h = i < 0 ? &(struct heartbeat){0} : &c->peers[i].beat;
+    enum pg_phase phase = self ? c->sample.phase : h->pg.phase;
+    uint32_t seen = self ? c->sample.parameters : h->parameters;
+    return json_pack("{s:s, s:b, s:b, s:b, s:o}", "name", m->member.name, "heard", (int)up, "runs",
+                     (int)(up && (phase == PG_PRIMARY || phase == PG_RECOVERY)), "current",
+                     (int)(up && seen == digest), "apart",
+                     apart_json(self ? c->sample.parameters_apart : h->parameters_apart));
+}
+
+json_t *status_parameters(const struct status_view *v, const struct roster *r)
+{
+    struct parameters *now = malloc(sizeof *now);
+    json_t *set = json_array(), *waiting = json_array(), *hosts = json_array();
+    if (now)
+        parameters_of_roster(now, r);
+    for (unsigned i = 0; now && i < now->n; i++) /* by name */
+        for (int k = 0; k < r->n; k++) {
+            struct parameter_line p;
+            if (r->line[k].kind == ROSTER_PARAMETER && parameter_line_read(&p, r->line[k].text) &&
+                strcmp(p.is.name, now->of[i].name) == 0)
+                add_line(set, waiting, v->cluster, &r->line[k]);
+        }
+    for (int i = 0; i < r->n; i++)
+        if (r->line[i].kind == ROSTER_WAITING)
+            add_line(set, waiting, v->cluster, &r->line[i]);
+    for (int i = 0; now && i < v->cluster->n; i++) {
+        const struct cluster_member *m = &v->cluster->members[i];
+        if (m->member.role == ROLE_DATABASE && !m->member.revoked &&
+            record_is_database(&v->core->disk.decided.proposal.record, m->member.id))
+            json_array_append_new(hosts, host_json(v, m, parameters_digest(now)));
+    }
+    free(now);
+    return json_pack("{s:s, s:s, s:o, s:o, s:o}", "cluster", v->cluster->name, "self",
+                     cluster_member_name(v->cluster, v->core->self), "parameters", set, "waiting", waiting,
+                     "hosts", hosts);
+}

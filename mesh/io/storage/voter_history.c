@@ -1,0 +1,177 @@
+/* voter_history.c: state/steps (voter_history.h). */
+#include "mesh/io/storage/voter_history.h"
+
+#include "policy/reform.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+enum { FILE_HEAD = 16, STEP_HEAD = 22, STEP_HASH = 8, STEP_ROOM = STEP_HEAD + FRAME_BODY_MAX + STEP_HASH };
+static const char magic[FILE_HEAD] = "pgmesh steps 1";
+
+static uint8_t *put(uint8_t *at, uint64_t v, size_t size)
+{
+    for (size_t i = size; i-- > 0; v >>= 8)
+        at[i] = (uint8_t)v;
+    return at + size;
+}
+
+static uint64_t get(const uint8_t *at, size_t size)
+{
+    uint64_t v = 0;
+    for (size_t i = 0; i < size; i++)
+        v = v << 8 | at[i];
+    return v;
+}
+
+/* The length and ballot of the one that begins at `at`; false: none does. */
+static bool head_read(int fd, uint64_t at, size_t *n, struct ballot *b)
+{
+    uint8_t head[STEP_HEAD];
+    if (pread(fd, head, sizeof head, (off_t)at) != sizeof head)
+        return false;
+    *n = get(head, 4);
+    *b = (struct ballot){
+        .round = get(head + 4, 8), .nonce = get(head + 12, 8), .member = (member_id)get(head + 20, 2)};
+    return *n > 0 && *n <= FRAME_BODY_MAX;
+}
+
+/* All of it into STEP_ROOM bytes, if its hash is right. */
+static bool whole_read(int fd, uint64_t at, size_t n, uint8_t *out)
+{
+    uint8_t hash[HASH_SIZE];
+    size_t size = STEP_HEAD + n + STEP_HASH;
+    if (pread(fd, out, size, (off_t)at) != (ssize_t)size)
+        return false;
+    sign_hash(hash, out, STEP_HEAD + n);
+    return memcmp(hash, out + STEP_HEAD + n, STEP_HASH) == 0;
+}
+
+/* Where the whole ones end, and the last one's ballot; false: it is no file of ours. */
+static bool end_find(struct steps *s, int fd)
+{
+    uint8_t *room = malloc(STEP_ROOM), head[FILE_HEAD];
+    struct ballot b;
+    size_t n;
+    s->last = (struct ballot){0};
+    s->end = FILE_HEAD;
+    bool good = pread(fd, head, sizeof head, 0) == sizeof head && memcmp(head, magic, sizeof head) == 0;
+    while (good && room && head_read(fd, s->end, &n, &b) && whole_read(fd, s->end, n, room)) {
+        s->end += STEP_HEAD + n + STEP_HASH;
+        s->last = b;
+    }
+    free(room);
+    return good;
+}
+
+/* Descriptors are closed again at once: a witness has many clusters. */
+static int file_open(const struct steps *s, int flags)
+{
+    return s->path[0] ? open(s->path, flags | O_CLOEXEC | O_NOFOLLOW, 0600) : -1;
+}
+
+static bool failed(struct steps *s, const char *what, struct problem *err)
+{
+    problem_fact(err, "could not %s \"%s\": %s", what, s->path, strerror(errno));
+    s->failed = true;
+    return false;
+}
+
+bool steps_open(struct steps *s, const char *state_dir, struct problem *err)
+{
+    *s = (struct steps){.failed = false};
+    if (!file_path(s->path, state_dir, "steps"))
+        return problem_fact(err, "\"%.100s...\": the path is too long", state_dir);
+    int fd = file_open(s, O_RDWR | O_CREAT);
+    if (fd < 0)
+        return failed(s, "open", err);
+    bool good = end_find(s, fd);
+    if (!good) /* new, or none of ours: begun anew */
+        good = ftruncate(fd, 0) == 0 && pwrite(fd, magic, sizeof magic, 0) == sizeof magic;
+    good = good && ftruncate(fd, (off_t)s->end) == 0 && fdatasync(fd) == 0;
+    if (!good)
+        failed(s, "write", err);
+    close(fd);
+    return good;
+}
+
+static bool append(const struct steps *s, uint64_t at, struct ballot b, const uint8_t *bytes, size_t n)
+{
+    uint8_t hash[HASH_SIZE], *out = malloc(STEP_ROOM);
+    int fd = file_open(s, O_WRONLY);
+    bool good = out && fd >= 0;
+    if (good) {
+        uint8_t *to = put(put(put(put(out, n, 4), b.round, 8), b.nonce, 8), b.member, 2);
+        size_t size = STEP_HEAD + n + STEP_HASH;
+        memcpy(to, bytes, n);
+        sign_hash(hash, out, STEP_HEAD + n);
+        memcpy(to + n, hash, STEP_HASH);
+        good = ftruncate(fd, (off_t)at) == 0 && pwrite(fd, out, size, (off_t)at) == (ssize_t)size &&
+               fdatasync(fd) == 0;
+    }
+    if (fd >= 0)
+        close(fd);
+    free(out);
+    return good;
+}
+
+bool steps_keep_one(struct steps *s, const uint8_t *bytes, size_t n, struct problem *err)
+{
+    struct step step;
+    if (s->failed || !wire_get_step(&step, bytes, n) || ballot_cmp(step.ballot, s->last) <= 0)
+        return true;
+    uint64_t at = ballot_reforms(step.ballot) ? FILE_HEAD : s->end;
+    if (!append(s, at, step.ballot, bytes, n))
+        return failed(s, "write", err);
+    s->end = at + STEP_HEAD + n + STEP_HASH;
+    s->last = step.ballot;
+    return true;
+}
+
+/* Where the first one above that ballot begins; false: there is none. */
+static bool above_find(const struct steps *s, int fd, struct ballot after, uint64_t *at, size_t *n)
+{
+    struct ballot b;
+    for (*at = FILE_HEAD; *at < s->end && head_read(fd, *at, n, &b); *at += STEP_HEAD + *n + STEP_HASH)
+        if (ballot_cmp(b, after) > 0)
+            return true;
+    return false;
+}
+
+uint8_t *steps_find(const struct steps *s, struct ballot after, size_t *n)
+{
+    uint64_t at;
+    int fd = file_open(s, O_RDONLY);
+    uint8_t *out = fd >= 0 && above_find(s, fd, after, &at, n) ? malloc(STEP_ROOM) : NULL;
+    bool good = out && whole_read(fd, at, *n, out);
+    if (fd >= 0)
+        close(fd);
+    if (good) {
+        memmove(out, out + STEP_HEAD, *n);
+        return out;
+    }
+    free(out);
+    return NULL;
+}
+
+int steps_read(const struct steps *s, struct ballot after, struct step *out, int max)
+{
+    uint8_t *room = malloc(STEP_ROOM);
+    int fd = file_open(s, O_RDONLY), count = 0;
+    struct ballot b;
+    uint64_t at;
+    size_t n;
+    bool good = room && fd >= 0 && above_find(s, fd, after, &at, &n);
+    while (good && count < max && at < s->end && head_read(fd, at, &n, &b) && whole_read(fd, at, n, room) &&
+           wire_get_step(&out[count], room + STEP_HEAD, n)) {
+        at += STEP_HEAD + n + STEP_HASH;
+        count++;
+    }
+    if (fd >= 0)
+        close(fd);
+    free(room);
+    return count;
+}

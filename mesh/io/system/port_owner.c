@@ -1,0 +1,307 @@
+#define _GNU_SOURCE /* struct ucred */
+#include "mesh/io/system/port_owner.h"
+
+#include <arpa/inet.h>
+#include <ctype.h>
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <netinet/in.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+/* ---- Unix sockets -------------------------------------------------------------------------------------------------- */
+
+pid_t listener_behind(int fd)
+{
+    struct ucred peer = {0};
+    socklen_t size = sizeof peer;
+    if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) < 0 || peer.uid == (uid_t)-1)
+        return 0;
+    return peer.pid > 0 ? peer.pid : LISTENER_HIDDEN;
+}
+
+pid_t listener_at(const char *path)
+{
+    struct sockaddr_un to = {.sun_family = AF_UNIX};
+    if (strlen(path) >= sizeof to.sun_path)
+        return 0;
+    memcpy(to.sun_path, path, strlen(path) + 1);
+    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    pid_t who = 0;
+    if (fd >= 0 && connect(fd, (struct sockaddr *)&to, sizeof to) == 0)
+        who = listener_behind(fd);
+    else if (fd >= 0 && errno == EAGAIN) /* its queue is full: somebody is there */
+        who = LISTENER_HIDDEN;
+    if (fd >= 0)
+        close(fd);
+    return who;
+}
+
+/* ---- TCP ports ------------------------------------------------------------------------------------------------------ */
+
+union address {
+    struct sockaddr any;
+    struct sockaddr_in v4;
+    struct sockaddr_in6 v6;
+};
+
+/* As /proc/net/tcp and tcp6 write it. */
+static void write_hex(const union address *a, char hex[static 33])
+{
+    if (a->any.sa_family == AF_INET)
+        snprintf(hex, 33, "%08X", (unsigned)a->v4.sin_addr.s_addr);
+    for (size_t i = 0; a->any.sa_family == AF_INET6 && i < 4; i++)
+        snprintf(hex + 8 * i, 9, "%08X", (unsigned)a->v6.sin6_addr.s6_addr32[i]);
+}
+
+/* Would a server that is started now find the address taken? */
+static bool is_taken(const union address *a, char hex[static 33])
+{
+    socklen_t size = a->any.sa_family == AF_INET ? sizeof a->v4 : sizeof a->v6;
+    int fd = socket(a->any.sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0), on = 1;
+    if (fd < 0)
+        return false;
+    setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on); /* as PostgreSQL does */
+    if (a->any.sa_family == AF_INET6)
+        setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof on);
+    bool taken = bind(fd, &a->any, size) < 0 && errno == EADDRINUSE;
+    close(fd);
+    write_hex(a, hex);
+    return taken;
+}
+
+/* One word of listen_addresses.  Names of hosts are left to PostgreSQL: asking for them may take long. */
+static bool word_is_taken(const char *word, uint16_t port, char hex[static 33])
+{
+    union address v4 = {.v4 = {.sin_family = AF_INET, .sin_port = htons(port)}};
+    union address v6 = {.v6 = {.sin6_family = AF_INET6, .sin6_port = htons(port)}};
+    bool both = strcmp(word, "*") == 0;
+    if (strcmp(word, "localhost") == 0) {
+        v4.v4.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+        v6.v6.sin6_addr = in6addr_loopback;
+        both = true;
+    }
+    return ((both || inet_pton(AF_INET, word, &v4.v4.sin_addr) == 1) && is_taken(&v4, hex)) ||
+           ((both || inet_pton(AF_INET6, word, &v6.v6.sin6_addr) == 1) && is_taken(&v6, hex));
+}
+
+/* Address and port of a line are in the way of a server at `hex`: the same address, or one of them is all. */
+static bool is_in_the_way(const char *there, const char *hex)
+{
+    return strspn(there, "0") == strlen(there) || strspn(hex, "0") == strlen(hex) || strcmp(there, hex) == 0;
+}
+
+/* The inode of the socket that listens there, by /proc/net/tcp and tcp6; 0: none is to be seen. */
+static unsigned long long socket_of_port(const char *hex, uint16_t port)
+{
+    static const char *const tables[] = {"/proc/net/tcp", "/proc/net/tcp6", NULL};
+    enum { LISTENING = 0x0A };
+    unsigned long long found = 0;
+    for (const char *const *table = tables; *table && !found; table++) {
+        char line[512], there[33];
+        FILE *f = fopen(*table, "re");
+        while (f && !found && fgets(line, sizeof line, f)) {
+            unsigned local, state;
+            unsigned long long inode;
+            if (sscanf(line, " %*d: %32[0-9A-F]:%x %*[0-9A-F]:%*x %x %*s %*s %*s %*s %*s %llu", there, &local,
+                       &state, &inode) == 4 &&
+                local == port && state == LISTENING && is_in_the_way(there, hex))
+                found = inode;
+        }
+        if (f)
+            fclose(f);
+    }
+    return found;
+}
+
+static bool holds(const char *pid, const char *socket)
+{
+    char folder[300], path[600], target[64];
+    snprintf(folder, sizeof folder, "/proc/%s/fd", pid);
+    DIR *dir = opendir(folder);
+    bool found = false;
+    for (struct dirent *d; dir && !found && (d = readdir(dir));) {
+        snprintf(path, sizeof path, "%s/%s", folder, d->d_name);
+        ssize_t n = readlink(path, target, sizeof target - 1);
+        target[n < 0 ? 0 : n] = '\0';
+        found = strcmp(target, socket) == 0;
+    }
+    if (dir)
+        closedir(dir);
+    return found;
+}
+
+bool listener_is(pid_t pid, const char *address, uint16_t port)
+{
+    union address a = {.v4 = {.sin_family = AF_INET}};
+    char hex[33], name[16], socket[64];
+    if (inet_pton(AF_INET, address, &a.v4.sin_addr) != 1) {
+        a = (union address){.v6 = {.sin6_family = AF_INET6}};
+        if (inet_pton(AF_INET6, address, &a.v6.sin6_addr) != 1)
+            return false;
+    }
+    write_hex(&a, hex);
+    snprintf(name, sizeof name, "%d", (int)pid);
+    snprintf(socket, sizeof socket, "socket:[%llu]", socket_of_port(hex, port));
+    return holds(name, socket);
+}
+
+static pid_t parent_of(pid_t pid)
+{
+    char path[32], text[512] = "";
+    int parent = 0;
+    snprintf(path, sizeof path, "/proc/%d/stat", (int)pid);
+    FILE *f = fopen(path, "re");
+    const char *end = f && fgets(text, sizeof text, f) ? strrchr(text, ')') : NULL; /* of its name */
+    if (!end || sscanf(end, ") %*c %d", &parent) != 1)
+        parent = 0;
+    if (f)
+        fclose(f);
+    return (pid_t)parent;
+}
+
+/* A session that has just begun still has its server's socket, and the lower number once the numbers have begun anew. */
+static pid_t first_holder(pid_t pid, const char *socket)
+{
+    char name[16];
+    for (pid_t parent; (parent = parent_of(pid)) > 0; pid = parent) {
+        snprintf(name, sizeof name, "%d", (int)parent);
+        if (!holds(name, socket))
+            break;
+    }
+    return pid;
+}
+
+static pid_t holder_of_port(const char *hex, uint16_t port)
+{
+    char socket[64];
+    pid_t found = 0;
+    unsigned long long inode = socket_of_port(hex, port);
+    snprintf(socket, sizeof socket, "socket:[%llu]", inode);
+    DIR *dir = inode ? opendir("/proc") : NULL;
+    for (struct dirent *d; dir && !found && (d = readdir(dir));)
+        if (isdigit((unsigned char)d->d_name[0]) && holds(d->d_name, socket))
+            found = (pid_t)atoi(d->d_name);
+    if (dir)
+        closedir(dir);
+    return found ? first_holder(found, socket) : LISTENER_HIDDEN;
+}
+
+bool listener_takes(const char *listen_addresses, uint16_t port, pid_t *who)
+{
+    char word[128], hex[33] = "";
+    for (const char *p = listen_addresses; *p;) {
+        size_t blank = strspn(p, ", \t"), n = strcspn(p + blank, ", \t");
+        snprintf(word, sizeof word, "%.*s", (int)n, p + blank);
+        p += blank + n;
+        if (n == 0 || !word_is_taken(word, port, hex))
+            continue;
+        *who = holder_of_port(hex, port);
+        return true;
+    }
+    return false;
+}
+
+/* ---- names ------------------------------------------------------------------------------------------------------------ */
+
+/* "15/main" out of "/var/lib/postgresql/15/main" or "/etc/postgresql/15/main/postgresql.conf", behind `folder`. */
+static bool debian_cluster(const char *path, const char *folder, char name[static 64])
+{
+    const char *at = strstr(path, folder);
+    char version[16], cluster[40];
+    if (!at || sscanf(at + strlen(folder), "%15[0-9.]/%39[^/\n]", version, cluster) != 2)
+        return false;
+    snprintf(name, 64, "%s/%s", version, cluster);
+    return true;
+}
+
+/* The data directory in "-D\nDIRECTORY", where the one that it works in cannot be seen. */
+static void directory_argument(const char *arguments, char *out, size_t size)
+{
+    const char *at = strstr(arguments, "-D\n");
+    snprintf(out, size, "%.*s", at ? (int)strcspn(at + 3, "\n") : 0, at ? at + 3 : "");
+}
+
+void listener_describe(pid_t pid, const char *program, const char *directory, const char *arguments,
+                       char out[static LISTENER_NAME_SIZE])
+{
+    char cluster[64], data[100];
+    if (strcmp(program, "postgres") != 0) {
+        snprintf(out, LISTENER_NAME_SIZE, "%s (process %d)", program[0] ? program : "another program",
+                 (int)pid);
+        return;
+    }
+    snprintf(data, sizeof data, "%s", directory);
+    if (!data[0])
+        directory_argument(arguments, data, sizeof data);
+    if (strstr(arguments, "/pgmesh.conf"))
+        snprintf(out, LISTENER_NAME_SIZE, "another pgmesh member, in %s", data[0] ? data : "another folder");
+    else if (debian_cluster(data, "/var/lib/postgresql/", cluster) ||
+             debian_cluster(arguments, "/etc/postgresql/", cluster))
+        snprintf(out, LISTENER_NAME_SIZE, "Debian's cluster %s", cluster);
+    else if (data[0])
+        snprintf(out, LISTENER_NAME_SIZE, "another PostgreSQL, in %s", data);
+    else
+        snprintf(out, LISTENER_NAME_SIZE, "another PostgreSQL (process %d)", (int)pid);
+}
+
+static void read_line(pid_t pid, const char *file, char *out, size_t size)
+{
+    char path[64];
+    snprintf(path, sizeof path, "/proc/%d/%s", (int)pid, file);
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    ssize_t n = fd >= 0 ? read(fd, out, size - 1) : -1;
+    if (fd >= 0)
+        close(fd);
+    out[n < 0 ? 0 : n] = '\0';
+    for (ssize_t i = 0; i + 1 < n; i++)
+        if (out[i] == '\0') /* arguments */
+            out[i] = '\n';
+}
+
+bool listener_was_given(pid_t pid, const char *argument)
+{
+    char arguments[2048];
+    size_t n = strlen(argument);
+    if (pid <= 0 || n == 0)
+        return false;
+    read_line(pid, "cmdline", arguments, sizeof arguments);
+    for (const char *at = arguments; *at;
+         at += at[strcspn(at, "\n")] ? strcspn(at, "\n") + 1 : strcspn(at, "\n"))
+        if (strncmp(at, argument, n) == 0 && (at[n] == '\n' || at[n] == '\0'))
+            return true;
+    return false;
+}
+
+void listener_name(pid_t pid, char out[static LISTENER_NAME_SIZE])
+{
+    char program[64], arguments[1024], path[64], directory[256];
+    if (pid <= 0) {
+        snprintf(out, LISTENER_NAME_SIZE, "a program that cannot be seen from here");
+        return;
+    }
+    read_line(pid, "comm", program, sizeof program);
+    program[strcspn(program, "\n")] = '\0';
+    read_line(pid, "cmdline", arguments, sizeof arguments);
+    snprintf(path, sizeof path, "/proc/%d/cwd", (int)pid);
+    ssize_t n = readlink(path, directory, sizeof directory - 1);
+    directory[n < 0 ? 0 : n] = '\0';
+    listener_describe(pid, program, directory, arguments, out);
+}
+
+bool listener_bars(const char *socket_dir, const char *listen_addresses, uint16_t port,
+                   char name[static LISTENER_NAME_SIZE])
+{
+    char path[512];
+    pid_t who = 0;
+    snprintf(path, sizeof path, "%s/.s.PGSQL.%u", socket_dir, (unsigned)port);
+    bool taken = (who = listener_at(path)) != 0 || listener_takes(listen_addresses, port, &who);
+    if (taken)
+        listener_name(who, name);
+    return taken;
+}

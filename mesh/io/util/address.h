@@ -1,0 +1,37 @@
+/* address.h: HOST:PORT as people write it.
+ *
+ * The mesh's own addresses are numeric (IPv4, or IPv6 in brackets): a failover must not wait for a name server.
+ * PostgreSQL's address may be a name, since libpq and its users resolve it. */
+#ifndef PGMESH_MESH_IO_UTIL_ADDRESS_H
+#define PGMESH_MESH_IO_UTIL_ADDRESS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+enum {
+    ADDRESS_HOST_SIZE = 128,
+    ADDRESS_TEXT_SIZE = ADDRESS_HOST_SIZE + 10,
+    ADDRESSES_MAX = 4,    /* of the mesh */
+    PG_ADDRESSES_MAX = 2, /* of PostgreSQL, for replication: two networks */
+};
+
+struct address {
+    char host[ADDRESS_HOST_SIZE]; /* without brackets */
+    uint16_t port;
+};
+
+/* One address of n characters.  `numeric`: refuse a host name. */
+bool address_parse(struct address *a, const char *text, size_t n, bool numeric);
+/* A list separated by commas, blanks around them or not: the number of addresses, or -1 (malformed, empty, or more than max). */
+int address_parse_list(struct address *a, int max, const char *text, size_t n, bool numeric);
+/* Any address of the host: one to listen on, where nobody reaches it. */
+bool address_is_any(const struct address *a);
+bool address_is_loopback(const struct address *a);
+bool address_equal(const struct address *a, const struct address *b);
+/* Why nobody can be led to these n addresses, as the end of a sentence that begins with the address *bad; NULL: they are good. */
+const char *address_unusable(const struct address *a, int n, int *bad);
+/* HOST:PORT, an IPv6 host in brackets.  Returns out. */
+const char *address_print(char out[static ADDRESS_TEXT_SIZE], const struct address *a);
+
+#endif
