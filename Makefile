@@ -64,7 +64,7 @@ GUARD_SRC   := $(wildcard node/guard*.c) node/watchdog.c
 FENCE_SRC   := $(wildcard node/fence*.c) node/virtual_address.c
 NODE_SRC    := $(filter-out $(GUARD_SRC),$(wildcard node/*.c))
 WITNESS_SRC := $(wildcard witness/*.c)
-INSPECT_SRC := $(wildcard mesh/inspect/*.c)
+INSPECT_SRC := $(call below,mesh/cli)
 HTTP_SRC    := $(wildcard mesh/http/*.c)
 # Application hosts route as observers do, by the same files.
 HOSTS_SRC   := $(wildcard node/hosts/*.c) $(addprefix node/,hand_member.c hook_program.c pg_link.c pg_pooler.c pooler_databases.c \
@@ -118,7 +118,7 @@ TELLS_VERSION := -DPGMESH_VERSION='"$(VERSION)"'
 # What a directory's sources may see beyond the root and the system: the core has no threads and no libpq.
 FLAGS_mesh/wire    := $(MESH_CFLAGS)
 FLAGS_mesh/io      := -pthread $(IO_CFLAGS)
-FLAGS_mesh/inspect := -pthread $(IO_CFLAGS) $(TELLS_VERSION)
+FLAGS_mesh/cli     := -pthread $(IO_CFLAGS) $(TELLS_VERSION)
 FLAGS_mesh/http    := -pthread $(IO_CFLAGS) $(HTTP_CFLAGS) $(TELLS_VERSION)
 FLAGS_node         := -pthread $(IO_CFLAGS) $(PQ_CFLAGS) $(TELLS_VERSION)
 FLAGS_node/hosts   := -pthread $(IO_CFLAGS) $(call cflags_of,libczmq) $(TELLS_VERSION)
@@ -261,7 +261,7 @@ model: ## model checker (spin): the protocol in a small scope, exhaustively; and
 
 # What a test's LINK lines name, and libio when the test or one of those includes it.
 linked   = $(wildcard $(shell sed -n 's,^// LINK:,,p' $(1)))
-wants_io = $(shell grep -lsE '^[[:space:]]*\#[[:space:]]*include "(mesh/io|node|witness|mesh/inspect|mesh/http)/' $(1) | head -n 1)
+wants_io = $(shell grep -lsE '^[[:space:]]*\#[[:space:]]*include "(mesh/io|node|witness|mesh/cli|mesh/http)/' $(1) | head -n 1)
 
 define test_binary # directory, name, more objects
 $(B)/$(1)/$(2): $$(call object,tests/$(1)/$(2).c $(call linked,tests/$(1)/$(2).c)) $(3) \

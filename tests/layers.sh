@@ -44,7 +44,7 @@ includes() {
         if (path ~ /^policy\//)        return "policy"
         if (path ~ /^mesh\/hosts\//)   return "mesh/hosts"
         if (path ~ /^mesh\/io\//)      return "mesh/io"
-        if (path ~ /^mesh\/inspect\//) return "mesh/inspect"
+        if (path ~ /^mesh\/inspect\//) return "mesh/cli"
         if (path ~ /^mesh\/http\//)    return "mesh/http"
         if (path ~ /^mesh\/[^\/]+$/)   return "mesh"
         if (path ~ /^node\/hosts\//)   return "node/hosts"
@@ -58,7 +58,7 @@ includes() {
         inward["mesh"]         = " policy mesh "
         inward["mesh/hosts"]   = " policy mesh mesh/hosts "
         inward["mesh/io"]      = " policy mesh mesh/hosts mesh/io "
-        inward["mesh/inspect"] = " policy mesh mesh/hosts mesh/io mesh/inspect "
+        inward["mesh/cli"] = " policy mesh mesh/hosts mesh/io mesh/cli "
         inward["mesh/http"]    = " policy mesh mesh/io mesh/http "
         inward["node"]         = " policy mesh mesh/io node "
         inward["node/hosts"]   = " policy mesh mesh/hosts mesh/io node node/hosts "
@@ -102,7 +102,7 @@ includes() {
             wrong("an include is written out, not computed")
     }
     END {
-        n = split("policy mesh mesh/hosts mesh/io mesh/inspect mesh/http node node/hosts witness", order, " ")
+        n = split("policy mesh mesh/hosts mesh/io mesh/cli mesh/http node node/hosts witness", order, " ")
         for (i = 1; i <= n; i++) {
             r = order[i]
             if (bad[r]) { any = 1; printf "not ok includes of %s: %d violations\n", r, bad[r] }
@@ -250,7 +250,7 @@ self_test() {
             cp -R "$dir/." "$copy/$dir/"
         fi
     done
-    mkdir -p "$copy/mesh/io" "$copy/mesh/inspect" "$copy/mesh/http" "$copy/mesh/hosts" "$copy/node/hosts"
+    mkdir -p "$copy/mesh/io" "$copy/mesh/cli" "$copy/mesh/http" "$copy/mesh/hosts" "$copy/node/hosts"
 
     # Each row: what is planted, its text, and reported or silent. The silent ones keep the check from
     # passing by refusing everything.
@@ -285,14 +285,14 @@ reported|node/planted.c|#include <libpq-fe.h>
 reported|node/planted.c|#include <postgresql/libpq-fe.h>
 reported|node/pg_planted.c|#include <openssl/x509v3.h>
 reported|node/planted.c|#include "witness/planted.h"
-reported|node/planted.c|#include "mesh/inspect/planted.h"
+reported|node/planted.c|#include "mesh/cli/planted.h"
 reported|witness/planted.c|#include "node/planted.h"
 reported|witness/planted.c|#include <libpq-fe.h>
-reported|mesh/inspect/planted.c|#include "witness/planted.h"
-reported|mesh/inspect/planted.c|#include <msgpack.h>
-reported|mesh/http/planted.c|#include "mesh/inspect/planted.h"
+reported|mesh/cli/planted.c|#include "witness/planted.h"
+reported|mesh/cli/planted.c|#include <msgpack.h>
+reported|mesh/http/planted.c|#include "mesh/cli/planted.h"
 reported|mesh/http/planted.c|#include <sodium.h>
-reported|mesh/inspect/planted.c|#include "mesh/http/planted.h"
+reported|mesh/cli/planted.c|#include "mesh/http/planted.h"
 reported|node/planted.c|#include <microhttpd.h>
 reported|mesh/io/planted.c|#include <gnutls/gnutls.h>
 reported|node/planted.c|#include "tests/sim/planted.h"
@@ -306,7 +306,7 @@ silent|mesh/io/planted.c|#include <sodium.h>
 silent|node/pg_planted.c|#include <libpq-fe.h>
 silent|node/planted.c|#include "mesh/io/storage/store.h"
 silent|witness/planted.c|#include "mesh/core/state/core_types.h"
-silent|mesh/inspect/planted.c|#include "mesh/inspect/output.h"
+silent|mesh/cli/planted.c|#include "mesh/cli/common/output.h"
 silent|mesh/http/planted.c|#include <microhttpd.h>
 silent|mesh/http/planted.c|#include "mesh/io/client/view.h"
 ROWS

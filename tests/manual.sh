@@ -100,7 +100,7 @@ self_test() {
     done <<'ROWS'
 touch node/planted.c|node/planted is not in docs/files.md
 touch mesh/io/planted.h|mesh/io/planted is not in docs/files.md
-rm mesh/inspect/lint.[ch]|mesh/inspect/lint is in docs/files.md, and not in the folder
+rm mesh/cli/lint.[ch]|mesh/cli/lint is in docs/files.md, and not in the folder
 mv policy/quorum.h policy/majority.h|docs/reference/glossary.md names policy/quorum.h, which does not exist
 mv docs/deploy/planning.md docs/size.md|docs/README.md links to deploy/planning.md, which does not exist
 sed -i 's/^## Durability/## Commits/' docs/guides/replication.md|docs/runbooks/README.md links to ../guides/replication.md#durability, which does not exist

@@ -1,9 +1,9 @@
 /* A member's answers, as the inspector takes them: every command that only looks, over a document instead of a member (--from).
  * The first byte chooses the command and how it is shown.  Nothing but an exit code comes of it, whatever the document says. */
-// LINK: mesh/inspect/[!m]*.c mesh/inspect/make*.c mesh/inspect/me*.c
+// LINK: mesh/cli/[!m]*.c mesh/cli/*/*.c
 #define _GNU_SOURCE
 #define main inspect_main
-#include "mesh/inspect/main.c"
+#include "mesh/cli/main.c"
 #undef main
 #include "mesh/io/crypto/keys.h"
 

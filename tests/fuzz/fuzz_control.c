@@ -3,8 +3,8 @@
  * pieces it comes.
  *
  * Each answer is one line with one JSON object; when the client is gone nothing of it is left. */
-// LINK: tests/fuzz/witness.c mesh/inspect/ask_node.c mesh/inspect/beside.c mesh/inspect/plan.c mesh/inspect/plan_check.c mesh/inspect/plan_notices.c mesh/inspect/make.c mesh/inspect/make_write.c
-// LINK: mesh/inspect/output.c
+// LINK: tests/fuzz/witness.c mesh/cli/common/node_check.c mesh/cli/pgconf/extra_files.c mesh/cli/spec/plan.c mesh/cli/spec/plan_check.c mesh/cli/spec/plan_warnings.c mesh/cli/spec/make.c mesh/cli/spec/make_write.c
+// LINK: mesh/cli/common/output.c
 #define _GNU_SOURCE
 #include "mesh/core/state/core_state.h"
 #include "mesh/io/util/clock.h"

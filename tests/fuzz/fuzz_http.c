@@ -2,8 +2,8 @@
  * speaks for.  The input is what a client sends over one connection; a byte 0xff stands for a token that may do everything.
  *
  * Whatever comes back is HTTP, and the server goes on. */
-// LINK: tests/fuzz/witness.c mesh/inspect/ask_node.c mesh/inspect/beside.c mesh/inspect/plan.c mesh/inspect/plan_check.c mesh/inspect/plan_notices.c mesh/inspect/make.c mesh/inspect/make_write.c
-// LINK: mesh/inspect/output.c mesh/http/[!m]*.c mesh/http/me*.c
+// LINK: tests/fuzz/witness.c mesh/cli/common/node_check.c mesh/cli/pgconf/extra_files.c mesh/cli/spec/plan.c mesh/cli/spec/plan_check.c mesh/cli/spec/plan_warnings.c mesh/cli/spec/make.c mesh/cli/spec/make_write.c
+// LINK: mesh/cli/common/output.c mesh/http/[!m]*.c mesh/http/me*.c
 #define _GNU_SOURCE
 #include "mesh/http/dial.h"
 #include "mesh/http/server.h"

@@ -1,7 +1,7 @@
 #define _GNU_SOURCE
 #include "tests/fuzz/witness.h"
 
-#include "mesh/inspect/make.h"
+#include "mesh/cli/spec/make.h"
 #include "mesh/io/system/log.h"
 
 #include <assert.h>

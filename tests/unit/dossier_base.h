@@ -3,7 +3,7 @@
 #ifndef PGMESH_TESTS_UNIT_DOSSIER_BASE_H
 #define PGMESH_TESTS_UNIT_DOSSIER_BASE_H
 
-#include "mesh/inspect/dossier.h"
+#include "mesh/cli/history/dossier.h"
 #include "mesh/io/cluster/cluster.h"
 #include "tests/unit/suite.h"
 

@@ -1,9 +1,9 @@
 /* What is read of a PostgreSQL that is adopted: its postgresql.conf, its pg_hba.conf, and the folders to which its commands write. */
-// LINK: mesh/inspect/pgconf.c mesh/inspect/hba.c mesh/inspect/adopt_folders.c mesh/inspect/beside.c mesh/inspect/output.c
+// LINK: mesh/cli/pgconf/pgconf.c mesh/cli/pgconf/hba.c mesh/cli/init/adopt_dirs.c mesh/cli/pgconf/extra_files.c mesh/cli/common/output.c
 #define _GNU_SOURCE
-#include "mesh/inspect/adopt_folders.h"
-#include "mesh/inspect/hba.h"
-#include "mesh/inspect/pgconf.h"
+#include "mesh/cli/init/adopt_dirs.h"
+#include "mesh/cli/pgconf/hba.h"
+#include "mesh/cli/pgconf/pgconf.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
 

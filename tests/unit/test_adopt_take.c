@@ -1,13 +1,13 @@
 /* What becomes of a server's configuration that is adopted, wherever its files are. */
-// LINK: mesh/inspect/adopt.c mesh/inspect/adopt_find.c mesh/inspect/adopt_folders.c mesh/inspect/pgconf.c mesh/inspect/hba.c
-// LINK: mesh/inspect/beside.c mesh/inspect/plan.c mesh/inspect/plan_check.c mesh/inspect/plan_notices.c mesh/inspect/output.c
+// LINK: mesh/cli/init/adopt.c mesh/cli/init/adopt_find.c mesh/cli/init/adopt_dirs.c mesh/cli/pgconf/pgconf.c mesh/cli/pgconf/hba.c
+// LINK: mesh/cli/pgconf/extra_files.c mesh/cli/spec/plan.c mesh/cli/spec/plan_check.c mesh/cli/spec/plan_warnings.c mesh/cli/common/output.c
 #define _GNU_SOURCE
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/sendfile.h>
 #include <sys/wait.h>
 
-#include "mesh/inspect/adopt.h"
+#include "mesh/cli/init/adopt.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
 

@@ -1,5 +1,5 @@
 /* A certificate verified offline: a good one holds, and every damage is named (invariant I4, as anybody can check it). */
-// LINK: mesh/inspect/dossier.c
+// LINK: mesh/cli/history/dossier.c
 #include "tests/unit/dossier_base.h"
 
 START_TEST(a_good_one_holds)

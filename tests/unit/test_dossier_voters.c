@@ -1,5 +1,5 @@
 /* Whose acceptances make a certificate believed: the voters that it names for itself prove nothing. */
-// LINK: mesh/inspect/dossier.c
+// LINK: mesh/cli/history/dossier.c
 #include "tests/unit/dossier_base.h"
 
 /* wit1's key is in wrong hands: a record that names it alone, and says whatever one likes. */

@@ -1,10 +1,10 @@
 /* pgmesh init: what is refused and how it is told; what is made can be started from. */
-// LINK: mesh/inspect/ask_node.c mesh/inspect/beside.c mesh/inspect/plan.c mesh/inspect/plan_check.c mesh/inspect/plan_notices.c mesh/inspect/make.c mesh/inspect/neighbours.c mesh/inspect/make_write.c
-// LINK: mesh/inspect/output.c
+// LINK: mesh/cli/common/node_check.c mesh/cli/pgconf/extra_files.c mesh/cli/spec/plan.c mesh/cli/spec/plan_check.c mesh/cli/spec/plan_warnings.c mesh/cli/spec/make.c mesh/cli/spec/address_check.c mesh/cli/spec/make_write.c
+// LINK: mesh/cli/common/output.c
 #define _GNU_SOURCE
-#include "mesh/inspect/make.h"
-#include "mesh/inspect/neighbours.h"
-#include "mesh/inspect/plan.h"
+#include "mesh/cli/spec/make.h"
+#include "mesh/cli/spec/address_check.h"
+#include "mesh/cli/spec/plan.h"
 #include "mesh/io/cluster/folder.h"
 #include "mesh/io/storage/store.h"
 #include "mesh/wire/wire.h"

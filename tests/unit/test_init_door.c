@@ -1,14 +1,14 @@
 /* The folders that `init --start` hands to other hosts: to whom, how often, and what is left. */
-// LINK: mesh/inspect/door_call.c
-// LINK: mesh/inspect/door.c mesh/inspect/parcel.c mesh/inspect/ask_node.c mesh/inspect/beside.c mesh/inspect/plan.c
-// LINK: mesh/inspect/plan_check.c mesh/inspect/plan_notices.c mesh/inspect/make.c mesh/inspect/make_write.c mesh/inspect/output.c
+// LINK: mesh/cli/join/join_client.c
+// LINK: mesh/cli/join/join_server.c mesh/cli/join/parcel.c mesh/cli/common/node_check.c mesh/cli/pgconf/extra_files.c mesh/cli/spec/plan.c
+// LINK: mesh/cli/spec/plan_check.c mesh/cli/spec/plan_warnings.c mesh/cli/spec/make.c mesh/cli/spec/make_write.c mesh/cli/common/output.c
 #define _GNU_SOURCE
 #include <arpa/inet.h>
 #include <sys/socket.h>
 
-#include "mesh/inspect/door.h"
-#include "mesh/inspect/door_call.h"
-#include "mesh/inspect/parcel.h"
+#include "mesh/cli/join/join_server.h"
+#include "mesh/cli/join/join_client.h"
+#include "mesh/cli/join/parcel.h"
 #include "mesh/io/system/json.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"

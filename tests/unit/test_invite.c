@@ -1,9 +1,9 @@
 /* Joining by a token: its text, what it closes, what the root key vouches for, how the member keeps what waits, and how often
  * an address may ask for it. */
-// LINK: mesh/inspect/parcel.c mesh/inspect/output.c mesh/http/gate.c
+// LINK: mesh/cli/join/parcel.c mesh/cli/common/output.c mesh/http/gate.c
 #define _GNU_SOURCE
 #include "mesh/http/gate.h"
-#include "mesh/inspect/parcel.h"
+#include "mesh/cli/join/parcel.h"
 #include "mesh/io/join/invites.h"
 #include "tests/unit/cluster_base.h"
 #include "tests/unit/scratch.h"

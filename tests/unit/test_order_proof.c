@@ -1,7 +1,7 @@
 /* An exported order, proven by the keys of the cluster: a good one holds, and every damage is named. */
-// LINK: mesh/inspect/order_proof.c mesh/inspect/dossier.c
+// LINK: mesh/cli/history/audit_verify.c mesh/cli/history/dossier.c
 #define _GNU_SOURCE
-#include "mesh/inspect/order_proof.h"
+#include "mesh/cli/history/audit_verify.h"
 #include "mesh/io/system/json.h"
 #include "tests/unit/dossier_base.h"
 

@@ -1,7 +1,7 @@
 /* The inspector's output layer: wrapping, tables that fit, harmless text, numbers, complaints. */
-// LINK: mesh/inspect/output.c
+// LINK: mesh/cli/common/output.c
 #define _GNU_SOURCE
-#include "mesh/inspect/output.h"
+#include "mesh/cli/common/output.h"
 #include "tests/unit/suite.h"
 
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 /* What pgmesh recover makes of a survey: who votes from now on, who has the most WAL, whether commits may be missing; and what
  * a member refuses to take. */
-// LINK: mesh/inspect/recover_judge.c mesh/inspect/output.c
+// LINK: mesh/cli/operate/recover_judge.c mesh/cli/common/output.c
 #define _GNU_SOURCE
-#include "mesh/inspect/recover.h"
+#include "mesh/cli/operate/recover.h"
 #include "tests/unit/suite.h"
 
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 /* Which service of this host a member is. */
-// LINK: mesh/inspect/service.c
-// LINK: mesh/inspect/output.c
+// LINK: mesh/cli/common/systemd_unit.c
+// LINK: mesh/cli/common/output.c
 #define _GNU_SOURCE
-#include "mesh/inspect/service.h"
+#include "mesh/cli/common/systemd_unit.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
 

@@ -1,6 +1,6 @@
 /* Which versions of PostgreSQL, and of the hosts' libraries, "pgmesh ready" warns of. */
-// LINK: mesh/inspect/versions.c mesh/inspect/output.c
-#include "mesh/inspect/versions.h"
+// LINK: mesh/cli/status/versions.c mesh/cli/common/output.c
+#include "mesh/cli/status/versions.h"
 #include "tests/unit/suite.h"
 
 #include <string.h>

@@ -1,5 +1,5 @@
 /* recover.h: what a member knows when a majority of the voters may be lost for good, for the operator who has the root key
- * (policy/reform.h, mesh/inspect/recover.h). */
+ * (policy/reform.h, mesh/cli/operate/recover.h). */
 #ifndef PGMESH_MESH_IO_STATUS_RECOVER_H
 #define PGMESH_MESH_IO_STATUS_RECOVER_H
 

@@ -1,0 +1,180 @@
+/* aliases.c: see aliases.h. */
+#define _GNU_SOURCE
+#include "mesh/cli/aliases.h"
+
+#include "mesh/cli/common/systemd_unit.h"
+#include "mesh/io/util/text.h"
+
+#include <string.h>
+#include <strings.h>
+
+/* clang-format off */
+static const struct habit {
+    const char *program, *theirs, *ours;
+} habits[] = {
+    {"patronictl", "list", "pgmesh status"},
+    {"patronictl", "topology", "pgmesh status; pgmesh links: who hears whom"},
+    {"patronictl", "switchover", "pgmesh switchover; --scheduled is --at"},
+    {"patronictl", "failover", "pgmesh failover --to MEMBER"},
+    {"patronictl", "reinit", "pgmesh reinit MEMBER"},
+    {"patronictl", "restart", "pgmesh restart [MEMBER | --pending] [--at TIME]"},
+    {"patronictl", "flush", "pgmesh restart --cancel"},
+    {"patronictl", "reload", "systemctl reload pgmesh-node@MEMBER on its host"},
+    {"patronictl", "pause, resume", "pgmesh pause, pgmesh resume"},
+    {"patronictl", "edit-config", "pgmesh set NAME=VALUE, for all databases"},
+    {"patronictl", "show-config", "pgmesh show; of one host: pgmesh config show /etc/pgmesh/MEMBER/node.conf"},
+    {"patronictl", "history", "pgmesh history; pgmesh why TERM: one of them in full"},
+    {"patronictl", "dsn", "pgmesh where"},
+    {"patronictl", "query", "psql \"$(pgmesh where)\""},
+    {"patronictl", "remove", "pgmesh member remove MEMBER --root-key FILE"},
+
+    {"repmgr", "primary register", "pgmesh init, once for the whole cluster"},
+    {"repmgr", "standby clone, standby register", "pgmesh member add SPEC: started, the member copies its data by itself"},
+    {"repmgr", "witness register", "pgmesh member add SPEC, then pgmesh member vote MEMBER on"},
+    {"repmgr", "standby switchover", "pgmesh switchover --to MEMBER"},
+    {"repmgr", "standby promote", "by itself; where it must not: pgmesh failover --to MEMBER"},
+    {"repmgr", "standby follow, node rejoin", "by itself; a fresh copy: pgmesh reinit MEMBER"},
+    {"repmgr", "standby unregister", "pgmesh member remove MEMBER --root-key FILE"},
+    {"repmgr", "cluster show, node status", "pgmesh status; pgmesh members"},
+    {"repmgr", "cluster matrix, cluster crosscheck", "pgmesh links"},
+    {"repmgr", "cluster event", "pgmesh history; pgmesh why"},
+    {"repmgr", "node check", "pgmesh ready; pgmesh doctor"},
+    {"repmgr", "service pause, service unpause", "pgmesh pause, pgmesh resume"},
+    {"repmgr", "daemon start", "systemctl start pgmesh-node@MEMBER"},
+
+    {"pg_autoctl", "create monitor", "none is needed; a witness votes in a third place"},
+    {"pg_autoctl", "create postgres", "pgmesh init; for one more: pgmesh member add SPEC"},
+    {"pg_autoctl", "run, stop", "systemctl start (stop) pgmesh-node@MEMBER"},
+    {"pg_autoctl", "drop node", "pgmesh member remove MEMBER --root-key FILE"},
+    {"pg_autoctl", "show state, watch", "pgmesh status; pgmesh watch"},
+    {"pg_autoctl", "show events", "pgmesh history; pgmesh why"},
+    {"pg_autoctl", "show uri", "pgmesh where"},
+    {"pg_autoctl", "show settings", "pgmesh config show /etc/pgmesh/MEMBER/node.conf"},
+    {"pg_autoctl", "perform switchover, perform promotion", "pgmesh switchover --to MEMBER"},
+    {"pg_autoctl", "perform failover", "pgmesh switchover --to MEMBER; without a primary: pgmesh failover --to MEMBER"},
+    {"pg_autoctl", "enable maintenance", "pgmesh member maintenance MEMBER on"},
+    {"pg_autoctl", "set node candidate-priority", "priority = N (or candidate = off) in the member's node.conf"},
+    {"pg_autoctl", "set formation number-sync-standbys", "sync_standbys = N in node.conf; pgmesh durability"},
+};
+
+/* Typed as a command of ours. */
+static const struct {
+    const char *word, *hint;
+} words[] = {
+    {"start", "A member is a service of its host: systemctl start pgmesh-node@MEMBER (pgmesh-witness@, pgmesh-observer@)."},
+    {"stop", "A member is a service of its host: systemctl stop pgmesh-node@MEMBER. Another database takes over from a primary."},
+    {"reload", "A member is a service of its host: systemctl reload pgmesh-node@MEMBER."},
+    {"logs", "On the member's host: journalctl -u 'pgmesh-*'; PostgreSQL's log is /var/lib/pgmesh/MEMBER/postgresql.log."},
+    {"edit-config", "It is \"set NAME=VALUE\", for all databases at once."},
+    {"remove", "It is \"member remove MEMBER\"."},
+    {"add", "It is \"member add SPEC\"."},
+    {"drop", "It is \"member remove MEMBER\"."},
+    {"primary", "\"where\" tells where the primary is, \"status\" the whole."},
+    {"master", "\"where\" tells where the primary is, \"status\" the whole."},
+    {"leader", "\"where\" tells where the primary is, \"status\" the whole."},
+    {"replicas", "\"where --role replica\" tells where they are, \"members\" each in detail."},
+    {"standbys", "\"where --role replica\" tells where they are, \"members\" each in detail."},
+    {"nodes", "Here it is called \"members\"."},
+    {"backup", "pgmesh makes none: a tool such as pgBackRest or Barman does (docs/operating.md)."},
+    {"restore", "A cluster is made out of a backup by \"init --bootstrap restore\"."},
+    {"maintenance", "It is \"member maintenance MEMBER on|off\"."},
+    {"create", "A cluster is made by \"init\", one more member by \"member add SPEC\"."},
+};
+
+/* Words of the field that are no command. */
+static const struct {
+    const char *words, *leads;
+} topics[] = {
+    {"etcd|consul|zookeeper|dcs|raft|paxos", "pgmesh needs no store beside itself: its members agree among themselves, and witnesses vote in other places (docs/layouts.md)."},
+    {"quorum|vote|votes|voter|voters|witness|witnesses|arbiter|layout|layouts|sites", "\"pgmesh status\" lists the voters, \"pgmesh member vote MEMBER on|off\" changes them. Which layout survives what: docs/layouts.md."},
+    {"keepalived|vip|virtual-ip|virtual_ip|virtual_address", "virtual_address = ADDRESS in node.conf: the host of the primary has it (docs/routing.md)."},
+    {"haproxy|pgbouncer|pooler|proxy|routing|jdbc|libpq|connect|connection", "\"pgmesh where\" prints a connection string. Drivers, PgBouncer, HAProxy and hooks: docs/routing.md."},
+    {"pgbackrest|barman|wal-g|archive|archiving|pitr", "Backups and the archive: docs/operating.md. A cluster is made out of a backup by \"pgmesh init --bootstrap restore\"."},
+    {"prometheus|grafana|nagios|icinga|zabbix|metrics|alerts|monitoring|webhook|webhooks", "\"pgmesh ready\" tells a check by its exit code. Metrics, alerts and webhooks: docs/monitoring.md."},
+    {"tls|ssl|certificate|certificates", "PostgreSQL's connections: docs/tls.md. Between members everything is encrypted anyway."},
+    {"key|keys|passphrase|token|tokens", "Keys of members and of people: docs/keys.md. \"pgmesh operator\" names who may give orders."},
+    {"security", "See docs/security.md."},
+    {"docker|podman|container|containers|kubernetes|k8s", "A member in a container: docs/containers.md. Databases in Kubernetes are not served."},
+    {"ansible", "See docs/ansible.md."},
+    {"api|rest|http|page|gui", "pgmesh-http serves a page, health checks and an API: docs/http.md."},
+    {"fence|fencing|stonith|split-brain|splitbrain|lease|ttl", "Only a primary with a lease acknowledges commits; \"pgmesh status\" shows it. The words: docs/glossary.md; the times: docs/timings.md."},
+    {"slot|slots|logical|subscriber|subscribers|debezium", "Logical slots that follow the primary: docs/routing.md."},
+    {"sync|async|synchronous|asynchronous|rpo", "\"pgmesh durability\" tells what a commit waits for (docs/operating.md)."},
+    {"migrate|migration|migrating|moving", "From Patroni or repmgr, and back: docs/migration.md. A single PostgreSQL: \"pgmesh init --adopt\" (docs/adopting.md)."},
+    {"adopt|adopting|adoption", "\"pgmesh init --adopt\" makes a PostgreSQL that runs the first primary (docs/adopting.md)."},
+    {"install|installing|packages", "See docs/install.md."},
+    {"tutorial|example|demo", "docs/tutorial.md tries a whole cluster on one machine."},
+};
+/* clang-format on */
+
+/* What they are known by, besides the name of their command. */
+static const char *program_of(const char *name)
+{
+    static const char *const others[][2] = {
+        {"patroni", "patronictl"}, {"pg_auto_failover", "pg_autoctl"}, {"repmgrd", "repmgr"}};
+    for (size_t i = 0; i < sizeof others / sizeof *others; i++)
+        if (strcasecmp(others[i][0], name) == 0)
+            return others[i][1];
+    for (size_t i = 0; i < sizeof habits / sizeof *habits; i++)
+        if (strcasecmp(habits[i].program, name) == 0)
+            return habits[i].program;
+    return NULL;
+}
+
+const char *habits_topic(const char *word)
+{
+    for (size_t i = 0; i < sizeof topics / sizeof *topics; i++)
+        if (text_choice(topics[i].words, word) >= 0)
+            return topics[i].leads;
+    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
+        if (strcasecmp(words[i].word, word) == 0)
+            return words[i].hint;
+    return NULL;
+}
+
+bool habits_tell(struct output *out, const char *name)
+{
+    int width = 0;
+    const char *program = program_of(name);
+    if (program == NULL)
+        return false;
+    for (size_t i = 0; i < sizeof habits / sizeof *habits; i++)
+        if (strcmp(habits[i].program, program) == 0 && (int)strlen(habits[i].theirs) > width)
+            width = (int)strlen(habits[i].theirs);
+    output_text(out, 0, "What you know from %s, and what does it here:", program);
+    output_blank(out);
+    for (size_t i = 0; i < sizeof habits / sizeof *habits; i++)
+        if (strcmp(habits[i].program, program) == 0)
+            output_text(out, width + 4, "  %-*s  %s", width, habits[i].theirs, habits[i].ours);
+    if (strcmp(program, "pg_autoctl") != 0) {
+        output_blank(out);
+        output_text(out, 0, "How a cluster moves, with its data as they are: docs/migration.md.");
+    }
+    return true;
+}
+
+/* What systemd does, typed out for the member named, or for the only one of this host. */
+static const char *service_hint(const char *word, const char *member)
+{
+    const char *unit = service_of_member(SERVICE_FOLDER, member);
+    int action = text_choice("start|stop|restart|reload|logs", word);
+    if (unit == NULL || action < 0)
+        return NULL;
+    if (action == 4)
+        return text("It is journalctl -u %s; PostgreSQL's log is /var/lib/pgmesh/%s/postgresql.log.", unit,
+                    strchr(unit, '@') + 1);
+    return text("A member is a service: systemctl %s %s.%s", word, unit,
+                action == 1 || action == 2 ? " Switch over first if it is the primary." : "");
+}
+
+const char *habits_hint(const char *word, const char *member)
+{
+    if (strcasecmp(word, "log") == 0)
+        word = "logs";
+    const char *hint = service_hint(word, member);
+    if (hint != NULL)
+        return hint;
+    if (program_of(word) != NULL)
+        return text("\"pgmesh help %s\" names what does here what its commands do.", word);
+    return habits_topic(word);
+}

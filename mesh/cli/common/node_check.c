@@ -1,0 +1,86 @@
+#define _GNU_SOURCE
+#include "mesh/cli/common/node_check.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "mesh/io/system/json.h"
+#include "mesh/io/system/run.h"
+
+enum { ANSWER_SIZE = 4096, WAIT_MS = 120000, NOT_JUDGED = 1 };
+
+/* Beside this program, where a build and the packages have it; else by PATH. */
+static void find_node(char path[static FILE_PATH_SIZE])
+{
+    ssize_t n = readlink("/proc/self/exe", path, FILE_PATH_SIZE - 16);
+    path[n < 0 ? 0 : n] = '\0';
+    char *slash = strrchr(path, '/');
+    if (slash != NULL)
+        snprintf(slash + 1, 16, "pgmesh-node");
+    if (slash == NULL || access(path, X_OK) != 0)
+        snprintf(path, FILE_PATH_SIZE, "pgmesh-node");
+}
+
+/* With `shown` in the place of each `file`. */
+static void copy_renamed(char *to, size_t size, const char *from, const char *file, const char *shown)
+{
+    size_t n = 0;
+    to[0] = '\0';
+    while (*from != '\0' && n + 1 < size) {
+        bool here = shown != NULL && strncmp(from, file, strlen(file)) == 0;
+        int more = here ? snprintf(to + n, size - n, "%s", shown) : snprintf(to + n, size - n, "%c", *from);
+        n += (size_t)more;
+        from += here ? strlen(file) : 1;
+    }
+}
+
+enum node_answer ask_node(const char *file, bool here, const char *shown, struct problem *p)
+{
+    char path[FILE_PATH_SIZE], answer[ANSWER_SIZE] = "";
+    const char *args[] = {"--config", file, here ? "--check" : "--check=settings", "--output", "json", NULL};
+    struct run r = {.program = path,
+                    .args = args,
+                    .timeout_ms = WAIT_MS,
+                    .output = {.at = answer, .size = sizeof answer},
+                    .errors = {.at = (char[256]){0}, .size = 256}};
+    find_node(path);
+    bool good = run_program(&r);
+    json_t *said = json_loadb(answer, r.output.n, 0, NULL);
+    if (said == NULL) {
+        problem_fact(p, "pgmesh-node could not be asked");
+        problem_hint(p, "Is its package installed on this host?");
+        return NODE_UNKNOWN;
+    }
+    problem_fact(p, " ");
+    copy_renamed(p->fact, sizeof p->fact, json_text(said, "message"), file, shown);
+    copy_renamed(p->detail, sizeof p->detail, json_text(said, "detail"), file, shown);
+    copy_renamed(p->hint, sizeof p->hint, json_text(said, "hint"), file, shown);
+    json_decref(said);
+    return good ? NODE_GOOD : r.status == NOT_JUDGED ? NODE_UNKNOWN : NODE_BAD;
+}
+
+bool ask_node_upgrade(const char *file, const char *what, struct json_t **found, struct problem *p)
+{
+    char path[FILE_PATH_SIZE], answer[ANSWER_SIZE] = "";
+    const char *args[] = {"--config", file, "--upgrade", what, "--output", "json", NULL};
+    struct run r = {.program = path,
+                    .args = args,
+                    .output = {.at = answer, .size = sizeof answer},
+                    .errors = {.at = (char[256]){0}, .size = 256}};
+    find_node(path);
+    run_program(&r);
+    *found = json_loadb(answer, r.output.n, 0, NULL);
+    if (*found == NULL) {
+        problem_fact(p, "pgmesh-node could not be asked");
+        return problem_hint(p, "Is its package installed on this host, of the same version? Are you root?");
+    }
+    if (json_flag(*found, "ok"))
+        return true;
+    problem_fact(p, "%s", json_text(*found, "message"));
+    if (*json_text(*found, "detail"))
+        problem_detail(p, "%s", json_text(*found, "detail"));
+    if (*json_text(*found, "hint"))
+        problem_hint(p, "%s", json_text(*found, "hint"));
+    return false;
+}

@@ -1,0 +1,23 @@
+/* node_check.h: lets pgmesh-node judge a member's configuration, as its own --check does: PostgreSQL is asked as well. */
+#ifndef PGMESH_MESH_CLI_COMMON_NODE_CHECK_H
+#define PGMESH_MESH_CLI_COMMON_NODE_CHECK_H
+
+#include "mesh/io/cluster/folder.h"
+
+struct json_t;
+
+enum node_answer {
+    NODE_GOOD,
+    NODE_BAD, /* the problem says why */
+    NODE_UNKNOWN, /* no pgmesh-node or no PostgreSQL is installed here, or its files are not for us; the problem says which */
+};
+
+/* Whether the member can start.  `here`: on this host, so its addresses, ports, folders and files count; else PostgreSQL's opinion
+ * of its settings alone.  `shown`: what messages call the file; NULL: as it is. */
+enum node_answer ask_node(const char *file, bool here, const char *shown, struct problem *p);
+
+/* The primary's data in another major version: "17", "17-link", "back", with "-check" only looked at; "forget", "analyze".  As long as
+ * that takes.  *found: a new object, or NULL; false: the problem says why it would not work. */
+bool ask_node_upgrade(const char *file, const char *what, struct json_t **found, struct problem *p);
+
+#endif

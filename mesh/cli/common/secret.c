@@ -1,0 +1,148 @@
+/* secret.c: see secret.h. */
+#define _GNU_SOURCE
+#include "mesh/cli/common/secret.h"
+
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "mesh/cli/common/output.h"
+#include "mesh/io/util/file.h"
+
+/* One line of a descriptor, without its end. */
+static bool from_descriptor(const char *name, struct passphrase *p, struct problem *err)
+{
+    char *end, c = 0;
+    size_t n = 0;
+    long fd = strtol(name, &end, 10);
+    if (end == name || *end != '\0' || fd < 0)
+        return problem_fact(err, "\"fd:%s\" is no descriptor", name);
+    memset(p, 0, sizeof *p);
+    while (n + 1 < sizeof p->text && read((int)fd, &c, 1) == 1 && c != '\n' && c != '\r')
+        p->text[n++] = c;
+    p->cut = n + 1 == sizeof p->text && read((int)fd, &c, 1) == 1 && c != '\n' && c != '\r';
+    size_t mark = file_mark(p->text, n);
+    p->marked = mark > 0;
+    memmove(p->text, p->text + mark, sizeof p->text - mark);
+    return n >= PASSPHRASE_MIN ||
+           problem_fact(err, "\"fd:%s\" gives no passphrase of %d characters or more", name, PASSPHRASE_MIN);
+}
+
+static bool from_file(const char *name, struct passphrase *p, struct problem *err)
+{
+    return strncmp(name, "fd:", 3) == 0 ? from_descriptor(name + 3, p, err)
+                                        : passphrase_read_file(name, p, err);
+}
+
+/* ---- what was given before ------------------------------------------------------------------------------------------ */
+
+static struct passphrase known; /* the last that opened a key; "": none */
+
+static void forget(void)
+{
+    keys_wipe(&known, sizeof known);
+}
+
+struct giving {
+    passphrase_ask *ask; /* NULL: the known one */
+    void *arg;
+    struct passphrase given;
+};
+
+static bool give(void *arg, struct passphrase *p, struct problem *err)
+{
+    struct giving *g = arg;
+    if (g->ask == NULL)
+        *p = known;
+    else if (!g->ask(g->arg, p, err))
+        return false;
+    g->given = *p;
+    return true;
+}
+
+bool secret_open(const char *path, struct key *k, bool *sealed, passphrase_ask *ask, void *arg,
+                 struct problem *err)
+{
+    struct giving g = {.ask = NULL};
+    struct problem other = {0};
+    if (known.text[0] != '\0' && keys_sealed_read(path, k, sealed, give, &g, &other))
+        return true;
+    g = (struct giving){.ask = ask, .arg = arg};
+    bool good = keys_sealed_read(path, k, sealed, give, &g, err);
+    if (good && g.given.text[0] != '\0') {
+        if (known.text[0] == '\0')
+            atexit(forget);
+        known = g.given;
+    }
+    keys_wipe(&g, sizeof g);
+    return good;
+}
+
+struct asking {
+    const char *path, *file;
+};
+
+static bool ask(void *arg, struct passphrase *p, struct problem *err)
+{
+    const struct asking *a = arg;
+    if (a->file == NULL && !secret_has_terminal()) {
+        problem_fact(err, "\"%s\" is under a passphrase, and there is no terminal to ask at", a->path);
+        return problem_hint(
+            err, "Give a file with it, mode 0600: --key-passphrase-file FILE. A program is given a key of "
+                 "its own: pgmesh operator add NAME --role operator --no-passphrase.");
+    }
+    return a->file ? from_file(a->file, p, err)
+                   : passphrase_read_terminal(text("Passphrase of %s: ", a->path), false, p, err);
+}
+
+bool secret_key(const char *path, const char *passphrase_file, struct key *k, struct problem *err)
+{
+    struct asking a = {.path = path, .file = passphrase_file};
+    return secret_open(path, k, NULL, ask, &a, err);
+}
+
+bool secret_new(struct inspect *x, const char *path, const char *passphrase_file, struct passphrase *p,
+                struct problem *err)
+{
+    if (!(passphrase_file ? from_file(passphrase_file, p, err)
+                          : passphrase_read_terminal(text("New passphrase for %s: ", path), true, p, err)))
+        return false;
+    passphrase_clean(p);
+    if (strlen(p->text) < PASSPHRASE_MIN) {
+        problem_fact(err, "the new passphrase is shorter than %d characters", PASSPHRASE_MIN);
+        return problem_detail(
+            err, "Blanks around it do not count, nor does what follows a NUL byte, as in UTF-16.");
+    }
+    const char *odd = passphrase_odd(p);
+    if (odd)
+        output_notice(&x->out, text("the new passphrase %s", odd),
+                      "Keep its file: typed at a terminal it may be another one.");
+    return true;
+}
+
+bool secret_line(const char *prompt, const char *file, struct passphrase *p, struct problem *err)
+{
+    return file ? from_file(file, p, err) : passphrase_read_terminal(prompt, false, p, err);
+}
+
+bool secret_has_terminal(void)
+{
+    int fd = open("/dev/tty", O_RDWR | O_CLOEXEC | O_NOCTTY);
+    if (fd >= 0)
+        close(fd);
+    return fd >= 0;
+}
+
+const char *secret_path(const struct inspect *x, const char *configured)
+{
+    const char *named = getenv("PGMESH_OPERATOR_KEY"), *home = getenv("HOME");
+    if (x->key != NULL)
+        return x->key;
+    if (named != NULL && *named != '\0')
+        return named;
+    if (*configured != '\0')
+        return configured;
+    const char *own = text("%s/.config/pgmesh/operator.key", home == NULL ? "" : home);
+    return home != NULL && *home == '/' && access(own, F_OK) == 0 ? own : NULL;
+}

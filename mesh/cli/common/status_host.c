@@ -1,0 +1,59 @@
+/* status_host.c: see status_host.h. */
+#include "mesh/cli/common/status_host.h"
+
+#include <string.h>
+
+#include "mesh/io/system/json.h"
+
+bool status_host_is(const struct view *v)
+{
+    return json_is_object(json_object_get(v->json, "host"));
+}
+
+static void print_primary(struct output *o, const struct view *v)
+{
+    const struct view_member *m = view_find(v, v->primary);
+    if (m == NULL)
+        output_tone(o, TONE_WARN, 2, "cluster %s · no relay has told yet who is a member", v->cluster);
+    else
+        output_tone(o, v->serving ? TONE_GOOD : TONE_BAD, 2, "cluster %s · term %llu · primary %s (%s) · %s",
+                    v->cluster, v->term, m->name, m->site,
+                    v->serving ? json_text(m->json, "pg_address") : "no relay says that it serves");
+}
+
+const char *status_host_line(const struct view *v)
+{
+    return text("Join again, with the line that \"pgmesh hosts key --site %s\" prints now.",
+                json_text(json_object_get(v->json, "host"), "site"));
+}
+
+static void print_relays(struct output *o, const json_t *relays)
+{
+    json_t *one;
+    size_t i;
+    if (json_array_size(relays) == 0)
+        output_field(o, "relays", "none is connected");
+    json_array_foreach((json_t *)relays, i, one)
+        output_field(o, i == 0 ? "relays" : "", "%s (%s) · %s", json_text(one, "address"),
+                     json_text(one, "site"), json_text(one, "state"));
+}
+
+void status_host_print(struct output *o, const struct view *v)
+{
+    const json_t *host = json_object_get(v->json, "host");
+    const char *contact = json_text(host, "contact"), *pooler = json_text(host, "pooler");
+    print_primary(o, v);
+    output_field(o, "host", "%s, of site %s; it is no member", v->self, json_text(host, "site"));
+    output_field(o, "state", "applications here %s",
+                 strcmp(contact, "connected") == 0    ? "are connected to the primary"
+                 : strcmp(contact, "connecting") == 0 ? "try to connect to the primary"
+                 : strcmp(contact, "stalled") == 0
+                     ? "wait: the primary's host does not acknowledge what they send"
+                     : "have no connection to the primary");
+    if (strcmp(pooler, "none") != 0)
+        output_field(o, "pooler", "%s",
+                     strcmp(pooler, "held") == 0 ? "PgBouncer holds its clients back" : "PgBouncer serves");
+    if (json_flag(host, "key_refused"))
+        output_field(o, "key", "REFUSED by relays. %s", status_host_line(v));
+    print_relays(o, json_object_get(host, "relays"));
+}

@@ -1,0 +1,94 @@
+/* doctor_data.c: what lies beside the data directory and is the operator's to delete. */
+#define _GNU_SOURCE
+#include <dirent.h>
+#include <ftw.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+
+#include "mesh/cli/init/adopt_find.h"
+#include "mesh/cli/doctor/doctor.h"
+
+static unsigned long long bytes_seen; /* nftw takes no argument along */
+
+static int add_size(const char *path, const struct stat *s, int type, struct FTW *at)
+{
+    (void)path;
+    (void)at;
+    if (type == FTW_F)
+        bytes_seen += (unsigned long long)s->st_blocks * 512;
+    return 0;
+}
+
+static unsigned long long tree_size(const char *path)
+{
+    bytes_seen = 0;
+    nftw(path, add_size, 16, FTW_PHYS | FTW_MOUNT);
+    return bytes_seen;
+}
+
+static int count_folders(const char *path)
+{
+    int n = 0;
+    DIR *dir = opendir(path);
+    for (struct dirent *e; dir != NULL && (e = readdir(dir)) != NULL;)
+        n += e->d_name[0] != '.';
+    if (dir != NULL)
+        closedir(dir);
+    return n;
+}
+
+/* DATA.old, DATA.old.2, ...: DATA.old.drop goes by itself. */
+static bool is_kept_directory(const char *rest)
+{
+    return strcmp(rest, ".old") == 0 || (strncmp(rest, ".old.", 5) == 0 && rest[5] != '\0' &&
+                                         strspn(rest + 5, "0123456789") == strlen(rest + 5));
+}
+
+static void tell_kept(struct doctor *d, const char *path, const char *rest, bool tight)
+{
+    enum finding level = tight ? FINDING_WARN : FINDING_NOTE;
+    if (strcmp(rest, ".diverged") == 0) {
+        int n = count_folders(path);
+        if (n > 0)
+            doctor_say(d, "disk", level,
+                       text("%s: %d folder%s of WAL that diverged, %s", path, n, n == 1 ? "" : "s",
+                            text_bytes((long long)tree_size(path))),
+                       "pgmesh never deletes them. Look at each summary.txt, then remove what nobody needs.");
+    } else if (is_kept_directory(rest)) {
+        doctor_say(d, "disk", level,
+                   text("%s: a directory that a copy replaced, with data that the cluster has not, %s", path,
+                        text_bytes((long long)tree_size(path))),
+                   "pgmesh never deletes it. Remove it when nobody needs it.");
+    }
+}
+
+void doctor_debian(struct doctor *d)
+{
+    char cluster[FILE_PATH_SIZE];
+    if (adopt_find_debian_owner(d->config.data_dir, cluster))
+        doctor_say(d, "disk", FINDING_BAD,
+                   text("Debian's cluster %s names %s: pg_dropcluster and a purge of its package would "
+                        "delete these data",
+                        cluster, d->config.data_dir),
+                   text("As root: pgmesh-member protect %s", d->config.member));
+}
+
+void doctor_kept(struct doctor *d)
+{
+    char parent[FILE_PATH_SIZE], path[FILE_PATH_SIZE];
+    struct statvfs room;
+    const char *name = strrchr(d->config.data_dir, '/');
+    if (name == NULL || name[1] == '\0')
+        return;
+    size_t n = (size_t)(name - d->config.data_dir), length = strlen(++name);
+    memcpy(parent, d->config.data_dir, n);
+    strcpy(parent + n, n == 0 ? "/" : "");
+    bool tight = statvfs(parent, &room) == 0 && room.f_bavail < room.f_blocks / 100 * 15;
+    DIR *dir = opendir(parent);
+    for (struct dirent *e; dir != NULL && (e = readdir(dir)) != NULL;)
+        if (strncmp(e->d_name, name, length) == 0 && file_path(path, parent, e->d_name))
+            tell_kept(d, path, e->d_name + length, tight);
+    if (dir != NULL)
+        closedir(dir);
+}

@@ -1,0 +1,536 @@
+/* doctor_host.c: what can only be seen on a member's own host: files, disks, PostgreSQL's settings.
+ *
+ * The inspector does not link libpq: PostgreSQL is asked through its own psql, as the user that runs it. */
+#define _GNU_SOURCE
+#include <errno.h>
+#include <fcntl.h>
+#include <grp.h>
+#include <pwd.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "mesh/cli/common/node_check.h"
+#include "mesh/cli/doctor/doctor.h"
+#include "mesh/cli/pgconf/passfile.h"
+#include "mesh/io/config/config_line.h"
+#include "mesh/io/system/pg_install.h"
+#include "mesh/io/system/port_owner.h"
+#include "mesh/io/system/run.h"
+
+enum { WHY_SIZE = 400, PROBES = 9, PROBE_BYTES = 8192, ARCHIVE_LATE_S = 60, FIRST_WITH_LOGIN_TRIGGERS = 17 };
+
+/* ---- files ---------------------------------------------------------------------------------------------------------------- */
+
+/* `barred`: what others may not, 077 or 022. */
+static void secret(struct doctor *d, const char *what, const char *path, mode_t barred)
+{
+    struct stat s;
+    if (*path == '\0')
+        return;
+    if (stat(path, &s) != 0) {
+        doctor_say(d, "files", errno == ENOENT ? FINDING_BAD : FINDING_NOTE,
+                   text("%s \"%s\": %s", what, path, strerror(errno)), NULL);
+        return;
+    }
+    if (s.st_mode & barred)
+        doctor_say(d, "files", FINDING_BAD,
+                   text("%s \"%s\" can be %s by others (mode %04o)", what, path,
+                        s.st_mode & barred & 022 ? "changed" : "read", (unsigned)s.st_mode & 07777),
+                   S_ISDIR(s.st_mode) ? text("chmod %o", 0777u & ~barred)
+                                      : "chmod 600, and make a new one: it may be known by now.");
+    else
+        doctor_say(d, "files", FINDING_GOOD,
+                   text("%s \"%s\" is its owner's alone%s", what, path, s.st_mode & 055 ? " to change" : ""),
+                   NULL);
+}
+
+/* New configuration with such a path is refused; one that is in use is left where it is (mesh/io/config/config_line.h). */
+static void odd_paths(struct doctor *d)
+{
+    char value[CONFIG_SHOWN_SIZE];
+    size_t folder = strlen(d->config.folder);
+    for (const struct config_option *o = config_options; o < config_options + config_options_n; o++) {
+        if (o->type != CONFIG_PATH)
+            continue;
+        config_show(&d->config, o, value);
+        bool inside = strncmp(value, d->config.folder, folder) == 0 && value[folder] == '/';
+        const char *own = inside ? value + folder + 1 : value, *odd = inside ? config_path_beginning(own) : NULL,
+                   *unseen = text_unseen_in(own, strlen(own));
+        if (odd || unseen)
+            doctor_say(
+                d, "files", FINDING_WARN,
+                text("%s %s %s: it is \"%s\"", o->name, odd ? "begins with" : "holds", odd ? odd : unseen, value),
+                "It was read so from the beginning, and stays. To have it elsewhere stop the member, move it, "
+                "and write the whole path.");
+    }
+}
+
+static void passwords_misread(struct doctor *d)
+{
+    struct problem p = {0};
+    if (passfile_is_misread(d->config.pg_pass_file, &p))
+        doctor_say(d, "files", FINDING_WARN, p.fact, p.hint);
+}
+
+void doctor_files(struct doctor *d)
+{
+    passwords_misread(d);
+    odd_paths(d);
+    bool database = *d->config.data_dir != '\0';
+    secret(d, "the member's key", d->config.key_file, 077);
+    /* applications on an observer's host read there where the primary is (route_file) */
+    secret(d, "the state folder", d->config.state_dir, database ? 077 : 022);
+    if (database)
+        secret(d, "the password file", d->config.pg_pass_file, 077);
+    secret(d, "the operator's key", d->client.key_file, 077);
+}
+
+/* ---- disks ------------------------------------------------------------------------------------------------------------------ */
+
+static void space(struct doctor *d, const char *what, const char *path)
+{
+    struct statvfs s;
+    if (statvfs(path, &s) != 0 || s.f_blocks == 0)
+        return;
+    unsigned long long left = (unsigned long long)s.f_bavail * s.f_frsize;
+    double share = 100.0 * (double)s.f_bavail / (double)s.f_blocks;
+    enum finding level = share < 5 ? FINDING_BAD : share < 15 ? FINDING_WARN : FINDING_GOOD;
+    doctor_say(d, "disk", level, text("%s: %s free (%.0f %%)", what, text_bytes(left), share),
+               level == FINDING_GOOD ? NULL : "PostgreSQL stops when pg_wal is full. Make room, or grow it.");
+}
+
+static double now(void)
+{
+    struct timespec t;
+    clock_gettime(CLOCK_MONOTONIC, &t);
+    return (double)t.tv_sec * 1e3 + (double)t.tv_nsec / 1e6;
+}
+
+static int ascending(const void *a, const void *b)
+{
+    return *(const double *)a < *(const double *)b ? -1 : *(const double *)a > *(const double *)b;
+}
+
+/* Writes and flushes in a file without a name: nothing stays behind. */
+static void flushes(struct doctor *d, const char *what, const char *folder)
+{
+    static char block[PROBE_BYTES];
+    double ms[PROBES];
+    int fd = open(folder, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600), n = 0;
+    for (; fd >= 0 && n < PROBES; n++) {
+        double since = now();
+        if (pwrite(fd, block, sizeof block, (off_t)n * PROBE_BYTES) != PROBE_BYTES || fdatasync(fd) != 0)
+            break;
+        ms[n] = now() - since;
+    }
+    int error = errno;
+    if (fd >= 0)
+        close(fd);
+    if (n < PROBES) {
+        doctor_say(d, "disk", error == EOPNOTSUPP || error == EACCES ? FINDING_NOTE : FINDING_BAD,
+                   text("%s \"%s\": writing failed: %s", what, folder, strerror(error)), NULL);
+        return;
+    }
+    qsort(ms, PROBES, sizeof *ms, ascending);
+    double limit = (d->config.core.lease_ms > 0 ? d->config.core.lease_ms : 600) / 4.0;
+    bool slow = ms[PROBES - 1] > limit;
+    doctor_say(
+        d, "disk", slow ? FINDING_WARN : FINDING_GOOD,
+        text("%s: a write of 8 kB and its flush take %.1f ms, at worst %.1f (of %d)", what, ms[PROBES / 2],
+             ms[PROBES - 1], PROBES),
+        slow
+            ? "A quarter of the lease is the limit: votes and heartbeats wait for it. Give it a quicker disk."
+            : NULL);
+}
+
+void doctor_disks(struct doctor *d)
+{
+    char wal[FILE_PATH_SIZE];
+    space(d, "state_dir", d->config.state_dir);
+    flushes(d, "state_dir", d->config.state_dir);
+    if (*d->config.data_dir == '\0')
+        return;
+    space(d, "data_dir", d->config.data_dir);
+    if (file_path(wal, d->config.data_dir, "pg_wal")) {
+        space(d, "pg_wal", wal);
+        flushes(d, "pg_wal", wal);
+    }
+}
+
+/* ---- PostgreSQL ------------------------------------------------------------------------------------------------------------- */
+
+static const char question[] =
+    "SELECT json_build_object('settings', (SELECT json_object_agg(name, setting) FROM pg_settings WHERE name IN ("
+    "'wal_log_hints','data_checksums','wal_keep_size','max_wal_senders','max_replication_slots','synchronous_commit',"
+    "'restore_command','max_slot_wal_keep_size','fsync','full_page_writes','wal_level','hot_standby','archive_mode',"
+    "'recovery_min_apply_delay','max_connections','superuser_reserved_connections','archive_command',"
+    "'archive_library','sync_replication_slots')),"
+    "'archiver', (SELECT json_build_object('failed_wal', last_failed_wal, 'fails', last_failed_time IS NOT NULL"
+    " AND last_failed_time >= coalesce(last_archived_time, '-infinity')) FROM pg_stat_archiver),"
+    "'overrides', COALESCE((SELECT json_agg(o) FROM (SELECT COALESCE(r.rolname, '') AS role,"
+    " COALESCE(b.datname, '') AS database, lower(c) AS setting, count(*) OVER () AS all"
+    " FROM pg_db_role_setting s LEFT JOIN pg_roles r ON r.oid = s.setrole"
+    " LEFT JOIN pg_database b ON b.oid = s.setdatabase, unnest(s.setconfig) AS c"
+    " WHERE c ~* '^synchronous_commit=(off|local|false|no|0)$' ORDER BY 1, 2 LIMIT 10) o), '[]'::json),"
+    "'slots', COALESCE((SELECT json_agg(json_build_object('name', slot_name, 'logical', slot_type = 'logical', 'active', active,"
+    " 'follows', COALESCE((to_jsonb(s) ->> 'failover')::bool, false),"
+    " 'copy', COALESCE((to_jsonb(s) ->> 'synced')::bool, false), 'bytes', CASE WHEN pg_is_in_recovery()"
+    " THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END - restart_lsn))"
+    " FROM pg_replication_slots s WHERE slot_name !~ '^pgmesh_' AND NOT temporary), '[]'::json),"
+    "'collations', COALESCE((SELECT json_agg(c) FROM (SELECT datname AS database, datcollversion AS built,"
+    " pg_database_collation_actual_version(oid) AS here, count(*) OVER () AS all FROM pg_database"
+    " WHERE datallowconn AND NOT datistemplate AND datcollversion <> pg_database_collation_actual_version(oid)"
+    " ORDER BY 1 LIMIT 10) c), '[]'::json),"
+    "'pending_restart', (SELECT string_agg(name, ', ' ORDER BY name) FROM pg_settings WHERE pending_restart),"
+    "'sessions', json_build_object('used', (SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'client backend'),"
+    " 'most', current_setting('max_connections')::int,"
+    " 'postgres', EXISTS (SELECT FROM pg_database WHERE datname = 'postgres' AND datallowconn),"
+    " 'login', EXISTS (SELECT FROM pg_event_trigger WHERE evtevent = 'login' AND evtenabled <> 'D'),"
+    " 'lame', (SELECT json_agg(v.name) FROM (VALUES ('pgmesh'), ('pgmesh_replication'), ('pgmesh_rewind'),"
+    "  ('pgmesh_observer')) v(name) LEFT JOIN pg_roles r ON r.rolname = v.name WHERE r.rolcanlogin IS NOT TRUE"
+    "  OR r.rolvaliduntil < now() OR r.rolconnlimit <> -1 OR (v.name = 'pgmesh' AND NOT pg_has_role(r.oid, 'pg_monitor', 'USAGE'))"
+    "  OR (v.name = 'pgmesh_replication') <> r.rolreplication OR EXISTS (SELECT"
+    "  FROM pg_database b WHERE b.datname = 'postgres' AND NOT has_database_privilege(r.oid, b.oid, 'CONNECT')))),"
+    "'recovery', pg_is_in_recovery())";
+
+static void find_user(struct run_user *u, const char *name)
+{
+    struct passwd *user = geteuid() == 0 ? getpwnam(name) : NULL;
+    *u = (struct run_user){.drop = user != NULL};
+    if (user == NULL)
+        return;
+    u->uid = user->pw_uid;
+    u->gid = user->pw_gid;
+    u->n_groups = RUN_GROUPS_MAX;
+    if (getgrouplist(name, u->gid, u->groups, &u->n_groups) < 0)
+        u->n_groups = RUN_GROUPS_MAX;
+}
+
+/* NULL: psql's first complaint is in `why`. */
+static json_t *ask_postgres(const struct config *c, const char *database, char why[static WHY_SIZE])
+{
+    static char answer[65536];
+    char bin[FILE_PATH_SIZE], path[FILE_PATH_SIZE] = "", port[16];
+    const char *args[] = {"-XAtqw", "-h", c->socket_dir, "-p", port,     "-U",
+                          c->user,  "-d", database,      "-c", question, NULL};
+    struct run_user user;
+    struct run r = {.program = path,
+                    .args = args,
+                    .folder = "/",
+                    .user = &user,
+                    .timeout_ms = 15000,
+                    .output = {.at = answer, .size = sizeof answer},
+                    .errors = {.at = why, .size = WHY_SIZE}};
+    snprintf(port, sizeof port, "%u", c->pg_port);
+    installed_programs(bin, c->bin_dir, c->data_dir);
+    file_path(path, bin, "psql");
+    find_user(&user, c->user);
+    setenv("PGCONNECT_TIMEOUT", "5", 1);
+    setenv(
+        "PGOPTIONS",
+        text(
+            "-c statement_timeout=5s -c default_transaction_isolation=read\\ committed -c search_path=pg_catalog"
+            " -c role=none -c session_preload_libraries= -c local_preload_libraries=%s",
+            installed_version_of(c->data_dir) >= FIRST_WITH_LOGIN_TRIGGERS
+                ? " -c event_triggers=off -c transaction_timeout=0"
+                : ""),
+        1);
+    bool good = run_program(&r);
+    if (r.output.lost > 0)
+        snprintf(why, WHY_SIZE, "its answer is longer than %zu bytes", sizeof answer);
+    why[strcspn(why, "\n")] = '\0';
+    return good ? json_loadb(answer, r.output.n, JSON_DISABLE_EOF_CHECK, NULL) : NULL;
+}
+
+static const char *setting(const json_t *answer, const char *name)
+{
+    return json_text(json_object_get(answer, "settings"), name);
+}
+static bool is(const json_t *answer, const char *name, const char *value)
+{
+    return strcmp(setting(answer, name), value) == 0;
+}
+
+static void say(struct doctor *d, enum finding level, const char *fact, const char *hint)
+{
+    doctor_say(d, "postgres", level, fact, hint);
+}
+
+/* The question asks for the first ten of what may be there by the thousand. */
+static void say_more(struct doctor *d, const json_t *list, const char *of_what, const char *hint)
+{
+    long long more = json_number(json_array_get(list, 0), "all", 0) - (long long)json_array_size(list);
+    if (more > 0)
+        say(d, FINDING_WARN, text("the same is true of %lld more %s", more, of_what), hint);
+}
+
+/* What a failover, or the return of the former primary, rests on. */
+static void settings_failover(struct doctor *d, const json_t *a)
+{
+    int databases = 0;
+    for (int i = 0; i < d->view.n; i++)
+        databases += d->view.members[i].is_database;
+    if (is(a, "wal_log_hints", "off") && is(a, "data_checksums", "off"))
+        say(d, FINDING_WARN, "neither wal_log_hints nor data checksums are on",
+            "A former primary whose WAL diverged cannot be rewound and is cloned anew. pgmesh turns wal_log_hints on: "
+            "restart that PostgreSQL under it, or enable data checksums.");
+    if (!is(a, "wal_level", "replica") && !is(a, "wal_level", "logical"))
+        say(d, FINDING_BAD, text("wal_level is %s", setting(a, "wal_level")),
+            "Nobody can follow. It must be replica.");
+    if (is(a, "hot_standby", "off"))
+        say(d, FINDING_BAD, "hot_standby is off",
+            "A standby that answers nobody cannot be judged. Set it to on.");
+    if (atoi(setting(a, "max_wal_senders")) < databases + 1)
+        say(d, FINDING_BAD,
+            text("max_wal_senders is %s for %d databases", setting(a, "max_wal_senders"), databases),
+            "Each standby needs one, a clone two more: at least the number of databases and 3.");
+    if (atoi(setting(a, "max_replication_slots")) < databases)
+        say(d, FINDING_BAD,
+            text("max_replication_slots is %s for %d databases", setting(a, "max_replication_slots"),
+                 databases),
+            "pgmesh keeps a slot for each other database.");
+    if (*setting(a, "restore_command") != '\0')
+        say(d, FINDING_NOTE, "restore_command is set",
+            "A promotion asks it for the next segment and history file first: it must answer \"no such file\" at once.");
+    const struct view_member *self = view_find(&d->view, d->view.self);
+    bool on_purpose = self != NULL && self->delay_ms > 0;
+    if (*setting(a, "recovery_min_apply_delay") != '\0' && !is(a, "recovery_min_apply_delay", "0") && !on_purpose)
+        say(d, FINDING_WARN, "recovery_min_apply_delay is set", "A delayed standby is never promoted.");
+}
+
+static void archive(struct doctor *d, const json_t *a)
+{
+    const json_t *archiver = json_object_get(a, "archiver"),
+                 *waits = json_object_get(json_object_get(d->view.json, "server"), "archive");
+    bool told = json_object_get(json_object_get(a, "settings"), "archive_command") != NULL;
+    if (is(a, "archive_mode", "off"))
+        say(d, FINDING_NOTE, "archive_mode is off",
+            "A failover is no backup: without an archive there is no restore to a point in time.");
+    else if (told && is(a, "archive_command", "") && is(a, "archive_library", ""))
+        say(d, FINDING_BAD, "archive_mode is on, and there is no archive_command",
+            "All WAL is kept until the disk is full. Set pg.archive_command, or pg.archive_mode = off.");
+    else if (json_flag(archiver, "fails"))
+        say(d, FINDING_BAD, text("archive_command fails for %s", json_text(archiver, "failed_wal")),
+            "PostgreSQL's log has its exit status, and what it said. Until it takes this file no later one is archived, "
+            "and pg_wal grows. It must take a file that the archive has already, when it is the same one.");
+    else if (json_number(waits, "wait_s", 0) >= ARCHIVE_LATE_S)
+        say(d, FINDING_BAD,
+            text("%lld files of WAL wait for the archive, the first for %lld s",
+                 json_number(waits, "files", 0), json_number(waits, "wait_s", 0)),
+            "archive_command hangs, or is slower than the server writes. pg_wal grows meanwhile.");
+    long long kept = json_number(waits, "kept_bytes", 0), bytes = json_number(waits, "bytes", 0);
+    if (kept > 0 && bytes >= kept / 2)
+        say(d, FINDING_BAD, text("%s of WAL wait for the archive, and standbys keep %s", text_bytes(bytes), text_bytes(kept)),
+            "What is older will be missing in the archive if this server is lost. Mend the archive, or raise "
+            "pg.max_slot_wal_keep_size on the standbys where their disks have room.");
+    const json_t *missing = json_object_get(waits, "missing");
+    if (json_array_size(missing) == 2)
+        say(d, FINDING_BAD,
+            text("WAL from %s to %s is missing in the archive", json_string_value(json_array_get(missing, 0)),
+                 json_string_value(json_array_get(missing, 1))),
+            "The former primary had not archived it, and no server has it. A restore of an older backup ends there: make "
+            "a base backup now.");
+}
+
+/* What may lose commits, or fill a disk. */
+static void settings_data(struct doctor *d, const json_t *a)
+{
+    const json_t *overrides = json_object_get(a, "overrides");
+    size_t i;
+    json_t *one;
+    if (is(a, "fsync", "off"))
+        say(d, FINDING_BAD, "fsync is off", "A crash of the host corrupts the data. Set it to on.");
+    if (is(a, "full_page_writes", "off"))
+        say(d, FINDING_BAD, "full_page_writes is off",
+            "A crash can tear pages, and pg_rewind needs it. Set it to on.");
+    if (is(a, "synchronous_commit", "off") || is(a, "synchronous_commit", "local"))
+        say(d, FINDING_WARN, text("synchronous_commit is %s", setting(a, "synchronous_commit")),
+            "Commits are acknowledged without a standby: a failover loses the last ones. Set it to on.");
+    json_array_foreach((json_t *)overrides, i, one)
+    {
+        const char *role = json_text(one, "role"), *database = json_text(one, "database");
+        const char *value = json_text(one, "setting");
+        value += strcspn(value, "=");
+        value += *value == '=';
+        if (text_choice("off|local|false|no|0", value) < 0)
+            continue; /* remote_write, say, in a saved answer of an older version */
+        say(d, FINDING_WARN,
+            text("synchronous_commit is %s%s%s%s%s", value,
+                 *role == '\0' ? "" : " for role ", role, *database == '\0' ? "" : " in database ", database),
+            "Its commits are acknowledged without a standby: a failover loses the last ones. ALTER ... RESET "
+            "synchronous_commit, if that is not meant.");
+    }
+    say_more(d, overrides, "roles and databases", "SELECT * FROM pg_db_role_setting lists them.");
+    if (is(a, "max_slot_wal_keep_size", "-1"))
+        say(d, FINDING_NOTE, "max_slot_wal_keep_size is -1",
+            "WAL is kept for a standby that stays away until the disk is full. A limit makes it clone anew instead.");
+    else if (is(a, "wal_keep_size", "0") && atoi(setting(a, "max_slot_wal_keep_size")) < 1024)
+        say(d, FINDING_WARN,
+            text("at most %s MB of WAL are kept for a standby that is away",
+                 setting(a, "max_slot_wal_keep_size")),
+            "A short absence then costs a clone. Raise pg.max_slot_wal_keep_size or pg.wal_keep_size.");
+    archive(d, a);
+}
+
+static bool is_named(const struct config *c, const char *name)
+{
+    size_t n = strlen(name);
+    for (const char *at = c->slots; (at = strstr(at, name)) != NULL; at += n)
+        if ((at == c->slots || strchr(", \t", at[-1]) != NULL) && strchr(", \t", at[n]) != NULL)
+            return true;
+    return false;
+}
+
+/* What becomes of a reader of changes when the primary changes. */
+static void settings_logical_slot(struct doctor *d, const json_t *a, const char *name, bool follows)
+{
+    if (!follows)
+        say(d, FINDING_WARN,
+            text("logical replication slot \"%s\" does not go along when the primary changes", name),
+            *setting(a, "sync_replication_slots") == '\0'
+                ? "PostgreSQL can do that from 17 on. Here its reader is to be set up anew then (docs/routing.md)."
+                : "Its reader is to be set up anew then, unless the slot is made with failover = true "
+                  "(docs/routing.md).");
+    else if (is(a, "sync_replication_slots", "off"))
+        say(d, FINDING_WARN, text("logical replication slot \"%s\" is not copied to standbys", name),
+            "Set pg.wal_level = logical in node.conf on every database: pgmesh turns the rest on.");
+}
+
+/* Slots of others: what happens to them when the primary changes, and what one keeps that was left behind. */
+static void settings_slots(struct doctor *d, const json_t *a)
+{
+    bool standby = json_flag(a, "recovery");
+    size_t i;
+    json_t *one;
+    json_array_foreach(json_object_get(a, "slots"), i, one)
+    {
+        const char *name = json_text(one, "name"), *kept = text_bytes(json_number(one, "bytes", 0));
+        bool logical = json_flag(one, "logical");
+        if (logical && !standby)
+            settings_logical_slot(d, a, name, json_flag(one, "follows"));
+        if (json_flag(one, "active") || json_flag(one, "copy") || (logical && !standby) ||
+            is_named(&d->config, name))
+            continue;
+        if (standby)
+            say(d, FINDING_WARN,
+                text("replication slot \"%s\" keeps %s of WAL on this standby, where nobody reads it", name,
+                     kept),
+                logical ? "Drop it: SELECT pg_drop_replication_slot(...)."
+                        : "Name it in \"slots\" on every database, and it follows the primary; or drop it: "
+                          "SELECT pg_drop_replication_slot(...).");
+        else
+            say(d, FINDING_NOTE,
+                text("replication slot \"%s\" is on this server alone, and keeps %s of WAL", name, kept),
+                "Name it in \"slots\" on every database, and it is there after a change of primary, too.");
+    }
+}
+
+/* The catalog has the version with which the indexes were built, on whichever host that was. */
+static void collations(struct doctor *d, const json_t *a)
+{
+    size_t i;
+    json_t *one;
+    json_array_foreach(json_object_get(a, "collations"), i, one) say(
+        d, FINDING_BAD,
+        text("database \"%s\" was built with version %s of its collation, this host sorts by %s",
+             json_text(one, "database"), json_text(one, "built"), json_text(one, "here")),
+        json_flag(a, "recovery")
+            ? "Queries on this standby may miss rows. Once it is the primary, the database needs REINDEX."
+            : text("Queries may miss rows. Run REINDEX DATABASE \"%s\", then ALTER DATABASE \"%s\" REFRESH "
+                   "COLLATION VERSION.",
+                   json_text(one, "database"), json_text(one, "database")));
+    say_more(
+        d, json_object_get(a, "collations"), "databases",
+        "SELECT datname, datcollversion, pg_database_collation_actual_version(oid) FROM pg_database lists them.");
+}
+
+void doctor_settings(struct doctor *d, const json_t *answer)
+{
+    int before = d->counts[FINDING_WARN] + d->counts[FINDING_BAD];
+    settings_slots(d, answer);
+    settings_failover(d, answer);
+    settings_data(d, answer);
+    collations(d, answer);
+    if (d->counts[FINDING_WARN] + d->counts[FINDING_BAD] == before)
+        say(d, FINDING_GOOD, "nothing in its settings stands against a failover without loss", NULL);
+}
+
+/* The first line of postmaster.pid; 0: none of ours runs. */
+static pid_t own_postmaster(const struct config *c)
+{
+    char path[FILE_PATH_SIZE], line[32] = "";
+    FILE *f = file_path(path, c->data_dir, "postmaster.pid") ? fopen(path, "re") : NULL;
+    if (f != NULL && fgets(line, sizeof line, f) == NULL)
+        line[0] = '\0';
+    if (f != NULL)
+        fclose(f);
+    pid_t pid = (pid_t)atoi(line);
+    return pid > 1 && (kill(pid, 0) == 0 || errno == EPERM) ? pid : 0;
+}
+
+/* Another server at our socket or port would be asked in place of ours. */
+static bool is_another(struct doctor *d)
+{
+    const struct config *c = &d->config;
+    char path[FILE_PATH_SIZE], socket[32], name[LISTENER_NAME_SIZE];
+    pid_t ours = own_postmaster(c), there;
+    snprintf(socket, sizeof socket, ".s.PGSQL.%u", c->pg_port);
+    there = file_path(path, c->socket_dir, socket) ? listener_at(path) : 0;
+    if (there == 0 && ours == 0 && listener_bars(c->socket_dir, c->pg_listen, (uint16_t)c->pg_port, name))
+        there = LISTENER_HIDDEN;
+    else if (there != 0)
+        listener_name(there, name);
+    if (there == 0 && ours != 0)
+        say(d, FINDING_WARN, text("PostgreSQL runs, and its socket in %s is gone", c->socket_dir),
+            "pgmesh asks over TCP. Programs on this host cannot use the socket before PostgreSQL is started again; see "
+            "what tidies that folder.");
+    if (there == 0 || there == ours)
+        return false;
+    say(d, FINDING_BAD, text("port %u is used by %s", c->pg_port, name),
+        "Stop that server, or set pg_port to a free port and pgmesh's members to it.");
+    return true;
+}
+
+/* A slip in a line shows when the server is started the next time, which may be in a failover. */
+static void next_start(struct doctor *d)
+{
+    struct problem why = {0};
+    const char *file = d->config.file;
+    if (access(d->config.key_file, R_OK) != 0) {
+        say(d, FINDING_NOTE, "whether it would start again was not tried",
+            "Run doctor as root, or as the member's user.");
+        return;
+    }
+    enum node_answer answer = ask_node(file, true, NULL, &why);
+    if (answer == NODE_GOOD)
+        say(d, FINDING_GOOD, "it would start again with its configuration", NULL);
+    else if (answer == NODE_BAD)
+        say(d, FINDING_BAD, text("it would not start again: %s", why.fact),
+            text("%s%s%s", why.detail, *why.detail != '\0' && *why.hint != '\0' ? " " : "", why.hint));
+}
+
+void doctor_postgres(struct doctor *d)
+{
+    next_start(d);
+    if (is_another(d))
+        return;
+    char why[WHY_SIZE];
+    json_t *answer = ask_postgres(&d->config, "postgres", why);
+    if (answer == NULL)
+        answer = ask_postgres(&d->config, "template1", why);
+    if (answer == NULL)
+        say(d, FINDING_WARN,
+            text("PostgreSQL does not answer psql as user %s at %s%s%s", d->config.user, d->config.socket_dir,
+                 *why == '\0' ? "" : ": ", why),
+            "Is it running? Run as root or as that user; pg_hba must let it in over the socket.");
+    else {
+        doctor_settings(d, answer);
+        doctor_sessions(d, answer);
+    }
+    json_decref(answer);
+}

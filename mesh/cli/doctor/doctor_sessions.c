@@ -1,0 +1,52 @@
+/* doctor_sessions.c: whether pgmesh's own sessions get into PostgreSQL, and what stands in their way.
+ *
+ * They need nothing of what a DBA may take away (docs/security.md), but each way around costs something. */
+#define _GNU_SOURCE
+#include <stdlib.h>
+
+#include "mesh/cli/doctor/doctor.h"
+
+static void say(struct doctor *d, enum finding level, const char *fact, const char *hint)
+{
+    doctor_say(d, "sessions", level, fact, hint);
+}
+
+static void roles(struct doctor *d, const json_t *lame)
+{
+    size_t i;
+    json_t *one;
+    json_array_foreach((json_t *)lame, i, one)
+    {
+        const char *name = json_is_string(one) ? json_string_value(one) : "?";
+        say(d, FINDING_WARN, text("role %s cannot log in, or lacks rights that pgmesh gave it", name),
+            "The primary puts its roles right in each term, as the superuser over the socket. Its log says so where it "
+            "cannot (roles_failed).");
+    }
+}
+
+void doctor_sessions(struct doctor *d, const json_t *answer)
+{
+    const char *pending = json_text(answer, "pending_restart");
+    if (*pending != '\0')
+        doctor_say(d, "postgres", FINDING_NOTE,
+                   text("PostgreSQL has to be restarted for the new value of %s", pending),
+                   "pgmesh restart --pending: one database after the other, the primary last.");
+    const json_t *s = json_object_get(answer, "sessions");
+    if (!json_is_object(s))
+        return;
+    int before = d->counts[FINDING_WARN] + d->counts[FINDING_BAD];
+    long long used = json_number(s, "used", 0), most = json_number(s, "most", 0);
+    roles(d, json_object_get(s, "lame"));
+    if (!json_flag(s, "postgres"))
+        say(d, FINDING_WARN, "there is no database \"postgres\" that takes connections",
+            "pgmesh works in template1 instead, and CREATE DATABASE fails while anybody does. Make it again: "
+            "CREATE DATABASE postgres TEMPLATE template0.");
+    if (json_flag(s, "login"))
+        say(d, FINDING_NOTE, "an event trigger runs at each login",
+            "On standbys one that writes shuts everybody out but pgmesh.");
+    if (most > 0 && used * 10 >= most * 9)
+        say(d, FINDING_WARN, text("%lld of %lld connections are taken", used, most),
+            "After a failover all pools come back at once: together they must be smaller than max_connections.");
+    if (d->counts[FINDING_WARN] + d->counts[FINDING_BAD] == before)
+        say(d, FINDING_GOOD, "pgmesh's own sessions get in", NULL);
+}

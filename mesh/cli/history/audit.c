@@ -1,0 +1,284 @@
+/* audit.c: see audit.h. */
+#define _GNU_SOURCE
+#include "mesh/cli/history/audit.h"
+
+#include "mesh/cli/history/audit_verify.h"
+#include "mesh/cli/common/problems.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/util/file.h"
+#include "mesh/io/cluster/roster.h"
+#include "mesh/core/state/right.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* ---- shown, and exported ------------------------------------------------------------------------------------------ */
+
+/* Persons and keys that came after the cluster file, so that the document and that file are enough for a proof. */
+static int ask_roster(struct client *client, json_t **roster)
+{
+    json_t *answer = NULL;
+    if (client->recorded != NULL) {
+        *roster = json_incref(json_object_get(client->recorded, "roster"));
+        return EXIT_OK;
+    }
+    int code = client_ask_any(client, json_pack("{s:s}", "command", "roster"), &answer);
+    *roster = json_text_or_null(json_text(answer, "roster"));
+    json_decref(answer);
+    return code;
+}
+
+static int export_orders(struct inspect *x, struct client *client, const json_t *answer, const char *since)
+{
+    json_t *roster = NULL;
+    int code = ask_roster(client, &roster);
+    if (code == EXIT_OK)
+        output_json(&x->out,
+                    json_pack("{s:s,s:s?,s:s,s:s?,s:O,s:O?}", "cluster", json_text(answer, "cluster"),
+                              "cluster_id", json_string_value(json_object_get(answer, "cluster_id")), "self",
+                              json_text(answer, "self"), "since", since, "orders",
+                              json_object_get(answer, "events"), "roster", roster));
+    json_decref(roster);
+    return code;
+}
+
+static void print_orders(struct inspect *x, const json_t *list)
+{
+    static const struct column columns[] = {
+        {"AT", 0, false}, {"TERM", 1, true}, {"EVENT", 0, false}, {"", 0, false}};
+    struct table t;
+    size_t i;
+    json_t *one;
+    table_open(&t, columns, 4);
+    json_array_foreach(list, i, one)
+    {
+        table_cell(&t, TONE_PLAIN, "%.19sZ", json_text(one, "at"));
+        table_cell(&t, TONE_PLAIN, "%lld", json_number(one, "term", 0));
+        table_cell(&t, TONE_PLAIN, "%s", json_text(one, "name"));
+        table_cell(&t, TONE_PLAIN, "%s", json_text(one, "text"));
+    }
+    table_print(&x->out, &t);
+    table_close(&t);
+}
+
+int orders_show(struct inspect *x, struct client *client, const char *since, int64_t from_us)
+{
+    json_t *answer;
+    int code = client_ask(client,
+                          json_pack("{s:s,s:I,s:b,s:[s,s,s,s,s,s,s]}", "command", "events", "since",
+                                    (json_int_t)from_us, "signed", (int)x->out.json, "names", "+order",
+                                    "+pending", "+command", "-command", "+work", "-work", "+work-stopped"),
+                          &answer);
+    if (code != EXIT_OK)
+        return code;
+    const json_t *list = json_object_get(answer, "events");
+    if (x->out.json)
+        code = export_orders(x, client, answer, since);
+    else if (json_array_size(list) == 0)
+        output_text(&x->out, 2, "Nobody ordered anything, as the journal of %s has it.",
+                    json_text(answer, "self"));
+    else
+        print_orders(x, list);
+    json_decref(answer);
+    return code;
+}
+
+/* ---- proven ------------------------------------------------------------------------------------------------------- */
+
+enum { ORDERS_FILE_MAX = 256 * 1024 * 1024 };
+
+struct proving {
+    struct inspect *x;
+    const struct orders_files *files;
+    struct cluster cluster, now; /* as its file has it; with the roster of the document at hand */
+    struct roster roster;
+    json_t *list; /* as proof_json() has them */
+    int n, wrong;
+};
+
+static json_t *proof_json(const struct order_proof *p, const json_t *order, const struct cluster *c)
+{
+    const struct command *m = &p->command;
+    char when[CLOCK_TEXT_SIZE];
+    bool read = m->who != MEMBER_NONE;
+    json_t *out =
+        json_pack("{s:b,s:o,s:o,s:s,s:s}", "valid", (int)p->valid, "wrong", json_text_or_null(p->wrong),
+                  "not_proven", json_text_or_null(p->doubt), "name", json_text(order, "name"), "text",
+                  *p->sentence != '\0' ? p->sentence : json_text(order, "text"));
+    if (read)
+        json_object_update_new(
+            out, json_pack("{s:s,s:s,s:s?,s:s,s:s?,s:b,s:I,s:o}", "signed_at",
+                           clock_print(when, order_signed_us(m)), "by", cluster_member_name(c, m->who),
+                           "approved_by", m->approved ? cluster_member_name(c, m->approval.who) : NULL,
+                           "command", right_deed(m->kind), "target",
+                           m->target != MEMBER_NONE ? cluster_member_name(c, m->target) : NULL,
+                           "allow_data_loss", (int)m->allow_data_loss, "term", (json_int_t)m->term, "why",
+                           json_text_or_null(m->why)));
+    return out;
+}
+
+static void print_proof(struct output *o, const json_t *one)
+{
+    const char *at = json_text(one, "signed_at"), *why = json_text(one, "why"),
+               *wrong = json_text(one, "wrong"), *doubt = json_text(one, "not_proven");
+    bool valid = json_flag(one, "valid");
+    output_tone(o, valid ? TONE_PLAIN : TONE_BAD, 4, "%.19s%s%s%s%s%s · %s%s%s", at, *at != '\0' ? "Z  " : "",
+                json_text(one, "text"), *why != '\0' ? " (" : "", why, *why != '\0' ? ")" : "",
+                !valid                                   ? "NOT PROVEN: "
+                : *json_text(one, "approved_by") != '\0' ? "both signatures valid"
+                                                         : "signature valid",
+                *doubt != '\0' && valid ? "; " : "", valid ? doubt : wrong);
+}
+
+/* What came of one is a member's word, which nobody signs. */
+static bool is_order(const json_t *event)
+{
+    const char *name = json_text(event, "name");
+    return strcmp(name, "+order") == 0 || strcmp(name, "+pending") == 0;
+}
+
+static void prove_orders(struct proving *v, const json_t *orders)
+{
+    struct order_proof p;
+    size_t i;
+    json_t *one;
+    json_array_foreach(orders, i, one)
+    {
+        if (!is_order(one))
+            continue;
+        v->n++;
+        v->wrong += !order_prove(&p, one, &v->now);
+        json_array_append_new(v->list, proof_json(&p, one, &v->now));
+    }
+}
+
+static int take_roster(struct proving *v, const json_t *document)
+{
+    struct problem problem = {0};
+    const char *file = v->files->roster, *lines = json_text(document, "roster");
+    size_t n = strlen(lines);
+    char *read = file != NULL ? file_read(file, FILE_TEXT, ROSTER_MAX, &n, &problem) : NULL;
+    int news;
+    v->now = v->cluster;
+    roster_clear(&v->roster);
+    bool good = file != NULL && read == NULL ? false
+                : n == 0                     ? true
+                         : roster_merge(&v->roster, &v->now, read != NULL ? read : lines, n,
+                                        file != NULL ? file : "the roster in the document", &news, &problem);
+    free(read);
+    return good ? EXIT_OK : output_problem(&v->x->out, EXIT_REFUSED, &problem);
+}
+
+static int prove_document(struct proving *v, const json_t *document, int line)
+{
+    char id[2 * CLUSTER_ID_SIZE + 1];
+    const char *theirs = json_text(document, "cluster_id");
+    const json_t *orders = json_object_get(document, "orders");
+    hex_put(id, v->cluster.id.b, CLUSTER_ID_SIZE);
+    if (!json_is_array(orders))
+        return output_fail(&v->x->out, EXIT_REFUSED, text("\"%s\" holds no orders", v->files->orders),
+                           text("The document that ends in line %d has no list \"orders\".", line),
+                           "\"pgmesh history --orders --output json > FILE\" makes one.");
+    if (*theirs != '\0' && strcmp(theirs, id) != 0)
+        return output_fail(
+            &v->x->out, EXIT_OTHER_CLUSTER, text("\"%s\" holds orders of another cluster", v->files->orders),
+            text("They were given in \"%s\" (%s), and the cluster file is that of \"%s\" (%s).",
+                 json_text(document, "cluster"), theirs, v->cluster.name, id),
+            "Name that cluster's file with --cluster-file.");
+    int code = take_roster(v, document);
+    if (code == EXIT_OK)
+        prove_orders(v, orders);
+    return code;
+}
+
+static int count_lines(const char *text, size_t n)
+{
+    int lines = 0;
+    for (size_t i = 0; i < n; i++)
+        lines += text[i] == '\n';
+    return lines;
+}
+
+/* One document after the other, as `>> FILE` has put them there. */
+static int prove_text(struct proving *v, const char *json, size_t n)
+{
+    static const char space[] = " \t\r\n";
+    size_t at = strspn(json, space);
+    int code = EXIT_OK, line = 1 + count_lines(json, at);
+    if (at == n)
+        return output_fail(&v->x->out, EXIT_REFUSED, text("\"%s\" is empty", v->files->orders), NULL, NULL);
+    while (at < n && code == EXIT_OK) {
+        json_error_t error;
+        json_t *document = json_loadb(json + at, n - at, JSON_DISABLE_EOF_CHECK, &error);
+        if (document == NULL)
+            return output_fail(
+                &v->x->out, EXIT_REFUSED, text("\"%s\" is cut or damaged", v->files->orders),
+                text("Line %d: %s.", line + error.line - 1, error.text),
+                "Nothing of it was proven. Each document in it must be as \"pgmesh history --orders\" wrote it.");
+        line += count_lines(json + at, (size_t)error.position);
+        at += (size_t)error.position;
+        code = prove_document(v, document, line);
+        json_decref(document);
+        size_t gap = strspn(json + at, space);
+        line += count_lines(json + at, gap);
+        at += gap;
+    }
+    return code;
+}
+
+static int load_cluster(struct proving *v)
+{
+    static struct client client;
+    struct problem problem = {0};
+    const char *path = v->files->cluster;
+    int code = path == NULL ? client_open(&client, v->x) : EXIT_OK;
+    if (code != EXIT_OK)
+        return code;
+    if (path == NULL)
+        path = client.cluster_file;
+    if (*path == '\0')
+        return usage(v->x, "no cluster file is named",
+                     "Orders are verified with --cluster-file FILE, or --config FILE beside one.");
+    keys_begin();
+    return cluster_load(path, &v->cluster, &problem) ? EXIT_OK
+                                                     : output_problem(&v->x->out, EXIT_REFUSED, &problem);
+}
+
+static int tell_proven(struct proving *v)
+{
+    size_t i;
+    json_t *one;
+    if (v->x->out.json)
+        output_json(&v->x->out, json_pack("{s:s,s:b,s:O}", "cluster", v->cluster.name, "valid",
+                                          (int)(v->wrong == 0), "orders", v->list));
+    else if (v->n == 0)
+        output_text(&v->x->out, 2, "The file holds no order: nobody gave one in its time.");
+    json_array_foreach(v->list, i, one) print_proof(&v->x->out, one);
+    if (v->wrong == 0)
+        return EXIT_OK;
+    if (!v->x->out.json)
+        output_fail(&v->x->out, EXIT_REFUSED, text("%d of %d orders are not proven", v->wrong, v->n), NULL,
+                    NULL);
+    return EXIT_REFUSED;
+}
+
+int orders_verify(struct inspect *x, const struct orders_files *files)
+{
+    static struct proving v;
+    struct problem problem = {0};
+    size_t n;
+    v = (struct proving){.x = x, .files = files, .list = json_array()};
+    int code = load_cluster(&v);
+    char *json = code == EXIT_OK
+                     ? file_read(files->orders, FILE_TEXT | FILE_ANYBODYS, ORDERS_FILE_MAX, &n, &problem)
+                     : NULL;
+    if (code == EXIT_OK && json == NULL)
+        code = output_problem(&x->out, EXIT_REFUSED, &problem);
+    if (json != NULL)
+        code = prove_text(&v, json, n);
+    if (code == EXIT_OK)
+        code = tell_proven(&v);
+    json_decref(v.list);
+    free(json);
+    return code;
+}

@@ -1,0 +1,102 @@
+/* audit_verify.c: see audit_verify.h. */
+#include "mesh/cli/history/audit_verify.h"
+
+#include "mesh/cli/history/dossier.h"
+#include "mesh/io/system/json.h"
+#include "mesh/core/state/right.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+static bool refuse(struct order_proof *p, const char *format, ...) __attribute__((format(printf, 2, 3)));
+static bool refuse(struct order_proof *p, const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    vsnprintf(p->wrong, sizeof p->wrong, format, args);
+    va_end(args);
+    return false;
+}
+
+int64_t order_signed_us(const struct command *m)
+{
+    return (int64_t)(m->id >> 32) * 1000000; /* command_sign_request() puts it there */
+}
+
+static bool read_order(struct order_proof *p, const json_t *order)
+{
+    const char *hex = json_text(order, "signed");
+    size_t n = strlen(hex) / 2;
+    uint8_t bytes[STATEMENT_MAX];
+    if (*hex == '\0')
+        return refuse(p, "no signature was kept with it");
+    if (n <= sizeof bytes && hex_get(bytes, n, hex, strlen(hex)) && wire_get_command(&p->command, bytes, n))
+        return true;
+    memset(&p->command, 0, sizeof p->command);
+    return refuse(p, "the signed order is cut or damaged");
+}
+
+/* One of the two who signed. */
+static bool prove_person(struct order_proof *p, const struct cluster *c, member_id id,
+                         const uint8_t signature[static SIGNATURE_SIZE])
+{
+    const struct command *m = &p->command;
+    const struct cluster_member *who = cluster_member(c, id);
+    if (who == NULL || !role_is_person(who->member.role))
+        return refuse(p, "this cluster has no person with the number %u, who is said to have signed it",
+                      (unsigned)id);
+    if (!dossier_order_signed(c, m, id, signature))
+        return refuse(p, "the signature of %s does not hold", who->member.name);
+    if (!right_reaches(who->member.role, right_role(m)))
+        return refuse(p, "%s is %s, who may not order it", who->member.name,
+                      right_role_name(who->member.role));
+    if (who->until != 0 && order_signed_us(m) / 1000000 >= who->until) /* members refuse it, too */
+        return refuse(p, "the certificate of %s had ended when it was signed", who->member.name);
+    if (who->member.revoked)
+        snprintf(p->doubt, sizeof p->doubt, "%s was removed since, and the key may have signed it later",
+                 who->member.name);
+    return true;
+}
+
+/* The event's text is cut to this size, too. */
+static void put_text(char *out, size_t size, const json_t *order, const char *sentence)
+{
+    bool waits = strcmp(json_text(order, "name"), "+pending") == 0;
+    snprintf(out, size, "%s%s", sentence, waits ? "; it waits for a second person" : "");
+}
+
+static bool compare_text(struct order_proof *p, const json_t *order, const struct cluster *c)
+{
+    const struct command *m = &p->command;
+    const struct cluster_member *who = cluster_member(c, m->who), *target = cluster_member(c, m->target);
+    struct right_names names = {.who = who->member.name,
+                                .role = who->member.role,
+                                .target = target == NULL ? "nobody" : target->member.name,
+                                .approver = cluster_member_name(c, m->approval.who)};
+    char early[TEXT_SIZE * 2], sentence[TEXT_SIZE * 2], text[TEXT_SIZE * 2];
+    right_put_sentence(sentence, sizeof sentence, m, &names);
+    snprintf(p->sentence, sizeof p->sentence, "%s", sentence);
+    put_text(text, sizeof text, order, sentence);
+    if (strcmp(text, json_text(order, "text")) == 0)
+        return true;
+    names.target = "nobody"; /* the member had not heard of a newcomer yet */
+    right_put_sentence(early, sizeof early, m, &names);
+    put_text(text, sizeof text, order, early);
+    return strcmp(text, json_text(order, "text")) == 0 ||
+           refuse(p, "the text beside it says something else than what was signed");
+}
+
+bool order_prove(struct order_proof *p, const json_t *order, const struct cluster *cluster)
+{
+    const struct command *m = &p->command;
+    memset(p, 0, sizeof *p);
+    if (!read_order(p, order) || !prove_person(p, cluster, m->who, m->signature))
+        return false;
+    if (m->approved && m->approval.who == m->who)
+        return refuse(p, "the second signature is of the same person");
+    if (m->approved && !prove_person(p, cluster, m->approval.who, m->approval.signature))
+        return false;
+    p->valid = compare_text(p, order, cluster);
+    return p->valid;
+}

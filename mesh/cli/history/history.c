@@ -1,0 +1,118 @@
+/* history.c: pgmesh history: each term, what it cost, and how sure that is. */
+#define _GNU_SOURCE
+#include <string.h>
+
+#include "mesh/cli/common/client.h"
+#include "mesh/cli/history/audit.h"
+#include "mesh/io/client/status_summary.h"
+
+enum { HISTORY_ORDERS, HISTORY_SINCE, HISTORY_VERIFY, HISTORY_CLUSTER_FILE, HISTORY_ROSTER };
+const struct option_row options_history[] = {
+    [HISTORY_ORDERS] = {"orders", NULL, "what people ordered, instead of the terms"},
+    [HISTORY_SINCE] = {"since", "TIME",
+                       "with --orders: how far back: 30min, 12h, 7d (all that the journal holds)"},
+    [HISTORY_VERIFY] = {"verify", "FILE",
+                        "with --orders: prove the orders that --output json wrote there; no member is asked"},
+    [HISTORY_CLUSTER_FILE] = {"cluster-file", "FILE",
+                              "with --verify: whose keys count (beside the configuration)"},
+    [HISTORY_ROSTER] =
+        {"roster", "FILE",
+         "with --verify: persons and keys that came after that file (as the orders bring them)"},
+    {NULL, NULL, NULL},
+};
+
+static void row(struct table *t, const json_t *one)
+{
+    const char *from = json_text(one, "from"), *to = json_text(one, "primary"), *at = json_text(one, "at");
+    table_cell(t, TONE_STRONG, "%lld", json_number(one, "term", 0));
+    table_cell(t, TONE_PLAIN, "%.19s%s", at, strlen(at) > 19 ? "Z" : "");
+    table_cell(t, TONE_PLAIN, "%s", json_text(one, "kind"));
+    table_cell(t, TONE_PLAIN, "%s%s%s", from, *from == '\0' ? "" : " → ", *to == '\0' ? "nobody" : to);
+    table_cell(t, TONE_PLAIN, "%lld", json_number(one, "timeline", 0));
+    table_cell(t, TONE_PLAIN, "%s", telling_outage(one));
+    table_cell(t, TONE_PLAIN, "%s", telling_lost(one));
+    table_cell(t, TONE_PLAIN, "%s", telling_ready(one));
+    table_cell(t, TONE_FAINT, "%s", json_text(one, "reason"));
+}
+
+static unsigned long long term_of(const json_t *one)
+{
+    return (unsigned long long)json_number(one, "term", 0);
+}
+
+/* The terms between two rows, or after the last one, of which the journal holds nothing. */
+static void notice_missing(struct inspect *x, const char *self, unsigned long long first,
+                           unsigned long long last)
+{
+    if (first <= last)
+        output_notice(&x->out,
+                      text("the journal of %s holds nothing of %s %llu%s", self,
+                           first == last ? "term" : "terms", first,
+                           first == last ? "" : text(" to %llu", last)),
+                      "It begins later, or this member was down then. Ask another one with --control.");
+}
+
+int command_history(struct inspect *x)
+{
+    static struct client client;
+    const char *value, *since = NULL;
+    int64_t from_us = 0;
+    bool orders = false;
+    struct orders_files files = {0};
+    int option;
+    static const struct column columns[] = {
+        {"TERM", 0, true},        {"AT", 2, false},   {"KIND", 1, false},
+        {"PRIMARY", 0, false},    {"TL", 7, true},    {"OUTAGE (RTO)", 3, true},
+        {"LOST (RPO)", 4, false}, {"READY", 6, true}, {"REASON", 5, false}};
+    json_t *answer, *list, *one;
+    struct table t;
+    size_t i;
+    int code = EXIT_OK;
+    while ((option = args_next(x, &value, &code)) >= 0) {
+        orders = orders || option == HISTORY_ORDERS;
+        if (option == HISTORY_VERIFY)
+            files.orders = value;
+        if (option == HISTORY_CLUSTER_FILE)
+            files.cluster = value;
+        if (option == HISTORY_ROSTER)
+            files.roster = value;
+        if (option == HISTORY_SINCE && !args_since(x, since = value, &from_us, &code))
+            return code;
+    }
+    if (option == ARGS_STOP)
+        return code;
+    if (option == ARGS_WORD)
+        return usage(x, text("unexpected word \"%s\"", value), "\"history\" takes none.");
+    if (since != NULL && !orders)
+        return usage(x, "--since works only with --orders", NULL);
+    if (files.orders != NULL && (!orders || since != NULL))
+        return orders ? usage(x, "--since does not go with --verify", "All orders in the file are checked.")
+                      : usage(x, "--verify works only with --orders", NULL);
+    if (files.orders == NULL && (files.cluster != NULL || files.roster != NULL))
+        return usage(x, "--cluster-file and --roster work only with --verify", NULL);
+    if (files.orders != NULL)
+        return orders_verify(x, &files);
+    if ((code = client_open(&client, x)) != EXIT_OK)
+        return code;
+    if (orders)
+        return orders_show(x, &client, since, from_us);
+    if ((code = client_ask(&client, json_pack("{s:s}", "command", "history"), &answer)) != EXIT_OK)
+        return code;
+    if (x->out.json) {
+        output_json(&x->out, answer);
+        return EXIT_OK;
+    }
+    list = json_object_get(answer, "history");
+    table_open(&t, columns, 9);
+    json_array_foreach(list, i, one) row(&t, one);
+    table_print(&x->out, &t);
+    table_close(&t);
+    json_array_foreach(list, i, one)
+    {
+        const json_t *next = json_array_get(list, i + 1);
+        notice_missing(x, json_text(answer, "self"), term_of(one) + 1,
+                       next == NULL ? term_of(answer) : term_of(next) - 1);
+    }
+    json_decref(answer);
+    return EXIT_OK;
+}

@@ -1,0 +1,531 @@
+/* adopt.c: see adopt.h. */
+#define _GNU_SOURCE
+#include "mesh/cli/init/adopt.h"
+
+#include <limits.h>
+#include <pwd.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "mesh/cli/init/adopt_dirs.h"
+#include "mesh/cli/pgconf/hba.h"
+#include "mesh/cli/pgconf/pgconf.h"
+#include "mesh/io/system/pg_install.h"
+#include "mesh/io/cluster/listen_check.h"
+
+/* What PostgreSQL reads: its file, and then what ALTER SYSTEM has set, which stays in the data directory. */
+struct reading {
+    struct adoption *a;
+    struct plan *p;
+    struct plan_member *primary;
+    struct pgconf conf, automatic;
+    FILE *lines; /* the postgresql.conf of all databases */
+};
+
+/* ---- which one ------------------------------------------------------------------------------------------------------ */
+
+static bool is_wanted(const struct adopt_found *f, const char *wanted)
+{
+    struct stat data, there;
+    return strcmp(f->name, wanted) == 0 ||
+           (wanted[0] == '/' && stat(f->data, &data) == 0 && stat(wanted, &there) == 0 &&
+            data.st_dev == there.st_dev && data.st_ino == there.st_ino);
+}
+
+static const char *list_names(const struct adopt_found *found, int n)
+{
+    char names[600];
+    size_t used = 0;
+    names[0] = '\0';
+    for (int i = 0; i < n && used < sizeof names; i++)
+        used += (size_t)snprintf(names + used, sizeof names - used, "%s%s%s", i ? ", " : "", found[i].name,
+                                 found[i].pid ? "" : " (stopped)");
+    return text("%s", names);
+}
+
+bool adopt_choose(struct adoption *a, const char *wanted, struct problem *err)
+{
+    static struct adopt_found found[ADOPT_FOUND_MAX];
+    int n = adopt_find(found), chosen = n == 1 && wanted == NULL ? 0 : -1;
+    for (int i = 0; wanted != NULL && i < n; i++)
+        if (is_wanted(&found[i], wanted))
+            chosen = i;
+    if (chosen >= 0) {
+        *a = (struct adoption){.from = found[chosen]};
+        return true;
+    }
+    if (n == 0) {
+        problem_fact(err, "there is no PostgreSQL on this host that could be adopted");
+        problem_detail(err, "Looked for were Debian's clusters in /etc/postgresql, and servers that run.");
+        return problem_hint(err, "Run this as root on the host of the database, or start it there.");
+    }
+    problem_fact(err,
+                 wanted ? "there is no PostgreSQL \"%s\" on this host"
+                        : "there are several PostgreSQL servers on this host%s",
+                 wanted ? wanted : "");
+    problem_detail(err, "There is %s.", list_names(found, n));
+    return problem_hint(err, "Name one: --adopt %s", found[0].name);
+}
+
+static const struct plan_member *find_primary(const struct plan *p)
+{
+    if (p->primary != NULL)
+        return plan_find(p, p->primary);
+    for (int i = 0; i < p->n_members; i++)
+        if (p->members[i].role == ROLE_DATABASE)
+            return &p->members[i];
+    return NULL;
+}
+
+bool adopt_choose_planned(struct adoption *a, const struct plan *p)
+{
+    static struct adopt_found found[ADOPT_FOUND_MAX];
+    char own[FILE_PATH_SIZE];
+    const struct plan_member *m = find_primary(p);
+    const char *data = m != NULL ? plan_value(p, m, "data_dir") : NULL;
+    if (data == NULL || !file_path(own, data, "postgresql.conf") || access(own, F_OK) == 0 ||
+        !own_address_is_assigned(m->mesh[0].host))
+        return false;
+    int n = adopt_find(found);
+    for (int i = 0; i < n; i++)
+        if (is_wanted(&found[i], data)) {
+            *a = (struct adoption){.from = found[i]};
+            return true;
+        }
+    return false;
+}
+
+/* ---- what is told --------------------------------------------------------------------------------------------------- */
+
+static void note(struct adoption *a, const char *format, ...) __attribute__((format(printf, 2, 3)));
+static void note(struct adoption *a, const char *format, ...)
+{
+    va_list args;
+    if (a->n_notes == ADOPT_NOTES_MAX)
+        return;
+    va_start(args, format);
+    vsnprintf(a->notes[a->n_notes++], sizeof a->notes[0], format, args);
+    va_end(args);
+}
+
+static void add_change(struct adoption *a, const char *name, const char *now, const char *then, bool chosen)
+{
+    if (a->n_changes == ADOPT_CHANGES_MAX)
+        return;
+    struct adopt_change *c = &a->changes[a->n_changes++];
+    c->chosen = chosen;
+    snprintf(c->name, sizeof c->name, "%s", name);
+    snprintf(c->now, sizeof c->now, "%s", now);
+    snprintf(c->then, sizeof c->then, "%s", then);
+}
+
+/* The value in force; NULL: nobody has set it. */
+static const char *in_force(const struct reading *r, const char *name)
+{
+    return pgconf_value(&r->automatic, name, pgconf_value(&r->conf, name, NULL));
+}
+
+static void compare_given(struct reading *r, const struct config_given *g, bool fixed)
+{
+    for (; g->name != NULL; g++) {
+        const char *now = in_force(r, g->name);
+        if ((now == NULL || fixed) && !pgconf_is_same_value(now ? now : g->usual, g->value))
+            add_change(r->a, g->name, now ? now : g->usual, g->value, now != NULL);
+    }
+}
+
+/* Where the members need more of them than this, node.conf's value is raised. */
+static bool is_raised(const char *name)
+{
+    return strcmp(name, "max_wal_senders") == 0 || strcmp(name, "max_replication_slots") == 0;
+}
+
+/* How many of them the members of the plan need at least. */
+static unsigned count_needed(const struct reading *r, const char *name)
+{
+    unsigned databases = 0;
+    const char *slots = plan_value(r->p, r->primary, "slots");
+    for (int i = 0; i < r->p->n_members; i++)
+        databases += r->p->members[i].role == ROLE_DATABASE;
+    struct config_pg_needs needs = config_pg_needs(slots ? slots : "", databases);
+    return strcmp(name, "max_wal_senders") == 0 ? needs.senders : needs.slots;
+}
+
+static bool is_minimal(const char *name, const char *value)
+{
+    return strcmp(name, "wal_level") == 0 && strcasecmp(value, "minimal") == 0;
+}
+
+/* A number below what is needed.  What is no number is PostgreSQL's to refuse. */
+static bool is_too_few(const struct reading *r, const char *name, const char *value)
+{
+    return is_raised(name) && value[0] != '\0' && value[strspn(value, "0123456789")] == '\0' &&
+           strtoul(value, NULL, 10) < count_needed(r, name);
+}
+
+static void compare_needed(struct reading *r)
+{
+    static const char *const names[] = {"wal_level", "max_wal_senders", "max_replication_slots"};
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        const char *now = in_force(r, names[i]);
+        if (now != NULL && is_minimal(names[i], now))
+            add_change(r->a, names[i], now, "replica", true);
+        else if (now != NULL && is_too_few(r, names[i], now))
+            add_change(r->a, names[i], now, text("%u", count_needed(r, names[i])), true);
+    }
+}
+
+/* That counts more than all that pgmesh writes. */
+static bool check_altered(const struct reading *r, struct problem *err)
+{
+    for (int i = 0; i < r->automatic.n; i++) {
+        const struct pgconf_setting *s = &r->automatic.settings[i];
+        if (is_minimal(s->name, s->value))
+            problem_fact(err, "ALTER SYSTEM has set wal_level to minimal: no standby could follow");
+        else if (is_too_few(r, s->name, s->value))
+            problem_fact(err, "ALTER SYSTEM has set %s to %s, and this cluster needs %u", s->name, s->value,
+                         count_needed(r, s->name));
+        else
+            continue;
+        problem_detail(err, "What it sets counts more than any file.");
+        return problem_hint(err, "Take it back, which needs no restart: ALTER SYSTEM RESET %s", s->name);
+    }
+    return true;
+}
+
+/* What somebody has set and pgmesh decides while it runs. */
+static void compare_owned(struct reading *r, const struct pgconf *c)
+{
+    static const char *const elsewhere[] = {
+        "config_file", "data_directory",          "hba_file",         "ident_file",
+        "port",        "unix_socket_directories", "listen_addresses", NULL};
+    for (int i = 0; i < c->n; i++) {
+        const struct pgconf_setting *s = &c->settings[i];
+        bool told = !config_owns(s->name) || s->value[0] == '\0' || in_force(r, s->name) != s->value;
+        for (const char *const *e = elsewhere; *e; e++)
+            told = told || strcmp(*e, s->name) == 0;
+        for (const struct config_given *g = config_pg_fixed; g->name; g++)
+            told = told || strcmp(g->name, s->name) == 0;
+        if (!told)
+            add_change(r->a, s->name, s->value, "(chosen by pgmesh)", true);
+    }
+}
+
+static void compare(struct reading *r)
+{
+    const char *listens = in_force(r, "listen_addresses"), *then = plan_value(r->p, r->primary, "pg_listen");
+    if (strcmp(listens ? listens : "localhost", then ? then : "*") != 0)
+        add_change(r->a, "listen_addresses", listens ? listens : "localhost", then ? then : "*",
+                   listens != NULL);
+    compare_owned(r, &r->conf);
+    compare_owned(r, &r->automatic);
+    compare_given(r, config_pg_fixed, true);
+    compare_given(r, config_pg_defaults, false);
+    compare_needed(r);
+}
+
+/* ---- what is taken over ------------------------------------------------------------------------------------------------ */
+
+static bool put(struct plan_value *values, int *n, int max, const char *name, const char *value,
+                struct problem *err)
+{
+    for (int i = 0; i < *n; i++)
+        if (strcmp(values[i].name, name) == 0)
+            return true; /* what was typed counts more */
+    if (*n == max)
+        return problem_fact(err, "--adopt: more than %d options are set", max);
+    if (strlen(value) >= sizeof values->value)
+        return problem_fact(err, "--adopt: the value of %s is too long", name);
+    struct plan_value *v = &values[(*n)++];
+    snprintf(v->name, sizeof v->name, "%s", name);
+    snprintf(v->value, sizeof v->value, "%s", value);
+    return true;
+}
+
+static bool put_common(struct reading *r, const char *name, const char *value, struct problem *err)
+{
+    return put(r->p->common, &r->p->n_common, PLAN_COMMON_MAX, name, value, err);
+}
+
+static bool put_own(struct plan_member *m, const char *name, const char *value, struct problem *err)
+{
+    return put(m->values, &m->n_values, PLAN_VALUES_MAX, name, value, err);
+}
+
+/* A certificate or key outside of the data directory: the others get a copy, this host goes on with the file that is renewed here. */
+static bool take_certificate(struct reading *r, enum beside_kind kind, const char *path, struct problem *err)
+{
+    const char *option = beside_rows[kind].option;
+    if (path[0] != '/' || beside_is_everywhere(path) || access(path, F_OK) != 0)
+        return put_common(r, option, path, err);
+    if (!beside_read(&r->p->beside, kind, path, err))
+        return false;
+    note(r->a, "%s is copied for the other databases. Renew it there, too: /etc/pgmesh/MEMBER/%s.", path,
+         beside_rows[kind].file);
+    return put_own(r->primary, option, path, err) && put_common(r, option, beside_rows[kind].file, err);
+}
+
+static bool is_left_out(const char *name)
+{
+    static const char *const names[] = {"external_pid_file", "data_directory", "config_file",
+                                        "hba_file",          "ident_file",     NULL};
+    for (const char *const *n = names; *n; n++)
+        if (strcmp(*n, name) == 0)
+            return true;
+    return config_owns(name);
+}
+
+/* What is in the data directory is read there, and goes to the others with the data; a link does not. */
+static bool goes_with_data(const struct reading *r, const char *path)
+{
+    char file[PATH_MAX], data[PATH_MAX];
+    size_t n = realpath(r->a->from.data, data) != NULL ? strlen(data) : 0;
+    return n > 0 && realpath(path, file) != NULL && strncmp(file, data, n) == 0 && file[n] == '/';
+}
+
+static bool take_parameter(struct reading *r, const struct pgconf_setting *s, struct problem *err)
+{
+    const char *option = text("pg.%s", s->name);
+    enum beside_kind kind = beside_find(option);
+    bool names_file = kind != BESIDE_COUNT && s->value[0] != '\0', minimal = is_minimal(s->name, s->value);
+    bool changes = minimal || is_too_few(r, s->name, s->value) || (names_file && s->value[0] == '/');
+    if (is_left_out(s->name) || (goes_with_data(r, s->file) && !changes))
+        return true;
+    if (minimal) { /* behind the data directory's own postgresql.conf */
+        fputs("wal_level = 'replica'\n", r->lines);
+        return true;
+    }
+    r->a->n_parameters++;
+    if (names_file)
+        return take_certificate(r, kind, s->value, err);
+    if (is_raised(s->name))
+        return put_common(r, option, s->value, err);
+    pgconf_write(r->lines, s);
+    return true;
+}
+
+/* Into a file that "pgmesh set" counts more than, as it would not count more than node.conf. */
+static bool take_parameters(struct reading *r, struct problem *err)
+{
+    char *lines = NULL;
+    size_t n = 0;
+    r->lines = open_memstream(&lines, &n);
+    bool good = r->lines != NULL || problem_fact(err, "out of memory");
+    for (int i = 0; good && i < r->conf.n; i++)
+        good = take_parameter(r, &r->conf.settings[i], err);
+    if (r->lines != NULL)
+        fclose(r->lines);
+    if (!good || n == 0) {
+        free(lines);
+        return good;
+    }
+    beside_set(&r->p->beside, BESIDE_CONF, lines, n);
+    return put_common(r, beside_rows[BESIDE_CONF].option, beside_rows[BESIDE_CONF].file, err);
+}
+
+/* A pg_hba.conf in the data directory is read behind these lines, and was not in force before: it must let nobody in. */
+static char *end_hba(char *lines, size_t *n)
+{
+    static const char end[] = "\n# Nobody else: write new lines above this one.\n"
+                              "local all,replication all reject\nhost all,replication all all reject\n";
+    char *whole = realloc(lines, *n + sizeof end);
+    if (whole == NULL)
+        return lines;
+    memcpy(whole + *n, end, sizeof end);
+    *n += sizeof end - 1;
+    return whole;
+}
+
+/* pg_hba.conf or pg_ident.conf, by the parameter that names it; else beside postgresql.conf.  One in the data directory stays there. */
+static bool take_access(struct reading *r, enum beside_kind kind, const char *parameter, struct problem *err)
+{
+    char path[FILE_PATH_SIZE], own[FILE_PATH_SIZE];
+    size_t n;
+    const char *named = in_force(r, parameter), *slash = strrchr(r->a->from.conf, '/');
+    const char *folder = text("%.*s", (int)(slash - r->a->from.conf), r->a->from.conf);
+    if (!file_path(path, named ? r->a->from.data : folder, named ? named : beside_rows[kind].file) ||
+        !file_path(own, r->a->from.data, beside_rows[kind].file))
+        return problem_fact(err, "the path of %s is too long", beside_rows[kind].file);
+    if (strcmp(path, own) == 0 || access(path, F_OK) != 0)
+        return true;
+    char *lines = hba_read(path, &n, err);
+    if (lines == NULL)
+        return false;
+    if (kind == BESIDE_HBA && access(own, F_OK) == 0)
+        lines = end_hba(lines, &n);
+    beside_set(&r->p->beside, kind, lines, n);
+    if (kind == BESIDE_HBA)
+        note(
+            r->a,
+            "%s is not read any more: edit /etc/pgmesh/MEMBER/%s on each database's host, and reload the service.",
+            path, beside_rows[kind].file);
+    return put_common(r, beside_rows[kind].option, beside_rows[kind].file, err);
+}
+
+/* ---- where it is ------------------------------------------------------------------------------------------------------- */
+
+static bool take_data(struct reading *r, struct problem *err)
+{
+    const struct adopt_found *f = &r->a->from;
+    const char *data = plan_value(r->p, r->primary, "data_dir");
+    int version = installed_version_of(f->data);
+    char signal[FILE_PATH_SIZE];
+    if (data != NULL && !is_wanted(f, data)) {
+        problem_fact(err, "%s: data_dir is %s", r->primary->where, data);
+        return problem_detail(err, "The data of %s are in %s.", f->name, f->data);
+    }
+    if (version == 0)
+        return problem_fact(err, "\"%s\" is no data directory, or cannot be read", f->data);
+    if (version < INSTALLED_OLDEST) {
+        problem_fact(err, "%s is PostgreSQL %d", f->name, version);
+        return problem_hint(err, "pgmesh works with %d and newer: upgrade it first, by pg_upgrade.",
+                            INSTALLED_OLDEST);
+    }
+    if (file_path(signal, f->data, "standby.signal") && access(signal, F_OK) == 0) {
+        problem_fact(err, "%s is a standby", f->name);
+        return problem_hint(err, "Run this on the host of its primary.");
+    }
+    if (!put_own(r->primary, "data_dir", f->data, err))
+        return false;
+    for (int i = 0; r->p->cluster != NULL && i < r->p->n_members; i++) {
+        struct plan_member *m = &r->p->members[i];
+        if (m->role == ROLE_DATABASE && plan_value(r->p, m, "data_dir") == NULL &&
+            !put_own(m, "data_dir", text("/var/lib/postgresql/%d/%s", version, r->p->cluster), err))
+            return false;
+    }
+    return true;
+}
+
+/* The service has a /tmp of its own: nobody would find the socket there. */
+static bool take_socket(struct reading *r, struct problem *err)
+{
+    struct adopt_found *f = &r->a->from;
+    const char *sockets = in_force(r, "unix_socket_directories");
+    if (f->socket[0] != '\0' && (sockets == NULL || strncmp(sockets, f->socket, strlen(f->socket)) != 0))
+        sockets = f->socket; /* as it runs */
+    if (sockets == NULL || sockets[0] != '/')
+        return true;
+    const char *first = text("%.*s", (int)strcspn(sockets, ", "), sockets);
+    bool hidden = strncmp(first, "/tmp", 4) == 0 || strncmp(first, "/var/tmp", 8) == 0;
+    if (hidden)
+        first = "/var/run/postgresql";
+    if (strcmp(first, sockets) != 0)
+        add_change(r->a, "unix_socket_directories", sockets, first, true);
+    snprintf(f->socket, sizeof f->socket, "%s", first);
+    return strcmp(first, "/var/run/postgresql") == 0 || strcmp(first, "/run/postgresql") == 0 ||
+           put_common(r, "socket_dir", first, err);
+}
+
+/* The same for all databases, but for those whose port was typed. */
+static bool take_port(struct reading *r, struct problem *err)
+{
+    const char *set = in_force(r, "port"), *now = r->a->from.port[0] ? r->a->from.port : set ? set : "5432";
+    for (int i = 0; i < r->p->n_members; i++) {
+        struct plan_member *m = &r->p->members[i];
+        const char *typed = plan_value(r->p, m, "pg_port");
+        if (typed == NULL && m->pg[0].port != 0)
+            typed = text("%u", (unsigned)m->pg[0].port);
+        if (m == r->primary && typed != NULL && strcmp(typed, now) != 0)
+            add_change(r->a, "port", now, typed, true);
+        if (m->role == ROLE_DATABASE && typed == NULL && strcmp(now, "5432") != 0 &&
+            !put_own(m, "pg_port", now, err))
+            return false;
+    }
+    return true;
+}
+
+/* Programs outside of the packages' places, the owner of the data, socket and port. */
+static bool take_server(struct reading *r, struct problem *err)
+{
+    const struct adopt_found *f = &r->a->from;
+    char programs[FILE_PATH_SIZE];
+    struct stat st;
+    const struct passwd *owner = stat(f->data, &st) == 0 ? getpwuid(st.st_uid) : NULL;
+    if (owner != NULL && strcmp(owner->pw_name, "postgres") != 0 &&
+        !put_common(r, "user", owner->pw_name, err))
+        return false;
+    if (f->pid != 0 && !installed_programs(programs, "auto", f->data) &&
+        !put_common(r, "bin_dir", f->programs, err))
+        return false;
+    return take_port(r, err) && take_socket(r, err);
+}
+
+/* ---- the whole --------------------------------------------------------------------------------------------------------- */
+
+/* What goes with the data names files that do not: PostgreSQL would not start elsewhere. */
+static void note_files(struct reading *r)
+{
+    const char *before = "";
+    for (int i = 0; goes_with_data(r, r->a->from.conf) && i < r->conf.n; i++) {
+        const struct pgconf_setting *s = &r->conf.settings[i];
+        if (s->line > 0 && strcmp(s->file, before) != 0 && !goes_with_data(r, s->file))
+            note(r->a, "%s is included by %s: have it on every database's host.", s->file, r->a->from.conf);
+        before = s->file;
+    }
+    for (int i = 0; i < r->automatic.n; i++) {
+        const struct pgconf_setting *s = &r->automatic.settings[i];
+        if (beside_find(text("pg.%s", s->name)) != BESIDE_COUNT && s->value[0] == '/' &&
+            !beside_is_everywhere(s->value))
+            note(r->a, "ALTER SYSTEM has set %s to %s: have that file on every database's host.", s->name,
+                 s->value);
+    }
+}
+
+static void note_host(struct reading *r)
+{
+    struct adoption *a = r->a;
+    const char *collector = in_force(r, "logging_collector"),
+               *libraries = in_force(r, "shared_preload_libraries");
+    if (collector == NULL || !pgconf_is_same_value(collector, "on"))
+        note(a, "PostgreSQL's log will be in /var/lib/pgmesh/%s/postgresql.log.", r->primary->name);
+    if (libraries != NULL && libraries[0] != '\0')
+        note(a, "Every database's host needs the packages of shared_preload_libraries: %s.", libraries);
+    if (a->from.debian)
+        note(
+            a,
+            "Debian's own service will not start %s at boot any more: \"pgmesh-member add\" sees to that, and says how to undo it.",
+            a->from.name);
+}
+
+static bool take_all(struct reading *r, struct problem *err)
+{
+    char automatic[FILE_PATH_SIZE];
+    const struct adopt_found *f = &r->a->from;
+    if (!file_path(automatic, f->data, "postgresql.auto.conf"))
+        return problem_fact(err, "the path of the data directory is too long");
+    if (!pgconf_read(&r->conf, f->conf, err) || !adopt_read_arguments(f, &r->conf, err) ||
+        (access(automatic, F_OK) == 0 && !pgconf_read(&r->automatic, automatic, err)) || !take_data(r, err) ||
+        !take_server(r, err))
+        return false;
+    compare(r);
+    if (!check_altered(r, err) || !take_parameters(r, err) || !take_access(r, BESIDE_HBA, "hba_file", err) ||
+        !take_access(r, BESIDE_IDENT, "ident_file", err))
+        return false;
+    note_files(r);
+    note_host(r);
+    return true;
+}
+
+bool adopt_take(struct adoption *a, struct plan *p, struct problem *err)
+{
+    struct reading r = {.a = a, .p = p, .primary = (struct plan_member *)find_primary(p)};
+    if (r.primary == NULL)
+        return true; /* the plan is refused for that */
+    if (!own_address_is_assigned(r.primary->mesh[0].host)) {
+        problem_fact(err, "%s: %s is not at an address of this host", r.primary->where, r.primary->name);
+        problem_detail(err, "%s is here, and is to be the first primary.", a->from.name);
+        return problem_hint(
+            err, "Give this host's address to the first database, or name another one with --primary.");
+    }
+    p->bootstrap = CONFIG_BOOTSTRAP_ADOPT;
+    bool good = take_all(&r, err) && adopt_folders(a, p, &r.conf, &r.automatic, err);
+    pgconf_close(&r.conf);
+    pgconf_close(&r.automatic);
+    if (!good && geteuid() != 0 && err->hint[0] == '\0')
+        problem_hint(err, "Run this as root: the configuration of PostgreSQL is not for everybody.");
+    return good;
+}

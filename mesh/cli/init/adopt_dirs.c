@@ -1,0 +1,181 @@
+/* adopt_dirs.c: see adopt_dirs.h. */
+#define _GNU_SOURCE
+#include "mesh/cli/init/adopt_dirs.h"
+
+#include <dirent.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "mesh/io/config/config_line.h"
+#include "mesh/io/util/text.h"
+
+/* What the unit pgmesh-node@ lets in, and where nobody archives. */
+static bool is_open_anyway(const char *path)
+{
+    static const char *const places[] = {"/var/lib/postgresql",
+                                         "/var/lib/pgsql",
+                                         "/var/log/postgresql",
+                                         "/run/postgresql",
+                                         "/var/run/postgresql",
+                                         "/var/lib/pgbackrest",
+                                         "/var/log/pgbackrest",
+                                         "/var/spool/pgbackrest",
+                                         "/var/lib/barman",
+                                         "/usr",
+                                         "/bin",
+                                         "/sbin",
+                                         "/lib",
+                                         "/etc",
+                                         "/dev",
+                                         "/proc",
+                                         "/sys",
+                                         NULL};
+    for (const char *const *p = places; *p; p++)
+        if (strncmp(path, *p, strlen(*p)) == 0 && (path[strlen(*p)] == '/' || path[strlen(*p)] == '\0'))
+            return true;
+    return strcmp(path, "/") == 0;
+}
+
+/* One that a unit can name without quotes. */
+static void put_folder(FILE *out, const char *path)
+{
+    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./+@:=,";
+    struct stat st;
+    if (path[0] == '/' && path[strspn(path, plain)] == '\0' && !is_open_anyway(path) &&
+        stat(path, &st) == 0 && S_ISDIR(st.st_mode))
+        fprintf(out, "%s\n", path);
+}
+
+void adopt_folders_of_command(FILE *out, const char *command)
+{
+    static const char between[] = " \t\n\"'`;|&<>()=";
+    char path[FILE_PATH_SIZE];
+    for (const char *p = command + strspn(command, between); *p; p += strspn(p, between)) {
+        size_t n = strcspn(p, between), fixed = strcspn(p, "%");
+        if (*p == '/' && n < sizeof path) {
+            /* "/archive/%f", "/archive/%f.gz": the folder before what changes */
+            snprintf(path, sizeof path, "%.*s", (int)(fixed < n ? fixed : n), p);
+            char *slash = strrchr(path, '/');
+            if (slash > path && (fixed < n || slash[1] == '\0'))
+                *slash = '\0';
+            put_folder(out, path);
+        }
+        p += n;
+    }
+}
+
+static void put_link(FILE *out, const char *link)
+{
+    char to[FILE_PATH_SIZE];
+    ssize_t n = readlink(link, to, sizeof to - 1);
+    to[n < 0 ? 0 : n] = '\0';
+    put_folder(out, to);
+}
+
+/* WAL on a disk of its own, and tablespaces. */
+static void put_data(FILE *out, const char *data)
+{
+    char path[FILE_PATH_SIZE], link[FILE_PATH_SIZE];
+    put_folder(out, data);
+    if (file_path(path, data, "pg_wal"))
+        put_link(out, path);
+    DIR *spaces = file_path(path, data, "pg_tblspc") ? opendir(path) : NULL;
+    for (struct dirent *d; spaces != NULL && (d = readdir(spaces)) != NULL;)
+        if (d->d_name[0] != '.' && file_path(link, path, d->d_name))
+            put_link(out, link);
+    if (spaces != NULL)
+        closedir(spaces);
+}
+
+/* Each line once. */
+static void drop_repeated(char *lines)
+{
+    char *to = lines;
+    for (char *line = lines; *line;) {
+        size_t n = strcspn(line, "\n") + 1;
+        bool repeated = false;
+        for (const char *before = lines; before < to; before += strcspn(before, "\n") + 1)
+            repeated = repeated || strncmp(before, line, n) == 0;
+        char *next = line + n;
+        if (!repeated) {
+            memmove(to, line, n);
+            to += n;
+        }
+        line = next;
+    }
+    *to = '\0';
+}
+
+static void find_folders(struct adoption *a, struct plan *p, const struct pgconf *conf,
+                         const struct pgconf *automatic)
+{
+    static const char *const commands[] = {"archive_command", "restore_command", "archive_cleanup_command",
+                                           "recovery_end_command", "log_directory"};
+    char *lines = NULL, shown[300] = "";
+    size_t n = 0;
+    FILE *out = open_memstream(&lines, &n);
+    if (out == NULL)
+        return;
+    for (size_t i = 0; i < sizeof commands / sizeof *commands; i++)
+        adopt_folders_of_command(out,
+                                 pgconf_value(automatic, commands[i], pgconf_value(conf, commands[i], "")));
+    put_folder(out, a->from.socket);
+    put_data(out, a->from.data);
+    fclose(out);
+    drop_repeated(lines);
+    if (lines[0] == '\0') {
+        free(lines);
+        return;
+    }
+    struct text list = {shown, sizeof shown, 0};
+    for (const char *line = lines; *line; line += strcspn(line, "\n") + 1)
+        text_put(&list, "%s%.*s", line == lines ? "" : ", ", (int)strcspn(line, "\n"), line);
+    if (a->n_notes < ADOPT_NOTES_MAX)
+        snprintf(
+            a->notes[a->n_notes++], sizeof a->notes[0],
+            "PostgreSQL writes to %s: have that on every database's host, writable for its user. The service lets it in there.",
+            shown);
+    beside_set(&p->beside, BESIDE_WRITABLE, lines, strlen(lines));
+}
+
+/* Debian's "NAME = 'value'", as systemd reads it. */
+static bool find_environment(struct adoption *a, struct plan *p, struct problem *err)
+{
+    char path[FILE_PATH_SIZE], *lines = NULL;
+    struct config_line l;
+    size_t n, size = 0;
+    snprintf(path, sizeof path, "%.*s/environment", (int)(strrchr(a->from.conf, '/') - a->from.conf),
+             a->from.conf);
+    if (!a->from.debian || access(path, F_OK) != 0)
+        return true;
+    char *text = file_read(path, FILE_TEXT | FILE_ANYBODYS, FILE_TEXT_MAX, &n, err);
+    FILE *out = text != NULL ? open_memstream(&lines, &size) : NULL;
+    if (out == NULL) {
+        free(text);
+        return false;
+    }
+    struct text_lines each = {.next = text, .end = text + n};
+    while (text_lines_next(&each))
+        if (config_line_read(&l, each.line, each.line_end, CONFIG_LINE_NODE) == CONFIG_LINE_SET) {
+            fprintf(out, "%s=\"", l.name);
+            for (const char *c = l.value; *c; c++)
+                fprintf(out, strchr("\"\\$`", *c) ? "\\%c" : "%c", *c);
+            fputs("\"\n", out);
+        }
+    fclose(out);
+    free(text);
+    if (size > 0)
+        beside_set(&p->beside, BESIDE_ENVIRONMENT, lines, size);
+    else
+        free(lines);
+    return true;
+}
+
+bool adopt_folders(struct adoption *a, struct plan *p, const struct pgconf *conf,
+                   const struct pgconf *automatic, struct problem *err)
+{
+    find_folders(a, p, conf, automatic);
+    return find_environment(a, p, err);
+}

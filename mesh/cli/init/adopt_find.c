@@ -1,0 +1,240 @@
+/* adopt_find.c: see adopt_find.h. */
+#define _GNU_SOURCE
+#include "mesh/cli/init/adopt_find.h"
+
+#include <ctype.h>
+#include <dirent.h>
+#include <fcntl.h>
+#include <glob.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+enum { ARGUMENTS_SIZE = 4096 };
+
+/* ---- Debian's ------------------------------------------------------------------------------------------------------- */
+
+static bool take_debian(struct adopt_found *f, const char *conf)
+{
+    static const char root[] = "/etc/postgresql/";
+    struct pgconf settings = {0};
+    struct problem ignored = {0};
+    *f = (struct adopt_found){.debian = true};
+    snprintf(f->conf, sizeof f->conf, "%s", conf);
+    snprintf(f->name, sizeof f->name, "%.*s", (int)(strlen(conf) - strlen(root) - strlen("/postgresql.conf")),
+             conf + strlen(root));
+    pgconf_read(&settings, conf, &ignored); /* who adopts it is told what is wrong with it */
+    snprintf(f->data, sizeof f->data, "%s", pgconf_value(&settings, "data_directory", ""));
+    for (size_t n = strlen(f->data); n > 1 && f->data[n - 1] == '/'; n--)
+        f->data[n - 1] = '\0';
+    pgconf_close(&settings);
+    return f->data[0] == '/' && access(f->data, F_OK) == 0;
+}
+
+static int find_debian(struct adopt_found found[static ADOPT_FOUND_MAX])
+{
+    glob_t g;
+    int n = 0;
+    if (glob("/etc/postgresql/*/*/postgresql.conf", 0, NULL, &g) != 0)
+        return 0;
+    for (size_t i = 0; i < g.gl_pathc && n < ADOPT_FOUND_MAX; i++)
+        n += take_debian(&found[n], g.gl_pathv[i]);
+    globfree(&g);
+    return n;
+}
+
+/* Without a data_directory, Debian's tools follow the link "pgdata", or take the directory of the configuration itself. */
+static bool names_data(const char *folder, const struct stat *data)
+{
+    char path[FILE_PATH_SIZE];
+    struct pgconf settings = {0};
+    struct problem ignored = {0};
+    struct stat named;
+    if (!file_path(path, folder, "postgresql.conf") || access(path, F_OK) != 0)
+        return false;
+    pgconf_read(&settings, path, &ignored);
+    const char *place = pgconf_value(&settings, "data_directory", "");
+    bool found = place[0] != '\0' ? stat(place, &named) == 0
+                                  : (file_path(path, folder, "pgdata") && stat(path, &named) == 0) ||
+                                        stat(folder, &named) == 0;
+    pgconf_close(&settings);
+    return found && named.st_dev == data->st_dev && named.st_ino == data->st_ino;
+}
+
+bool adopt_find_debian_owner(const char *data, char name[static FILE_PATH_SIZE])
+{
+    char pattern[FILE_PATH_SIZE];
+    const char *set = getenv("PG_CLUSTER_CONF_ROOT"), *root = set != NULL ? set : "/etc/postgresql";
+    struct stat ours;
+    glob_t g;
+    name[0] = '\0';
+    snprintf(pattern, sizeof pattern, "%s/*/*", root);
+    if (stat(data, &ours) != 0 || glob(pattern, 0, NULL, &g) != 0)
+        return false;
+    for (size_t i = 0; i < g.gl_pathc && name[0] == '\0'; i++)
+        if (names_data(g.gl_pathv[i], &ours))
+            snprintf(name, FILE_PATH_SIZE, "%s", g.gl_pathv[i] + strlen(root) + 1);
+    globfree(&g);
+    return name[0] != '\0';
+}
+
+/* ---- those that run ------------------------------------------------------------------------------------------------- */
+
+static bool read_link(char out[static FILE_PATH_SIZE], const char *pid, const char *name)
+{
+    char path[64];
+    snprintf(path, sizeof path, "/proc/%.20s/%s", pid, name);
+    ssize_t n = readlink(path, out, FILE_PATH_SIZE - 1);
+    out[n < 0 ? 0 : n] = '\0';
+    return n > 0 && n < FILE_PATH_SIZE - 1;
+}
+
+/* Its arguments, each ended by a NUL, and one more NUL behind the last. */
+static void read_arguments(const char *pid, char out[static ARGUMENTS_SIZE])
+{
+    char path[64];
+    snprintf(path, sizeof path, "/proc/%.20s/cmdline", pid);
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    ssize_t n = fd >= 0 ? read(fd, out, ARGUMENTS_SIZE - 2) : 0;
+    if (fd >= 0)
+        close(fd);
+    memset(out + (n > 0 ? n : 0), 0, 2);
+}
+
+/* "-c" "config_file=PATH", "--config_file=PATH", "--config-file=PATH"; else the one in the folder behind -D, which may name the data
+ * directory and not be it. */
+static void find_conf(struct adopt_found *f, const char *arguments)
+{
+    const char *folder = f->data;
+    for (const char *a = arguments; *a; a += strlen(a) + 1)
+        if (strncmp(a, "-D", 2) == 0 && a[a[2] != '\0' ? 2 : 3] == '/')
+            folder = a + (a[2] != '\0' ? 2 : 3);
+    snprintf(f->conf, sizeof f->conf, "%.*s/postgresql.conf", FILE_PATH_SIZE - 20, folder);
+    for (const char *a = arguments; *a; a += strlen(a) + 1) {
+        const char *name = strncmp(a, "--", 2) == 0 ? a + 2 : a;
+        if (strncmp(name, "config_file=", 12) == 0 || strncmp(name, "config-file=", 12) == 0)
+            snprintf(f->conf, sizeof f->conf, "%s", name + 12);
+    }
+}
+
+/* Is it the postmaster of the directory in which it works?  Port and socket may have been given as arguments, or by PGPORT. */
+static bool is_postmaster(struct adopt_found *found, const char *pid)
+{
+    enum { PID = 1, PORT = 4, SOCKET = 5 };
+    char path[FILE_PATH_SIZE], line[FILE_PATH_SIZE];
+    bool same = false;
+    FILE *f = file_path(path, found->data, "postmaster.pid") ? fopen(path, "re") : NULL;
+    for (int at = PID; f != NULL && at <= SOCKET && fgets(line, sizeof line, f) != NULL; at++) {
+        line[strcspn(line, "\n")] = '\0';
+        if (at == PID)
+            same = atoi(line) == atoi(pid);
+        if (at == PORT)
+            snprintf(found->port, sizeof found->port, "%.7s", line);
+        if (at == SOCKET)
+            snprintf(found->socket, sizeof found->socket, "%s", line);
+    }
+    if (f != NULL)
+        fclose(f);
+    return same;
+}
+
+/* Not in a container: its paths would mean something else here. */
+static bool sees_our_files(const char *pid)
+{
+    char ours[FILE_PATH_SIZE], theirs[FILE_PATH_SIZE];
+    return read_link(ours, "self", "ns/mnt") && read_link(theirs, pid, "ns/mnt") && strcmp(ours, theirs) == 0;
+}
+
+static bool take_running(struct adopt_found *f, const char *pid)
+{
+    char arguments[ARGUMENTS_SIZE];
+    *f = (struct adopt_found){.pid = (pid_t)atoi(pid)};
+    if (!sees_our_files(pid) || !read_link(f->programs, pid, "exe") || !read_link(f->data, pid, "cwd") ||
+        !is_postmaster(f, pid))
+        return false;
+    char *slash = strrchr(f->programs, '/');
+    if (slash == NULL || strncmp(slash, "/postgres", 9) != 0) /* " (deleted)" may follow, after an upgrade */
+        return false;
+    *slash = '\0';
+    snprintf(f->name, sizeof f->name, "%s", f->data);
+    read_arguments(pid, arguments);
+    find_conf(f, arguments);
+    return true;
+}
+
+/* The same directory under two names is one. */
+static bool is_same(const char *a, const char *b)
+{
+    char one[PATH_MAX], two[PATH_MAX];
+    return realpath(a, one) != NULL && realpath(b, two) != NULL && strcmp(one, two) == 0;
+}
+
+/* A server that Debian's tools know is in the list already.  What a member of pgmesh runs is taken out. */
+static int add_running(struct adopt_found found[static ADOPT_FOUND_MAX], int n, const struct adopt_found *f)
+{
+    const char *base = strrchr(f->conf, '/');
+    bool is_member = base != NULL && strcmp(base, "/pgmesh.conf") == 0;
+    int i = 0;
+    while (i < n && !is_same(found[i].data, f->data))
+        i++;
+    if (is_member && i < n) {
+        found[i] = found[n - 1];
+        return n - 1;
+    }
+    if (i < n) {
+        found[i].pid = f->pid;
+        memcpy(found[i].programs, f->programs, sizeof f->programs);
+        memcpy(found[i].port, f->port, sizeof f->port);
+        memcpy(found[i].socket, f->socket, sizeof f->socket);
+    } else if (!is_member && n < ADOPT_FOUND_MAX) {
+        found[n++] = *f;
+    }
+    return n;
+}
+
+/* "-c NAME=VALUE", "-cNAME=VALUE", "--NAME=VALUE", where a - in a name means _; "-N 300" and "-N300" for a few. */
+bool adopt_read_arguments(const struct adopt_found *f, struct pgconf *c, struct problem *err)
+{
+    static const struct {
+        char letter;
+        const char *name;
+    } letters[] = {{'B', "shared_buffers"}, {'N', "max_connections"}, {'S', "work_mem"}};
+    char arguments[ARGUMENTS_SIZE], pid[16], name[PGCONF_NAME_SIZE];
+    bool good = true;
+    if (f->pid == 0)
+        return true;
+    snprintf(pid, sizeof pid, "%d", (int)f->pid);
+    read_arguments(pid, arguments);
+    for (const char *a = arguments + strlen(arguments) + 1; good && *a; a += strlen(a) + 1) {
+        if (a[0] != '-' || a[1] == '\0')
+            continue;
+        char letter = a[1];
+        const char *word = a[2] != '\0' ? a + 2 : a + 3; /* its value is a word of its own */
+        size_t n = strcspn(word, "=");
+        if ((letter == 'c' || letter == '-') && word[n] == '=' && n < sizeof name) {
+            for (size_t i = 0; i < n; i++)
+                name[i] = (char)(word[i] == '-' ? '_' : tolower((unsigned char)word[i]));
+            name[n] = '\0';
+            good = pgconf_set(c, name, word + n + 1, "the command line", 0, err);
+        }
+        for (size_t i = 0; good && i < sizeof letters / sizeof *letters; i++)
+            if (letter == letters[i].letter && *word != '\0')
+                good = pgconf_set(c, letters[i].name, word, "the command line", 0, err);
+    }
+    return good;
+}
+
+int adopt_find(struct adopt_found found[static ADOPT_FOUND_MAX])
+{
+    struct adopt_found f;
+    int n = find_debian(found);
+    DIR *proc = opendir("/proc");
+    for (struct dirent *d; proc != NULL && (d = readdir(proc)) != NULL;)
+        if (isdigit((unsigned char)d->d_name[0]) && take_running(&f, d->d_name))
+            n = add_running(found, n, &f);
+    if (proc != NULL)
+        closedir(proc);
+    return n;
+}

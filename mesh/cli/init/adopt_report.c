@@ -1,0 +1,46 @@
+/* adopt_report.c: the part of adopt.h that speaks. */
+#include "mesh/cli/init/adopt.h"
+
+static const char *shown(const char *value)
+{
+    return value[0] != '\0' ? value : "''";
+}
+
+void adopt_tell(struct output *out, const struct adoption *a)
+{
+    static const struct column columns[] = {
+        {"PARAMETER", 0, false}, {"NOW", 0, false}, {"UNDER PGMESH", 0, false}};
+    struct table t;
+    output_text(out, 2, "%s is taken over as it is, from %s. Parameters that go to every database: %d.",
+                a->from.name, a->from.data, a->n_parameters);
+    output_blank(out);
+    output_text(out, 2, "These will be different:");
+    output_blank(out);
+    table_open(&t, columns, 3);
+    for (int i = 0; i < a->n_changes; i++) {
+        const struct adopt_change *c = &a->changes[i];
+        table_cell(&t, c->chosen ? TONE_WARN : TONE_PLAIN, "%s", c->name);
+        table_cell(&t, TONE_PLAIN, "%s", shown(c->now));
+        table_cell(&t, TONE_PLAIN, "%s", shown(c->then));
+    }
+    table_print(out, &t);
+    table_close(&t);
+    output_blank(out);
+    for (int i = 0; i < a->n_notes; i++)
+        output_text(out, 2, "- %s", a->notes[i]);
+    output_blank(out);
+}
+
+json_t *adopt_json(const struct adoption *a)
+{
+    json_t *changes = json_array(), *notes = json_array();
+    for (int i = 0; i < a->n_changes; i++)
+        json_array_append_new(changes, json_pack("{s:s,s:o,s:o}", "parameter", a->changes[i].name, "now",
+                                                 output_string(a->changes[i].now), "then",
+                                                 output_string(a->changes[i].then)));
+    for (int i = 0; i < a->n_notes; i++)
+        json_array_append_new(notes, output_string(a->notes[i]));
+    return json_pack("{s:o,s:o,s:o,s:i,s:o,s:o}", "name", output_string(a->from.name), "data_dir",
+                     output_string(a->from.data), "config_file", output_string(a->from.conf), "parameters",
+                     a->n_parameters, "changes", changes, "notes", notes);
+}

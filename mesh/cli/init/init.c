@@ -1,0 +1,404 @@
+/* init.c: pgmesh init: from a list of members to folders that are ready to start. */
+#define _GNU_SOURCE
+#include <stdlib.h>
+#include <string.h>
+
+#include "mesh/cli/init/adopt.h"
+#include "mesh/cli/init/init_start.h"
+#include "mesh/cli/spec/make.h"
+#include "mesh/cli/spec/next_steps.h"
+#include "mesh/cli/common/problems.h"
+#include "mesh/cli/common/secret.h"
+
+enum {
+    INIT_CLUSTER,
+    INIT_OUT,
+    INIT_MEMBER,
+    INIT_MEMBERS,
+    INIT_DURABILITY,
+    INIT_SITES,
+    INIT_RULE,
+    INIT_BOOTSTRAP,
+    INIT_ADOPT,
+    INIT_DRY_RUN,
+    INIT_START,
+    INIT_FROM,
+    INIT_TO,
+    INIT_PRIMARY,
+    INIT_LEASE_MAX,
+    INIT_NO_VOTE,
+    INIT_SET,
+    INIT_OPERATOR,
+    INIT_PASSPHRASE_FILE,
+    INIT_OPEN_ROOT_KEY,
+    INIT_OPEN_OPERATOR_KEY
+};
+struct init {
+    struct plan plan;
+    bool adopts, dry_run, start;
+    struct door door;
+    const char *adopted; /* as named; NULL: there is only one */
+    struct adoption adoption;
+    const char *passphrase_file;
+    bool open_root_key, open_operator_key;
+};
+// clang-format off
+const struct option_row options_init[] = {
+    [INIT_CLUSTER] = {"cluster", "NAME", "what people call the cluster"},
+    [INIT_OUT] = {"out", "FOLDER", "where to make it all; must not exist, or be empty"},
+    [INIT_MEMBER] = {"member", "SPEC", "NAME,ROLE,SITE,ADDRESS[,...], once for each member"},
+    [INIT_MEMBERS] = {"members", "FILE", "the same, one SPEC per line, '#' comments"},
+    [INIT_DURABILITY] = {"durability", "async|sync|strict",
+                         "sync (the default): a standby confirms each commit, as long as there is one; strict: writes "
+                         "wait for one; async: none confirms"},
+    [INIT_SITES] = {"sites", "1|2",
+                    "2: each commit is confirmed in another site than the primary's, too, so that any one site may be lost; "
+                    "1 (the default): wherever"},
+    [INIT_RULE] = {"rule", "auto|majority|sites",
+                   "who decides: most voters, or most sites by most of their voters; auto (the default) takes sites "
+                   "where one site holds half of the voters and there are three sites"},
+    [INIT_BOOTSTRAP] = {"bootstrap", "initdb|adopt|restore",
+                        "the first primary's data: made anew (the default), those that are there, or out of a backup"},
+    [INIT_ADOPT] = {"adopt", NULL,
+                    "the PostgreSQL of this host becomes the first primary, and its configuration goes to every database; "
+                    "where there are several, name one behind it: --adopt 15/main"},
+    [INIT_DRY_RUN] = {"dry-run", NULL, "only print what would be made, and with --adopt what will be different"},
+    [INIT_START] = {"start", NULL,
+                    "as root on the host of a member: print the command by which the other hosts join, wait for them, and "
+                    "start the members of this host; given again with the same --out it goes on"},
+    [INIT_FROM] = {"from", "FOLDER|COMMAND",
+                   "restore: a base backup, or what fetches one into folder %d; %t is the time. The WAL comes by "
+                   "restore_command, the tool's own or --set pg.restore_command="},
+    [INIT_TO] = {"to", "TIME|latest", "restore: the time to go back to, such as '2026-11-21 18:04:00+00'"},
+    [INIT_PRIMARY] = {"primary", "NAME", "the first primary; the first database by default"},
+    [INIT_LEASE_MAX] = {"lease-max", "TIME", "the longest lease that may ever be asked for (3s)"},
+    [INIT_NO_VOTE] = {"no-vote", "NAME", "a database or witness without a vote"},
+    [INIT_SET] = {"set", "OPTION=VALUE", "into every node.conf that it concerns"},
+    [INIT_OPERATOR] = {"operator", "NAME", "whose key signs commands (operator)"},
+    [INIT_PASSPHRASE_FILE] = {"passphrase-file", "FILE",
+                              "the passphrase of root key and operator's key, mode 0600, or fd:N; else the terminal is "
+                              "asked, twice"},
+    [INIT_OPEN_ROOT_KEY] = {"open-root-key", NULL, "no passphrase: both keys are protected by their files' modes alone"},
+    [INIT_OPEN_OPERATOR_KEY] = {"open-operator-key", NULL, "none for the operator's key: whoever reads its file may order"},
+    {NULL, NULL, NULL},
+};
+// clang-format on
+
+static bool wrong_choice(const char *option, const char *value, const char *choices, struct problem *err)
+{
+    problem_fact(err, "--%s: \"%s\" is not possible", option, value);
+    return problem_detail(err, "It is one of %s.", choices);
+}
+
+static bool take_durability(struct plan *p, const char *value, struct problem *err)
+{
+    int durability = text_choice("async|sync|strict", value);
+    p->durability = (enum durability)durability;
+    return durability >= 0 || wrong_choice("durability", value, "async, sync and strict", err);
+}
+
+static bool take_sites(struct plan *p, const char *value, struct problem *err)
+{
+    int sites = text_choice("1|2", value);
+    p->commit_sites = sites == 1 ? 2 : 0;
+    return sites >= 0 || wrong_choice("sites", value, "1 and 2", err);
+}
+
+static bool take_rule(struct plan *p, const char *value, struct problem *err)
+{
+    int rule = text_choice("auto|majority|sites", value);
+    p->rule_given = rule > 0;
+    p->rule = rule == 2 ? RULE_SITES : RULE_MAJORITY;
+    return rule >= 0 || wrong_choice("rule", value, "auto, majority and sites", err);
+}
+
+static bool take_bootstrap(struct plan *p, const char *value, struct problem *err)
+{
+    int bootstrap = text_choice("initdb|adopt|restore", value);
+    p->bootstrap = (enum config_bootstrap)bootstrap;
+    return bootstrap >= 0 || wrong_choice("bootstrap", value, "initdb, adopt and restore", err);
+}
+
+static bool take_lease_max(struct plan *p, const char *value, struct problem *err)
+{
+    long long ms = quantity_ms(value, 0);
+    p->lease_ms_max = (uint32_t)ms;
+    if (ms >= 100 && ms <= QUANTITY_MIN)
+        return true;
+    problem_fact(err, "--lease-max: \"%s\" is not possible", value);
+    return problem_detail(err, "A time from 100ms to 1min is wanted, with its unit: ms, s or min.");
+}
+
+static bool take_no_vote(struct plan *p, const char *value, struct problem *err)
+{
+    if (p->n_no_vote == MEMBERS_MAX)
+        return problem_fact(err, "--no-vote is given too often");
+    p->no_vote[p->n_no_vote++] = value;
+    return true;
+}
+
+static bool take(struct init *in, int option, const char *value, struct problem *err)
+{
+    struct plan *p = &in->plan;
+    switch (option) {
+    case INIT_CLUSTER: p->cluster = value; return true;
+    case INIT_OUT: p->out = value; return true;
+    case INIT_MEMBER: return plan_member_add(p, value, text("--member %.60s", value), err);
+    case INIT_MEMBERS: return plan_members_file(p, value, err);
+    case INIT_DURABILITY: return take_durability(p, value, err);
+    case INIT_SITES: return take_sites(p, value, err);
+    case INIT_RULE: return take_rule(p, value, err);
+    case INIT_BOOTSTRAP: return take_bootstrap(p, value, err);
+    case INIT_ADOPT: in->adopts = true; return true;
+    case INIT_DRY_RUN: in->dry_run = true; return true;
+    case INIT_START: in->start = true; return true;
+    case INIT_FROM: p->restore_from = value; return true;
+    case INIT_TO: p->restore_to = value; return true;
+    case INIT_PRIMARY: p->primary = value; return true;
+    case INIT_LEASE_MAX: return take_lease_max(p, value, err);
+    case INIT_NO_VOTE: return take_no_vote(p, value, err);
+    case INIT_SET: return plan_set(p, value, err);
+    case INIT_OPERATOR: p->operator_name = value; return true;
+    case INIT_PASSPHRASE_FILE: in->passphrase_file = value; return true;
+    case INIT_OPEN_ROOT_KEY: in->open_root_key = true; return true;
+    case INIT_OPEN_OPERATOR_KEY: in->open_operator_key = true; return true;
+    }
+    return false;
+}
+
+/* ---- what was made ---------------------------------------------------------------------------------------------- */
+
+static const char *address_text(const struct address *a)
+{
+    char printed[ADDRESS_TEXT_SIZE];
+    return text("%s", address_print(printed, a));
+}
+
+static void print_json(struct inspect *x, const struct init *in, const struct made *made)
+{
+    const struct plan *p = &in->plan;
+    static const char *const durabilities[] = {"async", "sync", "strict"};
+    char id[2 * CLUSTER_ID_SIZE + 1];
+    const struct cluster *c = &made->cluster;
+    json_t *members = json_array(), *notices = json_array();
+    hex_put(id, c->id.b, sizeof c->id.b);
+    for (int i = 0; i < p->n_members; i++) {
+        const struct cluster_member *m = &c->members[i];
+        json_t *addresses = json_array();
+        for (int a = 0; a < m->n_mesh; a++)
+            json_array_append_new(addresses, json_string(address_text(&m->mesh[a])));
+        json_t *replication = json_array();
+        for (int a = 0; a < m->n_pg; a++)
+            json_array_append_new(replication, json_string(address_text(&m->pg[a])));
+        json_array_append_new(members,
+                              json_pack("{s:i,s:s,s:s,s:s,s:s,s:b,s:o,s:s?,s:o}", "id", m->member.id, "name",
+                                        m->member.name, "role", cluster_role_name(m->member.role), "site",
+                                        m->member.site, "folder", text("%s/%s", p->out, m->member.name),
+                                        "votes", p->members[i].votes, "addresses", addresses, "postgres",
+                                        m->n_pg ? address_text(&m->app) : NULL, "replication_addresses", replication));
+    }
+    for (int i = 0; i < p->n_notices; i++)
+        json_array_append_new(
+            notices, json_pack("{s:s,s:s}", "message", p->notices[i].fact, "hint", p->notices[i].hint));
+    output_json(&x->out,
+                json_pack("{s:s,s:s,s:s,s:s,s:s,s:i,s:s,s:i,s:s,s:i,s:b,s:b,s:o,s:o,s:b,s:o*}", "cluster", c->name,
+                          "cluster_id", id, "folder", p->out, "operator", p->operator_name, "durability",
+                          durabilities[p->durability], "commit_sites", p->commit_sites == 2 ? 2 : 1, "rule",
+                          c->first.voters.rule == RULE_SITES ? "sites" : "majority", "voters",
+                          c->first.voters.n, "primary", p->primary, "lease_ms_max", (int)p->lease_ms_max,
+                          "passphrase", made->passphrase != NULL, "operator_passphrase",
+                          made->operator_passphrase != NULL, "members", members, "notices", notices, "dry_run", in->dry_run,
+                          "adopted", in->adoption.from.name[0] ? adopt_json(&in->adoption) : NULL));
+}
+
+/* A server that is adopted is stopped when its own member starts: last, so that the others are there by then. */
+static void tell_next(struct output *out, const struct plan *p)
+{
+    static char paths[MEMBERS_MAX][FILE_PATH_SIZE];
+    struct next_folder folders[MEMBERS_MAX];
+    int n = 0, last = p->bootstrap == CONFIG_BOOTSTRAP_ADOPT ? (int)(plan_find(p, p->primary) - p->members) : -1;
+    for (int i = 0; i <= p->n_members; i++) {
+        int member = i < p->n_members ? i : last;
+        if (member < 0 || (i < p->n_members && i == last))
+            continue;
+        snprintf(paths[n], sizeof paths[n], "%s/%s", p->out, p->members[member].name);
+        folders[n] = (struct next_folder){paths[n], &p->members[member].mesh[0]};
+        n++;
+    }
+    next_tell(out, folders, n);
+}
+
+/* What node.conf sets, without its comments. */
+static void print_settings(struct output *out, const char *text, const char *name)
+{
+    output_text(out, 2, "node.conf of %s:", name);
+    output_blank(out);
+    for (const char *line = text; *line; line += strcspn(line, "\n"), line += *line == '\n')
+        if (*line != '#' && *line != '\n')
+            fprintf(out->to, "    %.*s\n", (int)strcspn(line, "\n"), line);
+    output_blank(out);
+}
+
+static void print_text(struct inspect *x, const struct init *in, const struct made *made)
+{
+    const struct plan *p = &in->plan;
+    static const struct column columns[] = {{"MEMBER", 0, false},  {"ROLE", 2, false},
+                                            {"SITE", 3, false},    {"VOTE", 4, false},
+                                            {"ADDRESS", 1, false}, {"FOLDER", 0, false}};
+    struct table t;
+    const struct voters *v = &made->cluster.first.voters;
+    output_text(&x->out, 2, "cluster %s %s \"%s\": %d members, %d voters, rule %s, first primary %s",
+                p->cluster, in->dry_run ? "would be made in" : "made in", p->out, p->n_members, v->n, v->rule == RULE_SITES ? "sites" : "majority",
+                p->primary);
+    output_blank(&x->out);
+    table_open(&t, columns, 6);
+    for (int i = 0; i < p->n_members; i++) {
+        const struct plan_member *m = &p->members[i];
+        table_cell(&t, TONE_STRONG, "%s", m->name);
+        table_cell(&t, TONE_PLAIN, "%s", cluster_role_name(m->role));
+        table_cell(&t, TONE_PLAIN, "%s", m->site);
+        table_cell(&t, TONE_PLAIN, "%s", m->votes ? "yes" : "–");
+        table_cell(&t, TONE_PLAIN, "%s", address_text(&m->mesh[0]));
+        table_cell(&t, TONE_PLAIN, "%s/%s", p->out, m->name);
+    }
+    table_print(&x->out, &t);
+    table_close(&t);
+    output_blank(&x->out);
+    if (in->adoption.from.name[0] != '\0')
+        adopt_tell(&x->out, &in->adoption);
+    if (in->dry_run) {
+        for (int i = 0; i < p->n_members; i++)
+            print_settings(&x->out, made->node_conf[i], p->members[i].name);
+        output_text(&x->out, 2, "Nothing was written. Without --dry-run the folders are made.");
+        return;
+    }
+    if (!in->start)
+        tell_next(&x->out, p);
+    output_text(&x->out, 2, "%s\"pgmesh status\" on any of them shows how they come up.", in->start ? "" : "Then ");
+    output_text(&x->out, 2, "Keep \"%s/root.key\" offline: whoever has it%s can be any member.", p->out,
+                made->passphrase ? " and its passphrase" : "");
+    output_text(&x->out, 2,
+                "Orders are signed with the key in \"%s/operator\"%s; pgmesh.conf there tells how.", p->out,
+                made->operator_passphrase ? ", under the same passphrase" : "");
+}
+
+/* ---- the passphrase ---------------------------------------------------------------------------------- */
+
+/* Whoever reads an open root key can be any member, so that it stays open must be said. */
+static int ask_passphrase(struct inspect *x, const struct init *in, struct passphrase *p)
+{
+    struct problem problem = {0};
+    if (in->passphrase_file == NULL && !secret_has_terminal())
+        return output_fail(
+            &x->out, EXIT_USAGE,
+            "a passphrase for the root key is wanted, and there is no terminal to ask at",
+            "Whoever has the root key can be any member of the cluster.",
+            "Give a file with the passphrase, mode 0600: --passphrase-file FILE; or --open-root-key, for keys that "
+            "the modes of their files protect well enough.");
+    return secret_new(x,
+                      text("%s/root.key%s", in->plan.out, in->open_operator_key ? "" : " and operator.key"),
+                      in->passphrase_file, p, &problem)
+               ? EXIT_OK
+               : output_problem(&x->out, EXIT_REFUSED, &problem);
+}
+
+static int make(struct inspect *x, struct init *in)
+{
+    static struct made made;
+    const struct plan *p = &in->plan;
+    struct passphrase passphrase;
+    struct problem problem = {0};
+    if (!make_target_free(p->out, &problem))
+        return output_problem(&x->out, EXIT_REFUSED, &problem);
+    int code = make_all(&made, p, &problem) ? EXIT_OK : output_problem(&x->out, EXIT_USAGE, &problem);
+    in->start = in->start && !in->dry_run;
+    if (code == EXIT_OK && in->start)
+        code = init_start_prepare(x, &made.cluster, &in->door);
+    if (code == EXIT_OK && !in->open_root_key && !in->dry_run) {
+        code = ask_passphrase(x, in, &passphrase);
+        made.passphrase = &passphrase;
+        made.operator_passphrase = in->open_operator_key ? NULL : &passphrase;
+    }
+    if (code == EXIT_OK && !in->dry_run && !make_write(&made, p, &problem))
+        code = output_problem(&x->out, EXIT_REFUSED, &problem);
+    if (code == EXIT_OK) {
+        for (int i = 0; i < p->n_notices; i++)
+            output_notice(&x->out, p->notices[i].fact, p->notices[i].hint);
+        if (x->out.json)
+            print_json(x, in, &made);
+        else
+            print_text(x, in, &made);
+        if (in->start)
+            code = init_start(x, &made.cluster, p->out, &in->door);
+    }
+    make_close(&made);
+    keys_wipe(&passphrase, sizeof passphrase);
+    return code;
+}
+
+/* --start once more, after a lost terminal: what init had made there goes on.  Members that are named must be those. */
+static int start_again(struct inspect *x, struct init *in, const struct cluster *c)
+{
+    const struct plan *p = &in->plan;
+    bool other = p->cluster != NULL && strcmp(p->cluster, c->name) != 0;
+    for (int i = 0; i < p->n_members; i++) {
+        const struct cluster_member *m = cluster_find(c, p->members[i].name);
+        other = other || m == NULL || m->member.role != p->members[i].role ||
+                !address_equal(&m->mesh[0], &p->members[i].mesh[0]);
+    }
+    if (other)
+        return output_fail(&x->out, EXIT_REFUSED,
+                           text("in \"%s\" is cluster %s, with other members than those named here", p->out, c->name), NULL,
+                           text("To start that one: pgmesh init --start --out %s. To make another one: name another folder.",
+                                next_quote(p->out)));
+    return init_start_again(x, c, p->out, &in->door);
+}
+
+/* --bootstrap adopt with the data directory of a server whose configuration is elsewhere on this host means the same as --adopt. */
+static bool adopt(struct init *in, struct problem *err)
+{
+    bool asked = in->plan.bootstrap == CONFIG_BOOTSTRAP_ADOPT;
+    if (in->adopts ? !adopt_choose(&in->adoption, in->adopted, err)
+                   : !asked || !adopt_choose_planned(&in->adoption, &in->plan))
+        return !in->adopts;
+    return adopt_take(&in->adoption, &in->plan, err);
+}
+
+int command_init(struct inspect *x)
+{
+    static struct init in;
+    static char out[FILE_PATH_SIZE];
+    static struct cluster found;
+    struct plan *plan = &in.plan;
+    struct problem problem = {0};
+    const char *value;
+    int code = EXIT_OK, option;
+    plan_begin(plan);
+    while ((option = args_next(x, &value, &code)) >= 0 || (option == ARGS_WORD && in.adopts && !in.adopted))
+        if (option == ARGS_WORD)
+            in.adopted = value;
+        else if (!take(&in, option, value, &problem))
+            return output_problem(&x->out, EXIT_USAGE, &problem);
+    if (option == ARGS_STOP)
+        return code;
+    if (option == ARGS_WORD)
+        return usage(x, text("unexpected word \"%s\"", value),
+                     "A member is given as --member NAME,ROLE,SITE,ADDRESS.");
+    if (plan->out == NULL || *plan->out == '\0')
+        return usage(x, "no folder is named", "Give one with --out FOLDER.");
+    if (in.open_root_key && in.passphrase_file != NULL)
+        return usage(x, "--open-root-key and --passphrase-file exclude each other", NULL);
+    if (in.start && x->out.json)
+        return usage(x, "--start speaks to people, not JSON", "Without it the folders are made, and told as JSON.");
+    snprintf(out, sizeof out, "%s", plan->out);
+    for (size_t n = strlen(out); n > 1 && out[n - 1] == '/'; n--)
+        out[n - 1] = '\0';
+    plan->out = out;
+    if (in.start && !in.dry_run && init_start_find(&found, out))
+        return start_again(x, &in, &found);
+    if (!adopt(&in, &problem) || !plan_check(plan, &problem))
+        return output_problem(&x->out, EXIT_USAGE, &problem);
+    code = make(x, &in);
+    beside_close(&plan->beside);
+    return code;
+}

@@ -1,0 +1,142 @@
+/* init_start.c: see init_start.h. */
+#define _GNU_SOURCE
+#include "mesh/cli/init/init_start.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#include "mesh/cli/spec/next_steps.h"
+#include "mesh/cli/common/problems.h"
+#include "mesh/cli/spec/start_service.h"
+#include "mesh/io/cluster/listen_check.h"
+
+static const char *folder_of(const char *out, const struct cluster_member *m)
+{
+    return text("%s/%s", out, m->member.name);
+}
+
+static bool is_here(const struct cluster_member *m)
+{
+    return m->n_mesh > 0 && own_address_is_assigned(m->mesh[0].host);
+}
+
+static bool is_left(const char *out, const struct cluster_member *m)
+{
+    return m->n_mesh > 0 && access(text("%s/member.key", folder_of(out, m)), F_OK) == 0;
+}
+
+/* The first primary, if it is here, else any member that is; NULL: none. */
+static const struct cluster_member *find_own(const struct cluster *c)
+{
+    const struct cluster_member *primary = cluster_member(c, c->first.primary);
+    if (primary != NULL && is_here(primary))
+        return primary;
+    for (int i = 0; i < c->n; i++)
+        if (is_here(&c->members[i]))
+            return &c->members[i];
+    return NULL;
+}
+
+int init_start_prepare(struct inspect *x, const struct cluster *c, struct door *d)
+{
+    struct problem err = {0};
+    const struct cluster_member *own = find_own(c);
+    int code = start_check(x);
+    d->fd = -1;
+    if (code != EXIT_OK)
+        return code;
+    if (own == NULL)
+        return output_fail(
+            &x->out, EXIT_REFUSED, "none of the members is at an address of this host", NULL,
+            "Run this on the host of one of them; or without --start, which makes the folders alone.");
+    return door_open(d, &own->mesh[0], &err) ? EXIT_OK : output_problem(&x->out, EXIT_REFUSED, &err);
+}
+
+static void invite_others(const struct cluster *c, const char *out, struct door *d)
+{
+    static char folders[MEMBERS_MAX][FILE_PATH_SIZE];
+    d->cluster = c->name;
+    for (int i = 0; i < c->n; i++) {
+        const struct cluster_member *m = &c->members[i];
+        if (is_here(m) || !is_left(out, m))
+            continue;
+        snprintf(folders[d->n], sizeof folders[0], "%s", folder_of(out, m));
+        d->guests[d->n] = (struct door_guest){
+            .name = m->member.name, .folder = folders[d->n], .addresses = m->mesh, .n_addresses = m->n_mesh};
+        d->n++;
+    }
+}
+
+/* Somebody has ended the wait: it can go on, and the other way is open still. */
+static void tell_rest(struct output *out, const struct cluster *c, const char *folder, const struct door *d)
+{
+    static char own[MEMBERS_MAX][FILE_PATH_SIZE];
+    struct next_folder rest[MEMBERS_MAX];
+    int n = 0;
+    for (int i = 0; i < d->n; i++)
+        if (!d->guests[i].gone)
+            rest[n++] = (struct next_folder){d->guests[i].folder, &d->guests[i].addresses[0]};
+    for (int i = 0; i < c->n; i++)
+        if (is_here(&c->members[i])) {
+            snprintf(own[i], sizeof own[i], "%s", folder_of(folder, &c->members[i]));
+            rest[n++] = (struct next_folder){own[i], &c->members[i].mesh[0]};
+        }
+    output_text(out, 0, "To go on waiting, with a new line for the other hosts: pgmesh init --start --out %s",
+                next_quote(folder));
+    output_text(out, 0, "Or copy the folders that are left:");
+    output_blank(out);
+    next_tell(out, rest, n);
+}
+
+int init_start(struct inspect *x, const struct cluster *c, const char *out, struct door *d)
+{
+    invite_token_make(&d->token, c->root);
+    invite_others(c, out, d);
+    if (d->n > 0) {
+        door_tell(&x->out, d, &find_own(c)->mesh[0]);
+        output_text(
+            &x->out, 0,
+            "Should this terminal be lost: pgmesh init --start --out %s goes on, and prints a new line.",
+            next_quote(out));
+        output_blank(&x->out);
+    }
+    bool all = door_serve(d, &x->out);
+    door_close(d);
+    if (!all) {
+        tell_rest(&x->out, c, out, d);
+        return EXIT_REFUSED;
+    }
+    int code = EXIT_OK;
+    for (int i = 0; code == EXIT_OK && i < c->n; i++)
+        if (is_here(&c->members[i]) && is_left(out, &c->members[i]))
+            code =
+                start_member(x, text("%s", folder_of(out, &c->members[i])), c->members[i].member.name, true);
+    return code;
+}
+
+/* ---- once more ---------------------------------------------------------------------------------------------------- */
+
+bool init_start_find(struct cluster *c, const char *out)
+{
+    struct problem err = {0};
+    keys_begin();
+    return cluster_load(text("%s/operator/cluster", out), c, &err);
+}
+
+int init_start_again(struct inspect *x, const struct cluster *c, const char *out, struct door *d)
+{
+    int left = 0;
+    for (int i = 0; i < c->n; i++)
+        left += is_left(out, &c->members[i]);
+    if (left == 0)
+        return output_fail(&x->out, EXIT_REFUSED, text("cluster %s was made in \"%s\" already", c->name, out),
+                           "Every member has taken its folder from there.",
+                           "For a new cluster name another folder: --out FOLDER.");
+    int code = init_start_prepare(x, c, d);
+    if (code != EXIT_OK)
+        return code;
+    output_text(&x->out, 2, "cluster %s was made in \"%s\": %d of its %s to be started", c->name, out, left,
+                left == 1 ? "members is" : "members are");
+    output_blank(&x->out);
+    return init_start(x, c, out, d);
+}

@@ -1,0 +1,92 @@
+/* join_client.c: see join_client.h. */
+#define _GNU_SOURCE
+#include "mesh/cli/join/join_client.h"
+
+#include <errno.h>
+#include <netdb.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "mesh/cli/join/join_server.h"
+#include "mesh/io/util/clock.h"
+
+enum { TRY_MS = 5000, ANSWER_S = 15, PAUSE_MS = 500 };
+
+/* Where a firewall drops what is sent, each try takes its whole time. */
+static int connect_to(const struct address *at, long long until)
+{
+    long long left = until - clock_ms(), try_ms = left < 1 ? 1 : left < TRY_MS ? left : TRY_MS;
+    char port[8];
+    struct addrinfo hints = {.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV, .ai_socktype = SOCK_STREAM},
+                    *found = NULL;
+    struct timeval limit = {.tv_sec = try_ms / 1000, .tv_usec = try_ms % 1000 * 1000},
+                   answer = {.tv_sec = ANSWER_S};
+    snprintf(port, sizeof port, "%u", (unsigned)at->port);
+    if (getaddrinfo(at->host, port, &hints, &found) != 0)
+        return -1;
+    int fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    bool good = fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit) == 0 &&
+                setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &answer, sizeof answer) == 0 &&
+                connect(fd, found->ai_addr, found->ai_addrlen) == 0;
+    int error = errno == EINPROGRESS ? ETIMEDOUT : errno; /* the former is what SO_SNDTIMEO makes of it */
+    freeaddrinfo(found);
+    if (good)
+        return fd;
+    if (fd >= 0)
+        close(fd);
+    errno = error;
+    return -1;
+}
+
+static bool send_line(int fd, const json_t *request)
+{
+    char *line = json_dumps(request, JSON_COMPACT);
+    bool good = line != NULL && send(fd, line, strlen(line), MSG_NOSIGNAL) == (ssize_t)strlen(line) &&
+                send(fd, "\n", 1, MSG_NOSIGNAL) == 1;
+    free(line);
+    return good;
+}
+
+/* Up to the end of the line. */
+static json_t *read_answer(int fd)
+{
+    char *line = malloc(DOOR_ANSWER_MAX);
+    size_t n = 0;
+    ssize_t got = line != NULL ? 1 : 0;
+    while (got > 0 && n < DOOR_ANSWER_MAX && (n == 0 || line[n - 1] != '\n'))
+        if ((got = recv(fd, line + n, DOOR_ANSWER_MAX - n, 0)) > 0)
+            n += (size_t)got;
+    json_t *answer = n > 0 ? json_loadb(line, n, JSON_REJECT_DUPLICATES, NULL) : NULL;
+    free(line);
+    return answer;
+}
+
+json_t *door_call(const struct address *at, const json_t *request, unsigned timeout_ms, struct problem *err)
+{
+    char shown[ADDRESS_TEXT_SIZE];
+    long long until = clock_ms() + timeout_ms;
+    int fd = connect_to(at, until);
+    while (fd < 0 && clock_ms() < until) {
+        poll(NULL, 0, PAUSE_MS);
+        fd = connect_to(at, until);
+    }
+    if (fd < 0) {
+        problem_fact(err, "could not connect to %s: %s", address_print(shown, at), strerror(errno));
+        problem_hint(
+            err,
+            "The command that printed the token must be running there, and this host must reach that port.");
+        return NULL;
+    }
+    json_t *answer = send_line(fd, request) ? read_answer(fd) : NULL;
+    close(fd);
+    if (answer == NULL) {
+        problem_fact(err, "what listens at %s hands out no folders", address_print(shown, at));
+        problem_hint(
+            err,
+            "Is the command that printed the token still running there? It ends when all hosts have joined.");
+    }
+    return answer;
+}

@@ -1,0 +1,263 @@
+/* join_server.c: see join_server.h. */
+#define _GNU_SOURCE
+#include "mesh/cli/join/join_server.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <netdb.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "mesh/cli/spec/make.h"
+#include "mesh/cli/join/parcel.h"
+#include "mesh/io/system/json.h"
+
+enum { BACKLOG = 16, REQUEST_S = 3, ANSWER_S = 10 };
+
+static volatile sig_atomic_t interrupted;
+
+static void on_interrupt(int signal)
+{
+    (void)signal;
+    interrupted = 1;
+}
+
+bool door_open(struct door *d, const struct address *at, struct problem *err)
+{
+    char port[8], shown[ADDRESS_TEXT_SIZE];
+    struct addrinfo hints = {.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV | AI_PASSIVE,
+                             .ai_socktype = SOCK_STREAM},
+                    *found = NULL;
+    snprintf(port, sizeof port, "%u", (unsigned)at->port);
+    int on = 1, fd = -1;
+    if (getaddrinfo(at->host, port, &hints, &found) == 0)
+        fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    bool good = fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) == 0 &&
+                bind(fd, found->ai_addr, found->ai_addrlen) == 0 && listen(fd, BACKLOG) == 0;
+    int error = errno;
+    if (found != NULL)
+        freeaddrinfo(found);
+    d->fd = fd;
+    if (good)
+        return true;
+    problem_fact(err, "cannot listen at %s: %s", address_print(shown, at), strerror(error));
+    door_close(d);
+    return problem_hint(err,
+                        error == EADDRINUSE
+                            ? "Does a member run there already? Without --start only the folders are made."
+                            : "It must be an address of this host.");
+}
+
+void door_close(struct door *d)
+{
+    if (d->fd >= 0)
+        close(d->fd);
+    d->fd = -1;
+    keys_wipe(&d->token, sizeof d->token);
+}
+
+void door_tell(struct output *out, const struct door *d, const struct address *at)
+{
+    char token[INVITE_TOKEN_SIZE], shown[ADDRESS_TEXT_SIZE];
+    invite_token_print(token, &d->token);
+    output_text(out, 0, "Now run this as root on %s, where the packages are installed:",
+                d->n == 1 ? text("the host of %s", d->guests[0].name) : "each of the other hosts");
+    fprintf(out->to, "\n    pgmesh join %s@%s\n\n", token, address_print(shown, at));
+    output_text(
+        out, 0,
+        "Whoever has this line can take that place until the host has joined. This command waits for it.");
+    output_blank(out);
+    keys_wipe(token, sizeof token);
+}
+
+/* ---- the answers ---------------------------------------------------------------------------------------------------- */
+
+static json_t *refuse(const char *why)
+{
+    return json_pack("{s:s}", "error", why);
+}
+
+static json_t *list_waiting(const struct door *d)
+{
+    json_t *waiting = json_array();
+    for (int i = 0; i < d->n; i++) {
+        const struct door_guest *g = &d->guests[i];
+        json_t *addresses = json_array();
+        for (int a = 0; a < g->n_addresses; a++)
+            json_array_append_new(addresses, json_string(g->addresses[a].host));
+        json_t *one = json_pack("{s:s,s:o}", "name", g->name, "addresses", addresses);
+        if (g->gone)
+            json_decref(one);
+        else
+            json_array_append_new(waiting, one);
+    }
+    return json_pack("{s:s,s:o}", "cluster", d->cluster, "waiting", waiting);
+}
+
+static json_t *give(struct door *d, struct door_guest *g, const uint8_t taker[static HASH_SIZE],
+                    const char *from, struct output *out)
+{
+    struct problem err = {0};
+    size_t n = 0;
+    uint8_t *parcel = parcel_pack(g->folder, &n, &err), *closed = malloc(INVITE_CLOSED_MAX);
+    char *base64 = malloc(INVITE_BASE64_SIZE);
+    json_t *answer = NULL;
+    if (parcel != NULL && closed != NULL && base64 != NULL) {
+        invite_close(closed, &d->token, parcel, n);
+        base64_put(base64, INVITE_BASE64_SIZE, closed, n + INVITE_CLOSING);
+        answer = json_pack("{s:s,s:s}", "member", g->name, "closed", base64);
+        if (!g->given || memcmp(g->taker, taker, HASH_SIZE) !=
+                             0) /* a request that was heard may come again from elsewhere */
+            snprintf(g->from, sizeof g->from, "%s", from);
+        g->given = true;
+        memcpy(g->taker, taker, HASH_SIZE);
+    }
+    if (parcel != NULL)
+        keys_wipe(parcel, n);
+    free(parcel);
+    free(closed);
+    free(base64);
+    if (answer != NULL)
+        return answer;
+    const char *why = err.fact[0] != '\0' ? err.fact : "out of memory";
+    output_notice(out, text("%s cannot be given its folder: %s", g->name, why),
+                  "Ctrl-C ends the wait, and tells how to copy what is left.");
+    return refuse(why);
+}
+
+static struct door_guest *find_guest(struct door *d, const char *name)
+{
+    for (int i = 0; i < d->n; i++)
+        if (strcmp(d->guests[i].name, name) == 0)
+            return &d->guests[i];
+    return NULL;
+}
+
+json_t *door_answer(struct door *d, const json_t *request, const char *from, struct output *out)
+{
+    uint8_t proof[HASH_SIZE], shown[HASH_SIZE], taker[HASH_SIZE];
+    const char *name = json_text(request, "member");
+    bool known = json_hex(request, "proof", shown, HASH_SIZE) && json_hex(request, "taker", taker, HASH_SIZE);
+    if (known)
+        invite_prove(proof, &d->token, taker, name, json_flag(request, "done"));
+    if (!known || !keys_equal(proof, shown, HASH_SIZE))
+        return refuse("nobody is invited here by that token");
+    if (name[0] == '\0')
+        return list_waiting(d);
+    struct door_guest *g = find_guest(d, name);
+    if (g == NULL)
+        return refuse("there is no such member");
+    bool same = memcmp(g->taker, taker, HASH_SIZE) == 0, done = json_flag(request, "done");
+    if (done && !g->given)
+        return refuse("that folder has not been asked for");
+    if (done && same) {
+        if (!g->gone)
+            output_text(out, 2, "%s has joined, from %s", g->name, g->from);
+        g->gone = true;
+        make_remove(g->folder);
+        return json_pack("{s:b}", "done", 1);
+    }
+    /* Hosts behind one address translation look the same: of two that have the folder, one may become the member. */
+    if (g->gone || done || (g->given && !same && strcmp(g->from, from) != 0)) {
+        output_notice(
+            out, text("%s asked for the folder of %s, which %s has had", from, g->name, g->from),
+            "Two have the token. If one of them is a stranger, stop here and make the cluster anew.");
+        return refuse("another host has had that folder");
+    }
+    return give(d, g, taker, from, out);
+}
+
+/* ---- the line ---------------------------------------------------------------------------------------------------------- */
+
+static void limit_time(int fd, int option, int seconds)
+{
+    struct timeval limit = {.tv_sec = seconds};
+    setsockopt(fd, SOL_SOCKET, option, &limit, sizeof limit);
+}
+
+/* A line of at most DOOR_REQUEST_MAX, within REQUEST_S in all; NULL: something else came. */
+static json_t *read_request(int fd)
+{
+    char line[DOOR_REQUEST_MAX];
+    size_t n = 0;
+    struct timespec began, now;
+    clock_gettime(CLOCK_MONOTONIC, &began);
+    for (now = began; n < sizeof line && now.tv_sec - began.tv_sec <= REQUEST_S;
+         clock_gettime(CLOCK_MONOTONIC, &now)) {
+        ssize_t got = recv(fd, line + n, sizeof line - n, 0);
+        if (got <= 0)
+            return NULL;
+        char *end = memchr(line + n, '\n', (size_t)got);
+        n += (size_t)got;
+        if (end != NULL)
+            return json_loadb(line, (size_t)(end - line), JSON_REJECT_DUPLICATES, NULL);
+    }
+    return NULL;
+}
+
+static void send_answer(int fd, const json_t *answer)
+{
+    char *line = json_dumps(answer, JSON_COMPACT);
+    size_t n = line != NULL ? strlen(line) : 0, sent = 0;
+    if (line != NULL)
+        line[n++] = '\n'; /* in the place of its NUL */
+    while (sent < n) {
+        ssize_t more = send(fd, line + sent, n - sent, MSG_NOSIGNAL);
+        if (more <= 0)
+            break;
+        sent += (size_t)more;
+    }
+    free(line);
+}
+
+/* One after the other: each has a few seconds. */
+static void serve_one(struct door *d, struct output *out)
+{
+    struct sockaddr_storage peer;
+    socklen_t size = sizeof peer;
+    char from[DOOR_FROM_SIZE] = "somebody";
+    int fd = accept4(d->fd, (struct sockaddr *)&peer, &size, SOCK_CLOEXEC);
+    if (fd < 0)
+        return;
+    getnameinfo((struct sockaddr *)&peer, size, from, sizeof from, NULL, 0, NI_NUMERICHOST);
+    limit_time(fd, SO_RCVTIMEO, REQUEST_S);
+    limit_time(fd, SO_SNDTIMEO, ANSWER_S);
+    json_t *request = read_request(fd);
+    if (request != NULL) {
+        json_t *answer = door_answer(d, request, from, out);
+        send_answer(fd, answer);
+        json_decref(answer);
+    }
+    json_decref(request);
+    close(fd);
+}
+
+static bool is_waiting(const struct door *d)
+{
+    for (int i = 0; i < d->n; i++)
+        if (!d->guests[i].gone)
+            return true;
+    return false;
+}
+
+bool door_serve(struct door *d, struct output *out)
+{
+    struct sigaction ours = {.sa_handler = on_interrupt}, before[2];
+    interrupted = 0;
+    sigaction(SIGINT, &ours, &before[0]);
+    sigaction(SIGTERM, &ours, &before[1]);
+    while (is_waiting(d) && !interrupted) {
+        struct pollfd p = {.fd = d->fd, .events = POLLIN};
+        if (poll(&p, 1, 1000) > 0)
+            serve_one(d, out);
+        fflush(out->to);
+    }
+    sigaction(SIGINT, &before[0], NULL);
+    sigaction(SIGTERM, &before[1], NULL);
+    return !is_waiting(d);
+}

@@ -1,0 +1,344 @@
+/* join_token.c: pgmesh join --from: the new host fetches its folder with the token that it was given (mesh/io/join/invite.h).
+ *
+ * What comes is closed by the token, so whoever made it had the token; and its cluster's root key must be the one that the token
+ * begins with.  It is judged as the daemon would judge it before it gets its name. */
+#define _GNU_SOURCE
+#include "mesh/cli/join/join.h"
+
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "mesh/cli/join/join_client.h"
+#include "mesh/cli/join/fetch.h"
+#include "mesh/cli/spec/make.h"
+#include "mesh/cli/join/parcel.h"
+#include "mesh/cli/common/problems.h"
+#include "mesh/cli/common/secret.h"
+#include "mesh/cli/spec/start_service.h"
+#include "mesh/io/cluster/folder.h"
+#include "mesh/io/system/json.h"
+#include "mesh/io/cluster/listen_check.h"
+#include "mesh/io/util/text.h"
+
+enum { TRIES_MS = 30000, PAUSE_MS = 1000, ANSWER_S = 15, URL_MAX = 1000, ROLES_ALL = -1 };
+
+struct joining {
+    struct inspect *x;
+    const struct join *j;
+    struct invite_token token;
+    char out[FILE_PATH_SIZE];
+    uint8_t *parcel; /* open */
+    size_t n;
+    /* of the folder that was made */
+    char cluster[NAME_SIZE], member[NAME_SIZE], root[2 * KEY_SIZE + 1];
+    const char *role;
+};
+
+static int get_token(struct joining *g)
+{
+    struct inspect *x = g->x;
+    struct passphrase line;
+    struct problem err = {0};
+    if (g->j->token_file == NULL && !secret_has_terminal())
+        return usage(x, "the token is wanted, and there is no terminal to ask at",
+                     "Give a file with it, mode 0600: --token-file FILE (fd:N: an open descriptor).");
+    bool good = secret_line("Token: ", g->j->token_file, &line, &err) &&
+                invite_token_read(&g->token, line.text, &err);
+    keys_wipe(&line, sizeof line);
+    return good ? EXIT_OK : output_problem(&x->out, EXIT_PERMISSION, &err);
+}
+
+/* ---- asked for -------------------------------------------------------------------------------------------------------- */
+
+/* The same number each time: who asks again after a broken connection is known to be the same. */
+static void request_print(char body[static FETCH_BODY_MAX], const struct invite_token *t)
+{
+    static uint8_t taker[HASH_SIZE];
+    uint8_t claim[HASH_SIZE];
+    char first[2 * HASH_SIZE + 1], second[2 * HASH_SIZE + 1];
+    keys_random(taker, sizeof taker);
+    invite_claim(claim, t);
+    hex_put(first, claim, HASH_SIZE);
+    hex_put(second, taker, HASH_SIZE);
+    snprintf(body, FETCH_BODY_MAX, "{\"claim\":\"%s\",\"taker\":\"%s\"}", first, second);
+    keys_wipe(claim, sizeof claim);
+    keys_wipe(first, sizeof first);
+}
+
+/* Until somebody has answered for good. */
+static int ask(const struct joining *g, char **answer, struct problem *err)
+{
+    char body[FETCH_BODY_MAX], url[URL_MAX + 8];
+    size_t n = strlen(g->j->from);
+    snprintf(url, sizeof url, "%s%sjoin", g->j->from, g->j->from[n - 1] == '/' ? "" : "/");
+    struct fetch f = {.url = url, .ca_file = g->j->ca_file, .timeout_s = ANSWER_S};
+    unsigned most = g->x->timeout_ms != 0 ? g->x->timeout_ms : TRIES_MS;
+    int status = 0;
+    request_print(body, &g->token);
+    for (unsigned waited = 0;; waited += PAUSE_MS) {
+        free(*answer);
+        *answer = NULL;
+        status = fetch_post(&f, body, answer, err);
+        if ((status != 0 && status != 429 && status != 503) || waited + PAUSE_MS > most)
+            break;
+        poll(NULL, 0, PAUSE_MS);
+    }
+    keys_wipe(body, sizeof body);
+    return status;
+}
+
+static int refused(struct joining *g, int status, const json_t *answer)
+{
+    const json_t *error = json_object_get(answer, "error");
+    const char *detail = json_text(error, "detail"), *hint = json_text(error, "hint");
+    if (*json_text(error, "message") == '\0')
+        return output_fail(&g->x->out, EXIT_REFUSED,
+                           text("%s answers with %d, not as pgmesh-http does", g->j->from, status), NULL,
+                           "Is it the address of pgmesh-http, and as new as this program?");
+    return output_fail(&g->x->out, status == 503 ? EXIT_NO_CONTACT : EXIT_REFUSED,
+                       json_text(error, "message"), *detail ? detail : NULL, *hint ? hint : NULL);
+}
+
+/* The closed folder, opened. */
+static int open_answer(struct joining *g, const json_t *answer)
+{
+    uint8_t *closed = malloc(INVITE_CLOSED_MAX);
+    size_t n = 0;
+    g->parcel = malloc(INVITE_CLOSED_MAX);
+    bool good = closed != NULL && g->parcel != NULL &&
+                base64_get(closed, INVITE_CLOSED_MAX, &n, json_text(answer, "closed")) &&
+                invite_open(g->parcel, &g->n, &g->token, closed, n);
+    free(closed);
+    snprintf(g->member, sizeof g->member, "%.31s", json_text(answer, "member"));
+    return good ? EXIT_OK
+                : output_fail(&g->x->out, EXIT_OTHER_CLUSTER, "what came is not closed by this token",
+                              "It was changed on its way, or is somebody else's.",
+                              "Tell whoever invited this host: pgmesh member remove NAME --root-key FILE.");
+}
+
+static int fetch_folder(struct joining *g)
+{
+    struct problem err = {0};
+    char *text_of = NULL;
+    int status = ask(g, &text_of, &err);
+    if (status <= 0)
+        return output_problem(&g->x->out, EXIT_NO_CONTACT, &err);
+    json_t *answer = json_loads(text_of, JSON_REJECT_DUPLICATES, NULL);
+    int code = status == 200 ? open_answer(g, answer) : refused(g, status, answer);
+    json_decref(answer);
+    free(text_of);
+    return code;
+}
+
+/* ---- written ---------------------------------------------------------------------------------------------------------- */
+
+static bool judge(struct joining *g, const char *partial, struct problem *err)
+{
+    struct folder *f = folder_open(text("%s/node.conf", partial), (unsigned)ROLES_ALL, err);
+    if (f == NULL)
+        return false;
+    bool same = memcmp(f->cluster.root, g->token.root, INVITE_ROOT_SIZE) == 0;
+    hex_put(g->root, f->cluster.root, KEY_SIZE);
+    snprintf(g->cluster, sizeof g->cluster, "%s", f->cluster.name);
+    snprintf(g->member, sizeof g->member, "%s", f->self->member.name);
+    g->role = cluster_role_name(f->self->member.role);
+    folder_close(&f);
+    return same || problem_fact(err, "the folder is of another cluster than the token");
+}
+
+static bool fill(const char *partial, const void *arg, struct problem *err)
+{
+    struct joining *g = *(struct joining *const *)arg;
+    return parcel_unpack(partial, g->parcel, g->n, err) && judge(g, partial, err);
+}
+
+static int write_folder(struct joining *g)
+{
+    struct problem err = {0};
+    if (g->j->out == NULL && !cluster_name_valid(g->member))
+        return output_fail(&g->x->out, EXIT_REFUSED, "the folder has no name", NULL,
+                           "Name one: --out FOLDER.");
+    snprintf(g->out, sizeof g->out, "%s", g->j->out ? g->j->out : g->member);
+    return make_target_free(g->out, &err) && make_in_one_move(g->out, fill, &g, &err)
+               ? EXIT_OK
+               : output_problem(&g->x->out, EXIT_REFUSED, &err);
+}
+
+static void print_json(struct joining *g)
+{
+    if (g->x->out.json)
+        output_json(&g->x->out, json_pack("{s:s,s:s,s:s,s:s,s:s}", "command", "join", "cluster", g->cluster,
+                                          "member", g->member, "folder", g->out, "root", g->root));
+}
+
+static void tell(struct joining *g)
+{
+    struct output *out = &g->x->out;
+    print_json(g);
+    output_tone(out, TONE_GOOD, 2, "\"%s\" is complete: %s, %s of cluster %s", g->out, g->member, g->role,
+                g->cluster);
+    output_text(out, 2,
+                "Root key of the cluster: %.16s, as the token says. The token is used up: destroy it.",
+                g->root);
+    if (!g->j->start)
+        output_text(out, 2, "Next: pgmesh-member add %s --start", g->out);
+}
+
+/* ---- started ---------------------------------------------------------------------------------------------------------- */
+
+/* The installed member has all that is in the folder, which holds its key. */
+static int start(struct joining *g)
+{
+    int code = start_member(g->x, g->out, g->member, false);
+    if (code != EXIT_OK)
+        return code;
+    output_tone(&g->x->out, TONE_GOOD, 2, "%s is started, now and at every boot", g->member);
+    return EXIT_OK;
+}
+
+int join_by_token(struct inspect *x, const struct join *j)
+{
+    static struct joining g;
+    struct problem err = {0};
+    g = (struct joining){.x = x, .j = j};
+    if ((strncmp(j->from, "http://", 7) != 0 && strncmp(j->from, "https://", 8) != 0) ||
+        strlen(j->from) > URL_MAX || strcspn(j->from, " \t\r\n") != strlen(j->from))
+        return usage(
+            x, text("\"%.100s\" is no address to ask at", j->from),
+            "It is that of pgmesh-http on the host of the member that holds the invitation: --from http://10.0.1.1:8008");
+    if (j->out != NULL && !make_target_free(j->out, &err))
+        return output_problem(&x->out, EXIT_REFUSED, &err);
+    keys_begin();
+    int code = j->start ? start_check(x) : EXIT_OK;
+    if (code == EXIT_OK)
+        code = get_token(&g);
+    if (code == EXIT_OK)
+        code = fetch_folder(&g);
+    if (code == EXIT_OK && (code = write_folder(&g)) == EXIT_OK)
+        tell(&g);
+    if (code == EXIT_OK && j->start)
+        code = start(&g);
+    if (g.parcel != NULL)
+        keys_wipe(g.parcel, g.n);
+    free(g.parcel);
+    keys_wipe(&g.token, sizeof g.token);
+    return code;
+}
+
+/* ---- from the host on which the cluster is made (join_server.h) ------------------------------------------------------------------ */
+
+/* The member that waits for this very host. */
+static int choose_member(struct joining *g, const json_t *answer)
+{
+    char names[300] = "";
+    size_t i, a, used = 0;
+    json_t *one, *address;
+    json_array_foreach(json_object_get(answer, "waiting"), i, one)
+    {
+        const char *name = json_text(one, "name");
+        used += used < sizeof names ? (size_t)snprintf(names + used, sizeof names - used, "%s%s", used ? ", " : "", name)
+                                    : 0;
+        json_array_foreach(json_object_get(one, "addresses"), a, address)
+        {
+            if (g->j->member == NULL && json_is_string(address) && g->member[0] == '\0' &&
+                own_address_is_assigned(json_string_value(address)))
+                snprintf(g->member, sizeof g->member, "%.31s", name);
+        }
+    }
+    if (g->j->member != NULL)
+        snprintf(g->member, sizeof g->member, "%.31s", g->j->member);
+    return g->member[0] != '\0'
+               ? EXIT_OK
+               : output_fail(&g->x->out, EXIT_UNKNOWN, "no member that waits has an address of this host",
+                             names[0] ? text("Those that wait are %s.", names) : "All have joined.",
+                             names[0] ? "If it is one of them, name it: --member NAME" : NULL);
+}
+
+static int ask_door(struct joining *g, const struct address *at, const uint8_t taker[static HASH_SIZE],
+                    bool done, json_t **answer)
+{
+    uint8_t proof[HASH_SIZE];
+    char hex[2][2 * HASH_SIZE + 1];
+    struct problem err = {0};
+    invite_prove(proof, &g->token, taker, g->member, done);
+    hex_put(hex[0], proof, HASH_SIZE);
+    hex_put(hex[1], taker, HASH_SIZE);
+    json_t *request = json_pack("{s:s,s:s}", "proof", hex[0], "taker", hex[1]);
+    if (g->member[0] != '\0')
+        json_object_set_new(request, "member", json_string(g->member));
+    if (done)
+        json_object_set_new(request, "done", json_true());
+    *answer = door_call(at, request, g->x->timeout_ms ? g->x->timeout_ms : TRIES_MS, &err);
+    json_decref(request);
+    if (*answer == NULL)
+        return output_problem(&g->x->out, EXIT_NO_CONTACT, &err);
+    const char *error = json_text(*answer, "error");
+    return *error == '\0' ? EXIT_OK
+                          : output_fail(&g->x->out, EXIT_REFUSED, error, NULL,
+                                        "\"pgmesh init --start\" on the first host tells who has joined.");
+}
+
+static int join_at_door(struct joining *g, const struct address *at)
+{
+    uint8_t taker[HASH_SIZE];
+    json_t *answer = NULL;
+    keys_random(taker, sizeof taker);
+    int code = ask_door(g, at, taker, false, &answer);
+    if (code == EXIT_OK && (code = choose_member(g, answer)) == EXIT_OK) {
+        json_decref(answer);
+        code = ask_door(g, at, taker, false, &answer);
+    }
+    if (code == EXIT_OK)
+        code = open_answer(g, answer);
+    if (code == EXIT_OK)
+        code = write_folder(g);
+    json_decref(answer);
+    if (code != EXIT_OK)
+        return code;
+    /* It is on our disk: the other host may forget it.  Unless it agrees, another host may be this member. */
+    code = ask_door(g, at, taker, true, &answer);
+    bool refused_us = answer != NULL && code != EXIT_OK;
+    json_decref(answer);
+    if (refused_us)
+        make_remove(g->out);
+    else if (code != EXIT_OK)
+        output_notice(
+            &g->x->out, text("the first host was not told that \"%s\" is here", g->out),
+            text(
+                "If it says that %s has joined: pgmesh-member add %s --start. Else remove the folder, and join again.",
+                g->member, g->out));
+    if (code != EXIT_OK)
+        return code;
+    print_json(g);
+    output_tone(&g->x->out, TONE_GOOD, 2, "This host is %s, %s of cluster %s (root key %.16s)", g->member, g->role,
+                g->cluster, g->root);
+    return start(g);
+}
+
+int join_by_word(struct inspect *x, const struct join *j, char *word)
+{
+    static struct joining g;
+    struct problem err = {0};
+    struct address at;
+    text_plain_blanks(word);
+    const char *bare = text_bare(word); /* a chat puts quotes around it */
+    char *place = strchr(word, '@');
+    g = (struct joining){.x = x, .j = j};
+    if (place == NULL || !address_parse(&at, place + 1, strlen(place + 1), true))
+        return usage(x, "that is not what \"pgmesh init --start\" prints for the other hosts",
+                     "It is TOKEN@ADDRESS. With a token of \"pgmesh member invite\" say where to fetch: --from URL.");
+    *place = '\0';
+    keys_begin();
+    bool good = invite_token_read(&g.token, bare, &err);
+    memset(word, 'x', strlen(word)); /* others on this host can see our arguments */
+    int code = good ? start_check(x) : output_problem(&x->out, EXIT_PERMISSION, &err);
+    if (code == EXIT_OK)
+        code = join_at_door(&g, &at);
+    if (g.parcel != NULL)
+        keys_wipe(g.parcel, g.n);
+    free(g.parcel);
+    keys_wipe(&g.token, sizeof g.token);
+    return code;
+}

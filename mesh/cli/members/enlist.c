@@ -1,0 +1,371 @@
+/* enlist.c: pgmesh member add: one more member: key, certificate, a ready folder; then the roster line that makes all others
+ * take it in; then, for a database, its place in the record.  And the revocation of one that was removed. */
+#include "mesh/cli/members/enlist.h"
+
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "mesh/cli/join/join_server.h"
+#include "mesh/cli/spec/make.h"
+#include "mesh/cli/spec/address_check.h"
+#include "mesh/cli/spec/next_steps.h"
+#include "mesh/cli/common/problems.h"
+#include "mesh/cli/members/rekey.h"
+#include "mesh/cli/members/revocation.h"
+#include "mesh/cli/spec/voters.h"
+#include "mesh/io/client/answer_code.h"
+#include "mesh/io/util/file.h"
+#include "mesh/io/cluster/listen_check.h"
+#include "mesh/io/system/status_text.h"
+
+enum { SPREAD_TRIES = 25, SPREAD_MS = 200 };
+
+static int problem(struct inspect *x, const struct problem *p)
+{
+    return output_problem(&x->out, EXIT_REFUSED, p);
+}
+
+/* ---- a new member --------------------------------------------------------------------------------------------------- */
+
+static int check_new(struct order *o, const struct plan_member *m)
+{
+    struct cluster_member at = {0};
+    struct problem err = {0};
+    if (o->cluster.n == MEMBERS_MAX)
+        return output_fail(&o->x->out, EXIT_REFUSED, "the cluster has as many members as it may have",
+                           text("%d were ever in it, those revoked included.", o->cluster.n), NULL);
+    for (int i = 0; i < o->cluster.n; i++) {
+        const struct cluster_member *k = &o->cluster.members[i];
+        if (strcmp(k->member.name, m->name) == 0)
+            return output_fail(
+                &o->x->out, EXIT_REFUSED, text("there is a member named \"%s\" already", m->name),
+                k->member.revoked ? "It was revoked; names are not used twice." : NULL, "Take another name.");
+    }
+    snprintf(at.member.name, sizeof at.member.name, "%s", m->name);
+    make_addresses(&at, m);
+    if (!neighbours_agree(&o->cluster, &at, &err))
+        return output_problem(&o->x->out, EXIT_REFUSED, &err);
+    return EXIT_OK;
+}
+
+static void member_fill(struct made *made, const struct plan_member *from, const uint8_t *made_elsewhere,
+                        int64_t valid_s, const struct key *root)
+{
+    struct cluster *c = &made->cluster;
+    struct cluster_member *m = &c->members[c->n];
+    struct key key;
+    memset(m, 0, sizeof *m);
+    if (made_elsewhere)
+        memcpy(key.public, made_elsewhere, KEY_SIZE);
+    else
+        keys_generate(&key, made->seeds[c->n]);
+    m->member.id = cluster_next_id(c);
+    snprintf(m->member.name, sizeof m->member.name, "%s", from->name);
+    snprintf(m->member.site, sizeof m->member.site, "%s", from->site);
+    m->member.role = from->role;
+    memcpy(m->member.key, key.public, KEY_SIZE);
+    keys_wipe(&key, sizeof key);
+    make_addresses(m, from);
+    m->until = valid_s > 0 ? rekey_until(valid_s) : 0;
+    cluster_certify(c, m, root);
+    c->n++;
+}
+
+/* The decided record with its proof, as the member has it: signed by a quorum, or by the root. */
+static int read_record(struct order *o, json_t *answer, struct certificate *cert)
+{
+    if (status_read_certificate(cert, answer) &&
+        memcmp(cert->proposal.record.nonce, o->cluster.first.nonce, sizeof o->cluster.first.nonce) == 0)
+        return EXIT_OK;
+    return output_fail(&o->x->out, EXIT_REFUSED, "the member does not tell the record in force",
+                       "A new member begins with it.", "Is the member older than this program?");
+}
+
+static void tell_next(struct order *o, const struct plan *p, bool elsewhere)
+{
+    const struct plan_member *m = &p->members[0];
+    struct output *out = &o->x->out;
+    if (out->json) {
+        output_json(out, json_pack("{s:s,s:s,s:s,s:s,s:s}", "cluster", o->cluster.name, "command", "member",
+                                   "member", m->name, "role", cluster_role_name(m->role), "folder", p->out));
+        return;
+    }
+    output_text(out, 2, "%s is a member of cluster %s", m->name, o->cluster.name);
+    output_blank(out);
+    if (elsewhere)
+        output_text(
+            out, 2,
+            "Nothing in \"%s\" is secret. Copy it to its host, where its key is, and there: pgmesh join "
+            "--key FILE --folder FOLDER, then pgmesh-member add FOLDER --start",
+            p->out);
+    else
+        next_tell(out, &(struct next_folder){p->out, &m->mesh[0]}, 1);
+    if (m->role != ROLE_OBSERVER)
+        output_text(out, 2, "When \"pgmesh status\" calls it up, it may vote: pgmesh member vote %s on",
+                    m->name);
+}
+
+/* Its place in the record: as soon as the primary has heard of the member. */
+static int give_place(struct order *o, member_id id, const char *name)
+{
+    int code = EXIT_OK;
+    for (int i = 0; i < SPREAD_TRIES; i++) {
+        o->command.kind = COMMAND_DATABASE_ADD;
+        o->command.target = id;
+        o->quiet = true;
+        o->trying = i + 1 < SPREAD_TRIES;
+        snprintf(o->deed, sizeof o->deed, "add %s", name);
+        code = order_give(o);
+        if (code == EXIT_OK || answer_code_read(o->final) != ANSWER_MEMBER_UNKNOWN)
+            break;
+        poll(NULL, 0, SPREAD_MS);
+    }
+    o->quiet = o->trying = false;
+    return code;
+}
+
+static char *read_pass(const struct enlist *e, enum role role, size_t *n, struct problem *err)
+{
+    if (e->like.folder != NULL)
+        return like_read_pass(&e->like, role, n, err);
+    problem_fact(err, "a %s needs the passwords of the mesh", cluster_role_name(role));
+    problem_hint(err, "Name the folder of another database with --like FOLDER: its pg.pass is copied.");
+    return NULL;
+}
+
+/* The file may have another place on the new host, or be another one. */
+static void tell_hba_file(struct output *out, const struct enlist *e)
+{
+    const struct plan_member *m = &e->plan.members[0];
+    const char *path = e->like.settings.pg_hba_file;
+    if (m->role == ROLE_DATABASE && path[0] != '\0' && plan_value(&e->plan, m, "pg_hba_file") == NULL)
+        output_notice(out,
+                      text("%s has no pg_hba_file; that of %s is %s", m->name, e->like.settings.member, path),
+                      "Copy it to the new host, and name it in the member's node.conf before the start.");
+}
+
+/* Certificates and keys are each host's own. */
+static void tell_certificate(struct output *out, const struct enlist *e)
+{
+    const struct plan_member *m = &e->plan.members[0];
+    const struct config *other = &e->like.settings;
+    bool by_certificate = other->pg_tls_cert[0] != '\0';
+    const char *option = by_certificate ? "pg_tls_cert" : "pg.ssl_cert_file";
+    if (m->role != ROLE_DATABASE || !e->like.has_settings || other->pg_tls != CONFIG_TLS_VERIFY ||
+        plan_value(&e->plan, m, option) != NULL)
+        return;
+    output_notice(out, text("%s has no certificate yet, and the other databases ask for one", m->name),
+                  text("Before the start name its own in the member's node.conf, with the key: %s and %s.", option,
+                       by_certificate ? "pg_tls_key" : "pg.ssl_key_file"));
+}
+
+/* --sign: nothing secret is in the folder. */
+static void tell_secrets(struct output *out, const struct enlist *e)
+{
+    const struct plan_member *m = &e->plan.members[0];
+    for (int kind = 0; e->sign != NULL && kind < BESIDE_COUNT; kind++)
+        if (plan_has_beside(&e->plan, m, (enum beside_kind)kind) &&
+            beside_is_secret(&e->plan.beside, (enum beside_kind)kind))
+            output_notice(
+                out,
+                text("the folder of %s has no %s, which holds a secret", m->name, beside_rows[kind].file),
+                text("Make that file in the folder on the new host; %s has one.", e->like.settings.member));
+}
+
+static int enlist(struct order *o, struct enlist *e, struct made *made, const struct key *root)
+{
+    static struct certificate decided;
+    static char roster[ROSTER_MAX + ROSTER_LINE_SIZE + 32], line[ROSTER_LINE_SIZE];
+    struct plan_member *m = &e->plan.members[0];
+    struct newcomer from = {.decided = &decided, .roster_text = roster, .elsewhere = e->sign != NULL};
+    uint8_t key[KEY_SIZE];
+    struct problem err = {0};
+    json_t *answer = NULL;
+    char *pass = NULL, *cluster_text = NULL;
+    made->cluster = o->cluster;
+    int at = made->cluster.n;
+    int code = client_ask(&o->client, json_pack("{s:s,s:b}", "command", "roster", "record", 1), &answer);
+    if (code == EXIT_OK)
+        code = read_record(o, answer, &decided);
+    json_decref(answer);
+    if (code != EXIT_OK)
+        return code;
+    if (e->sign && !rekey_read_join(e->sign, key, &err))
+        return problem(o->x, &err);
+    member_fill(made, m, e->sign ? key : NULL, e->valid_s, root);
+    roster_sign_member(line, &o->cluster, &made->cluster.members[at], o->roster.version + 1, root);
+    if ((code = rootkey_check_line(o, line)) != EXIT_OK)
+        return code;
+    from.roster_len = roster_text(&o->roster, roster);
+    from.roster_len += (size_t)snprintf(roster + from.roster_len, ROSTER_LINE_SIZE + 32, "%s%s\n",
+                                        from.roster_len ? "" : "pgmesh-roster 1\n", line);
+    bool good = (m->role == ROLE_WITNESS || (pass = read_pass(e, m->role, &from.pass_len, &err)) != NULL) &&
+                (cluster_text =
+                     file_read(o->client.cluster_file, FILE_TEXT, FILE_TEXT_MAX, &from.cluster_len, &err)) &&
+                make_node_conf(made, &e->plan, 0, &err);
+    from.pass = pass;
+    from.cluster_text = cluster_text;
+    good = good && make_write_one(made, &e->plan, at, &from, &err);
+    if (pass)
+        keys_wipe(pass, from.pass_len);
+    free(pass);
+    free(cluster_text);
+    if (!good)
+        return problem(o->x, &err);
+    tell_hba_file(&o->x->out, e);
+    tell_certificate(&o->x->out, e);
+    tell_secrets(&o->x->out, e);
+    const struct cluster_member *newcomer = &made->cluster.members[at];
+    if (e->invitation.valid_s)
+        code = invitation_leave(o, &e->invitation, e->plan.out, newcomer, root);
+    if (code == EXIT_OK && (code = client_roster_add(&o->client, line)) == EXIT_OK &&
+        m->role == ROLE_DATABASE)
+        code = give_place(o, newcomer->member.id, m->name);
+    if (code != EXIT_OK)
+        invitation_undo(o, &e->invitation, root);
+    else if (e->invitation.valid_s)
+        invitation_tell(o, &e->invitation);
+    else if (!e->start)
+        tell_next(o, &e->plan, e->sign != NULL);
+    return code;
+}
+
+/* Where the new host finds this command: at an address of a member that is on this host. */
+static bool find_place(const struct cluster *c, struct address *at)
+{
+    for (int i = 0; i < c->n; i++)
+        for (int a = 0; a < c->members[i].n_mesh; a++)
+            if (!c->members[i].member.revoked && own_address_is_assigned(c->members[i].mesh[a].host)) {
+                *at = (struct address){.port = DOOR_PORT};
+                snprintf(at->host, sizeof at->host, "%s", c->members[i].mesh[a].host);
+                return true;
+            }
+    return false;
+}
+
+/* The new host fetches the folder from here. */
+static int hand_over(struct order *o, struct enlist *e)
+{
+    static struct door door;
+    const struct plan_member *m = &e->plan.members[0];
+    struct output *out = &o->x->out;
+    struct address at;
+    struct problem err = {0};
+    output_text(out, 2, "%s is a member of cluster %s", m->name, o->cluster.name);
+    bool open = find_place(&o->cluster, &at) ? door_open(&door, &at, &err)
+                                             : problem_fact(&err, "no member of the cluster is on this host");
+    if (!open)
+        output_problem(out, EXIT_REFUSED, &err);
+    if (open) {
+        door.cluster = o->cluster.name;
+        door.guests[0] = (struct door_guest){
+            .name = m->name, .folder = e->plan.out, .addresses = m->mesh, .n_addresses = m->n_mesh};
+        door.n = 1;
+        invite_token_make(&door.token, o->cluster.root);
+        door_tell(out, &door, &at);
+        open = door_serve(&door, out);
+        door_close(&door);
+    }
+    if (!open) { /* by hand, then */
+        output_text(out, 2, "To go on waiting, with a new line for that host, give the same command again. Or:");
+        tell_next(o, &e->plan, false);
+        return EXIT_REFUSED;
+    }
+    return EXIT_OK;
+}
+
+/* The same member, made by the same command that was ended before its work was done; NULL: none. */
+static const struct cluster_member *find_begun(const struct order *o, const struct plan_member *m)
+{
+    const struct cluster_member *known = cluster_find(&o->cluster, m->name);
+    return known != NULL && !known->member.revoked && known->member.role == m->role &&
+                   address_equal(&known->mesh[0], &m->mesh[0])
+               ? known
+               : NULL;
+}
+
+/* What is left: its place, its folder's way to the host, its vote. */
+static int bring_in(struct order *o, struct enlist *e, const struct cluster_member *begun)
+{
+    const struct plan_member *m = &e->plan.members[0];
+    struct problem err = {0};
+    struct key key;
+    int code = EXIT_OK;
+    if (begun != NULL && m->role == ROLE_DATABASE)
+        code = give_place(o, begun->member.id, m->name);
+    const char *file = text("%s/member.key", e->plan.out);
+    if (code == EXIT_OK && access(file, F_OK) == 0) {
+        bool good = keys_read(file, &key, &err) &&
+                    (begun == NULL || memcmp(key.public, begun->member.key, KEY_SIZE) == 0 ||
+                     problem_fact(&err, "\"%s\" is not the key of %s", file, m->name));
+        keys_wipe(&key, sizeof key);
+        code = good ? hand_over(o, e) : problem(o->x, &err);
+    }
+    /* The roster has got its line meanwhile. */
+    if (code == EXIT_OK && (begun = cluster_find(&o->cluster, m->name)) == NULL &&
+        (code = client_roster(&o->client, &o->roster, &o->cluster)) == EXIT_OK)
+        begun = cluster_find(&o->cluster, m->name);
+    if (code != EXIT_OK || m->role == ROLE_OBSERVER || e->no_vote || begun == NULL)
+        return code;
+    return voters_admit(o, begun->member.id, m->name);
+}
+
+int enlist_member(struct order *o, struct enlist *e)
+{
+    static struct made made;
+    struct key root;
+    struct problem err = {0};
+    struct inspect *x = o->x;
+    if (e->plan.out == NULL)
+        return usage(x, "no folder is named", "The new member's folder is made there: --out FOLDER.");
+    e->plan.cluster = "";
+    if (!like_take_settings(&e->like, &e->plan, &err) || !plan_check_one(&e->plan, &err))
+        return output_problem(&x->out, EXIT_USAGE, &err);
+    int code = order_open(o, x);
+    if (code != EXIT_OK)
+        return code;
+    e->plan.cluster = o->cluster.name;
+    const struct cluster_member *begun = e->start ? find_begun(o, &e->plan.members[0]) : NULL;
+    if (begun != NULL) {
+        code = bring_in(o, e, begun);
+        order_close(o);
+        return code;
+    }
+    if (!make_target_free(e->plan.out, &err) || !plan_place_data(&e->plan, &e->plan.members[0], &err) ||
+        !like_check_data(&e->like, &e->plan, &o->cluster, &err))
+        code = problem(x, &err);
+    if (code == EXIT_OK)
+        code = check_new(o, &e->plan.members[0]);
+    if (code == EXIT_OK)
+        code = rootkey_of(o, &e->root_key, &root);
+    if (code == EXIT_OK) {
+        memset(&made, 0, sizeof made);
+        code = enlist(o, e, &made, &root);
+        make_close(&made);
+        keys_wipe(&root, sizeof root);
+    }
+    if (code == EXIT_OK && e->start)
+        code = bring_in(o, e, NULL);
+    order_close(o);
+    return code;
+}
+
+/* ---- revocation -------------------------------------------------------------------------------------------------------- */
+
+int enlist_revoke(struct order *o, struct inspect *x, const char *name, const struct rootkey *root_key)
+{
+    int code = order_open(o, x);
+    if (code != EXIT_OK)
+        return code;
+    const struct cluster_member *m = order_target(o, name, false, &code);
+    json_t *pending = NULL;
+    if (m != NULL && (code = rootkey_revoke(o, root_key, m->member.id)) == EXIT_OK &&
+        (code = revocation_confirm(o, name, &pending)) == EXIT_OK)
+        output_text(&x->out, 2, "its certificate is revoked%s",
+                    revocation_is_everywhere(pending) ? ": every member refuses its key" : "");
+    json_decref(pending);
+    order_close(o);
+    return code;
+}

@@ -1,0 +1,26 @@
+/* enlist.h: a member more, and a member's certificate revoked: what the cluster's root key signs (mesh/io/cluster/roster.h). */
+#ifndef PGMESH_MESH_CLI_MEMBERS_ENLIST_H
+#define PGMESH_MESH_CLI_MEMBERS_ENLIST_H
+
+#include "mesh/cli/members/invitation.h"
+#include "mesh/cli/spec/inherit.h"
+#include "mesh/cli/spec/plan.h"
+#include "mesh/cli/common/rootkey.h"
+
+struct enlist {
+    struct plan plan; /* one member; `out` and what --set says */
+    struct rootkey root_key;
+    int64_t valid_s; /* how long the certificate is valid; 0: without an end */
+    const char
+        *sign; /* a request of `pgmesh join`: the key was made on the new host; NULL: it is made here */
+    bool start;                   /* hand the folder to the new host from here (join_server.h), and give the member its vote */
+    bool no_vote;                 /* with `start`: it gets none */
+    struct like like;             /* the folder of a database that is there; NULL: none was named */
+    struct invitation invitation; /* instead of a folder here */
+};
+
+/* Both open and close the order, complain, and return the exit code. */
+int enlist_member(struct order *o, struct enlist *e);
+int enlist_revoke(struct order *o, struct inspect *x, const char *name, const struct rootkey *root_key);
+
+#endif

@@ -1,0 +1,184 @@
+/* hosts.c: pgmesh hosts: the application hosts that the relay on this host serves, by name. */
+#define _GNU_SOURCE
+#include "mesh/cli/members/hosts.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "mesh/cli/common/client.h"
+
+/* In the order of options_hosts. */
+enum { HOSTS_SITE, HOSTS_STATE, HOSTS_AFTER, HOSTS_NEW, HOSTS_REVOKE_FORMER, HOSTS_SET, HOSTS_OUT };
+const struct option_row options_hosts[] = {
+    {"site", "SITE", "of that site alone; with \"key\": whose hosts the line is for"},
+    {"state", "STATE", "connected, stalled, connecting or none: how applications there do with the primary"},
+    {"after", "N", "pass over the first N"},
+    {"new", NULL, "with \"key\": another key; the former one lets hosts in until the next --new"},
+    {"revoke-former", NULL,
+     "with \"key\": the former key lets nobody in from now on; with --new: none but the new one does"},
+    {"set", "OPTION=VALUE",
+     "with \"join\": an option of host.conf, as of an observer's node.conf; may be repeated"},
+    {"out", "FOLDER", "with \"join\": write the folder there, and start nothing"},
+    {NULL, NULL, NULL},
+};
+
+/* ---- by name -------------------------------------------------------------------------------------------------------- */
+
+static void print_table(struct output *o, const json_t *hosts)
+{
+    static const struct column columns[] = {{"HOST", 0, false},
+                                            {"SITE", 1, false},
+                                            {"PRIMARY", 0, false},
+                                            {"POOLER", 2, false},
+                                            {"HEARD", 3, false}};
+    struct table t;
+    json_t *one;
+    size_t i;
+    table_open(&t, columns, sizeof columns / sizeof *columns);
+    json_array_foreach((json_t *)hosts, i, one)
+    {
+        const char *state = json_text(one, "state"), *pooler = json_text(one, "pooler");
+        bool bad = strcmp(state, "stalled") == 0 || strcmp(state, "connecting") == 0;
+        table_cell(&t, TONE_PLAIN, "%s", json_text(one, "name"));
+        table_cell(&t, TONE_PLAIN, "%s", json_text(one, "site"));
+        table_cell(&t, bad ? TONE_WARN : TONE_PLAIN, "%s",
+                   strcmp(state, "none") == 0 ? "no connection" : state);
+        table_cell(&t, TONE_PLAIN, "%s", strcmp(pooler, "none") == 0 ? "–" : pooler);
+        table_cell(&t, TONE_PLAIN, "%s ago", text_duration(json_number(one, "heard_ms", 0)));
+    }
+    table_print(o, &t);
+    table_close(&t);
+}
+
+static int tell_hosts(struct inspect *x, const struct hosts_asked *a, json_t *answer)
+{
+    const json_t *hosts = json_object_get(answer, "hosts");
+    long long next = json_number(answer, "next", 0);
+    if (x->out.json) {
+        output_json(&x->out, answer);
+        return EXIT_OK;
+    }
+    if (json_array_size(hosts) == 0)
+        output_text(&x->out, 2, "This relay serves no %shosts%s%s%s.", a->after ? "further " : "",
+                    a->site ? text(" of %s", a->site) : "", a->state ? " in state " : "",
+                    a->state ? a->state : "");
+    else
+        print_table(&x->out, hosts);
+    if (next > 0)
+        output_text(&x->out, 2, "There are more: pgmesh hosts%s%s --after %lld",
+                    a->site ? text(" --site %s", a->site) : "", a->state ? text(" --state %s", a->state) : "",
+                    next);
+    json_decref(answer);
+    return EXIT_OK;
+}
+
+/* The relay's socket is beside that of its member. */
+static int find_relay(struct client *c, struct inspect *x)
+{
+    int code = client_open(c, x);
+    for (int i = 0; code == EXIT_OK && x->from == NULL && i < c->n_sockets; i++) {
+        char *slash = strrchr(c->sockets[i], '/');
+        size_t folder = slash ? (size_t)(slash - c->sockets[i]) + 1 : 0;
+        snprintf(c->sockets[i] + folder, CLIENT_PATH - folder, "relay.sock");
+    }
+    return code;
+}
+
+static int list_hosts(struct inspect *x, const struct hosts_asked *a)
+{
+    static struct client client;
+    json_t *answer = NULL;
+    char *end;
+    long after = a->after ? strtol(a->after, &end, 10) : 0;
+    if (a->after && (*a->after < '0' || *a->after > '9' || *end != '\0' || strlen(a->after) > 9))
+        return usage(x, text("--after: \"%s\" is no number", a->after), NULL);
+    if (a->state && text_choice("none|connected|connecting|stalled", a->state) < 0)
+        return usage(x, text("\"%s\" is no state of a host", a->state),
+                     "It is connected, stalled, connecting or none.");
+    int code = find_relay(&client, x);
+    if (code != EXIT_OK)
+        return code;
+    x->out.quiet = true;
+    code = client_ask(&client,
+                      json_pack("{s:s, s:s, s:s, s:I}", "command", "hosts", "site", a->site ? a->site : "",
+                                "state", a->state ? a->state : "", "after", (json_int_t)after),
+                      &answer);
+    x->out.quiet = false;
+    if (code == EXIT_NO_CONTACT)
+        return output_fail(
+            &x->out, code, "no relay for application hosts answers here",
+            "Hosts are known by name to the relay that they are connected to, and to nobody else.",
+            "Ask on a host where pgmesh-relay@MEMBER runs, beside a witness or an observer. \"pgmesh status\" has "
+            "the sums of all relays.");
+    return code == EXIT_OK ? tell_hosts(x, a, answer)
+                           : client_ask(&client, json_pack("{s:s}", "command", "hosts"), &answer);
+}
+
+/* ---- a relay that will not come back --------------------------------------------------------------------------------- */
+
+static int forget_relay(struct inspect *x)
+{
+    static struct client client;
+    json_t *answer = NULL;
+    int code = client_open(&client, x);
+    if (code == EXIT_OK)
+        code = client_ask(&client, json_pack("{s:s, s:n}", "command", "relay", "listen"), &answer);
+    if (code != EXIT_OK)
+        return code;
+    output_tone(&x->out, TONE_GOOD, 2, "Application hosts are not led to %s any more.",
+                json_text(answer, "relay"));
+    if (x->out.json)
+        output_json(&x->out, answer);
+    else
+        json_decref(answer);
+    return EXIT_OK;
+}
+
+/* ---- the command ---------------------------------------------------------------------------------------------------- */
+
+static bool take(struct hosts_asked *a, int option, const char *value)
+{
+    switch (option) {
+    case HOSTS_SITE: a->site = value; return true;
+    case HOSTS_STATE: a->state = value; return true;
+    case HOSTS_AFTER: a->after = value; return true;
+    case HOSTS_NEW: a->new_key = true; return true;
+    case HOSTS_REVOKE_FORMER: a->revoke_former = true; return true;
+    case HOSTS_OUT: a->out = value; return true;
+    case HOSTS_SET:
+        if (a->n_set == HOSTS_SET_MAX)
+            return false;
+        a->set[a->n_set++] = value;
+        return true;
+    }
+    return false;
+}
+
+int command_hosts(struct inspect *x)
+{
+    static struct hosts_asked a;
+    const char *word[3], *value;
+    int code = EXIT_OK, n = 0, option, line = 0;
+    while ((option = args_next(x, &value, &code)) >= 0 || (option == ARGS_WORD && n < 2)) {
+        if (option == ARGS_WORD) {
+            line = x->at - 1;
+            word[n++] = value;
+        } else if (!take(&a, option, value))
+            return usage(x, "too many options", NULL);
+    }
+    if (option == ARGS_STOP)
+        return code;
+    bool key = n == 1 && strcmp(word[0], "key") == 0, join = n == 2 && strcmp(word[0], "join") == 0,
+         forget = n == 2 && strcmp(word[0], "relay") == 0 && strcmp(word[1], "off") == 0;
+    if (option == ARGS_WORD || (n > 0 && !key && !join && !forget))
+        return usage(
+            x, "this is not understood",
+            "It is \"hosts\", \"hosts key --site SITE\", \"hosts relay off\" or, on an application host, \"hosts join LINE\".");
+    if ((!key && (a.new_key || a.revoke_former)) || (!join && (a.out || a.n_set > 0)) ||
+        (n > 0 && (a.state || a.after)) || (join && a.site))
+        return usage(x, "these options do not belong together", NULL);
+    return forget ? forget_relay(x)
+           : key  ? hosts_key(x, &a)
+           : join ? hosts_join(x, &a, x->argv[line])
+                  : list_hosts(x, &a);
+}

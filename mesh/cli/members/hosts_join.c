@@ -1,0 +1,404 @@
+/* hosts_join.c: pgmesh hosts join: this host follows a cluster from now on, by the line of "pgmesh hosts key".
+ *
+ *   /etc/pgmesh/hosts/CLUSTER/host.conf   options, as given with --set; what stands there otherwise stays
+ *                             door.key    out of the line (mesh/io/join/host_credentials.h)
+ *                             state       -> /var/lib/pgmesh/hosts/CLUSTER, the service's own
+ *
+ * Given again, the same line changes nothing, so that Ansible and cloud-init may repeat it. */
+#define _GNU_SOURCE
+#include "mesh/cli/members/hosts.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <poll.h>
+#include <pwd.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "mesh/cli/common/client.h"
+#include "mesh/cli/spec/make.h"
+#include "mesh/cli/common/problems.h"
+#include "mesh/io/config/config.h"
+#include "mesh/io/config/config_line.h"
+#include "mesh/io/join/host_token.h"
+#include "mesh/io/system/run.h"
+
+#define HOSTS_ETC "/etc/pgmesh/hosts"
+#define HOSTS_VAR "/var/lib/pgmesh/hosts"
+enum { WAIT_MS = 20000, LOOK_MS = 250, CONF_MAX = 64 * 1024 };
+static const char service[] = "pgmesh-hosts.service";
+
+struct joining {
+    struct inspect *x;
+    const struct hosts_asked *a;
+    struct host_door door;
+    char folder[FILE_PATH_SIZE];
+    bool installed; /* as a service of this host; false: only a folder is wanted */
+    const struct passwd *user;
+    char *conf; /* host.conf as it is to be */
+    size_t conf_len;
+    char control[FILE_PATH_SIZE], cluster_file[FILE_PATH_SIZE]; /* as it says */
+    bool changed;
+};
+
+/* ---- the line --------------------------------------------------------------------------------------------------------- */
+
+/* The whole command may have been copied, and mail programs and editors leave quotes, blanks and line breaks. */
+static void find_word(char out[static HOST_LINE_SIZE + 1], const char *line)
+{
+    const char *at = strstr(line, "pgmh");
+    size_t n = 0;
+    for (at = at ? at : line; *at && n < HOST_LINE_SIZE; at++)
+        if (!isspace((unsigned char)*at) && *at != '"' && *at != '\'')
+            out[n++] = *at;
+    out[n] = '\0';
+}
+
+static int take_line(struct joining *j, char *line)
+{
+    struct problem problem = {0};
+    static char typed[2 * HOST_LINE_SIZE], word[HOST_LINE_SIZE + 1];
+    if (strcmp(line, "-") == 0) {
+        if (!isatty(STDIN_FILENO))
+            typed[fread(typed, 1, sizeof typed - 1, stdin)] = '\0';
+        else if (!fgets(typed, sizeof typed, stdin))
+            typed[0] = '\0';
+        line = typed;
+    }
+    find_word(word, line);
+    bool good = host_line_get(&j->door, word, &problem);
+    memset(line, 'x', strlen(line)); /* others on this host can see our arguments */
+    keys_wipe(word, sizeof word);
+    return good ? EXIT_OK : output_problem(&j->x->out, EXIT_REFUSED, &problem);
+}
+
+/* ---- host.conf -------------------------------------------------------------------------------------------------------- */
+
+/* "app1" of "app1.fra.example.org", as names are written in configurations.  Of a long one the end: by that hosts of a pool differ. */
+static void own_name(char out[static NAME_SIZE])
+{
+    char name[256] = "";
+    size_t n = 0, length;
+    gethostname(name, sizeof name - 1);
+    length = strcspn(name, ".");
+    const char *from = length < NAME_SIZE ? name : name + length - (NAME_SIZE - 2);
+    if (!isalpha((unsigned char)from[0]))
+        out[n++] = 'h';
+    for (const char *at = from; *at && *at != '.' && n + 1 < NAME_SIZE; at++)
+        out[n++] = (char)(isalnum((unsigned char)*at) ? tolower((unsigned char)*at) : '-');
+    out[n] = '\0';
+}
+
+static void put_value(FILE *f, const char *name, const char *value)
+{
+    fprintf(f, "%s = '", name);
+    for (const char *at = value; *at; at++)
+        fprintf(f, *at == '\'' ? "''" : "%c", *at);
+    fputs("'\n", f);
+}
+
+/* Of "NAME=VALUE" as given with --set; there may be blanks around the sign, as in the file. */
+static int name_length(const char *set)
+{
+    size_t n = strcspn(set, "=");
+    while (n > 0 && isspace((unsigned char)set[n - 1]))
+        n--;
+    return (int)n;
+}
+
+static void put_option(FILE *f, const char *set)
+{
+    const char *value = strchr(set, '=') + 1;
+    put_value(f, text("%.*s", name_length(set), set), value + strspn(value, " \t"));
+}
+
+/* Which of the options given is this line about; -1: none. */
+static int option_of(const struct hosts_asked *a, const char *line)
+{
+    struct config_line l;
+    config_line_read(&l, line, line + strlen(line), CONFIG_LINE_NODE);
+    int n = (int)strlen(l.name);
+    for (int i = 0; i < a->n_set; i++)
+        if (name_length(a->set[i]) == n && strncmp(a->set[i], l.name, (size_t)n) == 0)
+            return i;
+    return -1;
+}
+
+/* The file as it is, with what was given in the place of what stood there; each once. */
+static void put_lines(FILE *f, const struct hosts_asked *a, char *text_of)
+{
+    uint32_t written = 0;
+    char *rest = text_of;
+    for (char *line; (line = strsep(&rest, "\n")) != NULL && (*line || rest != NULL);) {
+        int i = option_of(a, line);
+        if (i < 0)
+            fprintf(f, "%s\n", line);
+        else if (!(written >> i & 1))
+            put_option(f, a->set[i]);
+        written |= i < 0 ? 0 : 1u << i;
+    }
+    for (int i = 0; i < a->n_set; i++)
+        if (!(written >> i & 1))
+            put_option(f, a->set[i]);
+}
+
+static char *first_conf(void)
+{
+    char name[NAME_SIZE], *out = NULL;
+    own_name(name);
+    return asprintf(
+               &out,
+               "# An application host of this cluster; made by \"pgmesh hosts join\". Options: pgmesh-node.conf(5), those that\n"
+               "# observers have, and hosts_delay. After a change: systemctl reload pgmesh-hosts\n"
+               "member = %s\n"
+               "cluster_file = state/cluster\n",
+               name) < 0
+               ? NULL
+               : out;
+}
+
+static int make_conf(struct joining *j, bool exists)
+{
+    static struct config config;
+    struct problem problem = {0};
+    const char *path = text("%s/host.conf", j->folder);
+    size_t n = 0;
+    char *former = exists ? file_read(path, FILE_TEXT, CONF_MAX, &n, &problem) : first_conf();
+    if (former == NULL)
+        return output_problem(&j->x->out, EXIT_REFUSED, &problem);
+    char *copy = strdup(former);
+    FILE *f = open_memstream(&j->conf, &j->conf_len);
+    if (copy && f)
+        put_lines(f, j->a, copy);
+    bool good = f != NULL && fclose(f) == 0 && copy != NULL &&
+                config_parse(j->conf, j->conf_len, path, &config, &problem);
+    strcpy(j->control, config.control_socket);
+    strcpy(j->cluster_file, config.cluster_file);
+    j->changed = !exists || (good && strcmp(former, j->conf) != 0);
+    free(copy);
+    free(former);
+    return good ? EXIT_OK : output_problem(&j->x->out, EXIT_REFUSED, &problem);
+}
+
+static int check_options(struct joining *j)
+{
+    for (int i = 0; i < j->a->n_set; i++)
+        if (strchr(j->a->set[i], '=') == NULL || strchr(j->a->set[i], '\n') != NULL)
+            return usage(j->x, text("--set %s: no value", j->a->set[i]), "It is written --set OPTION=VALUE.");
+    return EXIT_OK;
+}
+
+/* ---- written ---------------------------------------------------------------------------------------------------------- */
+
+static bool own(const struct joining *j, const char *path, struct problem *err)
+{
+    return !j->installed || lchown(path, j->user->pw_uid, j->user->pw_gid) == 0 ||
+           problem_fact(err, "cannot give \"%s\" to user %s: %s", path, j->user->pw_name, strerror(errno));
+}
+
+static bool write_files(const struct joining *j, const char *folder, struct problem *err)
+{
+    char door[FILE_PATH_SIZE], conf[FILE_PATH_SIZE];
+    return (file_path(door, folder, "door.key") && file_path(conf, folder, "host.conf")) &&
+           file_replace(conf, j->conf, j->conf_len, 0644, err) && host_door_write(door, &j->door, err) &&
+           own(j, door, err);
+}
+
+static bool make_folder(const char *path)
+{
+    return mkdir(path, 0755) == 0 || errno == EEXIST;
+}
+
+/* Services find their state where packages leave it alone. */
+static bool write_state(const struct joining *j, const char *folder, struct problem *err)
+{
+    char state[FILE_PATH_SIZE], var[FILE_PATH_SIZE];
+    if (!file_path(state, folder, "state") || !file_path(var, HOSTS_VAR, j->door.name))
+        return problem_fact(err, "the path of the folder is too long");
+    bool good = j->installed ? make_folder("/var/lib/pgmesh") && make_folder(HOSTS_VAR) && make_folder(var) &&
+                                   symlink(var, state) == 0
+                             : make_folder(state);
+    return good ? own(j, var, err)
+                : problem_fact(err, "cannot make the folder \"%s\": %s", state, strerror(errno));
+}
+
+static bool fill(const char *partial, const void *arg, struct problem *err)
+{
+    const struct joining *j = *(struct joining *const *)arg;
+    return write_files(j, partial, err) && write_state(j, partial, err);
+}
+
+/* Is it the folder of a host of this cluster? */
+static int judge_former(struct joining *j)
+{
+    struct host_door former;
+    struct problem problem = {0};
+    if (!host_door_read(text("%s/door.key", j->folder), &former, &problem))
+        return output_fail(&j->x->out, EXIT_REFUSED,
+                           text("\"%s\" exists, and is not the folder of an application host", j->folder),
+                           problem.fact,
+                           "Nothing that exists is replaced. Move it away, and give the command again.");
+    bool same = memcmp(&former.cluster, &j->door.cluster, sizeof former.cluster) == 0;
+    j->changed = j->changed || memcmp(&former, &j->door, sizeof former) != 0;
+    keys_wipe(&former, sizeof former);
+    return same ? EXIT_OK
+                : output_fail(&j->x->out, EXIT_OTHER_CLUSTER,
+                              text("this host follows another cluster \"%s\" already", j->door.name),
+                              "Two clusters may have one name; their ids differ.",
+                              text("If that one is gone: rm -r %s%s%s, then give the command again.",
+                                   j->folder, j->installed ? " " HOSTS_VAR "/" : "",
+                                   j->installed ? j->door.name : ""));
+}
+
+static int write_folder(struct joining *j)
+{
+    struct problem problem = {0};
+    bool exists = access(j->folder, F_OK) == 0;
+    int code = make_conf(j, exists && access(text("%s/host.conf", j->folder), F_OK) == 0);
+    if (code == EXIT_OK && exists)
+        code = judge_former(j);
+    if (code != EXIT_OK || !j->changed)
+        return code;
+    if (j->installed && !make_folder(HOSTS_ETC))
+        problem_fact(&problem, "cannot make the folder \"%s\": %s", HOSTS_ETC, strerror(errno));
+    else if (exists ? write_files(j, j->folder, &problem) : make_in_one_move(j->folder, fill, &j, &problem))
+        return EXIT_OK;
+    return output_problem(&j->x->out, EXIT_REFUSED, &problem);
+}
+
+/* ---- started ---------------------------------------------------------------------------------------------------------- */
+
+static bool call(const char *program, const char *const *args, char said[static 1024])
+{
+    struct run r = {.program = program, .args = args, .output = {.at = said, .size = 1024, .newest = true}};
+    said[0] = '\0';
+    return run_program(&r);
+}
+
+static int find_service(struct joining *j)
+{
+    char said[1024];
+    if (geteuid() != 0)
+        return output_fail(&j->x->out, EXIT_PERMISSION, "only root may install a service", NULL,
+                           "Run this as root; or, for a folder alone, name it: --out FOLDER");
+    j->user = getpwnam("pgmesh");
+    if (j->user == NULL || !call("pgmesh-hosts", (const char *const[]){"--version", NULL}, said))
+        return output_fail(&j->x->out, EXIT_REFUSED, "the program pgmesh-hosts is not installed", NULL,
+                           "Install the package pgmesh-hosts.");
+    return EXIT_OK;
+}
+
+static int start_service(struct joining *j)
+{
+    char said[1024];
+    if (access("/run/systemd/system", F_OK) != 0) {
+        output_notice(&j->x->out, "systemd does not run here, so nothing was started",
+                      text("Start it yourself: pgmesh-hosts --config %s/host.conf", j->folder));
+        return EXIT_OK;
+    }
+    if (call("systemctl", (const char *const[]){"enable", "--now", service, NULL}, said) &&
+        (!j->changed || call("systemctl", (const char *const[]){"reload-or-restart", service, NULL}, said)))
+        return EXIT_OK;
+    return output_fail(
+        &j->x->out, EXIT_REFUSED, text("%s could not be started", service), *said ? said : NULL,
+        text("The folder \"%s\" is complete. \"journalctl -u pgmesh-hosts\" tells more.", j->folder));
+}
+
+/* Has a relay let us in, and told who the members are? */
+static bool is_let_in(struct client *c)
+{
+    json_t *answer = NULL, *one;
+    size_t i;
+    bool up = false;
+    if (client_ask(c, json_pack("{s:s}", "command", "status"), &answer) != EXIT_OK)
+        return false;
+    json_array_foreach(json_object_get(json_object_get(answer, "host"), "relays"), i, one) up =
+        up || strcmp(json_text(one, "state"), "up") == 0;
+    up = up && json_array_size(json_object_get(answer, "members")) > 0;
+    json_decref(answer);
+    return up;
+}
+
+static int await_relay(struct joining *j)
+{
+    static struct client c;
+    char names[512] = "", at[ADDRESS_TEXT_SIZE];
+    unsigned most = j->x->timeout_ms ? j->x->timeout_ms : WAIT_MS;
+    bool up = false;
+    j->x->out.quiet = true;
+    for (unsigned waited = 0; !up && waited < most; waited += LOOK_MS) {
+        c = (struct client){.x = j->x, .answering = -1, .n_sockets = 1};
+        snprintf(c.sockets[0], CLIENT_PATH, "%s", j->control);
+        up = is_let_in(&c);
+        if (!up)
+            poll(NULL, 0, LOOK_MS);
+    }
+    j->x->out.quiet = false;
+    for (int i = 0; i < j->door.n_relays; i++)
+        snprintf(names + strlen(names), sizeof names - strlen(names), "%s%s", i ? ", " : "",
+                 address_print(at, &j->door.relays[i].at));
+    return up ? EXIT_OK
+              : output_fail(
+                    &j->x->out, EXIT_NO_CONTACT, "no relay has let this host in yet",
+                    text("It goes on trying: %s.", names),
+                    text(
+                        "Is the line outdated? \"pgmesh hosts key --site %s\" prints the present one. Or does a firewall stand between?",
+                        j->door.site));
+}
+
+/* Whom "pgmesh where" asks on this host, if nobody has said so yet. */
+static void name_socket(const struct joining *j)
+{
+    static const char path[] = "/etc/pgmesh/pgmesh.conf";
+    struct problem unused;
+    const char *conf = text("# Whom the command pgmesh asks on this host.\ncontrol = %s\ncluster_file = %s\n",
+                            j->control, j->cluster_file);
+    if (access(path, F_OK) != 0)
+        file_replace(path, conf, strlen(conf), 0644, &unused);
+}
+
+static int install(struct joining *j)
+{
+    int code = start_service(j);
+    name_socket(j);
+    return code == EXIT_OK && access("/run/systemd/system", F_OK) == 0 ? await_relay(j) : code;
+}
+
+static void tell(const struct joining *j)
+{
+    struct output *out = &j->x->out;
+    if (out->json)
+        output_json(out, json_pack("{s:s, s:s, s:s, s:s, s:b}", "command", "hosts", "cluster", j->door.name,
+                                   "site", j->door.site, "folder", j->folder, "changed", (int)j->changed));
+    else if (j->changed)
+        output_tone(out, TONE_GOOD, 2, "This host follows cluster %s, as one of site %s: \"%s\"",
+                    j->door.name, j->door.site, j->folder);
+    else
+        output_text(out, 2, "Nothing has changed: this host follows cluster %s.", j->door.name);
+}
+
+int hosts_join(struct inspect *x, const struct hosts_asked *a, char *line)
+{
+    static struct joining j;
+    j = (struct joining){.x = x, .a = a, .installed = a->out == NULL};
+    keys_begin();
+    int code = take_line(&j, line);
+    if (code == EXIT_OK)
+        code = check_options(&j);
+    if (code == EXIT_OK && j.installed)
+        code = find_service(&j);
+    if (j.installed)
+        umask(022); /* service and applications read the folders; secrets have modes of their own */
+    snprintf(j.folder, sizeof j.folder, "%s", a->out ? a->out : text("%s/%s", HOSTS_ETC, j.door.name));
+    if (code == EXIT_OK)
+        code = write_folder(&j);
+    if (code == EXIT_OK && j.installed)
+        code = install(&j);
+    if (code == EXIT_OK)
+        tell(&j);
+    free(j.conf);
+    keys_wipe(&j.door, sizeof j.door);
+    return code;
+}

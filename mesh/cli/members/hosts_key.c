@@ -1,0 +1,218 @@
+/* hosts_key.c: pgmesh hosts key: the line by which all application hosts of a site join; another key for them.
+ *
+ * The key is derived from the admin's own (roster_site_keys.h), so the line can be printed again, and is kept nowhere. */
+#define _GNU_SOURCE
+#include "mesh/cli/members/hosts.h"
+
+#include <string.h>
+
+#include "mesh/cli/common/order.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/cluster/roster_site_keys.h"
+#include "mesh/io/join/host_token.h"
+
+struct site_key {
+    struct order *o;
+    struct door_line door;
+    bool known;  /* the site has a line in the roster */
+    int n_sites; /* that have one */
+    uint8_t secret[KEY_SIZE];
+};
+
+static void find_door(struct site_key *k, const char *site)
+{
+    struct door_line doors[HOST_SITES_MAX];
+    k->n_sites = doors_of_roster(doors, &k->o->roster);
+    for (int i = 0; i < k->n_sites; i++)
+        if (strcmp(doors[i].site, site) == 0) {
+            k->door = doors[i];
+            k->known = true;
+        }
+    snprintf(k->door.site, sizeof k->door.site, "%s", site);
+}
+
+/* Is the present key one that this admin has made? */
+static bool is_own(struct site_key *k)
+{
+    uint8_t public[KEY_SIZE];
+    door_derive(k->secret, public, &k->o->key, k->door.site, k->door.number);
+    return k->door.n_keys > 0 && memcmp(public, k->door.keys[0], KEY_SIZE) == 0;
+}
+
+static void make_key(struct site_key *k, bool keep_former)
+{
+    uint8_t public[KEY_SIZE];
+    keep_former = keep_former && k->door.n_keys > 0;
+    if (keep_former)
+        memcpy(k->door.keys[1], k->door.keys[0], KEY_SIZE);
+    k->door.n_keys = keep_former ? 2 : 1;
+    k->door.number++;
+    door_derive(k->secret, public, &k->o->key, k->door.site, k->door.number);
+    memcpy(k->door.keys[0], public, KEY_SIZE);
+}
+
+static int tell_members(struct site_key *k)
+{
+    struct order *o = k->o;
+    char line[ROSTER_LINE_SIZE];
+    k->door.who = o->who->member.id;
+    door_sign(line, &o->cluster, &k->door, doors_version(&o->roster), &o->key);
+    return client_roster_add(&o->client, line);
+}
+
+/* Relays of different sites first: the host that joins must reach one of them. */
+static void choose_relays(struct host_door *d, const struct order *o, const struct relay_line *relays, int n)
+{
+    uint32_t taken = 0;
+    for (int round = 0; round < 2; round++)
+        for (int i = 0; i < n && d->n_relays < HOST_LINE_RELAYS; i++) {
+            const struct cluster_member *m = cluster_member(&o->cluster, relays[i].member);
+            bool again = false;
+            for (int k = 0; k < d->n_relays; k++)
+                again = again || strcmp(d->relays[k].site, m->member.site) == 0;
+            if (taken >> i & 1 || (round == 0 && again))
+                continue;
+            struct host_relay *r = &d->relays[d->n_relays++];
+            snprintf(r->site, sizeof r->site, "%s", m->member.site);
+            r->at = relays[i].at;
+            memcpy(r->key, relays[i].key, KEY_SIZE);
+            taken |= 1u << i;
+        }
+}
+
+static int print_line(struct site_key *k, const struct relay_line *relays, int n)
+{
+    struct inspect *x = k->o->x;
+    struct host_door d = {.cluster = k->o->cluster.id};
+    char line[HOST_LINE_SIZE];
+    snprintf(d.name, sizeof d.name, "%s", k->o->cluster.name);
+    snprintf(d.site, sizeof d.site, "%s", k->door.site);
+    memcpy(d.root, roster_first_root(&k->o->roster, &k->o->cluster), KEY_SIZE);
+    memcpy(d.secret, k->secret, KEY_SIZE);
+    choose_relays(&d, k->o, relays, n);
+    host_line_put(line, &d);
+    if (x->out.json)
+        output_json(&x->out, json_pack("{s:s, s:s, s:s, s:s, s:I, s:b}", "command", "hosts", "cluster",
+                                       d.name, "site", d.site, "line", line, "number",
+                                       (json_int_t)k->door.number, "former_key", (int)(k->door.n_keys > 1)));
+    else
+        fprintf(x->out.to, "pgmesh hosts join %s\n", line); /* one line, however narrow the terminal is */
+    keys_wipe(&d, sizeof d);
+    keys_wipe(line, sizeof line);
+    return EXIT_OK;
+}
+
+static int tell_revoked(struct site_key *k)
+{
+    struct output *out = &k->o->x->out;
+    if (out->json)
+        output_json(out,
+                    json_pack("{s:s, s:s, s:s, s:I, s:b}", "command", "hosts", "cluster", k->o->cluster.name,
+                              "site", k->door.site, "number", (json_int_t)k->door.number, "former_key", 0));
+    output_tone(out, TONE_GOOD, 2, "Hosts of %s are let in by one key alone, the present one.", k->door.site);
+    return EXIT_OK;
+}
+
+static int check_person(struct order *o)
+{
+    if (o->who->member.role == ROLE_ADMIN)
+        return EXIT_OK;
+    return output_fail(&o->x->out, EXIT_PERMISSION,
+                       text("no permission: %s is no admin", o->who->member.name),
+                       "The key that lets application hosts in takes an admin.",
+                       "\"pgmesh operator list\" shows who may what.");
+}
+
+static bool has_site(const struct cluster *c, const char *site)
+{
+    for (int i = 0; i < c->n; i++)
+        if (!role_is_person(c->members[i].member.role) && strcmp(c->members[i].member.site, site) == 0)
+            return true;
+    return false;
+}
+
+/* The line of a site stays in the roster for ever, and few have room there: a misspelled one must not take it. */
+static int check_new_site(const struct site_key *k, const struct hosts_asked *a)
+{
+    struct output *out = &k->o->x->out;
+    if (a->revoke_former && !a->new_key)
+        return output_fail(out, EXIT_REFUSED, text("hosts of %s have no key that could be ended", a->site),
+                           NULL, "Is the site spelled as in \"pgmesh status\"?");
+    if (k->n_sites == HOST_SITES_MAX)
+        return output_fail(
+            out, EXIT_REFUSED,
+            text("hosts of %d sites have keys, and there is room for no other site", HOST_SITES_MAX), NULL,
+            "Hosts of several sites can join by the line of one. \"pgmesh status\" then counts them there.");
+    if (a->new_key || has_site(&k->o->cluster, a->site))
+        return EXIT_OK;
+    return output_fail(
+        out, EXIT_REFUSED, text("no member of the cluster is in site %s", a->site),
+        text("There is room for %d sites, and none is ever removed.", HOST_SITES_MAX),
+        text(
+            "Is it spelled as in \"pgmesh members\"? If there are hosts alone: pgmesh hosts key --site %s --new",
+            a->site));
+}
+
+/* Makes what is asked for, or is missing; *changed: members must hear of it. */
+static int settle(struct site_key *k, const struct hosts_asked *a, bool *changed)
+{
+    struct output *out = &k->o->x->out;
+    int code = k->known ? EXIT_OK : check_new_site(k, a);
+    if (code != EXIT_OK)
+        return code;
+    *changed = a->new_key || k->door.n_keys == 0 || (a->revoke_former && k->door.n_keys > 1);
+    if (a->new_key || k->door.n_keys == 0) {
+        make_key(k, !a->revoke_former);
+        return EXIT_OK;
+    }
+    if (a->revoke_former)
+        k->door.n_keys = 1;
+    if (a->revoke_former || is_own(k))
+        return EXIT_OK;
+    return output_fail(
+        out, EXIT_PERMISSION, text("the key of the hosts of %s was made by another admin", k->door.site),
+        "It is derived from that admin's own key, and kept nowhere.",
+        text("Let %s print the line, or make another key: pgmesh hosts key --site %s --new",
+             k->door.who == MEMBER_NONE ? "them" : cluster_member_name(&k->o->cluster, k->door.who),
+             k->door.site));
+}
+
+static int print_key(struct order *o, const struct hosts_asked *a)
+{
+    struct site_key k = {.o = o};
+    struct relay_line relays[MEMBERS_MAX];
+    bool changed;
+    int n = relays_of_roster(relays, MEMBERS_MAX, &o->roster);
+    find_door(&k, a->site);
+    if (n == 0)
+        return output_fail(
+            &o->x->out, EXIT_REFUSED, "the cluster has no relay that application hosts could connect to",
+            NULL,
+            "Start one beside a witness or an observer, better two in two sites: systemctl enable --now pgmesh-relay@MEMBER. Of one that runs \"journalctl -u pgmesh-relay@MEMBER\" tells what it waits for.");
+    int code = settle(&k, a, &changed);
+    if (code == EXIT_OK && changed)
+        code = tell_members(&k);
+    if (code == EXIT_OK)
+        code = a->revoke_former && !a->new_key ? tell_revoked(&k) : print_line(&k, relays, n);
+    keys_wipe(&k, sizeof k);
+    return code;
+}
+
+int hosts_key(struct inspect *x, const struct hosts_asked *a)
+{
+    static struct order order;
+    if (a->site == NULL)
+        return usage(x, "--site is wanted", "All hosts of a site have one key: pgmesh hosts key --site fra");
+    if (!cluster_name_valid(a->site))
+        return usage(x, text("\"%s\" is no name of a site", a->site),
+                     "It has small letters, digits, - and _, and begins with a letter.");
+    int code = order_open(&order, x);
+    if (code != EXIT_OK)
+        return code;
+    cluster_judge_persons(&order.cluster, clock_wall_us() / 1000000);
+    code = check_person(&order);
+    if (code == EXIT_OK)
+        code = print_key(&order, a);
+    order_close(&order);
+    return code;
+}

@@ -1,0 +1,357 @@
+/* member.c: pgmesh durability and pgmesh member: what changes the record's own facts. */
+#include <errno.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "mesh/cli/members/enlist.h"
+#include "mesh/cli/spec/make.h"
+#include "mesh/cli/common/problems.h"
+#include "mesh/cli/members/member_address.h"
+#include "mesh/cli/members/rekey.h"
+#include "mesh/cli/common/show.h"
+#include "mesh/io/system/status_text.h"
+
+enum { WORDS_MAX = 3 };
+static struct order order;
+
+/* In memory where that is to be had: the folder holds a key and passwords, open. */
+static bool make_shelter(char path[static FILE_PATH_SIZE], struct problem *err)
+{
+    static const char *const places[] = {"/dev/shm", "/tmp"};
+    for (size_t i = 0; i < sizeof places / sizeof places[0]; i++) {
+        snprintf(path, FILE_PATH_SIZE, "%s/pgmesh-invite-XXXXXX", places[i]);
+        if (mkdtemp(path) != NULL)
+            return true;
+    }
+    return problem_fact(err, "cannot make a folder in /dev/shm or /tmp");
+}
+
+/* All of "member invite SPEC", with a folder of its own that does not outlast it. */
+static int invitation_give(struct order *o, struct enlist *e)
+{
+    static char out[FILE_PATH_SIZE];
+    char shelter[FILE_PATH_SIZE - 16];
+    struct problem err = {0};
+    struct inspect *x = o->x;
+    if (e->plan.out != NULL || e->sign != NULL)
+        return usage(
+            x, text("\"invite\" takes no --%s", e->sign ? "sign" : "out"),
+            "The folder waits with the member that is asked, closed by the token; \"add\" makes one here.");
+    if (e->invitation.token_file != NULL && access(e->invitation.token_file, F_OK) == 0)
+        return output_fail(&x->out, EXIT_REFUSED, text("\"%s\" exists", e->invitation.token_file), NULL,
+                           "Name another file for the token.");
+    if (!make_shelter(out, &err))
+        return output_problem(&x->out, EXIT_REFUSED, &err);
+    snprintf(shelter, sizeof shelter, "%s", out);
+    strcat(out, "/member");
+    e->plan.out = out;
+    int code = enlist_member(o, e);
+    make_remove(shelter);
+    keys_wipe(&e->invitation.token, sizeof e->invitation.token);
+    return code;
+}
+
+/* Up to WORDS_MAX words and no options; -1: return *code. */
+static int words(struct inspect *x, const char *word[static WORDS_MAX], int *code)
+{
+    const char *value = NULL;
+    int n = 0, option;
+    while ((option = args_next(x, &value, code)) == ARGS_WORD && n < WORDS_MAX)
+        word[n++] = value;
+    if (option == ARGS_END)
+        return n;
+    if (option == ARGS_WORD)
+        *code = usage(x, text("unexpected word \"%s\"", value), NULL);
+    return -1;
+}
+
+int command_durability(struct inspect *x)
+{
+    static const struct {
+        const char *word;
+        enum command_kind kind;
+    } levels[] = {{"async", COMMAND_ASYNC}, {"sync", COMMAND_SYNC}, {"strict", COMMAND_STRICT}};
+    const char *word[WORDS_MAX];
+    int code = EXIT_OK, n = words(x, word, &code);
+    if (n < 0)
+        return code;
+    if (n == 2 && strcmp(word[0], "sites") == 0 && (strcmp(word[1], "1") == 0 || strcmp(word[1], "2") == 0)) {
+        bool two = word[1][0] == '2';
+        if ((code = order_open(&order, x)) != EXIT_OK)
+            return code;
+        return order_execute(&order, two ? COMMAND_SITES_TWO : COMMAND_SITES_ONE,
+                             two ? "have commits on two sites" : "let commits be in one site", MEMBER_NONE);
+    }
+    for (size_t i = 0; n == 1 && i < sizeof levels / sizeof *levels; i++) {
+        if (text_choice(levels[i].word, word[0]) != 0)
+            continue;
+        if ((code = order_open(&order, x)) != EXIT_OK)
+            return code;
+        return order_execute(&order, levels[i].kind, text("make durability %s", levels[i].word), MEMBER_NONE);
+    }
+    if (n > 0 && strcmp(word[0], "sites") == 0)
+        return usage(x, "commits are on 1 or 2 sites", "pgmesh durability sites 1|2");
+    return usage(x, n == 1 ? text("\"%s\" is no durability", word[0]) : "one durability is wanted",
+                 "It is one of async, sync and strict; or \"sites 1|2\".");
+}
+
+static int on_member(struct inspect *x, const char *name, enum command_kind kind, const char *deed)
+{
+    int code = order_open(&order, x);
+    if (code != EXIT_OK)
+        return code;
+    const struct cluster_member *m = order_target(&order, name, false, &code);
+    if (m == NULL) {
+        order_close(&order);
+        return code;
+    }
+    return order_execute(&order, kind, deed, m->member.id);
+}
+
+static int vote(struct inspect *x, const char *name, const char *how)
+{
+    bool on;
+    if (!text_on_off(&on, how))
+        return usage(x, text("\"%s\" is neither on nor off", how), "pgmesh member vote MEMBER on|off");
+    return on_member(x, name, on ? COMMAND_VOTE_GIVE : COMMAND_VOTE_TAKE,
+                     on ? "give a vote to" : "take the vote of");
+}
+
+static bool is_in_set(struct inspect *x, const char *name)
+{
+    static struct view v;
+    json_t *answer = NULL;
+    bool in = true;
+    if (view_ask(x, &v, &answer) == EXIT_OK)
+        for (int i = 0; i < v.n; i++)
+            if (strcmp(v.members[i].name, name) == 0)
+                in = v.members[i].in_sync;
+    json_decref(answer);
+    return in;
+}
+
+/* Its host may be switched off once no commit waits for it, which is a moment after the order. */
+static bool await_left_set(struct inspect *x, const char *name)
+{
+    enum { TRIES = 50, PAUSE_MS = 100 };
+    bool quiet = x->out.quiet, in = true;
+    x->out.quiet = true;
+    for (int i = 0; in && i < TRIES; i++) {
+        in = is_in_set(x, name);
+        if (in)
+            poll(NULL, 0, PAUSE_MS);
+    }
+    x->out.quiet = quiet;
+    return !in;
+}
+
+static int maintenance(struct inspect *x, const char *name, const char *how)
+{
+    bool on;
+    if (!text_on_off(&on, how))
+        return usage(x, text("\"%s\" is neither on nor off", how), "pgmesh member maintenance MEMBER on|off");
+    int code = on_member(x, name, on ? COMMAND_REST : COMMAND_REST_END,
+                         on ? "put into maintenance" : "end the maintenance of");
+    if (code == EXIT_OK && on && !await_left_set(x, name))
+        output_notice(&x->out, text("commits still count on %s", name),
+                      "Before its host is switched off, wait until \"pgmesh status\" does not name it in the sync set.");
+    return code;
+}
+
+enum {
+    MEMBER_OUT,
+    MEMBER_ROOT_KEY,
+    MEMBER_PASSPHRASE_FILE,
+    MEMBER_LIKE,
+    MEMBER_SET,
+    MEMBER_DAYS,
+    MEMBER_REQUEST,
+    MEMBER_SIGN,
+    MEMBER_VALID,
+    MEMBER_TOKEN_FILE,
+    MEMBER_LIST,
+    MEMBER_WITHDRAW,
+    MEMBER_START,
+    MEMBER_NO_VOTE
+};
+// clang-format off
+const struct option_row options_member[] = {
+    [MEMBER_OUT] = {"out", "FOLDER", "add: where to make the new member's folder"},
+    [MEMBER_ROOT_KEY] = {"root-key", "FILE", "add, invite, rotate, renew, address: signs what is new; remove: revokes the certificate"},
+    [MEMBER_PASSPHRASE_FILE] = {"passphrase-file", "FILE", "the root key's passphrase (mode 0600), instead of asking at the terminal"},
+    [MEMBER_LIKE] = {"like", "FOLDER", "add, invite: the folder of a database that is there: the new member gets its settings, and the passwords that it needs"},
+    [MEMBER_SET] = {"set", "OPTION=VALUE", "add, invite: into its node.conf"},
+    [MEMBER_DAYS] = {"days", "N", "add, invite, rotate, renew: how long the certificate is valid (without an end)"},
+    [MEMBER_REQUEST] = {"request", "FILE", "rotate: on the member's host, write what it asks for; sign nothing"},
+    [MEMBER_SIGN] = {"sign", "FILE", "add, rotate: sign what that file asks for, whose key was made on the host"},
+    [MEMBER_VALID] = {"valid", "TIME", "invite: how long the token is good, 1min to 7d (1h)"},
+    [MEMBER_TOKEN_FILE] = {"token-file", "FILE", "invite: write the token there (mode 0600), instead of showing it"},
+    [MEMBER_LIST] = {"list", NULL, "invite: who is invited at the member that is asked, and who has come"},
+    [MEMBER_WITHDRAW] = {"withdraw", "NAME", "invite: the token of that member is good for nothing any more"},
+    [MEMBER_START] = {"start", NULL,
+                      "add: print the command by which the new host joins, wait for it, and give the member its vote; given again it goes on"},
+    [MEMBER_NO_VOTE] = {"no-vote", NULL, "add --start: the new member gets no vote"},
+    {NULL, NULL, NULL},
+};
+// clang-format on
+
+static int add(struct inspect *x, struct enlist *e, const char *spec)
+{
+    struct problem problem = {0};
+    if (!plan_member_add(&e->plan, spec, text("%.60s", spec), &problem))
+        return output_problem(&x->out, EXIT_USAGE, &problem);
+    if (e->start && (e->invitation.valid_s || e->sign != NULL || x->out.json))
+        return usage(x, "--start is for \"member add\" alone",
+                     "It takes no --sign, and speaks to people, not JSON.");
+    if (e->no_vote && !e->start)
+        return usage(x, "--no-vote is for \"member add --start\"", "Without --start a new member has no vote until you give it one.");
+    if (e->start && e->plan.out == NULL)
+        e->plan.out = e->plan.members[0].name;
+    return e->invitation.valid_s ? invitation_give(&order, e) : enlist_member(&order, e);
+}
+
+/* Does the record in force name the member, as a voter or a database?  If it cannot be told: yes. */
+static bool in_record(struct order *o, member_id id)
+{
+    static struct certificate cert;
+    json_t *answer = NULL;
+    if (client_ask_any(&o->client, json_pack("{s:s,s:b}", "command", "roster", "record", 1), &answer) !=
+        EXIT_OK)
+        return true;
+    bool known = status_read_certificate(&cert, answer);
+    json_decref(answer);
+    return !known || record_voter(&cert.proposal.record, id) != NULL ||
+           record_is_database(&cert.proposal.record, id);
+}
+
+static int take_out(struct inspect *x, const char *name)
+{
+    int code = order_open(&order, x);
+    if (code != EXIT_OK)
+        return code;
+    const struct cluster_member *m = order_target(&order, name, false, &code);
+    if (m != NULL && in_record(&order, m->member.id))
+        return order_execute(&order, COMMAND_MEMBER_REMOVE, "remove", m->member.id);
+    if (m != NULL)
+        output_tone(&x->out, TONE_FAINT, 2, "the record does not name %s", name);
+    order_close(&order);
+    return code;
+}
+
+/* Out of the record first: a voter or database that nobody hears any more would only be one that is down. */
+static int removal(struct inspect *x, const char *name, const struct rootkey *root_key)
+{
+    int code = take_out(x, name);
+    if (code == EXIT_WAITS && root_key != NULL)
+        output_notice(&x->out, "its certificate still stands, too",
+                      "Once the order is approved: give the same command again.");
+    if (code != EXIT_OK)
+        return code;
+    if (root_key->file != NULL)
+        return enlist_revoke(&order, x, name, root_key);
+    output_notice(&x->out, "its certificate still stands: it may connect, and has no say",
+                  "With --root-key FILE it is revoked as well.");
+    return EXIT_OK;
+}
+
+static bool take_days(int64_t *valid_s, const char *value, struct problem *err)
+{
+    *valid_s = quantity_ms(value, QUANTITY_D) / QUANTITY_S;
+    if (*valid_s > 0 && *valid_s <= REKEY_VALID_MAX_S)
+        return true;
+    problem_fact(err, "--days: \"%s\" is not possible", value);
+    return problem_detail(
+        err, "A number of days from 1 to 36500 is wanted, or a time with its unit, such as 12h.");
+}
+
+/* What the options said. */
+struct asked {
+    struct enlist enlist;
+    struct rekey rekey;
+    bool list;
+    const char *withdraw;
+};
+
+static bool take(struct asked *a, int option, const char *value, struct problem *err)
+{
+    struct enlist *e = &a->enlist;
+    struct rekey *r = &a->rekey;
+    switch (option) {
+    case MEMBER_OUT: e->plan.out = value; return true;
+    case MEMBER_ROOT_KEY: e->root_key.file = r->root.file = value; return true;
+    case MEMBER_PASSPHRASE_FILE: e->root_key.passphrase_file = r->root.passphrase_file = value; return true;
+    case MEMBER_LIKE: return like_open(&e->like, value, err);
+    case MEMBER_SET: return plan_set(&e->plan, value, err);
+    case MEMBER_DAYS: return take_days(&r->valid_s, value, err) && (e->valid_s = r->valid_s);
+    case MEMBER_REQUEST: r->request = value; return true;
+    case MEMBER_SIGN: e->sign = r->sign = value; return true;
+    case MEMBER_VALID: return invitation_valid(&e->invitation, value, err);
+    case MEMBER_TOKEN_FILE: e->invitation.token_file = value; return true;
+    case MEMBER_LIST: a->list = true; return true;
+    case MEMBER_WITHDRAW: a->withdraw = value; return true;
+    case MEMBER_START: e->start = true; return true;
+    case MEMBER_NO_VOTE: e->no_vote = true; return true;
+    }
+    return false;
+}
+
+/* "invite SPEC", or one of its options instead. */
+static int invite(struct inspect *x, struct asked *a, const char *spec)
+{
+    struct enlist *e = &a->enlist;
+    if ((spec != NULL) + a->list + (a->withdraw != NULL) != 1)
+        return usage(x, "one of SPEC, --list and --withdraw NAME is wanted", NULL);
+    if (a->list)
+        return invitation_list(&order, x);
+    if (a->withdraw != NULL)
+        return invitation_withdraw(&order, x, a->withdraw, &e->root_key);
+    if (e->invitation.valid_s == 0)
+        e->invitation.valid_s = INVITATION_VALID_S;
+    return add(x, e, spec);
+}
+
+int command_member(struct inspect *x)
+{
+    static struct asked a;
+    struct problem problem = {0};
+    const char *word[WORDS_MAX], *value;
+    int code = EXIT_OK, n = 0, option;
+    a.rekey.valid_s = -1;
+    plan_begin(&a.enlist.plan);
+    while ((option = args_next(x, &value, &code)) >= 0 || (option == ARGS_WORD && n < WORDS_MAX)) {
+        if (option == ARGS_WORD)
+            word[n++] = value;
+        else if (!take(&a, option, value, &problem))
+            return output_problem(&x->out, EXIT_USAGE, &problem);
+    }
+    if (option == ARGS_STOP)
+        return code;
+    order.x = x;
+    if (option == ARGS_WORD)
+        return usage(x, text("unexpected word \"%s\"", value), NULL);
+    a.rekey.name = n == 2 ? word[1] : NULL;
+    if ((n == 1 || n == 2) && strcmp(word[0], "invite") == 0)
+        return invite(x, &a, a.rekey.name);
+    if (a.list || a.withdraw || a.enlist.invitation.valid_s || a.enlist.invitation.token_file)
+        return usage(x, "--valid, --token-file, --list and --withdraw are of \"member invite\"", NULL);
+    if (n == 2 && strcmp(word[0], "add") == 0)
+        return add(x, &a.enlist, word[1]);
+    if (n == 3 && strcmp(word[0], "vote") == 0)
+        return vote(x, word[1], word[2]);
+    if (n == 3 && strcmp(word[0], "maintenance") == 0)
+        return maintenance(x, word[1], word[2]);
+    if (n == 2 && strcmp(word[0], "remove") == 0)
+        return removal(x, word[1], &a.enlist.root_key);
+    if (n == 2 && strcmp(word[0], "rotate") == 0)
+        return rekey_rotate(&order, x, &a.rekey);
+    if (n == 3 && strcmp(word[0], "address") == 0)
+        return readdress_member(&order, x, word[1], word[2], &a.enlist.root_key);
+    if (n == 2 && strcmp(word[0], "renew") == 0)
+        return rekey_renew(&order, x, &a.rekey);
+    return usage(
+        x, n == 0 ? "nothing is asked for" : "this is not understood",
+        "It is \"member add SPEC\", \"member invite SPEC\", \"member vote MEMBER on|off\", \"member rotate MEMBER\", "
+        "\"member renew MEMBER\", \"member address MEMBER ADDRESS[,...]\", \"member maintenance MEMBER on|off\" or \"member remove MEMBER\".");
+}

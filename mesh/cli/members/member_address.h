@@ -1,0 +1,11 @@
+/* member_address.h: pgmesh member address: a member is reached elsewhere from now on. */
+#ifndef PGMESH_MESH_CLI_MEMBERS_MEMBER_ADDRESS_H
+#define PGMESH_MESH_CLI_MEMBERS_MEMBER_ADDRESS_H
+
+#include "mesh/cli/common/rootkey.h"
+
+/* `addresses`: as behind the site in a member's description.  Opens and closes the order, complains, and returns the exit code. */
+int readdress_member(struct order *o, struct inspect *x, const char *name, const char *addresses,
+                     const struct rootkey *root_key);
+
+#endif

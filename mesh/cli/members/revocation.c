@@ -1,0 +1,67 @@
+/* revocation.c: see revocation.h. */
+#include "mesh/cli/members/revocation.h"
+
+#include "mesh/cli/common/problems.h"
+#include "mesh/io/util/text.h"
+
+#include <poll.h>
+
+enum { TRIES = 200, PAUSE_MS = 50, LIST_SIZE = MEMBERS_MAX * (NAME_SIZE + 2) };
+
+/* Lists the members that are behind, or only the reachable ones among them.  Returns whether there are any. */
+static bool list_behind(char list[static LIST_SIZE], const json_t *behind, bool only_reachable)
+{
+    struct text t = {list, LIST_SIZE, 0};
+    list[0] = '\0';
+    for (size_t i = 0; i < json_array_size(behind); i++) {
+        const json_t *member = json_array_get(behind, i);
+        if (!only_reachable || json_flag(member, "reachable"))
+            text_put(&t, "%s%s", t.used ? ", " : "", json_text(member, "name"));
+    }
+    return t.used > 0;
+}
+
+static int report_behind(struct order *o, const char *name, const json_t *behind, json_t **pending)
+{
+    char list[LIST_SIZE];
+    if (!json_is_array(behind)) {
+        output_notice(&o->x->out, "this member's version cannot tell whether the others have the revocation",
+                      "Check each member with \"pgmesh operator list\" or \"pgmesh members\".");
+        *pending = json_null();
+        return EXIT_OK;
+    }
+    bool refused = list_behind(list, behind, true);
+    if (list_behind(list, behind, false) && refused)
+        return output_fail(
+            &o->x->out, EXIT_REFUSED, text("the revocation of %s is not confirmed by %s", name, list),
+            "The other members have stored it and keep sending it. A member without it accepts the key.",
+            "Look for \"roster-refused\" in that member's log. Repair its disk, upgrade it, or stop it; "
+            "then repeat the command.");
+    if (*list != '\0')
+        output_notice(
+            &o->x->out, text("the revocation of %s is not yet in force on %s: not reachable", name, list),
+            "A member accepts the key until it reaches another member. Repeat the command to check.");
+    *pending = json_array();
+    for (size_t i = 0; i < json_array_size(behind); i++)
+        json_array_append(*pending, json_object_get(json_array_get(behind, i), "name"));
+    return EXIT_OK;
+}
+
+int revocation_confirm(struct order *o, const char *name, json_t **pending)
+{
+    char list[LIST_SIZE];
+    json_t *answer = NULL;
+    *pending = NULL;
+    for (int i = 0; i < TRIES; i++) {
+        json_decref(answer);
+        int code = client_ask(&o->client, json_pack("{s:s}", "command", "roster"), &answer);
+        if (code != EXIT_OK)
+            return code;
+        if (!list_behind(list, json_object_get(answer, "behind"), true))
+            break;
+        poll(NULL, 0, PAUSE_MS);
+    }
+    int code = report_behind(o, name, json_object_get(answer, "behind"), pending);
+    json_decref(answer);
+    return code;
+}

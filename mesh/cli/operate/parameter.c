@@ -1,0 +1,404 @@
+/* parameter.c: pgmesh set, pgmesh unset. */
+#define _GNU_SOURCE
+#include "mesh/cli/operate/parameter.h"
+
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "mesh/cli/common/node_check.h"
+#include "mesh/cli/pgconf/lint.h"
+#include "mesh/cli/common/problems.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/system/pg_install.h"
+#include "mesh/io/cluster/roster_parameters.h"
+#include "mesh/io/system/run.h"
+#include "mesh/wire/wire_text.h"
+
+enum { LOOK_MS = 200, WAIT_MS = 120000, KNOWN_SIZE = 256 * 1024, KNOWN_MAX = 1024 };
+
+static struct order order;
+static struct parameters wanted; /* `value` of one that is to be unset is not looked at */
+
+/* ---- as typed ------------------------------------------------------------------------------------------------------------ */
+
+static int check_name(struct inspect *x, const char *name)
+{
+    const char *why = parameter_barred(name);
+    const struct lint *known = lint_find(name);
+    if (why != NULL)
+        return output_fail(&x->out, EXIT_REFUSED, text("\"%s\" cannot be set for the whole cluster", name),
+                           text("%c%s.", why[0] - 32, why + 1),
+                           known != NULL ? known->instead
+                                         : "\"pgmesh config sample\" shows the options of pgmesh.");
+    if (known != NULL && known->fatal)
+        return output_fail(&x->out, EXIT_REFUSED, text("\"%s\" is a setting of %s", name, known->where), NULL,
+                           known->instead);
+    if (parameters_find(&wanted, name) != NULL)
+        return usage(x, text("\"%s\" is named twice", name), NULL);
+    return wanted.n == PARAMETERS_MAX ? usage(x, "too many parameters at once", NULL) : EXIT_OK;
+}
+
+/* "max_connections=300"; blanks around the sign do not count. */
+static int read_word(struct inspect *x, const char *word, bool set)
+{
+    char name[CONFIG_PARAMETER_NAME_SIZE];
+    const char *sign = strchr(word, '='), *value = sign ? sign + 1 + strspn(sign + 1, " ") : "";
+    size_t n = sign ? (size_t)(sign - word) : strlen(word), length = strlen(value);
+    if (set != (sign != NULL))
+        return usage(x, set ? text("\"%s\" has no value", word) : text("\"%s\" has a value", word),
+                     set ? "It is written NAME=VALUE: pgmesh set max_connections=300"
+                         : "It is written pgmesh unset NAME.");
+    if (strncmp(word, "pg.", 3) == 0) { /* as in node.conf */
+        word += 3;
+        n -= 3;
+    }
+    while (n > 0 && word[n - 1] == ' ')
+        n--;
+    snprintf(name, sizeof name, "%.*s", n < sizeof name ? (int)n : 0, word);
+    int code = check_name(x, name);
+    if (code != EXIT_OK)
+        return code;
+    if (length >= CONFIG_PARAMETER_SIZE || !wire_text_valid(value, length))
+        return output_fail(&x->out, EXIT_REFUSED, text("the value of \"%s\" cannot be set", name),
+                           text("It has one line, and at most %d bytes.", CONFIG_PARAMETER_SIZE - 1), NULL);
+    struct config_parameter *p = &wanted.of[wanted.n++];
+    strcpy(p->name, name);
+    strcpy(p->value, value);
+    parameter_unquote(p->value);
+    return EXIT_OK;
+}
+
+/* ---- PostgreSQL's opinion --------------------------------------------------------------------------------------------------- */
+
+static char programs[FILE_PATH_SIZE]; /* the folder of those that are asked */
+
+/* The major version of the databases, the oldest of them; 0: not known. */
+static int version_of_databases(const json_t *status)
+{
+    json_t *one;
+    size_t i;
+    int major = 0;
+    json_array_foreach(json_object_get(status, "members"), i, one)
+    {
+        int runs = (int)(json_number(one, "server_version_num", 0) / 10000);
+        major = runs > 0 && (major == 0 || runs < major) ? runs : major;
+    }
+    return major;
+}
+
+/* Each version has parameters of its own.  false: theirs is not installed here, but others are. */
+static bool find_programs(int major)
+{
+    if (major > 0 && installed_newest() > 0)
+        return installed_of(programs, "auto", major);
+    installed_programs(programs, "auto", "");
+    return true;
+}
+
+/* The parameter that was meant, by the list that the server itself has; NULL: none is near. */
+static const char *nearest(const char *name)
+{
+    char program[FILE_PATH_SIZE + 16], *list = malloc(KNOWN_SIZE);
+    static const char *known[KNOWN_MAX];
+    static const char *const args[] = {"--describe-config", NULL};
+    size_t n = 0;
+    const char *found = NULL;
+    if (list != NULL) {
+        snprintf(program, sizeof program, "%s/postgres", programs);
+        struct run r = {.program = program,
+                        .args = args,
+                        .timeout_ms = 10000,
+                        .output = {.at = list, .size = KNOWN_SIZE}};
+        char *rest = run_program(&r) ? list : NULL, *line;
+        while (n < KNOWN_MAX && (line = strsep(&rest, "\n")) != NULL) {
+            line[strcspn(line, "\t")] = '\0';
+            known[n++] = line;
+        }
+        found = n ? text_nearest(name, known, n) : NULL;
+    }
+    found = found ? text("Perhaps \"%s\" was meant.", found) : NULL;
+    free(list);
+    return found;
+}
+
+static void put_line(FILE *f, const struct config_parameter *p)
+{
+    fprintf(f, "pg.%s = '", p->name);
+    for (const char *at = p->value; *at; at++)
+        fprintf(f, *at == '\'' ? "''" : "%c", *at);
+    fputs("'\n", f);
+}
+
+/* A node.conf with all that will be set then. */
+static bool write_config(const char *path, const struct parameters *now)
+{
+    FILE *f = fopen(path, "we");
+    if (f == NULL)
+        return false;
+    fprintf(f, "member = any\nbin_dir = %s\n", programs);
+    for (unsigned i = 0; i < now->n; i++)
+        if (parameters_find(&wanted, now->of[i].name) == NULL)
+            put_line(f, &now->of[i]);
+    for (unsigned i = 0; i < wanted.n; i++)
+        put_line(f, &wanted.of[i]);
+    return fclose(f) == 0;
+}
+
+static int complain(struct inspect *x, const struct problem *p)
+{
+    static const char unknown[] = "unrecognized configuration parameter \"";
+    char name[CONFIG_PARAMETER_NAME_SIZE];
+    const char *at = strstr(p->fact, unknown), *hint = p->hint[0] == '\0' ? NULL : p->hint;
+    if (at != NULL) {
+        at += strlen(unknown);
+        snprintf(name, sizeof name, "%.*s", (int)strcspn(at, "\""), at);
+        return output_fail(&x->out, EXIT_REFUSED, text("PostgreSQL has no parameter \"%s\"", name), NULL,
+                           nearest(name));
+    }
+    return output_fail(&x->out, EXIT_REFUSED, text("PostgreSQL refuses it: %s", p->fact), NULL, hint);
+}
+
+/* Where this host has PostgreSQL, it is asked before anything is signed; each host asks its own in any case. */
+static int check_values(struct inspect *x)
+{
+    char folder[] = "/tmp/pgmesh-set.XXXXXX", path[sizeof folder + 16];
+    static struct parameters now;
+    struct problem p = {0};
+    int major = version_of_databases(order.status);
+    enum node_answer is = NODE_UNKNOWN;
+    if (mkdtemp(folder) == NULL)
+        return output_fail(&x->out, EXIT_REFUSED, "could not make a folder in /tmp", NULL, NULL);
+    snprintf(path, sizeof path, "%s/node.conf", folder);
+    parameters_of_roster(&now, &order.roster);
+    if (!find_programs(major))
+        problem_fact(&p, "version %d, which the databases run, is not installed", major);
+    else if (write_config(path, &now))
+        is = ask_node(path, false, "what was typed", &p);
+    unlink(path);
+    rmdir(folder);
+    if (is == NODE_BAD)
+        return complain(x, &p);
+    if (is == NODE_UNKNOWN)
+        output_notice(&x->out, text("PostgreSQL was not asked here: %s", p.fact),
+                      "Each host asks its own, and keeps the former value where it refuses the new one.");
+    return EXIT_OK;
+}
+
+/* ---- signed, and told ---------------------------------------------------------------------------------------------------- */
+
+static int check_person(struct order *o)
+{
+    if (o->who->member.role == ROLE_ADMIN)
+        return EXIT_OK;
+    return output_fail(
+        &o->x->out, EXIT_PERMISSION, text("no permission: %s is no admin", o->who->member.name),
+        "Parameters of the whole cluster take an admin.", "\"pgmesh operator list\" shows who may what.");
+}
+
+/* All lines at once, so that values that need each other are tried together.  To be freed. */
+static char *sign_all(struct order *o, bool set, bool *waits)
+{
+    char *lines = NULL, line[ROSTER_LINE_SIZE];
+    size_t n = 0;
+    uint64_t version = parameters_version(&o->roster);
+    FILE *f = open_memstream(&lines, &n);
+    for (unsigned i = 0; f != NULL && i < wanted.n; i++) {
+        const struct config_parameter *p = &wanted.of[i];
+        bool two = set && parameter_takes_two(p->name) && parameters_take_two(&o->cluster);
+        parameter_sign(line, &o->cluster, o->who->member.id, p->name, set ? p->value : NULL, two, version,
+                       &o->key);
+        fprintf(f, "%s%s", i ? "\n" : "", line);
+        *waits = *waits || two;
+    }
+    return f != NULL && fclose(f) == 0 ? lines : NULL;
+}
+
+static void tell_waiting(struct inspect *x, const json_t *answer)
+{
+    const json_t *waiting = json_object_get(answer, "waiting");
+    for (unsigned i = 0; i < wanted.n; i++) {
+        const json_t *one = parameter_named(waiting, wanted.of[i].name);
+        if (one != NULL)
+            output_refuse(
+                &x->out, EXIT_WAITS, "second_person",
+                text("cannot set %s yet: the order waits for a second person", json_text(one, "name")),
+                json_flag(one, "runs_program") ? "PostgreSQL can be made to run a program by it."
+                                               : "Commits that were acknowledged can be lost with it.",
+                text("Another admin: pgmesh approve %s", json_text(one, "number")));
+    }
+}
+
+/* Until each host that runs has looked at them; one that is slow is named, and goes on by itself. */
+static int await_hosts(struct order *o, json_t **answer)
+{
+    int code = EXIT_OK;
+    for (int waited = 0; (code = parameter_ask(&o->client, answer)) == EXIT_OK; waited += LOOK_MS) {
+        if (parameter_is_current(*answer) || waited >= WAIT_MS)
+            return EXIT_OK;
+        json_decref(*answer);
+        poll(NULL, 0, LOOK_MS);
+    }
+    return code;
+}
+
+static void tell(struct order *o, json_t *answer, bool set)
+{
+    struct inspect *x = o->x;
+    bool restart = false;
+    for (unsigned i = 0; i < wanted.n; i++) {
+        const json_t *one = parameter_named(json_object_get(answer, "parameters"), wanted.of[i].name), *host;
+        size_t k;
+        if (!set)
+            output_tone(&x->out, TONE_GOOD, 2, "%s is not set for the whole cluster any more",
+                        wanted.of[i].name);
+        if (!set || one == NULL)
+            continue;
+        output_tone(&x->out, TONE_GOOD, 2, "%s = %s", json_text(one, "name"), json_text(one, "value"));
+        parameter_tell_hosts(x, one);
+        json_array_foreach(json_object_get(one, "hosts"), k, host) restart =
+            restart || strcmp(json_text(host, "state"), "restart") == 0;
+    }
+    if (restart)
+        output_text(&x->out, 2,
+                    "\"pgmesh restart --pending\" restarts PostgreSQL there, one database after the other.");
+}
+
+/* Why, where no host that runs takes it; NULL: one does, or none runs. */
+static const char *refused_by_all(const json_t *parameter)
+{
+    const char *reason = NULL;
+    size_t i;
+    json_t *host;
+    json_array_foreach(json_object_get(parameter, "hosts"), i, host)
+    {
+        const char *state = json_text(host, "state");
+        if (strcmp(state, "refused") == 0)
+            reason = json_text(host, "reason");
+        else if (strcmp(state, "away") != 0)
+            return NULL;
+    }
+    return reason;
+}
+
+/* Where PostgreSQL could not be asked before. */
+static int complain_of_refused(struct inspect *x, const json_t *answer)
+{
+    for (unsigned i = 0; i < wanted.n; i++) {
+        const char *name = wanted.of[i].name,
+                   *why = refused_by_all(parameter_named(json_object_get(answer, "parameters"), name));
+        if (why != NULL)
+            return output_fail(&x->out, EXIT_REFUSED,
+                               text("PostgreSQL refuses %s on every host: %s", name, why),
+                               "Each keeps the value that it had.",
+                               text("Set another value, or take it back: pgmesh unset %s", name));
+    }
+    return EXIT_OK;
+}
+
+static int give(struct order *o, bool set)
+{
+    bool waits = false;
+    json_t *answer = NULL;
+    char *lines = sign_all(o, set, &waits);
+    int code = lines != NULL ? client_roster_add(&o->client, lines)
+                             : output_fail(&o->x->out, EXIT_REFUSED, "out of memory", NULL, NULL);
+    free(lines);
+    if (code == EXIT_OK)
+        code = await_hosts(o, &answer);
+    if (code != EXIT_OK)
+        return code;
+    if (set && (code = complain_of_refused(o->x, answer)) != EXIT_OK) {
+        json_decref(answer);
+        return code;
+    }
+    tell(o, answer, set);
+    if (waits)
+        tell_waiting(o->x, answer);
+    if (o->x->out.json && !waits)
+        output_json(&o->x->out, answer);
+    else
+        json_decref(answer);
+    return waits ? EXIT_WAITS : EXIT_OK;
+}
+
+static int change(struct inspect *x, bool set)
+{
+    const char *word;
+    int code = EXIT_OK, option;
+    while ((option = args_next(x, &word, &code)) == ARGS_WORD)
+        if ((code = read_word(x, word, set)) != EXIT_OK)
+            return code;
+    if (option == ARGS_STOP)
+        return code;
+    if (wanted.n == 0)
+        return usage(x, "no parameter is named",
+                     set ? "It is written pgmesh set NAME=VALUE..." : "It is written pgmesh unset NAME...");
+    if ((code = order_open(&order, x)) != EXIT_OK)
+        return code;
+    cluster_judge_persons(&order.cluster, clock_wall_us() / 1000000);
+    if ((code = check_person(&order)) == EXIT_OK && (!set || (code = check_values(x)) == EXIT_OK))
+        code = give(&order, set);
+    order_close(&order);
+    return code;
+}
+
+int command_set(struct inspect *x)
+{
+    return change(x, true);
+}
+
+int command_unset(struct inspect *x)
+{
+    return change(x, false);
+}
+
+/* ---- the second person ------------------------------------------------------------------------------------------------------- */
+
+bool parameter_approve_number(struct order *o, const char *number, int *code)
+{
+    char line[ROSTER_LINE_SIZE], own[PARAMETER_NUMBER_SIZE];
+    const struct roster_line *found = NULL;
+    struct parameter_line p;
+    json_t *answer = NULL;
+    for (int i = 0; i < o->roster.n && found == NULL; i++) {
+        parameter_number(own, &o->roster.line[i]);
+        if (o->roster.line[i].kind == ROSTER_WAITING && strcmp(own, number) == 0)
+            found = &o->roster.line[i];
+    }
+    if (found == NULL || !parameter_line_read(&p, found->text))
+        return false;
+    if ((*code = check_person(o)) != EXIT_OK)
+        return true;
+    if (p.who == o->who->member.id) {
+        *code = output_fail(&o->x->out, EXIT_PERMISSION, "no permission: it is your own order",
+                            "The second signature is another person's.",
+                            "\"pgmesh operator list\" shows who may.");
+        return true;
+    }
+    output_tone(&o->x->out, TONE_FAINT, 2, "%s sets %s = %s", cluster_member_name(&o->cluster, p.who),
+                p.is.name, p.is.value);
+    parameter_approve(line, &o->cluster, found, o->who->member.id, &o->key);
+    wanted = (struct parameters){.n = 1, .of = {p.is}};
+    if ((*code = client_roster_add(&o->client, line)) != EXIT_OK ||
+        (*code = await_hosts(o, &answer)) != EXIT_OK)
+        return true;
+    tell(o, answer, true);
+    if (o->x->out.json)
+        output_json(&o->x->out, answer);
+    else
+        json_decref(answer);
+    return true;
+}
+
+json_t *parameter_waiting(struct client *c)
+{
+    json_t *answer = NULL;
+    if (client_ask_any(c, json_pack("{s:s}", "command", "parameters"), &answer) != EXIT_OK)
+        return json_array();
+    json_t *waiting = json_object_get(answer, "waiting");
+    waiting = waiting ? json_incref(waiting) : json_array();
+    json_decref(answer);
+    return waiting;
+}

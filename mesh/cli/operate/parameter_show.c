@@ -1,0 +1,246 @@
+#include "mesh/cli/operate/parameter.h"
+
+#include <string.h>
+
+enum { WORDS_MAX = 32, LIST_SIZE = 2048 };
+
+/* ---- on each host ------------------------------------------------------------------------------------------------------ */
+
+json_t *parameter_named(const json_t *list, const char *name)
+{
+    size_t i;
+    json_t *one;
+    json_array_foreach((json_t *)list, i, one)
+    {
+        if (strcasecmp(json_text(one, "name"), name) == 0)
+            return one;
+    }
+    return NULL;
+}
+
+/* Is the name in a list like "max_connections, port"? */
+static bool lists_name(const char *list, const char *name)
+{
+    size_t n = strlen(name);
+    for (const char *at = list; (at = strstr(at, name)) != NULL; at += n)
+        if ((at == list || strchr(", ", at[-1])) && strchr(", ", at[n]))
+            return true;
+    return false;
+}
+
+static const char *restart_for(const json_t *status, const char *host)
+{
+    const json_t *member = parameter_named(json_object_get(status, "members"), host);
+    const char *names = json_text(member, "restart_for");
+    bool self = strcmp(json_text(status, "self"), host) == 0;
+    return *names == '\0' && self ? json_text(json_object_get(status, "server"), "restart_for") : names;
+}
+
+static json_t *host_state(const json_t *status, const json_t *host, const char *name)
+{
+    const json_t *apart = parameter_named(json_object_get(host, "apart"), name);
+    const char *where = json_text(host, "name"), *how = json_text(apart, "how");
+    const char *state = !json_flag(host, "heard") || !json_flag(host, "runs") ? "away"
+                        : !json_flag(host, "current")                         ? "looking"
+                        : *how != '\0'                                        ? how
+                        : lists_name(restart_for(status, where), name)        ? "restart"
+                                                                              : "in force";
+    json_t *out = json_pack("{s:s, s:s}", "name", where, "state", state);
+    if (apart && json_object_get(apart, "value"))
+        json_object_set(out, "value", json_object_get(apart, "value"));
+    if (apart && json_object_get(apart, "reason"))
+        json_object_set(out, "reason", json_object_get(apart, "reason"));
+    return out;
+}
+
+int parameter_ask(struct client *c, json_t **answer)
+{
+    json_t *status = NULL, *one, *host;
+    size_t i, k;
+    int code = client_ask(c, json_pack("{s:s}", "command", "parameters"), answer);
+    if (code == EXIT_OK &&
+        (code = client_ask(c, json_pack("{s:s}", "command", "status"), &status)) != EXIT_OK)
+        json_decref(*answer);
+    if (code != EXIT_OK)
+        return code;
+    json_array_foreach(json_object_get(*answer, "parameters"), i, one)
+    {
+        json_t *hosts = json_array();
+        json_array_foreach(json_object_get(*answer, "hosts"), k, host)
+            json_array_append_new(hosts, host_state(status, host, json_text(one, "name")));
+        json_object_set_new(one, "hosts", hosts);
+    }
+    json_decref(status);
+    return EXIT_OK;
+}
+
+bool parameter_is_current(const json_t *answer)
+{
+    size_t i;
+    json_t *host;
+    json_array_foreach(json_object_get(answer, "hosts"), i, host)
+    {
+        if (json_flag(host, "heard") && json_flag(host, "runs") && !json_flag(host, "current"))
+            return false;
+    }
+    return true;
+}
+
+/* ---- for people --------------------------------------------------------------------------------------------------------- */
+
+/* The hosts in that state, separated by commas. */
+static const char *names_of(char out[static LIST_SIZE], const json_t *parameter, const char *state)
+{
+    struct text t = {out, LIST_SIZE, 0};
+    size_t i;
+    json_t *host;
+    out[0] = '\0';
+    json_array_foreach(json_object_get(parameter, "hosts"), i, host)
+    {
+        if (strcmp(json_text(host, "state"), state) == 0)
+            text_put(&t, "%s%s", t.used ? ", " : "", json_text(host, "name"));
+    }
+    return out;
+}
+
+/* Where a host has another value than the cluster's. */
+static const char *why_apart(const json_t *host)
+{
+    const char *state = json_text(host, "state"), *name = json_text(host, "name");
+    if (strcmp(state, "own") == 0)
+        return text("%s has its own value, %s, by its node.conf", name, json_text(host, "value"));
+    if (strcmp(state, "altered") == 0)
+        return text("%s has its own value, %s, by ALTER SYSTEM", name, json_text(host, "value"));
+    if (strcmp(state, "primary") == 0)
+        return text("%s keeps %s until the primary was restarted: a standby must not have less", name,
+                    json_text(host, "value"));
+    if (strcmp(state, "refused") == 0)
+        return text("%s keeps its former value, for PostgreSQL refuses this one there: %s", name,
+                    json_text(host, "reason"));
+    return NULL;
+}
+
+void parameter_tell_hosts(struct inspect *x, const json_t *parameter)
+{
+    struct output *out = &x->out;
+    char room[4][LIST_SIZE];
+    const char *good = names_of(room[0], parameter, "in force"),
+               *restart = names_of(room[1], parameter, "restart"),
+               *away = names_of(room[2], parameter, "away"),
+               *looking = names_of(room[3], parameter, "looking"), *why;
+    size_t i;
+    json_t *host;
+    if (*good != '\0')
+        output_text(out, 4, "    in force on %s", good);
+    if (*restart != '\0')
+        output_tone(out, TONE_WARN, 4, "    waits for a restart of PostgreSQL on %s", restart);
+    json_array_foreach(json_object_get(parameter, "hosts"), i, host)
+    {
+        if ((why = why_apart(host)) != NULL)
+            output_tone(out, TONE_WARN, 4, "    %s", why);
+    }
+    if (*looking != '\0')
+        output_text(out, 4, "    not known yet of %s", looking);
+    if (*away != '\0')
+        output_text(out, 4, "    %s: when it runs again", away);
+}
+
+/* ---- pgmesh show ---------------------------------------------------------------------------------------------------------- */
+
+static const char *apart_of(char out[static LIST_SIZE], const json_t *parameter)
+{
+    struct text t = {out, LIST_SIZE, 0};
+    out[0] = '\0';
+    size_t i;
+    json_t *host;
+    json_array_foreach(json_object_get(parameter, "hosts"), i, host)
+    {
+        const char *state = json_text(host, "state");
+        bool has_value = json_object_get(host, "value") != NULL;
+        if (strcmp(state, "in force") != 0 && strcmp(state, "restart") != 0)
+            text_put(&t, "%s%s: %s", t.used ? "; " : "", json_text(host, "name"),
+                     strcmp(state, "looking") == 0 ? "not known yet"
+                     : has_value                   ? json_text(host, "value")
+                                                   : state);
+    }
+    return out;
+}
+
+static void print_all(struct inspect *x, const json_t *answer)
+{
+    static const struct column columns[] = {{"PARAMETER", 0, false},
+                                            {"CLUSTER", 0, false},
+                                            {"OTHERWISE ON", 0, false},
+                                            {"RESTART PENDING", 0, false}};
+    struct table t;
+    size_t i;
+    json_t *one;
+    bool restart = false;
+    table_open(&t, columns, 4);
+    json_array_foreach(json_object_get(answer, "parameters"), i, one)
+    {
+        char room[2][LIST_SIZE];
+        const char *apart = apart_of(room[0], one), *pending = names_of(room[1], one, "restart"),
+                   *value = json_text(one, "value");
+        restart = restart || *pending != '\0';
+        table_cell(&t, TONE_STRONG, "%s", json_text(one, "name"));
+        table_cell(&t, TONE_PLAIN, "%s", *value == '\0' ? "''" : value);
+        table_cell(&t, *apart == '\0' ? TONE_FAINT : TONE_WARN, "%s", *apart == '\0' ? "–" : apart);
+        table_cell(&t, *pending == '\0' ? TONE_FAINT : TONE_WARN, "%s", *pending == '\0' ? "–" : pending);
+    }
+    if (i > 0)
+        table_print(&x->out, &t);
+    else
+        output_text(&x->out, 0, "No parameter is set for the whole cluster: \"pgmesh set NAME=VALUE\" does.");
+    table_close(&t);
+    if (restart)
+        output_text(&x->out, 0,
+                    "\"pgmesh restart --pending\" restarts PostgreSQL there, one database after the other.");
+    json_array_foreach(json_object_get(answer, "waiting"), i, one)
+        output_text(&x->out, 0, "%s = %s waits for a second admin: pgmesh approve %s", json_text(one, "name"),
+                    json_text(one, "value"), json_text(one, "number"));
+}
+
+static int print_some(struct inspect *x, const json_t *answer, const char *const *names, int n)
+{
+    int code = EXIT_OK;
+    for (int i = 0; i < n; i++) {
+        const json_t *one = parameter_named(json_object_get(answer, "parameters"), names[i]);
+        if (one == NULL) {
+            code =
+                output_fail(&x->out, EXIT_UNKNOWN, text("\"%s\" is not set for the whole cluster", names[i]),
+                            "Each host has its own value, or PostgreSQL's default.",
+                            "\"pgmesh show\" lists those that are.");
+            continue;
+        }
+        output_text(&x->out, 2, "%s = %s", json_text(one, "name"), json_text(one, "value"));
+        parameter_tell_hosts(x, one);
+    }
+    return code;
+}
+
+int command_show(struct inspect *x)
+{
+    static struct client client;
+    const char *names[WORDS_MAX], *value;
+    json_t *answer = NULL;
+    int code = EXIT_OK, n = 0, option;
+    while ((option = args_next(x, &value, &code)) == ARGS_WORD && n < WORDS_MAX)
+        names[n++] = value;
+    if (option == ARGS_STOP)
+        return code;
+    if (option == ARGS_WORD)
+        return usage(x, "too many names", NULL);
+    if ((code = client_open(&client, x)) != EXIT_OK || (code = parameter_ask(&client, &answer)) != EXIT_OK)
+        return code;
+    if (x->out.json) {
+        output_json(&x->out, answer);
+        return EXIT_OK;
+    }
+    if (n == 0)
+        print_all(x, answer);
+    else
+        code = print_some(x, answer, names, n);
+    json_decref(answer);
+    return code;
+}

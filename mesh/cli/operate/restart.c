@@ -1,0 +1,247 @@
+/* restart.c: pgmesh restart: the members carry it out; this command orders it, and tells how it goes. */
+#define _GNU_SOURCE
+#include "mesh/cli/operate/restart.h"
+
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "mesh/cli/common/problems.h"
+#include "mesh/cli/common/show.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/util/local_time.h"
+#include "mesh/io/client/status_summary.h"
+#include "mesh/io/crypto/tty_secret.h"
+
+enum { RESTART_PENDING, RESTART_AT, RESTART_CANCEL, RESTART_YES };
+const struct option_row options_restart[] = {
+    [RESTART_PENDING] = {"pending", NULL, "only where a changed parameter waits for it"},
+    [RESTART_AT] = {"at", "TIME", "then: 02:00, or '2026-12-24 02:00', by the clock of this terminal"},
+    [RESTART_CANCEL] = {"cancel", NULL, "call off what is planned or under way"},
+    [RESTART_YES] = {"yes", NULL, "do not ask"},
+    {NULL, NULL, NULL},
+};
+
+/* No work is done with fewer changes of the record. */
+enum { LOOK_MS = 100, SILENT_MS = 60000, SHORTEST = 3 };
+static struct order order;
+
+bool restart_agreed(struct inspect *x, const char *question)
+{
+    char typed[16] = "";
+    if (!isatty(STDIN_FILENO) || x->out.json)
+        return false;
+    terminal_show();
+    fprintf(stderr, "%s [y/N] ", question);
+    if (fgets(typed, sizeof typed, stdin) == NULL)
+        typed[0] = '\0';
+    typed[strcspn(typed, "\r\n")] = '\0';
+    return text_choice("y|yes", typed) >= 0;
+}
+
+/* ---- the order ---------------------------------------------------------------------------------------------------------- */
+
+static int check_known(struct order *o)
+{
+    const char *older = view_older(&o->view);
+    return older == NULL ? EXIT_OK
+                         : output_fail(&o->x->out, EXIT_REFUSED, "not every member knows this order",
+                                       text("%s runs an older version.", older), "Upgrade it first.");
+}
+
+int restart_plan(struct order *o, enum command_kind kind, member_id target, const char *at)
+{
+    struct problem problem = {0};
+    char when[LOCAL_TIME_SIZE];
+    int code = check_known(o);
+    o->command.kind = kind;
+    o->command.target = target;
+    if (code == EXIT_OK && at != NULL &&
+        !local_time_parse(&o->command.when, at, (uint64_t)(clock_wall_us() / 1000000), &problem))
+        code = output_problem(&o->x->out, EXIT_USAGE, &problem);
+    if (code != EXIT_OK || at == NULL)
+        return code == EXIT_OK ? order_give(o) : code;
+    o->quiet = true;
+    code = order_give(o);
+    if (code != EXIT_OK)
+        return code;
+    char stamp[CLOCK_TEXT_SIZE];
+    local_time_print(when, o->command.when);
+    if (o->x->out.json)
+        output_json(&o->x->out,
+                    json_pack("{s:s,s:s,s:b,s:s}", "cluster", o->cluster.name, "command", o->x->command->name,
+                              "done", 1, "at", clock_print(stamp, (int64_t)o->command.when * 1000000)));
+    output_tone(&o->x->out, TONE_GOOD, 2, "planned for %s, in %s", when,
+                text_duration((long long)o->command.when * 1000 - clock_wall_us() / 1000));
+    output_text(
+        &o->x->out, 2,
+        "The members keep the order, this terminal is not needed. If the cluster is not whole at that time, nothing is done. "
+        "\"pgmesh %s --cancel\" calls it off.",
+        o->x->command->name);
+    return EXIT_OK;
+}
+
+int restart_cancel(struct order *o, struct inspect *x)
+{
+    int code = order_open(o, x);
+    if (code == EXIT_OK && (code = check_known(o)) == EXIT_OK)
+        return order_execute(o, COMMAND_CANCEL, "cancel what is planned", MEMBER_NONE);
+    order_close(o);
+    return code;
+}
+
+/* ---- how it goes -------------------------------------------------------------------------------------------------------- */
+
+struct follow {
+    long long id, version;
+    bool seen;
+    char turn[NAME_SIZE];
+    json_t *done; /* names, in their order */
+    json_t *left; /* as last seen; NULL where nobody has answered since */
+};
+
+static void tell_turn(struct order *o, struct follow *f, const char *turn)
+{
+    if (strcmp(turn, f->turn) == 0)
+        return;
+    if (f->turn[0] != '\0')
+        output_tone(&o->x->out, TONE_PLAIN, 2, "%s is back", f->turn);
+    if (*turn != '\0') {
+        output_tone(&o->x->out, TONE_PLAIN, 2, "%s: PostgreSQL is restarted", turn);
+        json_array_append_new(f->done, json_string(turn));
+    }
+    snprintf(f->turn, sizeof f->turn, "%s", turn);
+    fflush(o->x->out.to);
+}
+
+static void keep_left(struct follow *f, json_t *left)
+{
+    json_decref(f->left);
+    f->left = json_incref(left);
+}
+
+static int tell_end(struct order *o, struct follow *f, const struct view *v)
+{
+    if (json_array_size(f->left) > 1) /* the last one's turn ends with the work itself */
+        return output_fail(&o->x->out, EXIT_REFUSED, "the restart was called off",
+                           text("Left when that was ordered: %s.", telling_names(f->left, "")), NULL);
+    tell_turn(o, f, "");
+    if (o->x->out.json)
+        output_json(&o->x->out, json_pack("{s:s,s:s,s:b,s:s,s:O}", "cluster", o->cluster.name, "command",
+                                          "restart", "done", 1, "primary", v->primary, "restarted", f->done));
+    output_tone(&o->x->out, TONE_GOOD, 2, "restarted: %s; %s is the primary",
+                telling_names(f->done, "nothing"), v->primary);
+    return EXIT_OK;
+}
+
+/* Until the record has done with it.  Who goes away meanwhile changes nothing. */
+static int follow(struct order *o)
+{
+    static struct view v;
+    struct follow f = {
+        .id = (uint32_t)o->command.id, .version = json_number(o->status, "version", 0), .done = json_array()};
+    long long heard = clock_ms();
+    int code = -1;
+    for (; code < 0; poll(NULL, 0, LOOK_MS)) {
+        json_t *answer;
+        o->x->out.quiet = clock_ms() - heard < SILENT_MS;
+        int asked = view_ask(o->x, &v, &answer);
+        bool quiet = o->x->out.quiet;
+        o->x->out.quiet = false;
+        if (asked != EXIT_OK) {
+            code = quiet ? -1 : asked;
+            keep_left(&f, NULL);
+            continue;
+        }
+        heard = clock_ms();
+        const json_t *planned = json_object_get(answer, "planned");
+        bool ours = json_is_object(planned) && json_number(planned, "id", 0) == f.id;
+        f.seen = f.seen || ours || json_number(answer, "version", 0) > f.version + SHORTEST;
+        if (ours && strcmp(json_text(planned, "state"), "stopped") == 0)
+            code = output_fail(
+                &o->x->out, EXIT_REFUSED, "the restart was stopped",
+                text("%s. %s%s.", json_text(planned, "why"),
+                     json_array_size(json_object_get(planned, "left")) ? "Not restarted, or not back: "
+                                                                       : "Nothing was restarted",
+                     telling_names(json_object_get(planned, "left"), "")),
+                "state/postgresql.log on that host tells why a server does not start; then \"pgmesh restart\" again.");
+        else if (ours) {
+            tell_turn(o, &f, json_text(planned, "turn"));
+            keep_left(&f, json_object_get(planned, "left"));
+        } else if (f.seen)
+            code = tell_end(o, &f, &v);
+        json_decref(answer);
+    }
+    json_decref(f.left);
+    json_decref(f.done);
+    return code;
+}
+
+/* ---- the command -------------------------------------------------------------------------------------------------------- */
+
+static bool is_pending(const struct view *v)
+{
+    for (int i = 0; i < v->n; i++)
+        if (v->members[i].is_database && v->members[i].pending_restart)
+            return true;
+    return false;
+}
+
+static int restart(struct inspect *x, const char *name, bool pending, const char *at, bool yes)
+{
+    member_id target = MEMBER_NONE;
+    int code = EXIT_OK;
+    if (name != NULL) {
+        const struct cluster_member *m = order_target(&order, name, true, &code);
+        if (m == NULL)
+            return code;
+        target = m->member.id;
+    }
+    if (pending && at == NULL && !is_pending(&order.view)) {
+        output_tone(&x->out, TONE_GOOD, 2, "no changed parameter waits for a restart");
+        if (x->out.json)
+            output_json(&x->out, json_pack("{s:s,s:s,s:b,s:[]}", "cluster", order.cluster.name, "command",
+                                           "restart", "done", 1, "restarted"));
+        return EXIT_OK;
+    }
+    const char *what = name != NULL ? text("PostgreSQL of %s", name)
+                       : pending    ? "PostgreSQL wherever a changed parameter waits for it"
+                                    : "PostgreSQL of all databases, one after the other";
+    if (!yes && isatty(STDIN_FILENO) && !x->out.json && !restart_agreed(x, text("Restart %s?", what)))
+        return output_fail(&x->out, EXIT_REFUSED, "nothing was restarted", NULL, NULL);
+    snprintf(order.deed, sizeof order.deed, "restart%s%s", name == NULL ? "" : " ", name == NULL ? "" : name);
+    order.quiet = true;
+    code = restart_plan(&order, pending ? COMMAND_RESTART_PENDING : COMMAND_RESTART, target, at);
+    return code == EXIT_OK && at == NULL ? follow(&order) : code;
+}
+
+int command_restart(struct inspect *x)
+{
+    const char *value, *name = NULL, *at = NULL;
+    bool pending = false, cancel = false, yes = false;
+    int code = EXIT_OK, option;
+    while ((option = args_next(x, &value, &code)) >= 0 || (option == ARGS_WORD && name == NULL))
+        switch (option) {
+        case RESTART_PENDING: pending = true; break;
+        case RESTART_AT: at = value; break;
+        case RESTART_CANCEL: cancel = true; break;
+        case RESTART_YES: yes = true; break;
+        default: name = value; break;
+        }
+    if (option == ARGS_STOP)
+        return code;
+    if (option == ARGS_WORD)
+        return usage(x, text("unexpected word \"%s\"", value),
+                     "One member is named, or none for all databases.");
+    if ((pending && name != NULL) || (cancel && (pending || name != NULL || at != NULL)))
+        return usage(x, cancel ? "--cancel stands alone" : "--pending is for all databases",
+                     "pgmesh restart [MEMBER | --pending] [--at TIME], or pgmesh restart --cancel");
+    if (cancel)
+        return restart_cancel(&order, x);
+    if ((code = order_open(&order, x)) != EXIT_OK)
+        return code;
+    code = restart(x, name, pending, at, yes);
+    order_close(&order);
+    return code;
+}

@@ -1,0 +1,14 @@
+/* restart.h: orders for PostgreSQL of one member after the other, or for a given time, which the record keeps (mesh/core/commands/schedule.h). */
+#ifndef PGMESH_MESH_CLI_OPERATE_RESTART_H
+#define PGMESH_MESH_CLI_OPERATE_RESTART_H
+
+#include "mesh/cli/common/order.h"
+
+/* Gives an order that the record keeps, `at` a time as typed, or NULL for now; says when it is carried out.  Closes the order. */
+int restart_plan(struct order *o, enum command_kind kind, member_id target, const char *at);
+/* Calls off what is planned. */
+int restart_cancel(struct order *o, struct inspect *x);
+/* A question with yes for an answer; false without a terminal. */
+bool restart_agreed(struct inspect *x, const char *question);
+
+#endif

@@ -1,0 +1,450 @@
+/* upgrade.c: pgmesh upgrade: another major version of PostgreSQL, and the way back (docs/protocol.md, "A major upgrade").
+ *
+ * It is typed on the primary's host.  pgmesh-node makes an empty cluster of the new version beside the data there and asks pg_upgrade;
+ * the root key allows data of that system identifier; then one order is given, and the members do the rest by themselves: whoever ends
+ * this program ends no upgrade. */
+#define _GNU_SOURCE
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "mesh/cli/init/adopt_find.h"
+#include "mesh/cli/common/node_check.h"
+#include "mesh/cli/common/problems.h"
+#include "mesh/cli/common/rootkey.h"
+#include "mesh/io/client/answer_code.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/system/pg_install.h"
+
+enum { LOOK_MS = 500, SPREAD_TRIES = 40, SILENT_TRIES = 120, MB = 1 << 20, COPY_MB_S = 100 };
+enum {
+    UPGRADE_TO,
+    UPGRADE_LINK,
+    UPGRADE_BACK,
+    UPGRADE_DRY,
+    UPGRADE_NODE,
+    UPGRADE_ROOT_KEY,
+    UPGRADE_PASSPHRASE,
+    UPGRADE_CONFIRM
+};
+// clang-format off
+const struct option_row options_upgrade[] = {
+    [UPGRADE_TO] = {"to", "VERSION", "the major version, whose packages are on every database's host: 17"},
+    [UPGRADE_LINK] = {"link", NULL, "the new data share the files of the old ones: quick, and no way back on this host"},
+    [UPGRADE_BACK] = {"back", NULL, "to the data of before the last upgrade: what was written since is lost"},
+    [UPGRADE_DRY] = {"dry-run", NULL, "check everything, and change nothing; needs no key"},
+    [UPGRADE_NODE] = {"node", "FILE", "the primary's node.conf, where the asked member's is not found by itself"},
+    [UPGRADE_ROOT_KEY] = {"root-key", "FILE", "the cluster's root key: its word makes the new data the cluster's"},
+    [UPGRADE_PASSPHRASE] = {"passphrase-file", "FILE", "the root key's passphrase, mode 0600; else the terminal is asked"},
+    [UPGRADE_CONFIRM] = {"confirm", "NAME", "with --back, unattended: the cluster's name, instead of typing it"},
+    {NULL, NULL, NULL},
+};
+// clang-format on
+
+struct upgrade {
+    struct inspect *x;
+    const char *to_text; /* as typed */
+    int to;
+    bool link, back, dry;
+    const char *node, *confirm;
+    struct rootkey root;
+    char file[FILE_PATH_SIZE]; /* the primary's node.conf */
+    struct order order;
+    json_t *found;     /* what pgmesh-node has found out */
+    long long from_us; /* when the order was given */
+};
+
+/* Of "17.2" the 17; not EXIT_OK: it was refused. */
+static int read_version(struct upgrade *u)
+{
+    char *end;
+    static const char example[] =
+        "--to 17 upgrades to PostgreSQL 17; --back, alone, goes back to the data of before.";
+    if (u->to_text == NULL)
+        return usage(u->x, "which version is not said", example);
+    long to = strtol(u->to_text, &end, 10);
+    if (to < 1 || to > INSTALLED_NEWEST || (*end != '\0' && *end != '.'))
+        return usage(u->x, text("\"%s\" is no major version of PostgreSQL", u->to_text), example);
+    if (to < INSTALLED_OLDEST)
+        return output_fail(
+            &u->x->out, EXIT_USAGE, text("PostgreSQL %ld is older than any that pgmesh works with", to),
+            text("It works with %d and newer, and an upgrade goes to a newer version than the present one.",
+                 INSTALLED_OLDEST),
+            "\"pgmesh upgrade --back\" goes back to the data of before the last upgrade.");
+    u->to = (int)to;
+    return EXIT_OK;
+}
+
+/* false: return *code. */
+static bool read_options(struct upgrade *u, int *code)
+{
+    const char *value;
+    int option;
+    while ((option = args_next(u->x, &value, code)) >= 0) {
+        switch (option) {
+        case UPGRADE_TO: u->to_text = value; break;
+        case UPGRADE_LINK: u->link = true; break;
+        case UPGRADE_BACK: u->back = true; break;
+        case UPGRADE_DRY: u->dry = true; break;
+        case UPGRADE_NODE: u->node = value; break;
+        case UPGRADE_ROOT_KEY: u->root.file = value; break;
+        case UPGRADE_PASSPHRASE: u->root.passphrase_file = value; break;
+        default: u->confirm = value;
+        }
+    }
+    if (option == ARGS_STOP)
+        return false;
+    if (option == ARGS_WORD)
+        *code = usage(u->x, text("unexpected word \"%s\"", value), NULL);
+    else if (u->back && (u->to_text != NULL || u->link))
+        *code = usage(u->x, text("--back and %s exclude each other", u->link ? "--link" : "--to"),
+                      "--back goes to the version and the data of before the last upgrade.");
+    else if (!u->back && (*code = read_version(u)) != EXIT_OK)
+        return false;
+    else if (u->root.file == NULL && !u->dry)
+        *code = usage(
+            u->x, "the root key is not named",
+            "The new data are signed by the cluster's root key: --root-key FILE, made by \"pgmesh init\". "
+            "--dry-run needs none.");
+    return *code == EXIT_OK;
+}
+
+/* ---- what is there ----------------------------------------------------------------------------------------------------- */
+
+/* The asked member's own: it was named, or it is in the folder around the control socket's. */
+static int find_node_conf(struct upgrade *u)
+{
+    static struct config c;
+    struct problem unused;
+    const struct client *client = &u->order.client;
+    char folder[FILE_PATH_SIZE];
+    const char *candidates[3] = {u->node ? u->node : client->source, u->x->config, folder};
+    snprintf(folder, sizeof folder, "%s", client->answering >= 0 ? client->sockets[client->answering] : "");
+    for (int i = 0; i < 2 && strrchr(folder, '/'); i++)
+        *strrchr(folder, '/') = '\0';
+    size_t n = strlen(folder);
+    snprintf(folder + n, sizeof folder - n, "/node.conf");
+    for (int i = 0; i < 3; i++)
+        if (candidates[i] && *candidates[i] == '/' && config_load(candidates[i], &c, &unused) &&
+            strcmp(c.member, u->order.view.primary) == 0) {
+            snprintf(u->file, sizeof u->file, "%s", candidates[i]);
+            return EXIT_OK;
+        }
+    return output_fail(&u->x->out, EXIT_REFUSED,
+                       "this is not the primary's host, or its node.conf is not found",
+                       text("%s is the primary.", *u->order.view.primary ? u->order.view.primary : "Nobody"),
+                       "Type the command there, as root, with --config or --node FOLDER/node.conf.");
+}
+
+static bool has_version(const struct view_member *m, int major)
+{
+    size_t i;
+    json_t *one;
+    json_array_foreach(json_object_get(m->json, "pg_installed"), i,
+                       one) if (json_integer_value(one) == major) return true;
+    return false;
+}
+
+/* pg_upgrade knows one direction.  Where the present version is not known, pgmesh-node says the same. */
+static int check_newer(struct upgrade *u)
+{
+    const struct view_member *primary = view_find(&u->order.view, u->order.view.primary);
+    int now = primary != NULL ? (int)(primary->pg_version / 10000) : 0;
+    if (u->to > now)
+        return EXIT_OK;
+    if (u->to == now)
+        return output_fail(
+            &u->x->out, EXIT_REFUSED, text("the cluster runs PostgreSQL %d already", now), NULL,
+            "For another minor version install its packages and restart the members, the primary last.");
+    return output_fail(
+        &u->x->out, EXIT_REFUSED,
+        text("the cluster runs PostgreSQL %d, and an upgrade goes to a newer version", now), NULL,
+        "\"pgmesh upgrade --back\" goes back to the data of before the last upgrade. To an older version "
+        "otherwise: pg_dumpall, into a new cluster.");
+}
+
+/* Each database will run it. */
+static int check_hosts(struct upgrade *u, int major)
+{
+    const struct view *v = &u->order.view;
+    char lacking[MEMBERS_MAX * (NAME_SIZE + 2)] = "";
+    size_t n = 0;
+    for (int i = 0; i < v->n; i++)
+        if (v->members[i].is_database && !has_version(&v->members[i], major))
+            n += (size_t)snprintf(lacking + n, sizeof lacking - n, "%s%s", n ? ", " : "", v->members[i].name);
+    if (n == 0)
+        return EXIT_OK;
+    return output_fail(&u->x->out, EXIT_REFUSED, text("PostgreSQL %d is not on every database's host", major),
+                       text("It is missing on, or not known of: %s.", lacking),
+                       "Install it beside the present version; the members see it within a minute.");
+}
+
+static int ask(struct upgrade *u, const char *what)
+{
+    struct problem p = {0};
+    json_decref(u->found);
+    u->found = NULL;
+    if (ask_node_upgrade(u->file, what, &u->found, &p))
+        return EXIT_OK;
+    return output_problem(&u->x->out, EXIT_REFUSED, &p);
+}
+
+/* People purge the old packages after an upgrade, and the new data are where the old ones were. */
+static void warn_of_debian(const struct upgrade *u)
+{
+    static struct config c;
+    struct problem unused;
+    char cluster[FILE_PATH_SIZE];
+    if (config_load(u->file, &c, &unused) && adopt_find_debian_owner(c.data_dir, cluster))
+        output_notice(
+            &u->x->out,
+            text("Debian's cluster %s names %s: pg_dropcluster and a purge of its package would "
+                 "delete these data",
+                 cluster, c.data_dir),
+            text("As root: pgmesh-member protect %s. Run \"pgmesh doctor\" on the other hosts.", c.member));
+}
+
+static int look(struct upgrade *u)
+{
+    char what[32];
+    int code = u->back ? EXIT_OK : check_newer(u);
+    if (code == EXIT_OK)
+        code = find_node_conf(u);
+    if (code == EXIT_OK)
+        warn_of_debian(u);
+    if (code == EXIT_OK && !u->back)
+        code = check_hosts(u, u->to);
+    if (code != EXIT_OK)
+        return code;
+    if (!u->back)
+        output_tone(&u->x->out, TONE_FAINT, 2, "pg_upgrade looks at the data, while PostgreSQL serves");
+    fflush(u->x->out.to);
+    snprintf(what, sizeof what, "%s%s%s", u->back ? "back" : text("%d", u->to), u->link ? "-link" : "",
+             u->dry ? "-check" : "");
+    code = ask(u, what);
+    if (code == EXIT_OK && u->back)
+        code = check_hosts(u, (int)json_number(u->found, "to", 0));
+    return code;
+}
+
+static void report(const struct upgrade *u)
+{
+    struct output *out = &u->x->out;
+    long long bytes = json_number(u->found, "bytes", 0), seconds = bytes / MB / COPY_MB_S;
+    int from = (int)json_number(u->found, "from", 0), to = (int)json_number(u->found, "to", 0);
+    output_text(out, 2, "%s: PostgreSQL %d to %d, on %s first", u->order.cluster.name, from, to,
+                u->order.view.primary);
+    if (u->back) {
+        output_text(out, 2, "  its data are those in %s: everything written since the upgrade is lost",
+                    json_text(u->found, "kept"));
+        return;
+    }
+    output_text(out, 2, "  data: %s; %s free here", text_bytes(bytes),
+                text_bytes(json_number(u->found, "room", 0)));
+    if (u->link)
+        output_text(out, 2, "  writes stop for the schema alone, as files are linked, not copied");
+    else
+        output_text(out, 2, "  writes stop while they are copied: about %s at %d MB/s, besides the schema",
+                    text_duration(seconds < 1 ? 1000 : seconds * 1000), COPY_MB_S);
+    output_text(out, 2,
+                "  then each standby is copied anew; until the first one streams, no commit is on two hosts");
+}
+
+/* ---- the deed ---------------------------------------------------------------------------------------------------------- */
+
+static int confirm_back(struct upgrade *u)
+{
+    char typed[NAME_SIZE + 2] = "";
+    const char *name = u->order.cluster.name;
+    if (u->confirm == NULL && !isatty(STDIN_FILENO))
+        return output_fail(&u->x->out, EXIT_USAGE, "nobody is there to confirm",
+                           "Standard input is no terminal.", "Unattended: --confirm CLUSTER.");
+    if (u->confirm == NULL) {
+        fprintf(stderr,
+                "  What was written since the upgrade will be lost. Type the cluster's name to go on: ");
+        if (fgets(typed, sizeof typed, stdin) == NULL)
+            typed[0] = '\0';
+        typed[strcspn(typed, " \t\r\n")] = '\0';
+    }
+    if (strcmp(u->confirm ? u->confirm : typed, name) == 0)
+        return EXIT_OK;
+    return output_fail(&u->x->out, EXIT_OTHER_CLUSTER, text("this is cluster %s", name), "Nothing was done.",
+                       NULL);
+}
+
+/* The root's word on the system identifier: it changes nothing by itself. */
+static int allow(struct upgrade *u)
+{
+    struct key root;
+    char line[ROSTER_LINE_SIZE];
+    struct order *o = &u->order;
+    struct renewal r = {.from = strtoull(json_text(o->status, "system_id"), NULL, 10),
+                        .to = strtoull(json_text(u->found, "system_id"), NULL, 10)};
+    int code = rootkey_of(o, &u->root, &root);
+    if (code != EXIT_OK)
+        return code;
+    roster_sign_data(line, &o->cluster, &r, o->roster.version + 1, &root);
+    keys_wipe(&root, sizeof root);
+    return client_roster_add(&o->client, line);
+}
+
+/* Every member must have heard that word, which takes a moment. */
+static int give(struct upgrade *u)
+{
+    struct order *o = &u->order;
+    const struct cluster_member *primary = cluster_find(&o->cluster, o->view.primary);
+    int code = EXIT_REFUSED;
+    if (primary == NULL)
+        return output_fail(&u->x->out, EXIT_NO_PRIMARY, "nobody is primary", NULL, NULL);
+    o->command.kind = COMMAND_UPGRADE;
+    o->command.target = primary->member.id;
+    o->command.allow_data_loss = u->back;
+    snprintf(o->command.why, sizeof o->command.why, "to PostgreSQL %d", (int)json_number(u->found, "to", 0));
+    snprintf(o->deed, sizeof o->deed, "%s", u->back ? "go back" : "upgrade");
+    u->from_us = clock_wall_us();
+    o->quiet = true;
+    o->trying = true;
+    for (int i = 0; i < SPREAD_TRIES; i++) {
+        code = order_give(o);
+        if (code != EXIT_REFUSED || o->final == NULL)
+            return code;
+        if (answer_code_read(o->final) != ANSWER_UPGRADE_UNHEARD)
+            break;
+        poll(NULL, 0, LOOK_MS);
+    }
+    return order_tell_refusal(o);
+}
+
+/* Why the old data went on; "": they did not. */
+static const char *failure(struct upgrade *u)
+{
+    static char why[1024];
+    json_t *answer = NULL, *event;
+    size_t i;
+    why[0] = '\0';
+    u->x->out.quiet = true;
+    int code = client_ask(&u->order.client,
+                          json_pack("{s:s,s:I,s:[s]}", "command", "events", "since", (json_int_t)u->from_us,
+                                    "names", "-upgrade"),
+                          &answer);
+    u->x->out.quiet = false;
+    if (code == EXIT_OK)
+        json_array_foreach(json_object_get(answer, "events"), i, event)
+            snprintf(why, sizeof why, "%s", json_text(event, "text"));
+    json_decref(answer);
+    return why;
+}
+
+/* Until somebody serves the new data, or the old ones again.  The member may be silent for a while. */
+static int follow(struct upgrade *u)
+{
+    char last[512] = "";
+    unsigned long long term = u->order.command.term;
+    const char *wanted = json_text(u->found, "system_id");
+    for (int silent = 0;; poll(NULL, 0, LOOK_MS)) {
+        static struct view v;
+        json_t *status = NULL;
+        u->x->out.quiet = true;
+        int code = client_ask(&u->order.client, json_pack("{s:s}", "command", "status"), &status);
+        u->x->out.quiet = false;
+        silent = code == EXIT_OK ? 0 : silent + 1;
+        if (silent > SILENT_TRIES)
+            return output_fail(
+                &u->x->out, code, text("%s does not answer any more", u->order.view.primary),
+                "If its host is lost, a standby takes over with the version of before.",
+                "Ask another member: \"pgmesh status\" there tells who serves, and which version.");
+        if (code == EXIT_OK) {
+            view_read(&v, status);
+            const struct view_member *self = view_find(&v, v.self);
+            const char *now = self ? self->trouble : "";
+            if (*now && strcmp(now, last) != 0 && !u->x->out.json)
+                output_tone(&u->x->out, TONE_FAINT, 2, "%s", now);
+            snprintf(last, sizeof last, "%s", now);
+            fflush(u->x->out.to);
+            bool done = v.serving && v.term > term && strcmp(json_text(status, "system_id"), wanted) == 0;
+            json_decref(status);
+            if (done)
+                return EXIT_OK;
+            const char *why = failure(u);
+            if (*why)
+                return output_fail(
+                    &u->x->out, EXIT_REFUSED, "the cluster was not upgraded", text("%s.", why),
+                    "Nothing is lost: the version of before serves. Mend the cause, and give the command again.");
+        }
+    }
+}
+
+static int finish(struct upgrade *u)
+{
+    struct output *out = &u->x->out;
+    struct problem p = {0};
+    json_t *unused = NULL;
+    int to = (int)json_number(u->found, "to", 0);
+    output_tone(out, TONE_GOOD, 2, "%s serves PostgreSQL %d", u->order.view.primary, to);
+    if (!u->back) {
+        output_tone(out, TONE_FAINT, 2, "statistics for the planner are made (vacuumdb --analyze-in-stages)");
+        fflush(out->to);
+        if (!ask_node_upgrade(u->file, "analyze", &unused, &p))
+            output_notice(
+                out, text("the statistics are not complete: %s", p.fact),
+                "Until then queries may be slow. As PostgreSQL's user: vacuumdb --all --analyze-in-stages");
+        json_decref(unused);
+    }
+    if (out->json)
+        output_json(out, json_pack("{s:s,s:s,s:b,s:O}", "cluster", u->order.cluster.name, "command",
+                                   "upgrade", "done", 1, "found", u->found));
+    output_blank(out);
+    output_text(out, 2, "Next:");
+    output_text(out, 4, "  pgmesh status            the standbys are being copied");
+    output_text(out, 4, "  ALTER EXTENSION ... UPDATE, where an extension has a newer version");
+    output_text(out, 4, "  a base backup: older ones belong to the version of before");
+    if (!u->back)
+        output_text(out, 4, "  pgmesh doctor            on every host, before you purge the old packages");
+    if (!u->back && !u->link)
+        output_text(
+            out, 4,
+            "  the data of before are in DATA.old on each database's host: delete them when you are sure; until then "
+            "\"pgmesh upgrade --back\" goes back");
+    return EXIT_OK;
+}
+
+static int upgrade(struct upgrade *u)
+{
+    int code = look(u);
+    if (code != EXIT_OK)
+        return code;
+    report(u);
+    if (u->dry) {
+        if (u->x->out.json)
+            output_json(&u->x->out, json_incref(u->found));
+        output_text(&u->x->out, 2, "Nothing was done (--dry-run).");
+        return EXIT_OK;
+    }
+    code = u->back ? confirm_back(u) : EXIT_OK;
+    if (code == EXIT_OK)
+        code = allow(u);
+    if (code == EXIT_OK)
+        code = give(u);
+    if (code == EXIT_OK)
+        code = follow(u);
+    else if (code != EXIT_WAITS) /* a second person's approval finds what was made ready */
+        ask(u, "forget");
+    return code == EXIT_OK ? finish(u) : code;
+}
+
+int command_upgrade(struct inspect *x)
+{
+    static struct upgrade u;
+    int code = EXIT_OK;
+    u = (struct upgrade){.x = x};
+    if (!read_options(&u, &code))
+        return code;
+    code = u.dry ? order_look(&u.order, x) : order_open(&u.order, x);
+    if (code != EXIT_OK)
+        return code;
+    code = upgrade(&u);
+    json_decref(u.found);
+    order_close(&u.order);
+    return code;
+}

@@ -1,0 +1,87 @@
+/* extra_files.c: see extra_files.h. */
+#define _GNU_SOURCE
+#include "mesh/cli/pgconf/extra_files.h"
+
+#include <pwd.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "mesh/io/crypto/keys.h"
+
+enum { LONGEST = 8 * 1024 * 1024 };
+
+const struct beside_row beside_rows[BESIDE_COUNT] = {[BESIDE_HBA] = {"pg_hba.conf", "pg_hba_file"},
+                                                     [BESIDE_IDENT] = {"pg_ident.conf", "pg_ident_file"},
+                                                     [BESIDE_CONF] = {"postgresql.conf", "pg_conf_file"},
+                                                     [BESIDE_CERT] = {"server.crt", "pg.ssl_cert_file"},
+                                                     [BESIDE_KEY] = {"server.key", "pg.ssl_key_file"},
+                                                     [BESIDE_CA] = {"ca.crt", "pg.ssl_ca_file"},
+                                                     [BESIDE_CRL] = {"crl.pem", "pg.ssl_crl_file"},
+                                                     [BESIDE_DH] = {"dh.pem", "pg.ssl_dh_params_file"},
+                                                     [BESIDE_TLS_CA] = {"pg_tls_ca.crt", "pg_tls_ca"},
+                                                     [BESIDE_ENVIRONMENT] = {"environment", NULL},
+                                                     [BESIDE_WRITABLE] = {"writable", NULL}};
+
+enum beside_kind beside_find(const char *option)
+{
+    int kind = 0;
+    while (kind < BESIDE_COUNT &&
+           (beside_rows[kind].option == NULL || strcmp(beside_rows[kind].option, option) != 0))
+        kind++;
+    return (enum beside_kind)kind;
+}
+
+bool beside_is_everywhere(const char *path)
+{
+    return strstr(path, "/ssl-cert-snakeoil.") != NULL;
+}
+
+void beside_set(struct beside *b, enum beside_kind kind, char *bytes, size_t n)
+{
+    if (b->files[kind].bytes != NULL)
+        keys_wipe(b->files[kind].bytes, b->files[kind].n);
+    free(b->files[kind].bytes);
+    b->files[kind].bytes = bytes;
+    b->files[kind].n = n;
+}
+
+bool beside_read(struct beside *b, enum beside_kind kind, const char *path, struct problem *err)
+{
+    size_t n = 0;
+    char *bytes = file_read(path, FILE_ANYBODYS, LONGEST, &n, err);
+    if (bytes != NULL)
+        beside_set(b, kind, bytes, n);
+    return bytes != NULL;
+}
+
+/* Lines of pg_hba may have passwords for LDAP and RADIUS, the environment any. */
+bool beside_is_secret(const struct beside *b, enum beside_kind kind)
+{
+    const char *lines = b->files[kind].bytes;
+    return lines != NULL &&
+           (kind == BESIDE_KEY || kind == BESIDE_ENVIRONMENT ||
+            (kind == BESIDE_HBA && (strstr(lines, "ldapbindpasswd") || strstr(lines, "radiussecrets"))));
+}
+
+/* PostgreSQL takes a key that belongs to root and its own group.  Where that user is not known the folder is for another host, and
+ * pgmesh-member gives the file away there. */
+bool beside_write(const struct beside *b, enum beside_kind kind, const char *folder, const char *user,
+                  struct problem *err)
+{
+    char path[FILE_PATH_SIZE];
+    if (b->files[kind].bytes == NULL)
+        return true;
+    if (!file_path(path, folder, beside_rows[kind].file))
+        return problem_fact(err, "the path of the folder is too long");
+    const struct passwd *who = geteuid() == 0 ? getpwnam(user) : NULL;
+    return file_replace(path, b->files[kind].bytes, b->files[kind].n, who != NULL ? 0640 : 0600, err) &&
+           (who == NULL || chown(path, 0, who->pw_gid) == 0 ||
+            problem_fact(err, "could not give \"%s\" to the group of %s", path, user));
+}
+
+void beside_close(struct beside *b)
+{
+    for (int kind = 0; kind < BESIDE_COUNT; kind++)
+        beside_set(b, (enum beside_kind)kind, NULL, 0);
+}

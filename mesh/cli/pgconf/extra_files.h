@@ -1,0 +1,51 @@
+/* extra_files.h: the files that a database's folder may have beside node.conf: who may connect, certificates, what the service of PostgreSQL needs.
+ *
+ * `init` takes them from the PostgreSQL that is adopted, --like from another database's folder.  Each has one name in all folders,
+ * and is named by an option of node.conf unless pgmesh-member alone reads it. */
+#ifndef PGMESH_MESH_CLI_PGCONF_EXTRA_FILES_H
+#define PGMESH_MESH_CLI_PGCONF_EXTRA_FILES_H
+
+#include "mesh/io/util/file.h"
+
+enum beside_kind {
+    BESIDE_HBA,
+    BESIDE_IDENT,
+    BESIDE_CONF,
+    BESIDE_CERT,
+    BESIDE_KEY,
+    BESIDE_CA,
+    BESIDE_CRL,
+    BESIDE_DH,
+    BESIDE_TLS_CA,
+    BESIDE_ENVIRONMENT, /* of PostgreSQL and its commands: NAME=VALUE, as systemd reads it */
+    BESIDE_WRITABLE,    /* folders that PostgreSQL writes into, one a line */
+    BESIDE_COUNT
+};
+/* `option` is NULL where none names the file. */
+extern const struct beside_row {
+    const char *file, *option;
+} beside_rows[BESIDE_COUNT];
+
+struct beside {
+    struct {
+        char *bytes; /* NULL: there is none */
+        size_t n;
+    } files[BESIDE_COUNT];
+};
+
+/* The kind of file that an option names; BESIDE_COUNT: none of them. */
+enum beside_kind beside_find(const char *option);
+/* Is it the certificate or key that Debian's package ssl-cert makes on every host? */
+bool beside_is_everywhere(const char *path);
+/* Reads one of them; the former is forgotten. */
+bool beside_read(struct beside *b, enum beside_kind kind, const char *path, struct problem *err);
+/* Takes `bytes`, which are heap. */
+void beside_set(struct beside *b, enum beside_kind kind, char *bytes, size_t n);
+/* Has it a secret in it?  Then it goes into no folder that travels unprotected. */
+bool beside_is_secret(const struct beside *b, enum beside_kind kind);
+/* Into a member's folder; PostgreSQL's `user` may read it there. */
+bool beside_write(const struct beside *b, enum beside_kind kind, const char *folder, const char *user,
+                  struct problem *err);
+void beside_close(struct beside *b);
+
+#endif

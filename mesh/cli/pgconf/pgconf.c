@@ -1,0 +1,247 @@
+/* pgconf.c: see pgconf.h. */
+#define _GNU_SOURCE
+#include "mesh/cli/pgconf/pgconf.h"
+
+#include <ctype.h>
+#include <dirent.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <unistd.h>
+
+#include "mesh/io/util/text.h"
+
+enum { DEPTH_MAX = 10 /* as in PostgreSQL */ };
+
+static bool read_file(struct pgconf *c, const char *file, int depth, struct problem *err);
+
+const struct pgconf_setting *pgconf_find(const struct pgconf *c, const char *name)
+{
+    for (int i = 0; i < c->n; i++)
+        if (strcasecmp(c->settings[i].name, name) == 0)
+            return &c->settings[i];
+    return NULL;
+}
+
+const char *pgconf_value(const struct pgconf *c, const char *name, const char *otherwise)
+{
+    const struct pgconf_setting *s = pgconf_find(c, name);
+    return s != NULL ? s->value : otherwise;
+}
+
+bool pgconf_is_same_value(const char *a, const char *b)
+{
+    static const char *const words[2][4] = {{"on", "true", "yes", "1"}, {"off", "false", "no", "0"}};
+    for (int w = 0; w < 2; w++) {
+        bool has_a = false, has_b = false;
+        for (int i = 0; i < 4; i++) {
+            has_a = has_a || strcasecmp(a, words[w][i]) == 0;
+            has_b = has_b || strcasecmp(b, words[w][i]) == 0;
+        }
+        if (has_a && has_b)
+            return true;
+    }
+    return strcasecmp(a, b) == 0;
+}
+
+void pgconf_write(FILE *out, const struct pgconf_setting *s)
+{
+    fprintf(out, "%s = '", s->name);
+    for (const char *c = s->value; *c; c++)
+        fprintf(out, *c == '\'' ? "''" : *c == '\\' ? "\\\\" : *c == '\n' ? "\\n" : "%c", *c);
+    fputs("'\n", out);
+}
+
+void pgconf_close(struct pgconf *c)
+{
+    for (int i = 0; i < c->n; i++)
+        free(c->settings[i].value);
+    free(c->settings);
+    *c = (struct pgconf){0};
+}
+
+/* ---- one line ----------------------------------------------------------------------------------------------------- */
+
+static const char *skip_blanks(const char *p, const char *end)
+{
+    while (p < end && isspace((unsigned char)*p))
+        p++;
+    return p;
+}
+
+/* \b, \f, \n, \r, \t and up to three octal digits; any other character behind a backslash is itself. */
+static int read_escape(const char **p, const char *end)
+{
+    static const char letters[] = "bfnrt", meant[] = "\b\f\n\r\t";
+    int octal = 0, digits = 0;
+    for (; digits < 3 && *p + digits < end && (*p)[digits] >= '0' && (*p)[digits] <= '7'; digits++)
+        octal = 8 * octal + (*p)[digits] - '0';
+    if (digits > 0) {
+        *p += digits - 1;
+        return octal;
+    }
+    const char *letter = strchr(letters, **p);
+    return **p != '\0' && letter != NULL ? meant[letter - letters] : **p;
+}
+
+/* From behind the first quote to behind the last one; NULL: that is missing, or the value is too long. */
+static const char *read_quoted(char out[static PGCONF_VALUE_SIZE], const char *p, const char *end)
+{
+    size_t n = 0;
+    for (; p < end && n + 1 < PGCONF_VALUE_SIZE; p++) {
+        if (*p == '\'' && (p + 1 == end || p[1] != '\'')) {
+            out[n] = '\0';
+            return p + 1;
+        }
+        bool escaped = *p == '\\' && p + 1 < end;
+        p += escaped || *p == '\'';
+        out[n++] = (char)(escaped ? read_escape(&p, end) : *p);
+    }
+    return NULL;
+}
+
+static const char *read_value(char out[static PGCONF_VALUE_SIZE], const char *p, const char *end)
+{
+    if (p < end && *p == '\'')
+        return read_quoted(out, p + 1, end);
+    const char *last = p;
+    while (last < end && !isspace((unsigned char)*last) && strchr("#'=", *last) == NULL)
+        last++;
+    size_t n = (size_t)(last - p);
+    if (n == 0 || n >= PGCONF_VALUE_SIZE)
+        return NULL;
+    memcpy(out, p, n);
+    out[n] = '\0';
+    return last;
+}
+
+/* "name = value", "name value"; *name "": the line is empty.  False: PostgreSQL would not take it either. */
+static bool read_line(const char *p, const char *end, char name[static PGCONF_NAME_SIZE],
+                      char value[static PGCONF_VALUE_SIZE])
+{
+    size_t n = 0;
+    name[0] = '\0';
+    p = skip_blanks(p, end);
+    if (p == end || *p == '#')
+        return true;
+    for (; p < end && (isalnum((unsigned char)*p) || strchr("_.", *p) != NULL); p++) {
+        if (n + 1 == PGCONF_NAME_SIZE)
+            return false;
+        name[n++] = (char)tolower((unsigned char)*p);
+    }
+    name[n] = '\0';
+    const char *behind = p;
+    p = skip_blanks(p, end);
+    if (p < end && *p == '=')
+        p = skip_blanks(p + 1, end);
+    else if (p == behind && !(p < end && *p == '\''))
+        return false;
+    p = n > 0 ? read_value(value, p, end) : NULL;
+    p = p != NULL ? skip_blanks(p, end) : NULL;
+    return p != NULL && (p == end || *p == '#');
+}
+
+/* ---- files -------------------------------------------------------------------------------------------------------- */
+
+bool pgconf_set(struct pgconf *c, const char *name, const char *value, const char *file, int line,
+                struct problem *err)
+{
+    struct pgconf_setting *s = (struct pgconf_setting *)pgconf_find(c, name);
+    if (c->settings == NULL)
+        c->settings = calloc(PGCONF_MAX, sizeof *c->settings);
+    if (s == NULL && (c->settings == NULL || c->n == PGCONF_MAX))
+        return problem_fact_at(err, file, line, "more than %d parameters are set", PGCONF_MAX);
+    if (s == NULL)
+        s = &c->settings[c->n++];
+    free(s->value);
+    s->value = strdup(value);
+    snprintf(s->name, sizeof s->name, "%s", name);
+    snprintf(s->file, sizeof s->file, "%s", file);
+    s->line = line;
+    return s->value != NULL || problem_fact(err, "out of memory");
+}
+
+/* Relative to the file that names it. */
+static bool complete_path(char out[static FILE_PATH_SIZE], const char *file, const char *path)
+{
+    char folder[FILE_PATH_SIZE];
+    snprintf(folder, sizeof folder, "%s", file);
+    char *slash = strrchr(folder, '/');
+    if (slash != NULL)
+        *slash = '\0';
+    return file_path(out, slash != NULL ? folder : ".", path);
+}
+
+static int is_included(const struct dirent *d)
+{
+    size_t n = strlen(d->d_name);
+    return d->d_name[0] != '.' && n > 5 && strcmp(d->d_name + n - 5, ".conf") == 0;
+}
+
+/* In the order of their bytes, whatever the locale. */
+static int by_name(const struct dirent **a, const struct dirent **b)
+{
+    return strcmp((*a)->d_name, (*b)->d_name);
+}
+
+static bool read_folder(struct pgconf *c, const char *folder, int depth, struct problem *err)
+{
+    struct dirent **found;
+    char path[FILE_PATH_SIZE];
+    int n = scandir(folder, &found, is_included, by_name);
+    bool good = n >= 0 || problem_fact(err, "could not open \"%s\": %s", folder, strerror(errno));
+    for (int i = 0; i < n; i++) {
+        good = good &&
+               (file_path(path, folder, found[i]->d_name) ||
+                problem_fact(err, "\"%s\": the path is too long", folder)) &&
+               read_file(c, path, depth, err);
+        free(found[i]);
+    }
+    if (n >= 0)
+        free(found);
+    return good;
+}
+
+/* *taken: the line was one that includes. */
+static bool include(struct pgconf *c, const char *name, const char *value, const char *file, int depth,
+                    bool *taken, struct problem *err)
+{
+    char path[FILE_PATH_SIZE];
+    bool folder = strcmp(name, "include_dir") == 0, perhaps = strcmp(name, "include_if_exists") == 0;
+    *taken = folder || perhaps || strcmp(name, "include") == 0;
+    if (!*taken)
+        return true;
+    if (!complete_path(path, file, value))
+        return problem_fact(err, "\"%s\": the path is too long", value);
+    if ((perhaps || c->is_copy) && access(path, F_OK) != 0)
+        return true;
+    return folder ? read_folder(c, path, depth + 1, err) : read_file(c, path, depth + 1, err);
+}
+
+static bool read_file(struct pgconf *c, const char *file, int depth, struct problem *err)
+{
+    char name[PGCONF_NAME_SIZE], value[PGCONF_VALUE_SIZE];
+    size_t n;
+    bool included, good = true;
+    if (depth > DEPTH_MAX)
+        return problem_fact(err, "\"%s\" is included too deeply", file);
+    char *text = file_read(file, FILE_TEXT | FILE_ANYBODYS, FILE_TEXT_MAX, &n, err);
+    if (text == NULL)
+        return false;
+    struct text_lines lines = {.next = text, .end = text + n};
+    while (good && text_lines_next(&lines)) {
+        if (!read_line(lines.line, lines.line_end, name, value))
+            good = problem_fact_at(err, file, lines.number, "PostgreSQL does not take this line");
+        else if (name[0] != '\0')
+            good = include(c, name, value, file, depth, &included, err) &&
+                   (included || pgconf_set(c, name, value, file, lines.number, err));
+    }
+    free(text);
+    return good;
+}
+
+bool pgconf_read(struct pgconf *c, const char *file, struct problem *err)
+{
+    return read_file(c, file, 0, err);
+}

@@ -1,0 +1,39 @@
+/* pgconf.h: a postgresql.conf with all that it includes, read as PostgreSQL reads it.
+ *
+ * Of a parameter that is set more than once the last line counts. */
+#ifndef PGMESH_MESH_CLI_PGCONF_PGCONF_H
+#define PGMESH_MESH_CLI_PGCONF_PGCONF_H
+
+#include <stdio.h>
+
+#include "mesh/io/util/file.h"
+
+enum { PGCONF_NAME_SIZE = 64, PGCONF_VALUE_SIZE = 4096, PGCONF_MAX = 512 };
+
+struct pgconf_setting {
+    char name[PGCONF_NAME_SIZE]; /* in small letters */
+    char *value;                 /* without its quotes */
+    char file[FILE_PATH_SIZE];
+    int line;
+};
+struct pgconf {
+    int n;
+    struct pgconf_setting *settings; /* each name once, in the order in which they first came */
+    bool is_copy;                    /* it may lie here without what it includes */
+};
+
+/* Adds what stands in `file`.  False: it cannot be read, or PostgreSQL would refuse it. */
+bool pgconf_read(struct pgconf *c, const char *file, struct problem *err);
+/* As if that line of the file had it. */
+bool pgconf_set(struct pgconf *c, const char *name, const char *value, const char *file, int line,
+                struct problem *err);
+const struct pgconf_setting *pgconf_find(const struct pgconf *c, const char *name);
+/* Its value; `otherwise` where nobody sets it. */
+const char *pgconf_value(const struct pgconf *c, const char *name, const char *otherwise);
+/* "on" and "true" are one. */
+bool pgconf_is_same_value(const char *a, const char *b);
+/* As a line of such a file. */
+void pgconf_write(FILE *out, const struct pgconf_setting *s);
+void pgconf_close(struct pgconf *c);
+
+#endif

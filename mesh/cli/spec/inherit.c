@@ -1,0 +1,207 @@
+/* inherit.c: see inherit.h. */
+#define _GNU_SOURCE
+#include "mesh/cli/spec/inherit.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "mesh/cli/pgconf/hba.h"
+#include "mesh/cli/common/output.h"
+#include "mesh/io/util/file.h"
+
+enum { PASS_MAX = 16384 };
+
+bool like_open(struct like *l, const char *folder, struct problem *err)
+{
+    const char *path = text("%s/node.conf", folder);
+    l->folder = folder;
+    l->has_settings = access(path, F_OK) == 0;
+    return !l->has_settings || config_load(path, &l->settings, err);
+}
+
+/* What is true of each database of a cluster, and not of one host or one member. */
+static bool is_shared(const struct config_option *o)
+{
+    static const char *const own[] = {"pg_listen",   "pg_pass_file", "pg_hba_file", "pg_ident_file",
+                                      "bootstrap",   "candidate",    "priority",    "observe_only",
+                                      "pg_tls_cert", "pg_tls_key",   "pg_conf_file"};
+    for (size_t i = 0; i < sizeof own / sizeof *own; i++)
+        if (strcmp(o->name, own[i]) == 0)
+            return false;
+    return o->group == config_find_option("data_dir")->group ||
+           o->group == config_find_option("lease")->group;
+}
+
+/* pg=HOST:PORT tells the port, too. */
+static bool is_said(const struct plan *p, const char *name)
+{
+    const struct plan_member *m = &p->members[0];
+    return plan_value(p, m, name) != NULL || (strcmp(name, "pg_port") == 0 && m->pg[0].port != 0);
+}
+
+static bool put(struct plan *p, const char *name, const char *value, struct problem *err)
+{
+    bool repeats = strcmp(name, "pg_hba") == 0;
+    if (!repeats && is_said(p, name))
+        return true;
+    for (int i = 0; repeats && i < p->n_common + p->members[0].n_values; i++) {
+        const struct plan_value *v = i < p->n_common ? &p->common[i] : &p->members[0].values[i - p->n_common];
+        if (strcmp(v->name, name) == 0 && strcmp(v->value, value) == 0)
+            return true;
+    }
+    if (p->n_common == PLAN_COMMON_MAX) {
+        problem_fact(err, "--like: too many options");
+        return problem_detail(err, "%d are taken.", PLAN_COMMON_MAX);
+    }
+    struct plan_value *v = &p->common[p->n_common++];
+    snprintf(v->name, sizeof v->name, "%s", name);
+    snprintf(v->value, sizeof v->value, "%s", value);
+    return true;
+}
+
+/* With pg_tls = verify-full each server shows a certificate that is made for it: another host has no use for it. */
+static bool is_of_one_host(const struct config *c, enum beside_kind kind)
+{
+    return c->pg_tls == CONFIG_TLS_VERIFY && (kind == BESIDE_CERT || kind == BESIDE_KEY);
+}
+
+/* A certificate or key beside node.conf, or elsewhere on this host, goes with the new member; one in the data directory with the data. */
+static bool take_parameter(struct plan *p, const struct config *c, const struct config_parameter *set,
+                           struct problem *err)
+{
+    char path[FILE_PATH_SIZE];
+    const char *option = text("pg.%s", set->name), *value = set->value;
+    enum beside_kind kind = beside_find(option);
+    if (is_of_one_host(c, kind))
+        return true;
+    if (kind != BESIDE_COUNT && value[0] != '\0' && !beside_is_everywhere(value) && !is_said(p, option) &&
+        file_path(path, c->folder, value) && access(path, F_OK) == 0) {
+        if (!beside_read(&p->beside, kind, path, err))
+            return false;
+        value = beside_rows[kind].file;
+    }
+    return put(p, option, value, err);
+}
+
+/* The lines that `path` has, and behind them those of the data directory, which new members do not read.  A file that cannot be had
+ * is told of later. */
+static bool take_lines(struct plan *p, const struct config *c, enum beside_kind kind, const char *path,
+                       bool of_data, struct problem *err)
+{
+    char own[FILE_PATH_SIZE], *lines = NULL;
+    size_t n = 0, size;
+    const char *const paths[] = {path,
+                                 of_data && file_path(own, c->data_dir, beside_rows[kind].file) ? own : ""};
+    if (is_said(p, beside_rows[kind].option) || (path[0] != '\0' && access(path, R_OK) != 0))
+        return true;
+    FILE *out = open_memstream(&lines, &size);
+    bool good = out != NULL || problem_fact(err, "out of memory");
+    for (int i = 0; good && i < 2; i++) {
+        char *some = paths[i][0] != '\0' && access(paths[i], R_OK) == 0 ? hba_read(paths[i], &n, err) : NULL;
+        good = some != NULL || paths[i][0] == '\0' || access(paths[i], R_OK) != 0;
+        fputs(some != NULL ? some : "", out);
+        free(some);
+    }
+    if (out != NULL)
+        fclose(out);
+    if (!good || size == 0) {
+        free(lines);
+        return good;
+    }
+    beside_set(&p->beside, kind, lines, size);
+    return put(p, beside_rows[kind].option, beside_rows[kind].file, err);
+}
+
+/* Those that no option names. */
+static bool take_plain(struct plan *p, const struct config *c, struct problem *err)
+{
+    char path[FILE_PATH_SIZE];
+    for (int kind = 0; kind < BESIDE_COUNT; kind++)
+        if (beside_rows[kind].option == NULL && file_path(path, c->folder, beside_rows[kind].file) &&
+            access(path, F_OK) == 0 && !beside_read(&p->beside, (enum beside_kind)kind, path, err))
+            return false;
+    return true;
+}
+
+/* A file that is the same for all databases: a copy of it goes along. */
+static bool take_file(struct plan *p, enum beside_kind kind, const char *value, struct problem *err)
+{
+    const char *option = beside_rows[kind].option;
+    if (value[0] == '\0' || is_said(p, option))
+        return true;
+    if (access(value, R_OK) == 0) {
+        if (!beside_read(&p->beside, kind, value, err))
+            return false;
+        value = beside_rows[kind].file;
+    }
+    return put(p, option, value, err);
+}
+
+static bool take(struct plan *p, const struct config *c, const struct config *defaults, struct problem *err)
+{
+    char value[CONFIG_SHOWN_SIZE], usual[CONFIG_SHOWN_SIZE];
+    if (!take_file(p, BESIDE_TLS_CA, c->pg_tls_ca, err) || !take_file(p, BESIDE_CONF, c->pg_conf_file, err))
+        return false;
+    for (size_t i = 0; i < config_options_n; i++) {
+        const struct config_option *o = &config_options[i];
+        if (strcmp(o->name, "pg_tls_ca") == 0 || o->type == CONFIG_HBA || o->type == CONFIG_PARAMETERS ||
+            !is_shared(o))
+            continue;
+        config_show(c, o, value);
+        config_show(defaults, o, usual);
+        if ((strcmp(value, usual) != 0 || strcmp(o->name, "profile") == 0) && !put(p, o->name, value, err))
+            return false;
+    }
+    for (int i = 0; i < c->n_hba; i++)
+        if (!put(p, "pg_hba", c->hba[i], err))
+            return false;
+    for (int i = 0; i < c->n_parameters; i++)
+        if (!take_parameter(p, c, &c->parameters[i], err))
+            return false;
+    return take_lines(p, c, BESIDE_HBA, c->pg_hba_file, c->bootstrap != CONFIG_BOOTSTRAP_INITDB, err) &&
+           take_lines(p, c, BESIDE_IDENT, c->pg_ident_file, false, err) && take_plain(p, c, err);
+}
+
+bool like_take_settings(const struct like *l, struct plan *p, struct problem *err)
+{
+    static struct config defaults; /* the same profile's */
+    char profile[CONFIG_SHOWN_SIZE];
+    if (!l->has_settings)
+        return true;
+    const struct config *c = &l->settings;
+    const char *same = text("member = %s\nprofile = %s\n", c->member,
+                            config_show(c, config_find_option("profile"), profile));
+    return config_parse(same, strlen(same), c->file, &defaults, err) && take(p, c, &defaults, err);
+}
+
+bool like_check_data(const struct like *l, const struct plan *p, const struct cluster *c, struct problem *err)
+{
+    const struct plan_member *m = &p->members[0];
+    const struct cluster_member *other = l->has_settings ? cluster_find(c, l->settings.member) : NULL;
+    if (m->role != ROLE_DATABASE || other == NULL || other->n_mesh == 0 ||
+        strcmp(other->mesh[0].host, m->mesh[0].host) != 0 ||
+        strcmp(plan_value(p, m, "data_dir"), l->settings.data_dir) != 0)
+        return true;
+    problem_fact(err, "%s: \"%s\" and \"%s\" would use one data directory", m->where, other->member.name,
+                 m->name);
+    problem_detail(err, "Both are on host %s with data_dir %s.", m->mesh[0].host, l->settings.data_dir);
+    return problem_hint(err, "Give it its own with data=FOLDER.");
+}
+
+char *like_read_pass(const struct like *l, enum role role, size_t *n, struct problem *err)
+{
+    char *pass = file_read(l->has_settings ? l->settings.pg_pass_file : text("%s/pg.pass", l->folder),
+                           FILE_TEXT | FILE_SECRET | FILE_SERVICES, PASS_MAX, n, err);
+    if (pass == NULL && errno == EACCES)
+        problem_hint(err, "On a database's host it is for root and PostgreSQL's user: run this as root.");
+    if (pass == NULL || role == ROLE_DATABASE)
+        return pass;
+    char *line =
+        strstr(pass, "*:*:*:pgmesh_observer:"); /* an application's host gets to know no more than its own */
+    *n = line ? strcspn(line, "\n") + 1 : 0;
+    if (line)
+        memmove(pass, line, *n);
+    return pass;
+}

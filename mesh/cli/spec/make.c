@@ -1,0 +1,206 @@
+/* make.c: the part of make.h that happens in memory. */
+#define _GNU_SOURCE
+#include "mesh/cli/spec/make.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "mesh/cli/common/node_check.h"
+#include "mesh/cli/common/output.h"
+#include "mesh/io/cluster/folder.h"
+#include "policy/quorum.h"
+
+bool make_target_free(const char *out, struct problem *err)
+{
+    DIR *folder = opendir(out);
+    int entries = 0;
+    if (folder == NULL && errno == ENOENT)
+        return true;
+    if (folder == NULL) {
+        problem_fact(err, "cannot make the folder \"%s\"", out);
+        return problem_detail(err, "%s.", strerror(errno));
+    }
+    for (struct dirent *e = readdir(folder); e != NULL; e = readdir(folder))
+        entries += strcmp(e->d_name, ".") != 0 && strcmp(e->d_name, "..") != 0;
+    closedir(folder);
+    if (entries == 0)
+        return true;
+    problem_fact(err, "\"%s\" exists and is not empty", out);
+    problem_detail(err, "Nothing is overwritten: a key that is lost cannot be made again.");
+    return problem_hint(
+        err, "Name another folder with --out, or remove this one if no member was ever started from it.");
+}
+
+/* The register's first value: all that is agreed before anybody has voted. */
+static void first_record(struct record *r, const struct plan *p, const struct cluster *c)
+{
+    memset(r, 0, sizeof *r);
+    keys_random(r->nonce, sizeof r->nonce);
+    r->version = 1;
+    r->term = 1;
+    r->durability = p->durability;
+    r->commit_sites = p->commit_sites;
+    r->lease_ms_max = p->lease_ms_max;
+    plan_voters(p, &r->voters);
+    for (int i = 0; i < r->voters.n; i++)
+        memcpy(r->voters.v[i].key, c->members[r->voters.v[i].id - 1].member.key, KEY_SIZE);
+    for (int i = 0; i < p->n_members; i++)
+        if (p->members[i].role == ROLE_DATABASE)
+            r->databases[r->n_databases++] = (member_id)(i + 1);
+    r->primary = cluster_find(c, p->primary)->member.id;
+    r->primary_dir = keys_random_u64();
+}
+
+static void member_make(struct made *made, int i, const char *name, enum role role, const char *site)
+{
+    struct cluster_member *m = &made->cluster.members[i];
+    struct key key;
+    keys_generate(&key, made->seeds[i]);
+    m->member.id = (member_id)(i + 1);
+    snprintf(m->member.name, sizeof m->member.name, "%s", name);
+    m->member.role = role;
+    snprintf(m->member.site, sizeof m->member.site, "%s", site);
+    memcpy(m->member.key, key.public, KEY_SIZE);
+    keys_wipe(&key, sizeof key);
+}
+
+void make_addresses(struct cluster_member *m, const struct plan_member *from)
+{
+    m->n_mesh = (uint8_t)from->n_mesh;
+    memcpy(m->mesh, from->mesh, sizeof m->mesh);
+    m->n_pg = (uint8_t)from->n_pg;
+    memcpy(m->pg, from->pg, sizeof m->pg);
+    m->has_app = from->has_app;
+    m->app = from->has_app ? from->app : from->pg[0];
+}
+
+static void members_make(struct made *made, const struct plan *p)
+{
+    struct cluster *c = &made->cluster;
+    for (int i = 0; i < p->n_members; i++) {
+        const struct plan_member *from = &p->members[i];
+        struct cluster_member *m = &c->members[i];
+        member_make(made, i, from->name, from->role, from->site);
+        make_addresses(m, from);
+    }
+    member_make(made, p->n_members, p->operator_name, ROLE_ADMIN, plan_find(p, p->primary)->site);
+    c->n = (uint8_t)(p->n_members + 1);
+}
+
+/* ---- node.conf -------------------------------------------------------------------------------------------------- */
+
+static bool overridden(const struct plan_member *m, const char *name)
+{
+    for (int i = 0; i < m->n_values; i++)
+        if (strcmp(m->values[i].name, name) == 0)
+            return strcmp(name, "pg_hba") != 0;
+    return false;
+}
+
+/* Options of PostgreSQL and its fence mean nothing to members without a database: --set is for whom it concerns. */
+static bool concerns(const struct plan_member *m, const char *name)
+{
+    const char *group = config_find_option(name)->group;
+    return m->role == ROLE_DATABASE ||
+           (group != config_find_option("data_dir")->group && group != config_find_option("cgroup")->group);
+}
+
+static void node_conf_print(FILE *out, const struct plan *p, const struct plan_member *m)
+{
+    struct config_value set[1 + PLAN_COMMON_MAX + PLAN_VALUES_MAX];
+    size_t n = 0;
+    set[n++] = (struct config_value){"member", m->name};
+    for (int i = 0; i < p->n_common; i++)
+        if (!overridden(m, p->common[i].name) && concerns(m, p->common[i].name))
+            set[n++] = (struct config_value){p->common[i].name, p->common[i].value};
+    for (int i = 0; i < m->n_values; i++)
+        set[n++] = (struct config_value){m->values[i].name, m->values[i].value};
+    fprintf(out, "# %s, %s in site %s of cluster %s\n", m->name, cluster_role_name(m->role), m->site,
+            p->cluster);
+    config_print_sample(out, set, n);
+}
+
+/* PostgreSQL's opinion of what is set for it, as far as one is installed here.  Most members have the same settings: they are
+ * judged once. */
+static bool ask_postgres(const struct made *made, int i, const struct config *c, struct problem *err)
+{
+    static struct config last;
+    char file[] = "/tmp/pgmesh-node.conf-XXXXXX";
+    if (c->n_parameters + c->n_hba == 0 ||
+        (c->n_parameters == last.n_parameters && c->n_hba == last.n_hba &&
+         memcmp(c->parameters, last.parameters, sizeof last.parameters) == 0 &&
+         memcmp(c->hba, last.hba, sizeof last.hba) == 0))
+        return true;
+    int fd = mkstemp(file);
+    if (fd < 0)
+        return true;
+    bool written = file_write_all(fd, made->node_conf[i], made->node_conf_len[i]);
+    close(fd);
+    bool good = !written || ask_node(file, false, c->file, err) != NODE_BAD;
+    unlink(file);
+    last = *c;
+    return good;
+}
+
+/* The text must pass what the daemon will ask of it; what is wrong came from an argument. */
+static bool node_conf_check(const struct made *made, const struct plan *p, int i, struct problem *err)
+{
+    static struct config config;
+    const struct plan_member *m = &p->members[i];
+    const char *path = text("%s/%s/node.conf", p->out, m->name);
+    if (config_parse(made->node_conf[i], made->node_conf_len[i], path, &config, err) &&
+        config_check_cluster(&config, &made->cluster, err) &&
+        (m->role != ROLE_DATABASE || ask_postgres(made, i, &config, err)))
+        return true;
+    /* There is no such file yet: the complaint names the argument in the place of file and line. */
+    char fact[sizeof err->fact];
+    snprintf(fact, sizeof fact, "%s (or --set): %.200s", m->where, err->fact + err->place);
+    memcpy(err->fact, fact, sizeof fact);
+    return false;
+}
+
+bool make_node_conf(struct made *made, const struct plan *p, int i, struct problem *err)
+{
+    made->plan = p;
+    FILE *out = open_memstream(&made->node_conf[i], &made->node_conf_len[i]);
+    if (out == NULL)
+        return problem_fact(err, "out of memory");
+    node_conf_print(out, p, &p->members[i]);
+    fclose(out);
+    return node_conf_check(made, p, i, err);
+}
+
+bool make_all(struct made *made, const struct plan *p, struct problem *err)
+{
+    const char *why;
+    struct cluster *c = &made->cluster;
+    memset(made, 0, sizeof *made);
+    keys_begin();
+    keys_generate(&made->root, NULL);
+    snprintf(c->name, sizeof c->name, "%s", p->cluster);
+    members_make(made, p);
+    first_record(&c->first, p, c);
+    if (!record_valid(&c->first, &why)) {
+        problem_fact(err, "no first record can be made of this");
+        return problem_detail(err, "%s.", why);
+    }
+    cluster_sign_record(c, &made->root);
+    for (int i = 0; i < c->n; i++)
+        cluster_certify(c, &c->members[i], &made->root);
+    for (int i = 0; i < p->n_members; i++)
+        if (!make_node_conf(made, p, i, err))
+            return false;
+    return true;
+}
+
+void make_close(struct made *made)
+{
+    keys_wipe(&made->root, sizeof made->root);
+    keys_wipe(made->seeds, sizeof made->seeds);
+    for (int i = 0; i < MEMBERS_MAX; i++)
+        free(made->node_conf[i]);
+}

@@ -1,0 +1,55 @@
+/* next_steps.c: see next_steps.h. */
+#define _GNU_SOURCE
+#include "mesh/cli/spec/next_steps.h"
+
+#include <string.h>
+
+#include "mesh/io/cluster/listen_check.h"
+#include "mesh/io/util/text.h"
+
+const char *next_quote(const char *s)
+{
+    const char *plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./";
+    if (s[strspn(s, plain)] == '\0')
+        return s;
+    char room[1024];
+    struct text quoted = {.at = room, .size = sizeof room};
+    text_put(&quoted, "'");
+    for (; *s != '\0'; s++)
+        if (*s == '\'')
+            text_put(&quoted, "'\\''");
+        else
+            text_put(&quoted, "%c", *s);
+    text_put(&quoted, "'");
+    return text("%s", room);
+}
+
+static void tell_one(struct output *out, const struct next_folder *f)
+{
+    const char *slash = strrchr(f->path, '/'), *name = slash == NULL ? f->path : slash + 1;
+    const char *host = f->address->host;
+    bool six = strchr(host, ':') != NULL;
+    if (own_address_is_assigned(host)) {
+        fprintf(out->to, "    pgmesh-member add %s --start\n", next_quote(f->path));
+        return;
+    }
+    fprintf(out->to, "    scp -pr %s root@%s%s%s:\n", next_quote(f->path), six ? "[" : "", host,
+            six ? "]" : "");
+    fprintf(out->to, "    ssh root@%s %s\n", host,
+            next_quote(text("pgmesh-member add %s --start && rm -r %s", next_quote(name), next_quote(name))));
+}
+
+void next_tell(struct output *out, const struct next_folder *folders, int n)
+{
+    output_text(
+        out, 0,
+        "Next, as root: install each member on its host, start it there, and remove the copies of its key.");
+    output_blank(out);
+    for (int i = 0; i < n; i++)
+        tell_one(out, &folders[i]);
+    fprintf(out->to, "    rm -r");
+    for (int i = 0; i < n; i++)
+        fprintf(out->to, " %s", next_quote(folders[i].path));
+    fprintf(out->to, "\n");
+    output_blank(out);
+}

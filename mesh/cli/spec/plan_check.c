@@ -1,0 +1,392 @@
+/* plan_check.c: the plan as a whole: what is refused, and what follows from the rest. */
+#define _GNU_SOURCE
+#include <ctype.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "mesh/cli/common/output.h"
+#include "mesh/cli/spec/plan.h"
+#include "mesh/io/util/text.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/cluster/cluster.h"
+#include "mesh/io/util/timestamp.h"
+#include "policy/quorum.h"
+#include "policy/two_sites.h"
+#include "mesh/io/system/pg_install.h"
+
+/* ---- names and addresses -------------------------------------------------------------------------------------- */
+
+static bool check_names(const struct plan *p, struct problem *err)
+{
+    if (p->cluster == NULL || !cluster_name_valid(p->cluster)) {
+        problem_fact(err,
+                     p->cluster == NULL ? "the cluster has no name%s" : "\"%s\" is no name for a cluster",
+                     p->cluster == NULL ? "" : p->cluster);
+        plan_name_rule(p->cluster == NULL ? "" : p->cluster, err);
+        return p->cluster == NULL ? problem_hint(err, "Give one with --cluster NAME.") : false;
+    }
+    if (!cluster_name_valid(p->operator_name)) {
+        problem_fact(err, "\"%s\" is no name for an operator", p->operator_name);
+        return plan_name_rule(p->operator_name, err);
+    }
+    for (int i = 0; i < p->n_members; i++) {
+        const struct plan_member *m = &p->members[i];
+        if (plan_find(p, m->name) != m) {
+            problem_fact(err, "%s: there are two members named \"%s\"", m->where, m->name);
+            return problem_detail(err, "The other is at %s.", plan_find(p, m->name)->where);
+        }
+        if (strcmp(m->name, p->operator_name) == 0) {
+            problem_fact(err, "%s: \"%s\" is the operator's name too", m->where, m->name);
+            return problem_hint(err, "Give the operator another with --operator NAME.");
+        }
+    }
+    return true;
+}
+
+/* No member's folder may be taken for another thing in OUT. */
+static bool check_reserved(const struct plan *p, struct problem *err)
+{
+    for (int i = 0; i < p->n_members; i++)
+        if (strcmp(p->members[i].name, "operator") == 0) {
+            problem_fact(err, "%s: no member may be named \"operator\"", p->members[i].where);
+            return problem_detail(err, "The operator's folder has that name.");
+        }
+    return true;
+}
+
+static bool refuse_address(const struct plan_member *m, const struct plan_member *other,
+                           const struct address *a, struct problem *err)
+{
+    char printed[ADDRESS_TEXT_SIZE];
+    problem_fact(err, "%s: the address %s is used twice", m->where, address_print(printed, a));
+    problem_detail(err, "%s uses it too.",
+                   other == m ? "The same member" : text("Member \"%s\"", other->name));
+    return problem_hint(err, "Members on one host need different ports.");
+}
+
+/* Address number i of a member, PostgreSQL's behind those of the mesh; NULL past the end. */
+static const struct address *address_at(const struct plan_member *m, int i)
+{
+    int pg = i - m->n_mesh;
+    return pg < 0         ? &m->mesh[i]
+           : pg < m->n_pg ? &m->pg[pg]
+                          : (pg == m->n_pg && m->has_app ? &m->app : NULL);
+}
+
+/* Applications may share a network with replication. */
+static bool may_be_same(const struct plan_member *m, const struct plan_member *other, const struct address *a,
+                        const struct address *b)
+{
+    return m == other && a == &m->app && b >= m->pg && b < m->pg + m->n_pg;
+}
+
+static bool check_addresses(const struct plan *p, struct problem *err)
+{
+    for (int i = 0; i < p->n_members; i++)
+        for (int a = 0; address_at(&p->members[i], a) != NULL; a++)
+            for (int j = 0; j <= i; j++)
+                for (int b = 0; address_at(&p->members[j], b) != NULL && !(i == j && b >= a); b++)
+                    if (address_equal(address_at(&p->members[i], a), address_at(&p->members[j], b)) &&
+                        !may_be_same(&p->members[i], &p->members[j], address_at(&p->members[i], a),
+                                     address_at(&p->members[j], b)))
+                        return refuse_address(&p->members[i], &p->members[j], address_at(&p->members[i], a),
+                                              err);
+    return true;
+}
+
+/* Do they reach it from another host? */
+static bool reachable(const struct plan_member *m)
+{
+    for (int i = 0; i < m->n_mesh; i++)
+        if (!address_is_loopback(&m->mesh[i]))
+            return true;
+    return false;
+}
+
+/* Databases on several hosts find each other's PostgreSQL, and applications theirs. */
+static bool check_pg_loopback(const struct plan *p, struct problem *err)
+{
+    char printed[ADDRESS_TEXT_SIZE];
+    const struct plan_member *local = NULL;
+    const struct address *at = NULL;
+    for (int i = 0; i < p->n_members; i++)
+        for (int a = p->members[i].n_mesh; address_at(&p->members[i], a) != NULL; a++)
+            if (address_is_loopback(address_at(&p->members[i], a))) {
+                local = &p->members[i];
+                at = address_at(local, a);
+            }
+    for (int i = 0; local != NULL && i < p->n_members; i++) {
+        const struct plan_member *other = &p->members[i];
+        if (other->role != ROLE_DATABASE || strcmp(other->mesh[0].host, local->mesh[0].host) == 0 ||
+            !reachable(other))
+            continue;
+        problem_fact(err, "%s: PostgreSQL's address %s leads to nobody from another host", local->where,
+                     address_print(printed, at));
+        return problem_hint(err, "Give the address at which \"%s\" reaches it.", other->name);
+    }
+    return true;
+}
+
+static bool check_loopback(const struct plan *p, struct problem *err)
+{
+    char printed[ADDRESS_TEXT_SIZE];
+    const struct plan_member *local = NULL, *other = NULL;
+    for (int i = 0; i < p->n_members; i++)
+        if (reachable(&p->members[i]))
+            other = &p->members[i];
+        else
+            local = &p->members[i];
+    if (local == NULL || other == NULL)
+        return true;
+    problem_fact(err, "%s: %s leads to nobody from another host", local->where,
+                 address_print(printed, &local->mesh[0]));
+    problem_detail(err, "\"%s\" is at %s; the two would never hear each other.", other->name,
+                   address_print(printed, &other->mesh[0]));
+    return problem_hint(err, "Give the address at which the others reach it, or loopback addresses to all.");
+}
+
+/* ---- databases ------------------------------------------------------------------------------------------------- */
+
+static bool value_put(struct plan_member *m, const char *name, const char *value, struct problem *err)
+{
+    if (m->n_values == PLAN_VALUES_MAX)
+        return problem_fact(err, "%s: too many options", m->where);
+    struct plan_value *v = &m->values[m->n_values++];
+    snprintf(v->name, sizeof v->name, "%s", name);
+    snprintf(v->value, sizeof v->value, "%s", value);
+    return true;
+}
+
+bool plan_place_data(struct plan *p, struct plan_member *m, struct problem *err)
+{
+    int newest = installed_newest(); /* a name alone: the hosts may have another one */
+    return m->role != ROLE_DATABASE || plan_value(p, m, "data_dir") != NULL ||
+           value_put(m, "data_dir",
+                     text("/var/lib/postgresql/%d/%s", newest ? newest : INSTALLED_OLDEST, p->cluster), err);
+}
+
+/* Where the first data come from stands on every database: which of them is asked for them is in the record. */
+static bool put_bootstrap(const struct plan *p, struct plan_member *m, struct problem *err)
+{
+    static const char *const names[] = {"initdb", "adopt", "restore"};
+    static const char *const options[] = {"bootstrap", "restore_from", "restore_to"};
+    const char *values[] = {p->bootstrap == CONFIG_BOOTSTRAP_INITDB ? NULL : names[p->bootstrap],
+                            p->restore_from, p->restore_to};
+    for (int i = 0; i < 3; i++)
+        if (values[i] != NULL && plan_value(p, m, options[i]) == NULL &&
+            !value_put(m, options[i], values[i], err))
+            return false;
+    return true;
+}
+
+static bool check_usable(const struct plan_member *m, const struct address *a, int n, struct problem *err)
+{
+    char printed[ADDRESS_TEXT_SIZE];
+    int bad;
+    const char *why = address_unusable(a, n, &bad);
+    if (why == NULL)
+        return true;
+    problem_fact(err, "%s: PostgreSQL's address %s %s", m->where, address_print(printed, &a[bad]), why);
+    return problem_hint(err, "Give the address at which others reach it.");
+}
+
+/* Where the server is reached: at the mesh's first address that leads to another host, if nothing else was said, and at its own port. */
+static bool complete_addresses(struct plan_member *m, int port, struct problem *err)
+{
+    if (m->n_pg == 0) {
+        int first = 0;
+        while (first < m->n_mesh && address_is_loopback(&m->mesh[first]))
+            first++;
+        m->pg[0] = m->mesh[first < m->n_mesh ? first : 0];
+        m->pg[0].port = 0;
+        m->n_pg = 1;
+    }
+    for (int i = 0; i < m->n_pg; i++)
+        m->pg[i].port = m->pg[i].port == 0 ? (uint16_t)port : m->pg[i].port;
+    if (m->has_app && m->app.port == 0)
+        m->app.port = (uint16_t)port;
+    if (!check_usable(m, m->pg, m->n_pg, err) || (m->has_app && !check_usable(m, &m->app, 1, err)))
+        return false;
+    return cluster_addresses_fit(m->pg, m->n_pg, m->has_app ? &m->app : NULL) ||
+           (problem_fact(err, "%s: the addresses of PostgreSQL are too long", m->where),
+            problem_hint(err, "Write numbers in place of names."));
+}
+
+/* What follows from the rest: of a database its addresses and port. */
+static bool complete(struct plan *p, struct plan_member *m, struct problem *err)
+{
+    const char *port = plan_value(p, m, "pg_port");
+    if (m->role != ROLE_DATABASE && (m->n_pg > 0 || m->has_app)) {
+        problem_fact(err, "%s: \"%s\" has an address of PostgreSQL but no database", m->where, m->name);
+        return problem_hint(err, "Leave out %s, or make it a database.", m->n_pg > 0 ? "pg=" : "app=");
+    }
+    if (m->role != ROLE_DATABASE)
+        return true;
+    int typed = m->pg[0].port;
+    if (port == NULL && typed != 0 && typed != 5432 && !value_put(m, "pg_port", text("%d", typed), err))
+        return false;
+    return complete_addresses(m, port != NULL ? atoi(port) : typed != 0 ? typed : 5432, err) &&
+           put_bootstrap(p, m, err);
+}
+
+static bool check_folders(const struct plan *p, struct problem *err)
+{
+    for (int i = 0; i < p->n_members; i++)
+        for (int j = 0; j < i; j++) {
+            const struct plan_member *a = &p->members[i], *b = &p->members[j];
+            if (a->role != ROLE_DATABASE || b->role != ROLE_DATABASE ||
+                strcmp(a->mesh[0].host, b->mesh[0].host) != 0 ||
+                strcmp(plan_value(p, a, "data_dir"), plan_value(p, b, "data_dir")) != 0)
+                continue;
+            problem_fact(err, "%s: \"%s\" and \"%s\" would use one data directory", a->where, b->name,
+                         a->name);
+            problem_detail(err, "Both are on host %s with data_dir %s.", a->mesh[0].host,
+                           plan_value(p, a, "data_dir"));
+            return problem_hint(err, "Give each its own with data=FOLDER.");
+        }
+    return true;
+}
+
+static bool check_databases(struct plan *p, struct problem *err)
+{
+    int n = 0;
+    for (int i = 0; i < p->n_members; i++) {
+        struct plan_member *m = &p->members[i];
+        if (!complete(p, m, err) || !plan_place_data(p, m, err))
+            return false;
+        if (m->role != ROLE_DATABASE)
+            continue;
+        n++;
+        if (p->primary == NULL)
+            p->primary = m->name;
+    }
+    if (n == 0 || n > DATABASES_MAX) {
+        problem_fact(err, n == 0 ? "the cluster has no database" : "the cluster has too many databases");
+        problem_detail(err, "It has %d; between 1 and %d are possible.", n, DATABASES_MAX);
+        return problem_hint(err, "A member is given as --member NAME,database,SITE,HOST:PORT.");
+    }
+    const struct plan_member *primary = plan_find(p, p->primary);
+    if (primary == NULL || primary->role != ROLE_DATABASE) {
+        problem_fact(err, "--primary: \"%s\" is no database of this cluster", p->primary);
+        return problem_hint(err, "Name one of the members with role database.");
+    }
+    return check_folders(p, err);
+}
+
+/* ---- voters ---------------------------------------------------------------------------------------------------- */
+
+static bool assign_votes(struct plan *p, struct problem *err)
+{
+    int n = 0;
+    for (int i = 0; i < p->n_members; i++)
+        p->members[i].votes = p->members[i].role != ROLE_OBSERVER;
+    for (int i = 0; i < p->n_no_vote; i++) {
+        struct plan_member *m = (struct plan_member *)plan_find(p, p->no_vote[i]);
+        if (m == NULL || !m->votes) {
+            problem_fact(err, "--no-vote: \"%s\" is no voter of this cluster", p->no_vote[i]);
+            return problem_detail(err, m == NULL ? "There is no such member."
+                                                 : "Observers never vote, and nobody loses a vote twice.");
+        }
+        m->votes = false;
+    }
+    for (int i = 0; i < p->n_members; i++)
+        n += p->members[i].votes;
+    if (n >= 1 && n <= VOTERS_MAX)
+        return true;
+    problem_fact(err, n == 0 ? "the cluster has no voter" : "the cluster has too many voters");
+    problem_detail(err, "It has %d; between 1 and %d are possible.", n, VOTERS_MAX);
+    return problem_hint(
+        err, n == 0 ? "Leave out a --no-vote."
+                    : "Databases and witnesses vote unless --no-vote NAME takes the vote from them.");
+}
+
+static bool check_commit_sites(const struct plan *p, struct problem *err)
+{
+    struct spread_place places[MEMBERS_MAX];
+    unsigned primary = 0, n = plan_places(p, places, &primary);
+    if (p->commit_sites != 2)
+        return true;
+    if (p->durability == DURABILITY_ASYNC) {
+        problem_fact(err, "--sites 2: no commit waits for a standby with --durability async");
+        return problem_hint(err, "Take sync or strict.");
+    }
+    if (spread_is_possible(places, n, primary))
+        return true;
+    unsigned elsewhere = 0;
+    while (elsewhere < n && strcmp(places[elsewhere].site, places[primary].site) == 0)
+        elsewhere++;
+    if (elsewhere == n) {
+        problem_fact(err, "--sites 2: all databases are in one site");
+        return problem_hint(err, "Put a database into another site, or leave the option out.");
+    }
+    problem_fact(err, "--sites 2: no standby in another site than \"%s\" confirms commits", places[primary].site);
+    problem_detail(err, "Those that are elsewhere have confirms = off, or a delay.");
+    return problem_hint(err, "Let one of them confirm, add another database there, or leave the option out.");
+}
+
+static bool check_rule(const struct plan *p, struct problem *err)
+{
+    struct voters v;
+    plan_voters(p, &v);
+    if (v.rule != RULE_SITES || plan_count_sites(&v) >= 3)
+        return true;
+    problem_fact(err, "--rule sites: the voters are in only %d site%s", plan_count_sites(&v),
+                 plan_count_sites(&v) == 1 ? "" : "s");
+    problem_detail(err, "A majority of the sites must agree; with fewer than three none may be lost.");
+    return problem_hint(err, "Use --rule majority, or add a witness in a third site.");
+}
+
+bool plan_check_one(struct plan *p, struct problem *err)
+{
+    p->operator_name = "";
+    return complete(p, &p->members[0], err) && check_reserved(p, err) && check_addresses(p, err);
+}
+
+static bool check_restore(const struct plan *p, struct problem *err)
+{
+    struct problem why = {0};
+    int64_t moment;
+    bool restores = p->bootstrap == CONFIG_BOOTSTRAP_RESTORE;
+    if (!restores && (p->restore_from != NULL || p->restore_to != NULL)) {
+        problem_fact(err, "--%s is for a restore", p->restore_to != NULL ? "to" : "from");
+        return problem_hint(err, "Give --bootstrap restore, too.");
+    }
+    const char *missing = !restores                                                                   ? NULL
+                          : p->restore_from == NULL && !plan_value(p, &p->members[0], "restore_from") ? "from"
+                          : p->restore_to == NULL && !plan_value(p, &p->members[0], "restore_to")     ? "to"
+                                                                                                      : NULL;
+    if (missing != NULL) {
+        problem_fact(err, "--bootstrap restore without --%s", missing);
+        return problem_hint(err, strcmp(missing, "to") == 0
+                                     ? "Say up to when: --to '2026-11-21 18:04:00+00', or --to latest."
+                                     : "Name a base backup's folder, or the command that fetches one.");
+    }
+    if (p->restore_from != NULL && strlen(p->restore_from) >= CONFIG_PARAMETER_SIZE)
+        return problem_fact(err, "--from: the command has more than %d characters",
+                            CONFIG_PARAMETER_SIZE - 1);
+    if (p->restore_to == NULL || text_choice("latest", p->restore_to) == 0)
+        return true;
+    if (!moment_parse(&moment, p->restore_to, &why)) {
+        problem_fact(err, "--to: %s", why.fact);
+        return problem_hint(err, "%s", why.hint);
+    }
+    if (moment <= clock_wall_us())
+        return true;
+    problem_fact(err, "--to: \"%s\" is in the future", p->restore_to);
+    return problem_hint(err, "For all that is archived give --to latest.");
+}
+
+bool plan_check(struct plan *p, struct problem *err)
+{
+    if (p->operator_name == NULL)
+        p->operator_name = "operator";
+    if (!check_restore(p, err))
+        return false;
+    if (!check_names(p, err) || !check_reserved(p, err) || !check_databases(p, err) ||
+        !check_addresses(p, err) || !check_loopback(p, err) || !check_pg_loopback(p, err) ||
+        !assign_votes(p, err) || !check_rule(p, err) || !check_commit_sites(p, err))
+        return false;
+    plan_notices(p);
+    return true;
+}

@@ -1,0 +1,213 @@
+/* plan_warnings.c: what is legal in a plan and yet not what one would want. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "mesh/cli/common/output.h"
+#include "mesh/cli/spec/plan.h"
+#include "mesh/io/cluster/listen_check.h"
+#include "mesh/io/util/text.h"
+#include "policy/quorum.h"
+#include "policy/two_sites.h"
+
+static void notice(struct plan *p, const char *fact, const char *hint)
+{
+    if (p->n_notices == PLAN_NOTICES_MAX)
+        return;
+    struct plan_notice *n = &p->notices[p->n_notices++];
+    snprintf(n->fact, sizeof n->fact, "%s", fact);
+    snprintf(n->hint, sizeof n->hint, "%s", hint);
+}
+
+int plan_count_sites(const struct voters *v)
+{
+    int n = 0;
+    for (int i = 0; i < v->n; i++) {
+        int j = 0;
+        while (j < i && strcmp(v->v[j].site, v->v[i].site) != 0)
+            j++;
+        n += j == i;
+    }
+    return n;
+}
+
+/* Do the voters outside that site still make a quorum? */
+static bool survives_site(const struct voters *v, const char *site)
+{
+    uint32_t have = 0;
+    for (int i = 0; i < v->n; i++)
+        if (strcmp(v->v[i].site, site) != 0)
+            have |= 1u << i;
+    return quorum_reached(v, have);
+}
+
+static void notice_sites(struct plan *p, const struct voters *v)
+{
+    if (plan_count_sites(v) == 1) {
+        notice(p, text("all voters are in one site, \"%s\"", v->v[0].site),
+               "When that site is lost, so is the cluster. A witness in a third site costs 8 MB of memory.");
+        return;
+    }
+    for (int i = 0; i < v->n; i++) {
+        int j = 0, there = 0;
+        while (j < i && strcmp(v->v[j].site, v->v[i].site) != 0)
+            j++;
+        for (int k = 0; k < v->n; k++)
+            there += strcmp(v->v[k].site, v->v[i].site) == 0;
+        if (j == i && v->rule == RULE_SITES && there % 2 == 0)
+            notice(p,
+                   text("site \"%s\" has an even number of voters (%d): its say is lost with half of them",
+                        v->v[i].site, there),
+                   "Add a voter there, or take the vote from one member with --no-vote NAME.");
+        if (j == i && !survives_site(v, v->v[i].site))
+            notice(p,
+                   text("without site \"%s\" nothing can be decided: too many of the voters are there",
+                        v->v[i].site),
+                   "Put a witness into a third site.");
+    }
+}
+
+static bool is_zero(const char *value)
+{
+    return value != NULL && strtod(value, NULL) == 0;
+}
+
+static bool is_delayed(const struct plan *p, const struct plan_member *m)
+{
+    const char *delay = plan_value(p, m, "delay");
+    return delay != NULL && !is_zero(delay);
+}
+
+static bool is_off(const struct plan *p, const struct plan_member *m, const char *option)
+{
+    const char *value = plan_value(p, m, option);
+    bool on = true;
+    return value != NULL && text_on_off(&on, value) && !on;
+}
+
+/* By its settings, as typed. */
+static bool may_take_over(const struct plan *p, const struct plan_member *m)
+{
+    return m->role == ROLE_DATABASE && !is_off(p, m, "candidate") && !is_delayed(p, m) &&
+           !is_zero(plan_value(p, m, "priority"));
+}
+
+unsigned plan_places(const struct plan *p, struct spread_place places[static MEMBERS_MAX], unsigned *primary)
+{
+    unsigned n = 0;
+    for (int i = 0; i < p->n_members; i++) {
+        const struct plan_member *m = &p->members[i];
+        if (m->role != ROLE_DATABASE)
+            continue;
+        if (strcmp(m->name, p->primary) == 0)
+            *primary = n;
+        places[n++] = (struct spread_place){.site = m->site,
+                                            .confirms = !is_off(p, m, "confirms") && !is_delayed(p, m),
+                                            .leads = may_take_over(p, m)};
+    }
+    return n;
+}
+
+/* false: there are none, which was said. */
+static bool notice_heirs(struct plan *p)
+{
+    for (int i = 0; i < p->n_members; i++)
+        if (strcmp(p->members[i].name, p->primary) != 0 && may_take_over(p, &p->members[i]))
+            return true;
+    notice(p, text("no database may take over from %s", p->primary),
+           "All others have delay, candidate = off or priority = 0. Add one that has not.");
+    return false;
+}
+
+/* What the sync set of the first primary can be at most (mesh/core/primary/syncset.c). */
+static void notice_confirmations(struct plan *p, const struct spread_place *places, unsigned n,
+                                 unsigned primary)
+{
+    const char *set = plan_value(p, plan_find(p, p->primary), "sync_standbys");
+    long wanted = set != NULL ? strtol(set, NULL, 10) : 1, may = 0;
+    for (unsigned i = 0; i < n; i++)
+        may += i != primary && places[i].confirms;
+    const char *there = text("%ld standby%s may confirm commits", may, may == 1 ? "" : "s");
+    if (p->durability == DURABILITY_ASYNC || may >= wanted)
+        return;
+    if (p->durability == DURABILITY_STRICT)
+        notice(p, text("with strict every commit would wait: sync_standbys is %ld, and %s", wanted, there),
+               "Add a database that confirms, lower sync_standbys, or take --durability sync.");
+    else if (n > 1 && may == 0)
+        notice(p, "no standby may confirm commits: when the primary is lost, nobody takes over by itself",
+               "All others have confirms = off or delay. Leave that out for one of them.");
+    else if (n > 1)
+        notice(p, text("sync_standbys is %ld, and %s", wanted, there),
+               "Commits will wait for no more than there are.");
+}
+
+static bool has_heir_outside(const struct plan *p, const char *site)
+{
+    for (int i = 0; i < p->n_members; i++)
+        if (strcmp(p->members[i].site, site) != 0 && may_take_over(p, &p->members[i]))
+            return true;
+    return false;
+}
+
+/* Commits on two sites survive the loss of any, but somebody must serve them then. */
+static void notice_heirs_elsewhere(struct plan *p)
+{
+    const char *site = plan_find(p, p->primary)->site;
+    if (p->commit_sites == 2 && !has_heir_outside(p, site))
+        notice(
+            p, text("when site \"%s\" is lost, nobody takes over without an operator", site),
+            "All databases elsewhere have delay, candidate = off or priority = 0. Leave that out for one of them.");
+}
+
+/* Only there it can be seen whether the server has a configuration outside of its data directory. */
+static void notice_adopted_elsewhere(struct plan *p)
+{
+    if (p->bootstrap == CONFIG_BOOTSTRAP_ADOPT &&
+        !own_address_is_assigned(plan_find(p, p->primary)->mesh[0].host))
+        notice(
+            p,
+            text(
+                "%s is on another host: of its configuration only what is in the data directory is taken over",
+                p->primary),
+            "If it is elsewhere, as Debian's in /etc/postgresql, type this on that host.");
+}
+
+/* What is legal and yet not what one would want. */
+void plan_notices(struct plan *p)
+{
+    struct voters v;
+    uint32_t databases = 0;
+    struct spread_place places[MEMBERS_MAX];
+    unsigned primary = 0, n_places = plan_places(p, places, &primary);
+    int n_databases = 0, n_voting = 0;
+    plan_voters(p, &v);
+    for (int i = 0; i < p->n_members; i++)
+        n_databases += p->members[i].role == ROLE_DATABASE;
+    for (int i = 0; i < v.n; i++)
+        if (p->members[v.v[i].id - 1].role == ROLE_DATABASE) {
+            databases |= 1u << i;
+            n_voting++;
+        }
+    if (n_databases == 1)
+        notice(p, "there is only one database", "Nobody can take over from it.");
+    else if (notice_heirs(p))
+        notice_heirs_elsewhere(p);
+    notice_confirmations(p, places, n_places, primary);
+    notice_adopted_elsewhere(p);
+    if (v.n == 1)
+        notice(p, "there is only one voter",
+               "When it is lost, nothing can be decided. Three voters survive the loss of one.");
+    else if (v.n % 2 == 0 && v.rule == RULE_MAJORITY)
+        notice(p, text("an even number of voters (%d) survives no more losses than %d would", v.n, v.n - 1),
+               v.n == 2 ? "Add a witness: of three voters any one may be lost."
+                        : "Add a witness, or take the vote from one member with --no-vote NAME.");
+    if (v.n > 1)
+        notice_sites(p, &v);
+    if (p->commit_sites != 2 && p->durability != DURABILITY_ASYNC &&
+        spread_would_help(places, n_places, primary))
+        notice(p,
+               "a commit may be in one site only: when that is lost, nobody takes over without an operator",
+               "With --sites 2 each commit is in another site, too, and waits for the way there and back.");
+    if (n_voting > 1 && v.n > n_voting && !quorum_reached(&v, databases))
+        notice(p, "the databases alone are no quorum: with every witness lost, writes stop",
+               "More databases than witnesses among the voters would avoid that.");
+}

@@ -1,0 +1,12 @@
+/* start_service.h: a member's folder becomes a service of this host, by pgmesh-member. */
+#ifndef PGMESH_MESH_CLI_SPEC_START_SERVICE_H
+#define PGMESH_MESH_CLI_SPEC_START_SERVICE_H
+
+#include "mesh/cli/common/inspect.h"
+
+/* Can it be done at all?  Asked before a token is used up, or a cluster made. */
+int start_check(struct inspect *x);
+/* Installs and starts it, and removes the folder, which holds its key.  `told`: what pgmesh-member says is shown as it comes. */
+int start_member(struct inspect *x, const char *folder, const char *name, bool told);
+
+#endif

@@ -1,0 +1,210 @@
+/* status.c: pgmesh status and pgmesh members. */
+#define _GNU_SOURCE
+#include <stdlib.h>
+#include <string.h>
+
+#include "mesh/cli/common/client.h"
+#include "mesh/cli/common/show.h"
+#include "mesh/cli/common/status_host.h"
+#include "mesh/io/util/clock.h"
+
+/* ---- the headline ------------------------------------------------------------------------------------------------- */
+
+/* Of use only while nobody serves: did the primary lose it, and do we still promise it to somebody? */
+static const char *lease_text(const struct view *v)
+{
+    if (v->serving)
+        return "";
+    if (v->lease_left_ms >= 0 && v->lease_ms > 0)
+        return text(" · lease %lld ms of %lld", v->lease_left_ms, v->lease_ms);
+    long long granted = json_number(v->json, "grant_left_ms", -1); /* we are a voter: what we promised */
+    if (granted >= 0 && v->lease_ms > 0)
+        return text(" · our grant %lld ms of %lld", granted, v->lease_ms);
+    return v->lease_ms > 0 ? text(" · lease of %lld ms", v->lease_ms) : "";
+}
+
+static void print_line(void *output, enum tone tone, const char *line)
+{
+    output_tone(output, tone, 2, "%s", line);
+}
+
+static void headline(struct output *o, const struct view *v, const struct view_estimate *e)
+{
+    enum telling_state state = telling_state(v, e);
+    const struct view_member *primary = view_find(v, v->primary);
+    const char *who = primary == NULL ? "no primary" : text("primary %s (%s)", v->primary, primary->site);
+    output_tone(o, telling_state_tone(state), 2, "cluster %s · term %llu · %s%s · %s%s · %s", v->cluster, v->term,
+                who, lease_text(v), telling_sync(v), v->paused ? " · PAUSED" : "", telling_state_text(state));
+    telling_lines(v, print_line, o);
+}
+
+/* ---- the table ---------------------------------------------------------------------------------------------------- */
+
+static void member_row(struct table *t, const struct view *v, const struct view_member *m)
+{
+    table_cell(t, m->is_primary ? TONE_STRONG : TONE_PLAIN, "%s", m->name);
+    table_cell(t, TONE_PLAIN, "%s", m->role);
+    table_cell(t, TONE_PLAIN, "%s", m->site);
+    table_cell(t, telling_member_tone(m), "%s", *m->state == '\0' ? "?" : m->state);
+    table_cell(t, TONE_PLAIN, "%s", telling_postgres(v, m));
+    table_cell(t, TONE_PLAIN, "%s", m->is_database && m->timeline > 0 ? text("%lld", m->timeline) : "–");
+    table_cell(t, TONE_PLAIN, "%s", m->is_database && m->lsn > 0 ? m->lsn_text : "–");
+    table_cell(t, m->lag_bytes > 64 * 1024 * 1024 ? TONE_WARN : TONE_PLAIN, "%s", telling_lag(m));
+    table_cell(t, m->voter && (!m->votes || m->quarantine_ms > 0) ? TONE_WARN : TONE_PLAIN, "%s",
+               telling_vote(m));
+    table_cell(t, TONE_PLAIN, "%s",
+               m->is_self        ? "–"
+               : m->heard_ms < 0 ? "never"
+                                 : text("%s ago", text_duration(m->heard_ms)));
+}
+
+static void table_of_members(struct output *o, const struct view *v)
+{
+    static const struct column columns[] = {{"MEMBER", 0, false}, {"ROLE", 3, false},     {"SITE", 4, false},
+                                            {"STATE", 0, false},  {"POSTGRES", 0, false}, {"TL", 7, true},
+                                            {"LSN", 6, false},    {"LAG", 1, false},      {"VOTE", 5, false},
+                                            {"HEARD", 2, false}};
+    struct table t;
+    table_open(&t, columns, 10);
+    for (int i = 0; i < v->n_all; i++)
+        if (strcmp(v->members[i].role, "operator") != 0)
+            member_row(&t, v, &v->members[i]);
+    table_print(o, &t);
+    table_close(&t);
+}
+
+static void print_hosts(struct output *o, const struct view *v)
+{
+    for (int i = 0; i < v->n_hosts; i++)
+        output_tone(o, telling_hosts_tone(&v->hosts[i]), 2, "%s%s  %s", i == 0 ? "hosts  " : "       ",
+                    v->hosts[i].site, telling_hosts(&v->hosts[i]));
+}
+
+void status_print(struct output *o, const struct view *v)
+{
+    struct view_estimate e;
+    view_estimate(v, &e);
+    headline(o, v, &e);
+    output_blank(o);
+    table_of_members(o, v);
+    if (v->n_hosts > 0) {
+        output_blank(o);
+        print_hosts(o, v);
+    }
+    if (strcmp(json_text(v->json, "goal"), "clone") == 0 && *json_text(v->json, "detail") != '\0') {
+        output_blank(o);
+        output_tone(o, TONE_PLAIN, 2, "%s is being copied: %s", v->self, json_text(v->json, "detail"));
+    }
+    if (!e.known)
+        return;
+    output_blank(o);
+    output_tone(o, e.who == NULL ? TONE_WARN : TONE_PLAIN, 2, "%s", view_estimate_text(v, &e));
+}
+
+/* ---- the command ---------------------------------------------------------------------------------------------------- */
+
+static int status_code(const struct view *v)
+{
+    return v->serving ? EXIT_OK : EXIT_NO_PRIMARY;
+}
+
+int command_status(struct inspect *x)
+{
+    static struct view v;
+    struct view_estimate e;
+    json_t *answer = NULL;
+    int code = EXIT_OK;
+    if (!args_none(x, &code) || (code = view_ask_any(x, &v, &answer)) != EXIT_OK)
+        return code;
+    view_estimate(&v, &e);
+    code = status_code(&v);
+    if (x->out.json) {
+        if (!status_host_is(&v))
+            json_object_set_new(answer, "if_primary_died", view_estimate_json(&e));
+        output_json(&x->out, answer);
+        return code;
+    }
+    if (status_host_is(&v))
+        status_host_print(&x->out, &v);
+    else
+        status_print(&x->out, &v);
+    json_decref(answer);
+    return code;
+}
+
+/* ---- members -------------------------------------------------------------------------------------------------------- */
+
+static const char *expiry_text(const struct view_member *m)
+{
+    long long days = (m->expires_us - clock_wall_us()) / VIEW_DAY_US;
+    return days < 0 ? text("certificate EXPIRED: the member does not start again")
+                    : text("certificate valid for another %lld day%s%s", days, days == 1 ? "" : "s",
+                           days < VIEW_EXPIRY_DAYS ? ": RENEW it (pgmesh member renew)" : "");
+}
+
+static void member_text(struct inspect *x, const struct view *v, const struct view_member *m)
+{
+    const char *heard = m->is_self        ? "the member asked"
+                        : m->heard_ms < 0 ? "never heard"
+                                          : text("heard %s ago", text_duration(m->heard_ms));
+    output_tone(&x->out, TONE_STRONG, 2, "%s · %s · site %s · member %u%s", m->name, m->role, m->site, m->id,
+                m->is_primary ? " · primary" : "");
+    output_field(&x->out, "state", "%s · %s%s", *m->state == '\0' ? "?" : m->state, heard,
+                 m->heard_ms < 0 || *m->verdict == '\0' ? ""
+                                                        : text(" · says of the primary: %s", m->verdict));
+    output_field(&x->out, "votes", "%s",
+                 m->votes && m->quarantine_ms > 0
+                     ? text("yes; started a moment ago, so it refuses takeovers for another %s",
+                            text_duration(m->quarantine_ms))
+                 : m->votes  ? "yes"
+                 : !m->voter ? "no, and is no voter"
+                 : m->heard_ms < 0
+                     ? "not known"
+                     : "NO, though a voter: its votes were lost; see \"pgmesh readmit --help\"");
+    output_field(&x->out, "address", "%s", telling_names(m->addresses, "none"));
+    if (m->expires_us >= 0 || m->rotating)
+        output_field(&x->out, "key", "%s%s",
+                     m->expires_us >= 0 ? expiry_text(m) : "certificate without an end",
+                     m->rotating ? " · being rotated: both keys are good until every voter has heard" : "");
+    if (m->is_database && (m->is_self || m->heard_ms >= 0)) {
+        output_field(&x->out, "postgres", "%s · timeline %lld · %s%s", telling_postgres(v, m),
+                     m->timeline < 0 ? 0 : m->timeline, m->lsn > 0 ? m->lsn_text : "no WAL known",
+                     strcmp(telling_lag(m), "–") == 0 ? "" : text(" · %s behind", telling_lag(m)));
+        if (*m->trouble != '\0')
+            output_field(&x->out, "", "%s", m->trouble);
+        const char *found = telling_names(m->preflight, "");
+        output_field(&x->out, "checks", "%s%s",
+                     m - v->members >= v->n ? "taken out of the cluster: never promoted"
+                     : *found == '\0'       ? "nothing stands against a promotion"
+                                            : found,
+                     *view_barred(m) == '\0' ? "" : text(" · %s bars a promotion", view_barred(m)));
+        if (m->pending_restart)
+            output_field(&x->out, "restart", "pending%s%s", *m->restart_for == '\0' ? "" : ", for the new value of ",
+                         m->restart_for);
+    }
+    output_blank(&x->out);
+}
+
+int command_members(struct inspect *x)
+{
+    static struct view v;
+    json_t *answer = NULL;
+    int code = EXIT_OK;
+    if (!args_none(x, &code) || (code = view_ask(x, &v, &answer)) != EXIT_OK)
+        return code;
+    if (x->out.json) /* with what --from wants, to tell the same of a file */
+        output_json(&x->out, json_pack("{s:s,s:I,s:s?,s:O?,s:O?,s:O?,s:O?,s:O?,s:O?,s:O?}", "cluster", v.cluster, "term",
+                                       (json_int_t)v.term, "primary", *v.primary == '\0' ? NULL : v.primary, "members",
+                                       json_object_get(answer, "members"), "hosts",
+                                       json_object_get(answer, "hosts"), "self", json_object_get(answer, "self"),
+                                       "durability", json_object_get(answer, "durability"), "sync",
+                                       json_object_get(answer, "sync"), "joint", json_object_get(answer, "joint"),
+                                       "voters", json_object_get(answer, "voters")));
+    for (int i = 0; i < v.n_all && !x->out.json; i++)
+        if (strcmp(v.members[i].role, "operator") != 0)
+            member_text(x, &v, &v.members[i]);
+    if (!x->out.json)
+        print_hosts(&x->out, &v);
+    json_decref(answer);
+    return EXIT_OK;
+}
