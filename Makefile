@@ -65,7 +65,7 @@ FENCE_SRC   := $(wildcard node/fence*.c) node/virtual_address.c
 NODE_SRC    := $(filter-out $(GUARD_SRC),$(wildcard node/*.c))
 WITNESS_SRC := $(wildcard witness/*.c)
 INSPECT_SRC := $(call below,mesh/cli)
-HTTP_SRC    := $(wildcard mesh/http/*.c)
+HTTP_SRC    := $(call below,mesh/http)
 # Application hosts route as observers do, by the same files.
 HOSTS_SRC   := $(wildcard node/hosts/*.c) $(addprefix node/,hand_member.c hook_program.c pg_link.c pg_pooler.c pooler_databases.c \
                    route_file.c route_hook.c route_pgbouncer.c)
@@ -169,7 +169,7 @@ $(PROGRAMS): $(B)/sources
 	$(Q)$(LINK) -o $@ $(filter %.o,$^) $(filter %.a,$^) $(LIBS)
 
 # Texts that become part of the program.
-$(B)/obj/mesh/http/answer.o: mesh/http/page.html mesh/http/page.css mesh/http/page.js mesh/http/openapi.json
+$(B)/obj/mesh/http/api/answer.o: mesh/http/assets/page.html mesh/http/assets/page.css mesh/http/assets/page.js mesh/http/assets/openapi.json
 
 # An archive is made anew each time, so that a source that went away leaves nothing behind in it.
 $(LIBCORE) $(LIBIO): $(B)/sources

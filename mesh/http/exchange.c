@@ -1,8 +1,8 @@
 #define _GNU_SOURCE
 #include "mesh/http/exchange.h"
 
-#include "mesh/http/answer.h"
-#include "mesh/http/client_cert.h"
+#include "mesh/http/api/answer.h"
+#include "mesh/http/model/client_cert.h"
 #include "mesh/io/system/json.h"
 #include "mesh/io/system/log.h"
 #include "mesh/io/util/units.h"

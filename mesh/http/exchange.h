@@ -3,7 +3,7 @@
 #define PGMESH_HTTP_EXCHANGE_H
 
 #include "mesh/http/guest.h"
-#include "mesh/http/route.h"
+#include "mesh/http/api/route.h"
 #include "mesh/http/server.h"
 
 struct MHD_Connection;

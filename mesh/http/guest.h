@@ -6,8 +6,8 @@
  *
  * When all places are taken, a newcomer takes that of whoever has been reading for the longest: a thousand clients that
  * never finish their requests push one another out, and a health check, done in a millisecond, is never the oldest. */
-#ifndef PGMESH_HTTP_GUEST_H
-#define PGMESH_HTTP_GUEST_H
+#ifndef PGMESH_MESH_HTTP_GUEST_H
+#define PGMESH_MESH_HTTP_GUEST_H
 
 #include "policy/instant.h"
 

@@ -1,11 +1,11 @@
 #define _GNU_SOURCE
 #include "mesh/http/server.h"
 
-#include "mesh/http/answer.h"
+#include "mesh/http/api/answer.h"
 #include "mesh/http/exchange.h"
-#include "mesh/http/join.h"
-#include "mesh/http/keep.h"
-#include "mesh/http/order.h"
+#include "mesh/http/api/join.h"
+#include "mesh/http/counter_handoff.h"
+#include "mesh/http/api/order.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/system/log.h"
 

@@ -5,7 +5,7 @@
 #ifndef PGMESH_HTTP_SERVER_H
 #define PGMESH_HTTP_SERVER_H
 
-#include "mesh/http/http.h"
+#include "mesh/http/api/http.h"
 
 enum {
     SERVER_CONNECTION_MEMORY = 16 * 1024,

@@ -119,7 +119,7 @@ the command pgmesh-member, which installs a member's folder.
 export CFLAGS="%{optflags} -ffile-prefix-map=$PWD=."
 # Debian's libcurl has a name of its own; EL and Fedora have libcurl.so.4, for which this one stands while the programs are linked.
 mkdir elsewhere
-grep -ho 'curl_[a-z_]*(' mesh/http/*.c | sort -u | sed 's/.*/void &void);\nvoid &void) {}/' >elsewhere/libcurl.c
+grep -ho 'curl_[a-z_]*(' mesh/http/*.c mesh/http/*/*.c | sort -u | sed 's/.*/void &void);\nvoid &void) {}/' >elsewhere/libcurl.c
 gcc -shared -fPIC -Wl,-soname,libcurl.so.4 -o elsewhere/libcurl.so.4 elsewhere/libcurl.c
 ln -s libcurl.so.4 elsewhere/libcurl.so
 export LDFLAGS=-Lelsewhere LD_LIBRARY_PATH=$PWD/elsewhere

@@ -75,7 +75,7 @@ while read -r method path; do
             | if $c == null then [] else ($text | fromjson) | conforms($doc; $c.schema; "answer") end end | .[]' 2>&1)
     if [ -z "$wrong" ]; then ok "described: $method $path ($got)"; else not_ok "described: $method $path ($got)" "$wrong"; fi
 done < <(jq -r '.paths | to_entries[] | .key as $p | .value | keys[] | "\(.) \($p)"' openapi.json)
-served=$(sed -n 's/^ *\(CHECK\|READ\|FIXED\|ORDER\|\){*(*"\(\/[^"]*\)".*/\2/p' "$repo/mesh/http/route.c" | sort -u)
+served=$(sed -n 's/^ *\(CHECK\|READ\|FIXED\|ORDER\|\){*(*"\(\/[^"]*\)".*/\2/p' "$repo/mesh/http/api/route.c" | sort -u)
 verdict 'nothing is served that is not described' [ "$served" = "$(jq -r '.paths | keys[]' openapi.json | sort)" ]
 
 # One label twice, and Prometheus takes nothing of the page; promtool does not mind.

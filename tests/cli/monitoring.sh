@@ -14,7 +14,7 @@ for alert in $(sed -n 's/.*- alert: //p' "$prometheus/pgmesh.rules.yml"); do
 done
 
 # Names as the program writes them; a histogram has three more.
-sed -n '/^#define/d; s/[^"]*"\(\(pg\|pgmesh\|failover\)_[a-z_]*\)"[^"]*/\1\n/gp' "$repo/mesh/http/metrics.c" | grep -xE '(pg|pgmesh|failover)_[a-z_]+' |
+sed -n '/^#define/d; s/[^"]*"\(\(pg\|pgmesh\|failover\)_[a-z_]*\)"[^"]*/\1\n/gp' "$repo/mesh/http/api/metrics.c" | grep -xE '(pg|pgmesh|failover)_[a-z_]+' |
     sed 'p; s/$/_bucket/p; s/_bucket$/_sum/p; s/_sum$/_count/' | sort -u >there.txt
 verdict 'the program has metrics' [ "$(wc -l <there.txt)" -gt 100 ]
 asked() { grep -oE '\b(pg|pgmesh|failover)_[a-z_]+\b' | grep -vx 'pgmesh_rules' | sort -u; }

@@ -1,6 +1,6 @@
 /* The last hour, as the page shows it. */
-// LINK: mesh/http/course.c
-#include "mesh/http/course.h"
+// LINK: mesh/http/model/last_hour.c
+#include "mesh/http/model/last_hour.h"
 #include "mesh/io/system/json.h"
 #include "tests/unit/suite.h"
 

@@ -1,9 +1,9 @@
 /* What load balancers are told, from what a member says. */
-// LINK: mesh/http/health.c mesh/http/watch.c mesh/http/token.c
-#include "mesh/http/health.h"
+// LINK: mesh/http/model/health.c mesh/http/model/watch.c mesh/http/model/token.c
+#include "mesh/http/model/health.h"
 #include "mesh/io/util/units.h"
-#include "mesh/http/token.h"
-#include "mesh/http/watch.h"
+#include "mesh/http/model/token.h"
+#include "mesh/http/model/watch.h"
 #include "mesh/io/system/json.h"
 #include "mesh/io/crypto/keys.h"
 #include "tests/unit/suite.h"

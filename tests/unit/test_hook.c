@@ -7,9 +7,9 @@
  *                               trigger payload: summary (1024 at most), source, severity (critical, error, warning,
  *                               info), timestamp in ISO 8601; 202, 400 with "errors", 429, 5xx
  *   PagerDuty, change events    the same to /v2/change/enqueue: routing_key, payload with a summary; no event_action */
-// LINK: mesh/http/note.c mesh/http/hook.c
+// LINK: mesh/http/model/note.c mesh/http/model/hook.c
 #define _GNU_SOURCE
-#include "mesh/http/hook.h"
+#include "mesh/http/model/hook.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/system/json.h"
 #include "mesh/io/system/log.h"

@@ -1,8 +1,8 @@
 /* A restart that is ordered over HTTP: it is answered when it is done, whatever the member says meanwhile. */
-// LINK: mesh/http/order.c mesh/http/token.c
-#include "mesh/http/order.h"
-#include "mesh/http/answer.h"
-#include "mesh/http/member.h"
+// LINK: mesh/http/api/order.c mesh/http/model/token.c
+#include "mesh/http/api/order.h"
+#include "mesh/http/api/answer.h"
+#include "mesh/http/model/member.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/system/json.h"
 #include "mesh/io/crypto/keys.h"

@@ -1,8 +1,8 @@
 /* Joining by a token: its text, what it closes, what the root key vouches for, how the member keeps what waits, and how often
  * an address may ask for it. */
-// LINK: mesh/cli/join/parcel.c mesh/cli/common/output.c mesh/http/gate.c
+// LINK: mesh/cli/join/parcel.c mesh/cli/common/output.c mesh/http/api/gate.c
 #define _GNU_SOURCE
-#include "mesh/http/gate.h"
+#include "mesh/http/api/gate.h"
 #include "mesh/cli/join/parcel.h"
 #include "mesh/io/join/invites.h"
 #include "tests/unit/cluster_base.h"

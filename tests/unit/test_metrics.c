@@ -1,6 +1,6 @@
 /* What Prometheus reads, out of a member's status. */
-// LINK: mesh/http/metrics.c mesh/http/patroni.c mesh/http/failover.c mesh/http/health.c mesh/http/watch.c
-#include "mesh/http/metrics.h"
+// LINK: mesh/http/api/metrics.c mesh/http/api/patroni.c mesh/http/api/failover.c mesh/http/model/health.c mesh/http/model/watch.c
+#include "mesh/http/api/metrics.h"
 #include "mesh/io/system/json.h"
 #include "tests/unit/suite.h"
 

@@ -1,8 +1,8 @@
 /* What others are told of, in which words, and how it is posted. */
-// LINK: mesh/http/note.c mesh/http/hook.c
+// LINK: mesh/http/model/note.c mesh/http/model/hook.c
 #define _GNU_SOURCE
-#include "mesh/http/hook.h"
-#include "mesh/http/note.h"
+#include "mesh/http/model/hook.h"
+#include "mesh/http/model/note.h"
 #include "mesh/io/system/json.h"
 #include "tests/unit/suite.h"
 

@@ -1,6 +1,6 @@
 /* Which other pgmesh-http are asked for the page, and whose word counts. */
-// LINK: mesh/http/others.c
-#include "mesh/http/others.h"
+// LINK: mesh/http/api/peers.c
+#include "mesh/http/api/peers.h"
 #include "mesh/io/system/json.h"
 #include "tests/unit/suite.h"
 

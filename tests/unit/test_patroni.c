@@ -1,7 +1,7 @@
 /* What balancers, scripts and exporters for Patroni read, out of a member's status. */
-// LINK: mesh/http/patroni.c mesh/http/health.c
+// LINK: mesh/http/api/patroni.c mesh/http/model/health.c
 #define _GNU_SOURCE
-#include "mesh/http/patroni.h"
+#include "mesh/http/api/patroni.h"
 #include "mesh/io/system/json.h"
 #include "tests/unit/suite.h"
 

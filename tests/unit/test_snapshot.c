@@ -1,7 +1,7 @@
 /* How often pgmesh-http asks the member for the parameters of the whole cluster. */
-// LINK: mesh/http/snapshot.c
-#include "mesh/http/snapshot.h"
-#include "mesh/http/member.h"
+// LINK: mesh/http/model/snapshot.c
+#include "mesh/http/model/snapshot.h"
+#include "mesh/http/model/member.h"
 #include "mesh/io/system/json.h"
 #include "tests/unit/suite.h"
 

@@ -1,8 +1,8 @@
 /* Files as people and their programs save them mean the same as the clean ones: node.conf, tokens and webhooks of pgmesh-http. */
-// LINK: mesh/http/token.c mesh/http/hook.c mesh/http/note.c
+// LINK: mesh/http/model/token.c mesh/http/model/hook.c mesh/http/model/note.c
 #define _GNU_SOURCE
-#include "mesh/http/hook.h"
-#include "mesh/http/token.h"
+#include "mesh/http/model/hook.h"
+#include "mesh/http/model/token.h"
 #include "mesh/io/config/config.h"
 #include "tests/unit/draw.h"
 #include "tests/unit/scratch.h"

@@ -1,0 +1,63 @@
+#include "mesh/http/api/answer.h"
+
+#include "mesh/http/api/patroni.h"
+#include "mesh/io/system/json.h"
+
+#include <string.h>
+
+void answer_error(struct reply *out, unsigned status, const char *code, const char *fact, const char *detail,
+                  const char *hint)
+{
+    json_t *message = json_string(fact);
+    out->status = status;
+    out->json = json_pack("{s:{s:s, s:o, s:o, s:o}}", "error", "code", code, "message",
+                          message != NULL ? message : json_string("the request is not understood"), "detail",
+                          json_text_or_null(detail), "hint", json_text_or_null(hint));
+}
+
+void answer_stale(struct http *h, struct reply *out)
+{
+    answer_error(out, 503, "no_contact", "the member does not answer", h->snapshot.why,
+                 "Is the member of this configuration running on this host? Its log tells why not.");
+}
+
+/* ---- fixed texts ---------------------------------------------------------------------------------------------------- */
+
+/* A file of this folder becomes part of the program, with a NUL after it. */
+#define EMBED(name, file) \
+    __asm__(".pushsection .rodata\n.global " #name "\n" #name ":\n.incbin \"mesh/http/assets/" file \
+            "\"\n.byte 0\n.popsection\n"); \
+    extern const char name[]
+
+EMBED(answer_page_text, "page.html");
+EMBED(answer_style_text, "page.css");
+EMBED(answer_script_text, "page.js");
+EMBED(answer_openapi_text, "openapi.json");
+
+void answer_openapi(struct http *h, const struct request *r, const struct route *route, struct reply *out)
+{
+    (void)h, (void)r, (void)route;
+    *out = (struct reply){.status = 200, .text = answer_openapi_text};
+}
+
+void answer_style(struct http *h, const struct request *r, const struct route *route, struct reply *out)
+{
+    (void)h, (void)r, (void)route;
+    *out = (struct reply){.status = 200, .text = answer_style_text, .type = "text/css; charset=utf-8"};
+}
+
+void answer_script(struct http *h, const struct request *r, const struct route *route, struct reply *out)
+{
+    (void)h, (void)r, (void)route;
+    *out = (struct reply){.status = 200, .text = answer_script_text, .type = "text/javascript; charset=utf-8"};
+}
+
+void answer_root(struct http *h, const struct request *r, const struct route *route, struct reply *out)
+{
+    if (r->wants_html && r->method != METHOD_OPTIONS)
+        *out = (struct reply){.status = 200, .text = answer_page_text, .type = "text/html; charset=utf-8"};
+    else if (!r->fresh)
+        answer_stale(h, out);
+    else
+        patroni_health(h, r, route, out);
+}

@@ -1,0 +1,449 @@
+#define _GNU_SOURCE
+#include "mesh/http/api/metrics.h"
+
+#include "mesh/http/api/failover.h"
+#include "mesh/http/api/patroni.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/system/json.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* ---- text ------------------------------------------------------------------------------------------------------------ */
+
+struct text {
+    FILE *out;
+    const char *name; /* of the family that is being written */
+    char labels[160]; /* of every series: whose word it is */
+};
+
+static void family(struct text *t, const char *name, const char *type, const char *help)
+{
+    t->name = name;
+    fprintf(t->out, "# HELP %s %s\n# TYPE %s %s\n", name, help, name, type);
+}
+
+/* One series; `more`: further labels, such as `standby="db2"`, or "". */
+static void put(struct text *t, double number, const char *suffix, const char *more)
+{
+    fprintf(t->out, "%s%s{%s%s%s} %.15g\n", t->name, suffix, t->labels, *more != '\0' ? "," : "", more,
+            number);
+}
+
+static void value(struct text *t, double number, const char *suffix, const char *format, ...)
+    __attribute__((format(printf, 4, 5)));
+static void value(struct text *t, double number, const char *suffix, const char *format, ...)
+{
+    char more[256];
+    va_list args;
+    va_start(args, format);
+    vsnprintf(more, sizeof more, format, args);
+    va_end(args);
+    put(t, number, suffix, more);
+}
+
+static void gauge(struct text *t, const char *name, const char *help, double number)
+{
+    family(t, name, "gauge", help);
+    put(t, number, "", "");
+}
+
+static void counter(struct text *t, const char *name, const char *help, double number)
+{
+    family(t, name, "counter", help);
+    put(t, number, "", "");
+}
+
+/* ---- failovers --------------------------------------------------------------------------------------------------------- */
+
+static void histogram(struct text *t, const struct takeover_histogram *h, const char *labels)
+{
+    const char *comma = *labels != '\0' ? "," : "";
+    for (int b = 0; b < TAKEOVER_BOUNDS; b++)
+        value(t, (double)h->within[b], "_bucket", "%s%sle=\"%g\"", labels, comma, takeover_bounds[b]);
+    value(t, (double)h->n, "_bucket", "%s%sle=\"+Inf\"", labels, comma);
+    put(t, (double)h->sum_ms / 1000, "_sum", labels);
+    put(t, (double)h->n, "_count", labels);
+}
+
+static void put_state(struct text *t, const struct http *h, int64_t wall_us)
+{
+    enum health_state now = failover_state(h, wall_us);
+    family(t, "failover_state", "gauge",
+           "State of the cluster as this member sees it: 1 for the one that holds.");
+    for (int i = 0; i < STATE_COUNT; i++)
+        value(t, i == (int)now, "", "state=\"%s\"", health_state_name((enum health_state)i));
+    if (!h->keep.known)
+        return;
+    counter(t, "failover_recoveries_total", "Times that a database became healthy again.",
+            (double)h->watch.recoveries);
+    counter(t, "failover_health_check_failures_total",
+            "Looks, once a second, at which a database was not healthy.", (double)watch_failures(&h->watch));
+}
+
+/* Left out until the member has told its history: a counter that begins at 0 and then has its old value counts all over again. */
+static void put_takeovers(struct text *t, const struct takeover_counts *c)
+{
+    counter(t, "failover_total", "Failovers that this member knows of: terms whose primary was lost.",
+            (double)c->failovers);
+    counter(t, "pgmesh_handovers_total",
+            "Terms that their primary gave up, as this member knows: switchovers, crashes on a living host.",
+            (double)c->planned);
+    family(
+        t, "pg_failover_time", "histogram",
+        "Seconds from this member's judgement that the primary is lost until the new one was ready, where it saw both.");
+    histogram(t, &c->of[TAKEOVER_TOOK], "");
+    family(t, "pgmesh_outage_seconds", "histogram",
+           "Seconds without a primary at each change of it, as the observer saw it that waited longest.");
+    histogram(t, &c->of[TAKEOVER_OUTAGE], "");
+    family(t, "pgmesh_failover_phase_seconds", "histogram",
+           "Seconds of each phase of takeovers: a voter's wait after its grant, agreement, promotion.");
+    histogram(t, &c->of[TAKEOVER_WAITED], "phase=\"waited\"");
+    histogram(t, &c->of[TAKEOVER_AGREED], "phase=\"agreed\"");
+    histogram(t, &c->of[TAKEOVER_PROMOTED], "phase=\"promoted\"");
+}
+
+/* ---- databases ----------------------------------------------------------------------------------------------------------- */
+
+typedef bool member_number(const struct view *v, const struct view_member *m, double *number);
+
+static bool lag_seconds(const struct view *v, const struct view_member *m, double *number)
+{
+    (void)v;
+    *number = (double)m->lag_ms / 1000;
+    return m->lag_ms >= 0;
+}
+static bool lag_bytes(const struct view *v, const struct view_member *m, double *number)
+{
+    (void)v;
+    *number = (double)m->lag_bytes;
+    return m->lag_bytes >= 0;
+}
+static bool delay_seconds(const struct view *v, const struct view_member *m, double *number)
+{
+    (void)v;
+    *number = (double)m->delay_ms / 1000;
+    return true;
+}
+static bool confirms(const struct view *v, const struct view_member *m, double *number)
+{
+    (void)v;
+    *number = m->confirms;
+    return true;
+}
+static bool takes_readers(const struct view *v, const struct view_member *m, double *number)
+{
+    (void)v;
+    *number = m->takes_readers;
+    return true;
+}
+static bool is_healthy(const struct view *v, const struct view_member *m, double *number)
+{
+    *number = health_database(v, m);
+    return true;
+}
+
+static void standbys(struct text *t, const struct view *v, const char *name, const char *help,
+                     member_number *of)
+{
+    double number;
+    family(t, name, "gauge", help);
+    for (int i = 0; i < v->n; i++)
+        if (v->members[i].is_database && !v->members[i].is_primary && of(v, &v->members[i], &number))
+            value(t, number, "", "standby=\"%s\"", v->members[i].name);
+}
+
+static void put_server(struct text *t, const struct view *v)
+{
+    const json_t *server = json_object_get(v->json, "server");
+    const struct view_member *self = view_find(v, v->self);
+    bool runs =
+        self != NULL && (strcmp(self->postgres, "primary") == 0 || strcmp(self->postgres, "recovery") == 0);
+    long long used = json_number(server, "connections", -1),
+              most = json_number(server, "connections_max", -1);
+    if (server == NULL)
+        return;
+    gauge(t, "pg_up", "Whether PostgreSQL on this host answers.", runs && json_flag(server, "answering"));
+    gauge(t, "pg_connection_pool_status",
+          "Whether PostgreSQL here takes one more connection: answers, and has places left.",
+          runs && json_flag(server, "answering") && used >= 0 && used < most);
+    if (used >= 0) {
+        gauge(t, "pg_connections", "Connections of clients to PostgreSQL here.", (double)used);
+        gauge(t, "pg_connections_max", "PostgreSQL's max_connections here.", (double)most);
+    }
+    const json_t *archive = json_object_get(server, "archive");
+    if (json_is_object(archive)) {
+        gauge(t, "pgmesh_archive_waiting_files", "Files of WAL that wait for the archive of this primary.",
+              (double)json_number(archive, "files", 0));
+        gauge(t, "pgmesh_archive_waiting_seconds", "Since when the first of them waits.",
+              (double)json_number(archive, "wait_s", 0));
+        gauge(t, "pgmesh_archive_waiting_bytes", "The size of these files.",
+              (double)json_number(archive, "bytes", 0));
+        gauge(t, "pgmesh_archive_missing", "Whether WAL is missing in the archive that no server has.",
+              json_is_array(json_object_get(archive, "missing")));
+        if (json_number(archive, "kept_bytes", 0) > 0)
+            gauge(t, "pgmesh_archive_kept_bytes", "How much of these files standbys keep as well, at most.",
+                  (double)json_number(archive, "kept_bytes", 0));
+    }
+    gauge(t, "pgmesh_guard_late_seconds",
+          "How late the guard was at most in the last hour or two; \"fence\" must be longer.",
+          (double)json_number(server, "guard_late_ms", 0) / 1000);
+    int64_t until = clock_parse(json_text(server, "certificate_until"));
+    if (until > 0)
+        gauge(t, "pgmesh_postgres_certificate_end_seconds",
+              "When the first certificate ends by which PostgreSQL here and the other databases know each other, in seconds since 1970.",
+              (double)(until / 1000000));
+    const json_t *slot = json_object_get(server, "slot");
+    gauge(t, "pgmesh_slot_wal_bytes",
+          "WAL kept here for a replication slot that nobody reads, if it is more than max_wal_size.",
+          (double)json_number(slot, "wal_bytes", 0));
+    gauge(t, "pgmesh_restart_pending", "A changed parameter of PostgreSQL here waits for a restart.",
+          json_flag(server, "pending_restart"));
+    gauge(t, "pgmesh_flush_seconds", "Duration of the last small write and flush by PostgreSQL here.",
+          (double)json_number(server, "flush_us", 0) / 1e6);
+    counter(t, "pgmesh_goal_failures_total",
+            "Times that PostgreSQL here was not brought to what was ordered (goal_failed).",
+            (double)json_number(server, "goal_failures", 0));
+}
+
+static void put_databases(struct text *t, const struct view *v)
+{
+    put_server(t, v);
+    standbys(t, v, "pg_replication_lag", "Seconds that a standby is behind, by heartbeats; 0 when caught up.",
+             lag_seconds);
+    standbys(t, v, "pgmesh_replication_lag_bytes", "Bytes of WAL that a standby is behind.", lag_bytes);
+    standbys(t, v, "pgmesh_standby_delay_seconds", "Seconds by which a standby applies WAL later on purpose; 0: at once.",
+             delay_seconds);
+    standbys(t, v, "pgmesh_standby_confirms", "Whether a standby is meant to confirm commits.", confirms);
+    standbys(t, v, "pgmesh_standby_readers", "Whether a standby is meant for readers.", takes_readers);
+    gauge(t, "failover_primary_healthy", "Whether a primary serves.", v->serving);
+    standbys(t, v, "failover_standby_healthy", "Whether a standby streams.", is_healthy);
+}
+
+/* ---- the mesh -------------------------------------------------------------------------------------------------------------- */
+
+static void put_set(struct text *t, const char *name, const char *help, const char *label,
+                    const char *const *words, size_t n, const char *now)
+{
+    family(t, name, "gauge", help);
+    for (size_t i = 0; i < n; i++)
+        value(t, strcmp(words[i], now) == 0, "", "%s=\"%s\"", label, words[i]);
+}
+
+static void put_lease(struct text *t, const struct http *h, instant now)
+{
+    const struct view *v = &h->snapshot.view;
+    double left = (double)snapshot_lease_left_ms(&h->snapshot, now) / 1000;
+    gauge(t, "pgmesh_primary", "Whether this member holds the lease and is ready: the truth behind /primary.",
+          health_is_primary(v, snapshot_lease_left_ms(&h->snapshot, now)));
+    gauge(t, "pgmesh_lease_left_seconds", "Rest of the lease held here, 0 without one.", left);
+    if (v->lease_ms >= 0)
+        gauge(t, "pgmesh_lease_seconds", "Length of the lease that the primary asks for.",
+              (double)v->lease_ms / 1000);
+    if (json_number(v->json, "grants", -1) >= 0)
+        gauge(t, "pgmesh_lease_grants", "Voters whose grants to this primary run.",
+              (double)json_number(v->json, "grants", 0));
+}
+
+static void put_cluster(struct text *t, const struct view *v)
+{
+    static const char *const modes[] = {"async", "sync", "strict"};
+    static const char *const verdicts[] = {"alive", "released", "unfenced", "gone", "unknown"};
+    struct view_estimate e;
+    int voters = 0, votes = 0;
+    for (int i = 0; i < v->n; i++) {
+        const struct view_member *m = &v->members[i];
+        if (json_flag(m->json, "maintenance"))
+            continue; /* nobody is alarmed when it is away */
+        voters += m->voter;
+        votes += m->voter && m->votes && m->heard;
+    }
+    view_estimate(v, &e);
+    gauge(t, "pgmesh_term", "Rises by one with every change of primary.", (double)v->term);
+    gauge(t, "pgmesh_members", "Members of the cluster.", v->n);
+    family(t, "pgmesh_certificate_end_seconds", "gauge",
+           "When a member's certificate ends, in seconds since 1970; none for one without an end.");
+    for (int i = 0; i < v->n; i++)
+        if (v->members[i].expires_us >= 0)
+            value(t, (double)(v->members[i].expires_us / 1000000), "", "peer=\"%s\"", v->members[i].name);
+    gauge(t, "pgmesh_voters", "Members that decide.", voters);
+    gauge(t, "pgmesh_votes", "Voters that are heard here and vote.", votes);
+    gauge(t, "pgmesh_quorum", "Whether those are enough to decide.", view_quorum(v));
+    gauge(t, "pgmesh_healthy",
+          "Whether the primary serves, every voter votes and every other database streams.", v->healthy);
+    gauge(t, "pgmesh_paused", "Whether automatic failover is paused.", v->paused);
+    gauge(t, "pgmesh_sync_standbys", "Standbys in the set that confirms commits.",
+          (double)json_array_size(json_object_get(json_object_get(v->json, "sync"), "members")));
+    gauge(t, "pgmesh_sync_needed", "Standbys of that set that must confirm each commit.", (double)v->sync_k);
+    if (v->sites_now > 0) {
+        gauge(t, "pgmesh_commit_sites", "On how many sites each commit is sure to be (2: two or more).",
+              (double)v->sites_now);
+        gauge(t, "pgmesh_commit_sites_wanted", "On how many it is to be.", (double)v->sites_wanted);
+    }
+    gauge(t, "pgmesh_commits_wait",
+          "Whether commits wait for standbys that do not stream, or do not confirm them.",
+          view_commits_wait(v) != NULL);
+    gauge(t, "pgmesh_takeover_possible",
+          "Whether somebody would take over by itself if the primary died now.", e.who != NULL);
+    if (e.who != NULL && e.bytes_at_risk >= 0)
+        gauge(t, "pgmesh_bytes_at_risk", "WAL that would be missing then.", (double)e.bytes_at_risk);
+    put_set(t, "pgmesh_durability", "When a commit is acknowledged: 1 for what the cluster does.", "mode",
+            modes, sizeof modes / sizeof modes[0], v->durability);
+    put_set(t, "pgmesh_verdict", "This member's judgement of the primary: 1 for the one that holds.",
+            "verdict", verdicts, sizeof verdicts / sizeof verdicts[0], v->verdict);
+}
+
+/* By site and state, never one for each: there may be thousands. */
+static void put_hosts(struct text *t, const struct view *v)
+{
+    family(t, "pgmesh_hosts", "gauge",
+           "Application hosts that are connected to a relay, by how their applications do with the primary.");
+    for (int i = 0; i < v->n_hosts; i++) {
+        const struct view_hosts *h = &v->hosts[i];
+        value(t, (double)h->connected, "", "site=\"%s\",state=\"connected\"", h->site);
+        value(t, (double)h->stalled, "", "site=\"%s\",state=\"stalled\"", h->site);
+        value(t, (double)h->connecting, "", "site=\"%s\",state=\"connecting\"", h->site);
+        value(t, (double)(h->up - h->connected - h->stalled - h->connecting), "", "site=\"%s\",state=\"none\"", h->site);
+    }
+}
+
+static void put_peers(struct text *t, const struct view *v)
+{
+    family(t, "pgmesh_member_up", "gauge", "Whether a member's heartbeats arrive here in time.");
+    for (int i = 0; i < v->n; i++)
+        value(t, strcmp(v->members[i].state, "up") == 0, "", "peer=\"%s\",role=\"%s\",site=\"%s\"",
+              v->members[i].name, v->members[i].role, v->members[i].site);
+    family(t, "pgmesh_member_maintenance", "gauge", "Whether an operator has put a member into maintenance.");
+    for (int i = 0; i < v->n; i++)
+        value(t, json_flag(v->members[i].json, "maintenance"), "", "peer=\"%s\"", v->members[i].name);
+    family(t, "pgmesh_heartbeat_age_seconds", "gauge", "Since a member was last heard, by any path.");
+    for (int i = 0; i < v->n; i++)
+        if (v->members[i].heard_ms >= 0)
+            value(t, (double)v->members[i].heard_ms / 1000, "", "peer=\"%s\"", v->members[i].name);
+    family(t, "pgmesh_link_up", "gauge", "Whether our own link to a member is up.");
+    for (int i = 0; i < v->n; i++)
+        if (!v->members[i].is_self)
+            value(t, json_flag(v->members[i].json, "link"), "", "peer=\"%s\"", v->members[i].name);
+}
+
+static void put_round_trips(struct text *t, const struct view *v)
+{
+    const struct view_member *self = view_find(v, v->self);
+    size_t i;
+    json_t *one;
+    family(t, "pgmesh_round_trip_seconds", "gauge",
+           "There and back to a member over our own link, where it is measured.");
+    json_array_foreach(self != NULL ? json_object_get(self->json, "hears") : NULL, i,
+                       one) if (json_number(one, "rtt_us", -1) >= 0)
+        value(t, (double)json_number(one, "rtt_us", 0) / 1e6, "", "peer=\"%s\"", json_text(one, "name"));
+}
+
+static void put_frames(struct text *t, const struct view *v)
+{
+    const json_t *c = json_object_get(v->json, "counters"), *rejected = json_object_get(c, "rejected");
+    static const char *const refused[] = {"refused_key", "refused_rate", "refused_size", "refused_sender"};
+    const char *reason;
+    json_t *number;
+    counter(t, "pgmesh_frames_received_total", "Frames that came from other members.",
+            (double)json_number(c, "received", 0));
+    counter(t, "pgmesh_frames_sent_total", "Frames sent to other members.",
+            (double)json_number(c, "sent", 0));
+    counter(t, "pgmesh_frames_unsent_total", "Frames that no link took.",
+            (double)json_number(c, "send_failed", 0));
+    counter(t, "pgmesh_links_rebuilt_total", "Links that fell silent and were made anew.",
+            (double)json_number(c, "links_rebuilt", 0));
+    family(t, "pgmesh_frames_refused_total", "counter",
+           "Frames and connections that were refused, by reason.");
+    json_object_foreach((json_t *)rejected, reason, number)
+        value(t, (double)json_integer_value(number), "", "reason=\"%s\"", reason);
+    for (size_t i = 0; i < sizeof refused / sizeof refused[0]; i++)
+        value(t, (double)json_number(c, refused[i], 0), "", "reason=\"%s\"", refused[i]);
+    family(t, "pgmesh_votes_refused_total", "counter",
+           "Promises, votes for a record and seals that this member refused, by reason.");
+    json_object_foreach(json_object_get(c, "votes_refused"), reason, number)
+        value(t, (double)json_integer_value(number), "", "reason=\"%s\"", reason);
+    gauge(t, "pgmesh_loop_late_seconds", "Worst lateness of the member's loop in the last minutes.",
+          (double)json_number(c, "loop_late_us", 0) / 1e6);
+    gauge(t, "pgmesh_store_save_seconds", "Worst duration of writing a vote to disk.",
+          (double)json_number(c, "store_us", 0) / 1e6);
+}
+
+/* ---- this program ---------------------------------------------------------------------------------------------------------- */
+
+static void put_http(struct text *t, const struct http *h)
+{
+    const struct http_counters *c = &h->counters;
+    counter(t, "pgmesh_http_requests_total", "Requests to this program.", (double)c->requests);
+    family(t, "pgmesh_http_refused_total", "counter",
+           "Requests and connections that were refused, by reason.");
+    value(t, (double)c->refused_token, "", "reason=\"token\"");
+    value(t, (double)c->refused_role, "", "reason=\"role\"");
+    value(t, (double)c->not_found, "", "reason=\"path\"");
+    value(t, (double)c->malformed, "", "reason=\"malformed\"");
+    value(t, (double)c->too_large, "", "reason=\"size\"");
+    value(t, (double)c->evicted, "", "reason=\"evicted\"");
+    value(t, (double)c->late, "", "reason=\"late\"");
+    value(t, (double)c->turned_away, "", "reason=\"full\"");
+    counter(t, "pgmesh_http_connections_total", "Connections to this program.", (double)c->connections);
+    counter(t, "pgmesh_http_orders_total", "Orders given over HTTP.", (double)c->orders);
+    counter(t, "pgmesh_http_orders_failed_total", "Orders given over HTTP that were refused or broke off.",
+            (double)c->orders_failed);
+    family(
+        t, "pgmesh_http_joins_total", "counter",
+        "Hosts that asked for their folder by a token, by what came of it; used: somebody else had that token.");
+    value(t, (double)c->joins, "", "result=\"given\"");
+    value(t, (double)c->joins_used, "", "result=\"used\"");
+    value(t, (double)c->joins_ended, "", "result=\"ended\"");
+    value(t, (double)c->joins_unknown, "", "result=\"unknown\"");
+    value(t, (double)c->joins_limited, "", "result=\"limited\"");
+    counter(t, "pgmesh_webhooks_sent_total", "Notes posted to webhooks.",
+            (double)atomic_load(&h->hooks.sent));
+    family(t, "pgmesh_webhooks_failed_total", "counter",
+           "Notes that were given up, or found the queue full.");
+    value(t, (double)atomic_load(&h->hooks.failed), "", "reason=\"refused\"");
+    value(t, (double)atomic_load(&h->hooks.dropped), "", "reason=\"full\"");
+    counter(t, "pgmesh_http_unanswered_total", "Looks, once a second, at which the member did not answer.",
+            (double)h->watch.unanswered);
+}
+
+/* The text, to be freed; NULL: no memory. */
+static char *metrics_text(struct http *h, instant now, int64_t wall_us)
+{
+    char *out = NULL;
+    size_t n = 0;
+    const struct view *v = &h->snapshot.view;
+    struct text t = {.out = open_memstream(&out, &n)};
+    if (t.out == NULL)
+        return NULL;
+    snprintf(t.labels, sizeof t.labels, "cluster=\"%s\",member=\"%s\"", h->cluster->name, h->config->member);
+    gauge(&t, "pgmesh_up", "Whether the member answers; without it what follows is missing.",
+          h->snapshot.status != NULL);
+    family(&t, "pgmesh_build_info", "gauge", "Version of this program.");
+    value(&t, 1, "", "version=\"%s\"", PGMESH_VERSION);
+    put_state(&t, h, wall_us);
+    if (h->snapshot.history_known)
+        put_takeovers(&t, &h->snapshot.counts);
+    if (h->snapshot.status != NULL) {
+        put_databases(&t, v);
+        put_lease(&t, h, now);
+        put_cluster(&t, v);
+        put_peers(&t, v);
+        put_hosts(&t, v);
+        put_round_trips(&t, v);
+        put_frames(&t, v);
+        patroni_put_metrics(t.out, h, now);
+    }
+    put_http(&t, h);
+    fclose(t.out);
+    return out;
+}
+
+void metrics_answer(struct http *h, const struct request *r, const struct route *route, struct reply *out)
+{
+    (void)route;
+    *out = (struct reply){.status = 200,
+                          .own = metrics_text(h, r->now, clock_wall_us()),
+                          .type = "text/plain; version=0.0.4; charset=utf-8"};
+}

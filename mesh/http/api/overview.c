@@ -1,0 +1,163 @@
+#include "mesh/http/api/overview.h"
+
+#include "mesh/http/model/last_hour.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/system/json.h"
+#include "mesh/io/client/status_summary.h"
+
+#include <string.h>
+
+enum { CHANGES_MAX = 20, EVENTS_SHOWN = 40 };
+
+/* ---- the whole ------------------------------------------------------------------------------------------------------------ */
+
+static void add_line(void *list, enum tone tone, const char *line)
+{
+    json_array_append_new(list,
+                          json_pack("{s:s, s:o}", "tone", tone_name(tone), "text", json_text_or_null(line)));
+}
+
+static json_t *headline_json(const struct view *v)
+{
+    static const char *const names[] = {[TELLING_HEALTHY] = "healthy",
+                                        [TELLING_DEGRADED] = "degraded",
+                                        [TELLING_NOT_SERVING] = "not_serving"};
+    struct view_estimate e;
+    json_t *lines = json_array();
+    view_estimate(v, &e);
+    enum telling_state state = telling_state(v, &e);
+    telling_lines(v, add_line, lines);
+    return json_pack("{s:s, s:s, s:s, s:o, s:s, s:o}", "level", names[state], "headline",
+                     telling_state_text(state), "tone", tone_name(telling_state_tone(state)), "sentence",
+                     json_text_or_null(view_estimate_text(v, &e)), "sentence_tone",
+                     tone_name(e.who != NULL ? TONE_PLAIN : TONE_WARN), "lines", lines);
+}
+
+/* "up to date", "3 min late"; null: there is none, or nobody serves. */
+static json_t *archive_json(const struct view_member *primary)
+{
+    if (primary == NULL || primary->archive_wait_s < 0)
+        return json_null();
+    return json_text_or_null(primary->archive_wait_s == 0 && !view_has_finding(primary, "archive_late")
+                                 ? "up to date"
+                                 : text("%s late", text_duration(primary->archive_wait_s * 1000)));
+}
+
+static void add_facts(json_t *out, const struct view *v)
+{
+    const struct view_member *primary = v->serving ? view_find(v, v->primary) : NULL;
+    struct view_side up;
+    view_side(v, view_up(v), &up);
+    json_object_set_new(out, "primary", json_text_or_null(primary != NULL ? v->primary : ""));
+    json_object_set_new(out, "site", json_text_or_null(primary != NULL ? primary->site : ""));
+    json_object_set_new(out, "term", json_integer((json_int_t)v->term));
+    json_object_set_new(out, "paused", json_boolean(v->paused));
+    json_object_set_new(out, "confirms", json_text_or_null(telling_sync(v)));
+    json_object_set_new(out, "votes", json_integer(up.votes));
+    json_object_set_new(out, "voters", json_integer(up.voters));
+    json_object_set_new(out, "quorum", json_boolean(up.quorum));
+    json_object_set_new(out, "connections", json_number_or_null(primary != NULL ? primary->connections : -1));
+    json_object_set_new(out, "connections_max",
+                        json_number_or_null(primary != NULL ? primary->connections_max : -1));
+    json_object_set_new(out, "archive", archive_json(primary));
+    json_object_set_new(out, "lease_ms", json_number_or_null(v->lease_ms));
+}
+
+/* Application hosts, a line for each site. */
+static json_t *hosts_json(const struct view *v)
+{
+    json_t *list = json_array();
+    for (int i = 0; i < v->n_hosts; i++)
+        json_array_append_new(list, json_pack("{s:s, s:s, s:s}", "site", v->hosts[i].site, "text",
+                                              telling_hosts(&v->hosts[i]), "tone",
+                                              tone_name(telling_hosts_tone(&v->hosts[i]))));
+    return list;
+}
+
+/* ---- members -------------------------------------------------------------------------------------------------------------- */
+
+static json_t *member_json(const struct view *v, const struct view_member *m)
+{
+    json_t *hears = json_object_get(m->json, "hears");
+    const char *heard = m->is_self        ? ""
+                        : m->heard_ms < 0 ? "never"
+                                          : text("%s ago", text_duration(m->heard_ms));
+    json_t *out =
+        json_pack("{s:s, s:s, s:s, s:s, s:s, s:b, s:b, s:b}", "name", m->name, "role", m->role, "site",
+                  m->site, "state", m->state, "tone", tone_name(telling_member_tone(m)), "is_primary",
+                  (int)m->is_primary, "is_self", (int)m->is_self, "heard", (int)m->heard);
+    json_object_set_new(out, "postgres", json_text_or_null(m->is_database ? telling_postgres(v, m) : ""));
+    json_object_set_new(out, "lag", json_text_or_null(m->heard ? telling_lag(m) : ""));
+    json_object_set_new(out, "vote", json_text_or_null(m->voter ? telling_vote(m) : ""));
+    json_object_set_new(out, "last_heard", json_text_or_null(heard));
+    json_object_set_new(out, "trouble", json_text_or_null(m->heard ? m->trouble : ""));
+    json_object_set_new(out, "hears", hears != NULL ? json_incref(hears) : json_array());
+    return out;
+}
+
+static json_t *members_json(const struct view *v)
+{
+    json_t *list = json_array();
+    for (int i = 0; i < v->n; i++)
+        if (*v->members[i].name != '\0')
+            json_array_append_new(list, member_json(v, &v->members[i]));
+    return list;
+}
+
+/* ---- the past ------------------------------------------------------------------------------------------------------------- */
+
+static json_t *copy_of(const json_t *row, const char *key)
+{
+    json_t *value = json_object_get(row, key);
+    return value != NULL ? json_incref(value) : json_null();
+}
+
+static json_t *change_json(const json_t *row)
+{
+    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:s, s:s, s:s}", "at", copy_of(row, "at"), "term",
+                     copy_of(row, "term"), "kind", copy_of(row, "kind"), "from", copy_of(row, "from"), "to",
+                     copy_of(row, "primary"), "reason", copy_of(row, "reason"), "outage", telling_outage(row),
+                     "lost", telling_lost(row), "ready", telling_ready(row));
+}
+
+static json_t *event_json(const json_t *event)
+{
+    return json_pack("{s:o, s:o, s:o}", "at", copy_of(event, "at"), "name", copy_of(event, "name"), "text",
+                     copy_of(event, "text"));
+}
+
+/* Newest first. */
+static json_t *newest(const json_t *rows, size_t most, json_t *(*tell)(const json_t *))
+{
+    json_t *list = json_array();
+    size_t n = json_array_size(rows);
+    for (size_t i = 0; i < n && i < most; i++)
+        json_array_append_new(list, tell(json_array_get(rows, n - 1 - i)));
+    return list;
+}
+
+/* ---- documents ------------------------------------------------------------------------------------------------------------ */
+
+void overview_answer(struct http *h, const struct request *r, const struct route *route, struct reply *out)
+{
+    const struct snapshot *s = &h->snapshot;
+    (void)route;
+    out->status = 200;
+    out->json = headline_json(&s->view);
+    json_object_set_new(out->json, "cluster", json_text_or_null(s->view.cluster));
+    json_object_set_new(out->json, "cluster_id", json_text_or_null(json_text(s->status, "cluster_id")));
+    json_object_set_new(out->json, "member", json_text_or_null(s->view.self));
+    json_object_set_new(out->json, "age_ms", json_integer(snapshot_age_ms(s, r->now)));
+    add_facts(out->json, &s->view);
+    json_object_set_new(out->json, "members", members_json(&s->view));
+    json_object_set_new(out->json, "hosts", hosts_json(&s->view));
+    json_object_set_new(out->json, "changes", newest(s->history, CHANGES_MAX, change_json));
+    json_object_set_new(out->json, "events", newest(s->events, EVENTS_SHOWN, event_json));
+}
+
+void overview_course(struct http *h, const struct request *r, const struct route *route, struct reply *out)
+{
+    (void)r, (void)route;
+    out->status = 200;
+    out->json = course_json(&h->course, clock_wall_us());
+}

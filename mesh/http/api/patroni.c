@@ -1,0 +1,388 @@
+#include "mesh/http/api/patroni.h"
+
+#include "mesh/io/util/address.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/system/json.h"
+
+#include <string.h>
+
+/* ---- words --------------------------------------------------------------------------------------------------------------- */
+
+static const char *state_of(const struct view_member *m)
+{
+    static const struct {
+        const char *ours, *theirs;
+    } words[] = {{"primary", "running"},   {"recovery", "running"},  {"starting", "starting"},
+                 {"promoting", "running"}, {"stopping", "stopping"}, {"busy", "creating replica"},
+                 {"absent", "stopped"},    {"down", "stopped"},      {"broken", "start failed"}};
+    for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)
+        if (strcmp(words[i].ours, m->postgres) == 0)
+            return words[i].theirs;
+    return "unknown";
+}
+
+static bool is_replica(const struct view_member *m)
+{
+    return m->is_database && strcmp(m->postgres, "recovery") == 0;
+}
+
+/* NULL: it is no running standby, or waits for both. */
+static const char *replication_state(const struct view_member *m)
+{
+    const json_t *finding;
+    size_t i;
+    if (!is_replica(m))
+        return NULL;
+    if (m->streaming)
+        return "streaming";
+    json_array_foreach((json_t *)m->preflight, i,
+                       finding) if (json_is_string(finding) &&
+                                    strcmp(json_string_value(finding), "restore_slow") ==
+                                        0) return "in archive recovery";
+    return NULL;
+}
+
+/* "2026-11-21 12:44:04.673581+00:00" of "2026-11-21T12:44:04.673581Z"; null: not known. */
+static json_t *time_of(const char *when)
+{
+    size_t n = strlen(when);
+    if (n < 12 || when[10] != 'T' || when[n - 1] != 'Z')
+        return json_null();
+    return json_sprintf("%.10s %.*s+00:00", when, (int)(n - 12), when + 11);
+}
+
+/* ---- tags: what a standby is meant for ------------------------------------------------------------------------------------ */
+
+static json_t *tags_of(const struct view_member *m)
+{
+    json_t *tags = json_pack("{s:s}", "site", m->site);
+    long long priority = json_number(m->json, "priority", -1);
+    if (priority == 0)
+        json_object_set_new(tags, "nofailover", json_true());
+    if (!m->takes_readers)
+        json_object_set_new(tags, "noloadbalance", json_true());
+    if (m->is_database && !m->confirms)
+        json_object_set_new(tags, "nosync", json_true());
+    if (priority >= 0)
+        json_object_set_new(tags, "failover_priority", json_integer(priority));
+    return tags;
+}
+
+/* As Patroni compares them: flags are "true", numbers are written out. */
+static bool is_value(const json_t *tag, const char *wanted)
+{
+    char number[24];
+    if (wanted == NULL || tag == NULL)
+        return false;
+    if (json_is_string(tag))
+        return strcmp(json_string_value(tag), wanted) == 0;
+    if (json_is_boolean(tag))
+        return strcmp(json_is_true(tag) ? "true" : "false", wanted) == 0;
+    snprintf(number, sizeof number, "%lld", (long long)json_integer_value(tag));
+    return strcmp(number, wanted) == 0;
+}
+
+bool patroni_has_tags(const struct view *v, const char *name, const json_t *wanted)
+{
+    const struct view_member *m = view_find(v, name);
+    const char *key;
+    json_t *value, *tags = m != NULL ? tags_of(m) : json_object();
+    bool has = true;
+    json_object_foreach((json_t *)wanted, key, value) has =
+        has && is_value(json_object_get(tags, key), json_string_value(value));
+    json_decref(tags);
+    return has;
+}
+
+/* ---- one member ------------------------------------------------------------------------------------------------------------ */
+
+/* The primary's standbys, as pg_stat_replication has them. */
+static json_t *replication_of(const struct view *v, const struct view_member *primary)
+{
+    json_t *list = json_array();
+    for (int i = 0; i < v->n; i++) {
+        const struct view_member *m = &v->members[i];
+        struct address a = {.host = ""};
+        const char *address = json_text(m->json, "pg_address");
+        if (!m->is_database || !m->streaming || strcmp(json_text(m->json, "upstream"), primary->name) != 0)
+            continue;
+        address_parse(&a, address, strlen(address), false);
+        json_array_append_new(list,
+                              json_pack("{s:s, s:s, s:o, s:s, s:s, s:i}", "usename", "pgmesh_replication",
+                                        "application_name", m->name, "client_addr", json_text_or_null(a.host),
+                                        "state", "streaming", "sync_state", m->in_sync ? "quorum" : "async",
+                                        "sync_priority", (int)m->in_sync));
+    }
+    return list;
+}
+
+static json_t *wal_of(const struct view *v, const struct view_member *m, bool leads)
+{
+    const json_t *server = json_object_get(v->json, "server"), *finding;
+    bool paused = false;
+    size_t i;
+    if (leads)
+        return json_pack("{s:o}", "location", json_number_or_null(m->lsn));
+    json_array_foreach((json_t *)m->preflight, i, finding) paused =
+        paused || (json_is_string(finding) && strcmp(json_string_value(finding), "replay_paused") == 0);
+    return json_pack("{s:o, s:o, s:o, s:b}", "received_location", json_number_or_null(m->lsn),
+                     "replayed_location", json_number_or_null(view_lsn(json_text(m->json, "replay_lsn"))),
+                     "replayed_timestamp", time_of(json_text(server, "replayed_at")), "paused", (int)paused);
+}
+
+static void add_database(json_t *out, const struct view *v, const struct view_member *m, bool leads)
+{
+    const json_t *server = json_object_get(v->json, "server");
+    const char *started = json_text(server, "started_at"), *id = json_text(server, "system_identifier"),
+               *replication = replication_state(m);
+    long long version = json_number(server, "version", 0);
+    json_object_set_new(out, "timeline", json_number_or_null(m->timeline > 0 ? m->timeline : -1));
+    json_object_set_new(out, "xlog", wal_of(v, m, leads));
+    json_object_set_new(out, "tags", tags_of(m));
+    if (*started != '\0')
+        json_object_set_new(out, "postmaster_start_time", time_of(started));
+    if (version > 0)
+        json_object_set_new(out, "server_version", json_integer(version));
+    if (*id != '\0')
+        json_object_set_new(out, "database_system_identifier", json_string(id));
+    if (json_flag(server, "pending_restart"))
+        json_object_set_new(out, "pending_restart", json_true());
+    if (replication != NULL)
+        json_object_set_new(out, "replication_state", json_string(replication));
+    if (is_replica(m) && m->in_sync) { /* "ANY k (...)": synchronous, and a quorum */
+        json_object_set_new(out, "sync_standby", json_true());
+        json_object_set_new(out, "quorum_standby", json_true());
+    }
+    if (leads)
+        json_object_set_new(out, "replication", replication_of(v, m));
+}
+
+static json_t *member_json(struct http *h, instant now)
+{
+    const struct view *v = &h->snapshot.view;
+    const struct view_member *m = view_find(v, v->self);
+    long long left = snapshot_lease_left_ms(&h->snapshot, now);
+    if (m == NULL)
+        return json_object();
+    bool leads = health_is_primary(v, left);
+    json_t *out =
+        json_pack("{s:s, s:s, s:{s:s, s:s, s:s}}", "state", m->is_database ? state_of(m) : "running", "role",
+                  leads            ? "primary"
+                  : m->is_database ? "replica"
+                                   : m->role,
+                  "patroni", "version", "pgmesh " PGMESH_VERSION, "scope", v->cluster, "name", v->self);
+    if (m->is_database)
+        add_database(out, v, m, leads);
+    if (!v->serving)
+        json_object_set_new(out, "cluster_unlocked", json_true());
+    if (v->paused)
+        json_object_set_new(out, "pause", json_true());
+    if (h->snapshot.quorum_us > 0)
+        json_object_set_new(out, "dcs_last_seen", json_integer(h->snapshot.quorum_us / 1000000));
+    json_object_set_new(out, "pgmesh",
+                        json_pack("{s:I, s:o, s:o, s:b, s:b, s:I}", "term", (json_int_t)v->term, "primary",
+                                  json_text_or_null(v->primary), "lease_left_ms",
+                                  left > 0 ? json_integer(left) : json_null(), "ready", (int)m->ready, "sync",
+                                  (int)m->in_sync, "age_ms", (json_int_t)snapshot_age_ms(&h->snapshot, now)));
+    return out;
+}
+
+void patroni_member(struct http *h, const struct request *r, const struct route *route, struct reply *out)
+{
+    (void)route;
+    out->status = 200;
+    out->json = member_json(h, r->now);
+}
+
+void patroni_health(struct http *h, const struct request *r, const struct route *route, struct reply *out)
+{
+    const struct view *v = &h->snapshot.view;
+    bool good = health_good(route->check, v, snapshot_lease_left_ms(&h->snapshot, r->now), &r->limits) &&
+                (r->tags == NULL || health_of_primary(route->check) || patroni_has_tags(v, v->self, r->tags));
+    out->status = good ? 200 : 503;
+    out->json = member_json(h, r->now);
+}
+
+/* ---- the cluster ----------------------------------------------------------------------------------------------------------- */
+
+/* Where another member's pgmesh-http is asked: on its host, at the port that ours has. */
+static json_t *api_url(const struct http *h, const char *host)
+{
+    const struct config *c = h->config;
+    const char *bracket = strchr(host, ':') != NULL ? "[" : "";
+    return json_sprintf("%s://%s%s%s:%d/patroni", h->tls ? "https" : "http", bracket, host,
+                        *bracket ? "]" : "", c->n_http_listen > 0 ? c->http_listen[0].port : 8008);
+}
+
+static json_t *lag_json(long long bytes)
+{
+    return bytes < 0 ? json_string("unknown") : json_integer(bytes);
+}
+
+static void add_positions(json_t *out, const struct view *v, const struct view_member *m)
+{
+    const struct view_member *primary = view_find(v, v->primary);
+    const char *replayed = json_text(m->json, "replay_lsn");
+    long long at = view_lsn(replayed);
+    if (m->is_primary) {
+        json_object_set_new(out, "lsn", json_text_or_null(m->lsn_text));
+        return;
+    }
+    bool known = m->heard && primary != NULL && primary->lsn >= 0 && at >= 0;
+    json_object_set_new(out, "lag", lag_json(m->heard ? m->lag_bytes : -1));
+    json_object_set_new(out, "receive_lag", lag_json(m->heard ? m->lag_bytes : -1));
+    json_object_set_new(out, "receive_lsn", json_text_or_null(m->lsn_text));
+    json_object_set_new(out, "replay_lag", lag_json(!known ? -1 : primary->lsn > at ? primary->lsn - at : 0));
+    json_object_set_new(out, "replay_lsn", json_text_or_null(replayed));
+    json_object_set_new(out, "lsn", json_text_or_null(m->lsn_text));
+}
+
+/* What operators have ordered for later; NULL: nothing of that kind. */
+static const json_t *planned_as(const struct view *v, const char *what)
+{
+    const json_t *planned = json_object_get(v->json, "planned");
+    bool waits =
+        strcmp(json_text(planned, "what"), what) == 0 && strcmp(json_text(planned, "state"), "waits") == 0;
+    return waits ? planned : NULL;
+}
+
+/* Alone, or as one of all. */
+static void add_restart(json_t *out, const struct view *v, const struct view_member *m)
+{
+    const json_t *planned = planned_as(v, "restart");
+    const char *target = json_text(planned, "target");
+    if (m->pending_restart)
+        json_object_set_new(out, "pending_restart", json_true());
+    if (planned != NULL && (*target == '\0' || strcmp(target, m->name) == 0))
+        json_object_set_new(out, "scheduled_restart",
+                            json_pack("{s:O}", "schedule", json_object_get(planned, "at")));
+}
+
+static json_t *database_json(const struct http *h, const struct view_member *m)
+{
+    const struct view *v = &h->snapshot.view;
+    const char *address = json_text(m->json, "pg_address");
+    struct address a;
+    json_t *out = json_pack("{s:s, s:s, s:s, s:o, s:s, s:o}", "name", m->name, "role",
+                            m->is_primary && m->ready ? "leader"
+                            : m->in_sync              ? "sync_standby"
+                                                      : "replica",
+                            "state",
+                            !m->heard      ? "unknown"
+                            : m->streaming ? "streaming"
+                                           : state_of(m),
+                            "timeline", json_number_or_null(m->timeline > 0 ? m->timeline : -1), "site",
+                            m->site, "tags", tags_of(m));
+    if (address_parse(&a, address, strlen(address), false)) {
+        json_object_set_new(out, "host", json_string(a.host));
+        json_object_set_new(out, "port", json_integer(a.port));
+        json_object_set_new(out, "api_url", api_url(h, a.host));
+    }
+    add_positions(out, v, m);
+    add_restart(out, v, m);
+    return out;
+}
+
+void patroni_cluster(struct http *h, const struct request *r, const struct route *route, struct reply *out)
+{
+    const struct view *v = &h->snapshot.view;
+    json_t *members = json_array(), *voters = json_array();
+    (void)route;
+    for (int i = 0; i < v->n; i++) {
+        const struct view_member *m = &v->members[i];
+        if (m->is_database)
+            json_array_append_new(members, database_json(h, m));
+        else
+            json_array_append_new(voters,
+                                  json_pack("{s:s, s:s, s:s, s:s, s:b}", "name", m->name, "role", m->role,
+                                            "site", m->site, "state", m->state, "votes", (int)m->votes));
+    }
+    out->status = 200;
+    out->json =
+        json_pack("{s:s, s:s, s:o, s:o, s:b, s:I, s:o, s:I}", "scope", v->cluster, "cluster_id",
+                  json_text(v->json, "cluster_id"), "members", members, "others", voters, "pause",
+                  (int)v->paused, "term", (json_int_t)v->term, "primary", json_text_or_null(v->primary),
+                  "age_ms", (json_int_t)snapshot_age_ms(&h->snapshot, r->now));
+    const json_t *planned = planned_as(v, "switchover");
+    if (planned != NULL)
+        json_object_set_new(out->json, "scheduled_switchover",
+                            json_pack("{s:O, s:O?}", "at", json_object_get(planned, "at"), "to",
+                                      json_object_get(planned, "target")));
+}
+
+/* [timeline, LSN at which it begins, reason, time, new leader] */
+void patroni_history(struct http *h, const struct request *r, const struct route *route, struct reply *out)
+{
+    size_t i;
+    json_t *row;
+    (void)r, (void)route;
+    out->status = 200;
+    out->json = json_array();
+    json_array_foreach(h->snapshot.history, i, row)
+        json_array_append_new(out->json, json_pack("[O?, o, O?, O?, O?]", json_object_get(row, "timeline"),
+                                                   json_number_or_null(view_lsn(json_text(row, "lsn"))),
+                                                   json_object_get(row, "kind"), json_object_get(row, "at"),
+                                                   json_object_get(row, "primary")));
+}
+
+/* ---- metrics --------------------------------------------------------------------------------------------------------------- */
+
+static double seconds_of(const char *when)
+{
+    int64_t us = *when != '\0' ? clock_parse(when) : -1;
+    return us > 0 ? (double)us / 1e6 : 0;
+}
+
+void patroni_put_metrics(FILE *out, struct http *h, instant now)
+{
+    const struct view *v = &h->snapshot.view;
+    const struct view_member *m = view_find(v, v->self);
+    const json_t *server = json_object_get(v->json, "server");
+    if (m == NULL || !m->is_database)
+        return;
+    bool leads = health_is_primary(v, snapshot_lease_left_ms(&h->snapshot, now)), replica = is_replica(m);
+    const char *state = state_of(m), *replication = replication_state(m);
+    json_t *wal = wal_of(v, m, leads);
+    const struct {
+        const char *name, *help;
+        double number;
+    } rows[] = {
+        {"postgres_running", "Whether PostgreSQL here runs.", strcmp(state, "running") == 0},
+        {"postmaster_start_time", "When PostgreSQL here was started, in seconds since 1970.",
+         seconds_of(json_text(server, "started_at"))},
+        {"primary", "Whether this member holds the lease and is ready.", leads},
+        {"master", "The same, by its former name.", leads},
+        {"xlog_location", "End of the WAL of the primary; 0 on a standby.",
+         (double)json_number(wal, "location", 0)},
+        {"standby_leader", "There are no standby clusters.", 0},
+        {"replica", "Whether this is a running standby.", replica},
+        {"sync_standby", "Whether it confirms commits.", replica && m->in_sync},
+        {"quorum_standby", "The same: any of them may.", replica && m->in_sync},
+        {"xlog_received_location", "End of the WAL that a standby received; 0 on the primary.",
+         (double)json_number(wal, "received_location", 0)},
+        {"xlog_replayed_location", "End of the WAL that a standby replayed; 0 on the primary.",
+         (double)json_number(wal, "replayed_location", 0)},
+        {"xlog_replayed_timestamp", "Time of the last transaction replayed, in seconds since 1970.",
+         replica ? seconds_of(json_text(server, "replayed_at")) : 0},
+        {"xlog_paused", "Whether replay is paused.", json_flag(wal, "paused")},
+        {"postgres_streaming", "Whether a standby streams.", replica && m->streaming},
+        {"postgres_in_archive_recovery", "Whether a standby reads from the archive.",
+         replication != NULL && !m->streaming},
+        {"postgres_server_version", "As PostgreSQL's server_version_num.",
+         (double)json_number(server, "version", 0)},
+        {"cluster_unlocked", "Whether no primary serves.", !v->serving},
+        {"failsafe_mode_is_active", "There is no such mode.", 0},
+        {"postgres_timeline", "Timeline of PostgreSQL here.", m->timeline > 0 ? (double)m->timeline : 0},
+        {"dcs_last_seen", "When enough voters were last heard, in seconds since 1970.",
+         (double)h->snapshot.quorum_us / 1e6},
+        {"pending_restart", "Whether a changed parameter waits for a restart.",
+         json_flag(server, "pending_restart")},
+        {"is_paused", "Whether automatic failover is paused.", v->paused}};
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
+        fprintf(out,
+                "# HELP patroni_%s %s\n# TYPE patroni_%s gauge\n"
+                "patroni_%s{scope=\"%s\",name=\"%s\",cluster=\"%s\",member=\"%s\"} %.15g\n",
+                rows[i].name, rows[i].help, rows[i].name, rows[i].name, v->cluster, m->name, v->cluster,
+                m->name, rows[i].number);
+    json_decref(wal);
+}

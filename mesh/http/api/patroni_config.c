@@ -1,0 +1,240 @@
+#include "mesh/http/api/patroni_config.h"
+
+#include "mesh/http/api/answer.h"
+#include "mesh/http/api/order.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/system/json.h"
+#include "mesh/io/cluster/roster_parameters.h"
+#include "mesh/io/util/text.h"
+#include "mesh/wire/wire_text.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { TIMEOUT_MS = 5000 };
+
+/* ---- shown ---------------------------------------------------------------------------------------------------------------- */
+
+/* `told`: the member's answer to {"command":"parameters"}.  Commands that PostgreSQL runs may have passwords in them. */
+static json_t *settings_json(const struct view *v, const json_t *told)
+{
+    json_t *parameters = json_object(), *out, *one;
+    size_t i;
+    json_array_foreach(json_object_get(told, "parameters"), i, one) if (!json_flag(one, "runs_program"))
+        json_object_set(parameters, json_text(one, "name"), json_object_get(one, "value"));
+    out = json_pack("{s:{s:o}}", "postgresql", "parameters", parameters);
+    if (v->paused)
+        json_object_set_new(out, "pause", json_true());
+    return out;
+}
+
+void settings_answer(struct http *h, const struct request *r, const struct route *route, struct reply *out)
+{
+    (void)r, (void)route;
+    if (h->snapshot.parameters == NULL) {
+        answer_error(out, 503, "no_contact", "the member does not tell the parameters of the whole cluster",
+                     "It runs an older version.", NULL);
+        return;
+    }
+    out->status = 200;
+    out->json = settings_json(&h->snapshot.view, h->snapshot.parameters);
+}
+
+/* ---- changed: the roster is read, its new lines are signed and handed in, and what is set then is told -------------------- */
+
+struct change {
+    struct http *http;
+    struct parameters wanted;
+    bool unset[PARAMETERS_MAX];
+};
+static struct change change; /* one at a time: order.h sees to that */
+
+static void refuse_all(unsigned status, const char *code, const char *fact, const char *detail,
+                       const char *hint)
+{
+    struct reply reply = {0};
+    answer_error(&reply, status, code, fact, detail, hint);
+    order_settle(change.http, &reply, fact);
+}
+
+/* Why the member refuses, or why it did not answer; false: it did neither. */
+static bool is_refused(const json_t *answer, const char *why)
+{
+    const char *error = json_text(answer, "error");
+    if (answer == NULL)
+        refuse_all(504, "no_contact", "the member did not say what became of the change", why,
+                   "Look at /config before you ask again.");
+    else if (*error != '\0')
+        refuse_all(409, "refused", error, json_text(answer, "detail"), json_text(answer, "hint"));
+    return answer == NULL || *error != '\0';
+}
+
+static void ask(json_t *request, member_take *take)
+{
+    if (!member_ask(change.http->line, request, TIMEOUT_MS, take, NULL, clock_now()))
+        refuse_all(503, "no_contact", "the member cannot be asked", NULL, "Ask again in a moment.");
+}
+
+static bool take_changed(void *arg, json_t *answer, const char *why)
+{
+    (void)arg;
+    if (!is_refused(answer, why)) {
+        struct reply reply = {.status = 200, .json = settings_json(&change.http->snapshot.view, answer)};
+        order_settle(change.http, &reply, "set");
+    }
+    return true;
+}
+
+static bool take_accepted(void *arg, json_t *answer, const char *why)
+{
+    (void)arg;
+    if (!is_refused(answer, why))
+        ask(json_pack("{s:s}", "command", "parameters"), take_changed);
+    return true;
+}
+
+static char *sign_lines(const struct http *h, const struct roster *roster)
+{
+    char *lines = NULL, line[ROSTER_LINE_SIZE];
+    size_t n = 0;
+    FILE *f = open_memstream(&lines, &n);
+    for (unsigned i = 0; f != NULL && i < change.wanted.n; i++) {
+        const struct config_parameter *p = &change.wanted.of[i];
+        parameter_sign(line, h->cluster, h->signer->member.id, p->name, change.unset[i] ? NULL : p->value,
+                       false, parameters_version(roster), &h->key);
+        fprintf(f, "%s%s", i > 0 ? "\n" : "", line);
+    }
+    return f != NULL && fclose(f) == 0 ? lines : NULL;
+}
+
+static bool take_roster(void *arg, json_t *answer, const char *why)
+{
+    static struct roster roster;
+    static struct cluster cluster; /* with the persons of now */
+    struct problem problem = {0};
+    const char *text = json_text(answer, "roster");
+    int news = 0;
+    (void)arg;
+    if (is_refused(answer, why))
+        return true;
+    memset(&roster, 0, sizeof roster);
+    cluster = *change.http->cluster;
+    if (*text != '\0' &&
+        !roster_merge(&roster, &cluster, text, strlen(text), "the member's roster", &news, &problem)) {
+        refuse_all(409, "refused", problem.fact, problem.detail, problem.hint);
+        return true;
+    }
+    char *lines = sign_lines(change.http, &roster);
+    ask(json_pack("{s:s, s:s?}", "command", "roster", "line", lines), take_accepted);
+    free(lines);
+    return true;
+}
+
+/* ---- what is asked ---------------------------------------------------------------------------------------------------------- */
+
+static bool refuse(struct reply *out, unsigned status, const char *name, const char *what, const char *detail,
+                   const char *hint)
+{
+    char fact[160];
+    snprintf(fact, sizeof fact, "\"%.60s\" %s", name, what);
+    answer_error(out, status, status == 400 ? "usage" : "permission", fact, detail, hint);
+    return false;
+}
+
+/* Numbers and flags are as good as texts; null: it is not to be set any more. */
+static bool read_value(char out[static CONFIG_PARAMETER_SIZE], const json_t *value)
+{
+    int n = json_is_string(value) ? snprintf(out, CONFIG_PARAMETER_SIZE, "%s", json_string_value(value))
+            : json_is_integer(value)
+                ? snprintf(out, CONFIG_PARAMETER_SIZE, "%lld", (long long)json_integer_value(value))
+            : json_is_real(value) ? snprintf(out, CONFIG_PARAMETER_SIZE, "%.15g", json_real_value(value))
+            : json_is_boolean(value)
+                ? snprintf(out, CONFIG_PARAMETER_SIZE, json_is_true(value) ? "on" : "off")
+            : json_is_null(value) ? 0
+                                  : -1;
+    bool whole = n >= 0 && n < CONFIG_PARAMETER_SIZE;
+    if (n == 0)
+        out[0] = '\0';
+    return whole && wire_text_valid(out, (size_t)n);
+}
+
+static bool read_parameters(struct change *c, const json_t *parameters, struct reply *out)
+{
+    struct parameters *wanted = &c->wanted;
+    const char *name;
+    json_t *value;
+    json_object_foreach((json_t *)parameters, name, value)
+    {
+        const char *barred = parameter_barred(name);
+        if (barred != NULL)
+            return refuse(out, 400, name, "cannot be set for the whole cluster", barred, NULL);
+        if (parameter_takes_two(name))
+            return refuse(out, 403, name, "is not set over HTTP",
+                          "PostgreSQL can be made to run a program by it, or commits can be lost with it.",
+                          "Use the command: pgmesh set");
+        if (parameters_find(wanted, name) != NULL)
+            return refuse(out, 400, name, "is named twice", NULL, NULL);
+        if (wanted->n == PARAMETERS_MAX || !read_value(wanted->of[wanted->n].value, value))
+            return refuse(out, 400, name, "has no value that can be set",
+                          "It has one line, and not too much of it.", NULL);
+        snprintf(wanted->of[wanted->n].name, CONFIG_PARAMETER_NAME_SIZE, "%s", name);
+        c->unset[wanted->n++] = json_is_null(value);
+    }
+    return true;
+}
+
+/* {"pause": true}, and null or false: as "patronictl pause" and "resume" ask. */
+static bool change_pause(struct http *h, const struct request *r, const json_t *pause, struct reply *out)
+{
+    struct request without = *r;
+    bool begun = false;
+    without.body = json_copy(r->body);
+    json_object_del(without.body, "pause");
+    if (json_is_boolean(pause) || json_is_null(pause))
+        begun = json_is_true(pause) ? order_pause(h, &without, out) : order_resume(h, &without, out);
+    else
+        refuse(out, 400, "pause", "is of another type", NULL, "It is true, or null.");
+    json_decref(without.body);
+    return begun;
+}
+
+/* "set work_mem, jit", for the log. */
+static void put_deed(char out[static 90], const struct parameters *wanted)
+{
+    struct text t = {.at = out, .size = 90};
+    for (unsigned i = 0; i < wanted->n; i++)
+        text_put(&t, "%s %s", i > 0 ? "," : "set", wanted->of[i].name);
+}
+
+bool settings_change(struct http *h, const struct request *r, struct reply *out)
+{
+    const json_t *pause = json_object_get(r->body, "pause"),
+                 *postgresql = json_object_get(r->body, "postgresql"),
+                 *parameters = json_object_get(postgresql, "parameters");
+    static struct change asked;
+    char deed[90];
+    if (pause != NULL)
+        return change_pause(h, r, pause, out);
+    if (json_object_size(r->body) != 1 || json_object_size(postgresql) != 1 ||
+        json_object_size(parameters) == 0) {
+        answer_error(out, 400, "usage", "nothing that can be changed here is named", NULL,
+                     "{\"postgresql\": {\"parameters\": {\"work_mem\": \"64MB\"}}}, or {\"pause\": true}");
+        return false;
+    }
+    if (r->user->role != TOKEN_ADMIN)
+        return refuse(out, 403, r->user->name, "is no admin",
+                      "Parameters of the whole cluster take an admin.", NULL);
+    if (h->signer != NULL && h->signer->member.role != ROLE_ADMIN)
+        return refuse(out, 403, h->signer->member.name, "is no admin",
+                      "Parameters of the whole cluster take an admin's key.",
+                      "http_operator_key names the key that signs here.");
+    asked = (struct change){.http = h};
+    if (!read_parameters(&asked, parameters, out))
+        return false;
+    put_deed(deed, &asked.wanted);
+    if (!order_claim(h, r, deed, json_pack("{s:s}", "command", "roster"), take_roster, out))
+        return false;
+    change = asked;
+    return true;
+}
