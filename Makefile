@@ -13,7 +13,7 @@
 #
 # A new source file in one of the directories below is found by itself. Includes are written from the
 # repository's root. A test in tests/unit/ or tests/fuzz/ that needs more than the core says so in a line of
-# its own, for example:   // LINK: node/pg_config.c
+# its own, for example:   // LINK: node/pg/state/pg_config.c
 
 # The version, here and in packaging/deb/changelog and packaging/rpm/pgmesh.spec; packaging/test-packages.sh compares.
 VERSION      := 0.1
@@ -60,15 +60,15 @@ below = $(sort $(shell find $(1) -name '*.c'))
 
 CORE_SRC    := $(call below,policy mesh/wire mesh/core mesh/hosts)
 IO_SRC      := $(call below,mesh/io)
-GUARD_SRC   := $(wildcard node/guard*.c) node/watchdog.c
-FENCE_SRC   := $(wildcard node/fence*.c) node/virtual_address.c
-NODE_SRC    := $(filter-out $(GUARD_SRC),$(wildcard node/*.c))
+GUARD_SRC   := $(call below,node/guard) node/fence/watchdog.c
+FENCE_SRC   := $(filter-out $(GUARD_SRC),$(call below,node/fence))
+NODE_SRC    := $(wildcard node/*.c) $(FENCE_SRC) $(call below,node/connect node/routing node/pg)
 WITNESS_SRC := $(wildcard witness/*.c)
 INSPECT_SRC := $(call below,mesh/cli)
 HTTP_SRC    := $(call below,mesh/http)
 # Application hosts route as observers do, by the same files.
-HOSTS_SRC   := $(wildcard node/hosts/*.c) $(addprefix node/,hand_member.c hook_program.c pg_link.c pg_pooler.c pooler_databases.c \
-                   route_file.c route_hook.c route_pgbouncer.c)
+HOSTS_SRC   := $(call below,node/hosts) node/connect/databases.c node/connect/pg_link.c \
+               $(filter-out %observer.c %/promote_program.c,$(call below,node/routing))
 SIM_SRC     := $(wildcard tests/sim/*.c tests/sim/*/*.c)
 SIM_CORE    := $(filter-out mesh/wire/sign.c mesh/wire/wire_hosts.c mesh/hosts/%,$(CORE_SRC))
 UNIT_SRC    := $(wildcard tests/unit/test_*.c)

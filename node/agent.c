@@ -17,13 +17,13 @@
 #include "mesh/io/system/process.h"
 #include "node/agent_check.h"
 #include "node/agent_reload.h"
-#include "node/guard.h"
-#include "node/hand.h"
-#include "node/observer.h"
-#include "node/pg_config.h"
-#include "node/promote_program.h"
-#include "node/route_hook.h"
-#include "node/route_pgbouncer.h"
+#include "node/guard/guard.h"
+#include "node/pg/hand.h"
+#include "node/routing/observer.h"
+#include "node/pg/state/pg_config.h"
+#include "node/routing/promote_program.h"
+#include "node/routing/route_hook.h"
+#include "node/routing/route_pgbouncer.h"
 
 enum { RELEASE_MS = 300, STOP_TICK_MS = 20, STOP_MS = 60000, LEAVE_MS = 1000, HOOK_TICK_MS = 50 };
 

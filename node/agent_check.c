@@ -8,11 +8,11 @@
 
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/cluster/listen_check.h"
-#include "node/pg_slots_named.h"
-#include "node/promote_program.h"
-#include "node/route_hook.h"
-#include "node/route_pgbouncer.h"
-#include "node/virtual_address.h"
+#include "node/pg/replication/pg_slots_named.h"
+#include "node/routing/promote_program.h"
+#include "node/routing/route_hook.h"
+#include "node/routing/route_pgbouncer.h"
+#include "node/fence/virtual_address.h"
 
 static bool listens_there(const char *listen, const struct virtual_address *a)
 {

@@ -8,7 +8,7 @@
 #include "mesh/io/cluster/folder.h"
 #include "mesh/io/system/process.h"
 #include "node/agent_check.h"
-#include "node/guard_service.h"
+#include "node/guard/guard_service.h"
 
 enum { DROP_MS = 1000 }; /* for what cannot be cut short, such as a directory service that does not answer */
 

@@ -35,7 +35,7 @@ enum agent_reload_answer {
 /* Once `answered` can be read. */
 enum agent_reload_answer agent_reload_take(struct agent_reload *r, struct problem *why);
 
-/* Tells whoever asked for the reload (node/guard_service.h), and systemd's status line.  NULL: the agent runs with what the files say. */
+/* Tells whoever asked for the reload (node/guard/guard_service.h), and systemd's status line.  NULL: the agent runs with what the files say. */
 void agent_reload_tell(const struct config *c, const struct problem *why);
 
 /* The agent ends: what is being tried is killed. */

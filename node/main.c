@@ -15,8 +15,8 @@
 #include "mesh/io/system/process.h"
 #include "node/agent.h"
 #include "node/agent_check.h"
-#include "node/guard.h"
-#include "node/pg_environment.h"
+#include "node/guard/guard.h"
+#include "node/pg/server/pg_environment.h"
 
 static const char program[] = "pgmesh-node";
 

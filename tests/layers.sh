@@ -86,8 +86,8 @@ includes() {
             libpq   = (name ~ /^(postgresql\/.*|libpq-.*|libpq\/.*|pg_config.*|postgres_ext\.h)$/)
             if (libpq && FILENAME !~ /^node\/pg_[^\/]*$/)
                 wrong("only node/pg_* may name libpq")
-            else if (openssl && FILENAME != "node/pg_tls_cert.c")
-                wrong("only node/pg_tls_cert.c may name OpenSSL")
+            else if (openssl && FILENAME != "node/connect/pg_tls_cert.c")
+                wrong("only node/connect/pg_tls_cert.c may name OpenSSL")
             else if (http && here != "mesh/http")
                 wrong("only mesh/http/ may name an HTTP library")
             else if (sodium && FILENAME !~ /^mesh\/sign\.[ch]$/ && here != "mesh/io")
@@ -274,12 +274,12 @@ reported|mesh/planted.c|#include <unistd.h>
 reported|mesh/planted.h|#include <sodium.h>
 reported|mesh/planted.c|#include <msgpack.h>
 reported|mesh/planted.c|#include "mesh/io/storage/store.h"
-reported|mesh/planted.c|#include "node/guard.h"
+reported|mesh/planted.c|#include "node/guard/guard.h"
 reported|mesh/planted.c|#include "mesh/hosts/follow.h"
 reported|mesh/hosts/planted.c|#include <time.h>
 reported|mesh/hosts/planted.c|#include "mesh/io/storage/store.h"
 reported|node/planted.c|#include "mesh/hosts/follow.h"
-reported|mesh/io/planted.c|#include "node/guard.h"
+reported|mesh/io/planted.c|#include "node/guard/guard.h"
 reported|mesh/io/planted.c|#include <libpq-fe.h>
 reported|node/planted.c|#include <libpq-fe.h>
 reported|node/planted.c|#include <postgresql/libpq-fe.h>

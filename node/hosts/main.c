@@ -5,9 +5,9 @@
 #include "mesh/io/system/log.h"
 #include "mesh/io/system/process.h"
 #include "mesh/wire/wire_hosts.h"
-#include "node/hosts/host.h"
-#include "node/hosts/program.h"
-#include "node/hosts/serve.h"
+#include "node/hosts/client/host.h"
+#include "node/hosts/common/signals.h"
+#include "node/hosts/relay/relay.h"
 
 #include <czmq.h>
 #include <getopt.h>

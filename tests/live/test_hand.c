@@ -14,7 +14,7 @@
 
 #include "mesh/io/util/clock.h"
 #include "mesh/io/system/log.h"
-#include "node/hand.h"
+#include "node/pg/hand.h"
 
 enum { N = 3, A = 0, B = 1, C = 2, LONG_MS = 60000 };
 

@@ -27,8 +27,7 @@ fi
 
 # The node's own sources but its main program and the guard; the rest out of what was built.
 built=${PGMESH_BUILD:-build/default}
-sources=()
-for f in node/*.c; do case $f in node/guard*|node/main.c|node/agent.c|node/observer.c|node/pg_observer.c) ;; *) sources+=("$f") ;; esac; done
+sources=(node/pg/*.c node/pg/*/*.c node/connect/*.c node/fence/*.c)
 if ! ${CC:-cc} -std=gnu11 -g -O1 -I. -pthread ${SAN:+-fsanitize=$SAN} -ffunction-sections -Wl,--gc-sections \
     $(pkg-config --cflags libpq libcrypto jansson) -o "$tmp/test_hand" tests/live/test_hand.c "${sources[@]}" "$built/libio.a" "$built/libcore.a" \
     $(pkg-config --libs libpq libcrypto libsodium libzmq jansson) -lmsgpackc; then

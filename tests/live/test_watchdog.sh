@@ -5,7 +5,7 @@
 . "$LIVE_ROOT/tests/live/faults.sh"
 live_begin watchdog
 three_databases
-timeout_s=$(sed -n 's/.*WATCHDOG_TIMEOUT_S = \([0-9]*\),.*/\1/p' "$LIVE_ROOT/node/watchdog.h")
+timeout_s=$(sed -n 's/.*WATCHDOG_TIMEOUT_S = \([0-9]*\),.*/\1/p' "$LIVE_ROOT/node/fence/watchdog.h")
 must 'its time is known' [ "${timeout_s:-0}" -gt 0 ]
 for name in db1 db2 db3; do
     mkfifo "$work/$name.dog"

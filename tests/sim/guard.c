@@ -1,4 +1,4 @@
-/* guard.c: the fence of one host, as node/guard.h tells it: its own process, its own tick of at most a millisecond.
+/* guard.c: the fence of one host, as node/guard/guard.h tells it: its own process, its own tick of at most a millisecond.
  *
  * It freezes PostgreSQL at the deadline, thaws it when the deadline rises again within the same term, and kills it one
  * lease later.  It goes on while the agent is stopped, dead or restarting; a paused VM stops it too. */
@@ -17,7 +17,7 @@ bool guard_holds(const struct world *w, int i)
 
 /* ---- the guard itself is killed ------------------------------------------------------------------------------------- */
 
-/* SIGKILL, perhaps of the agent in the same moment: whoever is left notices (node/guard_anchor.h). */
+/* SIGKILL, perhaps of the agent in the same moment: whoever is left notices (node/guard/guard_anchor.h). */
 void guard_crash(struct world *w, int i, bool agent_too)
 {
     struct sim_member *m = &w->m[i];

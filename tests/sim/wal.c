@@ -244,7 +244,7 @@ static lsn_t switch_point(const struct world *w, struct content server, uint32_t
     return 0;
 }
 
-/* A standby that replays later lets go of WAL past the fork that it has not replayed: node/pg_delayed.c. */
+/* A standby that replays later lets go of WAL past the fork that it has not replayed: node/pg/replication/pg_delayed.c. */
 static void drop_unreplayed(struct world *w, int standby, struct content theirs)
 {
     struct pg *s = &w->m[standby].pg;

@@ -1,5 +1,5 @@
-/* Those of node/hand.c, which would bring all of the hand along. */
-#include "node/hand_state.h"
+/* Those of node/pg/hand.c, which would bring all of the hand along. */
+#include "node/pg/state/hand_state.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -1,10 +1,10 @@
 /* What comes and goes leaves nothing behind: links to a member that starts again and again, connections to a server that is
  * not there.  Bytes in use and descriptors after many rounds are those after a few. */
-// LINK: node/pg_observer.c node/pg_refusal.c node/pg_link.c node/pg_tls.c
+// LINK: node/routing/pg_observer.c node/connect/pg_sqlstate.c node/connect/pg_link.c node/connect/pg_tls.c
 #define _GNU_SOURCE
 #include "mesh/io/util/clock.h"
 #include "mesh/io/transport/transport.h"
-#include "node/pg_observer.h"
+#include "node/routing/pg_observer.h"
 #include "tests/unit/suite.h"
 
 #include <dirent.h>

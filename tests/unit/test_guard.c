@@ -1,16 +1,16 @@
 /* The guard: what it judges, and a real guard over a dummy PostgreSQL, in a cgroup and by the ladder. */
-// LINK: node/guard.c
-// LINK: node/guard_address.c
-// LINK: node/guard_anchor.c
-// LINK: node/guard_say.c
-// LINK: node/virtual_address.c
-// LINK: node/watchdog.c
-// LINK: node/fence.c
-// LINK: node/fence_page.c
+// LINK: node/guard/guard.c
+// LINK: node/guard/guard_address.c
+// LINK: node/guard/guard_anchor.c
+// LINK: node/guard/guard_log.c
+// LINK: node/fence/virtual_address.c
+// LINK: node/fence/watchdog.c
+// LINK: node/fence/fence.c
+// LINK: node/fence/fence_page.c
 #define _GNU_SOURCE
-#include "node/guard.h"
-#include "node/guard_anchor.h"
-#include "node/watchdog.h"
+#include "node/guard/guard.h"
+#include "node/guard/guard_anchor.h"
+#include "node/fence/watchdog.h"
 #include "tests/unit/suite.h"
 
 #include <errno.h>

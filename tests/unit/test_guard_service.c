@@ -1,8 +1,8 @@
 /* What a service manager runs to stop and to reload a member. A shell stands for the guard: it answers as an agent does, and what
  * real ones answer is tests/live/test_reload.sh's. */
-// LINK: node/guard_service.c
+// LINK: node/guard/guard_service.c
 #define _GNU_SOURCE
-#include "node/guard_service.h"
+#include "node/guard/guard_service.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
 

@@ -1,6 +1,6 @@
 /* What the kernel tells of connections, of those that this test makes on the loopback device. */
-// LINK: node/hosts/diag.c
-#include "node/hosts/diag.h"
+// LINK: node/hosts/client/sock_diag.c
+#include "node/hosts/client/sock_diag.h"
 #include "tests/unit/suite.h"
 
 #include <arpa/inet.h>

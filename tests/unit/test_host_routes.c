@@ -1,9 +1,9 @@
 /* What an application host does about a route, and when: the first one at once, that of a new term after a delay of its own. */
-// LINK: node/hosts/routes.c node/hand_member.c node/hook_program.c node/pg_link.c node/pg_pooler.c node/pooler_databases.c node/route_*.c
+// LINK: node/hosts/client/routes.c node/connect/databases.c node/routing/hook_program.c node/connect/pg_link.c node/routing/pg_pooler.c node/routing/pooler_databases.c node/routing/route_*.c
 #define _GNU_SOURCE
 #include "mesh/io/util/clock.h"
 #include "mesh/io/system/log.h"
-#include "node/hosts/routes.h"
+#include "node/hosts/client/routes.h"
 #include "tests/unit/cluster_base.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"

@@ -1,8 +1,8 @@
 /* What a relay takes from the member beside it, and what of that it has for hosts. */
-// LINK: node/hosts/served.c node/hosts/talk.c
+// LINK: node/hosts/relay/cluster.c node/hosts/relay/member_client.c
 #define _GNU_SOURCE
 #include "mesh/io/system/log.h"
-#include "node/hosts/served.h"
+#include "node/hosts/relay/cluster.h"
 #include "policy/reform.h"
 #include "tests/unit/cluster_base.h"
 #include "tests/unit/scratch.h"

@@ -1,8 +1,8 @@
 /* Lines of the log: as JSON they parse, whatever a hook or PostgreSQL printed. */
-// LINK: node/guard_say.c
+// LINK: node/guard/guard_log.c
 #define _GNU_SOURCE
 #include "mesh/io/system/log.h"
-#include "node/guard_say.h"
+#include "node/guard/guard_log.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
 

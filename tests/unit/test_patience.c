@@ -1,6 +1,6 @@
 /* When a copy that failed is tried again: looks soon, copies at most as an idle primary can bear. */
-// LINK: node/pg_patience.c
-#include "node/pg_patience.h"
+// LINK: node/pg/state/pg_clone_backoff.c
+#include "node/pg/state/pg_clone_backoff.h"
 #include "tests/unit/suite.h"
 
 static instant at(int s)

@@ -1,12 +1,12 @@
 /* What a former primary has archived is known after a rewind, which brings another server's notes. */
-// LINK: tests/unit/hand_path.c node/fence_page.c node/pg_archive_known.c node/pg_archive_mark.c node/pg_wal_status.c
+// LINK: tests/unit/hand_path.c node/fence/fence_page.c node/pg/archive/pg_archive_duplicate.c node/pg/server/pg_archive_mark.c node/pg/server/pg_wal_status.c
 #define _GNU_SOURCE /* nftw */
-#include "node/pg_archive_known.h"
+#include "node/pg/archive/pg_archive_duplicate.h"
 
-#include "node/hand_state.h"
-#include "node/pg_conn.h"
-#include "node/pg_run.h"
-#include "node/pg_wal_status.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/server/pg_conn.h"
+#include "node/pg/server/pg_run.h"
+#include "node/pg/server/pg_wal_status.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
 

@@ -1,6 +1,6 @@
 /* Commits wait when one and the same transaction has waited for long, not when somebody always does. */
-// LINK: node/pg_commits.c
-#include "node/pg_commits.h"
+// LINK: node/pg/health/pg_commit_wait.c
+#include "node/pg/health/pg_commit_wait.h"
 #include "tests/unit/suite.h"
 
 static const struct look_row {

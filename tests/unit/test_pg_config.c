@@ -1,7 +1,7 @@
 /* PostgreSQL's configuration as pgmesh owns it: names, ownership, texts. */
-// LINK: node/pg_config.c node/pg_tls.c
-#include "node/hand.h"
-#include "node/pg_config.h"
+// LINK: node/pg/state/pg_config.c node/connect/pg_tls.c
+#include "node/pg/hand.h"
+#include "node/pg/state/pg_config.h"
 #include "tests/unit/suite.h"
 
 #include <string.h>

@@ -1,8 +1,8 @@
 /* Every parameter that pgmesh writes is known to the PostgreSQL that reads it: each installed version is asked. */
-// LINK: node/pg_config.c node/pg_tls.c
+// LINK: node/pg/state/pg_config.c node/connect/pg_tls.c
 #define _GNU_SOURCE /* nftw */
-#include "node/hand.h"
-#include "node/pg_config.h"
+#include "node/pg/hand.h"
+#include "node/pg/state/pg_config.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
 

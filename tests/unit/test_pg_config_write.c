@@ -1,9 +1,9 @@
 /* The files of an adopted directory: taken over whole, or not at all. */
-// LINK: tests/unit/hand_path.c node/pg_config.c
-// LINK: node/pg_drift.c node/pg_config_write.c node/pg_included.c node/pg_tls.c node/pg_tls_cert.c
+// LINK: tests/unit/hand_path.c node/pg/state/pg_config.c
+// LINK: node/pg/state/pg_drift.c node/pg/server/pg_config_write.c node/pg/server/pg_config_include.c node/connect/pg_tls.c node/connect/pg_tls_cert.c
 #define _GNU_SOURCE
-#include "node/hand_state.h"
-#include "node/pg_config.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/state/pg_config.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
 

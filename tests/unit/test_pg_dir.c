@@ -1,17 +1,17 @@
 /* What lies beside a data directory that goes, and what a second version needs beside one that stays. */
-// LINK: tests/unit/hand_path.c node/pg_dir.c node/pg_remove.c node/pg_upgrade_room.c
+// LINK: tests/unit/hand_path.c node/pg/datadir/pg_dir.c node/pg/datadir/pg_remove.c node/pg/upgrade/pg_upgrade_space.c
 #define _GNU_SOURCE
-#include "node/pg_dir.h"
+#include "node/pg/datadir/pg_dir.h"
 
 #include <jansson.h>
 
-#include "node/hand_state.h"
-#include "node/pg_process.h"
-#include "node/pg_upgrade_room.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/server/pg_process.h"
+#include "node/pg/upgrade/pg_upgrade_space.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
 
-/* Of node/pg_process.c, which would bring all of the hand along. */
+/* Of node/pg/server/pg_process.c, which would bring all of the hand along. */
 bool pg_process_sync_dir(const char *path)
 {
     return path != NULL;

@@ -1,6 +1,6 @@
 /* A value that pgmesh did not write is drift; one that it wrote earlier is a reload still under way. */
-// LINK: node/pg_drift.c
-#include "node/pg_drift.h"
+// LINK: node/pg/state/pg_drift.c
+#include "node/pg/state/pg_drift.h"
 #include "tests/unit/suite.h"
 
 enum { NAMES = 1u << GUARDED_STANDBY_NAMES, FSYNC = 1u << GUARDED_FSYNC };

@@ -1,6 +1,6 @@
 /* What of the agent's environment PostgreSQL gets. */
-// LINK: node/pg_environment.c
-#include "node/pg_environment.h"
+// LINK: node/pg/server/pg_environment.c
+#include "node/pg/server/pg_environment.h"
 #include "tests/unit/suite.h"
 
 #include <string.h>

@@ -1,8 +1,8 @@
 /* Was a PostgreSQL that does not answer halted by a signal?  Real processes, listed as a cgroup lists them. */
-// LINK: node/pg_halt.c
-// LINK: node/fence.c
-// LINK: node/fence_page.c
-#include "node/pg_halt.h"
+// LINK: node/pg/state/pg_sigstop.c
+// LINK: node/fence/fence.c
+// LINK: node/fence/fence_page.c
+#include "node/pg/state/pg_sigstop.h"
 #include "tests/unit/suite.h"
 
 #include <signal.h>

@@ -1,12 +1,12 @@
 /* What a new cluster gets besides initdb's own choice. */
-// LINK: tests/unit/hand_path.c node/pg_initdb.c
+// LINK: tests/unit/hand_path.c node/pg/bootstrap/pg_initdb.c
 #define _GNU_SOURCE /* nftw */
-#include "node/pg_initdb.h"
+#include "node/pg/bootstrap/pg_initdb.h"
 
-#include "node/hand_state.h"
-#include "node/pg_process.h"
-#include "node/pg_run.h"
-#include "node/pg_version.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/server/pg_process.h"
+#include "node/pg/server/pg_run.h"
+#include "node/pg/server/pg_version.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
 

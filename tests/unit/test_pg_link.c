@@ -1,7 +1,7 @@
 /* A passfile that an editor has saved: libpq finds the password in it. */
-// LINK: node/pg_link.c
+// LINK: node/connect/pg_link.c
 #define _GNU_SOURCE
-#include "node/pg_link.h"
+#include "node/connect/pg_link.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
 

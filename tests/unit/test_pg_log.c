@@ -1,7 +1,7 @@
 /* Why PostgreSQL did not start: one sentence out of what it wrote, as it really writes it. */
-// LINK: node/pg_log.c node/pg_said.c
-#include "node/pg_log.h"
-#include "node/hand_state.h"
+// LINK: node/pg/server/pg_log.c node/pg/server/pg_log_level.c
+#include "node/pg/server/pg_log.h"
+#include "node/pg/state/hand_state.h"
 #include "tests/unit/suite.h"
 
 #include <string.h>

@@ -1,16 +1,16 @@
 /* Which files of a data directory are a host's own: what may be a tablespace is left alone. */
-// LINK: tests/unit/hand_path.c node/pg_own.c
+// LINK: tests/unit/hand_path.c node/pg/datadir/pg_local_files.c
 #define _GNU_SOURCE
-#include "node/hand_state.h"
-#include "node/pg_own.h"
-#include "node/pg_process.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/datadir/pg_local_files.h"
+#include "node/pg/server/pg_process.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
 
 static struct config config;
 static struct hand hand;
 
-/* Of node/pg_process.c, which would bring all of the hand along. */
+/* Of node/pg/server/pg_process.c, which would bring all of the hand along. */
 bool pg_process_remove_tree(const char *path)
 {
     return path != NULL;

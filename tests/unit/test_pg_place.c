@@ -1,6 +1,6 @@
 /* A standby's position and its timeline come in two answers: what is made of them is never WAL past a fork that it has not gone past. */
-// LINK: node/pg_place.c
-#include "node/pg_place.h"
+// LINK: node/pg/health/pg_position.c
+#include "node/pg/health/pg_position.h"
 #include "policy/lineage.h"
 #include "tests/unit/suite.h"
 

@@ -1,6 +1,6 @@
 /* What a server's refusal says of its health: an answer, unless it says that the server itself is broken. */
-// LINK: node/pg_refusal.c
-#include "node/pg_refusal.h"
+// LINK: node/connect/pg_sqlstate.c
+#include "node/connect/pg_sqlstate.h"
 #include "tests/unit/suite.h"
 
 #include <string.h>

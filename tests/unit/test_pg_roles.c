@@ -1,14 +1,14 @@
 /* Whose server is asked before it is adopted whether it takes pgmesh's roles. */
-// LINK: node/fence_page.c node/pg_roles.c
-#include "node/pg_roles.h"
+// LINK: node/fence/fence_page.c node/pg/bootstrap/pg_roles.c
+#include "node/pg/bootstrap/pg_roles.h"
 
-#include "node/hand_state.h"
-#include "node/pg_conn.h"
-#include "node/pg_dir.h"
-#include "node/pg_initdb.h"
-#include "node/pg_process.h"
-#include "node/pg_run.h"
-#include "node/pg_trial.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/server/pg_conn.h"
+#include "node/pg/datadir/pg_dir.h"
+#include "node/pg/bootstrap/pg_initdb.h"
+#include "node/pg/server/pg_process.h"
+#include "node/pg/server/pg_run.h"
+#include "node/pg/settings/pg_dry_run.h"
 #include "tests/unit/suite.h"
 
 #include <stdlib.h>

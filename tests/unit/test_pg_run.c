@@ -1,7 +1,7 @@
 /* Which line of a failed program is told: the first error, and not what it tidies up afterwards. */
-// LINK: node/pg_environment.c node/pg_run.c
-#include "node/pg_run.h"
-#include "node/hand_state.h"
+// LINK: node/pg/server/pg_environment.c node/pg/server/pg_run.c
+#include "node/pg/server/pg_run.h"
+#include "node/pg/state/hand_state.h"
 #include "tests/unit/suite.h"
 
 #include <string.h>

@@ -1,7 +1,7 @@
 /* Which folder an archive_command could not write to, out of what it really says. */
-// LINK: node/pg_sandbox.c
-#include "node/pg_sandbox.h"
-#include "node/pg_log.h"
+// LINK: node/pg/archive/pg_sandbox.c
+#include "node/pg/archive/pg_sandbox.h"
+#include "node/pg/server/pg_log.h"
 #include "tests/unit/suite.h"
 
 #include <string.h>

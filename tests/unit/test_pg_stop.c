@@ -1,12 +1,12 @@
 /* For which archive_command a planned stop waits while everybody still writes. */
-// LINK: node/pg_stop.c node/fence_page.c
+// LINK: node/pg/server/pg_stop.c node/fence/fence_page.c
 #define _GNU_SOURCE /* syscall */
-#include "node/pg_stop.h"
+#include "node/pg/server/pg_stop.h"
 
-#include "node/hand_state.h"
-#include "node/pg_conn.h"
-#include "node/pg_kept.h"
-#include "node/pg_process.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/server/pg_conn.h"
+#include "node/pg/server/pg_conn_cache.h"
+#include "node/pg/server/pg_process.h"
 #include "tests/unit/suite.h"
 
 #include <poll.h>

@@ -1,8 +1,8 @@
 /* Who is connected to, by which name its certificate is checked, and who gets in: the words, without any server. */
-// LINK: node/pg_config.c node/pg_tls.c
-#include "node/hand.h"
-#include "node/pg_config.h"
-#include "node/pg_tls.h"
+// LINK: node/pg/state/pg_config.c node/connect/pg_tls.c
+#include "node/pg/hand.h"
+#include "node/pg/state/pg_config.h"
+#include "node/connect/pg_tls.h"
 #include "tests/unit/suite.h"
 
 #include <string.h>

@@ -1,7 +1,7 @@
 /* Certificates as openssl makes them: whom they are for, who stands for them, until when, and whose key it is. */
-// LINK: node/pg_tls_cert.c
+// LINK: node/connect/pg_tls_cert.c
 #define _GNU_SOURCE
-#include "node/pg_tls_cert.h"
+#include "node/connect/pg_tls_cert.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
 

@@ -1,9 +1,9 @@
 /* A server's certificate is made for every address at which the other databases look for it. */
-// LINK: node/pg_*.c node/hand*.c node/fence.c node/fence_page.c
+// LINK: node/pg/*.c node/pg/*/*.c node/connect/*.c node/fence/fence.c node/fence/fence_page.c
 #define _GNU_SOURCE
-#include "node/pg_tls_check.h"
-#include "node/pg_tls_watch.h"
-#include "node/hand_state.h"
+#include "node/pg/settings/pg_tls_check.h"
+#include "node/pg/settings/pg_tls_watch.h"
+#include "node/pg/state/hand_state.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
 

@@ -1,12 +1,12 @@
 /* What PostgreSQL says of its configuration, as people are told; and a real one is asked, where one is installed. */
-// LINK: node/pg_*.c node/hand*.c node/fence.c node/fence_page.c
+// LINK: node/pg/*.c node/pg/*/*.c node/connect/*.c node/fence/fence.c node/fence/fence_page.c
 #define _GNU_SOURCE
 #include "mesh/io/system/pg_install.h"
-#include "node/hand_state.h"
-#include "node/pg_host.h"
-#include "node/pg_process.h"
-#include "node/pg_trial.h"
-#include "node/pg_trial_folder.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/settings/pg_host_check.h"
+#include "node/pg/server/pg_process.h"
+#include "node/pg/settings/pg_dry_run.h"
+#include "node/pg/settings/pg_dry_run_dir.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
 

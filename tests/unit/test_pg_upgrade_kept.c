@@ -1,12 +1,12 @@
 /* The way back from a major upgrade takes the data that it has replaced, and no other directory that lies beside them. */
-// LINK: tests/unit/hand_path.c node/pg_upgrade_kept.c
+// LINK: tests/unit/hand_path.c node/pg/datadir/pg_old_data.c
 #define _GNU_SOURCE
-#include "node/pg_upgrade_kept.h"
+#include "node/pg/datadir/pg_old_data.h"
 
 #include <jansson.h>
 
-#include "node/hand_state.h"
-#include "node/pg_process.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/server/pg_process.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
 
@@ -15,7 +15,7 @@ enum { NOW = 17, BEFORE = 15, STRANGER = 99 };
 static struct config config;
 static struct hand hand;
 
-/* Of node/pg_process.c, which would bring all of the hand along.  A directory's "control": its system id and the time of its last
+/* Of node/pg/server/pg_process.c, which would bring all of the hand along.  A directory's "control": its system id and the time of its last
  * checkpoint. */
 bool pg_process_control_of(struct hand *h, const char *data_dir, struct pg_control *out, struct problem *err)
 {

@@ -1,6 +1,6 @@
 /* What route_pgbouncer_databases may say, and the file that PgBouncer includes. */
-// LINK: node/pooler_databases.c
-#include "node/pooler_databases.h"
+// LINK: node/routing/pooler_databases.c
+#include "node/routing/pooler_databases.h"
 #include "tests/unit/suite.h"
 
 #include <string.h>

@@ -1,13 +1,13 @@
 /* A switchover as a real PgBouncer sees it while something on the application's host is broken: nobody stays paused, and
  * its databases lead to the new primary as soon as they can. */
-// LINK: node/route_pgbouncer.c
-// LINK: node/pg_pooler.c
-// LINK: node/pooler_databases.c
-// LINK: node/pg_link.c
+// LINK: node/routing/route_pgbouncer.c
+// LINK: node/routing/pg_pooler.c
+// LINK: node/routing/pooler_databases.c
+// LINK: node/connect/pg_link.c
 #define _GNU_SOURCE
 #include "mesh/io/crypto/keys.h"
 #include "mesh/io/system/log.h"
-#include "node/route_pgbouncer.h"
+#include "node/routing/route_pgbouncer.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
 

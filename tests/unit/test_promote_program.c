@@ -1,11 +1,11 @@
 /* A program that may forbid a promotion: what its ends mean, and that it is asked once for each term. */
-// LINK: node/promote_program.c
-// LINK: node/hook_program.c
+// LINK: node/routing/promote_program.c
+// LINK: node/routing/hook_program.c
 #define _GNU_SOURCE
 #include <poll.h>
 #include <signal.h>
 
-#include "node/promote_program.h"
+#include "node/routing/promote_program.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
 

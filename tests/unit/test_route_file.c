@@ -1,8 +1,8 @@
 /* Connection strings, and the file that leads applications. */
-// LINK: node/route_file.c
+// LINK: node/routing/route_file.c
 #define _GNU_SOURCE
 #include "mesh/io/util/conninfo.h"
-#include "node/route_file.h"
+#include "node/routing/route_file.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
 

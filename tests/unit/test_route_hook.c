@@ -1,12 +1,12 @@
 /* The order in which an operator's program hears of events: a gate goes before all that only tell. */
-// LINK: node/route_hook.c
-// LINK: node/hook_program.c
+// LINK: node/routing/route_hook.c
+// LINK: node/routing/hook_program.c
 #define _GNU_SOURCE
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 
-#include "node/route_hook.h"
+#include "node/routing/route_hook.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
 

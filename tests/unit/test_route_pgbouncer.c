@@ -1,10 +1,10 @@
 /* The options that belong to PgBouncer, and the addresses that it shows. */
-// LINK: node/route_pgbouncer.c
-// LINK: node/pg_pooler.c
-// LINK: node/pooler_databases.c
-// LINK: node/pg_link.c
-#include "node/pg_pooler.h"
-#include "node/route_pgbouncer.h"
+// LINK: node/routing/route_pgbouncer.c
+// LINK: node/routing/pg_pooler.c
+// LINK: node/routing/pooler_databases.c
+// LINK: node/connect/pg_link.c
+#include "node/routing/pg_pooler.h"
+#include "node/routing/route_pgbouncer.h"
 #include "tests/unit/suite.h"
 
 #include <string.h>

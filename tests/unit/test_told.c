@@ -1,6 +1,6 @@
 /* A failure that repeats is told once, not every two seconds. */
-// LINK: node/hand_told.c
-#include "node/hand_told.h"
+// LINK: node/pg/state/hand_told.c
+#include "node/pg/state/hand_told.h"
 #include "tests/unit/suite.h"
 
 #include <string.h>

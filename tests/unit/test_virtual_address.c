@@ -1,11 +1,11 @@
 /* When a host may have a virtual address, and how one is typed. */
-// LINK: node/guard_address.c
-// LINK: node/guard_anchor.c
-// LINK: node/guard_say.c
-// LINK: node/fence.c
-// LINK: node/fence_page.c
-// LINK: node/virtual_address.c
-#include "node/guard_address.h"
+// LINK: node/guard/guard_address.c
+// LINK: node/guard/guard_anchor.c
+// LINK: node/guard/guard_log.c
+// LINK: node/fence/fence.c
+// LINK: node/fence/fence_page.c
+// LINK: node/fence/virtual_address.c
+#include "node/guard/guard_address.h"
 #include "tests/unit/suite.h"
 
 #include <string.h>

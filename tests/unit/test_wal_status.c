@@ -1,7 +1,7 @@
 /* What pg_wal/archive_status notes, on folders like PostgreSQL's. */
-// LINK: node/pg_wal_status.c
+// LINK: node/pg/server/pg_wal_status.c
 #define _GNU_SOURCE
-#include "node/pg_wal_status.h"
+#include "node/pg/server/pg_wal_status.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
 

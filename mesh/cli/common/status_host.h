@@ -5,7 +5,7 @@
 #include "mesh/cli/common/output.h"
 #include "mesh/io/client/view.h"
 
-/* Has an application host answered (node/hosts/tell.c)? */
+/* Has an application host answered (node/hosts/client/control.c)? */
 bool status_host_is(const struct view *v);
 /* What to do where relays do not take its key any more. */
 const char *status_host_line(const struct view *v);

@@ -2,7 +2,7 @@
  *
  * Each copy begins with a checkpoint of the primary.  Standbys whose copies fail say in their heartbeats how long ago the last one began,
  * or failed, and the primary pays once in ten minutes for all of them together.  Who waited longest is first; one that had none yet
- * comes before all others.  Between two turns is more time than passes between two looks of a standby (node/pg_patience.h), so each
+ * comes before all others.  Between two turns is more time than passes between two looks of a standby (node/pg/state/pg_clone_backoff.h), so each
  * sees whether the one before it has begun.  While no copy fails there are no turns: standbys are copied side by side. */
 #ifndef PGMESH_MESH_CORE_PRIMARY_CLONE_TURN_H
 #define PGMESH_MESH_CORE_PRIMARY_CLONE_TURN_H

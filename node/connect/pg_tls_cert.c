@@ -1,0 +1,143 @@
+#define _GNU_SOURCE /* timegm */
+#include "node/connect/pg_tls_cert.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <openssl/err.h>
+#include <openssl/pem.h>
+#include <openssl/x509_vfy.h>
+#include <openssl/x509v3.h>
+#include <string.h>
+#include <time.h>
+
+/* Nobody is there to type a passphrase. */
+static int refuse_to_ask(char *out, int size, int writing, void *arg)
+{
+    (void)out, (void)size, (void)writing, (void)arg;
+    return -1;
+}
+
+/* The first certificate; those behind it are appended to `chain`, unless that is NULL. */
+static X509 *read_certificates(const char *path, STACK_OF(X509) * chain, struct problem *err)
+{
+    FILE *f = fopen(path, "re");
+    if (!f) {
+        problem_fact(err, "could not read \"%s\": %s", path, strerror(errno));
+        return NULL;
+    }
+    X509 *first = PEM_read_X509_AUX(f, NULL, refuse_to_ask, NULL), *more = NULL;
+    while (first && chain && (more = PEM_read_X509(f, NULL, refuse_to_ask, NULL)) &&
+           sk_X509_push(chain, more) > 0) {
+    }
+    fclose(f);
+    ERR_clear_error();
+    if (!first)
+        problem_fact(err, "\"%s\" holds no certificate (PEM)", path);
+    return first;
+}
+
+static int64_t seconds_of(const ASN1_TIME *t)
+{
+    struct tm tm;
+    return ASN1_TIME_to_tm(t, &tm) ? (int64_t)timegm(&tm) : 0;
+}
+
+bool pg_tls_cert_read(struct pg_tls_cert *out, const char *path, struct problem *err)
+{
+    *out = (struct pg_tls_cert){.until = 0};
+    X509 *cert = read_certificates(path, NULL, err);
+    if (!cert)
+        return false;
+    int n =
+        X509_NAME_get_text_by_NID(X509_get_subject_name(cert), NID_commonName, out->name, sizeof out->name);
+    if (n <= 0 || n >= (int)sizeof out->name - 1 || (int)strlen(out->name) != n)
+        out->name[0] = '\0';
+    out->until = seconds_of(X509_get0_notAfter(cert));
+    X509_free(cert);
+    return true;
+}
+
+bool pg_tls_cert_verify(const char *path, const char *ca, enum pg_tls_use use, struct problem *err)
+{
+    STACK_OF(X509) *chain = sk_X509_new_null();
+    X509 *cert = chain ? read_certificates(path, chain, err) : NULL;
+    X509_STORE *store = X509_STORE_new();
+    X509_STORE_CTX *ctx = X509_STORE_CTX_new();
+    bool good = false;
+    if (cert && store && ctx) {
+        bool known = X509_STORE_load_locations(store, ca, NULL) == 1;
+        bool ready = known && X509_STORE_CTX_init(ctx, store, cert, chain) == 1 &&
+                     X509_STORE_CTX_set_default(ctx, use == PG_TLS_SERVER ? "ssl_server" : "ssl_client") == 1;
+        good = ready && X509_verify_cert(ctx) == 1;
+        if (!known) {
+            problem_fact(err, "\"%s\" holds no certificate of an authority (PEM), or cannot be read", ca);
+            problem_hint(err, "Name a file with the authorities that sign the databases' certificates.");
+        } else if (!good) {
+            problem_fact(err, "certificate \"%s\" would be refused: %s", path,
+                         X509_verify_cert_error_string(X509_STORE_CTX_get_error(ctx)));
+            problem_detail(err, "It was held against the authorities in \"%s\".", ca);
+        }
+    }
+    X509_STORE_CTX_free(ctx);
+    X509_STORE_free(store);
+    X509_free(cert);
+    sk_X509_pop_free(chain, X509_free);
+    ERR_clear_error();
+    return good;
+}
+
+static void list_names(const X509 *cert, char *names, unsigned size)
+{
+    GENERAL_NAMES *all = X509_get_ext_d2i(cert, NID_subject_alt_name, NULL, NULL);
+    unsigned used = 0;
+    names[0] = '\0';
+    for (int i = 0; i < sk_GENERAL_NAME_num(all) && used < size; i++) {
+        const GENERAL_NAME *one = sk_GENERAL_NAME_value(all, i);
+        if (one->type == GEN_DNS)
+            used += (unsigned)snprintf(names + used, size - used, "%s%.*s", used ? " " : "",
+                                       ASN1_STRING_length(one->d.dNSName),
+                                       (const char *)ASN1_STRING_get0_data(one->d.dNSName));
+    }
+    GENERAL_NAMES_free(all);
+    if (!used)
+        X509_NAME_get_text_by_NID(X509_get_subject_name(cert), NID_commonName, names, (int)size);
+}
+
+/* libpq compares an address in figures with the host names, too, and with the common name. */
+bool pg_tls_cert_is_for(const char *path, const char *host, char *names, unsigned names_size)
+{
+    struct in6_addr any;
+    bool figures = inet_pton(AF_INET, host, &any) == 1 || inet_pton(AF_INET6, host, &any) == 1;
+    unsigned flags =
+        X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS | (figures ? X509_CHECK_FLAG_ALWAYS_CHECK_SUBJECT : 0);
+    X509 *cert = read_certificates(path, NULL, NULL);
+    if (!cert)
+        return false;
+    bool good = (figures && X509_check_ip_asc(cert, host, 0) == 1) ||
+                X509_check_host(cert, host, 0, flags, NULL) == 1;
+    list_names(cert, names, names_size);
+    X509_free(cert);
+    ERR_clear_error();
+    return good;
+}
+
+bool pg_tls_cert_fits(const char *path, const char *key, struct problem *err)
+{
+    X509 *cert = read_certificates(path, NULL, err);
+    FILE *f = cert ? fopen(key, "re") : NULL;
+    int error = errno;
+    EVP_PKEY *secret = f ? PEM_read_PrivateKey(f, NULL, refuse_to_ask, NULL) : NULL;
+    bool good = cert && secret && X509_check_private_key(cert, secret) == 1;
+    if (cert && !f)
+        problem_fact(err, "could not read \"%s\": %s", key, strerror(error));
+    else if (cert && !secret)
+        problem_fact(err, "\"%s\" holds no key (PEM), or wants a passphrase", key);
+    else if (cert && !good)
+        problem_fact(err, "key \"%s\" does not belong to certificate \"%s\"", key, path);
+    if (f)
+        fclose(f);
+    EVP_PKEY_free(secret);
+    X509_free(cert);
+    ERR_clear_error();
+    return good;
+}

@@ -1,0 +1,28 @@
+/* pg_tls_cert.h: looks into certificates as libpq and PostgreSQL do, so that a mistake is told before anybody is refused for it.  The
+ * only file that names OpenSSL, which libpq brings along. */
+#ifndef PGMESH_NODE_CONNECT_PG_TLS_CERT_H
+#define PGMESH_NODE_CONNECT_PG_TLS_CERT_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "mesh/io/util/address.h"
+#include "mesh/io/util/problem.h"
+
+struct pg_tls_cert {
+    char name[ADDRESS_HOST_SIZE]; /* its common name, "": none, or too long */
+    int64_t until;                /* when it ends, seconds since 1970 */
+};
+
+enum pg_tls_use { PG_TLS_SERVER, PG_TLS_CLIENT };
+
+/* The first certificate of a PEM file; false: there is none. */
+bool pg_tls_cert_read(struct pg_tls_cert *out, const char *path, struct problem *err);
+/* Would it be taken now, by whoever trusts the authorities in the file `ca`? */
+bool pg_tls_cert_verify(const char *path, const char *ca, enum pg_tls_use use, struct problem *err);
+/* Is it made for `host`, a name or an address in figures?  `names` gets the host names that it has instead, separated by blanks. */
+bool pg_tls_cert_is_for(const char *path, const char *host, char *names, unsigned names_size);
+/* Is `key` a key without a passphrase, and the certificate's own? */
+bool pg_tls_cert_fits(const char *path, const char *key, struct problem *err);
+
+#endif

@@ -1,9 +1,0 @@
-/* guard_say.h: the lines of guard and anchor on standard error, as text or, with log_format = json, as an object each. */
-#ifndef PGMESH_NODE_GUARD_SAY_H
-#define PGMESH_NODE_GUARD_SAY_H
-
-/* From the next line on. */
-void guard_say_json(void);
-void guard_say(const char *format, ...) __attribute__((format(printf, 1, 2)));
-
-#endif

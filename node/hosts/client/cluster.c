@@ -1,0 +1,327 @@
+/* cluster.c: see cluster.h. */
+#define _GNU_SOURCE
+#include "node/hosts/client/cluster.h"
+
+#include "mesh/io/util/clock.h"
+#include "mesh/io/cluster/roster_site_keys.h"
+#include "mesh/io/system/log.h"
+#include "node/hosts/client/control.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* ---- who is a member ----------------------------------------------------------------------------------------------------- */
+
+static void find_relays(struct followed *f, instant now)
+{
+    struct relay_line lines[RELAYS_MAX];
+    struct choice_relay chosen[RELAYS_MAX] = {0};
+    int n = f->known ? relays_of_roster(lines, RELAYS_MAX, &f->folder.roster) : 0;
+    f->n_relays = 0;
+    for (int i = 0; i < n; i++) {
+        const struct cluster_member *m = cluster_member(&f->folder.cluster, lines[i].member);
+        struct host_relay *r = &f->relays[f->n_relays];
+        if (!m || m->member.revoked)
+            continue;
+        memcpy(r->site, m->member.site, sizeof r->site);
+        memcpy(r->key, lines[i].key, KEY_SIZE);
+        r->at = lines[i].at;
+        f->n_relays++;
+    }
+    if (f->n_relays == 0) { /* those that we were given */
+        f->n_relays = f->door.n_relays;
+        memcpy(f->relays, f->door.relays, sizeof f->door.relays);
+    }
+    for (int i = 0; i < f->n_relays; i++) {
+        memcpy(chosen[i].key, f->relays[i].key, KEY_SIZE);
+        memcpy(chosen[i].site, f->relays[i].site, sizeof chosen[i].site);
+    }
+    choice_relays_set(&f->choice, chosen, f->n_relays, now);
+}
+
+/* After each change of the folder's cluster and roster. */
+static void take_over(struct followed *f)
+{
+    struct follow_members m = {.n = f->folder.cluster.n,
+                               .roster = f->folder.roster.digest,
+                               .reform = cluster_reform(&f->folder.cluster)};
+    for (int i = 0; i < m.n; i++)
+        m.member[i] = f->folder.cluster.members[i].member;
+    if (f->known)
+        follow_members_set(&f->follow, &m);
+    else
+        follow_start(&f->follow, &f->folder.cluster.id, &f->folder.cluster.first, &m);
+    f->known = true;
+}
+
+static bool path_of(const struct followed *f, const char *name, char path[static FILE_PATH_SIZE],
+                    struct problem *err)
+{
+    return file_path(path, f->folder.config.state_dir, name) ||
+           problem_fact(err, "the path of the state directory is too long");
+}
+
+/* The cluster file is for ever the same; lines of the roster are only added to, so nobody who shows us an old one brings back a revoked
+ * member. */
+static bool take_members(struct followed *f, const struct hosts_members *m, struct problem *err)
+{
+    struct folder *to = &f->folder;
+    char path[FILE_PATH_SIZE];
+    int news = 0;
+    if (f->known)
+        return roster_merge(&to->roster, &to->cluster, (const char *)m->roster_text, m->roster_text_len,
+                            "a relay's roster", &news, err) &&
+               (news == 0 || roster_save(&to->roster, to->config.state_dir, err));
+    roster_clear(&to->roster);
+    if (!cluster_parse((const char *)m->cluster_file, m->cluster_file_len, "a relay's cluster file",
+                       &to->cluster, err) ||
+        !roster_merge(&to->roster, &to->cluster, (const char *)m->roster_text, m->roster_text_len,
+                      "a relay's roster", &news, err))
+        return false;
+    if (!host_door_opens(&f->door, &to->cluster, &to->roster))
+        return problem_fact(err, "a relay told of another cluster than \"%s\"", f->door.name);
+    return path_of(f, "cluster", path, err) &&
+           file_replace(path, m->cluster_file, m->cluster_file_len, 0644, err) &&
+           roster_save(&to->roster, to->config.state_dir, err);
+}
+
+bool followed_members(struct followed *f, const struct hosts_members *m, instant now)
+{
+    struct problem problem = {0};
+    bool good = take_members(f, m, &problem);
+    if (!good)
+        log_problem(LOG_LEVEL_WARNING, "roster-refused", &problem);
+    if (!good && !f->known)
+        return false;
+    take_over(f);
+    find_relays(f, now);
+    routes_members(f->routes);
+    f->wake = now;
+    return good;
+}
+
+/* ---- news ---------------------------------------------------------------------------------------------------------------- */
+
+/* Before anything is done about it.  The disk is waited for only where a term begins: one that is lost with the host is not believed again by
+ * state/route.term. */
+static void keep(const struct followed *f, bool term)
+{
+    uint8_t bytes[FOLLOW_KEPT_MAX];
+    char path[FILE_PATH_SIZE];
+    struct problem problem;
+    size_t n = follow_keep(bytes, &f->follow);
+    if (!path_of(f, "followed", path, &problem) ||
+        !(term ? file_replace : file_replace_at_once)(path, bytes, n, 0600, &problem))
+        log_problem(LOG_LEVEL_WARNING, "followed_not_kept", &problem);
+}
+
+bool followed_news(struct followed *f, int slot, const struct hosts_news *news, bool *behind, instant now)
+{
+    if (!f->known) { /* MEMBERS is on its way, or was refused */
+        *behind = true;
+        return false;
+    }
+    f->key_refused = false;
+    uint64_t term = f->follow.record.term;
+    const struct follow_outcome out = follow_news(&f->follow, slot, news);
+    *behind = out.behind;
+    if (out.decided || out.routed)
+        keep(f, f->follow.record.term > term);
+    if (out.routed) {
+        routes_set(f->routes, &f->follow.route, now);
+        f->wake = now;
+    }
+    if (out.refusal != FOLLOW_REFUSAL_NONE && f->refused_told != (uint64_t)out.refusal)
+        log_event(LOG_LEVEL_WARNING, "news_refused", "what a relay told was not believed: %s",
+                  follow_refusal_name(out.refusal));
+    f->refused_told = (uint64_t)out.refusal;
+    return out.refusal != FOLLOW_REFUSAL_NONE && out.refusal != FOLLOW_REFUSAL_REPLAYED;
+}
+
+struct hosts_known followed_known(const struct followed *f, int slot)
+{
+    return f->known ? follow_known(&f->follow, slot)
+                    : (struct hosts_known){.cluster = f->door.cluster, .first = slot == 0};
+}
+
+enum { IGNORANT_MS = 5000 };
+
+/* It answers, and tells nothing of this cluster: its member was never heard, or our key of that cluster has ended.  Or its member is silent by
+ * now, and there is another relay: what it told is better than nothing. */
+static bool is_ignorant(const struct followed *f, int slot, instant now)
+{
+    return f->choice.slot[slot].state == CHOICE_UP &&
+           (followed_known(f, slot).counter == 0 ||
+            (f->follow.service[slot].stale && choice_has_other(&f->choice, now)));
+}
+
+void followed_leave_ignorant(struct followed *f, instant now)
+{
+    for (int slot = 0; slot < CHOICE_SLOTS; slot++) {
+        const struct choice_slot *s = &f->choice.slot[slot];
+        instant *since = &f->ignorant[slot];
+        if (!is_ignorant(f, slot, now))
+            *since = instant_never();
+        else if (instant_is_never(*since))
+            *since = now;
+        else if (instant_elapsed_least(now, *since).ns > span_ms(IGNORANT_MS).ns)
+            choice_lost(&f->choice, s->relay, now);
+    }
+}
+
+/* ---- for others ------------------------------------------------------------------------------------------------------------ */
+
+struct address followed_primary(const struct followed *f)
+{
+    const struct cluster_member *m =
+        f->known ? cluster_member(&f->folder.cluster, f->follow.route.primary) : NULL;
+    return m ? m->has_app ? m->app : m->pg[0] : (struct address){.port = 0};
+}
+
+uint8_t followed_evidence(const struct followed *f)
+{
+    return host_evidence((enum host_contact)f->contact, routes_pooler(f->routes));
+}
+
+static void on_request(void *arg, control_client client, struct json_t *request, instant now)
+{
+    const struct followed *f = arg;
+    control_answer(f->control, client, tell_request(f, request, now), true, now);
+}
+
+void followed_drive(struct followed *f, instant now)
+{
+    instant routes = routes_drive(f->routes, now), control = control_serve(f->control, now);
+    f->wake = instant_is_never(routes)    ? control
+              : instant_is_never(control) ? routes
+                                          : instant_min(routes, control);
+}
+
+/* ---- life ------------------------------------------------------------------------------------------------------------------ */
+
+/* Relays tell anew what a damaged file has lost, and it proves itself by door.key.  No term is forgotten: state/route.term is a file of its own. */
+static bool read_members(struct followed *f, struct problem *err)
+{
+    char path[FILE_PATH_SIZE];
+    struct folder *to = &f->folder;
+    if (!path_of(f, "cluster", path, err))
+        return false;
+    bool there = access(path, F_OK) == 0 || errno != ENOENT;
+    f->damaged = there && (!cluster_load(path, &to->cluster, err) ||
+                           !roster_load(&to->roster, &to->cluster, to->config.state_dir, err));
+    if (!there || f->damaged) {
+        memset(&to->cluster, 0, sizeof to->cluster);
+        roster_clear(&to->roster);
+        snprintf(to->cluster.name, sizeof to->cluster.name, "%s", f->door.name);
+        return true;
+    }
+    if (!host_door_opens(&f->door, &to->cluster, &to->roster)) {
+        problem_fact(err, "\"%s\" is of another cluster than door.key", path);
+        return problem_hint(err,
+                            "Remove what is in \"%s\" if this host is to follow the cluster of door.key.",
+                            to->config.state_dir);
+    }
+    take_over(f);
+    return true;
+}
+
+static void recall(struct followed *f)
+{
+    char path[FILE_PATH_SIZE];
+    struct problem problem = {0};
+    size_t n = 0;
+    if (f->damaged)
+        log_event(LOG_LEVEL_WARNING, "followed_lost",
+                  "\"cluster\" or \"roster\" in \"%s\" cannot be read: relays will tell them again",
+                  f->folder.config.state_dir);
+    if (!f->known || !path_of(f, "followed", path, &problem) || access(path, F_OK) != 0)
+        return;
+    char *bytes = file_read(path, FILE_PUBLIC, FOLLOW_KEPT_MAX, &n, &problem);
+    if (!bytes || !follow_recall(&f->follow, (const uint8_t *)bytes, n))
+        log_event(LOG_LEVEL_WARNING, "followed_lost", "\"%s\" cannot be read: relays will tell it again",
+                  path);
+    free(bytes);
+}
+
+struct followed *followed_read(const char *config_path, struct problem *err)
+{
+    struct followed *f = calloc(1, sizeof *f);
+    char path[FILE_PATH_SIZE];
+    if (!f) {
+        problem_fact(err, "out of memory");
+        return NULL;
+    }
+    f->lock = -1;
+    struct config *c = &f->folder.config;
+    bool good =
+        config_load(config_path, c, err) &&
+        (file_path(path, c->folder, "door.key") || problem_fact(err, "the path of the folder is too long")) &&
+        host_door_read(path, &f->door, err) && routes_check(c, err) &&
+        control_path_check(c->control_socket, err) && read_members(f, err);
+    if (!good) {
+        followed_close(&f);
+        return NULL;
+    }
+    f->self.member.role = ROLE_OBSERVER; /* what scripts know; it is no member */
+    snprintf(f->self.member.name, sizeof f->self.member.name, "%s", c->member);
+    snprintf(f->self.member.site, sizeof f->self.member.site, "%s", f->door.site);
+    f->folder.self = &f->self;
+    return f;
+}
+
+static bool lock(struct followed *f, struct problem *err)
+{
+    const char *dir = f->folder.config.state_dir;
+    f->lock = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (f->lock < 0)
+        return problem_fact(err, "could not open \"%s\": %s", dir, strerror(errno));
+    if (flock(f->lock, LOCK_EX | LOCK_NB) == 0)
+        return true;
+    problem_fact(err, "cluster \"%s\" is followed already, by another process with the same folder",
+                 f->door.name);
+    return problem_hint(err, "Stop that one first: systemctl stop pgmesh-hosts, or \"fuser %s\" names it.",
+                        dir);
+}
+
+bool followed_start(struct followed *f, uint64_t seed, int bell, instant now, struct problem *err)
+{
+    const struct config *c = &f->folder.config;
+    if (!lock(f, err))
+        return false;
+    recall(f);
+    choice_start(&f->choice, seed, f->door.site, now);
+    find_relays(f, now);
+    f->routes = routes_open(&f->folder, bell, err);
+    f->control = f->routes ? control_open(c->control_socket, on_request, f, err) : NULL;
+    if (f->control && f->known)
+        routes_set(f->routes, &f->follow.route, now);
+    f->wake = now;
+    return f->control != NULL;
+}
+
+bool followed_has_relay(const struct followed *f, const struct host_relay *r)
+{
+    bool found = false;
+    for (int i = 0; i < f->n_relays; i++)
+        found = found || memcmp(f->relays[i].key, r->key, KEY_SIZE) == 0;
+    return found;
+}
+
+void followed_close(struct followed **at)
+{
+    struct followed *f = *at;
+    *at = NULL;
+    if (!f)
+        return;
+    control_close(&f->control);
+    routes_close(&f->routes);
+    if (f->lock >= 0)
+        close(f->lock);
+    keys_wipe(&f->door, sizeof f->door);
+    free(f);
+}

@@ -1,0 +1,63 @@
+/* cluster.h: one cluster that this host follows: its folder, what is believed of it (mesh/hosts/follow.h), and what is done about that.
+ *
+ *   host.conf      options, as node.conf has them
+ *   door.key       what the host was given to join with (mesh/io/join/host_credentials.h)
+ *   state/cluster, state/roster     who is a member, as relays told it and the root key proves it
+ *   state/followed the newest record that is believed; state/route.term the highest term that was ever routed to */
+#ifndef PGMESH_NODE_HOSTS_CLIENT_CLUSTER_H
+#define PGMESH_NODE_HOSTS_CLIENT_CLUSTER_H
+
+#include "mesh/hosts/relay_choice.h"
+#include "mesh/hosts/follow.h"
+#include "mesh/io/system/control.h"
+#include "mesh/io/cluster/folder.h"
+#include "mesh/io/join/host_credentials.h"
+#include "node/hosts/client/routes.h"
+
+struct link;
+struct followed {
+    int lock;             /* on its state folder: one process at a time writes there, and has the socket */
+    struct folder folder; /* without a key; self: the host, which is in no list of members */
+    struct cluster_member self;
+    struct host_door door;
+    bool known;   /* the cluster's members are: without them nothing can be believed */
+    bool damaged; /* the files that tell of them could not be read */
+    struct follow follow;
+    struct choice choice;
+    int n_relays;
+    struct host_relay relays[RELAYS_MAX]; /* as in choice.relay */
+    struct link *links[CHOICE_SLOTS];     /* to the relays of choice.slot; NULL: none */
+    struct routes *routes;
+    struct control *control;
+    instant wake;    /* when routes, or the control socket, want to be called again */
+    uint8_t contact; /* enum host_contact, as found last */
+    instant
+        ignorant[CHOICE_SLOTS]; /* since then that relay has told nothing of this cluster; never: it has */
+    bool shut_out;              /* a relay did not take the key in door.key */
+    bool key_refused;           /* the same, until a relay tells news again: for people */
+    bool first_is_0;            /* the relay in slot 0 is heard first, and counts this host */
+    uint64_t refused_told;
+};
+
+/* Reads the folder; on the heap. */
+struct followed *followed_read(const char *config_path, struct problem *err);
+/* Begins to act: routes, and the socket where "pgmesh where" asks. */
+bool followed_start(struct followed *f, uint64_t seed, int bell, instant now, struct problem *err);
+void followed_close(struct followed **f);
+
+/* What a relay tells over the link in that slot.  The answer: was it refused as false?  *behind: something is missing, greet that relay. */
+bool followed_news(struct followed *f, int slot, const struct hosts_news *news, bool *behind, instant now);
+bool followed_members(struct followed *f, const struct hosts_members *m, instant now);
+struct hosts_known followed_known(const struct followed *f, int slot);
+/* Gives up relays that answer, and have told nothing of this cluster for five seconds, or only old news while another relay is there. */
+void followed_leave_ignorant(struct followed *f, instant now);
+
+/* Does that relay serve this cluster? */
+bool followed_has_relay(const struct followed *f, const struct host_relay *r);
+/* Where applications connect to the primary; host "": not known. */
+struct address followed_primary(const struct followed *f);
+uint8_t followed_evidence(const struct followed *f);
+/* Routes that are due; questions at the control socket. */
+void followed_drive(struct followed *f, instant now);
+
+#endif

@@ -1,0 +1,38 @@
+/* link.h: a host's connection to one relay, encrypted both ways (CURVE): the host knows the relay's key, and shows that of its door. */
+#ifndef PGMESH_NODE_HOSTS_CLIENT_LINK_H
+#define PGMESH_NODE_HOSTS_CLIENT_LINK_H
+
+#include "mesh/hosts/session.h"
+#include "mesh/io/util/address.h"
+
+#include <czmq.h>
+
+struct link {
+    struct address at;
+    uint8_t relay[KEY_SIZE]; /* its CURVE key */
+    int door;                /* the cluster whose key it shows, by the caller's number */
+    zsock_t *socket, *events;
+    bool lost; /* given up: whoever wants that relay again needs another connection */
+    struct session session;
+    /* Which clusters it is for, by the caller's numbers, in the order of the last HELLO. */
+    int n;
+    uint16_t clusters[HOST_CLUSTERS_MAX];
+};
+
+/* It is made in the background.  `door`: our CURVE secret. */
+struct link *link_open(const struct address *at, const uint8_t relay[static KEY_SIZE],
+                       const uint8_t door[static KEY_SIZE], instant now);
+void link_close(struct link **link);
+
+void link_send(struct link *l, const uint8_t *bytes, size_t n);
+/* The next message: true, and it is to be closed by zmq_msg_close().  At once. */
+bool link_receive(struct link *l, zmq_msg_t *message);
+/* What became of the connection since the last call. */
+enum link_fate {
+    LINK_HOLDS,
+    LINK_LOST,    /* refused or reset */
+    LINK_SHUT_OUT /* the relay does not take our key */
+};
+enum link_fate link_fate(struct link *l);
+
+#endif

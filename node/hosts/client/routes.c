@@ -1,0 +1,197 @@
+/* routes.c: see routes.h. */
+#include "node/hosts/client/routes.h"
+
+#include "mesh/io/util/clock.h"
+#include "mesh/io/system/log.h"
+#include "node/routing/route_file.h"
+#include "node/routing/route_hook.h"
+#include "node/routing/route_pgbouncer.h"
+
+#include <stdatomic.h>
+#include <stdlib.h>
+#include <sys/eventfd.h>
+
+enum { AGAIN_MS = 1000, UNKNOWN_MS = 100 };
+
+struct routes {
+    const struct folder *folder;
+    int bell;
+    uint8_t n_members; /* databases */
+    struct hand_member members[MEMBERS_MAX];
+    struct route_hook *hook;
+    struct route_pgbouncer *pooler; /* NULL: none is configured */
+    _Atomic int pooler_state;
+    struct routing next, now; /* the newest; acted upon */
+    instant due;              /* never: `now` is the newest */
+    uint64_t written;         /* the term that the files say */
+    instant again;            /* the files could not be written; never: they could */
+};
+
+bool routes_check(const struct config *c, struct problem *err)
+{
+    return route_hook_check(c, err) && route_pgbouncer_check(c, err);
+}
+
+static void on_quiet(void *arg)
+{
+    (void)arg; /* no event of a host holds anything up */
+}
+
+static void on_pooler(void *arg, enum pooler_state state)
+{
+    struct routes *r = arg;
+    if (atomic_exchange(&r->pooler_state, (int)state) != (int)state)
+        eventfd_write(r->bell, 1);
+}
+
+static bool open_pooler(struct routes *r, struct problem *err)
+{
+    const struct route_pgbouncer_setup pooler = {.config = &r->folder->config,
+                                                 .n_members = &r->n_members,
+                                                 .members = r->members,
+                                                 .told = on_pooler,
+                                                 .arg = r};
+    return !r->folder->config.route_pgbouncer[0] || (r->pooler = route_pgbouncer_open(&pooler, err)) != NULL;
+}
+
+struct routes *routes_open(const struct folder *f, int bell, struct problem *err)
+{
+    struct routes *r = calloc(1, sizeof *r);
+    if (!r) {
+        problem_fact(err, "out of memory");
+        return NULL;
+    }
+    r->folder = f;
+    r->bell = bell;
+    r->now.term = route_file_term(&f->config); /* of nobody yet: only a term as high is believed */
+    routes_members(r);
+    if (!(r->hook = route_hook_open(f, on_quiet, r, err)) || !open_pooler(r, err))
+        routes_close(&r);
+    return r;
+}
+
+void routes_close(struct routes **routes)
+{
+    struct routes *r = *routes;
+    *routes = NULL;
+    if (!r)
+        return;
+    route_pgbouncer_close(&r->pooler);
+    route_hook_close(&r->hook);
+    free(r);
+}
+
+static bool has_moved(const struct routes *r, const struct hand_member *members, unsigned n)
+{
+    bool moved = false;
+    for (unsigned i = 0; i < n; i++) {
+        const struct hand_member *m = hand_member_find(r->members, r->n_members, members[i].id);
+        moved = moved || (m && !address_equal(&m->app, &members[i].app));
+    }
+    return moved;
+}
+
+/* The thread that drives PgBouncer reads the list, in which nothing ever changes: where a database has another address the thread ends, and
+ * begins anew with another list. */
+void routes_members(struct routes *r)
+{
+    struct hand_member members[MEMBERS_MAX];
+    struct problem problem = {0};
+    unsigned n = hand_member_databases(&r->folder->cluster, members);
+    bool moved = has_moved(r, members, n), had = r->pooler != NULL;
+    if (moved) {
+        route_pgbouncer_close(&r->pooler);
+        r->n_members = 0;
+    }
+    hand_member_add(r->members, &r->n_members, members, n);
+    if (!moved)
+        return;
+    if (had && !open_pooler(r, &problem))
+        log_problem(LOG_LEVEL_ERROR, "pooler_failed", &problem);
+    r->written = 0;
+    r->again = clock_now();
+    if (r->pooler && r->now.primary != MEMBER_NONE)
+        route_pgbouncer_route(r->pooler, &r->now);
+}
+
+bool routes_busy(const struct routes *r)
+{
+    return route_hook_busy(r->hook);
+}
+
+const struct routing *routes_now(const struct routes *r)
+{
+    return &r->now;
+}
+
+enum pooler_state routes_pooler(const struct routes *r)
+{
+    return (enum pooler_state)atomic_load(&r->pooler_state);
+}
+
+/* ---- the newest -------------------------------------------------------------------------------------------------------- */
+
+/* During a planned switchover clients wait in a pooler, which lets them go on to the former primary once it has taken too long: half of that time
+ * is left for the switchover itself. */
+static uint32_t delay_most_ms(const struct routes *r)
+{
+    uint32_t most = r->folder->config.hosts_delay_ms, left = r->now.hold_ms / 2;
+    return r->now.successor != MEMBER_NONE && left < most ? left : most;
+}
+
+void routes_set(struct routes *r, const struct routing *to, instant now)
+{
+    uint32_t delay = delay_most_ms(r);
+    if (to->primary == MEMBER_NONE || to->term < r->now.term)
+        return;
+    bool first = r->now.primary == MEMBER_NONE; /* this host has just begun: no herd begins with it */
+    bool waits = !instant_is_never(r->due) && to->term > r->now.term && to->successor == MEMBER_NONE;
+    r->next = *to;
+    if (!waits)
+        r->due = to->term > r->now.term && delay > 0 && !first && to->successor == MEMBER_NONE
+                     ? instant_add(now, span_ms((int64_t)(keys_random_u64() % delay)))
+                     : now;
+}
+
+/* Tried again until it is there: an application that starts reads it. */
+static void write_files(struct routes *r, instant now)
+{
+    struct problem why = {0};
+    if (r->now.primary == MEMBER_NONE || r->now.term <= r->written)
+        return;
+    if (!route_file_write(&r->folder->config, r->members, r->n_members, &r->now, &why)) {
+        if (instant_is_never(r->again))
+            log_problem(LOG_LEVEL_WARNING, "route_not_written", &why);
+        r->again = instant_add(now, span_ms(AGAIN_MS));
+        return;
+    }
+    r->again = instant_never();
+    r->written = r->now.term;
+    const struct hand_member *m = hand_member_find(r->members, r->n_members, r->now.primary);
+    log_event(LOG_LEVEL_INFO, "route", "applications go to %s, %s:%u, in term %llu", m->name, m->app.host,
+              m->app.port, (unsigned long long)r->now.term);
+}
+
+/* Of a database that has just been added the record may tell before the roster does: a hook is told once, and should hear where it is. */
+static void await_member(struct routes *r, instant now)
+{
+    if (instant_due_any(now, r->due) && !hand_member_find(r->members, r->n_members, r->next.primary))
+        r->due = instant_add(now, span_ms(UNKNOWN_MS));
+}
+
+instant routes_drive(struct routes *r, instant now)
+{
+    if (!instant_is_never(r->due))
+        await_member(r, now);
+    if (!instant_is_never(r->due) && instant_due_any(now, r->due)) {
+        r->due = instant_never();
+        r->now = r->next;
+        if (r->pooler)
+            route_pgbouncer_route(r->pooler, &r->now); /* clients wait in it */
+        write_files(r, now);
+        route_hook_route(r->hook, &r->now);
+    } else if (!instant_is_never(r->again) && instant_due_any(now, r->again)) {
+        write_files(r, now);
+    }
+    return !instant_is_never(r->due) ? r->due : r->again;
+}

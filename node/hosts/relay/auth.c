@@ -1,0 +1,135 @@
+/* auth.c: see gate.h.  The doors are sorted by key, then by cluster. */
+#include "node/hosts/relay/auth.h"
+
+#include "mesh/io/crypto/keys.h"
+
+enum { ASKED_PER_TURN = 64, PARTS_MAX = 16 };
+
+struct gate {
+    zsock_t *socket;
+    uint64_t refused;
+    bool complete;
+    int n;
+    struct gate_door *doors;
+};
+
+struct gate *gate_open(void)
+{
+    struct gate *g = zmalloc(sizeof *g);
+    g->socket = zsock_new_rep("@inproc://zeromq.zap.01");
+    if (!g->socket)
+        gate_close(&g);
+    return g;
+}
+
+void gate_close(struct gate **gate)
+{
+    struct gate *g = *gate;
+    *gate = NULL;
+    if (!g)
+        return;
+    zsock_destroy(&g->socket);
+    free(g->doors);
+    free(g);
+}
+
+zsock_t *gate_socket(struct gate *g)
+{
+    return g->socket;
+}
+
+void gate_complete(struct gate *g, bool complete)
+{
+    g->complete = complete;
+}
+
+uint64_t gate_refused(const struct gate *g)
+{
+    return g->refused;
+}
+
+/* ---- the doors --------------------------------------------------------------------------------------------------------- */
+
+static int compare(const void *a, const void *b)
+{
+    const struct gate_door *x = a, *y = b;
+    int keys = memcmp(x->key, y->key, KEY_SIZE);
+    return keys ? keys : (int)x->cluster - (int)y->cluster;
+}
+
+void gate_set(struct gate *g, uint16_t cluster, const struct gate_door *doors, int n)
+{
+    int kept = 0;
+    for (int i = 0; i < g->n; i++)
+        if (g->doors[i].cluster != cluster)
+            g->doors[kept++] = g->doors[i];
+    struct gate_door *all = realloc(g->doors, (size_t)(kept + n + 1) * sizeof *all);
+    g->n = kept;
+    if (!all)
+        return; /* nobody of that cluster is let in */
+    for (int i = 0; i < n; i++) {
+        all[kept + i] = doors[i];
+        all[kept + i].cluster = cluster;
+    }
+    g->doors = all;
+    g->n = kept + n;
+    qsort(all, (size_t)g->n, sizeof *all, compare);
+}
+
+static const struct gate_door *find(const struct gate *g, const uint8_t key[static KEY_SIZE], int *n)
+{
+    int low = 0, high = g->n;
+    while (low < high) {
+        int middle = (low + high) / 2;
+        if (memcmp(g->doors[middle].key, key, KEY_SIZE) < 0)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    *n = 0;
+    while (low + *n < g->n && memcmp(g->doors[low + *n].key, key, KEY_SIZE) == 0)
+        ++*n;
+    return *n ? &g->doors[low] : NULL;
+}
+
+const struct gate_door *gate_find(const struct gate *g, const char *name, int *n)
+{
+    uint8_t key[KEY_SIZE];
+    *n = 0;
+    return name && hex_get(key, sizeof key, name, strlen(name)) ? find(g, key, n) : NULL;
+}
+
+/* ---- the handshake ------------------------------------------------------------------------------------------------------- */
+
+/* version, request, domain, address, identity, mechanism, key */
+static bool is_welcome(const struct gate *g, zmsg_t *request, char name[static GATE_NAME_SIZE])
+{
+    zframe_t *part[PARTS_MAX] = {zmsg_first(request)};
+    int n = 1, doors;
+    while (n < PARTS_MAX && (part[n] = zmsg_next(request)))
+        n++;
+    if (n != 7 || !zframe_streq(part[5], "CURVE") || zframe_size(part[6]) != KEY_SIZE)
+        return false;
+    hex_put(name, zframe_data(part[6]), KEY_SIZE);
+    return find(g, zframe_data(part[6]), &doors) != NULL;
+}
+
+void gate_serve(struct gate *g)
+{
+    for (int i = 0; i < ASKED_PER_TURN && zsock_events(g->socket) & ZMQ_POLLIN; i++) {
+        zmsg_t *request = zmsg_recv(g->socket);
+        char name[GATE_NAME_SIZE] = "";
+        if (!request)
+            return;
+        bool welcome = is_welcome(g, request, name);
+        zmsg_first(request);
+        zframe_t *number = zmsg_next(request);
+        zsock_send(g->socket, "sfsssz", "1.0", number,
+                   welcome       ? "200"
+                   : g->complete ? "400"
+                                 : "300",
+                   welcome ? "OK" : "unknown key", welcome ? name : "");
+        g->refused += !welcome && g->complete;
+        zmsg_destroy(&request);
+    }
+}

@@ -1,0 +1,264 @@
+/* cluster.c: see cluster.h. */
+#define _GNU_SOURCE
+#include "node/hosts/relay/cluster.h"
+
+#include "mesh/io/system/json.h"
+#include "mesh/io/system/log.h"
+#include "policy/reform.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    AGAIN_MS = 500,
+    INTRODUCE_MS = 5000,
+    STALE_MS = 15000 /* a member that lives answers something every 5 s: where we are, or the sums */
+};
+
+struct ballot served_ballot(const struct served *s)
+{
+    return s->n_steps ? s->steps[s->n_steps - 1].ballot : (struct ballot){0};
+}
+
+/* ---- questions ------------------------------------------------------------------------------------------------------- */
+
+static json_t *question(const struct served *s)
+{
+    const struct ballot b = served_ballot(s);
+    char nonce[17], roster[17];
+    json_t *q = json_pack("{s:s}", "command", "follow");
+    if (s->digest[0])
+        json_object_set_new(q, "after", json_string(s->digest));
+    if (s->n_steps) {
+        snprintf(nonce, sizeof nonce, "%016llx", (unsigned long long)b.nonce);
+        json_object_set_new(q, "ballot",
+                            json_pack("{s:I, s:s, s:i}", "round", (json_int_t)b.round, "nonce", nonce,
+                                      "member", (int)b.member));
+    }
+    if (s->roster_text) {
+        snprintf(roster, sizeof roster, "%016llx", (unsigned long long)s->roster);
+        json_object_set_new(q, "roster", json_string(roster));
+    }
+    return q;
+}
+
+/* The next question is answered at once, whether there is news or not: it tells that the member is back, and wants to hear the sums. */
+static void fail(struct served *s, const char *why, instant now)
+{
+    s->digest[0] = '\0';
+    if (s->answers || instant_is_never(s->again))
+        log_event(LOG_LEVEL_WARNING, "member_silent", "the member at \"%s\" does not answer: %s", s->control,
+                  why);
+    s->answers = s->listens = false;
+    s->again = instant_add(now, span_ms(AGAIN_MS));
+}
+
+void served_drive(struct served *s, int epoll, instant now)
+{
+    if (!s->follow.asked && (instant_is_never(s->again) || instant_due_any(now, s->again)) &&
+        !talk_ask(&s->follow, s->control, question(s), epoll, s))
+        fail(s, "it does not listen", now);
+}
+
+bool served_judge(struct served *s, instant now)
+{
+    uint8_t stale =
+        !instant_is_never(s->heard) && instant_elapsed_least(now, s->heard).ns >= span_ms(STALE_MS).ns;
+    bool changed = stale != s->service.stale;
+    s->service.stale = stale;
+    return changed;
+}
+
+/* ---- answers --------------------------------------------------------------------------------------------------------- */
+
+/* The one before last goes if it changed no voters: nobody needs it any more.  (Of the first one that is unknown.)  A re-formation takes the
+ * place of all: hosts that know of it refuse what the former voters decided, and would never get beyond that. */
+static bool keep_step(struct served *s, const struct step *step)
+{
+    const struct step *last = s->n_steps ? &s->steps[s->n_steps - 1] : NULL;
+    if (last && ballot_cmp(step->ballot, last->ballot) <= 0)
+        return true;
+    if (ballot_reforms(step->ballot))
+        s->n_steps = 0;
+    if (s->n_steps > 1 && voters_equal(&last->record.voters, &last[-1].record.voters))
+        s->n_steps--;
+    struct step *more = realloc(s->steps, (size_t)(s->n_steps + 1) * sizeof *more);
+    if (!more)
+        return false;
+    s->steps = more;
+    more[s->n_steps++] = *step;
+    return true;
+}
+
+static bool take_news(struct served *s, const json_t *answer)
+{
+    const char *hex = json_text(answer, "news");
+    size_t digits = strlen(hex), n = digits / 2;
+    uint8_t *bytes = malloc(n + 1);
+    struct hosts_news *news = calloc(1, sizeof *news);
+    bool good = bytes && news && n <= HOSTS_MESSAGE_MAX && hex_get(bytes, n, hex, digits) &&
+                wire_get_hosts_news(news, bytes, n) && memcmp(&news->cluster, &s->id, sizeof s->id) == 0;
+    for (int i = 0; good && i < news->n_steps; i++)
+        good = keep_step(s, &news->steps[i]);
+    if (good)
+        s->service = news->service;
+    free(bytes);
+    free(news);
+    return good;
+}
+
+static bool same_doors(const struct served *s, const struct gate_door *doors, int n)
+{
+    bool same = n == s->n_doors;
+    for (int i = 0; same && i < n; i++)
+        same = memcmp(doors[i].key, s->doors[i].key, KEY_SIZE) == 0 &&
+               strcmp(doors[i].site, s->doors[i].site) == 0;
+    return same;
+}
+
+/* The doors as the roster has them.  Its lines are verified once more: large structs, and rarely needed. */
+static bool read_doors(struct served *s, const char *file, const char *text, struct problem *err)
+{
+    struct cluster *c = calloc(1, sizeof *c);
+    struct roster *r = calloc(1, sizeof *r);
+    struct door_line lines[HOST_SITES_MAX];
+    int news;
+    bool good = c && r && cluster_parse(file, strlen(file), "cluster file", c, err) &&
+                (!text[0] || roster_merge(r, c, text, strlen(text), "roster", &news, err));
+    int n = good ? doors_of_roster(lines, r) : 0, n_doors = 0;
+    struct gate_door doors[2 * HOST_SITES_MAX] = {0};
+    for (int i = 0; i < n; i++)
+        for (int k = 0; k < lines[i].n_keys; k++) {
+            struct gate_door *d = &doors[n_doors++];
+            memcpy(d->key, lines[i].keys[k], KEY_SIZE);
+            memcpy(d->site, lines[i].site, sizeof d->site);
+        }
+    if (good && !same_doors(s, doors, n_doors)) {
+        s->doors_changed = true;
+        memcpy(s->doors, doors, sizeof doors);
+        s->n_doors = n_doors;
+    }
+    free(c);
+    free(r);
+    return good;
+}
+
+static bool take_members(struct served *s, const json_t *answer)
+{
+    struct problem problem = {0};
+    const char *file = json_text(answer, "cluster_file"), *text = json_text(answer, "roster");
+    if (strlen(file) > HOSTS_TEXT_MAX || strlen(text) > HOSTS_TEXT_MAX) {
+        if (s->answers || instant_is_never(s->again)) /* once */
+            log_event(LOG_LEVEL_WARNING, "roster-refused",
+                      "the cluster file of \"%s\" is longer than %d kB: no host can be told", s->name,
+                      HOSTS_TEXT_MAX / 1024);
+        return false;
+    }
+    char *copy = strdup(file), *roster = strdup(text);
+    if (!copy || !roster || !read_doors(s, file, text, &problem)) {
+        log_problem(LOG_LEVEL_WARNING, "roster-refused", &problem);
+        free(copy);
+        free(roster);
+        return false;
+    }
+    free(s->cluster_file);
+    free(s->roster_text);
+    s->cluster_file = copy;
+    s->roster_text = roster;
+    s->roster = strtoull(json_text(answer, "roster_digest"), NULL, 16);
+    return true;
+}
+
+static enum served_news take_answer(struct served *s, const json_t *answer, instant now)
+{
+    bool members = json_object_get(answer, "roster") != NULL;
+    const char *error = json_text(answer, "error");
+    if (error[0] || (members && !take_members(s, answer)) || !take_news(s, answer)) {
+        fail(s, error[0] ? error : "what it says is not understood", now);
+        return SERVED_NOTHING;
+    }
+    if (!s->answers)
+        log_event(LOG_LEVEL_INFO, "member_followed", "follows cluster \"%s\" by the member at \"%s\"",
+                  s->name, s->control);
+    s->answers = true;
+    s->heard = now;
+    s->again = now;
+    snprintf(s->digest, sizeof s->digest, "%s", json_flag(answer, "more") ? "" : json_text(answer, "digest"));
+    bool doors = s->doors_changed;
+    s->doors_changed = false;
+    return doors ? SERVED_DOORS : SERVED_NEWS;
+}
+
+/* A member that does not take us as a relay yet (another one may not know relays) is told again. */
+static void read_word(struct served *s, instant now)
+{
+    json_t *answer;
+    bool asked = s->word.asked;
+    enum talk_got got = talk_read(&s->word, &answer);
+    bool refused = got == TALK_BROKEN || (got == TALK_ANSWER && json_text(answer, "error")[0]);
+    if (got == TALK_ANSWER && refused && !s->refused)
+        log_event(LOG_LEVEL_WARNING, "relay_refused",
+                  "the member at \"%s\" does not take what the relay tells: %s", s->control,
+                  json_text(answer, "error"));
+    if (got == TALK_ANSWER) {
+        s->refused = refused;
+        s->heard = now;
+    }
+    if (got == TALK_BROKEN && asked) { /* it may not have heard the sums: a primary waits for them */
+        s->told = UINT64_MAX;
+        s->told_holding = false;
+    }
+    if (got != TALK_NOTHING && s->introducing) {
+        s->introducing = false;
+        s->listens = !refused;
+        s->introduce_at = instant_add(now, span_ms(INTRODUCE_MS));
+    }
+    json_decref(answer);
+}
+
+enum served_news served_read(struct served *s, instant now)
+{
+    enum served_news news = SERVED_NOTHING;
+    json_t *answer;
+    if (s->follow.asked) {
+        enum talk_got got = talk_read(&s->follow, &answer);
+        if (got == TALK_ANSWER)
+            news = take_answer(s, answer, now);
+        else if (got == TALK_BROKEN)
+            fail(s, "it has closed the connection", now);
+        json_decref(answer);
+    } else if (s->follow.fd >= 0) {
+        talk_read(&s->follow, &answer);
+    }
+    if (s->word.fd >= 0)
+        read_word(s, now);
+    return news;
+}
+
+/* ---- for hosts --------------------------------------------------------------------------------------------------------- */
+
+void served_fill(const struct served *s, struct ballot above, struct hosts_news *news)
+{
+    news->cluster = s->id;
+    news->n_steps = 0;
+    news->more = false;
+    for (int i = 0; i < s->n_steps && !news->more; i++) {
+        if (ballot_cmp(s->steps[i].ballot, above) <= 0)
+            continue;
+        news->more = news->n_steps == NEWS_STEPS_MAX;
+        if (!news->more)
+            news->steps[news->n_steps++] = s->steps[i];
+    }
+}
+
+void served_close(struct served *s)
+{
+    control_close(&s->asked);
+    talk_close(&s->follow);
+    talk_close(&s->word);
+    free(s->steps);
+    free(s->cluster_file);
+    free(s->roster_text);
+    s->steps = NULL;
+    s->cluster_file = s->roster_text = NULL;
+}

@@ -1,0 +1,108 @@
+/* conn_limit.c: see conn_limit.h.  ZeroMQ tells of each connection that begins and ends; none is missed, for it waits until it is heard.
+ *
+ * To unbind a socket would end all connections that came by it.  So ZeroMQ goes on listening, and the kernel drops what newcomers send. */
+#include "node/hosts/relay/conn_limit.h"
+
+#include "mesh/io/system/log.h"
+
+#include <errno.h>
+#include <linux/filter.h>
+#include <sys/socket.h>
+
+enum { EVENTS_ROOM = 100000 };
+
+struct crowd {
+    zsock_t *router, *events;
+    int n, listeners[ADDRESSES_MAX]; /* ZeroMQ's own descriptors */
+    int size, most;
+    bool full;
+};
+
+static bool listen_at_all(const struct crowd *c, const struct address *at, int n, struct problem *err)
+{
+    char text[ADDRESS_TEXT_SIZE];
+    for (int i = 0; i < n; i++)
+        if (zsock_bind(c->router, "tcp://%s", address_print(text, &at[i])) < 0)
+            return problem_fact(err, "could not listen at %s: %s", text, zmq_strerror(zmq_errno()));
+    return true;
+}
+
+static void shut(struct crowd *c, bool full)
+{
+    static struct sock_filter nothing = {.code = BPF_RET | BPF_K, .k = 0};
+    const struct sock_fprog filter = {.len = 1, .filter = &nothing};
+    for (int i = 0; i < c->n; i++)
+        setsockopt(c->listeners[i], SOL_SOCKET, full ? SO_ATTACH_FILTER : SO_DETACH_FILTER, &filter,
+                   sizeof filter);
+    c->full = full;
+}
+
+struct crowd *crowd_open(zsock_t *router, const struct address *listen, int n, int most, struct problem *err)
+{
+    static const char place[] = "inproc://relay-connections";
+    struct crowd *c = zmalloc(sizeof *c);
+    c->router = router;
+    c->most = most;
+    c->events = zsock_new(ZMQ_PAIR);
+    zsock_set_rcvhwm(c->events, EVENTS_ROOM);
+    bool good = zmq_socket_monitor(zsock_resolve(router), place,
+                                   ZMQ_EVENT_LISTENING | ZMQ_EVENT_ACCEPTED | ZMQ_EVENT_DISCONNECTED) == 0 &&
+                zsock_connect(c->events, "%s", place) == 0;
+    if (!good)
+        problem_fact(err, "could not watch the relay's socket: %s", zmq_strerror(zmq_errno()));
+    if (!good || !listen_at_all(c, listen, n, err))
+        crowd_close(&c);
+    return c;
+}
+
+void crowd_close(struct crowd **crowd)
+{
+    struct crowd *c = *crowd;
+    *crowd = NULL;
+    if (!c)
+        return;
+    zmq_socket_monitor(zsock_resolve(c->router), NULL, 0);
+    zsock_destroy(&c->events);
+    free(c);
+}
+
+zsock_t *crowd_socket(struct crowd *c)
+{
+    return c->events;
+}
+
+/* Two parts: the event's number and a value; the endpoint. */
+static bool take_event(struct crowd *c)
+{
+    uint8_t event[6] = {0};
+    char endpoint[8];
+    uint16_t number;
+    uint32_t value;
+    void *socket = zsock_resolve(c->events);
+    if (zmq_recv(socket, event, sizeof event, ZMQ_DONTWAIT) < 0)
+        return false;
+    if (zsock_rcvmore(c->events))
+        zmq_recv(socket, endpoint, sizeof endpoint, 0);
+    memcpy(&number, event, sizeof number);
+    memcpy(&value, event + sizeof number, sizeof value);
+    if (number == ZMQ_EVENT_LISTENING && c->n < ADDRESSES_MAX)
+        c->listeners[c->n++] = (int)value;
+    c->size += number == ZMQ_EVENT_ACCEPTED;
+    c->size -= number == ZMQ_EVENT_DISCONNECTED && c->size > 0;
+    return true;
+}
+
+void crowd_serve(struct crowd *c)
+{
+    while (take_event(c)) {
+    }
+    if (!c->full && c->size >= c->most) {
+        shut(c, true);
+        log_event(LOG_LEVEL_WARNING, "relay_full", "%d connections are open: newcomers are not answered",
+                  c->size);
+    } else if (c->full && c->size < c->most - c->most / 32) {
+        shut(c, false);
+        log_event(LOG_LEVEL_INFO, "relay_open", "%d connections are open: newcomers are taken again",
+                  c->size);
+    }
+}

@@ -1,0 +1,19 @@
+/* conn_limit.h: keeps the number of connections to the relay bounded, those included that have not shown a key yet.  While there
+ * are as many as it bears, whoever comes gets no answer, and goes to another relay; those that are there stay. */
+#ifndef PGMESH_NODE_HOSTS_RELAY_CONN_LIMIT_H
+#define PGMESH_NODE_HOSTS_RELAY_CONN_LIMIT_H
+
+#include "mesh/io/util/address.h"
+#include "mesh/io/util/problem.h"
+
+#include <czmq.h>
+
+struct crowd;
+/* Binds the socket, which must outlive it. */
+struct crowd *crowd_open(zsock_t *router, const struct address *listen, int n, int most, struct problem *err);
+void crowd_close(struct crowd **crowd);
+/* To be read from when crowd_serve() has something to do. */
+zsock_t *crowd_socket(struct crowd *c);
+void crowd_serve(struct crowd *c);
+
+#endif

@@ -1,0 +1,501 @@
+#include "node/pg/archive/pg_archive.h"
+
+#include <inttypes.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/eventfd.h>
+#include <time.h>
+
+#include "mesh/io/system/log.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/archive/pg_archive_gap.h"
+#include "node/pg/archive/pg_archive_duplicate.h"
+#include "node/pg/server/pg_conn_cache.h"
+#include "node/pg/server/pg_conn.h"
+#include "node/pg/server/pg_process.h"
+#include "node/pg/archive/pg_sandbox.h"
+#include "node/pg/archive/pg_wal_fetch.h"
+#include "node/pg/server/pg_wal_status.h"
+
+enum {
+    TURN_MS = 1000,
+    ASK_MS = 1000,
+    REST_MAX_MS = 10000, /* between two questions while the primary's archive stands still */
+    STUCK_MS = 2000,     /* after so long WAL is held here, */
+    FAR = 8,             /* or so many segments behind */
+    DOUBT_MS = 15000,    /* a former primary that was stopped in order follows after a second or two */
+    WATCH_MS = 5000,
+    LATE_S = 60,
+    FAILS_S = 3,      /* PostgreSQL has tried a command that fails at once three times by then */
+    KEPT_MARGIN = 2,  /* segments: PostgreSQL goes on writing while we count */
+    DOUBTS_MAX = 256, /* at a time */
+    HISTORIES_SIZE = 256
+};
+
+/* What a primary said last of its archive.  The thread writes it, the worker reads it before a promotion. */
+struct archived {
+    member_id of;      /* MEMBER_NONE: nobody was ever asked */
+    uint32_t timeline; /* its own, at that time */
+    uint64_t open;     /* the place of the first segment that it had not archived */
+    char histories
+        [HISTORIES_SIZE]; /* those that it had not archived, and what tells of a gap, separated by blanks */
+};
+static pthread_mutex_t answer_lock = PTHREAD_MUTEX_INITIALIZER;
+static struct archived last_answer;
+static member_id followed; /* the upstream that was seen last, whether it has answered or not */
+
+/* The thread's own. */
+struct archive {
+    struct hand *h;
+    struct wal_folder wal;
+    enum pg_phase phase;
+    instant since; /* in this phase */
+    bool known;    /* this server was asked for the next two */
+    bool any;      /* archive_mode is not off, */
+    bool archives; /* but on: a standby leaves it to its primary */
+    uint32_t segment_bytes;
+    uint64_t kept_bytes; /* so much WAL is kept for a slot; 0: all */
+    instant asked;
+    int64_t rest_ms;
+    instant moved;    /* when the primary's archive was last seen to go on */
+    bool holds;       /* WAL, by a slot, */
+    uint64_t held_to; /* until the primary has archived so much */
+    bool settled;     /* of this primary nothing is in doubt */
+    instant watched;
+};
+
+static struct wal_folder folder_of(const struct hand *h)
+{
+    return (struct wal_folder){
+        .data_dir = h->config->data_dir, .uid = h->drop ? h->uid : (uid_t)-1, .gid = h->gid};
+}
+
+/* ---- what is known of it ------------------------------------------------------------------------------------------------ */
+
+/* As a note for the next agent.  It need not outlive a crash of the host: an older answer only leaves more in doubt. */
+static void remember(struct hand *h, const struct archived *a)
+{
+    char path[FILE_PATH_SIZE], text[HISTORIES_SIZE + 64];
+    pthread_mutex_lock(&answer_lock);
+    bool news = last_answer.of != a->of || last_answer.timeline != a->timeline ||
+                last_answer.open != a->open || strcmp(last_answer.histories, a->histories) != 0;
+    last_answer = *a;
+    pthread_mutex_unlock(&answer_lock);
+    int n = snprintf(text, sizeof text, "%u %u %016" PRIX64 " %s\n", (unsigned)a->of, (unsigned)a->timeline,
+                     a->open, a->histories);
+    if (news && hand_path(path, h->config->state_dir, "hand.archived"))
+        file_replace_at_once(path, text, (size_t)n, 0600, NULL);
+}
+
+static struct archived recall(struct hand *h)
+{
+    char text[HISTORIES_SIZE + 64];
+    unsigned of, timeline;
+    int at = 0;
+    pthread_mutex_lock(&answer_lock);
+    struct archived a = last_answer;
+    pthread_mutex_unlock(&answer_lock);
+    if (a.of != MEMBER_NONE || !pg_process_noted(h, "archived", text, sizeof text) ||
+        sscanf(text, "%u %u %" SCNx64 "%n", &of, &timeline, &a.open, &at) != 3)
+        return a;
+    a.of = (member_id)of;
+    a.timeline = timeline;
+    text[strcspn(text, "\n")] = '\0';
+    snprintf(a.histories, sizeof a.histories, "%s", text + at + (text[at] == ' '));
+    return a;
+}
+
+void pg_archive_forget(struct hand *h)
+{
+    pthread_mutex_lock(&answer_lock);
+    last_answer = (struct archived){.of = MEMBER_NONE};
+    pthread_mutex_unlock(&answer_lock);
+    pg_process_note(h, "archived", NULL);
+}
+
+#define SLOT "pgmesh_archive"
+static const char OWN_SQL[] =
+    "SELECT current_setting('archive_mode') = 'on' AS archives,"
+    " EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = '" SLOT "') AS holds,"
+    " current_setting('archive_mode') <> 'off' AS any, pg_size_bytes(current_setting('wal_segment_size')) AS bytes,"
+    " CASE WHEN current_setting('max_slot_wal_keep_size') = '-1' THEN 0"
+    "  ELSE greatest(pg_size_bytes(current_setting('max_slot_wal_keep_size')),"
+    "   pg_size_bytes(current_setting('wal_keep_size'))) END AS kept";
+
+/* A standby removes WAL that it needs no more itself.  What its primary has not archived must outlive that: a slot that nobody reads
+ * keeps all WAL from the last restartpoint on, up to max_slot_wal_keep_size. */
+static void hold_wal(struct archive *a, bool wanted)
+{
+    enum pg_conn_trouble trouble;
+    if (a->holds == wanted)
+        return;
+    PGconn *c = pg_conn_open(a->h, PG_CONN_WALSENDER, NULL, ASK_MS, false, &trouble, NULL, 0);
+    if (c && pg_conn_command(a->h, c,
+                             wanted ? "CREATE_REPLICATION_SLOT " SLOT " PHYSICAL RESERVE_WAL"
+                                    : "DROP_REPLICATION_SLOT " SLOT,
+                             ASK_MS, false))
+        a->holds = wanted;
+    PQfinish(c);
+}
+
+/* The primary has archived all before `open`; our WAL goes up to `end`. */
+static void hold_for_archive(struct archive *a, uint64_t open, uint64_t end)
+{
+    bool behind = open < end && (hand_ms_since(a->moved) >= STUCK_MS || end - open >= FAR);
+    if (!a->holds || a->held_to == 0)
+        a->held_to = end;
+    hold_wal(a, a->holds ? open < a->held_to : behind);
+}
+
+/* ---- a standby asks its primary ------------------------------------------------------------------------------------------- */
+
+static const char PRIMARY_SQL[] =
+    "WITH now AS (SELECT pg_walfile_name(pg_current_wal_insert_lsn()) AS file),"
+    " noted AS (SELECT s FROM pg_ls_dir('pg_wal/archive_status', true, false) s),"
+    " open AS (SELECT f FROM pg_ls_dir('pg_wal', true, false) f"
+    "  WHERE f ~ '^([0-9A-F]{24}|[0-9A-F]{8}[.]history)$' AND NOT EXISTS (SELECT FROM noted WHERE s = f || '.done'))"
+    " SELECT current_setting('archive_mode') = 'on' AS archives, left(file, 8) AS timeline,"
+    " (SELECT min(p COLLATE \"C\") FROM (SELECT right(f, 16) FROM open WHERE length(f) = 24"
+    "  UNION ALL SELECT right(file, 16)) x(p)) AS place,"
+    " (SELECT coalesce(string_agg(f, ' '), '') FROM (SELECT f FROM open WHERE length(f) = 16 UNION ALL"
+    "  SELECT f FROM pg_ls_dir('pg_wal', true, false) f WHERE f LIKE '" PG_ARCHIVE_LACKS
+    "%') y) AS histories FROM now";
+
+/* true: it told. */
+static bool ask_primary(struct archive *a, const struct hand_member *up, struct archived *out)
+{
+    enum pg_conn_trouble trouble;
+    PGconn *c = pg_conn_open(a->h, PG_CONN_REWIND, up, ASK_MS, false, &trouble, NULL, 0);
+    PGresult *r = c ? pg_conn_query(a->h, c, PRIMARY_SQL, ASK_MS, false) : NULL;
+    bool told = PQresultStatus(r) == PGRES_TUPLES_OK && PQntuples(r) == 1 && pg_conn_bool(r, 0, "archives");
+    memset(out, 0, sizeof *out);
+    if (told) {
+        out->of = up->id;
+        out->timeline = (uint32_t)strtoul(pg_conn_text(r, 0, "timeline"), NULL, 16);
+        out->open = strtoull(pg_conn_text(r, 0, "place"), NULL, 16);
+        snprintf(out->histories, sizeof out->histories, "%s", pg_conn_text(r, 0, "histories"));
+    }
+    PQclear(r);
+    PQfinish(c);
+    return told;
+}
+
+struct marking {
+    const struct wal_folder *wal;
+    const struct archived *answer;
+    uint64_t end; /* places from here on are not complete */
+    int n;
+};
+
+/* Had the primary archived it by that answer? */
+static bool was_archived(const struct archived *a, const struct wal_file *f)
+{
+    struct wal_gap gap;
+    if (f->timeline > a->timeline)
+        return false;
+    if (f->history)
+        return strstr(a->histories, f->name) == NULL;
+    return f->place < a->open &&
+           !(pg_archive_gap_named(a->histories, &gap) && f->place >= gap.from && f->place < gap.to);
+}
+
+static void mark_archived(void *arg, const struct wal_file *f)
+{
+    struct marking *m = arg;
+    if (was_archived(m->answer, f) && wal_status(m->wal, f->name) != WAL_STATUS_DONE)
+        wal_status_set(m->wal, f->name, WAL_STATUS_DONE);
+}
+
+static void find_first(void *arg, const struct wal_file *f)
+{
+    uint64_t *first = arg;
+    if (!f->history && f->place < *first)
+        *first = f->place;
+}
+
+static uint64_t first_here(const struct wal_folder *wal)
+{
+    uint64_t first = UINT64_MAX;
+    wal_each(wal, find_first, &first);
+    return first;
+}
+
+/* A copy brings the WAL since it began.  What waits longer is fetched, as far as it would be kept. */
+static void fetch_older(struct archive *a, const struct hand_member *up, uint64_t open, uint64_t end)
+{
+    uint64_t kept = a->kept_bytes / a->segment_bytes, first = first_here(&a->wal);
+    struct wal_range range = {wal_number(open, a->segment_bytes), wal_number(end, a->segment_bytes),
+                              a->segment_bytes};
+    if (a->kept_bytes && range.to - range.from + KEPT_MARGIN > kept)
+        range.from = range.to + KEPT_MARGIN - (kept < range.to ? kept : range.to);
+    if (first != UINT64_MAX && range.from < range.to && wal_number(first, a->segment_bytes) > range.from)
+        pg_wal_fetch(a->h, &a->wal, up, true, &range);
+}
+
+static void follow(struct archive *a)
+{
+    struct hand *h = a->h;
+    struct archived before = recall(h), now;
+    pthread_mutex_lock(&h->lock);
+    const struct hand_member *up = hand_member(h, h->sample.upstream);
+    lsn_t lsn = h->sample.lsn;
+    pthread_mutex_unlock(&h->lock);
+    bool same = up && before.of == up->id && !instant_is_never(a->asked);
+    bool late = before.open < wal_place(lsn, a->segment_bytes);
+    if (up) {
+        pthread_mutex_lock(&answer_lock);
+        followed = up->id;
+        pthread_mutex_unlock(&answer_lock);
+    }
+    if (!up || (same && !late && !before.histories[0] && !a->holds) ||
+        (same && hand_ms_since(a->asked) < a->rest_ms))
+        return;
+    a->asked = fence_now();
+    bool told = ask_primary(a, up, &now), on = told && (now.open != before.open || !same);
+    a->rest_ms = on ? TURN_MS : a->rest_ms < REST_MAX_MS / 2 ? 2 * a->rest_ms : REST_MAX_MS;
+    if (!told || hand_phase_now(h) != PG_RECOVERY)
+        return;
+    if (on)
+        a->moved = fence_now();
+    hold_for_archive(a, now.open, wal_place(lsn, a->segment_bytes));
+    remember(h, &now);
+    wal_each(&a->wal, mark_archived, &(struct marking){.wal = &a->wal, .answer = &now});
+    fetch_older(a, up, now.open, wal_place(lsn, a->segment_bytes));
+}
+
+/* ---- before a promotion ------------------------------------------------------------------------------------------------------ */
+
+static void put_in_doubt(void *arg, const struct wal_file *f)
+{
+    struct marking *m = arg;
+    if (!was_archived(m->answer, f) && f->place < m->end && wal_status(m->wal, f->name) != WAL_STATUS_NONE)
+        m->n += wal_status_set(m->wal, f->name, WAL_STATUS_NONE);
+}
+
+/* What the archive lacks by that answer, and is not here either.  An older gap may be there that nobody could close. */
+static struct wal_gap gap_of(const struct archived *last, uint64_t first)
+{
+    struct wal_gap gap = {last->open, first}, older;
+    if (!pg_archive_gap_named(last->histories, &older))
+        return gap;
+    if (first <= last->open)
+        gap.to = older.to < first ? older.to : first;
+    gap.from = older.from;
+    return gap;
+}
+
+void pg_archive_doubt(struct hand *h)
+{
+    struct wal_folder wal = folder_of(h);
+    struct archived last = recall(h);
+    PGresult *r = pg_conn_query(h, pg_kept_control(h), OWN_SQL, ASK_MS, true);
+    bool archives = PQresultStatus(r) == PGRES_TUPLES_OK && pg_conn_bool(r, 0, "archives");
+    uint32_t bytes = (uint32_t)pg_conn_number(r, 0, "bytes");
+    PQclear(r);
+    if (!archives || !bytes)
+        return;
+    bool answered = last.of != MEMBER_NONE && last.timeline == h->sample.timeline;
+    if (!answered) { /* the primary that is lost now was never asked: it is once it is back */
+        pthread_mutex_lock(&answer_lock);
+        last.of = followed;
+        pthread_mutex_unlock(&answer_lock);
+        remember(h, &last);
+    }
+    wal_each(&wal, put_in_doubt,
+             &(struct marking){.wal = &wal, .answer = &last, .end = wal_place(h->sample.lsn, bytes)});
+    if (answered)
+        pg_archive_gap_note(h, last.timeline, gap_of(&last, first_here(&wal)));
+}
+
+/* ---- a former primary, as a standby ------------------------------------------------------------------------------------------ */
+
+struct search {
+    const struct wal_folder *wal;
+    bool found;
+};
+
+static void find_ready(void *arg, const struct wal_file *f)
+{
+    struct search *s = arg;
+    s->found = s->found || (!f->history && wal_status(s->wal, f->name) == WAL_STATUS_READY);
+}
+
+bool pg_archive_waits(struct hand *h)
+{
+    struct wal_folder wal = folder_of(h);
+    struct search s = {.wal = &wal};
+    wal_each(&wal, find_ready, &s);
+    return s.found;
+}
+
+void pg_archive_keep_wal(struct hand *h)
+{
+    static instant looked; /* the worker's alone */
+    if (!h->conf_known || hand_ms_since(looked) < WATCH_MS)
+        return;
+    looked = fence_now();
+    pg_archive_gap_forget(h);
+    bool waits = pg_archive_waits(h);
+    if (waits == h->conf.keeps_wal)
+        return;
+    hand_edit(h);
+    h->conf.keeps_wal = waits;
+    struct pg_config_state s = h->conf;
+    pthread_mutex_unlock(&h->lock);
+    if (pg_config_write(h, &s, NULL))
+        pg_process_reload(h);
+}
+
+/* ---- the new primary --------------------------------------------------------------------------------------------------------- */
+
+struct doubts {
+    const struct wal_folder *wal;
+    uint32_t timeline;
+    uint64_t end;
+    int n;
+    char names[DOUBTS_MAX][WAL_NAME_SIZE];
+};
+
+static void collect_doubt(void *arg, const struct wal_file *f)
+{
+    struct doubts *d = arg;
+    bool complete = f->history ? f->timeline < d->timeline : f->place < d->end;
+    if (complete && d->n < DOUBTS_MAX && wal_status(d->wal, f->name) == WAL_STATUS_NONE)
+        memcpy(d->names[d->n++], f->name, WAL_NAME_SIZE);
+}
+
+static void settle(struct archive *a)
+{
+    static struct doubts d;
+    struct hand *h = a->h;
+    const struct hand_member *former = hand_member(h, recall(h).of);
+    int here = 0;
+    pthread_mutex_lock(&h->lock);
+    d = (struct doubts){
+        .wal = &a->wal, .timeline = h->sample.timeline, .end = wal_place(h->sample.lsn, a->segment_bytes)};
+    bool known = h->sample.lsn > 0 && d.timeline > 0;
+    pthread_mutex_unlock(&h->lock);
+    if (!known) /* our agent has just started */
+        return;
+    wal_each(&a->wal, collect_doubt, &d);
+    char *done = d.n > 0 ? pg_archive_done_by(h, former) : NULL;
+    if (d.n > 0 && !done && hand_ms_since(a->since) < DOUBT_MS)
+        return;
+    for (int i = 0; i < d.n; i++) {
+        bool archived = done && wal_is_done_in(done, d.names[i]);
+        wal_status_set(&a->wal, d.names[i], archived ? WAL_STATUS_DONE : WAL_STATUS_READY);
+        here += !archived;
+    }
+    free(done);
+    a->settled = d.n < DOUBTS_MAX;
+    if (here == 0)
+        return;
+    log_event(LOG_LEVEL_INFO, "archive_taken_over",
+              "%d files of WAL that %s %s archived are archived by this server", here,
+              former ? former->name : "the former primary", done ? "had not" : "may not have");
+    atomic_store(&h->reload, true); /* wakes the archiver, which looks by itself once a minute */
+}
+
+/* ---- the thread -------------------------------------------------------------------------------------------------------------- */
+
+static bool ask_own(struct archive *a)
+{
+    enum pg_conn_trouble trouble;
+    PGconn *c = pg_conn_open(a->h, PG_CONN_LOCAL, NULL, ASK_MS, false, &trouble, NULL, 0);
+    PGresult *r = c ? pg_conn_query(a->h, c, OWN_SQL, ASK_MS, false) : NULL;
+    a->known = PQresultStatus(r) == PGRES_TUPLES_OK;
+    a->archives = a->known && pg_conn_bool(r, 0, "archives");
+    a->any = a->known && pg_conn_bool(r, 0, "any");
+    a->holds = a->known && pg_conn_bool(r, 0, "holds");
+    a->segment_bytes = (uint32_t)pg_conn_number(r, 0, "bytes");
+    a->kept_bytes = pg_conn_number(r, 0, "kept");
+    a->known = a->known && a->segment_bytes > 0;
+    PQclear(r);
+    PQfinish(c);
+    return a->known;
+}
+
+/* The owner has chosen how much a standby keeps.  At half of that there is time to mend the archive. */
+static void tell_far(struct hand *h, uint64_t waits, uint64_t kept)
+{
+    bool far = kept > 0 && waits >= kept / 2;
+    if (far == atomic_exchange(&h->archive_far, far) || !far)
+        return;
+    log_event(
+        LOG_LEVEL_WARNING, "archive_far",
+        "%llu MB of WAL wait for the archive, and standbys keep %llu MB (max_slot_wal_keep_size): what is "
+        "older will be missing in the archive if this server is lost",
+        (unsigned long long)(waits >> 20), (unsigned long long)(kept >> 20));
+}
+
+/* What waits, for people; an archive_command that hangs counts no failure anywhere. */
+static void watch(struct archive *a, bool primary)
+{
+    struct hand *h = a->h;
+    int64_t since = 0, now = (int64_t)time(NULL);
+    uint32_t n = primary && a->any ? wal_waiting(&a->wal, &since) : 0;
+    int64_t wait_s = since && now > since ? now - since : 0;
+    a->watched = fence_now();
+    hand_edit(h);
+    h->sample.archive_files = n;
+    h->sample.archive_wait_s = !primary || !a->any ? EVIDENCE_NEVER : (uint32_t)wait_s;
+    h->sample.archive_bytes = (uint64_t)n * a->segment_bytes;
+    h->sample.archive_kept_bytes = a->kept_bytes;
+    pthread_mutex_unlock(&h->lock);
+    if (wait_s >= FAILS_S)
+        pg_sandbox_watch(h);
+    if (wait_s >= FAILS_S && a->archives && a->settled)
+        pg_archive_known_look(h, &a->wal, hand_member(h, recall(h).of));
+    tell_far(h, (uint64_t)n * a->segment_bytes, a->archives ? a->kept_bytes : 0);
+    bool late = wait_s >= LATE_S;
+    if (late == atomic_exchange(&h->archive_late, late))
+        return;
+    if (late)
+        log_event(
+            LOG_LEVEL_WARNING, "archive_late",
+            "%u files of WAL wait for the archive, the first for %lld s: archive_command fails or hangs",
+            (unsigned)n, (long long)wait_s);
+    else if (primary)
+        log_event(LOG_LEVEL_INFO, "archive_current", "no WAL waits for the archive any more");
+}
+
+static void turn(struct archive *a)
+{
+    enum pg_phase phase = hand_phase_now(a->h);
+    if (phase != a->phase) {
+        a->phase = phase;
+        a->since = fence_now();
+        a->known = a->known && (phase == PG_PRIMARY || phase == PG_PROMOTING || phase == PG_RECOVERY);
+        a->settled = false;
+        a->asked = a->watched = instant_never();
+        a->rest_ms = TURN_MS;
+    }
+    bool asked = (phase == PG_PRIMARY || phase == PG_RECOVERY) && (a->known || ask_own(a));
+    if (hand_ms_since(a->watched) >= WATCH_MS)
+        watch(a, asked && phase == PG_PRIMARY);
+    if (!asked)
+        return;
+    if (phase == PG_PRIMARY || !a->archives) /* a primary removes nothing that is not archived */
+        hold_wal(a, false);
+    if (phase == PG_RECOVERY && a->archives)
+        follow(a);
+    else if (phase == PG_PRIMARY && a->archives && !a->settled)
+        settle(a);
+    else if (phase == PG_PRIMARY && a->archives)
+        pg_archive_gap_close(a->h, &a->wal, a->segment_bytes, hand_member(a->h, recall(a->h).of));
+}
+
+void *pg_archive_thread(void *hand)
+{
+    struct hand *h = hand;
+    struct archive a = {.h = h, .wal = folder_of(h), .phase = PG_NONE};
+    struct pollfd nudge = {.fd = h->nudge[HAND_NUDGE_ARCHIVE], .events = POLLIN};
+    while (!atomic_load(&h->closing)) {
+        eventfd_t count;
+        turn(&a);
+        if (poll(&nudge, 1, TURN_MS) > 0)
+            eventfd_read(nudge.fd, &count);
+    }
+    return NULL;
+}

@@ -1,0 +1,190 @@
+#include "node/pg/archive/pg_archive_duplicate.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "mesh/io/system/log.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/server/pg_archive_mark.h"
+#include "node/pg/server/pg_conn.h"
+#include "node/pg/server/pg_run.h"
+#include "node/pg/server/pg_wal_status.h"
+
+enum {
+    ASK_MS = 1000,
+    AGAIN_MS = 60000,  /* between two questions for the same file */
+    FETCH_MS = 120000, /* for one file out of the archive */
+    COMMAND_SIZE = 4096,
+    BLOCK = 65536,
+    NOTES_MAX = 4096 /* 16 GB in files of 4 MB: more than is kept for a standby, and they come in any order */
+};
+
+#define FETCHED "pg_wal/pgmesh-from-archive"
+
+/* ---- the former primary's notes --------------------------------------------------------------------------------------- */
+
+char *pg_archive_done_by(struct hand *h, const struct hand_member *former)
+{
+    static const char sql[] =
+        "SELECT coalesce(string_agg(s, ' '), '') || ' '"
+        " || coalesce((SELECT max(f) FROM pg_ls_dir('pg_wal', true, false) f WHERE f LIKE '" WAL_ARCHIVED
+        "%'), '') AS done FROM pg_ls_dir('pg_wal/archive_status', true, false) s"
+        " WHERE right(s, 5) = '.done' HAVING pg_is_in_recovery()";
+    enum pg_conn_trouble trouble;
+    PGconn *c = former ? pg_conn_open(h, PG_CONN_REWIND, former, ASK_MS, false, &trouble, NULL, 0) : NULL;
+    PGresult *r = c ? pg_conn_query(h, c, sql, ASK_MS, false) : NULL;
+    bool told = PQresultStatus(r) == PGRES_TUPLES_OK && PQntuples(r) == 1;
+    char *done = told ? strdup(pg_conn_text(r, 0, "done")) : NULL;
+    PQclear(r);
+    PQfinish(c);
+    return done;
+}
+
+/* The worker's alone. */
+static struct notes {
+    int n;
+    char names[NOTES_MAX][WAL_NAME_SIZE];
+} notes;
+
+static void note_done(void *arg, const struct wal_file *f)
+{
+    if (notes.n < NOTES_MAX && wal_status(arg, f->name) == WAL_STATUS_DONE)
+        memcpy(notes.names[notes.n++], f->name, WAL_NAME_SIZE);
+}
+
+void pg_archive_known_save(struct hand *h)
+{
+    struct wal_folder wal = pg_archive_wal_folder(h);
+    notes.n = 0;
+    wal_each(&wal, note_done, &wal);
+}
+
+void pg_archive_known_restore(struct hand *h)
+{
+    struct wal_folder wal = pg_archive_wal_folder(h);
+    for (int i = 0; i < notes.n; i++)
+        wal_status_set(&wal, notes.names[i], WAL_STATUS_DONE);
+    notes.n = 0;
+}
+
+/* ---- what the archive has ---------------------------------------------------------------------------------------------- */
+
+/* %f: the file, %p: where to put it, %r: the oldest that must be kept, %%: a percent sign. */
+static bool expand(char out[static COMMAND_SIZE], const char *command, const char *name)
+{
+    struct text t = {out, COMMAND_SIZE, 0};
+    for (const char *p = command; *p; p++) {
+        int next = *p == '%' ? p[1] : '\0';
+        if (next == 'f' || next == 'r')
+            text_put(&t, "%s", name);
+        else if (next == 'p')
+            text_put(&t, "%s", FETCHED);
+        else
+            text_put(&t, "%c", *p);
+        p += next == 'f' || next == 'r' || next == 'p' || next == '%';
+    }
+    return text_length(&t) > 0;
+}
+
+static bool is_same(const char *one, const char *other)
+{
+    static char a[BLOCK], b[BLOCK]; /* the thread's alone */
+    int in = open(one, O_RDONLY | O_CLOEXEC | O_NOFOLLOW),
+        with = open(other, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+    ssize_t n = -1, m = 0;
+    while (in >= 0 && with >= 0) {
+        n = read(in, a, sizeof a);
+        m = read(with, b, sizeof b);
+        if (n <= 0 || n != m || memcmp(a, b, (size_t)n) != 0)
+            break;
+    }
+    if (in >= 0)
+        close(in);
+    if (with >= 0)
+        close(with);
+    return n == 0 && m == 0;
+}
+
+enum { LACKS_IT, HAS_IT, HAS_ANOTHER };
+
+static int ask_archive(struct hand *h, const char *restore_command, const char *name)
+{
+    static const char *const nothing_more[] = {NULL};
+    static struct pg_run run; /* the thread's alone */
+    char command[COMMAND_SIZE], fetched[FILE_PATH_SIZE], here[FILE_PATH_SIZE];
+    if (!*restore_command || !expand(command, restore_command, name) ||
+        !hand_path(fetched, h->config->data_dir, FETCHED) ||
+        !hand_path(here, h->config->data_dir, "pg_wal/%s", name))
+        return LACKS_IT;
+    run =
+        (struct pg_run){.program = "/bin/sh",
+                        .args = {"-c", "cd \"$1\" && eval \"$2\"", "sh", h->config->data_dir, command, NULL},
+                        .environment = nothing_more,
+                        .lasting = true,
+                        .limit_ms = FETCH_MS};
+    unlink(fetched);
+    int status = pg_run(h, &run), has = LACKS_IT;
+    if (status == 0 && access(fetched, F_OK) == 0)
+        has = is_same(fetched, here) ? HAS_IT : HAS_ANOTHER;
+    unlink(fetched);
+    return has;
+}
+
+/* ---- the file that is refused ---------------------------------------------------------------------------------------------- */
+
+/* false: archive_command has not failed since it last succeeded. */
+static bool find_refused(struct hand *h, struct wal_file *file, char command[static COMMAND_SIZE])
+{
+    static const char sql[] =
+        "SELECT last_failed_wal AS file, current_setting('restore_command') AS command FROM pg_stat_archiver"
+        " WHERE last_failed_time > coalesce(last_archived_time, '-infinity')";
+    enum pg_conn_trouble trouble;
+    PGconn *c = pg_conn_open(h, PG_CONN_LOCAL, NULL, ASK_MS, false, &trouble, NULL, 0);
+    PGresult *r = c ? pg_conn_query(h, c, sql, ASK_MS, false) : NULL;
+    bool found = PQresultStatus(r) == PGRES_TUPLES_OK && PQntuples(r) == 1 &&
+                 wal_file_parse(file, pg_conn_text(r, 0, "file"));
+    if (found)
+        snprintf(command, COMMAND_SIZE, "%s", pg_conn_text(r, 0, "command"));
+    PQclear(r);
+    PQfinish(c);
+    return found;
+}
+
+void pg_archive_known_look(struct hand *h, const struct wal_folder *wal, const struct hand_member *former)
+{
+    static char asked[WAL_NAME_SIZE]; /* these two are the thread's alone */
+    static instant asked_at;
+    char command[COMMAND_SIZE];
+    struct wal_file file;
+    if (!find_refused(h, &file, command) || wal_status(wal, file.name) != WAL_STATUS_READY)
+        return;
+    pthread_mutex_lock(&h->lock);
+    uint32_t timeline = h->sample.timeline;
+    pthread_mutex_unlock(&h->lock);
+    /* What it got from us is noted as done, too: WAL of our timeline, and the histories in a copy. */
+    char *done = file.history || file.timeline >= timeline ? NULL : pg_archive_done_by(h, former);
+    bool known = done && wal_is_done_in(done, file.name);
+    free(done);
+    bool again = strcmp(asked, file.name) != 0 || hand_ms_since(asked_at) >= AGAIN_MS;
+    if (!known && !again)
+        return;
+    int has = known ? HAS_IT : ask_archive(h, command, file.name);
+    if (has == HAS_ANOTHER && strcmp(asked, file.name) != 0)
+        log_event(LOG_LEVEL_WARNING, "archive_differs",
+                  "the archive has another %s than this server, and archive_command refuses this one: a copy "
+                  "that was cut short must be taken out of the archive",
+                  file.name);
+    memcpy(asked, file.name, sizeof asked);
+    asked_at = fence_now();
+    if (has != HAS_IT || !wal_status_set(wal, file.name, WAL_STATUS_DONE))
+        return;
+    log_event(LOG_LEVEL_INFO, "archive_has_it",
+              "archive_command refuses %s, which is in the archive already: it counts as archived",
+              file.name);
+    atomic_store(&h->reload, true); /* wakes the archiver */
+}

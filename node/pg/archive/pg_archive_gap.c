@@ -1,0 +1,190 @@
+#include "node/pg/archive/pg_archive_gap.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "mesh/io/system/log.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/server/pg_conn.h"
+#include "node/pg/server/pg_process.h"
+#include "node/pg/archive/pg_wal_fetch.h"
+#include "node/pg/server/pg_wal_status.h"
+
+enum { LOOK_MS = 10000, TELL_MS = 15000, ASK_MS = 1000, TOLD_S = 7 * 86400 };
+
+struct gap {
+    uint32_t timeline;
+    uint64_t from, to; /* places; `to` is there */
+    int64_t since;     /* 1970 */
+};
+
+/* ---- what standbys are told ------------------------------------------------------------------------------------------ */
+
+bool pg_archive_gap_named(const char *names, struct wal_gap *out)
+{
+    const char *at = strstr(names, PG_ARCHIVE_LACKS);
+    return at && sscanf(at + strlen(PG_ARCHIVE_LACKS), "%16" SCNx64 "-%16" SCNx64, &out->from, &out->to) == 2;
+}
+
+/* Leaves the file for this gap alone in pg_wal; NULL: none. */
+static void mark(struct hand *h, const struct gap *g)
+{
+    char folder[FILE_PATH_SIZE], path[FILE_PATH_SIZE];
+    if (!hand_path(folder, h->config->data_dir, "pg_wal"))
+        return;
+    hand_files_as_postgres(h, true);
+    DIR *dir = opendir(folder);
+    for (struct dirent *d; dir && (d = readdir(dir));)
+        if (strncmp(d->d_name, PG_ARCHIVE_LACKS, strlen(PG_ARCHIVE_LACKS)) == 0)
+            unlinkat(dirfd(dir), d->d_name, 0);
+    if (dir)
+        closedir(dir);
+    int fd = g && hand_path(path, folder, PG_ARCHIVE_LACKS "%016" PRIX64 "-%016" PRIX64, g->from, g->to)
+                 ? open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600)
+                 : -1;
+    if (fd >= 0)
+        close(fd);
+    hand_files_as_postgres(h, false);
+}
+
+/* ---- the note ------------------------------------------------------------------------------------------------------------ */
+
+static bool write_note(struct hand *h, const struct gap *g)
+{
+    mark(h, g);
+    char text[96];
+    snprintf(text, sizeof text, "%u %016" PRIX64 " %016" PRIX64 " %" PRId64 "\n", (unsigned)g->timeline,
+             g->from, g->to, g->since);
+    return pg_process_note(h, "archive_gap", text);
+}
+
+static bool read_note(struct hand *h, struct gap *g)
+{
+    char text[96];
+    return pg_process_noted(h, "archive_gap", text, sizeof text) &&
+           sscanf(text, "%" SCNu32 " %" SCNx64 " %" SCNx64 " %" SCNd64, &g->timeline, &g->from, &g->to,
+                  &g->since) == 4;
+}
+
+static void drop_note(struct hand *h)
+{
+    mark(h, NULL);
+    pg_process_note(h, "archive_gap", NULL);
+}
+
+void pg_archive_gap_note(struct hand *h, uint32_t timeline, struct wal_gap gap)
+{
+    struct gap g = {.timeline = timeline, .from = gap.from, .to = gap.to, .since = (int64_t)time(NULL)};
+    if (g.to > g.from)
+        write_note(h, &g);
+    else
+        pg_archive_gap_forget(h);
+}
+
+void pg_archive_gap_forget(struct hand *h)
+{
+    struct gap g;
+    mark(h, NULL); /* a rewind brings that of the primary */
+    if (read_note(h, &g))
+        pg_process_note(h, "archive_gap", NULL);
+}
+
+/* ---- on the primary -------------------------------------------------------------------------------------------------------- */
+
+/* NULL: nothing is missing. */
+static void tell(struct hand *h, const struct gap *g, uint32_t segment_bytes)
+{
+    char first[WAL_NAME_SIZE] = "", last[WAL_NAME_SIZE] = "";
+    if (g) {
+        uint64_t end = wal_place_of(wal_number(g->to, segment_bytes) - 1, segment_bytes);
+        snprintf(first, sizeof first, "%08X%016" PRIX64, (unsigned)g->timeline, g->from);
+        snprintf(last, sizeof last, "%08X%016" PRIX64, (unsigned)g->timeline, end);
+    }
+    hand_edit(h);
+    snprintf(h->sample.archive_lacks[0], sizeof h->sample.archive_lacks[0], "%s", first);
+    snprintf(h->sample.archive_lacks[1], sizeof h->sample.archive_lacks[1], "%s", last);
+    pthread_mutex_unlock(&h->lock);
+    if (atomic_exchange(&h->archive_gap, g != NULL) || !g)
+        return;
+    log_event(
+        LOG_LEVEL_WARNING, "archive_gap",
+        "WAL from %s to %s is missing in the archive, and no other server has it: make a base backup now, "
+        "for a restore of an older one ends there",
+        first, last);
+}
+
+/* After a stop in order the former primary still knows how far it had archived, which may be further than it had told us. */
+static uint64_t ask_archived(struct hand *h, const struct hand_member *former, uint32_t segment_bytes)
+{
+    enum pg_conn_trouble trouble;
+    struct wal_file file;
+    char name[WAL_NAME_SIZE];
+    PGconn *c = pg_conn_open(h, PG_CONN_REWIND, former, ASK_MS, false, &trouble, NULL, 0);
+    PGresult *r =
+        c ? pg_conn_query(h, c, "SELECT last_archived_wal AS last FROM pg_stat_archiver", ASK_MS, false)
+          : NULL;
+    const char *last = pg_conn_text(r, 0, "last");
+    snprintf(name, sizeof name, "%s",
+             last); /* SEGMENT, or SEGMENT.partial and its kind: all before that one */
+    bool known = wal_file_parse(&file, name) && !file.history, whole = last[strlen(name)] == '\0';
+    uint64_t end = known ? wal_number(file.place, segment_bytes) + whole : 0;
+    PQclear(r);
+    PQfinish(c);
+    return end;
+}
+
+/* Asks the others for it, the former primary first. */
+static void look_for(struct hand *h, const struct wal_folder *wal, uint32_t segment_bytes,
+                     const struct hand_member *former, struct gap *g)
+{
+    struct wal_range range = {wal_number(g->from, segment_bytes), wal_number(g->to, segment_bytes),
+                              segment_bytes};
+    uint64_t archived = former ? ask_archived(h, former, segment_bytes) : 0;
+    if (archived > range.from)
+        range.from = archived < range.to ? archived : range.to;
+    if (former && range.to > range.from)
+        range.to = pg_wal_fetch(h, wal, former, true, &range);
+    for (unsigned i = 0; i < h->setup.n_members && range.to > range.from; i++) {
+        const struct hand_member *m = &h->setup.members[i];
+        if (m != former && m->id != h->setup.self && m->pg.host[0])
+            range.to = pg_wal_fetch(h, wal, m, false, &range);
+    }
+    g->from = wal_place_of(range.from, segment_bytes);
+    g->to = wal_place_of(range.to, segment_bytes);
+}
+
+void pg_archive_gap_close(struct hand *h, const struct wal_folder *wal, uint32_t segment_bytes,
+                          const struct hand_member *former)
+{
+    static instant looked; /* the thread's alone */
+    struct gap g, before;
+    if (hand_ms_since(looked) < LOOK_MS)
+        return;
+    looked = fence_now();
+    if (!read_note(h, &g)) {
+        tell(h, NULL, segment_bytes);
+        return;
+    }
+    before = g;
+    look_for(h, wal, segment_bytes, former, &g);
+    int64_t age_s = (int64_t)time(NULL) - g.since;
+    bool closed = g.to <= g.from, backed_up = wal_last_backup(wal) >= before.to;
+    if (closed && atomic_load(&h->archive_gap))
+        log_event(LOG_LEVEL_INFO, "archive_gap_closed", "no WAL is missing in the archive any more");
+    if (g.to != before.to)
+        atomic_store(&h->reload, true); /* wakes the archiver */
+    if (closed || backed_up || age_s >= TOLD_S) {
+        drop_note(h);
+        tell(h, NULL, segment_bytes);
+    } else {
+        if (g.to != before.to || g.from != before.from)
+            write_note(h, &g);
+        if (age_s * 1000 >= TELL_MS)
+            tell(h, &g, segment_bytes);
+    }
+}

@@ -1,0 +1,109 @@
+#define _GNU_SOURCE /* memrchr */
+#include "node/pg/archive/pg_sandbox.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "mesh/io/system/log.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/server/pg_log.h"
+
+/* A disk that an error has made read-only is another matter: in a sandbox the programs are on such a mount, too. */
+static bool is_in_sandbox(void)
+{
+    struct statvfs s;
+    return statvfs("/usr", &s) == 0 && (s.f_flag & ST_RDONLY);
+}
+
+/* And would it be writable otherwise? */
+static bool is_read_only(const char *folder)
+{
+    return faccessat(AT_FDCWD, folder, W_OK, AT_EACCESS) < 0 && errno == EROFS;
+}
+
+/* Of a file that could not be made, or of a folder in which others are missing: the nearest one that there is. */
+static bool find_folder(const char *path, size_t n, bool (*read_only)(const char *),
+                        char folder[static FILE_PATH_SIZE])
+{
+    if (n >= FILE_PATH_SIZE)
+        return false;
+    memcpy(folder, path, n);
+    folder[n] = '\0';
+    for (char *slash; (slash = strrchr(folder, '/')) && slash != folder;) {
+        *slash = '\0';
+        if (read_only(folder))
+            return true;
+        if (access(folder, F_OK) == 0)
+            return false;
+    }
+    return false;
+}
+
+bool pg_sandbox_find(const char *log, bool (*read_only)(const char *folder),
+                     char folder[static FILE_PATH_SIZE])
+{
+    const char *end = log + strlen(log);
+    while (end > log) {
+        const char *newline = memrchr(log, '\n', (size_t)(end - log));
+        const char *line = newline ? newline + 1 : log;
+        for (const char *at = line; at < end; at++) {
+            const char *close = (*at == '\'' || *at == '"') && at[1] == '/'
+                                    ? memchr(at + 1, *at, (size_t)(end - at - 1))
+                                    : NULL;
+            if (!close)
+                continue;
+            if (find_folder(at + 1, (size_t)(close - at - 1), read_only, folder))
+                return true;
+            at = close;
+        }
+        end = newline ? newline : log;
+    }
+    return false;
+}
+
+/* The service that we are in, "pgmesh-node@db1"; false: nobody has put us into one. */
+static bool find_service(char name[static FILE_PATH_SIZE])
+{
+    char line[FILE_PATH_SIZE];
+    bool found = false;
+    FILE *f = fopen("/proc/self/cgroup", "re");
+    while (f && !found && fgets(line, sizeof line, f)) {
+        char *end = strstr(line, ".service"), *slash = end ? memrchr(line, '/', (size_t)(end - line)) : NULL;
+        found = slash != NULL;
+        if (found)
+            snprintf(name, FILE_PATH_SIZE, "%.*s", (int)(end - slash - 1), slash + 1);
+    }
+    if (f)
+        fclose(f);
+    return found;
+}
+
+void pg_sandbox_watch(struct hand *h)
+{
+    static char log[PG_LOG_NEWEST], told[FILE_PATH_SIZE]; /* the archive's thread's alone */
+    char folder[FILE_PATH_SIZE], service[FILE_PATH_SIZE];
+    if (!is_in_sandbox() || !find_service(service))
+        return;
+    bool found = false;
+    for (int collected = 0; collected < 2 && !found; collected++) {
+        pg_log_read_newest(h, collected, log);
+        found = pg_sandbox_find(log, is_read_only, folder);
+    }
+    if (!found || strcmp(folder, told) == 0)
+        return;
+    snprintf(told, sizeof told, "%s", folder);
+    struct problem why = {0};
+    problem_fact(&why,
+                 "archive_command cannot write to \"%s\": it is read-only in the sandbox of this service",
+                 folder);
+    problem_hint(
+        &why,
+        "Run \"systemctl edit %s\" and add ReadWritePaths=%s below [Service]. It holds from the next start: switch over "
+        "first, then \"systemctl restart %s\".",
+        service, folder, service);
+    log_problem(LOG_LEVEL_ERROR, "archive_read_only", &why);
+}

@@ -1,0 +1,517 @@
+#include "node/pg/bootstrap/pg_clone.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "mesh/io/system/pg_install.h"
+#include "mesh/io/system/log.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/archive/pg_archive.h"
+#include "node/pg/datadir/pg_dir.h"
+#include "node/pg/datadir/pg_diverged.h"
+#include "node/pg/datadir/pg_local_files.h"
+#include "node/pg/server/pg_process.h"
+#include "node/pg/server/pg_run.h"
+#include "node/pg/state/pg_network.h"
+#include "node/pg/bootstrap/pg_clone_check.h"
+#include "node/connect/pg_tls.h"
+#include "node/pg/datadir/pg_old_data.h"
+
+enum { WAIT_MS = 500, SOURCE_SIZE = 4 * FILE_PATH_SIZE };
+/* The note "keep_old" tells the first of our directory.  The second is for an agent of version 0.1 that takes our place: it removes
+ * DATA.old unless there is such a note. */
+#define NOT_KEPT "its WAL was not put aside\n"
+#define OLD_KEPT "DATA.old is the operator's\n"
+
+static struct pg_run run; /* the worker's alone */
+
+/* ---- common ---------------------------------------------------------------------------------------------------------- */
+
+bool pg_clone_lend_passwords(struct hand *h)
+{
+    char path[FILE_PATH_SIZE + 8];
+    size_t n = 0;
+    char *text = file_read(h->config->pg_pass_file, FILE_SECRET | FILE_TEXT, 65536, &n, NULL);
+    snprintf(path, sizeof path, "%s.pass", h->config->data_dir);
+    unlink(path);
+    int fd = text ? open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600) : -1;
+    bool ok = fd >= 0 && write(fd, text, n) == (ssize_t)n &&
+              (!h->drop || fchown(fd, h->uid, h->gid) == 0);
+    if (fd >= 0)
+        close(fd);
+    if (text)
+        explicit_bzero(text, n);
+    free(text);
+    if (!ok)
+        unlink(path);
+    return ok || !h->drop; /* who runs them as himself has the file itself */
+}
+
+void pg_clone_take_back_passwords(struct hand *h)
+{
+    char path[FILE_PATH_SIZE + 8];
+    snprintf(path, sizeof path, "%s.pass", h->config->data_dir);
+    unlink(path);
+}
+
+const struct hand_member *pg_clone_source(struct hand *h)
+{
+    const struct hand_member *m = hand_member(h, h->goal.upstream);
+    return m && m->pg.host[0] && m->id != h->setup.self && h->goal.dir ? m : NULL;
+}
+
+static bool is_noted_precious(struct hand *h)
+{
+    char text[64];
+    return pg_process_noted(h, "keep_old", text, sizeof text) && strcmp(text, NOT_KEPT) == 0;
+}
+
+bool pg_clone_note_precious(struct hand *h, bool precious)
+{
+    return precious == is_noted_precious(h) || pg_process_note(h, "keep_old", precious ? NOT_KEPT : OLD_KEPT);
+}
+
+static bool note_directory(struct hand *h, dir_id id)
+{
+    char text[32];
+    snprintf(text, sizeof text, "%016" PRIx64 "\n", id);
+    return pg_process_note(h, "directory", text) && pg_process_note(h, "rewinding", NULL) &&
+           pg_process_note(h, "swap", NULL);
+}
+
+enum pg_outcome pg_clone_finished(struct hand *h)
+{
+    h->conf_known = false;
+    if (!pg_process_sync_tree(h->config->data_dir) || !note_directory(h, h->goal.dir)) {
+        pg_process_look(h);
+        return hand_fail(h, "could not write to the disk");
+    }
+    pg_own_forget(h);
+    pg_archive_forget(h);
+    pg_patience_done(&h->patience);
+    h->dir_done = h->goal.dir;
+    pg_process_look(h);
+    return OUTCOME_AGAIN;
+}
+
+void pg_clone_resume(struct hand *h)
+{
+    dir_id id;
+    if (!pg_dir_resume(h, &id))
+        return;
+    if (!id) { /* initdb's */
+        pg_process_note(h, "swap", NULL);
+    } else if (note_directory(h, id)) {
+        pg_own_forget(h);
+        log_event(LOG_LEVEL_INFO, "cloned", "a copy that was complete has taken the old directory's place");
+    }
+}
+
+/* ---- the directory of before ----------------------------------------------------------------------------------------- */
+
+struct old {
+    bool ours;   /* of this cluster */
+    bool torn;   /* a rewind was cut short */
+    bool keep;   /* it has what the cluster has not */
+    bool serves; /* a standby can go on with it */
+};
+
+static struct old judge_old(struct hand *h, const struct hand_member *from)
+{
+    char text[64];
+    struct pg_control control;
+    struct pg_fork fork;
+    struct old o = {.torn = pg_process_noted(h, "rewinding", text, sizeof text),
+                    .keep = is_noted_precious(h)};
+    if (pg_dir_is_empty(h))
+        return (struct old){.ours = false};
+    if (h->goal.replaced) /* a way back, where it can have another name */
+        return (struct old){.ours = true, .keep = !pg_dir_is_fixed(h)};
+    bool known = pg_process_control(h, &control, NULL) &&
+                 pg_diverged_fork(h, from, &control, &fork, text, sizeof text);
+    o.ours = known && fork.same_cluster;
+    if (!o.torn) /* after one that was cut short its note is all that can be known */
+        o.keep = o.keep || !known || pg_diverged_matters(h, &control, &fork);
+    o.serves = o.ours && !o.torn && !o.keep;
+    return o;
+}
+
+/* No copy could be made.  Data that are whole and have gone no way of their own follow the primary again, under the new id, which
+ * counts nowhere until it is admitted. */
+static enum pg_outcome serve_old(struct hand *h)
+{
+    log_event(LOG_LEVEL_WARNING, "old_data_serve",
+              "the data of before serve again, since no copy could be made");
+    struct pg_patience kept = h->patience;
+    enum pg_outcome o = pg_clone_finished(h);
+    h->patience = kept;
+    if (o == OUTCOME_AGAIN)
+        hand_progress(h, PG_GOAL_RUNNING, "the data of before serve again");
+    return o;
+}
+
+/* As the core sees it by now: it gives the goal anew when that changes, and we may have looked around for seconds. */
+static instant find_turn(struct hand *h)
+{
+    pthread_mutex_lock(&h->lock);
+    bool newer = h->has_wanted && pg_step_same(&h->goal, &h->wanted);
+    instant turn = newer ? h->wanted.copy_turn : h->goal.copy_turn;
+    pthread_mutex_unlock(&h->lock);
+    return turn;
+}
+
+/* The other standbys are to know what the primary has paid for. */
+static void tell_paid(struct hand *h)
+{
+    hand_edit(h);
+    h->sample.copy_paid = pg_patience_paid(&h->patience, h->goal.term);
+    hand_post(h);
+}
+
+static enum pg_outcome not_copied(struct hand *h, const struct old *old, enum pg_failure what,
+                                  const char *step, const char *why)
+{
+    char text[sizeof h->sample.detail];
+    snprintf(text, sizeof text, "%s%s", step, why);
+    pg_process_look(h);
+    if (atomic_load(&h->interrupt))
+        return OUTCOME_AGAIN;
+    pg_patience_failed(&h->patience, h->goal.term, fence_now(), what, text);
+    tell_paid(h);
+    hand_fail(h, "%s", text);
+    return old->serves ? serve_old(h) : OUTCOME_FAILED;
+}
+
+bool pg_clone_waits(struct hand *h, enum pg_outcome *o)
+{
+    int s = pg_patience_wait(&h->patience, h->goal.term, fence_now());
+    if (s == 0)
+        return false;
+    hand_progress(h, PG_GOAL_RUNNING, "waits before it tries again: %s", h->patience.cause);
+    hand_wait(h, -1, 0, WAIT_MS);
+    *o = OUTCOME_AGAIN;
+    return true;
+}
+
+/* ---- base backup ----------------------------------------------------------------------------------------------------- */
+
+/* "  12345/67890 kB (18%), 0/1 tablespace" */
+static int show_percent(struct hand *h, const char *line)
+{
+    const char *at = strchr(line, '(');
+    int percent;
+    if (at && sscanf(at, "(%d%%", &percent) == 1)
+        hand_progress(h, PG_GOAL_RUNNING, "base backup %d %%", percent);
+    return 0;
+}
+
+/* "LOCATION=FOLDER" with \= for an equals sign; NULL: it needs no telling. */
+static const char *mapping(char out[static 2 * PG_DIR_PATH], const char *location, const char *folder)
+{
+    size_t n = 0;
+    if (strcmp(location, folder) == 0)
+        return NULL;
+    for (int part = 0; part < 2; part++) {
+        for (const char *p = part ? folder : location; *p && n < 2 * PG_DIR_PATH - 4; p++) {
+            if (*p == '=')
+                out[n++] = '\\';
+            out[n++] = *p;
+        }
+        out[n++] = part ? '\0' : '=';
+    }
+    return out;
+}
+
+/* The size of a copy of a terabyte is not known to every tool, but what it says last is told. */
+static int show_line(struct hand *h, const char *line)
+{
+    hand_progress(h, PG_GOAL_RUNNING, "copy_command: %s", line);
+    return 0;
+}
+
+/* How the source is reached as pgmesh_replication, for a tool that takes a connection string. */
+static void put_source(struct text *t, const struct hand *h, const struct hand_member *from,
+                       const struct address *at)
+{
+    struct pg_tls to;
+    pg_tls_to(&to, h->config, from->name, at->host, at->host);
+    text_put(t, "user=pgmesh_replication port=%u", at->port);
+    pg_tls_put(t, &to);
+}
+
+/* docs/operating.md, "Copies", tells operators what their command finds. */
+static int run_command(struct hand *h, const struct hand_member *from, const struct pg_source *s,
+                       const struct pg_dir_copy *c)
+{
+    enum { VARIABLES = 7, TLS_VARIABLES = 4 };
+    static char room[VARIABLES][PG_DIR_PATH + 32]; /* the worker's alone */
+    static char tls[TLS_VARIABLES][FILE_PATH_SIZE + 32], info[SOURCE_SIZE];
+    const struct config *config = h->config;
+    struct text source = {info, sizeof info, 0};
+    static char spaces[PG_DIR_SPACES * 2 * PG_DIR_PATH];
+    const char *environment[VARIABLES + TLS_VARIABLES + 3] = {spaces};
+    const struct address *at = pg_way_address(h, from);
+    size_t n = (size_t)snprintf(spaces, sizeof spaces, "PGMESH_COPY_SPACES=");
+    for (int i = 0; i < s->n_spaces; i++)
+        n += (size_t)snprintf(spaces + n, sizeof spaces - n, "%s=%s\n", s->spaces[i].location, c->spaces[i]);
+    snprintf(room[0], sizeof room[0], "PGMESH_COPY_DATA=%s", c->fresh);
+    snprintf(room[1], sizeof room[1], "PGMESH_COPY_WAL=%s", c->wal);
+    snprintf(room[2], sizeof room[2], "PGMESH_COPY_OLD=%s", c->root);
+    snprintf(room[3], sizeof room[3], "PGMESH_COPY_HOST=%s", at->host);
+    snprintf(room[4], sizeof room[4], "PGMESH_COPY_PORT=%u", at->port);
+    snprintf(room[5], sizeof room[5], "PGMESH_COPY_USER=pgmesh_replication");
+    snprintf(room[6], sizeof room[6], "PGMESH_MEMBER=%s", config->member);
+    for (int i = 0; i < VARIABLES; i++)
+        environment[i + 1] = room[i];
+    text_put(&source, "PGMESH_COPY_SOURCE=");
+    put_source(&source, h, from, at);
+    environment[VARIABLES + 1] = info;
+    if (config->pg_tls == CONFIG_TLS_VERIFY) { /* what it opens by PGMESH_COPY_HOST is no less safe */
+        snprintf(tls[0], sizeof tls[0], "PGSSLMODE=verify-full");
+        snprintf(tls[1], sizeof tls[1], "PGSSLROOTCERT=%s", config->pg_tls_ca);
+        snprintf(tls[2], sizeof tls[2], "PGSSLCERT=%s", config->pg_tls_cert);
+        snprintf(tls[3], sizeof tls[3], "PGSSLKEY=%s", config->pg_tls_key);
+        for (int i = 0; i < (pg_tls_by_certificate(config) ? 4 : 2); i++)
+            environment[VARIABLES + 2 + i] = tls[i];
+    }
+    run = (struct pg_run){.program = "/bin/sh",
+                          .in_fence = true,
+                          .progress = show_line,
+                          .environment = environment,
+                          .args = {"-c", config->copy_command, NULL}};
+    int status = pg_run(h, &run);
+    pg_clone_take_back_passwords(h);
+    return status;
+}
+
+/* A command may restore anything. */
+static bool is_of_cluster(struct hand *h, const struct pg_dir_copy *c, uint64_t system_id)
+{
+    struct pg_control control;
+    return pg_process_control_of(h, c->fresh, &control, NULL) && control.system_id == system_id;
+}
+
+static int run_basebackup(struct hand *h, const struct hand_member *from, const struct pg_source *s,
+                          const struct pg_dir_copy *c)
+{
+    static char maps[PG_DIR_SPACES][2 * PG_DIR_PATH]; /* the worker's alone */
+    static char info[SOURCE_SIZE], program[FILE_PATH_SIZE + 16];
+    struct text source = {info, sizeof info, 0};
+    char rate[16];
+    int n = 0;
+    put_source(&source, h, from, pg_way_address(h, from));
+    snprintf(rate, sizeof rate, "%uM", h->config->copy_rate);
+    run = (struct pg_run){.program = "pg_basebackup", .in_fence = true, .progress = show_percent};
+    const char *const fixed[] = {
+        "-D", c->fresh, "-d", info, "-X", "stream", "-c", "fast", "-P", "--no-password", "--no-sync"};
+    for (size_t i = 0; i < sizeof fixed / sizeof *fixed; i++)
+        run.args[n++] = fixed[i];
+    if (s->free_slots < 1 + !s->has_our_slot) /* WAL is kept without one, too (wal_keep_size) */
+        run.args[n++] = "--no-slot";
+    if (h->config->copy_rate) {
+        run.args[n++] = "--max-rate";
+        run.args[n++] = rate;
+    }
+    if (c->wal[0]) {
+        run.args[n++] = "--waldir";
+        run.args[n++] = c->wal;
+    }
+    for (int i = 0; i < s->n_spaces; i++) {
+        const char *map = mapping(maps[i], s->spaces[i].location, c->spaces[i]);
+        if (map) {
+            run.args[n++] = "-T";
+            run.args[n++] = map;
+        }
+    }
+    if (s->major && installed_of(program, h->config->bin_dir, s->major)) { /* the source may have been upgraded */
+        snprintf(program + strlen(program), sizeof program - strlen(program), "/pg_basebackup");
+        run.program = program;
+    }
+    int status = pg_run(h, &run);
+    pg_clone_take_back_passwords(h);
+    return status;
+}
+
+static enum pg_failure kind_of_failure(const char *output)
+{
+    static const char *const link[] = {"could not read COPY data", "could not receive data",
+                                       "closed the connection", "terminating connection"};
+    if (strstr(output, "connection to server") && strstr(output, " failed: "))
+        return PG_FAILED_REACH;
+    for (size_t i = 0; i < sizeof link / sizeof *link; i++)
+        if (strstr(output, link[i]))
+            return PG_FAILED_LINK;
+    return PG_FAILED_COPY;
+}
+
+/* Everything that can be known before the primary pays for it. */
+static bool look_ahead(struct hand *h, const struct hand_member *from, struct pg_source *s, struct old *old,
+                       char *why, size_t size)
+{
+    char text[PG_SOURCE_WHY];
+    if (!pg_source_ask(h, from, NULL, s, text, sizeof text)) {
+        snprintf(why, size, "%s: %s", from->name, text);
+        return false;
+    }
+    *old = judge_old(h, from);
+    if (old->keep && pg_dir_is_fixed(h)) {
+        snprintf(why, size, "the data directory cannot be renamed, and holds what the cluster has not: %s",
+                 "move its contents away");
+        return false;
+    }
+    if (old->ours && !old->torn && !pg_own_save(h)) {
+        snprintf(why, size, "could not put this host's files aside: %s", strerror(errno));
+        return false;
+    }
+    return pg_source_serves(from, s, why, size);
+}
+
+/* A standby that is near the primary takes the load of a copy from it: the first one that is.  The primary's answer stays otherwise. */
+static const struct hand_member *choose_source(struct hand *h, const struct hand_member *primary,
+                                               struct pg_source *s)
+{
+    static struct pg_source other; /* the worker's alone */
+    char why[PG_SOURCE_WHY];
+    bool other_way = h->patience.term == h->goal.term && h->patience.asides > h->patience.copies; /* the last standby's came to nothing */
+    if (!s->system_id || h->config->copy_from == CONFIG_COPY_PRIMARY || h->config->copy_command[0] || other_way)
+        return primary;
+    for (unsigned i = 0; i < h->setup.n_members; i++) {
+        const struct hand_member *m = &h->setup.members[i];
+        if (m == primary || m->id == h->setup.self || !m->pg.host[0] ||
+            !pg_source_ask(h, m, s, &other, why, sizeof why))
+            continue;
+        *s = other;
+        return m;
+    }
+    return primary;
+}
+
+/* A copy of the primary begins with a checkpoint. */
+static bool may_ask_primary(struct hand *h, const struct hand_member *from, const struct pg_source *s,
+                            char *why, size_t size)
+{
+    /* The worker's alone.  What the primary cannot read may be behind a link, which a base backup leaves out: only a copy can tell. */
+    static instant unread;
+    if (!pg_patience_may(&h->patience, h->goal.term, fence_now(), s->idle, find_turn(h))) {
+        if (h->patience.copies > 0)
+            snprintf(why, size, "%s", h->patience.cause); /* which is written there anew */
+        else
+            snprintf(why, size,
+                     "waits for its turn, since another standby's copy of %s failed: \"pgmesh reinit %s\" does not wait",
+                     from->name, h->config->member);
+        return false;
+    }
+    if (pg_source_reads(h, from, why, size)) {
+        unread = instant_never();
+        return true;
+    }
+    if (instant_is_never(unread))
+        unread = fence_now();
+    return hand_ms_since(unread) >= PG_PATIENCE_COPY_S * INT64_C(1000);
+}
+
+/* All that is asked of the primary, or of who takes its place, is here.  False with a text. */
+static bool make_copy(struct hand *h, const struct hand_member *from, const struct pg_source *s,
+                      const struct pg_dir_copy *c, enum pg_failure *what, char *why, size_t size)
+{
+    bool own = h->config->copy_command[0] != '\0';
+    hand_phase(h, PG_BUSY);
+    hand_progress(h, PG_GOAL_RUNNING, "%s %s", own ? "copy_command, for a copy of" : "base backup from",
+                  from->name);
+    *what = PG_FAILED_LOOK;
+    if (!own && !s->standby) {
+        pg_patience_begin(&h->patience, h->goal.term, fence_now(), find_turn(h));
+        tell_paid(h);
+    }
+    if (!pg_clone_lend_passwords(h)) {
+        snprintf(why, size, "could not lend the program that copies the passwords: %s", strerror(errno));
+        return false;
+    }
+    int status = (own ? run_command : run_basebackup)(h, from, s, c);
+    if (own) /* it may have made the directory anew */
+        pg_dir_mark(c, c->fresh);
+    if (status != 0) {
+        *what = own || s->standby ? PG_FAILED_ASIDE : kind_of_failure(run.output);
+        snprintf(why, size, "%s: %s", own ? "copy_command" : "pg_basebackup", pg_run_first_error(&run));
+        return false;
+    }
+    if (own && s->system_id && !is_of_cluster(h, c, s->system_id)) {
+        *what = PG_FAILED_ASIDE;
+        snprintf(why, size, "copy_command: what it has made is no data directory of this cluster");
+        return false;
+    }
+    return true;
+}
+
+/* Which of them could not be made. */
+static const char *last_folder(const struct pg_dir_copy *c)
+{
+    return c->n_spaces > 0 ? c->spaces[c->n_spaces - 1] : c->wal[0] ? c->wal : c->fresh;
+}
+
+enum pg_outcome pg_clone_backup(struct hand *h)
+{
+    static struct pg_source source; /* the worker's alone */
+    static struct pg_dir_copy copy;
+    char why[PG_SOURCE_WHY];
+    struct old old = {.ours = false};
+    enum pg_outcome o;
+    enum pg_failure what;
+    dir_id id;
+    const struct hand_member *from = pg_clone_source(h);
+    if (!from)
+        return hand_fail(h, "there is no member to clone from");
+    if (pg_process_foreign(h))
+        return hand_fail(h, "a PostgreSQL not started by pgmesh runs on the data directory");
+    pg_patience_order(&h->patience, h->goal.copy_orders);
+    if (pg_clone_waits(h, &o))
+        return o;
+    if (pg_dir_is_between(h) && pg_dir_resume(h, &id) && id == h->goal.dir)
+        return pg_clone_finished(h);
+    if (!look_ahead(h, from, &source, &old, why, sizeof why))
+        return not_copied(h, &old, source.answers ? PG_FAILED_LOOK : PG_FAILED_REACH, "", why);
+    from = choose_source(h, from, &source);
+    bool resumes = h->config->copy_command[0] != '\0';
+    if (!resumes && !source.standby && !may_ask_primary(h, from, &source, why, sizeof why))
+        return not_copied(h, &old, PG_FAILED_LOOK, "", why);
+    if (!pg_dir_prepare(h, &copy, source.spaces, source.n_spaces,
+                        (old.ours ? PG_DIR_OURS : 0u) | (resumes ? PG_DIR_AGAIN : 0u), h->goal.dir)) {
+        snprintf(why, sizeof why, "could not make \"%.120s\" for the copy: %s", last_folder(&copy),
+                 strerror(errno));
+        if (!resumes)
+            pg_dir_discard(&copy);
+        return not_copied(h, &old, PG_FAILED_LOOK, "", why);
+    }
+    /* What a command goes on with has taken its room already. */
+    if (!(resumes && pg_dir_is_begun(&copy)) && !pg_source_fits(&source, &copy, why, sizeof why)) {
+        pg_dir_discard(&copy);
+        return not_copied(h, &old, PG_FAILED_LOOK, "", why);
+    }
+    if (!make_copy(h, from, &source, &copy, &what, why, sizeof why)) {
+        if (!resumes)
+            pg_dir_discard(&copy);
+        old.serves = old.serves && !source.standby; /* the primary is asked first */
+        return not_copied(h, &old, what, "", why);
+    }
+    if (h->goal.replaced && old.keep)
+        pg_upgrade_mark(h, h->goal.system_id); /* without it there is no way back to them, and all else is well */
+    if (!pg_dir_settle(h, &copy) || !pg_own_restore(h, copy.fresh) || !pg_dir_sync(&copy) ||
+        !pg_dir_replace(h, &copy, old.keep, h->goal.dir)) {
+        snprintf(why, sizeof why, "%s", strerror(errno));
+        if (pg_dir_is_between(h))
+            old.serves = false;
+        else
+            pg_dir_discard(&copy);
+        return not_copied(h, &old, PG_FAILED_COPY,
+                          "the copy could not take the old directory's place: ", why);
+    }
+    if (old.keep)
+        pg_process_note(h, "keep_old", OLD_KEPT);
+    log_event(LOG_LEVEL_INFO, "cloned", "the data directory is a clone of %s", from->name);
+    return pg_clone_finished(h);
+}

@@ -1,0 +1,33 @@
+/* pg_clone.h: makes our directory a copy of the primary's again, whole, by pg_basebackup.
+ *
+ * What can be known beforehand is looked at before the primary is asked (node/pg/bootstrap/pg_clone_check.h), and what failed is tried again with
+ * patience (node/pg/state/pg_clone_backoff.h).  The copy is made beside the old directory and takes its place when it is complete (node/pg/datadir/pg_dir.h).
+ * When none could be made, and the old data are this cluster's and whole, they serve again. */
+#ifndef PGMESH_NODE_PG_BOOTSTRAP_PG_CLONE_H
+#define PGMESH_NODE_PG_BOOTSTRAP_PG_CLONE_H
+
+#include "node/pg/state/pg_step.h"
+
+struct hand;
+
+struct hand_member;
+
+enum pg_outcome pg_clone_backup(struct hand *h);
+/* At the agent's start: a copy that was about to take the old directory's place does so. */
+void pg_clone_resume(struct hand *h);
+
+/* ---- what a rewind needs as well ---- */
+
+/* Is it too early to try again?  Then it has waited for a moment, and says what to report. */
+bool pg_clone_waits(struct hand *h, enum pg_outcome *o);
+/* Whom to copy; NULL: there is nobody. */
+const struct hand_member *pg_clone_source(struct hand *h);
+/* PostgreSQL's programs run as its user and cannot read our pg.pass: a copy for them, and its end. */
+bool pg_clone_lend_passwords(struct hand *h);
+void pg_clone_take_back_passwords(struct hand *h);
+/* What our directory holds could not be put aside: a copy must leave it whole.  Noted, or noted no more. */
+bool pg_clone_note_precious(struct hand *h, bool precious);
+/* The directory is a copy now, under the goal's id: noted, so that it is not made again. */
+enum pg_outcome pg_clone_finished(struct hand *h);
+
+#endif

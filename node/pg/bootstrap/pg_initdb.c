@@ -1,0 +1,110 @@
+#include "node/pg/bootstrap/pg_initdb.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <unistd.h>
+
+#include "node/pg/state/hand_state.h"
+#include "node/pg/server/pg_process.h"
+#include "node/pg/server/pg_run.h"
+#include "node/pg/server/pg_version.h"
+
+#define NO_CHECKSUMS "--no-data-checksums"
+/* A promotion copies a segment, and each standby asks for it again from its first byte: with PostgreSQL's 16 MB that is a twentieth of a second
+ * more (docs/benchmarks/notes.md). */
+#define SEGMENTS     "--wal-segsize=4"
+enum { FIRST_WITH_CHECKSUMS = 18 };
+
+/* initdb derives one from the other, so our own would not go with the owner's. */
+static bool names_locale(const char *options)
+{
+    return strstr(options, "--locale=") || strstr(options, "--lc-ctype=") || strstr(options, "--encoding=");
+}
+
+/* An archive is called for each segment, some take half a second for any, and WAL-G takes PostgreSQL's own size for granted. */
+static bool has_archive(const struct config *c)
+{
+    for (int i = 0; i < c->n_parameters; i++)
+        if (strcasecmp(c->parameters[i].name, "archive_mode") == 0)
+            return strcasecmp(c->parameters[i].value, "off") != 0;
+    return false;
+}
+
+/* initdb makes them 64 and 5 segments, and with ours a busy primary would write four times as many checkpoints. */
+static void keep_wal_sizes(struct hand *h, const char *folder)
+{
+    static const char *const sizes[][2] = {{"\nmax_wal_size = 256MB\n", "\nmax_wal_size = 1GB  \n"},
+                                           {"\nmin_wal_size = 20MB\n", "\nmin_wal_size = 80MB\n"}};
+    char path[FILE_PATH_SIZE], text[64 * 1024];
+    hand_files_as_postgres(h, true);
+    FILE *f = hand_path(path, folder, "postgresql.conf") ? fopen(path, "r+e") : NULL;
+    size_t n = f ? fread(text, 1, sizeof text - 1, f) : 0;
+    text[n] = '\0';
+    for (size_t i = 0; i < sizeof sizes / sizeof *sizes; i++) {
+        const char *at = strstr(text, sizes[i][0]);
+        if (at && fseek(f, at - text, SEEK_SET) == 0)
+            fputs(sizes[i][1], f); /* as long as what it replaces */
+    }
+    if (f)
+        fclose(f);
+    hand_files_as_postgres(h, false);
+}
+
+int pg_initdb(struct hand *h, const char *folder, const char *wal, struct pg_run *r)
+{
+    char options[sizeof h->config->initdb_options], *rest = NULL;
+    snprintf(options, sizeof options, "%s", h->config->initdb_options);
+    *r = (struct pg_run){.program = "initdb",
+                         .in_fence = true,
+                         .args = {"-D", folder, "-U", h->config->user, "--auth-local=peer",
+                                  "--auth-host=scram-sha-256", "--no-sync", NULL}};
+    size_t n = 0;
+    while (r->args[n])
+        n++;
+    if (!has_archive(h->config))
+        r->args[n++] = SEGMENTS;
+    char *without = strstr(options, NO_CHECKSUMS);
+    if (!without)
+        r->args[n++] = "--data-checksums";
+    else if (pg_version_of_programs(h) < FIRST_WITH_CHECKSUMS) /* there it is the default, and has no name */
+        memset(without, ' ', strlen(NO_CHECKSUMS));
+    if (!names_locale(options)) {
+        r->args[n++] = "--encoding=UTF8";
+        r->args[n++] = "--locale=C.UTF-8";
+    }
+    if (wal[0]) {
+        r->args[n++] = "--waldir";
+        r->args[n++] = wal;
+    }
+    for (char *word = strtok_r(options, " \t", &rest); word && n + 1 < PG_RUN_ARGS;
+         word = strtok_r(NULL, " \t", &rest))
+        r->args[n++] = word; /* the last of two that contradict each other counts */
+    int status = pg_run(h, r);
+    if (status == 0 && !strstr(h->config->initdb_options, "wal")) /* the owner's, by --wal-segsize or --set */
+        keep_wal_sizes(h, folder);
+    return status;
+}
+
+bool pg_initdb_check(struct hand *h, struct problem *err)
+{
+    char folder[] = "/tmp/pgmesh-initdb-XXXXXX", data[sizeof folder + 8];
+    if (h->config->initdb_options[0] == '\0')
+        return true;
+    struct pg_run *run = calloc(1, sizeof *run);
+    if (!run || !mkdtemp(folder)) {
+        free(run);
+        return problem_fact(err, "could not make a folder in /tmp: %s", strerror(errno));
+    }
+    snprintf(data, sizeof data, "%s/data", folder);
+    bool ok = (!h->drop || chown(folder, h->uid, h->gid) == 0) && pg_initdb(h, data, "", run) == 0;
+    if (!ok) {
+        problem_fact(err, "initdb: %s", pg_run_first_error(run));
+        problem_detail(err, "initdb_options is \"%s\".", h->config->initdb_options);
+    }
+    pg_process_remove_tree(folder);
+    free(run);
+    return ok;
+}

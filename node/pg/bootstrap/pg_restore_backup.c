@@ -1,0 +1,443 @@
+#include "node/pg/bootstrap/pg_restore_backup.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "mesh/io/system/pg_install.h"
+#include "mesh/io/system/log.h"
+#include "mesh/io/util/timestamp.h"
+#include "mesh/io/util/text.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/state/pg_config.h"
+#include "node/pg/datadir/pg_dir.h"
+#include "node/pg/server/pg_process.h"
+#include "node/pg/server/pg_run.h"
+#include "node/pg/server/pg_version.h"
+
+enum { COMMAND_SIZE = 4 * FILE_PATH_SIZE, KILL_WAIT_MS = 5000, TELL_MS = 1000 };
+/* In the restored directory, until it is known to be in its place. */
+#define MARK   "pgmesh.restored"
+/* There: the tablespaces of the backup; any other was made by the replay. */
+#define SPACES "pgmesh.restore.spaces"
+
+/* The worker's alone. */
+static struct pg_run run;
+static instant told;
+static struct {
+    bool failed;
+    instant at;
+    int64_t took_ms;
+    char why[PG_DETAIL_SIZE];
+} last;
+
+struct restore {
+    struct hand *h;
+    struct pg_dir_copy copy;
+    int64_t to_us;             /* 0: all that is archived */
+    char to[MOMENT_TEXT_SIZE]; /* the same; "" */
+    char why[PG_DETAIL_SIZE];  /* it failed */
+};
+
+static bool fail(struct restore *r, const char *format, ...) __attribute__((format(printf, 2, 3)));
+static bool fail(struct restore *r, const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    vsnprintf(r->why, sizeof r->why, format, args);
+    va_end(args);
+    return false;
+}
+
+static bool tells_again(void)
+{
+    bool again = instant_is_never(told) || hand_ms_since(told) >= TELL_MS;
+    if (again)
+        told = fence_now();
+    return again;
+}
+
+/* What runs for long, as PostgreSQL's user and with the environment that its archive_command has. */
+static int run_long(struct hand *h)
+{
+    static const char *const nothing_more[] = {NULL};
+    run.environment = nothing_more;
+    run.lasting = run.in_fence = true;
+    return pg_run(h, &run);
+}
+
+/* ---- the base backup ------------------------------------------------------------------------------------------------- */
+
+static int show_tool(struct hand *h, const char *line)
+{
+    if (tells_again())
+        hand_progress(h, PG_GOAL_RUNNING, "restores the base backup: %.200s", line);
+    return 0;
+}
+
+/* %d: the folder, %t: the time, %%: a percent sign. */
+static bool expand(char out[static COMMAND_SIZE], const struct restore *r)
+{
+    struct text t = {out, COMMAND_SIZE, 0};
+    for (const char *p = r->h->config->restore_from; *p; p++) {
+        int next = *p == '%' ? p[1] : '\0';
+        if (next == 'd')
+            text_put(&t, "%s", r->copy.fresh);
+        else if (next == 't')
+            text_put(&t, "%s", r->to);
+        else
+            text_put(&t, "%c", *p);
+        p += next == 'd' || next == 't' || next == '%';
+    }
+    return text_length(&t) > 0;
+}
+
+static bool fetch_backup(struct restore *r)
+{
+    static char command[COMMAND_SIZE];
+    const char *from = r->h->config->restore_from;
+    struct stat st;
+    bool folder = from[0] == '/' && stat(from, &st) == 0 && S_ISDIR(st.st_mode);
+    if (!folder && !expand(command, r))
+        return fail(r, "restore_from is too long");
+    hand_progress(r->h, PG_GOAL_RUNNING, "restores the base backup");
+    run = (struct pg_run){.program = "/bin/sh", .args = {"-c", command, NULL}, .progress = show_tool};
+    if (folder)
+        run = (struct pg_run){.program = "/bin/sh",
+                              .args = {"-c", "cp -a -- \"$1/.\" \"$2\"", "sh", from, r->copy.fresh, NULL}};
+    int status = run_long(r->h);
+    pg_dir_mark(&r->copy, r->copy.fresh); /* The command may have made the directory anew. */
+    return status == 0 || fail(r, "restore_from ended with status %d: %s", status, pg_run_first_error(&run));
+}
+
+/* Is it one, of this version and of before that time?  PostgreSQL itself would take one that is too young for good when nothing was
+ * committed while it was made. */
+static bool check_backup(struct restore *r)
+{
+    char began[MOMENT_TEXT_SIZE];
+    struct pg_control control;
+    struct problem why = {0};
+    int major = installed_version_of(r->copy.fresh);
+    if (!major)
+        return fail(r, "restore_from has put no base backup into %s", r->copy.fresh);
+    if (!pg_version_fits_backup(r->h, r->copy.fresh, &why) ||
+        !pg_process_control_of(r->h, r->copy.fresh, &control, &why))
+        return fail(r, "%s", why.fact);
+    if (r->to_us == 0 || control.checkpoint_s < r->to_us / 1000000)
+        return true;
+    return fail(r, "the base backup is younger than %s: it was begun at %s", r->to,
+                moment_print(began, control.checkpoint_s * 1000000));
+}
+
+/* ---- the archive ----------------------------------------------------------------------------------------------------- */
+
+/* As this member's PostgreSQL will be configured, since the archive may hold what only an extension can replay. */
+static char *write_text(struct restore *r)
+{
+    static struct config restored;
+    struct hand *h = r->h;
+    struct pg_config_state s = {.major = installed_version_of(r->copy.fresh)};
+    char *text = malloc(PG_CONFIG_TEXT);
+    restored = *h->config;
+    int n = snprintf(restored.data_dir, sizeof restored.data_dir, "%s", r->copy.fresh);
+    if (text && n < (int)sizeof restored.data_dir &&
+        pg_config_text(text, PG_CONFIG_TEXT, &restored, h->setup.self, &s, h->setup.members,
+                       h->setup.n_members))
+        return text;
+    free(text);
+    fail(r, "the configuration of PostgreSQL is too long");
+    return NULL;
+}
+
+/* No folder of the old data or of the backup itself is written to: neither where a link of the backup leads, nor where the replay
+ * of a CREATE TABLESPACE would make it again. */
+static bool prepare_replay(struct restore *r)
+{
+    static const char script[] =
+        "cd \"$1\" && chmod 700 . || exit\n"
+        "for part in pg_wal pg_tblspc/*; do\n"
+        "    [ -L \"$part\" ] || continue\n"
+        "    for other in \"$2/pg_wal\" \"$2\"/pg_tblspc/* \"$3/pg_wal\" \"$3\"/pg_tblspc/*; do\n"
+        "        [ \"$part\" -ef \"$other\" ] || continue\n"
+        "        echo \"error: $part leads to $(readlink \"$part\"), which is in use: restore it to another folder\"\n"
+        "        exit 1\n"
+        "    done\n"
+        "done\n"
+        "for other in \"$2\"/pg_tblspc/*/PG_*; do\n"
+        "    space=${other%/*}\n"
+        "    [ -e \"$other\" ] && [ ! -L \"pg_tblspc/${space##*/}\" ] || continue\n"
+        "    echo \"error: tablespace $(readlink \"$space\") is newer than the backup: move what it holds to another folder\"\n"
+        "    exit 1\n"
+        "done\n"
+        "rm -f standby.signal postmaster.pid && ls pg_tblspc >" SPACES " && : >recovery.signal &&\n"
+        "    echo local all all reject >pgmesh.restore.hba && cat >pgmesh.restore.conf\n";
+    char *conf = write_text(r);
+    if (!conf)
+        return false;
+    run = (struct pg_run){
+        .program = "/bin/sh",
+        .args = {"-c", script, "sh", r->copy.fresh, r->copy.root, r->h->config->restore_from, NULL},
+        .input = conf};
+    bool good = run_long(r->h) == 0 || fail(r, "%s", pg_run_first_error(&run));
+    free(conf);
+    return good;
+}
+
+/* The name in quotes behind the last `before` in what the server has said; "": none. */
+static const char *last_named(char out[static 64], const char *before)
+{
+    out[0] = '\0';
+    for (const char *at = run.output; (at = strstr(at, before)) != NULL;) {
+        at += strlen(before);
+        snprintf(out, 64, "%.*s", (int)strcspn(at, "\"\r\n"), at);
+    }
+    return out;
+}
+
+#define RESTORED_FILE "restored log file \""
+#define LAST_COMMIT   "last completed transaction was at log time "
+static const char *replays_in; /* NULL: it was told to stop */
+
+/* It has become a server of its own: stopped in order. */
+static int watch_replay(struct hand *h, const char *line)
+{
+    char path[PG_DIR_PATH + 32], text[32] = "", file[64];
+    (void)line;
+    if (replays_in && strstr(run.output, "ready to accept connections")) {
+        snprintf(path, sizeof path, "%s/postmaster.pid", replays_in);
+        int fd = open(path, O_RDONLY | O_CLOEXEC);
+        ssize_t n = fd >= 0 ? read(fd, text, sizeof text - 1) : 0;
+        pid_t pid = n > 0 ? (pid_t)strtol(text, NULL, 10) : 0;
+        if (fd >= 0)
+            close(fd);
+        if (pid > 1 && kill(pid, SIGINT) == 0)
+            replays_in = NULL;
+    } else if (tells_again() && last_named(file, RESTORED_FILE)[0]) {
+        hand_progress(h, PG_GOAL_RUNNING, "replays the archive: %s", file);
+    }
+    return 0;
+}
+
+static bool explain_replay(struct restore *r)
+{
+    char file[64], commit[64];
+    if (strstr(run.output, "WAL file is from different database system"))
+        return fail(r, "the archive is another database system's than the base backup");
+    if (strstr(run.output, "must specify restore_command"))
+        return fail(r, "nothing says how WAL comes out of the archive: set pg.restore_command");
+    if (strstr(run.output, "before consistent recovery point"))
+        return fail(r, "the base backup had not ended at %s", r->to);
+    if (strstr(run.output, "could not locate required checkpoint record"))
+        return fail(r, "the archive lacks the WAL that the base backup begins with");
+    if (!strstr(run.output, "recovery ended before configured recovery target was reached"))
+        return fail(r, "the replay failed: %s", pg_run_first_error(&run));
+    last_named(file, RESTORED_FILE);
+    last_named(commit, LAST_COMMIT);
+    return fail(r, "the archive does not reach %s: it ends%s%s%s%s", r->to, file[0] ? " after " : "", file,
+                commit[0] ? ", with a transaction of " : "", commit);
+}
+
+static bool replay(struct restore *r)
+{
+    char data[PG_RUN_OPTION], conf[PG_DIR_PATH + 64], hba[PG_DIR_PATH + 64], to[MOMENT_TEXT_SIZE + 32];
+    pg_run_data_directory(data, r->copy.fresh);
+    snprintf(conf, sizeof conf, "--config_file=%s/pgmesh.restore.conf", r->copy.fresh);
+    snprintf(hba, sizeof hba, "--hba_file=%s/pgmesh.restore.hba", r->copy.fresh);
+    snprintf(to, sizeof to, "--recovery_target_time=%s", r->to);
+    run = (struct pg_run){.program = "postgres",
+                          .progress = watch_replay,
+                          .args = {"-D",
+                                   r->copy.fresh,
+                                   data,
+                                   conf,
+                                   hba,
+                                   "--listen_addresses=",
+                                   "--unix_socket_directories=.",
+                                   "--ssl=off",
+                                   "--hot_standby=off",
+                                   "--archive_mode=off",
+                                   "--autovacuum=off",
+                                   "--max_worker_processes=0",
+                                   "--logging_collector=off",
+                                   "--log_destination=stderr",
+                                   "--log_min_messages=warning",
+                                   "--lc_messages=C",
+                                   "--recovery_target=",
+                                   "--recovery_target_lsn=",
+                                   "--recovery_target_name=",
+                                   "--recovery_target_xid=",
+                                   "--recovery_target_action=promote",
+                                   to,
+                                   NULL}};
+    hand_progress(r->h, PG_GOAL_RUNNING, "replays the archive");
+    replays_in = r->copy.fresh;
+    int status = run_long(r->h);
+    bool done = status == 0 && !replays_in;
+    replays_in = NULL;
+    return done || explain_replay(r);
+}
+
+/* ---- into its place -------------------------------------------------------------------------------------------------- */
+
+/* The new timeline began without an archive: its history is archived by the next start.  WAL goes where the old directory has it. */
+static bool finish(struct restore *r, struct pg_control *control)
+{
+    static const char script[] =
+        "cd \"$1\" && rm -f pgmesh.restore.* && : >" MARK " || exit\n"
+        "[ ! -e pg_wal/$2.history ] || : >pg_wal/archive_status/$2.history.ready || exit\n"
+        "[ -z \"$3\" ] || [ -L pg_wal ] ||\n"
+        "    { cp -a pg_wal/. \"$3\" && rm -r pg_wal && ln -s \"$3\" pg_wal; }\n";
+    char timeline[16];
+    struct problem why = {0};
+    if (!pg_process_control_of(r->h, r->copy.fresh, control, &why))
+        return fail(r, "%s", why.fact);
+    if (!control->clean || control->standby)
+        return fail(r, "the restored server was not shut down in order");
+    snprintf(timeline, sizeof timeline, "%08X", control->timeline);
+    run = (struct pg_run){.program = "/bin/sh",
+                          .args = {"-c", script, "sh", r->copy.fresh, timeline, r->copy.wal, NULL}};
+    return run_long(r->h) == 0 || fail(r, "%s", pg_run_first_error(&run));
+}
+
+static bool put_in_place(struct restore *r)
+{
+    bool keep = !pg_dir_is_empty(r->h);
+    return (pg_dir_sync(&r->copy) && pg_dir_replace(r->h, &r->copy, keep, 0) &&
+            pg_process_note(r->h, "swap", NULL)) ||
+           fail(r, "the restored data could not be put in their place, \"%s\": %s", r->copy.root,
+                strerror(errno));
+}
+
+/* Where the links lead that a tool has put there is not ours to remove: it may be the backup.  What a replay that failed has put into
+ * a tablespace goes, for the next one may end earlier.  Where the old data have that tablespace, prepare_replay() has seen that they keep
+ * nothing there.  Elsewhere another server may: only a folder that was made after the replay began is the replay's. */
+static void cut_links(struct restore *r)
+{
+    static const char script[] =
+        "cd \"$1\" && [ -e " SPACES " ] || exit 0\n"
+        "made_at() { LC_ALL=C stat -c %.6W \"$1\" | tr -d .; }\n" /* 0: the file system does not know */
+        "began=$(made_at " SPACES ")\n"
+        "for space in pg_tblspc/*; do\n"
+        "    [ -L \"$space\" ] && ! grep -qx \"${space##*/}\" " SPACES " || continue\n"
+        "    for made in \"$space\"/PG_*; do\n"
+        "        [ -d \"$made\" ] || continue\n"
+        "        [ \"$space\" -ef \"$2/$space\" ] || { [ \"$began\" -gt 0 ] && [ \"$(made_at \"$made\")\" -gt \"$began\" ]; } ||\n"
+        "            continue\n"
+        "        rm -rf \"$made\"\n"
+        "    done\n"
+        "done\n";
+    const char *fresh = r->copy.fresh;
+    char path[PG_DIR_PATH + 300];
+    struct stat st;
+    bool interrupted = run.interrupted;
+    run = (struct pg_run){.program = "/bin/sh", .args = {"-c", script, "sh", fresh, r->copy.root, NULL}};
+    pg_run(r->h, &run);
+    run.interrupted = interrupted;
+    snprintf(path, sizeof path, "%s/pg_wal", fresh);
+    if (lstat(path, &st) == 0 && S_ISLNK(st.st_mode))
+        unlink(path);
+    snprintf(path, sizeof path, "%s/pg_tblspc", fresh);
+    DIR *dir = opendir(path);
+    for (struct dirent *d; dir && (d = readdir(dir));)
+        unlinkat(dirfd(dir), d->d_name, 0); /* no folder */
+    if (dir)
+        closedir(dir);
+}
+
+/* What an earlier try has left, whose agent was killed, goes first. */
+static bool make_room(struct restore *r)
+{
+    dir_id id = r->h->goal.dir;
+    bool found = pg_dir_prepare(r->h, &r->copy, NULL, 0, PG_DIR_AGAIN, id);
+    cut_links(r);
+    return (found && pg_dir_prepare(r->h, &r->copy, NULL, 0, 0, id)) ||
+           fail(r, "could not make \"%s\": %s", r->copy.fresh, strerror(errno));
+}
+
+static bool restore(struct restore *r)
+{
+    char commit[64];
+    struct pg_control control;
+    if (!make_room(r) || !fetch_backup(r) || !check_backup(r) || !prepare_replay(r) || !replay(r))
+        return false;
+    last_named(commit, LAST_COMMIT);
+    if (!finish(r, &control) || !put_in_place(r))
+        return false;
+    log_event(LOG_LEVEL_INFO, "restored",
+              "the data are out of the backup, on timeline %u; the last transaction is of %s",
+              control.timeline, commit[0] ? commit : "before the backup");
+    return true;
+}
+
+/* ---- the step -------------------------------------------------------------------------------------------------------- */
+
+bool pg_from_backup_is_due(struct hand *h)
+{
+    char text[16];
+    return h->config->bootstrap == CONFIG_BOOTSTRAP_RESTORE &&
+           !pg_process_noted(h, "initialised", text, sizeof text);
+}
+
+static enum pg_outcome take_restored(struct hand *h, const char *mark)
+{
+    bool good = pg_process_note(h, "owes_roles", "1\n") && pg_process_note(h, "initialised", "1\n");
+    return good && unlink(mark) == 0 ? OUTCOME_REACHED : hand_fail(h, "could not write into state_dir");
+}
+
+/* A restore may have taken hours: after one that failed there is a pause as long, in which somebody may mend the cause. */
+static enum pg_outcome failed(struct restore *r, instant begun)
+{
+    fence_kill(&r->h->setup.fence, KILL_WAIT_MS);
+    if (!pg_dir_is_between(r->h)) {
+        cut_links(r);
+        pg_dir_discard(&r->copy);
+    }
+    pg_process_look(r->h);
+    if (run.interrupted)
+        return OUTCOME_AGAIN;
+    last.failed = true;
+    last.at = fence_now();
+    last.took_ms = hand_ms_since(begun);
+    snprintf(last.why, sizeof last.why, "%s", r->why);
+    return hand_fail(r->h, "%s", r->why);
+}
+
+enum pg_outcome pg_from_backup(struct hand *h)
+{
+    static struct restore r;
+    char mark[FILE_PATH_SIZE];
+    struct problem why = {0};
+    dir_id id;
+    if (pg_dir_is_between(h) && (!pg_dir_resume(h, &id) || !pg_process_note(h, "swap", NULL)))
+        return hand_fail(h, "the restored data could not be put in their place: %s", strerror(errno));
+    if (hand_path(mark, h->config->data_dir, MARK) && access(mark, F_OK) == 0)
+        return take_restored(h, mark);
+    pid_t foreign = pg_process_foreign(h);
+    if (foreign)
+        return hand_fail(h, "process %d runs on the data directory: stop it, and this member again",
+                         (int)foreign);
+    if (pg_dir_is_fixed(h) && !pg_dir_is_empty(h))
+        return hand_fail(h, "the data directory is a mount point and holds files: move them away");
+    if (last.failed && hand_ms_since(last.at) < last.took_ms)
+        return hand_fail(h, "%s", last.why);
+    r = (struct restore){.h = h};
+    if (text_choice("latest", h->config->restore_to) != 0) {
+        if (!moment_parse(&r.to_us, h->config->restore_to, &why))
+            return hand_fail(h, "restore_to: %s", why.fact);
+        moment_print(r.to, r.to_us);
+    }
+    instant begun = fence_now();
+    hand_phase(h, PG_BUSY);
+    if (!restore(&r))
+        return failed(&r, begun);
+    last.failed = false;
+    pg_process_look(h);
+    return OUTCOME_AGAIN;
+}

@@ -1,0 +1,20 @@
+/* pg_restore_backup.h: the first primary's data out of a backup (bootstrap = restore).
+ *
+ *   1  restore_from puts a base backup into a folder beside the data directory
+ *   2  PostgreSQL replays the archive there up to restore_to, reachable by nobody, and becomes a server of its own
+ *   3  the folder takes the data directory's place; what was there is kept beside it, as DATA.old
+ *
+ * Until 3 nothing has changed for the data directory.  What fails or is cut short leaves nothing, and begins anew. */
+#ifndef PGMESH_NODE_PG_BOOTSTRAP_PG_RESTORE_BACKUP_H
+#define PGMESH_NODE_PG_BOOTSTRAP_PG_RESTORE_BACKUP_H
+
+#include "node/pg/state/pg_step.h"
+
+struct hand;
+
+/* Is this the first start of a member that is configured so? */
+bool pg_from_backup_is_due(struct hand *h);
+/* GOAL_INIT: REACHED when the directory may be started. */
+enum pg_outcome pg_from_backup(struct hand *h);
+
+#endif

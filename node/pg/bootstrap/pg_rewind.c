@@ -1,0 +1,121 @@
+#include "node/pg/bootstrap/pg_rewind.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "mesh/io/system/log.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/archive/pg_archive_duplicate.h"
+#include "node/pg/bootstrap/pg_clone.h"
+#include "node/pg/server/pg_conn.h"
+#include "node/pg/datadir/pg_diverged.h"
+#include "node/pg/datadir/pg_local_files.h"
+#include "node/pg/server/pg_process.h"
+#include "node/pg/server/pg_run.h"
+#include "node/connect/pg_tls.h"
+#include "node/pg/state/pg_network.h"
+
+enum { SOURCE_MS = 3000, CHECKPOINT_MS = 120000 };
+
+static struct pg_run run; /* the worker's alone */
+
+/* The source as pg_rewind will find it: a primary, checkpointed on its own timeline. */
+static bool checkpoint_source(struct hand *h, const struct hand_member *from, char *why, size_t size)
+{
+    enum pg_conn_trouble trouble;
+    PGconn *c = pg_conn_open(h, PG_CONN_REWIND, from, SOURCE_MS, true, &trouble, why, size);
+    if (!c)
+        return false;
+    PGresult *r = pg_conn_query(h, c, "SELECT pg_is_in_recovery() AS recovery", SOURCE_MS, true);
+    bool primary = PQresultStatus(r) == PGRES_TUPLES_OK && !pg_conn_bool(r, 0, "recovery");
+    PQclear(r);
+    bool ok = primary && pg_conn_command(h, c, "CHECKPOINT", CHECKPOINT_MS, true);
+    if (!ok)
+        snprintf(why, size, "%s", primary ? "CHECKPOINT failed" : "it is no primary");
+    PQfinish(c);
+    return ok;
+}
+
+static int run_rewind(struct hand *h, const struct hand_member *from)
+{
+    char source[3 * FILE_PATH_SIZE + 512], conf[FILE_PATH_SIZE];
+    struct text info = {source, sizeof source, 0};
+    struct pg_tls to;
+    const struct address *at = pg_way_address(h, from);
+    /* Ours: under PostgreSQL's defaults the clean-up that pg_rewind begins with would remove WAL that it needs. */
+    if (!hand_path(conf, h->config->data_dir, "pgmesh.conf"))
+        return -1;
+    text_put(&info, "port=%u user=pgmesh_rewind dbname=postgres application_name=pgmesh connect_timeout=5",
+             at->port);
+    pg_tls_to(&to, h->config, from->name, at->host, at->host);
+    pg_tls_put(&info, &to);
+    run = (struct pg_run){.program = "pg_rewind",
+                          .in_fence = true,
+                          .args = {"--target-pgdata", h->config->data_dir, "--source-server", source,
+                                   "--config-file", conf, "--no-sync", NULL}};
+    int status = pg_run(h, &run);
+    pg_clone_take_back_passwords(h);
+    return status;
+}
+
+static enum pg_outcome broken_off(struct hand *h, const char *fmt, const char *what)
+{
+    char text[PG_DETAIL_SIZE];
+    snprintf(text, sizeof text, "%s", what);
+    pg_process_look(h);
+    return atomic_load(&h->interrupt) ? OUTCOME_AGAIN : hand_fail(h, fmt, text);
+}
+
+enum pg_outcome pg_rewind_directory(struct hand *h)
+{
+    enum pg_outcome o;
+    struct pg_control control;
+    struct problem why = {0};
+    char text[PG_DETAIL_SIZE / 2] = "";
+    const struct hand_member *from = pg_clone_source(h);
+    if (!from)
+        return hand_fail(h, "there is no member to rewind from");
+    if (pg_clone_waits(h, &o))
+        return o;
+    if (!pg_process_control(h, &control, &why) || !control.rewindable || control.segment_bytes == 0)
+        return pg_clone_backup(h);
+    if (!checkpoint_source(h, from, text, sizeof text))
+        return atomic_load(&h->interrupt) ? OUTCOME_AGAIN : hand_fail(h, "%s: %s", from->name, text);
+    struct pg_fork fork;
+    if (!pg_diverged_fork(h, from, &control, &fork, text, sizeof text))
+        return atomic_load(&h->interrupt) ? OUTCOME_AGAIN : hand_fail(h, "%s: %s", from->name, text);
+
+    hand_phase(h, PG_BUSY);
+    hand_progress(h, PG_GOAL_RUNNING, "rewinding from %s", from->name);
+    struct pg_config_state s = {.nobody = true, .dir = h->goal.dir};
+    uint64_t lost = UINT64_MAX;
+    if (!fork.same_timeline && !pg_diverged_keep(h, &control, &fork, &lost))
+        return pg_clone_note_precious(h, true) ? pg_clone_backup(h)
+                                               : broken_off(h, "%s", "could not write into state_dir");
+    if (!pg_clone_note_precious(h, false) || !pg_own_save(h))
+        return broken_off(h, "could not put this host's files aside: %s", strerror(errno));
+    if (!pg_clone_lend_passwords(h) || !pg_config_write_all(h, &s, &why) ||
+        !pg_process_signal_file(h, false, &why) || !pg_process_note(h, "rewinding", from->name))
+        return broken_off(h, "could not prepare the rewind: %s", why.fact);
+    pg_own_make_plain(h);
+    pg_archive_known_save(h);
+    int status = run_rewind(h, from);
+    if (run.interrupted)
+        return broken_off(h, "%s", "interrupted");
+    if (status != 0) {
+        log_event(LOG_LEVEL_WARNING, "rewind_failed", "pg_rewind: %s; a base backup takes its place",
+                  pg_run_first_error(&run));
+        return pg_clone_backup(h);
+    }
+    if (strstr(run.output, "no rewind required") && lost != 0) {
+        log_event(LOG_LEVEL_WARNING, "rewind_refused",
+                  "pg_rewind sees no divergence where there is one; a base backup takes its place");
+        return pg_clone_backup(h);
+    }
+    if (!pg_own_restore(h, h->config->data_dir))
+        return broken_off(h, "could not put this host's files back: %s", strerror(errno));
+    pg_archive_known_restore(h);
+    log_event(LOG_LEVEL_INFO, "rewound", "the data directory is rewound from %s", from->name);
+    return pg_clone_finished(h);
+}

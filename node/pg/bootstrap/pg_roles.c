@@ -1,0 +1,327 @@
+#include "node/pg/bootstrap/pg_roles.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "mesh/io/system/log.h"
+#include "mesh/io/util/text.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/server/pg_conn.h"
+#include "node/pg/datadir/pg_dir.h"
+#include "node/pg/bootstrap/pg_initdb.h"
+#include "node/pg/server/pg_process.h"
+#include "node/pg/server/pg_run.h"
+#include "node/connect/pg_tls.h"
+#include "node/pg/settings/pg_dry_run.h"
+
+enum { SQL_SIZE = 16384, PASSWORD_SIZE = 256, LOGIN_MS = 5000, MAKE_MS = 30000, SETTLED_MS = 1000, AGAIN_MS = 30000 };
+
+/* ---- the directory ------------------------------------------------------------------------------------------------------ */
+
+enum pg_outcome pg_roles_initdb(struct hand *h)
+{
+    static struct pg_dir_copy copy; /* the worker's alone */
+    static struct pg_run run;
+    hand_phase(h, PG_BUSY);
+    hand_progress(h, PG_GOAL_RUNNING, "initdb");
+    if (!pg_dir_is_empty(h)) { /* data of somebody else stay */
+        pg_process_look(h);
+        return hand_fail(h, "the data directory holds files that are no PostgreSQL's: move them away");
+    }
+    if (!pg_dir_prepare(h, &copy, NULL, 0, 0, 0)) {
+        int error = errno;
+        pg_process_look(h);
+        return hand_fail(h, "could not make \"%s\": %s", copy.fresh, strerror(error));
+    }
+    int status = pg_initdb(h, copy.fresh, copy.wal, &run);
+    if (status != 0) {
+        pg_dir_discard(&copy);
+        pg_process_look(h);
+        return run.interrupted ? OUTCOME_AGAIN : hand_fail(h, "initdb: %s", pg_run_first_error(&run));
+    }
+    if (!pg_dir_sync(&copy) || !pg_process_note(h, "initialised", "1\n") ||
+        !pg_process_note(h, "owes_roles", "1\n") || !pg_dir_replace(h, &copy, false, 0) ||
+        !pg_process_note(h, "swap", NULL)) {
+        int error = errno;
+        pg_process_look(h);
+        return hand_fail(h, "the new data could not be put in their place, \"%s\": %s", copy.root, strerror(error));
+    }
+    pg_process_look(h);
+    return OUTCOME_AGAIN;
+}
+
+/* Before anything is stopped or started: a server that runs must not go down for a slip in a parameter. */
+static enum pg_outcome try_start(struct hand *h)
+{
+    struct problem why = {0};
+    struct pg_config_state s = {.sync = h->goal.sync, .dir = h->goal.dir};
+    if (pg_trial_start(h, &s, &why) && pg_roles_try(h, &why))
+        return OUTCOME_REACHED;
+    if (hand_ends(h) || atomic_load(&h->interrupt)) /* it was cut short */
+        return OUTCOME_AGAIN;
+    log_problem(LOG_LEVEL_ERROR, "start_refused", &why);
+    return hand_fail(h, "%s", why.fact);
+}
+
+enum pg_outcome pg_roles_adopt(struct hand *h)
+{
+    char text[16];
+    struct pg_control control;
+    if (pg_process_noted(h, "initialised", text, sizeof text))
+        return try_start(h);
+    if (h->config->bootstrap != CONFIG_BOOTSTRAP_ADOPT)
+        return hand_fail(h, "the data directory is not empty (bootstrap=adopt takes it over)");
+    if (pg_process_control(h, &control, NULL) && control.standby)
+        return hand_fail(h, "the directory to adopt is a standby's");
+    pid_t foreign = pg_process_foreign(h);
+    /* Tried before the former server is stopped, and not once more while applications wait. */
+    enum pg_outcome may = foreign || instant_is_never(h->adopted_at) ? try_start(h) : OUTCOME_REACHED;
+    if (may != OUTCOME_REACHED)
+        return may;
+    if (!foreign)
+        return pg_process_note(h, "owes_roles", "1\n") ? OUTCOME_REACHED
+                                                       : hand_fail(h, "could not write into state_dir");
+    if (!pg_process_stop_foreign(h, foreign))
+        return atomic_load(&h->interrupt)
+                   ? OUTCOME_AGAIN
+                   : hand_fail(h, "could not stop process %d, which runs on the directory", (int)foreign);
+    pg_process_look(h);
+    return OUTCOME_AGAIN;
+}
+
+/* ---- the roles ------------------------------------------------------------------------------------------------------------ */
+
+/* The password of a role in a passfile: "*:*:*:ROLE:PASSWORD", with \: and \\; lines end as libpq takes them, CR LF too. */
+static bool password_of(const char *text, const char *role, char out[static PASSWORD_SIZE])
+{
+    for (const char *line = text; *line; line += strcspn(line, "\n"), line += *line == '\n') {
+        const char *p = line, *end = line + strcspn(line, "\n");
+        while (end > line && end[-1] == '\r')
+            end--;
+        for (int field = 0; field < 3 && p; field++) {
+            p = memchr(p, ':', (size_t)(end - p));
+            p = p ? p + 1 : NULL;
+        }
+        size_t n = strlen(role), used = 0;
+        if (!p || (size_t)(end - p) <= n || strncmp(p, role, n) != 0 || p[n] != ':')
+            continue;
+        for (p += n + 1; p < end && used < PASSWORD_SIZE - 1; p++) {
+            if (*p == '\\' && p + 1 < end)
+                p++;
+            out[used++] = *p;
+        }
+        out[used] = '\0';
+        return used > 0;
+    }
+    return false;
+}
+
+/* The password goes as its SCRAM verifier: whoever reads statements in a log or in pg_stat_activity learns nothing.  "": it has none. */
+static bool put_role(struct text *sql, PGconn *c, const char *role, const char *attributes, const char *password)
+{
+    char *verifier = *password ? PQencryptPasswordConn(c, password, role, "scram-sha-256") : NULL;
+    const char *quote = verifier ? "'" : "";
+    if (verifier || !*password)
+        text_put(sql,
+                 "DO $$ BEGIN IF NOT EXISTS (SELECT FROM pg_roles WHERE rolname = '%s') THEN CREATE ROLE %s; END IF;"
+                 " END $$;\nALTER ROLE %s LOGIN INHERIT NOSUPERUSER NOCREATEDB NOCREATEROLE NOBYPASSRLS"
+                 " CONNECTION LIMIT -1 VALID UNTIL 'infinity' %s PASSWORD %s%s%s;\n",
+                 role, role, role, attributes, quote, verifier ? verifier : "NULL", quote);
+    PQfreemem(verifier);
+    return verifier || !*password;
+}
+
+/* What somebody has set for our roles goes; what only a superuser may set for a session stands with the role: our questions
+ * stay out of the log, and no library or login trigger keeps us out.  Only what this server knows is set. */
+static const char SETTINGS[] =
+    "DO $$ DECLARE r text; s record; BEGIN\n"
+    "FOR r IN SELECT rolname FROM pg_roles WHERE rolname IN"
+    " ('pgmesh', 'pgmesh_replication', 'pgmesh_rewind', 'pgmesh_observer') LOOP\n"
+    " EXECUTE format('ALTER ROLE %I RESET ALL', r);\n"
+    " FOR s IN SELECT d.datname FROM pg_db_role_setting x JOIN pg_database d ON d.oid = x.setdatabase"
+    "  JOIN pg_roles o ON o.oid = x.setrole WHERE o.rolname = r LOOP\n"
+    "  EXECUTE format('ALTER ROLE %I IN DATABASE %I RESET ALL', r, s.datname); END LOOP;\n"
+    " FOR s IN SELECT v.name, v.value FROM (VALUES ('log_statement', 'none'), ('log_duration', 'off'),"
+    "  ('log_min_duration_statement', '-1'), ('log_min_duration_sample', '-1'), ('log_transaction_sample_rate', '0'),"
+    "  ('log_statement_stats', 'off'), ('log_parser_stats', 'off'), ('log_planner_stats', 'off'), ('log_executor_stats', 'off'),"
+    "  ('auto_explain.log_min_duration', '-1'), ('pgaudit.log', 'none'),"
+    /* No empty list: pg_dumpall writes it as SQL that fails.  This library is there, for what you read runs in it. */
+    "  ('session_preload_libraries', 'plpgsql'), ('transaction_timeout', '0'), ('event_triggers', 'off'))"
+    " v(name, value) JOIN pg_settings USING (name) LOOP\n"
+    "  EXECUTE format('ALTER ROLE %I SET %I = %L', r, s.name, s.value); END LOOP;\n"
+    "END LOOP; END $$;\n";
+
+/* What other members ask this one by: pg_rewind, copies, the archive (PG_CONN_REWIND). */
+#define REWIND_FUNCTIONS \
+    "'pg_ls_dir', 'pg_stat_file', 'pg_read_binary_file', 'pg_reload_conf', 'pg_control_system', 'pg_control_checkpoint'," \
+    " 'pg_is_in_recovery', 'pg_current_wal_lsn', 'pg_current_wal_insert_lsn', 'pg_last_wal_replay_lsn', 'pg_walfile_name'," \
+    " 'pg_size_bytes', 'pg_tablespace_location'"
+#define REWIND_VIEWS "'pg_replication_slots', 'pg_stat_replication', 'pg_stat_archiver', 'pg_tablespace'"
+
+/* CONNECT is given to our roles by name, for the right of everybody is often taken.  Functions and views only where a role lacks the
+ * right: pg_upgrade would repeat what was given, and in the next version a function may have other arguments. */
+static const char GRANTS[] =
+    "GRANT pg_monitor, pg_signal_backend, pg_checkpoint TO pgmesh;\n"
+    "GRANT pg_checkpoint TO pgmesh_rewind;\n"
+    "DO $$ DECLARE g record; BEGIN\n"
+    "FOR g IN SELECT datname FROM pg_database WHERE datname IN ('postgres', 'template1') LOOP\n"
+    " EXECUTE format('GRANT CONNECT ON DATABASE %I TO pgmesh, pgmesh_replication, pgmesh_rewind, pgmesh_observer',"
+    "  g.datname); END LOOP;\n"
+    "FOR g IN SELECT rolname AS role FROM pg_roles WHERE rolname IN ('pgmesh', 'pgmesh_rewind', 'pgmesh_observer')"
+    " AND NOT has_schema_privilege(oid, 'pg_catalog', 'USAGE') LOOP\n"
+    " EXECUTE format('GRANT USAGE ON SCHEMA pg_catalog TO %I', g.role); END LOOP;\n"
+    "FOR g IN SELECT c.oid::regclass AS view, v.role FROM (SELECT unnest(ARRAY[" PG_CONN_VIEWS "]), 'pgmesh'"
+    " UNION ALL SELECT unnest(ARRAY[" REWIND_VIEWS "]), 'pgmesh_rewind')"
+    " v(name, role) JOIN pg_class c ON c.relname = v.name AND c.relnamespace = 'pg_catalog'::regnamespace"
+    " WHERE NOT has_table_privilege(v.role, c.oid, 'SELECT') LOOP\n"
+    " EXECUTE format('GRANT SELECT ON %s TO %I', g.view, g.role); END LOOP;\n"
+    "FOR g IN SELECT p.oid::regprocedure AS function, v.role FROM (SELECT unnest(ARRAY[" PG_CONN_FUNCTIONS
+    "]), 'pgmesh'"
+    " UNION ALL SELECT unnest(ARRAY[" REWIND_FUNCTIONS "]), 'pgmesh_rewind'"
+    " UNION ALL VALUES ('pg_logical_emit_message', 'pgmesh_observer'), ('pg_is_in_recovery', 'pgmesh_observer'))"
+    " v(name, role) JOIN pg_proc p ON p.proname = v.name AND p.pronamespace = 'pg_catalog'::regnamespace"
+    " WHERE NOT has_function_privilege(v.role, p.oid, 'EXECUTE') LOOP\n"
+    " EXECUTE format('GRANT EXECUTE ON FUNCTION %s TO %I', g.function, g.role); END LOOP;\n"
+    /* From 16 on a membership may be there and give nothing.  15 cannot parse that. */
+    "IF EXISTS (SELECT FROM pg_roles WHERE rolname = 'pg_use_reserved_connections') THEN\n"
+    " EXECUTE 'GRANT pg_monitor, pg_signal_backend, pg_checkpoint TO pgmesh WITH INHERIT TRUE';\n"
+    " EXECUTE 'GRANT pg_checkpoint TO pgmesh_rewind WITH INHERIT TRUE';\n"
+    " EXECUTE 'GRANT pg_use_reserved_connections TO pgmesh, pgmesh_observer WITH INHERIT TRUE'; END IF;\n"
+    "END $$;\n";
+
+/* What we run is written in PL/pgSQL, which some drop from their databases: then it is there for our transaction only. */
+static bool lacks_language(struct hand *h, PGconn *c)
+{
+    static const char sql[] = "SELECT NOT EXISTS (SELECT FROM pg_language WHERE lanname = 'plpgsql') AS lacks";
+    PGresult *r = pg_conn_query(h, c, sql, LOGIN_MS, true);
+    bool lacks = pg_conn_bool(r, 0, "lacks");
+    PQclear(r);
+    return lacks;
+}
+
+static bool write_sql(struct hand *h, PGconn *c, const char *end, struct text *sql, struct problem *err)
+{
+    static const struct {
+        const char *role, *attributes;
+    } roles[] = {{"pgmesh", "NOREPLICATION"},
+                 {"pgmesh_replication", "REPLICATION"},
+                 {"pgmesh_rewind", "NOREPLICATION"},
+                 {"pgmesh_observer", "NOREPLICATION"}};
+    char password[PASSWORD_SIZE];
+    size_t n;
+    bool ok = true, lacks = lacks_language(h, c);
+    char *pass = file_read(h->config->pg_pass_file, FILE_SECRET | FILE_TEXT, 65536, &n, err);
+    if (!pass)
+        return false;
+    /* somebody's open transaction may hold one of our roles: the worker has other things to do than to wait for it.  And what
+     * people have an event trigger do about GRANT is not for us: 15 and 16 have no event_triggers = off. */
+    text_put(sql, "BEGIN;\nSET LOCAL lock_timeout = '1s';\nSET LOCAL session_replication_role = replica;\n%s",
+             lacks ? "CREATE EXTENSION plpgsql;\n" : "");
+    for (size_t i = 0; ok && i < sizeof roles / sizeof *roles; i++) {
+        password[0] = '\0';
+        ok = password_of(pass, roles[i].role, password) || pg_tls_by_certificate(h->config) ||
+             problem_fact(err, "pg.pass has no line for %s", roles[i].role);
+        ok = ok && (put_role(sql, c, roles[i].role, roles[i].attributes, password) ||
+                    problem_fact(err, "the password of %s in pg.pass cannot be used", roles[i].role));
+    }
+    text_put(sql, "%s%s%s%s;\n", SETTINGS, GRANTS, lacks ? "DROP EXTENSION plpgsql;\n" : "", end);
+    explicit_bzero(password, sizeof password);
+    explicit_bzero(pass, n);
+    free(pass);
+    return ok;
+}
+
+/* `end`: COMMIT or ROLLBACK. */
+static bool make_by(struct hand *h, PGconn *c, const char *end, struct problem *err)
+{
+    char why[200] = "no answer in time", room[SQL_SIZE];
+    struct text sql = {room, sizeof room, 0};
+    if (!write_sql(h, c, end, &sql, err))
+        return false;
+    PGresult *r = pg_conn_query(h, c, room, MAKE_MS, true);
+    bool ok = pg_conn_result(h, r, why, sizeof why) == PG_CONN_OK ||
+              problem_fact(err, "could not make roles: %s", why);
+    PQclear(r);
+    return ok;
+}
+
+static bool make(struct hand *h, struct problem *err)
+{
+    char why[200];
+    enum pg_conn_trouble trouble;
+    PGconn *c = pg_conn_open(h, PG_CONN_SUPERUSER, NULL, LOGIN_MS, true, &trouble, why, sizeof why);
+    if (!c)
+        return problem_fact(err, "could not make roles: %s", why);
+    bool ok = make_by(h, c, "COMMIT", err);
+    PQfinish(c);
+    return ok;
+}
+
+bool pg_roles_try(struct hand *h, struct problem *err)
+{
+    /* A standby takes no roles but its primary's. */
+    pid_t former = pg_process_adopts(h) && !pg_process_has_signal_file(h) ? pg_process_foreign(h) : 0;
+    struct problem why = {0};
+    PGconn *c = former ? pg_conn_open_former(h, former, LOGIN_MS, &why) : NULL;
+    if (c)
+        make_by(h, c, "ROLLBACK", &why);
+    PQfinish(c);
+    if (!why.fact[0])
+        return true;
+    problem_fact(err, "the server to adopt: %s", why.fact);
+    return problem_hint(err, "pgmesh makes its roles there as superuser \"%s\", over the local socket.",
+                        h->config->user);
+}
+
+/* pgmesh-member reads it, and tells whoever typed the command. */
+static bool note_adopted(struct hand *h)
+{
+    char took[24] = "1\n";
+    if (!instant_is_never(h->adopted_at)) {
+        snprintf(took, sizeof took, "%lld ms\n", (long long)hand_ms_since(h->adopted_at));
+        log_event(LOG_LEVEL_INFO, "adopted", "PostgreSQL is the primary under pgmesh: it was away for %.*s",
+                  (int)strcspn(took, "\n"), took);
+    }
+    return pg_process_note(h, "adopted", took);
+}
+
+bool pg_roles_ensure(struct hand *h, struct problem *err)
+{
+    char note[16];
+    if (!pg_process_noted(h, "owes_roles", note, sizeof note))
+        return true;
+    if (!make(h, err) || (pg_process_adopts(h) && !note_adopted(h)) ||
+        !pg_process_note(h, "owes_roles", NULL))
+        return false;
+    h->roles_term = h->goal.term;
+    return true;
+}
+
+void pg_roles_keep(struct hand *h)
+{
+    struct problem why = {0};
+    unsigned standbys = h->sample.n_standbys;
+    if (standbys < h->roles_standbys) /* it may find its password changed when it comes back */
+        atomic_store(&h->refused_news, true);
+    h->roles_standbys = standbys;
+    bool owed = h->roles_term != h->goal.term || atomic_load(&h->refused_news);
+    if (!owed || hand_ms_since(h->phase_since) < SETTLED_MS || !instant_due_any(fence_now(), h->roles_at))
+        return;
+    atomic_store(&h->refused_news, false);
+    bool made = make(h, &why);
+    if (atomic_load(&h->interrupt))
+        return;
+    h->roles_at = instant_add(fence_now(), span_ms(AGAIN_MS));
+    if (made) {
+        h->roles_term = h->goal.term;
+        h->roles_told = false;
+    } else {
+        if (!h->roles_told)
+            log_problem(LOG_LEVEL_WARNING, "roles_failed", &why);
+        h->roles_told = true;
+    }
+}

@@ -1,0 +1,32 @@
+/* pg_roles.h: a new or adopted directory, and the roles that pgmesh works under, none of them a superuser:
+ *
+ *   pgmesh              this agent, over the socket: monitoring, checkpoints, promotion
+ *   pgmesh_replication  standbys, base backups
+ *   pgmesh_rewind       pg_rewind's reads of the source's files
+ *   pgmesh_observer     probes of the observers: connects, nothing else
+ *
+ * Their passwords are in pg.pass.  Whatever a dump or a hand has made of them is put right by the superuser (`user`, over the
+ * socket) in each term of a primary. */
+#ifndef PGMESH_NODE_PG_BOOTSTRAP_PG_ROLES_H
+#define PGMESH_NODE_PG_BOOTSTRAP_PG_ROLES_H
+
+#include "mesh/io/util/problem.h"
+#include "node/pg/state/pg_step.h"
+
+struct hand;
+
+/* GOAL_INIT without data. */
+enum pg_outcome pg_roles_initdb(struct hand *h);
+/* GOAL_INIT with data: REACHED when it may be started. */
+enum pg_outcome pg_roles_adopt(struct hand *h);
+/* Could the roles be made in the server that runs on a directory to adopt?  It notices a transaction that is rolled back.  True as well
+ * when there is none, it is a standby, or it cannot be asked. */
+bool pg_roles_try(struct hand *h, struct problem *err);
+/* Makes the roles, once, on the directory that was made or adopted here. Not under GOAL_INIT alone: the mesh decides the
+ * record of a primary as soon as it runs, and the goal is then another. */
+bool pg_roles_ensure(struct hand *h, struct problem *err);
+/* Puts them right, once in each term and after a refusal, when the term is a second old: a takeover does not wait for it.  The
+ * worker's, of a primary that serves. */
+void pg_roles_keep(struct hand *h);
+
+#endif

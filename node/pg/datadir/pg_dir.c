@@ -1,0 +1,673 @@
+#define _GNU_SOURCE /* statx */
+#include "node/pg/datadir/pg_dir.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "mesh/io/system/log.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/server/pg_process.h"
+#include "node/pg/datadir/pg_remove.h"
+
+enum { KEPT_MAX = 999, NAMES_MAX = 9 };
+#define PLACE      "/pgmesh-" /* and a directory's id */
+#define INSIDE     PG_REMOVE_INSIDE
+#define MARK_NEW   "hand.made_new"
+#define MARK_OLD   "hand.made_old"
+#define LOST_FOUND "lost+found"
+
+/* ---- names ----------------------------------------------------------------------------------------------------------- */
+
+static void join(char out[static PG_DIR_PATH], const char *folder, const char *name)
+{
+    if (snprintf(out, PG_DIR_PATH, "%s/%s", folder, name) >= PG_DIR_PATH)
+        out[0] = '\0'; /* names nothing */
+}
+
+static bool is_mount(const char *path)
+{
+    struct statx s;
+    return statx(AT_FDCWD, path, 0, STATX_TYPE, &s) == 0 && (s.stx_attributes_mask & STATX_ATTR_MOUNT_ROOT) &&
+           (s.stx_attributes & STATX_ATTR_MOUNT_ROOT);
+}
+
+/* Can it not get another name?  Who runs without privileges may own a directory and not the folder around it. */
+static bool is_fixed(const char *root)
+{
+    char parent[PG_DIR_PATH];
+    snprintf(parent, sizeof parent, "%s", root);
+    char *slash = strrchr(parent, '/');
+    if (slash)
+        slash[slash == parent] = '\0';
+    return is_mount(root) ||
+           (access(root, F_OK) == 0 && slash && faccessat(AT_FDCWD, parent, W_OK, AT_EACCESS) < 0 &&
+            (errno == EACCES || errno == EROFS));
+}
+
+static bool is_vacant(const char *path);
+
+/* The marked one of NAME, NAME.2, ... or else the first that is free.  The others are somebody else's. */
+static void choose_name(const struct pg_dir_copy *c, const char *suffix, const char *mark,
+                        char out[static PG_DIR_PATH])
+{
+    for (int pass = 0; pass < 2; pass++)
+        for (int i = 1; i <= NAMES_MAX; i++) {
+            snprintf(out, PG_DIR_PATH, i == 1 ? "%.*s%s" : "%.*s%s.%d", FILE_PATH_SIZE, c->root, suffix, i);
+            if (pass == 0 ? pg_remove_is_marked(c->state_dir, mark, out) : is_vacant(out))
+                return;
+        }
+}
+
+static bool is_ours(const struct pg_dir_copy *c, const char *mark, const char *path)
+{
+    return c->fixed || pg_remove_is_marked(c->state_dir, mark, path);
+}
+
+static void find_root(const struct hand *h, struct pg_dir_copy *c)
+{
+    char *real = realpath(h->config->data_dir, NULL);
+    bool fits = real && strlen(real) < FILE_PATH_SIZE;
+    snprintf(c->root, sizeof c->root, "%s", fits ? real : h->config->data_dir);
+    free(real);
+    c->fixed = is_fixed(c->root);
+    snprintf(c->state_dir, sizeof c->state_dir, "%s", h->config->state_dir);
+    snprintf(c->data_dir, sizeof c->data_dir, "%s", h->config->data_dir);
+    if (c->fixed)
+        snprintf(c->fresh, sizeof c->fresh, "%.*s/" INSIDE "new", FILE_PATH_SIZE, c->root);
+    else
+        choose_name(c, ".new", MARK_NEW, c->fresh);
+}
+
+static void drop_name(const struct pg_dir_copy *c, char out[static PG_DIR_PATH])
+{
+    if (c->fixed)
+        snprintf(out, PG_DIR_PATH, "%.*s/" INSIDE "old", FILE_PATH_SIZE, c->root);
+    else
+        choose_name(c, ".old.drop", MARK_OLD, out);
+}
+
+/* The first of DATA.old, DATA.old.2, ... that is free. */
+static bool keep_name(const struct pg_dir_copy *c, char out[static PG_DIR_PATH])
+{
+    snprintf(out, PG_DIR_PATH, "%.*s.old", FILE_PATH_SIZE, c->root);
+    for (int i = 2; access(out, F_OK) == 0; i++) {
+        if (i > KEPT_MAX) {
+            errno = EEXIST;
+            return false;
+        }
+        snprintf(out, PG_DIR_PATH, "%.*s.old.%d", FILE_PATH_SIZE, c->root, i);
+    }
+    return errno == ENOENT;
+}
+
+/* PLACE/pgmesh-ID: where it begins, or NULL. */
+static char *own_part(char *path)
+{
+    char *last = strrchr(path, '/');
+    return last && strncmp(last, PLACE, strlen(PLACE)) == 0 && strlen(last) == strlen(PLACE) + 16 &&
+                   strspn(last + strlen(PLACE), "0123456789abcdef") == 16
+               ? last
+               : NULL;
+}
+
+static bool read_link(const char *path, char out[static PG_DIR_PATH])
+{
+    ssize_t n = readlink(path, out, PG_DIR_PATH - 1);
+    out[n < 0 ? 0 : n] = '\0';
+    return n > 0 && n < FILE_PATH_SIZE && out[0] == '/';
+}
+
+static bool is_entry(const struct dirent *d)
+{
+    return strcmp(d->d_name, ".") != 0 && strcmp(d->d_name, "..") != 0 && strcmp(d->d_name, LOST_FOUND) != 0;
+}
+
+/* True as well when it does not exist. */
+static bool is_empty(const char *path)
+{
+    bool empty = true;
+    DIR *dir = opendir(path);
+    for (struct dirent *d; dir && empty && (d = readdir(dir));)
+        empty = !is_entry(d) || strncmp(d->d_name, INSIDE, strlen(INSIDE)) == 0;
+    if (!dir)
+        return errno == ENOENT;
+    closedir(dir);
+    return empty;
+}
+
+/* Nothing is there, or an empty directory, as after a crash between mkdir() and the mark. */
+static bool is_vacant(const char *path)
+{
+    struct stat s;
+    if (lstat(path, &s) < 0)
+        return true;
+    return S_ISDIR(s.st_mode) && s.st_nlink <= 2 && !is_mount(path) && is_empty(path);
+}
+
+bool pg_dir_find_foreign(struct hand *h, char out[static PG_DIR_PATH])
+{
+    struct pg_dir_copy c = {.n_spaces = 0};
+    find_root(h, &c);
+    snprintf(out, PG_DIR_PATH, "%.*s.new", FILE_PATH_SIZE, c.root);
+    return !is_ours(&c, MARK_NEW, out) && !is_vacant(out);
+}
+
+bool pg_dir_mark(const struct pg_dir_copy *c, const char *path)
+{
+    return c->fixed || pg_remove_mark(c->state_dir, MARK_NEW, path);
+}
+
+void pg_dir_mark_inherited(struct hand *h)
+{
+    char path[PG_DIR_PATH];
+    if (!pg_remove_knows_mark(h->config->state_dir, MARK_NEW) && pg_dir_find_foreign(h, path))
+        pg_remove_mark(h->config->state_dir, MARK_NEW, path);
+}
+
+bool pg_dir_is_empty(struct hand *h)
+{
+    return is_empty(h->config->data_dir);
+}
+
+bool pg_dir_is_begun(const struct pg_dir_copy *c)
+{
+    return !is_empty(c->fresh);
+}
+
+bool pg_dir_is_fixed(struct hand *h)
+{
+    struct pg_dir_copy c = {.n_spaces = 0};
+    find_root(h, &c);
+    return c.fixed;
+}
+
+/* ---- removing -------------------------------------------------------------------------------------------------------- */
+
+static bool is_wal(const char *name)
+{
+    static const char *const others[] = {"archive_status", "summaries", "xlogtemp.", "pgmesh-history.tmp"};
+    for (size_t i = 0; i < sizeof others / sizeof *others; i++)
+        if (strncmp(name, others[i], strlen(others[i])) == 0)
+            return true;
+    return strspn(name, "0123456789ABCDEF") == 24 ||
+           (strspn(name, "0123456789ABCDEF") == 8 && name[8] == '.');
+}
+
+/* Held while a directory is removed, and while one is made or renamed: what is in use must not change meanwhile. */
+static pthread_mutex_t removal = PTHREAD_MUTEX_INITIALIZER;
+
+static bool remove_unused(const struct pg_dir_copy *c, const char *path)
+{
+    if (access(path, F_OK) < 0 && errno == ENOENT)
+        return true;
+    struct pg_used *used = pg_used_find(c->data_dir);
+    bool ok = pg_remove_unused(used, path);
+    pg_used_free(used);
+    return ok;
+}
+
+/* Removes a server's files from where `link` leads.  Other versions, later copies and the operator may have files there too.  `version`:
+ * how a tablespace's folder begins; NULL: the place holds WAL.  What was created before `since` stays. */
+static void remove_linked(const struct pg_used *used, const char *link, const char *version, int64_t since)
+{
+    char path[PG_DIR_PATH];
+    struct stat s;
+    char *place = lstat(link, &s) == 0 && S_ISLNK(s.st_mode) ? realpath(link, NULL) : NULL;
+    DIR *dir = place ? opendir(place) : NULL;
+    for (struct dirent *d; dir && (d = readdir(dir));) {
+        if (version ? strncmp(d->d_name, version, strlen(version)) != 0 : !is_wal(d->d_name))
+            continue;
+        join(path, place, d->d_name);
+        if (path[0] && (own_part(place) || pg_remove_read_birth(path) >= since))
+            pg_remove_unused(used, path);
+    }
+    if (dir)
+        closedir(dir);
+    if (place && own_part(place) && !pg_used_includes(used, place))
+        rmdir(place);
+    free(place);
+}
+
+/* A whole server directory, with its folders elsewhere: those first, while there are links that name them. */
+static bool remove_server(const struct pg_used *used, const char *path, int64_t since)
+{
+    char spaces[PG_DIR_PATH], link[PG_DIR_PATH], version[24];
+    if (pg_used_includes(used, path)) {
+        errno = EBUSY;
+        return false;
+    }
+    pg_remove_read_prefix(path, version);
+    join(link, path, "pg_wal");
+    remove_linked(used, link, NULL, since);
+    join(spaces, path, "pg_tblspc");
+    DIR *dir = version[0] ? opendir(spaces) : NULL;
+    for (struct dirent *d; dir && (d = readdir(dir));) {
+        join(link, spaces, d->d_name);
+        remove_linked(used, link, version, since);
+    }
+    if (dir)
+        closedir(dir);
+    return pg_remove_unused(used, path);
+}
+
+/* One that cannot be removed loses its mark, and is the operator's from then on. */
+static bool remove_marked(const struct pg_dir_copy *c, const char *mark, const char *path)
+{
+    if (access(path, F_OK) < 0 || !is_ours(c, mark, path))
+        return true;
+    /* A command that makes a copy may link to what was there before, such as the backup itself. */
+    int64_t since = strcmp(mark, MARK_NEW) == 0 ? pg_remove_read_birth(path) : 0;
+    struct pg_used *used = pg_used_find(c->data_dir);
+    bool ok = remove_server(used, path, since);
+    int error = errno;
+    pg_used_free(used);
+    if (!ok)
+        log_event(LOG_LEVEL_WARNING, "old_data_kept", "\"%s\" is not removed: %s", path,
+                  error == EBUSY ? "it is in use by the data directory, or contains a mount" : strerror(error));
+    if (!c->fixed)
+        pg_remove_mark(c->state_dir, mark, NULL);
+    errno = error;
+    return ok;
+}
+
+void pg_dir_discard(const struct pg_dir_copy *c)
+{
+    pthread_mutex_lock(&removal);
+    remove_marked(c, MARK_NEW, c->fresh);
+    for (int i = -1; i < c->n_spaces; i++) { /* made, and never linked */
+        const char *place = i < 0 ? c->wal : c->spaces[i];
+        if (pg_remove_is_own_name(place))
+            remove_unused(c, place);
+    }
+    pthread_mutex_unlock(&removal);
+}
+
+/* ---- a new one ------------------------------------------------------------------------------------------------------- */
+
+/* Makes what is missing of a path, and looks whether it can be written to: with the rights that PostgreSQL's program will have, which
+ * would find out only when the copy has begun. */
+static bool make_path(struct hand *h, const char *path)
+{
+    char part[PG_DIR_PATH];
+    bool ok = true;
+    snprintf(part, sizeof part, "%s", path);
+    hand_files_as_postgres(h, true);
+    for (char *slash = strchr(part + 1, '/'); ok; slash = strchr(slash + 1, '/')) {
+        if (slash)
+            *slash = '\0';
+        ok = access(part, F_OK) == 0 || mkdir(part, 0700) == 0 || errno == EEXIST;
+        if (!slash)
+            break;
+        *slash = '/';
+    }
+    ok = ok && faccessat(AT_FDCWD, path, W_OK | X_OK, AT_EACCESS) == 0;
+    int error = errno;
+    hand_files_as_postgres(h, false);
+    errno = error;
+    return ok;
+}
+
+static bool make_folder(struct hand *h, const char *path)
+{
+    char parent[PG_DIR_PATH];
+    snprintf(parent, sizeof parent, "%s", path);
+    char *slash = strrchr(parent, '/');
+    if (slash && slash != parent) {
+        *slash = '\0';
+        if (access(parent, F_OK) < 0 && !make_path(h, parent))
+            return false;
+    }
+    return (mkdir(path, 0700) == 0 || errno == EEXIST) && (!h->drop || chown(path, h->uid, h->gid) == 0);
+}
+
+static bool is_used(const struct pg_dir_copy *c, const char *place)
+{
+    char *real = realpath(place, NULL);
+    struct pg_used *used = pg_used_find(c->data_dir);
+    bool is = !real || pg_used_includes(used, real);
+    pg_used_free(used);
+    free(real);
+    return is;
+}
+
+/* A folder for the copy at the place that `now` names: itself if nobody uses it. */
+static bool choose_place(struct hand *h, const struct pg_dir_copy *c, char out[static PG_DIR_PATH],
+                         const char *now, unsigned how, dir_id id)
+{
+    char base[PG_DIR_PATH];
+    snprintf(base, sizeof base, "%s", now);
+    for (size_t n = strlen(base); n > 1 && base[n - 1] == '/'; n--)
+        base[n - 1] = '\0';
+    char *own = own_part(base);
+    if (own)
+        *own = '\0';
+    snprintf(out, PG_DIR_PATH, "%s", base);
+    if (access(base, F_OK) < 0 && !make_path(h, base))
+        return false;
+    if (is_empty(base) && !is_mount(base) && !is_used(c, base) && make_path(h, base))
+        return true;
+    snprintf(out, PG_DIR_PATH, "%.*s" PLACE "%016" PRIx64, FILE_PATH_SIZE, base, id);
+    return ((how & PG_DIR_AGAIN) || remove_unused(c, out)) && make_folder(h, out);
+}
+
+/* What follows the data directory's name in a path inside of it, or NULL. */
+static const char *path_inside(const struct hand *h, const struct pg_dir_copy *c, const char *path)
+{
+    const char *const names[] = {c->root, h->config->data_dir};
+    for (int i = 0; i < 2; i++) {
+        size_t n = strlen(names[i]);
+        if (strncmp(path, names[i], n) == 0 && path[n] == '/' && !strstr(path + n, "/.."))
+            return path + n;
+    }
+    return NULL;
+}
+
+/* A tablespace inside of the data directory: its copy waits beside the copy. */
+static bool choose_inner(struct hand *h, struct pg_dir_copy *c, int i, uint32_t oid, const char *now,
+                         unsigned how)
+{
+    c->inner[i].oid = oid;
+    snprintf(c->inner[i].location, PG_DIR_PATH, "%s", now);
+    snprintf(c->spaces[i], PG_DIR_PATH, "%.*s.pgmesh-%016x", FILE_PATH_SIZE + 22, c->fresh, oid);
+    return ((how & PG_DIR_AGAIN) || remove_unused(c, c->spaces[i])) && make_folder(h, c->spaces[i]);
+}
+
+/* fsck's folder belongs to root, and neither a base backup nor a rewind reads past it: it is PostgreSQL's from now on. */
+static bool share_lost_found(struct hand *h, const char *root)
+{
+    char path[PG_DIR_PATH];
+    join(path, root, LOST_FOUND);
+    return !h->drop || lchown(path, h->uid, h->gid) == 0 || errno == ENOENT;
+}
+
+/* Where WAL lies that is not in the directory itself.  A link that was made by hand may be relative. */
+static bool find_wal(const char *path, char out[static PG_DIR_PATH])
+{
+    if (read_link(path, out))
+        return true;
+    char *real = out[0] ? realpath(path, NULL) : NULL;
+    bool fits = real && strlen(real) < FILE_PATH_SIZE;
+    snprintf(out, PG_DIR_PATH, "%s", fits ? real : "");
+    free(real);
+    return fits;
+}
+
+static bool make_fresh(struct hand *h, struct pg_dir_copy *c, unsigned how)
+{
+    char foreign[PG_DIR_PATH];
+    find_root(h, c);
+    if (!(how & PG_DIR_AGAIN)) {
+        if (!remove_marked(c, MARK_NEW, c->fresh) && c->fixed)
+            return false;
+        find_root(h, c);
+    }
+    if (!is_ours(c, MARK_NEW, c->fresh) && !is_vacant(c->fresh)) {
+        errno = EEXIST;
+        return false;
+    }
+    if (access(c->fresh, F_OK) < 0 && pg_dir_find_foreign(h, foreign))
+        log_event(LOG_LEVEL_WARNING, "old_data_kept",
+                  "\"%s\" does not bear pgmesh's mark and is left alone: \"%s\" is used instead", foreign,
+                  c->fresh);
+    return make_folder(h, c->fresh) && pg_dir_mark(c, c->fresh) && (!c->fixed || share_lost_found(h, c->root));
+}
+
+bool pg_dir_prepare(struct hand *h, struct pg_dir_copy *c, const struct pg_dir_space *spaces, int n,
+                    unsigned how, dir_id id)
+{
+    char path[PG_DIR_PATH], place[PG_DIR_PATH], link[32];
+    *c = (struct pg_dir_copy){.n_spaces = 0};
+    pthread_mutex_lock(&removal);
+    bool made = make_fresh(h, c, how);
+    pthread_mutex_unlock(&removal);
+    if (!made)
+        return false;
+    join(path, c->root, "pg_wal");
+    const char *wal = find_wal(path, place) ? place : h->config->wal_dir;
+    if (wal[0] && !choose_place(h, c, c->wal, wal, how, id))
+        return false;
+    for (int i = 0; i < n; i++) {
+        snprintf(link, sizeof link, "pg_tblspc/%u", spaces[i].oid);
+        join(path, c->root, link);
+        const char *now = (how & PG_DIR_OURS) && read_link(path, place) ? place : spaces[i].location;
+        int n_now = c->n_spaces++;
+        if (!(path_inside(h, c, now) ? choose_inner(h, c, n_now, spaces[i].oid, now, how)
+                                     : choose_place(h, c, c->spaces[n_now], now, how, id)))
+            return false;
+    }
+    return true;
+}
+
+/* Where initdb --allow-group-access was asked for, a backup tool reads by the group: what is inside tells. */
+static bool set_mode(const char *root)
+{
+    char path[PG_DIR_PATH];
+    struct stat s;
+    join(path, root, "PG_VERSION");
+    return chmod(root, stat(path, &s) == 0 && (s.st_mode & S_IRGRP) ? 0750 : 0700) == 0;
+}
+
+bool pg_dir_settle(const struct hand *h, const struct pg_dir_copy *c)
+{
+    char path[PG_DIR_PATH], link[32];
+    if (!set_mode(c->fresh))
+        return false;
+    for (int i = 0; i < c->n_spaces; i++) {
+        if (!c->inner[i].location[0])
+            continue;
+        /* A base backup has made the folder, too: empty, or with the same in it. */
+        join(path, c->fresh, path_inside(h, c, c->inner[i].location) + 1);
+        if (!remove_unused(c, path) || rename(c->spaces[i], path) < 0)
+            return false;
+        snprintf(link, sizeof link, "pg_tblspc/%u", c->inner[i].oid);
+        join(path, c->fresh, link);
+        if (unlink(path) < 0 || symlink(c->inner[i].location, path) < 0)
+            return false;
+    }
+    return true;
+}
+
+bool pg_dir_sync(const struct pg_dir_copy *c)
+{
+    bool ok = pg_process_sync_tree(c->fresh) && (!c->wal[0] || pg_process_sync_tree(c->wal));
+    for (int i = 0; ok && i < c->n_spaces; i++)
+        ok = c->inner[i].location[0] || pg_process_sync_tree(c->spaces[i]);
+    return ok;
+}
+
+/* ---- changing places ------------------------------------------------------------------------------------------------- */
+
+/* Everything but what is named for a change of places itself. */
+static bool move_entries(const char *from, const char *to)
+{
+    bool ok = true;
+    DIR *dir = opendir(from);
+    int into = dir ? open(to, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+    for (struct dirent *d; into >= 0 && ok && (d = readdir(dir));)
+        if (is_entry(d) && strncmp(d->d_name, INSIDE, strlen(INSIDE)) != 0)
+            ok = renameat(dirfd(dir), d->d_name, into, d->d_name) == 0;
+    ok = ok && into >= 0 && fsync(into) == 0 && fsync(dirfd(dir)) == 0;
+    int error = errno;
+    if (into >= 0)
+        close(into);
+    if (dir)
+        closedir(dir);
+    errno = error;
+    return ok;
+}
+
+static bool sync_parent(const struct pg_dir_copy *c)
+{
+    char parent[PG_DIR_PATH];
+    snprintf(parent, sizeof parent, "%s", c->root);
+    char *slash = strrchr(parent, '/');
+    if (slash)
+        slash[slash == parent] = '\0';
+    return pg_process_sync_dir(parent);
+}
+
+/* The note "swap": how far it is.  OUT: the old one leaves.  IN: the copy comes. */
+static bool note_swap(struct hand *h, const char *step, bool keep, dir_id id)
+{
+    char text[64];
+    snprintf(text, sizeof text, "%s %d %016" PRIx64 "\n", step, keep, id);
+    return pg_process_note(h, "swap", text);
+}
+
+static bool move_out(const struct pg_dir_copy *c, bool keep)
+{
+    char old[PG_DIR_PATH];
+    if (!c->fixed && (rmdir(c->root) == 0 || errno == ENOENT))
+        return true;
+    if (keep && !keep_name(c, old))
+        return false;
+    if (!keep)
+        drop_name(c, old);
+    if (c->fixed) {
+        bool moved = (mkdir(old, 0700) == 0 || errno == EEXIST) && move_entries(c->root, old);
+        int error = errno;
+        rmdir(old); /* nothing was there */
+        errno = error;
+        return moved;
+    }
+    if ((!keep && !pg_remove_mark(c->state_dir, MARK_OLD, c->root)) || rename(c->root, old) < 0)
+        return false;
+    if (keep)
+        log_event(LOG_LEVEL_WARNING, "old_data_kept",
+                  "the directory before this copy holds what the cluster has not: it is kept as %s", old);
+    return true;
+}
+
+/* What is left of the copy's own folder then is another file system's lost+found. */
+static bool move_in(struct hand *h, const struct pg_dir_copy *c)
+{
+    if (!c->fixed)
+        return (rename(c->fresh, c->root) == 0 || errno == ENOENT) && sync_parent(c) && pg_dir_mark(c, NULL);
+    bool whole =
+        access(c->fresh, F_OK) < 0 || (move_entries(c->fresh, c->root) && remove_unused(c, c->fresh));
+    return whole && set_mode(c->root) && (!h->drop || chown(c->root, h->uid, h->gid) == 0);
+}
+
+static bool finish_swap(struct hand *h, const struct pg_dir_copy *c, bool out, bool keep, dir_id id)
+{
+    if (out && (!move_out(c, keep) || !note_swap(h, "in", keep, id)))
+        return false;
+    return move_in(h, c);
+}
+
+bool pg_dir_replace(struct hand *h, const struct pg_dir_copy *c, bool keep, dir_id id)
+{
+    char old[PG_DIR_PATH];
+    if (keep && c->fixed) {
+        errno = EBUSY;
+        return false;
+    }
+    pthread_mutex_lock(&removal);
+    drop_name(c, old);
+    bool room = keep || remove_marked(c, MARK_OLD, old) || !c->fixed;
+    pthread_mutex_unlock(&removal);
+    if (room && note_swap(h, "out", keep, id) && finish_swap(h, c, true, keep, id))
+        return true;
+    int error = errno;
+    if (!c->fixed && access(c->root, F_OK) == 0 && access(c->fresh, F_OK) == 0)
+        pg_process_note(h, "swap", NULL); /* nothing has moved */
+    if (!keep && pg_remove_is_marked(c->state_dir, MARK_OLD, c->root))
+        pg_remove_mark(c->state_dir, MARK_OLD, NULL);
+    errno = error;
+    return false;
+}
+
+bool pg_dir_is_between(struct hand *h)
+{
+    char text[64];
+    return pg_process_noted(h, "swap", text, sizeof text);
+}
+
+bool pg_dir_resume(struct hand *h, dir_id *id)
+{
+    char text[64], step[8];
+    int keep;
+    struct pg_dir_copy c = {.n_spaces = 0};
+    if (!pg_process_noted(h, "swap", text, sizeof text) ||
+        sscanf(text, "%7s %d %16" SCNx64, step, &keep, id) != 3)
+        return false;
+    pg_dir_mark_inherited(h);
+    find_root(h, &c);
+    bool out = strcmp(step, "out") == 0;
+    if (out && access(c.fresh, F_OK) < 0) { /* nothing is there to take the old one's place */
+        pg_process_note(h, "swap", NULL);
+        return false;
+    }
+    if (!finish_swap(h, &c, out, keep, *id)) {
+        log_event(LOG_LEVEL_ERROR, "swap_failed", "a copy could not take the old directory's place: %s",
+                  strerror(errno));
+        return false;
+    }
+    return true;
+}
+
+/* ---- what is not needed any more ------------------------------------------------------------------------------------- */
+
+static _Atomic bool removing;
+static _Atomic int64_t refused = -1; /* the time of birth of a directory that could not be removed */
+
+static void *remove_dropped(void *copy)
+{
+    struct pg_dir_copy *c = copy;
+    char old[PG_DIR_PATH];
+    pthread_mutex_lock(&removal);
+    drop_name(c, old);
+    if (!remove_marked(c, MARK_OLD, old))
+        atomic_store(&refused, pg_remove_read_birth(old));
+    pthread_mutex_unlock(&removal);
+    free(c);
+    atomic_store(&removing, false);
+    return NULL;
+}
+
+/* A version without marks may have left it, but so may anybody. */
+static void report_unmarked(const struct pg_dir_copy *c)
+{
+    static bool told;
+    char old[PG_DIR_PATH];
+    snprintf(old, sizeof old, "%.*s.old.drop", FILE_PATH_SIZE, c->root);
+    if (told || atomic_load(&refused) >= 0 || is_vacant(old))
+        return;
+    told = true;
+    log_event(LOG_LEVEL_WARNING, "old_data_kept",
+              "\"%s\" does not bear pgmesh's mark and is left alone: remove it if it is not needed", old);
+}
+
+void pg_dir_tidy(struct hand *h)
+{
+    char old[PG_DIR_PATH];
+    pthread_t thread;
+    if (atomic_load(&removing))
+        return;
+    struct pg_dir_copy *c =
+        calloc(1, sizeof *c); /* the worker has no time: a seal must not wait for the disk */
+    if (!c)
+        return;
+    find_root(h, c);
+    drop_name(c, old);
+    bool there = access(old, F_OK) == 0 && is_ours(c, MARK_OLD, old) &&
+                 pg_remove_read_birth(old) != atomic_load(&refused);
+    if (!there && !c->fixed)
+        report_unmarked(c);
+    atomic_store(&removing, there);
+    if (there && pthread_create(&thread, NULL, remove_dropped, c) == 0) {
+        pthread_detach(thread);
+        return;
+    }
+    atomic_store(&removing, false);
+    free(c);
+}

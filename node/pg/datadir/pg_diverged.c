@@ -1,0 +1,314 @@
+#define _GNU_SOURCE /* copy_file_range */
+#include "node/pg/datadir/pg_diverged.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "mesh/io/system/log.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/server/pg_conn.h"
+#include "node/pg/server/pg_process.h"
+#include "node/pg/server/pg_run.h"
+
+enum { SOURCE_MS = 3000, SEGMENT_NAME = 24, HEAD_SIZE = 160, HISTORY_BYTES = 256 * 1024 };
+
+static struct pg_run run; /* the worker's alone */
+
+/* ---- where the histories part ---------------------------------------------------------------------------------------- */
+
+/* The newest segment's timeline.  pg_control names an older one where a standby was stopped at once, before anything of the new
+ * timeline was flushed. */
+static uint32_t newest_timeline(struct hand *h, const struct pg_control *control)
+{
+    char wal[FILE_PATH_SIZE], id[9] = "";
+    uint32_t newest = control->timeline;
+    DIR *dir = hand_path(wal, h->config->data_dir, "pg_wal") ? opendir(wal) : NULL;
+    for (struct dirent *d; dir && (d = readdir(dir));) {
+        if (strspn(d->d_name, "0123456789ABCDEF") < SEGMENT_NAME)
+            continue;
+        memcpy(id, d->d_name, 8);
+        uint32_t one = (uint32_t)strtoul(id, NULL, 16);
+        newest = one > newest ? one : newest;
+    }
+    if (dir)
+        closedir(dir);
+    return newest;
+}
+
+/* Where that history left `timeline`: "PARENT<tab>LSN<tab>REASON" on each line; 0: it never was on it. */
+static lsn_t left_at(const char *history, uint32_t timeline)
+{
+    lsn_t left = 0;
+    for (const char *line = history; *line; line += strcspn(line, "\n"), line += *line == '\n') {
+        unsigned id, high, low;
+        if (sscanf(line, "%u %X/%X", &id, &high, &low) == 3 && id == timeline)
+            left = (lsn_t)high << 32 | low;
+    }
+    return left;
+}
+
+/* The newest timeline that both have been on, and where the first of them left it: theirs is the history of `theirs`, ours that
+ * of out->timeline. */
+static void find_fork(struct pg_fork *out, const char *our_history, uint32_t theirs,
+                      const char *their_history)
+{
+    out->began = 0;
+    for (uint32_t t = out->timeline; t > 0; t--) {
+        lsn_t we = t == out->timeline ? UINT64_MAX : left_at(our_history, t);
+        lsn_t they = t == theirs ? UINT64_MAX : left_at(their_history, t);
+        if (we && we != UINT64_MAX && !out->began)
+            out->began = we;
+        if (!we || !they)
+            continue;
+        out->ancestor = t;
+        out->at = we < they ? we : they;
+        return;
+    }
+}
+
+static void compare_histories(struct hand *h, PGconn *source, uint32_t theirs, struct pg_fork *out)
+{
+    char sql[64], path[FILE_PATH_SIZE], *ours = calloc(1, HISTORY_BYTES + 1);
+    int fd = ours && hand_path(path, h->config->data_dir, "pg_wal/%08X.history", out->timeline)
+                 ? open(path, O_RDONLY | O_CLOEXEC)
+                 : -1;
+    ssize_t n = fd >= 0 ? read(fd, ours, HISTORY_BYTES)
+                        : 0; /* the oldest timelines first: cut off, it would mislead */
+    if (fd >= 0)
+        close(fd);
+    if (ours && (n < 0 || n == HISTORY_BYTES))
+        ours[0] = '\0';
+    snprintf(sql, sizeof sql, "TIMELINE_HISTORY %u", theirs);
+    PGresult *r = pg_conn_query(h, source, sql, SOURCE_MS, true);
+    find_fork(out, ours ? ours : "", theirs, pg_conn_text(r, 0, "content"));
+    PQclear(r);
+    free(ours);
+}
+
+bool pg_diverged_fork(struct hand *h, const struct hand_member *source, const struct pg_control *control,
+                      struct pg_fork *out, char *why, size_t why_size)
+{
+    enum pg_conn_trouble trouble;
+    *out = (struct pg_fork){.timeline = newest_timeline(h, control)};
+    PGconn *c = pg_conn_open(h, PG_CONN_UPSTREAM, source, SOURCE_MS, true, &trouble, why, why_size);
+    if (!c)
+        return false;
+    PGresult *id = pg_conn_query(h, c, "IDENTIFY_SYSTEM", SOURCE_MS, true);
+    bool known = PQresultStatus(id) == PGRES_TUPLES_OK;
+    uint32_t theirs = (uint32_t)pg_conn_number(id, 0, "timeline");
+    out->same_cluster = known && pg_conn_number(id, 0, "systemid") == control->system_id;
+    out->theirs = theirs;
+    out->same_timeline = known && theirs == out->timeline;
+    PQclear(id);
+    if (!known)
+        snprintf(why, why_size, "it does not say who it is");
+    else if (out->same_cluster && !out->same_timeline)
+        compare_histories(h, c, theirs, out);
+    PQfinish(c);
+    return known;
+}
+
+/* ---- where our WAL ends ---------------------------------------------------------------------------------------------- */
+
+/* pg_waldump names the place where the WAL ends in its last complaint. */
+static lsn_t end_in(const char *text)
+{
+    lsn_t end = 0;
+    for (const char *p = text; (p = strstr(p, " at ")); p += 4) {
+        unsigned high, low;
+        if (sscanf(p, " at %X/%X", &high, &low) == 2)
+            end = (lsn_t)high << 32 | low;
+    }
+    return end;
+}
+
+/* Reads on from `start`; what it has found stays in `run`.  0: the end cannot be seen. */
+static lsn_t wal_end(struct hand *h, uint32_t timeline, lsn_t start)
+{
+    char wal[FILE_PATH_SIZE], from[32], number[16];
+    if (!hand_path(wal, h->config->data_dir, "pg_wal"))
+        return 0;
+    snprintf(from, sizeof from, "%X/%X", (unsigned)(start >> 32), (unsigned)start);
+    snprintf(number, sizeof number, "%u", timeline);
+    run = (struct pg_run){.program = "pg_waldump",
+                          .args = {"-p", wal, "-t", number, "-s", from, "--stats", NULL}};
+    pg_run(h, &run);
+    return end_in(run.output);
+}
+
+bool pg_diverged_has_record(struct hand *h, uint32_t timeline, lsn_t at)
+{
+    char wal[FILE_PATH_SIZE], from[32], number[16];
+    if (!hand_path(wal, h->config->data_dir, "pg_wal"))
+        return true;
+    snprintf(from, sizeof from, "%X/%X", (unsigned)(at >> 32), (unsigned)at);
+    snprintf(number, sizeof number, "%u", timeline);
+    run = (struct pg_run){.program = "pg_waldump",
+                          .steady = true,
+                          .args = {"-p", wal, "-t", number, "-s", from, "-n", "1", NULL}};
+    return pg_run(h, &run) != 1 || !strstr(run.output, "could not find a valid record");
+}
+
+bool pg_diverged_matters(struct hand *h, const struct pg_control *control, const struct pg_fork *fork)
+{
+    if (!fork->same_cluster)
+        return true;
+    if (fork->same_timeline)
+        return false;
+    if (!fork->at || control->lsn > fork->at)
+        return true;
+    lsn_t end = wal_end(h, fork->timeline, control->lsn);
+    return end == 0 || end > fork->at;
+}
+
+/* ---- what is kept ---------------------------------------------------------------------------------------------------- */
+
+static bool copy_file(const char *from, const char *to)
+{
+    int in = open(from, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+    int out = in >= 0 ? open(to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600) : -1;
+    ssize_t n = -1;
+    while (out >= 0 && (n = copy_file_range(in, NULL, out, NULL, 1 << 30, 0)) > 0) {
+    }
+    if (n < 0 && out >= 0 && lseek(in, 0, SEEK_SET) == 0 && ftruncate(out, 0) == 0 &&
+        lseek(out, 0, SEEK_SET) == 0) { /* not between these file systems */
+        char room[65536];
+        while ((n = read(in, room, sizeof room)) > 0)
+            if (write(out, room, (size_t)n) != n) {
+                n = -1;
+                break;
+            }
+    }
+    if (in >= 0)
+        close(in);
+    if (out >= 0 && close(out) < 0)
+        n = -1;
+    return n == 0;
+}
+
+static void segment_name(char out[static SEGMENT_NAME + 1], uint32_t timeline, lsn_t at, uint32_t bytes)
+{
+    uint64_t segment = at / bytes, per_id = 0x100000000ULL / bytes;
+    snprintf(out, SEGMENT_NAME + 1, "%08X%08X%08X", timeline, (unsigned)(segment / per_id),
+             (unsigned)(segment % per_id));
+}
+
+/* The segments from `first` to `last` ("": all), of the first one's timeline and later ones.  How many; -1: one of them could not
+ * be copied. */
+static int copy_segments(struct hand *h, const char *to, const char *first, const char *last)
+{
+    char wal[FILE_PATH_SIZE], from_path[FILE_PATH_SIZE + 64], to_path[FILE_PATH_SIZE + 128];
+    int copied = 0;
+    DIR *dir = hand_path(wal, h->config->data_dir, "pg_wal") ? opendir(wal) : NULL;
+    if (!dir)
+        return -1;
+    for (struct dirent *d; copied >= 0 && (d = readdir(dir));) {
+        const char *name = d->d_name;
+        bool wanted = strspn(name, "0123456789ABCDEF") >= SEGMENT_NAME && strncmp(name, first, 8) >= 0 &&
+                      strncmp(name + 8, first + 8, 16) >= 0 &&
+                      (!last[0] || strncmp(name + 8, last + 8, 16) <= 0);
+        if (!wanted)
+            continue;
+        snprintf(from_path, sizeof from_path, "%s/%.40s", wal, name);
+        snprintf(to_path, sizeof to_path, "%s/%.40s", to, name);
+        copied = copy_file(from_path, to_path) ? copied + 1 : -1;
+    }
+    closedir(dir);
+    return copied;
+}
+
+/* A rewind that was broken off has put the same WAL aside already: its summary begins with the same words. */
+static bool kept_before(const char *base, const char *head, char *folder, size_t size)
+{
+    char path[FILE_PATH_SIZE + 80], line[HEAD_SIZE];
+    bool found = false;
+    DIR *dir = opendir(base);
+    for (struct dirent *d; dir && !found && (d = readdir(dir));) {
+        snprintf(path, sizeof path, "%s/%.40s/summary.txt", base, d->d_name);
+        FILE *f = d->d_name[0] != '.' ? fopen(path, "re") : NULL;
+        found = f && fgets(line, sizeof line, f) && strncmp(line, head, strlen(head)) == 0;
+        if (f)
+            fclose(f);
+        if (found)
+            snprintf(folder, size, "%s/%.40s", base, d->d_name);
+    }
+    if (dir)
+        closedir(dir);
+    return found;
+}
+
+/* DATA.diverged/TIME, for people; with a number where there is one of that second. */
+static bool make_folder(const char *base, char *folder, size_t size)
+{
+    char name[32];
+    struct tm t;
+    time_t now = time(NULL);
+    gmtime_r(&now, &t);
+    strftime(name, sizeof name, "%Y%m%dT%H%M%SZ", &t);
+    if (mkdir(base, 0700) < 0 && errno != EEXIST)
+        return false;
+    snprintf(folder, size, "%s/%s", base, name);
+    for (int i = 2; mkdir(folder, 0700) < 0; i++) {
+        if (errno != EEXIST || i > 99) {
+            folder[0] = '\0'; /* It is not ours to remove. */
+            return false;
+        }
+        snprintf(folder, size, "%s/%s-%d", base, name, i);
+    }
+    return true;
+}
+
+/* The summary comes last: a folder that has one is whole. */
+static bool write_summary(const char *folder, const char *head, int segments)
+{
+    char path[FILE_PATH_SIZE + 80];
+    snprintf(path, sizeof path, "%s/summary.txt", folder);
+    if (!pg_process_sync_tree(folder))
+        return false;
+    FILE *f = fopen(path, "we");
+    bool ok = f && fprintf(f, "%s%d segments kept\n\n%s\n", head, segments, run.output) > 0;
+    if (f)
+        ok = fclose(f) == 0 && ok;
+    return ok && pg_process_sync_tree(folder);
+}
+
+bool pg_diverged_keep(struct hand *h, const struct pg_control *control, const struct pg_fork *fork,
+                      uint64_t *bytes)
+{
+    char folder[FILE_PATH_SIZE + 48] = "", base[FILE_PATH_SIZE + 16], head[HEAD_SIZE];
+    char first[SEGMENT_NAME + 1], last[SEGMENT_NAME + 1] = "", size[48] = "its end is not to be seen";
+    snprintf(base, sizeof base, "%s.diverged", h->config->data_dir);
+    if (!fork->at || control->segment_bytes == 0)
+        return false;
+    lsn_t end = wal_end(h, fork->timeline, fork->at > fork->began ? fork->at : fork->began);
+    *bytes = end >= fork->at ? end - fork->at : UINT64_MAX;
+    if (*bytes != UINT64_MAX)
+        snprintf(size, sizeof size, "%" PRIu64 " bytes", *bytes);
+    snprintf(head, sizeof head, "timeline %u, left at %X/%X, ended at %X/%X: %s; ", fork->timeline,
+             (unsigned)(fork->at >> 32), (unsigned)fork->at, (unsigned)(end >> 32), (unsigned)end, size);
+    if (!kept_before(base, head, folder, sizeof folder)) {
+        segment_name(first, fork->ancestor, fork->at, control->segment_bytes);
+        if (end > fork->at)
+            segment_name(last, fork->timeline, end, control->segment_bytes);
+        int copied = make_folder(base, folder, sizeof folder) ? copy_segments(h, folder, first, last) : -1;
+        if (copied < 0 || !write_summary(folder, head, copied)) {
+            log_event(LOG_LEVEL_WARNING, "diverged_not_kept",
+                      "WAL of timeline %u past %X/%X (%s) could not be put aside in %s: %s", fork->timeline,
+                      (unsigned)(fork->at >> 32), (unsigned)fork->at, size, base, strerror(errno));
+            if (folder[0])
+                pg_process_remove_tree(folder);
+            return false;
+        }
+    }
+    log_event(LOG_LEVEL_WARNING, "diverged", "WAL of timeline %u past %X/%X (%s) is kept in %s",
+              fork->timeline, (unsigned)(fork->at >> 32), (unsigned)fork->at, size, folder);
+    return true;
+}

@@ -1,0 +1,294 @@
+#define _GNU_SOURCE
+#include "node/pg/datadir/pg_local_files.h"
+
+#include <ctype.h>
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "mesh/io/util/file.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/server/pg_process.h"
+
+/* Configuration and certificates are small; what is larger is somebody's dump, and would only fill the disk of the votes. */
+enum { FILE_MAX = 1024 * 1024, TOTAL_MAX = 8 * 1024 * 1024, DEPTH_MAX = 4, SEARCH_MAX = 32 };
+
+/* ---- whose is it? ---------------------------------------------------------------------------------------------------- */
+
+/* At the top of a data directory: PostgreSQL's, with all that begins with pg_ and has no dot, as pg_hba.conf, pg_hba.d and pg_server.key
+ * have one; ours; logs; a file system's. */
+static bool is_servers(const char *name)
+{
+    static const char *const names[] = {"base",
+                                        "global",
+                                        "PG_VERSION",
+                                        "postgresql.auto.conf",
+                                        "backup_label",
+                                        "backup_label.old",
+                                        "backup_manifest",
+                                        "tablespace_map",
+                                        "tablespace_map.old",
+                                        "current_logfiles",
+                                        "standby.signal",
+                                        "recovery.signal",
+                                        "log",
+                                        "lost+found",
+                                        "pg_upgrade_output.d",
+                                        ".",
+                                        ".."};
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+        if (strcmp(name, names[i]) == 0)
+            return true;
+    return (strncmp(name, "pg_", 3) == 0 && !strchr(name, '.')) || strncmp(name, "pgmesh", 6) == 0 ||
+           strncmp(name, "pgsql_tmp", 9) == 0 || strncmp(name, "postmaster.", 11) == 0;
+}
+
+/* Logs that lie on another disk of this host. */
+static bool is_linked_log(int at, const char *name)
+{
+    struct stat s;
+    return (strcmp(name, "log") == 0 || strcmp(name, "pg_log") == 0) &&
+           fstatat(at, name, &s, AT_SYMLINK_NOFOLLOW) == 0 && S_ISLNK(s.st_mode);
+}
+
+/* A tablespace may lie in the data directory, against PostgreSQL's advice: a folder with PG_15_202209061 in it, or further down.
+ * What cannot be looked into may be one: it must not be removed. */
+static bool may_hold_tablespace(int at, const char *name, int depth)
+{
+    int fd = openat(at, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
+    if (fd < 0)
+        return errno != ENOTDIR && errno != ELOOP && errno != ENOENT;
+    DIR *dir = depth < SEARCH_MAX ? fdopendir(fd) : NULL;
+    if (!dir) {
+        close(fd);
+        return true;
+    }
+    bool found = false;
+    struct dirent *d = NULL;
+    while (!found && (errno = 0, d = readdir(dir)))
+        found = strcmp(d->d_name, ".") != 0 && strcmp(d->d_name, "..") != 0 &&
+                ((strncmp(d->d_name, "PG_", 3) == 0 && isdigit((unsigned char)d->d_name[3])) ||
+                 may_hold_tablespace(fd, d->d_name, depth + 1));
+    found = found || errno != 0;
+    closedir(dir);
+    return found;
+}
+
+/* `at`: where it lies; `host`: this host's directory, or what was put aside of it. */
+static bool is_own(int at, int host, const char *name)
+{
+    return is_linked_log(host, name) || (!is_servers(name) && !may_hold_tablespace(at, name, 0));
+}
+
+/* ---- copying --------------------------------------------------------------------------------------------------------- */
+
+/* All of it happens by open folders and as PostgreSQL's user, whatever that user puts in the way: the agent may be root. */
+struct copy {
+    uid_t uid;
+    size_t total;
+};
+
+static bool remove_entry(int at, const char *name)
+{
+    if (unlinkat(at, name, 0) == 0 || errno == ENOENT)
+        return true;
+    int fd = openat(at, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
+    DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
+    bool ok = dir != NULL;
+    for (struct dirent *d; ok && (d = readdir(dir));)
+        ok = strcmp(d->d_name, ".") == 0 || strcmp(d->d_name, "..") == 0 || remove_entry(fd, d->d_name);
+    if (dir)
+        closedir(dir);
+    return ok && unlinkat(at, name, AT_REMOVEDIR) == 0;
+}
+
+/* It was another user's (root's, with our group)?  Then we have it now, and for a secret key PostgreSQL asks that nobody else may
+ * read it. */
+static mode_t mode_for_us(const struct copy *c, const struct stat *s)
+{
+    return s->st_uid == c->uid ? s->st_mode & 07777 : s->st_mode & 0700;
+}
+
+static bool copy_file(struct copy *c, int from, int to, const char *name, const struct stat *s)
+{
+    char room[8192];
+    int in = openat(from, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+    int out = in >= 0 ? openat(to, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600) : -1;
+    ssize_t n = -1;
+    while (out >= 0 && (n = read(in, room, sizeof room)) > 0 && write(out, room, (size_t)n) == n) {
+    }
+    bool ok = n == 0 && fchmod(out, mode_for_us(c, s)) == 0;
+    int error = errno;
+    if (out >= 0)
+        close(out);
+    if (in >= 0)
+        close(in);
+    errno = error;
+    return ok || (in < 0 && error == EACCES); /* PostgreSQL could not read it either */
+}
+
+static bool copy_entry(struct copy *c, int from, int to, const char *name, int depth);
+
+static bool copy_folder(struct copy *c, int from, int to, const char *name, const struct stat *s, int depth)
+{
+    int in = openat(from, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
+    bool ok = in >= 0 && mkdirat(to, name, 0700) == 0;
+    int out = ok ? openat(to, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW) : -1;
+    DIR *dir = out >= 0 ? fdopendir(in) : NULL;
+    for (struct dirent *d; dir && ok && (d = readdir(dir));)
+        ok = strcmp(d->d_name, ".") == 0 || strcmp(d->d_name, "..") == 0 ||
+             copy_entry(c, in, out, d->d_name, depth + 1);
+    ok = ok && dir && fchmod(out, mode_for_us(c, s)) == 0;
+    int error = errno;
+    if (out >= 0)
+        close(out);
+    if (dir)
+        closedir(dir);
+    else if (in >= 0)
+        close(in);
+    errno = error;
+    return ok || (in < 0 && error == EACCES);
+}
+
+/* What is too large, too deep or no file at all is left out. */
+static bool copy_entry(struct copy *c, int from, int to, const char *name, int depth)
+{
+    char target[FILE_PATH_SIZE];
+    struct stat s;
+    if (fstatat(from, name, &s, AT_SYMLINK_NOFOLLOW) < 0)
+        return errno == ENOENT;
+    if (S_ISLNK(s.st_mode)) {
+        ssize_t n = readlinkat(from, name, target, sizeof target - 1);
+        target[n < 0 ? 0 : n] = '\0';
+        return n > 0 && symlinkat(target, to, name) == 0;
+    }
+    if (S_ISDIR(s.st_mode))
+        return depth >= DEPTH_MAX || copy_folder(c, from, to, name, &s, depth);
+    if (!S_ISREG(s.st_mode) || s.st_size > FILE_MAX || c->total + (size_t)s.st_size > TOTAL_MAX)
+        return true;
+    c->total += (size_t)s.st_size;
+    return copy_file(c, from, to, name, &s);
+}
+
+/* The host's entries of `to` give way to those of `from`: what only another host had is none of ours. */
+static bool exchange(struct copy *c, int from, int to)
+{
+    bool ok = true;
+    for (int pass = 0; pass < 2; pass++) {
+        int fd = openat(pass ? from : to, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+        DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
+        ok = ok && dir;
+        for (struct dirent *d; ok && (d = readdir(dir));)
+            if (is_own(pass ? from : to, from, d->d_name))
+                ok = pass ? copy_entry(c, from, to, d->d_name, 0) : remove_entry(to, d->d_name);
+        int error = errno;
+        if (dir)
+            closedir(dir);
+        errno = error;
+    }
+    return ok;
+}
+
+static bool copy_own(struct hand *h, const char *from, const char *to)
+{
+    struct copy c = {.uid = h->uid};
+    int in = open(from, O_RDONLY | O_DIRECTORY | O_CLOEXEC),
+        out = open(to, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    hand_files_as_postgres(h, true);
+    bool ok = in >= 0 && out >= 0 && exchange(&c, in, out);
+    int error = errno;
+    hand_files_as_postgres(h, false);
+    if (in >= 0)
+        close(in);
+    if (out >= 0)
+        close(out);
+    errno = error;
+    return ok;
+}
+
+/* ---- plain files ----------------------------------------------------------------------------------------------------- */
+
+/* A file that the other user has, or that lies behind a link, becomes one of PostgreSQL's with the same contents.  What cannot be read
+ * just goes. */
+static void replace_file(int at, const char *name)
+{
+    char room[8192];
+    struct stat s;
+    int in = openat(at, name, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    bool small = in >= 0 && fstat(in, &s) == 0 && S_ISREG(s.st_mode) && s.st_size <= FILE_MAX;
+    int out = unlinkat(at, name, 0) == 0 && small
+                  ? openat(at, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600)
+                  : -1;
+    for (ssize_t n; out >= 0 && (n = read(in, room, sizeof room)) > 0 && write(out, room, (size_t)n) == n;) {
+    }
+    if (out >= 0)
+        close(out);
+    if (in >= 0)
+        close(in);
+}
+
+static void make_plain(const struct copy *c, int at, const char *name, int depth)
+{
+    struct stat s;
+    if (fstatat(at, name, &s, AT_SYMLINK_NOFOLLOW) < 0)
+        return;
+    bool ours = S_ISREG(s.st_mode) && s.st_uid == c->uid && fchmodat(at, name, s.st_mode | S_IWUSR, 0) == 0;
+    if (!ours && (S_ISLNK(s.st_mode) || (S_ISREG(s.st_mode) && s.st_size <= FILE_MAX)))
+        replace_file(at, name);
+    if (!S_ISDIR(s.st_mode) || depth >= DEPTH_MAX)
+        return;
+    int fd = openat(at, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
+    DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
+    for (struct dirent *d; dir && (d = readdir(dir));)
+        if (strcmp(d->d_name, ".") != 0 && strcmp(d->d_name, "..") != 0)
+            make_plain(c, fd, d->d_name, depth + 1);
+    if (dir)
+        closedir(dir);
+}
+
+/* ---- aside and back -------------------------------------------------------------------------------------------------- */
+
+bool pg_own_save(struct hand *h)
+{
+    char aside[FILE_PATH_SIZE], fresh[FILE_PATH_SIZE];
+    if (!hand_path(aside, h->config->state_dir, "own") || !hand_path(fresh, h->config->state_dir, "own.new"))
+        return false;
+    return pg_process_remove_tree(fresh) && mkdir(fresh, 0700) == 0 &&
+           (!h->drop || chown(fresh, h->uid, h->gid) == 0) && copy_own(h, h->config->data_dir, fresh) &&
+           pg_process_sync_tree(fresh) && pg_process_remove_tree(aside) && rename(fresh, aside) == 0 &&
+           pg_process_sync_dir(h->config->state_dir);
+}
+
+bool pg_own_restore(struct hand *h, const char *dir)
+{
+    char aside[FILE_PATH_SIZE];
+    if (!hand_path(aside, h->config->state_dir, "own"))
+        return false;
+    return access(aside, F_OK) < 0 ? errno == ENOENT : copy_own(h, aside, dir);
+}
+
+void pg_own_make_plain(struct hand *h)
+{
+    struct copy c = {.uid = h->uid};
+    int fd = open(h->config->data_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
+    hand_files_as_postgres(h, true);
+    for (struct dirent *d; dir && (d = readdir(dir));)
+        if (is_own(fd, fd, d->d_name))
+            make_plain(&c, fd, d->d_name, 0);
+    hand_files_as_postgres(h, false);
+    if (dir)
+        closedir(dir);
+}
+
+void pg_own_forget(struct hand *h)
+{
+    char aside[FILE_PATH_SIZE];
+    if (hand_path(aside, h->config->state_dir, "own"))
+        pg_process_remove_tree(aside);
+}

@@ -1,0 +1,70 @@
+#include "node/pg/datadir/pg_old_data.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <jansson.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "mesh/io/system/pg_install.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/server/pg_process.h"
+
+enum { KEPT_MAX = 999 };
+#define MARK "pgmesh.replaced"
+
+bool pg_upgrade_mark(struct hand *h, uint64_t next)
+{
+    char path[FILE_PATH_SIZE];
+    if (!hand_path(path, h->config->data_dir, MARK))
+        return false;
+    hand_files_as_postgres(h, true);
+    FILE *f = fopen(path, "we");
+    bool ok = f && fprintf(f, "%" PRIu64 "\n", next) > 0;
+    ok = f && fclose(f) == 0 && ok;
+    hand_files_as_postgres(h, false);
+    return ok && pg_process_sync_tree(h->config->data_dir);
+}
+
+static bool was_replaced_by(const char *folder, uint64_t system_id)
+{
+    char path[PG_DIR_PATH + 32];
+    uint64_t next = 0;
+    snprintf(path, sizeof path, "%s/" MARK, folder);
+    FILE *f = fopen(path, "re");
+    bool ok = f && fscanf(f, "%" SCNu64, &next) == 1 && next == system_id;
+    if (f)
+        fclose(f);
+    return ok;
+}
+
+bool pg_upgrade_find_kept(struct hand *h, char path[static PG_DIR_PATH], uint64_t *system_id,
+                          struct json_t *found, struct problem *err)
+{
+    struct pg_control control, now;
+    char root[FILE_PATH_SIZE], each[PG_DIR_PATH];
+    char *real = realpath(h->config->data_dir, NULL);
+    int64_t newest = -1;
+    snprintf(root, sizeof root, "%s", real ? real : h->config->data_dir);
+    free(real);
+    int from = installed_version_of(root);
+    if (!pg_process_control(h, &now, err))
+        return false;
+    for (int i = 1; i <= KEPT_MAX; i++) {
+        snprintf(each, sizeof each, i == 1 ? "%s.old" : "%s.old.%d", root, i);
+        if (!was_replaced_by(each, now.system_id) || installed_version_of(each) >= from ||
+            !pg_process_control_of(h, each, &control, NULL) || control.checkpoint_s <= newest)
+            continue;
+        newest = control.checkpoint_s;
+        snprintf(path, PG_DIR_PATH, "%s", each);
+        *system_id = control.system_id;
+        json_object_set_new(found, "from", json_integer(from));
+        json_object_set_new(found, "to", json_integer(installed_version_of(each)));
+        json_object_set_new(found, "kept", json_string(each));
+    }
+    if (newest >= 0)
+        return true;
+    problem_fact(err, "no data of before the last upgrade are left on this host");
+    return problem_hint(err, "Another database may have them: switch over to it, and try there.");
+}

@@ -1,0 +1,17 @@
+/* pg_old_data.h: the data of before a major upgrade, which a host keeps as DATA.old: marked with the system id of those that took their
+ * place.  So the way back never takes another directory of that name for them: one with a former primary's own WAL, or a stranger's. */
+#ifndef PGMESH_NODE_PG_DATADIR_PG_OLD_DATA_H
+#define PGMESH_NODE_PG_DATADIR_PG_OLD_DATA_H
+
+#include "mesh/io/util/problem.h"
+#include "node/pg/datadir/pg_dir.h"
+
+struct json_t;
+
+/* Before the present data leave their place to those of system `next`. */
+bool pg_upgrade_mark(struct hand *h, uint64_t next);
+/* The newest that the present data have replaced on this host: where it is, and its system id.  `found` is told the same. */
+bool pg_upgrade_find_kept(struct hand *h, char path[static PG_DIR_PATH], uint64_t *system_id,
+                          struct json_t *found, struct problem *err);
+
+#endif

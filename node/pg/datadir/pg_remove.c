@@ -1,0 +1,371 @@
+#define _GNU_SOURCE /* statx */
+#include "node/pg/datadir/pg_remove.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "mesh/io/util/file.h"
+
+enum { SEARCH_DEPTH = 5, LINKS_MAX = 40, MARK_SIZE = 64, ID_DIGITS = 16 };
+
+struct node {
+    dev_t device;
+    ino_t inode;
+    bool whole; /* Everything below it is in use too.  Otherwise it only lies on the way. */
+};
+
+struct pg_used {
+    struct node *nodes;
+    size_t n;
+    bool failed;
+};
+
+static bool join(char out[static PATH_MAX], const char *directory, const char *name)
+{
+    if (snprintf(out, PATH_MAX, "%s/%s", directory, name) < PATH_MAX)
+        return true;
+    errno = ENAMETOOLONG;
+    return false;
+}
+
+static bool is_dot(const char *name)
+{
+    return strcmp(name, ".") == 0 || strcmp(name, "..") == 0;
+}
+
+static void read_text(const char *path, char *out, size_t size)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    ssize_t n = fd >= 0 ? read(fd, out, size - 1) : 0;
+    if (fd >= 0)
+        close(fd);
+    out[n < 0 ? 0 : n] = '\0';
+}
+
+void pg_remove_read_prefix(const char *data_dir, char out[static 24])
+{
+    char path[PATH_MAX], number[8] = "";
+    if (join(path, data_dir, "PG_VERSION"))
+        read_text(path, number, sizeof number);
+    number[strcspn(number, "\n")] = '\0';
+    out[0] = '\0';
+    if (number[0])
+        snprintf(out, 24, "PG_%s_", number);
+}
+
+bool pg_remove_is_own_name(const char *path)
+{
+    const char *slash = strrchr(path, '/'), *name = slash ? slash + 1 : path;
+    const char *id = strrchr(name, '-');
+    if (strncmp(name, PG_REMOVE_INSIDE, strlen(PG_REMOVE_INSIDE)) == 0)
+        return true;
+    return id && id - name >= 6 && strncmp(id - 6, "pgmesh", 6) == 0 && strlen(id + 1) == ID_DIGITS &&
+           strspn(id + 1, "0123456789abcdef") == ID_DIGITS;
+}
+
+/* ---- what is in use ---------------------------------------------------------------------------------- */
+
+static struct node *find_node(const struct pg_used *used, const struct stat *st)
+{
+    for (size_t i = 0; i < used->n; i++)
+        if (used->nodes[i].device == st->st_dev && used->nodes[i].inode == st->st_ino)
+            return &used->nodes[i];
+    return NULL;
+}
+
+static struct node *add_node(struct pg_used *used, const struct stat *st)
+{
+    struct node *node = find_node(used, st);
+    if (node)
+        return node;
+    node = realloc(used->nodes, (used->n + 1) * sizeof *node);
+    if (!node) {
+        used->failed = true;
+        return NULL;
+    }
+    used->nodes = node;
+    node[used->n] = (struct node){st->st_dev, st->st_ino, false};
+    return &node[used->n++];
+}
+
+/* What is missing, or closed to the agent, is so to PostgreSQL too.  Any other error hides something. */
+static void note_error(struct pg_used *used)
+{
+    if (errno != ENOENT && errno != ENOTDIR && errno != EACCES && errno != ELOOP)
+        used->failed = true;
+}
+
+/* Adds every directory and link that the kernel passes when it resolves `path`. */
+static void add_way(struct pg_used *used, const char *path, int *links)
+{
+    char part[PATH_MAX], target[PATH_MAX], next[PATH_MAX];
+    struct stat st;
+    for (size_t end = strspn(path, "/"); path[end]; end += strspn(path + end, "/")) {
+        size_t begin = end;
+        end += strcspn(path + end, "/");
+        snprintf(part, sizeof part, "%.*s", (int)end, path);
+        if (lstat(part, &st) < 0) {
+            note_error(used);
+            return;
+        }
+        bool known = find_node(used, &st) != NULL;
+        add_node(used, &st);
+        if (known || !S_ISLNK(st.st_mode) || ++*links > LINKS_MAX)
+            continue;
+        ssize_t n = readlink(part, target, sizeof target - 1);
+        target[n < 0 ? 0 : n] = '\0';
+        int length = snprintf(next, sizeof next, "%.*s%s", target[0] == '/' ? 0 : (int)begin, path, target);
+        if (n <= 0 || length >= PATH_MAX)
+            used->failed = true;
+        else
+            add_way(used, next, links);
+    }
+}
+
+/* True if `path` exists and was not yet known as a whole. */
+static bool add_whole(struct pg_used *used, const char *path)
+{
+    struct stat st;
+    int links = 0;
+    add_way(used, path, &links);
+    struct node *node = stat(path, &st) == 0 ? add_node(used, &st) : NULL;
+    if (!node || node->whole)
+        return false;
+    node->whole = true;
+    return true;
+}
+
+static DIR *open_directory(struct pg_used *used, const char *path)
+{
+    DIR *dir = opendir(path);
+    if (!dir)
+        note_error(used);
+    return dir;
+}
+
+static bool is_link(const char *path)
+{
+    struct stat st;
+    return lstat(path, &st) == 0 && S_ISLNK(st.st_mode);
+}
+
+/* Adds what the links below `directory` lead to, except for those in pg_tblspc. */
+static void add_links(struct pg_used *used, const char *directory, int depth)
+{
+    char path[PATH_MAX];
+    DIR *dir = depth > 0 ? open_directory(used, directory) : NULL;
+    for (struct dirent *d; dir && (d = readdir(dir));) {
+        if (d->d_type == DT_REG || is_dot(d->d_name) || pg_remove_is_own_name(d->d_name) ||
+            strcmp(d->d_name, "pg_tblspc") == 0)
+            continue;
+        if (!join(path, directory, d->d_name))
+            used->failed = true;
+        else if (!is_link(path) || add_whole(used, path))
+            add_links(used, path, depth - 1);
+    }
+    if (dir)
+        closedir(dir);
+}
+
+/* A server uses only its own version's directory in a tablespace; pg_upgrade puts another beside it. */
+static void add_tablespace(struct pg_used *used, const char *link, const char *prefix)
+{
+    char path[PATH_MAX];
+    int links = 0;
+    add_way(used, link, &links);
+    DIR *dir = open_directory(used, link);
+    for (struct dirent *d; dir && (d = readdir(dir));)
+        if (strncmp(d->d_name, prefix, strlen(prefix)) == 0 && join(path, link, d->d_name) &&
+            add_whole(used, path))
+            add_links(used, path, SEARCH_DEPTH);
+    if (dir)
+        closedir(dir);
+}
+
+static void add_server(struct pg_used *used, const char *data_dir)
+{
+    char spaces[PATH_MAX], link[PATH_MAX], prefix[24];
+    add_whole(used, data_dir);
+    add_links(used, data_dir, SEARCH_DEPTH);
+    pg_remove_read_prefix(data_dir, prefix);
+    DIR *dir = join(spaces, data_dir, "pg_tblspc") ? open_directory(used, spaces) : NULL;
+    for (struct dirent *d; dir && (d = readdir(dir));)
+        if (!is_dot(d->d_name) && join(link, spaces, d->d_name))
+            add_tablespace(used, link, prefix[0] ? prefix : "PG_");
+    if (dir)
+        closedir(dir);
+}
+
+/* DATA.old, DATA.old.2 and so on. */
+static void add_kept(struct pg_used *used, char *real)
+{
+    char path[PATH_MAX], *name = strrchr(real, '/');
+    *name++ = '\0';
+    size_t n = strlen(name);
+    DIR *dir = open_directory(used, real[0] ? real : "/");
+    for (struct dirent *d; dir && (d = readdir(dir));) {
+        if (strncmp(d->d_name, name, n) != 0 || strncmp(d->d_name + n, ".old", 4) != 0)
+            continue;
+        const char *rest = d->d_name + n + 4;
+        if (rest[strspn(rest, ".0123456789")] == '\0' && join(path, real, d->d_name))
+            add_server(used, path);
+    }
+    if (dir)
+        closedir(dir);
+}
+
+struct pg_used *pg_used_find(const char *data_dir)
+{
+    char real[PATH_MAX];
+    struct pg_used *used = calloc(1, sizeof *used);
+    if (!used)
+        return NULL;
+    add_server(used, data_dir);
+    if (!realpath(data_dir, real))
+        snprintf(real, sizeof real, "%s", data_dir);
+    if (strchr(real, '/'))
+        add_kept(used, real);
+    if (!used->failed)
+        return used;
+    pg_used_free(used);
+    return NULL;
+}
+
+void pg_used_free(struct pg_used *used)
+{
+    int error = errno;
+    if (used)
+        free(used->nodes);
+    free(used);
+    errno = error;
+}
+
+bool pg_used_includes(const struct pg_used *used, const char *path)
+{
+    char real[PATH_MAX], parent[PATH_MAX];
+    struct stat st;
+    if (lstat(path, &st) < 0)
+        return errno != ENOENT;
+    if (!used || find_node(used, &st))
+        return true;
+    if (pg_remove_is_own_name(path))
+        return false;
+    snprintf(parent, sizeof parent, "%s", path);
+    char *slash = strrchr(parent, '/');
+    if (!slash)
+        return true;
+    slash[1] = '\0';
+    if (!realpath(parent, real))
+        return true;
+    /* A directory with pgmesh's name may stand inside one that is in use, and is no part of it. */
+    for (; (slash = strrchr(real, '/')); *slash = '\0') {
+        if (stat(real, &st) < 0)
+            return true;
+        const struct node *node = find_node(used, &st);
+        if (node && node->whole)
+            return true;
+        if (pg_remove_is_own_name(real))
+            break;
+    }
+    return false;
+}
+
+/* ---- removing ---------------------------------------------------------------------------------------- */
+
+static bool is_mount(int at, const char *name)
+{
+    struct statx s;
+    return statx(at, name, AT_SYMLINK_NOFOLLOW, STATX_TYPE, &s) == 0 &&
+           (s.stx_attributes & s.stx_attributes_mask & STATX_ATTR_MOUNT_ROOT);
+}
+
+/* Each directory is checked again, because a bind mount can lead into the tree without passing its top. */
+static bool remove_at(const struct pg_used *used, int at, const char *name, dev_t device)
+{
+    struct stat st;
+    if (fstatat(at, name, &st, AT_SYMLINK_NOFOLLOW) < 0)
+        return errno == ENOENT;
+    if (!S_ISDIR(st.st_mode))
+        return unlinkat(at, name, 0) == 0;
+    if (st.st_dev != device || is_mount(at, name) || find_node(used, &st)) {
+        errno = EBUSY;
+        return false;
+    }
+    int fd = openat(at, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
+    bool ok = true;
+    for (struct dirent *d; dir && ok && (d = readdir(dir));)
+        ok = is_dot(d->d_name) || remove_at(used, fd, d->d_name, device);
+    int error = errno;
+    if (dir)
+        closedir(dir);
+    else if (fd >= 0)
+        close(fd);
+    errno = error;
+    return ok && unlinkat(at, name, AT_REMOVEDIR) == 0;
+}
+
+bool pg_remove_unused(const struct pg_used *used, const char *path)
+{
+    struct stat st;
+    if (lstat(path, &st) < 0)
+        return errno == ENOENT;
+    if (!used || pg_used_includes(used, path)) {
+        errno = EBUSY;
+        return false;
+    }
+    return remove_at(used, AT_FDCWD, path, st.st_dev);
+}
+
+/* ---- marks ------------------------------------------------------------------------------------------- */
+
+int64_t pg_remove_read_birth(const char *path)
+{
+    struct statx s;
+    if (statx(AT_FDCWD, path, AT_SYMLINK_NOFOLLOW, STATX_BTIME, &s) < 0 || !(s.stx_mask & STATX_BTIME))
+        return 0;
+    return s.stx_btime.tv_sec * INT64_C(1000000000) + s.stx_btime.tv_nsec;
+}
+
+/* The device is left out, since its number can change at a boot. */
+static bool describe_directory(const char *path, char out[static MARK_SIZE])
+{
+    struct stat st;
+    if (lstat(path, &st) < 0)
+        return false;
+    snprintf(out, MARK_SIZE, "%ju %" PRId64 "\n", (uintmax_t)st.st_ino, pg_remove_read_birth(path));
+    errno = ENOTDIR;
+    return S_ISDIR(st.st_mode);
+}
+
+bool pg_remove_mark(const char *state_dir, const char *mark, const char *path)
+{
+    char file[PATH_MAX], text[MARK_SIZE] = "none\n", before[MARK_SIZE];
+    if (!join(file, state_dir, mark) || (path && !describe_directory(path, text)))
+        return false;
+    read_text(file, before, sizeof before);
+    return strcmp(before, text) == 0 || file_replace(file, text, strlen(text), 0600, NULL);
+}
+
+bool pg_remove_is_marked(const char *state_dir, const char *mark, const char *path)
+{
+    char file[PATH_MAX], text[MARK_SIZE], noted[MARK_SIZE];
+    if (!join(file, state_dir, mark) || !describe_directory(path, text))
+        return false;
+    read_text(file, noted, sizeof noted);
+    return strcmp(noted, text) == 0;
+}
+
+bool pg_remove_knows_mark(const char *state_dir, const char *mark)
+{
+    char file[PATH_MAX];
+    return !join(file, state_dir, mark) || access(file, F_OK) == 0 || errno != ENOENT;
+}

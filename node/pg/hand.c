@@ -1,0 +1,330 @@
+#define _GNU_SOURCE /* group lists */
+#include "node/pg/hand.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <grp.h>
+#include <poll.h>
+#include <pwd.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/eventfd.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "mesh/io/system/pg_install.h"
+#include "mesh/io/system/log.h"
+#include "mesh/wire/wire.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/server/pg_conn_cache.h"
+#include "node/pg/pg_act.h"
+#include "node/pg/archive/pg_archive.h"
+#include "node/pg/bootstrap/pg_clone.h"
+#include "node/pg/bootstrap/pg_initdb.h"
+#include "node/pg/settings/pg_parameters.h"
+#include "node/pg/health/pg_probe.h"
+#include "node/pg/server/pg_process.h"
+#include "node/pg/bootstrap/pg_roles.h"
+#include "node/pg/settings/pg_dry_run.h"
+#include "node/pg/upgrade/pg_upgrade.h"
+#include "node/pg/server/pg_version.h"
+#include "node/pg/settings/pg_config_watch.h"
+
+enum { STACK_BYTES = 256 * 1024, LEAVE_TICK_MS = 5 };
+
+/* ---- orders -------------------------------------------------------------------------------------------------------- */
+
+void hand_members(struct hand *h, const struct hand_member *members, unsigned n)
+{
+    if (hand_member_add(h->setup.members, &h->setup.n_members, members, n))
+        atomic_store(&h->members_news, true);
+}
+
+void hand_parameters(struct hand *h, const struct parameters *parameters)
+{
+    pg_parameters_ask(h, parameters);
+}
+
+void hand_goal(struct hand *h, const struct pg_goal *goal)
+{
+    pthread_mutex_lock(&h->lock);
+    const struct pg_goal *last = h->has_wanted ? &h->wanted : &h->goal;
+    bool same = pg_step_same(last, goal);
+    h->wanted = *goal;
+    h->has_wanted = true;
+    if (!same)
+        atomic_store(&h->interrupt, true);
+    pthread_mutex_unlock(&h->lock);
+    eventfd_write(h->wake, 1);
+    if (!same)
+        eventfd_write(h->nudge[HAND_NUDGE_STATUS], 1);
+}
+
+void hand_sync(struct hand *h, const struct pg_sync_order *order)
+{
+    pthread_mutex_lock(&h->lock);
+    h->order = *order;
+    h->has_order = true;
+    pthread_mutex_unlock(&h->lock);
+    eventfd_write(h->wake, 1);
+    eventfd_write(h->nudge[HAND_NUDGE_STATUS], 1);
+}
+
+void hand_lease(struct hand *h, instant until, uint64_t term)
+{
+    fence_page_lease(h->setup.page, h->setup.bell, until, term);
+}
+
+void hand_stop(struct hand *h)
+{
+    pthread_mutex_lock(&h->lock);
+    h->stop = true;
+    atomic_store(&h->interrupt, true);
+    pthread_mutex_unlock(&h->lock);
+    eventfd_write(h->end, 1);
+    eventfd_write(h->wake, 1);
+}
+
+bool hand_runs(struct hand *h)
+{
+    switch (hand_phase_now(h)) {
+    case PG_NONE:
+    case PG_ABSENT:
+    case PG_DOWN:
+    case PG_BUSY:
+    case PG_BROKEN: break;
+    case PG_STARTING:
+    case PG_RECOVERY:
+    case PG_PROMOTING:
+    case PG_PRIMARY:
+    case PG_STOPPING: return true;
+    }
+    return false;
+}
+
+bool hand_is_down(struct hand *h)
+{
+    pthread_mutex_lock(&h->lock);
+    bool down = h->shut_down;
+    pthread_mutex_unlock(&h->lock);
+    return down;
+}
+
+void hand_leave(struct hand *h, int ms)
+{
+    struct fence_lease lease = {0};
+    hand_edit(h);
+    h->sample.leaving = true;
+    hand_post(h);
+    instant end = instant_add(fence_now(), span_ms(ms)), enough;
+    do {
+        if (!atomic_load(&h->setup.page->armed_term))
+            return; /* no primary: there is no lease to keep */
+        poll(NULL, 0, LEAVE_TICK_MS);
+        enough = instant_add(fence_now(), span_ms(2 * (int64_t)h->config->core.lease_ms));
+    } while (!instant_due_any(fence_now(), end) &&
+             (!fence_page_read(h->setup.page, &lease) || instant_due_any(enough, lease.until)));
+}
+
+/* ---- life ----------------------------------------------------------------------------------------------------------- */
+
+struct found_user {
+    bool exists;
+    unsigned uid, gid;
+    int n_groups;
+    unsigned groups[HAND_GROUPS];
+    char home[HAND_HOME_SIZE];
+};
+
+static void look_up(struct found_user *u, const char *name)
+{
+    const struct passwd *p = getpwnam(name);
+    u->exists = p != NULL;
+    if (!p)
+        return;
+    u->uid = p->pw_uid;
+    u->gid = p->pw_gid;
+    snprintf(u->home, sizeof u->home, "%s", p->pw_dir);
+    u->n_groups = HAND_GROUPS;
+    if (getgrouplist(name, u->gid, u->groups, &u->n_groups) < 0)
+        u->n_groups = HAND_GROUPS;
+}
+
+/* In a child: the name services load libraries that would stay in this process, locked, for ever. */
+static bool look_up_apart(struct found_user *u, const char *name)
+{
+    int ends[2];
+    *u = (struct found_user){.exists = false};
+    if (pipe2(ends, O_CLOEXEC) < 0)
+        return false;
+    pid_t pid = fork();
+    if (pid == 0) {
+        look_up(u, name);
+        _exit(write(ends[1], u, sizeof *u) == (ssize_t)sizeof *u ? 0 : 1);
+    }
+    close(ends[1]);
+    bool whole =
+        pid > 0 && read(ends[0], u, sizeof *u) == (ssize_t)sizeof *u; /* less than PIPE_BUF: at once */
+    close(ends[0]);
+    while (pid > 0 && waitpid(pid, NULL, 0) < 0 && errno == EINTR) {
+    }
+    return whole;
+}
+
+static bool find_user(struct hand *h, struct problem *err)
+{
+    struct found_user u;
+    if (!look_up_apart(&u, h->config->user))
+        return problem_fact(err, "could not look user \"%s\" up: %s", h->config->user, strerror(errno));
+    if (!u.exists) {
+        problem_fact(err, "user \"%s\" does not exist", h->config->user);
+        return problem_hint(err, "Set \"user\" to the operating system's user that PostgreSQL runs as.");
+    }
+    h->uid = u.uid;
+    h->gid = u.gid;
+    h->n_groups = u.n_groups;
+    memcpy(h->home, u.home, sizeof h->home);
+    memcpy(h->groups, u.groups, sizeof h->groups);
+    h->drop = geteuid() == 0;
+    if (h->uid == 0)
+        return problem_fact(err, "PostgreSQL cannot run as user \"%s\"", h->config->user);
+    if (!h->drop && geteuid() != h->uid) {
+        problem_fact(err, "pgmesh-node runs as another user than \"%s\"", h->config->user);
+        return problem_hint(err, "Run it as root, or as \"%s\".", h->config->user);
+    }
+    return true;
+}
+
+static bool start_thread(struct hand *h, void *(*body)(void *))
+{
+    pthread_attr_t attr;
+    pthread_attr_init(&attr);
+    pthread_attr_setstacksize(&attr, STACK_BYTES);
+    bool ok = pthread_create(&h->threads[h->n_threads], &attr, body, h) == 0;
+    pthread_attr_destroy(&attr);
+    h->n_threads += ok;
+    return ok;
+}
+
+bool hand_check(const struct hand_setup *setup, int cut, struct problem *err)
+{
+    struct hand *h = calloc(1, sizeof *h);
+    struct pg_config_state s = {.nobody = true};
+    if (!h)
+        return problem_fact(err, "out of memory");
+    h->setup = *setup;
+    h->config = setup->config;
+    h->wake = -1;
+    h->end = cut;
+    pthread_mutex_init(&h->lock, NULL);
+    pg_parameters_open(h, NULL);
+    bool ok = find_user(h, err) && pg_process_check(h, err) && pg_trial_start(h, &s, err) &&
+              pg_roles_try(h, err) &&
+              (installed_version_of(h->config->data_dir) != 0 || pg_initdb_check(h, err));
+    free(h);
+    return ok;
+}
+
+bool hand_upgrade(const struct hand_setup *setup, const char *what, struct json_t **found, struct problem *err)
+{
+    struct hand *h = calloc(1, sizeof *h);
+    struct pg_upgrade_wish w = {.major = atoi(what), .forget = strstr(what, "-check") != NULL};
+    if (!h)
+        return problem_fact(err, "out of memory");
+    h->setup = *setup;
+    h->config = setup->config;
+    h->wake = h->end = -1;
+    pthread_mutex_init(&h->lock, NULL);
+    w.how = strncmp(what, "back", 4) == 0 ? PG_UPGRADE_BACK : strstr(what, "-link") ? PG_UPGRADE_LINK : PG_UPGRADE_COPY;
+    bool ok = find_user(h, err) && pg_process_check(h, err);
+    if (ok && strcmp(what, "forget") == 0)
+        pg_upgrade_forget(h);
+    else if (ok && strcmp(what, "analyze") == 0)
+        ok = pg_upgrade_analyze(h, err);
+    else if (ok)
+        ok = pg_upgrade_prepare(h, &w, found, err);
+    pthread_mutex_destroy(&h->lock);
+    free(h);
+    return ok;
+}
+
+bool hand_check_settings(const struct config *c, struct problem *err)
+{
+    struct hand *h = calloc(1, sizeof *h);
+    struct found_user u = {.exists = false};
+    struct pg_config_state s = {.nobody = true};
+    if (!h)
+        return problem_fact(err, "out of memory");
+    h->setup.config = h->config = c;
+    h->wake = h->end = -1;
+    h->drop = geteuid() == 0;
+    if (h->drop && (!look_up_apart(&u, c->user) || !u.exists || u.uid == 0))
+        look_up_apart(&u, "nobody"); /* PostgreSQL refuses to run as root */
+    h->uid = u.uid;
+    h->gid = u.gid;
+    bool ok = pg_version_fits(h, err) && pg_trial(h, &s, TRIAL_ELSEWHERE, err);
+    free(h);
+    return ok;
+}
+
+struct hand *hand_open(const struct hand_setup *setup, struct problem *err)
+{
+    struct hand *h = calloc(1, sizeof *h);
+    if (!h) {
+        problem_fact(err, "out of memory");
+        return NULL;
+    }
+    h->setup = *setup;
+    atomic_store(&h->members_news,
+                 true); /* a PostgreSQL that runs already may have been started before they came */
+    h->config = setup->config;
+    h->postmaster_fd = -1;
+    pthread_mutex_init(&h->lock, NULL);
+    h->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    h->end = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    for (int i = 0; i < HAND_NUDGES; i++)
+        h->nudge[i] = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    h->goal.kind = GOAL_KEEP;
+    h->checkpointed = instant_never();
+    pg_parameters_open(h, setup->parameters);
+    h->setup.parameters = NULL;
+    bool ok = find_user(h, err) && pg_process_check(h, err);
+    if (ok) {
+        pg_clone_resume(h);
+        h->sample.renewed = pg_upgrade_resume(h);
+        pg_process_find(h);
+        h->sample.installed = installed_all(h->config->bin_dir);
+        ok = (start_thread(h, pg_act_thread) && start_thread(h, pg_probe_writer) &&
+              start_thread(h, pg_probe_fresh) && start_thread(h, pg_probe_status) &&
+              start_thread(h, pg_archive_thread) && start_thread(h, pg_watch_thread)) ||
+             problem_fact(err, "could not start a thread: %s", strerror(errno));
+    }
+    if (!ok)
+        hand_close(&h);
+    return h;
+}
+
+void hand_close(struct hand **hand)
+{
+    struct hand *h = *hand;
+    *hand = NULL;
+    if (!h)
+        return;
+    atomic_store(&h->closing, true);
+    atomic_store(&h->interrupt, true);
+    eventfd_write(h->end, 1);
+    eventfd_write(h->wake, 1);
+    for (int i = 0; i < HAND_NUDGES; i++)
+        eventfd_write(h->nudge[i], 1);
+    for (int i = 0; i < h->n_threads; i++)
+        pthread_join(h->threads[i], NULL);
+    pg_kept_forget(h);
+    if (h->postmaster_fd >= 0)
+        close(h->postmaster_fd);
+    close(h->wake);
+    close(h->end);
+    for (int i = 0; i < HAND_NUDGES; i++)
+        close(h->nudge[i]);
+    pthread_mutex_destroy(&h->lock);
+    free(h);
+}

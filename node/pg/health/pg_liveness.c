@@ -1,0 +1,192 @@
+#include "node/pg/health/pg_liveness.h"
+
+#include <poll.h>
+#include <stdio.h>
+#include <sys/eventfd.h>
+
+#include "mesh/io/system/log.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/health/pg_probe.h"
+#include "node/pg/server/pg_process.h"
+
+enum {
+    WRITE_EVERY_MS = 250,
+    KEEP_EVERY_MS = 5000, /* on a standby: is the session still there that will ask a primary? */
+    FRESH_EVERY_MS = 3000,
+    FRESH_AGAIN_MS = 1000,
+    FRESH_KNOCKS = 3, /* between two sessions */
+    DEADLINE_MIN_MS = 250,
+};
+
+int pg_answers_within_ms(const struct hand *h)
+{
+    int ms = (int)h->config->core.answer_timeout_ms / 3;
+    return ms < DEADLINE_MIN_MS ? DEADLINE_MIN_MS : ms;
+}
+
+bool pg_answers_rest(struct hand *h, int which, int ms)
+{
+    struct pollfd p = {.fd = h->nudge[which], .events = POLLIN};
+    eventfd_t count;
+    return !atomic_load(&h->closing) && poll(&p, 1, ms) > 0 && eventfd_read(h->nudge[which], &count) == 0;
+}
+
+bool pg_answers(enum pg_phase p)
+{
+    return p == PG_PRIMARY || p == PG_RECOVERY;
+}
+
+enum { REFUSED_WRITER = 1, REFUSED_FRESH = 2 };
+
+/* Being refused is an answer, and no word on health: without a login, a right or a free connection we are blind.  Told once,
+ * and nothing is moved. */
+static void refusal_tell(struct hand *h, unsigned probe, bool refused, const char *why)
+{
+    char owed[16];
+    if (refused && pg_process_noted(h, "owes_roles", owed, sizeof owed))
+        return; /* our roles are not made yet */
+    if (refused)
+        atomic_store(&h->refused_news, true);
+    hand_edit(h);
+    unsigned before = h->refused;
+    h->refused = refused ? before | probe : before & ~probe;
+    unsigned now = h->refused;
+    pthread_mutex_unlock(&h->lock);
+    if (!before && now)
+        log_event(LOG_LEVEL_WARNING, "postgres_refuses",
+                  "PostgreSQL refuses the agent, so its health is not known: %s", why);
+    else if (before && !now)
+        log_event(LOG_LEVEL_INFO, "postgres_answers", "PostgreSQL does not refuse the agent any more");
+}
+
+void pg_answers_note(struct hand *h, bool *ok, enum pg_conn_trouble trouble, uint32_t epoch,
+                     enum pg_phase asked, const char *what, const char *why)
+{
+    struct fence_page *page = h->setup.page;
+    if (atomic_load(&page->frozen) || atomic_load(&page->freezes) != epoch)
+        return;
+    refusal_tell(h, ok == &h->fresh_ok ? REFUSED_FRESH : REFUSED_WRITER, trouble == PG_CONN_REFUSED, why);
+    bool good = trouble == PG_CONN_OK || trouble == PG_CONN_REFUSED;
+    hand_edit(h);
+    if (good && ok == &h->writer_ok)
+        h->answered = fence_now();
+    bool halted = h->sample.halted;
+    if (good) { /* else that stays said until an answer is late again */
+        h->halt.looks = 0;
+        h->sample.halted = false;
+    }
+    if (trouble == PG_CONN_REFUSED && ok == &h->writer_ok) { /* one that hangs runs out of connections, too */
+        pthread_mutex_unlock(&h->lock);
+        return;
+    }
+    bool changed = h->sample.phase == asked && *ok != good;
+    if (h->sample.phase == asked)
+        *ok = good;
+    if (!changed && halted == h->sample.halted) {
+        pthread_mutex_unlock(&h->lock);
+        return;
+    }
+    hand_post(h);
+    if (good)
+        log_event(LOG_LEVEL_INFO, "postgres_answers", "PostgreSQL answers again (%s)", what);
+    else
+        log_event(LOG_LEVEL_WARNING, "postgres_silent", "PostgreSQL does not answer (%s): %s", what, why);
+}
+
+/* Asks once; a session that broke is gone afterwards (NULL). */
+static enum pg_conn_trouble ask_once(struct hand *h, PGconn **c, const char *sql, char *why, size_t why_size)
+{
+    instant before = fence_now();
+    PGresult *r = pg_conn_query(h, *c, sql, pg_answers_within_ms(h), false);
+    enum pg_conn_trouble trouble = pg_conn_result(h, r, why, why_size);
+    if (trouble == PG_CONN_OK) {
+        hand_edit(h);
+        h->sample.flush_us = (uint32_t)span_to_us(instant_elapsed_most(fence_now(), before));
+        pthread_mutex_unlock(&h->lock);
+    }
+    if (PQstatus(*c) != CONNECTION_OK) {
+        PQfinish(*c);
+        *c = NULL;
+    }
+    PQclear(r);
+    return trouble;
+}
+
+static PGconn *probe_once(struct hand *h, PGconn *c, enum pg_phase phase)
+{
+    const char *sql = phase == PG_PRIMARY ? "SELECT pg_logical_emit_message(true, 'pgmesh', '')"
+                                          : "SELECT pg_last_wal_replay_lsn()";
+    uint32_t epoch = atomic_load(&h->setup.page->freezes);
+    enum pg_conn_trouble trouble = PG_CONN_FAILED;
+    char why[160] = "no answer in time";
+    if (c)
+        trouble = ask_once(h, &c, sql, why, sizeof why);
+    if (!c) { /* none yet; or one that was ended, which is no silence: a new one tells */
+        c = pg_conn_open(h, PG_CONN_LOCAL, NULL, pg_answers_within_ms(h), false, &trouble, why, sizeof why);
+        if (c)
+            trouble = ask_once(h, &c, sql, why, sizeof why);
+    }
+    if (trouble == PG_CONN_FAILED && c) { /* late: its answer is not waited for */
+        PQfinish(c);
+        c = NULL;
+    }
+    pg_answers_note(h, &h->writer_ok, trouble, epoch, phase, "write and flush", why);
+    return c;
+}
+
+void *pg_probe_writer(void *hand)
+{
+    struct hand *h = hand;
+    PGconn *c = NULL;
+    while (!atomic_load(&h->closing)) {
+        enum pg_phase phase = hand_phase_now(h);
+        if (phase == PG_PRIMARY || (phase == PG_RECOVERY && !c)) {
+            c = probe_once(h, c, phase);
+        } else if (c && phase != PG_RECOVERY) { /* a standby's answers are seen by status_standby() */
+            PQfinish(c);
+            c = NULL;
+        }
+        pg_answers_rest(h, HAND_NUDGE_WRITER, phase == PG_RECOVERY ? KEEP_EVERY_MS : WRITE_EVERY_MS);
+    }
+    PQfinish(c);
+    return NULL;
+}
+
+/* A new session, or a mere knock while sessions can be had: who cannot log in is found out every fourth time. */
+static enum pg_conn_trouble come_in(struct hand *h, int *knocks, char *why, size_t why_size)
+{
+    enum pg_conn_trouble trouble;
+    enum pg_conn_knock said = *knocks > 0 ? pg_conn_knock(h, pg_answers_within_ms(h)) : PG_KNOCK_UNSURE;
+    if (said == PG_KNOCK_ANSWERED) {
+        --*knocks;
+        return PG_CONN_OK;
+    }
+    *knocks = 0;
+    if (said == PG_KNOCK_SILENT) {
+        snprintf(why, why_size, "no answer in time");
+        return PG_CONN_FAILED;
+    }
+    PQfinish(pg_conn_open(h, PG_CONN_LOCAL, NULL, pg_answers_within_ms(h), false, &trouble, why, why_size));
+    if (trouble == PG_CONN_OK)
+        *knocks = FRESH_KNOCKS;
+    return trouble;
+}
+
+void *pg_probe_fresh(void *hand)
+{
+    struct hand *h = hand;
+    int knocks = 0;
+    while (!atomic_load(&h->closing)) {
+        enum pg_phase phase = hand_phase_now(h);
+        enum pg_conn_trouble trouble = PG_CONN_OK;
+        if (pg_answers(phase)) {
+            char why[160] = "";
+            uint32_t epoch = atomic_load(&h->setup.page->freezes);
+            trouble = come_in(h, &knocks, why, sizeof why);
+            pg_answers_note(h, &h->fresh_ok, trouble, epoch, phase, "new connection", why);
+        }
+        if (pg_answers_rest(h, HAND_NUDGE_FRESH, trouble == PG_CONN_OK ? FRESH_EVERY_MS : FRESH_AGAIN_MS))
+            knocks = 0;
+    }
+    return NULL;
+}

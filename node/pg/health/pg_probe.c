@@ -1,0 +1,445 @@
+#include "node/pg/health/pg_probe.h"
+
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/eventfd.h>
+#include <sys/statvfs.h>
+
+#include "mesh/io/system/log.h"
+#include "mesh/wire/wire.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/health/pg_liveness.h"
+#include "node/pg/health/pg_commit_wait.h"
+#include "node/pg/server/pg_conn.h"
+#include "node/pg/settings/pg_drift_watch.h"
+#include "node/pg/server/pg_log.h"
+#include "node/pg/health/pg_position.h"
+#include "node/pg/settings/pg_parameters.h"
+#include "node/pg/server/pg_process.h"
+#include "node/pg/health/pg_standbys.h"
+#include "node/pg/replication/pg_switch.h"
+#include "node/pg/settings/pg_tls_watch.h"
+#include "node/pg/state/pg_network.h"
+
+enum {
+    COMMITS_EVERY_MS = 500,
+    STATUS_EVERY_MS = 50,
+    STATUS_CALM_MS = 250,
+    STATUS_CALM_LEAST_MS = 150,
+    EAGER_TURNS = 100, /* so many at the first pace after a change; then at the calm one */
+    POST_EVERY_MS = 200,
+    PREFLIGHT_EVERY_MS = 5000,
+    PARAMETERS_MS = 300, /* while somebody may wait for what became of new ones */
+    TRIM_EVERY_MS = 5000,
+    SLOW_TURNS = 4,
+    REPLAY_FAR_BYTES = 256 * 1024 * 1024,
+    DISK_FREE_BYTES = 64 * 1024 * 1024,
+    SLOW_FLUSH_US = 100000
+};
+
+struct status {
+    struct hand *h;
+    PGconn *sql, *walsender;
+    instant preflight_at, looked;
+    uint32_t preflight;
+    instant commits_at;
+    struct pg_commits commits;
+    bool commits_wait;
+    char heard[64]; /* last_msg_receipt_time as last seen */
+    lsn_t replayed; /* as last seen */
+    bool replay_stands; /* it did not move then, though there was more */
+    unsigned turn;  /* since something changed */
+    struct pg_tls_watch tls;
+    bool settled;   /* the timeline is known, and does not change before something else does */
+    enum pg_conn_trouble trouble; /* of the last question; STARTING: it tells nothing */
+    char why[160];
+};
+
+static void status_close(struct status *s)
+{
+    PQfinish(s->sql);
+    PQfinish(s->walsender);
+    s->sql = s->walsender = NULL;
+    s->heard[0] = '\0';
+    s->preflight_at = instant_never();
+    s->preflight &= ~(uint32_t)PREFLIGHT_RESTART; /* the next server has begun with the new values */
+}
+
+/* Without this right the columns of these views are NULL, as if no standby streamed. */
+#define MAY_SEE "pg_has_role('pg_read_all_stats', 'USAGE') AS may"
+
+#define AS_PRIMARY \
+    "application_name, state, flush_lsn, replay_lsn, pg_current_wal_flush_lsn() AS flushed, " MAY_SEE ", " PG_DRIFT_COLUMNS \
+    " FROM (SELECT 1) one LEFT JOIN pg_stat_replication ON true"
+
+#define AS_STANDBY \
+    "r.status, coalesce(substring(r.conninfo FROM 'hostaddr=''?([^ '',]+)'), r.sender_host) AS sender_host, r.sender_port," \
+    " r.received_tli, r.last_msg_receipt_time::text AS heard, pg_last_wal_receive_lsn() AS received," \
+    " pg_last_wal_replay_lsn() AS replayed, pg_get_wal_replay_pause_state() <> 'not paused' AS paused, " MAY_SEE \
+    ", " PG_DRIFT_COLUMNS \
+    " FROM (SELECT 1) one LEFT JOIN pg_stat_wal_receiver r ON true"
+
+/* What is asked again and again is planned once in a session: planning these views takes twenty times as long as
+ * reading them.  pg_stat_activity is the dearest of them, and is read only when it has something to tell. */
+static const char PREPARE_SQL[] =
+    "PREPARE as_primary AS SELECT " AS_PRIMARY ";"
+    "PREPARE as_primary_and_commits AS SELECT (" PG_COMMITS_SQL ") AS oldest, " AS_PRIMARY ";"
+    "PREPARE as_standby AS SELECT " AS_STANDBY ";"
+    "PREPARE as_standby_and_conflict AS SELECT " PG_SWITCH_HELD_UP " AS held_up, " AS_STANDBY
+    " LEFT JOIN pg_stat_activity s ON s.backend_type = 'startup';"
+    /* Templates sort nothing that anybody reads. */
+    "PREPARE versions AS SELECT string_agg(DISTINCT (CASE datlocprovider WHEN 'c' THEN 'libc ' ELSE 'ICU ' END"
+    " || pg_database_collation_actual_version(oid)) COLLATE \"C\", ', ') AS collation"
+    " FROM pg_database WHERE datlocprovider IN ('c', 'i') AND datallowconn AND NOT datistemplate;"
+    "PREPARE preflight AS SELECT (SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'client backend') AS clients,"
+    " (extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint AS started,"
+    " (extract(epoch FROM pg_conf_load_time()) * 1000000)::bigint AS loaded,"
+    " (extract(epoch FROM pg_last_xact_replay_timestamp()) * 1000000)::bigint AS replayed,"
+    " current_setting('max_connections') AS c, current_setting('max_worker_processes') AS w,"
+    " current_setting('max_wal_senders') AS s, current_setting('max_prepared_transactions') AS p,"
+    " current_setting('max_locks_per_transaction') AS l,"
+    " (SELECT coalesce(sum(checksum_failures), 0) FROM pg_stat_database) AS failures,"
+    " concat(current_setting('recovery_target'), current_setting('recovery_target_lsn'), current_setting('recovery_target_name'),"
+    "  current_setting('recovery_target_time'), current_setting('recovery_target_xid')) <> '' AS target,"
+    " CASE WHEN pg_is_in_recovery() THEN pg_get_wal_replay_pause_state() <> 'not paused' END AS paused,"
+    " current_setting('recovery_min_apply_delay') <> '0' AS delayed,"
+    " current_setting('recovery_end_command') <> '' OR current_setting('restore_command') <> '' AS slow,"
+    " current_setting('wal_log_hints') = 'off' AND current_setting('data_checksums') = 'off' AS no_rewind,"
+    " (SELECT string_agg(name, ', ' ORDER BY name) FROM pg_settings WHERE pending_restart) AS restart_for,"
+    " CASE current_setting('ssl') WHEN 'on' THEN current_setting('ssl_cert_file') END AS cert,"
+    " current_setting('ssl_key_file') AS key,"
+    " slot, kept FROM (SELECT 1) one LEFT JOIN (SELECT slot_name AS slot, pg_wal_lsn_diff(CASE WHEN pg_is_in_recovery()"
+    " THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END, restart_lsn)::int8 AS kept FROM pg_replication_slots"
+    " WHERE restart_lsn IS NOT NULL AND NOT (active AND slot_name LIKE 'pgmesh%') AND slot_name <> 'pgmesh_archive'"
+    " ORDER BY kept DESC LIMIT 1) slots ON kept > pg_size_bytes(current_setting('max_wal_size'))";
+
+static PGresult *ask(struct status *s, PGconn **c, enum pg_conn_kind kind, const char *sql)
+{
+    s->trouble = PG_CONN_OK;
+    if (!*c) {
+        *c = pg_conn_open(s->h, kind, NULL, pg_answers_within_ms(s->h), false, &s->trouble, s->why, sizeof s->why);
+        if (*c && kind == PG_CONN_DUTY && !pg_conn_command(s->h, *c, PREPARE_SQL, pg_answers_within_ms(s->h), false)) {
+            bool late = PQtransactionStatus(*c) == PQTRANS_ACTIVE;
+            s->trouble = late ? PG_CONN_FAILED : PG_CONN_STARTING;
+            snprintf(s->why, sizeof s->why, "no answer in time");
+            PQfinish(*c);
+            *c = NULL;
+        }
+    }
+    if (!*c)
+        return NULL;
+    PGresult *r = pg_conn_query(s->h, *c, sql, pg_answers_within_ms(s->h), false);
+    s->trouble = pg_conn_result(s->h, r, s->why, sizeof s->why);
+    bool may = s->trouble != PG_CONN_REFUSED && strcmp(pg_conn_text(r, 0, "may"), "f") != 0;
+    if (may && PQresultStatus(r) == PGRES_TUPLES_OK)
+        return r;
+    if (!r && PQstatus(*c) == CONNECTION_OK)
+        snprintf(s->why, sizeof s->why, "no answer in time");
+    else if (!r)
+        s->trouble = PG_CONN_STARTING; /* the session was ended, which is no silence: the next one tells */
+    if (!may || !r || PQstatus(*c) != CONNECTION_OK) {
+        PQfinish(*c);
+        *c = NULL;
+    }
+    PQclear(r);
+    return NULL;
+}
+
+/* A question whose answer also has the settings that safety rests on. */
+static PGresult *ask_with_settings(struct status *s, const char *sql)
+{
+    struct pg_drift before = pg_drift_expected(s->h);
+    PGresult *r = ask(s, &s->sql, PG_CONN_DUTY, sql);
+    pg_drift_observe(s->h, &before, r);
+    return r;
+}
+
+/* Every few turns, until it has settled, and whenever something `open` rests on it. */
+static PGresult *ask_identity(struct status *s, bool open)
+{
+    if (!open && (s->settled || s->turn % SLOW_TURNS != 0))
+        return NULL;
+    return ask(s, &s->walsender, PG_CONN_WALSENDER, "IDENTIFY_SYSTEM");
+}
+
+/* With every flush PostgreSQL wakes all walsenders, those that only wait for a command, too (walsender.c, WalSndWakeup): one
+ * that is not needed any more would cost a busy server some percent of its throughput. */
+static void settle(struct status *s, bool settled)
+{
+    s->settled = settled;
+    if (settled) {
+        PQfinish(s->walsender);
+        s->walsender = NULL;
+    }
+}
+
+/* Posts when something that is acted on changed, or when the last sample is old. */
+static void post_if_new(struct status *s, bool changed)
+{
+    struct hand *h = s->h;
+    if (changed)
+        s->turn = 0;
+    if (!changed && hand_ms_since(h->posted) < POST_EVERY_MS) {
+        pthread_mutex_unlock(&h->lock);
+        return;
+    }
+    h->posted = fence_now();
+    hand_post(h);
+}
+
+static void put_identity(struct pg_sample *s, const PGresult *id)
+{
+    if (!id)
+        return;
+    s->system_id = pg_conn_number(id, 0, "systemid");
+    s->timeline = (uint32_t)pg_conn_number(id, 0, "timeline");
+    if (s->timeline > s->timeline_max)
+        s->timeline_max = s->timeline;
+}
+
+static void judge_commits(struct status *s, const char *oldest)
+{
+    uint32_t most_ms = s->h->config->core.standby_timeout_ms;
+    bool wait = pg_commits_wait(&s->commits, oldest, fence_now(), most_ms);
+    if (wait && !s->commits_wait)
+        log_event(LOG_LEVEL_WARNING, "commits_wait",
+                  "commits wait: no standby has confirmed one for more than %u ms", most_ms);
+    else if (!wait && s->commits_wait)
+        log_event(LOG_LEVEL_INFO, "commits_return", "commits are confirmed again");
+    s->commits_wait = wait;
+}
+
+/* One question, to which that for the commits is added when it is due. */
+static PGresult *ask_primary(struct status *s)
+{
+    bool due = instant_due_any(fence_now(), s->commits_at);
+    PGresult *r = ask_with_settings(s, due ? "EXECUTE as_primary_and_commits" : "EXECUTE as_primary");
+    if (due)
+        s->commits_at = instant_add(fence_now(), span_ms(COMMITS_EVERY_MS));
+    if (due && r)
+        judge_commits(s, pg_conn_text(r, 0, "oldest"));
+    return r;
+}
+
+static void status_primary(struct status *s, uint32_t top)
+{
+    struct hand *h = s->h;
+    PGresult *id = ask_identity(s, false);
+    PGresult *r = ask_primary(s);
+    hand_edit(h);
+    struct pg_sample old = h->sample;
+    bool settled = s->settled;
+    if (h->sample.phase == PG_PRIMARY) {
+        put_identity(&h->sample, id);
+        settled = settled || id;
+        if (r) {
+            pg_standbys_read(h, r);
+            h->sample.lsn = h->sample.replay_lsn = pg_conn_lsn(r, 0, "flushed");
+        }
+        h->sample.timeline_max = top > h->sample.timeline ? top : h->sample.timeline;
+        h->sample.preflight = s->preflight | (s->commits_wait ? PREFLIGHT_COMMITS_WAIT : 0);
+    }
+    post_if_new(s, !pg_standbys_same(&old, &h->sample) || old.preflight != h->sample.preflight ||
+                       old.timeline != h->sample.timeline);
+    settle(s, settled);
+    PQclear(id);
+    PQclear(r);
+}
+
+static bool streams(const PGresult *r)
+{
+    return strcmp(pg_conn_text(r, 0, "status"), "streaming") == 0;
+}
+
+static member_id upstream_of(const struct hand *h, const PGresult *r)
+{
+    if (!streams(r))
+        return MEMBER_NONE;
+    const char *host = pg_conn_text(r, 0, "sender_host");
+    uint64_t port = pg_conn_number(r, 0, "sender_port");
+    for (unsigned i = 0; i < h->setup.n_members; i++)
+        for (unsigned way = 0; way < PG_ADDRESSES_MAX; way++)
+            if (pg_way_is(h, &h->setup.members[i], way, host, port))
+                return h->setup.members[i].id;
+    return MEMBER_NONE;
+}
+
+static void status_standby(struct status *s, uint32_t top)
+{
+    struct hand *h = s->h;
+    uint32_t epoch = atomic_load(&h->setup.page->freezes);
+    instant asked = fence_now();
+    PGresult *r = ask_with_settings(s, s->replay_stands ? "EXECUTE as_standby_and_conflict" : "EXECUTE as_standby");
+    uint32_t took_us = (uint32_t)span_to_us(instant_elapsed_most(fence_now(), asked));
+    if (s->trouble != PG_CONN_STARTING)
+        pg_answers_note(h, &h->writer_ok, s->trouble, epoch, PG_RECOVERY, "question", s->why);
+    const struct pg_place place = {.received = pg_conn_lsn(r, 0, "received"),
+                                   .replayed = pg_conn_lsn(r, 0, "replayed"),
+                                   .received_on = streams(r) ? (uint32_t)pg_conn_number(r, 0, "received_tli") : 0};
+    s->replay_stands = place.replayed == s->replayed && place.received != place.replayed;
+    s->replayed = place.replayed;
+    PGresult *id = ask_identity(s, r && pg_place_is_open(&h->sample, &place));
+    hand_edit(h);
+    if (r)
+        h->sample.flush_us = took_us;
+    struct pg_sample old = h->sample;
+    struct pg_sample *now = &h->sample;
+    bool settled = false;
+    if (now->phase == PG_RECOVERY) {
+        put_identity(now, id);
+        if (r)
+            pg_place_put(now, &place, id != NULL);
+        now->timeline_max = top > now->timeline ? top : now->timeline;
+        now->preflight = s->preflight;
+    }
+    if (r && now->phase == PG_RECOVERY) {
+        now->upstream = upstream_of(h, r);
+        settled = (s->settled || id) && now->upstream != MEMBER_NONE &&
+                  place.received_on == now->timeline;
+        const char *heard = pg_conn_text(r, 0, "heard");
+        if (heard[0] &&
+            strcmp(heard, s->heard) != 0) { /* PostgreSQL's clock may jump; that it moved is what counts */
+            h->receiver_heard = fence_now();
+            h->receiver_known = true;
+        }
+        snprintf(s->heard, sizeof s->heard, "%s", heard);
+        now->preflight &= ~(uint32_t)(PREFLIGHT_REPLAY_PAUSED | PREFLIGHT_CONFLICT | PREFLIGHT_REPLAY_FAR);
+        now->preflight |= pg_conn_bool(r, 0, "paused") ? PREFLIGHT_REPLAY_PAUSED : 0;
+        now->preflight |= pg_conn_bool(r, 0, "held_up") ? PREFLIGHT_CONFLICT : 0;
+        now->preflight |= now->lsn > now->replay_lsn + REPLAY_FAR_BYTES ? PREFLIGHT_REPLAY_FAR : 0;
+    }
+    post_if_new(s, old.upstream != now->upstream || old.preflight != now->preflight ||
+                       old.timeline != now->timeline);
+    settle(s, settled);
+    PQclear(id);
+    PQclear(r);
+}
+
+/* ---- pre-flight -------------------------------------------------------------------------------------------------------- */
+
+static uint32_t preflight_disk(struct hand *h)
+{
+    struct statvfs v;
+    char path[FILE_PATH_SIZE];
+    if (!hand_path(path, h->config->data_dir, "pg_wal") || statvfs(path, &v) < 0)
+        return 0;
+    return (uint64_t)v.f_bavail * v.f_frsize < DISK_FREE_BYTES ? PREFLIGHT_DISK_FULL : 0;
+}
+
+static void look_at_versions(struct status *s)
+{
+    PGresult *r = ask(s, &s->sql, PG_CONN_DUTY, "EXECUTE versions");
+    if (!r)
+        return;
+    hand_edit(s->h);
+    s->h->sample.version = (uint32_t)PQserverVersion(s->sql);
+    snprintf(s->h->sample.collation, sizeof s->h->sample.collation, "%s", pg_conn_text(r, 0, "collation"));
+    pthread_mutex_unlock(&s->h->lock);
+    PQclear(r);
+}
+
+static void preflight(struct status *s, enum pg_phase phase)
+{
+    struct hand *h = s->h;
+    struct pg_control control;
+    s->looked = fence_now();
+    s->preflight_at = instant_add(s->looked, span_ms(PREFLIGHT_EVERY_MS));
+    if (s->sql && strcmp(PQuser(s->sql), "pgmesh") != 0) { /* the superuser's: perhaps ours is let in by now */
+        PQfinish(s->sql);
+        s->sql = NULL;
+    }
+    look_at_versions(s);
+    PGresult *r = ask(s, &s->sql, PG_CONN_DUTY, "EXECUTE preflight");
+    if (!r)
+        return;
+    uint32_t bits = preflight_disk(h);
+    /* On a standby pg_control carries the primary's settings as WAL told them.  Where they are higher than ours, PostgreSQL pauses its
+     * replay (xlogrecovery.c, RecoveryRequiresIntParameter): only then is it worth starting a program to read them. */
+    if (phase == PG_RECOVERY && pg_conn_bool(r, 0, "paused") && pg_process_control(h, &control, NULL) &&
+        (pg_conn_number(r, 0, "c") < control.max_connections ||
+         pg_conn_number(r, 0, "w") < control.max_worker_processes ||
+         pg_conn_number(r, 0, "s") < control.max_wal_senders ||
+         pg_conn_number(r, 0, "p") < control.max_prepared || pg_conn_number(r, 0, "l") < control.max_locks))
+        bits |= PREFLIGHT_PARAMETERS;
+    bits |= pg_conn_number(r, 0, "failures") ? PREFLIGHT_CHECKSUM : 0;
+    bits |= pg_conn_bool(r, 0, "target") ? PREFLIGHT_RECOVERY_TARGET : 0;
+    bits |= pg_conn_bool(r, 0, "delayed") ? PREFLIGHT_DELAYED : 0;
+    bits |= pg_conn_bool(r, 0, "slow") ? PREFLIGHT_RESTORE_SLOW : 0;
+    bits |= pg_conn_bool(r, 0, "no_rewind") ? PREFLIGHT_NO_REWIND : 0;
+    bits |= phase == PG_PRIMARY && h->sample.flush_us > SLOW_FLUSH_US ? PREFLIGHT_SLOW_DISK : 0;
+    bits |= atomic_load(&h->archive_late) ? PREFLIGHT_ARCHIVE_LATE : 0;
+    bits |= atomic_load(&h->archive_far) ? PREFLIGHT_ARCHIVE_FAR : 0;
+    bits |= atomic_load(&h->archive_gap) ? PREFLIGHT_ARCHIVE_GAP : 0;
+    bits |= atomic_load(&h->conf_refused) ? PREFLIGHT_CONFIGURATION : 0;
+    bits |= atomic_load(&h->slots_lack) ? PREFLIGHT_SLOTS : 0;
+    bool few = pg_conn_number(r, 0, "clients") * 10 >= pg_conn_number(r, 0, "c") * 9;
+    bits |= phase == PG_PRIMARY && few ? PREFLIGHT_CONNECTIONS : 0;
+    bits |= pg_conn_text(r, 0, "slot")[0] ? PREFLIGHT_SLOT_WAL : 0;
+    bits |= pg_conn_text(r, 0, "restart_for")[0] ? PREFLIGHT_RESTART : 0;
+    int64_t until = pg_tls_watch(h, &s->tls, pg_conn_text(r, 0, "cert"), pg_conn_text(r, 0, "key"));
+    bits |= pg_tls_ends_soon(until) ? PREFLIGHT_CERTIFICATE : 0;
+    s->preflight = bits;
+    hand_edit(h);
+    h->sample.certificate_until = until;
+    h->sample.certificate_lacks_app = s->tls.lacks_app;
+    snprintf(h->sample.slot, sizeof h->sample.slot, "%s", pg_conn_text(r, 0, "slot"));
+    snprintf(h->sample.restart_for, sizeof h->sample.restart_for, "%s", pg_conn_text(r, 0, "restart_for"));
+    h->sample.slot_bytes = pg_conn_number(r, 0, "kept");
+    h->sample.connections = (uint32_t)pg_conn_number(r, 0, "clients");
+    h->sample.connections_max = (uint32_t)pg_conn_number(r, 0, "c");
+    h->sample.started_us = (int64_t)pg_conn_number(r, 0, "started");
+    pg_parameters_tell(h, (int64_t)pg_conn_number(r, 0, "loaded"));
+    h->sample.replayed_us = phase == PG_RECOVERY ? (int64_t)pg_conn_number(r, 0, "replayed") : 0;
+    pthread_mutex_unlock(&h->lock);
+    PQclear(r);
+}
+
+/* WAL counts as received when we see it.  The last of a dead primary must be seen well before its grant ends, or it would pass for a sign of life. */
+static int calm_pace_ms(const struct hand *h)
+{
+    int ms = (int)h->config->core.lease_ms * 5 / 12;
+    return ms > STATUS_CALM_MS ? STATUS_CALM_MS : ms < STATUS_CALM_LEAST_MS ? STATUS_CALM_LEAST_MS : ms;
+}
+
+void *pg_probe_status(void *hand)
+{
+    struct status s = {.h = hand};
+    uint32_t top = 0;
+    instant trim_at = instant_never();
+    for (enum pg_phase phase, last = PG_NONE; !atomic_load(&s.h->closing); s.turn++, last = phase) {
+        phase = hand_phase_now(s.h);
+        if (phase != last) {
+            s.turn = 0;
+            s.settled = false;
+        }
+        if (instant_due_any(fence_now(), trim_at)) {
+            trim_at = instant_add(fence_now(), span_ms(TRIM_EVERY_MS));
+            pg_log_trim(s.h);
+        }
+        if (s.turn % SLOW_TURNS == 0)
+            top = pg_process_timeline_max(s.h);
+        if (!pg_answers(phase))
+            status_close(&s);
+        else if (instant_due_any(fence_now(), s.preflight_at) ||
+                 (atomic_load(&s.h->parameters.late) && hand_ms_since(s.looked) >= PARAMETERS_MS))
+            preflight(&s, phase);
+        if (phase == PG_PRIMARY) {
+            status_primary(&s, top);
+        } else if (phase == PG_RECOVERY) {
+            status_standby(&s, top);
+        } else {
+            hand_edit(s.h);
+            s.h->sample.preflight &= ~(uint32_t)PREFLIGHT_RESTART;
+            s.h->sample.restart_for[0] = '\0';
+            post_if_new(&s, false);
+        }
+        int ms = !pg_answers(phase) ? POST_EVERY_MS : s.turn < EAGER_TURNS ? STATUS_EVERY_MS : calm_pace_ms(s.h);
+        if (pg_answers_rest(s.h, HAND_NUDGE_STATUS, ms)) {
+            s.turn = 0;
+            s.settled = false;
+        }
+    }
+    status_close(&s);
+    return NULL;
+}

@@ -1,0 +1,557 @@
+#include "node/pg/pg_act.h"
+
+#include <poll.h>
+#include <signal.h>
+#include <string.h>
+
+#include "mesh/io/system/pg_install.h"
+#include "mesh/io/system/log.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/archive/pg_archive.h"
+#include "node/pg/bootstrap/pg_clone.h"
+#include "node/pg/server/pg_conn.h"
+#include "node/pg/replication/pg_delayed.h"
+#include "node/pg/datadir/pg_dir.h"
+#include "node/pg/settings/pg_drift_watch.h"
+#include "node/pg/bootstrap/pg_restore_backup.h"
+#include "node/pg/server/pg_conn_cache.h"
+#include "node/pg/settings/pg_standby_limits.h"
+#include "node/pg/server/pg_log.h"
+#include "node/pg/settings/pg_parameters.h"
+#include "node/pg/server/pg_process.h"
+#include "node/pg/bootstrap/pg_rewind.h"
+#include "node/pg/bootstrap/pg_roles.h"
+#include "node/pg/replication/pg_slots.h"
+#include "node/pg/replication/pg_slots_named.h"
+#include "node/pg/server/pg_stop.h"
+#include "node/pg/replication/pg_switch.h"
+#include "node/pg/replication/pg_sync.h"
+#include "node/pg/upgrade/pg_upgrade.h"
+#include "node/pg/replication/pg_upstream.h"
+
+enum {
+    TICK_MS = 200,
+    STARTING_MS = 4,
+    KILL_WAIT_MS = 2000,
+    CRASH_HOLD_MS = 100,
+    CRASH_HOLD_MAX_MS = 5000,
+    STILLBORN_MAX = 3,
+    CRASH_GIVE_UP_MS = 2000,
+    RETRY_MS = 500,
+    RETRY_MAX_MS = 5000,
+    UPKEEP_MS = 5000,
+    STARVED_MS = 10000,
+    KNOCK_EVERY_MS = 3000, /* at an upstream from which nothing streams */
+    PERMIT_TICK_MS = 10,
+    FORBIDDEN_MS = 10000 /* long enough for another candidate to be voted for; then we may ask again */
+};
+
+/* A server that ended is not started again at once, and ever later if none gets as far as to answer. */
+static bool crash_held(const struct hand *h)
+{
+    int64_t hold = CRASH_HOLD_MS;
+    for (int i = 1; i < h->stillborn && hold < CRASH_HOLD_MAX_MS; i++)
+        hold *= 2;
+    return hand_ms_since(h->crashed_at) < hold;
+}
+
+static const char *stillborn_why(struct hand *h)
+{
+    static char text[PG_DETAIL_SIZE]; /* the worker's alone */
+    pg_log_read_cause(h, text, sizeof text);
+    return text[0] ? text : "its log says why";
+}
+
+/* ---- steps ---------------------------------------------------------------------------------------------------------------- */
+
+static enum pg_outcome step_kill(struct hand *h)
+{
+    hand_phase(h, PG_STOPPING);
+    return pg_process_kill(h, KILL_WAIT_MS) ? OUTCOME_AGAIN : OUTCOME_LATER;
+}
+
+/* It runs: from the next reload on its log is as its owner wants it. */
+static void log_as_owner(struct hand *h)
+{
+    if (!h->conf.plain)
+        return;
+    hand_edit(h);
+    h->conf.plain = false;
+    pthread_mutex_unlock(&h->lock);
+    atomic_store(&h->conf_news, true);
+}
+
+/* A server that comes up: does it answer, and as what? */
+static enum pg_outcome step_wait(struct hand *h)
+{
+    enum pg_conn_trouble trouble;
+    if (hand_phase_now(h) != PG_STARTING) {
+        hand_wait(h, h->postmaster_fd, POLLIN, TICK_MS);
+        return OUTCOME_AGAIN;
+    }
+    PQfinish(h->control);
+    h->control = pg_conn_open(h, PG_CONN_DUTY, NULL, 200, true, &trouble, NULL, 0);
+    bool standby = pg_process_has_signal_file(h);
+    if (h->control) {
+        PGresult *r =
+            pg_conn_query(h, h->control,
+                          "SELECT pg_is_in_recovery() AS recovery, CASE WHEN NOT pg_is_in_recovery()"
+                          " THEN pg_current_wal_flush_lsn() END AS flushed",
+                          1000, true);
+        trouble = pg_conn_result(h, r, NULL, 0);
+        if (trouble == PG_CONN_OK)
+            standby = pg_conn_bool(r, 0, "recovery");
+        if (trouble == PG_CONN_OK &&
+            !standby) { /* the first sample as a primary must not look like one without WAL */
+            hand_edit(h);
+            h->sample.lsn = pg_conn_lsn(r, 0, "flushed");
+            pthread_mutex_unlock(&h->lock);
+        }
+        PQclear(r);
+    }
+    if (trouble == PG_CONN_OK || trouble == PG_CONN_REFUSED) { /* our role may not exist yet */
+        h->stillborn = 0;
+        h->start_failed = false;
+        log_as_owner(h);
+        pg_parameters_started(h);
+        hand_phase(h, standby ? PG_RECOVERY : PG_PRIMARY);
+        return OUTCOME_AGAIN;
+    }
+    hand_wait(h, h->postmaster_fd, POLLIN, STARTING_MS);
+    return OUTCOME_AGAIN;
+}
+
+static enum pg_outcome step_start_primary(struct hand *h)
+{
+    struct problem why = {0};
+    struct pg_control control;
+    if (h->stillborn >= STILLBORN_MAX)
+        return hand_fail(h, "PostgreSQL does not start: %s", stillborn_why(h));
+    if (h->stillborn && crash_held(h))
+        return OUTCOME_LATER;
+    if (h->start_failed)
+        hand_progress(h, PG_GOAL_RUNNING, "PostgreSQL does not start: %s", stillborn_why(h));
+    if (!pg_process_control(h, &control, &why))
+        return hand_fail(h, "%s", why.fact);
+    if (control.standby)
+        return hand_fail(h, "the directory is a standby's: a promotion never finished");
+    if (h->goal.timeline && control.timeline != h->goal.timeline)
+        return hand_fail(h, "the directory is on timeline %u, the record says %u", control.timeline,
+                           h->goal.timeline);
+    enum pg_outcome in_time = hand_in_time(h);
+    if (in_time != OUTCOME_AGAIN)
+        return in_time;
+    struct pg_config_state s = {.plain = h->start_failed, .sync = h->goal.sync, .dir = h->goal.dir};
+    pg_parameters_start(h, &s);
+    pg_least_of_primary(h, &s);
+    if (!pg_config_write_all(h, &s, &why) || !pg_process_signal_file(h, false, &why))
+        return hand_fail(h, "%s", why.fact);
+    if (!fence_page_arm(h->setup.page, h->setup.bell, h->goal.term, 1000))
+        return hand_fail(h, "the guard does not answer");
+    in_time = hand_in_time(h);
+    if (in_time == OUTCOME_AGAIN && !pg_process_start(h, true, &why))
+        in_time = hand_fail(h, "%s", why.fact);
+    if (in_time != OUTCOME_AGAIN)
+        fence_page_disarm(h->setup.page, h->setup.bell);
+    return in_time;
+}
+
+static enum pg_outcome start_standby(struct hand *h, bool sealed)
+{
+    struct problem why = {0};
+    struct pg_control control;
+    if (crash_held(h))
+        return OUTCOME_LATER;
+    if (h->start_failed)
+        hand_progress(h, PG_GOAL_RUNNING, "PostgreSQL does not start: %s", stillborn_why(h));
+    if (h->goal.kind == GOAL_PROMOTE && pg_process_control(h, &control, NULL) &&
+        control.timeline >= h->goal.timeline) {
+        if (hand_ms_since(h->crashed_at) < CRASH_GIVE_UP_MS)
+            return OUTCOME_LATER;
+        return hand_fail(h, "the directory is on timeline %u already", control.timeline);
+    }
+    struct pg_config_state s = {.sealed = sealed,
+                                .plain = h->start_failed,
+                                .delay_ms = pg_delayed_wanted_ms(h),
+                                .nobody = true,
+                                .keeps_wal = pg_archive_waits(h),
+                                .dir = h->goal.dir,
+                                .upstream = sealed ? NULL : hand_member(h, h->goal.upstream)};
+    pid_t foreign = pg_process_foreign(h);
+    if (foreign && !pg_process_adopts(h))
+        return hand_fail(h, "process %d, not started by pgmesh, runs on the data directory", (int)foreign);
+    if (foreign)
+        return pg_process_stop_foreign(h, foreign) ? OUTCOME_AGAIN : OUTCOME_LATER;
+    if (!sealed && pg_parameters_undecided(h)) /* or it would have to be restarted for them at once */
+        return OUTCOME_LATER;
+    pg_parameters_start(h, &s);
+    pg_least_of_standby(h, &s);
+    if (s.upstream && !pg_slots_leave(h))
+        return hand_fail(h, "a logical replication slot could not be dropped");
+    pg_switch_clean_history(h);
+    if (!sealed)
+        pg_delayed_drop(h);
+    if (!pg_config_write_all(h, &s, &why) || !pg_process_signal_file(h, true, &why) ||
+        !pg_process_start(h, false, &why))
+        return hand_fail(h, "%s", why.fact);
+    return OUTCOME_AGAIN;
+}
+
+/* Asks the operator's program, whose answer may take seconds: the goal is looked at meanwhile, and everybody's status tells what is waited for. */
+static enum pg_outcome step_promote(struct hand *h)
+{
+    static const char waits[] = "waits for its promote_program";
+    char why[PG_DETAIL_SIZE / 2] = "";
+    if (hand_phase_now(h) != PG_RECOVERY || !h->setup.permit)
+        return pg_switch_promote(h);
+    bool told = strcmp(h->sample.detail, waits) == 0;
+    switch (h->setup.permit(h->setup.permit_arg, h->goal.term, why, sizeof why)) {
+    case HAND_PERMIT_GIVEN: break;
+    case HAND_PERMIT_WAIT:
+        if (!told)
+            hand_progress(h, PG_GOAL_RUNNING, "%s", waits);
+        hand_wait(h, h->postmaster_fd, POLLIN, PERMIT_TICK_MS);
+        return OUTCOME_AGAIN;
+    case HAND_PERMIT_REFUSED:
+        hand_edit(h);
+        h->forbidden = instant_add(fence_now(), span_ms(FORBIDDEN_MS));
+        pthread_mutex_unlock(&h->lock);
+        return hand_fail(h, "promote_program forbids it: %s", why);
+    }
+    if (told) {
+        hand_edit(h);
+        h->sample.detail[0] = '\0';
+        hand_post(h);
+    }
+    return pg_switch_promote(h);
+}
+
+static enum pg_outcome step_start(struct hand *h, enum pg_step step)
+{
+    enum pg_outcome o = pg_upgrade_settle(h);
+    if (o != OUTCOME_REACHED)
+        return o;
+    return step == STEP_START_PRIMARY ? step_start_primary(h) : start_standby(h, step == STEP_START_SEALED);
+}
+
+static enum pg_outcome step_copy(struct hand *h, enum pg_step step)
+{
+    enum pg_outcome o = pg_upgrade_settle(h);
+    if (o != OUTCOME_REACHED)
+        return o;
+    return step == STEP_REWIND ? pg_rewind_directory(h) : pg_clone_backup(h);
+}
+
+static enum pg_outcome perform(struct hand *h, enum pg_step step)
+{
+    switch (step) {
+    case STEP_UNSET:
+    case STEP_COUNT: break;
+    case STEP_REST: return OUTCOME_LATER;
+    case STEP_REACHED: return OUTCOME_REACHED;
+    case STEP_FAIL:
+        if (hand_phase_now(h) == PG_BROKEN && h->sample.detail[0]) /* which says why */
+            return hand_fail(h, "%s", h->sample.detail);
+        return hand_fail(h, "not possible: PostgreSQL is %s", pg_phase_name(hand_phase_now(h)));
+    case STEP_WAIT: return step_wait(h);
+    case STEP_KILL: return step_kill(h);
+    case STEP_INITDB: return pg_from_backup_is_due(h) ? pg_from_backup(h) : pg_roles_initdb(h);
+    case STEP_ADOPT: {
+        enum pg_outcome may = pg_from_backup_is_due(h) ? pg_from_backup(h) : pg_roles_adopt(h);
+        return may == OUTCOME_REACHED ? step_start_primary(h) : may;
+    }
+    case STEP_START_PRIMARY:
+    case STEP_START_STANDBY:
+    case STEP_START_SEALED: return step_start(h, step);
+    case STEP_PRIMARY: return pg_switch_primary(h);
+    case STEP_PROMOTE: return step_promote(h);
+    case STEP_PROMOTED: return pg_switch_promoted(h);
+    case STEP_FOLLOW: {
+        enum pg_outcome o = pg_switch_follow(h);
+        return o == OUTCOME_REACHED && hand_phase_now(h) == PG_STARTING ? step_wait(h) : o;
+    }
+    case STEP_SEAL: {
+        if (hand_phase_now(h) != PG_STARTING)
+            return pg_switch_seal(h);
+        enum pg_outcome o = pg_switch_cut(h);
+        return o == OUTCOME_AGAIN ? step_wait(h) : o;
+    }
+    case STEP_REWIND:
+    case STEP_CLONE: return step_copy(h, step);
+    case STEP_SHUTDOWN:
+        if (h->goal.kind == GOAL_UPGRADE && hand_phase_now(h) != PG_STOPPING && !pg_upgrade_is_ready(h))
+            return hand_fail(h, PG_UPGRADE_NOT_READY);
+        return pg_stop_cleanly(h);
+    case STEP_UPGRADE: return pg_upgrade_run(h);
+    }
+    return hand_fail(h, "no step is known");
+}
+
+/* ---- the worker ------------------------------------------------------------------------------------------------------------- */
+
+static enum pg_state state_now(struct hand *h)
+{
+    switch (hand_phase_now(h)) {
+    case PG_NONE:
+    case PG_ABSENT: return STATE_ABSENT;
+    case PG_DOWN: return STATE_DOWN;
+    case PG_STARTING: return h->started_primary ? STATE_STARTING_PRIMARY : STATE_STARTING_STANDBY;
+    case PG_RECOVERY: return STATE_RECOVERY;
+    case PG_PROMOTING: return STATE_PROMOTING;
+    case PG_PRIMARY: return STATE_PRIMARY;
+    case PG_STOPPING: return STATE_STOPPING;
+    case PG_BUSY: return STATE_BUSY;
+    case PG_BROKEN: return STATE_BROKEN;
+    }
+    return STATE_BROKEN;
+}
+
+static bool commands_primary(enum pg_goal_kind k)
+{
+    return k == GOAL_PRIMARY || k == GOAL_PROMOTE || k == GOAL_INIT;
+}
+
+static void take_goal(struct hand *h)
+{
+    bool fresh = false, again = false;
+    pthread_mutex_lock(&h->lock);
+    atomic_store(&h->interrupt, false);
+    if (h->stop) {
+        h->has_wanted = false;
+        if (h->goal.kind != GOAL_SHUTDOWN) {
+            h->goal.kind = GOAL_SHUTDOWN;
+            fresh = true;
+        }
+    } else if (h->has_wanted) {
+        /* The same order given anew for a primary that died is the decision to start it again (mesh/wire/pg.h). */
+        bool same = pg_step_same(&h->goal, &h->wanted);
+        again = same && h->sample.progress == PG_GOAL_FAILED;
+        fresh = !same || again || (commands_primary(h->wanted.kind) && !h->postmaster);
+        h->goal = h->wanted;
+        h->has_wanted = false;
+        h->sample.goal_seq = h->goal.seq;
+        h->sample.copy_paid = pg_patience_paid(&h->patience, h->goal.term);
+    }
+    if (fresh) {
+        h->reached = false;
+        h->failures = 0;
+        if (commands_primary(h->goal.kind)) /* decided anew */
+            h->stillborn = 0;
+        h->retry_at = instant_never();
+        bool led_to_it = h->goal.kind == GOAL_DOWN && h->sample.progress == PG_GOAL_FAILED;
+        /* else the cause is told until a server answers */
+        if (!led_to_it && !h->start_failed && h->sample.phase != PG_BROKEN)
+            h->sample.detail[0] = '\0';
+        h->sample.progress = PG_GOAL_RUNNING;
+        if (h->goal.kind != GOAL_SEAL)
+            h->sample.sealed = false;
+    }
+    hand_post(h);
+    if (fresh && !again)
+        log_event(LOG_LEVEL_INFO, "goal", "goal: %s, term %llu", pg_goal_name(h->goal.kind),
+                  (unsigned long long)h->goal.term);
+}
+
+static bool has_news(struct hand *h)
+{
+    pthread_mutex_lock(&h->lock);
+    bool news = h->has_wanted || h->stop != (h->goal.kind == GOAL_SHUTDOWN && h->stop);
+    pthread_mutex_unlock(&h->lock);
+    return news || atomic_load(&h->interrupt);
+}
+
+/* A copy or a rewind that is done for this directory id is never done twice: the goal then means "follow". */
+static enum pg_goal_kind meaning(const struct hand *h)
+{
+    bool copied = (h->goal.kind == GOAL_REWIND || h->goal.kind == GOAL_CLONE) && h->goal.dir &&
+                  h->dir_done == h->goal.dir;
+    return copied ? GOAL_FOLLOW : h->goal.kind;
+}
+
+/* A new database copies from the primary, so it must be let in. */
+static void admit_members(struct hand *h)
+{
+    struct problem why = {0};
+    if (pg_config_write_hba(h, &why))
+        pg_process_reload(h);
+    else
+        log_problem(LOG_LEVEL_ERROR, "pg_hba-failed", &why);
+}
+
+/* A standby that was away for too long asks for WAL that nobody has any more, for ever.  As a failure of its goal, time
+ * after time, it comes to be copied anew. */
+static void starve_watch(struct hand *h)
+{
+    bool streams = h->sample.upstream != MEMBER_NONE;
+    if (streams || hand_ms_since(h->phase_since) < STARVED_MS)
+        h->fed = fence_now();
+    if (streams)
+        pg_upstream_streams(h);
+    if (streams || hand_ms_since(h->phase_since) < KNOCK_EVERY_MS)
+        h->knocked = fence_now();
+    if (hand_ms_since(h->knocked) >= KNOCK_EVERY_MS && h->sample.progress == PG_GOAL_REACHED) {
+        pg_upstream_ask(h);
+        h->knocked = fence_now();
+    }
+    if (hand_ms_since(h->fed) < STARVED_MS || h->sample.progress != PG_GOAL_REACHED)
+        return;
+    if (pg_switch_wal_gone(h))
+        hand_fail(h, "the WAL that it needs is gone from its primary");
+    else
+        h->fed = fence_now();
+}
+
+/* Packages come while we run: for a major upgrade all members tell what their hosts have. */
+static void see_installed(struct hand *h)
+{
+    uint32_t all = installed_all(h->config->bin_dir);
+    if (all == h->sample.installed)
+        return;
+    hand_edit(h);
+    h->sample.installed = all;
+    hand_post(h);
+}
+
+static void idle(struct hand *h, enum pg_state state)
+{
+    if (state == STATE_PRIMARY || state == STATE_RECOVERY)
+        pg_drift_repair(h);
+    if (state == STATE_RECOVERY && meaning(h) == GOAL_FOLLOW) {
+        pg_upstream_watch(h);
+        starve_watch(h);
+        pg_delayed_watch(h);
+        pg_archive_keep_wal(h);
+    }
+    if (state == STATE_RECOVERY && h->goal.kind == GOAL_SEAL && h->reached)
+        pg_switch_calm(h);
+    if (state == STATE_PRIMARY && commands_primary(h->goal.kind)) {
+        bool worked = pg_sync_work(h); /* first: commits may wait for it */
+        pg_roles_keep(h);              /* after a change that failed, too, which may rest on it */
+        if (worked)
+            return;
+    }
+    bool serves = (state == STATE_PRIMARY && commands_primary(h->goal.kind)) ||
+                  (state == STATE_RECOVERY && h->reached && h->goal.kind != GOAL_SEAL);
+    if (serves && atomic_exchange(&h->members_news, false))
+        admit_members(h);
+    if (serves && atomic_exchange(&h->conf_news, false))
+        pg_parameters_write(h);
+    if (serves && atomic_exchange(&h->reload, false))
+        pg_process_reload(h);
+    if (serves && instant_due_any(fence_now(), h->upkeep_at)) {
+        h->upkeep_at = instant_add(fence_now(), span_ms(UPKEEP_MS));
+        see_installed(h);
+        pg_kept_check(h);
+        pg_least_watch(h);
+        pg_slots_keep(h);
+        pg_slots_named_keep(h);
+        if (state == STATE_RECOVERY && h->sample.upstream != MEMBER_NONE)
+            pg_dir_tidy(h);
+    }
+    if (state == STATE_RECOVERY) /* a seal must not wait for a handshake */
+        pg_kept_control(h);
+    if (h->goal.kind != GOAL_SEAL) { /* PostgreSQL would wake it with every flush (walsender.c, WalSndWakeup) */
+        PQfinish(h->walsender);
+        h->walsender = NULL;
+    }
+    hand_wait(h, h->postmaster_fd, POLLIN, TICK_MS);
+}
+
+static void failed(struct hand *h)
+{
+    h->failures++;
+    int64_t pause = RETRY_MS;
+    for (int i = 1; i < h->failures && pause < RETRY_MAX_MS; i++)
+        pause *= 2;
+    /* A primary's goal is given up: the core decides what comes next. */
+    h->retry_at = commands_primary(h->goal.kind) ? instant_never() : instant_add(fence_now(), span_ms(pause));
+}
+
+/* A server of ours that ended and is not to be a primary now: whoever starts it by hand, or by the distribution's unit,
+ * which know nothing of leases, gets a standby that takes no writes.  An orderly stop of the member leaves the directory
+ * as it is: that may be the end of pgmesh here. */
+static void bar_by_hand(struct hand *h)
+{
+    struct problem why;
+    if (!h->ended || h->barred || commands_primary(h->goal.kind) || h->goal.kind == GOAL_SHUTDOWN ||
+        h->goal.kind == GOAL_UPGRADE) /* pg_upgrade starts it */
+        return;
+    if (pg_process_adopts(h)) /* no cluster has begun to serve from it: it is still its owner's */
+        return;
+    h->barred = true;
+    if (!pg_process_signal_file(h, true, &why))
+        log_event(LOG_LEVEL_WARNING, "not_barred", "%s", why.fact);
+}
+
+/* A directory that could not be read gets no goal but to be kept: what is wrong is told until somebody has mended it. */
+static void look_again(struct hand *h)
+{
+    if (h->sample.system_id != 0 || !instant_due_any(fence_now(), h->upkeep_at))
+        return;
+    h->upkeep_at = instant_add(fence_now(), span_ms(UPKEEP_MS));
+    pg_process_look(h);
+}
+
+static void turn(struct hand *h)
+{
+    enum pg_state state = state_now(h);
+    if (state == STATE_DOWN) {
+        bar_by_hand(h);
+        look_again(h);
+    }
+    bool given_up = h->sample.progress == PG_GOAL_FAILED;
+    bool died = h->reached && state == STATE_DOWN &&
+                commands_primary(h->goal.kind); /* what follows is decided (pg.h) */
+    if (died || (h->reached && h->reached_state == (int)state) ||
+        (given_up && (instant_is_never(h->retry_at) || !instant_due_any(fence_now(), h->retry_at)))) {
+        idle(h, state);
+        return;
+    }
+    h->reached = false;
+    switch (perform(h, pg_step_for(meaning(h), state))) {
+    case OUTCOME_AGAIN: return;
+    case OUTCOME_LATER:
+        hand_wait(h, h->postmaster_fd, POLLIN,
+                  h->goal.kind == GOAL_KEEP || h->goal.kind == GOAL_NONE ? TICK_MS : 2);
+        return;
+    case OUTCOME_REACHED:
+        h->reached = true;
+        h->reached_state = state_now(h);
+        h->failures = 0;
+        hand_progress(h, PG_GOAL_REACHED, "%s", "");
+        return;
+    case OUTCOME_FAILED:
+        if (!atomic_load(&h->interrupt))
+            failed(h);
+        return;
+    }
+}
+
+void *pg_act_thread(void *hand)
+{
+    struct hand *h = hand;
+    while (!atomic_load(&h->closing)) {
+        if (has_news(h))
+            take_goal(h);
+        bool starting = hand_phase_now(h) == PG_STARTING;
+        if (h->postmaster && pg_process_ended(h)) {
+            h->stillborn += starting;
+            h->start_failed = starting;
+            if (h->goal.kind != GOAL_SHUTDOWN && h->goal.kind != GOAL_DOWN) {
+                h->crashed_at = fence_now();
+                log_event(LOG_LEVEL_WARNING, "postgres_ended",
+                          "PostgreSQL ended%s%s; every process of it is gone",
+                          starting ? " while it started: " : "", starting ? stillborn_why(h) : "");
+            }
+            continue;
+        }
+        turn(h);
+        bool nothing_runs = h->reached || hand_phase_now(h) == PG_BROKEN; /* of ours */
+        if (h->goal.kind == GOAL_SHUTDOWN && nothing_runs) {
+            pthread_mutex_lock(&h->lock);
+            h->shut_down = h->stop;
+            pthread_mutex_unlock(&h->lock);
+        }
+    }
+    return NULL;
+}

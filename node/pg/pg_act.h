@@ -1,0 +1,10 @@
+/* pg_act.h: the worker, the thread that takes one step after the other (node/pg/state/pg_step.h) until the goal is reached.
+ *
+ * What a step needs that the table does not know (lease, timeline, directory) it looks at right where it is used. */
+#ifndef PGMESH_NODE_PG_PG_ACT_H
+#define PGMESH_NODE_PG_PG_ACT_H
+
+/* The worker. */
+void *pg_act_thread(void *hand);
+
+#endif

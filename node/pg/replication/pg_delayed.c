@@ -1,0 +1,287 @@
+#include "node/pg/replication/pg_delayed.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "mesh/io/system/log.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/server/pg_conn.h"
+#include "node/pg/datadir/pg_diverged.h"
+#include "node/pg/replication/pg_retain_wal.h"
+#include "node/pg/server/pg_conn_cache.h"
+#include "node/pg/server/pg_process.h"
+#include "node/pg/server/pg_wal_status.h"
+#include "node/pg/state/pg_network.h"
+
+enum { ASK_MS = 2000, HALT_MS = 2000, KILL_WAIT_MS = 5000, POLL_MS = 5, WATCH_MS = 1000 };
+
+uint32_t pg_delayed_wanted_ms(const struct hand *h)
+{
+    return h->goal.delayed ? h->config->core.delay_ms : 0;
+}
+
+bool pg_delayed_is(const struct hand *h)
+{
+    return h->conf_known && h->conf.delay_ms != 0;
+}
+
+void pg_delayed_cut(struct hand *h, const struct hand_member *right)
+{
+    PGresult *r =
+        pg_conn_query(h, pg_kept_control(h), "SELECT pid, sender_host, sender_port FROM pg_stat_wal_receiver",
+                      ASK_MS, true);
+    pid_t pid = PQresultStatus(r) == PGRES_TUPLES_OK ? (pid_t)pg_conn_number(r, 0, "pid") : 0;
+    const char *host = pg_conn_text(r, 0, "sender_host");
+    uint64_t port = pg_conn_number(r, 0, "sender_port");
+    bool stays = right && (pg_way_is(h, right, 0, host, port) || pg_way_is(h, right, 1, host, port));
+    PQclear(r);
+    if (pid > 1 && !stays && fence_has(&h->setup.fence, pid))
+        kill(pid, SIGTERM);
+}
+
+/* ---- is there WAL past the fork? --------------------------------------------------------------------------------------- */
+
+/* How each page begins (PostgreSQL's xlog_internal.h, XLogPageHeaderData); the first of a segment has 16 bytes more. */
+struct page_header {
+    uint16_t magic, info;
+    uint32_t timeline;
+    uint64_t address; /* of the page: in a file that waits to be written it is an older one */
+    uint32_t rest;
+};
+enum { PAGE_BYTES = 8192, PAGE_HEADER = 24, SEGMENT_HEADER = 40 };
+
+static bool segment_path(struct hand *h, char out[static FILE_PATH_SIZE], uint32_t timeline, uint64_t place)
+{
+    return hand_path(out, h->config->data_dir, "pg_wal/%08" PRIX32 "%016" PRIX64, timeline, place);
+}
+
+/* May a record begin there?  Its first four bytes are its length.  Behind the last one that was received a segment that was used before
+ * holds what it held then. */
+static bool may_have_record_at(struct hand *h, uint32_t timeline, lsn_t at, uint32_t segment_bytes)
+{
+    char path[FILE_PATH_SIZE];
+    struct page_header page = {0};
+    uint32_t length = 0, offset = (uint32_t)(at % segment_bytes), in_page = offset % PAGE_BYTES;
+    uint32_t header = offset == in_page ? SEGMENT_HEADER : PAGE_HEADER;
+    int fd = segment_path(h, path, timeline, wal_place(at, segment_bytes))
+                 ? open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW)
+                 : -1;
+    if (fd < 0)
+        return false;
+    bool read_both =
+        pread(fd, &page, sizeof page, offset - in_page) == (ssize_t)sizeof page &&
+        pread(fd, &length, sizeof length, in_page ? offset : offset + header) == (ssize_t)sizeof length;
+    close(fd);
+    return read_both && page.magic != 0 && page.address == at - in_page && length != 0;
+}
+
+struct newest {
+    struct hand *h;
+    uint32_t segment_bytes, timeline;
+    uint64_t number; /* of the segment; 0: none was found */
+};
+
+/* Files that wait to be written have names of segments as well. */
+static void look_at_segment(void *arg, const struct wal_file *file)
+{
+    struct newest *n = arg;
+    uint64_t number = file->history ? 0 : wal_number(file->place, n->segment_bytes);
+    bool newer = file->timeline > n->timeline || (file->timeline == n->timeline && number > n->number);
+    if (number && newer &&
+        may_have_record_at(n->h, file->timeline, number * n->segment_bytes, n->segment_bytes)) {
+        n->timeline = file->timeline;
+        n->number = number;
+    }
+}
+
+static bool has_diverged(struct hand *h, const struct pg_control *control, const struct pg_fork *fork)
+{
+    return fork->same_cluster && !fork->same_timeline && fork->at &&
+           (fork->timeline > fork->ancestor ||
+            (may_have_record_at(h, fork->ancestor, fork->at, control->segment_bytes) &&
+             pg_diverged_has_record(h, fork->ancestor, fork->at)));
+}
+
+/* False: it does not answer, or serves another timeline than the goal's yet. */
+static bool ask_upstream(struct hand *h, struct pg_control *control, struct pg_fork *fork)
+{
+    char why[PG_DETAIL_SIZE];
+    const struct hand_member *up = hand_member(h, h->goal.upstream);
+    return up && up->pg.host[0] && pg_process_control(h, control, NULL) && control->segment_bytes &&
+           control->standby && pg_diverged_fork(h, up, control, fork, why, sizeof why) &&
+           fork->theirs == h->goal.timeline;
+}
+
+/* ---- dropping it --------------------------------------------------------------------------------------------------------- */
+
+struct drop {
+    struct hand *h;
+    const struct pg_fork *fork;
+    uint64_t number; /* of the segment that holds the fork */
+    uint32_t segment_bytes;
+    int error;
+};
+
+/* What is on the abandoned timelines, and on the common one behind the fork. */
+static void drop_file(void *arg, const struct wal_file *file)
+{
+    struct drop *d = arg;
+    char path[FILE_PATH_SIZE];
+    bool abandoned = file->timeline > d->fork->ancestor && file->timeline <= d->fork->timeline;
+    bool behind = !file->history && file->timeline == d->fork->ancestor &&
+                  wal_number(file->place, d->segment_bytes) > d->number;
+    if ((abandoned || behind) &&
+        (!hand_path(path, d->h->config->data_dir, "pg_wal/%s", file->name) || unlink(path) < 0))
+        d->error = errno;
+}
+
+/* Where a segment that is being written ends, zeros follow. */
+static bool clear_from(const char *path, uint32_t offset, uint32_t segment_bytes)
+{
+    int fd = open(path, O_WRONLY | O_CLOEXEC | O_NOFOLLOW);
+    if (fd < 0)
+        return errno == ENOENT; /* nothing of it has come here */
+    bool ok = ftruncate(fd, offset) == 0 && ftruncate(fd, segment_bytes) == 0 && fsync(fd) == 0;
+    close(fd);
+    return ok;
+}
+
+static bool drop_past(struct hand *h, const struct pg_fork *fork, uint32_t segment_bytes)
+{
+    char path[FILE_PATH_SIZE];
+    const struct wal_folder wal = {.data_dir = h->config->data_dir, .uid = (uid_t)-1, .gid = (gid_t)-1};
+    uint64_t place = wal_place(fork->at, segment_bytes);
+    struct drop d = {
+        .h = h, .fork = fork, .number = wal_number(place, segment_bytes), .segment_bytes = segment_bytes};
+    wal_each(&wal, drop_file, &d);
+    errno = d.error;
+    return d.error == 0 && segment_path(h, path, fork->ancestor, place) &&
+           clear_from(path, (uint32_t)(fork->at % segment_bytes), segment_bytes) &&
+           hand_path(path, h->config->data_dir, "pg_wal") && pg_process_sync_dir(path);
+}
+
+/* What is past the fork was put aside; nothing runs. */
+static void finish_drop(struct hand *h, const struct pg_fork *fork, uint32_t segment_bytes)
+{
+    unsigned high = (unsigned)(fork->at >> 32), low = (unsigned)fork->at;
+    if (!drop_past(h, fork, segment_bytes)) {
+        log_event(LOG_LEVEL_WARNING, "unreplayed_left", "WAL past the fork at %X/%X could not be removed: %s",
+                  high, low, strerror(errno));
+        return;
+    }
+    log_event(
+        LOG_LEVEL_INFO, "unreplayed_dropped",
+        "WAL past the fork at %X/%X, which was not replayed yet, is removed: the standby stays as late as it was",
+        high, low);
+    h->joined_term = h->goal.term;
+}
+
+void pg_delayed_drop(struct hand *h)
+{
+    struct pg_control control;
+    struct pg_fork fork;
+    uint64_t bytes;
+    if (!h->goal.delayed || !ask_upstream(h, &control, &fork))
+        return;
+    if (!has_diverged(h, &control, &fork))
+        h->joined_term = h->goal.term;
+    else if (control.lsn <= fork.at && pg_diverged_keep(h, &control, &fork, &bytes))
+        finish_drop(h, &fork, control.segment_bytes);
+}
+
+/* ---- a running server ------------------------------------------------------------------------------------------------------ */
+
+/* While it waits for the delay the startup process replays nothing, and looks whether it is to pause before it goes on. */
+static const char HALTED_SQL[] =
+    "SELECT pg_get_wal_replay_pause_state() = 'paused' OR wait_event = 'RecoveryApplyDelay' AS halted,"
+    " pg_last_wal_replay_lsn() AS replayed FROM pg_stat_activity WHERE backend_type = 'startup'";
+
+/* How far replay has come, once it goes no further; 0: that cannot be known. */
+static lsn_t halt(struct hand *h, PGconn *c)
+{
+    lsn_t at = 0;
+    instant began = fence_now();
+    while (!at && hand_ms_since(began) < HALT_MS) {
+        PGresult *r = pg_conn_query(h, c, HALTED_SQL, ASK_MS, true);
+        at = pg_conn_bool(r, 0, "halted") ? pg_conn_lsn(r, 0, "replayed") : 0;
+        PQclear(r);
+        if (!at && !hand_wait(h, -1, 0, POLL_MS))
+            break;
+    }
+    return at;
+}
+
+/* At the end the WAL goes before any start: replay needs no delay for all but commits.  Who had paused replay finds it paused again. */
+static void restart_without(struct hand *h, struct pg_control *control, const struct pg_fork *fork)
+{
+    enum pg_conn_trouble trouble;
+    uint64_t bytes;
+    PGconn *c = pg_conn_open(h, PG_CONN_SUPERUSER, NULL, ASK_MS, true, &trouble, NULL, 0);
+    PGresult *r = pg_conn_query(h, c, "SELECT pg_is_wal_replay_paused() AS paused", ASK_MS, true);
+    bool asked = PQresultStatus(r) == PGRES_TUPLES_OK, paused = pg_conn_bool(r, 0, "paused");
+    PQclear(r);
+    lsn_t at = asked && pg_conn_command(h, c, "SELECT pg_wal_replay_pause()", ASK_MS, true) ? halt(h, c) : 0;
+    bool may = at && at <= fork->at && pg_diverged_keep(h, control, fork, &bytes);
+    if (asked && !may && !paused)
+        pg_conn_command(h, c, "SELECT pg_wal_replay_resume()", ASK_MS, true);
+    PQfinish(c);
+    if (!may)
+        return;
+    log_event(
+        LOG_LEVEL_INFO, "unreplayed",
+        "the cluster went on from %X/%X, and WAL past it is here, not replayed yet: PostgreSQL is restarted without it",
+        (unsigned)(fork->at >> 32), (unsigned)fork->at);
+    h->pause_again = paused;
+    if (pg_process_kill(h, KILL_WAIT_MS) && pg_process_control(h, control, NULL) && control->lsn <= fork->at)
+        finish_drop(h, fork, control->segment_bytes);
+}
+
+static void pause_again(struct hand *h)
+{
+    enum pg_conn_trouble trouble;
+    PGconn *c = pg_conn_open(h, PG_CONN_SUPERUSER, NULL, ASK_MS, true, &trouble, NULL, 0);
+    h->pause_again = !(c && pg_conn_command(h, c, "SELECT pg_wal_replay_pause()", ASK_MS, true));
+    PQfinish(c);
+}
+
+/* It streams again when it has replayed all that is here.  Until then the primary keeps what comes next, from the last segment that we
+ * have begun. */
+static void hold_wal(struct hand *h)
+{
+    struct newest n = {.h = h};
+    struct pg_control control;
+    const struct wal_folder wal = {.data_dir = h->config->data_dir, .uid = (uid_t)-1, .gid = (gid_t)-1};
+    if (!pg_process_control(h, &control, NULL) || !control.segment_bytes)
+        return;
+    n.segment_bytes = control.segment_bytes;
+    wal_each(&wal, look_at_segment, &n);
+    if (n.number && pg_hold_wal(h, n.number * n.segment_bytes))
+        h->held_term = h->goal.term;
+}
+
+void pg_delayed_watch(struct hand *h)
+{
+    struct pg_control control;
+    struct pg_fork fork;
+    if (!pg_delayed_is(h) || hand_ms_since(h->joined_looked) < WATCH_MS)
+        return;
+    h->joined_looked = fence_now();
+    if (h->pause_again)
+        pause_again(h);
+    if (h->sample.upstream != MEMBER_NONE) {
+        h->joined_term = h->held_term = h->goal.term;
+    } else if (h->joined_term == h->goal.term) {
+        if (h->held_term != h->goal.term)
+            hold_wal(h);
+    } else if (ask_upstream(h, &control, &fork)) {
+        if (has_diverged(h, &control, &fork))
+            restart_without(h, &control, &fork);
+        else
+            h->joined_term = h->goal.term;
+    }
+}

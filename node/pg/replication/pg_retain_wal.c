@@ -1,0 +1,77 @@
+#include "node/pg/replication/pg_retain_wal.h"
+
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "node/pg/state/hand_state.h"
+#include "node/pg/server/pg_conn.h"
+
+enum { ASK_MS = 2000, REPLY_BYTES = 34 };
+
+/* Until the server has said something, for as long as it may take. */
+static bool wait_for(struct hand *h, PGconn *c, instant since)
+{
+    return hand_ms_since(since) < ASK_MS && hand_wait(h, PQsocket(c), POLLIN, ASK_MS) && PQconsumeInput(c);
+}
+
+/* What a receiver says of itself (PostgreSQL's documentation, "Standby status update"): written and flushed up to there. */
+static bool send_position(PGconn *c, lsn_t at)
+{
+    char reply[REPLY_BYTES] = {'r'};
+    for (int i = 0; i < 8; i++)
+        reply[1 + i] = reply[9 + i] = (char)(at >> (56 - 8 * i));
+    return PQputCopyData(c, reply, sizeof reply) == 1 && PQputCopyEnd(c, NULL) == 1 && PQflush(c) >= 0;
+}
+
+/* The server reads in order: once it ends the stream it has taken the position. */
+static bool end_stream(struct hand *h, PGconn *c, instant since)
+{
+    char *row;
+    int n;
+    while ((n = PQgetCopyData(c, &row, 1)) >= 0) {
+        if (n > 0)
+            PQfreemem(row);
+        else if (!wait_for(h, c, since))
+            return false;
+    }
+    return n == -1;
+}
+
+/* It begins where the primary is, so that no WAL is sent. */
+static bool stream_once(struct hand *h, PGconn *c, const char *slot, lsn_t from)
+{
+    char sql[160];
+    instant since = fence_now();
+    PGresult *id = pg_conn_query(h, c, "IDENTIFY_SYSTEM", ASK_MS, true);
+    snprintf(sql, sizeof sql, "START_REPLICATION SLOT %s PHYSICAL %s TIMELINE %s", slot,
+             pg_conn_text(id, 0, "xlogpos"), pg_conn_text(id, 0, "timeline"));
+    bool asked = PQresultStatus(id) == PGRES_TUPLES_OK && PQsendQuery(c, sql);
+    PQclear(id);
+    while (asked && PQisBusy(c))
+        asked = wait_for(h, c, since);
+    PGresult *r = asked ? PQgetResult(c) : NULL;
+    bool begun = PQresultStatus(r) == PGRES_COPY_BOTH;
+    PQclear(r);
+    return begun && send_position(c, from) && end_stream(h, c, since);
+}
+
+bool pg_hold_wal(struct hand *h, lsn_t from)
+{
+    enum pg_conn_trouble trouble;
+    char slot[PG_APPLICATION_SIZE], sql[PG_APPLICATION_SIZE + 32];
+    const struct hand_member *up = hand_member(h, h->goal.upstream);
+    PGconn *c =
+        up && up->pg.host[0] ? pg_conn_open(h, PG_CONN_UPSTREAM, up, ASK_MS, true, &trouble, NULL, 0) : NULL;
+    if (!c)
+        return false;
+    pg_config_slot(slot, h->setup.self);
+    snprintf(sql, sizeof sql, "READ_REPLICATION_SLOT %s", slot);
+    PGresult *r = pg_conn_query(h, c, sql, ASK_MS, true);
+    bool there = PQresultStatus(r) == PGRES_TUPLES_OK && pg_conn_text(r, 0, "slot_type")[0];
+    bool keeps = there && pg_conn_text(r, 0, "restart_lsn")[0];
+    PQclear(r);
+    bool held = keeps || (there && stream_once(h, c, slot, from));
+    PQfinish(c);
+    return held;
+}

@@ -1,0 +1,271 @@
+#include "node/pg/replication/pg_slots_named.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "mesh/io/system/log.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/server/pg_conn.h"
+#include "node/pg/server/pg_conn_cache.h"
+
+enum {
+    ASK_MS = 2000,
+    WAIT_MS = 300,
+    PERIOD_MS = 10000,
+    NAME_BYTES = 64,
+    NAMES_BYTES = 160,
+    FAILOVER_SINCE = 170000
+};
+
+/* ---- names ----------------------------------------------------------------------------------------------------------- */
+
+/* The next name of a list with commas and blanks; false: there is none. */
+static bool next_name(const char **at, char out[static NAME_BYTES])
+{
+    *at += strspn(*at, ", \t");
+    size_t n = strcspn(*at, ", \t");
+    snprintf(out, NAME_BYTES, "%.*s", (int)n, *at);
+    *at += n;
+    return n > 0;
+}
+
+bool pg_slots_named_check(const struct config *c, struct problem *err)
+{
+    char name[NAME_BYTES];
+    for (const char *at = c->slots; at[strspn(at, ", \t")];) {
+        size_t n = strcspn(at + strspn(at, ", \t"), ", \t");
+        next_name(&at, name);
+        bool good = n < NAME_BYTES && strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789_") == n;
+        if (!good || strncmp(name, "pgmesh_", 7) == 0) {
+            problem_fact(err, "\"%s\" cannot be the name of a slot in \"slots\"", name);
+            return problem_hint(err, good ? "Names that begin with pgmesh_ are the mesh's own."
+                                          : "Names are made of a to z, 0 to 9 and _, separated by commas.");
+        }
+    }
+    return true;
+}
+
+/* ---- physical slots -------------------------------------------------------------------------------------------------- */
+
+/* Columns that PostgreSQL 15 has not are null there. */
+static const char SLOTS_SQL[] =
+    "SELECT slot_name, restart_lsn, active, coalesce(wal_status, '') = 'lost' AS lost,"
+    " slot_type = 'logical' AS logical, (to_jsonb(s) ->> 'failover')::boolean AS failover,"
+    " (to_jsonb(s) ->> 'synced')::boolean AS synced FROM pg_replication_slots s WHERE NOT temporary";
+
+static int row_of(const PGresult *r, const char *name)
+{
+    for (int i = 0; r && i < PQntuples(r); i++)
+        if (strcmp(pg_conn_text(r, i, "slot_name"), name) == 0)
+            return i;
+    return -1;
+}
+
+static void make(struct hand *h, const char *name, bool anew)
+{
+    char sql[NAME_BYTES + 64];
+    snprintf(sql, sizeof sql, "DROP_REPLICATION_SLOT \"%s\"", name);
+    if (anew && !pg_conn_command(h, pg_kept_walsender(h), sql, ASK_MS, true))
+        return;
+    snprintf(sql, sizeof sql, "CREATE_REPLICATION_SLOT \"%s\" PHYSICAL RESERVE_WAL", name);
+    if (pg_conn_command(h, pg_kept_walsender(h), sql, ASK_MS, true) && !anew)
+        log_event(LOG_LEVEL_INFO, "slot_made", "replication slot \"%s\" is made", name);
+}
+
+/* To where the primary's reader is, as far as we have replayed: only a role with more rights than our own may do that. */
+static void advance(struct hand *h, const char *name, lsn_t to)
+{
+    char sql[NAME_BYTES + 96];
+    enum pg_conn_trouble trouble;
+    PGconn *c = pg_conn_open(h, PG_CONN_SUPERUSER, NULL, ASK_MS, true, &trouble, NULL, 0);
+    snprintf(sql, sizeof sql, "SELECT pg_replication_slot_advance('%s', '%X/%X')", name, (unsigned)(to >> 32),
+             (unsigned)to);
+    if (c)
+        pg_conn_command(h, c, sql, ASK_MS, true);
+    PQfinish(c);
+}
+
+static void keep_physical(struct hand *h, const PGresult *ours, const PGresult *theirs)
+{
+    char name[NAME_BYTES];
+    for (const char *at = h->config->slots; next_name(&at, name);) {
+        int row = row_of(ours, name), there = row_of(theirs, name);
+        lsn_t read = there < 0 ? 0 : pg_conn_lsn(theirs, there, "restart_lsn");
+        if (row < 0)
+            make(h, name, false);
+        else if (pg_conn_bool(ours, row, "active")) /* its reader is here */
+            continue;
+        else if (pg_conn_bool(ours, row, "lost"))
+            make(h, name, true);
+        else if (read > pg_conn_lsn(ours, row, "restart_lsn"))
+            advance(h, name, read);
+    }
+}
+
+/* ---- logical slots --------------------------------------------------------------------------------------------------- */
+
+PGresult *pg_slots_named_ask(struct hand *h)
+{
+    enum pg_conn_trouble trouble;
+    const struct hand_member *up = hand_member(h, h->goal.upstream);
+    PGconn *c = up ? pg_conn_open(h, PG_CONN_REWIND, up, ASK_MS, true, &trouble, NULL, 0) : NULL;
+    PGresult *r = c ? pg_conn_query(h, c, SLOTS_SQL, ASK_MS, true) : NULL;
+    PQfinish(c);
+    if (PQresultStatus(r) == PGRES_TUPLES_OK)
+        return r;
+    PQclear(r);
+    return NULL;
+}
+
+bool pg_slots_named_follows(const PGresult *theirs, const char *name)
+{
+    int there = row_of(theirs, name);
+    return there >= 0 && pg_conn_bool(theirs, there, "failover");
+}
+
+/* Good for a takeover: PostgreSQL 17's copy of a slot is temporary until its reader has gone past where the copy began. */
+static const char COPIES_SQL[] = "SELECT slot_name FROM pg_replication_slots"
+                                 " WHERE synced AND NOT temporary AND invalidation_reason IS NULL";
+
+/* Counts the slots of a primary that `copies` lacks, with their names. */
+static int list_lacking(const PGresult *primary, const PGresult *copies, char *names, size_t size)
+{
+    int n = 0;
+    size_t used = 0;
+    names[0] = '\0';
+    for (int i = 0; i < PQntuples(primary); i++) {
+        const char *name = pg_conn_text(primary, i, "slot_name");
+        if (!pg_conn_bool(primary, i, "failover") || row_of(copies, name) >= 0)
+            continue;
+        if (used < size)
+            used += (size_t)snprintf(names + used, size - used, "%s\"%s\"", n++ ? ", " : "", name);
+    }
+    return n;
+}
+
+/* A former primary's own slot is in the way of the copy: PostgreSQL leaves it alone. */
+static void drop_own(struct hand *h, const PGresult *ours, const PGresult *theirs)
+{
+    char sql[NAME_BYTES + 32];
+    for (int i = 0; i < PQntuples(ours); i++) {
+        const char *name = pg_conn_text(ours, i, "slot_name");
+        if (!pg_conn_bool(ours, i, "logical") || pg_conn_bool(ours, i, "synced") ||
+            pg_conn_bool(ours, i, "active") || !pg_slots_named_follows(theirs, name))
+            continue;
+        snprintf(sql, sizeof sql, "DROP_REPLICATION_SLOT \"%.63s\"", name);
+        if (pg_conn_command(h, pg_kept_walsender(h), sql, ASK_MS, true))
+            log_event(
+                LOG_LEVEL_INFO, "slot_follows",
+                "logical replication slot \"%s\" of the time as primary makes room for the new primary's",
+                name);
+    }
+}
+
+/* For `ready`: a takeover by this standby would lose a reader of changes. */
+static void note_lacking(struct hand *h, const PGresult *theirs)
+{
+    char names[NAMES_BYTES];
+    PGresult *copies = pg_conn_query(h, pg_kept_control(h), COPIES_SQL, ASK_MS, true);
+    if (PQresultStatus(copies) == PGRES_TUPLES_OK)
+        atomic_store(&h->slots_lack, list_lacking(theirs, copies, names, sizeof names) > 0);
+    PQclear(copies);
+}
+
+/* ---- before a planned switchover ------------------------------------------------------------------------------------- */
+
+static void set_left(struct hand *h, int n)
+{
+    hand_edit(h);
+    h->sample.slots_left = (uint32_t)n;
+    hand_post(h);
+}
+
+/* Those that belong to this server alone. */
+static int count_own(const PGresult *slots)
+{
+    int n = 0;
+    for (int i = 0; i < PQntuples(slots); i++)
+        n += pg_conn_bool(slots, i, "logical") && !pg_conn_bool(slots, i, "failover");
+    return n;
+}
+
+/* The copies of `to`, whose PostgreSQL is woken: it looks every half minute only while nothing happens. */
+static PGresult *ask_successor(struct hand *h, PGconn *to)
+{
+    pg_conn_command(h, to, "SELECT pg_reload_conf()", ASK_MS, true);
+    return pg_conn_query(h, to, COPIES_SQL, ASK_MS, true);
+}
+
+void pg_slots_named_wait(struct hand *h, instant began)
+{
+    enum pg_conn_trouble trouble;
+    char names[NAMES_BYTES] = "";
+    int lacking = 0, own = 0;
+    int64_t until_ms = (int64_t)h->config->core.switchover_timeout_ms / 2;
+    const struct hand_member *m = hand_member(h, h->goal.successor);
+    PGconn *to = NULL;
+    do {
+        PGresult *slots = pg_conn_query(h, pg_kept_control(h), SLOTS_SQL, ASK_MS, true), *copies = NULL;
+        bool known = PQresultStatus(slots) == PGRES_TUPLES_OK;
+        own = known ? count_own(slots) : own;
+        lacking = known ? list_lacking(slots, NULL, names, sizeof names) : 0;
+        if (lacking > 0 && m && !to)
+            to = pg_conn_open(h, PG_CONN_REWIND, m, ASK_MS, true, &trouble, NULL, 0);
+        if (lacking > 0 && to)
+            copies = ask_successor(h, to);
+        if (PQresultStatus(copies) == PGRES_TUPLES_OK)
+            lacking = list_lacking(slots, copies, names, sizeof names);
+        PQclear(copies);
+        PQclear(slots);
+        if (lacking > 0)
+            hand_progress(h, PG_GOAL_RUNNING, "waits until %s has a copy of replication slot %s",
+                          m ? m->name : "the next primary", names);
+    } while (lacking > 0 && hand_ms_since(began) < until_ms && hand_wait(h, -1, 0, WAIT_MS));
+    PQfinish(to);
+    if (lacking > 0 && !atomic_load(&h->interrupt))
+        log_event(LOG_LEVEL_WARNING, "slots_not_copied", "%s has no copy of logical replication slot %s yet",
+                  m ? m->name : "the next primary", names);
+    set_left(h, own + lacking);
+    h->slots_at = fence_now(); /* counted anew after the switchover at the earliest */
+}
+
+/* ---- now and then ---------------------------------------------------------------------------------------------------- */
+
+/* Does this standby's PostgreSQL copy logical slots?  Not before 17, and not unless somebody decodes (node/pg/state/pg_config.c). */
+static bool copies_slots(struct hand *h, PGconn *control)
+{
+    PGresult *r =
+        PQserverVersion(control) >= FAILOVER_SINCE
+            ? pg_conn_query(h, control, "SELECT current_setting('sync_replication_slots') = 'on' AS yes",
+                            ASK_MS, true)
+            : NULL;
+    bool yes = PQresultStatus(r) == PGRES_TUPLES_OK && pg_conn_bool(r, 0, "yes");
+    PQclear(r);
+    return yes;
+}
+
+void pg_slots_named_keep(struct hand *h)
+{
+    PGconn *control = pg_kept_control(h);
+    if (!control || hand_ms_since(h->slots_at) < PERIOD_MS)
+        return;
+    h->slots_at = fence_now();
+    bool standby = hand_phase_now(h) == PG_RECOVERY, failover = standby && copies_slots(h, control);
+    PGresult *ours = pg_conn_query(h, control, SLOTS_SQL, ASK_MS, true);
+    PGresult *theirs = standby && (failover || h->config->slots[0]) ? pg_slots_named_ask(h) : NULL;
+    if (PQresultStatus(ours) == PGRES_TUPLES_OK) {
+        keep_physical(h, ours, theirs);
+        if (!standby) {
+            set_left(h, count_own(ours));
+            atomic_store(&h->slots_lack, count_own(ours) > 0);
+        }
+        if (theirs && failover)
+            drop_own(h, ours, theirs);
+    }
+    if (theirs && failover)
+        note_lacking(h, theirs);
+    else if (standby)
+        atomic_store(&h->slots_lack, false);
+    PQclear(theirs);
+    PQclear(ours);
+}

@@ -1,0 +1,347 @@
+#define _GNU_SOURCE /* asprintf */
+#include "node/pg/state/pg_config.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "mesh/io/system/pg_install.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/server/pg_config_include.h"
+#include "node/connect/pg_tls.h"
+#include "node/connect/pg_tls_cert.h"
+
+enum { STRIP_TRIES = 5 };
+
+/* Replaces FOLDER/name.  Not synced: what is written anew before every start need not survive a crash of the machine, and a seal
+ * has no time for it. */
+static bool write_file(struct hand *h, const char *folder, const char *name, const char *text, size_t n,
+                       struct problem *err)
+{
+    char path[FILE_PATH_SIZE], tmp[FILE_PATH_SIZE + 8];
+    if (!hand_path(path, folder, "%s", name))
+        return problem_fact(err, "the path of the data directory is too long");
+    snprintf(tmp, sizeof tmp, "%s.tmp", path);
+    unlink(tmp);
+    int fd = open(tmp, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
+    bool ok = fd >= 0 && file_write_all(fd, text, n);
+    if (fd >= 0 && h->drop)
+        ok = fchown(fd, h->uid, h->gid) == 0 && ok;
+    if (fd >= 0)
+        close(fd);
+    ok = ok && rename(tmp, path) == 0;
+    if (!ok)
+        problem_fact(err, "could not write \"%s\": %s", path, strerror(errno));
+    return ok;
+}
+
+/* The whole of a file, however long: PostgreSQL has no limit either.  NULL with errno when it cannot be had.  To be freed. */
+static char *read_whole(const char *path)
+{
+    struct stat st;
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return NULL;
+    size_t room = fstat(fd, &st) == 0 && st.st_size > 0 ? (size_t)st.st_size : 0, used = 0;
+    char *text = malloc(room + 1);
+    ssize_t n = text ? 1 : -1;
+    while (n > 0 && used < room)
+        if ((n = read(fd, text + used, room - used)) > 0)
+            used += (size_t)n;
+    int error = errno;
+    if (n >= 0 && S_ISDIR(st.st_mode)) {
+        n = -1;
+        error = EISDIR;
+    }
+    close(fd);
+    if (n < 0) {
+        free(text);
+        errno = error;
+        return NULL;
+    }
+    text[used] = '\0';
+    return text;
+}
+
+/* The data directory's own file of that name, NULL without one; to be freed.  false: it is there and cannot be used, and going
+ * on without it would shut applications out or lose settings. */
+static bool read_own(struct hand *h, const char *name, char **text, struct problem *err)
+{
+    char path[FILE_PATH_SIZE];
+    if (!hand_path(path, h->config->data_dir, "%s", name))
+        return problem_fact(err, "the path of the data directory is too long");
+    *text = read_whole(path);
+    return *text || errno == ENOENT || problem_fact(err, "could not read \"%s\": %s", path, strerror(errno));
+}
+
+/* Room for what pgmesh writes and for `own`, which may be NULL; to be freed. */
+static char *make_room(const char *own, size_t *size, struct problem *err)
+{
+    *size = PG_CONFIG_TEXT + (own ? strlen(own) : 0);
+    char *room = malloc(*size);
+    if (!room)
+        problem_fact(err, "out of memory");
+    return room;
+}
+
+/* What ALTER SYSTEM has set of ours stands after all that we write. */
+static bool strip_auto(struct hand *h, const char *folder, struct problem *err)
+{
+    static const char name[] = "postgresql.auto.conf";
+    char *text;
+    size_t size;
+    int removed;
+    if (!read_own(h, name, &text, err))
+        return false;
+    if (!text)
+        return true;
+    char *room = make_room(text, &size, err);
+    size_t n = room ? pg_config_strip(room, size, text, &removed) : 0;
+    free(text);
+    bool as_it_is = room && removed == 0 && strcmp(folder, h->config->data_dir) == 0;
+    bool ok = as_it_is || (room && write_file(h, folder, name, room, n, err));
+    free(room);
+    return ok;
+}
+
+bool pg_config_same_file(const struct stat *a, const struct stat *b)
+{
+    return a->st_ino == b->st_ino && a->st_size == b->st_size && a->st_mtim.tv_sec == b->st_mtim.tv_sec &&
+           a->st_mtim.tv_nsec == b->st_mtim.tv_nsec;
+}
+
+/* ALTER SYSTEM may run at the same time, and its change must not be lost: the file is replaced only if it is still the one that
+ * was read, and not by way of postgresql.auto.conf.tmp, which PostgreSQL uses.  It holds the user's settings, so it is flushed. */
+bool pg_config_strip_guarded(struct hand *h, unsigned set, unsigned *removed, struct problem *err)
+{
+    static const char name[] = "postgresql.auto.conf", next_name[] = "pgmesh.auto.conf";
+    char path[FILE_PATH_SIZE], next[FILE_PATH_SIZE];
+    *removed = 0;
+    if (!hand_path(path, h->config->data_dir, name) || !hand_path(next, h->config->data_dir, next_name))
+        return problem_fact(err, "the path of the data directory is too long");
+    for (int tries = 0; tries < STRIP_TRIES; tries++) {
+        struct stat before = {0}, after = {0};
+        char *text = NULL;
+        stat(path, &before);
+        hand_files_as_postgres(h, true);
+        bool ok = read_own(h, name, &text, err);
+        hand_files_as_postgres(h, false);
+        unsigned found = ok && text ? pg_drift_strip(text, set) : 0;
+        ok = ok && (!found || write_file(h, h->config->data_dir, next_name, text, strlen(text), err));
+        free(text);
+        if (!ok || !found)
+            return ok;
+        int fd = open(next, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+        ok = fd >= 0 && fsync(fd) == 0 && stat(path, &after) == 0;
+        bool same = ok && pg_config_same_file(&before, &after);
+        if (!ok || (same && rename(next, path) < 0))
+            ok = problem_fact(err, "could not write \"%s\": %s", path, strerror(errno));
+        if (fd >= 0)
+            close(fd);
+        unlink(next);
+        *removed = ok && same ? found : 0;
+        if (!ok || same)
+            return ok;
+    }
+    return problem_fact(err, "could not write \"%s\": it keeps changing", path);
+}
+
+/* The directory's own postgresql.conf, and behind it the one that node.conf names; NULL: there is neither.  To be freed. */
+static char *read_settings(struct hand *h)
+{
+    char path[FILE_PATH_SIZE], *whole = NULL;
+    char *own = hand_path(path, h->config->data_dir, "postgresql.conf") ? pg_included_read(path) : NULL;
+    char *named = h->config->pg_conf_file[0] ? pg_included_read(h->config->pg_conf_file) : NULL;
+    if (!own || !named)
+        return own ? own : named;
+    if (asprintf(&whole, "%s\n%s", own, named) < 0)
+        whole = NULL;
+    free(own);
+    free(named);
+    return whole;
+}
+
+void pg_config_read_own(struct hand *h, struct pg_config_state *s)
+{
+    struct parameters *cluster = malloc(sizeof *cluster);
+    pthread_mutex_lock(&h->lock);
+    if (cluster)
+        *cluster = s->cluster ? *s->cluster : h->parameters.taken;
+    pthread_mutex_unlock(&h->lock);
+    s->cluster = cluster;
+    char path[FILE_PATH_SIZE];
+    hand_files_as_postgres(h, true); /* they include what that user wants */
+    s->included = read_settings(h);
+    s->altered =
+        hand_path(path, h->config->data_dir, "postgresql.auto.conf") ? pg_included_read(path) : NULL;
+    hand_files_as_postgres(h, false);
+}
+
+void pg_config_forget_own(struct pg_config_state *s)
+{
+    free((void *)s->cluster);
+    free((char *)s->included);
+    free((char *)s->altered);
+    s->included = s->altered = NULL;
+    s->cluster = NULL;
+}
+
+static bool write_conf(struct hand *h, const char *folder, const struct pg_config_state *s,
+                       struct problem *err)
+{
+    size_t size;
+    char *room = make_room(NULL, &size, err);
+    if (!room)
+        return false;
+    struct pg_config_state with_own = *s;
+    pg_config_read_own(h, &with_own);
+    size_t n =
+        pg_config_text(room, size, h->config, h->setup.self, &with_own, h->setup.members, h->setup.n_members);
+    pg_config_forget_own(&with_own);
+    bool ok =
+        n > 0 ? write_file(h, folder, "pgmesh.conf", room, n, err)
+              : problem_fact(err, "the configuration of PostgreSQL is too long, or names an unknown member");
+    free(room);
+    return ok;
+}
+
+/* Tells the probe which values it is to find; returns what it expected before. */
+static struct pg_drift expect_settings(struct hand *h, const struct pg_config_state *s)
+{
+    char names[PG_NAMES_SIZE], conninfo[PG_CONNINFO_SIZE] = "";
+    if (s->upstream && !s->sealed)
+        pg_config_conninfo(&(struct text){conninfo, sizeof conninfo, 0}, h->config, s);
+    pg_config_names(names, s, h->setup.members, h->setup.n_members);
+    const struct pg_guarded_values wanted = {{[GUARDED_STANDBY_NAMES] = names,
+                                              [GUARDED_FSYNC] = "on",
+                                              [GUARDED_FULL_PAGE_WRITES] = "on",
+                                              [GUARDED_RESTART_AFTER_CRASH] = "off",
+                                              [GUARDED_PRIMARY_CONNINFO] = conninfo,
+                                              [GUARDED_RESTORE_COMMAND] = s->sealed ? "" : NULL}};
+    pthread_mutex_lock(&h->lock);
+    struct pg_drift before = h->drift.expected;
+    if (h->postmaster)
+        pg_drift_expect(&h->drift.expected, &wanted);
+    else
+        pg_drift_start(&h->drift.expected, &wanted);
+    pthread_mutex_unlock(&h->lock);
+    return before;
+}
+
+bool pg_config_write(struct hand *h, const struct pg_config_state *wanted, struct problem *err)
+{
+    struct pg_config_state s = *wanted;
+    s.major = installed_version_of(hand_version_dir(h));
+    if (h->postmaster && h->conf_known) { /* chosen for its start, unless an earlier agent started it */
+        memcpy(s.least, h->conf.least, sizeof s.least);
+        s.keeps_wal = h->conf.keeps_wal;
+    }
+    struct pg_drift before = expect_settings(h, &s); /* first: anybody's reload may apply the file at once */
+    if (!write_conf(h, h->config->data_dir, &s, err)) {
+        pthread_mutex_lock(&h->lock);
+        h->drift.expected = before;
+        pthread_mutex_unlock(&h->lock);
+        return false;
+    }
+    char path[FILE_PATH_SIZE];
+    if (hand_path(path, h->config->data_dir, "pgmesh.conf"))
+        stat(path, &h->drift.own_conf);
+    if (s.sealed) /* it asks no archive; if this cannot be had, a seal is better than none */
+        strip_auto(h, h->config->data_dir, NULL);
+    s.cluster = NULL; /* a start's alone */
+    pthread_mutex_lock(&h->lock);
+    h->conf = s;
+    h->conf_known = true;
+    pthread_mutex_unlock(&h->lock);
+    return true;
+}
+
+/* The lines of the file that node.conf names before those of the directory's own, which is read where `own` is not NULL; NULL: there
+ * are none.  To be freed. */
+static bool read_lines(struct hand *h, const char *path, const char *own, char **lines, struct problem *err)
+{
+    size_t n;
+    char *adopted = NULL, *more = path[0] ? file_read(path, FILE_TEXT | FILE_ANYBODYS, SIZE_MAX, &n, err) : NULL;
+    *lines = NULL;
+    if (path[0] && !more)
+        return false;
+    bool ok = !own || read_own(h, own, &adopted, err);
+    if (ok && more && adopted && asprintf(lines, "%s\n%s", more, adopted) < 0) {
+        *lines = NULL;
+        ok = problem_fact(err, "out of memory");
+    } else if (ok && !(more && adopted)) {
+        *lines = more ? more : adopted;
+        return true;
+    }
+    free(more);
+    free(adopted);
+    return ok;
+}
+
+static bool write_hba(struct hand *h, const char *folder, struct problem *err)
+{
+    char *adopted;
+    size_t size;
+    if (!read_lines(h, h->config->pg_hba_file,
+                    h->config->bootstrap == CONFIG_BOOTSTRAP_INITDB ? NULL : "pg_hba.conf", &adopted, err))
+        return false;
+    char *room = make_room(adopted, &size, err);
+    struct pg_config_state s = {.nobody = true};
+    pg_config_read_own(h, &s);
+    bool decodes = pg_config_decodes(h->config, &s);
+    pg_config_forget_own(&s);
+    size_t n =
+        room ? pg_config_hba(room, size, h->config, h->setup.members, h->setup.n_members, adopted, decodes)
+             : 0;
+    free(adopted);
+    bool ok = room && (n > 0 ? write_file(h, folder, "pgmesh_hba.conf", room, n, err)
+                             : problem_fact(err, "the pg_hba lines are too long"));
+    free(room);
+    return ok;
+}
+
+static bool write_ident(struct hand *h, const char *folder, struct problem *err)
+{
+    char *own;
+    size_t size;
+    if (!read_lines(h, h->config->pg_ident_file, "pg_ident.conf", &own, err))
+        return false;
+    char *room = make_room(own, &size, err);
+    struct pg_tls_cert cert = {.until = 0};
+    if (pg_tls_by_certificate(h->config)) /* without one others' certificates are still theirs */
+        pg_tls_cert_read(&cert, h->config->pg_tls_cert, NULL);
+    size_t n = room ? pg_config_ident(room, size, h->config, h->setup.members, h->setup.n_members, cert.name, own) : 0;
+    free(own);
+    bool ok = room && (n > 0 ? write_file(h, folder, "pgmesh_ident.conf", room, n, err)
+                             : problem_fact(err, "the lines of pg_ident.conf are too long"));
+    free(room);
+    return ok;
+}
+
+bool pg_config_write_hba(struct hand *h, struct problem *err)
+{
+    return write_hba(h, h->config->data_dir, err) && write_ident(h, h->config->data_dir, err);
+}
+
+bool pg_config_write_apart(struct hand *h, const char *folder, const struct pg_config_state *s,
+                           struct problem *err)
+{
+    return write_hba(h, folder, err) && write_ident(h, folder, err) && strip_auto(h, folder, err) &&
+           write_conf(h, folder, s, err);
+}
+
+bool pg_config_write_all(struct hand *h, const struct pg_config_state *s, struct problem *err)
+{
+    const char *data = h->config->data_dir;
+    char *pass = read_whole(h->config->pg_pass_file);
+    bool ok =
+        pass || problem_fact(err, "could not read \"%s\": %s", h->config->pg_pass_file, strerror(errno));
+    size_t mark = pass ? file_mark(pass, strlen(pass)) : 0; /* libpq reads it */
+    ok = ok && write_file(h, data, "pgmesh.pass", pass + mark, strlen(pass + mark), err) && write_hba(h, data, err) &&
+         write_ident(h, data, err) && strip_auto(h, data, err);
+    free(pass);
+    return ok && pg_config_write(h, s, err);
+}

@@ -1,0 +1,159 @@
+#define _GNU_SOURCE /* strchrnul */
+#include "node/pg/server/pg_log.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/sendfile.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "mesh/io/system/log.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/server/pg_log_level.h"
+
+enum { LOG_MAX_BYTES = 16 << 20 };
+
+/* ---- the file ------------------------------------------------------------------------------------------------------- */
+
+int pg_log_open(struct hand *h)
+{
+    char path[FILE_PATH_SIZE], old[FILE_PATH_SIZE + 4];
+    if (!hand_path(path, h->config->state_dir, "postgresql.log"))
+        return -1;
+    struct stat st;
+    snprintf(old, sizeof old, "%s.1", path);
+    if (stat(path, &st) == 0 && st.st_size > LOG_MAX_BYTES)
+        (void)rename(path, old); /* else it grows */
+    int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0600);
+    h->log_from = fd >= 0 ? lseek(fd, 0, SEEK_END) : 0;
+    return fd;
+}
+
+/* A server may write without end while nobody starts it anew (a standby that finds no primary), on the disk of the votes.
+ * What it writes between the end of the copy and the cut is lost; it appends, so it goes on at the new end. */
+void pg_log_trim(struct hand *h)
+{
+    char path[FILE_PATH_SIZE], old[FILE_PATH_SIZE + 4];
+    struct stat st;
+    if (!hand_path(path, h->config->state_dir, "postgresql.log") || stat(path, &st) < 0 ||
+        st.st_size <= LOG_MAX_BYTES)
+        return;
+    snprintf(old, sizeof old, "%s.1", path);
+    int from = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW);
+    int to = open(old, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
+    off_t at = st.st_size - LOG_MAX_BYTES; /* the newest of it */
+    while (from >= 0 && to >= 0 && sendfile(to, from, &at, LOG_MAX_BYTES) > 0)
+        continue;
+    if (from >= 0 && ftruncate(from, 0) == 0) /* also when there was no room for a copy */
+        log_event(LOG_LEVEL_INFO, "log_trimmed", "state/postgresql.log was %lld MB and begins anew",
+                  (long long)st.st_size >> 20);
+    if (from >= 0)
+        close(from);
+    if (to >= 0)
+        close(to);
+}
+
+/* ---- why a start failed ----------------------------------------------------------------------------------------------- */
+
+/* The message of a line of that severity, whatever log_line_prefix puts before it; NULL: it is of another one. */
+static const char *message_of(const char *line, const char *severity)
+{
+    const char *at = strstr(line, severity);
+    return at && at < strchrnul(line, '\n') ? at + strlen(severity) : NULL;
+}
+
+void pg_log_find_cause(const char *text, char *out, size_t size)
+{
+    const char *first = NULL, *fatal = NULL, *killed = NULL;
+    for (const char *line = text; *line && !fatal; line = strchrnul(line, '\n'), line += *line == '\n') {
+        const char *log = message_of(line, "LOG:  "), *stop = message_of(line, "FATAL:  ");
+        log = log ? log : message_of(line, "WARNING:  ");
+        stop = stop ? stop : message_of(line, "PANIC:  ");
+        if (stop && !pg_said_to_session(stop))
+            fatal = stop;
+        else if (log && !first && !pg_said_as_usual(log))
+            first = log;
+        const char *signal = log ? strstr(log, "was terminated by signal") : NULL;
+        if (signal && signal < strchrnul(log, '\n') && !killed)
+            killed = log;
+    }
+    out[0] = '\0';
+    fatal = fatal ? fatal : killed;
+    if (!fatal)
+        return;
+    int n = (int)strcspn(fatal, "\n");
+    if (first && pg_said_as_summary(fatal))
+        snprintf(out, size, "%.*s (%.*s)", (int)strcspn(first, "\n"), first, n, fatal);
+    else
+        snprintf(out, size, "%.*s", n, fatal);
+}
+
+/* The newest of a file behind `from`; "" when there is nothing. */
+static void read_end(const char *path, off_t from, char text[static PG_LOG_NEWEST])
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+    off_t end = fd >= 0 ? lseek(fd, 0, SEEK_END) : -1;
+    from = from > end ? 0 : from; /* it was cut since */
+    from = end - from >= PG_LOG_NEWEST ? end - PG_LOG_NEWEST + 1 : from;
+    ssize_t n = end >= 0 ? pread(fd, text, PG_LOG_NEWEST - 1, from) : 0;
+    text[n < 0 ? 0 : n] = '\0';
+    if (fd >= 0)
+        close(fd);
+}
+
+/* The file to which the logging collector writes, in PostgreSQL's own words: "stderr log/postgresql-Wed.log". */
+static bool find_collected(const struct hand *h, char path[static FILE_PATH_SIZE])
+{
+    static const char kind[] = "stderr ";
+    char line[FILE_PATH_SIZE];
+    bool found = false;
+    FILE *f = hand_path(path, h->config->data_dir, "current_logfiles") ? fopen(path, "re") : NULL;
+    while (f && !found && fgets(line, sizeof line, f))
+        found = strncmp(line, kind, strlen(kind)) == 0;
+    if (f)
+        fclose(f);
+    if (!found)
+        return false;
+    const char *name = line + strlen(kind);
+    line[strcspn(line, "\n")] = '\0';
+    return *name == '/' ? hand_path(path, "", "%s", name + 1)
+                        : hand_path(path, h->config->data_dir, "%s", name);
+}
+
+void pg_log_read_newest(struct hand *h, bool collected, char text[static PG_LOG_NEWEST])
+{
+    char path[FILE_PATH_SIZE];
+    text[0] = '\0';
+    if (collected)
+        hand_files_as_postgres(h, true); /* the file is where that user says */
+    if (collected ? find_collected(h, path) : hand_path(path, h->config->state_dir, "postgresql.log"))
+        read_end(path, 0, text);
+    if (collected)
+        hand_files_as_postgres(h, false);
+}
+
+/* What the server that was started last has written there. */
+static void read_collected(struct hand *h, char text[static PG_LOG_NEWEST])
+{
+    pg_log_read_newest(h, true, text);
+    const char *start = text;
+    for (const char *at = text; (at = strstr(at, "LOG:  starting PostgreSQL")); at++)
+        start = at;
+    memmove(text, start, strlen(start) + 1);
+}
+
+void pg_log_read_cause(struct hand *h, char *out, size_t size)
+{
+    static char text[PG_LOG_NEWEST]; /* the worker's alone */
+    char path[FILE_PATH_SIZE];
+    text[0] = '\0';
+    if (hand_path(path, h->config->state_dir, "postgresql.log"))
+        read_end(path, h->log_from, text);
+    bool collected = strstr(text, "LOG:  redirecting log output to logging collector");
+    pg_log_find_cause(text, out, size);
+    if (out[0] || !collected)
+        return;
+    read_collected(h, text);
+    pg_log_find_cause(text, out, size);
+}

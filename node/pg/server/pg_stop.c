@@ -1,0 +1,370 @@
+#define _GNU_SOURCE /* CLOCK_BOOTTIME */
+#include "node/pg/server/pg_stop.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "mesh/io/system/log.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/server/pg_conn.h"
+#include "node/pg/server/pg_conn_cache.h"
+#include "node/pg/server/pg_process.h"
+
+enum {
+    TICK_MS = 20,
+    ASK_MS = 1000,
+    SENDERS_MAX = 64,
+    LOOK_MS = 60,    /* an ordinary stop takes some 20 */
+    SENDER_MS = 150, /* a receiver that keeps up is done after some 10 */
+    STANDBYS_MS =
+        2000,      /* without a successor by name one standby is enough after so long, all of them before */
+    REST_MS = 250, /* for the archive, once all that counts is done */
+    COMMAND_MS = 3000, /* for one archive_command, from its own beginning: one that takes longer hangs */
+    KILL_WAIT_MS = 5000,
+    CHECKPOINT_FRESH_MS = 5000,
+    SLOW_MS = 500, /* a stop after a checkpoint takes some 20 */
+    SLOW_AGAIN_MS = 1000,
+    LEFT_MAX = 4096,
+    TITLE_SIZE = 128 /* cluster_name comes first, with up to 63 bytes */
+};
+
+/* ---- what it waits for ---------------------------------------------------------------------------------------------- */
+
+struct left {
+    pid_t pid; /* 0: nothing */
+    char state;
+    int rank; /* how likely it is what the others wait for */
+    char title[TITLE_SIZE];
+};
+
+static bool read_proc(pid_t pid, const char *file, char *text, size_t size)
+{
+    char path[64];
+    snprintf(path, sizeof path, "/proc/%d/%s", (int)pid, file);
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    ssize_t n = fd >= 0 ? read(fd, text, size - 1) : -1;
+    if (fd >= 0)
+        close(fd);
+    text[n > 0 ? n : 0] = '\0';
+    return n > 0;
+}
+
+/* "checkpointer", or "CLUSTER_NAME: checkpointer". */
+static bool is_called(const char *title, const char *name)
+{
+    const char *at = strstr(title, name);
+    return at && (at == title || (at - title >= 2 && strncmp(at - 2, ": ", 2) == 0));
+}
+
+/* A stopped process, one that the kernel holds, a session, a walsender, and what outlives those. */
+static int rank_of(char state, const char *title)
+{
+    static const char *const last[] = {"checkpointer", "archiver", "background writer", "logger",
+                                       "io worker"};
+    if (state == 'T' || state == 't')
+        return 4;
+    if (state == 'D')
+        return 3;
+    for (size_t i = 0; i < sizeof last / sizeof last[0]; i++)
+        if (is_called(title, last[i]))
+            return 0;
+    return is_called(title, "walsender") ? 1 : 2;
+}
+
+static bool look_at(pid_t pid, struct left *out)
+{
+    static const char prefix[] = "postgres: ";
+    char stat[512], line[TITLE_SIZE + sizeof prefix];
+    bool read_both =
+        read_proc(pid, "stat", stat, sizeof stat) && read_proc(pid, "cmdline", line, sizeof line);
+    const char *after = read_both ? strrchr(stat, ')') : NULL; /* the name may hold anything */
+    if (!after || sscanf(after + 1, " %c", &out->state) != 1 || out->state == 'Z')
+        return false;
+    bool child = strncmp(line, prefix, sizeof prefix - 1) == 0;
+    out->pid = pid;
+    snprintf(out->title, sizeof out->title, "%s", child ? line + sizeof prefix - 1 : "the postmaster");
+    out->rank = rank_of(out->state, out->title);
+    if (!child && out->rank == 2)
+        out->rank = -1;
+    return true;
+}
+
+/* Wakes those that are stopped; the one that the stop waits for most likely. */
+static struct left press(struct hand *h)
+{
+    static pid_t pids[LEFT_MAX]; /* the worker's alone */
+    struct left worst = {.rank = -2}, one;
+    int n = fence_list(&h->setup.fence, pids, LEFT_MAX);
+    for (int i = 0; i < n; i++) {
+        if (!look_at(pids[i], &one))
+            continue;
+        if (one.rank > worst.rank)
+            worst = one;
+        if (h->setup.fence.cgroup[0] && (one.state == 'T' || one.state == 't'))
+            kill(pids[i], SIGCONT);
+    }
+    return worst;
+}
+
+/* How long the command has run that this process has begun; -1: there is none. */
+static int64_t command_ms(const pid_t *pids, int n, pid_t parent)
+{
+    struct timespec now;
+    clock_gettime(CLOCK_BOOTTIME, &now);
+    for (int i = 0; i < n; i++) {
+        char stat[512];
+        int its_parent;
+        unsigned long long began; /* in ticks since boot */
+        const char *after = read_proc(pids[i], "stat", stat, sizeof stat) ? strrchr(stat, ')') : NULL;
+        if (after &&
+            sscanf(after + 1,
+                   " %*c %d %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %llu",
+                   &its_parent, &began) == 2 &&
+            its_parent == parent)
+            return now.tv_sec * 1000 + now.tv_nsec / 1000000 -
+                   (int64_t)(began * 1000 / (unsigned long long)sysconf(_SC_CLK_TCK));
+    }
+    return -1;
+}
+
+static const char *state_words(char state)
+{
+    return state == 'T' || state == 't' ? ", stopped" : state == 'D' ? ", held by the kernel" : "";
+}
+
+static void slow(struct hand *h)
+{
+    struct left l = press(h);
+    if (!l.pid)
+        return;
+    hand_progress(h, PG_GOAL_RUNNING, "waits for process %d (%s)%s", (int)l.pid, l.title,
+                  state_words(l.state));
+    if (instant_is_never(h->stop_slow))
+        log_event(LOG_LEVEL_WARNING, "stop_slow",
+                  "PostgreSQL has not stopped in %d ms: it waits for process %d (%s)%s",
+                  (int)hand_ms_since(h->phase_since), (int)l.pid, l.title, state_words(l.state));
+    h->stop_slow = fence_now();
+}
+
+int pg_stop_commands(struct hand *h, pid_t parent)
+{
+    static pid_t pids[LEFT_MAX]; /* the worker's alone */
+    int killed = 0, n = fence_list(&h->setup.fence, pids, LEFT_MAX);
+    for (int i = 0; i < n && parent > 1; i++) {
+        char stat[512];
+        int its_parent;
+        const char *after = read_proc(pids[i], "stat", stat, sizeof stat) ? strrchr(stat, ')') : NULL;
+        if (after && sscanf(after + 1, " %*c %d", &its_parent) == 1 && its_parent == parent)
+            killed += kill(pids[i], SIGKILL) == 0;
+    }
+    return killed;
+}
+
+/* ---- who is sent WAL ------------------------------------------------------------------------------------------------ */
+
+struct sender {
+    pid_t pid;
+    member_id to; /* MEMBER_NONE: a subscriber, a backup tool */
+};
+
+/* Of the stop under way; the worker's alone. */
+static struct {
+    int n;
+    struct sender senders[SENDERS_MAX];
+    bool sent_away, cut_short; /* told */
+    instant done_at;           /* when pg_control was seen to say "shut down"; never: not yet */
+    instant archived_at;       /* when the archiver was last seen after that */
+} stop;
+
+static member_id receiver_of(const struct hand *h, const char *application)
+{
+    char name[NAME_SIZE];
+    dir_id dir;
+    if (pg_config_parse_application(application, name, &dir))
+        for (unsigned i = 0; i < h->setup.n_members; i++)
+            if (strcmp(h->setup.members[i].name, name) == 0)
+                return h->setup.members[i].id;
+    return MEMBER_NONE;
+}
+
+static void note_senders(struct hand *h)
+{
+    stop.n = 0;
+    stop.sent_away = stop.cut_short = false;
+    stop.done_at = stop.archived_at = instant_never();
+    PGresult *r = pg_conn_query(h, pg_kept_control(h),
+                                "SELECT pid, application_name FROM pg_stat_replication", ASK_MS, true);
+    for (int i = 0; r && i < PQntuples(r) && stop.n < SENDERS_MAX; i++)
+        stop.senders[stop.n++] =
+            (struct sender){.pid = (pid_t)pg_conn_number(r, i, "pid"),
+                            .to = receiver_of(h, pg_conn_text(r, i, "application_name"))};
+    PQclear(r);
+}
+
+static bool is_there(const struct hand *h, const struct sender *s)
+{
+    return s->pid > 1 && fence_has(&h->setup.fence, s->pid);
+}
+
+/* The successor must have everything; without one whichever standby may take over. */
+static bool is_needed(const struct hand *h, const struct sender *s)
+{
+    return s->to != MEMBER_NONE && (h->goal.upstream == MEMBER_NONE || s->to == h->goal.upstream);
+}
+
+/* PostgreSQL writes its last checkpoint only when every subscriber has confirmed all WAL, and every walsender has noticed the
+ * stop.  The others will go on with the new primary.  Ended by SIGTERM they do no harm; a SIGKILL would make a crash of the
+ * stop. */
+static void send_away(struct hand *h)
+{
+    int n = 0;
+    for (int i = 0; i < stop.n; i++)
+        if (!is_needed(h, &stop.senders[i]) && is_there(h, &stop.senders[i]))
+            n += kill(stop.senders[i].pid, SIGTERM) == 0;
+    if (n > 0 && !stop.sent_away)
+        log_event(LOG_LEVEL_WARNING, "stop_sent_away",
+                  "%d receivers of WAL that held up the stop were disconnected: subscribers, backup tools or "
+                  "standbys that are not to take over",
+                  n);
+    stop.sent_away = stop.sent_away || n > 0;
+}
+
+/* A walsender ends when its receiver has confirmed all WAL, the last checkpoint included. */
+static bool successor_has_all(const struct hand *h, int64_t ms)
+{
+    int left = 0, done = 0;
+    for (int i = 0; i < stop.n; i++)
+        if (is_needed(h, &stop.senders[i]))
+            *(is_there(h, &stop.senders[i]) ? &left : &done) += 1;
+    return left == 0 || (h->goal.upstream == MEMBER_NONE && done > 0 && ms >= STANDBYS_MS);
+}
+
+/* ---- the stop ----------------------------------------------------------------------------------------------------------- */
+
+static bool runs_checkpointer(struct hand *h)
+{
+    static pid_t pids[LEFT_MAX]; /* the worker's alone */
+    struct left one;
+    int n = fence_list(&h->setup.fence, pids, LEFT_MAX);
+    for (int i = 0; i < n; i++)
+        if (look_at(pids[i], &one) && is_called(one.title, "checkpointer"))
+            return true;
+    return false;
+}
+
+/* The same of the archiver's. */
+static int64_t archive_command_ms(struct hand *h)
+{
+    static pid_t pids[LEFT_MAX]; /* the worker's alone */
+    struct left one;
+    int n = fence_list(&h->setup.fence, pids, LEFT_MAX);
+    for (int i = 0; i < n; i++)
+        if (look_at(pids[i], &one) && is_called(one.title, "archiver"))
+            return command_ms(pids, n, one.pid);
+    return -1;
+}
+
+int64_t pg_stop_await_archive(struct hand *h)
+{
+    instant began = fence_now();
+    int64_t ms, before = 0; /* the next command has run for less */
+    /* Its command outlives a server that crashed. */
+    struct pollfd server = {.fd = h->postmaster_fd, .events = POLLIN};
+    while (!atomic_load(&h->interrupt) && poll(&server, 1, 0) == 0 &&
+           (ms = archive_command_ms(h)) >= before && ms < COMMAND_MS) {
+        before = ms;
+        hand_wait(h, h->postmaster_fd, POLLIN, TICK_MS);
+    }
+    return hand_ms_since(began);
+}
+
+/* The data directory is as it will stay: the checkpointer is the last that writes to it. */
+static bool is_shut_down(struct hand *h)
+{
+    struct pg_control control;
+    if (instant_is_never(stop.done_at) && !runs_checkpointer(h) && pg_process_control(h, &control, NULL) &&
+        control.clean)
+        stop.done_at = fence_now();
+    return !instant_is_never(stop.done_at);
+}
+
+/* Between the copy and the note of it a kill would leave a file in the archive that is offered once more, and an archive_command
+ * that refuses what it has would refuse it for ever.  After a SIGTERM the archiver ends its file, and begins no other. */
+static bool archives_last_file(struct hand *h)
+{
+    static pid_t pids[LEFT_MAX]; /* the worker's alone */
+    struct left one;
+    int n = fence_list(&h->setup.fence, pids, LEFT_MAX);
+    for (int i = 0; i < n; i++)
+        if (look_at(pids[i], &one) && is_called(one.title, "archiver")) {
+            kill(one.pid, SIGTERM);
+            stop.archived_at = fence_now();
+            return hand_ms_since(stop.done_at) < REST_MS + COMMAND_MS &&
+                   command_ms(pids, n, one.pid) < COMMAND_MS;
+        }
+    return hand_ms_since(stop.archived_at) < REST_MS; /* the postmaster follows by itself */
+}
+
+/* What is left then: an archive_command that hangs (the new primary archives what this one has not), receivers that nobody needs. */
+static void cut_short(struct hand *h)
+{
+    struct left l = press(h);
+    if (!stop.cut_short)
+        log_event(
+            LOG_LEVEL_WARNING, "stop_cut_short",
+            "PostgreSQL is shut down, and its successor has all WAL: what it still waits for is killed, "
+            "process %d (%s)",
+            (int)l.pid, l.title);
+    stop.cut_short = true;
+    pg_process_kill(h, KILL_WAIT_MS);
+}
+
+static void begin(struct hand *h)
+{
+    note_senders(h);
+    hand_phase(h, PG_STOPPING);
+    pg_kept_forget(h);
+    h->stop_slow = instant_never();
+    kill(h->postmaster, SIGINT);
+}
+
+static void go_on(struct hand *h)
+{
+    int64_t ms = hand_ms_since(h->phase_since);
+    if (ms < LOOK_MS)
+        return;
+    bool done = is_shut_down(h);
+    if (done && hand_ms_since(stop.done_at) >= REST_MS && successor_has_all(h, ms) &&
+        !archives_last_file(h)) {
+        cut_short(h);
+        return;
+    }
+    if (!done && ms >= SENDER_MS)
+        send_away(h);
+    if (ms >= SLOW_MS && hand_ms_since(h->stop_slow) >= SLOW_AGAIN_MS)
+        slow(h);
+}
+
+enum pg_outcome pg_stop_cleanly(struct hand *h)
+{
+    if (hand_phase_now(h) != PG_STOPPING) {
+        bool fresh = hand_ms_since(h->checkpointed) < CHECKPOINT_FRESH_MS;
+        if (hand_phase_now(h) == PG_PRIMARY)
+            pg_stop_await_archive(h); /* the stop would wait for the same one, and nobody could write */
+        if (hand_phase_now(h) == PG_PRIMARY && !fresh && pg_kept_control(h))
+            pg_conn_command(h, h->control, "CHECKPOINT", 60000, true);
+        if (atomic_load(&h->interrupt))
+            return OUTCOME_AGAIN;
+        begin(h);
+    } else {
+        go_on(h);
+    }
+    if (h->postmaster)
+        hand_wait(h, h->postmaster_fd, POLLIN, TICK_MS);
+    return OUTCOME_AGAIN;
+}

@@ -1,0 +1,71 @@
+#include "node/pg/server/pg_version.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "mesh/io/system/pg_install.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/server/pg_run.h"
+
+/* In what `postgres --version` prints: "postgres (PostgreSQL) 15.14 (Debian ...)", "... 18beta1". */
+static int named_in(const char *words)
+{
+    static const char before[] = "(PostgreSQL) ";
+    const char *at = strstr(words, before);
+    int major = at ? atoi(at + strlen(before)) : 0;
+    return major > 0 ? major : 0;
+}
+
+int pg_version_of_programs(struct hand *h)
+{
+    char path[FILE_PATH_SIZE], bin[FILE_PATH_SIZE];
+    struct stat st;
+    if (!installed_programs(bin, h->config->bin_dir, hand_version_dir(h)) || !hand_path(path, bin, "postgres") || stat(path, &st) < 0)
+        return 0;
+    if (h->server_major && st.st_ino == h->server_inode && st.st_mtime == h->server_made)
+        return h->server_major;
+    struct pg_run *run = calloc(1, sizeof *run);
+    if (!run)
+        return 0;
+    *run = (struct pg_run){.program = "postgres", .args = {"--version", NULL}, .steady = true};
+    h->server_major = pg_run(h, run) == 0 ? named_in(run->output) : 0;
+    free(run);
+    h->server_inode = st.st_ino;
+    h->server_made = st.st_mtime;
+    return h->server_major;
+}
+
+bool pg_version_is_served(int major, struct problem *err)
+{
+    if (!major || major >= INSTALLED_OLDEST)
+        return true;
+    problem_fact(err, "PostgreSQL %d is too old: pgmesh works with %d and newer", major, INSTALLED_OLDEST);
+    return problem_hint(err, "Upgrade the data directory with pg_upgrade first.");
+}
+
+bool pg_version_fits(struct hand *h, struct problem *err)
+{
+    int data = installed_version_of(h->config->data_dir), server = pg_version_of_programs(h);
+    if (!pg_version_is_served(data, err) || !pg_version_is_served(server, err))
+        return false;
+    if (!data || !server || data == server)
+        return true;
+    return problem_fact(
+        err, "data_dir is of PostgreSQL %d, bin_dir of PostgreSQL %d: upgrade the one or set the other", data,
+        server);
+}
+
+bool pg_version_fits_backup(struct hand *h, const char *folder, struct problem *err)
+{
+    char bin[FILE_PATH_SIZE];
+    int backup = installed_version_of(folder);
+    bool found = strcmp(h->config->bin_dir, "auto") == 0;
+    if (backup < INSTALLED_OLDEST)
+        return problem_fact(err, "the base backup is of PostgreSQL %d: pgmesh works with %d and newer", backup,
+                            INSTALLED_OLDEST);
+    if (found ? installed_programs(bin, "auto", folder) : pg_version_of_programs(h) == backup)
+        return true;
+    return problem_fact(err, "the base backup is of PostgreSQL %d, which is not %s", backup,
+                        found ? "installed here" : "that of bin_dir");
+}

@@ -1,0 +1,170 @@
+#include "node/pg/server/pg_wal_status.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "mesh/io/util/file.h"
+
+static const char HEX[] = "0123456789ABCDEF";
+
+bool wal_file_parse(struct wal_file *out, const char *name)
+{
+    size_t digits = strspn(name, HEX);
+    char timeline[9] = "";
+    out->history = digits == 8 && strcmp(name + 8, ".history") == 0;
+    if (!out->history && (digits != 24 || name[24] != '\0'))
+        return false;
+    memcpy(timeline, name, 8);
+    snprintf(out->name, sizeof out->name, "%s", name);
+    out->timeline = (uint32_t)strtoul(timeline, NULL, 16);
+    out->place = out->history ? 0 : strtoull(name + 8, NULL, 16);
+    return true;
+}
+
+uint64_t wal_place(uint64_t lsn, uint32_t segment_bytes)
+{
+    return (lsn >> 32) << 32 | (uint32_t)lsn / segment_bytes;
+}
+
+static uint64_t segments_per_id(uint32_t segment_bytes)
+{
+    return (UINT64_C(1) << 32) / segment_bytes;
+}
+
+uint64_t wal_number(uint64_t place, uint32_t segment_bytes)
+{
+    return (place >> 32) * segments_per_id(segment_bytes) + (uint32_t)place;
+}
+
+uint64_t wal_place_of(uint64_t number, uint32_t segment_bytes)
+{
+    return number / segments_per_id(segment_bytes) << 32 | number % segments_per_id(segment_bytes);
+}
+
+/* ---- what is noted ---------------------------------------------------------------------------------------------------- */
+
+static bool status_path(const struct wal_folder *w, char out[static FILE_PATH_SIZE], const char *name,
+                        const char *suffix)
+{
+    int n = snprintf(out, FILE_PATH_SIZE, "%s/pg_wal/archive_status/%s%s", w->data_dir, name, suffix);
+    return n > 0 && n < FILE_PATH_SIZE;
+}
+
+enum wal_status wal_status(const struct wal_folder *w, const char *name)
+{
+    char path[FILE_PATH_SIZE];
+    if (status_path(w, path, name, ".done") && access(path, F_OK) == 0)
+        return WAL_STATUS_DONE;
+    return status_path(w, path, name, ".ready") && access(path, F_OK) == 0 ? WAL_STATUS_READY
+                                                                           : WAL_STATUS_NONE;
+}
+
+static bool is_before(const char *entries, const char *name)
+{
+    struct wal_file file, first;
+    char text[WAL_NAME_SIZE];
+    const char *at = strstr(entries, WAL_ARCHIVED);
+    snprintf(text, sizeof text, "%s", at ? at + strlen(WAL_ARCHIVED) : "");
+    return wal_file_parse(&file, name) && wal_file_parse(&first, text) && !file.history && !first.history &&
+           file.timeline == first.timeline && file.place < first.place;
+}
+
+bool wal_is_done_in(const char *entries, const char *name)
+{
+    char wanted[WAL_NAME_SIZE + 8];
+    size_t n = (size_t)snprintf(wanted, sizeof wanted, "%s.done", name);
+    for (const char *at = entries; (at = strstr(at, wanted)) != NULL; at++)
+        if ((at == entries || at[-1] == ' ') && (at[n] == ' ' || at[n] == '\0'))
+            return true;
+    return is_before(entries, name);
+}
+
+static bool make_empty(const struct wal_folder *w, const char *path)
+{
+    int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    bool good = fd >= 0 && (w->uid == (uid_t)-1 || fchown(fd, w->uid, w->gid) == 0);
+    if (fd >= 0)
+        close(fd);
+    return good;
+}
+
+bool wal_status_set(const struct wal_folder *w, const char *name, enum wal_status status)
+{
+    char ready[FILE_PATH_SIZE], done[FILE_PATH_SIZE], file[FILE_PATH_SIZE];
+    if (!status_path(w, ready, name, ".ready") || !status_path(w, done, name, ".done") ||
+        snprintf(file, sizeof file, "%s/pg_wal/%s", w->data_dir, name) >= (int)sizeof file)
+        return false;
+    const char *now = status == WAL_STATUS_DONE ? done : ready,
+               *other = status == WAL_STATUS_DONE ? ready : done;
+    if (status == WAL_STATUS_NONE)
+        return (unlink(ready) == 0) | (unlink(done) == 0);
+    if (rename(other, now) != 0 && !make_empty(w, now))
+        return false;
+    if (access(file, F_OK) == 0)
+        return true;
+    unlink(now); /* its notes went with it: this one would stay for ever */
+    return false;
+}
+
+/* ---- all of them ------------------------------------------------------------------------------------------------------- */
+
+static DIR *open_folder(const struct wal_folder *w, const char *name)
+{
+    char path[FILE_PATH_SIZE];
+    int n = snprintf(path, sizeof path, "%s/%s", w->data_dir, name);
+    return n > 0 && n < (int)sizeof path ? opendir(path) : NULL;
+}
+
+void wal_each(const struct wal_folder *w, void (*visit)(void *arg, const struct wal_file *file), void *arg)
+{
+    struct wal_file file;
+    DIR *dir = open_folder(w, "pg_wal");
+    for (struct dirent *d; dir && (d = readdir(dir));)
+        if (wal_file_parse(&file, d->d_name))
+            visit(arg, &file);
+    if (dir)
+        closedir(dir);
+}
+
+uint64_t wal_last_backup(const struct wal_folder *w)
+{
+    uint64_t last = 0;
+    struct wal_file file;
+    DIR *dir = open_folder(w, "pg_wal");
+    for (struct dirent *d; dir && (d = readdir(dir));) {
+        const char *dot = strchr(d->d_name, '.'); /* SEGMENT.OFFSET.backup */
+        if (!dot || dot - d->d_name != WAL_NAME_SIZE - 1 || !strstr(dot + 1, ".backup"))
+            continue;
+        d->d_name[WAL_NAME_SIZE - 1] = '\0';
+        if (wal_file_parse(&file, d->d_name) && file.place > last)
+            last = file.place;
+    }
+    if (dir)
+        closedir(dir);
+    return last;
+}
+
+uint32_t wal_waiting(const struct wal_folder *w, int64_t *since)
+{
+    uint32_t n = 0;
+    DIR *dir = open_folder(w, "pg_wal/archive_status");
+    *since = 0;
+    for (struct dirent *d; dir && (d = readdir(dir));) {
+        struct stat s;
+        size_t length = strlen(d->d_name);
+        if (length < 6 || strcmp(d->d_name + length - 6, ".ready") != 0 ||
+            fstatat(dirfd(dir), d->d_name, &s, AT_SYMLINK_NOFOLLOW) != 0)
+            continue;
+        n++;
+        if (*since == 0 || s.st_mtim.tv_sec < *since)
+            *since = s.st_mtim.tv_sec;
+    }
+    if (dir)
+        closedir(dir);
+    return n;
+}

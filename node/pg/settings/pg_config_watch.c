@@ -1,0 +1,104 @@
+#define _GNU_SOURCE
+#include "node/pg/settings/pg_config_watch.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/eventfd.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "mesh/io/system/log.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/settings/pg_parameters.h"
+#include "node/pg/settings/pg_dry_run.h"
+
+enum { TURN_MS = 2000 };
+
+static uint64_t sum_of_file(int folder, const char *name)
+{
+    struct stat s;
+    if (fstatat(folder, name, &s, 0) < 0)
+        return 0;
+    uint64_t sum = s.st_ino * 31 + (uint64_t)s.st_size;
+    return (sum * 1000003 + (uint64_t)s.st_mtim.tv_sec) * 1000003 + (uint64_t)s.st_mtim.tv_nsec;
+}
+
+/* Changes with each file of the folder whose name ends in .conf, but for those that pgmesh writes itself. */
+static uint64_t sum_of_files(const char *folder)
+{
+    uint64_t sum = 0;
+    DIR *dir = opendir(folder);
+    for (struct dirent *d; dir && (d = readdir(dir));) {
+        size_t n = strlen(d->d_name);
+        if (n >= 5 && strcmp(d->d_name + n - 5, ".conf") == 0 && strncmp(d->d_name, "pgmesh", 6) != 0)
+            sum += sum_of_file(dirfd(dir), d->d_name); /* in any order */
+    }
+    if (dir)
+        closedir(dir);
+    return sum;
+}
+
+static uint64_t sum_of_all(const struct hand *h)
+{
+    char below[FILE_PATH_SIZE];
+    uint64_t sum = sum_of_files(h->config->data_dir) + sum_of_file(AT_FDCWD, h->config->pg_hba_file) +
+                   sum_of_file(AT_FDCWD, h->config->pg_ident_file) +
+                   sum_of_file(AT_FDCWD, h->config->pg_conf_file);
+    return hand_path(below, h->config->data_dir, "conf.d") ? sum * 3 + sum_of_files(below) : sum;
+}
+
+static void judge(struct hand *h)
+{
+    struct problem why = {0};
+    hand_edit(h);
+    struct pg_config_state s = h->conf;
+    pthread_mutex_unlock(&h->lock);
+    s.upstream = NULL;
+    s.nobody = true;
+    bool good = pg_trial(h, &s, TRIAL_RUNNING, &why);
+    if (hand_ends(h) || good != atomic_exchange(&h->conf_refused, !good))
+        return; /* cut short, or as before */
+    if (good)
+        log_event(LOG_LEVEL_INFO, "configuration_good",
+                  "PostgreSQL would start again with its configuration");
+    else
+        log_problem(LOG_LEVEL_ERROR, "configuration_refused", &why);
+}
+
+/* For a whole turn, whatever else happens: a file that somebody writes must have time to become whole.  New parameters end it. */
+static void rest(struct hand *h)
+{
+    instant began = fence_now();
+    struct pollfd p = {.fd = h->nudge[HAND_NUDGE_WATCH], .events = POLLIN};
+    eventfd_t count;
+    for (int64_t ms = 0; ms < TURN_MS && !atomic_load(&h->closing) && !pg_parameters_due(h);
+         ms = hand_ms_since(began))
+        if (poll(&p, 1, (int)(TURN_MS - ms)) > 0)
+            eventfd_read(p.fd, &count);
+}
+
+void *pg_watch_thread(void *hand)
+{
+    struct hand *h = hand;
+    bool found = atomic_load(&h->postmaster) != 0; /* whatever was changed since its start */
+    uint64_t judged = 0, before = 0;
+    while (!atomic_load(&h->closing)) {
+        if (pg_parameters_due(h))
+            pg_parameters_try(h);
+        enum pg_phase phase = hand_phase_now(h);
+        uint64_t now = phase == PG_PRIMARY || phase == PG_RECOVERY ? sum_of_all(h) : before;
+        if (judged == 0 && !found)
+            judged = now;                     /* it has just started with them */
+        if (now != judged && now == before) { /* nobody is writing any more */
+            judge(h);
+            pg_parameters_try(h); /* where this host has values of its own */
+            judged = now;
+        }
+        before = now;
+        rest(h);
+    }
+    return NULL;
+}

@@ -1,0 +1,404 @@
+#define _GNU_SOURCE /* memmem */
+#include "node/pg/settings/pg_dry_run.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "node/pg/state/hand_state.h"
+#include "node/pg/settings/pg_host_check.h"
+#include "node/pg/settings/pg_requirements.h"
+#include "node/pg/server/pg_process.h"
+#include "node/pg/server/pg_run.h"
+#include "node/pg/server/pg_log_level.h"
+#include "node/pg/settings/pg_tls_check.h"
+#include "node/pg/settings/pg_dry_run_dir.h"
+#include "node/pg/server/pg_version.h"
+
+enum { LINE_SIZE = 300 };
+
+/* ---- what it said --------------------------------------------------------------------------------------------------- */
+
+/* Copies the text behind `from` up to the end of its line; the next line, or NULL. */
+static const char *copy_line(char out[static LINE_SIZE], const char *from)
+{
+    size_t n = strcspn(from, "\n");
+    snprintf(out, LINE_SIZE, "%.*s", (int)n, from);
+    return from[n] ? from + n + 1 : NULL;
+}
+
+/* The text of the first line of that severity ("LOG:  ") that is not usual; NULL: there is none. */
+static const char *first_of(const char *output, const char *severity)
+{
+    for (const char *line = output; line && *line;) {
+        if (strncmp(line, severity, strlen(severity)) == 0 && !pg_said_as_usual(line + strlen(severity)))
+            return line + strlen(severity);
+        line = strchr(line, '\n');
+        line = line ? line + 1 : NULL;
+    }
+    return NULL;
+}
+
+/* "... line 12 of configuration file "PATH"", "... file "PATH" at end of line 12", "... file "PATH" line 12". */
+static bool find_place(const char *text, char path[static LINE_SIZE], int *line)
+{
+    const char *file = strstr(text, "file \""), *number = strstr(text, "line ");
+    while (number && (number[5] < '0' || number[5] > '9'))
+        number = strstr(number + 5, "line ");
+    if (!file || !number)
+        return false;
+    file += strlen("file \"");
+    snprintf(path, LINE_SIZE, "%.*s", (int)strcspn(file, "\""), file);
+    *line = atoi(number + 5);
+    return true;
+}
+
+static bool read_line(const char *path, int number, char out[static LINE_SIZE])
+{
+    char *line = NULL;
+    size_t room = 0;
+    ssize_t n = -1;
+    FILE *f = fopen(path, "re");
+    while (f && number-- > 0 && (n = getline(&line, &room, f)) >= 0) {
+    }
+    if (n > 0)
+        copy_line(out, line);
+    free(line);
+    if (f)
+        fclose(f);
+    return n > 0;
+}
+
+/* The number of that line in a file; 0: it is not there. */
+static int find_line(const char *path, const char *wanted)
+{
+    char *text = NULL, line[LINE_SIZE];
+    size_t room = 0;
+    int number = 0;
+    bool found = false;
+    FILE *f = path[0] ? fopen(path, "re") : NULL;
+    while (f && !found && getline(&text, &room, f) >= 0) {
+        copy_line(line, text);
+        found = strcmp(line, wanted) == 0;
+        number++;
+    }
+    free(text);
+    if (f)
+        fclose(f);
+    return found ? number : 0;
+}
+
+/* In which file of the user's that line is. */
+static void tell_source(const struct config *c, const char *folder, const char *path, int number,
+                        struct problem *err)
+{
+    char line[LINE_SIZE];
+    if (!read_line(path, number, line))
+        return;
+    if (strncmp(path, folder, strlen(folder)) != 0) {
+        problem_detail(err, "%s:%d is \"%s\".", path, number, line);
+        return;
+    }
+    for (unsigned i = 0; i < c->n_hba; i++)
+        if (strcmp(c->hba[i], line) == 0) {
+            problem_detail(err, "The line is \"%s\", from pg_hba in %s.", line, c->file);
+            return;
+        }
+    const char *named = strstr(path, "ident") ? c->pg_ident_file : strstr(path, "hba") ? c->pg_hba_file : "";
+    int at = find_line(named, line);
+    if (at) {
+        problem_detail(err, "%s:%d is \"%s\".", named, at, line);
+        return;
+    }
+    const char *own = strstr(path, "ident") ? "pg_ident.conf" : strstr(path, "hba") ? "pg_hba.conf" : NULL;
+    if (own)
+        problem_detail(err, "The line is \"%s\", from %s/%s.", line, c->data_dir, own);
+    else
+        problem_detail(err, "The line is \"%s\".", line);
+}
+
+/* A parameter that is named in the message, as "NAME" or NAME (VALUE), and set in node.conf. */
+static bool tell_parameter(const struct config *c, const char *fact, struct problem *err)
+{
+    char quoted[CONFIG_PARAMETER_NAME_SIZE + 2], valued[CONFIG_PARAMETER_NAME_SIZE + 2];
+    for (unsigned i = 0; i < c->n_parameters; i++) {
+        const struct config_parameter *p = &c->parameters[i];
+        snprintf(quoted, sizeof quoted, "\"%s\"", p->name);
+        snprintf(valued, sizeof valued, "%s (", p->name);
+        if (!strcasestr(fact, quoted) && !strcasestr(fact, valued))
+            continue;
+        problem_detail(err, "It is set by pg.%s = %s in %s.", p->name, p->value, c->file);
+        if (p->value[0] == '"')
+            problem_hint(err, "Write it without the double quotes.");
+        return true;
+    }
+    return false;
+}
+
+/* `in file "PATH" line 17` at its end: the trial's own folder means nothing to people. */
+static void cut_place(char *fact, const char *folder)
+{
+    static const char before[] = " in file \"";
+    char *at = strstr(fact, before);
+    if (at && strncmp(at + strlen(before), folder, strlen(folder)) == 0)
+        *at = '\0';
+}
+
+/* `cause`: within the output, behind its severity; its CONTEXT, DETAIL and HINT follow on lines of their own. */
+static bool refuse(const struct config *c, const char *folder, const char *cause, struct problem *err)
+{
+    char fact[LINE_SIZE], next[LINE_SIZE], path[LINE_SIZE], hint[LINE_SIZE] = "";
+    int number;
+    const char *more = copy_line(fact, cause);
+    bool placed = find_place(fact, path, &number);
+    while (more && *more) {
+        more = copy_line(next, more);
+        if (strncmp(next, "CONTEXT:  ", 10) == 0)
+            placed = placed || find_place(next, path, &number);
+        else if (strncmp(next, "HINT:  ", 7) == 0)
+            snprintf(hint, sizeof hint, "%.*s", (int)sizeof hint - 1, next + 7);
+        else if (strncmp(next, "DETAIL:  ", 9) != 0)
+            break;
+    }
+    cut_place(fact, folder);
+    problem_fact(err, "%s", fact);
+    if (hint[0])
+        problem_hint(err, "%s", hint);
+    if (!tell_parameter(c, fact, err) && placed)
+        tell_source(c, folder, path, number, err);
+    return false;
+}
+
+bool pg_trial_judge(const struct config *c, const char *folder, const char *output, struct problem *err)
+{
+    const char *log = first_of(output, "LOG:  "), *fatal = first_of(output, "FATAL:  ");
+    if (strstr(output, "startup process (PID")) { /* all but the WAL was there */
+        for (; log; log = first_of(log, "LOG:  ")) {
+            char line[LINE_SIZE];
+            const char *next = copy_line(line, log);
+            bool ident = strstr(line, "pgmesh_ident.conf") ||
+                         strncmp(line, "invalid regular expression", 26) == 0 || /* 15 names no file */
+                         (next && strncmp(next, "CONTEXT:", 8) == 0 && copy_line(line, next) != NULL &&
+                          strstr(line, "pgmesh_ident.conf"));
+            if (ident) /* PostgreSQL starts without any map, and lets nobody in by one: the agent neither */
+                return refuse(c, folder, log, err);
+        }
+        return true;
+    }
+    bool summary = fatal && pg_said_as_summary(fatal);
+    const char *cause = fatal && !(summary && log && log < fatal) ? fatal : log;
+    if (!cause) /* settings that exclude each other: said before there is a log */
+        cause = first_of(output, "postgres: ");
+    if (cause) {
+        refuse(c, folder, cause, err);
+        if (fatal && strstr(fatal, "Unix-domain sockets") && !err->hint[0])
+            problem_hint(err, "User \"%s\" must belong to the group that unix_socket_group names.", c->user);
+        if (c->pg_tls == CONFIG_TLS_VERIFY && strstr(cause, "server certificate file \"server.crt\"") &&
+            !err->hint[0])
+            problem_hint(err,
+                         "pg_tls = verify-full takes a certificate of the server: set pg.ssl_cert_file and "
+                         "pg.ssl_key_file.");
+        return false;
+    }
+    char last[LINE_SIZE];
+    copy_line(last, output);
+    return problem_fact(err, "%s", last[0] ? last : "PostgreSQL ended without a word");
+}
+
+/* ---- its folder ------------------------------------------------------------------------------------------------------- */
+
+static bool make_folders(const char *folder)
+{
+    static const char *const names[] = {
+        "global",      "base",       "pg_wal",           "pg_wal/archive_status", "pg_notify",
+        "pg_dynshmem", "pg_stat",    "pg_wal/summaries", "pg_stat_tmp",           "pg_subtrans",
+        "pg_twophase", "pg_serial",  "pg_xact",          "pg_commit_ts",          "pg_tblspc",
+        "pg_replslot", "pg_logical", "pg_snapshots",     "pg_multixact",          NULL};
+    char path[FILE_PATH_SIZE];
+    for (const char *const *n = names; *n; n++)
+        if (!hand_path(path, folder, "%s", *n) || mkdir(path, 0700) < 0)
+            return false;
+    return true;
+}
+
+/* What parameters may name relative to the data directory: certificates, files to include. */
+static void link_own_files(struct hand *h, const char *folder)
+{
+    static const char *const left[] = {"postmaster.pid",
+                                       "postmaster.opts",
+                                       "standby.signal",
+                                       "recovery.signal",
+                                       "backup_label",
+                                       "tablespace_map",
+                                       NULL};
+    DIR *dir = opendir(h->config->data_dir);
+    for (struct dirent *d; dir && (d = readdir(dir));) {
+        char from[FILE_PATH_SIZE], to[FILE_PATH_SIZE];
+        const char *const *l = left;
+        while (*l && strcmp(*l, d->d_name) != 0)
+            l++;
+        if (!*l && d->d_name[0] != '.' && hand_path(from, h->config->data_dir, "%s", d->d_name) &&
+            hand_path(to, folder, "%s", d->d_name))
+            (void)!symlink(from, to); /* what the folder has itself stays */
+    }
+    if (dir)
+        closedir(dir);
+}
+
+static bool write_word(const char *folder, const char *name, const char *word)
+{
+    char path[FILE_PATH_SIZE];
+    FILE *f = hand_path(path, folder, "%s", name) ? fopen(path, "we") : NULL;
+    bool ok = f && fputs(word, f) >= 0;
+    if (f)
+        ok = fclose(f) == 0 && ok;
+    return ok;
+}
+
+/* What pg_resetwal wants to see before it makes a control file out of nothing. */
+static bool make_skeleton(struct hand *h, const char *folder)
+{
+    char version[16];
+    snprintf(version, sizeof version, "%d\n", pg_version_of_programs(h));
+    hand_files_as_postgres(h, true);
+    bool ok = make_folders(folder) && write_word(folder, "PG_VERSION", version) &&
+              write_word(folder, "global/pg_control", "");
+    int error = errno;
+    hand_files_as_postgres(h, false);
+    errno = error;
+    return ok;
+}
+
+/* Its segment is not needed: without one the server ends. */
+static bool make_control(struct hand *h, const char *folder, struct pg_run *run, struct problem *err)
+{
+    struct pg_control control;
+    char segment[32], wal[FILE_PATH_SIZE];
+    uint32_t mb = pg_process_control(h, &control, NULL) ? control.segment_bytes >> 20 : 0;
+    snprintf(segment, sizeof segment, "--wal-segsize=%u",
+             mb > 16 ? mb : 1); /* min_wal_size is held against it */
+    *run = (struct pg_run){
+        .program = "pg_resetwal", .args = {"-f", "-D", folder, segment, NULL}, .lasting = true};
+    if (pg_run(h, run) != 0)
+        return problem_fact(err, "could not prepare a trial: pg_resetwal: %s", pg_run_last_line(run));
+    return hand_path(wal, folder, "pg_wal") && pg_process_remove_tree(wal);
+}
+
+static bool write_configuration(struct hand *h, const char *folder, const struct pg_config_state *s,
+                                struct problem *err)
+{
+    hand_files_as_postgres(h, true);
+    bool ok = pg_config_write_apart(h, folder, s, err);
+    link_own_files(h, folder);
+    hand_files_as_postgres(h, false);
+    return ok;
+}
+
+/* ---- the trial ---------------------------------------------------------------------------------------------------------- */
+
+static bool start(struct hand *h, const char *folder, enum pg_trial_place where, struct pg_run *run,
+                  struct problem *err)
+{
+    struct problem unused;
+    bool elsewhere = where == TRIAL_ELSEWHERE; /* a host with more memory than this one, perhaps */
+    if (!pg_needs_check_trial(h, folder, run, elsewhere ? &unused : err))
+        return elsewhere;
+    char file[FILE_PATH_SIZE + 32], hba[FILE_PATH_SIZE + 32], ident[FILE_PATH_SIZE + 32],
+        socket[FILE_PATH_SIZE + 32], data[PG_RUN_OPTION];
+    pg_run_data_directory(data, folder);
+    snprintf(file, sizeof file, "--config_file=%s/pgmesh.conf", folder);
+    snprintf(hba, sizeof hba, "--hba_file=%s/pgmesh_hba.conf", folder);
+    snprintf(ident, sizeof ident, "--ident_file=%s/pgmesh_ident.conf", folder);
+    snprintf(socket, sizeof socket, "--unix_socket_directories=%s", folder);
+    *run = (struct pg_run){
+        .program = "postgres",
+        .args = {"-D", folder, data, file, hba, ident, socket, "--listen_addresses=", "--shared_buffers=1MB",
+                 "--huge_pages=try", "--logging_collector=off", "--log_destination=stderr",
+                 "--log_line_prefix=", "--log_min_messages=warning", "--log_error_verbosity=default",
+                 "--lc_messages=C", "--external_pid_file=", NULL},
+        .lasting = true,
+        .limit_ms = PG_TRIAL_MS};
+    if (where == TRIAL_ELSEWHERE) {
+        static const char *const of_a_host[] = {
+            "--shared_preload_libraries=", "--unix_socket_group=", "--ssl=off"};
+        size_t n = 0;
+        while (run->args[n])
+            n++;
+        memcpy(&run->args[n], of_a_host, sizeof of_a_host); /* the rest is NULL */
+    }
+    pg_run(h, run);
+    return pg_trial_judge(h->config, folder, run->output, err);
+}
+
+/* The words of a list of libraries, each behind `prefix` unless it has a folder. */
+static void list_libraries(char *out, size_t size, const char *list, const char *prefix)
+{
+    size_t used = 0;
+    for (const char *p = list + strspn(list, ", "); *p && used < size; p += strspn(p, ", ")) {
+        size_t n = strcspn(p, ", ");
+        used += (size_t)snprintf(out + used, size - used, "%s%s%.*s", used ? "," : "",
+                                 memchr(p, '/', n) ? "" : prefix, (int)n, p);
+        p += n;
+    }
+}
+
+/* Libraries of each session: a start does not load them, and then nobody gets in.  So they are loaded as the server's own; whether
+ * one likes that does not matter, only that it is there. */
+static bool try_session_libraries(struct hand *h, const char *folder, const char *parameter,
+                                  const char *prefix, struct pg_run *run, struct problem *err)
+{
+    char list[LINE_SIZE * 2] = "", option[LINE_SIZE * 3], file[FILE_PATH_SIZE + 32], data[PG_RUN_OPTION];
+    if (!pg_needs_ask(h, folder, parameter, run) || pg_run_ends_empty(run))
+        return true;
+    list_libraries(list, sizeof list, pg_run_last_line(run), prefix);
+    pg_run_data_directory(data, folder);
+    snprintf(option, sizeof option, "--shared_preload_libraries=%s", list);
+    snprintf(file, sizeof file, "--config_file=%s/pgmesh.conf", folder);
+    *run = (struct pg_run){.program = "postgres",
+                           .args = {"-D", folder, data, file, option,
+                                    "--listen_addresses=", "--shared_buffers=1MB", "--huge_pages=try",
+                                    "--logging_collector=off", "--log_destination=stderr",
+                                    "--log_line_prefix=", "--lc_messages=C", "--external_pid_file=", NULL},
+                           .lasting = true,
+                           .limit_ms = PG_TRIAL_MS};
+    pg_run(h, run);
+    const char *missing = first_of(run->output, "FATAL:  ");
+    if (!missing || strncmp(missing, "could not access file", 21) != 0)
+        return true;
+    refuse(h->config, folder, missing, err);
+    return problem_detail(err, "%s names it: nobody could log in.", parameter);
+}
+
+bool pg_trial(struct hand *h, const struct pg_config_state *s, enum pg_trial_place where, struct problem *err)
+{
+    struct pg_trial_folder own;
+    const char *folder = own.path;
+    struct pg_run *run = calloc(1, sizeof *run);
+    if (!run || !pg_trial_folder_make(h, &own)) {
+        free(run);
+        return problem_fact(err, "could not make a folder in /tmp: %s", strerror(errno));
+    }
+    bool ok = make_skeleton(h, folder);
+    if (!ok)
+        problem_fact(err, "could not write into \"%s\": %s", folder, strerror(errno));
+    ok = ok && make_control(h, folder, run, err) && write_configuration(h, folder, s, err) &&
+         (pg_needs_ask(h, folder, "port", run) || pg_trial_judge(h->config, folder, run->output, err)) &&
+         start(h, folder, where, run, err) &&
+         (where == TRIAL_ELSEWHERE ||
+          (pg_needs_check(h, folder, run, err) &&
+           (where == TRIAL_HERE || pg_needs_check_data(h, folder, run, err)) &&
+           (where == TRIAL_RUNNING || pg_tls_check(h, folder, run, err)) &&
+           try_session_libraries(h, folder, "session_preload_libraries", "", run, err) &&
+           try_session_libraries(h, folder, "local_preload_libraries", "$libdir/plugins/", run, err)));
+    pg_trial_folder_remove(&own);
+    free(run);
+    return ok;
+}
+
+bool pg_trial_start(struct hand *h, const struct pg_config_state *s, struct problem *err)
+{
+    return pg_version_fits(h, err) && pg_host_check(h, err) && pg_trial(h, s, TRIAL_HERE, err);
+}

@@ -1,0 +1,81 @@
+#include "node/pg/settings/pg_dry_run_dir.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "node/pg/state/hand_state.h"
+#include "node/pg/server/pg_process.h"
+
+#define PLACE "/tmp"
+#define NAME  "pgmesh-trial."
+
+static int open_folder(const char *path)
+{
+    return open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+}
+
+static bool is_empty(const char *path)
+{
+    int n = 0;
+    DIR *dir = opendir(path);
+    while (dir && n < 3 && readdir(dir))
+        n++;
+    if (dir)
+        closedir(dir);
+    return n < 3; /* . and .. */
+}
+
+/* Those of the same user alone, and as that user: whoever else writes into /tmp can put nothing into our hands. */
+static void remove_left(const struct hand *h)
+{
+    char path[sizeof PLACE + 64];
+    struct stat st;
+    uid_t owner = h->drop ? h->uid : geteuid();
+    DIR *dir = opendir(PLACE);
+    for (struct dirent *d; dir && (d = readdir(dir));) {
+        if (strncmp(d->d_name, NAME, strlen(NAME)) != 0 || strlen(d->d_name) != strlen(NAME) + 6)
+            continue;
+        snprintf(path, sizeof path, PLACE "/%.60s", d->d_name);
+        hand_files_as_postgres(h, true);
+        int fd = open_folder(path);
+        if (fd >= 0 && fstat(fd, &st) == 0 && st.st_uid == owner && flock(fd, LOCK_EX | LOCK_NB) == 0 &&
+            !is_empty(path))
+            pg_process_remove_tree(path);
+        if (fd >= 0)
+            close(fd);
+        hand_files_as_postgres(h, false);
+    }
+    if (dir)
+        closedir(dir);
+}
+
+bool pg_trial_folder_make(struct hand *h, struct pg_trial_folder *out)
+{
+    remove_left(h);
+    snprintf(out->path, sizeof out->path, PLACE "/" NAME "XXXXXX");
+    if (!mkdtemp(out->path))
+        return false;
+    out->lock = open_folder(out->path);
+    if (out->lock >= 0 && flock(out->lock, LOCK_EX) == 0 &&
+        (!h->drop || fchown(out->lock, h->uid, h->gid) == 0))
+        return true;
+    int error = errno;
+    pg_trial_folder_remove(out);
+    errno = error;
+    return false;
+}
+
+void pg_trial_folder_remove(struct pg_trial_folder *folder)
+{
+    pg_process_remove_tree(folder->path);
+    if (folder->lock >= 0)
+        close(folder->lock);
+    folder->lock = -1;
+}

@@ -1,0 +1,241 @@
+#define _GNU_SOURCE /* O_TMPFILE */
+#include "node/pg/settings/pg_host_check.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "mesh/io/system/pg_install.h"
+#include "mesh/io/system/port_owner.h"
+#include "mesh/io/cluster/listen_check.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/datadir/pg_dir.h"
+#include "node/pg/server/pg_process.h"
+
+/* ---- addresses and port ------------------------------------------------------------------------------------------------ */
+
+/* The words of listen_addresses, separated as PostgreSQL does it. */
+static bool check_addresses(const char *list, struct problem *err)
+{
+    for (const char *p = list; *p;) {
+        char host[ADDRESS_HOST_SIZE];
+        size_t blank = strspn(p, ", \t"), n = strcspn(p + blank, ", \t");
+        snprintf(host, sizeof host, "%.*s", (int)n, p + blank);
+        p += blank + n;
+        if (n > 0 && strcmp(host, "*") != 0 && !own_address_check(host, "pg_listen", err))
+            return false;
+    }
+    return true;
+}
+
+static bool check_port(struct hand *h, struct problem *err)
+{
+    const struct config *c = h->config;
+    char path[FILE_PATH_SIZE], name[LISTENER_NAME_SIZE];
+    pid_t ours = pg_process_server(h), who = 0;
+    if (hand_path(path, c->socket_dir, ".s.PGSQL.%u", c->pg_port))
+        who = listener_at(path);
+    if (who == 0 || who == ours)
+        listener_takes(c->pg_listen, (uint16_t)c->pg_port, &who);
+    if (who == 0 || (ours && (who == ours || who == LISTENER_HIDDEN)))
+        return true;
+    listener_name(who, name);
+    problem_fact(err, "port %u is used by %s", c->pg_port, name);
+    return problem_hint(err, "Stop that server, or set pg_port to a free port.");
+}
+
+/* Does a server with that listen_addresses answer at `host`, an address in figures?  Names may mean anything. */
+static bool answers_at(const char *list, const char *host)
+{
+    char word[ADDRESS_HOST_SIZE];
+    struct in6_addr any;
+    for (const char *p = list; *p;) {
+        size_t blank = strspn(p, ", \t"), n = strcspn(p + blank, ", \t");
+        snprintf(word, sizeof word, "%.*s", (int)n, p + blank);
+        p += blank + n;
+        if (n == 0)
+            continue;
+        bool figures = inet_pton(AF_INET, word, &any) == 1 || inet_pton(AF_INET6, word, &any) == 1;
+        bool local =
+            strcmp(word, "localhost") == 0 && strcmp(host, "127.0.0.1") != 0 && strcmp(host, "::1") != 0;
+        if (strcmp(word, "0.0.0.0") == 0 || strcmp(word, "::") == 0 || strcmp(word, host) == 0 ||
+            (!figures && !local))
+            return true;
+    }
+    return false;
+}
+
+/* An address of another machine, or a port that another program serves, is passed on to us. */
+static bool check_reach_at(struct hand *h, const struct address *at, const char *who_looks,
+                           struct problem *err)
+{
+    const struct config *c = h->config;
+    struct in6_addr any;
+    pid_t who = 0;
+    if ((inet_pton(AF_INET, at->host, &any) != 1 && inet_pton(AF_INET6, at->host, &any) != 1) ||
+        !own_address_check(at->host, "pg", NULL))
+        return true;
+    bool port = at->port == c->pg_port;
+    if ((port && answers_at(c->pg_listen, at->host)) ||
+        (listener_takes(at->host, at->port, &who) && who != pg_process_server(h)))
+        return true;
+    if (port)
+        problem_fact(err, "pg_listen is \"%s\", and %s look for this one at %s", c->pg_listen, who_looks,
+                     at->host);
+    else
+        problem_fact(err, "pg_port is %u, and %s look for this one at port %u", c->pg_port, who_looks,
+                     at->port);
+    return problem_hint(err, "Set %s to what the cluster file says (\"pgmesh members\").",
+                        port ? "pg_listen" : "pg_port");
+}
+
+/* The other databases copy and follow this one at its addresses in the cluster file, and applications are led there. */
+static bool check_reach(struct hand *h, struct problem *err)
+{
+    const struct hand_member *self = hand_member_find(h->setup.members, h->setup.n_members, h->setup.self);
+    if (!self || h->setup.n_members < 2)
+        return true;
+    for (unsigned way = 0; way < PG_ADDRESSES_MAX && hand_member_at(self, way)->host[0]; way++)
+        if (!check_reach_at(h, hand_member_at(self, way), "the other databases", err))
+            return false;
+    return check_reach_at(h, &self->app, "applications", err);
+}
+
+/* ---- folders ------------------------------------------------------------------------------------------------------------- */
+
+/* Tried, not read from the mode: groups, ACLs and a read-only mount count as well. */
+bool pg_host_may_write(struct hand *h, const char *folder)
+{
+    hand_files_as_postgres(h, true);
+    int fd = open(folder, O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600), error = errno;
+    hand_files_as_postgres(h, false);
+    if (fd >= 0)
+        close(fd);
+    errno = error;
+    return fd >= 0 || error == EOPNOTSUPP || error == EISDIR; /* a file system without such files */
+}
+
+static bool check_socket_folder(struct hand *h, struct problem *err)
+{
+    const char *folder = h->config->socket_dir;
+    if (pg_host_may_write(h, folder))
+        return true;
+    problem_fact(err, "user \"%s\" cannot make a socket in \"%s\": %s", h->config->user, folder,
+                 strerror(errno));
+    return problem_hint(err, "socket_dir names that folder.");
+}
+
+/* What is missing of the path is made with the rights of PostgreSQL's user; the last folder by the agent, which gives it to that user. */
+static bool check_parent(struct hand *h, const char *folder, struct problem *err)
+{
+    char parent[FILE_PATH_SIZE];
+    bool missing = false;
+    int error;
+    snprintf(parent, sizeof parent, "%s", folder);
+    do {
+        char *slash = strrchr(parent, '/');
+        if (!slash)
+            snprintf(parent, sizeof parent, ".");
+        else
+            slash[slash == parent] = '\0';
+        hand_files_as_postgres(h, true);
+        int fd = open(parent, O_PATH | O_DIRECTORY | O_CLOEXEC);
+        error = fd < 0 ? errno : 0;
+        hand_files_as_postgres(h, false);
+        if (fd >= 0)
+            close(fd);
+        missing = missing || error == ENOENT;
+    } while (error == ENOENT && parent[1]);
+    if (!error && !(missing ? pg_host_may_write(h, parent) : access(parent, W_OK) == 0))
+        error = errno;
+    if (!error)
+        return true;
+    problem_fact(err, "data directory \"%s\" cannot be made: \"%s\": %s", folder, parent, strerror(error));
+    return problem_hint(err, "Make the folder that it lies in, open to user \"%s\", or set \"data_dir\".",
+                        h->config->user);
+}
+
+/* Something else lives there: not a server's directory that lost a file, nor one whose parts are just changing places. */
+static bool is_foreign(struct hand *h, const char *folder)
+{
+    char path[FILE_PATH_SIZE];
+    return !pg_dir_is_empty(h) && !pg_dir_is_between(h) && hand_path(path, folder, "global") &&
+           access(path, F_OK) < 0 && errno == ENOENT;
+}
+
+/* Of a folder that is not there yet, what is missing is made with the rights of PostgreSQL's user.  One that is there gets a folder of
+ * ours, if need be. */
+static bool may_make(struct hand *h, const char *folder)
+{
+    char there[FILE_PATH_SIZE];
+    snprintf(there, sizeof there, "%s", folder);
+    while (access(there, F_OK) < 0 && errno == ENOENT && there[1]) {
+        char *slash = strrchr(there, '/');
+        if (!slash)
+            return pg_host_may_write(h, ".");
+        slash[slash == there] = '\0';
+    }
+    if (strcmp(there, folder) != 0)
+        return pg_host_may_write(h, there);
+    struct stat s;
+    errno = stat(there, &s) < 0 ? errno : S_ISDIR(s.st_mode) ? 0 : ENOTDIR;
+    return errno == 0;
+}
+
+/* The directory is replaced as a whole by a copy: WAL in it would go along with the old one. */
+static bool check_wal_folder(struct hand *h, struct problem *err)
+{
+    const struct config *c = h->config;
+    size_t n = strlen(c->data_dir);
+    if (!c->wal_dir[0])
+        return true;
+    if (strncmp(c->wal_dir, c->data_dir, n) == 0 && (c->wal_dir[n] == '/' || !c->wal_dir[n])) {
+        problem_fact(err, "wal_dir \"%s\" is inside of data_dir", c->wal_dir);
+        return problem_hint(err, "Name a folder outside of it, or leave wal_dir out.");
+    }
+    /* Data that are there have their WAL somewhere. */
+    if (installed_version_of(c->data_dir) || may_make(h, c->wal_dir))
+        return true;
+    problem_fact(err, "wal_dir \"%s\" cannot be made: %s", c->wal_dir, strerror(errno));
+    return problem_hint(err, "Make it, and give it to user \"%s\".", c->user);
+}
+
+/* PostgreSQL refuses a directory that is another user's, or open to others. */
+static bool check_data_directory(struct hand *h, struct problem *err)
+{
+    const char *folder = h->config->data_dir;
+    struct stat s;
+    if (stat(folder, &s) == 0) {
+        if (!S_ISDIR(s.st_mode))
+            return problem_fact(err, "\"%s\" is not a directory", folder);
+        if (!installed_version_of(folder)) { /* it is made anew */
+            if (!is_foreign(h, folder))
+                return true;
+            problem_fact(err, "data directory \"%s\" holds files that are no PostgreSQL's", folder);
+            return problem_hint(err, "Set data_dir to a folder of its own, or move them away.");
+        }
+        if (s.st_uid != h->uid) {
+            problem_fact(err, "data directory \"%s\" does not belong to user \"%s\"", folder,
+                         h->config->user);
+            return problem_hint(err, "Set \"user\" to its owner, or give it to that user.");
+        }
+        if (s.st_mode & 027) {
+            problem_fact(err, "data directory \"%s\" is open to other users", folder);
+            return problem_hint(err, "PostgreSQL wants it to be: chmod 0700 %s", folder);
+        }
+        return true;
+    }
+    if (errno != ENOENT)
+        return problem_fact(err, "could not look at data directory \"%s\": %s", folder, strerror(errno));
+    return check_parent(h, folder, err);
+}
+
+bool pg_host_check(struct hand *h, struct problem *err)
+{
+    return check_data_directory(h, err) && check_wal_folder(h, err) && check_socket_folder(h, err) &&
+           check_addresses(h->config->pg_listen, err) && check_port(h, err) && check_reach(h, err);
+}

@@ -1,0 +1,343 @@
+#include "node/pg/settings/pg_parameters.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/eventfd.h>
+
+#include "mesh/io/util/clock.h"
+#include "mesh/io/config/config_line.h"
+#include "mesh/io/system/log.h"
+#include "mesh/io/util/text.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/settings/pg_standby_limits.h"
+#include "node/pg/server/pg_process.h"
+#include "node/pg/settings/pg_dry_run.h"
+
+enum { AGAIN_MS = 60000, UNDECIDED_MS = 30000, REASON_SIZE = 120 };
+
+/* ---- on disk ---------------------------------------------------------------------------------------------------------- */
+
+static const char TAKEN[] = "parameters", PROVEN[] = "parameters.proven";
+
+/* One line "name = 'value'" for each, as in node.conf. */
+static void save(struct hand *h, const char *file, const struct parameters *p)
+{
+    struct problem why = {0};
+    const size_t size = 2 * sizeof *p; /* a value of quotes alone */
+    char path[FILE_PATH_SIZE], *room = malloc(size);
+    struct text t = {room, size, 0};
+    if (room == NULL || !hand_path(path, h->config->state_dir, "%s", file)) {
+        free(room);
+        return;
+    }
+    text_put(&t, "# Written by pgmesh: what PostgreSQL takes here of the whole cluster's parameters.\n");
+    for (unsigned i = 0; i < p->n; i++) {
+        text_put(&t, "%s = '", p->of[i].name);
+        for (const char *at = p->of[i].value; *at; at++)
+            text_put(&t, *at == '\'' ? "''" : "%c", *at);
+        text_put(&t, "'\n");
+    }
+    if (!file_replace(path, room, text_length(&t), 0600, &why))
+        log_problem(LOG_LEVEL_WARNING, "parameters_not_kept", &why);
+    free(room);
+}
+
+/* false: there is no such file. */
+static bool load(struct hand *h, const char *file, struct parameters *p)
+{
+    char path[FILE_PATH_SIZE];
+    size_t n;
+    struct config_line line;
+    p->n = 0;
+    char *kept = hand_path(path, h->config->state_dir, "%s", file)
+                     ? file_read(path, FILE_TEXT | FILE_ITSELF, FILE_TEXT_MAX, &n, NULL)
+                     : NULL;
+    if (kept == NULL)
+        return false;
+    struct text_lines lines = {.next = kept, .end = kept + n};
+    while (text_lines_next(&lines) && p->n < PARAMETERS_MAX)
+        if (config_line_read(&line, lines.line, lines.line_end, CONFIG_LINE_NODE) == CONFIG_LINE_SET &&
+            parameter_barred(line.name) == NULL && strlen(line.value) < CONFIG_PARAMETER_SIZE) {
+            struct config_parameter *to = &p->of[p->n++];
+            memcpy(to->name, line.name, strlen(line.name) + 1);
+            memcpy(to->value, line.value, strlen(line.value) + 1);
+        }
+    free(kept);
+    return true;
+}
+
+/* ---- what is asked ---------------------------------------------------------------------------------------------------- */
+
+void pg_parameters_open(struct hand *h, const struct parameters *asked)
+{
+    struct pg_parameters *p = &h->parameters;
+    load(h, TAKEN, &p->taken);
+    p->has_proven = load(h, PROVEN, &p->proven);
+    p->tried_at = instant_never();
+    if (asked)
+        p->asked = *asked;
+    atomic_store(&p->news, p->asked.n + p->taken.n > 0);
+}
+
+void pg_parameters_ask(struct hand *h, const struct parameters *asked)
+{
+    struct pg_parameters *p = &h->parameters;
+    pthread_mutex_lock(&h->lock);
+    bool same = parameters_digest(&p->asked) == parameters_digest(asked);
+    if (!same)
+        p->asked = *asked;
+    pthread_mutex_unlock(&h->lock);
+    if (same)
+        return;
+    atomic_store(&p->news, true);
+    eventfd_write(h->nudge[HAND_NUDGE_WATCH], 1);
+}
+
+bool pg_parameters_due(struct hand *h)
+{
+    struct pg_parameters *p = &h->parameters;
+    pthread_mutex_lock(&h->lock);
+    bool again = p->refused && hand_ms_since(p->tried_at) >= AGAIN_MS;
+    pthread_mutex_unlock(&h->lock);
+    return again || atomic_load(&p->news);
+}
+
+bool pg_parameters_undecided(const struct hand *h)
+{
+    return (atomic_load(&h->parameters.news) || atomic_load(&h->parameters.trying)) &&
+           hand_ms_since(h->phase_since) < UNDECIDED_MS;
+}
+
+/* ---- tried ------------------------------------------------------------------------------------------------------------ */
+
+struct trial {
+    struct hand *h;
+    struct pg_config_state state;
+    struct parameters asked, taken, next;
+    struct text apart;
+    char room[PG_DETAIL_SIZE], before[PG_DETAIL_SIZE]; /* what is told now, and was told last */
+    bool refused;
+};
+
+/* One more; where it does not fit any more, nothing is cut in the middle. */
+static void tell_apart(struct trial *t, const char *how, const char *name, const char *between,
+                       const char *what)
+{
+    char text[PG_DETAIL_SIZE];
+    int n = snprintf(text, sizeof text, "%s%s %s%s%.*s", t->apart.used ? "; " : "", how, name, between,
+                     REASON_SIZE, what);
+    for (char *at = text + (t->apart.used ? 2 : 0); *at; at++)
+        if (*at == ';')
+            *at = ',';
+    if (t->apart.used + (size_t)n < t->apart.size)
+        text_put(&t->apart, "%s", text);
+}
+
+/* Is one of PostgreSQL's TLS in `a` and not the same in `b`? */
+static bool has_other_tls(const struct parameters *a, const struct parameters *b)
+{
+    for (unsigned i = 0; i < a->n; i++) {
+        const struct config_parameter *same = parameters_find(b, a->of[i].name);
+        if (strncmp(a->of[i].name, "ssl", 3) == 0 && !(same && strcmp(same->value, a->of[i].value) == 0))
+            return true;
+    }
+    return false;
+}
+
+/* With other certificates, or none, a server that runs may be one that no other database can follow. */
+static bool works(struct trial *t, const struct parameters *p, struct problem *why)
+{
+    bool other_tls = has_other_tls(p, &t->taken) || has_other_tls(&t->taken, p);
+    t->state.cluster = p;
+    return pg_trial(t->h, &t->state, other_tls ? TRIAL_RUNNING_TLS : TRIAL_RUNNING, why);
+}
+
+/* The value of that name in `to` becomes the one in `from`, or goes. */
+static void change(struct parameters *to, const struct parameters *from, const char *name)
+{
+    const struct config_parameter *new = parameters_find(from, name);
+    unsigned at = 0;
+    while (at < to->n && strcmp(to->of[at].name, name) < 0)
+        at++;
+    bool there = at < to->n && strcmp(to->of[at].name, name) == 0;
+    size_t behind = (to->n - at - there) * sizeof to->of[0];
+    if (new && !there && to->n < PARAMETERS_MAX) {
+        memmove(&to->of[at + 1], &to->of[at], behind);
+        to->n++;
+        there = true;
+    } else if (!new &&there) {
+        memmove(&to->of[at], &to->of[at + 1], behind);
+        to->n--;
+    }
+    if (new &&there)
+        to->of[at] = *new;
+}
+
+/* Those that PostgreSQL takes, one after the other on top of what it has; it names one fault at a time.  `gone`: of these names
+ * alone those that are not set any more. */
+static void try_each(struct trial *t, const struct parameters *names, bool gone)
+{
+    for (unsigned i = 0; i < names->n && !hand_ends(t->h); i++) {
+        const char *name = names->of[i].name;
+        const struct config_parameter *was = parameters_find(&t->taken, name),
+                                      *is = parameters_find(&t->asked, name);
+        struct problem why = {0};
+        if (gone == (is != NULL) || (was && is && strcmp(was->value, is->value) == 0))
+            continue;
+        t->next = t->taken;
+        change(&t->next, &t->asked, name);
+        if (works(t, &t->next, &why)) {
+            t->taken = t->next;
+            continue;
+        }
+        t->refused = true;
+        tell_apart(t, "refused", name, ": ", why.fact);
+        char told[CONFIG_PARAMETER_NAME_SIZE + 16];
+        snprintf(told, sizeof told, "refused %s: ", name);
+        if (!hand_ends(t->h) && !strstr(t->before, told))
+            log_event(
+                LOG_LEVEL_ERROR, "parameter_refused",
+                "PostgreSQL does not take %s as it is set for the whole cluster, and keeps what it has: %s",
+                name, why.fact);
+    }
+}
+
+static void tell_own(struct trial *t)
+{
+    static const char *const how[] = {[OWN_NODE] = "own", [OWN_ALTERED] = "altered"};
+    char value[CONFIG_PARAMETER_SIZE];
+    struct pg_config_state own = t->state;
+    own.cluster = &t->asked;
+    pg_config_read_own(t->h, &own);
+    for (unsigned i = 0; i < t->asked.n; i++) {
+        enum pg_config_own whose = pg_config_own(value, t->h->config, &own, t->asked.of[i].name);
+        if (whose != OWN_NONE && strcmp(value, t->asked.of[i].value) != 0)
+            tell_apart(t, how[whose], t->asked.of[i].name, "=", value);
+    }
+    pg_config_forget_own(&own);
+}
+
+/* What came of it becomes what holds here, unless the agent ends: then a trial means nothing. */
+static void keep(struct trial *t)
+{
+    struct hand *h = t->h;
+    struct pg_parameters *p = &h->parameters;
+    pthread_mutex_lock(&h->lock);
+    bool other = parameters_digest(&p->taken) != parameters_digest(&t->taken);
+    p->taken = t->taken;
+    p->tried = parameters_digest(&t->asked);
+    p->told_us = INT64_MAX; /* it is not in force before the worker has written it */
+    p->tried_at = fence_now();
+    p->refused = t->refused;
+    snprintf(p->apart, sizeof p->apart, "%s", t->room);
+    pthread_mutex_unlock(&h->lock);
+    if (other)
+        save(h, TAKEN, &t->taken);
+    atomic_store(&h->conf_news, true);
+    atomic_store(&p->late, true);
+    eventfd_write(h->wake, 1);
+    eventfd_write(h->nudge[HAND_NUDGE_STATUS], 1);
+}
+
+void pg_parameters_try(struct hand *h)
+{
+    struct problem why = {0};
+    struct trial *t = calloc(1, sizeof *t);
+    if (t == NULL)
+        return;
+    t->h = h;
+    t->apart = (struct text){t->room, sizeof t->room, 0};
+    atomic_store(&h->parameters.trying, true);
+    atomic_store(&h->parameters.news, false);
+    pthread_mutex_lock(&h->lock);
+    t->asked = h->parameters.asked;
+    t->taken = h->parameters.taken;
+    t->state = h->conf;
+    memcpy(t->before, h->parameters.apart, sizeof t->before);
+    pthread_mutex_unlock(&h->lock);
+    t->state.upstream = NULL;
+    t->state.nobody = true;
+    if (parameters_digest(&t->asked) != parameters_digest(&t->taken)) {
+        if (works(t, &t->asked, &why))
+            t->taken = t->asked;
+        else {
+            const struct parameters before = t->taken;
+            try_each(t, &before, true);
+            try_each(t, &t->asked, false);
+        }
+    }
+    tell_own(t);
+    if (hand_ends(h))
+        atomic_store(&h->parameters.news, true);
+    else
+        keep(t);
+    atomic_store(&h->parameters.trying, false);
+    free(t);
+}
+
+/* ---- a server's start -------------------------------------------------------------------------------------------------- */
+
+void pg_parameters_start(struct hand *h, struct pg_config_state *s)
+{
+    struct pg_parameters *p = &h->parameters;
+    pthread_mutex_lock(&h->lock);
+    bool others = p->has_proven && parameters_digest(&p->proven) != parameters_digest(&p->taken);
+    p->goes_back = h->start_failed && others && !p->goes_back;
+    p->started = p->goes_back ? p->proven : p->taken;
+    p->starts = true;
+    pthread_mutex_unlock(&h->lock);
+    s->cluster = &p->started;
+    if (p->goes_back)
+        log_event(
+            LOG_LEVEL_ERROR, "parameters_put_back",
+            "PostgreSQL did not start with the whole cluster's parameters as they are set now: it is started "
+            "with those of its last start");
+}
+
+void pg_parameters_started(struct hand *h)
+{
+    struct pg_parameters *p = &h->parameters;
+    if (!p->starts)
+        return;
+    p->starts = false;
+    bool known = p->has_proven && parameters_digest(&p->proven) == parameters_digest(&p->started);
+    p->proven = p->started;
+    p->has_proven = true;
+    if (!known)
+        save(h, PROVEN, &p->proven);
+}
+
+/* ---- in force --------------------------------------------------------------------------------------------------------- */
+
+void pg_parameters_write(struct hand *h)
+{
+    struct problem why = {0};
+    pg_least_settle(h);
+    if (!pg_config_write(h, &h->conf, &why)) {
+        log_problem(LOG_LEVEL_ERROR, "configuration_failed", &why);
+        return;
+    }
+    pthread_mutex_lock(&h->lock);
+    h->parameters.told_us = clock_wall_us();
+    pthread_mutex_unlock(&h->lock);
+    pg_process_reload(h);
+}
+
+void pg_parameters_tell(struct hand *h, int64_t loaded_us)
+{
+    struct pg_parameters *p = &h->parameters;
+    if (loaded_us < p->told_us)
+        return;
+    h->sample.parameters = p->tried;
+    struct text apart = {h->sample.parameters_apart, sizeof h->sample.parameters_apart, 0};
+    apart.at[0] = '\0';
+    text_put(&apart, "%s", p->apart);
+    for (int i = 0; h->sample.phase == PG_RECOVERY && i < LEAST_COUNT;
+         i++) { /* a standby's, until its primary has less (pg_standby_limits.h) */
+        char setting[CONFIG_PARAMETER_NAME_SIZE + 16];
+        if (pg_config_least(setting, sizeof setting, &h->conf, (enum pg_least)i) &&
+            apart.used + strlen(setting) + 12 < apart.size)
+            text_put(&apart, "%sprimary %s", apart.used ? "; " : "", setting);
+    }
+    atomic_store(&p->late, false);
+}

@@ -1,0 +1,205 @@
+#include "node/pg/settings/pg_requirements.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "node/pg/state/hand_state.h"
+#include "node/pg/settings/pg_host_check.h"
+#include "node/pg/server/pg_run.h"
+#include "node/pg/datadir/pg_slot_file.h"
+#include "node/pg/settings/pg_dry_run.h"
+
+bool pg_needs_ask(struct hand *h, const char *folder, const char *parameter, struct pg_run *r)
+{
+    char file[FILE_PATH_SIZE + 32], data[PG_RUN_OPTION];
+    pg_run_data_directory(data, folder);
+    snprintf(file, sizeof file, "--config_file=%s/pgmesh.conf", folder);
+    *r = (struct pg_run){.program = "postgres",
+                         .args = {"-D", folder, data, file, "--lc_messages=C", "--log_min_messages=warning",
+                                  "--log_line_prefix=", "-C", parameter, NULL},
+                         .lasting = true,
+                         .limit_ms = PG_TRIAL_MS};
+    return pg_run(h, r) == 0;
+}
+
+/* kB of a line of /proc/meminfo; 0: it is not there. */
+static unsigned long long meminfo(const char *name)
+{
+    char line[128];
+    unsigned long long found = 0;
+    FILE *f = fopen("/proc/meminfo", "re");
+    while (f && !found && fgets(line, sizeof line, f))
+        if (strncmp(line, name, strlen(name)) == 0 && line[strlen(name)] == ':')
+            found = strtoull(line + strlen(name) + 1, NULL, 10);
+    if (f)
+        fclose(f);
+    return found;
+}
+
+/* By the kernel's own rule a map that exceeds memory and swap is refused at once; with vm.overcommit_memory = 2 one that exceeds
+ * CommitLimit.  In MB; 0: not known. */
+static unsigned long long map_limit(void)
+{
+    int strict = 0;
+    FILE *f = fopen("/proc/sys/vm/overcommit_memory", "re");
+    if (f && fscanf(f, "%d", &strict) != 1)
+        strict = 0;
+    if (f)
+        fclose(f);
+    return (strict == 2 ? meminfo("CommitLimit") : meminfo("MemTotal") + meminfo("SwapTotal")) / 1024;
+}
+
+static bool check_memory(struct hand *h, const char *folder, struct pg_run *r, struct problem *err)
+{
+    unsigned long long there = map_limit(), wanted;
+    if (!pg_needs_ask(h, folder, "shared_memory_size", r))
+        return true;
+    wanted = strtoull(pg_run_last_line(r), NULL, 10);
+    if (there == 0 || wanted <= there)
+        return true;
+    problem_fact(err, "PostgreSQL would need %llu MB of shared memory, and this host gives %llu MB", wanted,
+                 there);
+    return problem_hint(err, "Lower shared_buffers or max_connections.");
+}
+
+bool pg_needs_check_trial(struct hand *h, const char *folder, struct pg_run *r, struct problem *err)
+{
+    enum { BLOCK_KB = 8 }; /* as shared_buffers counts */
+    unsigned long long bears = meminfo("MemAvailable") / 1024 / 2, wanted, buffers;
+    if (bears == 0 || !pg_needs_ask(h, folder, "shared_memory_size", r))
+        return true;
+    wanted = strtoull(pg_run_last_line(r), NULL, 10);
+    if (wanted <= bears || !pg_needs_ask(h, folder, "shared_buffers", r))
+        return true;
+    buffers = strtoull(pg_run_last_line(r), NULL, 10) * BLOCK_KB / 1024;
+    buffers += buffers / 32; /* and what is kept of each */
+    if (wanted <= buffers + bears)
+        return true;
+    problem_fact(err,
+                 "PostgreSQL would need %llu MB besides shared_buffers, more than half of what is free here",
+                 wanted - buffers);
+    return problem_hint(err, "Lower max_connections or max_locks_per_transaction.");
+}
+
+/* `huge_pages = on` wants all of it in pages that the kernel has put aside, or may make. */
+static bool check_huge_pages(struct hand *h, const char *folder, struct pg_run *r, struct problem *err)
+{
+    unsigned long long there = meminfo("HugePages_Total"), more = 0, wanted;
+    if (!pg_needs_ask(h, folder, "huge_pages", r) || strcmp(pg_run_last_line(r), "on") != 0 ||
+        !pg_needs_ask(h, folder, "huge_page_size", r) || strcmp(pg_run_last_line(r), "0") != 0 ||
+        !pg_needs_ask(h, folder, "shared_memory_size_in_huge_pages", r))
+        return true;
+    wanted = strtoull(pg_run_last_line(r), NULL, 10);
+    FILE *f = fopen("/proc/sys/vm/nr_overcommit_hugepages", "re");
+    if (f && fscanf(f, "%llu", &more) != 1)
+        more = 0;
+    if (f)
+        fclose(f);
+    if (wanted <= there + more)
+        return true;
+    problem_fact(err, "huge_pages is on: PostgreSQL would need %llu huge pages, and this host has %llu",
+                 wanted, there + more);
+    return problem_hint(err, "Set vm.nr_hugepages = %llu by sysctl, or pg.huge_pages = try.", wanted);
+}
+
+/* PostgreSQL makes the last folder of it; one below the data directory is its own affair. */
+static bool check_log_folder(struct hand *h, const char *folder, struct pg_run *r, struct problem *err)
+{
+    char log[FILE_PATH_SIZE], parent[FILE_PATH_SIZE];
+    if (!pg_needs_ask(h, folder, "logging_collector", r) || strcmp(pg_run_last_line(r), "on") != 0 ||
+        !pg_needs_ask(h, folder, "log_directory", r))
+        return true;
+    snprintf(log, sizeof log, "%s", pg_run_last_line(r));
+    snprintf(parent, sizeof parent, "%s", log);
+    char *slash = strrchr(parent, '/');
+    if (log[0] != '/' || pg_host_may_write(h, log))
+        return true;
+    int error = errno;
+    slash[slash == parent] = '\0';
+    if (error == ENOENT && pg_host_may_write(h, parent))
+        return true;
+    problem_fact(err, "user \"%s\" cannot write a log into \"%s\": %s", h->config->user, log,
+                 strerror(error));
+    return problem_hint(
+        err, "log_directory names that folder; with logging_collector off the log is in state_dir.");
+}
+
+/* Transactions that were prepared and neither committed nor rolled back, but for the newest, which are not on disk yet. */
+static unsigned count_prepared(const char *data_dir)
+{
+    char path[FILE_PATH_SIZE];
+    unsigned n = 0;
+    DIR *dir = file_path(path, data_dir, "pg_twophase") ? opendir(path) : NULL;
+    for (struct dirent *d; dir && (d = readdir(dir));)
+        n += d->d_name[0] != '.';
+    if (dir)
+        closedir(dir);
+    return n;
+}
+
+/* `there` of them hold the server up unless the parameter leaves room. */
+static bool has_room(struct hand *h, const char *folder, const char *parameter, unsigned there,
+                     const char *what, struct pg_run *r, struct problem *err)
+{
+    if (there == 0 || !pg_needs_ask(h, folder, parameter, r) ||
+        strtoul(pg_run_last_line(r), NULL, 10) >= there)
+        return true;
+    problem_fact(err, "%s would be %s, and there are %u %s: PostgreSQL would not start again", parameter,
+                 pg_run_last_line(r), there, what);
+    return false;
+}
+
+bool pg_needs_check_data(struct hand *h, const char *folder, struct pg_run *r, struct problem *err)
+{
+    const char *data = h->config->data_dir;
+    struct pg_slot_files slots = pg_slot_files_count(data);
+    if (slots.logical && pg_needs_ask(h, folder, "wal_level", r) &&
+        strcmp(pg_run_last_line(r), "logical") != 0) {
+        problem_fact(
+            err,
+            "wal_level would be %s, and there is a logical replication slot: PostgreSQL would not start again",
+            pg_run_last_line(r));
+        return problem_hint(err, "Drop the slot first, or leave wal_level = logical.");
+    }
+    return has_room(h, folder, "max_replication_slots", slots.all, "replication slots", r, err) &&
+           has_room(h, folder, "max_prepared_transactions", count_prepared(data), "prepared transactions", r,
+                    err);
+}
+
+bool pg_needs_check(struct hand *h, const char *folder, struct pg_run *r, struct problem *err)
+{
+    struct config_pg_needs least = config_pg_needs(h->config->slots, h->setup.n_members);
+    const struct {
+        const char *name;
+        unsigned least;
+    } needs[] = {{"max_wal_senders", least.senders}, {"max_replication_slots", least.slots}};
+    if (pg_needs_ask(h, folder, "wal_level", r) && strcmp(pg_run_last_line(r), "minimal") == 0) {
+        problem_fact(err, "wal_level is minimal: no standby could follow");
+        return problem_hint(
+            err,
+            "Set pg.wal_level = replica in node.conf: it counts more than postgresql.conf, and less than "
+            "what ALTER SYSTEM has set.");
+    }
+    if (pg_needs_ask(h, folder, "db_user_namespace", r) && strcmp(pg_run_last_line(r), "on") == 0) {
+        problem_fact(
+            err, "db_user_namespace is on: PostgreSQL would look for pgmesh's roles as \"pgmesh@postgres\"");
+        return problem_hint(err, "Turn it off. PostgreSQL has no such parameter from version 17 on.");
+    }
+    for (size_t i = 0; i < sizeof needs / sizeof *needs; i++) {
+        if (!needs[i].least || !pg_needs_ask(h, folder, needs[i].name, r) ||
+            strtoul(pg_run_last_line(r), NULL, 10) >= needs[i].least)
+            continue;
+        problem_fact(err, "%s is %s, and this cluster needs %u", needs[i].name, pg_run_last_line(r),
+                     needs[i].least);
+        return problem_hint(
+            err,
+            "Set pg.%s = %u in node.conf: it counts more than postgresql.conf, and less than what ALTER "
+            "SYSTEM has set.",
+            needs[i].name, needs[i].least > 16 ? needs[i].least : 16);
+    }
+    return check_memory(h, folder, r, err) && check_huge_pages(h, folder, r, err) &&
+           check_log_folder(h, folder, r, err);
+}

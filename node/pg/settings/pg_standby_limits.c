@@ -1,0 +1,180 @@
+#include "node/pg/settings/pg_standby_limits.h"
+
+#include <string.h>
+
+#include "mesh/io/system/log.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/server/pg_conn.h"
+#include "node/pg/server/pg_conn_cache.h"
+#include "node/pg/server/pg_process.h"
+
+enum { ASK_MS = 500, RESUME_MS = 2000 };
+
+struct least {
+    uint32_t of[LEAST_COUNT];
+};
+
+static bool read_control(struct hand *h, struct least *out)
+{
+    struct pg_control c;
+    if (!pg_process_control(h, &c, NULL))
+        return false;
+    *out = (struct least){.of = {[LEAST_CONNECTIONS] = c.max_connections,
+                                 [LEAST_WORKER_PROCESSES] = c.max_worker_processes,
+                                 [LEAST_WAL_SENDERS] = c.max_wal_senders,
+                                 [LEAST_PREPARED] = c.max_prepared,
+                                 [LEAST_LOCKS] = c.max_locks}};
+    return true;
+}
+
+static struct least read_configured(struct hand *h, const struct pg_config_state *s)
+{
+    struct least out;
+    struct pg_config_state own = *s;
+    pg_config_read_own(h, &own);
+    for (int i = 0; i < LEAST_COUNT; i++)
+        out.of[i] = pg_config_wants(h->config, &own, (enum pg_least)i, h->setup.n_members);
+    pg_config_forget_own(&own);
+    return out;
+}
+
+/* Has the primary more of anything than is configured here? */
+static bool raise_to_primary(struct hand *h, struct pg_config_state *s)
+{
+    struct least primary, wants = read_configured(h, s);
+    bool raised = false;
+    if (!read_control(h, &primary))
+        return false;
+    for (int i = 0; i < LEAST_COUNT; i++) { /* 0: what is configured is not known, and a start has failed */
+        bool less = wants.of[i] < primary.of[i] && (wants.of[i] || i == LEAST_PREPARED || h->stillborn);
+        s->least[i] = less ? primary.of[i] : 0;
+        raised = raised || less;
+    }
+    return raised;
+}
+
+/* A primary whose values went down must restart as the primary: whoever takes over runs with the former ones. */
+static void tell_lowered(struct hand *h)
+{
+    struct least runs, wants = read_configured(h, &h->conf);
+    bool lowered = false, known = hand_phase_now(h) == PG_PRIMARY && read_control(h, &runs);
+    for (int i = 0; known && i < LEAST_COUNT; i++)
+        lowered = lowered || (wants.of[i] < runs.of[i] && (wants.of[i] || i == LEAST_PREPARED));
+    hand_edit(h);
+    h->sample.restart_here = lowered;
+    pthread_mutex_unlock(&h->lock);
+}
+
+void pg_least_settle(struct hand *h)
+{
+    struct pg_config_state s = h->conf;
+    tell_lowered(h);
+    if (hand_phase_now(h) != PG_RECOVERY || !h->conf_known)
+        return;
+    raise_to_primary(h, &s);
+    hand_edit(h);
+    memcpy(h->conf.least, s.least, sizeof s.least);
+    pthread_mutex_unlock(&h->lock);
+}
+
+void pg_least_of_standby(struct hand *h, struct pg_config_state *s)
+{
+    if (raise_to_primary(h, s))
+        log_event(
+            LOG_LEVEL_INFO, "settings_of_primary",
+            "PostgreSQL starts with the primary's max_connections and its kind, since a standby must not have less");
+}
+
+/* ---- a primary, and those who follow it -------------------------------------------------------------------------------- */
+
+static const char RUNNING_SQL[] =
+    "SELECT pg_is_in_recovery() AS standby, current_setting('max_connections') AS v0,"
+    " current_setting('max_worker_processes') AS v1, current_setting('max_wal_senders') AS v2,"
+    " current_setting('max_prepared_transactions') AS v3, current_setting('max_locks_per_transaction') AS v4";
+
+/* What the standbys run with that answer.  One that does not run starts with what its primary has by then. */
+static bool ask_standbys(struct hand *h, struct least *lowest)
+{
+    PGconn *begun[MEMBERS_MAX] = {NULL};
+    unsigned n = h->setup.n_members;
+    bool any = false;
+    for (unsigned i = 0; i < n; i++) /* all at once: nobody serves meanwhile */
+        if (h->setup.members[i].id != h->setup.self)
+            begun[i] = pg_conn_begin(h, PG_CONN_REWIND, &h->setup.members[i]);
+    instant end = instant_add(fence_now(), span_ms(ASK_MS));
+    for (unsigned i = 0; i < n; i++) {
+        enum pg_conn_trouble trouble;
+        int64_t left = span_to_ms(instant_elapsed_least(end, fence_now()));
+        PGconn *c =
+            begun[i] ? pg_conn_finish(h, begun[i], left > 1 ? (int)left : 1, true, &trouble, NULL, 0) : NULL;
+        PGresult *r = c ? pg_conn_query(h, c, RUNNING_SQL, ASK_MS, true) : NULL;
+        if (PQresultStatus(r) == PGRES_TUPLES_OK && pg_conn_bool(r, 0, "standby")) {
+            for (int k = 0; k < LEAST_COUNT; k++) {
+                uint32_t has = (uint32_t)pg_conn_number(r, 0, (char[]){'v', (char)('0' + k), '\0'});
+                lowest->of[k] = !any || has < lowest->of[k] ? has : lowest->of[k];
+            }
+            any = true;
+        }
+        PQclear(r);
+        PQfinish(c);
+    }
+    return any;
+}
+
+void pg_least_of_primary(struct hand *h, struct pg_config_state *s)
+{
+    struct least had, lowest, wants = read_configured(h, s);
+    bool more = false, held = false;
+    if (h->goal.kind == GOAL_INIT || !read_control(h, &had))
+        return;
+    for (int i = 0; i < LEAST_COUNT; i++)
+        more = more || wants.of[i] > had.of[i];
+    if (!more || !ask_standbys(h, &lowest))
+        return;
+    for (int i = 0; i < LEAST_COUNT; i++)
+        if (wants.of[i] > had.of[i] && wants.of[i] > lowest.of[i]) {
+            s->least[i] = lowest.of[i] > had.of[i] ? lowest.of[i] : had.of[i];
+            held = true;
+        }
+    if (held)
+        log_event(
+            LOG_LEVEL_WARNING, "settings_of_standbys",
+            "PostgreSQL starts with its former max_connections and its kind: a standby that runs has less than is "
+            "configured here, and is to be restarted first");
+}
+
+/* ---- while it runs -------------------------------------------------------------------------------------------------------- */
+
+/* PostgreSQL has stopped replaying, and ends when it is told to go on.  The start that follows brings as much as the primary has. */
+static void catch_up(struct hand *h)
+{
+    enum { STANDS = PREFLIGHT_PARAMETERS | PREFLIGHT_REPLAY_PAUSED };
+    if ((h->sample.preflight & STANDS) != STANDS || h->goal.kind != GOAL_FOLLOW || !pg_kept_control(h))
+        return;
+    log_event(
+        LOG_LEVEL_WARNING, "settings_too_low",
+        "the primary has more max_connections or its kind than PostgreSQL here, which replays no more: it is restarted");
+    PQclear(pg_conn_query(h, h->control, "SELECT pg_wal_replay_resume()", RESUME_MS, true));
+}
+
+void pg_least_watch(struct hand *h)
+{
+    struct least primary;
+    bool standby = hand_phase_now(h) == PG_RECOVERY, held = false, free = false;
+    for (int i = 0; i < LEAST_COUNT; i++)
+        held = held || h->conf.least[i];
+    tell_lowered(h);
+    if (standby)
+        catch_up(h);
+    if (!held || !h->conf_known || !read_control(h, &primary))
+        return;
+    hand_edit(h);
+    for (int i = 0; i < LEAST_COUNT; i++)
+        if (h->conf.least[i] && (!standby || primary.of[i] < h->conf.least[i])) {
+            h->conf.least[i] = 0; /* the server goes on with it: it was told on its command line */
+            free = true;
+        }
+    pthread_mutex_unlock(&h->lock);
+    if (free)
+        atomic_store(&h->conf_news, true);
+}

@@ -1,0 +1,24 @@
+/* pg_standby_limits.h: max_connections and its kind, in the order that PostgreSQL wants.
+ *
+ * A standby must not have less of them than its primary runs with, or it does not start, or stops replaying when the primary gets
+ * more.  So whatever is configured,
+ *
+ *   raised     a primary starts with more only once its standbys run with as much; else with what it had
+ *   lowered    a standby keeps what its primary has, and goes down at its first restart after the primary
+ *   overtaken  a standby that has less than a new primary is restarted with as much: its replay stands still anyway
+ *
+ * pg_control tells what the primary runs with, on a standby as well: WAL carries it. */
+#ifndef PGMESH_NODE_PG_SETTINGS_PG_STANDBY_LIMITS_H
+#define PGMESH_NODE_PG_SETTINGS_PG_STANDBY_LIMITS_H
+
+#include "node/pg/state/pg_config.h"
+
+/* What the server that is about to start gets over its configuration, into s->least. */
+void pg_least_of_standby(struct hand *h, struct pg_config_state *s);
+void pg_least_of_primary(struct hand *h, struct pg_config_state *s);
+/* Before pgmesh.conf is written anew for a server that runs: a standby's file names what a restart would bring now. */
+void pg_least_settle(struct hand *h);
+/* While it runs: once a restart would bring what is configured, PostgreSQL shall say so.  For the worker, now and then. */
+void pg_least_watch(struct hand *h);
+
+#endif

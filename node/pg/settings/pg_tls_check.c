@@ -1,0 +1,209 @@
+#include "node/pg/settings/pg_tls_check.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "mesh/io/system/log.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/server/pg_conn.h"
+#include "node/pg/settings/pg_requirements.h"
+#include "node/pg/server/pg_run.h"
+#include "node/connect/pg_tls.h"
+#include "node/connect/pg_tls_cert.h"
+
+enum {
+    PEER_MS = 2000,
+    NAMES_SIZE = 300,
+    CONNINFO_MAX = 1023 /* PostgreSQL cuts primary_conninfo off there, in silence */
+};
+
+/* What PostgreSQL would have. */
+struct files {
+    char cert[FILE_PATH_SIZE], ca[FILE_PATH_SIZE]; /* "": empty, or not known */
+};
+
+static void ask_path(char out[static FILE_PATH_SIZE], struct hand *h, const char *folder,
+                     const char *parameter, struct pg_run *r)
+{
+    bool known = pg_needs_ask(h, folder, parameter, r) && !pg_run_ends_empty(r);
+    if (!known || !file_path(out, folder, pg_run_last_line(r)))
+        out[0] = '\0';
+}
+
+/* The setting that would make the certificate's own name known. */
+static void propose_name(const char *member, const char *names, struct problem *err)
+{
+    size_t own = strlen(member), first = strcspn(names, " ");
+    if (strncmp(names, member, own) == 0 && names[own] == '.')
+        problem_hint(err, "Set pg_tls_names = %%m%.*s on all databases, if all are named like that.",
+                     (int)(first - own), names + own);
+    else
+        problem_hint(err, "Set pg_tls_names = %s:%.*s (and so on for the others) on all databases.", member,
+                     (int)first, names);
+}
+
+/* At one of its addresses. */
+static bool check_name(struct hand *h, const char *cert, const char *host, struct problem *err)
+{
+    const char *member = h->config->member;
+    char name[ADDRESS_HOST_SIZE], names[NAMES_SIZE];
+    pg_tls_name(name, h->config, member, host);
+    if (pg_tls_cert_is_for(cert, name, names, sizeof names))
+        return true;
+    problem_fact(err, "certificate \"%s\" is not made for %s, where the other databases look for this one",
+                 cert, name);
+    if (names[0]) {
+        problem_detail(err, "It is made for %s.", names);
+        propose_name(member, names, err);
+    }
+    return false;
+}
+
+bool pg_tls_check_server(struct hand *h, const char *cert, struct problem *err)
+{
+    const struct hand_member *self = hand_member(h, h->setup.self);
+    if (!pg_tls_cert_verify(cert, h->config->pg_tls_ca, PG_TLS_SERVER, err))
+        return err->hint[0] == '\0'
+                   ? problem_hint(
+                         err,
+                         "It is PostgreSQL's own (pg.ssl_cert_file): no other database could follow this one.")
+                   : false;
+    for (unsigned way = 0; self && way < PG_ADDRESSES_MAX && hand_member_at(self, way)->host[0]; way++)
+        if (!check_name(h, cert, hand_member_at(self, way)->host, err))
+            return false;
+    return true;
+}
+
+bool pg_tls_check_applications(struct hand *h, const char *cert, struct problem *err)
+{
+    const struct hand_member *self = hand_member(h, h->setup.self);
+    char name[ADDRESS_HOST_SIZE], names[NAMES_SIZE];
+    if (!self || !self->app.host[0])
+        return true;
+    pg_tls_name(name, h->config, h->config->member, self->app.host);
+    if (pg_tls_cert_is_for(cert, name, names, sizeof names))
+        return true;
+    problem_fact(err, "certificate \"%s\" is not made for %s, where applications look for this database",
+                 cert, name);
+    if (names[0])
+        problem_detail(err, "It is made for %s.", names);
+    return problem_hint(
+        err, "Applications with sslmode=verify-full are refused there: have it made for that address, too.");
+}
+
+/* libpq's own rule. */
+static bool is_open_to_others(const char *key)
+{
+    struct stat s;
+    return stat(key, &s) == 0 &&
+           (s.st_mode & (s.st_uid == 0 ? S_IWGRP | S_IXGRP | S_IRWXO : S_IRWXG | S_IRWXO));
+}
+
+static bool check_client(const struct config *c, const struct files *f, struct problem *err)
+{
+    if (!pg_tls_by_certificate(c))
+        return true;
+    if (!pg_tls_cert_fits(c->pg_tls_cert, c->pg_tls_key, err))
+        return problem_hint(err, "User \"%s\" reads the files that pg_tls_cert and pg_tls_key name.",
+                            c->user);
+    if (is_open_to_others(c->pg_tls_key)) {
+        problem_fact(err, "key \"%s\" can be read by others", c->pg_tls_key);
+        return problem_hint(err, "chmod 0600 %s", c->pg_tls_key);
+    }
+    if (!f->ca[0]) {
+        problem_fact(err, "ssl_ca_file is empty, and pgmesh's roles are to log in by certificate");
+        return problem_hint(err, "Leave pg.ssl_ca_file out: it is pg_tls_ca then.");
+    }
+    return pg_tls_cert_verify(c->pg_tls_cert, f->ca, PG_TLS_CLIENT, err) ||
+           problem_hint(err, "By it pgmesh's roles would log in at the other databases (pg_tls_cert).");
+}
+
+static bool check_length(struct hand *h, struct problem *err)
+{
+    char room[2 * CONNINFO_MAX];
+    for (unsigned i = 0; i < h->setup.n_members; i++) {
+        struct pg_config_state s = {.upstream = &h->setup.members[i]};
+        struct text t = {room, sizeof room, 0};
+        pg_config_conninfo(&t, h->config, &s);
+        if (t.used <= CONNINFO_MAX)
+            continue;
+        problem_fact(err, "primary_conninfo would be longer than the %d characters that PostgreSQL takes",
+                     CONNINFO_MAX);
+        return problem_hint(
+            err,
+            "Put the files that pg_tls_ca, pg_tls_cert and pg_tls_key name where their paths are short.");
+    }
+    return true;
+}
+
+/* ---- the others ---------------------------------------------------------------------------------------------------------- */
+
+/* The server that runs got its lines with the same setting. */
+static bool is_in_force(const struct hand *h)
+{
+    enum { TOP = 5 }; /* lines of the file */
+    char path[FILE_PATH_SIZE], wanted[PG_TLS_LINE], line[PG_TLS_LINE];
+    FILE *f = hand_path(path, h->config->data_dir, "pgmesh_hba.conf") ? fopen(path, "re") : NULL;
+    bool same = false;
+    pg_tls_line(wanted, h->config);
+    for (int i = 0; f && i < TOP && !same && fgets(line, sizeof line, f); i++) {
+        line[strcspn(line, "\n")] = '\0';
+        same = strcmp(line, wanted) == 0;
+    }
+    if (f)
+        fclose(f);
+    return same;
+}
+
+/* Whatever else keeps us out does not matter here: it may be down, or not know us yet. */
+static bool is_of_tls(const char *why)
+{
+    return (strstr(why, "SSL") || strstr(why, "certificate")) && !strstr(why, "pg_hba");
+}
+
+/* Before it is turned on: any of them may be the next primary.  Once it is in force, a server that is in trouble must not keep us from
+ * changing other things. */
+static bool check_peers(struct hand *h, struct problem *err)
+{
+    PGconn *begun[MEMBERS_MAX] = {0};
+    bool good = true;
+    unsigned n = is_in_force(h) ? 0 : h->setup.n_members;
+    for (unsigned i = 0; i < n; i++)
+        if (h->setup.members[i].id != h->setup.self)
+            begun[i] = pg_conn_begin(h, PG_CONN_UPSTREAM, &h->setup.members[i]);
+    for (unsigned i = 0; i < n; i++) {
+        const struct hand_member *m = &h->setup.members[i];
+        enum pg_conn_trouble trouble;
+        char why[300] = "";
+        PGconn *c = begun[i] ? pg_conn_finish(h, begun[i], PEER_MS, false, &trouble, why, sizeof why) : NULL;
+        PQfinish(c);
+        if (c || !good || !is_of_tls(why))
+            continue;
+        problem_fact(err, "%s could not be followed with pg_tls = verify-full: %s", m->name, why);
+        good = problem_hint(
+            err, "Give all databases their certificates first (pg.ssl and so on), and reload them; then set "
+                 "pg_tls, on one after the other.");
+    }
+    return good;
+}
+
+bool pg_tls_check(struct hand *h, const char *folder, struct pg_run *r, struct problem *err)
+{
+    struct files f;
+    if (h->config->pg_tls != CONFIG_TLS_VERIFY)
+        return true;
+    if (pg_needs_ask(h, folder, "ssl", r) && strcmp(pg_run_last_line(r), "on") != 0) {
+        problem_fact(err, "ssl is off, and with pg_tls = verify-full databases speak TLS alone");
+        return problem_hint(err, "Set pg.ssl = on in node.conf: it counts more than postgresql.conf.");
+    }
+    ask_path(f.cert, h, folder, "ssl_cert_file", r);
+    ask_path(f.ca, h, folder, "ssl_ca_file", r);
+    hand_files_as_postgres(h, true);
+    bool ok = (!f.cert[0] || pg_tls_check_server(h, f.cert, err)) && check_client(h->config, &f, err);
+    struct problem why = {0};
+    if (ok && f.cert[0] && !pg_tls_check_applications(h, f.cert, &why)) /* what they check is theirs */
+        log_problem(LOG_LEVEL_WARNING, "certificate_lacks", &why);
+    hand_files_as_postgres(h, false);
+    return ok && check_length(h, err) && check_peers(h, err);
+}

@@ -1,0 +1,218 @@
+#include "node/pg/state/hand_state.h"
+
+#include <poll.h>
+#include <stdarg.h>
+#include <string.h>
+#include <sys/eventfd.h>
+#include <sys/fsuid.h>
+#include <unistd.h>
+
+#include "mesh/io/system/log.h"
+
+/* An order that is late by more than this many milliseconds is given up, not waited for. */
+enum { LATE_MS = 2000 };
+
+/* ---- small things ------------------------------------------------------------------------------------------------ */
+
+const struct hand_member *hand_member(const struct hand *h, member_id id)
+{
+    return hand_member_find(h->setup.members, h->setup.n_members, id);
+}
+
+bool hand_path(char out[static FILE_PATH_SIZE], const char *dir, const char *fmt, ...)
+{
+    int n = snprintf(out, FILE_PATH_SIZE, "%s/", dir);
+    if (n < 0 || n >= FILE_PATH_SIZE)
+        return false;
+    va_list args;
+    va_start(args, fmt);
+    int m = vsnprintf(out + n, (size_t)(FILE_PATH_SIZE - n), fmt, args);
+    va_end(args);
+    return m >= 0 && m < FILE_PATH_SIZE - n;
+}
+
+int64_t hand_ms_since(instant t)
+{
+    return instant_is_never(t) ? INT64_MAX / 2 : span_to_ms(instant_elapsed_most(fence_now(), t));
+}
+
+bool hand_wait(struct hand *h, int fd, short events, int timeout_ms)
+{
+    struct pollfd p[2] = {{.fd = h->wake, .events = POLLIN}, {.fd = fd, .events = events}};
+    if (atomic_load(&h->interrupt))
+        return false;
+    poll(p, 2, timeout_ms);
+    eventfd_t count;
+    if (p[0].revents)
+        eventfd_read(h->wake, &count);
+    return !atomic_load(&h->interrupt);
+}
+
+bool hand_ends(const struct hand *h)
+{
+    struct pollfd p = {.fd = h->end, .events = POLLIN};
+    return poll(&p, 1, 0) > 0;
+}
+
+/* ---- samples ------------------------------------------------------------------------------------------------------ */
+
+void hand_edit(struct hand *h)
+{
+    pthread_mutex_lock(&h->lock);
+}
+
+/* The sample's own judgement of PostgreSQL's answers: silence while frozen means nothing. */
+static void judge_answering(struct hand *h)
+{
+    struct pg_sample *s = &h->sample;
+    s->frozen = atomic_load(&h->setup.page->frozen) != 0;
+    if (s->phase != PG_PRIMARY && s->phase != PG_RECOVERY)
+        s->answering = false;
+    else if (!s->frozen)
+        s->answering = h->writer_ok && h->fresh_ok;
+    if (s->frozen)
+        h->answered = fence_now();
+    int64_t silent = hand_ms_since(h->answered);
+    s->unanswered_ms = h->writer_ok || silent > 3600000 ? 0 : (uint32_t)silent;
+    if (h->receiver_known && s->upstream != MEMBER_NONE) {
+        int64_t age = hand_ms_since(h->receiver_heard);
+        s->upstream_age_ms = age > 3600000 ? EVIDENCE_NEVER : (uint32_t)age;
+    } else {
+        s->upstream_age_ms = EVIDENCE_NEVER;
+    }
+}
+
+/* What it is late eats up `fence`, in which it has to stop PostgreSQL. */
+static void judge_guard(struct hand *h)
+{
+    uint32_t late = (uint32_t)(atomic_load(&h->setup.page->late_ns) / 1000000);
+    uint32_t fence = h->config->core.fence_ms;
+    if (late >= fence / 2 && h->sample.guard_late_ms < fence / 2)
+        log_event(
+            LOG_LEVEL_WARNING, "guard_late",
+            "the guard was %u ms late, and fence = %u ms must be longer than that with a freeze: raise it, "
+            "or give this host more processor time",
+            (unsigned)late, (unsigned)fence);
+    h->sample.guard_late_ms = late;
+}
+
+static void judge_forbidden(struct hand *h)
+{
+    bool over = instant_due_any(fence_now(), h->forbidden);
+    h->sample.preflight &= ~(uint32_t)PREFLIGHT_FORBIDDEN;
+    h->sample.preflight |= over ? 0 : PREFLIGHT_FORBIDDEN;
+}
+
+void hand_post(struct hand *h)
+{
+    judge_answering(h);
+    judge_forbidden(h);
+    judge_guard(h);
+    struct pg_sample copy = h->sample;
+    pthread_mutex_unlock(&h->lock);
+    h->setup.post(h->setup.post_arg, &copy);
+}
+
+enum pg_phase hand_phase_now(struct hand *h)
+{
+    pthread_mutex_lock(&h->lock);
+    enum pg_phase p = h->sample.phase;
+    pthread_mutex_unlock(&h->lock);
+    return p;
+}
+
+void hand_phase(struct hand *h, enum pg_phase phase)
+{
+    hand_edit(h);
+    struct pg_sample *s = &h->sample;
+    if (s->phase != phase) {
+        log_event(LOG_LEVEL_INFO, "postgres", "PostgreSQL: %s", pg_phase_name(phase));
+        h->phase_since = fence_now();
+        /* A fresh server is given its first deadline from now on. */
+        h->writer_ok = h->fresh_ok = phase == PG_PRIMARY || phase == PG_RECOVERY;
+        h->answered = h->phase_since;
+        h->halt.looks = 0;
+        s->halted = false;
+        if (phase != PG_RECOVERY) {
+            s->sealed = false;
+            s->upstream = MEMBER_NONE;
+            h->receiver_known = false;
+        }
+        if (phase != PG_PRIMARY)
+            s->n_standbys = 0;
+        if (phase != PG_DOWN && phase != PG_ABSENT)
+            s->confirmed_dead = s->clean = false;
+    }
+    s->phase = phase;
+    hand_post(h);
+    for (int i = 0; i < HAND_NUDGES; i++)
+        eventfd_write(h->nudge[i], 1);
+}
+
+static void tell_failure(struct hand *h)
+{
+    uint32_t times;
+    char again[64] = "";
+    h->sample.goal_failures++;
+    if (!hand_told_failed(&h->told, h->goal.kind, h->sample.detail, fence_now(), &times))
+        return;
+    if (times)
+        snprintf(again, sizeof again, " (and %u times since it was told last)", (unsigned)times);
+    log_event(LOG_LEVEL_ERROR, "goal_failed", "%s: %s%s", pg_goal_name(h->goal.kind), h->sample.detail,
+              again);
+}
+
+void hand_progress(struct hand *h, enum pg_progress progress, const char *fmt, ...)
+{
+    bool told =
+        progress == PG_GOAL_REACHED && h->goal.kind == GOAL_DOWN; /* why it is to be down (pg_act.c) */
+    hand_edit(h);
+    if (fmt[0] && !told) {
+        va_list args;
+        va_start(args, fmt);
+        vsnprintf(h->sample.detail, sizeof h->sample.detail, fmt, args);
+        va_end(args);
+    } else if (progress == PG_GOAL_REACHED && !told) {
+        h->sample.detail[0] = '\0';
+    }
+    if (progress == PG_GOAL_FAILED && h->sample.progress != progress)
+        tell_failure(h);
+    else if (progress == PG_GOAL_REACHED)
+        hand_told_reached(&h->told);
+    h->sample.progress = progress;
+    h->sample.goal_seq = h->goal.seq;
+    hand_post(h);
+}
+
+void hand_files_as_postgres(const struct hand *h, bool on)
+{
+    if (!h->drop)
+        return;
+    setfsgid(on ? h->gid : getegid());
+    setfsuid(on ? h->uid : geteuid());
+}
+
+/* ---- the goal under way ---------------------------------------------------------------------------------------------- */
+
+enum pg_outcome hand_fail(struct hand *h, const char *fmt, ...)
+{
+    char text[PG_DETAIL_SIZE];
+    va_list args;
+    va_start(args, fmt);
+    vsnprintf(text, sizeof text, fmt, args);
+    va_end(args);
+    hand_progress(h, PG_GOAL_FAILED, "%s", text);
+    return OUTCOME_FAILED;
+}
+
+enum pg_outcome hand_in_time(struct hand *h)
+{
+    /* A deadline of the goal's term that is still ahead says more than not_after: the core raised it after it had given
+     * the order, and would have interrupted an order that it no longer wants. */
+    if (fence_page_held(h->setup.page, h->goal.term) && !atomic_load(&h->interrupt))
+        return OUTCOME_AGAIN;
+    bool late = !instant_is_never(h->goal.not_after) && instant_due_any(fence_now(), h->goal.not_after);
+    if (late && hand_ms_since(h->goal.not_after) > LATE_MS)
+        return hand_fail(h, "no lease is held, and the order came too late");
+    return OUTCOME_LATER;
+}

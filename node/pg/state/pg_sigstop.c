@@ -1,0 +1,59 @@
+#include "node/pg/state/pg_sigstop.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { PIDS_MAX = 8192 };
+
+bool pg_halt_due(struct pg_halt *s, instant now)
+{
+    if (!instant_is_never(s->looked)) {
+        int64_t ms = span_to_ms(instant_elapsed_least(now, s->looked));
+        if (ms < PG_HALT_EVERY_MS)
+            return false;
+        if (ms > INT64_C(3) * PG_HALT_EVERY_MS) /* nobody waited in between, or we were halted ourselves */
+            s->looks = 0;
+    }
+    s->looked = now;
+    return true;
+}
+
+bool pg_halt_note(struct pg_halt *s, bool halted)
+{
+    s->looks = halted ? s->looks + 1 : 0;
+    return s->looks >= PG_HALT_LOOKS;
+}
+
+/* Its state, as proc(5) has it; 0: it is gone. */
+static char state_of(pid_t pid)
+{
+    char path[32], stat[256];
+    snprintf(path, sizeof path, "/proc/%d/stat", (int)pid);
+    FILE *f = fopen(path, "re");
+    if (!f)
+        return 0;
+    size_t n = fread(stat, 1, sizeof stat - 1, f);
+    fclose(f);
+    stat[n] = '\0';
+    const char *name_end = strrchr(stat, ')'); /* the name may hold anything */
+    if (!name_end || name_end[1] != ' ')
+        return 0;
+    return name_end[2];
+}
+
+bool pg_halt_look(const struct fence *f)
+{
+    pid_t *pids = f->cgroup[0] ? malloc(sizeof *pids * PIDS_MAX) : NULL;
+    int n = pids ? fence_list(f, pids, PIDS_MAX) : 0, halted = 0;
+    bool all = n < PIDS_MAX;
+    for (int i = 0; all && i < n; i++) {
+        char state = state_of(pids[i]);
+        if (state == '\0' || state == 'Z' || state == 'X')
+            continue;
+        all = state == 'T';
+        halted += all;
+    }
+    free(pids);
+    return all && halted > 0;
+}

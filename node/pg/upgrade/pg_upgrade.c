@@ -1,0 +1,500 @@
+#define _GNU_SOURCE
+#include "node/pg/upgrade/pg_upgrade.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <jansson.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "mesh/io/system/pg_install.h"
+#include "mesh/io/system/log.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/archive/pg_archive.h"
+#include "node/pg/datadir/pg_dir.h"
+#include "node/pg/datadir/pg_local_files.h"
+#include "node/pg/server/pg_process.h"
+#include "node/pg/server/pg_run.h"
+#include "node/pg/settings/pg_dry_run.h"
+#include "node/pg/settings/pg_dry_run_dir.h"
+#include "node/pg/datadir/pg_old_data.h"
+#include "node/pg/upgrade/pg_upgrade_program.h"
+#include "node/pg/upgrade/pg_upgrade_space.h"
+
+enum { CHECKSUMS_DEFAULT = 18, KILL_WAIT_MS = 5000 };
+
+static const char *const how_names[] = {"copy", "link", "back"};
+
+/* ---- the note ------------------------------------------------------------------------------------------------------- */
+
+/* Numbers in a file: they stay. */
+enum note_step {
+    NOTE_READY,    /* an empty cluster waits for the order */
+    NOTE_MADE,     /* upgraded, and waiting for its place */
+    NOTE_UNDER_WAY /* pg_upgrade works on both: nobody else may touch them */
+};
+struct note {
+    enum pg_upgrade_how how;
+    enum note_step step;
+    uint64_t system_id;     /* of the new data */
+    dir_id id;              /* names folders elsewhere that belong to them */
+    char kept[PG_DIR_PATH]; /* BACK: where the data lay */
+};
+
+static bool note_write(struct hand *h, const struct note *n)
+{
+    char text[PG_DIR_PATH + 96];
+    snprintf(text, sizeof text, "%s %d %" PRIu64 " %016" PRIx64 " %s\n", how_names[n->how], n->step,
+             n->system_id, n->id, n->kept);
+    return pg_process_note(h, "upgrade", text);
+}
+
+static bool note_read(struct hand *h, struct note *n)
+{
+    char text[PG_DIR_PATH + 96], how[8];
+    int step, end = 0;
+    *n = (struct note){.step = NOTE_READY};
+    if (!pg_process_noted(h, "upgrade", text, sizeof text) ||
+        sscanf(text, "%7s %d %" SCNu64 " %" SCNx64 " %n", how, &step, &n->system_id, &n->id, &end) != 4)
+        return false;
+    n->step = step == NOTE_MADE ? NOTE_MADE : step == NOTE_UNDER_WAY ? NOTE_UNDER_WAY : NOTE_READY;
+    n->how = strcmp(how, "back") == 0   ? PG_UPGRADE_BACK
+             : strcmp(how, "link") == 0 ? PG_UPGRADE_LINK
+                                        : PG_UPGRADE_COPY;
+    snprintf(n->kept, sizeof n->kept, "%s", text + end);
+    n->kept[strcspn(n->kept, "\n")] = '\0';
+    return true;
+}
+
+/* ---- removing what was made ------------------------------------------------------------------------------------------- */
+
+/* With --link pg_upgrade gives the control file of the old cluster another name before it links, so that nobody starts both.  The new
+ * one has never been started for good, so the old data are whole. */
+static void give_control_back(struct hand *h)
+{
+    char away[FILE_PATH_SIZE], place[FILE_PATH_SIZE];
+    if (hand_path(away, h->config->data_dir, "global/pg_control.old") &&
+        hand_path(place, h->config->data_dir, "global/pg_control") && access(place, F_OK) < 0 &&
+        rename(away, place) == 0)
+        pg_process_sync_tree(h->config->data_dir); /* before the note goes that would do it again */
+}
+
+/* The servers that pg_upgrade starts have sessions of their own, and outlive it when it is killed. */
+static void end_servers(struct hand *h, const struct pg_dir_copy *c)
+{
+    struct fence fresh;
+    fence_kill(&h->setup.fence, KILL_WAIT_MS);
+    fence_attach(&fresh, "", c->fresh); /* without a cgroup the fence knows the present data's alone */
+    fence_kill(&fresh, KILL_WAIT_MS);
+}
+
+/* Where the new data are, or will be.  Those of before have their WAL already. */
+static bool find_made(struct hand *h, struct pg_dir_copy *c, const struct note *n)
+{
+    bool ok = pg_dir_prepare(h, c, NULL, 0, PG_DIR_AGAIN, n->id);
+    if (ok && n->how == PG_UPGRADE_BACK && c->wal[0]) {
+        rmdir(c->wal);
+        c->wal[0] = '\0';
+    }
+    return ok;
+}
+
+static void forget(struct hand *h, const struct note *n)
+{
+    struct pg_dir_copy c;
+    if (n->how == PG_UPGRADE_BACK && n->step == NOTE_READY) { /* nothing was made */
+        pg_process_note(h, "upgrade", NULL);
+        return;
+    }
+    bool there = find_made(h, &c, n);
+    if (n->step == NOTE_UNDER_WAY)
+        end_servers(h, &c);
+    give_control_back(h);
+    /* The only data of that version go back to where they were. */
+    bool stays = n->how == PG_UPGRADE_BACK && pg_dir_is_begun(&c) && rename(c.fresh, n->kept) < 0;
+    if (stays)
+        log_event(LOG_LEVEL_ERROR, "upgrade_kept", "the data of before stay in %s: %s", c.fresh,
+                  strerror(errno));
+    if (n->how == PG_UPGRADE_BACK && (stays || access(c.fresh, F_OK) < 0))
+        pg_dir_mark(&c, NULL);
+    else if (there)
+        pg_dir_discard(&c);
+    pg_process_note(h, "upgrade", NULL);
+}
+
+void pg_upgrade_forget(struct hand *h)
+{
+    struct note n;
+    if (note_read(h, &n) && n.step == NOTE_READY)
+        forget(h, &n);
+}
+
+uint64_t pg_upgrade_resume(struct hand *h)
+{
+    struct note n;
+    if (!note_read(h, &n))
+        return 0;
+    if (n.how != PG_UPGRADE_BACK || n.step != NOTE_READY)
+        pg_dir_mark_inherited(h);
+    /* The agent died, and a server of pg_upgrade may run on the data: it is no stranger's. */
+    if (n.step == NOTE_UNDER_WAY)
+        forget(h, &n);
+    return n.step == NOTE_MADE ? n.system_id : 0;
+}
+
+bool pg_upgrade_is_ready(struct hand *h)
+{
+    struct note n;
+    return note_read(h, &n) && (n.how == PG_UPGRADE_BACK) == h->goal.back && n.system_id == h->goal.system_id;
+}
+
+/* ---- made ready ----------------------------------------------------------------------------------------------------- */
+
+/* A line of pg_controldata, as a number. */
+static long control_value(struct hand *h, const char *name, struct pg_run *run)
+{
+    *run = (struct pg_run){
+        .program = "pg_controldata", .args = {"-D", h->config->data_dir, NULL}, .steady = true};
+    const char *at = pg_run(h, run) == 0 ? strstr(run->output, name) : NULL;
+    return at ? strtol(at + strlen(name) + strspn(at + strlen(name), ": "), NULL, 10) : -1;
+}
+
+static bool make_empty(struct hand *h, const struct pg_upgrade_program *t, const struct pg_dir_copy *c,
+                       struct pg_run *run, struct problem *err)
+{
+    char program[FILE_PATH_SIZE + 16], segment[32], version[FILE_PATH_SIZE];
+    struct stat now;
+    long checksums = control_value(h, "Data page checksum version", run);
+    long bytes = control_value(h, "Bytes per WAL segment", run);
+    int n = 0;
+    snprintf(program, sizeof program, "%s/initdb", t->new_bin);
+    snprintf(segment, sizeof segment, "--wal-segsize=%ld", bytes > 0 ? bytes >> 20 : 16);
+    *run = (struct pg_run){.program = program};
+    const char *const fixed[] = {"-D",
+                                 c->fresh,
+                                 "-U",
+                                 h->config->user,
+                                 "--auth-local=peer",
+                                 "--auth-host=scram-sha-256",
+                                 "--no-sync",
+                                 "--encoding=UTF8",
+                                 "--locale=C",
+                                 segment};
+    for (size_t i = 0; i < sizeof fixed / sizeof *fixed; i++)
+        run->args[n++] = fixed[i];
+    if (checksums > 0)
+        run->args[n++] = "--data-checksums";
+    else if (t->to >= CHECKSUMS_DEFAULT)
+        run->args[n++] = "--no-data-checksums";
+    if (hand_path(version, h->config->data_dir, "PG_VERSION") && stat(version, &now) == 0 &&
+        (now.st_mode & S_IRGRP)) /* a backup tool reads by the group */
+        run->args[n++] = "--allow-group-access";
+    if (c->wal[0]) {
+        run->args[n++] = "--waldir";
+        run->args[n++] = c->wal;
+    }
+    return pg_run(h, run) == 0 || problem_fact(err, "initdb: %s", pg_run_first_error(run));
+}
+
+/* Would the new version start with this host's configuration? */
+static bool try_settings(struct hand *h, const char *fresh, struct problem *err)
+{
+    struct pg_config_state s = {.nobody = true};
+    struct problem why = {0};
+    h->version_dir = fresh;
+    bool ok = pg_trial(h, &s, TRIAL_RUNNING, &why);
+    h->version_dir = NULL;
+    if (ok)
+        return true;
+    problem_fact(err, "the new version refuses the configuration: %s", why.fact);
+    if (why.detail[0])
+        problem_detail(err, "%s", why.detail);
+    return problem_hint(
+        err, "Change or remove it in node.conf or postgresql.conf, as the old version takes it, too.");
+}
+
+static bool make_ready(struct hand *h, const struct pg_upgrade_wish *w, struct pg_upgrade_program *t,
+                       struct note *n, json_t *found, struct pg_run *run, struct problem *err)
+{
+    struct pg_dir_copy c;
+    struct pg_control control;
+    struct pg_trial_folder work;
+    if (!pg_process_server(h)) /* pg_upgrade would start it */
+        return problem_fact(err, "PostgreSQL does not run here");
+    if (!pg_upgrade_find(h, t, w->major, err))
+        return false;
+    json_object_set_new(found, "from", json_integer(t->from));
+    json_object_set_new(found, "to", json_integer(t->to));
+    if (pg_dir_find_foreign(h, c.fresh)) {
+        problem_fact(err, "\"%s\" exists, and does not bear pgmesh's mark", c.fresh);
+        return problem_hint(err, "The upgrade needs that name. Move it away, or remove it if it is not needed.");
+    }
+    if (!pg_dir_prepare(h, &c, NULL, 0, 0, n->id))
+        return problem_fact(err, "could not make \"%s\": %s", c.fresh, strerror(errno));
+    if (!note_write(h, n) || !pg_upgrade_open_work(h, t, &work))
+        return problem_fact(err, "could not write to the disk: %s", strerror(errno));
+    bool ok = pg_upgrade_check_room(&c, t->from, w->how == PG_UPGRADE_LINK, found, err) &&
+              make_empty(h, t, &c, run, err) && try_settings(h, c.fresh, err) &&
+              (pg_upgrade_ask_options(h, t, run) ||
+               problem_fact(err, "could not read the settings: %s", pg_run_first_error(run)));
+    if (ok && pg_upgrade_call(h, t, c.fresh, w->how == PG_UPGRADE_LINK, true, run) != 0) {
+        pg_upgrade_explain(run, err);
+        ok = false;
+    }
+    pg_trial_folder_remove(&work);
+    if (!ok || !pg_process_control_of(h, c.fresh, &control, err))
+        return false;
+    n->system_id = control.system_id;
+    return note_write(h, n) || problem_fact(err, "could not write to the disk: %s", strerror(errno));
+}
+
+static bool find_kept(struct hand *h, struct note *n, json_t *found, struct problem *err)
+{
+    return pg_upgrade_find_kept(h, n->kept, &n->system_id, found, err) &&
+           (note_write(h, n) || problem_fact(err, "could not write to the disk: %s", strerror(errno)));
+}
+
+bool pg_upgrade_prepare(struct hand *h, const struct pg_upgrade_wish *w, struct json_t **found,
+                        struct problem *err)
+{
+    struct pg_run *run = calloc(1, sizeof *run);
+    struct pg_upgrade_program *t = calloc(1, sizeof *t);
+    struct note other, n = {.how = w->how, .id = (dir_id)time(NULL) << 20 | (dir_id)getpid()};
+    *found = json_object();
+    pg_upgrade_forget(h);
+    bool ok = run && t && !note_read(h, &other);
+    if (!ok)
+        problem_fact(err, "an upgrade is under way");
+    else
+        ok = w->how == PG_UPGRADE_BACK ? find_kept(h, &n, *found, err)
+                                       : make_ready(h, w, t, &n, *found, run, err);
+    if (ok) {
+        char id[24];
+        snprintf(id, sizeof id, "%" PRIu64, n.system_id); /* JSON has no such numbers */
+        json_object_set_new(*found, "system_id", json_string(id));
+    }
+    if (!ok || w->forget)
+        pg_upgrade_forget(h);
+    free(run);
+    free(t);
+    return ok;
+}
+
+bool pg_upgrade_analyze(struct hand *h, struct problem *err)
+{
+    char port[8];
+    static const char *const patient[] = {"PGOPTIONS=-c synchronous_commit=local",
+                                          NULL}; /* there may be no standby yet */
+    struct pg_run *run = calloc(1, sizeof *run);
+    if (!run)
+        return problem_fact(err, "out of memory");
+    snprintf(port, sizeof port, "%u", (unsigned)h->config->pg_port);
+    *run = (struct pg_run){.program = "vacuumdb",
+                           .environment = patient,
+                           .args = {"--all", "--analyze-in-stages", "-h", h->config->socket_dir, "-p", port,
+                                    "-U", h->config->user, "--no-password", NULL}};
+    bool ok = pg_run(h, run) == 0 || problem_fact(err, "vacuumdb: %s", pg_run_first_error(run));
+    free(run);
+    return ok;
+}
+
+/* ---- upgraded ------------------------------------------------------------------------------------------------------- */
+
+/* The new data begin on a timeline of their own, above every one of before, and where WAL has not been: so no file in an archive is
+ * ever written twice.  A standby asks for the timeline's history, which is empty. */
+static bool begin_timeline(struct hand *h, const struct pg_dir_copy *c, struct pg_run *run)
+{
+    char segment[32], path[PG_DIR_PATH + 32];
+    struct pg_control old, fresh;
+    if (!pg_process_control(h, &old, NULL) || !pg_process_control_of(h, c->fresh, &fresh, NULL) ||
+        !old.segment_bytes)
+        return false;
+    uint64_t last = (old.lsn > fresh.lsn ? old.lsn : fresh.lsn) / old.segment_bytes + 2;
+    uint64_t of_id = UINT64_C(0x100000000) / old.segment_bytes;
+    snprintf(segment, sizeof segment, "%08X%08X%08X", (unsigned)h->goal.timeline, (unsigned)(last / of_id),
+             (unsigned)(last % of_id));
+    *run = (struct pg_run){.program = "pg_resetwal",
+                           .data_dir = c->fresh,
+                           .in_fence = true,
+                           .args = {"-l", segment, "-D", c->fresh, NULL}};
+    if (pg_run(h, run) != 0)
+        return false;
+    snprintf(path, sizeof path, "%s/pg_wal/%08X.history", c->fresh, (unsigned)h->goal.timeline);
+    hand_files_as_postgres(h, true);
+    FILE *f = fopen(path, "we");
+    bool ok = f && fputs("# the data of an upgrade begin here\n", f) >= 0;
+    ok = f && fclose(f) == 0 && ok;
+    hand_files_as_postgres(h, false);
+    return ok;
+}
+
+/* What ALTER SYSTEM has set goes along; postgresql.conf and its like are this host's (node/pg/datadir/pg_local_files.h). */
+static bool carry_settings(struct hand *h, const char *fresh)
+{
+    char from[FILE_PATH_SIZE], to[PG_DIR_PATH + 32], *text = NULL;
+    size_t n = 0;
+    bool ok = pg_own_save(h) && pg_own_restore(h, fresh) &&
+              hand_path(from, h->config->data_dir, "postgresql.auto.conf");
+    pg_own_forget(h);
+    snprintf(to, sizeof to, "%s/postgresql.auto.conf", fresh);
+    hand_files_as_postgres(h, true);
+    if (ok && access(from, F_OK) == 0) {
+        text = file_read(from, FILE_TEXT | FILE_ANYBODYS, 1 << 20, &n, NULL);
+        FILE *f = text ? fopen(to, "we") : NULL;
+        ok = f && fwrite(text, 1, n, f) == n;
+        ok = f && fclose(f) == 0 && ok;
+    }
+    hand_files_as_postgres(h, false);
+    free(text);
+    return ok;
+}
+
+/* The data of before were stopped in order, or killed as a standby: a server that serves nobody brings them to the end of their WAL. */
+static bool wake_kept(struct hand *h, const struct note *n, const struct pg_dir_copy *c, struct pg_run *run)
+{
+    char path[PG_DIR_PATH + 32];
+    if (rmdir(c->fresh) < 0 && errno != ENOENT)
+        return false;
+    if (!pg_dir_mark(c, n->kept) || rename(n->kept, c->fresh) < 0)
+        return false;
+    snprintf(path, sizeof path, "%s/standby.signal", c->fresh);
+    unlink(path);
+    *run = (struct pg_run){.program = "postgres",
+                           .data_dir = c->fresh,
+                           .in_fence = true,
+                           .input = "",
+                           .args = {"--single", "-D", c->fresh, "-c", PG_UPGRADE_NO_CONF, "-c",
+                                    "archive_mode=off", "-c", "wal_level=logical", "-c",
+                                    "max_replication_slots=1000", "template1", NULL}};
+    return pg_run(h, run) == 0;
+}
+
+static bool upgrade(struct hand *h, const struct note *n, const struct pg_dir_copy *c, struct pg_run *run,
+                    struct problem *err)
+{
+    struct pg_upgrade_program *t = calloc(1, sizeof *t);
+    struct pg_trial_folder work;
+    bool ok = t && pg_upgrade_find(h, t, installed_version_of(c->fresh), err) &&
+              (pg_upgrade_open_work(h, t, &work) ||
+               problem_fact(err, "could not make a folder in /tmp: %s", strerror(errno)));
+    if (ok) {
+        ok = pg_upgrade_ask_options(h, t, run);
+        if (ok && pg_upgrade_call(h, t, c->fresh, n->how == PG_UPGRADE_LINK, false, run) != 0) {
+            pg_upgrade_explain(run, err);
+            ok = false;
+        }
+        pg_trial_folder_remove(&work);
+    }
+    free(t);
+    return ok;
+}
+
+/* Are they the data that the cluster is to agree on? */
+static bool is_wanted(struct hand *h, const struct note *n, const struct pg_dir_copy *c)
+{
+    struct pg_control control;
+    return pg_process_control_of(h, c->fresh, &control, NULL) && control.system_id == n->system_id;
+}
+
+enum pg_outcome pg_upgrade_run(struct hand *h)
+{
+    static struct pg_run run; /* the worker's alone */
+    static struct pg_dir_copy c;
+    struct note n;
+    struct pg_control control;
+    struct problem why = {0};
+    bool back = h->goal.back;
+    if (!pg_upgrade_is_ready(h) || !note_read(h, &n))
+        return hand_fail(h, PG_UPGRADE_NOT_READY);
+    if (n.step == NOTE_MADE) { /* by an earlier agent, and then agreed on after all */
+        hand_edit(h);
+        h->sample.renewed = n.system_id;
+        hand_post(h);
+        return OUTCOME_REACHED;
+    }
+    if (!pg_process_control(h, &control, &why) || !control.clean)
+        return hand_fail(h, "PostgreSQL was not stopped in order");
+    hand_phase(h, PG_BUSY);
+    hand_progress(h, PG_GOAL_RUNNING, "%s", back ? "the data of before are made ready" : "pg_upgrade begins");
+    n.step = NOTE_UNDER_WAY;
+    bool ok = find_made(h, &c, &n) && note_write(h, &n);
+    ok = ok && (back ? wake_kept(h, &n, &c, &run) : upgrade(h, &n, &c, &run, &why));
+    if (!ok && !why.fact[0])
+        problem_fact(&why, "%s", run.n_output ? pg_run_first_error(&run) : strerror(errno));
+    if (ok) {
+        if (n.how == PG_UPGRADE_LINK)
+            give_control_back(h); /* until it is decided they may be wanted */
+        hand_progress(h, PG_GOAL_RUNNING, "the new data are written to the disk");
+        ok = begin_timeline(h, &c, &run) || problem_fact(&why, "pg_resetwal: %s", pg_run_first_error(&run));
+        ok = ok && (back || carry_settings(h, c.fresh) ||
+                    problem_fact(&why, "could not copy the settings: %s", strerror(errno)));
+        ok = ok && (is_wanted(h, &n, &c) ||
+                    problem_fact(&why, "%s holds other data than were made ready", c.fresh));
+        struct note made = n;
+        made.step = NOTE_MADE;
+        ok = ok && ((pg_dir_sync(&c) && note_write(h, &made)) ||
+                    problem_fact(&why, "could not write to the disk: %s", strerror(errno)));
+    }
+    if (!ok)
+        forget(h, &n);
+    pg_process_look(h);
+    if (!ok && atomic_load(&h->interrupt))
+        return OUTCOME_AGAIN;
+    if (!ok)
+        return hand_fail(h, "%s%s%s", why.fact, why.detail[0] ? ": " : "", why.detail);
+    hand_edit(h);
+    h->sample.renewed = n.system_id;
+    hand_post(h);
+    return OUTCOME_REACHED;
+}
+
+/* ---- in place ------------------------------------------------------------------------------------------------------- */
+
+static enum pg_outcome take_place(struct hand *h, const struct note *n)
+{
+    static struct pg_dir_copy c;            /* the worker's alone */
+    bool whole = n->how != PG_UPGRADE_LINK; /* what was linked is the new server's from now on */
+    dir_id id;
+    if (pg_dir_is_between(h))
+        return pg_dir_resume(h, &id) ? OUTCOME_REACHED
+                                     : hand_fail(h, "the new data could not take their place");
+    if (!find_made(h, &c, n) || !is_wanted(h, n, &c))
+        return hand_fail(h, "the new data are not in \"%s\"", c.fresh);
+    whole = whole && !c.fixed;
+    if ((whole && !pg_upgrade_mark(h, n->system_id)) || !pg_dir_replace(h, &c, whole, 0))
+        return hand_fail(h, "the new data could not take their place: %s", strerror(errno));
+    return OUTCOME_REACHED;
+}
+
+enum pg_outcome pg_upgrade_settle(struct hand *h)
+{
+    struct note n;
+    struct pg_control control = {0};
+    if (!note_read(h, &n))
+        return OUTCOME_REACHED;
+    if (n.step == NOTE_MADE && n.system_id == h->goal.system_id) {
+        bool there = pg_process_control(h, &control, NULL) && control.system_id == n.system_id;
+        enum pg_outcome o = there ? OUTCOME_REACHED : take_place(h, &n);
+        if (o != OUTCOME_REACHED)
+            return o;
+        h->conf_known = false;
+        log_event(LOG_LEVEL_INFO, "upgraded", "the data directory is of PostgreSQL %d now",
+                  installed_version_of(h->config->data_dir));
+        pg_archive_forget(h);
+        pg_process_note(h, "swap", NULL);
+        pg_process_note(h, "upgrade", NULL);
+    } else {
+        log_event(LOG_LEVEL_WARNING, "upgrade_dropped",
+                  "the present data go on: what was made for an upgrade is removed");
+        forget(h, &n);
+    }
+    pg_process_look(h);
+    hand_edit(h);
+    h->sample.renewed = 0;
+    hand_post(h);
+    return OUTCOME_REACHED;
+}

@@ -1,0 +1,126 @@
+#define _GNU_SOURCE /* nftw */
+#include "node/pg/upgrade/pg_upgrade_space.h"
+
+#include <dirent.h>
+#include <ftw.h>
+#include <inttypes.h>
+#include <jansson.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+
+#include "node/pg/datadir/pg_dir.h"
+
+/* A disk that the data lie on. */
+struct disk {
+    dev_t dev;
+    uint64_t need;
+    char path[PG_DIR_PATH]; /* the first folder that was found there */
+};
+struct disks {
+    int n;
+    struct disk of[PG_DIR_SPACES + 1];
+};
+
+static uint64_t bytes_found;
+
+static int count_bytes(const char *path, const struct stat *s, int type, struct FTW *at)
+{
+    (void)path, (void)at;
+    bytes_found += type == FTW_F ? (uint64_t)s->st_blocks * 512 : 0;
+    return 0;
+}
+
+/* `folder` has room on the disk of `place`, where its copy will be. */
+static bool add_folder(struct disks *d, const char *place, const char *folder)
+{
+    struct stat s;
+    int i = 0;
+    if (stat(place, &s) < 0)
+        return false;
+    while (i < d->n && d->of[i].dev != s.st_dev)
+        i++;
+    if (i == PG_DIR_SPACES + 1)
+        return false;
+    if (i == d->n) {
+        d->of[d->n++] = (struct disk){.dev = s.st_dev};
+        snprintf(d->of[i].path, PG_DIR_PATH, "%s", place);
+    }
+    bytes_found = 0;
+    nftw(folder, count_bytes, 32, FTW_PHYS);
+    d->of[i].need += bytes_found;
+    return true;
+}
+
+/* The version's own folder in a tablespace: PG_15_202209061. */
+static bool add_space(struct disks *d, const char *place, int major)
+{
+    char path[PG_DIR_PATH], version[16];
+    bool ok = true;
+    DIR *dir = opendir(place);
+    snprintf(version, sizeof version, "PG_%d_", major);
+    for (struct dirent *e; dir && ok && (e = readdir(dir));)
+        if (strncmp(e->d_name, version, strlen(version)) == 0)
+            ok = snprintf(path, sizeof path, "%s/%s", place, e->d_name) < PG_DIR_PATH &&
+                 add_folder(d, place, path);
+    if (dir)
+        closedir(dir);
+    return ok && dir;
+}
+
+static bool add_spaces(struct disks *d, const char *root, int major, struct problem *err)
+{
+    char path[PG_DIR_PATH], link[PG_DIR_PATH + 300], place[PATH_MAX];
+    size_t n = strlen(root);
+    bool ok = true;
+    snprintf(path, sizeof path, "%s/pg_tblspc", root);
+    DIR *dir = opendir(path);
+    for (struct dirent *e; dir && ok && (e = readdir(dir));) {
+        if (e->d_name[0] == '.')
+            continue;
+        snprintf(link, sizeof link, "%s/%s", path, e->d_name);
+        if (!realpath(link, place) || strlen(place) >= PG_DIR_PATH) {
+            ok = problem_fact(err, "the tablespace behind \"%s\" cannot be read", link);
+        } else if (strncmp(place, root, n) == 0 && place[n] == '/') {
+            problem_fact(err, "a tablespace lies in the data directory: \"%s\"", place);
+            ok = problem_hint(
+                err, "Move what is in it to another one (ALTER TABLE ... SET TABLESPACE), and drop it.");
+        } else if (!add_space(d, place, major)) {
+            ok = problem_fact(err, "the tablespace in \"%s\" cannot be read", place);
+        }
+    }
+    if (dir)
+        closedir(dir);
+    return ok;
+}
+
+bool pg_upgrade_check_room(const struct pg_dir_copy *c, int major, bool link, struct json_t *found,
+                           struct problem *err)
+{
+    struct disks *d = calloc(1, sizeof *d);
+    char base[PG_DIR_PATH + 8];
+    uint64_t size = 0;
+    snprintf(base, sizeof base, "%s/base", c->root); /* pg_wal is not taken over */
+    bool ok = d && (add_folder(d, c->fresh, base) || problem_fact(err, "\"%s\" cannot be read", c->fresh)) &&
+              add_spaces(d, c->root, major, err);
+    for (int i = 0; ok && i < d->n; i++) {
+        const struct disk *at = &d->of[i];
+        struct statvfs f;
+        uint64_t room = statvfs(at->path, &f) == 0 ? (uint64_t)f.f_bavail * f.f_frsize : 0;
+        size += at->need;
+        if (i == 0)
+            json_object_set_new(found, "room", json_integer((json_int_t)room));
+        if (link || room > at->need + at->need / 20)
+            continue;
+        problem_fact(err, "there is no room for a second copy of the data");
+        problem_detail(err, "On the disk of \"%s\" they take %" PRIu64 " MB, and %" PRIu64 " MB are free.",
+                       at->path, at->need >> 20, room >> 20);
+        ok = problem_hint(
+            err, "Make room, or use --link, which copies nothing and leaves no way back on this host.");
+    }
+    json_object_set_new(found, "bytes", json_integer((json_int_t)size));
+    free(d);
+    return ok;
+}

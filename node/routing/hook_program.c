@@ -1,0 +1,110 @@
+#define _GNU_SOURCE
+#include "node/routing/hook_program.h"
+
+#include <errno.h>
+#include <grp.h>
+#include <pwd.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "mesh/io/util/clock.h"
+#include "mesh/io/system/log.h"
+
+enum { LINES_MAX = 8 };
+
+bool hook_program_user(const struct config *c, struct run_user *u, struct problem *err)
+{
+    const char *name = c->hook_user[0] ? c->hook_user : c->user;
+    u->drop = geteuid() == 0;
+    if (!u->drop && !c->hook_user[0])
+        return true;
+    const struct passwd *p = getpwnam(name);
+    if (!p) {
+        problem_fact(err, "user \"%s\" does not exist", name);
+        return problem_hint(err, "Set \"hook_user\" to the system's user that \"hook\" is to run as.");
+    }
+    if (!u->drop && p->pw_uid != geteuid()) {
+        problem_fact(err, "the hook cannot run as \"%s\"", name);
+        return problem_hint(err, "Only root can run it as another user: leave hook_user out.");
+    }
+    u->uid = p->pw_uid;
+    u->gid = p->pw_gid;
+    u->n_groups = RUN_GROUPS_MAX;
+    if (getgrouplist(name, u->gid, u->groups, &u->n_groups) < 0)
+        u->n_groups = RUN_GROUPS_MAX;
+    return true;
+}
+
+bool hook_program_fit(const char *option, const char *path, const struct run_user *u, struct problem *err)
+{
+    struct stat st;
+    if (stat(path, &st) < 0)
+        return problem_fact(err, "could not find the %s \"%s\": %s", option, path, strerror(errno));
+    if (!S_ISREG(st.st_mode) || !(st.st_mode & (S_IXUSR | S_IXGRP | S_IXOTH))) {
+        problem_fact(err, "the %s \"%s\" is not a program", option, path);
+        return problem_hint(err, "Name an executable file; arguments are not taken, a script may add them.");
+    }
+    bool trusted = st.st_uid == 0 || st.st_uid == geteuid() || (u->drop && u->uid && st.st_uid == u->uid);
+    if (trusted && !(st.st_mode & (S_IWGRP | S_IWOTH)))
+        return true;
+    problem_fact(err, "the %s \"%s\" could be changed by others", option, path);
+    problem_detail(err, "It belongs to uid %u and has mode %04o.", (unsigned)st.st_uid,
+                   (unsigned)st.st_mode & 07777);
+    return problem_hint(err, "chown root %s; chmod go-w %s", path, path);
+}
+
+bool hook_program_run(struct run *r, const struct run_user *user)
+{
+    static const char *const env[] = {
+        "LC_ALL=C.UTF-8", "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", NULL};
+    r->env = env;
+    r->folder = "/";
+    r->user = user;
+    r->mask = 022;
+    return run_program(r);
+}
+
+void hook_program_tell(const struct run_output *o)
+{
+    const char *line = o->at;
+    for (int i = 0; i < LINES_MAX && *line; i++) {
+        size_t n = strcspn(line, "\n");
+        if (n > 0)
+            log_event(LOG_LEVEL_INFO, "hook_output", "%.*s", (int)(n < 200 ? n : 200), line);
+        line += n + (line[n] == '\n');
+    }
+    if (*line || o->lost)
+        log_event(LOG_LEVEL_INFO, "hook_output", "and %zu bytes more", strlen(line) + o->lost);
+}
+
+json_t *hook_program_event(const struct folder *f, const char *event, uint64_t term)
+{
+    char at[CLOCK_TEXT_SIZE];
+    return json_pack("{s:s, s:s, s:s, s:s, s:s, s:I}", "event", event, "cluster", f->cluster.name, "member",
+                     f->config.member, "role", cluster_role_name(f->self->member.role), "at",
+                     clock_print(at, clock_wall_us()), "term", (json_int_t)term);
+}
+
+json_t *hook_program_member(const struct folder *f, member_id id)
+{
+    const struct cluster_member *m = cluster_member(&f->cluster, id);
+    if (!m)
+        return json_null();
+    return json_pack("{s:s, s:s, s:i}", "name", m->member.name, "host", m->app.host, "port",
+                     (int)m->app.port);
+}
+
+char *hook_program_line(json_t *event)
+{
+    char *text = json_dumps(event, JSON_COMPACT | JSON_ENSURE_ASCII);
+    size_t n = text ? strlen(text) : 0;
+    char *line = text ? realloc(text, n + 2) : NULL;
+    json_decref(event);
+    if (line)
+        memcpy(line + n, "\n", 2);
+    else
+        free(text);
+    return line;
+}

@@ -1,0 +1,28 @@
+/* hook_program.h: how a program of the operator's is run: as hook_user, in /, with PATH and LC_ALL and nothing else in its environment, and one
+ * line of JSON on its standard input. */
+#ifndef PGMESH_NODE_ROUTING_HOOK_PROGRAM_H
+#define PGMESH_NODE_ROUTING_HOOK_PROGRAM_H
+
+#include <jansson.h>
+
+#include "mesh/io/cluster/folder.h"
+#include "mesh/io/system/run.h"
+
+/* Whom it runs as. */
+bool hook_program_user(const struct config *c, struct run_user *u, struct problem *err);
+/* Is it a regular file that nobody but root and those two users can change?  `option` names it. */
+bool hook_program_fit(const char *option, const char *path, const struct run_user *u, struct problem *err);
+
+/* What every event has, and a member in it (null: none); new references. */
+json_t *hook_program_event(const struct folder *f, const char *event, uint64_t term);
+json_t *hook_program_member(const struct folder *f, member_id id);
+
+/* As the line that the program reads (malloc), or NULL; takes the reference. */
+char *hook_program_line(json_t *event);
+
+/* run_program() with the program's surroundings. */
+bool hook_program_run(struct run *r, const struct run_user *user);
+/* Its output's first lines into the log. */
+void hook_program_tell(const struct run_output *o);
+
+#endif

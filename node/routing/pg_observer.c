@@ -1,0 +1,72 @@
+#include "node/routing/pg_observer.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "node/connect/pg_link.h"
+#include "node/connect/pg_sqlstate.h"
+#include "node/connect/pg_tls.h"
+
+static PGconn *dial(const struct pg_observer_question *q, const char *database)
+{
+    char port[8], why[300] = "", code[PG_SQLSTATE_SIZE];
+    struct pg_link_wait wait = {.end = q->end, .wake = q->wake};
+    const char *keys[8 + PG_TLS_WORDS + 1] = {"port",    "user",       "dbname",           "passfile",
+                                              "options", "gssencmode", "application_name", "tcp_user_timeout"};
+    const char *values[8 + PG_TLS_WORDS + 1] = {
+        port,      "pgmesh_observer", database, q->config->pg_pass_file, PG_LINK_OPTIONS,
+        "disable", "pgmesh_observer", "2000"};
+    struct pg_tls tls;
+    snprintf(port, sizeof port, "%u", q->to->app.port);
+    pg_tls_to(&tls, q->config, q->to->name, q->to->app.host, q->to->app.host);
+    memcpy(&keys[8], tls.keys, (size_t)tls.n * sizeof *keys);
+    memcpy(&values[8], tls.values, (size_t)tls.n * sizeof *values);
+    PGconn *c = pg_link_begin(keys, values, false);
+    if (c)
+        PQsetErrorVerbosity(c, PQERRORS_VERBOSE);
+    c = pg_link_finish(c, wait, why, sizeof why);
+    pg_refusal_read(why, code, NULL, 0);
+    bool no_database = !c && (strcmp(code, "3D000") == 0 || strcmp(code, "55000") == 0);
+    return no_database && strcmp(database, "template1") != 0 ? dial(q, "template1") : c;
+}
+
+/* The row comes once its transaction is committed, which waits for synchronous standbys. */
+static enum pg_observer_answer ask(PGconn *c, const struct pg_observer_question *q)
+{
+    char sql[320];
+    int64_t nonce = (int64_t)(q->nonce >> 1);
+    snprintf(sql, sizeof sql, "SELECT %" PRId64 "::bigint, pg_is_in_recovery(), %s", nonce,
+             q->write
+                 ? "CASE WHEN NOT pg_is_in_recovery() AND current_setting('transaction_read_only') = 'off'"
+                   " THEN pg_logical_emit_message(true, 'pgmesh', 'observer') END"
+                 : "NULL");
+    PGresult *r = pg_link_query(c, sql, (struct pg_link_wait){.end = q->end, .wake = q->wake});
+    enum pg_observer_answer answer = PG_OBSERVER_SILENT;
+    if (PQresultStatus(r) == PGRES_TUPLES_OK && strtoll(PQgetvalue(r, 0, 0), NULL, 10) == nonce)
+        answer = PQgetvalue(r, 0, 1)[0] == 't' ? PG_OBSERVER_STANDBY
+                 : PQgetisnull(r, 0, 2)        ? PG_OBSERVER_PRIMARY
+                                               : PG_OBSERVER_WRITTEN;
+    PQclear(r);
+    return answer;
+}
+
+enum pg_observer_answer pg_observer_ask(void **conn, const struct pg_observer_question *q)
+{
+    enum pg_observer_answer answer = *conn ? ask(*conn, q) : PG_OBSERVER_SILENT;
+    if (PQstatus(*conn) != CONNECTION_OK) { /* none yet, or one that has ended since the last question */
+        pg_observer_hang_up(conn);
+        *conn = dial(q, "postgres");
+        answer = *conn ? ask(*conn, q) : PG_OBSERVER_SILENT;
+    }
+    if (answer == PG_OBSERVER_SILENT)
+        pg_observer_hang_up(conn);
+    return answer;
+}
+
+void pg_observer_hang_up(void **conn)
+{
+    PQfinish(*conn);
+    *conn = NULL;
+}

@@ -1,0 +1,427 @@
+#define _GNU_SOURCE /* NI_MAXHOST */
+#include "node/routing/pg_pooler.h"
+
+#include <limits.h>
+#include <netdb.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+
+#include "mesh/io/util/clock.h"
+#include "node/connect/pg_link.h"
+
+enum {
+    ANSWER_MS = 1000,
+    ALONE_MS = 60000, /* between two looks for clients, when there were none */
+    BUSY_MS = 5,      /* PAUSE of a database where nothing runs is answered at once */
+    COMMAND_SIZE = 2 * POOLER_NAME_SIZE + 16
+};
+
+/* ---- names ------------------------------------------------------------------------------------------------------------------ */
+
+static bool names_hold(const struct pooler_names *names, const char *name)
+{
+    for (int i = 0; i < names->n; i++)
+        if (strcmp(names->name[i], name) == 0)
+            return true;
+    return false;
+}
+
+void pooler_names_add(struct pooler_names *names, const char *name)
+{
+    if (names_hold(names, name))
+        return;
+    if (names->n == names->room) {
+        int room = names->room ? 2 * names->room : 16;
+        void *more = realloc(names->name, (size_t)room * sizeof names->name[0]);
+        if (!more)
+            return; /* its clients are not held back; nothing worse */
+        names->name = more;
+        names->room = room;
+    }
+    snprintf(names->name[names->n++], POOLER_NAME_SIZE, "%s", name);
+}
+
+void pooler_names_free(struct pooler_names *names)
+{
+    free(names->name);
+    *names = (struct pooler_names){0};
+}
+
+/* ---- the console ------------------------------------------------------------------------------------------------------------ */
+
+static struct pg_link_wait soon(void)
+{
+    return (struct pg_link_wait){.end = instant_add(clock_now(), span_ms(ANSWER_MS)), .wake = -1};
+}
+
+static PGconn *dial(const struct pg_pooler *p, struct problem *err)
+{
+    const char *keys[] = {"passfile", "application_name", "gssencmode", "sslmode", "dbname", NULL};
+    const char *values[] = {p->pass_file, "pgmesh", "disable", "prefer", p->conninfo, NULL};
+    char why[200];
+    PGconn *c = pg_link_open(keys, values, soon(), why, sizeof why);
+    if (c)
+        return c;
+    problem_fact(err, "PgBouncer's console does not answer");
+    problem_detail(err, "%s", why);
+    problem_hint(err,
+                 "route_pgbouncer needs dbname=pgbouncer and a user of its admin_users, whose password is in "
+                 "pg_pass_file.");
+    return NULL;
+}
+
+static void close_console(struct pg_pooler *p)
+{
+    PQfinish(p->console);
+    p->console = NULL;
+}
+
+static void keep_spare(struct pg_pooler *p, PGconn *c)
+{
+    for (int i = 0; i < POOLER_SPARES; i++)
+        if (!p->spares[i]) {
+            p->spares[i] = c;
+            return;
+        }
+    PQfinish(c);
+}
+
+static bool take_spare(struct pg_pooler *p)
+{
+    for (int i = 0; i < POOLER_SPARES && !p->console; i++) {
+        p->console = p->spares[i];
+        p->spares[i] = NULL;
+        if (p->console && !PQconsumeInput(p->console)) /* PgBouncer was started anew */
+            close_console(p);
+    }
+    return p->console != NULL;
+}
+
+/* One for each database that may be busy when it is paused. */
+static void connect_spares(struct pg_pooler *p)
+{
+    int wanted = p->databases->n + p->databases->all > 1 ? POOLER_SPARES : 1;
+    for (int i = 0; i < wanted; i++) {
+        if (p->spares[i] && PQconsumeInput(p->spares[i]))
+            continue;
+        PQfinish(p->spares[i]);
+        if (!(p->spares[i] = dial(p, NULL)))
+            return;
+    }
+}
+
+void pg_pooler_hang_up(struct pg_pooler *p)
+{
+    while (take_spare(p))
+        close_console(p);
+    close_console(p);
+}
+
+/* A kept console may have been lost with PgBouncer's restart, so a failure counts only on a fresh one. */
+static PGresult *ask(struct pg_pooler *p, const char *command, struct problem *err)
+{
+    for (;;) {
+        bool fresh = p->console == NULL;
+        if (fresh && take_spare(p))
+            fresh = false;
+        if (fresh && !(p->console = dial(p, err)))
+            return NULL;
+        PGresult *r = pg_link_query(p->console, command, soon());
+        if (r && PQstatus(p->console) == CONNECTION_OK)
+            return r;
+        PQclear(r);
+        if (PQstatus(p->console) == CONNECTION_OK) /* its time was up, and so it would be with the spares */
+            pg_pooler_hang_up(p);
+        close_console(p);
+        if (fresh) {
+            problem_fact(err, "PgBouncer did not answer to %s", command);
+            return NULL;
+        }
+    }
+}
+
+/* Answers for a database that is gone meanwhile, or has a name that no command of PgBouncer's can hold. */
+static bool is_nowhere(const char *answer)
+{
+    return strstr(answer, "no such database") != NULL || strstr(answer, "bad arguments") != NULL;
+}
+
+/* Answers to RESUME that leave nobody paused. */
+static bool is_open(const char *answer)
+{
+    return strstr(answer, "not paused") != NULL || is_nowhere(answer);
+}
+
+static bool refuse(const PGresult *r, const char *command, struct problem *err)
+{
+    const char *why = PQresultErrorMessage(r);
+    problem_fact(err, "PgBouncer refused %s", command);
+    return problem_detail(err, "%.*s", (int)strcspn(why, "\n"), why);
+}
+
+static bool command(struct pg_pooler *p, const char *text, bool (*forgive)(const char *), struct problem *err)
+{
+    PGresult *r = ask(p, text, err);
+    if (!r)
+        return false;
+    bool good = PQresultStatus(r) == PGRES_COMMAND_OK || (forgive && forgive(PQresultErrorMessage(r))) ||
+                refuse(r, text, err);
+    PQclear(r);
+    return good;
+}
+
+/* VERB "NAME", as the console reads it. */
+static const char *compose(char out[static COMMAND_SIZE], const char *verb, const char *name)
+{
+    int n = snprintf(out, COMMAND_SIZE, "%s \"", verb);
+    for (; *name; name++) {
+        if (*name == '"')
+            out[n++] = '"';
+        out[n++] = *name;
+    }
+    memcpy(out + n, "\"", 2);
+    return out;
+}
+
+static bool each(struct pg_pooler *p, const char *verb, const struct pooler_names *names,
+                 bool (*forgive)(const char *), struct problem *err)
+{
+    char text[COMMAND_SIZE];
+    bool good = true;
+    for (int i = 0; i < names->n; i++)
+        good = command(p, compose(text, verb, names->name[i]), forgive, err) && good;
+    return good;
+}
+
+bool pg_pooler_reload(struct pg_pooler *p, struct problem *err)
+{
+    return command(p, "RELOAD", NULL, err);
+}
+
+bool pg_pooler_resume(struct pg_pooler *p, const struct pooler_names *names, struct problem *err)
+{
+    return each(p, "RESUME", names, is_open, err);
+}
+
+bool pg_pooler_kill(struct pg_pooler *p, const struct pooler_names *names, struct problem *err)
+{
+    return each(p, "KILL", names, NULL, err);
+}
+
+/* ---- pausing ------------------------------------------------------------------------------------------------------------------ */
+
+/* PAUSING: it counts, but some transaction still runs; the console has no answer yet. */
+static enum pg_pooler_pausing pause_one(struct pg_pooler *p, const char *name, struct problem *err)
+{
+    char text[COMMAND_SIZE];
+    PGresult *r = NULL;
+    for (;;) {
+        bool fresh = !p->console && !take_spare(p);
+        if (fresh && !(p->console = dial(p, err)))
+            return POOLER_UNREACHED;
+        r = pg_link_query(
+            p->console, compose(text, "PAUSE", name),
+            (struct pg_link_wait){.end = instant_add(clock_now(), span_ms(BUSY_MS)), .wake = -1});
+        if (PQstatus(p->console) == CONNECTION_OK)
+            break;
+        PQclear(r);
+        close_console(p);
+        if (fresh) {
+            problem_fact(err, "PgBouncer did not answer to %s", text);
+            return POOLER_UNREACHED;
+        }
+    }
+    enum pg_pooler_pausing how = r ? POOLER_PAUSED : POOLER_PAUSING;
+    if (r && PQresultStatus(r) != PGRES_COMMAND_OK && !is_nowhere(PQresultErrorMessage(r))) {
+        refuse(r, text, err);
+        how = POOLER_UNREACHED;
+    }
+    PQclear(r);
+    return how;
+}
+
+/* PgBouncer answers when nothing runs in any paused database, so the last console without an answer stands for all. */
+enum pg_pooler_pausing pg_pooler_pause(struct pg_pooler *p, const struct pooler_names *names, int first,
+                                       instant until, struct problem *err)
+{
+    PGconn *waits = NULL;
+    enum pg_pooler_pausing how = POOLER_PAUSED;
+    if (names->n - first > 1)
+        connect_spares(p); /* nobody waits yet */
+    for (int i = first; i < names->n && how != POOLER_UNREACHED; i++) {
+        how = pause_one(p, names->name[i], err);
+        if (how == POOLER_PAUSING) {
+            PQfinish(waits);
+            waits = p->console;
+            p->console = NULL;
+        }
+    }
+    if (!waits || how == POOLER_UNREACHED) {
+        PQfinish(waits);
+        return how;
+    }
+    PGresult *r = pg_link_answer(waits, (struct pg_link_wait){.end = until, .wake = p->wake});
+    if (r)
+        keep_spare(p, waits);
+    else
+        PQfinish(waits);
+    PQclear(r);
+    return r ? POOLER_PAUSED : POOLER_PAUSING;
+}
+
+/* ---- looking ------------------------------------------------------------------------------------------------------------------ */
+
+static const char *field(const PGresult *r, int row, const char *column)
+{
+    int i = PQfnumber(r, column);
+    return i < 0 ? "" : PQgetvalue(r, row, i);
+}
+
+/* A table of the console's; NULL: it cannot be had. */
+static PGresult *show(struct pg_pooler *p, const char *what, struct problem *err)
+{
+    PGresult *r = ask(p, what, err);
+    if (r && PQresultStatus(r) == PGRES_TUPLES_OK)
+        return r;
+    if (r)
+        refuse(r, what, err);
+    PQclear(r);
+    return NULL;
+}
+
+/* From 1.23 on a PgBouncer that gets SIGTERM waits until its last client has left, and our consoles are clients. */
+static bool is_alone(struct pg_pooler *p)
+{
+    PGresult *r = show(p, "SHOW LISTS", NULL);
+    int clients = INT_MAX, ours = 1;
+    for (int i = 0; i < POOLER_SPARES; i++)
+        ours += p->spares[i] != NULL;
+    for (int row = 0; row < PQntuples(r); row++)
+        if (strcmp(field(r, row, "list"), "used_clients") == 0)
+            clients = atoi(field(r, row, "items"));
+    PQclear(r);
+    return !r || clients <= ours;
+}
+
+void pg_pooler_prepare(struct pg_pooler *p)
+{
+    instant now = clock_now();
+    if (!p->console && !instant_is_never(p->left) &&
+        instant_elapsed_least(now, p->left).ns < span_ms(ALONE_MS).ns)
+        return;
+    if (is_alone(p)) {
+        pg_pooler_hang_up(p);
+        p->left = now;
+        return;
+    }
+    connect_spares(p);
+}
+
+/* Is this row a database that we lead to the primary?  Those of * are known by where they lead. */
+static bool is_led(const struct pg_pooler *p, const PGresult *r, int row, const struct address *primary)
+{
+    const struct pooler_databases *d = p->databases;
+    const char *name = field(r, row, "name");
+    char readers[POOLER_NAME_SIZE + sizeof POOLER_READERS];
+    bool is_readers = false;
+    for (int i = 0; i < d->n; i++) {
+        if (strcmp(name, d->entries[i].name) == 0)
+            return true;
+        snprintf(readers, sizeof readers, "%s" POOLER_READERS, d->entries[i].name);
+        is_readers = is_readers || strcmp(name, readers) == 0;
+    }
+    return d->all && !is_readers && strcmp(name, POOLER_LAST) != 0 &&
+           strcmp(field(r, row, "host"), primary->host) == 0 && atoi(field(r, row, "port")) == primary->port;
+}
+
+static bool can_be_paused(const PGresult *r, int row)
+{
+    return strcmp(field(r, row, "paused"), "0") == 0 && strcmp(field(r, row, "pool_mode"), "session") != 0;
+}
+
+static bool find_led(struct pg_pooler *p, const struct address *primary, bool open, struct pooler_names *to,
+                     struct problem *err)
+{
+    PGresult *r = show(p, "SHOW DATABASES", err);
+    for (int row = 0; row < PQntuples(r); row++)
+        if (is_led(p, r, row, primary) && (!open || can_be_paused(r, row)))
+            pooler_names_add(to, field(r, row, "name"));
+    PQclear(r);
+    return r != NULL;
+}
+
+bool pg_pooler_find_open(struct pg_pooler *p, const struct address *primary, struct pooler_names *to,
+                         struct problem *err)
+{
+    return find_led(p, primary, true, to, err);
+}
+
+/* Does this entry of PgBouncer's say what its line in `file` says? */
+static bool entry_follows(const PGresult *r, const char *entry, const char *file, struct problem *err)
+{
+    char line[NI_MAXHOST + 128];
+    int row = 0;
+    while (row < PQntuples(r) && strcmp(field(r, row, "name"), entry) != 0)
+        row++;
+    if (row == PQntuples(r))
+        return problem_detail(err, "It has no database \"%s\".", entry);
+    const char *host = field(r, row, "host"), *port = field(r, row, "port");
+    snprintf(line, sizeof line, "\n%s = host=%s port=%s ", entry, host, port);
+    return strstr(file, line) != NULL ||
+           problem_detail(err, "\"%s\" leads to %s, port %s.", entry, host, port);
+}
+
+bool pg_pooler_follows(struct pg_pooler *p, const char *file, struct problem *err)
+{
+    char readers[POOLER_NAME_SIZE + sizeof POOLER_READERS];
+    const struct pooler_databases *d = p->databases;
+    PGresult *r = show(p, "SHOW DATABASES", err);
+    if (!r)
+        return false;
+    problem_fact(err, "PgBouncer's databases do not lead where the routes' file says");
+    problem_hint(err, "PgBouncer stops reading at a line that it does not know; its log names the line. Let "
+                      "%%include be the first one of pgbouncer.ini.");
+    bool good = !d->all || entry_follows(r, POOLER_LAST, file, err);
+    for (int i = 0; good && i < d->n; i++) {
+        snprintf(readers, sizeof readers, "%s" POOLER_READERS, d->entries[i].name);
+        good = entry_follows(r, d->entries[i].name, file, err) && entry_follows(r, readers, file, err);
+    }
+    PQclear(r);
+    return good;
+}
+
+bool pg_pooler_same_host(const char *addr, const char *host)
+{
+    struct addrinfo hints = {.ai_socktype = SOCK_STREAM}, *found = NULL;
+    char text[NI_MAXHOST];
+    if (strcmp(addr, host) == 0 || getaddrinfo(host, NULL, &hints, &found) != 0)
+        return true;
+    bool same = false;
+    for (const struct addrinfo *a = found; a && !same; a = a->ai_next)
+        same = getnameinfo(a->ai_addr, a->ai_addrlen, text, sizeof text, NULL, 0, NI_NUMERICHOST) == 0 &&
+               strcmp(addr, text) == 0;
+    freeaddrinfo(found);
+    return same;
+}
+
+int pg_pooler_find_hanging(struct pg_pooler *p, const struct address *primary, struct pooler_names *to)
+{
+    struct pooler_names led = {0};
+    PGresult *r = find_led(p, primary, false, &led, NULL) ? show(p, "SHOW SERVERS", NULL) : NULL;
+    int n = r ? 0 : -1;
+    for (int row = 0; row < PQntuples(r); row++) {
+        const char *name = field(r, row, "database");
+        if (strcmp(field(r, row, "state"), "active") != 0 || !names_hold(&led, name) ||
+            (atoi(field(r, row, "port")) == primary->port &&
+             pg_pooler_same_host(field(r, row, "addr"), primary->host)))
+            continue;
+        pooler_names_add(to, name);
+        n++;
+    }
+    PQclear(r);
+    pooler_names_free(&led);
+    return n;
+}

@@ -1,0 +1,218 @@
+#define _GNU_SOURCE
+#include "node/routing/promote_program.h"
+
+#include <errno.h>
+#include <pthread.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
+
+#include "mesh/io/system/log.h"
+#include "node/routing/hook_program.h"
+
+enum { OUTPUT_SIZE = 4096, STACK_BYTES = 256 * 1024, WHY_SIZE = 160 };
+
+struct promote_program {
+    const struct folder *folder;
+    struct run_user user;
+    char output[OUTPUT_SIZE]; /* the thread's own */
+    int cancel;               /* eventfd: readable once nobody waits */
+    pthread_t thread;
+    bool has_thread; /* to be joined */
+    pthread_mutex_t lock;
+    bool runs; /* all below: under lock */
+    bool answered;
+    uint64_t term; /* asked about */
+    enum hand_permit answer;
+    char why[WHY_SIZE];
+    struct routing route;
+};
+
+bool promote_program_check(const struct config *c, struct problem *err)
+{
+    struct run_user u = {0};
+    if (!c->promote_program[0])
+        return true;
+    if (c->promote_program_timeout_ms >= c->core.promote_timeout_ms) {
+        problem_fact(err, "promote_program_timeout is not shorter than promote_timeout");
+        return problem_hint(
+            err,
+            "The second counts from the vote until PostgreSQL takes writes, and the program is a part of that.");
+    }
+    return hook_program_user(c, &u, err) && hook_program_fit("promote_program", c->promote_program, &u, err);
+}
+
+/* ---- one run ----------------------------------------------------------------------------------------------------------- */
+
+static char *request(struct promote_program *p)
+{
+    pthread_mutex_lock(&p->lock);
+    struct routing route = p->route;
+    uint64_t term = p->term;
+    pthread_mutex_unlock(&p->lock);
+    member_id self = p->folder->self->member.id;
+    json_t *json = hook_program_event(p->folder, "promotion", term);
+    /* A primary that crashed and is promoted again was not another host: there is nobody whose power may be cut. */
+    json_object_set_new(json, "former",
+                        route.primary == self ? json_null() : hook_program_member(p->folder, route.primary));
+    json_object_set_new(json, "planned", json_boolean(route.successor == self));
+    return hook_program_line(json);
+}
+
+static bool is_cancelled(void *arg)
+{
+    struct promote_program *p = arg;
+    uint64_t count;
+    return read(p->cancel, &count, sizeof count) == (ssize_t)sizeof count;
+}
+
+/* What a refusal is told by, to every member: how it ended, and the last line that it said. */
+static void describe(const struct run *r, char why[static WHY_SIZE])
+{
+    size_t end = strlen(r->output.at);
+    while (end > 0 && strchr("\r\n ", r->output.at[end - 1]))
+        end--;
+    size_t begin = end;
+    while (begin > 0 && r->output.at[begin - 1] != '\n')
+        begin--;
+    int n = r->timed_out ? snprintf(why, WHY_SIZE, "no answer in %lld ms", (long long)r->took_ms)
+                         : snprintf(why, WHY_SIZE, "exit status %d", r->status);
+    if (end > begin)
+        snprintf(why + n, WHY_SIZE - (size_t)n, ": %.*s", (int)(end - begin), r->output.at + begin);
+    for (char *p = why; *p; p++)
+        if (*p < ' ' || *p > '~') /* half a letter may be left where it was cut */
+            *p = '?';
+}
+
+static bool run_once(struct promote_program *p, char why[static WHY_SIZE])
+{
+    static const char *const args[] = {"promotion", NULL};
+    const struct config *c = &p->folder->config;
+    struct problem unfit = {0};
+    if (!hook_program_fit("promote_program", c->promote_program, &p->user, &unfit)) {
+        snprintf(why, WHY_SIZE, "%s", unfit.fact);
+        return false;
+    }
+    char *json = request(p);
+    struct run r = {.program = c->promote_program,
+                    .args = args,
+                    .input = json,
+                    .timeout_ms = c->promote_program_timeout_ms,
+                    .wake_fd = p->cancel,
+                    .stop = is_cancelled,
+                    .arg = p,
+                    .output = {.at = p->output, .size = sizeof p->output, .newest = true}};
+    bool allowed = json && hook_program_run(&r, &p->user);
+    free(json);
+    if (allowed)
+        log_event(LOG_LEVEL_INFO, "promote_program", "the promotion is allowed, after %lld ms",
+                  (long long)r.took_ms);
+    else if (r.stopped)
+        log_event(LOG_LEVEL_WARNING, "promote_program",
+                  "killed after %lld ms: the promotion is not wanted any more", (long long)r.took_ms);
+    else
+        describe(&r, why);
+    hook_program_tell(&r.output);
+    return allowed;
+}
+
+static void *run(void *arg)
+{
+    struct promote_program *p = arg;
+    char why[WHY_SIZE] = "";
+    log_as(p->folder->cluster.name, p->folder->config.member);
+    bool allowed = run_once(p, why);
+    pthread_mutex_lock(&p->lock);
+    p->runs = false;
+    p->answered = allowed || why[0]; /* else it was cancelled */
+    p->answer = allowed ? HAND_PERMIT_GIVEN : HAND_PERMIT_REFUSED;
+    memcpy(p->why, why, sizeof p->why);
+    pthread_mutex_unlock(&p->lock);
+    return NULL;
+}
+
+/* ---- from outside -------------------------------------------------------------------------------------------------------- */
+
+struct promote_program *promote_program_open(const struct folder *f, struct problem *err)
+{
+    struct promote_program *p = calloc(1, sizeof *p);
+    if (!p) {
+        problem_fact(err, "out of memory");
+        return NULL;
+    }
+    p->folder = f;
+    p->cancel = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    pthread_mutex_init(&p->lock, NULL);
+    if (p->cancel >= 0 && (!f->config.promote_program[0] || hook_program_user(&f->config, &p->user, err)))
+        return p;
+    promote_program_close(&p);
+    return NULL;
+}
+
+/* Under the lock.  The former run has ended. */
+static bool begin(struct promote_program *p, uint64_t term)
+{
+    pthread_attr_t attr;
+    uint64_t count;
+    if (p->has_thread)
+        pthread_join(p->thread, NULL);
+    if (read(p->cancel, &count, sizeof count) < 0 && errno != EAGAIN) /* meant for the one before */
+        return false;
+    pthread_attr_init(&attr);
+    pthread_attr_setstacksize(&attr, STACK_BYTES);
+    p->term = term;
+    p->answered = false;
+    p->runs = p->has_thread = pthread_create(&p->thread, &attr, run, p) == 0;
+    pthread_attr_destroy(&attr);
+    return p->runs;
+}
+
+enum hand_permit promote_program_ask(struct promote_program *p, uint64_t term, char *why, size_t size)
+{
+    enum hand_permit answer = HAND_PERMIT_WAIT;
+    if (!p->folder->config.promote_program[0])
+        return HAND_PERMIT_GIVEN;
+    pthread_mutex_lock(&p->lock);
+    if (p->runs && p->term != term) {
+        eventfd_write(p->cancel, 1);
+    } else if (!p->runs && p->answered && p->term == term) {
+        answer = p->answer;
+        snprintf(why, size, "%s", p->why);
+    } else if (!p->runs && !begin(p, term)) {
+        answer = HAND_PERMIT_REFUSED;
+        snprintf(why, size, "it could not be started");
+    }
+    pthread_mutex_unlock(&p->lock);
+    return answer;
+}
+
+void promote_program_route(struct promote_program *p, const struct routing *route)
+{
+    pthread_mutex_lock(&p->lock);
+    p->route = *route;
+    pthread_mutex_unlock(&p->lock);
+}
+
+void promote_program_cancel(struct promote_program *p)
+{
+    pthread_mutex_lock(&p->lock);
+    if (p->runs)
+        eventfd_write(p->cancel, 1);
+    pthread_mutex_unlock(&p->lock);
+}
+
+void promote_program_close(struct promote_program **program)
+{
+    struct promote_program *p = *program;
+    *program = NULL;
+    if (!p)
+        return;
+    promote_program_cancel(p);
+    if (p->has_thread)
+        pthread_join(p->thread, NULL);
+    if (p->cancel >= 0)
+        close(p->cancel);
+    pthread_mutex_destroy(&p->lock);
+    free(p);
+}
