@@ -71,7 +71,7 @@ HOSTS_SRC   := $(call below,node/hosts) node/connect/databases.c node/connect/pg
                $(filter-out %observer.c %/promote_program.c,$(call below,node/routing))
 SIM_SRC     := $(wildcard tests/sim/*.c tests/sim/*/*.c)
 SIM_CORE    := $(filter-out mesh/wire/sign.c mesh/wire/wire_hosts.c mesh/hosts/%,$(CORE_SRC))
-UNIT_SRC    := $(wildcard tests/unit/test_*.c)
+UNIT_SRC    := $(filter-out tests/unit/support/%,$(call below,tests/unit))
 FUZZ_SRC    := $(wildcard tests/fuzz/fuzz_*.c)
 LIVE_SRC    := $(wildcard tests/live/writer.c tests/live/checker.c tests/live/flood.c tests/live/wire.c tests/live/pageout.c tests/live/foe.c tests/live/mute.c)
 
@@ -263,13 +263,14 @@ model: ## model checker (spin): the protocol in a small scope, exhaustively; and
 linked   = $(wildcard $(shell sed -n 's,^// LINK:,,p' $(1)))
 wants_io = $(shell grep -lsE '^[[:space:]]*\#[[:space:]]*include "(mesh/io|node|witness|mesh/cli|mesh/http)/' $(1) | head -n 1)
 
-define test_binary # directory, name, more objects
-$(B)/$(1)/$(2): $$(call object,tests/$(1)/$(2).c $(call linked,tests/$(1)/$(2).c)) $(3) \
-    $(if $(call wants_io,tests/$(1)/$(2).c $(call linked,tests/$(1)/$(2).c)),$(LIBIO)) $(LIBCORE)
+define test_binary # directory of the binary, source, more objects
+$(B)/$(1)/$(basename $(notdir $(2))): $$(call object,$(2) $(call linked,$(2))) $(3) \
+    $(if $(call wants_io,$(2) $(call linked,$(2))),$(LIBIO)) $(LIBCORE)
 endef
 
-UNIT := $(patsubst tests/unit/%.c,$(B)/unit/%,$(UNIT_SRC))
-$(foreach source,$(UNIT_SRC),$(eval $(call test_binary,unit,$(basename $(notdir $(source))))))
+# tests/unit mirrors the source tree, but the binaries share one directory, so their names must differ.
+UNIT := $(addprefix $(B)/unit/,$(basename $(notdir $(UNIT_SRC))))
+$(foreach source,$(UNIT_SRC),$(eval $(call test_binary,unit,$(source))))
 
 $(UNIT): $(B)/unit/%: $(B)/flags
 	$(call say,LINK,$@)
@@ -297,7 +298,7 @@ endif
 
 HUNT := $(findstring fuzzer,$(SAN))
 FUZZ := $(patsubst tests/fuzz/%.c,$(B)/fuzz/%,$(FUZZ_SRC))
-$(foreach source,$(FUZZ_SRC),$(eval $(call test_binary,fuzz,$(basename $(notdir $(source))),$(if $(HUNT),,$$(call object,tests/fuzz/replay.c)))))
+$(foreach source,$(FUZZ_SRC),$(eval $(call test_binary,fuzz,$(source),$(if $(HUNT),,$$(call object,tests/fuzz/replay.c)))))
 
 $(FUZZ): $(B)/fuzz/%: $(B)/flags
 	$(call say,LINK,$@)
@@ -328,7 +329,7 @@ endif
 # ---- the client of the live tests, and what checks its log --------------------------------------------------------
 
 LIVE := $(patsubst tests/live/%.c,$(B)/live/%,$(LIVE_SRC))
-$(foreach source,$(LIVE_SRC),$(eval $(call test_binary,live,$(basename $(notdir $(source))))))
+$(foreach source,$(LIVE_SRC),$(eval $(call test_binary,live,$(source))))
 
 $(LIVE): $(B)/live/%: $(B)/flags
 	$(call say,LINK,$@)
@@ -347,7 +348,7 @@ $(PRELOADED): $(B)/live/%.so: tests/live/%.c $(B)/flags
 
 BENCH_SRC := $(wildcard tests/bench/*.c)
 BENCH     := $(patsubst tests/bench/%.c,$(B)/bench/%,$(BENCH_SRC))
-$(foreach source,$(BENCH_SRC),$(eval $(call test_binary,bench,$(basename $(notdir $(source))))))
+$(foreach source,$(BENCH_SRC),$(eval $(call test_binary,bench,$(source))))
 
 $(BENCH): $(B)/bench/%: $(B)/flags
 	$(call say,LINK,$@)
@@ -505,4 +506,4 @@ help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-12s %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
 
 -include $(patsubst %.o,%.d,$(call object,$(CORE_SRC) $(IO_SRC) $(NODE_SRC) $(GUARD_SRC) $(WITNESS_SRC) \
-    $(INSPECT_SRC) $(HTTP_SRC) $(HOSTS_SRC) $(wildcard tests/unit/*.c) $(FUZZ_SRC) tests/fuzz/replay.c $(LIVE_SRC) tests/live/acklog.c $(BENCH_SRC)) $(SIM_OBJ) $(HERD_OBJ) $(SIM_CORE:%.c=$(B)/sim-next/%.o))
+    $(INSPECT_SRC) $(HTTP_SRC) $(HOSTS_SRC) $(call below,tests/unit) $(FUZZ_SRC) tests/fuzz/replay.c $(LIVE_SRC) tests/live/acklog.c $(BENCH_SRC)) $(SIM_OBJ) $(HERD_OBJ) $(SIM_CORE:%.c=$(B)/sim-next/%.o))

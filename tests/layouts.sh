@@ -6,7 +6,7 @@
 #   tests/layouts.sh --print     prints them
 #
 # Votes and rule of each layout are those that `pgmesh init` gives it. The sync sets are those that the primary forms
-# (policy/two_sites.c; tests/unit/test_spread.c has the same rows).
+# (policy/two_sites.c; tests/unit/mesh/core/primary/test_two_sites.c has the same rows).
 set -euo pipefail
 cd "$(dirname "$0")/.."
 . tests/jq.sh

@@ -11,7 +11,7 @@
 #include "mesh/io/client/command_sign.h"
 #include "mesh/io/client/view.h"
 #include "tests/fuzz/witness.h"
-#include "tests/unit/draw.h"
+#include "tests/unit/support/draw.h"
 
 #include <assert.h>
 #include <fcntl.h>

@@ -2,10 +2,10 @@
  * signs, core_step() neither asserts nor reads what is not there, and what the core writes can be read again.
  *
  * The input is a script: the first byte chooses who we are, then steps of an opcode and what it takes. */
-// LINK: tests/unit/rig.c tests/unit/rig_word.c
+// LINK: tests/unit/support/rig.c tests/unit/support/rig_word.c
 #include "mesh/core/core.h"
-#include "tests/unit/kinds.h"
-#include "tests/unit/rig.h"
+#include "tests/unit/support/kinds.h"
+#include "tests/unit/support/rig.h"
 
 #include <assert.h>
 #include <stdlib.h>

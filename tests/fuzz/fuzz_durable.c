@@ -1,5 +1,5 @@
 /* The store's bytes, should a damaged file ever pass its checksum. */
-#include "tests/unit/kinds.h"
+#include "tests/unit/support/kinds.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

@@ -4,7 +4,7 @@
  * A byte 0xff stands for the next line that the root has signed, so that good and bad lines meet. */
 #define _GNU_SOURCE
 #include "mesh/io/cluster/roster.h"
-#include "tests/unit/cluster_base.h"
+#include "tests/unit/support/cluster_base.h"
 
 #include <assert.h>
 

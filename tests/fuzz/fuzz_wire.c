@@ -1,6 +1,6 @@
 /* Bodies: the first byte selects the kind.  What is accepted is written again to the same bytes; what is refused leaves
  * nothing of itself.  A heartbeat may be of another version. */
-#include "tests/unit/kinds.h"
+#include "tests/unit/support/kinds.h"
 
 static size_t statement(const struct kind *k, const union any *x, uint8_t out[static STATEMENT_MAX])
 {

@@ -5,7 +5,7 @@
  *
  * Few and small on purpose: of each kind one small value, one ordinary, and the largest where it is no giant; of what
  * must be refused, the bombs that other readers of the format fell for. */
-#include "tests/unit/kinds.h"
+#include "tests/unit/support/kinds.h"
 
 #include <stdio.h>
 

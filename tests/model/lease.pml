@@ -16,7 +16,7 @@
  *   -DLOSS       once, the witness is lost for good, when a takeover is undecided that only a new ballot can end
  *   -DRESTART_ALL                     once, all agents are restarted at one moment
  *   -DREACH=n    not a claim: the search must fail, and so show that n is reached (see lease_count)
- *   -DLEMMAS     the lemmas L1, L2 and L3 of the simulator (tests/sim/inv_lemmas.c) are asserted too
+ *   -DLEMMAS     the lemmas L1, L2 and L3 of the simulator (tests/sim/invariants/inv_lemmas.c) are asserted too
  *   -DNAME       leaves rule NAME out (the names of policy/mutant.h) */
 
 #include "lease_state.pml"

@@ -16,7 +16,7 @@
 #include <stdio.h>
 
 #include "mesh/core/state/core_types.h"
-#include "tests/sim/inv.h"
+#include "tests/sim/invariants/inv.h"
 #include "tests/sim/sim_base.h"
 #include "tests/sim/sim_fault.h"
 #include "tests/sim/sim_host.h"

@@ -1,6 +1,6 @@
 /* pg_step.h: from goal and state to the next step.
  *
- * ONE table answers every goal in every state; tests/unit/test_pg_act.c asks them all.  A step is one thing to do; after
+ * ONE table answers every goal in every state; tests/unit/node/pg/test_pg_act.c asks them all.  A step is one thing to do; after
  * it the table is asked again, until the step is "reached", "wait", "rest" or "fail".  Pure. */
 #ifndef PGMESH_NODE_PG_STATE_PG_STEP_H
 #define PGMESH_NODE_PG_STATE_PG_STEP_H

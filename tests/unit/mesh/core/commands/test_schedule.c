@@ -1,0 +1,511 @@
+/* What operators plan, and the record keeps: restarts in turn, orders for a given time, maintenance. */
+// LINK: tests/unit/support/rig.c tests/unit/support/rig_word.c
+#include "tests/unit/support/rig_rows.h"
+#include "tests/unit/support/suite.h"
+
+static void wait(struct rig *r, int ms)
+{
+    for (int t = 0; t < ms; t += 50) {
+        rig_run(r, 50);
+        if (r->core->upkeep.running)
+            rig_obey(r);
+        rig_sample(r);
+    }
+}
+
+static const struct work *work(const struct rig *r)
+{
+    return &decided(r->core)->care.work;
+}
+
+/* Every member reads such records. */
+static struct rig *running(void)
+{
+    struct rig *r = rig_running(DB1);
+    for (int id = 1; id <= APP1; id++)
+        r->beat[id].reads = FRAME_VERSION_SITES;
+    wait(r, 100);
+    return r;
+}
+
+static struct rig *order(struct rig *r, enum command_kind kind, member_id target, uint64_t in_s)
+{
+    struct command m = rig_command(r, kind, target);
+    m.when = in_s ? RIG_WALL_S + (uint64_t)(r->us / 1000000) + in_s : 0;
+    rig_clear(r);
+    rig_submit(r, &m);
+    wait(r, 300);
+    return r;
+}
+
+static bool confirms(const struct rig *r, member_id id)
+{
+    return sync_set_find(&decided(r->core)->sync[0], id) != NULL;
+}
+
+/* Its heartbeats say that it has been down for the work, and streams again. */
+static void back(struct rig *r, member_id id)
+{
+    r->beat[id].restarted = work(r)->id;
+    wait(r, 100);
+}
+
+static void run(struct rig *r, enum pg_phase phase)
+{
+    r->pg.phase = phase;
+    r->pg.answering = phase == PG_PRIMARY;
+    r->pg.confirmed_dead = r->pg.clean = phase == PG_DOWN;
+    r->pg.progress = PG_GOAL_REACHED;
+    rig_sample(r);
+}
+
+/* ---- in turn ---------------------------------------------------------------------------------------------------------------- */
+
+START_TEST(standbys_in_turn_and_a_switchover)
+{
+    struct rig *r = order(running(), COMMAND_RESTART, MEMBER_NONE, 0);
+    ck_assert(r->answer.done);
+    ck_assert_int_eq(work(r)->turn, DB2);
+    wait(r, 1000);
+    ck_assert(!confirms(r, DB2) && confirms(r, DB3));
+    back(r, DB2);
+    wait(r, 2000);
+    ck_assert_int_eq(work(r)->turn, DB3);
+    ck_assert(confirms(r, DB2) && !confirms(r, DB3));
+    back(r, DB3);
+    wait(r, 2000);
+    ck_assert_int_eq(work(r)->turn, DB1);
+    ck_assert(r->core->goal.checkpoint);
+    run(r, PG_PRIMARY); /* the checkpoint is written */
+    rig_wait(r, 200);
+    ck_assert_int_eq(r->core->goal.kind, GOAL_SHUTDOWN);
+    ck_assert(r->core->goal.upstream == DB2 || r->core->goal.upstream == DB3);
+    run(r, PG_DOWN);
+    rig_run(r, 100);
+    ck_assert_int_eq(rig_count(r, FRAME_RELEASE) > 0, 1);
+    ck_assert_int_eq(r->core->directory.restarted, work(r)->id); /* whoever is primary now sees it */
+}
+END_TEST
+
+START_TEST(the_primary_alone_restarts_in_its_term)
+{
+    struct rig *r = order(running(), COMMAND_RESTART, DB1, 0);
+    ck_assert_int_eq(work(r)->turn, DB1);
+    ck_assert(r->core->goal.checkpoint);
+    run(r, PG_PRIMARY);
+    rig_wait(r, 200);
+    ck_assert_int_eq(r->core->goal.kind, GOAL_SHUTDOWN);
+    ck_assert(decided(r->core)->switchover_to != MEMBER_NONE); /* poolers hold their clients back */
+    run(r, PG_DOWN);
+    rig_run(r, 100);
+    ck_assert_int_eq(r->core->goal.kind, GOAL_PRIMARY);
+    ck_assert(lease_held(r->core));
+    run(r, PG_PRIMARY);
+    wait(r, 500);
+    ck_assert_int_eq(decided(r->core)->term, RIG_TERM);
+    ck_assert_int_eq(decided(r->core)->switchover_to, MEMBER_NONE);
+    ck_assert(!decided(r->core)->has_care);
+    ck_assert_int_eq(rig_count(r, FRAME_RELEASE), 0);
+}
+END_TEST
+
+/* max_connections went down: a standby that took over would have as much as before, and all others with it. */
+START_TEST(what_went_down_moves_no_primary)
+{
+    struct rig *r = running();
+    r->pg.restart_here = true;
+    rig_sample(r);
+    order(r, COMMAND_RESTART, MEMBER_NONE, 0);
+    wait(r, 1000);
+    back(r, DB2);
+    wait(r, 2000);
+    back(r, DB3);
+    wait(r, 2000);
+    ck_assert_int_eq(work(r)->turn, DB1);
+    run(r, PG_PRIMARY);
+    rig_wait(r, 200);
+    ck_assert_int_eq(r->core->goal.kind, GOAL_SHUTDOWN);
+    run(r, PG_DOWN);
+    rig_run(r, 100);
+    ck_assert_int_eq(r->core->goal.kind, GOAL_PRIMARY);
+    ck_assert_int_eq(rig_count(r, FRAME_RELEASE), 0);
+}
+END_TEST
+
+START_TEST(nobody_is_next_before_the_former_confirms)
+{
+    struct rig *r = order(running(), COMMAND_RESTART, MEMBER_NONE, 0);
+    wait(r, 1000);
+    ck_assert_int_eq(work(r)->turn, DB2);
+    for (int i = 0; i < r->pg.n_standbys; i++)
+        r->pg.standbys[i].streaming = r->pg.standbys[i].id != DB2;
+    rig_sample(r);
+    back(r, DB2);
+    wait(r, 3000);
+    ck_assert_int_eq(work(r)->turn, MEMBER_NONE);
+    ck_assert(confirms(r, DB3));
+}
+END_TEST
+
+static void strict_and_db3_rests(struct durable *d)
+{
+    strict(d), only_db2(d);
+    d->decided.proposal.record.care.resting[d->decided.proposal.record.care.n_resting++] = DB3;
+    record_settle_care(&d->decided.proposal.record);
+}
+
+START_TEST(one_that_is_not_heard_is_not_waited_for)
+{
+    struct rig *r = running();
+    r->alive &= ~(1u << (DB3 - 1));
+    wait(r, 2000);
+    order(r, COMMAND_RESTART, DB3, 0);
+    ck_assert(!r->answer.done && !decided(r->core)->has_care);
+    ck_assert_str_eq(r->answer.text, "the target is not heard");
+}
+END_TEST
+
+START_TEST(strict_commits_would_wait_and_so_nobody_restarts)
+{
+    struct rig *r = rig_running_with(DB1, strict_and_db3_rests);
+    for (int id = 1; id <= APP1; id++)
+        r->beat[id].reads = FRAME_VERSION_SITES;
+    wait(r, 100);
+    order(r, COMMAND_RESTART, MEMBER_NONE, 0);
+    ck_assert(r->answer.done);
+    wait(r, 1000);
+    ck_assert_int_eq(work(r)->state, WORK_STOPPED);
+    ck_assert_str_eq(work(r)->why, "too few other standbys confirm commits");
+}
+END_TEST
+
+START_TEST(it_stops_at_one_that_does_not_come_back)
+{
+    struct rig *r = order(running(), COMMAND_RESTART, MEMBER_NONE, 0);
+    snprintf(r->beat[DB2].trouble, sizeof r->beat[DB2].trouble, "out of memory");
+    r->beat[DB2].pg.streaming = false;
+    r->beat[DB2].pg.phase = PG_DOWN;
+    back(r, DB2);
+    wait(r, 22000);
+    ck_assert_int_eq(work(r)->state, WORK_STOPPED);
+    ck_assert_str_eq(work(r)->why, "db2 has not come back: out of memory");
+    ck_assert_int_eq(work(r)->n_left, 3);
+    wait(r, 1000);
+    ck_assert_int_eq(work(r)->turn, DB2);
+    order(r, COMMAND_CANCEL, MEMBER_NONE, 0);
+    ck_assert(r->answer.done && !decided(r->core)->has_care);
+}
+END_TEST
+
+/* A standby's own part. */
+static void our_turn(struct durable *d)
+{
+    struct record *x = &d->decided.proposal.record;
+    x->care.planned = true;
+    x->care.work = (struct work){
+        .kind = WORK_RESTART, .state = WORK_GOES, .id = 7, .turn = DB2, .n_left = 1, .left = {DB2}};
+    record_settle_care(x);
+}
+static void our_turn_outside(struct durable *d)
+{
+    only_db3(d), our_turn(d);
+}
+
+START_TEST(a_standby_leaves_the_sync_set_first)
+{
+    struct rig *r = rig_running_with(DB2, our_turn);
+    rig_wait(r, 500);
+    ck_assert_int_eq(r->core->goal.kind, GOAL_FOLLOW);
+    r = rig_running_with(DB2, our_turn_outside);
+    rig_wait(r, 500);
+    ck_assert_int_eq(r->core->goal.kind, GOAL_SHUTDOWN);
+    r->pg.upstream = MEMBER_NONE;
+    run(r, PG_DOWN);
+    ck_assert_int_eq(r->core->goal.kind, GOAL_FOLLOW);
+    run(r, PG_RECOVERY);
+    rig_wait(r, 500);
+    ck_assert_int_eq(r->core->goal.kind, GOAL_FOLLOW); /* once */
+    ck_assert_int_eq(r->core->directory.restarted, 7);
+}
+END_TEST
+
+/* ---- at a given time ---------------------------------------------------------------------------------------------------------- */
+
+START_TEST(it_waits_for_its_time)
+{
+    struct rig *r = order(running(), COMMAND_SWITCHOVER_AT, DB2, 5);
+    ck_assert(r->answer.done);
+    wait(r, 3000);
+    ck_assert_int_eq(work(r)->state, WORK_WAITS);
+    ck_assert(!r->core->goal.checkpoint);
+    wait(r, 3000);
+    ck_assert(r->core->goal.checkpoint);
+    run(r, PG_PRIMARY);
+    rig_wait(r, 200);
+    ck_assert_int_eq(decided(r->core)->switchover_to, DB2);
+    ck_assert_int_eq(work(r)->state, WORK_GOES); /* in one record: begun once */
+}
+END_TEST
+
+START_TEST(not_while_somebody_is_missing)
+{
+    struct rig *r = order(running(), COMMAND_SWITCHOVER_AT, MEMBER_NONE, 4);
+    r->alive &= ~(1u << (DB3 - 1));
+    wait(r, 10000);
+    ck_assert_int_eq(work(r)->state, WORK_WAITS);
+    wait(r, 300000);
+    ck_assert_int_eq(work(r)->state, WORK_STOPPED);
+    ck_assert_str_eq(work(r)->why, "db3 does not vote");
+    ck_assert_int_eq(decided(r->core)->primary, DB1);
+}
+END_TEST
+
+/* A server that does not start again would be replaced by nobody, and the one who ordered it sleeps. */
+START_TEST(not_while_failover_is_paused)
+{
+    struct rig *r = order(running(), COMMAND_RESTART, MEMBER_NONE, 5);
+    struct command m = rig_command(r, COMMAND_PAUSE, MEMBER_NONE);
+    rig_submit(r, &m);
+    wait(r, 10000);
+    ck_assert(decided(r->core)->paused);
+    ck_assert_int_eq(work(r)->state, WORK_WAITS);
+    order(r, COMMAND_CANCEL, MEMBER_NONE, 0);
+    order(r, COMMAND_RESTART, MEMBER_NONE, 0); /* somebody is there */
+    ck_assert_int_eq(work(r)->state, WORK_GOES);
+}
+END_TEST
+
+static void we_are_meant(struct durable *d)
+{
+    struct record *x = &d->decided.proposal.record;
+    x->care.planned = true;
+    x->care.work =
+        (struct work){.kind = WORK_SWITCHOVER, .state = WORK_WAITS, .id = 7, .at = RIG_WALL_S, .target = DB1};
+    record_settle_care(x);
+}
+
+/* A failover has done before what was planned. */
+START_TEST(the_target_is_the_primary_already)
+{
+    struct rig *r = rig_running_with(DB1, we_are_meant);
+    wait(r, 500);
+    ck_assert(!decided(r->core)->has_care);
+}
+END_TEST
+
+static void meant_for_db2(struct durable *d)
+{
+    we_are_meant(d);
+    struct work *k = &d->decided.proposal.record.care.work;
+    k->state = WORK_GOES;
+    k->turn = DB3; /* it was the primary */
+    k->target = DB2;
+}
+
+START_TEST(another_one_than_was_meant)
+{
+    struct rig *r = rig_running_with(DB1, meant_for_db2);
+    wait(r, 500);
+    ck_assert_int_eq(work(r)->state, WORK_STOPPED);
+    ck_assert_str_eq(work(r)->why, "another member took over");
+}
+END_TEST
+
+START_TEST(one_at_a_time)
+{
+    struct rig *r = order(running(), COMMAND_SWITCHOVER_AT, DB2, 50);
+    order(r, COMMAND_RESTART, MEMBER_NONE, 0);
+    ck_assert(!r->answer.done);
+    ck_assert_str_eq(r->answer.text, "a planned order is not done yet");
+    order(r, COMMAND_CANCEL, MEMBER_NONE, 0);
+    order(r, COMMAND_RESTART, DB3, 0);
+    ck_assert(r->answer.done);
+    ck_assert_int_eq(work(r)->turn, DB3);
+    ck_assert_int_eq(work(r)->n_left, 1);
+}
+END_TEST
+
+/* ---- maintenance -------------------------------------------------------------------------------------------------------------- */
+
+START_TEST(nothing_rests_on_one_in_maintenance)
+{
+    struct rig *r = order(running(), COMMAND_REST, DB3, 0);
+    ck_assert(r->answer.done && record_rests(decided(r->core), DB3));
+    wait(r, 1000);
+    ck_assert(confirms(r, DB2) && !confirms(r, DB3));
+    struct command m = rig_command(r, COMMAND_SWITCHOVER, DB3);
+    rig_submit(r, &m);
+    ck_assert_str_eq(r->answer.detail, "It is in maintenance.");
+    order(r, COMMAND_REST_END, DB3, 0);
+    wait(r, 2000);
+    ck_assert(confirms(r, DB3) && !decided(r->core)->has_care);
+    order(r, COMMAND_REST, DB1, 0);
+    ck_assert_str_eq(r->answer.text, "the primary cannot be put into maintenance");
+}
+END_TEST
+
+/* ---- what must not stay for ever ---------------------------------------------------------------------------------------------- */
+
+static struct work planned_work(enum work_state state, member_id turn, uint64_t ago_s)
+{
+    return (struct work){.kind = WORK_RESTART,
+                         .state = state,
+                         .id = 7,
+                         .at = RIG_WALL_S - ago_s,
+                         .turn = turn,
+                         .n_left = 2,
+                         .left = {DB3, DB1}};
+}
+static void work_waits(struct durable *d)
+{
+    struct record *x = &d->decided.proposal.record;
+    x->care.planned = true;
+    x->care.work = planned_work(WORK_WAITS, MEMBER_NONE, 0);
+    x->care.work.at += 100;
+    x->care.resting[x->care.n_resting++] = DB3;
+    record_settle_care(x);
+}
+static void begun_hours_ago(struct durable *d)
+{
+    struct record *x = &d->decided.proposal.record;
+    x->care.planned = true;
+    x->care.work = planned_work(WORK_GOES, MEMBER_NONE, 14400);
+    record_settle_care(x);
+}
+static void primary_in_turn(struct durable *d)
+{
+    struct record *x = &d->decided.proposal.record;
+    x->care.planned = true;
+    x->care.work = planned_work(WORK_GOES, DB1, 0);
+    record_settle_care(x);
+}
+static void we_rest(struct durable *d)
+{
+    struct record *x = &d->decided.proposal.record;
+    x->care.resting[x->care.n_resting++] = DB2;
+    record_settle_care(x);
+}
+
+/* A member that is off since before our agent was started may read no such record: it cannot read the present one either. */
+START_TEST(an_end_needs_nobody)
+{
+    struct rig *r = rig_running_with(DB1, work_waits);
+    order(r, COMMAND_RESTART, DB2, 0);
+    ck_assert_str_eq(r->answer.text, "not every member knows this order");
+    order(r, COMMAND_CANCEL, MEMBER_NONE, 0);
+    ck_assert(r->answer.done && !decided(r->core)->care.planned);
+    order(r, COMMAND_REST_END, DB3, 0);
+    ck_assert(r->answer.done && !decided(r->core)->has_care);
+}
+END_TEST
+
+/* All hosts lost their power in the night, and are back in the morning. */
+START_TEST(nothing_goes_on_hours_later)
+{
+    struct rig *r = rig_running_with(DB1, begun_hours_ago);
+    wait(r, 1000);
+    ck_assert_int_eq(work(r)->state, WORK_STOPPED);
+    ck_assert_int_eq(work(r)->turn, MEMBER_NONE);
+}
+END_TEST
+
+START_TEST(the_primary_waits_for_its_turn_no_longer_than_others)
+{
+    struct rig *r = rig_running_with(DB1, primary_in_turn);
+    for (int i = 0; i < r->pg.n_standbys; i++)
+        r->pg.standbys[i].flush_lsn = 0;
+    r->pg.answering = false;
+    r->core->set.answer_timeout_ms = 1000000000;
+    r->core->set.start_timeout_ms = 10000;
+    wait(r, 12000);
+    ck_assert(!r->core->hold.ready);
+    ck_assert_int_eq(work(r)->state, WORK_STOPPED);
+}
+END_TEST
+
+/* An observer is not in the record otherwise, so its removal is no change of it. */
+START_TEST(one_that_was_revoked_rests_no_more)
+{
+    struct rig *r = order(running(), COMMAND_REST, APP1, 0);
+    ck_assert(r->answer.done && record_rests(decided(r->core), APP1));
+    r->core->members[member_index(r->core, APP1)].revoked = true;
+    wait(r, 500);
+    ck_assert(!decided(r->core)->has_care);
+}
+END_TEST
+
+START_TEST(what_is_lacking_meanwhile_is_told)
+{
+    struct rig *r = order(running(), COMMAND_REST, DB3, 0);
+    ck_assert_str_eq(r->answer.detail, "");
+    order(r, COMMAND_REST, DB2, 0);
+    ck_assert_str_eq(r->answer.detail, "Until it ends nobody can take over from the primary.");
+    order(r, COMMAND_REST, W1, 0);
+    ck_assert(r->answer.done && strstr(r->answer.detail, "too few voters are left") != NULL);
+}
+END_TEST
+
+/* The only one that is left is in maintenance: nobody could end that, for there is no primary. */
+START_TEST(a_person_may_promote_one_in_maintenance)
+{
+    struct rig *r = rig_running_with(DB2, we_rest);
+    for (int id = DB3; id <= W2; id++)
+        r->beat[id].verdict = VERDICT_GONE;
+    rig_silence(r);
+    rig_run(r, 2000);
+    ck_assert_int_eq(rig_count(r, FRAME_PREPARE), 0);
+    ck_assert(!rig_said(r, "+operator-needed")); /* db3 could */
+    r->alive &= ~(1u << (DB3 - 1));
+    rig_run(r, 2000);
+    ck_assert(rig_said(r, "+operator-needed"));
+    r->alive |= 1u << (DB3 - 1);
+    rig_run(r, 500);
+    struct command m = rig_command(r, COMMAND_FAILOVER, DB2);
+    m.allow_data_loss = true;
+    r->voting = 1u << (DB3 - 1) | 1u << (W1 - 1) | 1u << (W2 - 1);
+    rig_submit(r, &m);
+    rig_run(r, 100);
+    r->pg.sealed = true;
+    r->pg.progress = PG_GOAL_REACHED;
+    rig_wait(r, 1000);
+    ck_assert_int_eq(decided(r->core)->primary, DB2);
+}
+END_TEST
+
+static Suite *suite(void)
+{
+    Suite *s = suite_create("work");
+    TCase *turn = tcase_create("in turn"), *time = tcase_create("at a given time"),
+          *rest = tcase_create("maintenance"), *ends = tcase_create("ends");
+    suite_add_tcase(s, turn);
+    suite_add_tcase(s, time);
+    suite_add_tcase(s, rest);
+    suite_add_tcase(s, ends);
+    tcase_add_test(turn, standbys_in_turn_and_a_switchover);
+    tcase_add_test(turn, the_primary_alone_restarts_in_its_term);
+    tcase_add_test(turn, what_went_down_moves_no_primary);
+    tcase_add_test(turn, nobody_is_next_before_the_former_confirms);
+    tcase_add_test(turn, one_that_is_not_heard_is_not_waited_for);
+    tcase_add_test(turn, strict_commits_would_wait_and_so_nobody_restarts);
+    tcase_add_test(turn, it_stops_at_one_that_does_not_come_back);
+    tcase_add_test(turn, a_standby_leaves_the_sync_set_first);
+    tcase_add_test(time, it_waits_for_its_time);
+    tcase_add_test(time, not_while_somebody_is_missing);
+    tcase_add_test(time, not_while_failover_is_paused);
+    tcase_add_test(time, the_target_is_the_primary_already);
+    tcase_add_test(time, another_one_than_was_meant);
+    tcase_add_test(time, one_at_a_time);
+    tcase_add_test(rest, nothing_rests_on_one_in_maintenance);
+    tcase_add_test(rest, one_that_was_revoked_rests_no_more);
+    tcase_add_test(rest, what_is_lacking_meanwhile_is_told);
+    tcase_add_test(rest, a_person_may_promote_one_in_maintenance);
+    tcase_add_test(ends, an_end_needs_nobody);
+    tcase_add_test(ends, nothing_goes_on_hours_later);
+    tcase_add_test(ends, the_primary_waits_for_its_turn_no_longer_than_others);
+    return s;
+}
+
+int main(void)
+{
+    return suite_run(suite());
+}

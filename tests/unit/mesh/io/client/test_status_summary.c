@@ -1,0 +1,146 @@
+/* What "pgmesh status", "pgmesh history" and the page say of a member's answers. */
+#include "mesh/io/client/status_summary.h"
+#include "tests/unit/support/suite.h"
+
+#include <string.h>
+
+/* Two databases and a witness, as wit1 sees them; the row's fields are merged over the whole, over db1 (the primary) and over db2. */
+static json_t *answer_of(const char *whole, const char *db1, const char *db2)
+{
+    json_t *j = json_loads(
+        "{\"cluster\":\"orders\",\"self\":\"wit1\",\"term\":3,\"primary\":\"db1\",\"healthy\":true,\"lease_ms\":600,"
+        "\"durability\":\"sync\",\"sync\":{\"k\":1,\"members\":[\"db2\"]},\"voters\":[\"db1\",\"db2\",\"wit1\"],"
+        "\"members\":["
+        "{\"id\":1,\"name\":\"db1\",\"role\":\"database\",\"site\":\"fra\",\"state\":\"up\",\"heard_ms\":10,"
+        "\"postgres\":\"primary\",\"ready\":true,\"vote\":true},"
+        "{\"id\":2,\"name\":\"db2\",\"role\":\"database\",\"site\":\"ams\",\"state\":\"up\",\"heard_ms\":10,"
+        "\"postgres\":\"recovery\",\"streaming\":true,\"vote\":true,\"lag_bytes\":2048,\"lag_ms\":20},"
+        "{\"id\":3,\"name\":\"wit1\",\"role\":\"witness\",\"site\":\"lux\",\"state\":\"up\",\"heard_ms\":0,"
+        "\"vote\":true,\"postgres\":\"none\"}]}",
+        0, NULL);
+    json_t *members = json_object_get(j, "members");
+    json_t *c = json_loads(whole, 0, NULL), *one = json_loads(db1, 0, NULL), *two = json_loads(db2, 0, NULL);
+    ck_assert_msg(c != NULL && one != NULL && two != NULL, "a row is no JSON");
+    json_object_update(j, c);
+    json_object_update(json_array_get(members, 0), one);
+    json_object_update(json_array_get(members, 1), two);
+    json_decref(c);
+    json_decref(one);
+    json_decref(two);
+    return j;
+}
+
+static const struct row {
+    const char *name, *whole, *db1, *db2;
+    enum telling_state state;
+    const char *sentence; /* its beginning */
+    const char *db1_is, *db2_is;
+} rows[] = {
+    {"all is well", "{}", "{}", "{}", TELLING_HEALTHY,
+     "If db1 died now: db2 takes over in about 0.7 s, 0 bytes", "primary", "standby · sync"},
+    {"the standby's host is dead", "{\"healthy\":false}", "{}", "{\"state\":\"silent\",\"heard_ms\":60000}",
+     TELLING_DEGRADED, "If db1 died now: nobody would take over by itself; ", "primary", "was standby"},
+    {"all stream, and none may take over", "{}", "{}", "{\"priority\":0}", TELLING_DEGRADED,
+     "If db1 died now: nobody would take over by itself; no other database is fit", "primary",
+     "standby · sync"},
+    {"the primary fell silent a moment ago", "{\"healthy\":false}", "{\"state\":\"silent\",\"heard_ms\":900}",
+     "{}", TELLING_NOT_SERVING, "While db1 does not serve: db2 is the next", "was primary", "standby · sync"},
+    {"too few voters are left", "{\"healthy\":false}", "{\"state\":\"silent\",\"heard_ms\":9000}",
+     "{\"state\":\"silent\",\"heard_ms\":9000}", TELLING_NOT_SERVING,
+     "While db1 does not serve: nobody takes over by itself; the other voters", "was primary", "was standby"},
+    {"the new one is being promoted", "{\"healthy\":false}", "{\"postgres\":\"recovery\",\"ready\":false}",
+     "{}", TELLING_NOT_SERVING, "db1 is taking over", "standby, not streaming", "standby · sync"},
+    {"no primary yet", "{\"healthy\":false,\"primary\":null}", "{}", "{}", TELLING_NOT_SERVING,
+     "The record names no", "primary, NOT NAMED", "standby · sync"},
+};
+
+START_TEST(states)
+{
+    static struct view v;
+    struct view_estimate e;
+    const struct row *r = &rows[_i];
+    json_t *answer = answer_of(r->whole, r->db1, r->db2);
+    view_read(&v, answer);
+    view_estimate(&v, &e);
+    EXPECT_INT(telling_state(&v, &e), r->state, r);
+    ck_assert_msg(strncmp(view_estimate_text(&v, &e), r->sentence, strlen(r->sentence)) == 0, "%s: %s",
+                  r->name, view_estimate_text(&v, &e));
+    ck_assert_str_eq(telling_postgres(&v, view_find(&v, "db1")), r->db1_is);
+    ck_assert_str_eq(telling_postgres(&v, view_find(&v, "db2")), r->db2_is);
+    json_decref(answer);
+}
+END_TEST
+
+static void add_line(void *list, enum tone tone, const char *line)
+{
+    json_array_append_new(list, json_pack("[i, s]", (int)tone, line));
+}
+
+START_TEST(lines_worst_first)
+{
+    static struct view v;
+    json_t *answer = answer_of("{\"paused\":true,\"paused_why\":\"racks are moved\"}",
+                               "{\"preflight\":[\"archive_late\"]}",
+                               "{\"streaming\":false,\"trouble\":\"port 5432 is in use\"}");
+    json_t *list = json_array();
+    view_read(&v, answer);
+    telling_lines(&v, add_line, list);
+    char *said = json_dumps(list, JSON_COMPACT);
+    ck_assert_str_eq(
+        said, "[[5,\"commits wait: fewer standbys stream than must confirm them\"],"
+              "[5,\"db2: port 5432 is in use\"],"
+              "[4,\"db1: the archive is behind: archive_command fails or hangs (\\\"pgmesh doctor\\\" on its "
+              "host tells more)\"],"
+              "[4,\"no automatic failover: paused, racks are moved\"]]");
+    free(said);
+    json_decref(list);
+    json_decref(answer);
+}
+END_TEST
+
+START_TEST(what_to_do_without_a_quorum)
+{
+    static struct view v;
+    json_t *answer = answer_of("{\"healthy\":false}", "{\"state\":\"silent\"}", "{\"state\":\"silent\"}");
+    json_t *list = json_array();
+    view_read(&v, answer);
+    telling_lines(&v, add_line, list);
+    ck_assert_int_eq(json_array_size(list), 1);
+    const char *line = json_string_value(json_array_get(json_array_get(list, 0), 1));
+    ck_assert_msg(strncmp(line, "only 1 of 3 voters are there and vote: ", 39) == 0, "%s", line);
+    json_decref(list);
+    json_decref(answer);
+}
+END_TEST
+
+static const struct past_row {
+    const char *name, *row, *outage, *lost, *ready;
+} past_rows[] = {
+    {"a failover that an observer saw", "{\"outage_ms\":996,\"nothing_lost_proven\":true,\"ready_ms\":80}",
+     "996 ms", "none (proven)", "80 ms"},
+    {"nobody saw it", "{\"nothing_lost_proven\":false}", "–", "not known", "–"},
+    {"some was lost", "{\"outage_ms\":1500,\"nothing_lost_proven\":false,\"gap_bytes\":4096}", "1.5 s",
+     "4.0 kB heard of", "–"},
+    {"no change of the primary", "{\"ready_ms\":80}", "–", "–", "80 ms"},
+};
+
+START_TEST(the_past)
+{
+    const struct past_row *r = &past_rows[_i];
+    json_t *row = json_loads(r->row, 0, NULL);
+    ck_assert_str_eq(telling_outage(row), r->outage);
+    ck_assert_str_eq(telling_lost(row), r->lost);
+    ck_assert_str_eq(telling_ready(row), r->ready);
+    json_decref(row);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("telling");
+    tcase_add_loop_test(suite_case(suite, "states"), states, 0, ROWS(rows));
+    tcase_add_test(suite_case(suite, "lines"), lines_worst_first);
+    tcase_add_test(suite_case(suite, "quorum"), what_to_do_without_a_quorum);
+    tcase_add_loop_test(suite_case(suite, "past"), the_past, 0, ROWS(past_rows));
+    return suite_run(suite);
+}

@@ -1,0 +1,46 @@
+/* What "pgmesh ready" says of servers that serve, and will not for long. */
+#include "mesh/io/client/status_warnings.h"
+#include "tests/unit/support/suite.h"
+
+#include <string.h>
+
+static const struct row {
+    const char *name, *of_primary, *of_standby; /* findings of their pre-flight */
+    const char *said;                           /* the only concern's words; NULL: there is none */
+} rows[] = {
+    {"nothing", "", "", NULL},
+    {"the primary's disk is full", "disk_full", "", "db1: hardly any room is left for WAL"},
+    {"a standby's bars its promotion, and is told as that", "", "disk_full", NULL},
+    {"damaged pages", "checksum", "", "db1: PostgreSQL has found damaged pages"},
+    {"a standby's archive", "", "archive_late", NULL},
+    {"an archive that may lose WAL", "archive_far", "", "db1: more than standbys keep waits for the archive"},
+    {"an archive that has lost some", "archive_gap", "", "db1: WAL is missing in the archive"},
+    {"slots, of anybody", "", "slot_wal", "db2: a replication slot keeps WAL"},
+    {"a certificate", "", "certificate", "db2: a certificate by which databases know each other ends soon"},
+    {"what can wait is no concern", "restart", "", NULL},
+};
+
+START_TEST(concerns)
+{
+    static struct view v;
+    const struct row *r = &rows[_i];
+    json_t *answer = json_pack("{s:s, s:s, s:[{s:s, s:s, s:s, s:b, s:[s]}, {s:s, s:s, s:s, s:b, s:[s]}]}",
+                               "self", "wit1", "primary", "db1", "members", "name", "db1", "role", "database",
+                               "state", "up", "ready", 1, "preflight", r->of_primary, "name", "db2", "role",
+                               "database", "state", "up", "streaming", 1, "preflight", r->of_standby);
+    view_read(&v, answer);
+    json_t *list = concerns_list(&v, false);
+    EXPECT_INT(json_array_size(list), r->said != NULL, r);
+    if (r->said != NULL)
+        EXPECT(strstr(json_string_value(json_array_get(list, 0)), r->said) != NULL, r);
+    json_decref(list);
+    json_decref(answer);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("concerns");
+    tcase_add_loop_test(suite_case(suite, "concerns"), concerns, 0, ROWS(rows));
+    return suite_run(suite);
+}

@@ -1,0 +1,84 @@
+/* Why PostgreSQL did not start: one sentence out of what it wrote, as it really writes it. */
+// LINK: node/pg/server/pg_log.c node/pg/server/pg_log_level.c
+#include "node/pg/server/pg_log.h"
+#include "node/pg/state/hand_state.h"
+#include "tests/unit/support/suite.h"
+
+#include <string.h>
+
+/* Not called here. */
+bool hand_path(char out[static FILE_PATH_SIZE], const char *dir, const char *fmt, ...)
+{
+    (void)out, (void)dir, (void)fmt;
+    return false;
+}
+void hand_files_as_postgres(const struct hand *h, bool on)
+{
+    (void)h, (void)on;
+}
+
+#define AT "2026-12-23 13:02:50.613 UTC [11870] "
+
+static const struct row {
+    const char *name, *text, *cause;
+} rows[] = {
+    {"a library that is not there",
+     AT "FATAL:  could not access file \"timescaledb\": No such file or directory\n" AT
+        "LOG:  database system is shut down\n",
+     "could not access file \"timescaledb\": No such file or directory"},
+    {"a bad value: the FATAL does not say which",
+     AT "LOG:  invalid value for parameter \"TimeZone\": \"Europe/Nowhere\"\n" AT
+        "FATAL:  configuration file \"/srv/pgmesh.conf\" contains errors\n",
+     "invalid value for parameter \"TimeZone\": \"Europe/Nowhere\" (configuration file \"/srv/pgmesh.conf\" contains "
+     "errors)"},
+    {"the first of two",
+     "LOG:  unrecognized configuration parameter \"a\" in file \"/f\" line 1\nLOG:  unrecognized configuration parameter "
+     "\"b\" in file \"/f\" line 2\nFATAL:  configuration file \"/f\" contains errors\n",
+     "unrecognized configuration parameter \"a\" in file \"/f\" line 1 (configuration file \"/f\" contains errors)"},
+    {"a line of pg_hba, among lines that every start writes",
+     AT "LOG:  starting PostgreSQL 15.18\n" AT "LOG:  listening on IPv4 address \"0.0.0.0\", port 5432\n" AT
+        "LOG:  hostssl record cannot match because SSL is disabled\n" AT
+        "LOG:  invalid CIDR mask in address \"10.77.0.0/99\"\n" AT
+        "CONTEXT:  line 19 of configuration file \"/h\"\n" AT "FATAL:  could not load pg_hba.conf\n" AT
+        "LOG:  database system is shut down\n",
+     "invalid CIDR mask in address \"10.77.0.0/99\" (could not load pg_hba.conf)"},
+    {"an address of another host",
+     AT "LOG:  could not bind IPv4 address \"10.9.9.9\": Cannot assign requested address\n" AT
+        "WARNING:  could not create listen socket for \"10.9.9.9\"\n" AT
+        "FATAL:  could not create any TCP/IP sockets\n",
+     "could not bind IPv4 address \"10.9.9.9\": Cannot assign requested address (could not create any TCP/IP sockets)"},
+    {"sessions that came too early",
+     AT "FATAL:  the database system is starting up\n" AT
+        "FATAL:  could not create missing directory \"pg_wal/archive_status\": Permission denied\n" AT
+        "LOG:  startup process (PID 950) exited with exit code 1\n" AT
+        "FATAL:  the database system is in recovery mode\n",
+     "could not create missing directory \"pg_wal/archive_status\": Permission denied"},
+    {"a PANIC after a LOG that is about something else",
+     "LOG:  invalid primary checkpoint record\nPANIC:  could not locate a valid checkpoint record\n",
+     "could not locate a valid checkpoint record"},
+    {"a process that was killed",
+     "LOG:  startup process (PID 9) was terminated by signal 11: Segmentation fault\n",
+     "startup process (PID 9) was terminated by signal 11: Segmentation fault"},
+    {"an ordinary end", AT "LOG:  received fast shutdown request\n" AT "LOG:  database system is shut down\n",
+     ""},
+    {"nothing", "", ""},
+    {"the last line is not complete", "FATAL:  no ro", "no ro"},
+};
+
+START_TEST(causes)
+{
+    const struct row *r = &rows[_i];
+    char out[PG_DETAIL_SIZE], small[8];
+    pg_log_find_cause(r->text, out, sizeof out);
+    EXPECT_TEXT(out, r->cause, r);
+    pg_log_find_cause(r->text, small, sizeof small);
+    EXPECT(strncmp(small, r->cause, sizeof small - 1) == 0 && strlen(small) < sizeof small, r);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("pg_log");
+    tcase_add_loop_test(suite_case(suite, "causes"), causes, 0, ROWS(rows));
+    return suite_run(suite);
+}

@@ -1,0 +1,61 @@
+/* A server's certificate is made for every address at which the other databases look for it. */
+// LINK: node/pg/*.c node/pg/*/*.c node/connect/*.c node/fence/fence.c node/fence/fence_page.c
+#define _GNU_SOURCE
+#include "node/pg/settings/pg_tls_check.h"
+#include "node/pg/settings/pg_tls_watch.h"
+#include "node/pg/state/hand_state.h"
+#include "tests/unit/support/scratch.h"
+#include "tests/unit/support/suite.h"
+
+#include <stdlib.h>
+
+static const struct row {
+    const char *name, *other, *names; /* other: the second address */
+    const char *refused;              /* the address that the certificate lacks; NULL: it is good */
+} rows[] = {
+    {"one network", "", "IP:10.0.0.1", NULL},
+    {"both", "10.1.0.1", "IP:10.0.0.1,IP:10.1.0.1", NULL},
+    {"the first alone", "10.1.0.1", "IP:10.0.0.1", "10.1.0.1"},
+    {"the second alone", "10.1.0.1", "IP:10.1.0.1", "10.0.0.1"},
+};
+
+START_TEST(for_all_addresses)
+{
+    static struct config config;
+    static struct hand hand;
+    const struct row *row = &rows[_i];
+    struct problem problem = {0};
+    char command[600];
+    scratch_open();
+    snprintf(
+        command, sizeof command,
+        "cd '%s' && openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 10 -subj /CN=x "
+        "-addext subjectAltName=%s -keyout a.key -out a.crt 2>/dev/null",
+        scratch, row->names);
+    ck_assert_int_eq(system(command), 0); // NOLINT(cert-env33-c): fixed words
+    config_default(&config);
+    strcpy(config.member, "db1");
+    config.pg_tls = CONFIG_TLS_VERIFY;
+    snprintf(config.pg_tls_ca, sizeof config.pg_tls_ca, "%s", scratch_path("a.crt"));
+    hand = (struct hand){.config = &config, .setup = {.self = 1, .n_members = 1}};
+    hand.setup.members[0] = (struct hand_member){.id = 1, .name = "db1", .pg = {"10.0.0.1", 5432}};
+    strcpy(hand.setup.members[0].pg_other.host, row->other);
+    EXPECT_INT(pg_tls_check_server(&hand, config.pg_tls_ca, &problem), row->refused == NULL, row);
+    if (row->refused)
+        ck_assert_msg(strstr(problem.fact, row->refused) != NULL, "row \"%s\": %s", row->name, problem.fact);
+    strcpy(hand.setup.members[0].app.host, "10.1.0.1");
+    EXPECT_INT(pg_tls_check_applications(&hand, config.pg_tls_ca, &problem),
+               strstr(row->names, "10.1.0.1") != NULL, row);
+    struct pg_tls_watch watch = {0}; /* "pgmesh doctor" tells the same */
+    ck_assert(pg_tls_watch(&hand, &watch, config.pg_tls_ca, scratch_path("a.key")) > 0);
+    EXPECT_INT(watch.lacks_app, strstr(row->names, "10.1.0.1") == NULL, row);
+    scratch_close();
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("pg_tls_check");
+    tcase_add_loop_test(suite_case(suite, "the server's"), for_all_addresses, 0, ROWS(rows));
+    return suite_run(suite);
+}

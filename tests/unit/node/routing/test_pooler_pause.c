@@ -1,0 +1,311 @@
+/* A switchover as a real PgBouncer sees it while something on the application's host is broken: nobody stays paused, and
+ * its databases lead to the new primary as soon as they can. */
+// LINK: node/routing/route_pgbouncer.c
+// LINK: node/routing/pg_pooler.c
+// LINK: node/routing/pooler_databases.c
+// LINK: node/connect/pg_link.c
+#define _GNU_SOURCE
+#include "mesh/io/crypto/keys.h"
+#include "mesh/io/system/log.h"
+#include "node/routing/route_pgbouncer.h"
+#include "tests/unit/support/scratch.h"
+#include "tests/unit/support/suite.h"
+
+#include <arpa/inet.h>
+#include <grp.h>
+#include <libpq-fe.h>
+#include <poll.h>
+#include <signal.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+
+enum { NOBODY = 65534, DB1 = 1, DB2 };
+
+/* Servers that take connections and never say a word. */
+static struct hand_member members[] = {{.id = DB1, .name = "db1", .app = {"127.0.0.1", 0}},
+                                       {.id = DB2, .name = "db2", .app = {"127.0.0.2", 0}}};
+static int servers[ROWS(members)];
+static const uint8_t n_members = ROWS(members);
+static struct config config;
+static pid_t bouncer;
+static const char *watched; /* a database of PgBouncer's */
+
+static void open_servers(void)
+{
+    for (size_t i = 0; i < ROWS(members); i++) {
+        struct sockaddr_in a = {.sin_family = AF_INET, .sin_port = htons(members[0].app.port)};
+        socklen_t size = sizeof a;
+        ck_assert_int_eq(inet_pton(AF_INET, members[i].app.host, &a.sin_addr), 1);
+        servers[i] = socket(AF_INET, SOCK_STREAM, 0);
+        ck_assert_int_eq(bind(servers[i], (struct sockaddr *)&a, sizeof a), 0);
+        ck_assert_int_eq(listen(servers[i], 8), 0);
+        ck_assert_int_eq(getsockname(servers[i], (struct sockaddr *)&a, &size), 0);
+        members[i].app.port = ntohs(a.sin_port);
+    }
+}
+
+/* pgbouncer.ini, with a line `before` what includes the routes or one `behind` it. */
+static void write_ini(const char *before, const char *behind)
+{
+    char text[2048];
+    snprintf(text, sizeof text,
+             "[pgbouncer]\nlisten_addr =\nlisten_port = 6432\nunix_socket_dir = %s\nlogfile = %s/log\n"
+             "auth_type = trust\nauth_file = %s/users\nadmin_users = pgmesh_route\npool_mode = transaction\n"
+             "%s\n%%include %s/routes.ini\n%s\n",
+             scratch, scratch, scratch, before, scratch, behind);
+    scratch_text("pgbouncer.ini", text);
+}
+
+/* PgBouncer refuses to run as root. */
+static void run_bouncer(void)
+{
+    bouncer = fork();
+    ck_assert_int_ge(bouncer, 0);
+    if (bouncer > 0)
+        return;
+    if (geteuid() == 0 && (setgroups(0, NULL) != 0 || setgid(NOBODY) != 0 || setuid(NOBODY) != 0))
+        _exit(126);
+    prctl(PR_SET_PDEATHSIG, SIGKILL);
+    execlp("pgbouncer", "pgbouncer", "-q", scratch_path("pgbouncer.ini"), (char *)NULL);
+    _exit(127);
+}
+
+static void end_bouncer(void)
+{
+    kill(bouncer, SIGKILL);
+    waitpid(bouncer, NULL, 0);
+}
+
+/* A client of a database that only * knows: it waits for a server, and as long as it does PgBouncer shows that database. */
+static PGconn *connect_guest(const char *name)
+{
+    const char *const keys[] = {"host", "port", "user", "dbname", NULL};
+    const char *const values[] = {scratch, "6432", "guest", name, NULL};
+    PGconn *c = PQconnectStartParams(keys, values, 0);
+    PostgresPollingStatusType next = PGRES_POLLING_WRITING;
+    while (next == PGRES_POLLING_WRITING) /* until the name is sent */
+        next = PQconnectPoll(c);
+    ck_assert_int_eq(next, PGRES_POLLING_READING);
+    return c;
+}
+
+/* One field of what SHOW DATABASES says of the row's database; "" when there is no answer. */
+static const char *shown(const char *column)
+{
+    static char out[128];
+    PGconn *c = PQconnectdb(config.route_pgbouncer);
+    PGresult *r = PQexec(c, "SHOW DATABASES");
+    out[0] = '\0';
+    for (int row = 0; row < PQntuples(r); row++)
+        if (strcmp(PQgetvalue(r, row, PQfnumber(r, "name")), watched) == 0)
+            snprintf(out, sizeof out, "%s", PQgetvalue(r, row, PQfnumber(r, column)));
+    PQclear(r);
+    PQfinish(c);
+    return out;
+}
+
+/* Until it comes true; check's own time limit ends what never does. */
+static void await_shown(const char *column, const char *wanted)
+{
+    while (strcmp(shown(column), wanted) != 0)
+        poll(NULL, 0, 20);
+}
+
+static void nothing(void)
+{
+}
+static void no_file_can_be_written(void)
+{
+    ck_assert_int_eq(unlink(scratch_path("routes.ini")), 0);
+    ck_assert_int_eq(mkdir(scratch_path("routes.ini"), 0755), 0);
+}
+static void a_file_can_be_written(void)
+{
+    ck_assert_int_eq(rmdir(scratch_path("routes.ini")), 0);
+}
+static void an_unknown_line_before(void)
+{
+    write_ini("no_such_parameter = 1", "");
+}
+static void an_unknown_line_behind(void)
+{
+    write_ini("", "[no_such_section]");
+}
+static void no_unknown_line(void)
+{
+    write_ini("", "");
+}
+static void a_restart(void)
+{
+    end_bouncer();
+    unlink(scratch_path(".s.PGSQL.6432"));
+    run_bouncer();
+}
+static void an_end(void)
+{
+    end_bouncer();
+    unlink(scratch_path(".s.PGSQL.6432"));
+}
+
+static const struct row {
+    const char *name;
+    const char *list, *database; /* the option; whom we look at */
+    void (*broken)(void), (*mended)(void);
+    const char *meanwhile; /* where its clients are led while it is broken */
+} rows[] = {
+    {"nothing is wrong", "orders", "orders", nothing, nothing, "127.0.0.2"},
+    {"the last of several, one with a dash", "a,b,c,d,e,f,g,h,i,my-app", "my-app", nothing, nothing,
+     "127.0.0.2"},
+    {"a database of *", "*,orders", "we \"ird\" \xc3\xa4", nothing, nothing, "127.0.0.2"},
+    {"the routes cannot be written", "orders", "orders", no_file_can_be_written, a_file_can_be_written,
+     "127.0.0.1"},
+    {"a line before the routes is wrong", "orders", "orders", an_unknown_line_before, no_unknown_line,
+     "127.0.0.1"},
+    {"the same for a database of *", "*", "app", an_unknown_line_before, no_unknown_line, "127.0.0.1"},
+    {"a line behind the routes is wrong", "orders", "orders", an_unknown_line_behind, no_unknown_line,
+     "127.0.0.2"},
+    {"PgBouncer is started anew", "orders", "orders", a_restart, nothing, ""},
+    {"PgBouncer comes back after the switchover", "orders", "orders", an_end, run_bouncer, ""},
+};
+
+static enum pooler_state last; /* that was told, on the route's own thread */
+
+static void told(void *arg, enum pooler_state s)
+{
+    (void)arg;
+    __atomic_store_n(&last, s, __ATOMIC_RELEASE);
+}
+
+static void await_told(enum pooler_state s)
+{
+    while (__atomic_load_n(&last, __ATOMIC_ACQUIRE) != s)
+        poll(NULL, 0, 20);
+}
+
+static void configure(const char *list)
+{
+    keys_begin();
+    config_default(&config);
+    log_open("test", config.log_level, config.log_format);
+    snprintf(config.route_pgbouncer, sizeof config.route_pgbouncer,
+             "host=%s port=6432 user=pgmesh_route dbname=pgbouncer", scratch);
+    snprintf(config.route_pgbouncer_file, sizeof config.route_pgbouncer_file, "%s/routes.ini", scratch);
+    snprintf(config.route_pgbouncer_databases, sizeof config.route_pgbouncer_databases, "%s", list);
+    snprintf(config.state_dir, sizeof config.state_dir, "%s", scratch);
+    snprintf(config.pg_pass_file, sizeof config.pg_pass_file, "%s/pass", scratch);
+}
+
+/* PgBouncer is started once its routes are there. */
+static struct route_pgbouncer *open_route(const struct route_pgbouncer_setup *setup, const char *list,
+                                          const char *line, struct problem *why)
+{
+    scratch_open();
+    ck_assert_int_eq(chmod(scratch, 0777), 0);
+    configure(list);
+    watched = "pgbouncer";
+    scratch_text("users", "\"pgmesh_route\" \"x\"\n\"guest\" \"x\"\n");
+    open_servers();
+    write_ini(line, "");
+    struct route_pgbouncer *p = route_pgbouncer_open(setup, why);
+    if (!p)
+        return NULL;
+    route_pgbouncer_route(p, &(struct routing){.term = 1, .primary = DB1});
+    while (access(scratch_path("routes.ini"), F_OK) != 0)
+        poll(NULL, 0, 20);
+    run_bouncer();
+    return p;
+}
+
+START_TEST(nobody_stays_paused)
+{
+    const struct row *row = &rows[_i];
+    struct problem why = {0};
+    struct route_pgbouncer_setup setup = {
+        .config = &config, .n_members = &n_members, .members = members, .told = told};
+    struct route_pgbouncer *p = open_route(&setup, row->list, "", &why);
+    ck_assert_msg(p != NULL, "%s", why.fact);
+    struct routing r = {.term = 1, .primary = DB1};
+    await_shown("name", "pgbouncer");
+    watched = row->database;
+    PGconn *guest = strchr(row->list, '*') ? connect_guest(watched) : NULL;
+    await_shown("host", "127.0.0.1");
+
+    r.successor = DB2;
+    r.hold_ms = 1;
+    route_pgbouncer_route(p, &r);
+    await_shown("paused", "1");
+    row->broken();
+    r = (struct routing){.term = 2, .primary = DB2};
+    route_pgbouncer_route(p, &r);
+    if (row->meanwhile[0])
+        await_shown("paused", "0");
+    EXPECT_TEXT(shown("host"), row->meanwhile, row);
+    row->mended();
+    await_shown("host", "127.0.0.2");
+    EXPECT_TEXT(shown("paused"), "0", row);
+
+    route_pgbouncer_close(&p);
+    PQfinish(guest);
+    end_bouncer();
+    scratch_close();
+}
+END_TEST
+
+/* From 1.23 on PgBouncer that gets SIGTERM waits for its clients to leave. */
+START_TEST(no_console_keeps_a_pgbouncer_that_ends)
+{
+    struct problem why = {0};
+    struct route_pgbouncer_setup setup = {
+        .config = &config, .n_members = &n_members, .members = members, .told = told};
+    struct route_pgbouncer *p = open_route(&setup, "orders,*", "", &why);
+    ck_assert_msg(p != NULL, "%s", why.fact);
+    await_shown("name", "pgbouncer");
+    PGconn *other = PQconnectdb(config.route_pgbouncer);
+    watched = "orders";
+    await_shown("host", "127.0.0.1");
+    kill(bouncer, SIGTERM);
+    PQfinish(other);
+    ck_assert_int_eq(waitpid(bouncer, NULL, 0), bouncer);
+    route_pgbouncer_close(&p);
+    scratch_close();
+}
+END_TEST
+
+static void write_password(const char *password)
+{
+    char line[64];
+    snprintf(line, sizeof line, "*:*:pgbouncer:pgmesh_route:%s\n", password);
+    scratch_text("pass", line);
+    ck_assert_int_eq(chmod(scratch_path("pass"), 0600), 0);
+}
+
+/* Nobody waits for a pooler whose console refuses us, and it is tried again. */
+START_TEST(a_password_can_be_mended)
+{
+    struct problem why = {0};
+    struct route_pgbouncer_setup setup = {
+        .config = &config, .n_members = &n_members, .members = members, .told = told};
+    struct route_pgbouncer *p = open_route(&setup, "orders", "auth_type = scram-sha-256", &why);
+    ck_assert_msg(p != NULL, "%s", why.fact);
+    write_password("wrong");
+    while (access(scratch_path(".s.PGSQL.6432"), F_OK) != 0)
+        poll(NULL, 0, 20);
+    told(NULL, POOLER_HELD);
+    await_told(POOLER_NONE);
+    write_password("x");
+    await_told(POOLER_OPEN);
+    route_pgbouncer_close(&p);
+    end_bouncer();
+    scratch_close();
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("pooler_pause");
+    TCase *tcase = suite_case(suite, "pause");
+    tcase_add_loop_test(tcase, nobody_stays_paused, 0, ROWS(rows));
+    tcase_add_test(tcase, no_console_keeps_a_pgbouncer_that_ends);
+    tcase_add_test(tcase, a_password_can_be_mended);
+    return suite_run(suite);
+}
