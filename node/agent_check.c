@@ -127,7 +127,7 @@ static bool check_socket_folder(const char *path, const char *option, struct pro
 bool agent_check_whole(const struct folder *f, int cut, struct problem *err)
 {
     const struct config *c = &f->config;
-    if (!agent_check(f, err) || !own_address_check_mesh(f, err))
+    if (!agent_check(f, err) || !listen_check_check_mesh(f, err))
         return false;
     bool elsewhere = strncmp(c->control_socket, c->state_dir, strlen(c->state_dir)) != 0;
     if (elsewhere && !check_socket_folder(c->control_socket, "control_socket", err)) /* state_dir is made */
@@ -164,7 +164,7 @@ enum agent_opinion agent_check_settings(const struct config *c, struct problem *
 {
     char bin[FILE_PATH_SIZE];
     static struct config apart;
-    if (!installed_programs(bin, c->bin_dir, c->data_dir) && !installed_programs(bin, "auto", "")) {
+    if (!pg_install_programs(bin, c->bin_dir, c->data_dir) && !pg_install_programs(bin, "auto", "")) {
         problem_fact(err, "no PostgreSQL is installed here: its opinion of the settings is not known");
         return AGENT_UNKNOWN;
     }

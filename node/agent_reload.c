@@ -20,7 +20,7 @@ bool agent_reload_open(struct agent_reload *r, const struct config *now, const c
     return r->answered >= 0 && r->cut >= 0;
 }
 
-static void *look(void *arg)
+static void *check_reload(void *arg)
 {
     struct agent_reload *r = arg;
     struct folder *f = folder_open(r->path, 1u << ROLE_DATABASE | 1u << ROLE_OBSERVER, &r->why);
@@ -36,7 +36,7 @@ void agent_reload_ask(struct agent_reload *r)
     if (r->runs)
         return;
     r->why = (struct problem){0};
-    int error = pthread_create(&r->thread, NULL, look, r);
+    int error = pthread_create(&r->thread, NULL, check_reload, r);
     r->runs = error == 0;
     if (r->runs)
         return;

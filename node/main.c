@@ -208,7 +208,7 @@ int main(int argc, char **argv)
     if (a.upgrade)
         return upgrade(&a);
     struct folder *f = folder_open(a.config, 1u << ROLE_DATABASE | 1u << ROLE_OBSERVER, &why);
-    bool elsewhere = f && a.check && !own_address_has_member(f);
+    bool elsewhere = f && a.check && !listen_check_has_member(f);
     if (!f || !(a.check ? check_start(f, elsewhere, &why)
                         : agent_check(f, &why) && agent_check_network(&f->config, &why)))
         return tell(&a, GUARD_EXIT_CONFIG, NULL, &why);

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-static unsigned least(unsigned a, unsigned b)
+static unsigned take_smaller(unsigned a, unsigned b)
 {
     return a < b ? a : b;
 }
@@ -12,17 +12,17 @@ static unsigned least(unsigned a, unsigned b)
  * site as well, and one confirmation more: n - k + 1 is the same number, but another standby may then be missing when the
  * primary is lost alone.  Not where there is one elsewhere: commits would wait for both of the two whenever either is restarted.
  * And as many of the primary's site as sync_standbys asks for. */
-struct spread spread_choose(unsigned near, unsigned far, unsigned wanted)
+struct spread two_sites_choose(unsigned near, unsigned far, unsigned wanted)
 {
-    struct spread s = {.far = least(far, SYNC_MAX)};
+    struct spread s = {.far = take_smaller(far, SYNC_MAX)};
     if (s.far == 0)
         s.near = near;
     else if (wanted > s.far)
         s.near = wanted - s.far;
     else if (s.far > 1)
         s.near = 1;
-    s.near = least(least(s.near, near), SYNC_MAX - s.far);
-    s.k = least(wanted, s.near + s.far);
+    s.near = take_smaller(take_smaller(s.near, near), SYNC_MAX - s.far);
+    s.k = take_smaller(wanted, s.near + s.far);
     if (s.far > 0 && s.k <= s.near)
         s.k = s.near + 1;
     return s;
@@ -37,14 +37,14 @@ static bool is_confirmed(const struct spread_place *places, unsigned n, unsigned
     return false;
 }
 
-bool spread_is_possible(const struct spread_place *places, unsigned n, unsigned primary)
+bool two_sites_is_possible(const struct spread_place *places, unsigned n, unsigned primary)
 {
     return is_confirmed(places, n, primary, false);
 }
 
-bool spread_would_help(const struct spread_place *places, unsigned n, unsigned primary)
+bool two_sites_would_help(const struct spread_place *places, unsigned n, unsigned primary)
 {
-    if (!spread_is_possible(places, n, primary))
+    if (!two_sites_is_possible(places, n, primary))
         return false;
     for (unsigned i = 0; i < n; i++)
         if ((places[i].leads || i == primary) && is_confirmed(places, n, i, true) &&

@@ -13,7 +13,7 @@ struct spread {
 };
 
 /* Of so many that could confirm; `wanted` is sync_standbys.  With none elsewhere (far = 0) it is the set of one site. */
-struct spread spread_choose(unsigned near, unsigned far, unsigned wanted);
+struct spread two_sites_choose(unsigned near, unsigned far, unsigned wanted);
 
 /* A database, as far as the rule is concerned: its site, and what its owner lets it do. */
 struct spread_place {
@@ -22,13 +22,13 @@ struct spread_place {
 };
 
 /* Is there a standby in another site that may confirm what this primary commits?  `primary` is an index. */
-bool spread_is_possible(const struct spread_place *places, unsigned n, unsigned primary);
+bool two_sites_is_possible(const struct spread_place *places, unsigned n, unsigned primary);
 /* Would the rule change anything?  It is possible, and without it a standby in the site of some primary may confirm alone. */
-bool spread_would_help(const struct spread_place *places, unsigned n, unsigned primary);
+bool two_sites_would_help(const struct spread_place *places, unsigned n, unsigned primary);
 
 /* Is each commit that this set has confirmed in another site than the primary's, and do its members there suffice for a takeover?
  * `near`: how many are in the primary's site; the primary itself counts, where a set names it after a takeover. */
-static inline bool spread_holds(const struct sync_set *set, unsigned near)
+static inline bool two_sites_holds(const struct sync_set *set, unsigned near)
 {
     return set->k > near;
 }

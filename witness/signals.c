@@ -24,7 +24,7 @@ static struct {
     bool again;
 } watched;
 
-static void fill(sigset_t *set)
+static void fill_signals(sigset_t *set)
 {
     sigemptyset(set);
     sigaddset(set, SIGTERM);
@@ -35,7 +35,7 @@ static void fill(sigset_t *set)
 void signals_block(void)
 {
     sigset_t set;
-    fill(&set);
+    fill_signals(&set);
     pthread_sigmask(SIG_BLOCK, &set, NULL);
     signal(SIGPIPE, SIG_IGN);
 }
@@ -76,12 +76,12 @@ static bool check_files(void)
     return false;
 }
 
-static void *watch(void *arg)
+static void *watch_signals(void *arg)
 {
     sigset_t set;
     int number = 0;
     (void)arg;
-    fill(&set);
+    fill_signals(&set);
     do {
         while (sigwait(&set, &number) != 0) {
         }
@@ -97,7 +97,7 @@ bool signals_watch(struct loop *loop, char *const *argv)
 {
     watched.loop = loop;
     watched.argv = argv;
-    errno = pthread_create(&watched.thread, NULL, watch, NULL);
+    errno = pthread_create(&watched.thread, NULL, watch_signals, NULL);
     return errno == 0;
 }
 

@@ -121,7 +121,7 @@ static const char *program_of(const char *name)
     return NULL;
 }
 
-const char *habits_topic(const char *word)
+const char *aliases_topic(const char *word)
 {
     for (size_t i = 0; i < sizeof topics / sizeof *topics; i++)
         if (text_choice(topics[i].words, word) >= 0)
@@ -132,7 +132,7 @@ const char *habits_topic(const char *word)
     return NULL;
 }
 
-bool habits_tell(struct output *out, const char *name)
+bool aliases_tell(struct output *out, const char *name)
 {
     int width = 0;
     const char *program = program_of(name);
@@ -167,7 +167,7 @@ static const char *service_hint(const char *word, const char *member)
                 action == 1 || action == 2 ? " Switch over first if it is the primary." : "");
 }
 
-const char *habits_hint(const char *word, const char *member)
+const char *aliases_hint(const char *word, const char *member)
 {
     if (strcasecmp(word, "log") == 0)
         word = "logs";
@@ -176,5 +176,5 @@ const char *habits_hint(const char *word, const char *member)
         return hint;
     if (program_of(word) != NULL)
         return text("\"pgmesh help %s\" names what does here what its commands do.", word);
-    return habits_topic(word);
+    return aliases_topic(word);
 }

@@ -5,10 +5,10 @@
 #include "mesh/cli/common/output.h"
 
 /* `pgmesh help PROGRAM`: its commands with ours beside them.  false: no program that is known. */
-bool habits_tell(struct output *out, const char *name);
+bool aliases_tell(struct output *out, const char *name);
 /* `pgmesh help WORD`: the command or page that a word of the field leads to; NULL: not known. */
-const char *habits_topic(const char *word);
+const char *aliases_topic(const char *word);
 /* A sentence that leads on from a command that pgmesh does not have; `member`: the word behind it, or NULL.  NULL: nobody's habit. */
-const char *habits_hint(const char *word, const char *member);
+const char *aliases_hint(const char *word, const char *member);
 
 #endif

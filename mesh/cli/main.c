@@ -460,7 +460,7 @@ static const char *elsewhere(const char *name)
 static int unknown_command(struct inspect *x, const char *name)
 {
     const char *names[COMMANDS],
-        *near = habits_hint(name,
+        *near = aliases_hint(name,
                             x->at + 1 < x->argc && x->argv[x->at + 1][0] != '-' ? x->argv[x->at + 1] : NULL);
     if (near != NULL)
         return usage(x, text("unknown command \"%s\"", name), near);
@@ -508,8 +508,8 @@ static int run(int argc, char **argv)
             return help(&x);
     }
     if (x.at < argc && strcmp(argv[x.at], "help") == 0 && x.at + 1 < argc) {
-        const char *topic = command_find(argv[x.at + 1]) == NULL ? habits_topic(argv[x.at + 1]) : NULL;
-        if (habits_tell(&x.out, argv[x.at + 1]))
+        const char *topic = command_find(argv[x.at + 1]) == NULL ? aliases_topic(argv[x.at + 1]) : NULL;
+        if (aliases_tell(&x.out, argv[x.at + 1]))
             return EXIT_OK;
         if (topic != NULL) {
             output_text(&x.out, 0, "%s", topic);

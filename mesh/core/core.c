@@ -307,7 +307,7 @@ static void react(struct core *c)
 {
     version_drive(c);
     verdict_update(c);
-    loss_hear(c);
+    data_loss_hear(c);
     primary_drive(c);
     struct sealed_statement own;
     if (sealing_drive(c, &own))
@@ -317,7 +317,7 @@ static void react(struct core *c)
     tell_decision(c); /* our own vote may have been the last */
     syncset_drive(c);
     operate_drive(c);
-    work_drive(c);
+    schedule_run(c);
     goals_drive(c);
     route_drive(c);
     roster_drive(c);

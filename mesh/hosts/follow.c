@@ -97,7 +97,7 @@ static enum follow_refusal step_take(struct follow *f, const struct step *s, boo
                              .reform = &f->members.reform,
                              .ballot = f->ballot,
                              .record = &f->record};
-    refusal = refusal_of(belief_judge(&b, s->ballot, &s->record, s->accepted, s->n_accepted));
+    refusal = refusal_of(quorum_proof_judge(&b, s->ballot, &s->record, s->accepted, s->n_accepted));
     if (refusal != FOLLOW_REFUSAL_NONE && !(refusal == FOLLOW_REFUSAL_VOTERS && LEFT_OUT(QUORUMS)))
         return refusal;
     f->ballot = s->ballot;

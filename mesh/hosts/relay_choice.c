@@ -8,7 +8,7 @@
 #include <string.h>
 
 /* splitmix64's finalizer (Steele, Lea, Flood 2014). */
-static uint64_t mix(uint64_t x)
+static uint64_t mix_bits(uint64_t x)
 {
     x += 0x9e3779b97f4a7c15;
     x = (x ^ x >> 30) * 0xbf58476d1ce4e5b9;
@@ -18,7 +18,7 @@ static uint64_t mix(uint64_t x)
 
 static int64_t draw_ms(struct choice *c, int64_t below)
 {
-    return (int64_t)(mix(c->seed ^ mix(++c->draws)) % (uint64_t)below);
+    return (int64_t)(mix_bits(c->seed ^ mix_bits(++c->draws)) % (uint64_t)below);
 }
 
 static void slot_empty(struct choice *c, int slot, instant now, int64_t spread_ms)
@@ -27,7 +27,7 @@ static void slot_empty(struct choice *c, int slot, instant now, int64_t spread_m
         (struct choice_slot){.relay = CHOICE_NONE, .since = instant_add(now, span_ms(draw_ms(c, spread_ms)))};
 }
 
-void choice_start(struct choice *c, uint64_t seed, const char *site, instant now)
+void relay_choice_start(struct choice *c, uint64_t seed, const char *site, instant now)
 {
     memset(c, 0, sizeof *c);
     c->seed = seed;
@@ -36,7 +36,7 @@ void choice_start(struct choice *c, uint64_t seed, const char *site, instant now
         slot_empty(c, i, now, CHOICE_SPREAD_MS);
 }
 
-int choice_find(const struct choice *c, const uint8_t key[static KEY_SIZE])
+int relay_choice_find(const struct choice *c, const uint8_t key[static KEY_SIZE])
 {
     for (int i = 0; i < c->n; i++)
         if (memcmp(c->relay[i].key, key, KEY_SIZE) == 0)
@@ -44,7 +44,7 @@ int choice_find(const struct choice *c, const uint8_t key[static KEY_SIZE])
     return CHOICE_NONE;
 }
 
-int choice_slot_of(const struct choice *c, int relay)
+int relay_choice_slot_of(const struct choice *c, int relay)
 {
     for (int i = 0; i < CHOICE_SLOTS; i++)
         if (relay != CHOICE_NONE && c->slot[i].relay == relay)
@@ -52,25 +52,25 @@ int choice_slot_of(const struct choice *c, int relay)
     return CHOICE_NONE;
 }
 
-void choice_relays_set(struct choice *c, const struct choice_relay *relays, int n, instant now)
+void relay_choice_relays_set(struct choice *c, const struct choice_relay *relays, int n, instant now)
 {
     const struct choice was = *c;
     assert(n >= 0 && n <= RELAYS_MAX);
     c->n = n;
     for (int i = 0; i < n; i++) {
         struct choice_relay *r = &c->relay[i];
-        int before = choice_find(&was, relays[i].key);
+        int before = relay_choice_find(&was, relays[i].key);
         *r = before == CHOICE_NONE ? (struct choice_relay){0} : was.relay[before];
         memcpy(r->key, relays[i].key, KEY_SIZE);
         memcpy(r->site, relays[i].site, NAME_SIZE);
         r->order = c->seed;
         for (int k = 0; k < KEY_SIZE; k++)
-            r->order = mix(r->order ^ r->key[k]);
+            r->order = mix_bits(r->order ^ r->key[k]);
     }
     for (int i = 0; i < CHOICE_SLOTS; i++) {
         if (was.slot[i].relay == CHOICE_NONE)
             continue;
-        c->slot[i].relay = choice_find(c, was.relay[was.slot[i].relay].key);
+        c->slot[i].relay = relay_choice_find(c, was.relay[was.slot[i].relay].key);
         if (c->slot[i].relay == CHOICE_NONE)
             slot_empty(c, i, now, CHOICE_AGAIN_MS);
     }
@@ -81,11 +81,11 @@ static bool is_shunned(const struct choice *c, int relay, instant now)
     return !instant_due_any(now, c->relay[relay].shunned);
 }
 
-bool choice_has_other(const struct choice *c, instant now)
+bool relay_choice_has_other(const struct choice *c, instant now)
 {
     bool has = false;
     for (int i = 0; i < c->n; i++)
-        has = has || (choice_slot_of(c, i) == CHOICE_NONE && !is_shunned(c, i, now));
+        has = has || (relay_choice_slot_of(c, i) == CHOICE_NONE && !is_shunned(c, i, now));
     return has;
 }
 
@@ -136,7 +136,7 @@ static int best_for(const struct choice *c, int slot, instant now)
     return best;
 }
 
-static void choose(struct choice *c, int slot, int relay, instant now)
+static void choose_relay(struct choice *c, int slot, int relay, instant now)
 {
     c->slot[slot] = (struct choice_slot){.state = CHOICE_OPENING, .relay = relay, .since = now, .heard = now};
 }
@@ -150,7 +150,7 @@ static bool slot_fill(struct choice *c, int slot, instant now)
     if (best == CHOICE_NONE || is_resting(c, best, now) ||
         (is_shunned(c, best, now) && c->slot[1 - slot].state == CHOICE_UP))
         return false;
-    choose(c, slot, best, now);
+    choose_relay(c, slot, best, now);
     return true;
 }
 
@@ -164,7 +164,7 @@ static bool slot_improve(struct choice *c, int slot, instant now)
     int best = best_for(c, slot, now);
     if (best == CHOICE_NONE || best == s->relay || is_shunned(c, best, now))
         return false;
-    choose(c, slot, best, now);
+    choose_relay(c, slot, best, now);
     return true;
 }
 
@@ -174,13 +174,13 @@ static instant slot_due(const struct choice_slot *s)
     return instant_add(s->heard, span_ms(s->state == CHOICE_UP ? CHOICE_SILENCE_MS : CHOICE_OPENING_MS));
 }
 
-bool choice_drive(struct choice *c, instant now)
+bool relay_choice_drive(struct choice *c, instant now)
 {
     bool changed = false;
     for (int i = 0; i < CHOICE_SLOTS; i++)
         if (c->slot[i].relay != CHOICE_NONE && instant_due_any(now, slot_due(&c->slot[i])) &&
             !LEFT_OUT(SILENCE)) {
-            choice_lost(c, c->slot[i].relay, now);
+            relay_choice_lost(c, c->slot[i].relay, now);
             changed = true;
         }
     for (int i = 0; i < CHOICE_SLOTS; i++)
@@ -193,7 +193,7 @@ bool choice_drive(struct choice *c, instant now)
     return changed;
 }
 
-instant choice_deadline(const struct choice *c, instant now)
+instant relay_choice_deadline(const struct choice *c, instant now)
 {
     instant at = instant_add(now, span_ms(1000));
     for (int i = 0; i < CHOICE_SLOTS; i++) {
@@ -208,9 +208,9 @@ instant choice_deadline(const struct choice *c, instant now)
     return at;
 }
 
-void choice_heard(struct choice *c, int relay, instant now)
+void relay_choice_heard(struct choice *c, int relay, instant now)
 {
-    int slot = choice_slot_of(c, relay);
+    int slot = relay_choice_slot_of(c, relay);
     if (slot == CHOICE_NONE)
         return;
     c->slot[slot].state = CHOICE_UP;
@@ -219,9 +219,9 @@ void choice_heard(struct choice *c, int relay, instant now)
         c->relay[relay].losses = 0;
 }
 
-static void lose(struct choice *c, int relay, int64_t knock_max_ms, instant now)
+static void lose_relay(struct choice *c, int relay, int64_t knock_max_ms, instant now)
 {
-    int slot = choice_slot_of(c, relay);
+    int slot = relay_choice_slot_of(c, relay);
     if (slot == CHOICE_NONE)
         return;
     struct choice_relay *r = &c->relay[relay];
@@ -237,12 +237,12 @@ static void lose(struct choice *c, int relay, int64_t knock_max_ms, instant now)
     slot_empty(c, slot, now, CHOICE_AGAIN_MS);
 }
 
-void choice_lost(struct choice *c, int relay, instant now)
+void relay_choice_lost(struct choice *c, int relay, instant now)
 {
-    lose(c, relay, CHOICE_KNOCK_MAX_MS, now);
+    lose_relay(c, relay, CHOICE_KNOCK_MAX_MS, now);
 }
 
-void choice_shut_out(struct choice *c, int relay, instant now)
+void relay_choice_shut_out(struct choice *c, int relay, instant now)
 {
-    lose(c, relay, CHOICE_KEY_KNOCK_MAX_MS, now);
+    lose_relay(c, relay, CHOICE_KEY_KNOCK_MAX_MS, now);
 }

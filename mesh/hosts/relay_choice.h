@@ -66,28 +66,28 @@ struct choice {
     instant reviewed;
 };
 
-void choice_start(struct choice *c, uint64_t seed, const char *site, instant now);
+void relay_choice_start(struct choice *c, uint64_t seed, const char *site, instant now);
 /* The relays by the roster, key and site filled in; RELAYS_MAX at most.  Links to those that are still among them stay. */
-void choice_relays_set(struct choice *c, const struct choice_relay *relays, int n, instant now);
+void relay_choice_relays_set(struct choice *c, const struct choice_relay *relays, int n, instant now);
 
 /* Gives up who is silent, chooses for empty slots.  Then slot[].relay says whom this cluster wants a link to.  The answer: has that
  * changed? */
-bool choice_drive(struct choice *c, instant now);
+bool relay_choice_drive(struct choice *c, instant now);
 /* When to drive next if nothing is heard: a second from now at the latest. */
-instant choice_deadline(const struct choice *c, instant now);
+instant relay_choice_deadline(const struct choice *c, instant now);
 
 /* Any message came from that relay (index). */
-void choice_heard(struct choice *c, int relay, instant now);
+void relay_choice_heard(struct choice *c, int relay, instant now);
 /* Its connection was refused or reset, or it misbehaves (session.h): another one is chosen at the next drive. */
-void choice_lost(struct choice *c, int relay, instant now);
+void relay_choice_lost(struct choice *c, int relay, instant now);
 /* It does not take the host's key.  Where a site's key was ended at once, all its hosts are in that state, and each attempt costs the relay a
  * handshake: they soon come rarely. */
-void choice_shut_out(struct choice *c, int relay, instant now);
+void relay_choice_shut_out(struct choice *c, int relay, instant now);
 /* Is there one that could take the place of a relay in use: not in use itself, and not shunned? */
-bool choice_has_other(const struct choice *c, instant now);
+bool relay_choice_has_other(const struct choice *c, instant now);
 /* Index of the relay with that key; CHOICE_NONE. */
-int choice_find(const struct choice *c, const uint8_t key[static KEY_SIZE]);
+int relay_choice_find(const struct choice *c, const uint8_t key[static KEY_SIZE]);
 /* The slot with that relay; CHOICE_NONE. */
-int choice_slot_of(const struct choice *c, int relay);
+int relay_choice_slot_of(const struct choice *c, int relay);
 
 #endif

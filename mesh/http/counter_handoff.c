@@ -17,7 +17,7 @@ static bool take_kept(void *arg, json_t *answer, const char *why)
     if (answer == NULL)
         return true; /* asked again after the next look */
     watch_resume(&h->watch, json_object_get(answer, "kept"));
-    course_resume(&h->course, json_object_get(json_object_get(answer, "kept"), "course"), clock_wall_us());
+    last_hour_resume(&h->course, json_object_get(json_object_get(answer, "kept"), "course"), clock_wall_us());
     h->keep.known = true;
     return true;
 }
@@ -38,11 +38,11 @@ static json_t *kept_json(const struct http *h)
 {
     json_t *kept = watch_json(&h->watch);
     if (!h->keep.short_of_room)
-        json_object_set_new(kept, "course", course_json(&h->course, clock_wall_us()));
+        json_object_set_new(kept, "course", last_hour_json(&h->course, clock_wall_us()));
     return kept;
 }
 
-void keep_tend(struct http *h, instant now)
+void counter_handoff_run(struct http *h, instant now)
 {
     struct keep *k = &h->keep;
     uint64_t counted = watch_failures(&h->watch) + h->watch.recoveries;

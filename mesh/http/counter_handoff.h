@@ -8,6 +8,6 @@
 #include "mesh/http/api/http.h"
 
 /* After each look. */
-void keep_tend(struct http *h, instant now);
+void counter_handoff_run(struct http *h, instant now);
 
 #endif

@@ -140,7 +140,7 @@ static enum MHD_Result take_argument(void *arg, enum MHD_ValueKind kind, const c
     (void)kind;
     if (strcmp(key, "lag") == 0 || strcmp(key, "lag_ms") == 0) {
         bool time = key[3] != '\0';
-        long long n = value == NULL ? -1 : time ? quantity_ms(value, 1) : quantity_bytes(value, 1);
+        long long n = value == NULL ? -1 : time ? units_ms(value, 1) : units_bytes(value, 1);
         *(time ? &l->lag_ms : &l->lag_bytes) = n;
         if (n < 0)
             bad_request(x, "the limit of the lag is not understood", value,

@@ -177,7 +177,7 @@ static bool read_all(const char *file, struct server_options *o, struct problem 
         return config_check_cluster(&config, &cluster, err);
     return read_operator(&config, o->http, err) && token_read(config.http_tokens, &o->http->tokens, err) &&
            hook_read(config.webhooks, &o->http->hooks, err) &&
-           others_read(config.http_clusters, &o->http->others, err) && read_tls(&config, o, err);
+           peers_read(config.http_clusters, &o->http->others, err) && read_tls(&config, o, err);
 }
 
 /* Port 0 is any that is free: nobody would know it. */
@@ -213,7 +213,7 @@ static bool check_addresses(const struct config *c, struct problem *err)
     if (!check_ports(c, err))
         return false;
     for (int i = 0; i < c->n_http_listen; i++)
-        if (!own_address_check(c->http_listen[i].host, "http_listen", err))
+        if (!listen_check_check(c->http_listen[i].host, "http_listen", err))
             return false;
     return true;
 }
@@ -365,7 +365,7 @@ int main(int argc, char **argv)
         log_checked(program, a.config, good);
         return process_end(program, 0);
     }
-    others_add_members(&http.others, http.config, http.cluster);
+    peers_add_members(&http.others, http.config, http.cluster);
     if (!listen_all(&options, &why))
         return cannot(&a, &why);
     log_open(program, http.config->log_level, http.config->log_format);

@@ -89,9 +89,9 @@ static void look(struct http *h)
     const struct snapshot *s = &h->snapshot;
     watch_look(&h->watch, s->status != NULL ? &s->view : NULL, clock_wall_us());
     if (s->status != NULL)
-        course_look(&h->course, &s->view, clock_wall_us());
+        last_hour_look(&h->course, &s->view, clock_wall_us());
     if (s->status != NULL)
-        keep_tend(h, clock_now());
+        counter_handoff_run(h, clock_now());
     if (h->hooks.n > 0 && s->status != NULL)
         post_news(h);
 }
@@ -505,7 +505,7 @@ int server_run(const struct server_options *o)
     h->line = member_open(o->channel);
     h->started_us = clock_wall_us();
     if (h->line == NULL || !snapshot_open(&h->snapshot, h->line, told, s) || !order_open(h, order_done, s) ||
-        !join_open(h, join_done, s) || !hook_start(&h->hooks) || !others_start(&h->others) ||
+        !join_open(h, join_done, s) || !hook_start(&h->hooks) || !peers_start(&h->others) ||
         !guest_open(&s->guests, h->config->http_max_connections) || !start(s, o)) {
         log_event(LOG_LEVEL_ERROR, "http-failed", "the server could not start%s",
                   o->tls_cert != NULL ? ": are certificate and key PEM, and of one another?" : "");

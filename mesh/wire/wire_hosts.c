@@ -12,7 +12,7 @@ const char *hosts_refusal_name(enum hosts_refusal r)
 }
 
 /* Steele, Lea, Flood: "Fast Splittable Pseudorandom Number Generators", the finalizer. */
-static uint64_t mix(uint64_t x)
+static uint64_t mix_bits(uint64_t x)
 {
     x = (x ^ x >> 30) * 0xbf58476d1ce4e5b9;
     x = (x ^ x >> 27) * 0x94d049bb133111eb;
@@ -29,6 +29,6 @@ uint64_t hosts_digest(const struct hosts_known *known)
         known->roster, known->counter};
     uint64_t sum = 1;
     for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++)
-        sum = mix(sum + parts[i] + 0x9e3779b97f4a7c15);
+        sum = mix_bits(sum + parts[i] + 0x9e3779b97f4a7c15);
     return sum;
 }

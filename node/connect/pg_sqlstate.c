@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum pg_refusal pg_refusal_judge(const char *sqlstate, bool data_there)
+enum pg_refusal pg_sqlstate_judge(const char *sqlstate, bool data_there)
 {
     static const struct {
         const char *sqlstate;
@@ -32,7 +32,7 @@ static const char *code_in(const char *message)
     return NULL;
 }
 
-void pg_refusal_read(const char *message, char sqlstate[static PG_SQLSTATE_SIZE], char *words, size_t size)
+void pg_sqlstate_read(const char *message, char sqlstate[static PG_SQLSTATE_SIZE], char *words, size_t size)
 {
     const char *code = code_in(message), *from = message;
     snprintf(sqlstate, PG_SQLSTATE_SIZE, "%.5s", code ? code : "");

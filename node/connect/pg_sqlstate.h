@@ -16,10 +16,10 @@ enum pg_refusal {
 };
 /* `data_there`: is the data directory where it was?  58P01 means a missing file: of the data, or of a library that somebody
  * wanted preloaded. */
-enum pg_refusal pg_refusal_judge(const char *sqlstate, bool data_there);
+enum pg_refusal pg_sqlstate_judge(const char *sqlstate, bool data_there);
 
 /* Takes a message of libpq apart that was made with PQERRORS_VERBOSE: the code ("" when there is none), and the first line
  * that says something, without it. */
-void pg_refusal_read(const char *message, char sqlstate[static PG_SQLSTATE_SIZE], char *words, size_t size);
+void pg_sqlstate_read(const char *message, char sqlstate[static PG_SQLSTATE_SIZE], char *words, size_t size);
 
 #endif

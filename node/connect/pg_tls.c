@@ -41,7 +41,7 @@ void pg_tls_name(char out[static ADDRESS_HOST_SIZE], const struct config *c, con
     }
 }
 
-static void add(struct pg_tls *s, const char *key, const char *value)
+static void add_keyword(struct pg_tls *s, const char *key, const char *value)
 {
     s->keys[s->n] = key;
     s->values[s->n++] = value;
@@ -53,18 +53,18 @@ void pg_tls_to(struct pg_tls *out, const struct config *c, const char *member, c
     out->n = 0;
     snprintf(out->at, sizeof out->at, "%s", at);
     if (c->pg_tls == CONFIG_TLS_PREFER || at[0] == '/') { /* a socket of this host knows no TLS */
-        add(out, "host", out->at);
+        add_keyword(out, "host", out->at);
         return;
     }
     pg_tls_name(out->name, c, member, host);
-    add(out, "host", out->name);
+    add_keyword(out, "host", out->name);
     if (strcmp(out->name, out->at) != 0)
-        add(out, "hostaddr", out->at);
-    add(out, "sslmode", "verify-full");
-    add(out, "sslrootcert", c->pg_tls_ca);
+        add_keyword(out, "hostaddr", out->at);
+    add_keyword(out, "sslmode", "verify-full");
+    add_keyword(out, "sslrootcert", c->pg_tls_ca);
     if (c->pg_tls_cert[0]) {
-        add(out, "sslcert", c->pg_tls_cert);
-        add(out, "sslkey", c->pg_tls_key);
+        add_keyword(out, "sslcert", c->pg_tls_cert);
+        add_keyword(out, "sslkey", c->pg_tls_key);
     }
 }
 

@@ -85,7 +85,7 @@ const char *virtual_address_print(char out[static VIRTUAL_TEXT_SIZE], const stru
 
 /* ---- what it takes ----------------------------------------------------------------------------------------------------- */
 
-static bool may(int capability)
+static bool has_capability(int capability)
 {
     struct __user_cap_header_struct head = {.version = _LINUX_CAPABILITY_VERSION_3};
     struct __user_cap_data_struct data[_LINUX_CAPABILITY_U32S_3] = {{0}};
@@ -102,14 +102,14 @@ const char *virtual_address_lacks(const struct virtual_addresses *v, char out[st
     bool closed = arp && fd < 0 && errno == EAFNOSUPPORT; /* systemd's RestrictAddressFamilies */
     if (fd >= 0)
         close(fd);
-    snprintf(out, VIRTUAL_TEXT_SIZE, "%s%s%s", may(CAP_NET_ADMIN) ? "" : " CAP_NET_ADMIN",
-             may(CAP_NET_RAW) ? "" : " CAP_NET_RAW", closed ? " AF_PACKET" : "");
+    snprintf(out, VIRTUAL_TEXT_SIZE, "%s%s%s", has_capability(CAP_NET_ADMIN) ? "" : " CAP_NET_ADMIN",
+             has_capability(CAP_NET_RAW) ? "" : " CAP_NET_RAW", closed ? " AF_PACKET" : "");
     return out[0] ? out + 1 : out;
 }
 
 /* ---- the kernel's addresses -------------------------------------------------------------------------------------------- */
 
-static int talk(int subject)
+static int open_netlink(int subject)
 {
     int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, subject);
     struct timeval limit = {.tv_sec = ANSWER_S};
@@ -125,7 +125,7 @@ struct request {
 };
 
 /* Copied, byte by byte: through a pointer of another type the compiler may leave the stores out. */
-static void put(struct request *r, unsigned short type, const void *data, size_t n)
+static void put_attribute(struct request *r, unsigned short type, const void *data, size_t n)
 {
     struct rtattr a = {.rta_type = type, .rta_len = (unsigned short)RTA_LENGTH(n)};
     char *at = (char *)r + NLMSG_ALIGN(r->head.nlmsg_len);
@@ -135,14 +135,14 @@ static void put(struct request *r, unsigned short type, const void *data, size_t
 }
 
 /* The kernel's verdict: true, or errno. */
-static bool order(struct request *r)
+static bool send_request(struct request *r)
 {
     struct {
         struct nlmsghdr head;
         struct nlmsgerr error;
         char more[512];
     } answer;
-    int fd = talk(NETLINK_ROUTE);
+    int fd = open_netlink(NETLINK_ROUTE);
     if (fd < 0)
         return false;
     r->head.nlmsg_flags |= NLM_F_REQUEST | NLM_F_ACK;
@@ -181,13 +181,13 @@ static bool read_own(struct own *o, const struct nlmsghdr *head)
 }
 
 /* Calls `each` for every address of this host. */
-static bool list(void (*each)(void *arg, const struct own *o), void *arg)
+static bool list_addresses(void (*each)(void *arg, const struct own *o), void *arg)
 {
     struct request r = {.head = {.nlmsg_len = NLMSG_LENGTH(sizeof r.address),
                                  .nlmsg_type = RTM_GETADDR,
                                  .nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP}};
     _Alignas(struct nlmsghdr) char text[DUMP_SIZE];
-    int fd = talk(NETLINK_ROUTE);
+    int fd = open_netlink(NETLINK_ROUTE);
     bool going = fd >= 0 && send(fd, &r, r.head.nlmsg_len, 0) >= 0, whole = false;
     while (going) {
         ssize_t n = recv(fd, text, sizeof text, 0);
@@ -237,18 +237,19 @@ int virtual_address_device(const struct virtual_addresses *v, const struct virtu
     struct search s = {.a = a};
     if (v->device[0])
         return (int)if_nametoindex(v->device);
-    return list(look_at_network, &s) ? s.device : 0;
+    return list_addresses(look_at_network, &s) ? s.device : 0;
 }
 
 /* ---- added and taken away ---------------------------------------------------------------------------------------------- */
 
-static struct request about(const struct virtual_address *a, unsigned short type, int device, uint8_t bits)
+static struct request build_request(const struct virtual_address *a, unsigned short type, int device,
+                                    uint8_t bits)
 {
     struct request r = {
         .head = {.nlmsg_len = NLMSG_LENGTH(sizeof r.address), .nlmsg_type = type},
         .address = {.ifa_family = (uint8_t)a->family, .ifa_prefixlen = bits, .ifa_index = (unsigned)device}};
-    put(&r, IFA_LOCAL, a->ip, size_of(a->family));
-    put(&r, IFA_ADDRESS, a->ip, size_of(a->family));
+    put_attribute(&r, IFA_LOCAL, a->ip, size_of(a->family));
+    put_attribute(&r, IFA_ADDRESS, a->ip, size_of(a->family));
     return r;
 }
 
@@ -256,13 +257,13 @@ static struct request about(const struct virtual_address *a, unsigned short type
  * have it for as long. */
 bool virtual_address_add(const struct virtual_address *a, int device)
 {
-    struct request r = about(a, RTM_NEWADDR, device, (uint8_t)(8 * size_of(a->family)));
+    struct request r = build_request(a, RTM_NEWADDR, device, (uint8_t)(8 * size_of(a->family)));
     struct ifa_cacheinfo life = {.ifa_valid = VIRTUAL_ADDRESS_LIFE_S};
     uint32_t flags = a->family == AF_INET6 ? IFA_F_NODAD : 0;
     r.head.nlmsg_flags = NLM_F_CREATE | NLM_F_REPLACE;
-    put(&r, IFA_CACHEINFO, &life, sizeof life);
-    put(&r, IFA_FLAGS, &flags, sizeof flags);
-    return order(&r);
+    put_attribute(&r, IFA_CACHEINFO, &life, sizeof life);
+    put_attribute(&r, IFA_FLAGS, &flags, sizeof flags);
+    return send_request(&r);
 }
 
 struct found {
@@ -289,7 +290,7 @@ static bool is_own(const struct own *o)
 bool virtual_address_is_own(const struct virtual_address *a)
 {
     struct found f = {.a = a};
-    list(look_at_address, &f);
+    list_addresses(look_at_address, &f);
     for (unsigned i = 0; i < f.n; i++)
         if (is_own(&f.of[i]))
             return true;
@@ -299,12 +300,12 @@ bool virtual_address_is_own(const struct virtual_address *a)
 bool virtual_address_drop(const struct virtual_address *a)
 {
     struct found f = {.a = a};
-    int error = list(look_at_address, &f) ? 0 : EIO;
+    int error = list_addresses(look_at_address, &f) ? 0 : EIO;
     for (unsigned i = 0; i < f.n; i++) {
-        struct request r = about(a, RTM_DELADDR, f.of[i].device, f.of[i].bits);
+        struct request r = build_request(a, RTM_DELADDR, f.of[i].device, f.of[i].bits);
         if (is_own(&f.of[i]))
             error = EADDRINUSE;
-        else if (!order(&r) && errno != EADDRNOTAVAIL) /* the kernel was quicker */
+        else if (!send_request(&r) && errno != EADDRNOTAVAIL) /* the kernel was quicker */
             error = errno;
     }
     errno = error;
@@ -319,7 +320,7 @@ struct socket_request {
 };
 
 /* The kernel sends a reset, whatever the process that has the socket does: it may be frozen. */
-static void destroy(int fd, const struct inet_diag_msg *m)
+static void destroy_socket(int fd, const struct inet_diag_msg *m)
 {
     struct socket_request r = {
         .head = {.nlmsg_len = sizeof r, .nlmsg_type = SOCK_DESTROY, .nlmsg_flags = NLM_F_REQUEST},
@@ -338,7 +339,7 @@ void virtual_address_disconnect(const struct virtual_address *a)
                   .sdiag_protocol = IPPROTO_TCP,
                   .idiag_states = 1 << TCP_ESTABLISHED | 1 << TCP_SYN_RECV | 1 << TCP_CLOSE_WAIT}};
     _Alignas(struct nlmsghdr) char text[DUMP_SIZE];
-    int fd = talk(NETLINK_SOCK_DIAG), ends = talk(NETLINK_SOCK_DIAG);
+    int fd = open_netlink(NETLINK_SOCK_DIAG), ends = open_netlink(NETLINK_SOCK_DIAG);
     bool going = fd >= 0 && ends >= 0 && send(fd, &r, sizeof r, 0) >= 0;
     while (going) {
         ssize_t n = recv(fd, text, sizeof text, 0);
@@ -349,7 +350,7 @@ void virtual_address_disconnect(const struct virtual_address *a)
             if (m->nlmsg_type != SOCK_DIAG_BY_FAMILY)
                 going = false;
             else if (memcmp(one->id.idiag_src, a->ip, size_of(a->family)) == 0)
-                destroy(ends, one);
+                destroy_socket(ends, one);
         }
     }
     if (fd >= 0)

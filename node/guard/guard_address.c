@@ -49,17 +49,17 @@ static void take_away(struct keeper *k)
         if (!virtual_address_drop(&k->v->of[i])) {
             failed = errno;
             if (k->told[1] != failed)
-                guard_say("could not remove virtual address %s: %s",
+                guard_log("could not remove virtual address %s: %s",
                           virtual_address_print(text, &k->v->of[i]),
                           failed == EADDRINUSE ? "this host has it for good" : strerror(failed));
         }
     k->told[1] = failed;
     if (!failed && k->here)
-        guard_say("the virtual address is removed");
+        guard_log("the virtual address is removed");
     k->here = failed != 0;
 }
 
-static void add(struct keeper *k, instant now)
+static void add_addresses(struct keeper *k, instant now)
 {
     char text[VIRTUAL_TEXT_SIZE];
     int failed = 0;
@@ -70,7 +70,7 @@ static void add(struct keeper *k, instant now)
             continue;
         failed = device ? errno : ENODEV;
         if (k->told[0] != failed)
-            guard_say("could not add virtual address %s: %s", virtual_address_print(text, a),
+            guard_log("could not add virtual address %s: %s", virtual_address_print(text, a),
                       device            ? strerror(failed)
                       : k->v->device[0] ? "its device is not there"
                                         : "no device is in its network");
@@ -82,10 +82,10 @@ static void add(struct keeper *k, instant now)
     k->here = true; /* one of them at least may be */
     k->since = k->announce = now;
     if (!failed)
-        guard_say("the virtual address is added");
+        guard_log("the virtual address is added");
 }
 
-static void announce(struct keeper *k, instant now)
+static void announce_addresses(struct keeper *k, instant now)
 {
     for (unsigned i = 0; i < k->v->n; i++)
         virtual_address_announce(&k->v->of[i], virtual_address_device(k->v, &k->v->of[i]));
@@ -93,7 +93,7 @@ static void announce(struct keeper *k, instant now)
 }
 
 /* What is due now; when to look again. */
-static instant work(struct keeper *k)
+static instant run_due_work(struct keeper *k)
 {
     instant now = fence_now();
     fence_page_read(k->page, &k->lease);
@@ -104,9 +104,9 @@ static instant work(struct keeper *k)
         return k->here ? instant_add(now, span_ms(AGAIN_MS)) : instant_never();
     }
     if (!k->here || instant_due_any(now, k->renew))
-        add(k, now);
+        add_addresses(k, now);
     if (instant_due_any(now, k->announce))
-        announce(k, now);
+        announce_addresses(k, now);
     return instant_min(k->lease.until, instant_min(k->renew, k->announce));
 }
 
@@ -119,7 +119,7 @@ static int ms_until(instant when)
 }
 
 /* false: nobody can tell us any more. */
-static bool hear(struct keeper *k, int told)
+static bool read_orders(struct keeper *k, int told)
 {
     char said[64];
     ssize_t n = read(told, said, sizeof said);
@@ -128,12 +128,12 @@ static bool hear(struct keeper *k, int told)
     return n > 0 || (n < 0 && (errno == EAGAIN || errno == EINTR));
 }
 
-static void keep(struct keeper *k, int guard, int told)
+static void keep_addresses(struct keeper *k, int guard, int told)
 {
     struct pollfd p[2] = {{.fd = guard, .events = POLLIN}, {.fd = told, .events = POLLIN}};
     do
-        poll(p, 2, ms_until(work(k)));
-    while (!p[0].revents && (!p[1].revents || hear(k, told)));
+        poll(p, 2, ms_until(run_due_work(k)));
+    while (!p[0].revents && (!p[1].revents || read_orders(k, told)));
     take_away(k);
 }
 
@@ -173,6 +173,6 @@ pid_t guard_address_start(const struct virtual_addresses *v, struct fence_page *
     if (realtime)
         sched_setscheduler(0, SCHED_RR | SCHED_RESET_ON_FORK, &priority);
     close_others(&guard, &told);
-    keep(&k, guard, told);
+    keep_addresses(&k, guard, told);
     _exit(0);
 }

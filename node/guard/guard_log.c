@@ -9,7 +9,7 @@
 
 static bool json;
 
-void guard_say_json(void)
+void guard_log_json(void)
 {
     json = true;
     tzset(); /* else the first gmtime_r() does, which reads a file: the disk may hang when the guard has something to say */
@@ -40,7 +40,7 @@ static size_t put_object(char *line, size_t size, const char *text)
         when, now.tv_nsec / 1000, message);
 }
 
-void guard_say(const char *format, ...)
+void guard_log(const char *format, ...)
 {
     char text[500], line[1400];
     va_list args;

@@ -3,7 +3,7 @@
 #define PGMESH_NODE_GUARD_GUARD_LOG_H
 
 /* From the next line on. */
-void guard_say_json(void);
-void guard_say(const char *format, ...) __attribute__((format(printf, 1, 2)));
+void guard_log_json(void);
+void guard_log(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 #endif

@@ -79,7 +79,7 @@ int main(int argc, char **argv)
         case 'r': o.realtime = false; break;
         case 'w': o.watchdog = optarg; break;
         case 'k': o.lock = optarg; break;
-        case 'j': guard_say_json(); break;
+        case 'j': guard_log_json(); break;
         case 'H': return guard_service_reload(optarg);
         case 'T': return guard_service_stop(optarg);
         case 'a': list = optarg; break;

@@ -71,7 +71,7 @@ static bool find_answer(pid_t guard, char path[static PATH_SIZE])
            snprintf(path, PATH_SIZE, "%.*s/" GUARD_RELOAD_FILE, (int)(slash - lock), lock) < PATH_SIZE;
 }
 
-static int tell(const char *path)
+static int print_answer(const char *path)
 {
     char answer[4096];
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
@@ -105,7 +105,7 @@ int guard_service_reload(const char *guard)
     int status = -1;
     for (int ms = 0; status < 0 && ms < ANSWER_MS && kill(pid, 0) == 0; ms += LOOK_MS) {
         poll(NULL, 0, LOOK_MS);
-        status = tell(path);
+        status = print_answer(path);
     }
     if (status < 0)
         fprintf(stderr, "pgmesh-guard: the member has not said whether it takes the configuration\n"

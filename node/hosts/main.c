@@ -21,7 +21,7 @@ struct arguments {
     const char *show;
 };
 
-static void help(void)
+static void print_help(void)
 {
     printf(
         "%s keeps an application host informed of where the primary is: connection strings, PgBouncer and hooks.\n"
@@ -92,7 +92,7 @@ static bool read_arguments(int argc, char **argv, struct arguments *a, int *stat
         case CHECK: a->check = true; break;
         case SHOW: a->show = optarg; break;
         case VERSION: printf("%s (pgmesh) %s\n", program_name, PGMESH_VERSION); return false;
-        case HELP: help(); return false;
+        case HELP: print_help(); return false;
         default: *status = problem_usage(program_name, "wrong arguments"); return false;
         }
     }
@@ -120,9 +120,9 @@ int main(int argc, char **argv)
         return process_end(program_name, status);
     }
     keys_begin();
-    program_begin();
+    signals_begin();
     zsys_handler_set(NULL); /* signals are ours */
     status = (a.relay ? serve_run : host_run)(a.files, a.n, a.check);
-    program_begin_anew(argv);
+    signals_reexec(argv);
     return process_end(program_name, status);
 }

@@ -218,9 +218,9 @@ bool hand_check(const struct hand_setup *setup, int cut, struct problem *err)
     h->end = cut;
     pthread_mutex_init(&h->lock, NULL);
     pg_parameters_open(h, NULL);
-    bool ok = find_user(h, err) && pg_process_check(h, err) && pg_trial_start(h, &s, err) &&
+    bool ok = find_user(h, err) && pg_process_check(h, err) && pg_dry_run_start(h, &s, err) &&
               pg_roles_try(h, err) &&
-              (installed_version_of(h->config->data_dir) != 0 || pg_initdb_check(h, err));
+              (pg_install_version_of(h->config->data_dir) != 0 || pg_initdb_check(h, err));
     free(h);
     return ok;
 }
@@ -262,7 +262,7 @@ bool hand_check_settings(const struct config *c, struct problem *err)
         look_up_apart(&u, "nobody"); /* PostgreSQL refuses to run as root */
     h->uid = u.uid;
     h->gid = u.gid;
-    bool ok = pg_version_fits(h, err) && pg_trial(h, &s, TRIAL_ELSEWHERE, err);
+    bool ok = pg_version_fits(h, err) && pg_dry_run(h, &s, TRIAL_ELSEWHERE, err);
     free(h);
     return ok;
 }
@@ -293,10 +293,10 @@ struct hand *hand_open(const struct hand_setup *setup, struct problem *err)
         pg_clone_resume(h);
         h->sample.renewed = pg_upgrade_resume(h);
         pg_process_find(h);
-        h->sample.installed = installed_all(h->config->bin_dir);
+        h->sample.installed = pg_install_all(h->config->bin_dir);
         ok = (start_thread(h, pg_act_thread) && start_thread(h, pg_probe_writer) &&
               start_thread(h, pg_probe_fresh) && start_thread(h, pg_probe_status) &&
-              start_thread(h, pg_archive_thread) && start_thread(h, pg_watch_thread)) ||
+              start_thread(h, pg_archive_thread) && start_thread(h, pg_config_watch_thread)) ||
              problem_fact(err, "could not start a thread: %s", strerror(errno));
     }
     if (!ok)
@@ -318,7 +318,7 @@ void hand_close(struct hand **hand)
         eventfd_write(h->nudge[i], 1);
     for (int i = 0; i < h->n_threads; i++)
         pthread_join(h->threads[i], NULL);
-    pg_kept_forget(h);
+    pg_conn_cache_forget(h);
     if (h->postmaster_fd >= 0)
         close(h->postmaster_fd);
     close(h->wake);

@@ -143,7 +143,7 @@ static enum pg_outcome step_start_primary(struct hand *h)
         return in_time;
     struct pg_config_state s = {.plain = h->start_failed, .sync = h->goal.sync, .dir = h->goal.dir};
     pg_parameters_start(h, &s);
-    pg_least_of_primary(h, &s);
+    pg_standby_limits_of_primary(h, &s);
     if (!pg_config_write_all(h, &s, &why) || !pg_process_signal_file(h, false, &why))
         return hand_fail(h, "%s", why.fact);
     if (!fence_page_arm(h->setup.page, h->setup.bell, h->goal.term, 1000))
@@ -185,7 +185,7 @@ static enum pg_outcome start_standby(struct hand *h, bool sealed)
     if (!sealed && pg_parameters_undecided(h)) /* or it would have to be restarted for them at once */
         return OUTCOME_LATER;
     pg_parameters_start(h, &s);
-    pg_least_of_standby(h, &s);
+    pg_standby_limits_of_standby(h, &s);
     if (s.upstream && !pg_slots_leave(h))
         return hand_fail(h, "a logical replication slot could not be dropped");
     pg_switch_clean_history(h);
@@ -255,9 +255,9 @@ static enum pg_outcome perform(struct hand *h, enum pg_step step)
         return hand_fail(h, "not possible: PostgreSQL is %s", pg_phase_name(hand_phase_now(h)));
     case STEP_WAIT: return step_wait(h);
     case STEP_KILL: return step_kill(h);
-    case STEP_INITDB: return pg_from_backup_is_due(h) ? pg_from_backup(h) : pg_roles_initdb(h);
+    case STEP_INITDB: return pg_restore_backup_is_due(h) ? pg_restore_backup(h) : pg_roles_initdb(h);
     case STEP_ADOPT: {
-        enum pg_outcome may = pg_from_backup_is_due(h) ? pg_from_backup(h) : pg_roles_adopt(h);
+        enum pg_outcome may = pg_restore_backup_is_due(h) ? pg_restore_backup(h) : pg_roles_adopt(h);
         return may == OUTCOME_REACHED ? step_start_primary(h) : may;
     }
     case STEP_START_PRIMARY:
@@ -330,7 +330,7 @@ static void take_goal(struct hand *h)
         h->goal = h->wanted;
         h->has_wanted = false;
         h->sample.goal_seq = h->goal.seq;
-        h->sample.copy_paid = pg_patience_paid(&h->patience, h->goal.term);
+        h->sample.copy_paid = pg_clone_backoff_paid(&h->patience, h->goal.term);
     }
     if (fresh) {
         h->reached = false;
@@ -404,7 +404,7 @@ static void starve_watch(struct hand *h)
 /* Packages come while we run: for a major upgrade all members tell what their hosts have. */
 static void see_installed(struct hand *h)
 {
-    uint32_t all = installed_all(h->config->bin_dir);
+    uint32_t all = pg_install_all(h->config->bin_dir);
     if (all == h->sample.installed)
         return;
     hand_edit(h);
@@ -441,15 +441,15 @@ static void idle(struct hand *h, enum pg_state state)
     if (serves && instant_due_any(fence_now(), h->upkeep_at)) {
         h->upkeep_at = instant_add(fence_now(), span_ms(UPKEEP_MS));
         see_installed(h);
-        pg_kept_check(h);
-        pg_least_watch(h);
+        pg_conn_cache_check(h);
+        pg_standby_limits_watch(h);
         pg_slots_keep(h);
         pg_slots_named_keep(h);
         if (state == STATE_RECOVERY && h->sample.upstream != MEMBER_NONE)
             pg_dir_tidy(h);
     }
     if (state == STATE_RECOVERY) /* a seal must not wait for a handshake */
-        pg_kept_control(h);
+        pg_conn_cache_control(h);
     if (h->goal.kind != GOAL_SEAL) { /* PostgreSQL would wake it with every flush (walsender.c, WalSndWakeup) */
         PQfinish(h->walsender);
         h->walsender = NULL;

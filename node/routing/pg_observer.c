@@ -27,7 +27,7 @@ static PGconn *dial(const struct pg_observer_question *q, const char *database)
     if (c)
         PQsetErrorVerbosity(c, PQERRORS_VERBOSE);
     c = pg_link_finish(c, wait, why, sizeof why);
-    pg_refusal_read(why, code, NULL, 0);
+    pg_sqlstate_read(why, code, NULL, 0);
     bool no_database = !c && (strcmp(code, "3D000") == 0 || strcmp(code, "55000") == 0);
     return no_database && strcmp(database, "template1") != 0 ? dial(q, "template1") : c;
 }

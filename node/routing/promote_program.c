@@ -45,7 +45,7 @@ bool promote_program_check(const struct config *c, struct problem *err)
 
 /* ---- one run ----------------------------------------------------------------------------------------------------------- */
 
-static char *request(struct promote_program *p)
+static char *build_request(struct promote_program *p)
 {
     pthread_mutex_lock(&p->lock);
     struct routing route = p->route;
@@ -68,7 +68,7 @@ static bool is_cancelled(void *arg)
 }
 
 /* What a refusal is told by, to every member: how it ended, and the last line that it said. */
-static void describe(const struct run *r, char why[static WHY_SIZE])
+static void describe_refusal(const struct run *r, char why[static WHY_SIZE])
 {
     size_t end = strlen(r->output.at);
     while (end > 0 && strchr("\r\n ", r->output.at[end - 1]))
@@ -94,7 +94,7 @@ static bool run_once(struct promote_program *p, char why[static WHY_SIZE])
         snprintf(why, WHY_SIZE, "%s", unfit.fact);
         return false;
     }
-    char *json = request(p);
+    char *json = build_request(p);
     struct run r = {.program = c->promote_program,
                     .args = args,
                     .input = json,
@@ -112,12 +112,12 @@ static bool run_once(struct promote_program *p, char why[static WHY_SIZE])
         log_event(LOG_LEVEL_WARNING, "promote_program",
                   "killed after %lld ms: the promotion is not wanted any more", (long long)r.took_ms);
     else
-        describe(&r, why);
+        describe_refusal(&r, why);
     hook_program_tell(&r.output);
     return allowed;
 }
 
-static void *run(void *arg)
+static void *run_hook(void *arg)
 {
     struct promote_program *p = arg;
     char why[WHY_SIZE] = "";
@@ -151,7 +151,7 @@ struct promote_program *promote_program_open(const struct folder *f, struct prob
 }
 
 /* Under the lock.  The former run has ended. */
-static bool begin(struct promote_program *p, uint64_t term)
+static bool begin_run(struct promote_program *p, uint64_t term)
 {
     pthread_attr_t attr;
     uint64_t count;
@@ -163,7 +163,7 @@ static bool begin(struct promote_program *p, uint64_t term)
     pthread_attr_setstacksize(&attr, STACK_BYTES);
     p->term = term;
     p->answered = false;
-    p->runs = p->has_thread = pthread_create(&p->thread, &attr, run, p) == 0;
+    p->runs = p->has_thread = pthread_create(&p->thread, &attr, run_hook, p) == 0;
     pthread_attr_destroy(&attr);
     return p->runs;
 }
@@ -179,7 +179,7 @@ enum hand_permit promote_program_ask(struct promote_program *p, uint64_t term, c
     } else if (!p->runs && p->answered && p->term == term) {
         answer = p->answer;
         snprintf(why, size, "%s", p->why);
-    } else if (!p->runs && !begin(p, term)) {
+    } else if (!p->runs && !begin_run(p, term)) {
         answer = HAND_PERMIT_REFUSED;
         snprintf(why, size, "it could not be started");
     }

@@ -96,7 +96,7 @@ static void deliver(struct host *to, const struct effect *e)
     memcpy(copy, e->bytes, e->len);
     to->local_len[to->n_local] = e->len;
     to->local[to->n_local++] = copy;
-    agenda_set(&agenda, (int)(to - hosts), clock_now());
+    timer_heap_set(&agenda, (int)(to - hosts), clock_now());
 }
 
 static void send_effect(struct host *h, const struct effect *e, instant now)
@@ -252,7 +252,7 @@ static void turn(struct host *h)
     h->tend = transport_tend(h->transport, now);
     h->wake = instant_min(instant_min(core_deadline(h->core), h->tend),
                           instant_add(h->sampled, span_ms(SAMPLE_MS)));
-    agenda_set(&agenda, (int)(h - hosts), h->wake);
+    timer_heap_set(&agenda, (int)(h - hosts), h->wake);
 }
 
 /* ---- the whole ---------------------------------------------------------------------------------------------------------- */
@@ -336,10 +336,10 @@ static void open_all(const char *folder, int clusters)
             struct epoll_event e = {.events = EPOLLIN, .data.u32 = (uint32_t)n_hosts++};
             epoll_ctl(epoll_fd, EPOLL_CTL_ADD, transport_fd(h->transport), &e);
         }
-    if (!agenda_open(&agenda, n_hosts))
+    if (!timer_heap_open(&agenda, n_hosts))
         exit(1);
     for (int i = 0; i < n_hosts; i++) {
-        agenda_set(&agenda, i, clock_now());
+        timer_heap_set(&agenda, i, clock_now());
         start_core(&hosts[i], &problem);
         perform(&hosts[i]);
     }
@@ -350,7 +350,7 @@ static void wait_turn(void)
     struct pollfd fds[DATABASES + 1] = {{.fd = epoll_fd, .events = POLLIN}};
     struct epoll_event events[256];
     instant now = clock_now();
-    int64_t least = -instant_elapsed_most(now, agenda_first(&agenda)).ns;
+    int64_t least = -instant_elapsed_most(now, timer_heap_first(&agenda)).ns;
     for (int d = 0; d < DATABASES; d++)
         fds[1 + d] = (struct pollfd){.fd = transport_hub_fd(hubs[d]), .events = POLLIN};
     struct timespec time = {0, least < 0 ? 0 : least < 100000000 ? least : 100000000};
@@ -360,8 +360,8 @@ static void wait_turn(void)
     int n = epoll_wait(epoll_fd, events, 256, 0);
     now = clock_now();
     for (int i = 0; i < n; i++)
-        agenda_set(&agenda, (int)events[i].data.u32, now);
-    for (int due; (due = agenda_take(&agenda, now)) >= 0;)
+        timer_heap_set(&agenda, (int)events[i].data.u32, now);
+    for (int due; (due = timer_heap_take(&agenda, now)) >= 0;)
         turn(&hosts[due]);
 }
 
@@ -407,7 +407,7 @@ static void lose_site(void)
         struct host *h = &hosts[i + i / DATABASES % 2];
         epoll_ctl(epoll_fd, EPOLL_CTL_DEL, transport_fd(h->transport), NULL);
         transport_close(&h->transport);
-        agenda_set(&agenda, (int)(h - hosts), instant_never());
+        timer_heap_set(&agenda, (int)(h - hosts), instant_never());
         h->lost = true;
         h->leased = false;
     }

@@ -123,7 +123,7 @@ int main(int argc, char **argv)
     process_harden(false);
     keys_begin();
     int relay = atoi(argv[2]);
-    if (!host_door_read(argv[1], &door, &problem) || relay < 0 || relay >= door.n_relays) {
+    if (!host_credentials_read(argv[1], &door, &problem) || relay < 0 || relay >= door.n_relays) {
         problem_print(stderr, "links", &problem);
         return 1;
     }

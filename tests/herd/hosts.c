@@ -83,8 +83,8 @@ static void link_follow_choice(struct app *a, int slot)
 static void drive(struct app *a)
 {
     instant i = instant_now();
-    choice_drive(&a->choice, i);
-    instant due = choice_deadline(&a->choice, i);
+    relay_choice_drive(&a->choice, i);
+    instant due = relay_choice_deadline(&a->choice, i);
     for (int slot = 0; slot < CHOICE_SLOTS; slot++) {
         struct host_link *l = &a->link[slot];
         link_follow_choice(a, slot);
@@ -151,13 +151,13 @@ void host_take(uint32_t who, uint64_t connection, struct payload *p)
     } else {
         refused = news_take(a, slot, p);
     }
-    choice_heard(&a->choice, l->relay, instant_now());
+    relay_choice_heard(&a->choice, l->relay, instant_now());
     if (l->replaces && !refused) {
         l->replaces = false;
         a->relinked = now;
     }
     if (!session_message(&l->session, refused, instant_now()))
-        choice_lost(&a->choice, l->relay, instant_now());
+        relay_choice_lost(&a->choice, l->relay, instant_now());
     drive(a);
 }
 
@@ -181,8 +181,8 @@ void hosts_start(uint32_t n, int late_percent)
         a->up = true;
         a->late = draw_up_to(99) < (uint64_t)late_percent;
         follow_start(&a->follow, &truth.cluster, &truth.first, &truth.members);
-        choice_start(&a->choice, draw(), site, instant_now());
-        choice_relays_set(&a->choice, relays, n_stations, instant_now());
+        relay_choice_start(&a->choice, draw(), site, instant_now());
+        relay_choice_relays_set(&a->choice, relays, n_stations, instant_now());
         for (int slot = 0; slot < CHOICE_SLOTS; slot++)
             a->link[slot].relay = -1;
         drive(a);

@@ -125,7 +125,7 @@ static bool common(struct inspect *x, const struct option_row *row, const char *
             return false;
         }
     } else if (strcmp(row->name, "timeout") == 0) {
-        long long ms = quantity_ms(value, QUANTITY_S);
+        long long ms = units_ms(value, QUANTITY_S);
         if (ms <= 0 || ms > QUANTITY_D) {
             *code = usage(
                 x, text("\"%s\" is no time limit", value),
@@ -257,9 +257,9 @@ bool args_common(struct inspect *x, int *code)
 
 bool args_since(struct inspect *x, const char *since, int64_t *from_us, int *code)
 {
-    long long ms = quantity_ms(since, 0);
+    long long ms = units_ms(since, 0);
     *from_us = clock_wall_us() - ms * 1000;
-    if (ms > 0 ? *from_us > 0 : moment_parse(from_us, since, NULL))
+    if (ms > 0 ? *from_us > 0 : timestamp_parse(from_us, since, NULL))
         return true;
     *code =
         usage(x, text("\"%s\" is no span of time", since),

@@ -35,7 +35,7 @@ static void copy_renamed(char *to, size_t size, const char *from, const char *fi
     }
 }
 
-enum node_answer ask_node(const char *file, bool here, const char *shown, struct problem *p)
+enum node_answer node_check_config(const char *file, bool here, const char *shown, struct problem *p)
 {
     char path[FILE_PATH_SIZE], answer[ANSWER_SIZE] = "";
     const char *args[] = {"--config", file, here ? "--check" : "--check=settings", "--output", "json", NULL};
@@ -60,7 +60,7 @@ enum node_answer ask_node(const char *file, bool here, const char *shown, struct
     return good ? NODE_GOOD : r.status == NOT_JUDGED ? NODE_UNKNOWN : NODE_BAD;
 }
 
-bool ask_node_upgrade(const char *file, const char *what, struct json_t **found, struct problem *p)
+bool node_check_upgrade(const char *file, const char *what, struct json_t **found, struct problem *p)
 {
     char path[FILE_PATH_SIZE], answer[ANSWER_SIZE] = "";
     const char *args[] = {"--config", file, "--upgrade", what, "--output", "json", NULL};

@@ -14,10 +14,10 @@ enum node_answer {
 
 /* Whether the member can start.  `here`: on this host, so its addresses, ports, folders and files count; else PostgreSQL's opinion
  * of its settings alone.  `shown`: what messages call the file; NULL: as it is. */
-enum node_answer ask_node(const char *file, bool here, const char *shown, struct problem *p);
+enum node_answer node_check_config(const char *file, bool here, const char *shown, struct problem *p);
 
 /* The primary's data in another major version: "17", "17-link", "back", with "-check" only looked at; "forget", "analyze".  As long as
  * that takes.  *found: a new object, or NULL; false: the problem says why it would not work. */
-bool ask_node_upgrade(const char *file, const char *what, struct json_t **found, struct problem *p);
+bool node_check_upgrade(const char *file, const char *what, struct json_t **found, struct problem *p);
 
 #endif

@@ -7,7 +7,7 @@
 #include "mesh/cli/common/output.h"
 
 /* Is `member`, of n characters, one of the names between slashes? */
-static bool names(const char *path, const char *member, size_t n)
+static bool path_names_member(const char *path, const char *member, size_t n)
 {
     for (const char *p = path; *p != '\0'; p += strspn(p, "/")) {
         size_t length = strcspn(p, "/");
@@ -27,7 +27,8 @@ const char *service_of_member(const char *folder, const char *near)
         const char *at = strchr(e->d_name, '@'), *end = at ? strstr(at, ".service") : NULL;
         bool ours = strncmp(e->d_name, "pgmesh-", 7) == 0 && strncmp(e->d_name, "pgmesh-http@", 12) != 0 &&
                     strncmp(e->d_name, "pgmesh-relay@", 13) != 0;
-        if (!ours || end == NULL || (near != NULL && !names(near, at + 1, (size_t)(end - at - 1))))
+        if (!ours || end == NULL ||
+            (near != NULL && !path_names_member(near, at + 1, (size_t)(end - at - 1))))
             continue;
         found = text("%.*s", (int)(end - e->d_name), e->d_name);
         n++;

@@ -227,7 +227,7 @@ static json_t *ask_postgres(const struct config *c, const char *database, char w
                     .output = {.at = answer, .size = sizeof answer},
                     .errors = {.at = why, .size = WHY_SIZE}};
     snprintf(port, sizeof port, "%u", c->pg_port);
-    installed_programs(bin, c->bin_dir, c->data_dir);
+    pg_install_programs(bin, c->bin_dir, c->data_dir);
     file_path(path, bin, "psql");
     find_user(&user, c->user);
     setenv("PGCONNECT_TIMEOUT", "5", 1);
@@ -236,7 +236,7 @@ static json_t *ask_postgres(const struct config *c, const char *database, char w
         text(
             "-c statement_timeout=5s -c default_transaction_isolation=read\\ committed -c search_path=pg_catalog"
             " -c role=none -c session_preload_libraries= -c local_preload_libraries=%s",
-            installed_version_of(c->data_dir) >= FIRST_WITH_LOGIN_TRIGGERS
+            pg_install_version_of(c->data_dir) >= FIRST_WITH_LOGIN_TRIGGERS
                 ? " -c event_triggers=off -c transaction_timeout=0"
                 : ""),
         1);
@@ -480,11 +480,11 @@ static bool is_another(struct doctor *d)
     char path[FILE_PATH_SIZE], socket[32], name[LISTENER_NAME_SIZE];
     pid_t ours = own_postmaster(c), there;
     snprintf(socket, sizeof socket, ".s.PGSQL.%u", c->pg_port);
-    there = file_path(path, c->socket_dir, socket) ? listener_at(path) : 0;
-    if (there == 0 && ours == 0 && listener_bars(c->socket_dir, c->pg_listen, (uint16_t)c->pg_port, name))
+    there = file_path(path, c->socket_dir, socket) ? port_owner_at(path) : 0;
+    if (there == 0 && ours == 0 && port_owner_bars(c->socket_dir, c->pg_listen, (uint16_t)c->pg_port, name))
         there = LISTENER_HIDDEN;
     else if (there != 0)
-        listener_name(there, name);
+        port_owner_name(there, name);
     if (there == 0 && ours != 0)
         say(d, FINDING_WARN, text("PostgreSQL runs, and its socket in %s is gone", c->socket_dir),
             "pgmesh asks over TCP. Programs on this host cannot use the socket before PostgreSQL is started again; see "
@@ -506,7 +506,7 @@ static void next_start(struct doctor *d)
             "Run doctor as root, or as the member's user.");
         return;
     }
-    enum node_answer answer = ask_node(file, true, NULL, &why);
+    enum node_answer answer = node_check_config(file, true, NULL, &why);
     if (answer == NODE_GOOD)
         say(d, FINDING_GOOD, "it would start again with its configuration", NULL);
     else if (answer == NODE_BAD)

@@ -6,19 +6,20 @@
 
 #include "mesh/cli/doctor/doctor.h"
 
-static void say(struct doctor *d, enum finding level, const char *fact, const char *hint)
+static void report_finding(struct doctor *d, enum finding level, const char *fact, const char *hint)
 {
     doctor_say(d, "sessions", level, fact, hint);
 }
 
-static void roles(struct doctor *d, const json_t *lame)
+static void check_roles(struct doctor *d, const json_t *lame)
 {
     size_t i;
     json_t *one;
     json_array_foreach((json_t *)lame, i, one)
     {
         const char *name = json_is_string(one) ? json_string_value(one) : "?";
-        say(d, FINDING_WARN, text("role %s cannot log in, or lacks rights that pgmesh gave it", name),
+        report_finding(
+            d, FINDING_WARN, text("role %s cannot log in, or lacks rights that pgmesh gave it", name),
             "The primary puts its roles right in each term, as the superuser over the socket. Its log says so where it "
             "cannot (roles_failed).");
     }
@@ -36,17 +37,19 @@ void doctor_sessions(struct doctor *d, const json_t *answer)
         return;
     int before = d->counts[FINDING_WARN] + d->counts[FINDING_BAD];
     long long used = json_number(s, "used", 0), most = json_number(s, "most", 0);
-    roles(d, json_object_get(s, "lame"));
+    check_roles(d, json_object_get(s, "lame"));
     if (!json_flag(s, "postgres"))
-        say(d, FINDING_WARN, "there is no database \"postgres\" that takes connections",
+        report_finding(
+            d, FINDING_WARN, "there is no database \"postgres\" that takes connections",
             "pgmesh works in template1 instead, and CREATE DATABASE fails while anybody does. Make it again: "
             "CREATE DATABASE postgres TEMPLATE template0.");
     if (json_flag(s, "login"))
-        say(d, FINDING_NOTE, "an event trigger runs at each login",
-            "On standbys one that writes shuts everybody out but pgmesh.");
+        report_finding(d, FINDING_NOTE, "an event trigger runs at each login",
+                       "On standbys one that writes shuts everybody out but pgmesh.");
     if (most > 0 && used * 10 >= most * 9)
-        say(d, FINDING_WARN, text("%lld of %lld connections are taken", used, most),
+        report_finding(
+            d, FINDING_WARN, text("%lld of %lld connections are taken", used, most),
             "After a failover all pools come back at once: together they must be smaller than max_connections.");
     if (d->counts[FINDING_WARN] + d->counts[FINDING_BAD] == before)
-        say(d, FINDING_GOOD, "pgmesh's own sessions get in", NULL);
+        report_finding(d, FINDING_GOOD, "pgmesh's own sessions get in", NULL);
 }

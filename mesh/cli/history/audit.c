@@ -61,7 +61,7 @@ static void print_orders(struct inspect *x, const json_t *list)
     table_close(&t);
 }
 
-int orders_show(struct inspect *x, struct client *client, const char *since, int64_t from_us)
+int audit_show(struct inspect *x, struct client *client, const char *since, int64_t from_us)
 {
     json_t *answer;
     int code = client_ask(client,
@@ -147,7 +147,7 @@ static void prove_orders(struct proving *v, const json_t *orders)
         if (!is_order(one))
             continue;
         v->n++;
-        v->wrong += !order_prove(&p, one, &v->now);
+        v->wrong += !audit_verify_order(&p, one, &v->now);
         json_array_append_new(v->list, proof_json(&p, one, &v->now));
     }
 }
@@ -262,7 +262,7 @@ static int tell_proven(struct proving *v)
     return EXIT_REFUSED;
 }
 
-int orders_verify(struct inspect *x, const struct orders_files *files)
+int audit_verify(struct inspect *x, const struct orders_files *files)
 {
     static struct proving v;
     struct problem problem = {0};

@@ -5,7 +5,7 @@
 #include "mesh/cli/common/client.h"
 
 /* `since`: as typed, or NULL. */
-int orders_show(struct inspect *x, struct client *client, const char *since, int64_t from_us);
+int audit_show(struct inspect *x, struct client *client, const char *since, int64_t from_us);
 
 /* Files; all but `orders` may be NULL. */
 struct orders_files {
@@ -13,6 +13,6 @@ struct orders_files {
     const char *cluster; /* whose keys count; NULL: the one that the configuration names */
     const char *roster;  /* instead of the one in the document */
 };
-int orders_verify(struct inspect *x, const struct orders_files *files);
+int audit_verify(struct inspect *x, const struct orders_files *files);
 
 #endif

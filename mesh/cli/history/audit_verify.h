@@ -22,7 +22,7 @@ struct order_proof {
 };
 
 /* `order`: one of the list "orders".  Returns `valid`. */
-bool order_prove(struct order_proof *p, const json_t *order, const struct cluster *cluster);
+bool audit_verify_order(struct order_proof *p, const json_t *order, const struct cluster *cluster);
 /* When it was signed, by the clock of the person's computer: wall-clock microseconds. */
 int64_t order_signed_us(const struct command *m);
 

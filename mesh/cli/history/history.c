@@ -29,9 +29,9 @@ static void row(struct table *t, const json_t *one)
     table_cell(t, TONE_PLAIN, "%s", json_text(one, "kind"));
     table_cell(t, TONE_PLAIN, "%s%s%s", from, *from == '\0' ? "" : " → ", *to == '\0' ? "nobody" : to);
     table_cell(t, TONE_PLAIN, "%lld", json_number(one, "timeline", 0));
-    table_cell(t, TONE_PLAIN, "%s", telling_outage(one));
-    table_cell(t, TONE_PLAIN, "%s", telling_lost(one));
-    table_cell(t, TONE_PLAIN, "%s", telling_ready(one));
+    table_cell(t, TONE_PLAIN, "%s", summary_outage(one));
+    table_cell(t, TONE_PLAIN, "%s", summary_lost(one));
+    table_cell(t, TONE_PLAIN, "%s", summary_ready(one));
     table_cell(t, TONE_FAINT, "%s", json_text(one, "reason"));
 }
 
@@ -91,11 +91,11 @@ int command_history(struct inspect *x)
     if (files.orders == NULL && (files.cluster != NULL || files.roster != NULL))
         return usage(x, "--cluster-file and --roster work only with --verify", NULL);
     if (files.orders != NULL)
-        return orders_verify(x, &files);
+        return audit_verify(x, &files);
     if ((code = client_open(&client, x)) != EXIT_OK)
         return code;
     if (orders)
-        return orders_show(x, &client, since, from_us);
+        return audit_show(x, &client, since, from_us);
     if ((code = client_ask(&client, json_pack("{s:s}", "command", "history"), &answer)) != EXIT_OK)
         return code;
     if (x->out.json) {

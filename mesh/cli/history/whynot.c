@@ -157,7 +157,7 @@ int command_why_not(struct inspect *x)
         output_json(&x->out, json_pack("{s:s,s:s,s:s,s:O}", "cluster", json_text(answer, "cluster"), "self",
                                        self, "since", since, "considered", items));
     else
-        print(x, self, text(quantity_ms(since, 0) > 0 ? "in the last %s" : "since %s", since), items);
+        print(x, self, text(units_ms(since, 0) > 0 ? "in the last %s" : "since %s", since), items);
     json_decref(items);
     json_decref(answer);
     return EXIT_OK;

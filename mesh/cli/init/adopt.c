@@ -88,7 +88,7 @@ bool adopt_choose_planned(struct adoption *a, const struct plan *p)
     const struct plan_member *m = find_primary(p);
     const char *data = m != NULL ? plan_value(p, m, "data_dir") : NULL;
     if (data == NULL || !file_path(own, data, "postgresql.conf") || access(own, F_OK) == 0 ||
-        !own_address_is_assigned(m->mesh[0].host))
+        !listen_check_is_assigned(m->mesh[0].host))
         return false;
     int n = adopt_find(found);
     for (int i = 0; i < n; i++)
@@ -101,8 +101,8 @@ bool adopt_choose_planned(struct adoption *a, const struct plan *p)
 
 /* ---- what is told --------------------------------------------------------------------------------------------------- */
 
-static void note(struct adoption *a, const char *format, ...) __attribute__((format(printf, 2, 3)));
-static void note(struct adoption *a, const char *format, ...)
+static void add_note(struct adoption *a, const char *format, ...) __attribute__((format(printf, 2, 3)));
+static void add_note(struct adoption *a, const char *format, ...)
 {
     va_list args;
     if (a->n_notes == ADOPT_NOTES_MAX)
@@ -215,7 +215,7 @@ static void compare_owned(struct reading *r, const struct pgconf *c)
     }
 }
 
-static void compare(struct reading *r)
+static void compare_settings(struct reading *r)
 {
     const char *listens = in_force(r, "listen_addresses"), *then = plan_value(r->p, r->primary, "pg_listen");
     if (strcmp(listens ? listens : "localhost", then ? then : "*") != 0)
@@ -230,8 +230,8 @@ static void compare(struct reading *r)
 
 /* ---- what is taken over ------------------------------------------------------------------------------------------------ */
 
-static bool put(struct plan_value *values, int *n, int max, const char *name, const char *value,
-                struct problem *err)
+static bool put_value(struct plan_value *values, int *n, int max, const char *name, const char *value,
+                      struct problem *err)
 {
     for (int i = 0; i < *n; i++)
         if (strcmp(values[i].name, name) == 0)
@@ -248,24 +248,24 @@ static bool put(struct plan_value *values, int *n, int max, const char *name, co
 
 static bool put_common(struct reading *r, const char *name, const char *value, struct problem *err)
 {
-    return put(r->p->common, &r->p->n_common, PLAN_COMMON_MAX, name, value, err);
+    return put_value(r->p->common, &r->p->n_common, PLAN_COMMON_MAX, name, value, err);
 }
 
 static bool put_own(struct plan_member *m, const char *name, const char *value, struct problem *err)
 {
-    return put(m->values, &m->n_values, PLAN_VALUES_MAX, name, value, err);
+    return put_value(m->values, &m->n_values, PLAN_VALUES_MAX, name, value, err);
 }
 
 /* A certificate or key outside of the data directory: the others get a copy, this host goes on with the file that is renewed here. */
 static bool take_certificate(struct reading *r, enum beside_kind kind, const char *path, struct problem *err)
 {
     const char *option = beside_rows[kind].option;
-    if (path[0] != '/' || beside_is_everywhere(path) || access(path, F_OK) != 0)
+    if (path[0] != '/' || extra_files_is_everywhere(path) || access(path, F_OK) != 0)
         return put_common(r, option, path, err);
-    if (!beside_read(&r->p->beside, kind, path, err))
+    if (!extra_files_read(&r->p->beside, kind, path, err))
         return false;
-    note(r->a, "%s is copied for the other databases. Renew it there, too: /etc/pgmesh/MEMBER/%s.", path,
-         beside_rows[kind].file);
+    add_note(r->a, "%s is copied for the other databases. Renew it there, too: /etc/pgmesh/MEMBER/%s.", path,
+             beside_rows[kind].file);
     return put_own(r->primary, option, path, err) && put_common(r, option, beside_rows[kind].file, err);
 }
 
@@ -290,7 +290,7 @@ static bool goes_with_data(const struct reading *r, const char *path)
 static bool take_parameter(struct reading *r, const struct pgconf_setting *s, struct problem *err)
 {
     const char *option = text("pg.%s", s->name);
-    enum beside_kind kind = beside_find(option);
+    enum beside_kind kind = extra_files_find(option);
     bool names_file = kind != BESIDE_COUNT && s->value[0] != '\0', minimal = is_minimal(s->name, s->value);
     bool changes = minimal || is_too_few(r, s->name, s->value) || (names_file && s->value[0] == '/');
     if (is_left_out(s->name) || (goes_with_data(r, s->file) && !changes))
@@ -323,7 +323,7 @@ static bool take_parameters(struct reading *r, struct problem *err)
         free(lines);
         return good;
     }
-    beside_set(&r->p->beside, BESIDE_CONF, lines, n);
+    extra_files_set(&r->p->beside, BESIDE_CONF, lines, n);
     return put_common(r, beside_rows[BESIDE_CONF].option, beside_rows[BESIDE_CONF].file, err);
 }
 
@@ -357,9 +357,9 @@ static bool take_access(struct reading *r, enum beside_kind kind, const char *pa
         return false;
     if (kind == BESIDE_HBA && access(own, F_OK) == 0)
         lines = end_hba(lines, &n);
-    beside_set(&r->p->beside, kind, lines, n);
+    extra_files_set(&r->p->beside, kind, lines, n);
     if (kind == BESIDE_HBA)
-        note(
+        add_note(
             r->a,
             "%s is not read any more: edit /etc/pgmesh/MEMBER/%s on each database's host, and reload the service.",
             path, beside_rows[kind].file);
@@ -372,7 +372,7 @@ static bool take_data(struct reading *r, struct problem *err)
 {
     const struct adopt_found *f = &r->a->from;
     const char *data = plan_value(r->p, r->primary, "data_dir");
-    int version = installed_version_of(f->data);
+    int version = pg_install_version_of(f->data);
     char signal[FILE_PATH_SIZE];
     if (data != NULL && !is_wanted(f, data)) {
         problem_fact(err, "%s: data_dir is %s", r->primary->where, data);
@@ -448,7 +448,7 @@ static bool take_server(struct reading *r, struct problem *err)
     if (owner != NULL && strcmp(owner->pw_name, "postgres") != 0 &&
         !put_common(r, "user", owner->pw_name, err))
         return false;
-    if (f->pid != 0 && !installed_programs(programs, "auto", f->data) &&
+    if (f->pid != 0 && !pg_install_programs(programs, "auto", f->data) &&
         !put_common(r, "bin_dir", f->programs, err))
         return false;
     return take_port(r, err) && take_socket(r, err);
@@ -463,15 +463,16 @@ static void note_files(struct reading *r)
     for (int i = 0; goes_with_data(r, r->a->from.conf) && i < r->conf.n; i++) {
         const struct pgconf_setting *s = &r->conf.settings[i];
         if (s->line > 0 && strcmp(s->file, before) != 0 && !goes_with_data(r, s->file))
-            note(r->a, "%s is included by %s: have it on every database's host.", s->file, r->a->from.conf);
+            add_note(r->a, "%s is included by %s: have it on every database's host.", s->file,
+                     r->a->from.conf);
         before = s->file;
     }
     for (int i = 0; i < r->automatic.n; i++) {
         const struct pgconf_setting *s = &r->automatic.settings[i];
-        if (beside_find(text("pg.%s", s->name)) != BESIDE_COUNT && s->value[0] == '/' &&
-            !beside_is_everywhere(s->value))
-            note(r->a, "ALTER SYSTEM has set %s to %s: have that file on every database's host.", s->name,
-                 s->value);
+        if (extra_files_find(text("pg.%s", s->name)) != BESIDE_COUNT && s->value[0] == '/' &&
+            !extra_files_is_everywhere(s->value))
+            add_note(r->a, "ALTER SYSTEM has set %s to %s: have that file on every database's host.", s->name,
+                     s->value);
     }
 }
 
@@ -481,11 +482,11 @@ static void note_host(struct reading *r)
     const char *collector = in_force(r, "logging_collector"),
                *libraries = in_force(r, "shared_preload_libraries");
     if (collector == NULL || !pgconf_is_same_value(collector, "on"))
-        note(a, "PostgreSQL's log will be in /var/lib/pgmesh/%s/postgresql.log.", r->primary->name);
+        add_note(a, "PostgreSQL's log will be in /var/lib/pgmesh/%s/postgresql.log.", r->primary->name);
     if (libraries != NULL && libraries[0] != '\0')
-        note(a, "Every database's host needs the packages of shared_preload_libraries: %s.", libraries);
+        add_note(a, "Every database's host needs the packages of shared_preload_libraries: %s.", libraries);
     if (a->from.debian)
-        note(
+        add_note(
             a,
             "Debian's own service will not start %s at boot any more: \"pgmesh-member add\" sees to that, and says how to undo it.",
             a->from.name);
@@ -501,7 +502,7 @@ static bool take_all(struct reading *r, struct problem *err)
         (access(automatic, F_OK) == 0 && !pgconf_read(&r->automatic, automatic, err)) || !take_data(r, err) ||
         !take_server(r, err))
         return false;
-    compare(r);
+    compare_settings(r);
     if (!check_altered(r, err) || !take_parameters(r, err) || !take_access(r, BESIDE_HBA, "hba_file", err) ||
         !take_access(r, BESIDE_IDENT, "ident_file", err))
         return false;
@@ -515,14 +516,14 @@ bool adopt_take(struct adoption *a, struct plan *p, struct problem *err)
     struct reading r = {.a = a, .p = p, .primary = (struct plan_member *)find_primary(p)};
     if (r.primary == NULL)
         return true; /* the plan is refused for that */
-    if (!own_address_is_assigned(r.primary->mesh[0].host)) {
+    if (!listen_check_is_assigned(r.primary->mesh[0].host)) {
         problem_fact(err, "%s: %s is not at an address of this host", r.primary->where, r.primary->name);
         problem_detail(err, "%s is here, and is to be the first primary.", a->from.name);
         return problem_hint(
             err, "Give this host's address to the first database, or name another one with --primary.");
     }
     p->bootstrap = CONFIG_BOOTSTRAP_ADOPT;
-    bool good = take_all(&r, err) && adopt_folders(a, p, &r.conf, &r.automatic, err);
+    bool good = take_all(&r, err) && adopt_find_dirs(a, p, &r.conf, &r.automatic, err);
     pgconf_close(&r.conf);
     pgconf_close(&r.automatic);
     if (!good && geteuid() != 0 && err->hint[0] == '\0')

@@ -48,7 +48,7 @@ static void put_folder(FILE *out, const char *path)
         fprintf(out, "%s\n", path);
 }
 
-void adopt_folders_of_command(FILE *out, const char *command)
+void adopt_find_command_dirs(FILE *out, const char *command)
 {
     static const char between[] = " \t\n\"'`;|&<>()=";
     char path[FILE_PATH_SIZE];
@@ -119,8 +119,8 @@ static void find_folders(struct adoption *a, struct plan *p, const struct pgconf
     if (out == NULL)
         return;
     for (size_t i = 0; i < sizeof commands / sizeof *commands; i++)
-        adopt_folders_of_command(out,
-                                 pgconf_value(automatic, commands[i], pgconf_value(conf, commands[i], "")));
+        adopt_find_command_dirs(out,
+                                pgconf_value(automatic, commands[i], pgconf_value(conf, commands[i], "")));
     put_folder(out, a->from.socket);
     put_data(out, a->from.data);
     fclose(out);
@@ -137,7 +137,7 @@ static void find_folders(struct adoption *a, struct plan *p, const struct pgconf
             a->notes[a->n_notes++], sizeof a->notes[0],
             "PostgreSQL writes to %s: have that on every database's host, writable for its user. The service lets it in there.",
             shown);
-    beside_set(&p->beside, BESIDE_WRITABLE, lines, strlen(lines));
+    extra_files_set(&p->beside, BESIDE_WRITABLE, lines, strlen(lines));
 }
 
 /* Debian's "NAME = 'value'", as systemd reads it. */
@@ -167,14 +167,14 @@ static bool find_environment(struct adoption *a, struct plan *p, struct problem 
     fclose(out);
     free(text);
     if (size > 0)
-        beside_set(&p->beside, BESIDE_ENVIRONMENT, lines, size);
+        extra_files_set(&p->beside, BESIDE_ENVIRONMENT, lines, size);
     else
         free(lines);
     return true;
 }
 
-bool adopt_folders(struct adoption *a, struct plan *p, const struct pgconf *conf,
-                   const struct pgconf *automatic, struct problem *err)
+bool adopt_find_dirs(struct adoption *a, struct plan *p, const struct pgconf *conf,
+                     const struct pgconf *automatic, struct problem *err)
 {
     find_folders(a, p, conf, automatic);
     return find_environment(a, p, err);

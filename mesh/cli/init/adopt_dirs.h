@@ -7,9 +7,9 @@
 #include "mesh/cli/pgconf/pgconf.h"
 
 /* `automatic` counts more than `conf`. */
-bool adopt_folders(struct adoption *a, struct plan *p, const struct pgconf *conf,
-                   const struct pgconf *automatic, struct problem *err);
+bool adopt_find_dirs(struct adoption *a, struct plan *p, const struct pgconf *conf,
+                     const struct pgconf *automatic, struct problem *err);
 /* The folders outside of those that the service may write into anyway, one a line, to which a command's words lead. */
-void adopt_folders_of_command(FILE *out, const char *command);
+void adopt_find_command_dirs(FILE *out, const char *command);
 
 #endif

@@ -1,7 +1,7 @@
 /* adopt_report.c: the part of adopt.h that speaks. */
 #include "mesh/cli/init/adopt.h"
 
-static const char *shown(const char *value)
+static const char *show_value(const char *value)
 {
     return value[0] != '\0' ? value : "''";
 }
@@ -20,8 +20,8 @@ void adopt_tell(struct output *out, const struct adoption *a)
     for (int i = 0; i < a->n_changes; i++) {
         const struct adopt_change *c = &a->changes[i];
         table_cell(&t, c->chosen ? TONE_WARN : TONE_PLAIN, "%s", c->name);
-        table_cell(&t, TONE_PLAIN, "%s", shown(c->now));
-        table_cell(&t, TONE_PLAIN, "%s", shown(c->then));
+        table_cell(&t, TONE_PLAIN, "%s", show_value(c->now));
+        table_cell(&t, TONE_PLAIN, "%s", show_value(c->then));
     }
     table_print(out, &t);
     table_close(&t);

@@ -121,7 +121,7 @@ static bool take_bootstrap(struct plan *p, const char *value, struct problem *er
 
 static bool take_lease_max(struct plan *p, const char *value, struct problem *err)
 {
-    long long ms = quantity_ms(value, 0);
+    long long ms = units_ms(value, 0);
     p->lease_ms_max = (uint32_t)ms;
     if (ms >= 100 && ms <= QUANTITY_MIN)
         return true;
@@ -225,7 +225,7 @@ static void tell_next(struct output *out, const struct plan *p)
         folders[n] = (struct next_folder){paths[n], &p->members[member].mesh[0]};
         n++;
     }
-    next_tell(out, folders, n);
+    next_steps_tell(out, folders, n);
 }
 
 /* What node.conf sets, without its comments. */
@@ -350,7 +350,7 @@ static int start_again(struct inspect *x, struct init *in, const struct cluster 
         return output_fail(&x->out, EXIT_REFUSED,
                            text("in \"%s\" is cluster %s, with other members than those named here", p->out, c->name), NULL,
                            text("To start that one: pgmesh init --start --out %s. To make another one: name another folder.",
-                                next_quote(p->out)));
+                                next_steps_quote(p->out)));
     return init_start_again(x, c, p->out, &in->door);
 }
 
@@ -399,6 +399,6 @@ int command_init(struct inspect *x)
     if (!adopt(&in, &problem) || !plan_check(plan, &problem))
         return output_problem(&x->out, EXIT_USAGE, &problem);
     code = make(x, &in);
-    beside_close(&plan->beside);
+    extra_files_close(&plan->beside);
     return code;
 }

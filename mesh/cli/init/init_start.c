@@ -17,7 +17,7 @@ static const char *folder_of(const char *out, const struct cluster_member *m)
 
 static bool is_here(const struct cluster_member *m)
 {
-    return m->n_mesh > 0 && own_address_is_assigned(m->mesh[0].host);
+    return m->n_mesh > 0 && listen_check_is_assigned(m->mesh[0].host);
 }
 
 static bool is_left(const char *out, const struct cluster_member *m)
@@ -49,7 +49,7 @@ int init_start_prepare(struct inspect *x, const struct cluster *c, struct door *
         return output_fail(
             &x->out, EXIT_REFUSED, "none of the members is at an address of this host", NULL,
             "Run this on the host of one of them; or without --start, which makes the folders alone.");
-    return door_open(d, &own->mesh[0], &err) ? EXIT_OK : output_problem(&x->out, EXIT_REFUSED, &err);
+    return join_server_open(d, &own->mesh[0], &err) ? EXIT_OK : output_problem(&x->out, EXIT_REFUSED, &err);
 }
 
 static void invite_others(const struct cluster *c, const char *out, struct door *d)
@@ -82,10 +82,10 @@ static void tell_rest(struct output *out, const struct cluster *c, const char *f
             rest[n++] = (struct next_folder){own[i], &c->members[i].mesh[0]};
         }
     output_text(out, 0, "To go on waiting, with a new line for the other hosts: pgmesh init --start --out %s",
-                next_quote(folder));
+                next_steps_quote(folder));
     output_text(out, 0, "Or copy the folders that are left:");
     output_blank(out);
-    next_tell(out, rest, n);
+    next_steps_tell(out, rest, n);
 }
 
 int init_start(struct inspect *x, const struct cluster *c, const char *out, struct door *d)
@@ -93,15 +93,15 @@ int init_start(struct inspect *x, const struct cluster *c, const char *out, stru
     invite_token_make(&d->token, c->root);
     invite_others(c, out, d);
     if (d->n > 0) {
-        door_tell(&x->out, d, &find_own(c)->mesh[0]);
+        join_server_tell(&x->out, d, &find_own(c)->mesh[0]);
         output_text(
             &x->out, 0,
             "Should this terminal be lost: pgmesh init --start --out %s goes on, and prints a new line.",
-            next_quote(out));
+            next_steps_quote(out));
         output_blank(&x->out);
     }
-    bool all = door_serve(d, &x->out);
-    door_close(d);
+    bool all = join_server_serve(d, &x->out);
+    join_server_close(d);
     if (!all) {
         tell_rest(&x->out, c, out, d);
         return EXIT_REFUSED;

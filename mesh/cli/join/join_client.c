@@ -64,7 +64,8 @@ static json_t *read_answer(int fd)
     return answer;
 }
 
-json_t *door_call(const struct address *at, const json_t *request, unsigned timeout_ms, struct problem *err)
+json_t *join_client_call(const struct address *at, const json_t *request, unsigned timeout_ms,
+                         struct problem *err)
 {
     char shown[ADDRESS_TEXT_SIZE];
     long long until = clock_ms() + timeout_ms;

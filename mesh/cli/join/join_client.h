@@ -8,6 +8,7 @@
 #include "mesh/io/util/problem.h"
 
 /* Tries for so long as nobody listens there.  NULL and a problem: no answer came. */
-json_t *door_call(const struct address *at, const json_t *request, unsigned timeout_ms, struct problem *err);
+json_t *join_client_call(const struct address *at, const json_t *request, unsigned timeout_ms,
+                         struct problem *err);
 
 #endif

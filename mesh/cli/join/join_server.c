@@ -27,7 +27,7 @@ static void on_interrupt(int signal)
     interrupted = 1;
 }
 
-bool door_open(struct door *d, const struct address *at, struct problem *err)
+bool join_server_open(struct door *d, const struct address *at, struct problem *err)
 {
     char port[8], shown[ADDRESS_TEXT_SIZE];
     struct addrinfo hints = {.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV | AI_PASSIVE,
@@ -46,14 +46,14 @@ bool door_open(struct door *d, const struct address *at, struct problem *err)
     if (good)
         return true;
     problem_fact(err, "cannot listen at %s: %s", address_print(shown, at), strerror(error));
-    door_close(d);
+    join_server_close(d);
     return problem_hint(err,
                         error == EADDRINUSE
                             ? "Does a member run there already? Without --start only the folders are made."
                             : "It must be an address of this host.");
 }
 
-void door_close(struct door *d)
+void join_server_close(struct door *d)
 {
     if (d->fd >= 0)
         close(d->fd);
@@ -61,7 +61,7 @@ void door_close(struct door *d)
     keys_wipe(&d->token, sizeof d->token);
 }
 
-void door_tell(struct output *out, const struct door *d, const struct address *at)
+void join_server_tell(struct output *out, const struct door *d, const struct address *at)
 {
     char token[INVITE_TOKEN_SIZE], shown[ADDRESS_TEXT_SIZE];
     invite_token_print(token, &d->token);
@@ -77,7 +77,7 @@ void door_tell(struct output *out, const struct door *d, const struct address *a
 
 /* ---- the answers ---------------------------------------------------------------------------------------------------- */
 
-static json_t *refuse(const char *why)
+static json_t *build_refusal(const char *why)
 {
     return json_pack("{s:s}", "error", why);
 }
@@ -99,8 +99,8 @@ static json_t *list_waiting(const struct door *d)
     return json_pack("{s:s,s:o}", "cluster", d->cluster, "waiting", waiting);
 }
 
-static json_t *give(struct door *d, struct door_guest *g, const uint8_t taker[static HASH_SIZE],
-                    const char *from, struct output *out)
+static json_t *send_bundle(struct door *d, struct door_guest *g, const uint8_t taker[static HASH_SIZE],
+                           const char *from, struct output *out)
 {
     struct problem err = {0};
     size_t n = 0;
@@ -127,7 +127,7 @@ static json_t *give(struct door *d, struct door_guest *g, const uint8_t taker[st
     const char *why = err.fact[0] != '\0' ? err.fact : "out of memory";
     output_notice(out, text("%s cannot be given its folder: %s", g->name, why),
                   "Ctrl-C ends the wait, and tells how to copy what is left.");
-    return refuse(why);
+    return build_refusal(why);
 }
 
 static struct door_guest *find_guest(struct door *d, const char *name)
@@ -138,7 +138,7 @@ static struct door_guest *find_guest(struct door *d, const char *name)
     return NULL;
 }
 
-json_t *door_answer(struct door *d, const json_t *request, const char *from, struct output *out)
+json_t *join_server_answer(struct door *d, const json_t *request, const char *from, struct output *out)
 {
     uint8_t proof[HASH_SIZE], shown[HASH_SIZE], taker[HASH_SIZE];
     const char *name = json_text(request, "member");
@@ -146,15 +146,15 @@ json_t *door_answer(struct door *d, const json_t *request, const char *from, str
     if (known)
         invite_prove(proof, &d->token, taker, name, json_flag(request, "done"));
     if (!known || !keys_equal(proof, shown, HASH_SIZE))
-        return refuse("nobody is invited here by that token");
+        return build_refusal("nobody is invited here by that token");
     if (name[0] == '\0')
         return list_waiting(d);
     struct door_guest *g = find_guest(d, name);
     if (g == NULL)
-        return refuse("there is no such member");
+        return build_refusal("there is no such member");
     bool same = memcmp(g->taker, taker, HASH_SIZE) == 0, done = json_flag(request, "done");
     if (done && !g->given)
-        return refuse("that folder has not been asked for");
+        return build_refusal("that folder has not been asked for");
     if (done && same) {
         if (!g->gone)
             output_text(out, 2, "%s has joined, from %s", g->name, g->from);
@@ -167,9 +167,9 @@ json_t *door_answer(struct door *d, const json_t *request, const char *from, str
         output_notice(
             out, text("%s asked for the folder of %s, which %s has had", from, g->name, g->from),
             "Two have the token. If one of them is a stranger, stop here and make the cluster anew.");
-        return refuse("another host has had that folder");
+        return build_refusal("another host has had that folder");
     }
-    return give(d, g, taker, from, out);
+    return send_bundle(d, g, taker, from, out);
 }
 
 /* ---- the line ---------------------------------------------------------------------------------------------------------- */
@@ -229,7 +229,7 @@ static void serve_one(struct door *d, struct output *out)
     limit_time(fd, SO_SNDTIMEO, ANSWER_S);
     json_t *request = read_request(fd);
     if (request != NULL) {
-        json_t *answer = door_answer(d, request, from, out);
+        json_t *answer = join_server_answer(d, request, from, out);
         send_answer(fd, answer);
         json_decref(answer);
     }
@@ -245,7 +245,7 @@ static bool is_waiting(const struct door *d)
     return false;
 }
 
-bool door_serve(struct door *d, struct output *out)
+bool join_server_serve(struct door *d, struct output *out)
 {
     struct sigaction ours = {.sa_handler = on_interrupt}, before[2];
     interrupted = 0;

@@ -41,13 +41,13 @@ struct door {
 };
 
 /* Listens; false: the address is not this host's, or its port is taken. */
-bool door_open(struct door *d, const struct address *at, struct problem *err);
+bool join_server_open(struct door *d, const struct address *at, struct problem *err);
 /* What to type on the other hosts, to whom `at` is open. */
-void door_tell(struct output *out, const struct door *d, const struct address *at);
+void join_server_tell(struct output *out, const struct door *d, const struct address *at);
 /* The answer to one request, for the caller to free; `from`: who asks. */
-json_t *door_answer(struct door *d, const json_t *request, const char *from, struct output *out);
+json_t *join_server_answer(struct door *d, const json_t *request, const char *from, struct output *out);
 /* Until every guest is gone (true), or somebody types Ctrl-C. */
-bool door_serve(struct door *d, struct output *out);
-void door_close(struct door *d);
+bool join_server_serve(struct door *d, struct output *out);
+void join_server_close(struct door *d);
 
 #endif

@@ -243,7 +243,7 @@ static int choose_member(struct joining *g, const json_t *answer)
         json_array_foreach(json_object_get(one, "addresses"), a, address)
         {
             if (g->j->member == NULL && json_is_string(address) && g->member[0] == '\0' &&
-                own_address_is_assigned(json_string_value(address)))
+                listen_check_is_assigned(json_string_value(address)))
                 snprintf(g->member, sizeof g->member, "%.31s", name);
         }
     }
@@ -270,7 +270,7 @@ static int ask_door(struct joining *g, const struct address *at, const uint8_t t
         json_object_set_new(request, "member", json_string(g->member));
     if (done)
         json_object_set_new(request, "done", json_true());
-    *answer = door_call(at, request, g->x->timeout_ms ? g->x->timeout_ms : TRIES_MS, &err);
+    *answer = join_client_call(at, request, g->x->timeout_ms ? g->x->timeout_ms : TRIES_MS, &err);
     json_decref(request);
     if (*answer == NULL)
         return output_problem(&g->x->out, EXIT_NO_CONTACT, &err);

@@ -45,7 +45,7 @@ static int check_new(struct order *o, const struct plan_member *m)
     }
     snprintf(at.member.name, sizeof at.member.name, "%s", m->name);
     make_addresses(&at, m);
-    if (!neighbours_agree(&o->cluster, &at, &err))
+    if (!address_check_peers(&o->cluster, &at, &err))
         return output_problem(&o->x->out, EXIT_REFUSED, &err);
     return EXIT_OK;
 }
@@ -101,7 +101,7 @@ static void tell_next(struct order *o, const struct plan *p, bool elsewhere)
             "--key FILE --folder FOLDER, then pgmesh-member add FOLDER --start",
             p->out);
     else
-        next_tell(out, &(struct next_folder){p->out, &m->mesh[0]}, 1);
+        next_steps_tell(out, &(struct next_folder){p->out, &m->mesh[0]}, 1);
     if (m->role != ROLE_OBSERVER)
         output_text(out, 2, "When \"pgmesh status\" calls it up, it may vote: pgmesh member vote %s on",
                     m->name);
@@ -129,7 +129,7 @@ static int give_place(struct order *o, member_id id, const char *name)
 static char *read_pass(const struct enlist *e, enum role role, size_t *n, struct problem *err)
 {
     if (e->like.folder != NULL)
-        return like_read_pass(&e->like, role, n, err);
+        return inherit_read_pass(&e->like, role, n, err);
     problem_fact(err, "a %s needs the passwords of the mesh", cluster_role_name(role));
     problem_hint(err, "Name the folder of another database with --like FOLDER: its pg.pass is copied.");
     return NULL;
@@ -167,7 +167,7 @@ static void tell_secrets(struct output *out, const struct enlist *e)
     const struct plan_member *m = &e->plan.members[0];
     for (int kind = 0; e->sign != NULL && kind < BESIDE_COUNT; kind++)
         if (plan_has_beside(&e->plan, m, (enum beside_kind)kind) &&
-            beside_is_secret(&e->plan.beside, (enum beside_kind)kind))
+            extra_files_is_secret(&e->plan.beside, (enum beside_kind)kind))
             output_notice(
                 out,
                 text("the folder of %s has no %s, which holds a secret", m->name, beside_rows[kind].file),
@@ -237,7 +237,7 @@ static bool find_place(const struct cluster *c, struct address *at)
 {
     for (int i = 0; i < c->n; i++)
         for (int a = 0; a < c->members[i].n_mesh; a++)
-            if (!c->members[i].member.revoked && own_address_is_assigned(c->members[i].mesh[a].host)) {
+            if (!c->members[i].member.revoked && listen_check_is_assigned(c->members[i].mesh[a].host)) {
                 *at = (struct address){.port = DOOR_PORT};
                 snprintf(at->host, sizeof at->host, "%s", c->members[i].mesh[a].host);
                 return true;
@@ -254,7 +254,7 @@ static int hand_over(struct order *o, struct enlist *e)
     struct address at;
     struct problem err = {0};
     output_text(out, 2, "%s is a member of cluster %s", m->name, o->cluster.name);
-    bool open = find_place(&o->cluster, &at) ? door_open(&door, &at, &err)
+    bool open = find_place(&o->cluster, &at) ? join_server_open(&door, &at, &err)
                                              : problem_fact(&err, "no member of the cluster is on this host");
     if (!open)
         output_problem(out, EXIT_REFUSED, &err);
@@ -264,9 +264,9 @@ static int hand_over(struct order *o, struct enlist *e)
             .name = m->name, .folder = e->plan.out, .addresses = m->mesh, .n_addresses = m->n_mesh};
         door.n = 1;
         invite_token_make(&door.token, o->cluster.root);
-        door_tell(out, &door, &at);
-        open = door_serve(&door, out);
-        door_close(&door);
+        join_server_tell(out, &door, &at);
+        open = join_server_serve(&door, out);
+        join_server_close(&door);
     }
     if (!open) { /* by hand, then */
         output_text(out, 2, "To go on waiting, with a new line for that host, give the same command again. Or:");
@@ -321,7 +321,7 @@ int enlist_member(struct order *o, struct enlist *e)
     if (e->plan.out == NULL)
         return usage(x, "no folder is named", "The new member's folder is made there: --out FOLDER.");
     e->plan.cluster = "";
-    if (!like_take_settings(&e->like, &e->plan, &err) || !plan_check_one(&e->plan, &err))
+    if (!inherit_take_settings(&e->like, &e->plan, &err) || !plan_check_one(&e->plan, &err))
         return output_problem(&x->out, EXIT_USAGE, &err);
     int code = order_open(o, x);
     if (code != EXIT_OK)
@@ -334,7 +334,7 @@ int enlist_member(struct order *o, struct enlist *e)
         return code;
     }
     if (!make_target_free(e->plan.out, &err) || !plan_place_data(&e->plan, &e->plan.members[0], &err) ||
-        !like_check_data(&e->like, &e->plan, &o->cluster, &err))
+        !inherit_check_data(&e->like, &e->plan, &o->cluster, &err))
         code = problem(x, &err);
     if (code == EXIT_OK)
         code = check_new(o, &e->plan.members[0]);

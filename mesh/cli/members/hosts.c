@@ -136,7 +136,7 @@ static int forget_relay(struct inspect *x)
 
 /* ---- the command ---------------------------------------------------------------------------------------------------- */
 
-static bool take(struct hosts_asked *a, int option, const char *value)
+static bool take_option(struct hosts_asked *a, int option, const char *value)
 {
     switch (option) {
     case HOSTS_SITE: a->site = value; return true;
@@ -163,7 +163,7 @@ int command_hosts(struct inspect *x)
         if (option == ARGS_WORD) {
             line = x->at - 1;
             word[n++] = value;
-        } else if (!take(&a, option, value))
+        } else if (!take_option(&a, option, value))
             return usage(x, "too many options", NULL);
     }
     if (option == ARGS_STOP)

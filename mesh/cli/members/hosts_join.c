@@ -68,7 +68,7 @@ static int take_line(struct joining *j, char *line)
         line = typed;
     }
     find_word(word, line);
-    bool good = host_line_get(&j->door, word, &problem);
+    bool good = host_token_get(&j->door, word, &problem);
     memset(line, 'x', strlen(line)); /* others on this host can see our arguments */
     keys_wipe(word, sizeof word);
     return good ? EXIT_OK : output_problem(&j->x->out, EXIT_REFUSED, &problem);
@@ -192,7 +192,7 @@ static int check_options(struct joining *j)
 
 /* ---- written ---------------------------------------------------------------------------------------------------------- */
 
-static bool own(const struct joining *j, const char *path, struct problem *err)
+static bool set_owner(const struct joining *j, const char *path, struct problem *err)
 {
     return !j->installed || lchown(path, j->user->pw_uid, j->user->pw_gid) == 0 ||
            problem_fact(err, "cannot give \"%s\" to user %s: %s", path, j->user->pw_name, strerror(errno));
@@ -202,8 +202,8 @@ static bool write_files(const struct joining *j, const char *folder, struct prob
 {
     char door[FILE_PATH_SIZE], conf[FILE_PATH_SIZE];
     return (file_path(door, folder, "door.key") && file_path(conf, folder, "host.conf")) &&
-           file_replace(conf, j->conf, j->conf_len, 0644, err) && host_door_write(door, &j->door, err) &&
-           own(j, door, err);
+           file_replace(conf, j->conf, j->conf_len, 0644, err) &&
+           host_credentials_write(door, &j->door, err) && set_owner(j, door, err);
 }
 
 static bool make_folder(const char *path)
@@ -220,11 +220,11 @@ static bool write_state(const struct joining *j, const char *folder, struct prob
     bool good = j->installed ? make_folder("/var/lib/pgmesh") && make_folder(HOSTS_VAR) && make_folder(var) &&
                                    symlink(var, state) == 0
                              : make_folder(state);
-    return good ? own(j, var, err)
+    return good ? set_owner(j, var, err)
                 : problem_fact(err, "cannot make the folder \"%s\": %s", state, strerror(errno));
 }
 
-static bool fill(const char *partial, const void *arg, struct problem *err)
+static bool fill_directory(const char *partial, const void *arg, struct problem *err)
 {
     const struct joining *j = *(struct joining *const *)arg;
     return write_files(j, partial, err) && write_state(j, partial, err);
@@ -235,7 +235,7 @@ static int judge_former(struct joining *j)
 {
     struct host_door former;
     struct problem problem = {0};
-    if (!host_door_read(text("%s/door.key", j->folder), &former, &problem))
+    if (!host_credentials_read(text("%s/door.key", j->folder), &former, &problem))
         return output_fail(&j->x->out, EXIT_REFUSED,
                            text("\"%s\" exists, and is not the folder of an application host", j->folder),
                            problem.fact,
@@ -263,14 +263,15 @@ static int write_folder(struct joining *j)
         return code;
     if (j->installed && !make_folder(HOSTS_ETC))
         problem_fact(&problem, "cannot make the folder \"%s\": %s", HOSTS_ETC, strerror(errno));
-    else if (exists ? write_files(j, j->folder, &problem) : make_in_one_move(j->folder, fill, &j, &problem))
+    else if (exists ? write_files(j, j->folder, &problem)
+                    : make_in_one_move(j->folder, fill_directory, &j, &problem))
         return EXIT_OK;
     return output_problem(&j->x->out, EXIT_REFUSED, &problem);
 }
 
 /* ---- started ---------------------------------------------------------------------------------------------------------- */
 
-static bool call(const char *program, const char *const *args, char said[static 1024])
+static bool call_tool(const char *program, const char *const *args, char said[static 1024])
 {
     struct run r = {.program = program, .args = args, .output = {.at = said, .size = 1024, .newest = true}};
     said[0] = '\0';
@@ -284,7 +285,7 @@ static int find_service(struct joining *j)
         return output_fail(&j->x->out, EXIT_PERMISSION, "only root may install a service", NULL,
                            "Run this as root; or, for a folder alone, name it: --out FOLDER");
     j->user = getpwnam("pgmesh");
-    if (j->user == NULL || !call("pgmesh-hosts", (const char *const[]){"--version", NULL}, said))
+    if (j->user == NULL || !call_tool("pgmesh-hosts", (const char *const[]){"--version", NULL}, said))
         return output_fail(&j->x->out, EXIT_REFUSED, "the program pgmesh-hosts is not installed", NULL,
                            "Install the package pgmesh-hosts.");
     return EXIT_OK;
@@ -298,8 +299,9 @@ static int start_service(struct joining *j)
                       text("Start it yourself: pgmesh-hosts --config %s/host.conf", j->folder));
         return EXIT_OK;
     }
-    if (call("systemctl", (const char *const[]){"enable", "--now", service, NULL}, said) &&
-        (!j->changed || call("systemctl", (const char *const[]){"reload-or-restart", service, NULL}, said)))
+    if (call_tool("systemctl", (const char *const[]){"enable", "--now", service, NULL}, said) &&
+        (!j->changed ||
+         call_tool("systemctl", (const char *const[]){"reload-or-restart", service, NULL}, said)))
         return EXIT_OK;
     return output_fail(
         &j->x->out, EXIT_REFUSED, text("%s could not be started", service), *said ? said : NULL,
@@ -359,14 +361,14 @@ static void name_socket(const struct joining *j)
         file_replace(path, conf, strlen(conf), 0644, &unused);
 }
 
-static int install(struct joining *j)
+static int install_service(struct joining *j)
 {
     int code = start_service(j);
     name_socket(j);
     return code == EXIT_OK && access("/run/systemd/system", F_OK) == 0 ? await_relay(j) : code;
 }
 
-static void tell(const struct joining *j)
+static void report_join(const struct joining *j)
 {
     struct output *out = &j->x->out;
     if (out->json)
@@ -395,9 +397,9 @@ int hosts_join(struct inspect *x, const struct hosts_asked *a, char *line)
     if (code == EXIT_OK)
         code = write_folder(&j);
     if (code == EXIT_OK && j.installed)
-        code = install(&j);
+        code = install_service(&j);
     if (code == EXIT_OK)
-        tell(&j);
+        report_join(&j);
     free(j.conf);
     keys_wipe(&j.door, sizeof j.door);
     return code;

@@ -90,7 +90,7 @@ static int print_line(struct site_key *k, const struct relay_line *relays, int n
     memcpy(d.root, roster_first_root(&k->o->roster, &k->o->cluster), KEY_SIZE);
     memcpy(d.secret, k->secret, KEY_SIZE);
     choose_relays(&d, k->o, relays, n);
-    host_line_put(line, &d);
+    host_token_put(line, &d);
     if (x->out.json)
         output_json(&x->out, json_pack("{s:s, s:s, s:s, s:s, s:I, s:b}", "command", "hosts", "cluster",
                                        d.name, "site", d.site, "line", line, "number",
@@ -154,7 +154,7 @@ static int check_new_site(const struct site_key *k, const struct hosts_asked *a)
 }
 
 /* Makes what is asked for, or is missing; *changed: members must hear of it. */
-static int settle(struct site_key *k, const struct hosts_asked *a, bool *changed)
+static int update_site_key(struct site_key *k, const struct hosts_asked *a, bool *changed)
 {
     struct output *out = &k->o->x->out;
     int code = k->known ? EXIT_OK : check_new_site(k, a);
@@ -189,7 +189,7 @@ static int print_key(struct order *o, const struct hosts_asked *a)
             &o->x->out, EXIT_REFUSED, "the cluster has no relay that application hosts could connect to",
             NULL,
             "Start one beside a witness or an observer, better two in two sites: systemctl enable --now pgmesh-relay@MEMBER. Of one that runs \"journalctl -u pgmesh-relay@MEMBER\" tells what it waits for.");
-    int code = settle(&k, a, &changed);
+    int code = update_site_key(&k, a, &changed);
     if (code == EXIT_OK && changed)
         code = tell_members(&k);
     if (code == EXIT_OK)

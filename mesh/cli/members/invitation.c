@@ -17,7 +17,7 @@
 
 bool invitation_valid(struct invitation *v, const char *value, struct problem *err)
 {
-    v->valid_s = quantity_ms(value, 0) / QUANTITY_S;
+    v->valid_s = units_ms(value, 0) / QUANTITY_S;
     if (v->valid_s >= INVITATION_VALID_MIN_S && v->valid_s <= INVITE_VALID_MAX_S)
         return true;
     problem_fact(err, "--valid: \"%s\" is not possible", value);

@@ -258,7 +258,7 @@ static int removal(struct inspect *x, const char *name, const struct rootkey *ro
 
 static bool take_days(int64_t *valid_s, const char *value, struct problem *err)
 {
-    *valid_s = quantity_ms(value, QUANTITY_D) / QUANTITY_S;
+    *valid_s = units_ms(value, QUANTITY_D) / QUANTITY_S;
     if (*valid_s > 0 && *valid_s <= REKEY_VALID_MAX_S)
         return true;
     problem_fact(err, "--days: \"%s\" is not possible", value);
@@ -282,7 +282,7 @@ static bool take(struct asked *a, int option, const char *value, struct problem 
     case MEMBER_OUT: e->plan.out = value; return true;
     case MEMBER_ROOT_KEY: e->root_key.file = r->root.file = value; return true;
     case MEMBER_PASSPHRASE_FILE: e->root_key.passphrase_file = r->root.passphrase_file = value; return true;
-    case MEMBER_LIKE: return like_open(&e->like, value, err);
+    case MEMBER_LIKE: return inherit_open(&e->like, value, err);
     case MEMBER_SET: return plan_set(&e->plan, value, err);
     case MEMBER_DAYS: return take_days(&r->valid_s, value, err) && (e->valid_s = r->valid_s);
     case MEMBER_REQUEST: r->request = value; return true;
@@ -347,7 +347,7 @@ int command_member(struct inspect *x)
     if (n == 2 && strcmp(word[0], "rotate") == 0)
         return rekey_rotate(&order, x, &a.rekey);
     if (n == 3 && strcmp(word[0], "address") == 0)
-        return readdress_member(&order, x, word[1], word[2], &a.enlist.root_key);
+        return member_address_change(&order, x, word[1], word[2], &a.enlist.root_key);
     if (n == 2 && strcmp(word[0], "renew") == 0)
         return rekey_renew(&order, x, &a.rekey);
     return usage(

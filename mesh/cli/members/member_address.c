@@ -25,7 +25,7 @@ static int addresses_read(struct inspect *x, struct cluster_member *m, const cha
     return EXIT_OK;
 }
 
-static int tell(struct order *o, const char *name)
+static int report_address(struct order *o, const char *name)
 {
     struct output *out = &o->x->out;
     if (out->json)
@@ -37,8 +37,8 @@ static int tell(struct order *o, const char *name)
     return EXIT_OK;
 }
 
-int readdress_member(struct order *o, struct inspect *x, const char *name, const char *addresses,
-                     const struct rootkey *root_key)
+int member_address_change(struct order *o, struct inspect *x, const char *name, const char *addresses,
+                          const struct rootkey *root_key)
 {
     char line[ROSTER_LINE_SIZE];
     struct key root;
@@ -53,7 +53,7 @@ int readdress_member(struct order *o, struct inspect *x, const char *name, const
     struct cluster_member m = known != NULL ? *known : (struct cluster_member){0};
     if (code == EXIT_OK)
         code = addresses_read(x, &m, addresses);
-    if (code == EXIT_OK && !neighbours_agree(&o->cluster, &m, &err))
+    if (code == EXIT_OK && !address_check_peers(&o->cluster, &m, &err))
         code = output_problem(&x->out, EXIT_REFUSED, &err);
     if (code == EXIT_OK)
         code = rootkey_of(o, root_key, &root);
@@ -64,7 +64,7 @@ int readdress_member(struct order *o, struct inspect *x, const char *name, const
         code = client_roster_add(&o->client, line);
     }
     if (code == EXIT_OK)
-        code = tell(o, name);
+        code = report_address(o, name);
     order_close(o);
     return code;
 }

@@ -5,7 +5,7 @@
 #include "mesh/cli/common/rootkey.h"
 
 /* `addresses`: as behind the site in a member's description.  Opens and closes the order, complains, and returns the exit code. */
-int readdress_member(struct order *o, struct inspect *x, const char *name, const char *addresses,
-                     const struct rootkey *root_key);
+int member_address_change(struct order *o, struct inspect *x, const char *name, const char *addresses,
+                          const struct rootkey *root_key);
 
 #endif

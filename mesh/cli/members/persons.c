@@ -200,7 +200,7 @@ static int fill_person(struct order *o, const struct person *p, struct cluster_m
 {
     struct problem err = {0};
     if (p->valid != NULL) {
-        int64_t valid_s = quantity_ms(p->valid, QUANTITY_D) / QUANTITY_S;
+        int64_t valid_s = units_ms(p->valid, QUANTITY_D) / QUANTITY_S;
         if (valid_s <= 0 || valid_s > REKEY_VALID_MAX_S)
             return usage(o->x, text("--valid cannot be \"%s\"", p->valid),
                          "A number of days is wanted, or a time with its unit, such as 12h.");

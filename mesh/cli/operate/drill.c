@@ -156,7 +156,7 @@ static void back_first(int signal_number)
         asked = 1;
         return;
     }
-    terminal_show();
+    tty_show();
     signal(signal_number, SIG_DFL);
     raise(signal_number);
 }
@@ -301,7 +301,7 @@ static int carry_out(struct drill *d)
 
 static bool take_settle(struct drill *d, const char *value)
 {
-    long long ms = quantity_ms(value, QUANTITY_S);
+    long long ms = units_ms(value, QUANTITY_S);
     d->settle_ms = (int)ms;
     return ms >= QUANTITY_S && ms <= QUANTITY_D;
 }

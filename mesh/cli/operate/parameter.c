@@ -91,14 +91,14 @@ static int version_of_databases(const json_t *status)
 /* Each version has parameters of its own.  false: theirs is not installed here, but others are. */
 static bool find_programs(int major)
 {
-    if (major > 0 && installed_newest() > 0)
-        return installed_of(programs, "auto", major);
-    installed_programs(programs, "auto", "");
+    if (major > 0 && pg_install_newest() > 0)
+        return pg_install_of(programs, "auto", major);
+    pg_install_programs(programs, "auto", "");
     return true;
 }
 
 /* The parameter that was meant, by the list that the server itself has; NULL: none is near. */
-static const char *nearest(const char *name)
+static const char *suggest_parameter(const char *name)
 {
     char program[FILE_PATH_SIZE + 16], *list = malloc(KNOWN_SIZE);
     static const char *known[KNOWN_MAX];
@@ -146,7 +146,7 @@ static bool write_config(const char *path, const struct parameters *now)
     return fclose(f) == 0;
 }
 
-static int complain(struct inspect *x, const struct problem *p)
+static int report_problem(struct inspect *x, const struct problem *p)
 {
     static const char unknown[] = "unrecognized configuration parameter \"";
     char name[CONFIG_PARAMETER_NAME_SIZE];
@@ -155,7 +155,7 @@ static int complain(struct inspect *x, const struct problem *p)
         at += strlen(unknown);
         snprintf(name, sizeof name, "%.*s", (int)strcspn(at, "\""), at);
         return output_fail(&x->out, EXIT_REFUSED, text("PostgreSQL has no parameter \"%s\"", name), NULL,
-                           nearest(name));
+                           suggest_parameter(name));
     }
     return output_fail(&x->out, EXIT_REFUSED, text("PostgreSQL refuses it: %s", p->fact), NULL, hint);
 }
@@ -175,11 +175,11 @@ static int check_values(struct inspect *x)
     if (!find_programs(major))
         problem_fact(&p, "version %d, which the databases run, is not installed", major);
     else if (write_config(path, &now))
-        is = ask_node(path, false, "what was typed", &p);
+        is = node_check_config(path, false, "what was typed", &p);
     unlink(path);
     rmdir(folder);
     if (is == NODE_BAD)
-        return complain(x, &p);
+        return report_problem(x, &p);
     if (is == NODE_UNKNOWN)
         output_notice(&x->out, text("PostgreSQL was not asked here: %s", p.fact),
                       "Each host asks its own, and keeps the former value where it refuses the new one.");
@@ -243,7 +243,7 @@ static int await_hosts(struct order *o, json_t **answer)
     return code;
 }
 
-static void tell(struct order *o, json_t *answer, bool set)
+static void report_change(struct order *o, json_t *answer, bool set)
 {
     struct inspect *x = o->x;
     bool restart = false;
@@ -297,7 +297,7 @@ static int complain_of_refused(struct inspect *x, const json_t *answer)
     return EXIT_OK;
 }
 
-static int give(struct order *o, bool set)
+static int submit_change(struct order *o, bool set)
 {
     bool waits = false;
     json_t *answer = NULL;
@@ -313,7 +313,7 @@ static int give(struct order *o, bool set)
         json_decref(answer);
         return code;
     }
-    tell(o, answer, set);
+    report_change(o, answer, set);
     if (waits)
         tell_waiting(o->x, answer);
     if (o->x->out.json && !waits)
@@ -323,7 +323,7 @@ static int give(struct order *o, bool set)
     return waits ? EXIT_WAITS : EXIT_OK;
 }
 
-static int change(struct inspect *x, bool set)
+static int change_parameters(struct inspect *x, bool set)
 {
     const char *word;
     int code = EXIT_OK, option;
@@ -339,19 +339,19 @@ static int change(struct inspect *x, bool set)
         return code;
     cluster_judge_persons(&order.cluster, clock_wall_us() / 1000000);
     if ((code = check_person(&order)) == EXIT_OK && (!set || (code = check_values(x)) == EXIT_OK))
-        code = give(&order, set);
+        code = submit_change(&order, set);
     order_close(&order);
     return code;
 }
 
 int command_set(struct inspect *x)
 {
-    return change(x, true);
+    return change_parameters(x, true);
 }
 
 int command_unset(struct inspect *x)
 {
-    return change(x, false);
+    return change_parameters(x, false);
 }
 
 /* ---- the second person ------------------------------------------------------------------------------------------------------- */
@@ -384,7 +384,7 @@ bool parameter_approve_number(struct order *o, const char *number, int *code)
     if ((*code = client_roster_add(&o->client, line)) != EXIT_OK ||
         (*code = await_hosts(o, &answer)) != EXIT_OK)
         return true;
-    tell(o, answer, true);
+    report_change(o, answer, true);
     if (o->x->out.json)
         output_json(&o->x->out, answer);
     else

@@ -141,7 +141,7 @@ static int confirm(const struct recovery *r)
                            "Standard input is no terminal.",
                            "Unattended: --confirm CLUSTER --fenced MEMBER,... name what is meant.");
     output_blank(&r->x->out);
-    terminal_show();
+    tty_show();
     fprintf(stderr, "  %s are dead, and \"%s\" is to go on: type the cluster's name: ", recover_silent(r),
             r->cluster.name);
     if (fgets(typed, sizeof typed, stdin) == NULL)

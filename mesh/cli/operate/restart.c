@@ -32,7 +32,7 @@ bool restart_agreed(struct inspect *x, const char *question)
     char typed[16] = "";
     if (!isatty(STDIN_FILENO) || x->out.json)
         return false;
-    terminal_show();
+    tty_show();
     fprintf(stderr, "%s [y/N] ", question);
     if (fgets(typed, sizeof typed, stdin) == NULL)
         typed[0] = '\0';
@@ -125,18 +125,18 @@ static int tell_end(struct order *o, struct follow *f, const struct view *v)
 {
     if (json_array_size(f->left) > 1) /* the last one's turn ends with the work itself */
         return output_fail(&o->x->out, EXIT_REFUSED, "the restart was called off",
-                           text("Left when that was ordered: %s.", telling_names(f->left, "")), NULL);
+                           text("Left when that was ordered: %s.", summary_names(f->left, "")), NULL);
     tell_turn(o, f, "");
     if (o->x->out.json)
         output_json(&o->x->out, json_pack("{s:s,s:s,s:b,s:s,s:O}", "cluster", o->cluster.name, "command",
                                           "restart", "done", 1, "primary", v->primary, "restarted", f->done));
     output_tone(&o->x->out, TONE_GOOD, 2, "restarted: %s; %s is the primary",
-                telling_names(f->done, "nothing"), v->primary);
+                summary_names(f->done, "nothing"), v->primary);
     return EXIT_OK;
 }
 
 /* Until the record has done with it.  Who goes away meanwhile changes nothing. */
-static int follow(struct order *o)
+static int await_restart(struct order *o)
 {
     static struct view v;
     struct follow f = {
@@ -164,7 +164,7 @@ static int follow(struct order *o)
                 text("%s. %s%s.", json_text(planned, "why"),
                      json_array_size(json_object_get(planned, "left")) ? "Not restarted, or not back: "
                                                                        : "Nothing was restarted",
-                     telling_names(json_object_get(planned, "left"), "")),
+                     summary_names(json_object_get(planned, "left"), "")),
                 "state/postgresql.log on that host tells why a server does not start; then \"pgmesh restart\" again.");
         else if (ours) {
             tell_turn(o, &f, json_text(planned, "turn"));
@@ -188,7 +188,7 @@ static bool is_pending(const struct view *v)
     return false;
 }
 
-static int restart(struct inspect *x, const char *name, bool pending, const char *at, bool yes)
+static int request_restart(struct inspect *x, const char *name, bool pending, const char *at, bool yes)
 {
     member_id target = MEMBER_NONE;
     int code = EXIT_OK;
@@ -213,7 +213,7 @@ static int restart(struct inspect *x, const char *name, bool pending, const char
     snprintf(order.deed, sizeof order.deed, "restart%s%s", name == NULL ? "" : " ", name == NULL ? "" : name);
     order.quiet = true;
     code = restart_plan(&order, pending ? COMMAND_RESTART_PENDING : COMMAND_RESTART, target, at);
-    return code == EXIT_OK && at == NULL ? follow(&order) : code;
+    return code == EXIT_OK && at == NULL ? await_restart(&order) : code;
 }
 
 int command_restart(struct inspect *x)
@@ -241,7 +241,7 @@ int command_restart(struct inspect *x)
         return restart_cancel(&order, x);
     if ((code = order_open(&order, x)) != EXIT_OK)
         return code;
-    code = restart(x, name, pending, at, yes);
+    code = request_restart(x, name, pending, at, yes);
     order_close(&order);
     return code;
 }

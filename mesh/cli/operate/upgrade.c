@@ -180,12 +180,12 @@ static int check_hosts(struct upgrade *u, int major)
                        "Install it beside the present version; the members see it within a minute.");
 }
 
-static int ask(struct upgrade *u, const char *what)
+static int ask_agent(struct upgrade *u, const char *what)
 {
     struct problem p = {0};
     json_decref(u->found);
     u->found = NULL;
-    if (ask_node_upgrade(u->file, what, &u->found, &p))
+    if (node_check_upgrade(u->file, what, &u->found, &p))
         return EXIT_OK;
     return output_problem(&u->x->out, EXIT_REFUSED, &p);
 }
@@ -205,7 +205,7 @@ static void warn_of_debian(const struct upgrade *u)
             text("As root: pgmesh-member protect %s. Run \"pgmesh doctor\" on the other hosts.", c.member));
 }
 
-static int look(struct upgrade *u)
+static int inspect_data(struct upgrade *u)
 {
     char what[32];
     int code = u->back ? EXIT_OK : check_newer(u);
@@ -222,13 +222,13 @@ static int look(struct upgrade *u)
     fflush(u->x->out.to);
     snprintf(what, sizeof what, "%s%s%s", u->back ? "back" : text("%d", u->to), u->link ? "-link" : "",
              u->dry ? "-check" : "");
-    code = ask(u, what);
+    code = ask_agent(u, what);
     if (code == EXIT_OK && u->back)
         code = check_hosts(u, (int)json_number(u->found, "to", 0));
     return code;
 }
 
-static void report(const struct upgrade *u)
+static void report_plan(const struct upgrade *u)
 {
     struct output *out = &u->x->out;
     long long bytes = json_number(u->found, "bytes", 0), seconds = bytes / MB / COPY_MB_S;
@@ -274,7 +274,7 @@ static int confirm_back(struct upgrade *u)
 }
 
 /* The root's word on the system identifier: it changes nothing by itself. */
-static int allow(struct upgrade *u)
+static int authorize_upgrade(struct upgrade *u)
 {
     struct key root;
     char line[ROSTER_LINE_SIZE];
@@ -290,7 +290,7 @@ static int allow(struct upgrade *u)
 }
 
 /* Every member must have heard that word, which takes a moment. */
-static int give(struct upgrade *u)
+static int submit_upgrade(struct upgrade *u)
 {
     struct order *o = &u->order;
     const struct cluster_member *primary = cluster_find(&o->cluster, o->view.primary);
@@ -317,7 +317,7 @@ static int give(struct upgrade *u)
 }
 
 /* Why the old data went on; "": they did not. */
-static const char *failure(struct upgrade *u)
+static const char *find_failure(struct upgrade *u)
 {
     static char why[1024];
     json_t *answer = NULL, *event;
@@ -337,7 +337,7 @@ static const char *failure(struct upgrade *u)
 }
 
 /* Until somebody serves the new data, or the old ones again.  The member may be silent for a while. */
-static int follow(struct upgrade *u)
+static int await_upgrade(struct upgrade *u)
 {
     char last[512] = "";
     unsigned long long term = u->order.command.term;
@@ -366,7 +366,7 @@ static int follow(struct upgrade *u)
             json_decref(status);
             if (done)
                 return EXIT_OK;
-            const char *why = failure(u);
+            const char *why = find_failure(u);
             if (*why)
                 return output_fail(
                     &u->x->out, EXIT_REFUSED, "the cluster was not upgraded", text("%s.", why),
@@ -375,7 +375,7 @@ static int follow(struct upgrade *u)
     }
 }
 
-static int finish(struct upgrade *u)
+static int finish_upgrade(struct upgrade *u)
 {
     struct output *out = &u->x->out;
     struct problem p = {0};
@@ -385,7 +385,7 @@ static int finish(struct upgrade *u)
     if (!u->back) {
         output_tone(out, TONE_FAINT, 2, "statistics for the planner are made (vacuumdb --analyze-in-stages)");
         fflush(out->to);
-        if (!ask_node_upgrade(u->file, "analyze", &unused, &p))
+        if (!node_check_upgrade(u->file, "analyze", &unused, &p))
             output_notice(
                 out, text("the statistics are not complete: %s", p.fact),
                 "Until then queries may be slow. As PostgreSQL's user: vacuumdb --all --analyze-in-stages");
@@ -409,12 +409,12 @@ static int finish(struct upgrade *u)
     return EXIT_OK;
 }
 
-static int upgrade(struct upgrade *u)
+static int run_upgrade(struct upgrade *u)
 {
-    int code = look(u);
+    int code = inspect_data(u);
     if (code != EXIT_OK)
         return code;
-    report(u);
+    report_plan(u);
     if (u->dry) {
         if (u->x->out.json)
             output_json(&u->x->out, json_incref(u->found));
@@ -423,14 +423,14 @@ static int upgrade(struct upgrade *u)
     }
     code = u->back ? confirm_back(u) : EXIT_OK;
     if (code == EXIT_OK)
-        code = allow(u);
+        code = authorize_upgrade(u);
     if (code == EXIT_OK)
-        code = give(u);
+        code = submit_upgrade(u);
     if (code == EXIT_OK)
-        code = follow(u);
+        code = await_upgrade(u);
     else if (code != EXIT_WAITS) /* a second person's approval finds what was made ready */
-        ask(u, "forget");
-    return code == EXIT_OK ? finish(u) : code;
+        ask_agent(u, "forget");
+    return code == EXIT_OK ? finish_upgrade(u) : code;
 }
 
 int command_upgrade(struct inspect *x)
@@ -443,7 +443,7 @@ int command_upgrade(struct inspect *x)
     code = u.dry ? order_look(&u.order, x) : order_open(&u.order, x);
     if (code != EXIT_OK)
         return code;
-    code = upgrade(&u);
+    code = run_upgrade(&u);
     json_decref(u.found);
     order_close(&u.order);
     return code;

@@ -193,15 +193,15 @@ static bool check_conf_file(const struct folder *f, struct problem *p)
 /* Can the member run with it?  Of one that belongs to another host, PostgreSQL is asked about what is set alone. */
 static bool check_start(struct inspect *x, const char *file, const struct folder *f, struct problem *p)
 {
-    bool here = may_start(&f->config) && own_address_has_member(f);
+    bool here = may_start(&f->config) && listen_check_has_member(f);
     enum role role = f->self->member.role;
     if (role == ROLE_WITNESS)
-        return !here || own_address_check_mesh(f, p);
+        return !here || listen_check_check_mesh(f, p);
     if (!here && role == ROLE_DATABASE && !check_conf_file(f, p))
         return false;
     if (!here && (role != ROLE_DATABASE || f->config.n_parameters + f->config.n_hba == 0))
         return true;
-    enum node_answer answer = ask_node(file, here, NULL, p);
+    enum node_answer answer = node_check_config(file, here, NULL, p);
     if (answer == NODE_UNKNOWN)
         output_notice(&x->out, text("%s: PostgreSQL was not asked: %s", file, p->fact), p->hint);
     return answer != NODE_BAD;

@@ -23,7 +23,7 @@ const struct beside_row beside_rows[BESIDE_COUNT] = {[BESIDE_HBA] = {"pg_hba.con
                                                      [BESIDE_ENVIRONMENT] = {"environment", NULL},
                                                      [BESIDE_WRITABLE] = {"writable", NULL}};
 
-enum beside_kind beside_find(const char *option)
+enum beside_kind extra_files_find(const char *option)
 {
     int kind = 0;
     while (kind < BESIDE_COUNT &&
@@ -32,12 +32,12 @@ enum beside_kind beside_find(const char *option)
     return (enum beside_kind)kind;
 }
 
-bool beside_is_everywhere(const char *path)
+bool extra_files_is_everywhere(const char *path)
 {
     return strstr(path, "/ssl-cert-snakeoil.") != NULL;
 }
 
-void beside_set(struct beside *b, enum beside_kind kind, char *bytes, size_t n)
+void extra_files_set(struct beside *b, enum beside_kind kind, char *bytes, size_t n)
 {
     if (b->files[kind].bytes != NULL)
         keys_wipe(b->files[kind].bytes, b->files[kind].n);
@@ -46,17 +46,17 @@ void beside_set(struct beside *b, enum beside_kind kind, char *bytes, size_t n)
     b->files[kind].n = n;
 }
 
-bool beside_read(struct beside *b, enum beside_kind kind, const char *path, struct problem *err)
+bool extra_files_read(struct beside *b, enum beside_kind kind, const char *path, struct problem *err)
 {
     size_t n = 0;
     char *bytes = file_read(path, FILE_ANYBODYS, LONGEST, &n, err);
     if (bytes != NULL)
-        beside_set(b, kind, bytes, n);
+        extra_files_set(b, kind, bytes, n);
     return bytes != NULL;
 }
 
 /* Lines of pg_hba may have passwords for LDAP and RADIUS, the environment any. */
-bool beside_is_secret(const struct beside *b, enum beside_kind kind)
+bool extra_files_is_secret(const struct beside *b, enum beside_kind kind)
 {
     const char *lines = b->files[kind].bytes;
     return lines != NULL &&
@@ -66,8 +66,8 @@ bool beside_is_secret(const struct beside *b, enum beside_kind kind)
 
 /* PostgreSQL takes a key that belongs to root and its own group.  Where that user is not known the folder is for another host, and
  * pgmesh-member gives the file away there. */
-bool beside_write(const struct beside *b, enum beside_kind kind, const char *folder, const char *user,
-                  struct problem *err)
+bool extra_files_write(const struct beside *b, enum beside_kind kind, const char *folder, const char *user,
+                       struct problem *err)
 {
     char path[FILE_PATH_SIZE];
     if (b->files[kind].bytes == NULL)
@@ -80,8 +80,8 @@ bool beside_write(const struct beside *b, enum beside_kind kind, const char *fol
             problem_fact(err, "could not give \"%s\" to the group of %s", path, user));
 }
 
-void beside_close(struct beside *b)
+void extra_files_close(struct beside *b)
 {
     for (int kind = 0; kind < BESIDE_COUNT; kind++)
-        beside_set(b, (enum beside_kind)kind, NULL, 0);
+        extra_files_set(b, (enum beside_kind)kind, NULL, 0);
 }

@@ -34,18 +34,18 @@ struct beside {
 };
 
 /* The kind of file that an option names; BESIDE_COUNT: none of them. */
-enum beside_kind beside_find(const char *option);
+enum beside_kind extra_files_find(const char *option);
 /* Is it the certificate or key that Debian's package ssl-cert makes on every host? */
-bool beside_is_everywhere(const char *path);
+bool extra_files_is_everywhere(const char *path);
 /* Reads one of them; the former is forgotten. */
-bool beside_read(struct beside *b, enum beside_kind kind, const char *path, struct problem *err);
+bool extra_files_read(struct beside *b, enum beside_kind kind, const char *path, struct problem *err);
 /* Takes `bytes`, which are heap. */
-void beside_set(struct beside *b, enum beside_kind kind, char *bytes, size_t n);
+void extra_files_set(struct beside *b, enum beside_kind kind, char *bytes, size_t n);
 /* Has it a secret in it?  Then it goes into no folder that travels unprotected. */
-bool beside_is_secret(const struct beside *b, enum beside_kind kind);
+bool extra_files_is_secret(const struct beside *b, enum beside_kind kind);
 /* Into a member's folder; PostgreSQL's `user` may read it there. */
-bool beside_write(const struct beside *b, enum beside_kind kind, const char *folder, const char *user,
-                  struct problem *err);
-void beside_close(struct beside *b);
+bool extra_files_write(const struct beside *b, enum beside_kind kind, const char *folder, const char *user,
+                       struct problem *err);
+void extra_files_close(struct beside *b);
 
 #endif

@@ -130,8 +130,8 @@ static bool put_folder(FILE *out, const char *folder, int depth, struct problem 
 }
 
 /* *taken: the line is one that includes. */
-static bool include(FILE *out, const char *p, const char *end, const char *path, int depth, bool *taken,
-                    struct problem *err)
+static bool read_include(FILE *out, const char *p, const char *end, const char *path, int depth, bool *taken,
+                         struct problem *err)
 {
     static const char *const words[] = {"include", "include_if_exists", "include_dir"};
     char named[FILE_PATH_SIZE];
@@ -164,7 +164,7 @@ static bool put_file(FILE *out, const char *path, int depth, struct problem *err
         const char *p = lines.line;
         while (p < lines.line_end && strchr(BLANKS, *p) != NULL)
             p++;
-        good = include(out, p, lines.line_end, path, depth, &taken, err) &&
+        good = read_include(out, p, lines.line_end, path, depth, &taken, err) &&
                (taken || put_line(out, p, lines.line_end, path, depth, err));
     }
     free(text);

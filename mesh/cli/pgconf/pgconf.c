@@ -204,8 +204,8 @@ static bool read_folder(struct pgconf *c, const char *folder, int depth, struct 
 }
 
 /* *taken: the line was one that includes. */
-static bool include(struct pgconf *c, const char *name, const char *value, const char *file, int depth,
-                    bool *taken, struct problem *err)
+static bool read_include(struct pgconf *c, const char *name, const char *value, const char *file, int depth,
+                         bool *taken, struct problem *err)
 {
     char path[FILE_PATH_SIZE];
     bool folder = strcmp(name, "include_dir") == 0, perhaps = strcmp(name, "include_if_exists") == 0;
@@ -234,7 +234,7 @@ static bool read_file(struct pgconf *c, const char *file, int depth, struct prob
         if (!read_line(lines.line, lines.line_end, name, value))
             good = problem_fact_at(err, file, lines.number, "PostgreSQL does not take this line");
         else if (name[0] != '\0')
-            good = include(c, name, value, file, depth, &included, err) &&
+            good = read_include(c, name, value, file, depth, &included, err) &&
                    (included || pgconf_set(c, name, value, file, lines.number, err));
     }
     free(text);

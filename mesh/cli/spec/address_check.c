@@ -31,7 +31,7 @@ static bool is_outward(const struct cluster_member *m)
 }
 
 /* An address at which only programs of its own host find the member; NULL: none. */
-static const struct address *inward(const struct cluster_member *m)
+static const struct address *find_loopback(const struct cluster_member *m)
 {
     if (!is_outward(m))
         return &m->mesh[0];
@@ -57,7 +57,7 @@ static const struct cluster_member *find_misled(const struct cluster *c, const s
     return misled;
 }
 
-bool neighbours_agree(const struct cluster *c, const struct cluster_member *m, struct problem *err)
+bool address_check_peers(const struct cluster *c, const struct cluster_member *m, struct problem *err)
 {
     char printed[ADDRESS_TEXT_SIZE];
     for (int i = 0; i < c->n; i++) {
@@ -67,7 +67,7 @@ bool neighbours_agree(const struct cluster *c, const struct cluster_member *m, s
         problem_fact(err, "%s is at that address already", k->member.name);
         return problem_hint(err, "Members on one host need different ports.");
     }
-    const struct address *at = inward(m);
+    const struct address *at = find_loopback(m);
     const struct cluster_member *misled = at != NULL ? find_misled(c, m) : NULL;
     if (misled == NULL)
         return true;

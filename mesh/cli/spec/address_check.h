@@ -6,6 +6,6 @@
 #include "mesh/io/util/problem.h"
 
 /* `m` is new, or has new addresses; what the cluster knows of it is not looked at. */
-bool neighbours_agree(const struct cluster *c, const struct cluster_member *m, struct problem *err);
+bool address_check_peers(const struct cluster *c, const struct cluster_member *m, struct problem *err);
 
 #endif

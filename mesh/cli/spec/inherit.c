@@ -13,7 +13,7 @@
 
 enum { PASS_MAX = 16384 };
 
-bool like_open(struct like *l, const char *folder, struct problem *err)
+bool inherit_open(struct like *l, const char *folder, struct problem *err)
 {
     const char *path = text("%s/node.conf", folder);
     l->folder = folder;
@@ -41,7 +41,7 @@ static bool is_said(const struct plan *p, const char *name)
     return plan_value(p, m, name) != NULL || (strcmp(name, "pg_port") == 0 && m->pg[0].port != 0);
 }
 
-static bool put(struct plan *p, const char *name, const char *value, struct problem *err)
+static bool put_setting(struct plan *p, const char *name, const char *value, struct problem *err)
 {
     bool repeats = strcmp(name, "pg_hba") == 0;
     if (!repeats && is_said(p, name))
@@ -73,16 +73,16 @@ static bool take_parameter(struct plan *p, const struct config *c, const struct 
 {
     char path[FILE_PATH_SIZE];
     const char *option = text("pg.%s", set->name), *value = set->value;
-    enum beside_kind kind = beside_find(option);
+    enum beside_kind kind = extra_files_find(option);
     if (is_of_one_host(c, kind))
         return true;
-    if (kind != BESIDE_COUNT && value[0] != '\0' && !beside_is_everywhere(value) && !is_said(p, option) &&
-        file_path(path, c->folder, value) && access(path, F_OK) == 0) {
-        if (!beside_read(&p->beside, kind, path, err))
+    if (kind != BESIDE_COUNT && value[0] != '\0' && !extra_files_is_everywhere(value) &&
+        !is_said(p, option) && file_path(path, c->folder, value) && access(path, F_OK) == 0) {
+        if (!extra_files_read(&p->beside, kind, path, err))
             return false;
         value = beside_rows[kind].file;
     }
-    return put(p, option, value, err);
+    return put_setting(p, option, value, err);
 }
 
 /* The lines that `path` has, and behind them those of the data directory, which new members do not read.  A file that cannot be had
@@ -110,8 +110,8 @@ static bool take_lines(struct plan *p, const struct config *c, enum beside_kind 
         free(lines);
         return good;
     }
-    beside_set(&p->beside, kind, lines, size);
-    return put(p, beside_rows[kind].option, beside_rows[kind].file, err);
+    extra_files_set(&p->beside, kind, lines, size);
+    return put_setting(p, beside_rows[kind].option, beside_rows[kind].file, err);
 }
 
 /* Those that no option names. */
@@ -120,7 +120,7 @@ static bool take_plain(struct plan *p, const struct config *c, struct problem *e
     char path[FILE_PATH_SIZE];
     for (int kind = 0; kind < BESIDE_COUNT; kind++)
         if (beside_rows[kind].option == NULL && file_path(path, c->folder, beside_rows[kind].file) &&
-            access(path, F_OK) == 0 && !beside_read(&p->beside, (enum beside_kind)kind, path, err))
+            access(path, F_OK) == 0 && !extra_files_read(&p->beside, (enum beside_kind)kind, path, err))
             return false;
     return true;
 }
@@ -132,14 +132,15 @@ static bool take_file(struct plan *p, enum beside_kind kind, const char *value, 
     if (value[0] == '\0' || is_said(p, option))
         return true;
     if (access(value, R_OK) == 0) {
-        if (!beside_read(&p->beside, kind, value, err))
+        if (!extra_files_read(&p->beside, kind, value, err))
             return false;
         value = beside_rows[kind].file;
     }
-    return put(p, option, value, err);
+    return put_setting(p, option, value, err);
 }
 
-static bool take(struct plan *p, const struct config *c, const struct config *defaults, struct problem *err)
+static bool take_settings(struct plan *p, const struct config *c, const struct config *defaults,
+                          struct problem *err)
 {
     char value[CONFIG_SHOWN_SIZE], usual[CONFIG_SHOWN_SIZE];
     if (!take_file(p, BESIDE_TLS_CA, c->pg_tls_ca, err) || !take_file(p, BESIDE_CONF, c->pg_conf_file, err))
@@ -151,11 +152,12 @@ static bool take(struct plan *p, const struct config *c, const struct config *de
             continue;
         config_show(c, o, value);
         config_show(defaults, o, usual);
-        if ((strcmp(value, usual) != 0 || strcmp(o->name, "profile") == 0) && !put(p, o->name, value, err))
+        if ((strcmp(value, usual) != 0 || strcmp(o->name, "profile") == 0) &&
+            !put_setting(p, o->name, value, err))
             return false;
     }
     for (int i = 0; i < c->n_hba; i++)
-        if (!put(p, "pg_hba", c->hba[i], err))
+        if (!put_setting(p, "pg_hba", c->hba[i], err))
             return false;
     for (int i = 0; i < c->n_parameters; i++)
         if (!take_parameter(p, c, &c->parameters[i], err))
@@ -164,7 +166,7 @@ static bool take(struct plan *p, const struct config *c, const struct config *de
            take_lines(p, c, BESIDE_IDENT, c->pg_ident_file, false, err) && take_plain(p, c, err);
 }
 
-bool like_take_settings(const struct like *l, struct plan *p, struct problem *err)
+bool inherit_take_settings(const struct like *l, struct plan *p, struct problem *err)
 {
     static struct config defaults; /* the same profile's */
     char profile[CONFIG_SHOWN_SIZE];
@@ -173,10 +175,11 @@ bool like_take_settings(const struct like *l, struct plan *p, struct problem *er
     const struct config *c = &l->settings;
     const char *same = text("member = %s\nprofile = %s\n", c->member,
                             config_show(c, config_find_option("profile"), profile));
-    return config_parse(same, strlen(same), c->file, &defaults, err) && take(p, c, &defaults, err);
+    return config_parse(same, strlen(same), c->file, &defaults, err) && take_settings(p, c, &defaults, err);
 }
 
-bool like_check_data(const struct like *l, const struct plan *p, const struct cluster *c, struct problem *err)
+bool inherit_check_data(const struct like *l, const struct plan *p, const struct cluster *c,
+                        struct problem *err)
 {
     const struct plan_member *m = &p->members[0];
     const struct cluster_member *other = l->has_settings ? cluster_find(c, l->settings.member) : NULL;
@@ -190,7 +193,7 @@ bool like_check_data(const struct like *l, const struct plan *p, const struct cl
     return problem_hint(err, "Give it its own with data=FOLDER.");
 }
 
-char *like_read_pass(const struct like *l, enum role role, size_t *n, struct problem *err)
+char *inherit_read_pass(const struct like *l, enum role role, size_t *n, struct problem *err)
 {
     char *pass = file_read(l->has_settings ? l->settings.pg_pass_file : text("%s/pg.pass", l->folder),
                            FILE_TEXT | FILE_SECRET | FILE_SERVICES, PASS_MAX, n, err);

@@ -11,13 +11,13 @@ struct like {
     struct config settings;
 };
 
-bool like_open(struct like *l, const char *folder, struct problem *err);
+bool inherit_open(struct like *l, const char *folder, struct problem *err);
 /* Its settings of PostgreSQL and of decisions become p->common, where the plan does not say otherwise. */
-bool like_take_settings(const struct like *l, struct plan *p, struct problem *err);
+bool inherit_take_settings(const struct like *l, struct plan *p, struct problem *err);
 /* Refuses a new database that would use this one's data directory on the same host. */
-bool like_check_data(const struct like *l, const struct plan *p, const struct cluster *c,
-                     struct problem *err);
+bool inherit_check_data(const struct like *l, const struct plan *p, const struct cluster *c,
+                        struct problem *err);
 /* The passwords of the mesh that a member in this role needs, to be wiped and freed by the caller. */
-char *like_read_pass(const struct like *l, enum role role, size_t *n, struct problem *err);
+char *inherit_read_pass(const struct like *l, enum role role, size_t *n, struct problem *err);
 
 #endif

@@ -140,7 +140,7 @@ static bool ask_postgres(const struct made *made, int i, const struct config *c,
         return true;
     bool written = file_write_all(fd, made->node_conf[i], made->node_conf_len[i]);
     close(fd);
-    bool good = !written || ask_node(file, false, c->file, err) != NODE_BAD;
+    bool good = !written || node_check_config(file, false, c->file, err) != NODE_BAD;
     unlink(file);
     last = *c;
     return good;

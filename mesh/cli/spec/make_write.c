@@ -66,8 +66,8 @@ static bool write_beside(const char *folder, const struct plan *p, const struct 
     bool good = true;
     for (int kind = 0; good && kind < BESIDE_COUNT; kind++)
         good = !plan_has_beside(p, m, (enum beside_kind)kind) ||
-               (!secrets && beside_is_secret(&p->beside, (enum beside_kind)kind)) ||
-               beside_write(&p->beside, (enum beside_kind)kind, folder, user ? user : "postgres", err);
+               (!secrets && extra_files_is_secret(&p->beside, (enum beside_kind)kind)) ||
+               extra_files_write(&p->beside, (enum beside_kind)kind, folder, user ? user : "postgres", err);
     return good;
 }
 

@@ -7,7 +7,7 @@
 #include "mesh/io/cluster/listen_check.h"
 #include "mesh/io/util/text.h"
 
-const char *next_quote(const char *s)
+const char *next_steps_quote(const char *s)
 {
     const char *plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./";
     if (s[strspn(s, plain)] == '\0')
@@ -29,17 +29,18 @@ static void tell_one(struct output *out, const struct next_folder *f)
     const char *slash = strrchr(f->path, '/'), *name = slash == NULL ? f->path : slash + 1;
     const char *host = f->address->host;
     bool six = strchr(host, ':') != NULL;
-    if (own_address_is_assigned(host)) {
-        fprintf(out->to, "    pgmesh-member add %s --start\n", next_quote(f->path));
+    if (listen_check_is_assigned(host)) {
+        fprintf(out->to, "    pgmesh-member add %s --start\n", next_steps_quote(f->path));
         return;
     }
-    fprintf(out->to, "    scp -pr %s root@%s%s%s:\n", next_quote(f->path), six ? "[" : "", host,
+    fprintf(out->to, "    scp -pr %s root@%s%s%s:\n", next_steps_quote(f->path), six ? "[" : "", host,
             six ? "]" : "");
     fprintf(out->to, "    ssh root@%s %s\n", host,
-            next_quote(text("pgmesh-member add %s --start && rm -r %s", next_quote(name), next_quote(name))));
+            next_steps_quote(text("pgmesh-member add %s --start && rm -r %s", next_steps_quote(name),
+                                  next_steps_quote(name))));
 }
 
-void next_tell(struct output *out, const struct next_folder *folders, int n)
+void next_steps_tell(struct output *out, const struct next_folder *folders, int n)
 {
     output_text(
         out, 0,
@@ -49,7 +50,7 @@ void next_tell(struct output *out, const struct next_folder *folders, int n)
         tell_one(out, &folders[i]);
     fprintf(out->to, "    rm -r");
     for (int i = 0; i < n; i++)
-        fprintf(out->to, " %s", next_quote(folders[i].path));
+        fprintf(out->to, " %s", next_steps_quote(folders[i].path));
     fprintf(out->to, "\n");
     output_blank(out);
 }

@@ -11,8 +11,8 @@ struct next_folder {
 };
 
 /* One command a line, to be pasted as they stand; at the end none of the folders, which hold keys, is left. */
-void next_tell(struct output *out, const struct next_folder *folders, int n);
+void next_steps_tell(struct output *out, const struct next_folder *folders, int n);
 /* For a shell; a text that needs no quotes has none. */
-const char *next_quote(const char *s);
+const char *next_steps_quote(const char *s);
 
 #endif

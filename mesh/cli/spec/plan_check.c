@@ -160,7 +160,7 @@ static bool value_put(struct plan_member *m, const char *name, const char *value
 
 bool plan_place_data(struct plan *p, struct plan_member *m, struct problem *err)
 {
-    int newest = installed_newest(); /* a name alone: the hosts may have another one */
+    int newest = pg_install_newest(); /* a name alone: the hosts may have another one */
     return m->role != ROLE_DATABASE || plan_value(p, m, "data_dir") != NULL ||
            value_put(m, "data_dir",
                      text("/var/lib/postgresql/%d/%s", newest ? newest : INSTALLED_OLDEST, p->cluster), err);
@@ -311,7 +311,7 @@ static bool check_commit_sites(const struct plan *p, struct problem *err)
         problem_fact(err, "--sites 2: no commit waits for a standby with --durability async");
         return problem_hint(err, "Take sync or strict.");
     }
-    if (spread_is_possible(places, n, primary))
+    if (two_sites_is_possible(places, n, primary))
         return true;
     unsigned elsewhere = 0;
     while (elsewhere < n && strcmp(places[elsewhere].site, places[primary].site) == 0)
@@ -367,7 +367,7 @@ static bool check_restore(const struct plan *p, struct problem *err)
                             CONFIG_PARAMETER_SIZE - 1);
     if (p->restore_to == NULL || text_choice("latest", p->restore_to) == 0)
         return true;
-    if (!moment_parse(&moment, p->restore_to, &why)) {
+    if (!timestamp_parse(&moment, p->restore_to, &why)) {
         problem_fact(err, "--to: %s", why.fact);
         return problem_hint(err, "%s", why.hint);
     }

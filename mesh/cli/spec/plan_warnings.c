@@ -9,7 +9,7 @@
 #include "policy/quorum.h"
 #include "policy/two_sites.h"
 
-static void notice(struct plan *p, const char *fact, const char *hint)
+static void add_warning(struct plan *p, const char *fact, const char *hint)
 {
     if (p->n_notices == PLAN_NOTICES_MAX)
         return;
@@ -43,8 +43,9 @@ static bool survives_site(const struct voters *v, const char *site)
 static void notice_sites(struct plan *p, const struct voters *v)
 {
     if (plan_count_sites(v) == 1) {
-        notice(p, text("all voters are in one site, \"%s\"", v->v[0].site),
-               "When that site is lost, so is the cluster. A witness in a third site costs 8 MB of memory.");
+        add_warning(
+            p, text("all voters are in one site, \"%s\"", v->v[0].site),
+            "When that site is lost, so is the cluster. A witness in a third site costs 8 MB of memory.");
         return;
     }
     for (int i = 0; i < v->n; i++) {
@@ -54,15 +55,16 @@ static void notice_sites(struct plan *p, const struct voters *v)
         for (int k = 0; k < v->n; k++)
             there += strcmp(v->v[k].site, v->v[i].site) == 0;
         if (j == i && v->rule == RULE_SITES && there % 2 == 0)
-            notice(p,
-                   text("site \"%s\" has an even number of voters (%d): its say is lost with half of them",
-                        v->v[i].site, there),
-                   "Add a voter there, or take the vote from one member with --no-vote NAME.");
+            add_warning(
+                p,
+                text("site \"%s\" has an even number of voters (%d): its say is lost with half of them",
+                     v->v[i].site, there),
+                "Add a voter there, or take the vote from one member with --no-vote NAME.");
         if (j == i && !survives_site(v, v->v[i].site))
-            notice(p,
-                   text("without site \"%s\" nothing can be decided: too many of the voters are there",
-                        v->v[i].site),
-                   "Put a witness into a third site.");
+            add_warning(p,
+                        text("without site \"%s\" nothing can be decided: too many of the voters are there",
+                             v->v[i].site),
+                        "Put a witness into a third site.");
     }
 }
 
@@ -113,8 +115,8 @@ static bool notice_heirs(struct plan *p)
     for (int i = 0; i < p->n_members; i++)
         if (strcmp(p->members[i].name, p->primary) != 0 && may_take_over(p, &p->members[i]))
             return true;
-    notice(p, text("no database may take over from %s", p->primary),
-           "All others have delay, candidate = off or priority = 0. Add one that has not.");
+    add_warning(p, text("no database may take over from %s", p->primary),
+                "All others have delay, candidate = off or priority = 0. Add one that has not.");
     return false;
 }
 
@@ -130,14 +132,16 @@ static void notice_confirmations(struct plan *p, const struct spread_place *plac
     if (p->durability == DURABILITY_ASYNC || may >= wanted)
         return;
     if (p->durability == DURABILITY_STRICT)
-        notice(p, text("with strict every commit would wait: sync_standbys is %ld, and %s", wanted, there),
-               "Add a database that confirms, lower sync_standbys, or take --durability sync.");
+        add_warning(p,
+                    text("with strict every commit would wait: sync_standbys is %ld, and %s", wanted, there),
+                    "Add a database that confirms, lower sync_standbys, or take --durability sync.");
     else if (n > 1 && may == 0)
-        notice(p, "no standby may confirm commits: when the primary is lost, nobody takes over by itself",
-               "All others have confirms = off or delay. Leave that out for one of them.");
+        add_warning(p,
+                    "no standby may confirm commits: when the primary is lost, nobody takes over by itself",
+                    "All others have confirms = off or delay. Leave that out for one of them.");
     else if (n > 1)
-        notice(p, text("sync_standbys is %ld, and %s", wanted, there),
-               "Commits will wait for no more than there are.");
+        add_warning(p, text("sync_standbys is %ld, and %s", wanted, there),
+                    "Commits will wait for no more than there are.");
 }
 
 static bool has_heir_outside(const struct plan *p, const char *site)
@@ -153,7 +157,7 @@ static void notice_heirs_elsewhere(struct plan *p)
 {
     const char *site = plan_find(p, p->primary)->site;
     if (p->commit_sites == 2 && !has_heir_outside(p, site))
-        notice(
+        add_warning(
             p, text("when site \"%s\" is lost, nobody takes over without an operator", site),
             "All databases elsewhere have delay, candidate = off or priority = 0. Leave that out for one of them.");
 }
@@ -162,8 +166,8 @@ static void notice_heirs_elsewhere(struct plan *p)
 static void notice_adopted_elsewhere(struct plan *p)
 {
     if (p->bootstrap == CONFIG_BOOTSTRAP_ADOPT &&
-        !own_address_is_assigned(plan_find(p, p->primary)->mesh[0].host))
-        notice(
+        !listen_check_is_assigned(plan_find(p, p->primary)->mesh[0].host))
+        add_warning(
             p,
             text(
                 "%s is on another host: of its configuration only what is in the data directory is taken over",
@@ -188,26 +192,27 @@ void plan_notices(struct plan *p)
             n_voting++;
         }
     if (n_databases == 1)
-        notice(p, "there is only one database", "Nobody can take over from it.");
+        add_warning(p, "there is only one database", "Nobody can take over from it.");
     else if (notice_heirs(p))
         notice_heirs_elsewhere(p);
     notice_confirmations(p, places, n_places, primary);
     notice_adopted_elsewhere(p);
     if (v.n == 1)
-        notice(p, "there is only one voter",
-               "When it is lost, nothing can be decided. Three voters survive the loss of one.");
+        add_warning(p, "there is only one voter",
+                    "When it is lost, nothing can be decided. Three voters survive the loss of one.");
     else if (v.n % 2 == 0 && v.rule == RULE_MAJORITY)
-        notice(p, text("an even number of voters (%d) survives no more losses than %d would", v.n, v.n - 1),
-               v.n == 2 ? "Add a witness: of three voters any one may be lost."
-                        : "Add a witness, or take the vote from one member with --no-vote NAME.");
+        add_warning(p,
+                    text("an even number of voters (%d) survives no more losses than %d would", v.n, v.n - 1),
+                    v.n == 2 ? "Add a witness: of three voters any one may be lost."
+                             : "Add a witness, or take the vote from one member with --no-vote NAME.");
     if (v.n > 1)
         notice_sites(p, &v);
     if (p->commit_sites != 2 && p->durability != DURABILITY_ASYNC &&
-        spread_would_help(places, n_places, primary))
-        notice(p,
-               "a commit may be in one site only: when that is lost, nobody takes over without an operator",
-               "With --sites 2 each commit is in another site, too, and waits for the way there and back.");
+        two_sites_would_help(places, n_places, primary))
+        add_warning(
+            p, "a commit may be in one site only: when that is lost, nobody takes over without an operator",
+            "With --sites 2 each commit is in another site, too, and waits for the way there and back.");
     if (n_voting > 1 && v.n > n_voting && !quorum_reached(&v, databases))
-        notice(p, "the databases alone are no quorum: with every witness lost, writes stop",
-               "More databases than witnesses among the voters would avoid that.");
+        add_warning(p, "the databases alone are no quorum: with every witness lost, writes stop",
+                    "More databases than witnesses among the voters would avoid that.");
 }

@@ -70,7 +70,7 @@ static void tell_price(struct output *out, const struct view *v, const struct vi
 }
 
 /* As the member that is asked sees it; false: it does not answer, or does not hear that one. */
-static bool look(struct order *o, const char *name, const struct view_member **m)
+static bool find_member(struct order *o, const char *name, const struct view_member **m)
 {
     json_decref(o->status);
     o->status = NULL;
@@ -95,7 +95,7 @@ int voters_admit(struct order *o, member_id id, const char *name)
     for (; code != EXIT_OK && waited < most; waited += LOOK_MS) {
         if (waited > 0)
             poll(NULL, 0, LOOK_MS);
-        if (!look(o, name, &m))
+        if (!find_member(o, name, &m))
             continue;
         const char *price = m->voter ? NULL : voters_price(&o->view, bit_of(&o->view, m));
         if (price != NULL) {

@@ -63,7 +63,7 @@ static void judge_best(const struct view_estimate *e, json_t *list)
     if (m->lsn > 0 && replayed > 0 && m->lsn - replayed > BACKLOG_BYTES)
         find(list, text("%s has %s to replay first", m->name, text_bytes(m->lsn - replayed)));
     json_array_foreach((json_t *)m->preflight, i, one)
-        if (json_is_string(one) && !concerns_tells(json_string_value(one)))
+        if (json_is_string(one) && !status_warnings_tells(json_string_value(one)))
             find(list, text("%s: pre-flight finding \"%s\"", m->name, json_string_value(one)));
 }
 
@@ -99,7 +99,7 @@ enum readiness readiness_judge(const struct view *v, const struct view_estimate 
     json_array_extend(list, versions);
     json_decref(versions);
     judge_best(e, list);
-    json_t *troubles = links_troubles(v, false), *worries = concerns_list(v, false);
+    json_t *troubles = links_troubles(v, false), *worries = status_warnings_list(v, false);
     json_array_extend(list, worries);
     json_array_extend(list, troubles);
     json_decref(worries);
@@ -181,7 +181,7 @@ int command_ready(struct inspect *x)
         return code;
     view_estimate(&v, &e);
     enum readiness r = readiness_judge(&v, &e, &findings);
-    json_t *notes = concerns_list(&v, true);
+    json_t *notes = status_warnings_list(&v, true);
     if (x->out.json)
         output_json(&x->out,
                     json_pack("{s:s,s:I,s:s?,s:s,s:i,s:o,s:O,s:O,s:o}", "cluster", v.cluster, "term",

@@ -30,12 +30,12 @@ static void print_line(void *output, enum tone tone, const char *line)
 
 static void headline(struct output *o, const struct view *v, const struct view_estimate *e)
 {
-    enum telling_state state = telling_state(v, e);
+    enum telling_state state = summary_state(v, e);
     const struct view_member *primary = view_find(v, v->primary);
     const char *who = primary == NULL ? "no primary" : text("primary %s (%s)", v->primary, primary->site);
-    output_tone(o, telling_state_tone(state), 2, "cluster %s · term %llu · %s%s · %s%s · %s", v->cluster, v->term,
-                who, lease_text(v), telling_sync(v), v->paused ? " · PAUSED" : "", telling_state_text(state));
-    telling_lines(v, print_line, o);
+    output_tone(o, summary_state_tone(state), 2, "cluster %s · term %llu · %s%s · %s%s · %s", v->cluster, v->term,
+                who, lease_text(v), summary_sync(v), v->paused ? " · PAUSED" : "", summary_state_text(state));
+    summary_lines(v, print_line, o);
 }
 
 /* ---- the table ---------------------------------------------------------------------------------------------------- */
@@ -45,13 +45,13 @@ static void member_row(struct table *t, const struct view *v, const struct view_
     table_cell(t, m->is_primary ? TONE_STRONG : TONE_PLAIN, "%s", m->name);
     table_cell(t, TONE_PLAIN, "%s", m->role);
     table_cell(t, TONE_PLAIN, "%s", m->site);
-    table_cell(t, telling_member_tone(m), "%s", *m->state == '\0' ? "?" : m->state);
-    table_cell(t, TONE_PLAIN, "%s", telling_postgres(v, m));
+    table_cell(t, summary_member_tone(m), "%s", *m->state == '\0' ? "?" : m->state);
+    table_cell(t, TONE_PLAIN, "%s", summary_postgres(v, m));
     table_cell(t, TONE_PLAIN, "%s", m->is_database && m->timeline > 0 ? text("%lld", m->timeline) : "–");
     table_cell(t, TONE_PLAIN, "%s", m->is_database && m->lsn > 0 ? m->lsn_text : "–");
-    table_cell(t, m->lag_bytes > 64 * 1024 * 1024 ? TONE_WARN : TONE_PLAIN, "%s", telling_lag(m));
+    table_cell(t, m->lag_bytes > 64 * 1024 * 1024 ? TONE_WARN : TONE_PLAIN, "%s", summary_lag(m));
     table_cell(t, m->voter && (!m->votes || m->quarantine_ms > 0) ? TONE_WARN : TONE_PLAIN, "%s",
-               telling_vote(m));
+               summary_vote(m));
     table_cell(t, TONE_PLAIN, "%s",
                m->is_self        ? "–"
                : m->heard_ms < 0 ? "never"
@@ -76,8 +76,8 @@ static void table_of_members(struct output *o, const struct view *v)
 static void print_hosts(struct output *o, const struct view *v)
 {
     for (int i = 0; i < v->n_hosts; i++)
-        output_tone(o, telling_hosts_tone(&v->hosts[i]), 2, "%s%s  %s", i == 0 ? "hosts  " : "       ",
-                    v->hosts[i].site, telling_hosts(&v->hosts[i]));
+        output_tone(o, summary_hosts_tone(&v->hosts[i]), 2, "%s%s  %s", i == 0 ? "hosts  " : "       ",
+                    v->hosts[i].site, summary_hosts(&v->hosts[i]));
 }
 
 void status_print(struct output *o, const struct view *v)
@@ -161,18 +161,18 @@ static void member_text(struct inspect *x, const struct view *v, const struct vi
                  : m->heard_ms < 0
                      ? "not known"
                      : "NO, though a voter: its votes were lost; see \"pgmesh readmit --help\"");
-    output_field(&x->out, "address", "%s", telling_names(m->addresses, "none"));
+    output_field(&x->out, "address", "%s", summary_names(m->addresses, "none"));
     if (m->expires_us >= 0 || m->rotating)
         output_field(&x->out, "key", "%s%s",
                      m->expires_us >= 0 ? expiry_text(m) : "certificate without an end",
                      m->rotating ? " · being rotated: both keys are good until every voter has heard" : "");
     if (m->is_database && (m->is_self || m->heard_ms >= 0)) {
-        output_field(&x->out, "postgres", "%s · timeline %lld · %s%s", telling_postgres(v, m),
+        output_field(&x->out, "postgres", "%s · timeline %lld · %s%s", summary_postgres(v, m),
                      m->timeline < 0 ? 0 : m->timeline, m->lsn > 0 ? m->lsn_text : "no WAL known",
-                     strcmp(telling_lag(m), "–") == 0 ? "" : text(" · %s behind", telling_lag(m)));
+                     strcmp(summary_lag(m), "–") == 0 ? "" : text(" · %s behind", summary_lag(m)));
         if (*m->trouble != '\0')
             output_field(&x->out, "", "%s", m->trouble);
-        const char *found = telling_names(m->preflight, "");
+        const char *found = summary_names(m->preflight, "");
         output_field(&x->out, "checks", "%s%s",
                      m - v->members >= v->n ? "taken out of the cluster: never promoted"
                      : *found == '\0'       ? "nothing stands against a promotion"

@@ -273,7 +273,7 @@ static bool read_option(struct watch *w, int option, const char *value)
         w->count = strtoll(value, &end, 10);
         return *end == '\0' && w->count > 0;
     }
-    long long ms = quantity_ms(value, QUANTITY_S);
+    long long ms = units_ms(value, QUANTITY_S);
     w->interval_ms = (int)ms;
     return ms >= 100 && ms <= QUANTITY_H;
 }

@@ -93,9 +93,9 @@ static struct record amended(const struct core *c, const struct command *m)
     if (m->kind == COMMAND_MEMBER_REMOVE)
         database_drop(&r, m->target);
     if (m->kind == COMMAND_MEMBER_REMOVE)
-        work_forget_member(&r, m->target);
-    if (work_is_ordered_by(m->kind))
-        work_amend(c, m, &r);
+        schedule_forget_member(&r, m->target);
+    if (schedule_is_ordered_by(m->kind))
+        schedule_amend(c, m, &r);
     return r;
 }
 
@@ -109,8 +109,8 @@ static bool fulfilled(const struct core *c, const struct command *m)
         return r->durability == d;
     if (of_sites(m->kind))
         return (r->commit_sites == 2) == (m->kind == COMMAND_SITES_TWO);
-    if (work_is_ordered_by(m->kind))
-        return work_is_fulfilled(c, m);
+    if (schedule_is_ordered_by(m->kind))
+        return schedule_is_fulfilled(c, m);
     if (m->kind == COMMAND_DATABASE_ADD)
         return database;
     if (m->kind == COMMAND_VOTE_GIVE)
@@ -206,7 +206,7 @@ static bool durability_barred(const struct core *c, const struct command *m, str
 static bool sites_barred(const struct core *c, const struct command *m, struct bar *b)
 {
     bool heard = false;
-    const struct member *unread = spread_unread_by(c, &heard);
+    const struct member *unread = two_sites_unread_by(c, &heard);
     if (m->kind == COMMAND_SITES_ONE)
         return false;
     if (decided(c)->durability == DURABILITY_ASYNC)
@@ -269,8 +269,8 @@ static bool barred(const struct core *c, const struct command *m, struct bar *b)
         return durability_barred(c, m, b);
     if (of_sites(m->kind))
         return sites_barred(c, m, b);
-    if (work_is_ordered_by(m->kind)) {
-        b->text = work_barred(c, m, b->detail, sizeof b->detail, &b->hint);
+    if (schedule_is_ordered_by(m->kind)) {
+        b->text = schedule_barred(c, m, b->detail, sizeof b->detail, &b->hint);
         return b->text != NULL;
     }
     if (m->kind == COMMAND_VOTE_TAKE || m->kind == COMMAND_MEMBER_REMOVE)
@@ -300,7 +300,7 @@ static const char *awaited(const struct core *c, const struct command *m)
     enum durability d;
     bool durability = durability_ordered(m->kind, &d);
     bool of_voters = m->kind == COMMAND_VOTE_GIVE || record_voter(r, m->target) != NULL;
-    if (work_is_ordered_by(m->kind))
+    if (schedule_is_ordered_by(m->kind))
         return c->disk.has_own || c->proposer.phase != PROPOSER_IDLE ? "another change is under way" : NULL;
     if (!durability && m->kind != COMMAND_DATABASE_ADD && of_voters && !instant_due_all(c->now, passed))
         return "the voters have changed a moment ago";
@@ -311,7 +311,7 @@ static const char *awaited(const struct core *c, const struct command *m)
     if (durability && m->kind != COMMAND_ASYNC && r->durability == DURABILITY_ASYNC)
         return "the sync set is not formed"; /* syncset.c proposes it, durability and all */
     bool two = m->kind == COMMAND_SITES_TWO || (m->kind == COMMAND_STRICT && r->commit_sites == 2);
-    if (two && (r->joint || !spread_in_force(c)))
+    if (two && (r->joint || !two_sites_in_force(c)))
         return "no standby in another site had to confirm commits"; /* syncset.c forms that set first */
     if (m->kind == COMMAND_STRICT && r->sync[0].k < c->set.sync_standbys)
         return "the sync set is too small";
@@ -335,7 +335,7 @@ static const char *done_text(enum command_kind kind)
     case COMMAND_RESTART_PENDING:
     case COMMAND_CANCEL:
     case COMMAND_REST:
-    case COMMAND_REST_END: return work_done_text(kind);
+    case COMMAND_REST_END: return schedule_done_text(kind);
     case COMMAND_SWITCHOVER:
     case COMMAND_FAILOVER:
     case COMMAND_PAUSE:
@@ -377,7 +377,7 @@ void amend_drive(struct core *c)
         return;
     }
     if (fulfilled(c, &m)) {
-        amend_done(c, &m, work_warning(c, m.kind));
+        amend_done(c, &m, schedule_warning(c, m.kind));
         return;
     }
     const char *first = awaited(c, &m);

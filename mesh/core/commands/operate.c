@@ -159,9 +159,9 @@ static void failover(struct core *c, const struct command *m, member_id from)
         return;
     }
     const struct sealed self = {.id = c->self, .dir = c->disk.dir, .lsn = c->sample.lsn};
-    if (!m->allow_data_loss && loss_is_too_large(c, &self)) {
+    if (!m->allow_data_loss && data_loss_is_too_large(c, &self)) {
         char missing[TEXT_SIZE], detail[TEXT_SIZE + 1];
-        loss_describe(c, missing, sizeof missing);
+        data_loss_describe(c, missing, sizeof missing);
         snprintf(detail, sizeof detail, "%s.", missing);
         operation_refuse(c, from, m, "more would be lost than max_loss allows", detail,
                          "\"pgmesh failover --allow-data-loss\" accepts that.");

@@ -9,13 +9,13 @@
 
 /* ---- the state of the cluster ------------------------------------------------------------------------------------------ */
 
-static const char *say(char *out, size_t size, const char *who, const char *what)
+static const char *format_reason(char *out, size_t size, const char *who, const char *what)
 {
     snprintf(out, size, "%s %s", who, what);
     return out;
 }
 
-const char *work_lacks(const struct core *c, char *out, size_t size)
+const char *schedule_lacks(const struct core *c, char *out, size_t size)
 {
     const struct record *r = decided(c);
     if (!c->hold.ready)
@@ -26,7 +26,7 @@ const char *work_lacks(const struct core *c, char *out, size_t size)
                                         : m >= 0 && peer_fresh(c, m, span_ms(2 * (int64_t)c->set.lease_ms)) &&
                                               c->peers[m].beat.votes;
         if (!votes && !record_rests(r, r->voters.v[i].id))
-            return say(out, size, member_name(c, r->voters.v[i].id), "does not vote");
+            return format_reason(out, size, member_name(c, r->voters.v[i].id), "does not vote");
     }
     for (int i = 0; i < r->n_databases; i++) {
         int m = member_index(c, r->databases[i]);
@@ -34,9 +34,9 @@ const char *work_lacks(const struct core *c, char *out, size_t size)
             continue;
         const struct heartbeat *h = m < 0 ? NULL : &c->peers[m].beat;
         if (!h || !peer_fresh(c, m, span_ms(2 * (int64_t)c->set.lease_ms)))
-            return say(out, size, member_name(c, r->databases[i]), "is not heard");
+            return format_reason(out, size, member_name(c, r->databases[i]), "is not heard");
         if (!h->pg.streaming && !h->delay_ms)
-            return say(out, size, member_name(c, r->databases[i]), "does not stream");
+            return format_reason(out, size, member_name(c, r->databases[i]), "does not stream");
     }
     return NULL;
 }
@@ -57,14 +57,14 @@ static unsigned count_others(const struct core *c, member_id id, unsigned *confi
     return others;
 }
 
-bool work_could_spare(const struct core *c, member_id id)
+bool schedule_could_spare(const struct core *c, member_id id)
 {
     unsigned confirm;
     return decided(c)->durability != DURABILITY_STRICT ||
            count_others(c, id, &confirm) >= c->set.sync_standbys;
 }
 
-bool work_can_spare(const struct core *c, member_id id)
+bool schedule_can_spare(const struct core *c, member_id id)
 {
     const struct record *r = decided(c);
     unsigned confirm, others = count_others(c, id, &confirm);
@@ -77,14 +77,14 @@ bool work_can_spare(const struct core *c, member_id id)
 
 /* ---- the record as ordered ---------------------------------------------------------------------------------------------- */
 
-static bool plans(enum command_kind kind)
+static bool is_scheduled(enum command_kind kind)
 {
     return kind == COMMAND_SWITCHOVER_AT || kind == COMMAND_RESTART || kind == COMMAND_RESTART_PENDING;
 }
 
-bool work_is_ordered_by(enum command_kind kind)
+bool schedule_is_ordered_by(enum command_kind kind)
 {
-    return plans(kind) || kind == COMMAND_CANCEL || kind == COMMAND_REST || kind == COMMAND_REST_END;
+    return is_scheduled(kind) || kind == COMMAND_CANCEL || kind == COMMAND_REST || kind == COMMAND_REST_END;
 }
 
 static void drop_id(member_id *ids, uint8_t *n, member_id id)
@@ -97,24 +97,24 @@ static void drop_id(member_id *ids, uint8_t *n, member_id id)
     *n = (uint8_t)kept;
 }
 
-void work_end_rest(struct record *r, member_id id)
+void schedule_end_rest(struct record *r, member_id id)
 {
     drop_id(r->care.resting, &r->care.n_resting, id);
     record_settle_care(r);
 }
 
-void work_forget_member(struct record *r, member_id id)
+void schedule_forget_member(struct record *r, member_id id)
 {
     drop_id(r->care.work.left, &r->care.work.n_left, id);
     if (r->care.work.turn == id)
         r->care.work.turn = MEMBER_NONE;
-    work_end_rest(r, id);
+    schedule_end_rest(r, id);
 }
 
-void work_amend(const struct core *c, const struct command *m, struct record *r)
+void schedule_amend(const struct core *c, const struct command *m, struct record *r)
 {
     struct care *care = &r->care;
-    if (plans(m->kind)) {
+    if (is_scheduled(m->kind)) {
         care->planned = true;
         care->work = (struct work){.kind = m->kind == COMMAND_RESTART           ? WORK_RESTART
                                            : m->kind == COMMAND_RESTART_PENDING ? WORK_RESTART_PENDING
@@ -134,10 +134,10 @@ void work_amend(const struct core *c, const struct command *m, struct record *r)
     record_settle_care(r);
 }
 
-bool work_is_fulfilled(const struct core *c, const struct command *m)
+bool schedule_is_fulfilled(const struct core *c, const struct command *m)
 {
     const struct record *r = decided(c);
-    if (plans(m->kind))
+    if (is_scheduled(m->kind))
         return r->care.planned && r->care.work.id == (uint32_t)m->id;
     if (m->kind == COMMAND_CANCEL)
         return !r->care.planned;
@@ -167,13 +167,13 @@ static const char *plan_barred(const struct core *c, const struct command *m, ch
         *hint = "Its PostgreSQL is restarted by its own agent: start that first.";
         return "the target is not heard";
     }
-    const char *why = m->target == MEMBER_NONE ? work_lacks(c, lacks, sizeof lacks) : NULL;
+    const char *why = m->target == MEMBER_NONE ? schedule_lacks(c, lacks, sizeof lacks) : NULL;
     if (why) {
         snprintf(detail, size, "Now %s.", why);
         *hint = "Name one member to restart it alone; \"pgmesh ready\" tells what is missing.";
         return "the cluster is not whole";
     }
-    if (m->target != MEMBER_NONE && m->target != r->primary && !work_can_spare(c, m->target)) {
+    if (m->target != MEMBER_NONE && m->target != r->primary && !schedule_can_spare(c, m->target)) {
         *hint = "Wait until \"pgmesh status\" shows others in sync, or take \"pgmesh durability sync\".";
         return "commits would wait for the member";
     }
@@ -192,18 +192,18 @@ static const char *rest_barred(const struct core *c, const struct command *m, co
     if (r->care.n_resting == RESTING_MAX)
         return "too many members are in maintenance";
     if (record_is_database(r, m->target) && r->durability == DURABILITY_STRICT &&
-        !work_can_spare(c, m->target)) {
+        !schedule_can_spare(c, m->target)) {
         *hint = "Add another database first, or take \"pgmesh durability sync\".";
         return "commits would wait for the member";
     }
     return NULL;
 }
 
-const char *work_barred(const struct core *c, const struct command *m, char *detail, size_t size,
-                        const char **hint)
+const char *schedule_barred(const struct core *c, const struct command *m, char *detail, size_t size,
+                            const char **hint)
 {
     bool heard = false;
-    const struct member *unread = spread_unread_by(c, &heard);
+    const struct member *unread = two_sites_unread_by(c, &heard);
     *hint = "";
     detail[0] = '\0';
     if (m->kind == COMMAND_CANCEL || m->kind == COMMAND_REST_END)
@@ -215,10 +215,10 @@ const char *work_barred(const struct core *c, const struct command *m, char *det
         *hint = "Upgrade or start it first; one that is gone for good: \"pgmesh member remove\".";
         return "not every member knows this order";
     }
-    return plans(m->kind) ? plan_barred(c, m, detail, size, hint) : rest_barred(c, m, hint);
+    return is_scheduled(m->kind) ? plan_barred(c, m, detail, size, hint) : rest_barred(c, m, hint);
 }
 
-const char *work_done_text(enum command_kind kind)
+const char *schedule_done_text(enum command_kind kind)
 {
     return kind == COMMAND_CANCEL     ? "nothing is planned"
            : kind == COMMAND_REST     ? "the member is in maintenance"
@@ -227,7 +227,7 @@ const char *work_done_text(enum command_kind kind)
 }
 
 /* Hosts that are worked on are switched off, sooner or later. */
-const char *work_warning(const struct core *c, enum command_kind kind)
+const char *schedule_warning(const struct core *c, enum command_kind kind)
 {
     const struct record *r = decided(c);
     uint32_t voters = 0;

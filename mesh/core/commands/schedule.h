@@ -11,25 +11,25 @@
 enum { WORK_LATE_S = 300 };
 
 /* Is it an order of this kind? */
-bool work_is_ordered_by(enum command_kind kind);
-/* Changes the record as the order wants it; work_barred() has found it possible. */
-void work_amend(const struct core *c, const struct command *m, struct record *r);
-bool work_is_fulfilled(const struct core *c, const struct command *m);
+bool schedule_is_ordered_by(enum command_kind kind);
+/* Changes the record as the order wants it; schedule_barred() has found it possible. */
+void schedule_amend(const struct core *c, const struct command *m, struct record *r);
+bool schedule_is_fulfilled(const struct core *c, const struct command *m);
 /* Why the order is refused, or NULL. */
-const char *work_barred(const struct core *c, const struct command *m, char *detail, size_t size,
-                        const char **hint);
-const char *work_done_text(enum command_kind kind);
+const char *schedule_barred(const struct core *c, const struct command *m, char *detail, size_t size,
+                            const char **hint);
+const char *schedule_done_text(enum command_kind kind);
 /* What the cluster lacks as long as it lasts: a sentence for whoever has just put a member into maintenance, or "". */
-const char *work_warning(const struct core *c, enum command_kind kind);
+const char *schedule_warning(const struct core *c, enum command_kind kind);
 
 /* Takes a member out of all lists. */
-void work_forget_member(struct record *r, member_id id);
-void work_end_rest(struct record *r, member_id id);
+void schedule_forget_member(struct record *r, member_id id);
+void schedule_end_rest(struct record *r, member_id id);
 /* What keeps the cluster from being whole, as a clause, or NULL: then every voter votes and every standby streams. */
-const char *work_lacks(const struct core *c, char *out, size_t size);
+const char *schedule_lacks(const struct core *c, char *out, size_t size);
 /* Do as many standbys confirm commits without that one as have to, or as there are? */
-bool work_can_spare(const struct core *c, member_id id);
+bool schedule_can_spare(const struct core *c, member_id id);
 /* Are there so many at all? */
-bool work_could_spare(const struct core *c, member_id id);
+bool schedule_could_spare(const struct core *c, member_id id);
 
 #endif

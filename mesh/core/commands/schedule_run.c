@@ -35,7 +35,7 @@ static void propose_work(struct core *c, const struct work *k)
     propose_change(c, &want);
 }
 
-static void stop(struct core *c, const char *why)
+static void stop_work(struct core *c, const char *why)
 {
     struct work k = decided(c)->care.work;
     bool begun = k.state == WORK_GOES;
@@ -46,7 +46,7 @@ static void stop(struct core *c, const char *why)
     propose_work(c, &k);
 }
 
-static void finish(struct core *c)
+static void finish_work(struct core *c)
 {
     event_say(c, "-work", "the planned %s is done", kind_name(&decided(c)->care.work));
     propose_work(c, NULL);
@@ -154,22 +154,22 @@ static void await_time(struct core *c, const struct work *k)
     if (c->wall_s < k->at)
         return;
     if (k->kind == WORK_SWITCHOVER && k->target == c->self) { /* it has taken over meanwhile */
-        finish(c);
+        finish_work(c);
         return;
     }
     if (c->tending.tries) { /* it was given up before anything was changed */
-        stop(c, "it was given up; the events before tell why");
+        stop_work(c, "it was given up; the events before tell why");
         return;
     }
     if (c->wall_s >= k->at + WORK_LATE_S) {
-        stop(c, c->tending.why[0] ? c->tending.why : "there was no primary at that time");
+        stop_work(c, c->tending.why[0] ? c->tending.why : "there was no primary at that time");
         return;
     }
     bool alone = k->target != MEMBER_NONE && k->kind != WORK_SWITCHOVER;
     const char *why = c->tending.ahead && decided(c)->paused
                           ? "failover is paused" /* by somebody who works on it at this hour */
                       : alone ? NULL
-                              : work_lacks(c, lacks, sizeof lacks);
+                              : schedule_lacks(c, lacks, sizeof lacks);
     if (why)
         snprintf(c->tending.why, sizeof c->tending.why, "%s", why);
     else if (k->kind == WORK_SWITCHOVER)
@@ -191,7 +191,7 @@ static bool came_back(const struct core *c, const struct work *k)
 }
 
 /* It is over with it: why, or NULL. */
-static const char *failed(const struct core *c, const struct work *k, char *out, size_t size)
+static const char *find_failure(const struct core *c, const struct work *k, char *out, size_t size)
 {
     int i = member_index(c, k->turn);
     int64_t ms = span_to_ms(instant_elapsed_least(c->now, c->tending.since));
@@ -222,9 +222,9 @@ static void take_turn(struct core *c, const struct work *k)
 {
     struct work next = *k;
     next.turn = k->left[0];
-    if (next.turn != c->self && !work_can_spare(c, next.turn)) {
-        if (took_too_long(c) || !work_could_spare(c, next.turn))
-            stop(c, "too few other standbys confirm commits");
+    if (next.turn != c->self && !schedule_can_spare(c, next.turn)) {
+        if (took_too_long(c) || !schedule_could_spare(c, next.turn))
+            stop_work(c, "too few other standbys confirm commits");
         return;
     }
     propose_work(c, &next);
@@ -254,12 +254,12 @@ static void restart_primary(struct core *c, const struct work *k)
                  instant_elapsed_least(c->now, c->tending.since).ns < span_ms(SUCCESSOR_MS).ns;
     if (decided(c)->joint || !c->hold.ready || (waits && c->tending.tries == 0)) { /* in a moment */
         if (took_too_long(c))
-            stop(c,
-                 decided(c)->joint ? "the sync set was changing all the time" : "the primary was not ready");
+            stop_work(c, decided(c)->joint ? "the sync set was changing all the time"
+                                           : "the primary was not ready");
         return;
     }
     if (c->tending.tries == TRIES) {
-        stop(c, "PostgreSQL of the primary was not restarted; the events before tell why");
+        stop_work(c, "PostgreSQL of the primary was not restarted; the events before tell why");
         return;
     }
     bool in_place = to == MEMBER_NONE || c->tending.tries > 0;
@@ -277,9 +277,9 @@ static void restart_on(struct core *c, const struct work *k)
     char why[TEXT_SIZE];
     if (k->turn == MEMBER_NONE) {
         if (k->n_left == 0)
-            finish(c);
+            finish_work(c);
         else if (is_overdue(c, k))
-            stop(c, "it was interrupted, and its time is over");
+            stop_work(c, "it was interrupted, and its time is over");
         else
             take_turn(c, k);
         return;
@@ -288,18 +288,18 @@ static void restart_on(struct core *c, const struct work *k)
         end_turn(c, k);
     } else if (k->turn == c->self && c->directory.restarted != k->id) {
         if (is_overdue(c, k))
-            stop(c, "it was interrupted, and its time is over");
+            stop_work(c, "it was interrupted, and its time is over");
         else
             restart_primary(c, k);
-    } else if (failed(c, k, why, sizeof why)) {
-        stop(c, why);
+    } else if (find_failure(c, k, why, sizeof why)) {
+        stop_work(c, why);
     }
 }
 
 /* ---- the next step ------------------------------------------------------------------------------------------------------ */
 
 /* A new step of the work has its own time, and its own try. */
-static void tend(struct core *c, const struct work *k)
+static void track_step(struct core *c, const struct work *k)
 {
     struct tending *t = &c->tending;
     if (t->id == k->id && t->state == k->state && t->turn == k->turn && t->n_left == k->n_left)
@@ -325,14 +325,14 @@ static member_id rests_no_more(const struct core *c)
     return MEMBER_NONE;
 }
 
-void work_drive(struct core *c)
+void schedule_run(struct core *c)
 {
     const struct record *r = decided(c);
     const struct work k = r->care.work;
     if (!is_primary(c) || !lease_held(c) || !r->has_care)
         return;
     if (r->care.planned)
-        tend(c, &k);
+        track_step(c, &k);
     if (c->operation.phase != OPERATION_NONE || c->disk.has_own || c->proposer.phase != PROPOSER_IDLE ||
         r->switchover_to != MEMBER_NONE)
         return;
@@ -340,7 +340,7 @@ void work_drive(struct core *c)
     if (over != MEMBER_NONE) {
         struct record want = *r;
         want.version++;
-        work_end_rest(&want, over);
+        schedule_end_rest(&want, over);
         propose_change(c, &want);
     } else if (!r->care.planned || k.state == WORK_STOPPED) {
         return;
@@ -349,10 +349,10 @@ void work_drive(struct core *c)
     } else if (k.kind != WORK_SWITCHOVER) {
         restart_on(c, &k);
     } else if (k.turn == c->self) {
-        stop(c, "it was undone; the events before tell why");
+        stop_work(c, "it was undone; the events before tell why");
     } else if (k.target != MEMBER_NONE && k.target != c->self) {
-        stop(c, "another member took over");
+        stop_work(c, "another member took over");
     } else {
-        finish(c);
+        finish_work(c);
     }
 }

@@ -10,6 +10,6 @@
 
 #include "mesh/core/state/core_state.h"
 
-void work_drive(struct core *c);
+void schedule_run(struct core *c);
 
 #endif

@@ -88,7 +88,7 @@ static void give_up(struct core *c, const char *why)
     c->upkeep.known = false;
 }
 
-static void propose(struct core *c)
+static void propose_upgrade(struct core *c)
 {
     const struct operation *o = &c->operation;
     struct record want = *decided(c);
@@ -129,6 +129,6 @@ void upgrade_drive(struct core *c)
     } else if (instant_elapsed_most(c->now, o->started).ns > span_ms(c->set.switchover_timeout_ms).ns) {
         give_up(c, "PostgreSQL did not stop in time");
     } else if (told && s->progress == PG_GOAL_REACHED && s->renewed == o->system_id && lease_held(c)) {
-        propose(c);
+        propose_upgrade(c);
     }
 }

@@ -425,7 +425,7 @@ static void decide(struct core *c, const struct certificate *cert)
     if (reforms || !voters_equal(&d->before.voters, &p->record.voters))
         c->judged.voters_changed = c->now;
     if (reforms || !voters_same(&d->before.voters, &p->record.voters))
-        chain_add(c, cert);
+        voter_history_add(c, cert);
     if (p->record.term != d->before.term) {
         c->judged.watch = c->now;
         c->judged.learnt = true;

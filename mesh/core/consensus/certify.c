@@ -138,7 +138,7 @@ static bool decided_holds(const struct core *c, const struct certificate *cert)
                              .record = decided(c)};
     if (MUTANT(REFORM_IGNORED) && ballot_reforms(p->ballot) && !record_voter(&p->record, c->self))
         return false;
-    return belief_judge(&b, p->ballot, &p->record, cert->accepted, cert->n_accepted) == DOUBT_NONE;
+    return quorum_proof_judge(&b, p->ballot, &p->record, cert->accepted, cert->n_accepted) == DOUBT_NONE;
 }
 
 bool reform_holds(const struct core *c, const struct certificate *cert)

@@ -3,7 +3,7 @@
 #include <stdio.h>
 
 /* Its end was final when it gave the term up.  One that is down tells of no more than a lower bound. */
-void loss_hear(struct core *c)
+void data_loss_hear(struct core *c)
 {
     const struct record *r = decided(c);
     struct written *w = &c->written;
@@ -24,22 +24,22 @@ void loss_hear(struct core *c)
         w->lsn = end;
 }
 
-static uint64_t missing(const struct core *c, lsn_t end)
+static uint64_t count_missing(const struct core *c, lsn_t end)
 {
     return c->written.lsn > end ? c->written.lsn - end : 0;
 }
 
-bool loss_is_too_large(const struct core *c, const struct sealed *s)
+bool data_loss_is_too_large(const struct core *c, const struct sealed *s)
 {
     const struct record *r = decided(c);
     if (r->durability != DURABILITY_ASYNC || c->set.max_loss_kb == MAX_LOSS_ANY || MUTANT(LOSS_UNBOUNDED))
         return false;
     if ((s->id == r->primary && s->dir == r->primary_dir) || record_unserved(r))
         return false; /* it has all that it wrote; or nobody has written anything */
-    return c->written.lsn == 0 || missing(c, s->lsn) > (uint64_t)c->set.max_loss_kb * 1024;
+    return c->written.lsn == 0 || count_missing(c, s->lsn) > (uint64_t)c->set.max_loss_kb * 1024;
 }
 
-void loss_describe(const struct core *c, char *text, size_t size)
+void data_loss_describe(const struct core *c, char *text, size_t size)
 {
     const char *primary = member_name(c, decided(c)->primary);
     if (c->written.lsn == 0)
@@ -47,5 +47,5 @@ void loss_describe(const struct core *c, char *text, size_t size)
                  c->set.max_loss_kb);
     else
         snprintf(text, size, "%llu bytes that %s wrote are missing here, and max_loss is %u kB",
-                 (unsigned long long)missing(c, c->sample.lsn), primary, c->set.max_loss_kb);
+                 (unsigned long long)count_missing(c, c->sample.lsn), primary, c->set.max_loss_kb);
 }

@@ -9,10 +9,10 @@
 #include "mesh/core/state/core_state.h"
 
 /* Any step: what the primary, or its RELEASE, says now. */
-void loss_hear(struct core *c);
+void data_loss_hear(struct core *c);
 /* Would more than max_loss be lost with this one as primary?  Never under sync and strict. */
-bool loss_is_too_large(const struct core *c, const struct sealed *s);
+bool data_loss_is_too_large(const struct core *c, const struct sealed *s);
 /* The same, as a clause for people: "12 MB that db1 wrote are missing here, and max_loss is 1 MB". */
-void loss_describe(const struct core *c, char *text, size_t size);
+void data_loss_describe(const struct core *c, char *text, size_t size);
 
 #endif

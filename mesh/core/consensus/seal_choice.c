@@ -50,7 +50,8 @@ static bool seal_is_better(const struct core *c, const struct record *base, cons
 
 /* Seals of databases that must not be promoted are left out while the rest still suffices; otherwise the best of all must be fit, or
  * nobody is proposed. */
-static int choose(const struct core *c, const struct record *base, struct sealed_statement *use, int *best)
+static int choose_seals(const struct core *c, const struct record *base, struct sealed_statement *use,
+                        int *best)
 {
     const struct proposer *p = &c->proposer;
     bool loss = p->has_command && p->command.allow_data_loss;
@@ -71,7 +72,7 @@ static int choose(const struct core *c, const struct record *base, struct sealed
         for (int i = 1; i < n; i++)
             if (seal_is_better(c, base, &use[i], &use[*best]))
                 *best = i;
-        if (seal_eligible(c, &use[*best]) && (loss || !loss_is_too_large(c, &use[*best].sealed)))
+        if (seal_eligible(c, &use[*best]) && (loss || !data_loss_is_too_large(c, &use[*best].sealed)))
             return n;
     }
     return 0;
@@ -121,7 +122,7 @@ static int add_unsealed(const struct core *c, struct sealed_statement *use, int 
 
 int seals_choose(const struct core *c, const struct record *base, struct sealed_statement *use, int *best)
 {
-    int n = choose(c, base, use, best);
+    int n = choose_seals(c, base, use, best);
     return add_unsealed(c, use, best, n);
 }
 

@@ -160,7 +160,7 @@ bool takeover_expected(const struct core *c)
     for (int i = 0; i < c->n_members; i++) {
         const struct pg_report *g = &c->peers[i].beat.pg;
         const struct sealed s = {.id = c->members[i].id, .dir = g->dir, .lsn = g->lsn};
-        if (i != c->self_index && database_eligible(c, i) && !loss_is_too_large(c, &s))
+        if (i != c->self_index && database_eligible(c, i) && !data_loss_is_too_large(c, &s))
             return takeover_possible(c);
     }
     return false;
@@ -195,13 +195,13 @@ static bool loss_bars(struct core *c)
 {
     const struct sealed self = {.id = c->self, .dir = c->disk.dir, .lsn = c->sample.lsn};
     bool accepted = c->failover.armed && c->failover.command.allow_data_loss;
-    if (accepted || !loss_is_too_large(c, &self))
+    if (accepted || !data_loss_is_too_large(c, &self))
         return false;
     bool long_enough =
         instant_elapsed_most(c->now, c->quorum_since).ns >= span_ms(2 * (int64_t)c->set.lease_ms).ns;
     if (long_enough && !c->written.told) {
         char missing[TEXT_SIZE];
-        loss_describe(c, missing, sizeof missing);
+        data_loss_describe(c, missing, sizeof missing);
         event_say(c, "+operator-needed",
                   "%s; bring %s back, or \"pgmesh failover --allow-data-loss\"", missing,
                   member_name(c, decided(c)->primary));

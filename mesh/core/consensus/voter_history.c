@@ -23,7 +23,7 @@ void steps_keep(struct core *c)
 /* Who is behind believes a record only if a quorum of the voters that it knows accepted it, so the changes of who votes are
  * kept: the last ones in the store, all of them beside it.  (One admitted again by a new epoch is the same voter for that.)  A re-formation
  * is believed by anybody: it begins the chain, and stays there. */
-void chain_add(struct core *c, const struct certificate *cert)
+void voter_history_add(struct core *c, const struct certificate *cert)
 {
     struct durable *d = &c->disk;
     if (ballot_reforms(cert->proposal.ballot))

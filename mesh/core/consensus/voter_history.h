@@ -5,7 +5,7 @@
 #include "mesh/core/state/core_state.h"
 
 /* A decision by which others vote than before. */
-void chain_add(struct core *c, const struct certificate *cert);
+void voter_history_add(struct core *c, const struct certificate *cert);
 /* To a member that knows an older record than what is decided: the next one that helps it. */
 void push_decided(struct core *c, int index);
 /* At the start: all changes of who votes that the store has, for a file that may lack them. */

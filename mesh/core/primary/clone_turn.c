@@ -32,7 +32,7 @@ instant copy_turn(const struct core *c)
     return fails ? instant_add(c->now, span_ms(PAUSE_MS + before * STEP_MS - last_ms)) : instant_never();
 }
 
-bool copy_turn_known(const struct core *c)
+bool clone_turn_known(const struct core *c)
 {
     if (instant_elapsed_least(c->now, c->started).ns > span_ms(START_LEASES * (int64_t)c->set.lease_ms).ns)
         return true;
@@ -42,7 +42,7 @@ bool copy_turn_known(const struct core *c)
     return true;
 }
 
-bool copy_turn_same(instant a, instant b)
+bool clone_turn_same(instant a, instant b)
 {
     int64_t ms = span_to_ms(instant_elapsed_least(a, b));
     return instant_is_never(a) == instant_is_never(b) && ms > -STEP_MS / 4 && ms < STEP_MS / 4;

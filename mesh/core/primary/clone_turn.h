@@ -15,8 +15,8 @@ struct core;
 instant copy_turn(const struct core *c);
 
 /* Is it known whether another one's copy fails?  Just after our start we may not have heard everybody yet. */
-bool copy_turn_known(const struct core *c);
+bool clone_turn_known(const struct core *c);
 /* Turns are computed from what others say, and never twice the same to the millisecond. */
-bool copy_turn_same(instant a, instant b);
+bool clone_turn_same(instant a, instant b);
 
 #endif

@@ -273,14 +273,14 @@ static void goal_standby(struct core *c, const struct record *r, struct pg_goal 
         g->kind = s->phase == PG_ABSENT ? GOAL_KEEP : GOAL_SHUTDOWN; /* taken out, or not taken in yet */
     } else if (of_before(c, r) && !rebuilding) {
         g->kind = GOAL_DOWN;
-        if (s->confirmed_dead && upstream_writable(c, r) && copy_turn_known(c))
+        if (s->confirmed_dead && upstream_writable(c, r) && clone_turn_known(c))
             rebuild(c, g, GOAL_CLONE);
     } else if (rebuilding && !(c->directory.reclone && c->goal.kind == GOAL_REWIND)) {
         g->kind = c->goal.kind;
         g->dir = c->disk.dir_next;
     } else if (s->phase == PG_ABSENT || torn || c->directory.reclone || c->disk.dir == 0) {
         g->kind = GOAL_KEEP;
-        if (upstream_writable(c, r) && copy_turn_known(c) &&
+        if (upstream_writable(c, r) && clone_turn_known(c) &&
             (s->phase == PG_ABSENT || torn || c->directory.reclone || c->disk.dir_next != 0))
             rebuild(c, g, GOAL_CLONE);
     } else if (s->system_id != r->system_id) {
@@ -315,7 +315,7 @@ static bool same_goal(const struct pg_goal *a, const struct pg_goal *b)
     return a->kind == b->kind && a->term == b->term && a->timeline == b->timeline && a->dir == b->dir &&
            a->system_id == b->system_id && a->back == b->back && a->replaced == b->replaced && a->upstream == b->upstream && a->checkpoint == b->checkpoint && a->successor == b->successor &&
            a->delayed == b->delayed &&
-           a->copy_orders == b->copy_orders && copy_turn_same(a->copy_turn, b->copy_turn) &&
+           a->copy_orders == b->copy_orders && clone_turn_same(a->copy_turn, b->copy_turn) &&
            a->n_slots == b->n_slots &&
            memcmp(a->slots, b->slots, sizeof a->slots) == 0;
 }

@@ -111,7 +111,7 @@ bool syncset_streaming_elsewhere(const struct core *c, member_id but)
     for (int i = 0; i < decided(c)->n_databases; i++) {
         member_id id = decided(c)->databases[i];
         if (id != but && id != c->self && may_confirm(c, id) && standby_row(c, id) &&
-            !spread_same_site(c, id, c->self))
+            !two_sites_same_site(c, id, c->self))
             return true;
     }
     return false;
@@ -186,7 +186,7 @@ static bool form_of_heirs(const struct core *c, const struct sync_member *could,
     for (unsigned i = 0; i < n; i++)
         if (!is_barred(c, could[i].id))
             heirs[n_heirs++] = could[i];
-    return n_heirs < n && spread_form(c, heirs, n_heirs, want) && !MUTANT(BARRED_CONFIRMS);
+    return n_heirs < n && two_sites_form(c, heirs, n_heirs, want) && !MUTANT(BARRED_CONFIRMS);
 }
 
 /* The set that the standbys seen now deserve; false when it should stay as it is. */
@@ -205,7 +205,7 @@ static bool desired(const struct core *c, struct sync_set *want)
             return false; /* gone for a moment: it comes back or goes, but no joint names what is not streaming */
         could[n++] = (struct sync_member){.id = r->databases[i], .dir = row->dir};
     }
-    if (!form_of_heirs(c, could, n, want) && !spread_form(c, could, n, want) && durability == DURABILITY_STRICT)
+    if (!form_of_heirs(c, could, n, want) && !two_sites_form(c, could, n, want) && durability == DURABILITY_STRICT)
         return false;
     return !sync_set_equal(want, now);
 }
@@ -222,7 +222,7 @@ struct sync_set syncset_setting(const struct core *c, const struct record *r)
     if (r->durability != DURABILITY_STRICT)
         return s;
     /* A name that nobody has: commits wait.  After a takeover the inherited set may lie in the new primary's site. */
-    if (s.n == 0 || (r->commit_sites == 2 && !spread_set_holds(c, r, &s) && !MUTANT(STRICT_STAYS_HOME)))
+    if (s.n == 0 || (r->commit_sites == 2 && !two_sites_set_holds(c, r, &s) && !MUTANT(STRICT_STAYS_HOME)))
         s = (struct sync_set){.k = 1};
     return s;
 }
@@ -373,7 +373,7 @@ void syncset_drive(struct core *c)
         return;
     if (r->system_id == 0 || c->sample.timeline != r->timeline)
         return;
-    spread_tell(c);
+    two_sites_tell(c);
     bool force = in_force(c);
     if (!r->joint) {
         c->upkeep.turned = instant_never();

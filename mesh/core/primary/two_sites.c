@@ -9,7 +9,7 @@
 
 #include <string.h>
 
-bool spread_same_site(const struct core *c, member_id a, member_id b)
+bool two_sites_same_site(const struct core *c, member_id a, member_id b)
 {
     const struct member *one = member_of(c, a), *other = member_of(c, b);
     return one != NULL && other != NULL && strncmp(one->site, other->site, NAME_SIZE) == 0;
@@ -25,18 +25,18 @@ static void take_some(const struct core *c, const struct sync_member *could, uns
     const struct sync_set *now = &decided(c)->sync[0];
     for (int listed = 1; listed >= 0; listed--)
         for (unsigned i = 0; i < n && most > 0; i++)
-            if (spread_same_site(c, could[i].id, c->self) == near &&
+            if (two_sites_same_site(c, could[i].id, c->self) == near &&
                 (sync_set_find(now, could[i].id) != NULL) == (listed == 1) &&
                 sync_set_add(out, could[i].id, could[i].dir))
                 most--;
 }
 
-bool spread_form(const struct core *c, const struct sync_member *could, unsigned n, struct sync_set *out)
+bool two_sites_form(const struct core *c, const struct sync_member *could, unsigned n, struct sync_set *out)
 {
     unsigned near = 0, wanted = c->set.sync_standbys;
     bool two = operation_commit_sites(c) == 2 && !MUTANT(ONE_SITE_SUFFICES);
     for (unsigned i = 0; i < n; i++)
-        near += spread_same_site(c, could[i].id, c->self);
+        near += two_sites_same_site(c, could[i].id, c->self);
     memset(out, 0, sizeof *out);
     if (!two) {
         for (unsigned i = 0; i < n; i++)
@@ -44,7 +44,7 @@ bool spread_form(const struct core *c, const struct sync_member *could, unsigned
         out->k = (uint8_t)(out->n < wanted ? out->n : wanted);
         return out->n > 0 && out->k >= wanted;
     }
-    const struct spread s = spread_choose(near, n - near, wanted);
+    const struct spread s = two_sites_choose(near, n - near, wanted);
     take_some(c, could, n, false, s.far, out);
     take_some(c, could, n, true, s.near, out);
     out->k = (uint8_t)s.k;
@@ -53,25 +53,25 @@ bool spread_form(const struct core *c, const struct sync_member *could, unsigned
 
 /* ---- what holds now -------------------------------------------------------------------------------------------- */
 
-bool spread_set_holds(const struct core *c, const struct record *r, const struct sync_set *set)
+bool two_sites_set_holds(const struct core *c, const struct record *r, const struct sync_set *set)
 {
     unsigned near = 0;
     for (unsigned i = 0; i < set->n; i++)
-        near += spread_same_site(c, set->m[i].id, r->primary);
-    return spread_holds(set, near);
+        near += two_sites_same_site(c, set->m[i].id, r->primary);
+    return two_sites_holds(set, near);
 }
 
-bool spread_in_force(const struct core *c)
+bool two_sites_in_force(const struct core *c)
 {
     const struct record *r = decided(c);
-    return r->durability != DURABILITY_ASYNC && spread_set_holds(c, r, &r->sync[0]) &&
-           (!r->joint || spread_set_holds(c, r, &r->sync[1]));
+    return r->durability != DURABILITY_ASYNC && two_sites_set_holds(c, r, &r->sync[0]) &&
+           (!r->joint || two_sites_set_holds(c, r, &r->sync[1]));
 }
 
-void spread_tell(struct core *c)
+void two_sites_tell(struct core *c)
 {
     const struct record *r = decided(c);
-    bool missing = r->commit_sites == 2 && r->durability == DURABILITY_SYNC && !spread_in_force(c);
+    bool missing = r->commit_sites == 2 && r->durability == DURABILITY_SYNC && !two_sites_in_force(c);
     if (missing == c->upkeep.one_site)
         return;
     c->upkeep.one_site = missing;
@@ -85,7 +85,7 @@ void spread_tell(struct core *c)
 
 /* ---- who reads it ---------------------------------------------------------------------------------------------- */
 
-const struct member *spread_unread_by(const struct core *c, bool *heard)
+const struct member *two_sites_unread_by(const struct core *c, bool *heard)
 {
     for (int i = 0; i < c->n_members; i++)
         if (version_read_by(c, i) < FRAME_VERSION_SITES) {

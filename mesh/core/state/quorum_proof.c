@@ -39,8 +39,8 @@ static enum doubt accepted_judge(const struct belief *b, struct ballot ballot,
     return member_signed(m, a->ballot.round, bytes, n, a->signature) ? DOUBT_NONE : DOUBT_SIGNATURE;
 }
 
-enum doubt belief_judge(const struct belief *b, struct ballot ballot, const struct record *r,
-                        const struct accepted *accepted, int n)
+enum doubt quorum_proof_judge(const struct belief *b, struct ballot ballot, const struct record *r,
+                              const struct accepted *accepted, int n)
 {
     bool reforms = ballot_epoch(ballot) != ballot_epoch(b->ballot) || ballot_reforms(ballot);
     uint8_t hash[HASH_SIZE];

@@ -28,8 +28,8 @@ enum doubt {
     DOUBT_VOTERS     /* no quorum of the voters known so far has */
 };
 /* Its ballot is above the one believed so far: that is for the caller to see to. */
-enum doubt belief_judge(const struct belief *b, struct ballot ballot, const struct record *r,
-                        const struct accepted *accepted, int n);
+enum doubt quorum_proof_judge(const struct belief *b, struct ballot ballot, const struct record *r,
+                              const struct accepted *accepted, int n);
 
 /* Has the member signed these bytes, with its key or with one of its former keys that was in use in that round?  KEY_OPEN as round: the
  * statement has just been made, so only a key that is good now will do. */

@@ -399,7 +399,7 @@ static bool read_when(const struct request *r, const char *field, struct command
     int64_t when, now = clock_wall_us();
     if (!json_is_string(json_object_get(r->body, field)))
         return true;
-    if (!moment_parse(&when, json_text(r->body, field), &problem))
+    if (!timestamp_parse(&when, json_text(r->body, field), &problem))
         return refuse(out, 400, problem.fact, NULL, problem.hint);
     if (when <= now || when > now + YEAR_US)
         return refuse(out, 422, when <= now ? "that time is over" : "that time is more than a year away",

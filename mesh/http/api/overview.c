@@ -25,10 +25,10 @@ static json_t *headline_json(const struct view *v)
     struct view_estimate e;
     json_t *lines = json_array();
     view_estimate(v, &e);
-    enum telling_state state = telling_state(v, &e);
-    telling_lines(v, add_line, lines);
+    enum telling_state state = summary_state(v, &e);
+    summary_lines(v, add_line, lines);
     return json_pack("{s:s, s:s, s:s, s:o, s:s, s:o}", "level", names[state], "headline",
-                     telling_state_text(state), "tone", tone_name(telling_state_tone(state)), "sentence",
+                     summary_state_text(state), "tone", tone_name(summary_state_tone(state)), "sentence",
                      json_text_or_null(view_estimate_text(v, &e)), "sentence_tone",
                      tone_name(e.who != NULL ? TONE_PLAIN : TONE_WARN), "lines", lines);
 }
@@ -52,7 +52,7 @@ static void add_facts(json_t *out, const struct view *v)
     json_object_set_new(out, "site", json_text_or_null(primary != NULL ? primary->site : ""));
     json_object_set_new(out, "term", json_integer((json_int_t)v->term));
     json_object_set_new(out, "paused", json_boolean(v->paused));
-    json_object_set_new(out, "confirms", json_text_or_null(telling_sync(v)));
+    json_object_set_new(out, "confirms", json_text_or_null(summary_sync(v)));
     json_object_set_new(out, "votes", json_integer(up.votes));
     json_object_set_new(out, "voters", json_integer(up.voters));
     json_object_set_new(out, "quorum", json_boolean(up.quorum));
@@ -69,8 +69,8 @@ static json_t *hosts_json(const struct view *v)
     json_t *list = json_array();
     for (int i = 0; i < v->n_hosts; i++)
         json_array_append_new(list, json_pack("{s:s, s:s, s:s}", "site", v->hosts[i].site, "text",
-                                              telling_hosts(&v->hosts[i]), "tone",
-                                              tone_name(telling_hosts_tone(&v->hosts[i]))));
+                                              summary_hosts(&v->hosts[i]), "tone",
+                                              tone_name(summary_hosts_tone(&v->hosts[i]))));
     return list;
 }
 
@@ -84,11 +84,11 @@ static json_t *member_json(const struct view *v, const struct view_member *m)
                                           : text("%s ago", text_duration(m->heard_ms));
     json_t *out =
         json_pack("{s:s, s:s, s:s, s:s, s:s, s:b, s:b, s:b}", "name", m->name, "role", m->role, "site",
-                  m->site, "state", m->state, "tone", tone_name(telling_member_tone(m)), "is_primary",
+                  m->site, "state", m->state, "tone", tone_name(summary_member_tone(m)), "is_primary",
                   (int)m->is_primary, "is_self", (int)m->is_self, "heard", (int)m->heard);
-    json_object_set_new(out, "postgres", json_text_or_null(m->is_database ? telling_postgres(v, m) : ""));
-    json_object_set_new(out, "lag", json_text_or_null(m->heard ? telling_lag(m) : ""));
-    json_object_set_new(out, "vote", json_text_or_null(m->voter ? telling_vote(m) : ""));
+    json_object_set_new(out, "postgres", json_text_or_null(m->is_database ? summary_postgres(v, m) : ""));
+    json_object_set_new(out, "lag", json_text_or_null(m->heard ? summary_lag(m) : ""));
+    json_object_set_new(out, "vote", json_text_or_null(m->voter ? summary_vote(m) : ""));
     json_object_set_new(out, "last_heard", json_text_or_null(heard));
     json_object_set_new(out, "trouble", json_text_or_null(m->heard ? m->trouble : ""));
     json_object_set_new(out, "hears", hears != NULL ? json_incref(hears) : json_array());
@@ -116,8 +116,8 @@ static json_t *change_json(const json_t *row)
 {
     return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:s, s:s, s:s}", "at", copy_of(row, "at"), "term",
                      copy_of(row, "term"), "kind", copy_of(row, "kind"), "from", copy_of(row, "from"), "to",
-                     copy_of(row, "primary"), "reason", copy_of(row, "reason"), "outage", telling_outage(row),
-                     "lost", telling_lost(row), "ready", telling_ready(row));
+                     copy_of(row, "primary"), "reason", copy_of(row, "reason"), "outage", summary_outage(row),
+                     "lost", summary_lost(row), "ready", summary_ready(row));
 }
 
 static json_t *event_json(const json_t *event)
@@ -127,7 +127,7 @@ static json_t *event_json(const json_t *event)
 }
 
 /* Newest first. */
-static json_t *newest(const json_t *rows, size_t most, json_t *(*tell)(const json_t *))
+static json_t *list_newest(const json_t *rows, size_t most, json_t *(*tell)(const json_t *))
 {
     json_t *list = json_array();
     size_t n = json_array_size(rows);
@@ -151,13 +151,13 @@ void overview_answer(struct http *h, const struct request *r, const struct route
     add_facts(out->json, &s->view);
     json_object_set_new(out->json, "members", members_json(&s->view));
     json_object_set_new(out->json, "hosts", hosts_json(&s->view));
-    json_object_set_new(out->json, "changes", newest(s->history, CHANGES_MAX, change_json));
-    json_object_set_new(out->json, "events", newest(s->events, EVENTS_SHOWN, event_json));
+    json_object_set_new(out->json, "changes", list_newest(s->history, CHANGES_MAX, change_json));
+    json_object_set_new(out->json, "events", list_newest(s->events, EVENTS_SHOWN, event_json));
 }
 
 void overview_course(struct http *h, const struct request *r, const struct route *route, struct reply *out)
 {
     (void)r, (void)route;
     out->status = 200;
-    out->json = course_json(&h->course, clock_wall_us());
+    out->json = last_hour_json(&h->course, clock_wall_us());
 }

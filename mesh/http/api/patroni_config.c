@@ -70,7 +70,7 @@ static bool is_refused(const json_t *answer, const char *why)
     return answer == NULL || *error != '\0';
 }
 
-static void ask(json_t *request, member_take *take)
+static void ask_member(json_t *request, member_take *take)
 {
     if (!member_ask(change.http->line, request, TIMEOUT_MS, take, NULL, clock_now()))
         refuse_all(503, "no_contact", "the member cannot be asked", NULL, "Ask again in a moment.");
@@ -90,7 +90,7 @@ static bool take_accepted(void *arg, json_t *answer, const char *why)
 {
     (void)arg;
     if (!is_refused(answer, why))
-        ask(json_pack("{s:s}", "command", "parameters"), take_changed);
+        ask_member(json_pack("{s:s}", "command", "parameters"), take_changed);
     return true;
 }
 
@@ -126,15 +126,15 @@ static bool take_roster(void *arg, json_t *answer, const char *why)
         return true;
     }
     char *lines = sign_lines(change.http, &roster);
-    ask(json_pack("{s:s, s:s?}", "command", "roster", "line", lines), take_accepted);
+    ask_member(json_pack("{s:s, s:s?}", "command", "roster", "line", lines), take_accepted);
     free(lines);
     return true;
 }
 
 /* ---- what is asked ---------------------------------------------------------------------------------------------------------- */
 
-static bool refuse(struct reply *out, unsigned status, const char *name, const char *what, const char *detail,
-                   const char *hint)
+static bool refuse_parameter(struct reply *out, unsigned status, const char *name, const char *what,
+                             const char *detail, const char *hint)
 {
     char fact[160];
     snprintf(fact, sizeof fact, "\"%.60s\" %s", name, what);
@@ -168,16 +168,17 @@ static bool read_parameters(struct change *c, const json_t *parameters, struct r
     {
         const char *barred = parameter_barred(name);
         if (barred != NULL)
-            return refuse(out, 400, name, "cannot be set for the whole cluster", barred, NULL);
+            return refuse_parameter(out, 400, name, "cannot be set for the whole cluster", barred, NULL);
         if (parameter_takes_two(name))
-            return refuse(out, 403, name, "is not set over HTTP",
-                          "PostgreSQL can be made to run a program by it, or commits can be lost with it.",
-                          "Use the command: pgmesh set");
+            return refuse_parameter(
+                out, 403, name, "is not set over HTTP",
+                "PostgreSQL can be made to run a program by it, or commits can be lost with it.",
+                "Use the command: pgmesh set");
         if (parameters_find(wanted, name) != NULL)
-            return refuse(out, 400, name, "is named twice", NULL, NULL);
+            return refuse_parameter(out, 400, name, "is named twice", NULL, NULL);
         if (wanted->n == PARAMETERS_MAX || !read_value(wanted->of[wanted->n].value, value))
-            return refuse(out, 400, name, "has no value that can be set",
-                          "It has one line, and not too much of it.", NULL);
+            return refuse_parameter(out, 400, name, "has no value that can be set",
+                                    "It has one line, and not too much of it.", NULL);
         snprintf(wanted->of[wanted->n].name, CONFIG_PARAMETER_NAME_SIZE, "%s", name);
         c->unset[wanted->n++] = json_is_null(value);
     }
@@ -194,7 +195,7 @@ static bool change_pause(struct http *h, const struct request *r, const json_t *
     if (json_is_boolean(pause) || json_is_null(pause))
         begun = json_is_true(pause) ? order_pause(h, &without, out) : order_resume(h, &without, out);
     else
-        refuse(out, 400, "pause", "is of another type", NULL, "It is true, or null.");
+        refuse_parameter(out, 400, "pause", "is of another type", NULL, "It is true, or null.");
     json_decref(without.body);
     return begun;
 }
@@ -223,12 +224,12 @@ bool settings_change(struct http *h, const struct request *r, struct reply *out)
         return false;
     }
     if (r->user->role != TOKEN_ADMIN)
-        return refuse(out, 403, r->user->name, "is no admin",
-                      "Parameters of the whole cluster take an admin.", NULL);
+        return refuse_parameter(out, 403, r->user->name, "is no admin",
+                                "Parameters of the whole cluster take an admin.", NULL);
     if (h->signer != NULL && h->signer->member.role != ROLE_ADMIN)
-        return refuse(out, 403, h->signer->member.name, "is no admin",
-                      "Parameters of the whole cluster take an admin's key.",
-                      "http_operator_key names the key that signs here.");
+        return refuse_parameter(out, 403, h->signer->member.name, "is no admin",
+                                "Parameters of the whole cluster take an admin's key.",
+                                "http_operator_key names the key that signs here.");
     asked = (struct change){.http = h};
     if (!read_parameters(&asked, parameters, out))
         return false;

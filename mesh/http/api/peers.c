@@ -53,7 +53,7 @@ static bool parse_line(struct others *others, char *line)
     return true;
 }
 
-bool others_parse(const char *text, const char *path, struct others *others, struct problem *err)
+bool peers_parse(const char *text, const char *path, struct others *others, struct problem *err)
 {
     char line[512];
     int number = 0;
@@ -70,19 +70,19 @@ bool others_parse(const char *text, const char *path, struct others *others, str
     return true;
 }
 
-bool others_read(const char *path, struct others *others, struct problem *err)
+bool peers_read(const char *path, struct others *others, struct problem *err)
 {
     size_t n;
     others->n = 0;
     if (path[0] == '\0')
         return true;
     char *text = file_read(path, FILE_SECRET | FILE_TEXT, OTHERS_FILE_MAX, &n, err);
-    bool good = text != NULL && others_parse(text, path, others, err);
+    bool good = text != NULL && peers_parse(text, path, others, err);
     free(text);
     return good;
 }
 
-void others_add_members(struct others *others, const struct config *config, const struct cluster *cluster)
+void peers_add_members(struct others *others, const struct config *config, const struct cluster *cluster)
 {
     if (config->n_http_listen == 0 || address_is_loopback(&config->http_listen[0]))
         return;
@@ -133,7 +133,7 @@ static size_t take_piece(char *bytes, size_t size, size_t n, void *arg)
     return size * n;
 }
 
-static void ask(struct question *q, const struct other *o, CURLM *all)
+static void ask_peer(struct question *q, const struct other *o, CURLM *all)
 {
     char url[OTHERS_URL_SIZE + 16], authorization[OTHERS_TOKEN_SIZE + 32];
     q->at = now_s();
@@ -144,8 +144,7 @@ static void ask(struct question *q, const struct other *o, CURLM *all)
     snprintf(authorization, sizeof authorization, "Authorization: Bearer %s", o->token);
     if (o->token[0] != '\0')
         q->headers = curl_slist_append(NULL, authorization);
-    curl_easy_setopt(q->curl, CURLOPT_URL,
-                     url); /* http or https, by others_parse(); it is led nowhere else */
+    curl_easy_setopt(q->curl, CURLOPT_URL, url); /* http or https, by peers_parse(); it is led nowhere else */
     curl_easy_setopt(q->curl, CURLOPT_FOLLOWLOCATION, 0L);
     curl_easy_setopt(q->curl, CURLOPT_HTTPHEADER, q->headers);
     curl_easy_setopt(q->curl, CURLOPT_TIMEOUT_MS, (long)OTHERS_TIMEOUT_MS);
@@ -158,7 +157,7 @@ static void ask(struct question *q, const struct other *o, CURLM *all)
     curl_multi_add_handle(all, q->curl);
 }
 
-static void judge(struct question *q, CURLcode code, char why[static 160])
+static void judge_reply(struct question *q, CURLcode code, char why[static 160])
 {
     long status = 0;
     curl_easy_getinfo(q->curl, CURLINFO_RESPONSE_CODE, &status);
@@ -180,7 +179,7 @@ static void keep_word(struct others_asking *a, struct question *q, CURLcode code
     struct others_word *w = &a->of[q->other];
     pthread_mutex_lock(&a->lock);
     w->asked = true;
-    judge(q, code, w->why);
+    judge_reply(q, code, w->why);
     if (w->why[0] == '\0') {
         free(w->text);
         w->text = q->text;
@@ -190,7 +189,7 @@ static void keep_word(struct others_asking *a, struct question *q, CURLcode code
     pthread_mutex_unlock(&a->lock);
 }
 
-static void end(struct question *q, CURLM *all)
+static void end_question(struct question *q, CURLM *all)
 {
     if (q->curl != NULL) {
         curl_multi_remove_handle(all, q->curl);
@@ -212,7 +211,7 @@ static void ask_all(const struct others *others, bool members)
     for (int i = 0; i < others->n; i++) {
         questions[i].other = i;
         if (members || !others->of[i].member)
-            ask(&questions[i], &others->of[i], all);
+            ask_peer(&questions[i], &others->of[i], all);
     }
     while (curl_multi_perform(all, &left) == CURLM_OK && left > 0)
         curl_multi_poll(all, NULL, 0, 1000, NULL);
@@ -221,11 +220,11 @@ static void ask_all(const struct others *others, bool members)
             if (m->msg == CURLMSG_DONE && questions[i].curl == m->easy_handle)
                 keep_word(others->asking, &questions[i], m->data.result);
     for (int i = 0; i < others->n; i++)
-        end(&questions[i], all);
+        end_question(&questions[i], all);
     curl_multi_cleanup(all);
 }
 
-static void *serve(void *arg)
+static void *poll_peers(void *arg)
 {
     const struct others *others = arg;
     struct others_asking *a = others->asking;
@@ -241,7 +240,7 @@ static void *serve(void *arg)
     return NULL;
 }
 
-bool others_start(struct others *others)
+bool peers_start(struct others *others)
 {
     pthread_t thread;
     sigset_t all, before;
@@ -254,7 +253,7 @@ bool others_start(struct others *others)
     pthread_cond_init(&others->asking->wanted, NULL);
     sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &before); /* signals are for the loop */
-    bool good = pthread_create(&thread, NULL, serve, others) == 0;
+    bool good = pthread_create(&thread, NULL, poll_peers, others) == 0;
     pthread_sigmask(SIG_SETMASK, &before, NULL);
     if (good)
         pthread_detach(thread);
@@ -263,7 +262,7 @@ bool others_start(struct others *others)
 
 /* ---- telling -------------------------------------------------------------------------------------------------------------- */
 
-bool others_knows_more(const json_t *a, const json_t *b)
+bool peers_knows_more(const json_t *a, const json_t *b)
 {
     long long terms = json_number(a, "term", 0) - json_number(b, "term", 0);
     return terms != 0 ? terms > 0 : json_number(a, "votes", 0) > json_number(b, "votes", 0);
@@ -296,7 +295,7 @@ static bool is_better(const json_t *a, const json_t *b)
          b_answers = json_is_null(json_object_get(b, "why"));
     return a_answers != b_answers
                ? a_answers
-               : others_knows_more(json_object_get(a, "overview"), json_object_get(b, "overview"));
+               : peers_knows_more(json_object_get(a, "overview"), json_object_get(b, "overview"));
 }
 
 /* Of each cluster one word; of those that never answered each. */
@@ -316,7 +315,7 @@ static void add_word(json_t *list, json_t *word)
 }
 
 /* The headline is enough of another cluster: its own page has the rest. */
-static void shorten(json_t *clusters)
+static void shorten_clusters(json_t *clusters)
 {
     static const char *const rest[] = {"members", "changes", "events", "lines"};
     size_t i;
@@ -325,20 +324,20 @@ static void shorten(json_t *clusters)
         json_object_del(json_object_get(one, "overview"), rest[k]);
 }
 
-static void want(struct others_asking *a, bool members)
+static void request_polling(struct others_asking *a, bool members)
 {
     a->until = now_s() + OTHERS_WANTED_S;
     a->members = members;
     pthread_cond_signal(&a->wanted);
 }
 
-static json_t *gather(const struct others *others, const char *own_id, bool silent, json_t **own)
+static json_t *gather_replies(const struct others *others, const char *own_id, bool silent, json_t **own)
 {
     json_t *clusters = json_array(), *ours = json_array();
     struct others_asking *a = others->asking;
     if (a != NULL) {
         pthread_mutex_lock(&a->lock);
-        want(a, silent);
+        request_polling(a, silent);
         for (int i = 0; i < others->n; i++) {
             json_t *word = word_json(&others->of[i], &a->of[i]);
             bool is_ours = strcmp(cluster_of(word), own_id) == 0;
@@ -352,17 +351,17 @@ static json_t *gather(const struct others *others, const char *own_id, bool sile
     *own = silent && best != NULL && json_is_null(json_object_get(best, "why")) ? json_incref(best)
                                                                                 : json_null();
     json_decref(ours);
-    shorten(clusters);
+    shorten_clusters(clusters);
     return clusters;
 }
 
-void others_answer(struct http *h, const struct request *r, const struct route *route, struct reply *out)
+void peers_answer(struct http *h, const struct request *r, const struct route *route, struct reply *out)
 {
     char id[2 * CLUSTER_ID_SIZE + 1];
     json_t *own;
     (void)route;
     hex_put(id, h->cluster->id.b, CLUSTER_ID_SIZE);
-    json_t *clusters = gather(&h->others, id, !r->fresh, &own);
+    json_t *clusters = gather_replies(&h->others, id, !r->fresh, &own);
     out->status = 200;
     out->json = json_pack("{s:s, s:s, s:s, s:o, s:o}", "cluster", h->cluster->name, "cluster_id", id,
                           "member", h->config->member, "clusters", clusters, "own", own);

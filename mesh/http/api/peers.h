@@ -38,17 +38,17 @@ struct others {
 };
 
 /* Reads lines URL [TOKEN]; `path` "" gives none. */
-bool others_read(const char *path, struct others *others, struct problem *err);
-bool others_parse(const char *text, const char *path, struct others *others, struct problem *err);
+bool peers_read(const char *path, struct others *others, struct problem *err);
+bool peers_parse(const char *text, const char *path, struct others *others, struct problem *err);
 /* Adds the other members, unless http_listen is for this host alone: then theirs most likely is, too. */
-void others_add_members(struct others *others, const struct config *config, const struct cluster *cluster);
+void peers_add_members(struct others *others, const struct config *config, const struct cluster *cluster);
 /* Starts the thread, if there is somebody to ask; false: it could not be started. */
-bool others_start(struct others *others);
+bool peers_start(struct others *others);
 
 /* /clusters */
-void others_answer(struct http *h, const struct request *r, const struct route *route, struct reply *out);
+void peers_answer(struct http *h, const struct request *r, const struct route *route, struct reply *out);
 
 /* Of two overviews of one cluster the one that knows more: the newer term, then more voters heard.  Pure. */
-bool others_knows_more(const struct json_t *a, const struct json_t *b);
+bool peers_knows_more(const struct json_t *a, const struct json_t *b);
 
 #endif

@@ -58,7 +58,7 @@ static const struct route routes[] = {
     READ("/status", failover_member),
     READ("/events", failover_events),
     READ("/overview", overview_answer),
-    {"/clusters", METHOD_LOOK, ACCESS_READ, FRESH_TRIED, HEALTH_PRIMARY, others_answer, NULL},
+    {"/clusters", METHOD_LOOK, ACCESS_READ, FRESH_TRIED, HEALTH_PRIMARY, peers_answer, NULL},
     {"/course", METHOD_LOOK, ACCESS_READ, FRESH_ANY, HEALTH_PRIMARY, overview_course, NULL},
     READ("/failover/status", failover_status),
     READ("/failover/metrics", failover_metrics),

@@ -76,7 +76,7 @@ static void look_at_wal(struct course *c, struct course_step *s, const struct vi
     }
 }
 
-void course_look(struct course *c, const struct view *v, int64_t wall_us)
+void last_hour_look(struct course *c, const struct view *v, int64_t wall_us)
 {
     struct course_step *s = step_of(c, step_at(wall_us));
     s->unserved += !v->serving;
@@ -93,7 +93,7 @@ void course_look(struct course *c, const struct view *v, int64_t wall_us)
 
 /* ---- written, and read again ---------------------------------------------------------------------------------------------- */
 
-json_t *course_json(const struct course *c, int64_t wall_us)
+json_t *last_hour_json(const struct course *c, int64_t wall_us)
 {
     int64_t first = step_at(wall_us) - COURSE_STEPS + 1;
     json_t *unserved = json_array(), *wal = json_array(), *databases = json_array();
@@ -139,7 +139,7 @@ static void resume_databases(struct course *c, struct course_step *s, const json
     }
 }
 
-void course_resume(struct course *c, const json_t *kept, int64_t wall_us)
+void last_hour_resume(struct course *c, const json_t *kept, int64_t wall_us)
 {
     const json_t *unserved = json_object_get(kept, "unserved_s"), *wal = json_object_get(kept, "wal_bytes");
     int64_t last = step_at(wall_us), first = json_number(kept, "from_s", 0) / COURSE_STEP_S;

@@ -26,10 +26,10 @@ struct course {
     int64_t lsn, lsn_us;                    /* the primary's at the last look, and when that was */
 };
 
-void course_look(struct course *c, const struct view *v, int64_t wall_us);
+void last_hour_look(struct course *c, const struct view *v, int64_t wall_us);
 /* The hour until now, oldest step first; what was not seen is null. */
-struct json_t *course_json(const struct course *c, int64_t wall_us);
+struct json_t *last_hour_json(const struct course *c, int64_t wall_us);
 /* Adds what an earlier start of this program saw, where this one saw nothing; NULL: nothing was kept. */
-void course_resume(struct course *c, const struct json_t *kept, int64_t wall_us);
+void last_hour_resume(struct course *c, const struct json_t *kept, int64_t wall_us);
 
 #endif

@@ -11,14 +11,14 @@
 
 /* ---- the whole ------------------------------------------------------------------------------------------------------ */
 
-enum telling_state telling_state(const struct view *v, const struct view_estimate *e)
+enum telling_state summary_state(const struct view *v, const struct view_estimate *e)
 {
     return !v->serving                    ? TELLING_NOT_SERVING
            : v->healthy && e->who != NULL ? TELLING_HEALTHY
                                           : TELLING_DEGRADED;
 }
 
-const char *telling_state_text(enum telling_state state)
+const char *summary_state_text(enum telling_state state)
 {
     switch (state) {
     case TELLING_HEALTHY: return "healthy";
@@ -28,12 +28,12 @@ const char *telling_state_text(enum telling_state state)
     return "NOT SERVING";
 }
 
-enum tone telling_state_tone(enum telling_state state)
+enum tone summary_state_tone(enum telling_state state)
 {
     return state == TELLING_HEALTHY ? TONE_GOOD : state == TELLING_DEGRADED ? TONE_WARN : TONE_BAD;
 }
 
-const char *telling_names(const json_t *list, const char *empty)
+const char *summary_names(const json_t *list, const char *empty)
 {
     char joined[512] = "";
     size_t i, used = 0;
@@ -47,7 +47,7 @@ const char *telling_names(const json_t *list, const char *empty)
     return used == 0 ? empty : text("%s", joined);
 }
 
-const char *telling_sync(const struct view *v)
+const char *summary_sync(const struct view *v)
 {
     const json_t *sync = json_object_get(v->json, "sync"), *joint = json_object_get(v->json, "joint");
     if (strcmp(v->durability, "async") == 0)
@@ -55,14 +55,14 @@ const char *telling_sync(const struct view *v)
     if (json_array_size(json_object_get(sync, "members")) == 0 && !v->joint)
         return text("%s, nobody confirms", v->durability);
     const char *first = text("%s ANY %lld (%s)", v->durability, v->sync_k,
-                             telling_names(json_object_get(sync, "members"), "nobody"));
+                             summary_names(json_object_get(sync, "members"), "nobody"));
     if (!json_is_object(joint))
         return first;
     return text("%s → ANY %lld (%s)", first, json_number(joint, "k", 0),
-                telling_names(json_object_get(joint, "members"), "nobody"));
+                summary_names(json_object_get(joint, "members"), "nobody"));
 }
 
-const char *telling_hosts(const struct view_hosts *h)
+const char *summary_hosts(const struct view_hosts *h)
 {
     const char *first = text("%s up, %s connected", text_count(h->up), text_count(h->connected)),
                *stalled = h->stalled > 0 ? text(", %s stalled", text_count(h->stalled)) : "";
@@ -70,21 +70,21 @@ const char *telling_hosts(const struct view_hosts *h)
                 h->connecting > 0 ? text(", %s connecting", text_count(h->connecting)) : "");
 }
 
-enum tone telling_hosts_tone(const struct view_hosts *h)
+enum tone summary_hosts_tone(const struct view_hosts *h)
 {
     return (h->stalled + h->connecting) * 5 > h->up ? TONE_WARN
                                                     : TONE_PLAIN; /* as the alert PgmeshHostsCutOff */
 }
 
-static void tell_concerns(const struct view *v, bool notes, telling_line *line, void *arg)
+static void tell_concerns(const struct view *v, bool notes, summary_line *line, void *arg)
 {
-    json_t *list = concerns_list(v, notes), *one;
+    json_t *list = status_warnings_list(v, notes), *one;
     size_t i;
     json_array_foreach(list, i, one) line(arg, notes ? TONE_PLAIN : TONE_WARN, json_string_value(one));
     json_decref(list);
 }
 
-static void tell_planned(const struct view *v, telling_line *line, void *arg)
+static void tell_planned(const struct view *v, summary_line *line, void *arg)
 {
     const json_t *planned = json_object_get(v->json, "planned"),
                  *rest = json_object_get(v->json, "maintenance");
@@ -92,7 +92,7 @@ static void tell_planned(const struct view *v, telling_line *line, void *arg)
                *turn = json_text(planned, "turn"), *target = json_text(planned, "target");
     char at[LOCAL_TIME_SIZE];
     if (json_array_size(rest) > 0)
-        line(arg, TONE_PLAIN, text("in maintenance: %s", telling_names(rest, "")));
+        line(arg, TONE_PLAIN, text("in maintenance: %s", summary_names(rest, "")));
     if (!json_is_object(planned))
         return;
     local_time_print(at, (uint64_t)(clock_parse(json_text(planned, "at")) / 1000000));
@@ -110,11 +110,11 @@ static void tell_planned(const struct view *v, telling_line *line, void *arg)
     else
         line(arg, TONE_PLAIN,
              text("a %s is under way%s%s; left: %s", what, *turn == '\0' ? "" : ": ", turn,
-                  telling_names(json_object_get(planned, "left"), "nobody")));
+                  summary_names(json_object_get(planned, "left"), "nobody")));
 }
 
 /* What has to be done when nobody can take over because too few voters are heard. */
-static void tell_quorum(const struct view *v, telling_line *line, void *arg)
+static void tell_quorum(const struct view *v, summary_line *line, void *arg)
 {
     struct view_side up;
     view_side(v, view_up(v), &up);
@@ -128,7 +128,7 @@ static void tell_quorum(const struct view *v, telling_line *line, void *arg)
             up.votes, up.voters));
 }
 
-void telling_lines(const struct view *v, telling_line *line, void *arg)
+void summary_lines(const struct view *v, summary_line *line, void *arg)
 {
     tell_quorum(v, line, arg);
     if (view_commits_wait(v) != NULL)
@@ -206,7 +206,7 @@ const char *view_estimate_text(const struct view *v, const struct view_estimate 
 
 /* ---- one member ------------------------------------------------------------------------------------------------------ */
 
-const char *telling_postgres(const struct view *v, const struct view_member *m)
+const char *summary_postgres(const struct view *v, const struct view_member *m)
 {
     if (!m->is_self && m->heard_ms < 0)
         return "?";
@@ -231,7 +231,7 @@ const char *telling_postgres(const struct view *v, const struct view_member *m)
                 *purpose ? " · " : "", purpose);
 }
 
-const char *telling_lag(const struct view_member *m)
+const char *summary_lag(const struct view_member *m)
 {
     if (m->is_primary || !m->is_database || m->lag_bytes < 0)
         return "–";
@@ -239,7 +239,7 @@ const char *telling_lag(const struct view_member *m)
     return m->lag_ms < 0 ? bytes : text("%s · %s", bytes, text_duration(m->lag_ms));
 }
 
-enum tone telling_member_tone(const struct view_member *m)
+enum tone summary_member_tone(const struct view_member *m)
 {
     return m->is_self || strcmp(m->state, "up") == 0 ? TONE_GOOD
            : strcmp(m->state, "late") == 0           ? TONE_WARN
@@ -247,7 +247,7 @@ enum tone telling_member_tone(const struct view_member *m)
 }
 
 /* One that was started a moment ago grants leases, and takes no part in a takeover yet. */
-const char *telling_vote(const struct view_member *m)
+const char *summary_vote(const struct view_member *m)
 {
     return !m->voter              ? "–"
            : !m->votes            ? "no"
@@ -257,7 +257,7 @@ const char *telling_vote(const struct view_member *m)
 
 /* ---- one change of the primary ------------------------------------------------------------------------------------- */
 
-const char *telling_lost(const json_t *row)
+const char *summary_lost(const json_t *row)
 {
     long long bytes = json_number(row, "gap_bytes", -1);
     if (json_object_get(row, "nothing_lost_proven") == NULL)
@@ -273,12 +273,12 @@ static const char *time_of(const json_t *row, const char *key)
     return ms < 0 ? "–" : text_duration(ms);
 }
 
-const char *telling_outage(const json_t *row)
+const char *summary_outage(const json_t *row)
 {
     return time_of(row, "outage_ms");
 }
 
-const char *telling_ready(const json_t *row)
+const char *summary_ready(const json_t *row)
 {
     return time_of(row, "ready_ms");
 }

@@ -15,13 +15,13 @@ enum telling_state {
     TELLING_DEGRADED,   /* the primary serves, and something is missing; or nobody would take over */
     TELLING_NOT_SERVING /* as far as the member that was asked sees */
 };
-enum telling_state telling_state(const struct view *v, const struct view_estimate *e);
-const char *telling_state_text(enum telling_state state); /* "healthy", "DEGRADED", "NOT SERVING" */
-enum tone telling_state_tone(enum telling_state state);
+enum telling_state summary_state(const struct view *v, const struct view_estimate *e);
+const char *summary_state_text(enum telling_state state); /* "healthy", "DEGRADED", "NOT SERVING" */
+enum tone summary_state_tone(enum telling_state state);
 
 /* What somebody should know besides, worst first: a sentence each. */
-typedef void telling_line(void *arg, enum tone tone, const char *line);
-void telling_lines(const struct view *v, telling_line *line, void *arg);
+typedef void summary_line(void *arg, enum tone tone, const char *line);
+void summary_lines(const struct view *v, summary_line *line, void *arg);
 
 /* If the primary died now, or while nobody serves: who takes over, or why nobody does. */
 const char *view_estimate_text(const struct view *v, const struct view_estimate *e);
@@ -31,28 +31,28 @@ json_t *view_estimate_json(const struct view_estimate *e);
 const char *view_second(const struct view *v, const struct view_member *m, const struct view_member *best);
 
 /* Who confirms commits: "sync ANY 1 (db2, db3)". */
-const char *telling_sync(const struct view *v);
+const char *summary_sync(const struct view *v);
 /* "db1, db2"; `empty` for a list that is. */
-const char *telling_names(const json_t *list, const char *empty);
+const char *summary_names(const json_t *list, const char *empty);
 
 /* Application hosts of one site: "3,412 up, 3,398 connected, 9 stalled, 5 connecting". */
-const char *telling_hosts(const struct view_hosts *h);
+const char *summary_hosts(const struct view_hosts *h);
 /* Do too many of them not reach the primary? */
-enum tone telling_hosts_tone(const struct view_hosts *h);
+enum tone summary_hosts_tone(const struct view_hosts *h);
 
 /* ---- one member ---- */
 
-const char *telling_postgres(const struct view *v, const struct view_member *m);
-const char *telling_lag(const struct view_member *m);
-const char *telling_vote(const struct view_member *m);
-enum tone telling_member_tone(const struct view_member *m);
+const char *summary_postgres(const struct view *v, const struct view_member *m);
+const char *summary_lag(const struct view_member *m);
+const char *summary_vote(const struct view_member *m);
+enum tone summary_member_tone(const struct view_member *m);
 
 /* ---- one change of the primary: a row of the answer to "history" ---- */
 
 /* How long nobody served, as an observer saw it; "–": nobody did. */
-const char *telling_outage(const json_t *row);
-const char *telling_lost(const json_t *row);
+const char *summary_outage(const json_t *row);
+const char *summary_lost(const json_t *row);
 /* From the decision until the new primary was ready. */
-const char *telling_ready(const json_t *row);
+const char *summary_ready(const json_t *row);
 
 #endif

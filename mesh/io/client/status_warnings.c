@@ -68,7 +68,7 @@ static const char *words_of(const struct view *v, const struct view_member *m, e
                       : text("%s (\"pgmesh doctor\" on its host tells more)", table[which].words);
 }
 
-json_t *concerns_list(const struct view *v, bool notes)
+json_t *status_warnings_list(const struct view *v, bool notes)
 {
     json_t *list = json_array();
     if (!notes && view_one_site(v) != NULL)
@@ -90,7 +90,7 @@ json_t *concerns_list(const struct view *v, bool notes)
     return list;
 }
 
-bool concerns_tells(const char *finding)
+bool status_warnings_tells(const char *finding)
 {
     for (enum concern c = 0; c < CONCERNS; c++)
         if (strcmp(table[c].finding, finding) == 0)

@@ -6,8 +6,8 @@
 #include "mesh/io/client/view.h"
 
 /* A sentence for each, in a list that is the caller's.  `notes`: only those that can wait; else only those that cannot. */
-json_t *concerns_list(const struct view *v, bool notes);
+json_t *status_warnings_list(const struct view *v, bool notes);
 /* Is there a sentence for this pre-flight finding? */
-bool concerns_tells(const char *finding);
+bool status_warnings_tells(const char *finding);
 
 #endif

@@ -502,5 +502,5 @@ bool view_could_spread(const struct view *v)
                                             .confirms = m->confirms && m->delay_ms == 0,
                                             .leads = m->delay_ms == 0 && json_number(m->json, "priority", 1) > 0};
     }
-    return n > 0 && spread_would_help(places, n, primary);
+    return n > 0 && two_sites_would_help(places, n, primary);
 }

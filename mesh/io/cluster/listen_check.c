@@ -24,7 +24,7 @@ static bool is_of_this_host(const struct addrinfo *a)
     return here;
 }
 
-bool own_address_check(const char *host, const char *option, struct problem *err)
+bool listen_check_check(const char *host, const char *option, struct problem *err)
 {
     struct addrinfo wanted = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_PASSIVE}, *found = NULL;
     int error = getaddrinfo(host, NULL, &wanted, &found);
@@ -40,7 +40,7 @@ bool own_address_check(const char *host, const char *option, struct problem *err
     return problem_hint(err, "\"ip address\" lists those that it has.");
 }
 
-bool own_address_is_assigned(const char *host)
+bool listen_check_is_assigned(const char *host)
 {
     struct ifaddrs *all = NULL;
     struct in_addr v4;
@@ -48,7 +48,7 @@ bool own_address_is_assigned(const char *host)
     bool is_4 = inet_pton(AF_INET, host, &v4) == 1, is_6 = !is_4 && inet_pton(AF_INET6, host, &v6) == 1;
     bool found = is_4 && ntohl(v4.s_addr) >> 24 == IN_LOOPBACKNET; /* the interface shows but one of them */
     if (getifaddrs(&all) != 0)
-        return own_address_check(host, "", NULL);
+        return listen_check_check(host, "", NULL);
     for (const struct ifaddrs *i = all; i && !found; i = i->ifa_next) {
         const void *a = i->ifa_addr;
         int family = a ? i->ifa_addr->sa_family : AF_UNSPEC;
@@ -73,9 +73,9 @@ static int mesh_addresses(const struct folder *f, const struct address **of, con
 /* This very member, which runs: also when the file that is checked names another control socket. */
 static bool is_member(const struct folder *f, pid_t who)
 {
-    pid_t member = listener_at(f->config.control_socket);
+    pid_t member = port_owner_at(f->config.control_socket);
     return (member != 0 && (who == member || who == LISTENER_HIDDEN)) ||
-           listener_was_given(who, f->config.file);
+           port_owner_was_given(who, f->config.file);
 }
 
 static bool check_port(const struct folder *f, const struct address *a, const char *option,
@@ -83,14 +83,14 @@ static bool check_port(const struct folder *f, const struct address *a, const ch
 {
     char name[LISTENER_NAME_SIZE];
     pid_t who;
-    if (!listener_takes(a->host, a->port, &who) || is_member(f, who))
+    if (!port_owner_takes(a->host, a->port, &who) || is_member(f, who))
         return true;
-    listener_name(who, name);
+    port_owner_name(who, name);
     problem_fact(err, "%s: port %u is used by %s", option, a->port, name);
     return problem_hint(err, "Stop that program, or give the member another port.");
 }
 
-bool own_address_check_mesh(const struct folder *f, struct problem *err)
+bool listen_check_check_mesh(const struct folder *f, struct problem *err)
 {
     const struct address *a;
     const char *option;
@@ -98,21 +98,21 @@ bool own_address_check_mesh(const struct folder *f, struct problem *err)
     if (!control_path_check(f->config.control_socket, err))
         return false;
     for (int i = 0; i < n; i++)
-        if (!own_address_check(a[i].host, option, err) || !check_port(f, &a[i], option, err))
+        if (!listen_check_check(a[i].host, option, err) || !check_port(f, &a[i], option, err))
             return false;
     return true;
 }
 
-bool own_address_has_member(const struct folder *f)
+bool listen_check_has_member(const struct folder *f)
 {
     const struct address *a;
     const char *option;
     int n = mesh_addresses(f, &a, &option);
     for (int i = 0; i < n; i++)
-        if (!address_is_any(&a[i]) && own_address_check(a[i].host, option, NULL))
+        if (!address_is_any(&a[i]) && listen_check_check(a[i].host, option, NULL))
             return true;
     for (int i = 0; i < f->self->n_mesh; i++)
-        if (own_address_check(f->self->mesh[i].host, option, NULL))
+        if (listen_check_check(f->self->mesh[i].host, option, NULL))
             return true;
     return false;
 }

@@ -194,7 +194,7 @@ static bool signature_holds(const struct cluster *c, member_id who,
     return key && sign_holds(signature, key, bytes, roster_signed_bytes(bytes, c, version, words));
 }
 
-static bool refuse(const char **why, const char **detail, const char *fact, const char *more)
+static bool refuse_line(const char **why, const char **detail, const char *fact, const char *more)
 {
     *why = fact;
     *detail = more;
@@ -209,20 +209,20 @@ bool parameter_line_holds(const struct cluster *c, const struct roster_line *lin
     char words[ROSTER_LINE_SIZE];
     bool waits = line->kind == ROSTER_WAITING;
     if (!parameter_line_read(&l, line->text) || (waits && (l.second != MEMBER_NONE || !l.has_value)))
-        return refuse(why, detail, "malformed parameter", NULL);
+        return refuse_line(why, detail, "malformed parameter", NULL);
     if ((l.who != MEMBER_NONE && !may_set(cluster_member(c, l.who), judges)) ||
         (l.second != MEMBER_NONE && (l.second == l.who || !may_set(cluster_member(c, l.second), judges))))
-        return refuse(why, detail, "a parameter was set by somebody who may not", "It takes an admin.");
+        return refuse_line(why, detail, "a parameter was set by somebody who may not", "It takes an admin.");
     put_words(words, &l);
     if (!hex_get(signature, SIGNATURE_SIZE, strchr(line->text, ' ') + 1, SIGNATURE_DIGITS) ||
         !signature_holds(c, l.who, signature, line->version, words) ||
         (l.second != MEMBER_NONE && !signature_holds(c, l.second, l.second_signature, line->version, words)))
-        return refuse(why, detail, "the signature under a parameter does not hold",
-                      "The line was changed, or is of another cluster.");
+        return refuse_line(why, detail, "the signature under a parameter does not hold",
+                           "The line was changed, or is of another cluster.");
     bool alone = l.who != MEMBER_NONE && l.second == MEMBER_NONE;
     if (judges && alone && !waits && l.has_value && parameter_takes_two(l.is.name) && parameters_take_two(c))
-        return refuse(why, detail, "a parameter that takes two persons was set by one",
-                      "It takes two admins.");
+        return refuse_line(why, detail, "a parameter that takes two persons was set by one",
+                           "It takes two admins.");
     return true;
 }
 

@@ -130,7 +130,7 @@ bool door_line_same(const struct roster_line *a, const struct roster_line *b)
     return door_line_read(&x, a->text) && door_line_read(&y, b->text) && strcmp(x.site, y.site) == 0;
 }
 
-static bool refuse(const char **why, const char **detail, const char *fact, const char *more)
+static bool refuse_line(const char **why, const char **detail, const char *fact, const char *more)
 {
     *why = fact;
     *detail = more;
@@ -142,14 +142,14 @@ bool door_line_holds(const struct cluster *c, const struct roster_line *line, bo
 {
     struct door_line door;
     if (!door_line_read(&door, line->text))
-        return refuse(why, detail, "malformed door", NULL);
+        return refuse_line(why, detail, "malformed door", NULL);
     const struct cluster_member *m = cluster_member(c, door.who);
     if (door.who != MEMBER_NONE && (!m || m->member.role != ROLE_ADMIN || (judges && m->member.revoked)))
-        return refuse(why, detail, "the key of a site's hosts was set by somebody who may not",
-                      "It takes an admin.");
+        return refuse_line(why, detail, "the key of a site's hosts was set by somebody who may not",
+                           "It takes an admin.");
     return signature_holds(c, line, m ? m->member.key : c->root) ||
-           refuse(why, detail, "the signature under the key of a site's hosts does not hold",
-                  "The line was changed, or is of another cluster.");
+           refuse_line(why, detail, "the signature under the key of a site's hosts does not hold",
+                       "The line was changed, or is of another cluster.");
 }
 
 uint64_t doors_version(const struct roster *r)

@@ -95,7 +95,7 @@ static bool read_size(const struct config_option *o, const char *text, int64_t *
         *value = MAX_LOSS_ANY;
         return true;
     }
-    long long bytes = quantity_bytes(text, unit);
+    long long bytes = units_bytes(text, unit);
     *value = bytes / unit;
     return bytes % unit == 0 && in_range(o, *value);
 }
@@ -103,7 +103,7 @@ static bool read_size(const struct config_option *o, const char *text, int64_t *
 /* A bare number only when it is 0: the options differ too much for one unit. */
 static bool read_time(const struct config_option *o, const char *text, int64_t *ms)
 {
-    *ms = quantity_ms(text, 0);
+    *ms = units_ms(text, 0);
     return *ms >= 0 && in_range(o, *ms);
 }
 
@@ -329,7 +329,7 @@ static bool check_restore(const struct config *c, struct problem *err)
                                      ? "Say up to when: a time with its time zone, or latest."
                                      : "Name the folder of a base backup, or a command that fetches one.");
     }
-    if (text_choice("latest", c->restore_to) == 0 || moment_parse(&moment, c->restore_to, &why))
+    if (text_choice("latest", c->restore_to) == 0 || timestamp_parse(&moment, c->restore_to, &why))
         return true;
     problem_fact_at(err, c->file, 0, "restore_to: %s", why.fact);
     return problem_hint(err, "%s", why.hint);

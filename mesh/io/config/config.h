@@ -72,7 +72,7 @@ struct config {
     char pg_tls_names[CONFIG_PARAMETER_SIZE]; /* PATTERN or MEMBER:PATTERN[,...] */
     enum config_bootstrap bootstrap;
     char restore_from[CONFIG_PARAMETER_SIZE]; /* a shell command, or a folder */
-    char restore_to[CONFIG_TEXT_SIZE];        /* as moment_parse() reads it, or "latest" */
+    char restore_to[CONFIG_TEXT_SIZE];        /* as timestamp_parse() reads it, or "latest" */
     char slots[CONFIG_TEXT_SIZE];             /* NAME[,NAME...] */
     char initdb_options[FILE_PATH_SIZE];      /* words of initdb's command line; "": none */
     char wal_dir[FILE_PATH_SIZE];             /* "": WAL is in data_dir */

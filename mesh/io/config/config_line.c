@@ -15,13 +15,13 @@ static const char *skip_blanks(const char *p, const char *end)
 }
 
 /* Nothing follows but a comment. */
-static bool ends(const char *p, const char *end)
+static bool is_line_end(const char *p, const char *end)
 {
     p = skip_blanks(p, end);
     return p == end || *p == '#';
 }
 
-static const char *copy(char out[static CONFIG_LINE_VALUE_SIZE], const char *p, const char *end)
+static const char *copy_value(char out[static CONFIG_LINE_VALUE_SIZE], const char *p, const char *end)
 {
     if (end - p >= CONFIG_LINE_VALUE_SIZE)
         return "the value is too long";
@@ -45,7 +45,7 @@ static const char *read_single(char out[static CONFIG_LINE_VALUE_SIZE], const ch
     out[n] = '\0';
     if (p == end)
         return "the closing quote is missing";
-    return ends(p + 1, end) ? NULL : "something follows the closing quote";
+    return is_line_end(p + 1, end) ? NULL : "something follows the closing quote";
 }
 
 static const char *read_plain(char out[static CONFIG_LINE_VALUE_SIZE], const char *p, const char *end,
@@ -57,7 +57,7 @@ static const char *read_plain(char out[static CONFIG_LINE_VALUE_SIZE], const cha
         last++;
     while (last > p && isspace((unsigned char)last[-1]))
         last--;
-    return copy(out, p, last);
+    return copy_value(out, p, last);
 }
 
 /* Without quotes, or in those of a word processor. */
@@ -80,9 +80,9 @@ static const char *read_value(struct config_line *l, const char *p, const char *
     if (p < end && *p == '\'')
         return read_single(l->value, p + 1, end);
     const char *close = p < end && *p == '"' ? memchr(p + 1, '"', (size_t)(end - p - 1)) : NULL;
-    if (close == NULL || !ends(close + 1, end))
+    if (close == NULL || !is_line_end(close + 1, end))
         return read_typeset(l, p, end, rule);
-    const char *why = copy(l->value, p + 1, close);
+    const char *why = copy_value(l->value, p + 1, close);
     return why ? why : read_plain(l->former, p, end, rule);
 }
 
@@ -109,7 +109,7 @@ enum config_line_kind config_line_read(struct config_line *l, const char *p, con
 
 /* ---- odd paths ------------------------------------------------------------------------------------------------------ */
 
-static bool exists(const char *folder, const char *name, size_t n, const char *suffix)
+static bool file_is_present(const char *folder, const char *name, size_t n, const char *suffix)
 {
     char path[2 * FILE_PATH_SIZE];
     struct stat st;
@@ -124,7 +124,7 @@ static bool in_use(const char *folder, const char *path, size_t n)
     static const char *const beside[] = {"", ".pass", ".old", ".new"};
     bool found = false;
     for (size_t i = 0; i < (path[n] ? 1 : sizeof beside / sizeof beside[0]); i++)
-        found = found || exists(folder, path, n, beside[i]);
+        found = found || file_is_present(folder, path, n, beside[i]);
     return found;
 }
 

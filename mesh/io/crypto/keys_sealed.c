@@ -270,7 +270,7 @@ bool passphrase_read_file(const char *path, struct passphrase *p, struct problem
 static bool ask_once(int fd, const char *prompt, struct passphrase *p, struct problem *err)
 {
     char line[PASSPHRASE_SIZE + 2];
-    ssize_t n = terminal_ask_secret(fd, prompt, line, sizeof line);
+    ssize_t n = tty_ask_secret(fd, prompt, line, sizeof line);
     bool good = n > 0 ? take(p, line, (size_t)n, err) : problem_fact(err, "no passphrase was typed");
     keys_wipe(line, sizeof line);
     return good;

@@ -12,7 +12,7 @@
 static struct termios before;      /* as we found it */
 static volatile int quiet_fd = -1; /* -1: it is as we found it */
 
-void terminal_show(void)
+void tty_show(void)
 {
     if (quiet_fd >= 0)
         tcsetattr(quiet_fd, TCSANOW, &before); /* what was typed stays for whoever reads next */
@@ -21,7 +21,7 @@ void terminal_show(void)
 
 static void show_and_end(int signal)
 {
-    terminal_show();
+    tty_show();
     raise(signal); /* SA_RESETHAND: this time it ends the process */
 }
 
@@ -30,7 +30,7 @@ static void show_at_end(void)
 {
     static const int signals[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT};
     struct sigaction end = {.sa_handler = show_and_end, .sa_flags = (int)SA_RESETHAND | SA_NODEFER}, now;
-    atexit(terminal_show);
+    atexit(tty_show);
     for (size_t i = 0; i < sizeof signals / sizeof *signals; i++)
         if (sigaction(signals[i], NULL, &now) == 0 && now.sa_handler == SIG_DFL)
             sigaction(signals[i], &end, NULL);
@@ -54,7 +54,7 @@ static int make_quiet(int fd)
     return tcsetattr(own, TCSAFLUSH, &quiet); /* what was typed by now was seen, and is lost */
 }
 
-ssize_t terminal_ask_secret(int fd, const char *prompt, char *line, size_t size)
+ssize_t tty_ask_secret(int fd, const char *prompt, char *line, size_t size)
 {
     ssize_t n = -1;
     if (make_quiet(fd) == 0) {

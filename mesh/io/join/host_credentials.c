@@ -78,7 +78,7 @@ static char *next_line(char **rest)
     return line;
 }
 
-bool host_door_read(const char *path, struct host_door *d, struct problem *err)
+bool host_credentials_read(const char *path, struct host_door *d, struct problem *err)
 {
     size_t n;
     char *text = file_read(path, FILE_SECRET | FILE_TEXT | FILE_SERVICES, DOOR_MAX, &n, err), *rest = text;
@@ -102,7 +102,7 @@ bool host_door_read(const char *path, struct host_door *d, struct problem *err)
            problem_fact_at(err, path, 0, "a line is missing: cluster, root, site, secret or relay");
 }
 
-bool host_door_write(const char *path, const struct host_door *d, struct problem *err)
+bool host_credentials_write(const char *path, const struct host_door *d, struct problem *err)
 {
     char id[2 * CLUSTER_ID_SIZE + 1], key[2 * KEY_SIZE + 1], at[ADDRESS_TEXT_SIZE], *text = NULL;
     size_t n = 0;
@@ -127,7 +127,7 @@ bool host_door_write(const char *path, const struct host_door *d, struct problem
     return good;
 }
 
-bool host_door_opens(const struct host_door *d, const struct cluster *c, const struct roster *r)
+bool host_credentials_opens(const struct host_door *d, const struct cluster *c, const struct roster *r)
 {
     return memcmp(&c->id, &d->cluster, sizeof c->id) == 0 &&
            memcmp(roster_first_root(r, c), d->root, KEY_SIZE) == 0;

@@ -19,7 +19,7 @@ struct bytes {
     bool bad;
 };
 
-static void put(struct bytes *b, const void *from, size_t n)
+static void put_bytes(struct bytes *b, const void *from, size_t n)
 {
     b->bad = b->bad || b->n + n > sizeof b->at;
     if (b->bad)
@@ -31,11 +31,11 @@ static void put(struct bytes *b, const void *from, size_t n)
 static void put_text(struct bytes *b, const char *text)
 {
     uint8_t n = (uint8_t)strlen(text);
-    put(b, &n, 1);
-    put(b, text, n);
+    put_bytes(b, &n, 1);
+    put_bytes(b, text, n);
 }
 
-static void get(struct bytes *b, void *to, size_t n)
+static void get_bytes(struct bytes *b, void *to, size_t n)
 {
     b->bad = b->bad || b->used + n > b->n;
     if (b->bad)
@@ -48,10 +48,10 @@ static void get(struct bytes *b, void *to, size_t n)
 static void get_text(struct bytes *b, char *to, size_t size)
 {
     uint8_t n = 0;
-    get(b, &n, 1);
+    get_bytes(b, &n, 1);
     b->bad = b->bad || n >= size;
     if (!b->bad)
-        get(b, to, n);
+        get_bytes(b, to, n);
     to[b->bad ? 0 : n] = '\0';
 }
 
@@ -68,21 +68,21 @@ static void check_of(uint8_t check[static 4], const struct bytes *b)
     memcpy(check, hash, 4);
 }
 
-void host_line_put(char out[static HOST_LINE_SIZE], const struct host_door *d)
+void host_token_put(char out[static HOST_LINE_SIZE], const struct host_door *d)
 {
     struct bytes b = {.n = HEAD};
     char at[ADDRESS_TEXT_SIZE];
     uint8_t n = (uint8_t)d->n_relays;
-    put(&b, d->cluster.b, CLUSTER_ID_SIZE);
-    put(&b, d->root, KEY_SIZE);
-    put(&b, d->secret, KEY_SIZE);
+    put_bytes(&b, d->cluster.b, CLUSTER_ID_SIZE);
+    put_bytes(&b, d->root, KEY_SIZE);
+    put_bytes(&b, d->secret, KEY_SIZE);
     put_text(&b, d->name);
     put_text(&b, d->site);
-    put(&b, &n, 1);
+    put_bytes(&b, &n, 1);
     for (int i = 0; i < d->n_relays; i++) {
         put_text(&b, d->relays[i].site);
         put_text(&b, address_print(at, &d->relays[i].at));
-        put(&b, d->relays[i].key, KEY_SIZE);
+        put_bytes(&b, d->relays[i].key, KEY_SIZE);
     }
     out[0] = '\0';
     if (b.bad)
@@ -98,7 +98,7 @@ void host_line_put(char out[static HOST_LINE_SIZE], const struct host_door *d)
     keys_wipe(&b, sizeof b);
 }
 
-static bool refuse(struct problem *err, const char *fact, const char *detail)
+static bool refuse_token(struct problem *err, const char *fact, const char *detail)
 {
     problem_fact(err, "%s", fact);
     if (detail)
@@ -113,7 +113,7 @@ static bool open_line(struct bytes *b, const char *line, struct problem *err)
     size_t n = strlen(line);
     uint8_t check[4];
     if (n >= HOST_LINE_SIZE)
-        return refuse(err, "the line is longer than any that pgmesh makes", NULL);
+        return refuse_token(err, "the line is longer than any that pgmesh makes", NULL);
     memcpy(text, line, n + 1);
     for (char *p = text; *p; p++)
         *p = (char)(*p == '-' ? '+' : *p == '_' ? '/' : *p);
@@ -131,48 +131,49 @@ static bool open_line(struct bytes *b, const char *line, struct problem *err)
     keys_wipe(text, sizeof text);
     size_t length = b->n >= 2 ? (size_t)b->at[0] << 8 | b->at[1] : 0;
     if (b->n < HEAD || b->n < length)
-        return refuse(err, "the line is cut",
-                      length > HEAD ? "Its end is missing." : "Only its beginning is there.");
+        return refuse_token(err, "the line is cut",
+                            length > HEAD ? "Its end is missing." : "Only its beginning is there.");
     check_of(check, b);
     return (good && b->n == length && memcmp(check, b->at + 2, sizeof check) == 0) ||
-           refuse(err, "the line was changed on its way", "A character is wrong, or something was added.");
+           refuse_token(err, "the line was changed on its way",
+                        "A character is wrong, or something was added.");
 }
 
-bool host_line_get(struct host_door *d, const char *line, struct problem *err)
+bool host_token_get(struct host_door *d, const char *line, struct problem *err)
 {
     struct bytes b = {.used = HEAD};
     char at[ADDRESS_TEXT_SIZE];
     uint8_t n = 0;
     memset(d, 0, sizeof *d);
     if (strncmp(line, prefix, 4) != 0)
-        return refuse(err, "that is not a line by which application hosts join",
-                      "Such a line begins with \"pgmh1-\".");
+        return refuse_token(err, "that is not a line by which application hosts join",
+                            "Such a line begins with \"pgmh1-\".");
     if (strncmp(line, prefix, sizeof prefix - 1) != 0 && line[4] >= '2' && line[4] <= '9') {
         problem_fact(err, "the line is of a later version of pgmesh than this program");
         return problem_hint(err, "Upgrade the packages of this host.");
     }
     if (strncmp(line, prefix, sizeof prefix - 1) != 0)
-        return refuse(err, "the line was changed on its way", "Its beginning is not \"pgmh1-\".");
+        return refuse_token(err, "the line was changed on its way", "Its beginning is not \"pgmh1-\".");
     if (!open_line(&b, line + sizeof prefix - 1, err)) {
         keys_wipe(&b, sizeof b);
         return false;
     }
-    get(&b, d->cluster.b, CLUSTER_ID_SIZE);
-    get(&b, d->root, KEY_SIZE);
-    get(&b, d->secret, KEY_SIZE);
+    get_bytes(&b, d->cluster.b, CLUSTER_ID_SIZE);
+    get_bytes(&b, d->root, KEY_SIZE);
+    get_bytes(&b, d->secret, KEY_SIZE);
     get_name(&b, d->name);
     get_name(&b, d->site);
-    get(&b, &n, 1);
+    get_bytes(&b, &n, 1);
     for (int i = 0; i < n && i < HOST_RELAYS_MAX && !b.bad; i++) {
         struct host_relay *r = &d->relays[d->n_relays++];
         get_name(&b, r->site);
         get_text(&b, at, sizeof at);
-        get(&b, r->key, KEY_SIZE);
+        get_bytes(&b, r->key, KEY_SIZE);
         b.bad = b.bad || !address_parse(&r->at, at, strlen(at), true);
     }
     bool good = !b.bad && n > 0 && n <= HOST_RELAYS_MAX && b.used == b.n;
     keys_wipe(&b, sizeof b);
     if (!good)
         keys_wipe(d, sizeof *d);
-    return good || refuse(err, "the line says nothing that can be used", NULL);
+    return good || refuse_token(err, "the line says nothing that can be used", NULL);
 }

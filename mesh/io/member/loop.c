@@ -57,7 +57,7 @@ static bool begin(struct loop *l, int i, struct problem *err)
     struct station *s = &l->stations[i];
     if (!station_start(s, err))
         return false;
-    agenda_set(&l->agenda, i, instant_min(clock_now(), station_wake(s)));
+    timer_heap_set(&l->agenda, i, instant_min(clock_now(), station_wake(s)));
     if (watch(l, transport_fd(s->transport), (uint32_t)(KEY_STATIONS + 2 * i)) &&
         watch(l, control_fd(s->control), (uint32_t)(KEY_STATIONS + 2 * i + 1)))
         return true;
@@ -95,7 +95,7 @@ static bool open_stations(struct loop *l, const struct loop_options *o, struct p
         if (o->n == 1)
             return false;
         log_problem(LOG_LEVEL_ERROR, "restart-failed", err); /* the others are served; it is tried again */
-        agenda_set(&l->agenda, l->n, instant_add(clock_now(), span_ms(RETRY_MS)));
+        timer_heap_set(&l->agenda, l->n, instant_add(clock_now(), span_ms(RETRY_MS)));
     }
     l->left = l->n;
     return true;
@@ -122,7 +122,7 @@ struct loop *loop_open(const struct loop_options *o, struct problem *err)
     l->hub_more = true;
     l->window = clock_now();
     l->notify_ms = watchdog ? atoll(watchdog) / 1000 / 3 : 0;
-    if (!agenda_open(&l->agenda, o->n) || l->wake_fd < 0 || l->effects == NULL || l->stations == NULL ||
+    if (!timer_heap_open(&l->agenda, o->n) || l->wake_fd < 0 || l->effects == NULL || l->stations == NULL ||
         l->called == NULL)
         problem_fact(err, "could not start: %s", strerror(errno));
     else if (l->hub && (!watch(l, transport_hub_fd(l->hub), KEY_HUB) || !watch(l, l->wake_fd, KEY_WAKE) ||
@@ -152,7 +152,7 @@ void loop_close(struct loop **at)
     if (l->epoll >= 0)
         close(l->epoll);
     pthread_mutex_destroy(&l->lock);
-    agenda_close(&l->agenda);
+    timer_heap_close(&l->agenda);
     free(l->called);
     free(l->stations);
     free(l->effects);
@@ -191,7 +191,7 @@ void loop_stop(struct loop *l)
 /* How long nothing is due; at most a second. */
 static span until_due(const struct loop *l, instant now)
 {
-    instant first = agenda_first(&l->agenda);
+    instant first = timer_heap_first(&l->agenda);
     int64_t most = span_ms(WAIT_MAX_MS).ns,
             left = instant_is_never(first) ? most : -instant_elapsed_most(now, first).ns;
     return l->hub_more || left < 0 ? (span){0} : (span){left < most ? left : most};
@@ -260,7 +260,7 @@ static void put_away(struct loop *l, int i)
     struct station *s = &l->stations[i];
     bool again = l->n > 1 && s->end == LOOP_FAILED;
     finish(l, s);
-    agenda_set(&l->agenda, i, again ? instant_add(clock_now(), span_ms(RETRY_MS)) : instant_never());
+    timer_heap_set(&l->agenda, i, again ? instant_add(clock_now(), span_ms(RETRY_MS)) : instant_never());
     if (again)
         return;
     l->left--;
@@ -273,7 +273,7 @@ static void begin_anew(struct loop *l, int i)
     if (begin(l, i, &problem))
         return;
     log_problem(LOG_LEVEL_ERROR, "restart-failed", &problem);
-    agenda_set(&l->agenda, i, instant_add(clock_now(), span_ms(RETRY_MS)));
+    timer_heap_set(&l->agenda, i, instant_add(clock_now(), span_ms(RETRY_MS)));
 }
 
 /* Input first, and deadlines after that, of each cluster for itself.  One whose deadline has come is drained whatever its
@@ -290,7 +290,7 @@ static void serve(struct loop *l, int i)
         return;
     }
     if (s->flush) {
-        if (!flush_is_over(s->flush))
+        if (!store_flush_is_over(s->flush))
             return;
         listen_for(l, i, true);
         station_resume(s);
@@ -303,16 +303,16 @@ static void serve(struct loop *l, int i)
         station_control(s, now);
     if (s->flush) {
         listen_for(l, i, false);
-        agenda_set(&l->agenda, i, instant_never());
+        timer_heap_set(&l->agenda, i, instant_never());
     } else if (s->running)
-        agenda_set(&l->agenda, i, s->more ? now : station_wake(s));
+        timer_heap_set(&l->agenda, i, s->more ? now : station_wake(s));
     else
         put_away(l, i);
 }
 
 static void turn(struct loop *l, instant now)
 {
-    for (int due; (due = agenda_take(&l->agenda, now)) >= 0;)
+    for (int due; (due = timer_heap_take(&l->agenda, now)) >= 0;)
         call(l, due);
     for (int i = 0; i < l->n_called; i++)
         serve(l, l->called[i]);

@@ -13,7 +13,7 @@
 
 /* ---- one effect ---------------------------------------------------------------------------------------------------------- */
 
-static void halt(struct station *s, enum loop_end end)
+static void halt_station(struct station *s, enum loop_end end)
 {
     s->running = false;
     s->end = end;
@@ -81,7 +81,7 @@ static void roster_effect(struct station *s, const struct effect *e)
 static void store_failed(struct station *s, const struct problem *problem)
 {
     log_problem(LOG_LEVEL_ERROR, "store-failed", problem);
-    halt(s, LOOP_FAILED);
+    halt_station(s, LOOP_FAILED);
 }
 
 static void store_effect(struct station *s, const struct effect *e)
@@ -148,7 +148,7 @@ static void perform_effect(struct station *s, const struct effect *e, instant no
     case EFFECT_FATAL:
         journal_event(&s->journal, e->term, "fatal", e->text);
         log_event(LOG_LEVEL_ERROR, "fatal", "%s", e->text);
-        halt(s, LOOP_FATAL);
+        halt_station(s, LOOP_FATAL);
         break;
     }
 }
@@ -158,7 +158,7 @@ static void perform_effect(struct station *s, const struct effect *e, instant no
 static bool flush_begins(struct station *s, const struct effect *e)
 {
     const struct loop *l = s->loop;
-    s->flush = flush_begin(&s->store, e->bytes, e->len, l->flushed[1], (int)(s - l->stations));
+    s->flush = store_flush_begin(&s->store, e->bytes, e->len, l->flushed[1], (int)(s - l->stations));
     return s->flush != NULL;
 }
 
@@ -193,7 +193,7 @@ void station_perform(struct station *s, bool may_flush)
 void station_perform_held(struct station *s)
 {
     struct problem problem;
-    if (!flush_end(&s->flush, &problem))
+    if (!store_flush_end(&s->flush, &problem))
         store_failed(s, &problem);
     s->next_held = perform_list(s, s->held, s->next_held, true);
     if (s->flush != NULL)

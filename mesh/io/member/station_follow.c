@@ -18,7 +18,7 @@
 
 enum { FOLLOW_MS = 60000 };
 
-static uint64_t stir(uint64_t digest, uint64_t part)
+static uint64_t mix_digest(uint64_t digest, uint64_t part)
 {
     digest = (digest ^ part) * 0x9e3779b97f4a7c15;
     return digest ^ digest >> 32;
@@ -37,10 +37,11 @@ static uint64_t digest_now(const struct station *s)
 {
     const struct hosts_service service = service_of(s->core);
     const struct ballot b = decided_ballot(s->core);
-    uint64_t digest = stir(stir(stir(1, b.round), b.nonce), b.member);
-    digest = stir(stir(stir(digest, s->folder->roster.digest), service.term), service.ready);
+    uint64_t digest = mix_digest(mix_digest(mix_digest(1, b.round), b.nonce), b.member);
+    digest =
+        mix_digest(mix_digest(mix_digest(digest, s->folder->roster.digest), service.term), service.ready);
     for (int i = 0; i < service.n_replicas; i++)
-        digest = stir(digest, service.replicas[i]);
+        digest = mix_digest(digest, service.replicas[i]);
     return digest ? digest : 1;
 }
 

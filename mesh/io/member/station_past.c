@@ -39,7 +39,7 @@ void station_past_go(struct station *s, instant now)
     if (!somebody_waits(s)) {
         const struct status_view view = station_view(s, now);
         if (s->journal.leaving)
-            status_leaving_count(&s->counting, &view, &s->journal);
+            journal_rollup_count(&s->counting, &view, &s->journal);
         return;
     }
     for (int i = 0; i < CONTROL_CLIENTS_MAX && (b == NULL || b->past == NULL); i++)

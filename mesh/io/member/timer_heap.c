@@ -3,7 +3,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
-bool agenda_open(struct agenda *a, int room)
+bool timer_heap_open(struct agenda *a, int room)
 {
     *a = (struct agenda){.room = room, .entries = calloc((size_t)room, sizeof *a->entries)};
     for (int i = 0; a->entries && i < room; i++)
@@ -11,7 +11,7 @@ bool agenda_open(struct agenda *a, int room)
     return a->entries != NULL;
 }
 
-void agenda_close(struct agenda *a)
+void timer_heap_close(struct agenda *a)
 {
     free(a->entries);
     *a = (struct agenda){.room = 0};
@@ -22,25 +22,25 @@ static bool is_earlier(const struct agenda *a, int who, int other)
     return a->entries[who].when.boot_ns < a->entries[other].when.boot_ns;
 }
 
-static void put(struct agenda *a, int place, int who)
+static void put_entry(struct agenda *a, int place, int who)
 {
     a->entries[place].heap = who;
     a->entries[who].place = place;
 }
 
 /* From an empty place to where the order wants it: up, or else down. */
-static void settle(struct agenda *a, int place, int who)
+static void sift_entry(struct agenda *a, int place, int who)
 {
     for (int above; place > 0 && is_earlier(a, who, a->entries[above = (place - 1) / 2].heap); place = above)
-        put(a, place, a->entries[above].heap);
+        put_entry(a, place, a->entries[above].heap);
     for (int below; (below = 2 * place + 1) < a->n; place = below) {
         if (below + 1 < a->n && is_earlier(a, a->entries[below + 1].heap, a->entries[below].heap))
             below++;
         if (!is_earlier(a, a->entries[below].heap, who))
             break;
-        put(a, place, a->entries[below].heap);
+        put_entry(a, place, a->entries[below].heap);
     }
-    put(a, place, who);
+    put_entry(a, place, who);
 }
 
 static void take_out(struct agenda *a, int who)
@@ -48,10 +48,10 @@ static void take_out(struct agenda *a, int who)
     int place = a->entries[who].place, last = a->entries[--a->n].heap;
     a->entries[who].place = -1;
     if (last != who)
-        settle(a, place, last);
+        sift_entry(a, place, last);
 }
 
-void agenda_set(struct agenda *a, int who, instant when)
+void timer_heap_set(struct agenda *a, int who, instant when)
 {
     assert(who >= 0 && who < a->room);
     if (a->entries[who].place >= 0)
@@ -59,17 +59,17 @@ void agenda_set(struct agenda *a, int who, instant when)
     if (instant_is_never(when))
         return;
     a->entries[who].when = when;
-    settle(a, a->n++, who);
+    sift_entry(a, a->n++, who);
 }
 
-instant agenda_first(const struct agenda *a)
+instant timer_heap_first(const struct agenda *a)
 {
     return a->n > 0 ? a->entries[a->entries[0].heap].when : instant_never();
 }
 
-int agenda_take(struct agenda *a, instant now)
+int timer_heap_take(struct agenda *a, instant now)
 {
-    if (a->n == 0 || !instant_due_any(now, agenda_first(a)))
+    if (a->n == 0 || !instant_due_any(now, timer_heap_first(a)))
         return -1;
     int who = a->entries[0].heap;
     take_out(a, who);

@@ -18,13 +18,13 @@ struct agenda {
 };
 
 /* For the numbers from 0 to room - 1; false: out of memory. */
-bool agenda_open(struct agenda *a, int room);
-void agenda_close(struct agenda *a);
+bool timer_heap_open(struct agenda *a, int room);
+void timer_heap_close(struct agenda *a);
 /* In place of what was set for that one; instant_never(): nothing. */
-void agenda_set(struct agenda *a, int who, instant when);
+void timer_heap_set(struct agenda *a, int who, instant when);
 /* When the first one is due; instant_never(): nobody is waited for. */
-instant agenda_first(const struct agenda *a);
+instant timer_heap_first(const struct agenda *a);
 /* Takes out one that is due; -1: there is none. */
-int agenda_take(struct agenda *a, instant now);
+int timer_heap_take(struct agenda *a, instant now);
 
 #endif

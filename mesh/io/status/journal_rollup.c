@@ -9,7 +9,8 @@
  * more to tell of them. */
 enum { SETTLED_US = 600 * 1000000 };
 
-static struct takeover_counts count(const struct status_view *v, const json_t *history, uint64_t leaving)
+static struct takeover_counts count_terms(const struct status_view *v, const json_t *history,
+                                          uint64_t leaving)
 {
     struct takeover_counts counts = takeover_counts_load(v->state_dir);
     size_t i;
@@ -24,7 +25,7 @@ static struct takeover_counts count(const struct status_view *v, const json_t *h
     return counts;
 }
 
-void status_leaving_count(struct past **past, const struct status_view *v, struct journal *journal)
+void journal_rollup_count(struct past **past, const struct status_view *v, struct journal *journal)
 {
     struct problem problem = {.fact = ""};
     if (*past == NULL) {
@@ -36,7 +37,7 @@ void status_leaving_count(struct past **past, const struct status_view *v, struc
     if (*past != NULL && answer == NULL)
         return;
     struct takeover_counts counts =
-        count(v, json_object_get(answer, "history"), *past != NULL ? status_past_leaving(*past) : 0);
+        count_terms(v, json_object_get(answer, "history"), *past != NULL ? status_past_leaving(*past) : 0);
     json_decref(answer);
     if (*past != NULL && takeover_counts_save(&counts, v->state_dir, &problem)) {
         journal_drop(journal);

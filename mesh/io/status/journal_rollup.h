@@ -7,6 +7,6 @@
 
 /* Reads one piece of the journal, while journal->leaving.  *past is the reading between two calls, NULL before the first; whoever
  * stops in the midst of it gives it to status_past_end(). */
-void status_leaving_count(struct past **past, const struct status_view *v, struct journal *journal);
+void journal_rollup_count(struct past **past, const struct status_view *v, struct journal *journal);
 
 #endif

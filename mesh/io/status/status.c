@@ -388,7 +388,7 @@ static void add_record(json_t *out, const struct status_view *v)
     json_object_set_new(out, "joint", r->joint ? sync_json(v->cluster, &r->sync[1]) : json_null());
     json_object_set_new(out, "commit_sites",
                         json_pack("{s:i, s:i}", "wanted", r->commit_sites == 2 ? 2 : 1, "now",
-                                  spread_in_force(v->core) ? 2 : 1));
+                                  two_sites_in_force(v->core) ? 2 : 1));
     json_object_set_new(out, "paused", json_boolean(r->paused));
     json_object_set_new(out, "paused_why", r->paused ? status_text(r->paused_why) : json_null());
     json_object_set_new(out, "voters", voters);

@@ -9,7 +9,7 @@
 
 enum { SITES_MAX = HOST_SITES_MAX * 2 }; /* of all members: each tells its own */
 
-static void add(struct host_site sums[static SITES_MAX], int *n, const struct host_sites *more)
+static void add_sites(struct host_site sums[static SITES_MAX], int *n, const struct host_sites *more)
 {
     for (int i = 0; i < more->n; i++) {
         const struct host_site *s = &more->of[i];
@@ -41,12 +41,12 @@ json_t *status_hosts(const struct status_view *v)
     struct host_site sums[SITES_MAX];
     int n = 0;
     json_t *out = json_array();
-    add(sums, &n, &c->hosts);
+    add_sites(sums, &n, &c->hosts);
     for (int i = 0; i < c->n_members; i++) {
         const struct peer *p = &c->peers[i];
         if (i != c->self_index && p->heard &&
             span_to_ms(instant_elapsed_most(v->now, p->at)) <= (int64_t)c->set.lease_ms)
-            add(sums, &n, &p->beat.hosts);
+            add_sites(sums, &n, &p->beat.hosts);
     }
     for (int i = 0; i < n; i++)
         json_array_append_new(

@@ -44,7 +44,7 @@ static void lend_priority(pthread_attr_t *attr)
     pthread_attr_setschedparam(attr, &ours);
 }
 
-struct flush *flush_begin(struct store *store, const uint8_t *bytes, size_t n, int tell_fd, int mark)
+struct flush *store_flush_begin(struct store *store, const uint8_t *bytes, size_t n, int tell_fd, int mark)
 {
     pthread_attr_t attr;
     struct flush *f = malloc(sizeof *f);
@@ -62,12 +62,12 @@ struct flush *flush_begin(struct store *store, const uint8_t *bytes, size_t n, i
     return NULL;
 }
 
-bool flush_is_over(const struct flush *f)
+bool store_flush_is_over(const struct flush *f)
 {
     return atomic_load(&f->over);
 }
 
-bool flush_end(struct flush **flush, struct problem *err)
+bool store_flush_end(struct flush **flush, struct problem *err)
 {
     struct flush *f = *flush;
     pthread_join(f->thread, NULL);

@@ -12,14 +12,14 @@
 enum { FILE_HEAD = 16, STEP_HEAD = 22, STEP_HASH = 8, STEP_ROOM = STEP_HEAD + FRAME_BODY_MAX + STEP_HASH };
 static const char magic[FILE_HEAD] = "pgmesh steps 1";
 
-static uint8_t *put(uint8_t *at, uint64_t v, size_t size)
+static uint8_t *put_number(uint8_t *at, uint64_t v, size_t size)
 {
     for (size_t i = size; i-- > 0; v >>= 8)
         at[i] = (uint8_t)v;
     return at + size;
 }
 
-static uint64_t get(const uint8_t *at, size_t size)
+static uint64_t get_number(const uint8_t *at, size_t size)
 {
     uint64_t v = 0;
     for (size_t i = 0; i < size; i++)
@@ -33,9 +33,10 @@ static bool head_read(int fd, uint64_t at, size_t *n, struct ballot *b)
     uint8_t head[STEP_HEAD];
     if (pread(fd, head, sizeof head, (off_t)at) != sizeof head)
         return false;
-    *n = get(head, 4);
-    *b = (struct ballot){
-        .round = get(head + 4, 8), .nonce = get(head + 12, 8), .member = (member_id)get(head + 20, 2)};
+    *n = get_number(head, 4);
+    *b = (struct ballot){.round = get_number(head + 4, 8),
+                         .nonce = get_number(head + 12, 8),
+                         .member = (member_id)get_number(head + 20, 2)};
     return *n > 0 && *n <= FRAME_BODY_MAX;
 }
 
@@ -73,7 +74,7 @@ static int file_open(const struct steps *s, int flags)
     return s->path[0] ? open(s->path, flags | O_CLOEXEC | O_NOFOLLOW, 0600) : -1;
 }
 
-static bool failed(struct steps *s, const char *what, struct problem *err)
+static bool report_failure(struct steps *s, const char *what, struct problem *err)
 {
     problem_fact(err, "could not %s \"%s\": %s", what, s->path, strerror(errno));
     s->failed = true;
@@ -87,24 +88,25 @@ bool steps_open(struct steps *s, const char *state_dir, struct problem *err)
         return problem_fact(err, "\"%.100s...\": the path is too long", state_dir);
     int fd = file_open(s, O_RDWR | O_CREAT);
     if (fd < 0)
-        return failed(s, "open", err);
+        return report_failure(s, "open", err);
     bool good = end_find(s, fd);
     if (!good) /* new, or none of ours: begun anew */
         good = ftruncate(fd, 0) == 0 && pwrite(fd, magic, sizeof magic, 0) == sizeof magic;
     good = good && ftruncate(fd, (off_t)s->end) == 0 && fdatasync(fd) == 0;
     if (!good)
-        failed(s, "write", err);
+        report_failure(s, "write", err);
     close(fd);
     return good;
 }
 
-static bool append(const struct steps *s, uint64_t at, struct ballot b, const uint8_t *bytes, size_t n)
+static bool append_step(const struct steps *s, uint64_t at, struct ballot b, const uint8_t *bytes, size_t n)
 {
     uint8_t hash[HASH_SIZE], *out = malloc(STEP_ROOM);
     int fd = file_open(s, O_WRONLY);
     bool good = out && fd >= 0;
     if (good) {
-        uint8_t *to = put(put(put(put(out, n, 4), b.round, 8), b.nonce, 8), b.member, 2);
+        uint8_t *to =
+            put_number(put_number(put_number(put_number(out, n, 4), b.round, 8), b.nonce, 8), b.member, 2);
         size_t size = STEP_HEAD + n + STEP_HASH;
         memcpy(to, bytes, n);
         sign_hash(hash, out, STEP_HEAD + n);
@@ -124,8 +126,8 @@ bool steps_keep_one(struct steps *s, const uint8_t *bytes, size_t n, struct prob
     if (s->failed || !wire_get_step(&step, bytes, n) || ballot_cmp(step.ballot, s->last) <= 0)
         return true;
     uint64_t at = ballot_reforms(step.ballot) ? FILE_HEAD : s->end;
-    if (!append(s, at, step.ballot, bytes, n))
-        return failed(s, "write", err);
+    if (!append_step(s, at, step.ballot, bytes, n))
+        return report_failure(s, "write", err);
     s->end = at + STEP_HEAD + n + STEP_HASH;
     s->last = step.ballot;
     return true;

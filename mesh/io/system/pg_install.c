@@ -5,7 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
-int installed_version_of(const char *data_dir)
+int pg_install_version_of(const char *data_dir)
 {
     char path[FILE_PATH_SIZE], text[16] = "";
     int fd = file_path(path, data_dir, "PG_VERSION") ? open(path, O_RDONLY | O_CLOEXEC) : -1;
@@ -40,7 +40,7 @@ static bool find_version(char out[static FILE_PATH_SIZE], int major)
     return found;
 }
 
-int installed_newest(void)
+int pg_install_newest(void)
 {
     char folder[FILE_PATH_SIZE];
     int major = INSTALLED_NEWEST;
@@ -50,7 +50,7 @@ int installed_newest(void)
 }
 
 /* "/usr/lib/postgresql/15/bin" for 17 is "/usr/lib/postgresql/17/bin"; false: the path names no version. */
-static bool renumber(char out[static FILE_PATH_SIZE], const char *bin_dir, int major)
+static bool renumber_path(char out[static FILE_PATH_SIZE], const char *bin_dir, int major)
 {
     const char *at = NULL, *end = NULL;
     for (const char *p = bin_dir; *p; p += *p != '\0') {
@@ -66,32 +66,32 @@ static bool renumber(char out[static FILE_PATH_SIZE], const char *bin_dir, int m
                      FILE_PATH_SIZE;
 }
 
-bool installed_of(char out[static FILE_PATH_SIZE], const char *bin_dir, int major)
+bool pg_install_of(char out[static FILE_PATH_SIZE], const char *bin_dir, int major)
 {
     return strcmp(bin_dir, "auto") == 0 ? find_version(out, major)
-                                        : renumber(out, bin_dir, major) && has_server(out);
+                                        : renumber_path(out, bin_dir, major) && has_server(out);
 }
 
-uint32_t installed_all(const char *bin_dir)
+uint32_t pg_install_all(const char *bin_dir)
 {
     char folder[FILE_PATH_SIZE];
     uint32_t all = 0;
     for (int i = 0; i <= INSTALLED_NEWEST - INSTALLED_OLDEST; i++)
-        all |= installed_of(folder, bin_dir, INSTALLED_OLDEST + i) ? 1u << i : 0;
+        all |= pg_install_of(folder, bin_dir, INSTALLED_OLDEST + i) ? 1u << i : 0;
     return all;
 }
 
-bool installed_programs(char out[static FILE_PATH_SIZE], const char *bin_dir, const char *data_dir)
+bool pg_install_programs(char out[static FILE_PATH_SIZE], const char *bin_dir, const char *data_dir)
 {
     if (strcmp(bin_dir, "auto") != 0) {
-        int data = installed_version_of(data_dir);
-        if (data &&
-            installed_of(out, bin_dir, data)) /* after an upgrade bin_dir still names the version of before */
+        int data = pg_install_version_of(data_dir);
+        if (data && pg_install_of(out, bin_dir,
+                                  data)) /* after an upgrade bin_dir still names the version of before */
             return true;
         snprintf(out, FILE_PATH_SIZE, "%s", bin_dir);
         return has_server(out);
     }
-    int major = installed_version_of(data_dir), newest = major ? major : installed_newest();
+    int major = pg_install_version_of(data_dir), newest = major ? major : pg_install_newest();
     if (find_version(out, newest ? newest : INSTALLED_OLDEST))
         return true;
     if (!has_server("/usr/bin")) /* one version at a time, as Fedora has it */

@@ -11,18 +11,18 @@
 enum { INSTALLED_OLDEST = 15, INSTALLED_NEWEST = 40 };
 
 /* The major version in DATA_DIR/PG_VERSION; 0: there is no such file, or it names none. */
-int installed_version_of(const char *data_dir);
+int pg_install_version_of(const char *data_dir);
 /* The newest major version whose server lies where Debian's, PGDG's or SUSE's packages put it; 0: none. */
-int installed_newest(void);
+int pg_install_newest(void);
 
 /* The folder of PostgreSQL's programs: `bin_dir`, or for "auto" that of the data directory's version, and for a new cluster the newest.
  * False: none is found, and `out` is where Debian's package would have put them. */
-bool installed_programs(char out[static FILE_PATH_SIZE], const char *bin_dir, const char *data_dir);
+bool pg_install_programs(char out[static FILE_PATH_SIZE], const char *bin_dir, const char *data_dir);
 
 /* The same of that major version, whatever there is: for a `bin_dir` that names a version, as /usr/lib/postgresql/15/bin does, the folder
  * whose name differs by the number alone. */
-bool installed_of(char out[static FILE_PATH_SIZE], const char *bin_dir, int major);
+bool pg_install_of(char out[static FILE_PATH_SIZE], const char *bin_dir, int major);
 /* All that are there: bit i is the major version INSTALLED_OLDEST + i. */
-uint32_t installed_all(const char *bin_dir);
+uint32_t pg_install_all(const char *bin_dir);
 
 #endif

@@ -16,7 +16,7 @@
 
 /* ---- Unix sockets -------------------------------------------------------------------------------------------------- */
 
-pid_t listener_behind(int fd)
+pid_t port_owner_behind(int fd)
 {
     struct ucred peer = {0};
     socklen_t size = sizeof peer;
@@ -25,7 +25,7 @@ pid_t listener_behind(int fd)
     return peer.pid > 0 ? peer.pid : LISTENER_HIDDEN;
 }
 
-pid_t listener_at(const char *path)
+pid_t port_owner_at(const char *path)
 {
     struct sockaddr_un to = {.sun_family = AF_UNIX};
     if (strlen(path) >= sizeof to.sun_path)
@@ -34,7 +34,7 @@ pid_t listener_at(const char *path)
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     pid_t who = 0;
     if (fd >= 0 && connect(fd, (struct sockaddr *)&to, sizeof to) == 0)
-        who = listener_behind(fd);
+        who = port_owner_behind(fd);
     else if (fd >= 0 && errno == EAGAIN) /* its queue is full: somebody is there */
         who = LISTENER_HIDDEN;
     if (fd >= 0)
@@ -119,7 +119,7 @@ static unsigned long long socket_of_port(const char *hex, uint16_t port)
     return found;
 }
 
-static bool holds(const char *pid, const char *socket)
+static bool holds_socket(const char *pid, const char *socket)
 {
     char folder[300], path[600], target[64];
     snprintf(folder, sizeof folder, "/proc/%s/fd", pid);
@@ -136,7 +136,7 @@ static bool holds(const char *pid, const char *socket)
     return found;
 }
 
-bool listener_is(pid_t pid, const char *address, uint16_t port)
+bool port_owner_is(pid_t pid, const char *address, uint16_t port)
 {
     union address a = {.v4 = {.sin_family = AF_INET}};
     char hex[33], name[16], socket[64];
@@ -148,7 +148,7 @@ bool listener_is(pid_t pid, const char *address, uint16_t port)
     write_hex(&a, hex);
     snprintf(name, sizeof name, "%d", (int)pid);
     snprintf(socket, sizeof socket, "socket:[%llu]", socket_of_port(hex, port));
-    return holds(name, socket);
+    return holds_socket(name, socket);
 }
 
 static pid_t parent_of(pid_t pid)
@@ -171,7 +171,7 @@ static pid_t first_holder(pid_t pid, const char *socket)
     char name[16];
     for (pid_t parent; (parent = parent_of(pid)) > 0; pid = parent) {
         snprintf(name, sizeof name, "%d", (int)parent);
-        if (!holds(name, socket))
+        if (!holds_socket(name, socket))
             break;
     }
     return pid;
@@ -185,14 +185,14 @@ static pid_t holder_of_port(const char *hex, uint16_t port)
     snprintf(socket, sizeof socket, "socket:[%llu]", inode);
     DIR *dir = inode ? opendir("/proc") : NULL;
     for (struct dirent *d; dir && !found && (d = readdir(dir));)
-        if (isdigit((unsigned char)d->d_name[0]) && holds(d->d_name, socket))
+        if (isdigit((unsigned char)d->d_name[0]) && holds_socket(d->d_name, socket))
             found = (pid_t)atoi(d->d_name);
     if (dir)
         closedir(dir);
     return found ? first_holder(found, socket) : LISTENER_HIDDEN;
 }
 
-bool listener_takes(const char *listen_addresses, uint16_t port, pid_t *who)
+bool port_owner_takes(const char *listen_addresses, uint16_t port, pid_t *who)
 {
     char word[128], hex[33] = "";
     for (const char *p = listen_addresses; *p;) {
@@ -227,8 +227,8 @@ static void directory_argument(const char *arguments, char *out, size_t size)
     snprintf(out, size, "%.*s", at ? (int)strcspn(at + 3, "\n") : 0, at ? at + 3 : "");
 }
 
-void listener_describe(pid_t pid, const char *program, const char *directory, const char *arguments,
-                       char out[static LISTENER_NAME_SIZE])
+void port_owner_describe(pid_t pid, const char *program, const char *directory, const char *arguments,
+                         char out[static LISTENER_NAME_SIZE])
 {
     char cluster[64], data[100];
     if (strcmp(program, "postgres") != 0) {
@@ -264,7 +264,7 @@ static void read_line(pid_t pid, const char *file, char *out, size_t size)
             out[i] = '\n';
 }
 
-bool listener_was_given(pid_t pid, const char *argument)
+bool port_owner_was_given(pid_t pid, const char *argument)
 {
     char arguments[2048];
     size_t n = strlen(argument);
@@ -278,7 +278,7 @@ bool listener_was_given(pid_t pid, const char *argument)
     return false;
 }
 
-void listener_name(pid_t pid, char out[static LISTENER_NAME_SIZE])
+void port_owner_name(pid_t pid, char out[static LISTENER_NAME_SIZE])
 {
     char program[64], arguments[1024], path[64], directory[256];
     if (pid <= 0) {
@@ -291,17 +291,17 @@ void listener_name(pid_t pid, char out[static LISTENER_NAME_SIZE])
     snprintf(path, sizeof path, "/proc/%d/cwd", (int)pid);
     ssize_t n = readlink(path, directory, sizeof directory - 1);
     directory[n < 0 ? 0 : n] = '\0';
-    listener_describe(pid, program, directory, arguments, out);
+    port_owner_describe(pid, program, directory, arguments, out);
 }
 
-bool listener_bars(const char *socket_dir, const char *listen_addresses, uint16_t port,
-                   char name[static LISTENER_NAME_SIZE])
+bool port_owner_bars(const char *socket_dir, const char *listen_addresses, uint16_t port,
+                     char name[static LISTENER_NAME_SIZE])
 {
     char path[512];
     pid_t who = 0;
     snprintf(path, sizeof path, "%s/.s.PGSQL.%u", socket_dir, (unsigned)port);
-    bool taken = (who = listener_at(path)) != 0 || listener_takes(listen_addresses, port, &who);
+    bool taken = (who = port_owner_at(path)) != 0 || port_owner_takes(listen_addresses, port, &who);
     if (taken)
-        listener_name(who, name);
+        port_owner_name(who, name);
     return taken;
 }

@@ -47,7 +47,7 @@ struct pipes {
     int in[2], out[2], errors[2];
 };
 
-static void child(const struct run *r, const char *const *argv, const struct pipes *p, bool grouped)
+static void exec_child(const struct run *r, const char *const *argv, const struct pipes *p, bool grouped)
 {
     if (r->fence_fd > 0 && write(r->fence_fd, "0", 1) != 1)
         _exit(126);
@@ -78,7 +78,7 @@ static bool open_pipe(int ends[2], int ours)
     return pipe2(ends, O_CLOEXEC) == 0 && fcntl(ends[ours], F_SETFL, O_NONBLOCK) == 0;
 }
 
-static void keep(struct run_output *o, const char *text, size_t n)
+static void keep_output(struct run_output *o, const char *text, size_t n)
 {
     size_t room = o->size - 1, before = o->n + n;
     if (o->newest && n >= room) {
@@ -98,19 +98,19 @@ static void keep(struct run_output *o, const char *text, size_t n)
 }
 
 /* What there is now.  false: the other end is closed. */
-static bool take(struct run *r, struct run_output *o, int fd)
+static bool read_output(struct run *r, struct run_output *o, int fd)
 {
     char text[4096];
     ssize_t n;
     while ((n = read(fd, text, sizeof text)) > 0) {
-        keep(o, text, (size_t)n);
+        keep_output(o, text, (size_t)n);
         if (r->heard)
             r->heard(r->arg, text, (size_t)n);
     }
     return n < 0 && (errno == EAGAIN || errno == EINTR);
 }
 
-static void feed(struct run *r, struct pollfd *in, size_t *fed)
+static void feed_input(struct run *r, struct pollfd *in, size_t *fed)
 {
     size_t left = r->input ? strlen(r->input + *fed) : 0;
     ssize_t n = left > 0 ? write(in->fd, r->input + *fed, left) : 0;
@@ -122,7 +122,7 @@ static void feed(struct run *r, struct pollfd *in, size_t *fed)
 }
 
 /* Until the process has ended; false: it has to be killed. */
-static bool attend(struct run *r, struct pipes *p, int pidfd, instant end)
+static bool pump_pipes(struct run *r, struct pipes *p, int pidfd, instant end)
 {
     enum { ENDED, OUT, ERRORS, IN, WAKE, COUNT };
     struct pollfd on[COUNT] = {[ENDED] = {pidfd, POLLIN, 0},
@@ -132,7 +132,7 @@ static bool attend(struct run *r, struct pipes *p, int pidfd, instant end)
                                [WAKE] = {r->stop ? r->wake_fd : -1, POLLIN, 0}};
     size_t fed = 0;
     bool ended = false;
-    p->in[1] = -1; /* feed() closes it */
+    p->in[1] = -1; /* feed_input() closes it */
     r->stopped = r->stop && r->stop(r->arg);
     while (!ended && !r->stopped && !r->timed_out) {
         int64_t left = r->timeout_ms ? span_to_ms(instant_elapsed_least(end, clock_now())) : LOOK_MS;
@@ -140,22 +140,22 @@ static bool attend(struct run *r, struct pipes *p, int pidfd, instant end)
         if (r->timed_out || poll(on, COUNT, left < LOOK_MS ? (int)left + 1 : LOOK_MS) < 0)
             continue;
         ended = on[ENDED].revents != 0;
-        if (on[OUT].fd >= 0 && !take(r, &r->output, on[OUT].fd))
+        if (on[OUT].fd >= 0 && !read_output(r, &r->output, on[OUT].fd))
             on[OUT].fd = -1;
-        if (on[ERRORS].fd >= 0 && !take(r, &r->errors, on[ERRORS].fd))
+        if (on[ERRORS].fd >= 0 && !read_output(r, &r->errors, on[ERRORS].fd))
             on[ERRORS].fd = -1;
         if (on[IN].fd >= 0 && on[IN].revents)
-            feed(r, &on[IN], &fed);
+            feed_input(r, &on[IN], &fed);
         r->stopped = !ended && r->stop && r->stop(r->arg);
     }
     close_one(&on[IN].fd);
     return ended;
 }
 
-static void watch(struct run *r, struct pipes *p, pid_t pid, bool grouped, instant begun)
+static void watch_child(struct run *r, struct pipes *p, pid_t pid, bool grouped, instant begun)
 {
     int status = 0, pidfd = (int)syscall(SYS_pidfd_open, pid, 0);
-    if (pidfd < 0 || !attend(r, p, pidfd, instant_add(begun, span_ms(r->timeout_ms))))
+    if (pidfd < 0 || !pump_pipes(r, p, pidfd, instant_add(begun, span_ms(r->timeout_ms))))
         kill(grouped ? -pid : pid, SIGKILL);
     close_one(&pidfd);
     while (waitpid(pid, &status, 0) < 0 && errno == EINTR) {
@@ -169,7 +169,7 @@ static bool open_all(const struct run *r, struct pipes *p)
            (r->errors.size == 0 || open_pipe(p->errors, 0));
 }
 
-static void begin(struct run *r)
+static void reset_result(struct run *r)
 {
     r->status = -1;
     r->timed_out = r->stopped = false;
@@ -202,17 +202,17 @@ bool run_program(struct run *r)
     const char **argv = make_argv(r);
     bool grouped = r->timeout_ms > 0 || r->stop;
     instant begun = clock_now();
-    begin(r);
+    reset_result(r);
     pid_t pid = argv && open_all(r, &p) ? fork() : -1;
     if (pid == 0)
-        child(r, argv, &p, grouped);
+        exec_child(r, argv, &p, grouped);
     free(argv);
     close_one(&p.out[1]);
     close_one(&p.errors[1]);
     if (pid > 0) {
         if (grouped)
             setpgid(pid, pid);
-        watch(r, &p, pid, grouped, begun);
+        watch_child(r, &p, pid, grouped, begun);
     }
     int *left[] = {&p.in[0], &p.in[1], &p.out[0],
                    &p.errors[0]}; /* in[0]: until now, so that no write raises SIGPIPE */

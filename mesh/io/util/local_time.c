@@ -8,7 +8,7 @@
 
 enum { DAY_S = 86400, YEAR_S = 366 * DAY_S };
 
-static bool refuse(struct problem *err, const char *typed, const char *why)
+static bool refuse_time(struct problem *err, const char *typed, const char *why)
 {
     problem_fact(err, "\"%.60s\" %s", typed, why);
     return problem_hint(
@@ -56,17 +56,17 @@ bool local_time_parse(uint64_t *at, const char *typed, uint64_t now, struct prob
         }
         if (when < 0 || asked.tm_hour != t.tm_hour || asked.tm_min != t.tm_min ||
             (day && asked.tm_mday != t.tm_mday))
-            return refuse(err, typed, "is not a time");
+            return refuse_time(err, typed, "is not a time");
         *at = (uint64_t)when;
     } else {
         struct problem ignored = {0};
-        if (!moment_parse(&wall_us, typed, &ignored))
-            return refuse(err, typed, "is not a time");
+        if (!timestamp_parse(&wall_us, typed, &ignored))
+            return refuse_time(err, typed, "is not a time");
         *at = (uint64_t)(wall_us / 1000000);
     }
     if (*at <= now)
-        return refuse(err, typed, "is over");
-    return *at <= now + YEAR_S || refuse(err, typed, "is more than a year away");
+        return refuse_time(err, typed, "is over");
+    return *at <= now + YEAR_S || refuse_time(err, typed, "is more than a year away");
 }
 
 const char *local_time_print(char out[static LOCAL_TIME_SIZE], uint64_t at)

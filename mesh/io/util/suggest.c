@@ -5,7 +5,7 @@
 
 enum { WORD_MAX = 63 };
 
-static int lower(char c)
+static int fold_case(char c)
 {
     return tolower((unsigned char)c);
 }
@@ -20,7 +20,7 @@ static int edit_distance(const char *a, const char *b)
         int diagonal = row[0];
         row[0] = i;
         for (int j = 1; j <= n; j++) {
-            int least = diagonal + (lower(a[i - 1]) != lower(b[j - 1]));
+            int least = diagonal + (fold_case(a[i - 1]) != fold_case(b[j - 1]));
             diagonal = row[j];
             if (row[j] + 1 < least)
                 least = row[j] + 1;

@@ -51,19 +51,19 @@ static bool read_zone(int *minutes, const char *text)
     return text[3] != ':' || text[4] != '\0';
 }
 
-static bool refuse(struct problem *err, const char *text, const char *why)
+static bool refuse_timestamp(struct problem *err, const char *text, const char *why)
 {
     problem_fact(err, "\"%.60s\" %s", text, why);
     return problem_hint(err, "Write date, time and time zone, such as 2026-11-21 18:04:00+00.");
 }
 
-bool moment_parse(int64_t *wall_us, const char *text, struct problem *err)
+bool timestamp_parse(int64_t *wall_us, const char *text, struct problem *err)
 {
     char whole[] = "0000-00-00T00:00:00.000000Z", again[CLOCK_TEXT_SIZE];
     int minutes;
     size_t n = copy_shaped(whole, text, "0000-00-00 00:00");
     if (n == 0)
-        return refuse(err, text, "is not a time");
+        return refuse_timestamp(err, text, "is not a time");
     size_t seconds = copy_shaped(whole + n, text + n, ":00");
     n += seconds;
     if (seconds && text[n] == '.') {
@@ -72,17 +72,17 @@ bool moment_parse(int64_t *wall_us, const char *text, struct problem *err)
         n += 1 + digits;
     }
     if (text[n + strspn(text + n, " ")] == '\0')
-        return refuse(err, text, "names no time zone");
+        return refuse_timestamp(err, text, "names no time zone");
     *wall_us = clock_parse(whole);
     bool exists =
         *wall_us >= 0 && strcmp(clock_print(again, *wall_us), whole) == 0; /* February has no 30th */
     if (!exists || !read_zone(&minutes, text + n))
-        return refuse(err, text, "is not a time");
+        return refuse_timestamp(err, text, "is not a time");
     *wall_us -= (int64_t)minutes * MINUTE_US;
     return true;
 }
 
-const char *moment_print(char out[static MOMENT_TEXT_SIZE], int64_t wall_us)
+const char *timestamp_print(char out[static MOMENT_TEXT_SIZE], int64_t wall_us)
 {
     char text[CLOCK_TEXT_SIZE];
     clock_print(text, wall_us);

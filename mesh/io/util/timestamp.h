@@ -11,8 +11,8 @@
 enum { MOMENT_TEXT_SIZE = 40 };
 
 /* YYYY-MM-DD HH:MM[:SS[.FRACTION]] and Z, UTC or +HH[[:]MM], into microseconds since 1970. */
-bool moment_parse(int64_t *wall_us, const char *text, struct problem *err);
+bool timestamp_parse(int64_t *wall_us, const char *text, struct problem *err);
 /* "2026-11-21 18:04:00.000000+00": as PostgreSQL and its backup tools read it. */
-const char *moment_print(char out[static MOMENT_TEXT_SIZE], int64_t wall_us);
+const char *timestamp_print(char out[static MOMENT_TEXT_SIZE], int64_t wall_us);
 
 #endif

@@ -26,7 +26,7 @@ static bool is_unit(const char *rest, const char *name)
     return *text_skip_blanks(rest) == '\0';
 }
 
-static long long quantity(const char *text, long long bare, const struct unit *units)
+static long long parse_quantity(const char *text, long long bare, const struct unit *units)
 {
     char *end;
     text = text_skip_blanks(text);
@@ -44,7 +44,7 @@ static long long quantity(const char *text, long long bare, const struct unit *u
     return factor < 0 || value * factor > MOST ? -1 : (long long)(value * factor + 0.5);
 }
 
-long long quantity_ms(const char *text, long long bare)
+long long units_ms(const char *text, long long bare)
 {
     static const struct unit units[] = {{"ms", 1},
                                         {"msec", 1},
@@ -66,14 +66,14 @@ long long quantity_ms(const char *text, long long bare)
     while (n > 0 && text[n - 1] == ' ')
         n--;
     bool month = n > 1 && text[n - 1] == 'M' && !isalpha((unsigned char)text[n - 2]);
-    return month ? -1 : quantity(text, bare, units);
+    return month ? -1 : parse_quantity(text, bare, units);
 }
 
-long long quantity_bytes(const char *text, long long bare)
+long long units_bytes(const char *text, long long bare)
 {
     static const struct unit units[] = {
         {"b", 1},           {"byte", 1},       {"k", 1LL << 10},   {"kb", 1LL << 10},  {"kib", 1LL << 10},
         {"m", 1LL << 20},   {"mb", 1LL << 20}, {"mib", 1LL << 20}, {"g", 1LL << 30},   {"gb", 1LL << 30},
         {"gib", 1LL << 30}, {"t", 1LL << 40},  {"tb", 1LL << 40},  {"tib", 1LL << 40}, {NULL, 0}};
-    return quantity(text, bare, units);
+    return parse_quantity(text, bare, units);
 }

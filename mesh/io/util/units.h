@@ -10,8 +10,8 @@
 enum { QUANTITY_S = 1000, QUANTITY_MIN = 60000, QUANTITY_H = 3600000, QUANTITY_D = 86400000 };
 
 /* Milliseconds; -1: it is no span of time. */
-long long quantity_ms(const char *text, long long bare);
+long long units_ms(const char *text, long long bare);
 /* Bytes; a kB has 1024, as for PostgreSQL; -1: it is no size. */
-long long quantity_bytes(const char *text, long long bare);
+long long units_bytes(const char *text, long long bare);
 
 #endif

@@ -41,7 +41,7 @@ static void find_relays(struct followed *f, instant now)
         memcpy(chosen[i].key, f->relays[i].key, KEY_SIZE);
         memcpy(chosen[i].site, f->relays[i].site, sizeof chosen[i].site);
     }
-    choice_relays_set(&f->choice, chosen, f->n_relays, now);
+    relay_choice_relays_set(&f->choice, chosen, f->n_relays, now);
 }
 
 /* After each change of the folder's cluster and roster. */
@@ -83,7 +83,7 @@ static bool take_members(struct followed *f, const struct hosts_members *m, stru
         !roster_merge(&to->roster, &to->cluster, (const char *)m->roster_text, m->roster_text_len,
                       "a relay's roster", &news, err))
         return false;
-    if (!host_door_opens(&f->door, &to->cluster, &to->roster))
+    if (!host_credentials_opens(&f->door, &to->cluster, &to->roster))
         return problem_fact(err, "a relay told of another cluster than \"%s\"", f->door.name);
     return path_of(f, "cluster", path, err) &&
            file_replace(path, m->cluster_file, m->cluster_file_len, 0644, err) &&
@@ -109,7 +109,7 @@ bool followed_members(struct followed *f, const struct hosts_members *m, instant
 
 /* Before anything is done about it.  The disk is waited for only where a term begins: one that is lost with the host is not believed again by
  * state/route.term. */
-static void keep(const struct followed *f, bool term)
+static void save_state(const struct followed *f, bool term)
 {
     uint8_t bytes[FOLLOW_KEPT_MAX];
     char path[FILE_PATH_SIZE];
@@ -131,7 +131,7 @@ bool followed_news(struct followed *f, int slot, const struct hosts_news *news, 
     const struct follow_outcome out = follow_news(&f->follow, slot, news);
     *behind = out.behind;
     if (out.decided || out.routed)
-        keep(f, f->follow.record.term > term);
+        save_state(f, f->follow.record.term > term);
     if (out.routed) {
         routes_set(f->routes, &f->follow.route, now);
         f->wake = now;
@@ -157,7 +157,7 @@ static bool is_ignorant(const struct followed *f, int slot, instant now)
 {
     return f->choice.slot[slot].state == CHOICE_UP &&
            (followed_known(f, slot).counter == 0 ||
-            (f->follow.service[slot].stale && choice_has_other(&f->choice, now)));
+            (f->follow.service[slot].stale && relay_choice_has_other(&f->choice, now)));
 }
 
 void followed_leave_ignorant(struct followed *f, instant now)
@@ -170,7 +170,7 @@ void followed_leave_ignorant(struct followed *f, instant now)
         else if (instant_is_never(*since))
             *since = now;
         else if (instant_elapsed_least(now, *since).ns > span_ms(IGNORANT_MS).ns)
-            choice_lost(&f->choice, s->relay, now);
+            relay_choice_lost(&f->choice, s->relay, now);
     }
 }
 
@@ -191,7 +191,7 @@ uint8_t followed_evidence(const struct followed *f)
 static void on_request(void *arg, control_client client, struct json_t *request, instant now)
 {
     const struct followed *f = arg;
-    control_answer(f->control, client, tell_request(f, request, now), true, now);
+    control_answer(f->control, client, control_answer_host(f, request, now), true, now);
 }
 
 void followed_drive(struct followed *f, instant now)
@@ -220,7 +220,7 @@ static bool read_members(struct followed *f, struct problem *err)
         snprintf(to->cluster.name, sizeof to->cluster.name, "%s", f->door.name);
         return true;
     }
-    if (!host_door_opens(&f->door, &to->cluster, &to->roster)) {
+    if (!host_credentials_opens(&f->door, &to->cluster, &to->roster)) {
         problem_fact(err, "\"%s\" is of another cluster than door.key", path);
         return problem_hint(err,
                             "Remove what is in \"%s\" if this host is to follow the cluster of door.key.",
@@ -230,7 +230,7 @@ static bool read_members(struct followed *f, struct problem *err)
     return true;
 }
 
-static void recall(struct followed *f)
+static void load_state(struct followed *f)
 {
     char path[FILE_PATH_SIZE];
     struct problem problem = {0};
@@ -261,7 +261,7 @@ struct followed *followed_read(const char *config_path, struct problem *err)
     bool good =
         config_load(config_path, c, err) &&
         (file_path(path, c->folder, "door.key") || problem_fact(err, "the path of the folder is too long")) &&
-        host_door_read(path, &f->door, err) && routes_check(c, err) &&
+        host_credentials_read(path, &f->door, err) && routes_check(c, err) &&
         control_path_check(c->control_socket, err) && read_members(f, err);
     if (!good) {
         followed_close(&f);
@@ -274,7 +274,7 @@ struct followed *followed_read(const char *config_path, struct problem *err)
     return f;
 }
 
-static bool lock(struct followed *f, struct problem *err)
+static bool lock_state(struct followed *f, struct problem *err)
 {
     const char *dir = f->folder.config.state_dir;
     f->lock = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -291,10 +291,10 @@ static bool lock(struct followed *f, struct problem *err)
 bool followed_start(struct followed *f, uint64_t seed, int bell, instant now, struct problem *err)
 {
     const struct config *c = &f->folder.config;
-    if (!lock(f, err))
+    if (!lock_state(f, err))
         return false;
-    recall(f);
-    choice_start(&f->choice, seed, f->door.site, now);
+    load_state(f);
+    relay_choice_start(&f->choice, seed, f->door.site, now);
     find_relays(f, now);
     f->routes = routes_open(&f->folder, bell, err);
     f->control = f->routes ? control_open(c->control_socket, on_request, f, err) : NULL;

@@ -70,7 +70,7 @@ static json_t *refused_json(const struct followed *f)
     return out;
 }
 
-static json_t *status(const struct followed *f)
+static json_t *describe_cluster(const struct followed *f)
 {
     static const char *const contacts[] = {"none", "connected", "connecting", "stalled"}, *const poolers[] = {
                                                                                               "none", "open",
@@ -102,12 +102,12 @@ static json_t *status(const struct followed *f)
     return out;
 }
 
-json_t *tell_request(const struct followed *f, const json_t *request, instant now)
+json_t *control_answer_host(const struct followed *f, const json_t *request, instant now)
 {
     const char *command = json_text(request, "command");
     (void)now;
     if (strcmp(command, "status") == 0)
-        return status(f);
+        return describe_cluster(f);
     return json_pack("{s:s, s:s}", "error", "an application host does not know that", "hint",
                      "Ask a member of the cluster. Here \"pgmesh where\" works, and \"pgmesh status\".");
 }

@@ -7,6 +7,6 @@
 #include <jansson.h>
 
 /* A new reference. */
-json_t *tell_request(const struct followed *f, const json_t *request, instant now);
+json_t *control_answer_host(const struct followed *f, const json_t *request, instant now);
 
 #endif

@@ -122,13 +122,13 @@ static void settle_links(struct host *h)
     }
 }
 
-static void choose(struct host *h, instant now)
+static void choose_relays(struct host *h, instant now)
 {
     bool changed = false;
     for (int i = 0; i < h->n; i++) {
         struct followed *f = h->of[i];
         followed_leave_ignorant(f, now);
-        choice_drive(&f->choice, now);
+        relay_choice_drive(&f->choice, now);
         for (int slot = 0; slot < CHOICE_SLOTS; slot++) {
             int relay = f->choice.slot[slot].relay;
             struct link *l = relay == CHOICE_NONE ? NULL : need_link(h, &f->relays[relay], now);
@@ -160,9 +160,9 @@ static void give_up(struct host *h, struct link *l, const char *why, instant now
             continue;
         again = again && c->relay[c->slot[slot].relay].losses > 0;
         if (why == key_refused && h->of[i]->key_refused)
-            choice_shut_out(c, c->slot[slot].relay, now);
+            relay_choice_shut_out(c, c->slot[slot].relay, now);
         else
-            choice_lost(c, c->slot[slot].relay, now);
+            relay_choice_lost(c, c->slot[slot].relay, now);
     }
     log_event(again                ? LOG_LEVEL_DEBUG
               : why == key_refused ? LOG_LEVEL_WARNING
@@ -216,7 +216,7 @@ static void ask_reach(const struct host *h)
     struct address primaries[HOST_CLUSTERS_MAX];
     for (int i = 0; i < h->n; i++)
         primaries[i] = followed_primary(h->of[i]);
-    reach_ask(h->reach, primaries, h->n);
+    reachability_ask(h->reach, primaries, h->n);
 }
 
 static bool on_news(struct host *h, struct link *l, const uint8_t *bytes, size_t n, instant now)
@@ -291,7 +291,7 @@ static void on_message(struct host *h, struct link *l, const uint8_t *bytes, siz
     for (int i = 0; i < h->n; i++) {
         int slot = slot_of(h->of[i], l);
         if (slot != CHOICE_NONE)
-            choice_heard(&h->of[i]->choice, h->of[i]->choice.slot[slot].relay, now);
+            relay_choice_heard(&h->of[i]->choice, h->of[i]->choice.slot[slot].relay, now);
     }
     switch (hosts_kind(bytes, n)) {
     case HOSTS_NEWS: refused = on_news(h, l, bytes, n, now); break;
@@ -374,7 +374,7 @@ static void say_hello(struct host *h, struct link *l)
     link_send(l, h->out, wire_put_hosts_hello(h->out, &hello));
 }
 
-static void ping(struct host *h, struct link *l)
+static void send_ping(struct host *h, struct link *l)
 {
     static struct hosts_ping p;
     p.n = (uint16_t)l->n;
@@ -383,14 +383,14 @@ static void ping(struct host *h, struct link *l)
     link_send(l, h->out, wire_put_hosts_ping(h->out, &p));
 }
 
-static void speak(struct host *h, instant now)
+static void drive_sessions(struct host *h, instant now)
 {
     for (int i = 0; i < h->n_links; i++) {
         struct link *l = h->links[i];
         if (session_hello_due(&l->session, now))
             say_hello(h, l);
         if (session_ping_due(&l->session, now))
-            ping(h, l);
+            send_ping(h, l);
     }
 }
 
@@ -405,7 +405,7 @@ static void evidence_changed(struct host *h)
 static void take_reach(struct host *h)
 {
     uint8_t contacts[HOST_CLUSTERS_MAX];
-    int n = reach_take(h->reach, contacts);
+    int n = reachability_take(h->reach, contacts);
     for (int i = 0; i < n && i < h->n; i++)
         h->of[i]->contact = contacts[i];
     if (n > 0)
@@ -431,7 +431,7 @@ static int rest_ms(const struct host *h, instant now)
 {
     instant due = instant_add(now, span_ms(IDLE_MS));
     for (int i = 0; i < h->n; i++) {
-        due = instant_min(due, choice_deadline(&h->of[i]->choice, now));
+        due = instant_min(due, relay_choice_deadline(&h->of[i]->choice, now));
         if (!instant_is_never(h->of[i]->wake))
             due = instant_min(due, h->of[i]->wake);
     }
@@ -441,7 +441,7 @@ static int rest_ms(const struct host *h, instant now)
     return ms <= 0 ? 1 : (int)ms + 1;
 }
 
-static void turn(struct host *h, bool *more)
+static void run_turn(struct host *h, bool *more)
 {
     zpoller_wait(h->poller, *more ? 0 : rest_ms(h, clock_now()));
     *more = take_messages(h);
@@ -457,9 +457,9 @@ static void turn(struct host *h, bool *more)
     }
     log_as(NULL, NULL);
     leave_silent(h, now);
-    choose(h, now);
+    choose_relays(h, now);
     settle_first(h);
-    speak(h, now);
+    drive_sessions(h, now);
 }
 
 /* ---- life ------------------------------------------------------------------------------------------------------------------- */
@@ -482,7 +482,7 @@ static bool read_all(struct host *h, bool check)
     struct problem problem = {0};
     char good[FILE_PATH_SIZE + 2 * NAME_SIZE + 64];
     for (int i = 0; i < h->n_files; i++) {
-        program_alive();
+        signals_alive();
         struct followed *f = followed_read(h->files[i], &problem);
         if (f && !is_new(h, f, &problem))
             followed_close(&f);
@@ -507,7 +507,7 @@ static void close_all(struct host *h)
     for (int i = 0; i < h->n_links; i++)
         link_close(&h->links[i]);
     zpoller_destroy(&h->poller);
-    reach_close(&h->reach);
+    reachability_close(&h->reach);
     free(h->of);
     free(h);
 }
@@ -530,7 +530,7 @@ static bool check_files(void *arg, struct problem *err)
     return good || problem_fact(err, "goes on as before: it could not start with its files as they are");
 }
 
-static bool watch(const struct host *h, int fd, void *mark)
+static bool watch_descriptor(const struct host *h, int fd, void *mark)
 {
     struct epoll_event e = {.events = EPOLLIN, .data.ptr = mark};
     return epoll_ctl(h->epoll, EPOLL_CTL_ADD, fd, &e) == 0;
@@ -543,13 +543,14 @@ static bool open_all(struct host *h)
     int good = 0;
     h->epoll = epoll_create1(EPOLL_CLOEXEC);
     h->bell = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-    if (h->epoll < 0 || h->bell < 0 || !watch(h, h->bell, NULL))
+    if (h->epoll < 0 || h->bell < 0 || !watch_descriptor(h, h->bell, NULL))
         return false;
     for (int i = 0; i < h->n; i++) {
         struct followed *f = h->of[i];
-        program_alive();
+        signals_alive();
         log_as(f->door.name, f->self.member.name);
-        if (followed_start(f, seed, h->bell, clock_now(), &problem) && watch(h, control_fd(f->control), f)) {
+        if (followed_start(f, seed, h->bell, clock_now(), &problem) &&
+            watch_descriptor(h, control_fd(f->control), f)) {
             h->of[good++] = f;
             continue;
         }
@@ -558,8 +559,8 @@ static bool open_all(struct host *h)
     }
     log_as(NULL, NULL);
     h->n = good;
-    h->reach = reach_open();
-    h->poller = zpoller_new(reach_socket(h->reach), &h->epoll, program_signals(), NULL);
+    h->reach = reachability_open();
+    h->poller = zpoller_new(reachability_socket(h->reach), &h->epoll, signals_signals(), NULL);
     ask_reach(h);
     return good > 0;
 }
@@ -568,11 +569,11 @@ static bool open_all(struct host *h)
 static bool is_over(struct host *h)
 {
     bool busy = false;
-    if (!program_ends(check_files, h))
+    if (!signals_ends(check_files, h))
         return false;
     for (int i = 0; i < h->n; i++)
         busy = busy || routes_busy(h->of[i]->routes);
-    return !busy || !program_goes_on();
+    return !busy || !signals_goes_on();
 }
 
 int host_run(const char *const *files, int n, bool check)
@@ -588,7 +589,7 @@ int host_run(const char *const *files, int n, bool check)
         if (good)
             process_notify("READY=1");
         while (good && !is_over(h))
-            turn(h, &more);
+            run_turn(h, &more);
     }
     close_all(h);
     return good ? 0 : 1;

@@ -69,12 +69,12 @@ static void find_places(struct looker *k)
 }
 
 /* Of several addresses of one primary the worst that is open counts. */
-static void look(struct looker *k, zsock_t *pipe)
+static void check_primaries(struct looker *k, zsock_t *pipe)
 {
     struct found *f = zmalloc(sizeof *f);
     if (zclock_mono() - k->named_ms > NAMES_MS)
         find_places(k);
-    diag_look(k->places, k->n_places);
+    sock_diag_look(k->places, k->n_places);
     for (int i = 0; i < k->n_places; i++)
         f->contacts[k->of[i]] =
             (uint8_t)contact_sum((enum host_contact)f->contacts[k->of[i]], k->places[i].contact);
@@ -89,7 +89,7 @@ static void look(struct looker *k, zsock_t *pipe)
     zsock_send(pipe, "p", f);
 }
 
-static void run(zsock_t *pipe, void *arg)
+static void run_checker(zsock_t *pipe, void *arg)
 {
     struct looker *k = zmalloc(sizeof *k);
     zpoller_t *poller = zpoller_new(pipe, NULL);
@@ -111,7 +111,7 @@ static void run(zsock_t *pipe, void *arg)
             break;
         }
         if (k->question)
-            look(k, pipe);
+            check_primaries(k, pipe);
         due = zclock_mono() + LOOK_MS;
     }
     zpoller_destroy(&poller);
@@ -119,32 +119,32 @@ static void run(zsock_t *pipe, void *arg)
     free(k);
 }
 
-struct reach *reach_open(void)
+struct reach *reachability_open(void)
 {
     struct reach *r = zmalloc(sizeof *r);
-    r->actor = zactor_new(run, NULL);
+    r->actor = zactor_new(run_checker, NULL);
     return r;
 }
 
-void reach_close(struct reach **reach)
+void reachability_close(struct reach **reach)
 {
     struct reach *r = *reach;
     uint8_t contacts[HOST_CLUSTERS_MAX];
     *reach = NULL;
     if (!r)
         return;
-    while (reach_take(r, contacts) > 0) {
+    while (reachability_take(r, contacts) > 0) {
     }
     zactor_destroy(&r->actor);
     free(r);
 }
 
-zsock_t *reach_socket(struct reach *r)
+zsock_t *reachability_socket(struct reach *r)
 {
     return zactor_sock(r->actor);
 }
 
-void reach_ask(struct reach *r, const struct address *primaries, int n)
+void reachability_ask(struct reach *r, const struct address *primaries, int n)
 {
     struct question *q = zmalloc(sizeof *q + (size_t)n * sizeof q->at[0]);
     q->number = ++r->number;
@@ -153,7 +153,7 @@ void reach_ask(struct reach *r, const struct address *primaries, int n)
     zsock_send(r->actor, "p", q);
 }
 
-int reach_take(struct reach *r, uint8_t contacts[static HOST_CLUSTERS_MAX])
+int reachability_take(struct reach *r, uint8_t contacts[static HOST_CLUSTERS_MAX])
 {
     int n = 0;
     while (n == 0 && zsock_events(r->actor) & ZMQ_POLLIN) {

@@ -9,14 +9,14 @@
 #include <czmq.h>
 
 struct reach;
-struct reach *reach_open(void);
-void reach_close(struct reach **reach);
-/* To be read from when reach_take() has something. */
-zsock_t *reach_socket(struct reach *r);
+struct reach *reachability_open(void);
+void reachability_close(struct reach **reach);
+/* To be read from when reachability_take() has something. */
+zsock_t *reachability_socket(struct reach *r);
 
 /* Where the primary of each cluster is; host "": not known.  At most HOST_CLUSTERS_MAX; takes the place of all before. */
-void reach_ask(struct reach *r, const struct address *primaries, int n);
+void reachability_ask(struct reach *r, const struct address *primaries, int n);
 /* What was found, if any of it has changed: enum host_contact for each cluster, in the order asked for.  How many; 0: nothing new. */
-int reach_take(struct reach *r, uint8_t contacts[static HOST_CLUSTERS_MAX]);
+int reachability_take(struct reach *r, uint8_t contacts[static HOST_CLUSTERS_MAX]);
 
 #endif

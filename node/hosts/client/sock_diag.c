@@ -26,7 +26,7 @@ struct question {
 
 /* The kernel walks its whole table of connections for each question, which is most of what a host costs.  The older form of the question gets
  * IPv4 and IPv6 by one walk (net/ipv4/inet_diag.c, inet_diag_dump_compat). */
-static void fill(struct question *q, uint16_t from, uint16_t to)
+static void fill_request(struct question *q, uint16_t from, uint16_t to)
 {
     const uint8_t step = 2 * sizeof(struct inet_diag_bc_op);
     *q = (struct question){
@@ -76,7 +76,7 @@ enum host_contact contact_sum(enum host_contact a, enum host_contact b)
     return weight[b] > weight[a] ? b : a;
 }
 
-static void take(struct diag_place *places, int n, const struct nlmsghdr *h)
+static void take_socket(struct diag_place *places, int n, const struct nlmsghdr *h)
 {
     const struct inet_diag_msg *m = NLMSG_DATA(h);
     struct in6_addr to;
@@ -109,12 +109,12 @@ static bool read_answer(int fd, struct diag_place *places, int n)
                 return true;
             if (h->nlmsg_type != TCPDIAG_GETSOCK)
                 return false;
-            take(places, n, h);
+            take_socket(places, n, h);
         }
     }
 }
 
-bool diag_look(struct diag_place *places, int n)
+bool sock_diag_look(struct diag_place *places, int n)
 {
     struct timeval wait = {.tv_sec = WAIT_S};
     struct question q;
@@ -127,7 +127,7 @@ bool diag_look(struct diag_place *places, int n)
     if (n == 0)
         return true;
     int fd = socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
-    fill(&q, from, to);
+    fill_request(&q, from, to);
     bool good = fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &wait, sizeof wait) == 0 &&
                 send(fd, &q, sizeof q, 0) == (ssize_t)sizeof q && read_answer(fd, places, n);
     if (fd >= 0)

@@ -12,11 +12,11 @@
 struct diag_place {
     struct in6_addr ip;
     uint16_t port;
-    enum host_contact contact; /* found by diag_look() */
+    enum host_contact contact; /* found by sock_diag_look() */
 };
 
 /* Fills the contact of each place.  false: the kernel does not tell; all are CONTACT_NONE then. */
-bool diag_look(struct diag_place *places, int n);
+bool sock_diag_look(struct diag_place *places, int n);
 /* Of two connections, or places, together: one that is stalled among good ones counts, an attempt beside an open one does not. */
 enum host_contact contact_sum(enum host_contact a, enum host_contact b);
 

@@ -19,7 +19,7 @@ const char program_name[] = "pgmesh-hosts";
 static int signals = -1;
 static bool again;
 
-void program_begin(void)
+void signals_begin(void)
 {
     sigset_t set;
     sigemptyset(&set);
@@ -31,12 +31,12 @@ void program_begin(void)
     signals = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
 }
 
-int *program_signals(void)
+int *signals_signals(void)
 {
     return &signals;
 }
 
-void program_alive(void)
+void signals_alive(void)
 {
     enum { EVERY_MS = 2000 };
     static long long told;
@@ -47,12 +47,12 @@ void program_alive(void)
     process_notify("WATCHDOG=1");
 }
 
-bool program_ends(bool (*check)(void *arg, struct problem *err), void *arg)
+bool signals_ends(bool (*check)(void *arg, struct problem *err), void *arg)
 {
     static bool ends;
     struct signalfd_siginfo signal;
     struct problem problem = {0};
-    program_alive();
+    signals_alive();
     if (read(signals, &signal, sizeof signal) != (ssize_t)sizeof signal)
         return ends;
     again = signal.ssi_signo == SIGHUP;
@@ -64,7 +64,7 @@ bool program_ends(bool (*check)(void *arg, struct problem *err), void *arg)
     return false;
 }
 
-bool program_goes_on(void)
+bool signals_goes_on(void)
 {
     return again;
 }
@@ -83,7 +83,7 @@ static bool find_program(char path[static FILE_PATH_SIZE])
     return true;
 }
 
-void program_begin_anew(char *const *argv)
+void signals_reexec(char *const *argv)
 {
     char path[FILE_PATH_SIZE];
     sigset_t none;

@@ -7,16 +7,16 @@
 extern const char program_name[];
 
 /* Before any thread is started: SIGTERM, SIGINT and SIGHUP come by the descriptor from now on. */
-void program_begin(void);
-/* For systemd's watchdog: we are at work.  program_ends() says so by itself; whatever takes long before or between says it, too. */
-void program_alive(void);
-/* For zpoller: a descriptor that can be read when program_ends() should be asked. */
-int *program_signals(void);
+void signals_begin(void);
+/* For systemd's watchdog: we are at work.  signals_ends() says so by itself; whatever takes long before or between says it, too. */
+void signals_alive(void);
+/* For zpoller: a descriptor that can be read when signals_ends() should be asked. */
+int *signals_signals(void);
 /* Is it to end?  After SIGHUP it ends to begin anew, if it could start with its files as they are: that is what `check` tells. */
-bool program_ends(bool (*check)(void *arg, struct problem *err), void *arg);
+bool signals_ends(bool (*check)(void *arg, struct problem *err), void *arg);
 /* It ends to begin anew, so there is time to finish something. */
-bool program_goes_on(void);
+bool signals_goes_on(void);
 /* The last thing in main(): after SIGHUP it does not return. */
-void program_begin_anew(char *const *argv);
+void signals_reexec(char *const *argv);
 
 #endif

@@ -13,16 +13,16 @@ struct gate {
     struct gate_door *doors;
 };
 
-struct gate *gate_open(void)
+struct gate *relay_auth_open(void)
 {
     struct gate *g = zmalloc(sizeof *g);
     g->socket = zsock_new_rep("@inproc://zeromq.zap.01");
     if (!g->socket)
-        gate_close(&g);
+        relay_auth_close(&g);
     return g;
 }
 
-void gate_close(struct gate **gate)
+void relay_auth_close(struct gate **gate)
 {
     struct gate *g = *gate;
     *gate = NULL;
@@ -33,31 +33,31 @@ void gate_close(struct gate **gate)
     free(g);
 }
 
-zsock_t *gate_socket(struct gate *g)
+zsock_t *relay_auth_socket(struct gate *g)
 {
     return g->socket;
 }
 
-void gate_complete(struct gate *g, bool complete)
+void relay_auth_complete(struct gate *g, bool complete)
 {
     g->complete = complete;
 }
 
-uint64_t gate_refused(const struct gate *g)
+uint64_t relay_auth_refused(const struct gate *g)
 {
     return g->refused;
 }
 
 /* ---- the doors --------------------------------------------------------------------------------------------------------- */
 
-static int compare(const void *a, const void *b)
+static int compare_keys(const void *a, const void *b)
 {
     const struct gate_door *x = a, *y = b;
     int keys = memcmp(x->key, y->key, KEY_SIZE);
     return keys ? keys : (int)x->cluster - (int)y->cluster;
 }
 
-void gate_set(struct gate *g, uint16_t cluster, const struct gate_door *doors, int n)
+void relay_auth_set(struct gate *g, uint16_t cluster, const struct gate_door *doors, int n)
 {
     int kept = 0;
     for (int i = 0; i < g->n; i++)
@@ -73,10 +73,10 @@ void gate_set(struct gate *g, uint16_t cluster, const struct gate_door *doors, i
     }
     g->doors = all;
     g->n = kept + n;
-    qsort(all, (size_t)g->n, sizeof *all, compare);
+    qsort(all, (size_t)g->n, sizeof *all, compare_keys);
 }
 
-static const struct gate_door *find(const struct gate *g, const uint8_t key[static KEY_SIZE], int *n)
+static const struct gate_door *find_key(const struct gate *g, const uint8_t key[static KEY_SIZE], int *n)
 {
     int low = 0, high = g->n;
     while (low < high) {
@@ -92,11 +92,11 @@ static const struct gate_door *find(const struct gate *g, const uint8_t key[stat
     return *n ? &g->doors[low] : NULL;
 }
 
-const struct gate_door *gate_find(const struct gate *g, const char *name, int *n)
+const struct gate_door *relay_auth_find(const struct gate *g, const char *name, int *n)
 {
     uint8_t key[KEY_SIZE];
     *n = 0;
-    return name && hex_get(key, sizeof key, name, strlen(name)) ? find(g, key, n) : NULL;
+    return name && hex_get(key, sizeof key, name, strlen(name)) ? find_key(g, key, n) : NULL;
 }
 
 /* ---- the handshake ------------------------------------------------------------------------------------------------------- */
@@ -111,10 +111,10 @@ static bool is_welcome(const struct gate *g, zmsg_t *request, char name[static G
     if (n != 7 || !zframe_streq(part[5], "CURVE") || zframe_size(part[6]) != KEY_SIZE)
         return false;
     hex_put(name, zframe_data(part[6]), KEY_SIZE);
-    return find(g, zframe_data(part[6]), &doors) != NULL;
+    return find_key(g, zframe_data(part[6]), &doors) != NULL;
 }
 
-void gate_serve(struct gate *g)
+void relay_auth_serve(struct gate *g)
 {
     for (int i = 0; i < ASKED_PER_TURN && zsock_events(g->socket) & ZMQ_POLLIN; i++) {
         zmsg_t *request = zmsg_recv(g->socket);

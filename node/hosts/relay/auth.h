@@ -15,27 +15,27 @@ struct gate_door {
     uint8_t key[KEY_SIZE];
     uint16_t cluster; /* the caller's number */
     char site[NAME_SIZE];
-    uint8_t
-        proof[HOSTS_PROOF_SIZE]; /* that a host has it, whatever key its connection shows (mesh/io/cluster/roster_site_keys.h) */
+    uint8_t proof
+        [HOSTS_PROOF_SIZE]; /* that a host has it, whatever key its connection shows (mesh/io/cluster/roster_site_keys.h) */
 };
 
 struct gate;
 /* Before the socket that it is for is bound; one in a process. */
-struct gate *gate_open(void);
-void gate_close(struct gate **gate);
-zsock_t *gate_socket(struct gate *g);
+struct gate *relay_auth_open(void);
+void relay_auth_close(struct gate **gate);
+zsock_t *relay_auth_socket(struct gate *g);
 
 /* Takes the place of all doors of that cluster. */
-void gate_set(struct gate *g, uint16_t cluster, const struct gate_door *doors, int n);
+void relay_auth_set(struct gate *g, uint16_t cluster, const struct gate_door *doors, int n);
 /* Answers those who ask, a bounded number. */
-void gate_serve(struct gate *g);
+void relay_auth_serve(struct gate *g);
 /* Does it know the doors of all clusters by now?  Until then whoever has another key may be right: it is sent away without a word, and
  * tries again soon. */
-void gate_complete(struct gate *g, bool complete);
+void relay_auth_complete(struct gate *g, bool complete);
 /* Connections refused so far. */
-uint64_t gate_refused(const struct gate *g);
+uint64_t relay_auth_refused(const struct gate *g);
 
 /* The doors of a key, by its name as ZeroMQ gives it back ("User-Id"); *n of them, one for each cluster.  NULL: it is not valid. */
-const struct gate_door *gate_find(const struct gate *g, const char *name, int *n);
+const struct gate_door *relay_auth_find(const struct gate *g, const char *name, int *n);
 
 #endif

@@ -22,7 +22,7 @@ struct ballot served_ballot(const struct served *s)
 
 /* ---- questions ------------------------------------------------------------------------------------------------------- */
 
-static json_t *question(const struct served *s)
+static json_t *build_question(const struct served *s)
 {
     const struct ballot b = served_ballot(s);
     char nonce[17], roster[17];
@@ -43,7 +43,7 @@ static json_t *question(const struct served *s)
 }
 
 /* The next question is answered at once, whether there is news or not: it tells that the member is back, and wants to hear the sums. */
-static void fail(struct served *s, const char *why, instant now)
+static void note_failure(struct served *s, const char *why, instant now)
 {
     s->digest[0] = '\0';
     if (s->answers || instant_is_never(s->again))
@@ -56,8 +56,8 @@ static void fail(struct served *s, const char *why, instant now)
 void served_drive(struct served *s, int epoll, instant now)
 {
     if (!s->follow.asked && (instant_is_never(s->again) || instant_due_any(now, s->again)) &&
-        !talk_ask(&s->follow, s->control, question(s), epoll, s))
-        fail(s, "it does not listen", now);
+        !member_client_ask(&s->follow, s->control, build_question(s), epoll, s))
+        note_failure(s, "it does not listen", now);
 }
 
 bool served_judge(struct served *s, instant now)
@@ -174,7 +174,7 @@ static enum served_news take_answer(struct served *s, const json_t *answer, inst
     bool members = json_object_get(answer, "roster") != NULL;
     const char *error = json_text(answer, "error");
     if (error[0] || (members && !take_members(s, answer)) || !take_news(s, answer)) {
-        fail(s, error[0] ? error : "what it says is not understood", now);
+        note_failure(s, error[0] ? error : "what it says is not understood", now);
         return SERVED_NOTHING;
     }
     if (!s->answers)
@@ -194,7 +194,7 @@ static void read_word(struct served *s, instant now)
 {
     json_t *answer;
     bool asked = s->word.asked;
-    enum talk_got got = talk_read(&s->word, &answer);
+    enum talk_got got = member_client_read(&s->word, &answer);
     bool refused = got == TALK_BROKEN || (got == TALK_ANSWER && json_text(answer, "error")[0]);
     if (got == TALK_ANSWER && refused && !s->refused)
         log_event(LOG_LEVEL_WARNING, "relay_refused",
@@ -221,14 +221,14 @@ enum served_news served_read(struct served *s, instant now)
     enum served_news news = SERVED_NOTHING;
     json_t *answer;
     if (s->follow.asked) {
-        enum talk_got got = talk_read(&s->follow, &answer);
+        enum talk_got got = member_client_read(&s->follow, &answer);
         if (got == TALK_ANSWER)
             news = take_answer(s, answer, now);
         else if (got == TALK_BROKEN)
-            fail(s, "it has closed the connection", now);
+            note_failure(s, "it has closed the connection", now);
         json_decref(answer);
     } else if (s->follow.fd >= 0) {
-        talk_read(&s->follow, &answer);
+        member_client_read(&s->follow, &answer);
     }
     if (s->word.fd >= 0)
         read_word(s, now);
@@ -254,8 +254,8 @@ void served_fill(const struct served *s, struct ballot above, struct hosts_news 
 void served_close(struct served *s)
 {
     control_close(&s->asked);
-    talk_close(&s->follow);
-    talk_close(&s->word);
+    member_client_close(&s->follow);
+    member_client_close(&s->word);
     free(s->steps);
     free(s->cluster_file);
     free(s->roster_text);

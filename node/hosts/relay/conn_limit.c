@@ -27,7 +27,7 @@ static bool listen_at_all(const struct crowd *c, const struct address *at, int n
     return true;
 }
 
-static void shut(struct crowd *c, bool full)
+static void block_listener(struct crowd *c, bool full)
 {
     static struct sock_filter nothing = {.code = BPF_RET | BPF_K, .k = 0};
     const struct sock_fprog filter = {.len = 1, .filter = &nothing};
@@ -37,7 +37,8 @@ static void shut(struct crowd *c, bool full)
     c->full = full;
 }
 
-struct crowd *crowd_open(zsock_t *router, const struct address *listen, int n, int most, struct problem *err)
+struct crowd *conn_limit_open(zsock_t *router, const struct address *listen, int n, int most,
+                              struct problem *err)
 {
     static const char place[] = "inproc://relay-connections";
     struct crowd *c = zmalloc(sizeof *c);
@@ -51,11 +52,11 @@ struct crowd *crowd_open(zsock_t *router, const struct address *listen, int n, i
     if (!good)
         problem_fact(err, "could not watch the relay's socket: %s", zmq_strerror(zmq_errno()));
     if (!good || !listen_at_all(c, listen, n, err))
-        crowd_close(&c);
+        conn_limit_close(&c);
     return c;
 }
 
-void crowd_close(struct crowd **crowd)
+void conn_limit_close(struct crowd **crowd)
 {
     struct crowd *c = *crowd;
     *crowd = NULL;
@@ -66,7 +67,7 @@ void crowd_close(struct crowd **crowd)
     free(c);
 }
 
-zsock_t *crowd_socket(struct crowd *c)
+zsock_t *conn_limit_socket(struct crowd *c)
 {
     return c->events;
 }
@@ -92,16 +93,16 @@ static bool take_event(struct crowd *c)
     return true;
 }
 
-void crowd_serve(struct crowd *c)
+void conn_limit_serve(struct crowd *c)
 {
     while (take_event(c)) {
     }
     if (!c->full && c->size >= c->most) {
-        shut(c, true);
+        block_listener(c, true);
         log_event(LOG_LEVEL_WARNING, "relay_full", "%d connections are open: newcomers are not answered",
                   c->size);
     } else if (c->full && c->size < c->most - c->most / 32) {
-        shut(c, false);
+        block_listener(c, false);
         log_event(LOG_LEVEL_INFO, "relay_open", "%d connections are open: newcomers are taken again",
                   c->size);
     }

@@ -10,10 +10,11 @@
 
 struct crowd;
 /* Binds the socket, which must outlive it. */
-struct crowd *crowd_open(zsock_t *router, const struct address *listen, int n, int most, struct problem *err);
-void crowd_close(struct crowd **crowd);
-/* To be read from when crowd_serve() has something to do. */
-zsock_t *crowd_socket(struct crowd *c);
-void crowd_serve(struct crowd *c);
+struct crowd *conn_limit_open(zsock_t *router, const struct address *listen, int n, int most,
+                              struct problem *err);
+void conn_limit_close(struct crowd **crowd);
+/* To be read from when conn_limit_serve() has something to do. */
+zsock_t *conn_limit_socket(struct crowd *c);
+void conn_limit_serve(struct crowd *c);
 
 #endif

@@ -12,7 +12,7 @@
 
 enum { READ_SIZE = 16 * 1024 };
 
-void talk_close(struct talk *t)
+void member_client_close(struct talk *t)
 {
     if (t->fd >= 0)
         close(t->fd);
@@ -42,7 +42,7 @@ static bool send_all(int fd, const char *text, size_t n)
     return text && send(fd, text, n, MSG_NOSIGNAL) == (ssize_t)n;
 }
 
-bool talk_ask(struct talk *t, const char *path, json_t *request, int epoll, void *mark)
+bool member_client_ask(struct talk *t, const char *path, json_t *request, int epoll, void *mark)
 {
     char *text = json_dumps(request, JSON_COMPACT);
     size_t n = text ? strlen(text) : 0;
@@ -52,10 +52,10 @@ bool talk_ask(struct talk *t, const char *path, json_t *request, int epoll, void
     bool good = !t->asked;
     bool kept = good && t->fd >= 0 && send_all(t->fd, text, n + 1);
     if (good && !kept) { /* the member closes a connection on which nothing is asked for long */
-        talk_close(t);
+        member_client_close(t);
         good = connect_to(t, path, epoll, mark) && send_all(t->fd, text, n + 1);
         if (!good)
-            talk_close(t);
+            member_client_close(t);
     }
     free(text);
     t->asked = good || t->asked;
@@ -75,7 +75,7 @@ static bool make_room(struct talk *t)
     return true;
 }
 
-enum talk_got talk_read(struct talk *t, json_t **answer)
+enum talk_got member_client_read(struct talk *t, json_t **answer)
 {
     *answer = NULL;
     while (t->fd >= 0) {
@@ -102,6 +102,6 @@ enum talk_got talk_read(struct talk *t, json_t **answer)
     }
     json_decref(*answer);
     *answer = NULL;
-    talk_close(t);
+    member_client_close(t);
     return TALK_BROKEN;
 }

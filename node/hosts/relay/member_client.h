@@ -20,7 +20,7 @@ struct talk { /* begins as {.fd = -1} */
 
 /* Takes the reference to `request`.  The descriptor is added to `epoll`, with `mark` as its data, when there is none yet.
  * false: the member does not listen, or something is asked already. */
-bool talk_ask(struct talk *t, const char *path, json_t *request, int epoll, void *mark);
+bool member_client_ask(struct talk *t, const char *path, json_t *request, int epoll, void *mark);
 
 /* To be called when the descriptor can be read. */
 enum talk_got {
@@ -28,7 +28,7 @@ enum talk_got {
     TALK_ANSWER,  /* *answer, a new reference */
     TALK_BROKEN   /* the member went away, or sent nonsense: closed */
 };
-enum talk_got talk_read(struct talk *t, json_t **answer);
-void talk_close(struct talk *t);
+enum talk_got member_client_read(struct talk *t, json_t **answer);
+void member_client_close(struct talk *t);
 
 #endif

@@ -61,7 +61,7 @@ static void send_to(struct serve *s, uint64_t connection, size_t n)
         zmq_send(socket, s->out, n, ZMQ_DONTWAIT);
 }
 
-static void refuse(struct serve *s, uint64_t connection, enum hosts_refusal why)
+static void refuse_host(struct serve *s, uint64_t connection, enum hosts_refusal why)
 {
     send_to(s, connection, wire_put_hosts_refused(s->out, &(struct hosts_refused){.why = why}));
 }
@@ -88,7 +88,7 @@ static void send_members(struct serve *s, uint64_t connection, const struct serv
 }
 
 /* The newest alone goes to all who follow; further changes of voters are asked for by those who lack them. */
-static bool push(struct serve *s)
+static bool push_news(struct serve *s)
 {
     struct relay_push p;
     for (int i = 0; i < PUSHES_PER_TURN; i++) {
@@ -126,7 +126,7 @@ static void on_hello(struct serve *s, uint64_t connection, const struct gate_doo
 {
     static struct hosts_hello h;
     if (!wire_get_hosts_hello(&h, bytes, n)) {
-        refuse(s, connection, HOSTS_REFUSAL_MALFORMED);
+        refuse_host(s, connection, HOSTS_REFUSAL_MALFORMED);
         return;
     }
     for (int i = 0; i < h.n; i++)
@@ -134,7 +134,7 @@ static void on_hello(struct serve *s, uint64_t connection, const struct gate_doo
             memset(&h.known[i].cluster, 0, sizeof h.known[i].cluster);
     enum hosts_refusal why = relay_hello(s->relay, connection, doors->site, &h, now);
     if (why != HOSTS_REFUSAL_NONE) {
-        refuse(s, connection, why);
+        refuse_host(s, connection, why);
         return;
     }
     for (int i = 0; i < h.n; i++) {
@@ -158,7 +158,7 @@ static void on_ping(struct serve *s, uint64_t connection, const uint8_t *bytes, 
     if (why == HOSTS_REFUSAL_NONE)
         send_to(s, connection, wire_put_hosts_pong(s->out, &answer));
     else
-        refuse(s, connection, why);
+        refuse_host(s, connection, why);
 }
 
 static void on_message(struct serve *s, uint64_t connection, zmq_msg_t *message, instant now)
@@ -166,7 +166,7 @@ static void on_message(struct serve *s, uint64_t connection, zmq_msg_t *message,
     const uint8_t *bytes = zmq_msg_data(message);
     size_t n = zmq_msg_size(message);
     int n_doors;
-    const struct gate_door *doors = gate_find(s->gate, zmq_msg_gets(message, "User-Id"), &n_doors);
+    const struct gate_door *doors = relay_auth_find(s->gate, zmq_msg_gets(message, "User-Id"), &n_doors);
     if (!doors) { /* its key was taken back: it hears no more, and gives us up */
         relay_host_gone(s->relay, connection);
         return;
@@ -176,7 +176,7 @@ static void on_message(struct serve *s, uint64_t connection, zmq_msg_t *message,
     switch (hosts_kind(bytes, n)) {
     case HOSTS_HELLO: on_hello(s, connection, doors, n_doors, bytes, n, now); break;
     case HOSTS_PING: on_ping(s, connection, bytes, n, now); break;
-    default: refuse(s, connection, HOSTS_REFUSAL_MALFORMED);
+    default: refuse_host(s, connection, HOSTS_REFUSAL_MALFORMED);
     }
 }
 
@@ -213,7 +213,7 @@ static void on_member(struct serve *s, struct served *of, instant now)
     if (news == SERVED_DOORS) {
         for (int i = 0; i < of->n_doors; i++)
             door_proof(of->doors[i].proof, &of->id, s->secret, of->doors[i].key);
-        gate_set(s->gate, (uint16_t)of->index, of->doors, of->n_doors);
+        relay_auth_set(s->gate, (uint16_t)of->index, of->doors, of->n_doors);
         relay_cluster_close(s->relay, of->index);
     }
     if (news != SERVED_NOTHING)
@@ -229,13 +229,13 @@ static void take_members(struct serve *s)
 }
 
 /* Where we are: once after each start of the member. */
-static void introduce(struct serve *s, struct served *of, instant now)
+static void announce_relay(struct serve *s, struct served *of, instant now)
 {
     if (!instant_is_never(of->introduce_at) && !instant_due_any(now, of->introduce_at))
         return;
     char key[2 * KEY_SIZE + 1];
     hex_put(key, s->public, KEY_SIZE);
-    of->introducing = talk_ask(
+    of->introducing = member_client_ask(
         &of->word, of->control,
         json_pack("{s:s, s:s, s:s}", "command", "relay", "listen", s->advertised, "key", key), s->epoll, of);
 }
@@ -257,7 +257,7 @@ static json_t *sums_json(const struct relay_sum *sums, int n)
 }
 
 /* A primary that steps down waits for the word that all poolers hold: it is told at once. */
-static void report(struct serve *s, struct served *of, instant now)
+static void report_hosts(struct serve *s, struct served *of, instant now)
 {
     struct relay_sum sums[RELAY_SITES_MAX];
     uint64_t version = relay_sums_version(s->relay, of->index);
@@ -273,7 +273,7 @@ static void report(struct serve *s, struct served *of, instant now)
     bool all = poolers > 0 && holding == poolers;
     if (since.ns < span_ms(all == of->told_holding ? SUMS_MS : HOLDING_MS).ns)
         return;
-    if (!talk_ask(&of->word, of->control, sums_json(sums, n), s->epoll, of))
+    if (!member_client_ask(&of->word, of->control, sums_json(sums, n), s->epoll, of))
         return;
     of->told = version;
     of->told_at = now;
@@ -294,16 +294,16 @@ static void drive_members(struct serve *s, instant now)
         if (!of->answers || of->word.asked)
             continue;
         if (!of->listens)
-            introduce(s, of, now);
+            announce_relay(s, of, now);
         else
-            report(s, of, now);
+            report_hosts(s, of, now);
     }
-    gate_complete(s->gate, complete);
+    relay_auth_complete(s->gate, complete);
 }
 
 static void tell_refused(struct serve *s, instant now)
 {
-    uint64_t refused = gate_refused(s->gate);
+    uint64_t refused = relay_auth_refused(s->gate);
     if (refused == s->refused || (!instant_is_never(s->refused_told) &&
                                   instant_elapsed_least(now, s->refused_told).ns < span_ms(REFUSED_MS).ns))
         return;
@@ -356,7 +356,7 @@ static bool find_place(struct config *c, const struct cluster *cluster,
     address_print(advertised, address_is_any(&c->relay_listen[0]) ? &at : &c->relay_listen[0]);
     for (int i = 0; i < c->n_relay_listen; i++)
         if (!address_is_any(&c->relay_listen[i]) &&
-            !own_address_check(c->relay_listen[i].host, "relay_listen", err))
+            !listen_check_check(c->relay_listen[i].host, "relay_listen", err))
             return false;
     return true;
 }
@@ -380,7 +380,7 @@ static bool read_members(struct serve *s, const struct files *f, bool check, str
     char good[FILE_PATH_SIZE + 2 * NAME_SIZE + 64];
     bool all = true;
     for (int i = 0; i < f->n; i++) {
-        program_alive();
+        signals_alive();
         bool is_good = read_member(f->path[i], c, &s->of[s->n], &cluster, err) && is_new(s, err) &&
                        (s->n > 0 || find_place(c, &cluster, s->advertised, err));
         if (!is_good) {
@@ -404,9 +404,9 @@ static void close_all(struct serve *s)
 {
     for (int i = 0; i < s->n; i++)
         served_close(&s->of[i]);
-    crowd_close(&s->count);
+    conn_limit_close(&s->count);
     zsock_destroy(&s->router);
-    gate_close(&s->gate);
+    relay_auth_close(&s->gate);
     if (s->epoll >= 0)
         close(s->epoll);
     keys_wipe(s->secret, sizeof s->secret);
@@ -476,7 +476,7 @@ static bool open_router(struct serve *s, struct problem *err)
     zsock_set_tcp_keepalive_idle(r, 10);
     zsock_set_tcp_keepalive_intvl(r, 5);
     zsock_set_tcp_maxrt(r, 20000);
-    s->count = crowd_open(r, s->first.relay_listen, s->first.n_relay_listen, s->first.relay_hosts, err);
+    s->count = conn_limit_open(r, s->first.relay_listen, s->first.n_relay_listen, s->first.relay_hosts, err);
     return s->count != NULL;
 }
 
@@ -506,7 +506,7 @@ static void open_list(struct serve *s, struct served *of)
 static bool open_all(struct serve *s, struct problem *err)
 {
     s->epoll = epoll_create1(EPOLL_CLOEXEC);
-    s->gate = gate_open();
+    s->gate = relay_auth_open();
     /* Connections are bounded (conn_limit.h).  A host that has begun anew is here twice until its former connection has been silent for long enough:
      * where all do at once, none is refused for that. */
     uint32_t hosts = 2 * (uint32_t)s->first.relay_hosts;
@@ -523,28 +523,28 @@ static bool open_all(struct serve *s, struct problem *err)
     return true;
 }
 
-static void work(struct serve *s, struct files *f)
+static void run_relay(struct serve *s, struct files *f)
 {
-    zpoller_t *poller = zpoller_new(s->router, gate_socket(s->gate), crowd_socket(s->count), &s->epoll,
-                                    program_signals(), NULL);
-    zpoller_t *urgent =
-        zpoller_new(gate_socket(s->gate), crowd_socket(s->count), &s->epoll, program_signals(), NULL);
+    zpoller_t *poller = zpoller_new(s->router, relay_auth_socket(s->gate), conn_limit_socket(s->count),
+                                    &s->epoll, signals_signals(), NULL);
+    zpoller_t *urgent = zpoller_new(relay_auth_socket(s->gate), conn_limit_socket(s->count), &s->epoll,
+                                    signals_signals(), NULL);
     bool more = false;
     log_event(LOG_LEVEL_INFO, "relay", "application hosts can connect to %s", s->advertised);
     process_notify("READY=1");
-    while (!program_ends(check_files, f)) {
+    while (!signals_ends(check_files, f)) {
         /* A turn for each PING would cost more than the PINGs: they gather for a moment.  News and newcomers do not wait. */
         if (!more && !zpoller_wait(urgent, GATHER_MS))
             zpoller_wait(poller, DRIVE_MS - GATHER_MS);
-        gate_serve(s->gate);
-        crowd_serve(s->count);
+        relay_auth_serve(s->gate);
+        conn_limit_serve(s->count);
         take_members(s);
         more = take_messages(s);
         instant now = clock_now();
         relay_drive(s->relay, now);
         drive_members(s, now);
         tell_refused(s, now);
-        more = push(s) || more;
+        more = push_news(s) || more;
     }
     zpoller_destroy(&urgent);
     zpoller_destroy(&poller);
@@ -562,7 +562,7 @@ int serve_run(const char *const *paths, int n, bool check)
         setpriority(PRIO_PROCESS, 0, NICE);
         good = open_all(s, &problem);
         if (good)
-            work(s, &f);
+            run_relay(s, &f);
         else
             log_refusal(program_name, s->first.file, false, &problem);
     }

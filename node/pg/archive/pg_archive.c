@@ -74,7 +74,7 @@ static struct wal_folder folder_of(const struct hand *h)
 /* ---- what is known of it ------------------------------------------------------------------------------------------------ */
 
 /* As a note for the next agent.  It need not outlive a crash of the host: an older answer only leaves more in doubt. */
-static void remember(struct hand *h, const struct archived *a)
+static void save_archived(struct hand *h, const struct archived *a)
 {
     char path[FILE_PATH_SIZE], text[HISTORIES_SIZE + 64];
     pthread_mutex_lock(&answer_lock);
@@ -88,7 +88,7 @@ static void remember(struct hand *h, const struct archived *a)
         file_replace_at_once(path, text, (size_t)n, 0600, NULL);
 }
 
-static struct archived recall(struct hand *h)
+static struct archived load_archived(struct hand *h)
 {
     char text[HISTORIES_SIZE + 64];
     unsigned of, timeline;
@@ -233,10 +233,10 @@ static void fetch_older(struct archive *a, const struct hand_member *up, uint64_
         pg_wal_fetch(a->h, &a->wal, up, true, &range);
 }
 
-static void follow(struct archive *a)
+static void follow_archiver(struct archive *a)
 {
     struct hand *h = a->h;
-    struct archived before = recall(h), now;
+    struct archived before = load_archived(h), now;
     pthread_mutex_lock(&h->lock);
     const struct hand_member *up = hand_member(h, h->sample.upstream);
     lsn_t lsn = h->sample.lsn;
@@ -259,7 +259,7 @@ static void follow(struct archive *a)
     if (on)
         a->moved = fence_now();
     hold_for_archive(a, now.open, wal_place(lsn, a->segment_bytes));
-    remember(h, &now);
+    save_archived(h, &now);
     wal_each(&a->wal, mark_archived, &(struct marking){.wal = &a->wal, .answer = &now});
     fetch_older(a, up, now.open, wal_place(lsn, a->segment_bytes));
 }
@@ -288,8 +288,8 @@ static struct wal_gap gap_of(const struct archived *last, uint64_t first)
 void pg_archive_doubt(struct hand *h)
 {
     struct wal_folder wal = folder_of(h);
-    struct archived last = recall(h);
-    PGresult *r = pg_conn_query(h, pg_kept_control(h), OWN_SQL, ASK_MS, true);
+    struct archived last = load_archived(h);
+    PGresult *r = pg_conn_query(h, pg_conn_cache_control(h), OWN_SQL, ASK_MS, true);
     bool archives = PQresultStatus(r) == PGRES_TUPLES_OK && pg_conn_bool(r, 0, "archives");
     uint32_t bytes = (uint32_t)pg_conn_number(r, 0, "bytes");
     PQclear(r);
@@ -300,7 +300,7 @@ void pg_archive_doubt(struct hand *h)
         pthread_mutex_lock(&answer_lock);
         last.of = followed;
         pthread_mutex_unlock(&answer_lock);
-        remember(h, &last);
+        save_archived(h, &last);
     }
     wal_each(&wal, put_in_doubt,
              &(struct marking){.wal = &wal, .answer = &last, .end = wal_place(h->sample.lsn, bytes)});
@@ -365,11 +365,11 @@ static void collect_doubt(void *arg, const struct wal_file *f)
         memcpy(d->names[d->n++], f->name, WAL_NAME_SIZE);
 }
 
-static void settle(struct archive *a)
+static void settle_doubts(struct archive *a)
 {
     static struct doubts d;
     struct hand *h = a->h;
-    const struct hand_member *former = hand_member(h, recall(h).of);
+    const struct hand_member *former = hand_member(h, load_archived(h).of);
     int here = 0;
     pthread_mutex_lock(&h->lock);
     d = (struct doubts){
@@ -430,7 +430,7 @@ static void tell_far(struct hand *h, uint64_t waits, uint64_t kept)
 }
 
 /* What waits, for people; an archive_command that hangs counts no failure anywhere. */
-static void watch(struct archive *a, bool primary)
+static void watch_backlog(struct archive *a, bool primary)
 {
     struct hand *h = a->h;
     int64_t since = 0, now = (int64_t)time(NULL);
@@ -446,7 +446,7 @@ static void watch(struct archive *a, bool primary)
     if (wait_s >= FAILS_S)
         pg_sandbox_watch(h);
     if (wait_s >= FAILS_S && a->archives && a->settled)
-        pg_archive_known_look(h, &a->wal, hand_member(h, recall(h).of));
+        pg_archive_duplicate_look(h, &a->wal, hand_member(h, load_archived(h).of));
     tell_far(h, (uint64_t)n * a->segment_bytes, a->archives ? a->kept_bytes : 0);
     bool late = wait_s >= LATE_S;
     if (late == atomic_exchange(&h->archive_late, late))
@@ -460,7 +460,7 @@ static void watch(struct archive *a, bool primary)
         log_event(LOG_LEVEL_INFO, "archive_current", "no WAL waits for the archive any more");
 }
 
-static void turn(struct archive *a)
+static void run_turn(struct archive *a)
 {
     enum pg_phase phase = hand_phase_now(a->h);
     if (phase != a->phase) {
@@ -473,17 +473,17 @@ static void turn(struct archive *a)
     }
     bool asked = (phase == PG_PRIMARY || phase == PG_RECOVERY) && (a->known || ask_own(a));
     if (hand_ms_since(a->watched) >= WATCH_MS)
-        watch(a, asked && phase == PG_PRIMARY);
+        watch_backlog(a, asked && phase == PG_PRIMARY);
     if (!asked)
         return;
     if (phase == PG_PRIMARY || !a->archives) /* a primary removes nothing that is not archived */
         hold_wal(a, false);
     if (phase == PG_RECOVERY && a->archives)
-        follow(a);
+        follow_archiver(a);
     else if (phase == PG_PRIMARY && a->archives && !a->settled)
-        settle(a);
+        settle_doubts(a);
     else if (phase == PG_PRIMARY && a->archives)
-        pg_archive_gap_close(a->h, &a->wal, a->segment_bytes, hand_member(a->h, recall(a->h).of));
+        pg_archive_gap_close(a->h, &a->wal, a->segment_bytes, hand_member(a->h, load_archived(a->h).of));
 }
 
 void *pg_archive_thread(void *hand)
@@ -493,7 +493,7 @@ void *pg_archive_thread(void *hand)
     struct pollfd nudge = {.fd = h->nudge[HAND_NUDGE_ARCHIVE], .events = POLLIN};
     while (!atomic_load(&h->closing)) {
         eventfd_t count;
-        turn(&a);
+        run_turn(&a);
         if (poll(&nudge, 1, TURN_MS) > 0)
             eventfd_read(nudge.fd, &count);
     }

@@ -57,14 +57,14 @@ static void note_done(void *arg, const struct wal_file *f)
         memcpy(notes.names[notes.n++], f->name, WAL_NAME_SIZE);
 }
 
-void pg_archive_known_save(struct hand *h)
+void pg_archive_duplicate_save(struct hand *h)
 {
     struct wal_folder wal = pg_archive_wal_folder(h);
     notes.n = 0;
     wal_each(&wal, note_done, &wal);
 }
 
-void pg_archive_known_restore(struct hand *h)
+void pg_archive_duplicate_restore(struct hand *h)
 {
     struct wal_folder wal = pg_archive_wal_folder(h);
     for (int i = 0; i < notes.n; i++)
@@ -75,7 +75,7 @@ void pg_archive_known_restore(struct hand *h)
 /* ---- what the archive has ---------------------------------------------------------------------------------------------- */
 
 /* %f: the file, %p: where to put it, %r: the oldest that must be kept, %%: a percent sign. */
-static bool expand(char out[static COMMAND_SIZE], const char *command, const char *name)
+static bool expand_command(char out[static COMMAND_SIZE], const char *command, const char *name)
 {
     struct text t = {out, COMMAND_SIZE, 0};
     for (const char *p = command; *p; p++) {
@@ -117,7 +117,7 @@ static int ask_archive(struct hand *h, const char *restore_command, const char *
     static const char *const nothing_more[] = {NULL};
     static struct pg_run run; /* the thread's alone */
     char command[COMMAND_SIZE], fetched[FILE_PATH_SIZE], here[FILE_PATH_SIZE];
-    if (!*restore_command || !expand(command, restore_command, name) ||
+    if (!*restore_command || !expand_command(command, restore_command, name) ||
         !hand_path(fetched, h->config->data_dir, FETCHED) ||
         !hand_path(here, h->config->data_dir, "pg_wal/%s", name))
         return LACKS_IT;
@@ -155,7 +155,7 @@ static bool find_refused(struct hand *h, struct wal_file *file, char command[sta
     return found;
 }
 
-void pg_archive_known_look(struct hand *h, const struct wal_folder *wal, const struct hand_member *former)
+void pg_archive_duplicate_look(struct hand *h, const struct wal_folder *wal, const struct hand_member *former)
 {
     static char asked[WAL_NAME_SIZE]; /* these two are the thread's alone */
     static instant asked_at;

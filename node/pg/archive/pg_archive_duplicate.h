@@ -18,11 +18,12 @@ char *pg_archive_done_by(struct hand *h, const struct hand_member *former);
 
 /* For the thread of the archive on a primary whose archive stands still: looks at the file that was refused last.  `former` may be
  * NULL. */
-void pg_archive_known_look(struct hand *h, const struct wal_folder *wal, const struct hand_member *former);
+void pg_archive_duplicate_look(struct hand *h, const struct wal_folder *wal,
+                               const struct hand_member *former);
 
 /* For the worker, around a rewind: it takes pg_wal over from its source, the notes included, and what this server has archived
  * would be forgotten. */
-void pg_archive_known_save(struct hand *h);
-void pg_archive_known_restore(struct hand *h);
+void pg_archive_duplicate_save(struct hand *h);
+void pg_archive_duplicate_restore(struct hand *h);
 
 #endif

@@ -32,7 +32,7 @@ bool pg_archive_gap_named(const char *names, struct wal_gap *out)
 }
 
 /* Leaves the file for this gap alone in pg_wal; NULL: none. */
-static void mark(struct hand *h, const struct gap *g)
+static void mark_gap(struct hand *h, const struct gap *g)
 {
     char folder[FILE_PATH_SIZE], path[FILE_PATH_SIZE];
     if (!hand_path(folder, h->config->data_dir, "pg_wal"))
@@ -56,7 +56,7 @@ static void mark(struct hand *h, const struct gap *g)
 
 static bool write_note(struct hand *h, const struct gap *g)
 {
-    mark(h, g);
+    mark_gap(h, g);
     char text[96];
     snprintf(text, sizeof text, "%u %016" PRIX64 " %016" PRIX64 " %" PRId64 "\n", (unsigned)g->timeline,
              g->from, g->to, g->since);
@@ -73,7 +73,7 @@ static bool read_note(struct hand *h, struct gap *g)
 
 static void drop_note(struct hand *h)
 {
-    mark(h, NULL);
+    mark_gap(h, NULL);
     pg_process_note(h, "archive_gap", NULL);
 }
 
@@ -89,7 +89,7 @@ void pg_archive_gap_note(struct hand *h, uint32_t timeline, struct wal_gap gap)
 void pg_archive_gap_forget(struct hand *h)
 {
     struct gap g;
-    mark(h, NULL); /* a rewind brings that of the primary */
+    mark_gap(h, NULL); /* a rewind brings that of the primary */
     if (read_note(h, &g))
         pg_process_note(h, "archive_gap", NULL);
 }
@@ -97,7 +97,7 @@ void pg_archive_gap_forget(struct hand *h)
 /* ---- on the primary -------------------------------------------------------------------------------------------------------- */
 
 /* NULL: nothing is missing. */
-static void tell(struct hand *h, const struct gap *g, uint32_t segment_bytes)
+static void report_gap(struct hand *h, const struct gap *g, uint32_t segment_bytes)
 {
     char first[WAL_NAME_SIZE] = "", last[WAL_NAME_SIZE] = "";
     if (g) {
@@ -167,7 +167,7 @@ void pg_archive_gap_close(struct hand *h, const struct wal_folder *wal, uint32_t
         return;
     looked = fence_now();
     if (!read_note(h, &g)) {
-        tell(h, NULL, segment_bytes);
+        report_gap(h, NULL, segment_bytes);
         return;
     }
     before = g;
@@ -180,11 +180,11 @@ void pg_archive_gap_close(struct hand *h, const struct wal_folder *wal, uint32_t
         atomic_store(&h->reload, true); /* wakes the archiver */
     if (closed || backed_up || age_s >= TOLD_S) {
         drop_note(h);
-        tell(h, NULL, segment_bytes);
+        report_gap(h, NULL, segment_bytes);
     } else {
         if (g.to != before.to || g.from != before.from)
             write_note(h, &g);
         if (age_s * 1000 >= TELL_MS)
-            tell(h, &g, segment_bytes);
+            report_gap(h, &g, segment_bytes);
     }
 }

@@ -91,9 +91,9 @@ enum pg_outcome pg_clone_finished(struct hand *h)
         pg_process_look(h);
         return hand_fail(h, "could not write to the disk");
     }
-    pg_own_forget(h);
+    pg_local_files_forget(h);
     pg_archive_forget(h);
-    pg_patience_done(&h->patience);
+    pg_clone_backoff_done(&h->patience);
     h->dir_done = h->goal.dir;
     pg_process_look(h);
     return OUTCOME_AGAIN;
@@ -107,7 +107,7 @@ void pg_clone_resume(struct hand *h)
     if (!id) { /* initdb's */
         pg_process_note(h, "swap", NULL);
     } else if (note_directory(h, id)) {
-        pg_own_forget(h);
+        pg_local_files_forget(h);
         log_event(LOG_LEVEL_INFO, "cloned", "a copy that was complete has taken the old directory's place");
     }
 }
@@ -169,7 +169,7 @@ static instant find_turn(struct hand *h)
 static void tell_paid(struct hand *h)
 {
     hand_edit(h);
-    h->sample.copy_paid = pg_patience_paid(&h->patience, h->goal.term);
+    h->sample.copy_paid = pg_clone_backoff_paid(&h->patience, h->goal.term);
     hand_post(h);
 }
 
@@ -181,7 +181,7 @@ static enum pg_outcome not_copied(struct hand *h, const struct old *old, enum pg
     pg_process_look(h);
     if (atomic_load(&h->interrupt))
         return OUTCOME_AGAIN;
-    pg_patience_failed(&h->patience, h->goal.term, fence_now(), what, text);
+    pg_clone_backoff_failed(&h->patience, h->goal.term, fence_now(), what, text);
     tell_paid(h);
     hand_fail(h, "%s", text);
     return old->serves ? serve_old(h) : OUTCOME_FAILED;
@@ -189,7 +189,7 @@ static enum pg_outcome not_copied(struct hand *h, const struct old *old, enum pg
 
 bool pg_clone_waits(struct hand *h, enum pg_outcome *o)
 {
-    int s = pg_patience_wait(&h->patience, h->goal.term, fence_now());
+    int s = pg_clone_backoff_wait(&h->patience, h->goal.term, fence_now());
     if (s == 0)
         return false;
     hand_progress(h, PG_GOAL_RUNNING, "waits before it tries again: %s", h->patience.cause);
@@ -255,7 +255,7 @@ static int run_command(struct hand *h, const struct hand_member *from, const str
     struct text source = {info, sizeof info, 0};
     static char spaces[PG_DIR_SPACES * 2 * PG_DIR_PATH];
     const char *environment[VARIABLES + TLS_VARIABLES + 3] = {spaces};
-    const struct address *at = pg_way_address(h, from);
+    const struct address *at = pg_network_address(h, from);
     size_t n = (size_t)snprintf(spaces, sizeof spaces, "PGMESH_COPY_SPACES=");
     for (int i = 0; i < s->n_spaces; i++)
         n += (size_t)snprintf(spaces + n, sizeof spaces - n, "%s=%s\n", s->spaces[i].location, c->spaces[i]);
@@ -304,7 +304,7 @@ static int run_basebackup(struct hand *h, const struct hand_member *from, const 
     struct text source = {info, sizeof info, 0};
     char rate[16];
     int n = 0;
-    put_source(&source, h, from, pg_way_address(h, from));
+    put_source(&source, h, from, pg_network_address(h, from));
     snprintf(rate, sizeof rate, "%uM", h->config->copy_rate);
     run = (struct pg_run){.program = "pg_basebackup", .in_fence = true, .progress = show_percent};
     const char *const fixed[] = {
@@ -328,7 +328,7 @@ static int run_basebackup(struct hand *h, const struct hand_member *from, const 
             run.args[n++] = map;
         }
     }
-    if (s->major && installed_of(program, h->config->bin_dir, s->major)) { /* the source may have been upgraded */
+    if (s->major && pg_install_of(program, h->config->bin_dir, s->major)) { /* the source may have been upgraded */
         snprintf(program + strlen(program), sizeof program - strlen(program), "/pg_basebackup");
         run.program = program;
     }
@@ -354,7 +354,7 @@ static bool look_ahead(struct hand *h, const struct hand_member *from, struct pg
                        char *why, size_t size)
 {
     char text[PG_SOURCE_WHY];
-    if (!pg_source_ask(h, from, NULL, s, text, sizeof text)) {
+    if (!pg_clone_check_ask(h, from, NULL, s, text, sizeof text)) {
         snprintf(why, size, "%s: %s", from->name, text);
         return false;
     }
@@ -364,11 +364,11 @@ static bool look_ahead(struct hand *h, const struct hand_member *from, struct pg
                  "move its contents away");
         return false;
     }
-    if (old->ours && !old->torn && !pg_own_save(h)) {
+    if (old->ours && !old->torn && !pg_local_files_save(h)) {
         snprintf(why, size, "could not put this host's files aside: %s", strerror(errno));
         return false;
     }
-    return pg_source_serves(from, s, why, size);
+    return pg_clone_check_serves(from, s, why, size);
 }
 
 /* A standby that is near the primary takes the load of a copy from it: the first one that is.  The primary's answer stays otherwise. */
@@ -383,7 +383,7 @@ static const struct hand_member *choose_source(struct hand *h, const struct hand
     for (unsigned i = 0; i < h->setup.n_members; i++) {
         const struct hand_member *m = &h->setup.members[i];
         if (m == primary || m->id == h->setup.self || !m->pg.host[0] ||
-            !pg_source_ask(h, m, s, &other, why, sizeof why))
+            !pg_clone_check_ask(h, m, s, &other, why, sizeof why))
             continue;
         *s = other;
         return m;
@@ -397,7 +397,7 @@ static bool may_ask_primary(struct hand *h, const struct hand_member *from, cons
 {
     /* The worker's alone.  What the primary cannot read may be behind a link, which a base backup leaves out: only a copy can tell. */
     static instant unread;
-    if (!pg_patience_may(&h->patience, h->goal.term, fence_now(), s->idle, find_turn(h))) {
+    if (!pg_clone_backoff_may(&h->patience, h->goal.term, fence_now(), s->idle, find_turn(h))) {
         if (h->patience.copies > 0)
             snprintf(why, size, "%s", h->patience.cause); /* which is written there anew */
         else
@@ -406,7 +406,7 @@ static bool may_ask_primary(struct hand *h, const struct hand_member *from, cons
                      from->name, h->config->member);
         return false;
     }
-    if (pg_source_reads(h, from, why, size)) {
+    if (pg_clone_check_reads(h, from, why, size)) {
         unread = instant_never();
         return true;
     }
@@ -425,7 +425,7 @@ static bool make_copy(struct hand *h, const struct hand_member *from, const stru
                   from->name);
     *what = PG_FAILED_LOOK;
     if (!own && !s->standby) {
-        pg_patience_begin(&h->patience, h->goal.term, fence_now(), find_turn(h));
+        pg_clone_backoff_begin(&h->patience, h->goal.term, fence_now(), find_turn(h));
         tell_paid(h);
     }
     if (!pg_clone_lend_passwords(h)) {
@@ -468,7 +468,7 @@ enum pg_outcome pg_clone_backup(struct hand *h)
         return hand_fail(h, "there is no member to clone from");
     if (pg_process_foreign(h))
         return hand_fail(h, "a PostgreSQL not started by pgmesh runs on the data directory");
-    pg_patience_order(&h->patience, h->goal.copy_orders);
+    pg_clone_backoff_order(&h->patience, h->goal.copy_orders);
     if (pg_clone_waits(h, &o))
         return o;
     if (pg_dir_is_between(h) && pg_dir_resume(h, &id) && id == h->goal.dir)
@@ -488,7 +488,7 @@ enum pg_outcome pg_clone_backup(struct hand *h)
         return not_copied(h, &old, PG_FAILED_LOOK, "", why);
     }
     /* What a command goes on with has taken its room already. */
-    if (!(resumes && pg_dir_is_begun(&copy)) && !pg_source_fits(&source, &copy, why, sizeof why)) {
+    if (!(resumes && pg_dir_is_begun(&copy)) && !pg_clone_check_fits(&source, &copy, why, sizeof why)) {
         pg_dir_discard(&copy);
         return not_copied(h, &old, PG_FAILED_LOOK, "", why);
     }
@@ -499,8 +499,8 @@ enum pg_outcome pg_clone_backup(struct hand *h)
         return not_copied(h, &old, what, "", why);
     }
     if (h->goal.replaced && old.keep)
-        pg_upgrade_mark(h, h->goal.system_id); /* without it there is no way back to them, and all else is well */
-    if (!pg_dir_settle(h, &copy) || !pg_own_restore(h, copy.fresh) || !pg_dir_sync(&copy) ||
+        pg_old_data_mark(h, h->goal.system_id); /* without it there is no way back to them, and all else is well */
+    if (!pg_dir_settle(h, &copy) || !pg_local_files_restore(h, copy.fresh) || !pg_dir_sync(&copy) ||
         !pg_dir_replace(h, &copy, old.keep, h->goal.dir)) {
         snprintf(why, sizeof why, "%s", strerror(errno));
         if (pg_dir_is_between(h))

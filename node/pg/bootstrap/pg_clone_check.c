@@ -140,8 +140,8 @@ static bool ask_walsender(struct hand *h, const struct hand_member *from, struct
     return out->system_id != 0;
 }
 
-bool pg_source_ask(struct hand *h, const struct hand_member *from, const struct pg_source *primary,
-                   struct pg_source *out, char *why, size_t why_size)
+bool pg_clone_check_ask(struct hand *h, const struct hand_member *from, const struct pg_source *primary,
+                        struct pg_source *out, char *why, size_t why_size)
 {
     enum pg_conn_trouble trouble;
     *out = (struct pg_source){.n_spaces = 0};
@@ -159,7 +159,8 @@ bool pg_source_ask(struct hand *h, const struct hand_member *from, const struct 
 
 /* ---- what that means ------------------------------------------------------------------------------------------------- */
 
-bool pg_source_serves(const struct hand_member *from, const struct pg_source *s, char *why, size_t why_size)
+bool pg_clone_check_serves(const struct hand_member *from, const struct pg_source *s, char *why,
+                           size_t why_size)
 {
     /* A copy can do without a slot of its own.  What it becomes cannot. */
     if (!s->has_our_slot && s->free_slots < 1)
@@ -184,7 +185,7 @@ static const char READ_SQL[] =
     "  pg_stat_file(path || '/' || f, true) s WHERE folder AND f NOT LIKE 'pgsql_tmp%')"
     " SELECT sum(length(pg_read_binary_file(path, 0, 1, true))) FROM files WHERE NOT folder AND size > 0";
 
-bool pg_source_reads(struct hand *h, const struct hand_member *from, char *why, size_t why_size)
+bool pg_clone_check_reads(struct hand *h, const struct hand_member *from, char *why, size_t why_size)
 {
     enum pg_conn_trouble trouble;
     PGconn *c = pg_conn_open(h, PG_CONN_REWIND, from, CONNECT_MS, true, &trouble, NULL, 0);
@@ -234,7 +235,7 @@ static void put_size(char out[static 24], uint64_t bytes)
     snprintf(out, 24, "%" PRIu64 " %s", bytes >> (large ? 30 : 20), large ? "GB" : "MB");
 }
 
-bool pg_source_fits(const struct pg_source *s, const struct pg_dir_copy *to, char *why, size_t why_size)
+bool pg_clone_check_fits(const struct pg_source *s, const struct pg_dir_copy *to, char *why, size_t why_size)
 {
     struct disk disks[PG_DIR_SPACES + 2];
     int n = 0;

@@ -30,14 +30,15 @@ struct pg_source {
 /* False, with a text, when it does not answer, or is not a server to be copied.  A primary that refuses the session, all its connections
  * being in use, may be copied nevertheless, unless there are tablespaces here: then only its id and place in the WAL are known.
  * `primary`: it is asked whether it is a standby that can be copied in that one's place; NULL: it is the primary. */
-bool pg_source_ask(struct hand *h, const struct hand_member *from, const struct pg_source *primary,
-                   struct pg_source *out, char *why, size_t why_size);
+bool pg_clone_check_ask(struct hand *h, const struct hand_member *from, const struct pg_source *primary,
+                        struct pg_source *out, char *why, size_t why_size);
 
 /* Will a copy find what it needs there: a slot, and connections for replication?  False with a text. */
-bool pg_source_serves(const struct hand_member *from, const struct pg_source *s, char *why, size_t why_size);
+bool pg_clone_check_serves(const struct hand_member *from, const struct pg_source *s, char *why,
+                           size_t why_size);
 /* Can it read all files that belong to a copy?  A base backup would find out, after its checkpoint.  False with a text. */
-bool pg_source_reads(struct hand *h, const struct hand_member *from, char *why, size_t why_size);
+bool pg_clone_check_reads(struct hand *h, const struct hand_member *from, char *why, size_t why_size);
 /* Is there room for it here?  The old directory stays until the copy is whole. */
-bool pg_source_fits(const struct pg_source *s, const struct pg_dir_copy *to, char *why, size_t why_size);
+bool pg_clone_check_fits(const struct pg_source *s, const struct pg_dir_copy *to, char *why, size_t why_size);
 
 #endif

@@ -46,8 +46,8 @@ struct restore {
     char why[PG_DETAIL_SIZE];  /* it failed */
 };
 
-static bool fail(struct restore *r, const char *format, ...) __attribute__((format(printf, 2, 3)));
-static bool fail(struct restore *r, const char *format, ...)
+static bool fail_restore(struct restore *r, const char *format, ...) __attribute__((format(printf, 2, 3)));
+static bool fail_restore(struct restore *r, const char *format, ...)
 {
     va_list args;
     va_start(args, format);
@@ -83,7 +83,7 @@ static int show_tool(struct hand *h, const char *line)
 }
 
 /* %d: the folder, %t: the time, %%: a percent sign. */
-static bool expand(char out[static COMMAND_SIZE], const struct restore *r)
+static bool expand_command(char out[static COMMAND_SIZE], const struct restore *r)
 {
     struct text t = {out, COMMAND_SIZE, 0};
     for (const char *p = r->h->config->restore_from; *p; p++) {
@@ -105,8 +105,8 @@ static bool fetch_backup(struct restore *r)
     const char *from = r->h->config->restore_from;
     struct stat st;
     bool folder = from[0] == '/' && stat(from, &st) == 0 && S_ISDIR(st.st_mode);
-    if (!folder && !expand(command, r))
-        return fail(r, "restore_from is too long");
+    if (!folder && !expand_command(command, r))
+        return fail_restore(r, "restore_from is too long");
     hand_progress(r->h, PG_GOAL_RUNNING, "restores the base backup");
     run = (struct pg_run){.program = "/bin/sh", .args = {"-c", command, NULL}, .progress = show_tool};
     if (folder)
@@ -114,7 +114,8 @@ static bool fetch_backup(struct restore *r)
                               .args = {"-c", "cp -a -- \"$1/.\" \"$2\"", "sh", from, r->copy.fresh, NULL}};
     int status = run_long(r->h);
     pg_dir_mark(&r->copy, r->copy.fresh); /* The command may have made the directory anew. */
-    return status == 0 || fail(r, "restore_from ended with status %d: %s", status, pg_run_first_error(&run));
+    return status == 0 ||
+           fail_restore(r, "restore_from ended with status %d: %s", status, pg_run_first_error(&run));
 }
 
 /* Is it one, of this version and of before that time?  PostgreSQL itself would take one that is too young for good when nothing was
@@ -124,16 +125,16 @@ static bool check_backup(struct restore *r)
     char began[MOMENT_TEXT_SIZE];
     struct pg_control control;
     struct problem why = {0};
-    int major = installed_version_of(r->copy.fresh);
+    int major = pg_install_version_of(r->copy.fresh);
     if (!major)
-        return fail(r, "restore_from has put no base backup into %s", r->copy.fresh);
+        return fail_restore(r, "restore_from has put no base backup into %s", r->copy.fresh);
     if (!pg_version_fits_backup(r->h, r->copy.fresh, &why) ||
         !pg_process_control_of(r->h, r->copy.fresh, &control, &why))
-        return fail(r, "%s", why.fact);
+        return fail_restore(r, "%s", why.fact);
     if (r->to_us == 0 || control.checkpoint_s < r->to_us / 1000000)
         return true;
-    return fail(r, "the base backup is younger than %s: it was begun at %s", r->to,
-                moment_print(began, control.checkpoint_s * 1000000));
+    return fail_restore(r, "the base backup is younger than %s: it was begun at %s", r->to,
+                        timestamp_print(began, control.checkpoint_s * 1000000));
 }
 
 /* ---- the archive ----------------------------------------------------------------------------------------------------- */
@@ -143,7 +144,7 @@ static char *write_text(struct restore *r)
 {
     static struct config restored;
     struct hand *h = r->h;
-    struct pg_config_state s = {.major = installed_version_of(r->copy.fresh)};
+    struct pg_config_state s = {.major = pg_install_version_of(r->copy.fresh)};
     char *text = malloc(PG_CONFIG_TEXT);
     restored = *h->config;
     int n = snprintf(restored.data_dir, sizeof restored.data_dir, "%s", r->copy.fresh);
@@ -152,7 +153,7 @@ static char *write_text(struct restore *r)
                        h->setup.n_members))
         return text;
     free(text);
-    fail(r, "the configuration of PostgreSQL is too long");
+    fail_restore(r, "the configuration of PostgreSQL is too long");
     return NULL;
 }
 
@@ -185,7 +186,7 @@ static bool prepare_replay(struct restore *r)
         .program = "/bin/sh",
         .args = {"-c", script, "sh", r->copy.fresh, r->copy.root, r->h->config->restore_from, NULL},
         .input = conf};
-    bool good = run_long(r->h) == 0 || fail(r, "%s", pg_run_first_error(&run));
+    bool good = run_long(r->h) == 0 || fail_restore(r, "%s", pg_run_first_error(&run));
     free(conf);
     return good;
 }
@@ -229,22 +230,22 @@ static bool explain_replay(struct restore *r)
 {
     char file[64], commit[64];
     if (strstr(run.output, "WAL file is from different database system"))
-        return fail(r, "the archive is another database system's than the base backup");
+        return fail_restore(r, "the archive is another database system's than the base backup");
     if (strstr(run.output, "must specify restore_command"))
-        return fail(r, "nothing says how WAL comes out of the archive: set pg.restore_command");
+        return fail_restore(r, "nothing says how WAL comes out of the archive: set pg.restore_command");
     if (strstr(run.output, "before consistent recovery point"))
-        return fail(r, "the base backup had not ended at %s", r->to);
+        return fail_restore(r, "the base backup had not ended at %s", r->to);
     if (strstr(run.output, "could not locate required checkpoint record"))
-        return fail(r, "the archive lacks the WAL that the base backup begins with");
+        return fail_restore(r, "the archive lacks the WAL that the base backup begins with");
     if (!strstr(run.output, "recovery ended before configured recovery target was reached"))
-        return fail(r, "the replay failed: %s", pg_run_first_error(&run));
+        return fail_restore(r, "the replay failed: %s", pg_run_first_error(&run));
     last_named(file, RESTORED_FILE);
     last_named(commit, LAST_COMMIT);
-    return fail(r, "the archive does not reach %s: it ends%s%s%s%s", r->to, file[0] ? " after " : "", file,
-                commit[0] ? ", with a transaction of " : "", commit);
+    return fail_restore(r, "the archive does not reach %s: it ends%s%s%s%s", r->to, file[0] ? " after " : "",
+                        file, commit[0] ? ", with a transaction of " : "", commit);
 }
 
-static bool replay(struct restore *r)
+static bool replay_wal(struct restore *r)
 {
     char data[PG_RUN_OPTION], conf[PG_DIR_PATH + 64], hba[PG_DIR_PATH + 64], to[MOMENT_TEXT_SIZE + 32];
     pg_run_data_directory(data, r->copy.fresh);
@@ -287,7 +288,7 @@ static bool replay(struct restore *r)
 /* ---- into its place -------------------------------------------------------------------------------------------------- */
 
 /* The new timeline began without an archive: its history is archived by the next start.  WAL goes where the old directory has it. */
-static bool finish(struct restore *r, struct pg_control *control)
+static bool finish_restore(struct restore *r, struct pg_control *control)
 {
     static const char script[] =
         "cd \"$1\" && rm -f pgmesh.restore.* && : >" MARK " || exit\n"
@@ -297,13 +298,13 @@ static bool finish(struct restore *r, struct pg_control *control)
     char timeline[16];
     struct problem why = {0};
     if (!pg_process_control_of(r->h, r->copy.fresh, control, &why))
-        return fail(r, "%s", why.fact);
+        return fail_restore(r, "%s", why.fact);
     if (!control->clean || control->standby)
-        return fail(r, "the restored server was not shut down in order");
+        return fail_restore(r, "the restored server was not shut down in order");
     snprintf(timeline, sizeof timeline, "%08X", control->timeline);
     run = (struct pg_run){.program = "/bin/sh",
                           .args = {"-c", script, "sh", r->copy.fresh, timeline, r->copy.wal, NULL}};
-    return run_long(r->h) == 0 || fail(r, "%s", pg_run_first_error(&run));
+    return run_long(r->h) == 0 || fail_restore(r, "%s", pg_run_first_error(&run));
 }
 
 static bool put_in_place(struct restore *r)
@@ -311,8 +312,8 @@ static bool put_in_place(struct restore *r)
     bool keep = !pg_dir_is_empty(r->h);
     return (pg_dir_sync(&r->copy) && pg_dir_replace(r->h, &r->copy, keep, 0) &&
             pg_process_note(r->h, "swap", NULL)) ||
-           fail(r, "the restored data could not be put in their place, \"%s\": %s", r->copy.root,
-                strerror(errno));
+           fail_restore(r, "the restored data could not be put in their place, \"%s\": %s", r->copy.root,
+                        strerror(errno));
 }
 
 /* Where the links lead that a tool has put there is not ours to remove: it may be the backup.  What a replay that failed has put into
@@ -358,17 +359,17 @@ static bool make_room(struct restore *r)
     bool found = pg_dir_prepare(r->h, &r->copy, NULL, 0, PG_DIR_AGAIN, id);
     cut_links(r);
     return (found && pg_dir_prepare(r->h, &r->copy, NULL, 0, 0, id)) ||
-           fail(r, "could not make \"%s\": %s", r->copy.fresh, strerror(errno));
+           fail_restore(r, "could not make \"%s\": %s", r->copy.fresh, strerror(errno));
 }
 
-static bool restore(struct restore *r)
+static bool run_restore(struct restore *r)
 {
     char commit[64];
     struct pg_control control;
-    if (!make_room(r) || !fetch_backup(r) || !check_backup(r) || !prepare_replay(r) || !replay(r))
+    if (!make_room(r) || !fetch_backup(r) || !check_backup(r) || !prepare_replay(r) || !replay_wal(r))
         return false;
     last_named(commit, LAST_COMMIT);
-    if (!finish(r, &control) || !put_in_place(r))
+    if (!finish_restore(r, &control) || !put_in_place(r))
         return false;
     log_event(LOG_LEVEL_INFO, "restored",
               "the data are out of the backup, on timeline %u; the last transaction is of %s",
@@ -378,7 +379,7 @@ static bool restore(struct restore *r)
 
 /* ---- the step -------------------------------------------------------------------------------------------------------- */
 
-bool pg_from_backup_is_due(struct hand *h)
+bool pg_restore_backup_is_due(struct hand *h)
 {
     char text[16];
     return h->config->bootstrap == CONFIG_BOOTSTRAP_RESTORE &&
@@ -392,7 +393,7 @@ static enum pg_outcome take_restored(struct hand *h, const char *mark)
 }
 
 /* A restore may have taken hours: after one that failed there is a pause as long, in which somebody may mend the cause. */
-static enum pg_outcome failed(struct restore *r, instant begun)
+static enum pg_outcome pause_after_failure(struct restore *r, instant begun)
 {
     fence_kill(&r->h->setup.fence, KILL_WAIT_MS);
     if (!pg_dir_is_between(r->h)) {
@@ -409,7 +410,7 @@ static enum pg_outcome failed(struct restore *r, instant begun)
     return hand_fail(r->h, "%s", r->why);
 }
 
-enum pg_outcome pg_from_backup(struct hand *h)
+enum pg_outcome pg_restore_backup(struct hand *h)
 {
     static struct restore r;
     char mark[FILE_PATH_SIZE];
@@ -429,14 +430,14 @@ enum pg_outcome pg_from_backup(struct hand *h)
         return hand_fail(h, "%s", last.why);
     r = (struct restore){.h = h};
     if (text_choice("latest", h->config->restore_to) != 0) {
-        if (!moment_parse(&r.to_us, h->config->restore_to, &why))
+        if (!timestamp_parse(&r.to_us, h->config->restore_to, &why))
             return hand_fail(h, "restore_to: %s", why.fact);
-        moment_print(r.to, r.to_us);
+        timestamp_print(r.to, r.to_us);
     }
     instant begun = fence_now();
     hand_phase(h, PG_BUSY);
-    if (!restore(&r))
-        return failed(&r, begun);
+    if (!run_restore(&r))
+        return pause_after_failure(&r, begun);
     last.failed = false;
     pg_process_look(h);
     return OUTCOME_AGAIN;

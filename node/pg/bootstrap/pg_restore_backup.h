@@ -13,8 +13,8 @@
 struct hand;
 
 /* Is this the first start of a member that is configured so? */
-bool pg_from_backup_is_due(struct hand *h);
+bool pg_restore_backup_is_due(struct hand *h);
 /* GOAL_INIT: REACHED when the directory may be started. */
-enum pg_outcome pg_from_backup(struct hand *h);
+enum pg_outcome pg_restore_backup(struct hand *h);
 
 #endif

@@ -42,7 +42,7 @@ static int run_rewind(struct hand *h, const struct hand_member *from)
     char source[3 * FILE_PATH_SIZE + 512], conf[FILE_PATH_SIZE];
     struct text info = {source, sizeof source, 0};
     struct pg_tls to;
-    const struct address *at = pg_way_address(h, from);
+    const struct address *at = pg_network_address(h, from);
     /* Ours: under PostgreSQL's defaults the clean-up that pg_rewind begins with would remove WAL that it needs. */
     if (!hand_path(conf, h->config->data_dir, "pgmesh.conf"))
         return -1;
@@ -93,13 +93,13 @@ enum pg_outcome pg_rewind_directory(struct hand *h)
     if (!fork.same_timeline && !pg_diverged_keep(h, &control, &fork, &lost))
         return pg_clone_note_precious(h, true) ? pg_clone_backup(h)
                                                : broken_off(h, "%s", "could not write into state_dir");
-    if (!pg_clone_note_precious(h, false) || !pg_own_save(h))
+    if (!pg_clone_note_precious(h, false) || !pg_local_files_save(h))
         return broken_off(h, "could not put this host's files aside: %s", strerror(errno));
     if (!pg_clone_lend_passwords(h) || !pg_config_write_all(h, &s, &why) ||
         !pg_process_signal_file(h, false, &why) || !pg_process_note(h, "rewinding", from->name))
         return broken_off(h, "could not prepare the rewind: %s", why.fact);
-    pg_own_make_plain(h);
-    pg_archive_known_save(h);
+    pg_local_files_make_plain(h);
+    pg_archive_duplicate_save(h);
     int status = run_rewind(h, from);
     if (run.interrupted)
         return broken_off(h, "%s", "interrupted");
@@ -113,9 +113,9 @@ enum pg_outcome pg_rewind_directory(struct hand *h)
                   "pg_rewind sees no divergence where there is one; a base backup takes its place");
         return pg_clone_backup(h);
     }
-    if (!pg_own_restore(h, h->config->data_dir))
+    if (!pg_local_files_restore(h, h->config->data_dir))
         return broken_off(h, "could not put this host's files back: %s", strerror(errno));
-    pg_archive_known_restore(h);
+    pg_archive_duplicate_restore(h);
     log_event(LOG_LEVEL_INFO, "rewound", "the data directory is rewound from %s", from->name);
     return pg_clone_finished(h);
 }

@@ -59,7 +59,7 @@ static enum pg_outcome try_start(struct hand *h)
 {
     struct problem why = {0};
     struct pg_config_state s = {.sync = h->goal.sync, .dir = h->goal.dir};
-    if (pg_trial_start(h, &s, &why) && pg_roles_try(h, &why))
+    if (pg_dry_run_start(h, &s, &why) && pg_roles_try(h, &why))
         return OUTCOME_REACHED;
     if (hand_ends(h) || atomic_load(&h->interrupt)) /* it was cut short */
         return OUTCOME_AGAIN;

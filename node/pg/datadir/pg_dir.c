@@ -27,7 +27,7 @@ enum { KEPT_MAX = 999, NAMES_MAX = 9 };
 
 /* ---- names ----------------------------------------------------------------------------------------------------------- */
 
-static void join(char out[static PG_DIR_PATH], const char *folder, const char *name)
+static void join_path(char out[static PG_DIR_PATH], const char *folder, const char *name)
 {
     if (snprintf(out, PG_DIR_PATH, "%s/%s", folder, name) >= PG_DIR_PATH)
         out[0] = '\0'; /* names nothing */
@@ -226,7 +226,7 @@ static void remove_linked(const struct pg_used *used, const char *link, const ch
     for (struct dirent *d; dir && (d = readdir(dir));) {
         if (version ? strncmp(d->d_name, version, strlen(version)) != 0 : !is_wal(d->d_name))
             continue;
-        join(path, place, d->d_name);
+        join_path(path, place, d->d_name);
         if (path[0] && (own_part(place) || pg_remove_read_birth(path) >= since))
             pg_remove_unused(used, path);
     }
@@ -246,12 +246,12 @@ static bool remove_server(const struct pg_used *used, const char *path, int64_t 
         return false;
     }
     pg_remove_read_prefix(path, version);
-    join(link, path, "pg_wal");
+    join_path(link, path, "pg_wal");
     remove_linked(used, link, NULL, since);
-    join(spaces, path, "pg_tblspc");
+    join_path(spaces, path, "pg_tblspc");
     DIR *dir = version[0] ? opendir(spaces) : NULL;
     for (struct dirent *d; dir && (d = readdir(dir));) {
-        join(link, spaces, d->d_name);
+        join_path(link, spaces, d->d_name);
         remove_linked(used, link, version, since);
     }
     if (dir)
@@ -272,7 +272,8 @@ static bool remove_marked(const struct pg_dir_copy *c, const char *mark, const c
     pg_used_free(used);
     if (!ok)
         log_event(LOG_LEVEL_WARNING, "old_data_kept", "\"%s\" is not removed: %s", path,
-                  error == EBUSY ? "it is in use by the data directory, or contains a mount" : strerror(error));
+                  error == EBUSY ? "it is in use by the data directory, or contains a mount"
+                                 : strerror(error));
     if (!c->fixed)
         pg_remove_mark(c->state_dir, mark, NULL);
     errno = error;
@@ -385,7 +386,7 @@ static bool choose_inner(struct hand *h, struct pg_dir_copy *c, int i, uint32_t 
 static bool share_lost_found(struct hand *h, const char *root)
 {
     char path[PG_DIR_PATH];
-    join(path, root, LOST_FOUND);
+    join_path(path, root, LOST_FOUND);
     return !h->drop || lchown(path, h->uid, h->gid) == 0 || errno == ENOENT;
 }
 
@@ -418,7 +419,8 @@ static bool make_fresh(struct hand *h, struct pg_dir_copy *c, unsigned how)
         log_event(LOG_LEVEL_WARNING, "old_data_kept",
                   "\"%s\" does not bear pgmesh's mark and is left alone: \"%s\" is used instead", foreign,
                   c->fresh);
-    return make_folder(h, c->fresh) && pg_dir_mark(c, c->fresh) && (!c->fixed || share_lost_found(h, c->root));
+    return make_folder(h, c->fresh) && pg_dir_mark(c, c->fresh) &&
+           (!c->fixed || share_lost_found(h, c->root));
 }
 
 bool pg_dir_prepare(struct hand *h, struct pg_dir_copy *c, const struct pg_dir_space *spaces, int n,
@@ -431,13 +433,13 @@ bool pg_dir_prepare(struct hand *h, struct pg_dir_copy *c, const struct pg_dir_s
     pthread_mutex_unlock(&removal);
     if (!made)
         return false;
-    join(path, c->root, "pg_wal");
+    join_path(path, c->root, "pg_wal");
     const char *wal = find_wal(path, place) ? place : h->config->wal_dir;
     if (wal[0] && !choose_place(h, c, c->wal, wal, how, id))
         return false;
     for (int i = 0; i < n; i++) {
         snprintf(link, sizeof link, "pg_tblspc/%u", spaces[i].oid);
-        join(path, c->root, link);
+        join_path(path, c->root, link);
         const char *now = (how & PG_DIR_OURS) && read_link(path, place) ? place : spaces[i].location;
         int n_now = c->n_spaces++;
         if (!(path_inside(h, c, now) ? choose_inner(h, c, n_now, spaces[i].oid, now, how)
@@ -452,7 +454,7 @@ static bool set_mode(const char *root)
 {
     char path[PG_DIR_PATH];
     struct stat s;
-    join(path, root, "PG_VERSION");
+    join_path(path, root, "PG_VERSION");
     return chmod(root, stat(path, &s) == 0 && (s.st_mode & S_IRGRP) ? 0750 : 0700) == 0;
 }
 
@@ -465,11 +467,11 @@ bool pg_dir_settle(const struct hand *h, const struct pg_dir_copy *c)
         if (!c->inner[i].location[0])
             continue;
         /* A base backup has made the folder, too: empty, or with the same in it. */
-        join(path, c->fresh, path_inside(h, c, c->inner[i].location) + 1);
+        join_path(path, c->fresh, path_inside(h, c, c->inner[i].location) + 1);
         if (!remove_unused(c, path) || rename(c->spaces[i], path) < 0)
             return false;
         snprintf(link, sizeof link, "pg_tblspc/%u", c->inner[i].oid);
-        join(path, c->fresh, link);
+        join_path(path, c->fresh, link);
         if (unlink(path) < 0 || symlink(c->inner[i].location, path) < 0)
             return false;
     }

@@ -176,7 +176,7 @@ static bool copy_entry(struct copy *c, int from, int to, const char *name, int d
 }
 
 /* The host's entries of `to` give way to those of `from`: what only another host had is none of ours. */
-static bool exchange(struct copy *c, int from, int to)
+static bool exchange_entries(struct copy *c, int from, int to)
 {
     bool ok = true;
     for (int pass = 0; pass < 2; pass++) {
@@ -200,7 +200,7 @@ static bool copy_own(struct hand *h, const char *from, const char *to)
     int in = open(from, O_RDONLY | O_DIRECTORY | O_CLOEXEC),
         out = open(to, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     hand_files_as_postgres(h, true);
-    bool ok = in >= 0 && out >= 0 && exchange(&c, in, out);
+    bool ok = in >= 0 && out >= 0 && exchange_entries(&c, in, out);
     int error = errno;
     hand_files_as_postgres(h, false);
     if (in >= 0)
@@ -253,7 +253,7 @@ static void make_plain(const struct copy *c, int at, const char *name, int depth
 
 /* ---- aside and back -------------------------------------------------------------------------------------------------- */
 
-bool pg_own_save(struct hand *h)
+bool pg_local_files_save(struct hand *h)
 {
     char aside[FILE_PATH_SIZE], fresh[FILE_PATH_SIZE];
     if (!hand_path(aside, h->config->state_dir, "own") || !hand_path(fresh, h->config->state_dir, "own.new"))
@@ -264,7 +264,7 @@ bool pg_own_save(struct hand *h)
            pg_process_sync_dir(h->config->state_dir);
 }
 
-bool pg_own_restore(struct hand *h, const char *dir)
+bool pg_local_files_restore(struct hand *h, const char *dir)
 {
     char aside[FILE_PATH_SIZE];
     if (!hand_path(aside, h->config->state_dir, "own"))
@@ -272,7 +272,7 @@ bool pg_own_restore(struct hand *h, const char *dir)
     return access(aside, F_OK) < 0 ? errno == ENOENT : copy_own(h, aside, dir);
 }
 
-void pg_own_make_plain(struct hand *h)
+void pg_local_files_make_plain(struct hand *h)
 {
     struct copy c = {.uid = h->uid};
     int fd = open(h->config->data_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -286,7 +286,7 @@ void pg_own_make_plain(struct hand *h)
         closedir(dir);
 }
 
-void pg_own_forget(struct hand *h)
+void pg_local_files_forget(struct hand *h)
 {
     char aside[FILE_PATH_SIZE];
     if (hand_path(aside, h->config->state_dir, "own"))

@@ -11,13 +11,13 @@
 struct hand;
 
 /* Puts them aside.  False with errno: not all of them, and the directory must not be touched. */
-bool pg_own_save(struct hand *h);
+bool pg_local_files_save(struct hand *h);
 /* Puts them into a copy, or into a directory that was rewound, if there are any. */
-bool pg_own_restore(struct hand *h, const char *dir);
+bool pg_local_files_restore(struct hand *h, const char *dir);
 /* Once they are aside: pg_rewind gives up at a file that it may not write, as a key often is, and at a link where the other host has
  * a file.  The links become files, and all can be written. */
-void pg_own_make_plain(struct hand *h);
+void pg_local_files_make_plain(struct hand *h);
 /* They are where they belong. */
-void pg_own_forget(struct hand *h);
+void pg_local_files_forget(struct hand *h);
 
 #endif

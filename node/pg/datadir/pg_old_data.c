@@ -14,7 +14,7 @@
 enum { KEPT_MAX = 999 };
 #define MARK "pgmesh.replaced"
 
-bool pg_upgrade_mark(struct hand *h, uint64_t next)
+bool pg_old_data_mark(struct hand *h, uint64_t next)
 {
     char path[FILE_PATH_SIZE];
     if (!hand_path(path, h->config->data_dir, MARK))
@@ -39,8 +39,8 @@ static bool was_replaced_by(const char *folder, uint64_t system_id)
     return ok;
 }
 
-bool pg_upgrade_find_kept(struct hand *h, char path[static PG_DIR_PATH], uint64_t *system_id,
-                          struct json_t *found, struct problem *err)
+bool pg_old_data_find(struct hand *h, char path[static PG_DIR_PATH], uint64_t *system_id,
+                      struct json_t *found, struct problem *err)
 {
     struct pg_control control, now;
     char root[FILE_PATH_SIZE], each[PG_DIR_PATH];
@@ -48,19 +48,19 @@ bool pg_upgrade_find_kept(struct hand *h, char path[static PG_DIR_PATH], uint64_
     int64_t newest = -1;
     snprintf(root, sizeof root, "%s", real ? real : h->config->data_dir);
     free(real);
-    int from = installed_version_of(root);
+    int from = pg_install_version_of(root);
     if (!pg_process_control(h, &now, err))
         return false;
     for (int i = 1; i <= KEPT_MAX; i++) {
         snprintf(each, sizeof each, i == 1 ? "%s.old" : "%s.old.%d", root, i);
-        if (!was_replaced_by(each, now.system_id) || installed_version_of(each) >= from ||
+        if (!was_replaced_by(each, now.system_id) || pg_install_version_of(each) >= from ||
             !pg_process_control_of(h, each, &control, NULL) || control.checkpoint_s <= newest)
             continue;
         newest = control.checkpoint_s;
         snprintf(path, PG_DIR_PATH, "%s", each);
         *system_id = control.system_id;
         json_object_set_new(found, "from", json_integer(from));
-        json_object_set_new(found, "to", json_integer(installed_version_of(each)));
+        json_object_set_new(found, "to", json_integer(pg_install_version_of(each)));
         json_object_set_new(found, "kept", json_string(each));
     }
     if (newest >= 0)

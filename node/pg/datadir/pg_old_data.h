@@ -9,9 +9,9 @@
 struct json_t;
 
 /* Before the present data leave their place to those of system `next`. */
-bool pg_upgrade_mark(struct hand *h, uint64_t next);
+bool pg_old_data_mark(struct hand *h, uint64_t next);
 /* The newest that the present data have replaced on this host: where it is, and its system id.  `found` is told the same. */
-bool pg_upgrade_find_kept(struct hand *h, char path[static PG_DIR_PATH], uint64_t *system_id,
-                          struct json_t *found, struct problem *err);
+bool pg_old_data_find(struct hand *h, char path[static PG_DIR_PATH], uint64_t *system_id,
+                      struct json_t *found, struct problem *err);
 
 #endif

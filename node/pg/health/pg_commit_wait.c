@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-bool pg_commits_wait(struct pg_commits *c, const char *oldest, instant now, int64_t limit_ms)
+bool pg_commit_wait_is_long(struct pg_commits *c, const char *oldest, instant now, int64_t limit_ms)
 {
     if (!oldest[0] || strcmp(oldest, c->oldest) != 0) {
         snprintf(c->oldest, sizeof c->oldest, "%s", oldest);

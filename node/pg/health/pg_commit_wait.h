@@ -20,6 +20,6 @@ struct pg_commits {
     instant since;   /* when that one was first seen */
 };
 /* Takes what the question answered ("" for NULL); true: commits have waited for more than limit_ms. */
-bool pg_commits_wait(struct pg_commits *c, const char *oldest, instant now, int64_t limit_ms);
+bool pg_commit_wait_is_long(struct pg_commits *c, const char *oldest, instant now, int64_t limit_ms);
 
 #endif

@@ -18,20 +18,20 @@ enum {
     DEADLINE_MIN_MS = 250,
 };
 
-int pg_answers_within_ms(const struct hand *h)
+int pg_liveness_within_ms(const struct hand *h)
 {
     int ms = (int)h->config->core.answer_timeout_ms / 3;
     return ms < DEADLINE_MIN_MS ? DEADLINE_MIN_MS : ms;
 }
 
-bool pg_answers_rest(struct hand *h, int which, int ms)
+bool pg_liveness_rest(struct hand *h, int which, int ms)
 {
     struct pollfd p = {.fd = h->nudge[which], .events = POLLIN};
     eventfd_t count;
     return !atomic_load(&h->closing) && poll(&p, 1, ms) > 0 && eventfd_read(h->nudge[which], &count) == 0;
 }
 
-bool pg_answers(enum pg_phase p)
+bool pg_liveness_check(enum pg_phase p)
 {
     return p == PG_PRIMARY || p == PG_RECOVERY;
 }
@@ -59,8 +59,8 @@ static void refusal_tell(struct hand *h, unsigned probe, bool refused, const cha
         log_event(LOG_LEVEL_INFO, "postgres_answers", "PostgreSQL does not refuse the agent any more");
 }
 
-void pg_answers_note(struct hand *h, bool *ok, enum pg_conn_trouble trouble, uint32_t epoch,
-                     enum pg_phase asked, const char *what, const char *why)
+void pg_liveness_note(struct hand *h, bool *ok, enum pg_conn_trouble trouble, uint32_t epoch,
+                      enum pg_phase asked, const char *what, const char *why)
 {
     struct fence_page *page = h->setup.page;
     if (atomic_load(&page->frozen) || atomic_load(&page->freezes) != epoch)
@@ -97,7 +97,7 @@ void pg_answers_note(struct hand *h, bool *ok, enum pg_conn_trouble trouble, uin
 static enum pg_conn_trouble ask_once(struct hand *h, PGconn **c, const char *sql, char *why, size_t why_size)
 {
     instant before = fence_now();
-    PGresult *r = pg_conn_query(h, *c, sql, pg_answers_within_ms(h), false);
+    PGresult *r = pg_conn_query(h, *c, sql, pg_liveness_within_ms(h), false);
     enum pg_conn_trouble trouble = pg_conn_result(h, r, why, why_size);
     if (trouble == PG_CONN_OK) {
         hand_edit(h);
@@ -122,7 +122,7 @@ static PGconn *probe_once(struct hand *h, PGconn *c, enum pg_phase phase)
     if (c)
         trouble = ask_once(h, &c, sql, why, sizeof why);
     if (!c) { /* none yet; or one that was ended, which is no silence: a new one tells */
-        c = pg_conn_open(h, PG_CONN_LOCAL, NULL, pg_answers_within_ms(h), false, &trouble, why, sizeof why);
+        c = pg_conn_open(h, PG_CONN_LOCAL, NULL, pg_liveness_within_ms(h), false, &trouble, why, sizeof why);
         if (c)
             trouble = ask_once(h, &c, sql, why, sizeof why);
     }
@@ -130,7 +130,7 @@ static PGconn *probe_once(struct hand *h, PGconn *c, enum pg_phase phase)
         PQfinish(c);
         c = NULL;
     }
-    pg_answers_note(h, &h->writer_ok, trouble, epoch, phase, "write and flush", why);
+    pg_liveness_note(h, &h->writer_ok, trouble, epoch, phase, "write and flush", why);
     return c;
 }
 
@@ -146,7 +146,7 @@ void *pg_probe_writer(void *hand)
             PQfinish(c);
             c = NULL;
         }
-        pg_answers_rest(h, HAND_NUDGE_WRITER, phase == PG_RECOVERY ? KEEP_EVERY_MS : WRITE_EVERY_MS);
+        pg_liveness_rest(h, HAND_NUDGE_WRITER, phase == PG_RECOVERY ? KEEP_EVERY_MS : WRITE_EVERY_MS);
     }
     PQfinish(c);
     return NULL;
@@ -156,7 +156,7 @@ void *pg_probe_writer(void *hand)
 static enum pg_conn_trouble come_in(struct hand *h, int *knocks, char *why, size_t why_size)
 {
     enum pg_conn_trouble trouble;
-    enum pg_conn_knock said = *knocks > 0 ? pg_conn_knock(h, pg_answers_within_ms(h)) : PG_KNOCK_UNSURE;
+    enum pg_conn_knock said = *knocks > 0 ? pg_conn_knock(h, pg_liveness_within_ms(h)) : PG_KNOCK_UNSURE;
     if (said == PG_KNOCK_ANSWERED) {
         --*knocks;
         return PG_CONN_OK;
@@ -166,7 +166,7 @@ static enum pg_conn_trouble come_in(struct hand *h, int *knocks, char *why, size
         snprintf(why, why_size, "no answer in time");
         return PG_CONN_FAILED;
     }
-    PQfinish(pg_conn_open(h, PG_CONN_LOCAL, NULL, pg_answers_within_ms(h), false, &trouble, why, why_size));
+    PQfinish(pg_conn_open(h, PG_CONN_LOCAL, NULL, pg_liveness_within_ms(h), false, &trouble, why, why_size));
     if (trouble == PG_CONN_OK)
         *knocks = FRESH_KNOCKS;
     return trouble;
@@ -179,13 +179,13 @@ void *pg_probe_fresh(void *hand)
     while (!atomic_load(&h->closing)) {
         enum pg_phase phase = hand_phase_now(h);
         enum pg_conn_trouble trouble = PG_CONN_OK;
-        if (pg_answers(phase)) {
+        if (pg_liveness_check(phase)) {
             char why[160] = "";
             uint32_t epoch = atomic_load(&h->setup.page->freezes);
             trouble = come_in(h, &knocks, why, sizeof why);
-            pg_answers_note(h, &h->fresh_ok, trouble, epoch, phase, "new connection", why);
+            pg_liveness_note(h, &h->fresh_ok, trouble, epoch, phase, "new connection", why);
         }
-        if (pg_answers_rest(h, HAND_NUDGE_FRESH, trouble == PG_CONN_OK ? FRESH_EVERY_MS : FRESH_AGAIN_MS))
+        if (pg_liveness_rest(h, HAND_NUDGE_FRESH, trouble == PG_CONN_OK ? FRESH_EVERY_MS : FRESH_AGAIN_MS))
             knocks = 0;
     }
     return NULL;

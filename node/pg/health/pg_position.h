@@ -14,8 +14,8 @@ struct pg_place {
 };
 
 /* Must the server's timeline be asked for before this place counts? */
-bool pg_place_is_open(const struct pg_sample *s, const struct pg_place *p);
+bool pg_position_is_open(const struct pg_sample *s, const struct pg_place *p);
 /* `told`: the sample's timeline is what the server said after the place.  A place that is still open changes nothing. */
-void pg_place_put(struct pg_sample *s, const struct pg_place *p, bool told);
+void pg_position_put(struct pg_sample *s, const struct pg_place *p, bool told);
 
 #endif

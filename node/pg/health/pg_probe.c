@@ -118,8 +118,8 @@ static PGresult *ask(struct status *s, PGconn **c, enum pg_conn_kind kind, const
 {
     s->trouble = PG_CONN_OK;
     if (!*c) {
-        *c = pg_conn_open(s->h, kind, NULL, pg_answers_within_ms(s->h), false, &s->trouble, s->why, sizeof s->why);
-        if (*c && kind == PG_CONN_DUTY && !pg_conn_command(s->h, *c, PREPARE_SQL, pg_answers_within_ms(s->h), false)) {
+        *c = pg_conn_open(s->h, kind, NULL, pg_liveness_within_ms(s->h), false, &s->trouble, s->why, sizeof s->why);
+        if (*c && kind == PG_CONN_DUTY && !pg_conn_command(s->h, *c, PREPARE_SQL, pg_liveness_within_ms(s->h), false)) {
             bool late = PQtransactionStatus(*c) == PQTRANS_ACTIVE;
             s->trouble = late ? PG_CONN_FAILED : PG_CONN_STARTING;
             snprintf(s->why, sizeof s->why, "no answer in time");
@@ -129,7 +129,7 @@ static PGresult *ask(struct status *s, PGconn **c, enum pg_conn_kind kind, const
     }
     if (!*c)
         return NULL;
-    PGresult *r = pg_conn_query(s->h, *c, sql, pg_answers_within_ms(s->h), false);
+    PGresult *r = pg_conn_query(s->h, *c, sql, pg_liveness_within_ms(s->h), false);
     s->trouble = pg_conn_result(s->h, r, s->why, sizeof s->why);
     bool may = s->trouble != PG_CONN_REFUSED && strcmp(pg_conn_text(r, 0, "may"), "f") != 0;
     if (may && PQresultStatus(r) == PGRES_TUPLES_OK)
@@ -201,7 +201,7 @@ static void put_identity(struct pg_sample *s, const PGresult *id)
 static void judge_commits(struct status *s, const char *oldest)
 {
     uint32_t most_ms = s->h->config->core.standby_timeout_ms;
-    bool wait = pg_commits_wait(&s->commits, oldest, fence_now(), most_ms);
+    bool wait = pg_commit_wait_is_long(&s->commits, oldest, fence_now(), most_ms);
     if (wait && !s->commits_wait)
         log_event(LOG_LEVEL_WARNING, "commits_wait",
                   "commits wait: no standby has confirmed one for more than %u ms", most_ms);
@@ -260,7 +260,7 @@ static member_id upstream_of(const struct hand *h, const PGresult *r)
     uint64_t port = pg_conn_number(r, 0, "sender_port");
     for (unsigned i = 0; i < h->setup.n_members; i++)
         for (unsigned way = 0; way < PG_ADDRESSES_MAX; way++)
-            if (pg_way_is(h, &h->setup.members[i], way, host, port))
+            if (pg_network_is(h, &h->setup.members[i], way, host, port))
                 return h->setup.members[i].id;
     return MEMBER_NONE;
 }
@@ -273,13 +273,13 @@ static void status_standby(struct status *s, uint32_t top)
     PGresult *r = ask_with_settings(s, s->replay_stands ? "EXECUTE as_standby_and_conflict" : "EXECUTE as_standby");
     uint32_t took_us = (uint32_t)span_to_us(instant_elapsed_most(fence_now(), asked));
     if (s->trouble != PG_CONN_STARTING)
-        pg_answers_note(h, &h->writer_ok, s->trouble, epoch, PG_RECOVERY, "question", s->why);
+        pg_liveness_note(h, &h->writer_ok, s->trouble, epoch, PG_RECOVERY, "question", s->why);
     const struct pg_place place = {.received = pg_conn_lsn(r, 0, "received"),
                                    .replayed = pg_conn_lsn(r, 0, "replayed"),
                                    .received_on = streams(r) ? (uint32_t)pg_conn_number(r, 0, "received_tli") : 0};
     s->replay_stands = place.replayed == s->replayed && place.received != place.replayed;
     s->replayed = place.replayed;
-    PGresult *id = ask_identity(s, r && pg_place_is_open(&h->sample, &place));
+    PGresult *id = ask_identity(s, r && pg_position_is_open(&h->sample, &place));
     hand_edit(h);
     if (r)
         h->sample.flush_us = took_us;
@@ -289,7 +289,7 @@ static void status_standby(struct status *s, uint32_t top)
     if (now->phase == PG_RECOVERY) {
         put_identity(now, id);
         if (r)
-            pg_place_put(now, &place, id != NULL);
+            pg_position_put(now, &place, id != NULL);
         now->timeline_max = top > now->timeline ? top : now->timeline;
         now->preflight = s->preflight;
     }
@@ -419,7 +419,7 @@ void *pg_probe_status(void *hand)
         }
         if (s.turn % SLOW_TURNS == 0)
             top = pg_process_timeline_max(s.h);
-        if (!pg_answers(phase))
+        if (!pg_liveness_check(phase))
             status_close(&s);
         else if (instant_due_any(fence_now(), s.preflight_at) ||
                  (atomic_load(&s.h->parameters.late) && hand_ms_since(s.looked) >= PARAMETERS_MS))
@@ -434,8 +434,8 @@ void *pg_probe_status(void *hand)
             s.h->sample.restart_for[0] = '\0';
             post_if_new(&s, false);
         }
-        int ms = !pg_answers(phase) ? POST_EVERY_MS : s.turn < EAGER_TURNS ? STATUS_EVERY_MS : calm_pace_ms(s.h);
-        if (pg_answers_rest(s.h, HAND_NUDGE_STATUS, ms)) {
+        int ms = !pg_liveness_check(phase) ? POST_EVERY_MS : s.turn < EAGER_TURNS ? STATUS_EVERY_MS : calm_pace_ms(s.h);
+        if (pg_liveness_rest(s.h, HAND_NUDGE_STATUS, ms)) {
             s.turn = 0;
             s.settled = false;
         }

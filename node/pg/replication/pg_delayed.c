@@ -33,12 +33,12 @@ bool pg_delayed_is(const struct hand *h)
 void pg_delayed_cut(struct hand *h, const struct hand_member *right)
 {
     PGresult *r =
-        pg_conn_query(h, pg_kept_control(h), "SELECT pid, sender_host, sender_port FROM pg_stat_wal_receiver",
-                      ASK_MS, true);
+        pg_conn_query(h, pg_conn_cache_control(h),
+                      "SELECT pid, sender_host, sender_port FROM pg_stat_wal_receiver", ASK_MS, true);
     pid_t pid = PQresultStatus(r) == PGRES_TUPLES_OK ? (pid_t)pg_conn_number(r, 0, "pid") : 0;
     const char *host = pg_conn_text(r, 0, "sender_host");
     uint64_t port = pg_conn_number(r, 0, "sender_port");
-    bool stays = right && (pg_way_is(h, right, 0, host, port) || pg_way_is(h, right, 1, host, port));
+    bool stays = right && (pg_network_is(h, right, 0, host, port) || pg_network_is(h, right, 1, host, port));
     PQclear(r);
     if (pid > 1 && !stays && fence_has(&h->setup.fence, pid))
         kill(pid, SIGTERM);
@@ -202,7 +202,7 @@ static const char HALTED_SQL[] =
     " pg_last_wal_replay_lsn() AS replayed FROM pg_stat_activity WHERE backend_type = 'startup'";
 
 /* How far replay has come, once it goes no further; 0: that cannot be known. */
-static lsn_t halt(struct hand *h, PGconn *c)
+static lsn_t halt_replay(struct hand *h, PGconn *c)
 {
     lsn_t at = 0;
     instant began = fence_now();
@@ -225,7 +225,8 @@ static void restart_without(struct hand *h, struct pg_control *control, const st
     PGresult *r = pg_conn_query(h, c, "SELECT pg_is_wal_replay_paused() AS paused", ASK_MS, true);
     bool asked = PQresultStatus(r) == PGRES_TUPLES_OK, paused = pg_conn_bool(r, 0, "paused");
     PQclear(r);
-    lsn_t at = asked && pg_conn_command(h, c, "SELECT pg_wal_replay_pause()", ASK_MS, true) ? halt(h, c) : 0;
+    lsn_t at =
+        asked && pg_conn_command(h, c, "SELECT pg_wal_replay_pause()", ASK_MS, true) ? halt_replay(h, c) : 0;
     bool may = at && at <= fork->at && pg_diverged_keep(h, control, fork, &bytes);
     if (asked && !may && !paused)
         pg_conn_command(h, c, "SELECT pg_wal_replay_resume()", ASK_MS, true);
@@ -260,7 +261,7 @@ static void hold_wal(struct hand *h)
         return;
     n.segment_bytes = control.segment_bytes;
     wal_each(&wal, look_at_segment, &n);
-    if (n.number && pg_hold_wal(h, n.number * n.segment_bytes))
+    if (n.number && pg_retain_wal(h, n.number * n.segment_bytes))
         h->held_term = h->goal.term;
 }
 

@@ -56,7 +56,7 @@ static bool stream_once(struct hand *h, PGconn *c, const char *slot, lsn_t from)
     return begun && send_position(c, from) && end_stream(h, c, since);
 }
 
-bool pg_hold_wal(struct hand *h, lsn_t from)
+bool pg_retain_wal(struct hand *h, lsn_t from)
 {
     enum pg_conn_trouble trouble;
     char slot[PG_APPLICATION_SIZE], sql[PG_APPLICATION_SIZE + 32];

@@ -13,6 +13,6 @@ struct hand;
 
 /* From `from` on, unless the slot at the goal's upstream keeps something already.  False: it could not be had, or asked.  For the
  * worker. */
-bool pg_hold_wal(struct hand *h, lsn_t from);
+bool pg_retain_wal(struct hand *h, lsn_t from);
 
 #endif

@@ -22,12 +22,12 @@ enum { ASK_MS = 2000, INVALIDATES_SINCE = 16, COPIES_SINCE = 17 };
 
 /* A running server drops it itself; of a stopped one the folder gets the name under which PostgreSQL drops slots, and removes what
  * it finds at its next start. */
-static bool drop(struct hand *h, int slots, const char *name)
+static bool drop_slot(struct hand *h, int slots, const char *name)
 {
     char text[PG_SLOT_NAME_SIZE + 32];
     if (h->postmaster) {
         snprintf(text, sizeof text, "DROP_REPLICATION_SLOT \"%.*s\"", PG_SLOT_NAME_SIZE - 1, name);
-        return pg_conn_command(h, pg_kept_walsender(h), text, ASK_MS, true);
+        return pg_conn_command(h, pg_conn_cache_walsender(h), text, ASK_MS, true);
     }
     snprintf(text, sizeof text, "%.*s.tmp", PG_SLOT_NAME_SIZE - 1, name);
     return renameat(slots, name, slots, text) == 0 && fsync(slots) == 0;
@@ -43,9 +43,9 @@ static int data_major(struct hand *h)
     return n > 0 ? atoi(text) : 0;
 }
 
-static bool leave(struct hand *h, int slots, const char *name, bool copied)
+static bool abandon_slot(struct hand *h, int slots, const char *name, bool copied)
 {
-    bool dropped = drop(h, slots, name);
+    bool dropped = drop_slot(h, slots, name);
     if (!dropped)
         log_event(LOG_LEVEL_ERROR, "logical_slot_left",
                   "logical replication slot \"%s\" could not be dropped yet", name);
@@ -75,9 +75,9 @@ bool pg_slots_leave(struct hand *h)
             theirs = pg_slots_named_ask(h);
         asked = true;
         if (major < INVALIDATES_SINCE)
-            all = leave(h, dirfd(dir), d->d_name, false) && all;
+            all = abandon_slot(h, dirfd(dir), d->d_name, false) && all;
         else if (pg_slots_named_follows(theirs, d->d_name))
-            leave(h, dirfd(dir), d->d_name, true);
+            abandon_slot(h, dirfd(dir), d->d_name, true);
     }
     PQclear(theirs);
     if (dir)
@@ -90,7 +90,7 @@ bool pg_slots_leave(struct hand *h)
 void pg_slots_keep(struct hand *h)
 {
     char sql[256], slot[PG_APPLICATION_SIZE];
-    PGresult *have = pg_conn_query(h, pg_kept_control(h),
+    PGresult *have = pg_conn_query(h, pg_conn_cache_control(h),
                                    "SELECT slot_name, wal_status = 'lost' OR (pg_is_in_recovery()"
                                    " AND NOT active AND restart_lsn IS NOT NULL) AS stale"
                                    " FROM pg_replication_slots WHERE slot_name LIKE 'pgmesh\\_%'",
@@ -110,11 +110,11 @@ void pg_slots_keep(struct hand *h)
             there = !pg_conn_bool(have, row, "stale");
             snprintf(sql, sizeof sql, "DROP_REPLICATION_SLOT %s", slot);
             if (!there)
-                pg_conn_command(h, pg_kept_walsender(h), sql, ASK_MS, true);
+                pg_conn_command(h, pg_conn_cache_walsender(h), sql, ASK_MS, true);
         }
         snprintf(sql, sizeof sql, "CREATE_REPLICATION_SLOT %s PHYSICAL", slot);
         if (!there)
-            pg_conn_command(h, pg_kept_walsender(h), sql, ASK_MS, true);
+            pg_conn_command(h, pg_conn_cache_walsender(h), sql, ASK_MS, true);
     }
     PQclear(have);
 }

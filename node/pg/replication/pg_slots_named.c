@@ -61,19 +61,19 @@ static int row_of(const PGresult *r, const char *name)
     return -1;
 }
 
-static void make(struct hand *h, const char *name, bool anew)
+static void create_slot(struct hand *h, const char *name, bool anew)
 {
     char sql[NAME_BYTES + 64];
     snprintf(sql, sizeof sql, "DROP_REPLICATION_SLOT \"%s\"", name);
-    if (anew && !pg_conn_command(h, pg_kept_walsender(h), sql, ASK_MS, true))
+    if (anew && !pg_conn_command(h, pg_conn_cache_walsender(h), sql, ASK_MS, true))
         return;
     snprintf(sql, sizeof sql, "CREATE_REPLICATION_SLOT \"%s\" PHYSICAL RESERVE_WAL", name);
-    if (pg_conn_command(h, pg_kept_walsender(h), sql, ASK_MS, true) && !anew)
+    if (pg_conn_command(h, pg_conn_cache_walsender(h), sql, ASK_MS, true) && !anew)
         log_event(LOG_LEVEL_INFO, "slot_made", "replication slot \"%s\" is made", name);
 }
 
 /* To where the primary's reader is, as far as we have replayed: only a role with more rights than our own may do that. */
-static void advance(struct hand *h, const char *name, lsn_t to)
+static void advance_slot(struct hand *h, const char *name, lsn_t to)
 {
     char sql[NAME_BYTES + 96];
     enum pg_conn_trouble trouble;
@@ -92,13 +92,13 @@ static void keep_physical(struct hand *h, const PGresult *ours, const PGresult *
         int row = row_of(ours, name), there = row_of(theirs, name);
         lsn_t read = there < 0 ? 0 : pg_conn_lsn(theirs, there, "restart_lsn");
         if (row < 0)
-            make(h, name, false);
+            create_slot(h, name, false);
         else if (pg_conn_bool(ours, row, "active")) /* its reader is here */
             continue;
         else if (pg_conn_bool(ours, row, "lost"))
-            make(h, name, true);
+            create_slot(h, name, true);
         else if (read > pg_conn_lsn(ours, row, "restart_lsn"))
-            advance(h, name, read);
+            advance_slot(h, name, read);
     }
 }
 
@@ -153,7 +153,7 @@ static void drop_own(struct hand *h, const PGresult *ours, const PGresult *their
             pg_conn_bool(ours, i, "active") || !pg_slots_named_follows(theirs, name))
             continue;
         snprintf(sql, sizeof sql, "DROP_REPLICATION_SLOT \"%.63s\"", name);
-        if (pg_conn_command(h, pg_kept_walsender(h), sql, ASK_MS, true))
+        if (pg_conn_command(h, pg_conn_cache_walsender(h), sql, ASK_MS, true))
             log_event(
                 LOG_LEVEL_INFO, "slot_follows",
                 "logical replication slot \"%s\" of the time as primary makes room for the new primary's",
@@ -165,7 +165,7 @@ static void drop_own(struct hand *h, const PGresult *ours, const PGresult *their
 static void note_lacking(struct hand *h, const PGresult *theirs)
 {
     char names[NAMES_BYTES];
-    PGresult *copies = pg_conn_query(h, pg_kept_control(h), COPIES_SQL, ASK_MS, true);
+    PGresult *copies = pg_conn_query(h, pg_conn_cache_control(h), COPIES_SQL, ASK_MS, true);
     if (PQresultStatus(copies) == PGRES_TUPLES_OK)
         atomic_store(&h->slots_lack, list_lacking(theirs, copies, names, sizeof names) > 0);
     PQclear(copies);
@@ -205,7 +205,7 @@ void pg_slots_named_wait(struct hand *h, instant began)
     const struct hand_member *m = hand_member(h, h->goal.successor);
     PGconn *to = NULL;
     do {
-        PGresult *slots = pg_conn_query(h, pg_kept_control(h), SLOTS_SQL, ASK_MS, true), *copies = NULL;
+        PGresult *slots = pg_conn_query(h, pg_conn_cache_control(h), SLOTS_SQL, ASK_MS, true), *copies = NULL;
         bool known = PQresultStatus(slots) == PGRES_TUPLES_OK;
         own = known ? count_own(slots) : own;
         lacking = known ? list_lacking(slots, NULL, names, sizeof names) : 0;
@@ -246,7 +246,7 @@ static bool copies_slots(struct hand *h, PGconn *control)
 
 void pg_slots_named_keep(struct hand *h)
 {
-    PGconn *control = pg_kept_control(h);
+    PGconn *control = pg_conn_cache_control(h);
     if (!control || hand_ms_since(h->slots_at) < PERIOD_MS)
         return;
     h->slots_at = fence_now();

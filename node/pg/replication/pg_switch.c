@@ -86,7 +86,7 @@ bool pg_switch_wal_gone(struct hand *h)
     enum pg_conn_trouble trouble;
     const struct hand_member *up = hand_member(h, h->goal.upstream);
     PGresult *r = pg_conn_query(
-        h, pg_kept_control(h),
+        h, pg_conn_cache_control(h),
         "SELECT pg_last_wal_replay_lsn() AS at WHERE current_setting('restore_command') = '' AND"
         " (current_setting('recovery_min_apply_delay') = '0' OR EXISTS (SELECT FROM pg_stat_activity"
         "  WHERE backend_type = 'startup' AND wait_event = 'RecoveryRetrieveRetryInterval'))",
@@ -138,7 +138,7 @@ struct seal_view {
 
 static bool look(struct hand *h, struct seal_view *v)
 {
-    PGresult *r = pg_conn_query(h, pg_kept_control(h), SEAL_SQL, ASK_MS, true);
+    PGresult *r = pg_conn_query(h, pg_conn_cache_control(h), SEAL_SQL, ASK_MS, true);
     bool ok = PQresultStatus(r) == PGRES_TUPLES_OK;
     if (ok) {
         const char *doing = pg_conn_text(r, 0, "doing");
@@ -160,7 +160,7 @@ static void send_away(struct hand *h, const char *whom, const char *why)
 {
     char sql[320];
     snprintf(sql, sizeof sql, "SELECT pid FROM pg_stat_activity WHERE %s", whom);
-    PGresult *r = pg_conn_query(h, pg_kept_control(h), sql, ASK_MS, true);
+    PGresult *r = pg_conn_query(h, pg_conn_cache_control(h), sql, ASK_MS, true);
     int n = r ? PQntuples(r) : 0;
     for (int i = 0; i < n; i++) {
         pid_t pid = (pid_t)pg_conn_number(r, i, "pid");
@@ -236,7 +236,7 @@ static enum pg_outcome await_end(struct hand *h, struct seal_view *v)
             ((v->received && v->replayed >= v->received) || hand_ms_since(quiet_since) >= QUIET_MS))
             return OUTCOME_REACHED;
         if (v->paused)
-            pg_conn_command(h, pg_kept_control(h), "SELECT pg_wal_replay_resume()", ASK_MS, true);
+            pg_conn_command(h, pg_conn_cache_control(h), "SELECT pg_wal_replay_resume()", ASK_MS, true);
         if (v->conflict && !sent_away && hand_ms_since(began) > BLOCKED_MS) {
             send_away(h, "backend_type = 'client backend' AND usename NOT LIKE 'pgmesh%'",
                       "could hold up replay");
@@ -257,16 +257,16 @@ static enum pg_outcome await_end(struct hand *h, struct seal_view *v)
 enum pg_outcome pg_switch_seal(struct hand *h)
 {
     struct seal_view v = {0};
-    pg_kept_begin_walsender(h);
+    pg_conn_cache_begin_walsender(h);
     enum pg_outcome o = pg_switch_cut(h);
     if (o != OUTCOME_AGAIN || (o = await_end(h, &v)) != OUTCOME_REACHED)
         return o;
-    if (!pg_kept_walsender(h)) /* if all of them are in use: nobody is to follow a sealed server */
+    if (!pg_conn_cache_walsender(h)) /* if all of them are in use: nobody is to follow a sealed server */
         send_away(h,
                   "backend_type = 'walsender' AND current_setting('max_wal_senders')::int"
                   " <= (SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'walsender')",
                   "took the last connection for replication");
-    PGresult *id = pg_conn_query(h, pg_kept_walsender(h), "IDENTIFY_SYSTEM", ASK_MS, true);
+    PGresult *id = pg_conn_query(h, pg_conn_cache_walsender(h), "IDENTIFY_SYSTEM", ASK_MS, true);
     if (PQresultStatus(id) != PGRES_TUPLES_OK) {
         PQclear(id);
         return OUTCOME_LATER;
@@ -358,7 +358,7 @@ static bool fill_history(struct hand *h, uint32_t from, uint32_t to, struct prob
 /* system id, timeline, flushed LSN of the running server into the sample; the timeline, or 0. */
 static uint32_t identify(struct hand *h)
 {
-    PGresult *id = pg_conn_query(h, pg_kept_walsender(h), "IDENTIFY_SYSTEM", ASK_MS, true);
+    PGresult *id = pg_conn_query(h, pg_conn_cache_walsender(h), "IDENTIFY_SYSTEM", ASK_MS, true);
     uint32_t timeline = 0;
     if (PQresultStatus(id) == PGRES_TUPLES_OK) {
         timeline = (uint32_t)pg_conn_number(id, 0, "timeline");
@@ -417,7 +417,7 @@ static enum pg_outcome ask_promotion(struct hand *h)
     }
     h->promote_asked = h->goal.term;
     hand_phase(h, PG_PROMOTING);
-    if (!pg_conn_command(h, pg_kept_control(h), "SELECT pg_promote(false)", ASK_MS, false))
+    if (!pg_conn_command(h, pg_conn_cache_control(h), "SELECT pg_promote(false)", ASK_MS, false))
         return hand_fail(h, "pg_promote: %.60s", h->control ? PQerrorMessage(h->control) : "no connection");
     return OUTCOME_AGAIN;
 }
@@ -431,7 +431,7 @@ enum pg_outcome pg_switch_promote(struct hand *h)
         if (o != OUTCOME_AGAIN || atomic_load(&h->interrupt))
             return o;
     }
-    PGresult *r = pg_conn_query(h, pg_kept_control(h), "SELECT pg_is_in_recovery() AS recovery", ASK_MS, true);
+    PGresult *r = pg_conn_query(h, pg_conn_cache_control(h), "SELECT pg_is_in_recovery() AS recovery", ASK_MS, true);
     bool known = PQresultStatus(r) == PGRES_TUPLES_OK, recovery = pg_conn_bool(r, 0, "recovery");
     PQclear(r);
     if (!known || recovery)
@@ -478,7 +478,7 @@ static void get_ready(struct hand *h)
     int n = 0;
     do {
         one = fence_now();
-        if (!pg_kept_control(h) || !pg_conn_command(h, h->control, "CHECKPOINT", CHECKPOINT_MS, true))
+        if (!pg_conn_cache_control(h) || !pg_conn_command(h, h->control, "CHECKPOINT", CHECKPOINT_MS, true))
             return;
         h->checkpointed = fence_now();
     } while (++n < CHECKPOINTS_MAX && hand_ms_since(one) > CHECKPOINT_LONG_MS &&

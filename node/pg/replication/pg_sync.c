@@ -70,7 +70,7 @@ static bool waits_for_standby(struct change *c, int pid)
     char sql[128];
     snprintf(sql, sizeof sql, "SELECT wait_event = 'SyncRep' AS waits FROM pg_stat_activity WHERE pid = %d",
              pid);
-    PGresult *r = pg_conn_query(c->h, pg_kept_control(c->h), sql, ASK_MS, true);
+    PGresult *r = pg_conn_query(c->h, pg_conn_cache_control(c->h), sql, ASK_MS, true);
     bool waits = pg_conn_bool(r, 0, "waits");
     PQclear(r);
     return waits;
@@ -105,7 +105,7 @@ static bool commit_waits(struct change *c)
 static lsn_t write_record(struct change *c)
 {
     PGresult *r =
-        pg_conn_query(c->h, pg_kept_control(c->h),
+        pg_conn_query(c->h, pg_conn_cache_control(c->h),
                       "SELECT pg_logical_emit_message(true, 'pgmesh', 'in force') AS at", ASK_MS, true);
     lsn_t at = PQresultStatus(r) == PGRES_TUPLES_OK ? pg_conn_lsn(r, 0, "at") : 0;
     PQclear(r);
@@ -135,7 +135,7 @@ static bool concerns(const struct change *c, const char *application)
 static int unconfirmed(struct change *c, lsn_t at, bool end_them)
 {
     PGresult *r =
-        pg_conn_query(c->h, pg_kept_control(c->h),
+        pg_conn_query(c->h, pg_conn_cache_control(c->h),
                       "SELECT pid, application_name, flush_lsn FROM pg_stat_replication", ASK_MS, true);
     if (PQresultStatus(r) != PGRES_TUPLES_OK) {
         PQclear(r);
@@ -186,7 +186,7 @@ static bool bring_into_force(struct change *c, lsn_t *lsn)
     if (!everyone_confirmed(c, at))
         return false;
     PGresult *r =
-        pg_conn_query(h, pg_kept_control(h), "SELECT pg_current_wal_insert_lsn() AS at", ASK_MS, true);
+        pg_conn_query(h, pg_conn_cache_control(h), "SELECT pg_current_wal_insert_lsn() AS at", ASK_MS, true);
     *lsn = pg_conn_lsn(r, 0, "at");
     PQclear(r);
     return *lsn != 0 || give_up(c, "PostgreSQL does not answer");

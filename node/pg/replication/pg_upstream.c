@@ -59,17 +59,17 @@ void pg_upstream_streams(struct hand *h)
 unsigned pg_upstream_way(struct hand *h, const struct hand_member *up)
 {
     unsigned now = h->conf_known && h->conf.upstream == up ? h->conf.way : 0;
-    if (!pg_way_is_choice(up))
+    if (!pg_network_is_choice(up))
         return 0;
-    PGresult *r = pg_conn_query(h, pg_kept_control(h),
+    PGresult *r = pg_conn_query(h, pg_conn_cache_control(h),
                                 "SELECT sender_host, sender_port FROM pg_stat_wal_receiver", ASK_MS, true);
     const char *host = pg_conn_text(r, 0, "sender_host");
     uint64_t port = pg_conn_number(r, 0, "sender_port");
-    bool first = pg_way_is(h, up, 0, host, port), second = pg_way_is(h, up, 1, host, port);
+    bool first = pg_network_is(h, up, 0, host, port), second = pg_network_is(h, up, 1, host, port);
     if (first != second) /* under TLS both may have one name */
         now = second;
     PQclear(r);
-    return pg_way_find(h, up, now);
+    return pg_network_find(h, up, now);
 }
 
 static bool upstream_is_silent(struct hand *h)
@@ -85,7 +85,7 @@ void pg_upstream_watch(struct hand *h)
 {
     struct problem why = {0};
     struct pg_config_state s = h->conf;
-    if (!h->conf_known || s.sealed || !s.upstream || !pg_way_is_choice(s.upstream) ||
+    if (!h->conf_known || s.sealed || !s.upstream || !pg_network_is_choice(s.upstream) ||
         !instant_due_any(fence_now(), h->way_at) || !upstream_is_silent(h))
         return;
     s.way = pg_upstream_way(h, s.upstream);

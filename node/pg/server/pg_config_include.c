@@ -87,7 +87,7 @@ static void put_file(FILE *out, const char *path, int depth)
         fclose(f);
 }
 
-char *pg_included_read(const char *path)
+char *pg_config_include_read(const char *path)
 {
     char *text = NULL;
     size_t n;

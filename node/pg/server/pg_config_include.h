@@ -4,6 +4,6 @@
 #define PGMESH_NODE_PG_SERVER_PG_CONFIG_INCLUDE_H
 
 /* To be freed; NULL when there is no such file.  What cannot be read is left out: PostgreSQL itself says what is wrong with it. */
-char *pg_included_read(const char *path);
+char *pg_config_include_read(const char *path);
 
 #endif

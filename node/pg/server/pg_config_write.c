@@ -153,8 +153,8 @@ bool pg_config_strip_guarded(struct hand *h, unsigned set, unsigned *removed, st
 static char *read_settings(struct hand *h)
 {
     char path[FILE_PATH_SIZE], *whole = NULL;
-    char *own = hand_path(path, h->config->data_dir, "postgresql.conf") ? pg_included_read(path) : NULL;
-    char *named = h->config->pg_conf_file[0] ? pg_included_read(h->config->pg_conf_file) : NULL;
+    char *own = hand_path(path, h->config->data_dir, "postgresql.conf") ? pg_config_include_read(path) : NULL;
+    char *named = h->config->pg_conf_file[0] ? pg_config_include_read(h->config->pg_conf_file) : NULL;
     if (!own || !named)
         return own ? own : named;
     if (asprintf(&whole, "%s\n%s", own, named) < 0)
@@ -176,7 +176,7 @@ void pg_config_read_own(struct hand *h, struct pg_config_state *s)
     hand_files_as_postgres(h, true); /* they include what that user wants */
     s->included = read_settings(h);
     s->altered =
-        hand_path(path, h->config->data_dir, "postgresql.auto.conf") ? pg_included_read(path) : NULL;
+        hand_path(path, h->config->data_dir, "postgresql.auto.conf") ? pg_config_include_read(path) : NULL;
     hand_files_as_postgres(h, false);
 }
 
@@ -234,7 +234,7 @@ static struct pg_drift expect_settings(struct hand *h, const struct pg_config_st
 bool pg_config_write(struct hand *h, const struct pg_config_state *wanted, struct problem *err)
 {
     struct pg_config_state s = *wanted;
-    s.major = installed_version_of(hand_version_dir(h));
+    s.major = pg_install_version_of(hand_version_dir(h));
     if (h->postmaster && h->conf_known) { /* chosen for its start, unless an earlier agent started it */
         memcpy(s.least, h->conf.least, sizeof s.least);
         s.keeps_wal = h->conf.keeps_wal;

@@ -52,7 +52,7 @@ static void become(const struct hand *h, bool user)
 /* Is somebody else's server behind the socket? */
 static bool is_stranger(const struct hand *h, const PGconn *c)
 {
-    pid_t who = listener_behind(PQsocket(c)), ours = h->postmaster;
+    pid_t who = port_owner_behind(PQsocket(c)), ours = h->postmaster;
     return who != 0 && who != ours;
 }
 
@@ -65,7 +65,7 @@ static void add_options(const struct hand *h, struct conninfo *i, enum pg_conn_k
     bool local = kind != PG_CONN_REWIND && kind != PG_CONN_UPSTREAM;
     bool super = kind == PG_CONN_SUPERUSER || kind == PG_CONN_SPARE;
     /* another member's server may be of another version than our data, and its roles have these settings */
-    bool later = local && installed_version_of(h->config->data_dir) >= FIRST_WITH_LOGIN_TRIGGERS;
+    bool later = local && pg_install_version_of(h->config->data_dir) >= FIRST_WITH_LOGIN_TRIGGERS;
     snprintf(i->options, sizeof i->options, "%s%s%s%s%s", PG_LINK_OPTIONS,
              local ? " -c synchronous_commit=local" : "", super ? superuser : "",
              later ? " -c transaction_timeout=0" : "", later && super ? " -c event_triggers=off" : "");
@@ -150,7 +150,7 @@ static PGconn *dial_around(struct hand *h, enum pg_conn_kind kind, const char *d
     pthread_mutex_unlock(&h->lock);
     own_address(h, host);
     if (young || kind == PG_CONN_SUPERUSER || kind == PG_CONN_SPARE || !h->postmaster ||
-        !listener_is(h->postmaster, host, h->config->pg_port))
+        !port_owner_is(h->postmaster, host, h->config->pg_port))
         return NULL;
     if (!atomic_exchange(&h->socket_gone, true))
         log_event(LOG_LEVEL_WARNING, "socket_gone",
@@ -162,7 +162,7 @@ static PGconn *start(struct hand *h, enum pg_conn_kind kind, const struct hand_m
                      const char *database)
 {
     if (to) {
-        const struct address *there = pg_way_address(h, to);
+        const struct address *there = pg_network_address(h, to);
         return dial(h, kind, to, there->host, there->port, database);
     }
     PGconn *c = dial(h, kind, NULL, h->config->socket_dir, h->config->pg_port, database);
@@ -186,14 +186,14 @@ PGconn *pg_conn_begin(struct hand *h, enum pg_conn_kind kind, const struct hand_
 static void look_for_halt(struct hand *h)
 {
     hand_edit(h);
-    bool due = h->sample.phase == PG_PRIMARY && pg_halt_due(&h->halt, fence_now());
+    bool due = h->sample.phase == PG_PRIMARY && pg_sigstop_due(&h->halt, fence_now());
     pthread_mutex_unlock(&h->lock);
     if (!due)
         return;
-    bool halted = pg_halt_look(&h->setup.fence);
+    bool halted = pg_sigstop_look(&h->setup.fence);
     hand_edit(h);
     bool before = h->sample.halted;
-    h->sample.halted = pg_halt_note(&h->halt, halted && h->sample.phase == PG_PRIMARY);
+    h->sample.halted = pg_sigstop_note(&h->halt, halted && h->sample.phase == PG_PRIMARY);
     if (h->sample.halted != before || !h->writer_ok)
         hand_post(h);
     else
@@ -228,9 +228,9 @@ static enum pg_conn_trouble judge(struct hand *h, const char *message, char sqls
                                   char *why, size_t why_size)
 {
     char control[FILE_PATH_SIZE];
-    pg_refusal_read(message, sqlstate, why, why_size);
+    pg_sqlstate_read(message, sqlstate, why, why_size);
     bool data_there = hand_path(control, h->config->data_dir, "global/pg_control") && access(control, F_OK) == 0;
-    switch (pg_refusal_judge(sqlstate, data_there)) {
+    switch (pg_sqlstate_judge(sqlstate, data_there)) {
     case PG_REFUSAL_ANSWER: return PG_CONN_REFUSED;
     case PG_REFUSAL_STARTING: return PG_CONN_STARTING;
     case PG_REFUSAL_NONE:
@@ -260,7 +260,7 @@ static PGconn *finish(struct hand *h, PGconn *begun, int timeout_ms, bool worker
     *a = (struct attempt){.trouble = PG_CONN_FAILED};
     if (begun && PQstatus(begun) != CONNECTION_BAD && is_stranger(h, begun)) {
         char name[LISTENER_NAME_SIZE];
-        listener_name(listener_behind(PQsocket(begun)), name);
+        port_owner_name(port_owner_behind(PQsocket(begun)), name);
         snprintf(a->why, sizeof a->why, "port %u is used by %s", h->config->pg_port, name);
         PQfinish(begun);
         return NULL;
@@ -377,14 +377,14 @@ PGconn *pg_conn_open_former(struct hand *h, pid_t server, int timeout_ms, struct
     uint16_t port = 0;
     PGconn *c =
         find_socket(h, folder, &port) ? dial(h, PG_CONN_SUPERUSER, NULL, folder, port, "postgres") : NULL;
-    if (!c || PQstatus(c) == CONNECTION_BAD || listener_behind(PQsocket(c)) != server) {
+    if (!c || PQstatus(c) == CONNECTION_BAD || port_owner_behind(PQsocket(c)) != server) {
         PQfinish(c);
         return NULL;
     }
     c = pg_link_finish(c, within(h, timeout_ms, true), text, sizeof text);
     if (c)
         return c;
-    pg_refusal_read(text, sqlstate, why, sizeof why);
+    pg_sqlstate_read(text, sqlstate, why, sizeof why);
     /* A superuser may set all that our sessions set.  Of the rest the place in PostgreSQL's source tells: its words may be translated. */
     if (strcmp(sqlstate, "42501") == 0)
         problem_fact(err, "role \"%s\" is no superuser", h->config->user);
@@ -405,7 +405,7 @@ enum pg_conn_knock pg_conn_knock(struct hand *h, int timeout_ms)
     int n = snprintf(to.sun_path, sizeof to.sun_path, "%s/.s.PGSQL.%u", h->config->socket_dir, h->config->pg_port);
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd >= 0 && n < (int)sizeof to.sun_path && connect(fd, (struct sockaddr *)&to, sizeof to) == 0 &&
-        listener_behind(fd) == h->postmaster && send(fd, request, sizeof request, MSG_NOSIGNAL) == sizeof request) {
+        port_owner_behind(fd) == h->postmaster && send(fd, request, sizeof request, MSG_NOSIGNAL) == sizeof request) {
         if (!pg_link_await(fd, POLLIN, &wait))
             said = PG_KNOCK_SILENT;
         else if (recv(fd, &byte, 1, 0) == 1 && (byte == 'N' || byte == 'S'))

@@ -20,7 +20,7 @@ static void drop_if_broken(void **kept)
         close_kept(kept);
 }
 
-void *pg_kept_control(struct hand *h)
+void *pg_conn_cache_control(struct hand *h)
 {
     enum pg_conn_trouble trouble;
     drop_if_broken(&h->control);
@@ -29,30 +29,30 @@ void *pg_kept_control(struct hand *h)
     return h->control;
 }
 
-void pg_kept_begin_walsender(struct hand *h)
+void pg_conn_cache_begin_walsender(struct hand *h)
 {
     drop_if_broken(&h->walsender);
     if (!h->walsender)
         h->walsender = pg_conn_begin(h, PG_CONN_WALSENDER, NULL);
 }
 
-void *pg_kept_walsender(struct hand *h)
+void *pg_conn_cache_walsender(struct hand *h)
 {
     enum pg_conn_trouble trouble;
-    pg_kept_begin_walsender(h);
+    pg_conn_cache_begin_walsender(h);
     if (h->walsender && PQstatus(h->walsender) != CONNECTION_OK)
         h->walsender = pg_conn_finish(h, h->walsender, OPEN_MS, true, &trouble, NULL, 0);
     return h->walsender;
 }
 
-void pg_kept_check(struct hand *h)
+void pg_conn_cache_check(struct hand *h)
 {
     if (h->control &&
         (strcmp(PQuser(h->control), "pgmesh") != 0 || !pg_conn_may(h, h->control, OPEN_MS, true)))
         close_kept(&h->control);
 }
 
-void pg_kept_forget(struct hand *h)
+void pg_conn_cache_forget(struct hand *h)
 {
     close_kept(&h->control);
     close_kept(&h->walsender);

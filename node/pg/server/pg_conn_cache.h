@@ -7,12 +7,12 @@
 
 struct hand;
 
-void *pg_kept_control(struct hand *h);   /* SQL */
-void *pg_kept_walsender(struct hand *h); /* the replication protocol */
+void *pg_conn_cache_control(struct hand *h);   /* SQL */
+void *pg_conn_cache_walsender(struct hand *h); /* the replication protocol */
 /* The server prepares the second one while other things are done. */
-void pg_kept_begin_walsender(struct hand *h);
+void pg_conn_cache_begin_walsender(struct hand *h);
 /* Ends the first one when our role lost a right, so that the next is the superuser's; and such a one, to try our role again. */
-void pg_kept_check(struct hand *h);
-void pg_kept_forget(struct hand *h);
+void pg_conn_cache_check(struct hand *h);
+void pg_conn_cache_forget(struct hand *h);
 
 #endif

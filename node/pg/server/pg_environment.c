@@ -33,7 +33,7 @@ struct filling {
     size_t n, used;
 };
 
-static void put(struct filling *f, const char *name, const char *value)
+static void put_variable(struct filling *f, const char *name, const char *value)
 {
     char *at = f->out->own + f->used;
     size_t room = PG_ENVIRONMENT_TEXT - f->used;
@@ -54,14 +54,14 @@ void pg_environment_make(struct pg_environment *out, char *const *from, const ch
         all = is_named(*p, "LC_ALL") && (*p)[7] ? *p + 7 : all;
         has_path = has_path || is_named(*p, "PATH");
     }
-    put(&f, "HOME", home);
-    put(&f, "USER", user);
-    put(&f, "LOGNAME", user);
-    put(&f, "LC_MESSAGES", "C");
+    put_variable(&f, "HOME", home);
+    put_variable(&f, "USER", user);
+    put_variable(&f, "LOGNAME", user);
+    put_variable(&f, "LC_MESSAGES", "C");
     if (all)
-        put(&f, "LANG", all);
+        put_variable(&f, "LANG", all);
     if (!has_path)
-        put(&f, "PATH", path);
+        put_variable(&f, "PATH", path);
     for (char *const *p = from; *p && f.n < PG_ENVIRONMENT_MAX; p++)
         if (!is_left_out(*p) && !(all && is_named(*p, "LANG")))
             out->of[f.n++] = *p;

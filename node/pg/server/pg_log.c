@@ -70,9 +70,9 @@ void pg_log_find_cause(const char *text, char *out, size_t size)
         const char *log = message_of(line, "LOG:  "), *stop = message_of(line, "FATAL:  ");
         log = log ? log : message_of(line, "WARNING:  ");
         stop = stop ? stop : message_of(line, "PANIC:  ");
-        if (stop && !pg_said_to_session(stop))
+        if (stop && !pg_log_level_to_session(stop))
             fatal = stop;
-        else if (log && !first && !pg_said_as_usual(log))
+        else if (log && !first && !pg_log_level_as_usual(log))
             first = log;
         const char *signal = log ? strstr(log, "was terminated by signal") : NULL;
         if (signal && signal < strchrnul(log, '\n') && !killed)
@@ -83,7 +83,7 @@ void pg_log_find_cause(const char *text, char *out, size_t size)
     if (!fatal)
         return;
     int n = (int)strcspn(fatal, "\n");
-    if (first && pg_said_as_summary(fatal))
+    if (first && pg_log_level_as_summary(fatal))
         snprintf(out, size, "%.*s (%.*s)", (int)strcspn(first, "\n"), first, n, fatal);
     else
         snprintf(out, size, "%.*s", n, fatal);

@@ -12,7 +12,7 @@ static bool begins_with(const char *message, const char *const *beginnings)
     return false;
 }
 
-bool pg_said_as_usual(const char *message)
+bool pg_log_level_as_usual(const char *message)
 {
     static const char *const beginnings[] = {"starting PostgreSQL",
                                              "listening on ",
@@ -28,7 +28,7 @@ bool pg_said_as_usual(const char *message)
     return begins_with(message, beginnings);
 }
 
-bool pg_said_to_session(const char *message)
+bool pg_log_level_to_session(const char *message)
 {
     static const char *const beginnings[] = {"the database system is ",
                                              "connection to client lost",
@@ -43,7 +43,7 @@ bool pg_said_to_session(const char *message)
     return begins_with(message, beginnings);
 }
 
-bool pg_said_as_summary(const char *message)
+bool pg_log_level_as_summary(const char *message)
 {
     static const char *const beginnings[] = {"could not load pg_hba.conf", "could not load /",
                                              "could not create any ", NULL};

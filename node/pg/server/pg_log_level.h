@@ -5,10 +5,10 @@
 #include <stdbool.h>
 
 /* LOG: any start or end says it. */
-bool pg_said_as_usual(const char *message);
+bool pg_log_level_as_usual(const char *message);
 /* FATAL: for one session, or for a standby's connection to its primary, and not for the server. */
-bool pg_said_to_session(const char *message);
+bool pg_log_level_to_session(const char *message);
 /* FATAL: it only sums up what lines of severity LOG or WARNING before it say. */
-bool pg_said_as_summary(const char *message);
+bool pg_log_level_as_summary(const char *message);
 
 #endif

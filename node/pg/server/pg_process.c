@@ -298,13 +298,13 @@ bool pg_process_check(struct hand *h, struct problem *err)
         return problem_hint(err, "Set \"data_dir\".");
     }
     char bin[FILE_PATH_SIZE];
-    if (!pg_version_is_served(installed_version_of(h->config->data_dir), err))
+    if (!pg_version_is_served(pg_install_version_of(h->config->data_dir), err))
         return false;
-    installed_programs(bin, h->config->bin_dir, h->config->data_dir);
+    pg_install_programs(bin, h->config->bin_dir, h->config->data_dir);
     for (const char *const *p = programs; *p; p++) {
         char path[FILE_PATH_SIZE];
         if (!hand_path(path, bin, "%s", *p) || access(path, X_OK) < 0) {
-            int major = installed_version_of(h->config->data_dir);
+            int major = pg_install_version_of(h->config->data_dir);
             problem_fact(err, "could not find PostgreSQL's program \"%s\": %s", *p, strerror(errno));
             if (major)
                 problem_detail(err, "It should be in \"%s\": data_dir is of PostgreSQL %d.", bin, major);
@@ -416,7 +416,7 @@ static void postmaster_child(struct hand *h, pid_t parent, int fence_fd, int log
     dup2(log_fd >= 0 ? log_fd : null, STDOUT_FILENO);
     dup2(log_fd >= 0 ? log_fd : null, STDERR_FILENO);
     close_range(3, ~0U, 0);
-    installed_programs(bin, h->config->bin_dir, h->config->data_dir);
+    pg_install_programs(bin, h->config->bin_dir, h->config->data_dir);
     snprintf(program, sizeof program, "%s/postgres", bin);
     snprintf(conf, sizeof conf, "config_file=%s/pgmesh.conf", h->config->data_dir);
     pg_run_data_directory(data, h->config->data_dir);
@@ -488,7 +488,7 @@ bool pg_process_start(struct hand *h, bool primary, struct problem *err)
     char path[FILE_PATH_SIZE], text[64], other[LISTENER_NAME_SIZE];
     if (!pg_version_fits(h, err))
         return false;
-    if (listener_bars(h->config->socket_dir, h->config->pg_listen, h->config->pg_port, other))
+    if (port_owner_bars(h->config->socket_dir, h->config->pg_listen, h->config->pg_port, other))
         return problem_fact(err, "port %u is used by %s", h->config->pg_port, other);
     int fence_fd = fence_entry_fd(&h->setup.fence);
     if (h->setup.fence.cgroup[0] && fence_fd < 0)
@@ -538,7 +538,7 @@ static void buried(struct hand *h)
     h->postmaster = 0;
     h->started_primary = false;
     h->promote_asked = 0;
-    pg_kept_forget(h);
+    pg_conn_cache_forget(h);
     fence_page_disarm(h->setup.page, h->setup.bell);
     pg_process_note(h, "postmaster", NULL);
     pg_process_look(h);

@@ -151,7 +151,7 @@ int pg_run(struct hand *h, struct pg_run *r)
         return -1;
     }
     /* whole: they look for each other beside themselves */
-    installed_programs(bin, h->config->bin_dir, r->data_dir ? r->data_dir : hand_version_dir(h));
+    pg_install_programs(bin, h->config->bin_dir, r->data_dir ? r->data_dir : hand_version_dir(h));
     bool ours = r->program[0] != '/';
     snprintf(path, sizeof path, "%s%s%s", ours ? bin : "", ours ? "/" : "", r->program);
     make_environment(&env, h, r);

@@ -197,7 +197,7 @@ static void note_senders(struct hand *h)
     stop.n = 0;
     stop.sent_away = stop.cut_short = false;
     stop.done_at = stop.archived_at = instant_never();
-    PGresult *r = pg_conn_query(h, pg_kept_control(h),
+    PGresult *r = pg_conn_query(h, pg_conn_cache_control(h),
                                 "SELECT pid, application_name FROM pg_stat_replication", ASK_MS, true);
     for (int i = 0; r && i < PQntuples(r) && stop.n < SENDERS_MAX; i++)
         stop.senders[stop.n++] =
@@ -328,7 +328,7 @@ static void begin(struct hand *h)
 {
     note_senders(h);
     hand_phase(h, PG_STOPPING);
-    pg_kept_forget(h);
+    pg_conn_cache_forget(h);
     h->stop_slow = instant_never();
     kill(h->postmaster, SIGINT);
 }
@@ -356,7 +356,7 @@ enum pg_outcome pg_stop_cleanly(struct hand *h)
         bool fresh = hand_ms_since(h->checkpointed) < CHECKPOINT_FRESH_MS;
         if (hand_phase_now(h) == PG_PRIMARY)
             pg_stop_await_archive(h); /* the stop would wait for the same one, and nobody could write */
-        if (hand_phase_now(h) == PG_PRIMARY && !fresh && pg_kept_control(h))
+        if (hand_phase_now(h) == PG_PRIMARY && !fresh && pg_conn_cache_control(h))
             pg_conn_command(h, h->control, "CHECKPOINT", 60000, true);
         if (atomic_load(&h->interrupt))
             return OUTCOME_AGAIN;

@@ -21,7 +21,7 @@ int pg_version_of_programs(struct hand *h)
 {
     char path[FILE_PATH_SIZE], bin[FILE_PATH_SIZE];
     struct stat st;
-    if (!installed_programs(bin, h->config->bin_dir, hand_version_dir(h)) || !hand_path(path, bin, "postgres") || stat(path, &st) < 0)
+    if (!pg_install_programs(bin, h->config->bin_dir, hand_version_dir(h)) || !hand_path(path, bin, "postgres") || stat(path, &st) < 0)
         return 0;
     if (h->server_major && st.st_ino == h->server_inode && st.st_mtime == h->server_made)
         return h->server_major;
@@ -46,7 +46,7 @@ bool pg_version_is_served(int major, struct problem *err)
 
 bool pg_version_fits(struct hand *h, struct problem *err)
 {
-    int data = installed_version_of(h->config->data_dir), server = pg_version_of_programs(h);
+    int data = pg_install_version_of(h->config->data_dir), server = pg_version_of_programs(h);
     if (!pg_version_is_served(data, err) || !pg_version_is_served(server, err))
         return false;
     if (!data || !server || data == server)
@@ -59,12 +59,12 @@ bool pg_version_fits(struct hand *h, struct problem *err)
 bool pg_version_fits_backup(struct hand *h, const char *folder, struct problem *err)
 {
     char bin[FILE_PATH_SIZE];
-    int backup = installed_version_of(folder);
+    int backup = pg_install_version_of(folder);
     bool found = strcmp(h->config->bin_dir, "auto") == 0;
     if (backup < INSTALLED_OLDEST)
         return problem_fact(err, "the base backup is of PostgreSQL %d: pgmesh works with %d and newer", backup,
                             INSTALLED_OLDEST);
-    if (found ? installed_programs(bin, "auto", folder) : pg_version_of_programs(h) == backup)
+    if (found ? pg_install_programs(bin, "auto", folder) : pg_version_of_programs(h) == backup)
         return true;
     return problem_fact(err, "the base backup is of PostgreSQL %d, which is not %s", backup,
                         found ? "installed here" : "that of bin_dir");

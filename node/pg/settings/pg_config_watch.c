@@ -50,7 +50,7 @@ static uint64_t sum_of_all(const struct hand *h)
     return hand_path(below, h->config->data_dir, "conf.d") ? sum * 3 + sum_of_files(below) : sum;
 }
 
-static void judge(struct hand *h)
+static void judge_config(struct hand *h)
 {
     struct problem why = {0};
     hand_edit(h);
@@ -58,7 +58,7 @@ static void judge(struct hand *h)
     pthread_mutex_unlock(&h->lock);
     s.upstream = NULL;
     s.nobody = true;
-    bool good = pg_trial(h, &s, TRIAL_RUNNING, &why);
+    bool good = pg_dry_run(h, &s, TRIAL_RUNNING, &why);
     if (hand_ends(h) || good != atomic_exchange(&h->conf_refused, !good))
         return; /* cut short, or as before */
     if (good)
@@ -69,7 +69,7 @@ static void judge(struct hand *h)
 }
 
 /* For a whole turn, whatever else happens: a file that somebody writes must have time to become whole.  New parameters end it. */
-static void rest(struct hand *h)
+static void await_next_turn(struct hand *h)
 {
     instant began = fence_now();
     struct pollfd p = {.fd = h->nudge[HAND_NUDGE_WATCH], .events = POLLIN};
@@ -80,7 +80,7 @@ static void rest(struct hand *h)
             eventfd_read(p.fd, &count);
 }
 
-void *pg_watch_thread(void *hand)
+void *pg_config_watch_thread(void *hand)
 {
     struct hand *h = hand;
     bool found = atomic_load(&h->postmaster) != 0; /* whatever was changed since its start */
@@ -93,12 +93,12 @@ void *pg_watch_thread(void *hand)
         if (judged == 0 && !found)
             judged = now;                     /* it has just started with them */
         if (now != judged && now == before) { /* nobody is writing any more */
-            judge(h);
+            judge_config(h);
             pg_parameters_try(h); /* where this host has values of its own */
             judged = now;
         }
         before = now;
-        rest(h);
+        await_next_turn(h);
     }
     return NULL;
 }

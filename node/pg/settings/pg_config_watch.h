@@ -5,6 +5,6 @@
 #define PGMESH_NODE_PG_SETTINGS_PG_CONFIG_WATCH_H
 
 /* A thread of the hand. */
-void *pg_watch_thread(void *hand);
+void *pg_config_watch_thread(void *hand);
 
 #endif

@@ -34,7 +34,7 @@ static const char *copy_line(char out[static LINE_SIZE], const char *from)
 static const char *first_of(const char *output, const char *severity)
 {
     for (const char *line = output; line && *line;) {
-        if (strncmp(line, severity, strlen(severity)) == 0 && !pg_said_as_usual(line + strlen(severity)))
+        if (strncmp(line, severity, strlen(severity)) == 0 && !pg_log_level_as_usual(line + strlen(severity)))
             return line + strlen(severity);
         line = strchr(line, '\n');
         line = line ? line + 1 : NULL;
@@ -148,7 +148,7 @@ static void cut_place(char *fact, const char *folder)
 }
 
 /* `cause`: within the output, behind its severity; its CONTEXT, DETAIL and HINT follow on lines of their own. */
-static bool refuse(const struct config *c, const char *folder, const char *cause, struct problem *err)
+static bool refuse_config(const struct config *c, const char *folder, const char *cause, struct problem *err)
 {
     char fact[LINE_SIZE], next[LINE_SIZE], path[LINE_SIZE], hint[LINE_SIZE] = "";
     int number;
@@ -172,7 +172,7 @@ static bool refuse(const struct config *c, const char *folder, const char *cause
     return false;
 }
 
-bool pg_trial_judge(const struct config *c, const char *folder, const char *output, struct problem *err)
+bool pg_dry_run_judge(const struct config *c, const char *folder, const char *output, struct problem *err)
 {
     const char *log = first_of(output, "LOG:  "), *fatal = first_of(output, "FATAL:  ");
     if (strstr(output, "startup process (PID")) { /* all but the WAL was there */
@@ -184,16 +184,16 @@ bool pg_trial_judge(const struct config *c, const char *folder, const char *outp
                          (next && strncmp(next, "CONTEXT:", 8) == 0 && copy_line(line, next) != NULL &&
                           strstr(line, "pgmesh_ident.conf"));
             if (ident) /* PostgreSQL starts without any map, and lets nobody in by one: the agent neither */
-                return refuse(c, folder, log, err);
+                return refuse_config(c, folder, log, err);
         }
         return true;
     }
-    bool summary = fatal && pg_said_as_summary(fatal);
+    bool summary = fatal && pg_log_level_as_summary(fatal);
     const char *cause = fatal && !(summary && log && log < fatal) ? fatal : log;
     if (!cause) /* settings that exclude each other: said before there is a log */
         cause = first_of(output, "postgres: ");
     if (cause) {
-        refuse(c, folder, cause, err);
+        refuse_config(c, folder, cause, err);
         if (fatal && strstr(fatal, "Unix-domain sockets") && !err->hint[0])
             problem_hint(err, "User \"%s\" must belong to the group that unix_socket_group names.", c->user);
         if (c->pg_tls == CONFIG_TLS_VERIFY && strstr(cause, "server certificate file \"server.crt\"") &&
@@ -299,12 +299,12 @@ static bool write_configuration(struct hand *h, const char *folder, const struct
 
 /* ---- the trial ---------------------------------------------------------------------------------------------------------- */
 
-static bool start(struct hand *h, const char *folder, enum pg_trial_place where, struct pg_run *run,
-                  struct problem *err)
+static bool start_server(struct hand *h, const char *folder, enum pg_trial_place where, struct pg_run *run,
+                         struct problem *err)
 {
     struct problem unused;
     bool elsewhere = where == TRIAL_ELSEWHERE; /* a host with more memory than this one, perhaps */
-    if (!pg_needs_check_trial(h, folder, run, elsewhere ? &unused : err))
+    if (!pg_requirements_check_trial(h, folder, run, elsewhere ? &unused : err))
         return elsewhere;
     char file[FILE_PATH_SIZE + 32], hba[FILE_PATH_SIZE + 32], ident[FILE_PATH_SIZE + 32],
         socket[FILE_PATH_SIZE + 32], data[PG_RUN_OPTION];
@@ -330,7 +330,7 @@ static bool start(struct hand *h, const char *folder, enum pg_trial_place where,
         memcpy(&run->args[n], of_a_host, sizeof of_a_host); /* the rest is NULL */
     }
     pg_run(h, run);
-    return pg_trial_judge(h->config, folder, run->output, err);
+    return pg_dry_run_judge(h->config, folder, run->output, err);
 }
 
 /* The words of a list of libraries, each behind `prefix` unless it has a folder. */
@@ -351,7 +351,7 @@ static bool try_session_libraries(struct hand *h, const char *folder, const char
                                   const char *prefix, struct pg_run *run, struct problem *err)
 {
     char list[LINE_SIZE * 2] = "", option[LINE_SIZE * 3], file[FILE_PATH_SIZE + 32], data[PG_RUN_OPTION];
-    if (!pg_needs_ask(h, folder, parameter, run) || pg_run_ends_empty(run))
+    if (!pg_requirements_ask(h, folder, parameter, run) || pg_run_ends_empty(run))
         return true;
     list_libraries(list, sizeof list, pg_run_last_line(run), prefix);
     pg_run_data_directory(data, folder);
@@ -368,16 +368,17 @@ static bool try_session_libraries(struct hand *h, const char *folder, const char
     const char *missing = first_of(run->output, "FATAL:  ");
     if (!missing || strncmp(missing, "could not access file", 21) != 0)
         return true;
-    refuse(h->config, folder, missing, err);
+    refuse_config(h->config, folder, missing, err);
     return problem_detail(err, "%s names it: nobody could log in.", parameter);
 }
 
-bool pg_trial(struct hand *h, const struct pg_config_state *s, enum pg_trial_place where, struct problem *err)
+bool pg_dry_run(struct hand *h, const struct pg_config_state *s, enum pg_trial_place where,
+                struct problem *err)
 {
     struct pg_trial_folder own;
     const char *folder = own.path;
     struct pg_run *run = calloc(1, sizeof *run);
-    if (!run || !pg_trial_folder_make(h, &own)) {
+    if (!run || !pg_dry_run_dir_make(h, &own)) {
         free(run);
         return problem_fact(err, "could not make a folder in /tmp: %s", strerror(errno));
     }
@@ -385,20 +386,21 @@ bool pg_trial(struct hand *h, const struct pg_config_state *s, enum pg_trial_pla
     if (!ok)
         problem_fact(err, "could not write into \"%s\": %s", folder, strerror(errno));
     ok = ok && make_control(h, folder, run, err) && write_configuration(h, folder, s, err) &&
-         (pg_needs_ask(h, folder, "port", run) || pg_trial_judge(h->config, folder, run->output, err)) &&
-         start(h, folder, where, run, err) &&
+         (pg_requirements_ask(h, folder, "port", run) ||
+          pg_dry_run_judge(h->config, folder, run->output, err)) &&
+         start_server(h, folder, where, run, err) &&
          (where == TRIAL_ELSEWHERE ||
-          (pg_needs_check(h, folder, run, err) &&
-           (where == TRIAL_HERE || pg_needs_check_data(h, folder, run, err)) &&
+          (pg_requirements_check(h, folder, run, err) &&
+           (where == TRIAL_HERE || pg_requirements_check_data(h, folder, run, err)) &&
            (where == TRIAL_RUNNING || pg_tls_check(h, folder, run, err)) &&
            try_session_libraries(h, folder, "session_preload_libraries", "", run, err) &&
            try_session_libraries(h, folder, "local_preload_libraries", "$libdir/plugins/", run, err)));
-    pg_trial_folder_remove(&own);
+    pg_dry_run_dir_remove(&own);
     free(run);
     return ok;
 }
 
-bool pg_trial_start(struct hand *h, const struct pg_config_state *s, struct problem *err)
+bool pg_dry_run_start(struct hand *h, const struct pg_config_state *s, struct problem *err)
 {
-    return pg_version_fits(h, err) && pg_host_check(h, err) && pg_trial(h, s, TRIAL_HERE, err);
+    return pg_version_fits(h, err) && pg_host_check(h, err) && pg_dry_run(h, s, TRIAL_HERE, err);
 }

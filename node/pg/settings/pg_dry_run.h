@@ -18,13 +18,13 @@ enum pg_trial_place {
     TRIAL_RUNNING_TLS, /* the same, but it is to get other certificates, or none */
     TRIAL_ELSEWHERE    /* the settings alone: libraries, certificates and locales are another host's */
 };
-bool pg_trial(struct hand *h, const struct pg_config_state *s, enum pg_trial_place where,
-              struct problem *err);
+bool pg_dry_run(struct hand *h, const struct pg_config_state *s, enum pg_trial_place where,
+                struct problem *err);
 
 /* All that a start needs: the same, after a look at versions, folders, addresses and ports (node/pg/settings/pg_host_check.h). */
-bool pg_trial_start(struct hand *h, const struct pg_config_state *s, struct problem *err);
+bool pg_dry_run_start(struct hand *h, const struct pg_config_state *s, struct problem *err);
 
 /* The part that only judges: `output` is what the server said in `folder`.  Lines at fault are quoted from the files. */
-bool pg_trial_judge(const struct config *c, const char *folder, const char *output, struct problem *err);
+bool pg_dry_run_judge(const struct config *c, const char *folder, const char *output, struct problem *err);
 
 #endif

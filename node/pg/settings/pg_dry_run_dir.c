@@ -56,7 +56,7 @@ static void remove_left(const struct hand *h)
         closedir(dir);
 }
 
-bool pg_trial_folder_make(struct hand *h, struct pg_trial_folder *out)
+bool pg_dry_run_dir_make(struct hand *h, struct pg_trial_folder *out)
 {
     remove_left(h);
     snprintf(out->path, sizeof out->path, PLACE "/" NAME "XXXXXX");
@@ -67,12 +67,12 @@ bool pg_trial_folder_make(struct hand *h, struct pg_trial_folder *out)
         (!h->drop || fchown(out->lock, h->uid, h->gid) == 0))
         return true;
     int error = errno;
-    pg_trial_folder_remove(out);
+    pg_dry_run_dir_remove(out);
     errno = error;
     return false;
 }
 
-void pg_trial_folder_remove(struct pg_trial_folder *folder)
+void pg_dry_run_dir_remove(struct pg_trial_folder *folder)
 {
     pg_process_remove_tree(folder->path);
     if (folder->lock >= 0)

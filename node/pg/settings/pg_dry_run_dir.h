@@ -15,7 +15,7 @@ struct pg_trial_folder {
 };
 
 /* PostgreSQL's user owns it.  False with errno. */
-bool pg_trial_folder_make(struct hand *h, struct pg_trial_folder *out);
-void pg_trial_folder_remove(struct pg_trial_folder *folder);
+bool pg_dry_run_dir_make(struct hand *h, struct pg_trial_folder *out);
+void pg_dry_run_dir_remove(struct pg_trial_folder *folder);
 
 #endif

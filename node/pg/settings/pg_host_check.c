@@ -26,7 +26,7 @@ static bool check_addresses(const char *list, struct problem *err)
         size_t blank = strspn(p, ", \t"), n = strcspn(p + blank, ", \t");
         snprintf(host, sizeof host, "%.*s", (int)n, p + blank);
         p += blank + n;
-        if (n > 0 && strcmp(host, "*") != 0 && !own_address_check(host, "pg_listen", err))
+        if (n > 0 && strcmp(host, "*") != 0 && !listen_check_check(host, "pg_listen", err))
             return false;
     }
     return true;
@@ -38,12 +38,12 @@ static bool check_port(struct hand *h, struct problem *err)
     char path[FILE_PATH_SIZE], name[LISTENER_NAME_SIZE];
     pid_t ours = pg_process_server(h), who = 0;
     if (hand_path(path, c->socket_dir, ".s.PGSQL.%u", c->pg_port))
-        who = listener_at(path);
+        who = port_owner_at(path);
     if (who == 0 || who == ours)
-        listener_takes(c->pg_listen, (uint16_t)c->pg_port, &who);
+        port_owner_takes(c->pg_listen, (uint16_t)c->pg_port, &who);
     if (who == 0 || (ours && (who == ours || who == LISTENER_HIDDEN)))
         return true;
-    listener_name(who, name);
+    port_owner_name(who, name);
     problem_fact(err, "port %u is used by %s", c->pg_port, name);
     return problem_hint(err, "Stop that server, or set pg_port to a free port.");
 }
@@ -77,11 +77,11 @@ static bool check_reach_at(struct hand *h, const struct address *at, const char 
     struct in6_addr any;
     pid_t who = 0;
     if ((inet_pton(AF_INET, at->host, &any) != 1 && inet_pton(AF_INET6, at->host, &any) != 1) ||
-        !own_address_check(at->host, "pg", NULL))
+        !listen_check_check(at->host, "pg", NULL))
         return true;
     bool port = at->port == c->pg_port;
     if ((port && answers_at(c->pg_listen, at->host)) ||
-        (listener_takes(at->host, at->port, &who) && who != pg_process_server(h)))
+        (port_owner_takes(at->host, at->port, &who) && who != pg_process_server(h)))
         return true;
     if (port)
         problem_fact(err, "pg_listen is \"%s\", and %s look for this one at %s", c->pg_listen, who_looks,
@@ -108,7 +108,7 @@ static bool check_reach(struct hand *h, struct problem *err)
 /* ---- folders ------------------------------------------------------------------------------------------------------------- */
 
 /* Tried, not read from the mode: groups, ACLs and a read-only mount count as well. */
-bool pg_host_may_write(struct hand *h, const char *folder)
+bool pg_host_check_may_write(struct hand *h, const char *folder)
 {
     hand_files_as_postgres(h, true);
     int fd = open(folder, O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600), error = errno;
@@ -122,7 +122,7 @@ bool pg_host_may_write(struct hand *h, const char *folder)
 static bool check_socket_folder(struct hand *h, struct problem *err)
 {
     const char *folder = h->config->socket_dir;
-    if (pg_host_may_write(h, folder))
+    if (pg_host_check_may_write(h, folder))
         return true;
     problem_fact(err, "user \"%s\" cannot make a socket in \"%s\": %s", h->config->user, folder,
                  strerror(errno));
@@ -150,7 +150,7 @@ static bool check_parent(struct hand *h, const char *folder, struct problem *err
             close(fd);
         missing = missing || error == ENOENT;
     } while (error == ENOENT && parent[1]);
-    if (!error && !(missing ? pg_host_may_write(h, parent) : access(parent, W_OK) == 0))
+    if (!error && !(missing ? pg_host_check_may_write(h, parent) : access(parent, W_OK) == 0))
         error = errno;
     if (!error)
         return true;
@@ -176,11 +176,11 @@ static bool may_make(struct hand *h, const char *folder)
     while (access(there, F_OK) < 0 && errno == ENOENT && there[1]) {
         char *slash = strrchr(there, '/');
         if (!slash)
-            return pg_host_may_write(h, ".");
+            return pg_host_check_may_write(h, ".");
         slash[slash == there] = '\0';
     }
     if (strcmp(there, folder) != 0)
-        return pg_host_may_write(h, there);
+        return pg_host_check_may_write(h, there);
     struct stat s;
     errno = stat(there, &s) < 0 ? errno : S_ISDIR(s.st_mode) ? 0 : ENOTDIR;
     return errno == 0;
@@ -198,7 +198,7 @@ static bool check_wal_folder(struct hand *h, struct problem *err)
         return problem_hint(err, "Name a folder outside of it, or leave wal_dir out.");
     }
     /* Data that are there have their WAL somewhere. */
-    if (installed_version_of(c->data_dir) || may_make(h, c->wal_dir))
+    if (pg_install_version_of(c->data_dir) || may_make(h, c->wal_dir))
         return true;
     problem_fact(err, "wal_dir \"%s\" cannot be made: %s", c->wal_dir, strerror(errno));
     return problem_hint(err, "Make it, and give it to user \"%s\".", c->user);
@@ -212,7 +212,7 @@ static bool check_data_directory(struct hand *h, struct problem *err)
     if (stat(folder, &s) == 0) {
         if (!S_ISDIR(s.st_mode))
             return problem_fact(err, "\"%s\" is not a directory", folder);
-        if (!installed_version_of(folder)) { /* it is made anew */
+        if (!pg_install_version_of(folder)) { /* it is made anew */
             if (!is_foreign(h, folder))
                 return true;
             problem_fact(err, "data directory \"%s\" holds files that are no PostgreSQL's", folder);

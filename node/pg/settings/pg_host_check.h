@@ -11,6 +11,6 @@ struct hand;
 bool pg_host_check(struct hand *h, struct problem *err);
 
 /* May PostgreSQL's user make files in it?  False with errno. */
-bool pg_host_may_write(struct hand *h, const char *folder);
+bool pg_host_check_may_write(struct hand *h, const char *folder);
 
 #endif

@@ -20,7 +20,7 @@ enum { AGAIN_MS = 60000, UNDECIDED_MS = 30000, REASON_SIZE = 120 };
 static const char TAKEN[] = "parameters", PROVEN[] = "parameters.proven";
 
 /* One line "name = 'value'" for each, as in node.conf. */
-static void save(struct hand *h, const char *file, const struct parameters *p)
+static void save_parameters(struct hand *h, const char *file, const struct parameters *p)
 {
     struct problem why = {0};
     const size_t size = 2 * sizeof *p; /* a value of quotes alone */
@@ -43,7 +43,7 @@ static void save(struct hand *h, const char *file, const struct parameters *p)
 }
 
 /* false: there is no such file. */
-static bool load(struct hand *h, const char *file, struct parameters *p)
+static bool load_parameters(struct hand *h, const char *file, struct parameters *p)
 {
     char path[FILE_PATH_SIZE];
     size_t n;
@@ -71,8 +71,8 @@ static bool load(struct hand *h, const char *file, struct parameters *p)
 void pg_parameters_open(struct hand *h, const struct parameters *asked)
 {
     struct pg_parameters *p = &h->parameters;
-    load(h, TAKEN, &p->taken);
-    p->has_proven = load(h, PROVEN, &p->proven);
+    load_parameters(h, TAKEN, &p->taken);
+    p->has_proven = load_parameters(h, PROVEN, &p->proven);
     p->tried_at = instant_never();
     if (asked)
         p->asked = *asked;
@@ -145,15 +145,15 @@ static bool has_other_tls(const struct parameters *a, const struct parameters *b
 }
 
 /* With other certificates, or none, a server that runs may be one that no other database can follow. */
-static bool works(struct trial *t, const struct parameters *p, struct problem *why)
+static bool try_parameters(struct trial *t, const struct parameters *p, struct problem *why)
 {
     bool other_tls = has_other_tls(p, &t->taken) || has_other_tls(&t->taken, p);
     t->state.cluster = p;
-    return pg_trial(t->h, &t->state, other_tls ? TRIAL_RUNNING_TLS : TRIAL_RUNNING, why);
+    return pg_dry_run(t->h, &t->state, other_tls ? TRIAL_RUNNING_TLS : TRIAL_RUNNING, why);
 }
 
 /* The value of that name in `to` becomes the one in `from`, or goes. */
-static void change(struct parameters *to, const struct parameters *from, const char *name)
+static void copy_parameter(struct parameters *to, const struct parameters *from, const char *name)
 {
     const struct config_parameter *new = parameters_find(from, name);
     unsigned at = 0;
@@ -185,8 +185,8 @@ static void try_each(struct trial *t, const struct parameters *names, bool gone)
         if (gone == (is != NULL) || (was && is && strcmp(was->value, is->value) == 0))
             continue;
         t->next = t->taken;
-        change(&t->next, &t->asked, name);
-        if (works(t, &t->next, &why)) {
+        copy_parameter(&t->next, &t->asked, name);
+        if (try_parameters(t, &t->next, &why)) {
             t->taken = t->next;
             continue;
         }
@@ -218,7 +218,7 @@ static void tell_own(struct trial *t)
 }
 
 /* What came of it becomes what holds here, unless the agent ends: then a trial means nothing. */
-static void keep(struct trial *t)
+static void keep_result(struct trial *t)
 {
     struct hand *h = t->h;
     struct pg_parameters *p = &h->parameters;
@@ -232,7 +232,7 @@ static void keep(struct trial *t)
     snprintf(p->apart, sizeof p->apart, "%s", t->room);
     pthread_mutex_unlock(&h->lock);
     if (other)
-        save(h, TAKEN, &t->taken);
+        save_parameters(h, TAKEN, &t->taken);
     atomic_store(&h->conf_news, true);
     atomic_store(&p->late, true);
     eventfd_write(h->wake, 1);
@@ -258,7 +258,7 @@ void pg_parameters_try(struct hand *h)
     t->state.upstream = NULL;
     t->state.nobody = true;
     if (parameters_digest(&t->asked) != parameters_digest(&t->taken)) {
-        if (works(t, &t->asked, &why))
+        if (try_parameters(t, &t->asked, &why))
             t->taken = t->asked;
         else {
             const struct parameters before = t->taken;
@@ -270,7 +270,7 @@ void pg_parameters_try(struct hand *h)
     if (hand_ends(h))
         atomic_store(&h->parameters.news, true);
     else
-        keep(t);
+        keep_result(t);
     atomic_store(&h->parameters.trying, false);
     free(t);
 }
@@ -304,7 +304,7 @@ void pg_parameters_started(struct hand *h)
     p->proven = p->started;
     p->has_proven = true;
     if (!known)
-        save(h, PROVEN, &p->proven);
+        save_parameters(h, PROVEN, &p->proven);
 }
 
 /* ---- in force --------------------------------------------------------------------------------------------------------- */
@@ -312,7 +312,7 @@ void pg_parameters_started(struct hand *h)
 void pg_parameters_write(struct hand *h)
 {
     struct problem why = {0};
-    pg_least_settle(h);
+    pg_standby_limits_settle(h);
     if (!pg_config_write(h, &h->conf, &why)) {
         log_problem(LOG_LEVEL_ERROR, "configuration_failed", &why);
         return;

@@ -12,7 +12,7 @@
 #include "node/pg/datadir/pg_slot_file.h"
 #include "node/pg/settings/pg_dry_run.h"
 
-bool pg_needs_ask(struct hand *h, const char *folder, const char *parameter, struct pg_run *r)
+bool pg_requirements_ask(struct hand *h, const char *folder, const char *parameter, struct pg_run *r)
 {
     char file[FILE_PATH_SIZE + 32], data[PG_RUN_OPTION];
     pg_run_data_directory(data, folder);
@@ -26,7 +26,7 @@ bool pg_needs_ask(struct hand *h, const char *folder, const char *parameter, str
 }
 
 /* kB of a line of /proc/meminfo; 0: it is not there. */
-static unsigned long long meminfo(const char *name)
+static unsigned long long read_meminfo(const char *name)
 {
     char line[128];
     unsigned long long found = 0;
@@ -49,13 +49,15 @@ static unsigned long long map_limit(void)
         strict = 0;
     if (f)
         fclose(f);
-    return (strict == 2 ? meminfo("CommitLimit") : meminfo("MemTotal") + meminfo("SwapTotal")) / 1024;
+    return (strict == 2 ? read_meminfo("CommitLimit")
+                        : read_meminfo("MemTotal") + read_meminfo("SwapTotal")) /
+           1024;
 }
 
 static bool check_memory(struct hand *h, const char *folder, struct pg_run *r, struct problem *err)
 {
     unsigned long long there = map_limit(), wanted;
-    if (!pg_needs_ask(h, folder, "shared_memory_size", r))
+    if (!pg_requirements_ask(h, folder, "shared_memory_size", r))
         return true;
     wanted = strtoull(pg_run_last_line(r), NULL, 10);
     if (there == 0 || wanted <= there)
@@ -65,14 +67,14 @@ static bool check_memory(struct hand *h, const char *folder, struct pg_run *r, s
     return problem_hint(err, "Lower shared_buffers or max_connections.");
 }
 
-bool pg_needs_check_trial(struct hand *h, const char *folder, struct pg_run *r, struct problem *err)
+bool pg_requirements_check_trial(struct hand *h, const char *folder, struct pg_run *r, struct problem *err)
 {
     enum { BLOCK_KB = 8 }; /* as shared_buffers counts */
-    unsigned long long bears = meminfo("MemAvailable") / 1024 / 2, wanted, buffers;
-    if (bears == 0 || !pg_needs_ask(h, folder, "shared_memory_size", r))
+    unsigned long long bears = read_meminfo("MemAvailable") / 1024 / 2, wanted, buffers;
+    if (bears == 0 || !pg_requirements_ask(h, folder, "shared_memory_size", r))
         return true;
     wanted = strtoull(pg_run_last_line(r), NULL, 10);
-    if (wanted <= bears || !pg_needs_ask(h, folder, "shared_buffers", r))
+    if (wanted <= bears || !pg_requirements_ask(h, folder, "shared_buffers", r))
         return true;
     buffers = strtoull(pg_run_last_line(r), NULL, 10) * BLOCK_KB / 1024;
     buffers += buffers / 32; /* and what is kept of each */
@@ -87,10 +89,10 @@ bool pg_needs_check_trial(struct hand *h, const char *folder, struct pg_run *r, 
 /* `huge_pages = on` wants all of it in pages that the kernel has put aside, or may make. */
 static bool check_huge_pages(struct hand *h, const char *folder, struct pg_run *r, struct problem *err)
 {
-    unsigned long long there = meminfo("HugePages_Total"), more = 0, wanted;
-    if (!pg_needs_ask(h, folder, "huge_pages", r) || strcmp(pg_run_last_line(r), "on") != 0 ||
-        !pg_needs_ask(h, folder, "huge_page_size", r) || strcmp(pg_run_last_line(r), "0") != 0 ||
-        !pg_needs_ask(h, folder, "shared_memory_size_in_huge_pages", r))
+    unsigned long long there = read_meminfo("HugePages_Total"), more = 0, wanted;
+    if (!pg_requirements_ask(h, folder, "huge_pages", r) || strcmp(pg_run_last_line(r), "on") != 0 ||
+        !pg_requirements_ask(h, folder, "huge_page_size", r) || strcmp(pg_run_last_line(r), "0") != 0 ||
+        !pg_requirements_ask(h, folder, "shared_memory_size_in_huge_pages", r))
         return true;
     wanted = strtoull(pg_run_last_line(r), NULL, 10);
     FILE *f = fopen("/proc/sys/vm/nr_overcommit_hugepages", "re");
@@ -109,17 +111,17 @@ static bool check_huge_pages(struct hand *h, const char *folder, struct pg_run *
 static bool check_log_folder(struct hand *h, const char *folder, struct pg_run *r, struct problem *err)
 {
     char log[FILE_PATH_SIZE], parent[FILE_PATH_SIZE];
-    if (!pg_needs_ask(h, folder, "logging_collector", r) || strcmp(pg_run_last_line(r), "on") != 0 ||
-        !pg_needs_ask(h, folder, "log_directory", r))
+    if (!pg_requirements_ask(h, folder, "logging_collector", r) || strcmp(pg_run_last_line(r), "on") != 0 ||
+        !pg_requirements_ask(h, folder, "log_directory", r))
         return true;
     snprintf(log, sizeof log, "%s", pg_run_last_line(r));
     snprintf(parent, sizeof parent, "%s", log);
     char *slash = strrchr(parent, '/');
-    if (log[0] != '/' || pg_host_may_write(h, log))
+    if (log[0] != '/' || pg_host_check_may_write(h, log))
         return true;
     int error = errno;
     slash[slash == parent] = '\0';
-    if (error == ENOENT && pg_host_may_write(h, parent))
+    if (error == ENOENT && pg_host_check_may_write(h, parent))
         return true;
     problem_fact(err, "user \"%s\" cannot write a log into \"%s\": %s", h->config->user, log,
                  strerror(error));
@@ -144,7 +146,7 @@ static unsigned count_prepared(const char *data_dir)
 static bool has_room(struct hand *h, const char *folder, const char *parameter, unsigned there,
                      const char *what, struct pg_run *r, struct problem *err)
 {
-    if (there == 0 || !pg_needs_ask(h, folder, parameter, r) ||
+    if (there == 0 || !pg_requirements_ask(h, folder, parameter, r) ||
         strtoul(pg_run_last_line(r), NULL, 10) >= there)
         return true;
     problem_fact(err, "%s would be %s, and there are %u %s: PostgreSQL would not start again", parameter,
@@ -152,11 +154,11 @@ static bool has_room(struct hand *h, const char *folder, const char *parameter, 
     return false;
 }
 
-bool pg_needs_check_data(struct hand *h, const char *folder, struct pg_run *r, struct problem *err)
+bool pg_requirements_check_data(struct hand *h, const char *folder, struct pg_run *r, struct problem *err)
 {
     const char *data = h->config->data_dir;
     struct pg_slot_files slots = pg_slot_files_count(data);
-    if (slots.logical && pg_needs_ask(h, folder, "wal_level", r) &&
+    if (slots.logical && pg_requirements_ask(h, folder, "wal_level", r) &&
         strcmp(pg_run_last_line(r), "logical") != 0) {
         problem_fact(
             err,
@@ -169,27 +171,27 @@ bool pg_needs_check_data(struct hand *h, const char *folder, struct pg_run *r, s
                     err);
 }
 
-bool pg_needs_check(struct hand *h, const char *folder, struct pg_run *r, struct problem *err)
+bool pg_requirements_check(struct hand *h, const char *folder, struct pg_run *r, struct problem *err)
 {
     struct config_pg_needs least = config_pg_needs(h->config->slots, h->setup.n_members);
     const struct {
         const char *name;
         unsigned least;
     } needs[] = {{"max_wal_senders", least.senders}, {"max_replication_slots", least.slots}};
-    if (pg_needs_ask(h, folder, "wal_level", r) && strcmp(pg_run_last_line(r), "minimal") == 0) {
+    if (pg_requirements_ask(h, folder, "wal_level", r) && strcmp(pg_run_last_line(r), "minimal") == 0) {
         problem_fact(err, "wal_level is minimal: no standby could follow");
         return problem_hint(
             err,
             "Set pg.wal_level = replica in node.conf: it counts more than postgresql.conf, and less than "
             "what ALTER SYSTEM has set.");
     }
-    if (pg_needs_ask(h, folder, "db_user_namespace", r) && strcmp(pg_run_last_line(r), "on") == 0) {
+    if (pg_requirements_ask(h, folder, "db_user_namespace", r) && strcmp(pg_run_last_line(r), "on") == 0) {
         problem_fact(
             err, "db_user_namespace is on: PostgreSQL would look for pgmesh's roles as \"pgmesh@postgres\"");
         return problem_hint(err, "Turn it off. PostgreSQL has no such parameter from version 17 on.");
     }
     for (size_t i = 0; i < sizeof needs / sizeof *needs; i++) {
-        if (!needs[i].least || !pg_needs_ask(h, folder, needs[i].name, r) ||
+        if (!needs[i].least || !pg_requirements_ask(h, folder, needs[i].name, r) ||
             strtoul(pg_run_last_line(r), NULL, 10) >= needs[i].least)
             continue;
         problem_fact(err, "%s is %s, and this cluster needs %u", needs[i].name, pg_run_last_line(r),

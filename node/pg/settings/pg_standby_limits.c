@@ -65,7 +65,7 @@ static void tell_lowered(struct hand *h)
     pthread_mutex_unlock(&h->lock);
 }
 
-void pg_least_settle(struct hand *h)
+void pg_standby_limits_settle(struct hand *h)
 {
     struct pg_config_state s = h->conf;
     tell_lowered(h);
@@ -77,7 +77,7 @@ void pg_least_settle(struct hand *h)
     pthread_mutex_unlock(&h->lock);
 }
 
-void pg_least_of_standby(struct hand *h, struct pg_config_state *s)
+void pg_standby_limits_of_standby(struct hand *h, struct pg_config_state *s)
 {
     if (raise_to_primary(h, s))
         log_event(
@@ -121,7 +121,7 @@ static bool ask_standbys(struct hand *h, struct least *lowest)
     return any;
 }
 
-void pg_least_of_primary(struct hand *h, struct pg_config_state *s)
+void pg_standby_limits_of_primary(struct hand *h, struct pg_config_state *s)
 {
     struct least had, lowest, wants = read_configured(h, s);
     bool more = false, held = false;
@@ -149,7 +149,7 @@ void pg_least_of_primary(struct hand *h, struct pg_config_state *s)
 static void catch_up(struct hand *h)
 {
     enum { STANDS = PREFLIGHT_PARAMETERS | PREFLIGHT_REPLAY_PAUSED };
-    if ((h->sample.preflight & STANDS) != STANDS || h->goal.kind != GOAL_FOLLOW || !pg_kept_control(h))
+    if ((h->sample.preflight & STANDS) != STANDS || h->goal.kind != GOAL_FOLLOW || !pg_conn_cache_control(h))
         return;
     log_event(
         LOG_LEVEL_WARNING, "settings_too_low",
@@ -157,7 +157,7 @@ static void catch_up(struct hand *h)
     PQclear(pg_conn_query(h, h->control, "SELECT pg_wal_replay_resume()", RESUME_MS, true));
 }
 
-void pg_least_watch(struct hand *h)
+void pg_standby_limits_watch(struct hand *h)
 {
     struct least primary;
     bool standby = hand_phase_now(h) == PG_RECOVERY, held = false, free = false;

@@ -14,11 +14,11 @@
 #include "node/pg/state/pg_config.h"
 
 /* What the server that is about to start gets over its configuration, into s->least. */
-void pg_least_of_standby(struct hand *h, struct pg_config_state *s);
-void pg_least_of_primary(struct hand *h, struct pg_config_state *s);
+void pg_standby_limits_of_standby(struct hand *h, struct pg_config_state *s);
+void pg_standby_limits_of_primary(struct hand *h, struct pg_config_state *s);
 /* Before pgmesh.conf is written anew for a server that runs: a standby's file names what a restart would bring now. */
-void pg_least_settle(struct hand *h);
+void pg_standby_limits_settle(struct hand *h);
 /* While it runs: once a restart would bring what is configured, PostgreSQL shall say so.  For the worker, now and then. */
-void pg_least_watch(struct hand *h);
+void pg_standby_limits_watch(struct hand *h);
 
 #endif

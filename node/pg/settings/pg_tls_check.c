@@ -26,7 +26,7 @@ struct files {
 static void ask_path(char out[static FILE_PATH_SIZE], struct hand *h, const char *folder,
                      const char *parameter, struct pg_run *r)
 {
-    bool known = pg_needs_ask(h, folder, parameter, r) && !pg_run_ends_empty(r);
+    bool known = pg_requirements_ask(h, folder, parameter, r) && !pg_run_ends_empty(r);
     if (!known || !file_path(out, folder, pg_run_last_line(r)))
         out[0] = '\0';
 }
@@ -193,7 +193,7 @@ bool pg_tls_check(struct hand *h, const char *folder, struct pg_run *r, struct p
     struct files f;
     if (h->config->pg_tls != CONFIG_TLS_VERIFY)
         return true;
-    if (pg_needs_ask(h, folder, "ssl", r) && strcmp(pg_run_last_line(r), "on") != 0) {
+    if (pg_requirements_ask(h, folder, "ssl", r) && strcmp(pg_run_last_line(r), "on") != 0) {
         problem_fact(err, "ssl is off, and with pg_tls = verify-full databases speak TLS alone");
         return problem_hint(err, "Set pg.ssl = on in node.conf: it counts more than postgresql.conf.");
     }

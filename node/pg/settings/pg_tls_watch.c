@@ -44,7 +44,7 @@ static void take_renewed(struct hand *h, struct pg_tls_watch *w, const char *cer
     w->seen = now;
 }
 
-static int64_t earlier(int64_t until, const char *path, const char **which)
+static int64_t find_earlier_expiry(int64_t until, const char *path, const char **which)
 {
     struct pg_tls_cert c;
     if (!pg_tls_cert_read(&c, path, NULL) || (until && c.until >= until))
@@ -66,10 +66,10 @@ int64_t pg_tls_watch(struct hand *h, struct pg_tls_watch *w, const char *cert, c
     hand_files_as_postgres(h, true);
     take_renewed(h, w, server, secret);
     struct problem unused = {0};
-    int64_t until = earlier(0, server, &which);
+    int64_t until = find_earlier_expiry(0, server, &which);
     w->lacks_app = until != 0 && !pg_tls_check_applications(h, server, &unused);
     if (pg_tls_by_certificate(c))
-        until = earlier(until, c->pg_tls_cert, &which);
+        until = find_earlier_expiry(until, c->pg_tls_cert, &which);
     hand_files_as_postgres(h, false);
     if (pg_tls_ends_soon(until) && w->told_until != until) {
         log_event(LOG_LEVEL_WARNING, "certificate_ends", "certificate \"%s\" ends on %.10s: renew it before",

@@ -4,7 +4,7 @@
 
 enum { FIRST_S = 5, AGAIN_S = 10 };
 
-static int doubled(int first, int times, int most)
+static int double_wait(int first, int times, int most)
 {
     int s = first;
     for (int i = 0; i < times && s < most; i++)
@@ -12,24 +12,24 @@ static int doubled(int first, int times, int most)
     return s < most ? s : most;
 }
 
-static void forget(struct pg_patience *p, uint64_t term)
+static void forget_failures(struct pg_patience *p, uint64_t term)
 {
     *p = (struct pg_patience){.term = term, .orders = p->orders, .ordered = p->ordered};
 }
 
-void pg_patience_failed(struct pg_patience *p, uint64_t term, instant now, enum pg_failure what,
-                        const char *cause)
+void pg_clone_backoff_failed(struct pg_patience *p, uint64_t term, instant now, enum pg_failure what,
+                             const char *cause)
 {
     if (p->term != term)
-        forget(p, term);
+        forget_failures(p, term);
     int pause = AGAIN_S;
     switch (what) {
     case PG_FAILED_REACH:
         p->looks += p->looks == 0;
         pause = PG_PATIENCE_REACH_S;
         break;
-    case PG_FAILED_LOOK: pause = doubled(FIRST_S, p->looks++, PG_PATIENCE_LOOK_S); break;
-    case PG_FAILED_ASIDE: pause = doubled(FIRST_S, p->asides++, PG_PATIENCE_COPY_S); break;
+    case PG_FAILED_LOOK: pause = double_wait(FIRST_S, p->looks++, PG_PATIENCE_LOOK_S); break;
+    case PG_FAILED_ASIDE: pause = double_wait(FIRST_S, p->asides++, PG_PATIENCE_COPY_S); break;
     case PG_FAILED_COPY:
     case PG_FAILED_LINK:
         p->link_broke = what == PG_FAILED_LINK && p->copies == 0;
@@ -42,42 +42,42 @@ void pg_patience_failed(struct pg_patience *p, uint64_t term, instant now, enum 
     snprintf(p->cause, sizeof p->cause, "%s", cause);
 }
 
-void pg_patience_done(struct pg_patience *p)
+void pg_clone_backoff_done(struct pg_patience *p)
 {
     p->ordered = false;
-    forget(p, 0);
+    forget_failures(p, 0);
 }
 
-void pg_patience_order(struct pg_patience *p, uint32_t orders)
+void pg_clone_backoff_order(struct pg_patience *p, uint32_t orders)
 {
     if (p->orders == orders)
         return;
-    forget(p, 0);
+    forget_failures(p, 0);
     p->orders = orders;
     p->ordered = true;
 }
 
-void pg_patience_begin(struct pg_patience *p, uint64_t term, instant now, instant turn)
+void pg_clone_backoff_begin(struct pg_patience *p, uint64_t term, instant now, instant turn)
 {
     if (p->term != term)
-        forget(p, term);
+        forget_failures(p, term);
     if (!instant_is_never(p->paid) || !instant_is_never(turn))
         p->paid = now;
 }
 
-instant pg_patience_paid(const struct pg_patience *p, uint64_t term)
+instant pg_clone_backoff_paid(const struct pg_patience *p, uint64_t term)
 {
     return p->term == term ? p->paid : instant_never();
 }
 
-int pg_patience_wait(const struct pg_patience *p, uint64_t term, instant now)
+int pg_clone_backoff_wait(const struct pg_patience *p, uint64_t term, instant now)
 {
     if (p->term != term || p->looks + p->asides + p->copies == 0 || instant_due_any(now, p->not_before))
         return 0;
     return (int)(span_to_ms(instant_elapsed_most(p->not_before, now)) / 1000) + 1;
 }
 
-bool pg_patience_may(const struct pg_patience *p, uint64_t term, instant now, bool idle, instant turn)
+bool pg_clone_backoff_may(const struct pg_patience *p, uint64_t term, instant now, bool idle, instant turn)
 {
     bool failed = p->term == term && p->copies > 0;
     if (p->ordered || (failed && p->link_broke))

@@ -38,20 +38,20 @@ struct pg_patience { /* all zero: nothing has failed */
     char cause[200];
 };
 
-void pg_patience_failed(struct pg_patience *p, uint64_t term, instant now, enum pg_failure what,
-                        const char *cause);
-void pg_patience_done(struct pg_patience *p);
+void pg_clone_backoff_failed(struct pg_patience *p, uint64_t term, instant now, enum pg_failure what,
+                             const char *cause);
+void pg_clone_backoff_done(struct pg_patience *p);
 /* The goal says how many copies operators have ordered: one more ends all waiting. */
-void pg_patience_order(struct pg_patience *p, uint32_t orders);
-/* A copy of the primary begins.  `turn`: as in pg_patience_may(). */
-void pg_patience_begin(struct pg_patience *p, uint64_t term, instant now, instant turn);
+void pg_clone_backoff_order(struct pg_patience *p, uint32_t orders);
+/* A copy of the primary begins.  `turn`: as in pg_clone_backoff_may(). */
+void pg_clone_backoff_begin(struct pg_patience *p, uint64_t term, instant now, instant turn);
 
 /* When that was, in that term; never: others need not know. */
-instant pg_patience_paid(const struct pg_patience *p, uint64_t term);
+instant pg_clone_backoff_paid(const struct pg_patience *p, uint64_t term);
 
 /* How many seconds until the next look; 0: now. */
-int pg_patience_wait(const struct pg_patience *p, uint64_t term, instant now);
+int pg_clone_backoff_wait(const struct pg_patience *p, uint64_t term, instant now);
 /* The look has shown whether the primary is idle.  May a copy of it begin?  `turn`: when the core lets us; never: no copy fails. */
-bool pg_patience_may(const struct pg_patience *p, uint64_t term, instant now, bool idle, instant turn);
+bool pg_clone_backoff_may(const struct pg_patience *p, uint64_t term, instant now, bool idle, instant turn);
 
 #endif

@@ -149,11 +149,11 @@ static void put_upstream(struct text *t, const struct config *c, const struct ha
     const struct address *first = hand_member_at(up, way), *second = hand_member_at(up, !way);
     pg_tls_to(&to[0], c, up->name, first->host, first->host);
     pg_tls_to(&to[1], c, up->name, second->host, second->host);
-    if (pg_way_is_choice(up))
+    if (pg_network_is_choice(up))
         put_two_servers(t, &to[0], &to[1]);
     else
         pg_tls_put(t, &to[0]);
-    snprintf(ports, sizeof ports, pg_way_is_choice(up) ? "%u,%u" : "%u", first->port, second->port);
+    snprintf(ports, sizeof ports, pg_network_is_choice(up) ? "%u,%u" : "%u", first->port, second->port);
     pg_tls_put_word(t, "port", ports);
 }
 
@@ -174,8 +174,8 @@ void pg_config_conninfo(struct text *t, const struct config *c, const struct pg_
     text_put(t,
              " connect_timeout=2 keepalives=1 keepalives_idle=1 keepalives_interval=1 keepalives_count=3"
              " tcp_user_timeout=%d",
-             pg_way_is_choice(s->upstream) ? 1500 : 3000);
-    if (pg_way_is_choice(s->upstream))
+             pg_network_is_choice(s->upstream) ? 1500 : 3000);
+    if (pg_network_is_choice(s->upstream))
         pg_tls_put_word(t, "options", WALSENDER_OPTIONS);
 }
 

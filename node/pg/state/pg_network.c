@@ -53,12 +53,12 @@ static void knock_wait(struct knock *knocks)
     }
 }
 
-unsigned pg_way_find(struct hand *h, const struct hand_member *to, unsigned preferred)
+unsigned pg_network_find(struct hand *h, const struct hand_member *to, unsigned preferred)
 {
     struct knock knocks[PG_ADDRESSES_MAX];
     unsigned other = !preferred, way = preferred;
     instant began = fence_now();
-    if (!pg_way_is_choice(to))
+    if (!pg_network_is_choice(to))
         return 0;
     for (int i = 0; i < PG_ADDRESSES_MAX; i++)
         knock_begin(&knocks[i], hand_member_at(to, (unsigned)i));
@@ -78,8 +78,8 @@ unsigned pg_way_find(struct hand *h, const struct hand_member *to, unsigned pref
     return way;
 }
 
-bool pg_way_is(const struct hand *h, const struct hand_member *m, unsigned way, const char *host,
-               uint64_t port)
+bool pg_network_is(const struct hand *h, const struct hand_member *m, unsigned way, const char *host,
+                   uint64_t port)
 {
     char name[ADDRESS_HOST_SIZE];
     const struct address *at = hand_member_at(m, way);
@@ -89,7 +89,7 @@ bool pg_way_is(const struct hand *h, const struct hand_member *m, unsigned way, 
     return strcmp(host, at->host) == 0 || (h->config->pg_tls == CONFIG_TLS_VERIFY && strcmp(host, name) == 0);
 }
 
-const struct address *pg_way_address(struct hand *h, const struct hand_member *to)
+const struct address *pg_network_address(struct hand *h, const struct hand_member *to)
 {
-    return hand_member_at(to, pg_way_find(h, to, 0));
+    return hand_member_at(to, pg_network_find(h, to, 0));
 }

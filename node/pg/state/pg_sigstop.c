@@ -6,7 +6,7 @@
 
 enum { PIDS_MAX = 8192 };
 
-bool pg_halt_due(struct pg_halt *s, instant now)
+bool pg_sigstop_due(struct pg_halt *s, instant now)
 {
     if (!instant_is_never(s->looked)) {
         int64_t ms = span_to_ms(instant_elapsed_least(now, s->looked));
@@ -19,7 +19,7 @@ bool pg_halt_due(struct pg_halt *s, instant now)
     return true;
 }
 
-bool pg_halt_note(struct pg_halt *s, bool halted)
+bool pg_sigstop_note(struct pg_halt *s, bool halted)
 {
     s->looks = halted ? s->looks + 1 : 0;
     return s->looks >= PG_HALT_LOOKS;
@@ -42,7 +42,7 @@ static char state_of(pid_t pid)
     return name_end[2];
 }
 
-bool pg_halt_look(const struct fence *f)
+bool pg_sigstop_look(const struct fence *f)
 {
     pid_t *pids = f->cgroup[0] ? malloc(sizeof *pids * PIDS_MAX) : NULL;
     int n = pids ? fence_list(f, pids, PIDS_MAX) : 0, halted = 0;

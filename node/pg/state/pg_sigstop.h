@@ -18,11 +18,11 @@ struct pg_halt {
 };
 
 /* Is it time for another look?  Counts it as taken: several threads wait for answers. */
-bool pg_halt_due(struct pg_halt *s, instant now);
+bool pg_sigstop_due(struct pg_halt *s, instant now);
 /* What that look found; true once enough agree. */
-bool pg_halt_note(struct pg_halt *s, bool halted);
+bool pg_sigstop_note(struct pg_halt *s, bool halted);
 
 /* Is every process inside halted, and at least one there?  Ends at the first that is not. */
-bool pg_halt_look(const struct fence *f);
+bool pg_sigstop_look(const struct fence *f);
 
 #endif

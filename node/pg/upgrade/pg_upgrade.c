@@ -103,7 +103,7 @@ static bool find_made(struct hand *h, struct pg_dir_copy *c, const struct note *
     return ok;
 }
 
-static void forget(struct hand *h, const struct note *n)
+static void forget_upgrade(struct hand *h, const struct note *n)
 {
     struct pg_dir_copy c;
     if (n->how == PG_UPGRADE_BACK && n->step == NOTE_READY) { /* nothing was made */
@@ -130,7 +130,7 @@ void pg_upgrade_forget(struct hand *h)
 {
     struct note n;
     if (note_read(h, &n) && n.step == NOTE_READY)
-        forget(h, &n);
+        forget_upgrade(h, &n);
 }
 
 uint64_t pg_upgrade_resume(struct hand *h)
@@ -142,7 +142,7 @@ uint64_t pg_upgrade_resume(struct hand *h)
         pg_dir_mark_inherited(h);
     /* The agent died, and a server of pg_upgrade may run on the data: it is no stranger's. */
     if (n.step == NOTE_UNDER_WAY)
-        forget(h, &n);
+        forget_upgrade(h, &n);
     return n.step == NOTE_MADE ? n.system_id : 0;
 }
 
@@ -206,7 +206,7 @@ static bool try_settings(struct hand *h, const char *fresh, struct problem *err)
     struct pg_config_state s = {.nobody = true};
     struct problem why = {0};
     h->version_dir = fresh;
-    bool ok = pg_trial(h, &s, TRIAL_RUNNING, &why);
+    bool ok = pg_dry_run(h, &s, TRIAL_RUNNING, &why);
     h->version_dir = NULL;
     if (ok)
         return true;
@@ -231,13 +231,14 @@ static bool make_ready(struct hand *h, const struct pg_upgrade_wish *w, struct p
     json_object_set_new(found, "to", json_integer(t->to));
     if (pg_dir_find_foreign(h, c.fresh)) {
         problem_fact(err, "\"%s\" exists, and does not bear pgmesh's mark", c.fresh);
-        return problem_hint(err, "The upgrade needs that name. Move it away, or remove it if it is not needed.");
+        return problem_hint(err,
+                            "The upgrade needs that name. Move it away, or remove it if it is not needed.");
     }
     if (!pg_dir_prepare(h, &c, NULL, 0, 0, n->id))
         return problem_fact(err, "could not make \"%s\": %s", c.fresh, strerror(errno));
     if (!note_write(h, n) || !pg_upgrade_open_work(h, t, &work))
         return problem_fact(err, "could not write to the disk: %s", strerror(errno));
-    bool ok = pg_upgrade_check_room(&c, t->from, w->how == PG_UPGRADE_LINK, found, err) &&
+    bool ok = pg_upgrade_check_space(&c, t->from, w->how == PG_UPGRADE_LINK, found, err) &&
               make_empty(h, t, &c, run, err) && try_settings(h, c.fresh, err) &&
               (pg_upgrade_ask_options(h, t, run) ||
                problem_fact(err, "could not read the settings: %s", pg_run_first_error(run)));
@@ -245,7 +246,7 @@ static bool make_ready(struct hand *h, const struct pg_upgrade_wish *w, struct p
         pg_upgrade_explain(run, err);
         ok = false;
     }
-    pg_trial_folder_remove(&work);
+    pg_dry_run_dir_remove(&work);
     if (!ok || !pg_process_control_of(h, c.fresh, &control, err))
         return false;
     n->system_id = control.system_id;
@@ -254,7 +255,7 @@ static bool make_ready(struct hand *h, const struct pg_upgrade_wish *w, struct p
 
 static bool find_kept(struct hand *h, struct note *n, json_t *found, struct problem *err)
 {
-    return pg_upgrade_find_kept(h, n->kept, &n->system_id, found, err) &&
+    return pg_old_data_find(h, n->kept, &n->system_id, found, err) &&
            (note_write(h, n) || problem_fact(err, "could not write to the disk: %s", strerror(errno)));
 }
 
@@ -337,9 +338,9 @@ static bool carry_settings(struct hand *h, const char *fresh)
 {
     char from[FILE_PATH_SIZE], to[PG_DIR_PATH + 32], *text = NULL;
     size_t n = 0;
-    bool ok = pg_own_save(h) && pg_own_restore(h, fresh) &&
+    bool ok = pg_local_files_save(h) && pg_local_files_restore(h, fresh) &&
               hand_path(from, h->config->data_dir, "postgresql.auto.conf");
-    pg_own_forget(h);
+    pg_local_files_forget(h);
     snprintf(to, sizeof to, "%s/postgresql.auto.conf", fresh);
     hand_files_as_postgres(h, true);
     if (ok && access(from, F_OK) == 0) {
@@ -373,12 +374,12 @@ static bool wake_kept(struct hand *h, const struct note *n, const struct pg_dir_
     return pg_run(h, run) == 0;
 }
 
-static bool upgrade(struct hand *h, const struct note *n, const struct pg_dir_copy *c, struct pg_run *run,
-                    struct problem *err)
+static bool upgrade_data(struct hand *h, const struct note *n, const struct pg_dir_copy *c,
+                         struct pg_run *run, struct problem *err)
 {
     struct pg_upgrade_program *t = calloc(1, sizeof *t);
     struct pg_trial_folder work;
-    bool ok = t && pg_upgrade_find(h, t, installed_version_of(c->fresh), err) &&
+    bool ok = t && pg_upgrade_find(h, t, pg_install_version_of(c->fresh), err) &&
               (pg_upgrade_open_work(h, t, &work) ||
                problem_fact(err, "could not make a folder in /tmp: %s", strerror(errno)));
     if (ok) {
@@ -387,7 +388,7 @@ static bool upgrade(struct hand *h, const struct note *n, const struct pg_dir_co
             pg_upgrade_explain(run, err);
             ok = false;
         }
-        pg_trial_folder_remove(&work);
+        pg_dry_run_dir_remove(&work);
     }
     free(t);
     return ok;
@@ -422,7 +423,7 @@ enum pg_outcome pg_upgrade_run(struct hand *h)
     hand_progress(h, PG_GOAL_RUNNING, "%s", back ? "the data of before are made ready" : "pg_upgrade begins");
     n.step = NOTE_UNDER_WAY;
     bool ok = find_made(h, &c, &n) && note_write(h, &n);
-    ok = ok && (back ? wake_kept(h, &n, &c, &run) : upgrade(h, &n, &c, &run, &why));
+    ok = ok && (back ? wake_kept(h, &n, &c, &run) : upgrade_data(h, &n, &c, &run, &why));
     if (!ok && !why.fact[0])
         problem_fact(&why, "%s", run.n_output ? pg_run_first_error(&run) : strerror(errno));
     if (ok) {
@@ -440,7 +441,7 @@ enum pg_outcome pg_upgrade_run(struct hand *h)
                     problem_fact(&why, "could not write to the disk: %s", strerror(errno)));
     }
     if (!ok)
-        forget(h, &n);
+        forget_upgrade(h, &n);
     pg_process_look(h);
     if (!ok && atomic_load(&h->interrupt))
         return OUTCOME_AGAIN;
@@ -465,7 +466,7 @@ static enum pg_outcome take_place(struct hand *h, const struct note *n)
     if (!find_made(h, &c, n) || !is_wanted(h, n, &c))
         return hand_fail(h, "the new data are not in \"%s\"", c.fresh);
     whole = whole && !c.fixed;
-    if ((whole && !pg_upgrade_mark(h, n->system_id)) || !pg_dir_replace(h, &c, whole, 0))
+    if ((whole && !pg_old_data_mark(h, n->system_id)) || !pg_dir_replace(h, &c, whole, 0))
         return hand_fail(h, "the new data could not take their place: %s", strerror(errno));
     return OUTCOME_REACHED;
 }
@@ -483,14 +484,14 @@ enum pg_outcome pg_upgrade_settle(struct hand *h)
             return o;
         h->conf_known = false;
         log_event(LOG_LEVEL_INFO, "upgraded", "the data directory is of PostgreSQL %d now",
-                  installed_version_of(h->config->data_dir));
+                  pg_install_version_of(h->config->data_dir));
         pg_archive_forget(h);
         pg_process_note(h, "swap", NULL);
         pg_process_note(h, "upgrade", NULL);
     } else {
         log_event(LOG_LEVEL_WARNING, "upgrade_dropped",
                   "the present data go on: what was made for an upgrade is removed");
-        forget(h, &n);
+        forget_upgrade(h, &n);
     }
     pg_process_look(h);
     hand_edit(h);

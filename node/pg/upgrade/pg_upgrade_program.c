@@ -19,14 +19,14 @@ enum { JOBS_MAX = 16 };
 bool pg_upgrade_find(struct hand *h, struct pg_upgrade_program *t, int major, struct problem *err)
 {
     char path[FILE_PATH_SIZE + 16];
-    t->from = installed_version_of(h->config->data_dir);
+    t->from = pg_install_version_of(h->config->data_dir);
     t->to = major;
     if (t->to <= t->from) {
         problem_fact(err, "the data are of PostgreSQL %d already", t->from);
         return problem_hint(err, "Name a newer version, or \"--back\" for the data of before an upgrade.");
     }
-    if (!installed_of(t->old_bin, h->config->bin_dir, t->from) ||
-        !installed_of(t->new_bin, h->config->bin_dir, t->to)) {
+    if (!pg_install_of(t->old_bin, h->config->bin_dir, t->from) ||
+        !pg_install_of(t->new_bin, h->config->bin_dir, t->to)) {
         problem_fact(err, "PostgreSQL %d is not installed here", t->to);
         return problem_hint(err, "Install it on every database's host, beside PostgreSQL %d.", t->from);
     }
@@ -53,7 +53,7 @@ bool pg_upgrade_ask_options(struct hand *h, struct pg_upgrade_program *t, struct
     struct text options = {t->options, sizeof t->options, 0};
     text_put(&options, "-c " PG_UPGRADE_NO_CONF " -c hba_file=%s/hba", t->work);
     for (size_t i = 0; i < sizeof carried / sizeof *carried; i++) {
-        if (!pg_needs_ask(h, h->config->data_dir, carried[i], run))
+        if (!pg_requirements_ask(h, h->config->data_dir, carried[i], run))
             return false;
         const char *value = pg_run_ends_empty(run) ? "" : pg_run_last_line(run);
         if (strpbrk(value, "'\"\\") == NULL)
@@ -66,7 +66,7 @@ bool pg_upgrade_ask_options(struct hand *h, struct pg_upgrade_program *t, struct
 bool pg_upgrade_open_work(struct hand *h, struct pg_upgrade_program *t, struct pg_trial_folder *work)
 {
     char path[64];
-    if (!pg_trial_folder_make(h, work))
+    if (!pg_dry_run_dir_make(h, work))
         return false;
     snprintf(t->work, sizeof t->work, "%s", work->path);
     snprintf(path, sizeof path, "%s/hba", t->work);
@@ -115,7 +115,7 @@ static void make_one_line(char *text)
 }
 
 /* The end of a file that pg_upgrade names: lines from where one says that something is wrong, else all. */
-static void quote(const char *path, char *out, size_t size)
+static void quote_log(const char *path, char *out, size_t size)
 {
     char end[4096] = "";
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
@@ -163,7 +163,7 @@ void pg_upgrade_explain(struct pg_run *run, struct problem *err)
     make_one_line(words);
     if (file) {
         file[strcspn(file, " \r\n\t\"")] = '\0';
-        quote(file, list, sizeof list);
+        quote_log(file, list, sizeof list);
     }
     if (strncmp(words, "Consult", 7) == 0 &&
         list[0]) { /* a server or a dump failed: only the file says why */

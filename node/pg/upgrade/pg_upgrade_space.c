@@ -96,8 +96,8 @@ static bool add_spaces(struct disks *d, const char *root, int major, struct prob
     return ok;
 }
 
-bool pg_upgrade_check_room(const struct pg_dir_copy *c, int major, bool link, struct json_t *found,
-                           struct problem *err)
+bool pg_upgrade_check_space(const struct pg_dir_copy *c, int major, bool link, struct json_t *found,
+                            struct problem *err)
 {
     struct disks *d = calloc(1, sizeof *d);
     char base[PG_DIR_PATH + 8];

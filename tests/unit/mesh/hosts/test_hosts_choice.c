@@ -16,7 +16,7 @@ static void relays_set(const char *sites) /* a letter for each relay: its site *
         relays[i].key[3] = (uint8_t)(i + 1);
         relays[i].site[0] = sites[i];
     }
-    choice_relays_set(&c, relays, n, now);
+    relay_choice_relays_set(&c, relays, n, now);
 }
 
 /* Time passes; all relays but those of the mask answer each 200 ms. */
@@ -24,17 +24,17 @@ static void run(int ms, uint32_t dead)
 {
     for (int i = 0; i < ms; i += 50) {
         now = instant_add(now, span_ms(50));
-        choice_drive(&c, now);
+        relay_choice_drive(&c, now);
         for (int s = 0; s < CHOICE_SLOTS && i % 200 == 0; s++)
             if (c.slot[s].relay != CHOICE_NONE && !(dead >> c.slot[s].relay & 1))
-                choice_heard(&c, c.slot[s].relay, now);
+                relay_choice_heard(&c, c.slot[s].relay, now);
     }
 }
 
 static void begin(uint64_t seed, const char *site, const char *sites)
 {
     now = start;
-    choice_start(&c, seed, site, now);
+    relay_choice_start(&c, seed, site, now);
     relays_set(sites);
 }
 
@@ -129,12 +129,12 @@ START_TEST(dead_relays_are_left_in_peace)
     begin(7, "a", "ab");
     for (int ms = 0; ms < 240000; ms += 10) {
         now = instant_add(now, span_ms(10));
-        choice_drive(&c, now);
+        relay_choice_drive(&c, now);
         for (int s = 0; s < CHOICE_SLOTS; s++)
             if (c.slot[s].relay != CHOICE_NONE) {
                 tries[1][c.slot[s].relay] += ms >= 180000;
                 tries[0][c.slot[s].relay] += ms < 2000;
-                choice_lost(&c, c.slot[s].relay, now);
+                relay_choice_lost(&c, c.slot[s].relay, now);
             }
     }
     for (int i = 0; i < 2; i++)
@@ -151,12 +151,12 @@ START_TEST(relays_that_refuse_the_key_are_tried_rarely)
     begin(7, "a", "ab");
     for (int ms = 0; ms < 600000; ms += 10) {
         now = instant_add(now, span_ms(10));
-        choice_drive(&c, now);
+        relay_choice_drive(&c, now);
         for (int s = 0; s < CHOICE_SLOTS; s++)
             if (c.slot[s].relay != CHOICE_NONE) {
                 first += ms < 2000;
                 last += ms >= 540000;
-                choice_shut_out(&c, c.slot[s].relay, now);
+                relay_choice_shut_out(&c, c.slot[s].relay, now);
             }
     }
     ck_assert(first >= 3 && last >= 2 && last <= 8);
@@ -168,10 +168,10 @@ START_TEST(one_that_misbehaves_is_lost_at_once_and_shunned)
     begin(7, "a", "abc");
     run(5000, 0);
     int liar = c.slot[0].relay;
-    choice_lost(&c, liar, now);
+    relay_choice_lost(&c, liar, now);
     run(300, 0);
     ck_assert(c.slot[0].relay != liar && c.slot[0].relay != CHOICE_NONE);
-    ck_assert_int_eq(choice_slot_of(&c, liar), CHOICE_NONE);
+    ck_assert_int_eq(relay_choice_slot_of(&c, liar), CHOICE_NONE);
 }
 END_TEST
 
@@ -179,15 +179,15 @@ START_TEST(another_relay_than_those_in_use)
 {
     begin(1, "a", "ab");
     run(3000, 0);
-    ck_assert(!choice_has_other(&c, now));
+    ck_assert(!relay_choice_has_other(&c, now));
     begin(1, "a", "aabb");
     run(3000, 0);
-    ck_assert(choice_has_other(&c, now));
+    ck_assert(relay_choice_has_other(&c, now));
     for (int lost = 0; lost < 2; lost++) {
-        choice_lost(&c, c.slot[0].relay, now);
+        relay_choice_lost(&c, c.slot[0].relay, now);
         run(500, 0);
     }
-    ck_assert(!choice_has_other(&c, now)); /* those are shunned */
+    ck_assert(!relay_choice_has_other(&c, now)); /* those are shunned */
 }
 END_TEST
 
@@ -198,9 +198,10 @@ START_TEST(another_roster_keeps_the_links_that_it_can)
     uint8_t first[KEY_SIZE];
     memcpy(first, c.relay[c.slot[0].relay].key, KEY_SIZE);
     relays_set("abcbbb");
-    ck_assert(c.slot[0].state == CHOICE_UP && choice_find(&c, first) == c.slot[0].relay);
+    ck_assert(c.slot[0].state == CHOICE_UP && relay_choice_find(&c, first) == c.slot[0].relay);
     relays_set("");
-    ck_assert(!choice_drive(&c, now) && c.slot[0].relay == CHOICE_NONE && c.slot[1].relay == CHOICE_NONE);
+    ck_assert(!relay_choice_drive(&c, now) && c.slot[0].relay == CHOICE_NONE &&
+              c.slot[1].relay == CHOICE_NONE);
     relays_set("ab");
     run(300, 0);
     ck_assert(c.slot[0].state == CHOICE_UP && c.slot[1].state == CHOICE_UP);

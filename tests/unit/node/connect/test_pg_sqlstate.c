@@ -37,7 +37,7 @@ static const struct code_row {
 START_TEST(a_refusal_is_an_answer)
 {
     const struct code_row *row = &codes[_i];
-    EXPECT_INT(pg_refusal_judge(row->sqlstate, !row->data_gone), row->wanted, row);
+    EXPECT_INT(pg_sqlstate_judge(row->sqlstate, !row->data_gone), row->wanted, row);
 }
 END_TEST
 
@@ -62,7 +62,7 @@ START_TEST(a_message_is_taken_apart)
 {
     const struct text_row *row = &texts[_i];
     char code[PG_SQLSTATE_SIZE], words[200];
-    pg_refusal_read(row->message, code, words, sizeof words);
+    pg_sqlstate_read(row->message, code, words, sizeof words);
     EXPECT_TEXT(code, row->sqlstate, row);
     EXPECT_TEXT(words, row->words, row);
 }

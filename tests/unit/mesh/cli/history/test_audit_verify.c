@@ -62,7 +62,7 @@ static json_t *exported(const char *name, const char *text)
 static bool holds(const char *name, const char *text)
 {
     json_t *one = exported(name, text);
-    bool valid = order_prove(&proof, one, &cluster);
+    bool valid = audit_verify_order(&proof, one, &cluster);
     json_decref(one);
     ck_assert_int_eq(valid, proof.valid);
     ck_assert_int_eq(valid, proof.wrong[0] == '\0');
@@ -107,10 +107,10 @@ START_TEST(each_byte_counts)
         char was = hex[i];
         hex[i] = was == '0' ? '1' : '0';
         json_object_set_new(one, "signed", json_string(hex));
-        ck_assert_msg(!order_prove(&proof, one, &cluster), "digit %zu of %zu", i, n);
+        ck_assert_msg(!audit_verify_order(&proof, one, &cluster), "digit %zu of %zu", i, n);
         hex[i] = was;
         json_object_set_new(one, "signed", json_stringn(hex, i));
-        ck_assert(!order_prove(&proof, one, &cluster));
+        ck_assert(!audit_verify_order(&proof, one, &cluster));
         ck_assert_str_eq(proof.wrong,
                          i == 0 ? "no signature was kept with it" : "the signed order is cut or damaged");
     }

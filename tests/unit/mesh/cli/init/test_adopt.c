@@ -133,7 +133,7 @@ START_TEST(commands_tell_where_they_write)
     size_t n;
     mkdir(scratch_path("wal"), 0755);
     FILE *out = open_memstream(&found, &n);
-    adopt_folders_of_command(out, put_scratch(command, COMMANDS[_i].command));
+    adopt_find_command_dirs(out, put_scratch(command, COMMANDS[_i].command));
     fclose(out);
     EXPECT_TEXT(found, put_scratch(wanted, COMMANDS[_i].folders), &COMMANDS[_i]);
     free(found);

@@ -30,7 +30,7 @@ static void set_up(void)
 
 static void tear_down(void)
 {
-    beside_close(&plan.beside);
+    extra_files_close(&plan.beside);
     scratch_close();
 }
 

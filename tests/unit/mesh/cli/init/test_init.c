@@ -312,7 +312,7 @@ START_TEST(neighbours)
     EXPECT(plan_member_add(&one, row->member, "", &problem) && plan_check_one(&one, &problem), row);
     snprintf(m.member.name, sizeof m.member.name, "%s", one.members[0].name);
     make_addresses(&m, &one.members[0]);
-    EXPECT(neighbours_agree(&made.cluster, &m, &problem) == (row->fact == NULL), row);
+    EXPECT(address_check_peers(&made.cluster, &m, &problem) == (row->fact == NULL), row);
     EXPECT(row->fact == NULL || (strcmp(problem.fact, row->fact) == 0 && *problem.hint != '\0'), row);
     make_close(&made);
 }

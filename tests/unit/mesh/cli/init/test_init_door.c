@@ -51,7 +51,7 @@ static json_t *ask_by(const struct invite_token *t, bool proved, char taker, con
     hex_put(shown, proof, HASH_SIZE);
     json_t *request =
         json_pack("{s:s,s:s,s:s,s:b}", "proof", shown, "taker", number, "member", member, "done", done);
-    json_t *answer = door_answer(&door, request, from, &out);
+    json_t *answer = join_server_answer(&door, request, from, &out);
     json_decref(request);
     return answer;
 }
@@ -175,7 +175,7 @@ START_TEST(a_host_that_never_answers_is_told_so)
               connect(first, (struct sockaddr *)&at, size) == 0);
     struct address there = {.host = "127.0.0.1", .port = ntohs(at.sin_port)};
     json_t *request = json_object();
-    ck_assert_ptr_null(door_call(&there, request, 100, &err));
+    ck_assert_ptr_null(join_client_call(&there, request, 100, &err));
     ck_assert_ptr_nonnull(strstr(err.fact, "Connection timed out"));
     json_decref(request);
     close(first);

@@ -24,7 +24,7 @@ static const struct {
 
 START_TEST(choice)
 {
-    const struct spread s = spread_choose(rows[_i].near, rows[_i].far, rows[_i].wanted);
+    const struct spread s = two_sites_choose(rows[_i].near, rows[_i].far, rows[_i].wanted);
     ck_assert_msg(s.near == rows[_i].is.near && s.far == rows[_i].is.far && s.k == rows[_i].is.k,
                   "%s: %u near, %u far, %u confirm", rows[_i].name, s.near, s.far, s.k);
 }
@@ -37,11 +37,11 @@ START_TEST(any_site_may_be_lost)
     for (unsigned near = 0; near < DATABASES_MAX; near++)
         for (unsigned far = 1; near + far < DATABASES_MAX; far++)
             for (unsigned wanted = 1; wanted <= SYNC_MAX; wanted++) {
-                const struct spread s = spread_choose(near, far, wanted);
+                const struct spread s = two_sites_choose(near, far, wanted);
                 const struct sync_set set = {.k = (uint8_t)s.k, .n = (uint8_t)(s.near + s.far)};
                 ck_assert_uint_le(set.n, SYNC_MAX);
                 ck_assert_uint_le(set.k, set.n);
-                ck_assert(spread_holds(&set, s.near));
+                ck_assert(two_sites_holds(&set, s.near));
                 ck_assert_uint_le(set.n - set.k + 1u, s.far);
                 ck_assert(set.k >= wanted || set.k == set.n);
             }
@@ -78,8 +78,9 @@ START_TEST(offer)
         at += off || delayed;
         n++;
     }
-    ck_assert_msg(spread_is_possible(places, n, 0) == offers[_i].possible, "%s: possible", offers[_i].name);
-    ck_assert_msg(spread_would_help(places, n, 0) == offers[_i].helps, "%s: helps", offers[_i].name);
+    ck_assert_msg(two_sites_is_possible(places, n, 0) == offers[_i].possible, "%s: possible",
+                  offers[_i].name);
+    ck_assert_msg(two_sites_would_help(places, n, 0) == offers[_i].helps, "%s: helps", offers[_i].name);
 }
 END_TEST
 

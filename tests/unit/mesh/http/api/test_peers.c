@@ -29,7 +29,7 @@ START_TEST(lines)
     static struct others others;
     struct problem why = {.fact = ""};
     const struct row *r = &rows[_i];
-    bool good = others_parse(r->text, "clusters", &others, &why);
+    bool good = peers_parse(r->text, "clusters", &others, &why);
     EXPECT_INT(good ? others.n : -1, r->n, r);
     EXPECT(good == (why.fact[0] == '\0'), r);
     if (r->n > 0) {
@@ -46,7 +46,7 @@ START_TEST(a_file_that_is_too_long)
     struct problem why = {.fact = ""};
     for (int i = 0; i <= OTHERS_MAX - MEMBERS_MAX; i++)
         strcat(text, "http://a:1\n");
-    ck_assert(!others_parse(text, "clusters", &others, &why));
+    ck_assert(!peers_parse(text, "clusters", &others, &why));
     ck_assert_ptr_nonnull(strstr(why.fact, "clusters:33:"));
 }
 END_TEST
@@ -94,7 +94,7 @@ START_TEST(members)
         m->mesh[0].port = 7400;
         snprintf(m->mesh[0].host, sizeof m->mesh[0].host, "%s", all[i].host);
     }
-    others_add_members(&others, &config, &cluster);
+    peers_add_members(&others, &config, &cluster);
     EXPECT_INT(others.n, r->n, r);
     if (r->n > 0)
         EXPECT_TEXT(others.of[0].url, r->first, r);
@@ -108,8 +108,8 @@ START_TEST(whose_word_counts)
     json_t *cut_off = json_pack("{s:i, s:i}", "term", 3, "votes", 1),
            *of_all = json_pack("{s:i, s:i}", "term", 3, "votes", 4),
            *newer = json_pack("{s:i, s:i}", "term", 4, "votes", 3);
-    ck_assert(others_knows_more(of_all, cut_off) && !others_knows_more(cut_off, of_all));
-    ck_assert(others_knows_more(newer, of_all) && !others_knows_more(of_all, newer));
+    ck_assert(peers_knows_more(of_all, cut_off) && !peers_knows_more(cut_off, of_all));
+    ck_assert(peers_knows_more(newer, of_all) && !peers_knows_more(of_all, newer));
     json_decref(cut_off);
     json_decref(of_all);
     json_decref(newer);

@@ -107,7 +107,7 @@ static const struct check_row {
 START_TEST(checks)
 {
     const struct check_row *row = &check_rows[_i];
-    struct health_limits limits = {.lag_bytes = row->lag != NULL ? quantity_bytes(row->lag, 1) : -1,
+    struct health_limits limits = {.lag_bytes = row->lag != NULL ? units_bytes(row->lag, 1) : -1,
                                    .lag_ms = -1};
     json_t *j = answer_of(row->self, row->change, row->db1, row->db2);
     struct view v;

@@ -21,7 +21,7 @@ static void look(int64_t at_us, unsigned lsn, int lag, int connections)
                   lsn != 0 ? "up" : "silent", "ready", 1, "lsn", position, "connections", connections, "name",
                   "db2", "role", "database", "state", "up", "lag_bytes", lag);
     view_read(&v, answer);
-    course_look(&course, &v, at_us);
+    last_hour_look(&course, &v, at_us);
     json_decref(answer);
 }
 
@@ -47,7 +47,7 @@ START_TEST(the_worst_of_a_step_is_kept)
     look(NOON, 0x1000, 10, 5);
     look(NOON + S, 0x1800, 9000, 80);
     look(NOON + 2 * S, 0x2000, 20, 6);
-    json_t *hour = course_json(&course, NOON + 3 * S);
+    json_t *hour = last_hour_json(&course, NOON + 3 * S);
     ck_assert_int_eq(told(hour, "db2", "lag_bytes", LAST), 9000);
     ck_assert_int_eq(told(hour, "db1", "connections", LAST), 80);
     ck_assert_int_eq(told(hour, "db2", "connections", LAST), -1);
@@ -63,10 +63,10 @@ START_TEST(an_outage_is_seen_for_an_hour)
     look(NOON, 0x1000, 0, 5);
     look(NOON + S, 0, 0, 0);
     look(NOON + 2 * S, 0, 0, 0);
-    json_t *hour = course_json(&course, NOON + S * (LAST * COURSE_STEP_S + 29));
+    json_t *hour = last_hour_json(&course, NOON + S * (LAST * COURSE_STEP_S + 29));
     ck_assert_int_eq(told(hour, NULL, "unserved_s", 0), 2);
     json_decref(hour);
-    hour = course_json(&course, NOON + S * COURSE_STEPS * COURSE_STEP_S);
+    hour = last_hour_json(&course, NOON + S * COURSE_STEPS * COURSE_STEP_S);
     for (size_t i = 0; i < COURSE_STEPS; i++)
         ck_assert_int_eq(told(hour, NULL, "unserved_s", i), -1);
     json_decref(hour);
@@ -78,7 +78,7 @@ START_TEST(wal_of_a_time_without_looks_belongs_to_no_step)
 {
     look(NOON, 0x1000, 0, 5);
     look(NOON + 600 * S, 0x90000000, 0, 5);
-    json_t *hour = course_json(&course, NOON + 600 * S);
+    json_t *hour = last_hour_json(&course, NOON + 600 * S);
     ck_assert_int_eq(told(hour, NULL, "wal_bytes", LAST), 0);
     json_decref(hour);
 }
@@ -87,17 +87,17 @@ END_TEST
 START_TEST(the_next_start_goes_on_with_it)
 {
     look(NOON, 0x1000, 70, 5);
-    json_t *kept = course_json(&course, NOON + S);
+    json_t *kept = last_hour_json(&course, NOON + S);
     forget();
     look(NOON + 60 * S, 0x1000, 30, 6);
-    course_resume(&course, kept, NOON + 61 * S);
-    json_t *hour = course_json(&course, NOON + 62 * S);
+    last_hour_resume(&course, kept, NOON + 61 * S);
+    json_t *hour = last_hour_json(&course, NOON + 62 * S);
     ck_assert_int_eq(told(hour, "db2", "lag_bytes", LAST), 30);
     ck_assert_int_eq(told(hour, "db2", "lag_bytes", LAST - 1), -1);
     ck_assert_int_eq(told(hour, "db2", "lag_bytes", LAST - 2), 70);
     json_decref(hour);
     forget();
-    course_resume(&course, kept, NOON + 3700 * S); /* older than an hour */
+    last_hour_resume(&course, kept, NOON + 3700 * S); /* older than an hour */
     ck_assert_int_eq(course.n, 0);
     json_decref(kept);
 }
@@ -112,7 +112,7 @@ static void look_at(int64_t at_us, int number)
     json_t *answer = json_pack("{s:s, s:[{s:s, s:s, s:s, s:i}]}", "self", "wit1", "members", "name", name,
                                "role", "database", "state", "up", "connections", number);
     view_read(&v, answer);
-    course_look(&course, &v, at_us);
+    last_hour_look(&course, &v, at_us);
     json_decref(answer);
 }
 
@@ -120,11 +120,11 @@ START_TEST(one_that_has_left_makes_room_after_an_hour)
 {
     for (int i = 1; i <= DATABASES_MAX + 1; i++)
         look_at(NOON, i);
-    json_t *hour = course_json(&course, NOON);
+    json_t *hour = last_hour_json(&course, NOON);
     ck_assert_int_eq(json_array_size(json_object_get(hour, "databases")), DATABASES_MAX);
     json_decref(hour);
     look_at(NOON + S * 3600, DATABASES_MAX + 1);
-    hour = course_json(&course, NOON + S * 3600);
+    hour = last_hour_json(&course, NOON + S * 3600);
     ck_assert_int_eq(json_array_size(json_object_get(hour, "databases")), 1);
     ck_assert_int_eq(told(hour, "db13", "connections", LAST), 13);
     json_decref(hour);
@@ -141,8 +141,8 @@ START_TEST(what_is_no_course_changes_nothing)
         "{\"step_s\":7,\"from_s\":1800000000,\"unserved_s\":[1]}",
         "{\"step_s\":30,\"from_s\":1800000000,\"unserved_s\":[\"x\",-3,null],\"databases\":7}"};
     json_t *kept = json_loads(texts[_i], 0, NULL);
-    course_resume(&course, kept, NOON);
-    course_resume(&course, NULL, NOON);
+    last_hour_resume(&course, kept, NOON);
+    last_hour_resume(&course, NULL, NOON);
     for (int i = 0; i < COURSE_STEPS; i++)
         ck_assert_int_eq(course.steps[i].number, 0);
     json_decref(kept);

@@ -62,11 +62,11 @@ START_TEST(states)
     json_t *answer = answer_of(r->whole, r->db1, r->db2);
     view_read(&v, answer);
     view_estimate(&v, &e);
-    EXPECT_INT(telling_state(&v, &e), r->state, r);
+    EXPECT_INT(summary_state(&v, &e), r->state, r);
     ck_assert_msg(strncmp(view_estimate_text(&v, &e), r->sentence, strlen(r->sentence)) == 0, "%s: %s",
                   r->name, view_estimate_text(&v, &e));
-    ck_assert_str_eq(telling_postgres(&v, view_find(&v, "db1")), r->db1_is);
-    ck_assert_str_eq(telling_postgres(&v, view_find(&v, "db2")), r->db2_is);
+    ck_assert_str_eq(summary_postgres(&v, view_find(&v, "db1")), r->db1_is);
+    ck_assert_str_eq(summary_postgres(&v, view_find(&v, "db2")), r->db2_is);
     json_decref(answer);
 }
 END_TEST
@@ -84,7 +84,7 @@ START_TEST(lines_worst_first)
                                "{\"streaming\":false,\"trouble\":\"port 5432 is in use\"}");
     json_t *list = json_array();
     view_read(&v, answer);
-    telling_lines(&v, add_line, list);
+    summary_lines(&v, add_line, list);
     char *said = json_dumps(list, JSON_COMPACT);
     ck_assert_str_eq(
         said, "[[5,\"commits wait: fewer standbys stream than must confirm them\"],"
@@ -104,7 +104,7 @@ START_TEST(what_to_do_without_a_quorum)
     json_t *answer = answer_of("{\"healthy\":false}", "{\"state\":\"silent\"}", "{\"state\":\"silent\"}");
     json_t *list = json_array();
     view_read(&v, answer);
-    telling_lines(&v, add_line, list);
+    summary_lines(&v, add_line, list);
     ck_assert_int_eq(json_array_size(list), 1);
     const char *line = json_string_value(json_array_get(json_array_get(list, 0), 1));
     ck_assert_msg(strncmp(line, "only 1 of 3 voters are there and vote: ", 39) == 0, "%s", line);
@@ -128,9 +128,9 @@ START_TEST(the_past)
 {
     const struct past_row *r = &past_rows[_i];
     json_t *row = json_loads(r->row, 0, NULL);
-    ck_assert_str_eq(telling_outage(row), r->outage);
-    ck_assert_str_eq(telling_lost(row), r->lost);
-    ck_assert_str_eq(telling_ready(row), r->ready);
+    ck_assert_str_eq(summary_outage(row), r->outage);
+    ck_assert_str_eq(summary_lost(row), r->lost);
+    ck_assert_str_eq(summary_ready(row), r->ready);
     json_decref(row);
 }
 END_TEST

@@ -29,7 +29,7 @@ START_TEST(concerns)
                                "state", "up", "ready", 1, "preflight", r->of_primary, "name", "db2", "role",
                                "database", "state", "up", "streaming", 1, "preflight", r->of_standby);
     view_read(&v, answer);
-    json_t *list = concerns_list(&v, false);
+    json_t *list = status_warnings_list(&v, false);
     EXPECT_INT(json_array_size(list), r->said != NULL, r);
     if (r->said != NULL)
         EXPECT(strstr(json_string_value(json_array_get(list, 0)), r->said) != NULL, r);

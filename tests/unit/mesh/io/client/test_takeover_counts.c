@@ -140,7 +140,7 @@ START_TEST(what_leaves_the_journal_stays_counted)
             ck_assert(journal_open(&j, scratch, &err));
         }
         while (j.leaving)
-            status_leaving_count(&counting, &v, &j);
+            journal_rollup_count(&counting, &v, &j);
         ck_assert_int_ne(access(scratch_path("journal.2"), F_OK), 0);
         ck_assert_uint_eq(counts_now(&v).failovers, before);
     }

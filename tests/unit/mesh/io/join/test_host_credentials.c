@@ -34,10 +34,10 @@ START_TEST(what_is_written_is_read)
 {
     struct stat st;
     const char *path = scratch_path("door.key");
-    ck_assert(host_door_write(path, &door, &problem));
+    ck_assert(host_credentials_write(path, &door, &problem));
     ck_assert_int_eq(stat(path, &st), 0);
     ck_assert_uint_eq(st.st_mode & 0777, 0600);
-    ck_assert_msg(host_door_read(path, &got, &problem), "%s", problem.fact);
+    ck_assert_msg(host_credentials_read(path, &got, &problem), "%s", problem.fact);
     ck_assert_mem_eq(&got.cluster, &door.cluster, sizeof door.cluster);
     ck_assert_mem_eq(got.root, door.root, KEY_SIZE);
     ck_assert_mem_eq(got.secret, door.secret, KEY_SIZE);
@@ -73,7 +73,7 @@ START_TEST(what_is_no_door_is_refused)
     const struct refused_row *row = &refused_rows[_i];
     char text[4096], *at;
     size_t n;
-    ck_assert(host_door_write(scratch_path("good"), &door, &problem));
+    ck_assert(host_credentials_write(scratch_path("good"), &door, &problem));
     snprintf(text, sizeof text, "%s", scratch_read("good", &n));
     at = strstr(text, row->from);
     ck_assert_msg(at != NULL, "row \"%s\"", row->name);
@@ -82,7 +82,7 @@ START_TEST(what_is_no_door_is_refused)
                      0);
     scratch_write("door.key", changed, strlen(changed), 0600);
     free(changed);
-    ck_assert_msg(!host_door_read(scratch_path("door.key"), &got, &problem), "row \"%s\"", row->name);
+    ck_assert_msg(!host_credentials_read(scratch_path("door.key"), &got, &problem), "row \"%s\"", row->name);
     ck_assert_msg(strstr(problem.fact, row->fact) != NULL, "row \"%s\": %s", row->name, problem.fact);
 }
 END_TEST
@@ -102,7 +102,7 @@ START_TEST(what_people_save_is_read)
     const struct saved_row *row = &saved_rows[_i];
     size_t n, size = 0;
     char *changed = NULL;
-    ck_assert(host_door_write(scratch_path("good"), &door, &problem));
+    ck_assert(host_credentials_write(scratch_path("good"), &door, &problem));
     const char *text = scratch_read("good", &n);
     FILE *f = open_memstream(&changed, &size);
     fputs(row->begin, f);
@@ -116,32 +116,32 @@ START_TEST(what_people_save_is_read)
     fclose(f);
     scratch_write("door.key", changed, size, 0600);
     free(changed);
-    ck_assert_msg(host_door_read(scratch_path("door.key"), &got, &problem), "row \"%s\": %s", row->name,
-                  problem.fact);
+    ck_assert_msg(host_credentials_read(scratch_path("door.key"), &got, &problem), "row \"%s\": %s",
+                  row->name, problem.fact);
     ck_assert_mem_eq(&got, &door, sizeof door);
 }
 END_TEST
 
 START_TEST(a_missing_door_tells_what_to_do)
 {
-    ck_assert(!host_door_read(scratch_path("none"), &got, &problem));
+    ck_assert(!host_credentials_read(scratch_path("none"), &got, &problem));
     ck_assert_ptr_nonnull(strstr(problem.hint, "pgmesh hosts key"));
 }
 END_TEST
 
 START_TEST(a_door_that_others_can_read_is_refused)
 {
-    ck_assert(host_door_write(scratch_path("door.key"), &door, &problem));
+    ck_assert(host_credentials_write(scratch_path("door.key"), &door, &problem));
     ck_assert_int_eq(chmod(scratch_path("door.key"), 0644), 0);
-    ck_assert(!host_door_read(scratch_path("door.key"), &got, &problem));
+    ck_assert(!host_credentials_read(scratch_path("door.key"), &got, &problem));
 }
 END_TEST
 
 START_TEST(a_door_without_a_relay_is_refused)
 {
     door.n_relays = 0;
-    ck_assert(host_door_write(scratch_path("door.key"), &door, &problem));
-    ck_assert(!host_door_read(scratch_path("door.key"), &got, &problem));
+    ck_assert(host_credentials_write(scratch_path("door.key"), &door, &problem));
+    ck_assert(!host_credentials_read(scratch_path("door.key"), &got, &problem));
     ck_assert_ptr_nonnull(strstr(problem.fact, "a line is missing"));
 }
 END_TEST
@@ -167,14 +167,14 @@ START_TEST(the_cluster_of_the_door_with_another_root_key_by_now)
     cluster_base_make(&base);
     door.cluster = base.cluster.id;
     memcpy(door.root, base.root.public, KEY_SIZE);
-    ck_assert(host_door_opens(&door, &base.cluster, &roster));
+    ck_assert(host_credentials_opens(&door, &base.cluster, &roster));
     keys_generate(&next, NULL);
     roster_sign_root(line, &base.cluster, next.public, 2, &base.root);
     roster_take(line);
     ck_assert_mem_eq(base.cluster.root, next.public, KEY_SIZE);
-    ck_assert(host_door_opens(&door, &base.cluster, &roster));
+    ck_assert(host_credentials_opens(&door, &base.cluster, &roster));
     door.cluster.b[0] ^= 1;
-    ck_assert(!host_door_opens(&door, &base.cluster, &roster));
+    ck_assert(!host_credentials_opens(&door, &base.cluster, &roster));
 }
 END_TEST
 
@@ -202,7 +202,7 @@ START_TEST(a_root_key_that_only_hands_over_to_ours_is_not_ours)
     ck_assert_mem_eq(&base.cluster.id, &door.cluster, sizeof door.cluster);
     ck_assert_mem_eq(base.cluster.members[DB1].member.key, voter.public,
                      KEY_SIZE); /* the harm that it would do */
-    ck_assert(!host_door_opens(&door, &base.cluster, &roster));
+    ck_assert(!host_credentials_opens(&door, &base.cluster, &roster));
 }
 END_TEST
 

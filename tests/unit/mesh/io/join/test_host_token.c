@@ -24,7 +24,7 @@ static void make(int relays, size_t name)
         r->at =
             (struct address){.host = "fd00:1111:2222:3333:4444:5555:6666:7777", .port = (uint16_t)(7410 + i)};
     }
-    host_line_put(line, &door);
+    host_token_put(line, &door);
 }
 
 START_TEST(what_was_put_in_comes_out)
@@ -33,7 +33,7 @@ START_TEST(what_was_put_in_comes_out)
     for (int relays = 1; relays <= HOST_LINE_RELAYS; relays++)
         for (size_t name = 1; name < NAME_SIZE; name++) {
             make(relays, name);
-            ck_assert_msg(host_line_get(&got, line, &problem), "%s", problem.fact);
+            ck_assert_msg(host_token_get(&got, line, &problem), "%s", problem.fact);
             ck_assert_mem_eq(&got, &door, sizeof door);
             ck_assert_uint_eq(
                 strspn(line, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_"),
@@ -49,7 +49,7 @@ START_TEST(a_line_of_the_first_version_is_read)
     static const char first[] =
         "pgmh1-AJUIWxCgAQEBAQEBAQEBAQEBAQEBAQICAgICAgICAgICAgICAgICAgICAgICAgICAgICAgICAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMD"
         "AwMDAwMDAwMGb3JkZXJzA2ZyYQEDbHV4DjE5Mi4wLjIuMzo3NDEwBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQ";
-    ck_assert_msg(host_line_get(&got, first, &problem), "%s", problem.fact);
+    ck_assert_msg(host_token_get(&got, first, &problem), "%s", problem.fact);
     ck_assert_str_eq(got.name, "orders");
     ck_assert_str_eq(got.site, "fra");
     ck_assert(got.cluster.b[15] == 1 && got.root[31] == 2 && got.secret[31] == 3 && got.n_relays == 1);
@@ -67,7 +67,7 @@ START_TEST(a_cut_line_is_told_as_such)
         memcpy(bent, line, n);
         bent[n] = '\0';
         problem = (struct problem){0};
-        ck_assert_msg(!host_line_get(&got, bent, &problem) && strstr(problem.fact, "the line is cut"),
+        ck_assert_msg(!host_token_get(&got, bent, &problem) && strstr(problem.fact, "the line is cut"),
                       "%zu: %s", n, problem.fact);
         ck_assert(problem.hint[0] != '\0');
     }
@@ -83,7 +83,7 @@ START_TEST(a_changed_line_is_refused)
     for (size_t i = 0; i < n; i++) {
         memcpy(bent, line, n + 1);
         bent[i] = (char)(bent[i] == 'x' ? 'y' : 'x');
-        ck_assert_msg(!host_line_get(&got, bent, &problem), "%zu", i);
+        ck_assert_msg(!host_token_get(&got, bent, &problem), "%zu", i);
         ck_assert_int_eq(got.n_relays, 0);
     }
 }
@@ -103,12 +103,12 @@ static const struct odd_row {
 START_TEST(other_words_are_refused)
 {
     struct problem problem = {0};
-    ck_assert_msg(!host_line_get(&got, odd_rows[_i].line, &problem) &&
+    ck_assert_msg(!host_token_get(&got, odd_rows[_i].line, &problem) &&
                       strstr(problem.fact, odd_rows[_i].fact),
                   "%s: %s", odd_rows[_i].line, problem.fact);
     make(1, 3);
     memcpy(bent, line, strlen(line) + 1);
-    ck_assert(!host_line_get(&got, strcat(bent, "AAAA"), &problem) && strstr(problem.fact, "changed"));
+    ck_assert(!host_token_get(&got, strcat(bent, "AAAA"), &problem) && strstr(problem.fact, "changed"));
 }
 END_TEST
 

@@ -41,7 +41,7 @@ static void await_flush(void)
     int number = 0;
     ck_assert_int_eq(read(loop.flushed[0], &number, sizeof number), sizeof number);
     ck_assert_int_eq(number, NUMBER);
-    ck_assert(flush_is_over(station->flush));
+    ck_assert(store_flush_is_over(station->flush));
 }
 
 static void setup(void)
@@ -86,7 +86,7 @@ START_TEST(a_vote_that_hangs_and_then_fails_is_never_given)
 {
     ck_assert_int_eq(mkfifo(scratch_path("state/store.tmp"), 0600), 0);
     step_with("a.b.");
-    ck_assert(!flush_is_over(station->flush));
+    ck_assert(!store_flush_is_over(station->flush));
     int reader = open(scratch_path("state/store.tmp"), O_RDONLY);
     await_flush();
     close(reader);

@@ -57,8 +57,8 @@ START_TEST(json_lines)
     json_decref(json);
 
     catch_begin();
-    guard_say_json();
-    guard_say("%s", row->text);
+    guard_log_json();
+    guard_log("%s", row->text);
     json = catch_end();
     EXPECT(json != NULL, row);
     EXPECT_TEXT(json_string_value(json_object_get(json, "event.action")), "guard", row);

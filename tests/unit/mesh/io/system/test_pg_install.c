@@ -17,23 +17,23 @@ START_TEST(version_of_a_directory)
 {
     const struct version_row *row = &version_rows[_i];
     scratch_text("PG_VERSION", row->text);
-    EXPECT_INT(installed_version_of(scratch), row->major, row);
+    EXPECT_INT(pg_install_version_of(scratch), row->major, row);
 }
 END_TEST
 
 START_TEST(programs)
 {
     char out[FILE_PATH_SIZE], wanted[64];
-    ck_assert(!installed_programs(out, scratch, "/nowhere"));
+    ck_assert(!pg_install_programs(out, scratch, "/nowhere"));
     ck_assert_str_eq(out, scratch); /* what is set is never replaced */
     scratch_write("postgres", "#!\n", 3, 0755);
-    ck_assert(installed_programs(out, scratch, "/nowhere"));
+    ck_assert(pg_install_programs(out, scratch, "/nowhere"));
     scratch_text("PG_VERSION", "39\n");
-    ck_assert(!installed_programs(out, "auto", scratch) || strcmp(out, "/usr/bin") == 0);
-    int newest = installed_newest();
+    ck_assert(!pg_install_programs(out, "auto", scratch) || strcmp(out, "/usr/bin") == 0);
+    int newest = pg_install_newest();
     if (newest == 0)
         return;
-    ck_assert(installed_programs(out, "auto", "/nowhere"));
+    ck_assert(pg_install_programs(out, "auto", "/nowhere"));
     snprintf(wanted, sizeof wanted, "%d/bin", newest);
     ck_assert_ptr_nonnull(strstr(out, wanted));
 }

@@ -41,7 +41,7 @@ START_TEST(owners_have_names)
 {
     const struct name_row *row = &names[_i];
     char out[LISTENER_NAME_SIZE];
-    listener_describe(812, row->program, row->directory, row->arguments, out);
+    port_owner_describe(812, row->program, row->directory, row->arguments, out);
     EXPECT_TEXT(out, row->wanted, row);
 }
 END_TEST
@@ -52,7 +52,7 @@ START_TEST(a_long_directory_is_cut)
     memset(directory, 'x', sizeof directory - 1);
     directory[0] = '/';
     directory[sizeof directory - 1] = '\0';
-    listener_describe(812, "postgres", directory, "", out);
+    port_owner_describe(812, "postgres", directory, "", out);
     ck_assert_ptr_nonnull(strstr(out, "another PostgreSQL, in /xxx"));
     ck_assert_uint_lt(strlen(out), sizeof out);
 }
@@ -65,10 +65,10 @@ START_TEST(its_arguments_tell_a_member)
     ck_assert_ptr_nonnull(f);
     ck_assert_uint_gt(fread(own, 1, sizeof own - 1, f), 1);
     fclose(f);
-    ck_assert(listener_was_given(getpid(), own));
+    ck_assert(port_owner_was_given(getpid(), own));
     own[strlen(own) - 1] = '\0';
-    ck_assert_msg(!listener_was_given(getpid(), own), "a part of a word is none");
-    ck_assert(!listener_was_given(0, "x") && !listener_was_given(getpid(), ""));
+    ck_assert_msg(!port_owner_was_given(getpid(), own), "a part of a word is none");
+    ck_assert(!port_owner_was_given(0, "x") && !port_owner_was_given(getpid(), ""));
 }
 END_TEST
 
@@ -78,14 +78,14 @@ START_TEST(a_socket_file_tells_its_listener)
     char folder[] = "/tmp/pgmesh-listener.XXXXXX";
     ck_assert_ptr_nonnull(mkdtemp(folder));
     snprintf(at.sun_path, sizeof at.sun_path, "%s/s", folder);
-    ck_assert_int_eq(listener_at(at.sun_path), 0);
+    ck_assert_int_eq(port_owner_at(at.sun_path), 0);
     int fd = socket(AF_UNIX, SOCK_STREAM, 0);
     ck_assert_int_eq(bind(fd, (struct sockaddr *)&at, sizeof at), 0);
-    ck_assert_int_eq(listener_at(at.sun_path), 0); /* the file of a server that is gone looks the same */
+    ck_assert_int_eq(port_owner_at(at.sun_path), 0); /* the file of a server that is gone looks the same */
     ck_assert_int_eq(listen(fd, 1), 0);
-    ck_assert_int_eq(listener_at(at.sun_path), getpid());
+    ck_assert_int_eq(port_owner_at(at.sun_path), getpid());
     close(fd);
-    ck_assert_int_eq(listener_at(at.sun_path), 0);
+    ck_assert_int_eq(port_owner_at(at.sun_path), 0);
     unlink(at.sun_path);
     rmdir(folder);
 }
@@ -122,14 +122,14 @@ START_TEST(a_port_tells_its_listener)
     uint16_t port;
     pid_t who = 0;
     int fd = listen_at(INADDR_LOOPBACK, &port);
-    EXPECT_INT(listener_takes(row->addresses, port, &who), row->taken, row);
+    EXPECT_INT(port_owner_takes(row->addresses, port, &who), row->taken, row);
     EXPECT_INT(who, row->taken ? getpid() : 0, row);
-    EXPECT(listener_is(getpid(), "127.0.0.1", port), row);
-    EXPECT(!listener_is(getppid(), "127.0.0.1", port), row);
-    EXPECT(!listener_is(getpid(), "127.0.0.2", port), row);
-    EXPECT(!listener_is(getpid(), "no address", port), row);
+    EXPECT(port_owner_is(getpid(), "127.0.0.1", port), row);
+    EXPECT(!port_owner_is(getppid(), "127.0.0.1", port), row);
+    EXPECT(!port_owner_is(getpid(), "127.0.0.2", port), row);
+    EXPECT(!port_owner_is(getpid(), "no address", port), row);
     close(fd);
-    EXPECT(!listener_takes(row->addresses, port, &who), row);
+    EXPECT(!port_owner_takes(row->addresses, port, &who), row);
 }
 END_TEST
 
@@ -152,7 +152,7 @@ static int serve_with_a_younger_session(void)
     if (session == 0)
         for (;;)
             pause();
-    bool taken = listener_takes("127.0.0.1", port, &who);
+    bool taken = port_owner_takes("127.0.0.1", port, &who);
     close(fd);
     return session > getpid() ? 11 : taken && who == getpid() ? 0 : 12;
 }

@@ -33,10 +33,10 @@ START_TEST(moments)
     struct problem err = {0};
     char printed[MOMENT_TEXT_SIZE];
     int64_t at = 0;
-    bool good = moment_parse(&at, rows[_i].name, &err);
+    bool good = timestamp_parse(&at, rows[_i].name, &err);
     EXPECT_INT(good, rows[_i].refused == NULL, &rows[_i]);
     if (good)
-        EXPECT_TEXT(moment_print(printed, at), rows[_i].printed, &rows[_i]);
+        EXPECT_TEXT(timestamp_print(printed, at), rows[_i].printed, &rows[_i]);
     else
         EXPECT_TEXT(err.fact, rows[_i].refused, &rows[_i]);
 }

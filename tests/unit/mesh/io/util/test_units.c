@@ -60,8 +60,8 @@ static const struct row {
 START_TEST(quantities)
 {
     const struct row *row = &rows[_i];
-    EXPECT_INT(row->time ? quantity_ms(row->name, row->bare) : quantity_bytes(row->name, row->bare),
-               row->value, row);
+    EXPECT_INT(row->time ? units_ms(row->name, row->bare) : units_bytes(row->name, row->bare), row->value,
+               row);
 }
 END_TEST
 
@@ -95,7 +95,7 @@ START_TEST(spellings)
                 *c = (char)toupper((unsigned char)*c);
         snprintf(text, sizeof text, "%s%lld%s%s%s%s", blanks[draw_below(&d, 5)], n,
                  draw_below(&d, 2) ? ".0" : "", blanks[draw_below(&d, 5)], unit, blanks[draw_below(&d, 5)]);
-        long long got = u->time ? quantity_ms(text, 0) : quantity_bytes(text, 0);
+        long long got = u->time ? units_ms(text, 0) : units_bytes(text, 0);
         ck_assert_msg(got == n * u->factor, "seed %llu: \"%s\" is %lld, expected %lld",
                       (unsigned long long)seed, text, got, n * u->factor);
     }

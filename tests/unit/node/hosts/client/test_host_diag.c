@@ -42,10 +42,10 @@ static int connect_to(const struct diag_place *p, int family, int flags)
 START_TEST(connections_are_seen_whatever_the_family)
 {
     struct diag_place p[2] = {place_of(listen_here()), place_of(listen_here())};
-    ck_assert(diag_look(p, 2));
+    ck_assert(sock_diag_look(p, 2));
     ck_assert(p[0].contact == CONTACT_NONE && p[1].contact == CONTACT_NONE);
     connect_to(&p[0], _i ? AF_INET6 : AF_INET, 0);
-    ck_assert(diag_look(p, 2));
+    ck_assert(sock_diag_look(p, 2));
     ck_assert(p[0].contact == CONTACT_CONNECTED && p[1].contact == CONTACT_NONE);
 }
 END_TEST
@@ -57,14 +57,14 @@ START_TEST(attempts_are_seen)
     int fd[4];
     for (int i = 0; i < 4; i++)
         fd[i] = connect_to(&p, AF_INET, SOCK_NONBLOCK);
-    ck_assert(diag_look(&p, 1) && p.contact == CONTACT_CONNECTED);
+    ck_assert(sock_diag_look(&p, 1) && p.contact == CONTACT_CONNECTED);
     for (int i = 0; i < 4; i++) {
         struct sockaddr_in to;
         socklen_t n = sizeof to;
         if (getpeername(fd[i], (struct sockaddr *)&to, &n) == 0)
             shutdown(fd[i], SHUT_RDWR);
     }
-    ck_assert(diag_look(&p, 1) && p.contact == CONTACT_CONNECTING);
+    ck_assert(sock_diag_look(&p, 1) && p.contact == CONTACT_CONNECTING);
 }
 END_TEST
 

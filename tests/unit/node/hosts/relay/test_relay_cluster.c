@@ -53,7 +53,7 @@ static enum served_news answer(json_t *more)
         got = served_read(&served, now);
     }
     close(ends[1]);
-    talk_close(&served.follow);
+    member_client_close(&served.follow);
     free(text);
     json_decref(all);
     json_decref(more);

@@ -36,10 +36,10 @@ START_TEST(all_that_is_kept_is_remembered)
         scratch_text(path, "");
         ck_assert(wal_status_set(&wal, name_of(i), WAL_STATUS_DONE));
     }
-    pg_archive_known_save(&hand);
+    pg_archive_duplicate_save(&hand);
     for (int i = 0; i < FILES; i++)
         wal_status_set(&wal, name_of(i), WAL_STATUS_NONE);
-    pg_archive_known_restore(&hand);
+    pg_archive_duplicate_restore(&hand);
     for (int i = 0; i < FILES; i++)
         ck_assert_msg(wal_status(&wal, name_of(i)) == WAL_STATUS_DONE, "%s is forgotten", name_of(i));
 }

@@ -61,7 +61,7 @@ START_TEST(what_may_be_a_tablespace_stays)
         ck_assert_int_eq(mkdir(path, 0700), 0);
         *slash = '/';
     }
-    EXPECT(pg_own_restore(&hand, data), row);
+    EXPECT(pg_local_files_restore(&hand, data), row);
     EXPECT_INT(access(path, F_OK) == 0, row->stays, row);
 }
 END_TEST

@@ -54,7 +54,7 @@ static void make(const char *name, const char *version, unsigned system_id, int 
 static void replace(const char *to, int time, uint64_t next)
 {
     make("data", "15\n", BEFORE, time);
-    ck_assert(pg_upgrade_mark(&hand, next));
+    ck_assert(pg_old_data_mark(&hand, next));
     ck_assert_int_eq(rename(scratch_path("data"), scratch_path(to)), 0);
 }
 
@@ -80,7 +80,7 @@ static void linked_before(void)
 static void newer(void)
 {
     make("data", "18\n", BEFORE, 200); /* left by the way back itself */
-    ck_assert(pg_upgrade_mark(&hand, NOW));
+    ck_assert(pg_old_data_mark(&hand, NOW));
     ck_assert_int_eq(rename(scratch_path("data"), scratch_path("data.old")), 0);
 }
 static void one(void)
@@ -116,7 +116,7 @@ START_TEST(finds)
     json_t *found = json_object();
     row->before();
     make("data", "17\n", NOW, 400);
-    bool ok = pg_upgrade_find_kept(&hand, path, &system_id, found, &why);
+    bool ok = pg_old_data_find(&hand, path, &system_id, found, &why);
     EXPECT_INT(ok, row->kept != NULL, row);
     EXPECT_INT(why.fact[0] != '\0', row->kept == NULL, row);
     EXPECT_TEXT(path, row->kept ? scratch_path(row->kept) : "", row);

@@ -23,7 +23,7 @@ START_TEST(the_same_one_has_waited)
     bool waits = false;
     instant now = {.boot_ns = 1000000000, .raw_ns = 1000000000};
     for (int i = 0; i < ROWS(row->oldest); i++, now = instant_add(now, span_ms(400)))
-        waits = pg_commits_wait(&c, row->oldest[i], now, 1000);
+        waits = pg_commit_wait_is_long(&c, row->oldest[i], now, 1000);
     EXPECT_INT(waits, row->waits, row);
 }
 END_TEST

@@ -40,10 +40,10 @@ START_TEST(a_place_counts_with_its_timeline)
                              .history = {{.timeline = 1}, {.timeline = 2, .switch_lsn = FORK, .term = 2}}};
     struct pg_sample s = {
         .phase = PG_RECOVERY, .timeline = 1, .timeline_max = 2, .lsn = 900, .replay_lsn = 900};
-    EXPECT_INT(pg_place_is_open(&s, &places[_i].place), places[_i].open, &places[_i]);
+    EXPECT_INT(pg_position_is_open(&s, &places[_i].place), places[_i].open, &places[_i]);
     if (places[_i].says)
         s.timeline = places[_i].says;
-    pg_place_put(&s, &places[_i].place, places[_i].says != 0);
+    pg_position_put(&s, &places[_i].place, places[_i].says != 0);
     EXPECT_INT(s.lsn, places[_i].lsn, &places[_i]);
     EXPECT_INT(s.replay_lsn, places[_i].replay_lsn, &places[_i]);
     EXPECT_INT(lineage_join(&r, s.timeline, s.lsn), places[_i].join, &places[_i]);
@@ -54,7 +54,7 @@ START_TEST(what_was_sealed_stays)
 {
     struct pg_sample s = {.phase = PG_RECOVERY, .timeline = 1, .lsn = 900, .replay_lsn = 800, .sealed = true};
     const struct pg_place place = {.replayed = 850};
-    pg_place_put(&s, &place, true);
+    pg_position_put(&s, &place, true);
     ck_assert_uint_eq(s.lsn, 900);
     ck_assert_uint_eq(s.replay_lsn, 850);
 }

@@ -104,7 +104,7 @@ START_TEST(words)
         n += (size_t)snprintf(output + n, sizeof output - n, *p == '%' ? "%s" : "%.1s",
                               *p == '%' ? scratch : p);
     output[n] = '\0';
-    EXPECT_INT(pg_trial_judge(&config, scratch, output, &problem), row->good, row);
+    EXPECT_INT(pg_dry_run_judge(&config, scratch, output, &problem), row->good, row);
     EXPECT(strncmp(problem.fact, row->fact, strlen(row->fact)) == 0 && !row->fact[0] == !problem.fact[0],
            row);
     EXPECT_TEXT(problem.detail, row->detail, row);
@@ -115,7 +115,7 @@ END_TEST
 START_TEST(tls_without_a_certificate)
 {
     config.pg_tls = CONFIG_TLS_VERIFY;
-    ck_assert(!pg_trial_judge(
+    ck_assert(!pg_dry_run_judge(
         &config, scratch,
         FIRST "FATAL:  could not load server certificate file \"server.crt\": No such file or directory\n",
         &problem));
@@ -179,7 +179,7 @@ START_TEST(a_real_one)
             .config = &config, .uid = user->pw_uid, .gid = user->pw_gid, .drop = true, .wake = -1, .end = -1};
         hand.setup = (struct hand_setup){.config = &config, .self = 1, .post = nothing_posted};
         problem = (struct problem){0};
-        bool good = pg_trial(&hand, &(struct pg_config_state){.nobody = true}, TRIAL_HERE, &problem);
+        bool good = pg_dry_run(&hand, &(struct pg_config_state){.nobody = true}, TRIAL_HERE, &problem);
         ck_assert_msg(good == !row->fact[0] && strstr(problem.fact, row->fact), "row \"%s\", %s: %s",
                       row->name, config.bin_dir, problem.fact);
     }
@@ -215,7 +215,7 @@ START_TEST(its_data)
     static struct hand hand;
     char bin[FILE_PATH_SIZE];
     const struct passwd *user = getpwnam("postgres");
-    if (!user || geteuid() != 0 || !installed_programs(bin, "auto", "")) {
+    if (!user || geteuid() != 0 || !pg_install_programs(bin, "auto", "")) {
         puts("no PostgreSQL, or not root: nobody was asked");
         return;
     }
@@ -237,8 +237,8 @@ START_TEST(its_data)
     hand = (struct hand){
         .config = &config, .uid = user->pw_uid, .gid = user->pw_gid, .drop = true, .wake = -1, .end = -1};
     hand.setup = (struct hand_setup){.config = &config, .self = 1, .post = nothing_posted};
-    bool good =
-        pg_trial(&hand, &(struct pg_config_state){.nobody = true, .cluster = &now}, TRIAL_RUNNING, &problem);
+    bool good = pg_dry_run(&hand, &(struct pg_config_state){.nobody = true, .cluster = &now}, TRIAL_RUNNING,
+                           &problem);
     ck_assert_msg(good == !row->fact[0] && strstr(problem.fact, row->fact), "row \"%s\": %s", row->name,
                   problem.fact);
 }
@@ -250,7 +250,7 @@ START_TEST(more_than_this_host_bears)
     static struct hand hand;
     char bin[FILE_PATH_SIZE];
     const struct passwd *user = getpwnam("postgres");
-    if (!user || geteuid() != 0 || !installed_programs(bin, "auto", "")) {
+    if (!user || geteuid() != 0 || !pg_install_programs(bin, "auto", "")) {
         puts("no PostgreSQL, or not root: nobody was asked");
         return;
     }
@@ -261,7 +261,7 @@ START_TEST(more_than_this_host_bears)
     hand = (struct hand){
         .config = &config, .uid = user->pw_uid, .gid = user->pw_gid, .drop = true, .wake = -1, .end = -1};
     hand.setup = (struct hand_setup){.config = &config, .self = 1, .post = nothing_posted};
-    bool good = pg_trial(&hand, &(struct pg_config_state){.nobody = true}, TRIAL_ELSEWHERE, &problem);
+    bool good = pg_dry_run(&hand, &(struct pg_config_state){.nobody = true}, TRIAL_ELSEWHERE, &problem);
     ck_assert_msg(good && problem.fact[0] == '\0', "%s", problem.fact);
 }
 END_TEST
@@ -351,7 +351,7 @@ START_TEST(a_folder_without_its_owner)
     struct pg_trial_folder running, next;
     char left[32] = "", file[64], empty[] = "/tmp/pgmesh-trial.XXXXXX";
     int out[2];
-    ck_assert(pg_trial_folder_make(&hand, &running));
+    ck_assert(pg_dry_run_dir_make(&hand, &running));
     snprintf(file, sizeof file, "%s/PG_VERSION", running.path);
     ck_assert_int_eq(mkdir(file, 0700), 0);
     ck_assert_ptr_nonnull(mkdtemp(empty)); /* as one that is just being made */
@@ -359,7 +359,7 @@ START_TEST(a_folder_without_its_owner)
     pid_t child = fork();
     if (child == 0) {
         struct pg_trial_folder own;
-        bool good = pg_trial_folder_make(&hand, &own);
+        bool good = pg_dry_run_dir_make(&hand, &own);
         snprintf(file, sizeof file, "%s/base", own.path);
         good = good && mkdir(file, 0700) == 0 && write(out[1], own.path, sizeof own.path) > 0;
         _exit(!good);
@@ -367,12 +367,12 @@ START_TEST(a_folder_without_its_owner)
     ck_assert_int_eq(read(out[0], left, sizeof left), sizeof left);
     ck_assert_int_eq(waitpid(child, NULL, 0), child);
     ck_assert_int_eq(access(left, F_OK), 0);
-    ck_assert(pg_trial_folder_make(&hand, &next));
+    ck_assert(pg_dry_run_dir_make(&hand, &next));
     ck_assert_int_ne(access(left, F_OK), 0);
     ck_assert_int_eq(access(running.path, F_OK), 0);
     ck_assert_int_eq(rmdir(empty), 0);
-    pg_trial_folder_remove(&next);
-    pg_trial_folder_remove(&running);
+    pg_dry_run_dir_remove(&next);
+    pg_dry_run_dir_remove(&running);
     ck_assert_int_ne(access(running.path, F_OK), 0);
 }
 END_TEST

@@ -15,13 +15,13 @@ START_TEST(looks_grow_to_a_minute)
     struct pg_patience p = {0};
     int now = 0;
     for (int i = 0; i < ROWS(pauses); i++) {
-        ck_assert_int_eq(pg_patience_wait(&p, 1, at(now)), 0);
-        pg_patience_failed(&p, 1, at(now), PG_FAILED_LOOK, "no room");
-        ck_assert_int_gt(pg_patience_wait(&p, 1, at(now + pauses[i] - 1)), 0);
+        ck_assert_int_eq(pg_clone_backoff_wait(&p, 1, at(now)), 0);
+        pg_clone_backoff_failed(&p, 1, at(now), PG_FAILED_LOOK, "no room");
+        ck_assert_int_gt(pg_clone_backoff_wait(&p, 1, at(now + pauses[i] - 1)), 0);
         now += pauses[i];
     }
-    ck_assert_int_eq(pg_patience_wait(&p, 1, at(now)), 0);
-    ck_assert(pg_patience_may(&p, 1, at(now), true, instant_never())); /* nothing was ever asked for */
+    ck_assert_int_eq(pg_clone_backoff_wait(&p, 1, at(now)), 0);
+    ck_assert(pg_clone_backoff_may(&p, 1, at(now), true, instant_never())); /* nothing was ever asked for */
 }
 END_TEST
 
@@ -31,12 +31,12 @@ START_TEST(copies_without_the_primary_grow_to_ten_minutes)
     struct pg_patience p = {0};
     int now = 0;
     for (int i = 0; i < ROWS(pauses); i++) {
-        pg_patience_failed(&p, 1, at(now), PG_FAILED_ASIDE, "the archive is away");
-        ck_assert_int_gt(pg_patience_wait(&p, 1, at(now + pauses[i] - 1)), 0);
+        pg_clone_backoff_failed(&p, 1, at(now), PG_FAILED_ASIDE, "the archive is away");
+        ck_assert_int_gt(pg_clone_backoff_wait(&p, 1, at(now + pauses[i] - 1)), 0);
         now += pauses[i];
-        ck_assert_int_eq(pg_patience_wait(&p, 1, at(now)), 0);
+        ck_assert_int_eq(pg_clone_backoff_wait(&p, 1, at(now)), 0);
     }
-    ck_assert(pg_patience_may(&p, 1, at(now), true, instant_never()));
+    ck_assert(pg_clone_backoff_may(&p, 1, at(now), true, instant_never()));
 }
 END_TEST
 
@@ -67,10 +67,10 @@ START_TEST(a_copy)
     struct pg_patience p = {0};
     instant turn = r->turn_s == NO_TURN ? instant_never() : at(r->turn_s);
     if (r->first != PG_FAILED_LOOK)
-        pg_patience_failed(&p, 1, at(0), r->first, "it broke");
+        pg_clone_backoff_failed(&p, 1, at(0), r->first, "it broke");
     if (r->second != PG_FAILED_LOOK)
-        pg_patience_failed(&p, 1, at(0), r->second, "it broke");
-    EXPECT_INT(pg_patience_may(&p, r->term, at(r->since_s), r->idle, turn), r->may, r);
+        pg_clone_backoff_failed(&p, 1, at(0), r->second, "it broke");
+    EXPECT_INT(pg_clone_backoff_may(&p, r->term, at(r->since_s), r->idle, turn), r->may, r);
 }
 END_TEST
 
@@ -78,35 +78,36 @@ END_TEST
 START_TEST(what_the_primary_paid_for)
 {
     struct pg_patience p = {0};
-    pg_patience_begin(&p, 1, at(0), instant_never());
-    ck_assert(instant_is_never(pg_patience_paid(&p, 1)));
-    pg_patience_failed(&p, 1, at(5), PG_FAILED_COPY, "it broke");
-    ck_assert_int_eq(pg_patience_paid(&p, 1).raw_ns, at(5).raw_ns);
-    ck_assert(instant_is_never(pg_patience_paid(&p, 2)));
-    pg_patience_begin(&p, 1, at(700), instant_never());
-    ck_assert_int_eq(pg_patience_paid(&p, 1).raw_ns, at(700).raw_ns);
-    pg_patience_done(&p);
-    ck_assert(instant_is_never(pg_patience_paid(&p, 1)));
-    pg_patience_begin(&p, 1, at(800), at(790)); /* others wait for theirs */
-    ck_assert_int_eq(pg_patience_paid(&p, 1).raw_ns, at(800).raw_ns);
+    pg_clone_backoff_begin(&p, 1, at(0), instant_never());
+    ck_assert(instant_is_never(pg_clone_backoff_paid(&p, 1)));
+    pg_clone_backoff_failed(&p, 1, at(5), PG_FAILED_COPY, "it broke");
+    ck_assert_int_eq(pg_clone_backoff_paid(&p, 1).raw_ns, at(5).raw_ns);
+    ck_assert(instant_is_never(pg_clone_backoff_paid(&p, 2)));
+    pg_clone_backoff_begin(&p, 1, at(700), instant_never());
+    ck_assert_int_eq(pg_clone_backoff_paid(&p, 1).raw_ns, at(700).raw_ns);
+    pg_clone_backoff_done(&p);
+    ck_assert(instant_is_never(pg_clone_backoff_paid(&p, 1)));
+    pg_clone_backoff_begin(&p, 1, at(800), at(790)); /* others wait for theirs */
+    ck_assert_int_eq(pg_clone_backoff_paid(&p, 1).raw_ns, at(800).raw_ns);
 }
 END_TEST
 
 START_TEST(an_order_waits_for_nothing)
 {
     struct pg_patience p = {0};
-    pg_patience_failed(&p, 1, at(0), PG_FAILED_COPY, "it broke");
-    pg_patience_order(&p, 1);
-    ck_assert_int_eq(pg_patience_wait(&p, 1, at(1)), 0);
-    ck_assert(pg_patience_may(&p, 1, at(1), true, at(600)));
-    pg_patience_failed(&p, 1, at(1), PG_FAILED_LOOK, "no room"); /* the order stands until a copy has begun */
-    ck_assert(pg_patience_may(&p, 1, at(6), true, at(600)));
-    pg_patience_failed(&p, 1, at(6), PG_FAILED_COPY, "it broke");
-    pg_patience_order(&p, 1); /* the same one */
-    ck_assert(!pg_patience_may(&p, 1, at(20), true, at(600)));
-    pg_patience_order(&p, 2);
-    pg_patience_done(&p);
-    ck_assert(!pg_patience_may(&p, 1, at(20), true, at(600)));
+    pg_clone_backoff_failed(&p, 1, at(0), PG_FAILED_COPY, "it broke");
+    pg_clone_backoff_order(&p, 1);
+    ck_assert_int_eq(pg_clone_backoff_wait(&p, 1, at(1)), 0);
+    ck_assert(pg_clone_backoff_may(&p, 1, at(1), true, at(600)));
+    pg_clone_backoff_failed(&p, 1, at(1), PG_FAILED_LOOK,
+                            "no room"); /* the order stands until a copy has begun */
+    ck_assert(pg_clone_backoff_may(&p, 1, at(6), true, at(600)));
+    pg_clone_backoff_failed(&p, 1, at(6), PG_FAILED_COPY, "it broke");
+    pg_clone_backoff_order(&p, 1); /* the same one */
+    ck_assert(!pg_clone_backoff_may(&p, 1, at(20), true, at(600)));
+    pg_clone_backoff_order(&p, 2);
+    pg_clone_backoff_done(&p);
+    ck_assert(!pg_clone_backoff_may(&p, 1, at(20), true, at(600)));
 }
 END_TEST
 
@@ -114,9 +115,9 @@ START_TEST(who_does_not_answer_is_asked_again_soon)
 {
     struct pg_patience p = {0};
     for (int now = 0; now < 100; now += PG_PATIENCE_REACH_S) {
-        ck_assert_int_eq(pg_patience_wait(&p, 1, at(now)), 0);
-        pg_patience_failed(&p, 1, at(now), PG_FAILED_REACH, "no answer");
-        ck_assert_int_gt(pg_patience_wait(&p, 1, at(now)), 0);
+        ck_assert_int_eq(pg_clone_backoff_wait(&p, 1, at(now)), 0);
+        pg_clone_backoff_failed(&p, 1, at(now), PG_FAILED_REACH, "no answer");
+        ck_assert_int_gt(pg_clone_backoff_wait(&p, 1, at(now)), 0);
     }
 }
 END_TEST
@@ -124,10 +125,10 @@ END_TEST
 START_TEST(done)
 {
     struct pg_patience p = {0};
-    pg_patience_failed(&p, 1, at(0), PG_FAILED_COPY, "it broke");
-    pg_patience_done(&p);
-    ck_assert_int_eq(pg_patience_wait(&p, 1, at(0)), 0);
-    ck_assert(pg_patience_may(&p, 1, at(0), true, instant_never()));
+    pg_clone_backoff_failed(&p, 1, at(0), PG_FAILED_COPY, "it broke");
+    pg_clone_backoff_done(&p);
+    ck_assert_int_eq(pg_clone_backoff_wait(&p, 1, at(0)), 0);
+    ck_assert(pg_clone_backoff_may(&p, 1, at(0), true, instant_never()));
 }
 END_TEST
 

@@ -34,7 +34,7 @@ static bool look_at(const int signals[], int n)
             ck_assert_int_eq(waitid(P_PID, (id_t)pids[i], &seen, WEXITED | WSTOPPED | WNOWAIT), 0);
     }
     fclose(procs);
-    bool halted = pg_halt_look(&f);
+    bool halted = pg_sigstop_look(&f);
     for (int i = 0; i < n; i++) {
         kill(pids[i], SIGKILL);
         waitpid(pids[i], NULL, 0);
@@ -66,7 +66,7 @@ END_TEST
 START_TEST(without_a_cgroup_nothing_is_said)
 {
     struct fence ladder = {0};
-    ck_assert(!pg_halt_look(&ladder));
+    ck_assert(!pg_sigstop_look(&ladder));
 }
 END_TEST
 
@@ -81,7 +81,7 @@ static bool told_after(const int ms[], int n)
     struct pg_halt halt = {0};
     bool told = false;
     for (int i = 0; i < n; i++)
-        told = pg_halt_due(&halt, at(ms[i])) && pg_halt_note(&halt, true);
+        told = pg_sigstop_due(&halt, at(ms[i])) && pg_sigstop_note(&halt, true);
     return told;
 }
 
@@ -95,10 +95,10 @@ START_TEST(three_in_a_row)
     ck_assert(!told_after(long_between, 3));
     ck_assert(told_after(then_on, 5));
     struct pg_halt halt = {0};
-    pg_halt_note(&halt, true);
-    pg_halt_note(&halt, true);
-    ck_assert(!pg_halt_note(&halt, false));
-    ck_assert(!pg_halt_note(&halt, true));
+    pg_sigstop_note(&halt, true);
+    pg_sigstop_note(&halt, true);
+    ck_assert(!pg_sigstop_note(&halt, false));
+    ck_assert(!pg_sigstop_note(&halt, true));
 }
 END_TEST
 
