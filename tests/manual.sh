@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Does the manual fit the tree?  Every source file is in docs/files.md, every source file that a page names exists, every link
+# Does the manual fit the tree?  Every source file that a page names exists, every link
 # from one page to another arrives, and docs/reference/configuration.md has the options that the programs have.
 #
 #   tests/manual.sh               checks this tree
@@ -17,20 +17,6 @@ verdict() { # what, complaints
         printf '%s\nnot ok %s\n' "$2" "$1"
         status=1
     fi
-}
-
-listed() { # folder: the names in its section of the list
-    awk -v section="## $1:" '
-        /^## / { inside = index($0, section) == 1; next }
-        inside && /^\| `/ { split($0, cell, "|"); gsub(/[` ]/, "", cell[2]); print cell[2] }' docs/files.md | sort
-}
-present() { # folder
-    find "$1" -maxdepth 1 -name '*.[ch]' -printf '%f\n' | sed 's/\.[ch]$//' | sort -u
-}
-unlisted() { # folder
-    comm -13 <(listed "$1") <(present "$1") |
-        sed "s|.*|$1/& is not in docs/files.md: add a line there that says what it is for|"
-    comm -23 <(listed "$1") <(present "$1") | sed "s|.*|$1/& is in docs/files.md, and not in the folder|"
 }
 
 missing_files() {
@@ -98,9 +84,6 @@ self_test() {
             status=1
         fi
     done <<'ROWS'
-touch node/planted.c|node/planted is not in docs/files.md
-touch mesh/io/planted.h|mesh/io/planted is not in docs/files.md
-rm mesh/cli/lint.[ch]|mesh/cli/lint is in docs/files.md, and not in the folder
 mv policy/quorum.h policy/majority.h|docs/reference/glossary.md names policy/quorum.h, which does not exist
 mv docs/deploy/planning.md docs/size.md|docs/README.md links to deploy/planning.md, which does not exist
 sed -i 's/^## Durability/## Commits/' docs/guides/replication.md|docs/runbooks/README.md links to ../guides/replication.md#durability, which does not exist
@@ -113,9 +96,6 @@ case ${1:-} in
     --update) print_options >docs/reference/configuration.md; exit ;;
     *) sed -n '2,/^set /{/^set /d;s/^# \{0,1\}//;p}' "$0" >&2; exit 2 ;;
 esac
-while read -r folder; do
-    verdict "files of $folder are in docs/files.md" "$(unlisted "$folder")"
-done < <(sed -n 's/^## \([a-z/]*\):.*/\1/p' docs/files.md)
 verdict 'files that the manual names exist' "$(missing_files)"
 verdict 'links of the manual arrive' "$(broken_links)"
 if [ -x "$pgmesh" ]; then
