@@ -158,6 +158,16 @@ struct pg_standby { /* one row of pg_stat_replication that belongs to a member *
  * with no transaction under way, for the planned switchover in its record. */
 enum pooler_state { POOLER_NONE, POOLER_OPEN, POOLER_HELD };
 
+/* How a server differs from what the proof of durability assumes (bits). */
+enum drift {
+    DRIFT_SYNC_NAMES = 1 << 0,       /* synchronous_standby_names is not what the last order set */
+    DRIFT_FSYNC = 1 << 1,            /* fsync is off, or what was written meanwhile is not flushed yet */
+    DRIFT_FULL_PAGE_WRITES = 1 << 2, /* likewise, until the next checkpoint */
+    DRIFT_SYNC_COMMIT = 1 << 3,      /* a default of synchronous_commit does not wait for a standby's flush */
+    DRIFT_UPSTREAM = 1 << 4,         /* primary_conninfo or restore_command */
+    DRIFT_RELOAD = 1 << 5,           /* reloads apply nothing */
+};
+
 /* What the hand saw.  Sent to the core whenever something changed, and every few hundred milliseconds anyway. */
 struct pg_sample {
     enum pg_phase phase;
@@ -185,6 +195,9 @@ struct pg_sample {
     member_id upstream;       /* of the receiver, MEMBER_NONE when there is none */
     uint32_t upstream_age_ms; /* since its last message, EVIDENCE_NEVER without one */
     uint32_t preflight;
+    uint32_t drift;           /* enum drift: what differs now */
+    uint32_t sync_drifts;     /* how often a primary's synchronous_standby_names was found changed, since the agent's start */
+    uint32_t cancelled_waits; /* commits whose wait for a standby was cancelled, since the agent's start */
     uint32_t slots_left; /* logical slots that would not go along with a change of primary; kept when we are none any more */
     uint32_t version;    /* as server_version_num; 0: not known */
     uint32_t installed;  /* major versions whose programs this host has: pg_installed of struct heartbeat */
