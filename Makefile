@@ -298,7 +298,7 @@ endif
 
 HUNT := $(findstring fuzzer,$(SAN))
 FUZZ := $(patsubst tests/fuzz/%.c,$(B)/fuzz/%,$(FUZZ_SRC))
-$(foreach source,$(FUZZ_SRC),$(eval $(call test_binary,fuzz,$(source),$(if $(HUNT),,$$(call object,tests/fuzz/replay.c)))))
+$(foreach source,$(FUZZ_SRC),$(eval $(call test_binary,fuzz,$(source),$(if $(HUNT),,$$(call object,tests/fuzz/support/replay.c)))))
 
 $(FUZZ): $(B)/fuzz/%: $(B)/flags
 	$(call say,LINK,$@)
@@ -506,4 +506,4 @@ help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-12s %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
 
 -include $(patsubst %.o,%.d,$(call object,$(CORE_SRC) $(IO_SRC) $(NODE_SRC) $(GUARD_SRC) $(WITNESS_SRC) \
-    $(INSPECT_SRC) $(HTTP_SRC) $(HOSTS_SRC) $(call below,tests/unit) $(FUZZ_SRC) tests/fuzz/replay.c $(LIVE_SRC) tests/live/acklog.c $(BENCH_SRC)) $(SIM_OBJ) $(HERD_OBJ) $(SIM_CORE:%.c=$(B)/sim-next/%.o))
+    $(INSPECT_SRC) $(HTTP_SRC) $(HOSTS_SRC) $(call below,tests/unit) $(FUZZ_SRC) tests/fuzz/support/replay.c $(LIVE_SRC) tests/live/acklog.c $(BENCH_SRC)) $(SIM_OBJ) $(HERD_OBJ) $(SIM_CORE:%.c=$(B)/sim-next/%.o))

@@ -50,7 +50,7 @@ memcpy memmove memset memcmp memchr memrchr memmem mempcpy
 strlen strnlen strcmp strncmp strchr strrchr strstr strspn strcspn strcpy strncpy strcat strncat stpcpy stpncpy
 snprintf vsnprintf __snprintf_chk __vsnprintf_chk
 __memcpy_chk __memmove_chk __memset_chk __mempcpy_chk __strcpy_chk __strncpy_chk __strcat_chk __strncat_chk
-__stpcpy_chk __stpncpy_chk abort'
+__stpcpy_chk __stpncpy_chk abort ntohl ntohs'
 
 # The beginning of the awk programs below.
 # shellcheck disable=SC2016

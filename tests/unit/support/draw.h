@@ -1,5 +1,5 @@
 /* draw.h: values of every schema of the wire, drawn from a seed or as large as they get; made from the schema's own
- * lists, so that a new field is drawn without a word here.  Also seeds the fuzzers' corpus (tests/fuzz/seeds.c). */
+ * lists, so that a new field is drawn without a word here.  Also seeds the fuzzers' corpus (tests/fuzz/support/seeds.c). */
 #ifndef PGMESH_TESTS_UNIT_SUPPORT_DRAW_H
 #define PGMESH_TESTS_UNIT_SUPPORT_DRAW_H
 

@@ -1,6 +1,6 @@
 /* witness.h: a real witness in a folder of its own, with the station that pgmesh-witness runs: for fuzzers of its sockets. */
-#ifndef PGMESH_TESTS_FUZZ_WITNESS_H
-#define PGMESH_TESTS_FUZZ_WITNESS_H
+#ifndef PGMESH_TESTS_FUZZ_SUPPORT_WITNESS_H
+#define PGMESH_TESTS_FUZZ_SUPPORT_WITNESS_H
 
 #include "mesh/io/cluster/folder.h"
 #include "mesh/io/member/loop_state.h"

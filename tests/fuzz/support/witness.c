@@ -1,5 +1,5 @@
 #define _GNU_SOURCE
-#include "tests/fuzz/witness.h"
+#include "tests/fuzz/support/witness.h"
 
 #include "mesh/cli/spec/make.h"
 #include "mesh/io/system/log.h"
