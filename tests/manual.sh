@@ -84,7 +84,7 @@ self_test() {
             status=1
         fi
     done <<'ROWS'
-mv policy/quorum.h policy/majority.h|docs/reference/glossary.md names policy/quorum.h, which does not exist
+mv policy/quorum.c policy/majority.c|docs/internals/model.md names policy/quorum.c, which does not exist
 mv docs/deploy/planning.md docs/size.md|docs/README.md links to deploy/planning.md, which does not exist
 sed -i 's/^## Durability/## Commits/' docs/guides/replication.md|docs/runbooks/README.md links to ../guides/replication.md#durability, which does not exist
 ROWS
