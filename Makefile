@@ -9,7 +9,7 @@
 #   CC, CFLAGS, LDFLAGS, HARDEN, BUILDDIR, PREFIX, DESTDIR
 #   AR, PKG_CONFIG, EMULATOR   for another processor: its tools, and what runs programs of it (qemu-aarch64)
 #   UNITDIR, SYSUSERSDIR, TMPFILESDIR   `make install` puts systemd's files there; empty: nowhere
-#   SIM_SECONDS, SIM_SEEDS, FUZZ_SECONDS, CHECK_SECONDS
+#   SIM_SECONDS, SIM_SEEDS, FUZZ_SECONDS
 #
 # A new source file in one of the directories below is found by itself. Includes are written from the
 # repository's root. A test in tests/unit/ or tests/fuzz/ that needs more than the core says so in a line of
@@ -337,6 +337,13 @@ $(LIVE): $(B)/live/%: $(B)/flags
 	$(Q)$(LINK) -o $@ $(filter %.o,$^) $(filter %.a,$^) $(PQ_LIBS) $(LIVE_LIBS)
 $(B)/live/foe: LIVE_LIBS = $(IO_LIBS) -pthread
 
+# Drives the PostgreSQL manager without the mesh. The archive lets it take from the node only what it calls.
+$(B)/live/test_hand: $(call object,tests/live/test_hand.c $(NODE_SRC)) $(LIBIO) $(LIBCORE)
+	$(call say,LINK,$@)
+	$(Q)mkdir -p $(@D) && rm -f $@.a && $(AR) rcs $@.a $(call object,$(NODE_SRC))
+	$(Q)$(LINK) -o $@ $< $@.a $(LIBIO) $(LIBCORE) $(PQ_LIBS) $(IO_LIBS) -pthread
+$(call object,tests/live/test_hand.c): FLAGS_tests/live += -pthread $(IO_CFLAGS)
+
 # Loaded into other programs: position independent, and with no library of its own.
 PRELOADED := $(addprefix $(B)/live/,wallclock.so fserror.so borrowed.so)
 $(PRELOADED): $(B)/live/%.so: tests/live/%.c $(B)/flags
@@ -359,13 +366,19 @@ $(BENCH): $(B)/bench/%: $(B)/flags
 bench-build: $(BENCH)
 
 .PHONY: live-build
-live-build: $(LIVE) $(if $(SAN),,$(PRELOADED))
+live-build: $(LIVE) $(B)/live/test_hand $(if $(SAN),,$(PRELOADED))
 
 # ---- the whole, and what runs real PostgreSQL -------------------------------------------------------------------
 
-.PHONY: check layers lint demo live runbooks migrate-test page-test bench soak
-check: ## everything: installs what is missing, builds, runs all tests, ends with one line of counts
+.PHONY: check check-more check-platforms layers lint demo live runbooks migrate-test page-test bench soak
+check: ## installs what is missing, builds, and runs the tests that every change must pass
 	+$(Q)MAKE='$(MAKE)' tests/check.sh
+
+check-more: ## lint, the other live tests, the full model, sanitizers, packages, PostgreSQL 18
+	+$(Q)MAKE='$(MAKE)' tests/check.sh more
+
+check-platforms: ## booted hosts, other releases of Debian and PostgreSQL, containers, Ansible, the appliance, migrations
+	+$(Q)MAKE='$(MAKE)' tests/check.sh platforms
 
 layers: ## the rings: who includes whom, and what the core wants from the linker
 	+$(Q)MAKE='$(MAKE)' tests/layers.sh
@@ -503,7 +516,7 @@ clean: ## removes what was built
 	rm -rf $(BUILDDIR)
 
 help: ## this list
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-12s %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-16s %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
 
 -include $(patsubst %.o,%.d,$(call object,$(CORE_SRC) $(IO_SRC) $(NODE_SRC) $(GUARD_SRC) $(WITNESS_SRC) \
-    $(INSPECT_SRC) $(HTTP_SRC) $(HOSTS_SRC) $(call below,tests/unit) $(FUZZ_SRC) tests/fuzz/support/replay.c $(LIVE_SRC) tests/live/acklog.c $(BENCH_SRC)) $(SIM_OBJ) $(HERD_OBJ) $(SIM_CORE:%.c=$(B)/sim-next/%.o))
+    $(INSPECT_SRC) $(HTTP_SRC) $(HOSTS_SRC) $(call below,tests/unit) $(FUZZ_SRC) tests/fuzz/support/replay.c $(LIVE_SRC) tests/live/acklog.c tests/live/test_hand.c $(BENCH_SRC)) $(SIM_OBJ) $(HERD_OBJ) $(SIM_CORE:%.c=$(B)/sim-next/%.o))

@@ -1,70 +1,147 @@
 #!/usr/bin/env bash
-# `make check`: every stage in turn, each after the failures of the ones before it.
+# The stages of the three test commands. Every stage runs, whatever failed before it.
 #
-# The limits are seconds of an idle machine: a slow or busy one gets more (tests/patience.sh). CHECK_SECONDS, by the clock on
-# the wall, is when the stages end that can be left out; without it there is no such end. A `core` stage always runs to its
-# end; what had no time left is counted as skipped.
+#   tests/check.sh              make check: what every change must pass
+#   tests/check.sh more         make check-more: all else that this system alone can show
+#   tests/check.sh platforms    make check-platforms: other systems, booted hosts, and other people's tools
 #
-# How a stage reports is told in tests/tally.sh. The last line printed is `N passed, M failed`, with `, K skipped` where
-# something was; the exit status is 0 only when nothing failed and something passed.
+# A stage's limit, in seconds of an idle machine (tests/patience.sh), only ends one that hangs, and that is a failure.
+# Live tests mostly wait. What only computes runs beside them at idle priority, so it takes no processor that they want.
+# tests/tally.sh counts the results and prints the closing lines.
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit 1
+. tests/jobs.sh
 
+set=${1:-main}
+case $set in main | more | platforms) ;; *) sed -n '2,/^set /{/^set /d;s/^# \{0,1\}//;p}' "$0" >&2; exit 2 ;; esac
 make=${MAKE:-make}
-builddir=${BUILDDIR:-build}
-export BUILDDIR=$builddir
-export PGMESH_RESULTS=$builddir/results.txt
-export PGMESH_BUILD=$builddir/default
-sim_seconds=${SIM_SECONDS:-120}
-until=()
-[ -z "${CHECK_SECONDS:-}" ] || until=(--until $((EPOCHSECONDS + CHECK_SECONDS)))
+export BUILDDIR=${BUILDDIR:-build}
+export PGMESH_RESULTS=$BUILDDIR/results-$set.txt
+export PGMESH_BUILD=$BUILDDIR/default
+sim=$PGMESH_BUILD/sim
+san=$BUILDDIR/san-address-undefined
+sanitized=SAN=address,undefined
 
 # The makes below are commands of this script, not branches of the one that called it.
-unset MAKEFLAGS MFLAGS MAKELEVEL MAKEOVERRIDES SAN
-jobs=$(getconf _NPROCESSORS_ONLN)
+unset MAKEFLAGS MFLAGS MAKELEVEL MAKEOVERRIDES SAN LIVE_RETRY
+parallel=(-k -j"$(nproc)")
+priority=()
 
-core() { tests/tally.sh run "$@" || :; }                 # name, limit in seconds, command...
-stage() { tests/tally.sh run "${until[@]}" "$@" || :; } # the same, for what can be left out
+stage() { # name, limit in seconds, command...
+    run_interruptibly tests/tally.sh run "${priority[@]}" "$@" || :
+}
+skip() { tests/tally.sh skip "$@"; } # name, why
+root_stage() { # as stage
+    if [ "$(id -u)" -eq 0 ]; then stage "$@"; else skip "$1" 'it needs root'; fi
+}
+# True if the programs are there; otherwise the stage is counted as skipped.
+needs() { # stage, program...
+    local program
+    for program in "${@:2}"; do
+        command -v "$program" >/dev/null || { skip "$1" "$program is not installed (packaging/install-deps.sh test)"; return 1; }
+    done
+}
+install_dependencies() { # group
+    local said
+    if [ "$(id -u)" -eq 0 ] || sudo -n true 2>/dev/null; then
+        stage "dependencies-$1" 900 packaging/install-deps.sh "$1"
+    elif ! said=$(packaging/install-deps.sh "$1" 2>&1 </dev/null); then
+        skip "dependencies-$1" "installing them needs root. $(sed -n 's/^DETAIL: *//p' <<<"$said")"
+    fi
+}
+# Runs a function's stages in the background; `wait` waits for them. Only one of the two lanes may build at a time.
+in_idle_time() { # function
+    (
+        priority=(--idle)
+        "$1"
+    ) &
+}
 
-sanitized="SAN=address,undefined"
-san=$builddir/san-address-undefined
+# ---- make check ----------------------------------------------------------------------------------------------------
+
+compute_main() {
+    stage build-tests 900 "$make" "${parallel[@]}" sim-build herd-build
+    if pkg-config --exists check; then stage build-unit 900 "$make" "${parallel[@]}" unit-build; fi
+    stage layers 120 tests/layers.sh
+    stage events 60 tests/events.sh
+    [ ! -e tests/sentences.sh ] || stage sentences 60 tests/sentences.sh
+    stage sim-scenarios 180 "$sim" --scenarios tests/sim/scenarios
+    stage sim-replay 60 "$sim" --self-test
+    stage sim-seeds 300 "$sim" --seeds 8000 --jobs 0
+    stage mutants 600 tests/sim/mutants.sh "$sim"
+    stage herd 120 "$PGMESH_BUILD/herd" --hosts 2000 --relays 2
+    stage herd-rules 120 "$PGMESH_BUILD/herd" --rules
+    needs model-small spin && stage model-small 300 tests/model/run.sh --small
+}
+
+check_main() {
+    install_dependencies test
+    stage build 900 "$make" "${parallel[@]}" all live-build
+    in_idle_time compute_main
+    stage live-core 900 tests/live/run.sh --core
+    stage cli 600 tests/cli/run.sh
+    await_unit_tests
+    wait
+}
+
+# The unit tests measure time here and there, so they run at normal priority, as soon as the other lane has built them.
+await_unit_tests() {
+    pkg-config --exists check || { skip unit 'the library check is not installed (packaging/install-deps.sh test)'; return; }
+    until tests/tally.sh has build-unit || [ -z "$(jobs -pr)" ]; do sleep 1; done
+    stage unit 900 "$make" unit-run
+}
+
+# ---- make check-more -----------------------------------------------------------------------------------------------
+
+compute_more() {
+    stage san-build 1500 "$make" "${parallel[@]}" "$sanitized" CFLAGS='-O1 -g1' unit-build sim-build fuzz-build \
+        "$san/pgmesh" "$san/pgmesh-witness" "$san/pgmesh-http" "$san/pgmesh-hosts"
+    root_stage packages 1200 "$make" packages-check
+    needs lint clang-format clang-tidy shellcheck && stage lint-self-test 120 tests/lint.sh --self-test && stage lint 1500 "$make" lint
+    stage layers-self-test 120 tests/layers.sh --self-test
+    stage manual-self-test 60 tests/manual.sh --self-test
+    stage sim-seeds 900 "$sim" --first 8000 --seeds 40000 --jobs 0
+    stage drift 120 tests/sim/drift.sh "$sim"
+    stage san-sim-scenarios 300 "$san/sim" --scenarios tests/sim/scenarios
+    stage san-sim-seeds 300 "$san/sim" --seeds 2000 --jobs 0
+    stage fuzz-corpus 300 "$make" "$sanitized" CFLAGS='-O1 -g1' fuzz-corpus
+    needs model spin && stage model 1200 tests/model/run.sh --rest
+}
+
+check_more() {
+    install_dependencies test
+    install_dependencies repo
+    stage build 900 "$make" "${parallel[@]}" all live-build bench-build sim-build
+    stage next 600 "$make" "${parallel[@]}" CFLAGS=-O0 HARDEN= next next-test
+    in_idle_time compute_more
+    stage runners-self-test 120 tests/runners-test.sh
+    LIVE_RETRY=1 stage live 3600 tests/live/run.sh --rest
+    LIVE_RETRY=1 stage postgresql-18 900 tests/suite.sh 18
+    until tests/tally.sh has san-build || [ -z "$(jobs -pr)" ]; do sleep 1; done
+    stage san-unit 900 "$make" "$sanitized" CFLAGS='-O1 -g1' unit-run
+    stage san-http 300 env PGMESH_BUILD="$san" tests/cli/run.sh http
+    wait
+}
+
+# ---- make check-platforms ------------------------------------------------------------------------------------------
+
+check_platforms() {
+    local target
+    install_dependencies test
+    stage build 900 "$make" "${parallel[@]}" all live-build
+    root_stage packages 1200 "$make" packages-check # Debian 13 installs what this builds
+    stage debian-13 2400 tests/suite.sh trixie
+    stage debian-next 2400 tests/suite.sh forky
+    stage postgresql-16 900 tests/suite.sh 16
+    for target in packages-test container-test kubernetes-test ansible-test appliance-test migrate-test arm64-test page-test runbooks; do
+        if grep -q "^$target:" Makefile; then
+            root_stage "$target" 3600 "$make" "$target"
+        else
+            skip "$target" 'the Makefile has no such target'
+        fi
+    done
+}
 
 tests/tally.sh start
-
-core dependencies 600 packaging/install-deps.sh test
-core build 600 "$make" -k -j"$jobs" all unit-build sim-build herd-build live-build bench-build
-core layers-self-test 60 tests/layers.sh --self-test
-core layers 60 tests/layers.sh
-core manual-self-test 60 tests/manual.sh --self-test
-core events 60 tests/events.sh
-core sentences 60 tests/sentences.sh
-core unit 600 "$make" unit-run
-core sim-scenarios 180 "$make" sim-scenarios
-core sim-replay 60 "$make" sim-replay
-core sim-seeds $((sim_seconds + 120)) "$make" SIM_SECONDS="$sim_seconds" sim-seeds
-core mutants 600 "$make" mutants
-core herd 120 "$PGMESH_BUILD/herd" --hosts 2000 --relays 2
-core herd-rules 120 "$PGMESH_BUILD/herd" --rules
-core model 900 tests/model/run.sh
-core live-core 900 tests/live/run.sh --core
-
-stage tally-self-test 60 tests/tally.sh --self-test
-stage lint-self-test 60 tests/lint.sh --self-test
-stage lint 900 "$make" lint
-stage next 600 "$make" -j"$jobs" next next-test
-stage cli 600 tests/cli/run.sh
-stage live 2400 tests/live/run.sh --rest
-stage packages 800 "$make" packages-check
-stage debian-13 1200 tests/suite.sh trixie
-stage debian-next 1200 tests/suite.sh forky
-stage postgresql-16 600 tests/suite.sh 16
-stage drift 120 tests/sim/drift.sh "$PGMESH_BUILD/sim"
-stage san-build 600 "$make" -k -j"$jobs" "$sanitized" unit-build sim-build fuzz-build
-stage san-unit 600 "$make" "$sanitized" unit-run
-stage san-sim-scenarios 300 "$make" "$sanitized" sim-scenarios
-stage san-sim-seeds 150 "$make" "$sanitized" SIM_SECONDS=30 sim-seeds
-stage fuzz-corpus 300 "$make" "$sanitized" fuzz-corpus
-stage san-http-build 600 "$make" -k -j"$jobs" "$sanitized" "$san/pgmesh" "$san/pgmesh-witness" "$san/pgmesh-http" "$san/pgmesh-hosts"
-stage san-http 300 env PGMESH_BUILD="$san" tests/cli/run.sh http
-
+"check_$set"
 tests/tally.sh close

@@ -60,12 +60,12 @@ outcomes() { # init's answer, sites wanted, which: host, own (the primary'\''s s
         site=$(command jq -r --arg p "$primary" '.members[] | select(.name == $p) | .site' <<<"$1")
         while read -r lost; do
             # shellcheck disable=SC2086
-            "$pgmesh" simulate lose $lost --from "$work/status.json" --output json | command jq -r .writes
+            "$pgmesh" simulate lose $lost --from "$work/status.json" --output json
         done < <(command jq -r --arg site "$site" --arg which "$3" '
             if $which == "host" then .members[].name
             else .members | group_by(.site)[] | select((.[0].site == $site) == ($which == "own")) | map(.name) | join(" ")
             end' <<<"$1")
-    done >"$work/outcomes"
+    done | command jq -r .writes >"$work/outcomes"
     all=$(sort -u "$work/outcomes")
     case $all in
         *stop*) echo 'stops' ;;

@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
 # timeout(1) with a clock that goes as slowly as the machine does: a test on a slow or busy machine gets more time.
 #
-#   tests/patience.sh [--until TIME] SECONDS COMMAND...    ends the command after so many seconds of an idle machine
+#   tests/patience.sh [--idle] SECONDS COMMAND...          ends the command after so many seconds of an idle machine
 #   tests/patience.sh                                      prints how slow the machine is now, in percent of that
 #
-# The exit status is that of the command; 124 when its time ran out; 75 when TIME came first (seconds since 1970, by the
-# clock on the wall). PGMESH_SLOWNESS (percent) stands in for what is measured.
+# The exit status is that of the command; 124 when its time ran out. With --idle the command gets a processor only when nothing
+# else wants it. PGMESH_SLOWNESS (percent) stands in for what is measured.
 set -uo pipefail
 
 # What this loop takes on an idle machine of 2 GHz or more, in microseconds.
@@ -29,12 +29,11 @@ if [ $# -eq 0 ]; then
     echo "$slowness"
     exit
 fi
-end=
-if [ "$1" = --until ]; then
-    end=$2
-    shift 2
+# Where the kernel groups processes by session, a priority counts only inside of one: the session's own must be lowered, too.
+if [ "$1" = --idle ]; then
+    shift
+    exec setsid --wait sh -c '{ echo 19 >/proc/self/autogroup; chrt --idle --pid 0 $$; } 2>/dev/null; exec nice -n 19 "$@"' sh "$0" "$@"
 fi
-[ -z "$end" ] || [ "$end" -gt "$EPOCHSECONDS" ] || exit 75 # it would only begin to fail
 left=$(($1 * 100)) # in hundredths, so that a division by the slowness loses little
 shift
 
@@ -54,11 +53,6 @@ stop() { # exit status
 while :; do
     step=$(((left + 99) / 100))
     step=$((step > STEP ? STEP : step))
-    if [ -n "$end" ]; then
-        remains=$((end - EPOCHSECONDS))
-        [ "$remains" -gt 0 ] || stop 75
-        step=$((step > remains ? remains : step))
-    fi
     sleep "$step" &
     nap=$!
     wait -n "$command" "$nap"

@@ -3,6 +3,7 @@
 #
 #   tests/run-unit.sh BINARY...
 #
+# UNIT_JOBS run at a time (default: one more than there are processors).
 # EMULATOR is what runs them, where they are built for another processor.
 # The checks are read from libcheck's TAP log. A binary that is missing, dies, prints fewer checks than it
 # planned, or plans none, is a failure of its own: silence is never a pass.
@@ -10,25 +11,24 @@ set -euo pipefail
 
 [ $# -gt 0 ] || { echo 'not ok no unit test binary was named'; exit 1; }
 
+. "$(dirname "$0")/jobs.sh"
 patience=$(dirname "$0")/patience.sh
-tmp=$(mktemp -d)
-trap 'rm -rf "$tmp"' EXIT
-failed=0
+all=$(mktemp -d)
+trap 'rm -rf "$all"' EXIT
 # Seconds for each check, which libcheck counts by the clock on the wall.
 each=${CK_DEFAULT_TIMEOUT:-$((60 * $("$patience") / 100))}
 
-for binary in "$@"; do
-    name=${binary##*/}
+run_binary() { # binary
+    local binary=$1 name=${1##*/} began=${EPOCHREALTIME/[.,]/} tmp status=0 failed=0
+    tmp=$(mktemp -d -p "$all")
     if [ ! -x "$binary" ]; then
         echo "not ok $name: not built"
-        failed=1
-        continue
+        print_duration "$began" "make $binary"
+        return 1
     fi
-    rm -f "$tmp/tap"
-    status=0
     # shellcheck disable=SC2086
     CK_TAP_LOG_FILE_NAME=$tmp/tap CK_VERBOSITY=${CK_VERBOSITY:-normal} CK_DEFAULT_TIMEOUT=$each \
-        "$patience" "${UNIT_SECONDS:-180}" ${EMULATOR:-} "$binary" >"$tmp/out" 2>&1 </dev/null || status=$?
+        run_interruptibly "$patience" "${UNIT_SECONDS:-180}" ${EMULATOR:-} "$binary" >"$tmp/out" 2>&1 </dev/null || status=$?
     touch "$tmp/tap"
 
     # Check writes: ok 3 - tests/unit/test_x.c:case:test_name: Passed
@@ -49,5 +49,8 @@ for binary in "$@"; do
         failed=1
         sed 's/^/    /' "$tmp/out" | tail -n 60
     fi
-done
-exit $failed
+    print_duration "$began" "tests/run-unit.sh $binary"
+    return "$failed"
+}
+
+run_jobs "${UNIT_JOBS:-$(($(nproc) + 1))}" run_binary "$@"

@@ -2,7 +2,7 @@
 # The live tests beside another PostgreSQL than this system's.
 #
 #   tests/suite.sh RELEASE [COMMAND...]   a release of Debian (trixie, forky) with its own compiler, libraries and PostgreSQL
-#   tests/suite.sh VERSION [COMMAND...]   a PostgreSQL of that major version (16) on this system, from conda-forge
+#   tests/suite.sh VERSION [COMMAND...]   a PostgreSQL of that major version (16) on this system (tests/postgresql.sh)
 #
 # Without a command: builds where there is something to build, then runs the demo and the core live tests. With one, only
 # that, e.g. `tests/suite.sh trixie tests/live/run.sh switchover`.
@@ -20,6 +20,7 @@ suite=${1:-}
 case $suite in '' | -* | *[!a-z0-9]*) sed -n '2,/^set /{/^set /d;s/^# \{0,1\}//;p}' "$0" >&2; exit 2 ;; esac
 shift
 failed=0
+export LIVE_REPEAT="tests/suite.sh $suite"
 
 skip() { # why
     printf 'ok suite %s # SKIP %s\n' "$suite" "$1"
@@ -54,7 +55,7 @@ release_suite() { # [command...]
         skip "no root can be made: $(why_no_root "$root")"
         return 1
     fi
-    inside() { in_root "$root" BUILDDIR="build/$suite" PGMESH_BUILD="build/$suite/default" "$@"; }
+    inside() { in_root "$root" LIVE_REPEAT="$LIVE_REPEAT" BUILDDIR="build/$suite" PGMESH_BUILD="build/$suite/default" "$@"; }
     [ $# -eq 0 ] || { inside "$@"; exit; }
 
     step 'what it needs is installed' packaging/install-deps.sh live &&
@@ -75,22 +76,10 @@ release_suite() { # [command...]
 # ---- a version of PostgreSQL ---------------------------------------------------------------------------------------
 
 version_suite() { # major version, [command...]
-    local version=$1 why
+    local version=$1 found
     shift
-    if ! command -v micromamba >/dev/null; then
-        skip "micromamba is not installed, which gets PostgreSQL $version from conda-forge"
-        return
-    fi
-    # Where user postgres can run it, and under a name that the live tests sweep up should we be killed.
-    server=$(mktemp -d "${PGMESH_LIVE_TMP:-/tmp}/pgm$$.XXXXXX")
-    trap 'rm -rf "$server"' EXIT
-    trap 'exit 130' INT TERM HUP
-    chmod 755 "$server"
-    if ! why=$(micromamba create --yes --quiet --prefix "$server/pg" --override-channels --channel conda-forge "postgresql=$version" 2>&1); then
-        skip "PostgreSQL $version cannot be had: $(grep . <<<"$why" | tail -n 1)"
-        return
-    fi
-    inside() { PG_BIN=$server/pg/bin "$@"; }
+    found=$(tests/postgresql.sh "$version") || { skip "$found"; return; }
+    inside() { LIVE_REPEAT="tests/suite.sh $version" PG_BIN=$found "$@"; }
     [ $# -eq 0 ] || { inside "$@"; return; }
     step "the demo beside PostgreSQL $version" tests/live/demo.sh
     inside tests/live/run.sh --core || failed=1

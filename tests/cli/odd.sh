@@ -19,10 +19,8 @@ odd() { # what, arguments of each command
         code=$?
         if [ "$code" -gt 9 ]; then
             bad+=" $command ends with $code;"
-        elif [ "$code" != 0 ] && ! jq -e 'type == "object"' >/dev/null 2>&1 <<<"$document"; then
-            bad+=" $command as JSON: ${document:0:80};"
-        elif [ "$code" != 0 ] && [ "$(jq -s length <<<"$document")" != 1 ]; then
-            bad+=" $command: not one document;"
+        elif [ "$code" != 0 ] && ! jq -se 'map(type) == ["object"]' >/dev/null 2>&1 <<<"$document"; then
+            bad+=" $command, not one JSON object: ${document:0:80};"
         elif [ "$code" = 0 ] && ! [[ $command =~ ^($exceptions)$ ]] && ! jq -e . >/dev/null 2>&1 <<<"$document"; then
             bad+=" $command succeeds without JSON: ${document:0:80};"
         fi

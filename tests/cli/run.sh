@@ -3,12 +3,13 @@
 #
 #   tests/cli/run.sh [NAME...]        all of tests/cli/*.sh, or those named
 #
-# Each file is read into a shell of its own with the helpers below, in an empty folder of its own.
+# Each file is read into a shell of its own with the helpers below, in an empty folder of its own; CLI_JOBS (3) at a time.
 # Prints `ok cli/NAME: WHAT` or `not ok cli/NAME: WHAT: why`, and fails if anything failed.
 set -uo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 build=$(cd "${PGMESH_BUILD:-$here/../../build/default}" 2>/dev/null && pwd)
 . "$here/../jq.sh"
+. "$here/../jobs.sh"
 export LC_ALL=C.UTF-8 COLUMNS=100
 unset PGMESH_CONFIG NO_COLOR
 
@@ -111,23 +112,28 @@ hears() { # how many members, itself included, the first witness hears
 
 files=("$@")
 [ $# -gt 0 ] || mapfile -t files < <(cd "$here" && ls ./*.sh | sed 's,^\./,,; s,\.sh$,,' | grep -vx run)
-status=0
-for name in "${files[@]}"; do
-    [ -r "$here/$name.sh" ] || { echo "not ok cli/$name: there is no such test"; status=1; continue; }
-    (
-        work=$(mktemp -d)
-        started=()
-        net=127.$((RANDOM % 200 + 20)).$((RANDOM % 250 + 1))
-        finish() {
-            [ "${#started[@]}" = 0 ] || kill "${started[@]}" 2>/dev/null
-            wait
-            rm -rf "$work"
-        }
-        trap finish EXIT
-        cd "$work" || exit 1
-        # shellcheck source=/dev/null
-        source "$here/$name.sh"
-        exit "$failed"
-    ) || status=1
-done
-exit "$status"
+read_file() { # name
+    name=$1
+    [ -r "$here/$name.sh" ] || { echo "not ok cli/$name: there is no such test"; exit 1; }
+    work=$(mktemp -d)
+    started=()
+    net=127.$((RANDOM % 200 + 20)).$((RANDOM % 250 + 1))
+    finish() {
+        [ "${#started[@]}" = 0 ] || kill "${started[@]}" 2>/dev/null
+        wait
+        rm -rf "$work"
+    }
+    trap finish EXIT
+    cd "$work" || exit 1
+    # shellcheck source=/dev/null
+    source "$here/$name.sh"
+    exit "$failed"
+}
+run_file() { # name
+    local _began=${EPOCHREALTIME/[.,]/} _status=0
+    run_interruptibly read_file "$1" || _status=$?
+    [ "$_status" -le 1 ] || echo "not ok cli/$1: exit status $_status"
+    print_duration "$_began" "${PGMESH_BUILD:+PGMESH_BUILD=$PGMESH_BUILD }tests/cli/run.sh $1"
+    return "$_status"
+}
+run_jobs "${CLI_JOBS:-3}" run_file "${files[@]}"

@@ -105,6 +105,16 @@ await() { # its names have a line in front, for the command sees them
         pause_polling "$_first" "$_asked"
     done
 }
+# within SECONDS COMMAND...: as await, but a bound, which no load stretches. It must be generous, and still too short for
+# what the test rules out.
+within() {
+    local _first=${EPOCHREALTIME/./} _limit=$(($1 * 1000000)) _asked
+    shift
+    while _asked=${EPOCHREALTIME/./} && ! "$@"; do
+        [ $((_asked - _first)) -lt "$_limit" ] || { say "not within its bound: $*"; return 1; }
+        pause_polling "$_first" "$_asked"
+    done
+}
 # never SECONDS COMMAND...: it must not succeed for so long.
 never() {
     local _until=$((SECONDS + $1)) _asked
@@ -157,7 +167,7 @@ live_room() {
 }
 
 # For a major upgrade: programs of PG_BIN's version and of a newer one side by side, under names that differ by the number alone, as packages
-# have them. PG_OLD and PG_NEW are the versions. PG_NEW_BIN names the newer one's; else this machine's packages, /opt or conda-forge have it.
+# have them. PG_OLD and PG_NEW are the versions. PG_NEW_BIN names the newer one's; else this machine's packages, /opt or tests/postgresql.sh have it.
 # False, with the reason in SKIP: there is none.
 major_of() { "$1/postgres" --version | sed 's/.*(PostgreSQL) \([0-9]*\).*/\1/'; } # folder of programs
 side_by_side() { # [the newer version]
@@ -168,12 +178,11 @@ side_by_side() { # [the newer version]
         major=$(major_of "$bin")
         [ "$major" -le "$PG_OLD" ] || [ "$major" != "${want:-$major}" ] || newer=$bin
     done
-    want=${want:-$((PG_OLD + 2))}
-    if [ -z "$newer" ] && [ "$want" -gt "$PG_OLD" ] && command -v micromamba >/dev/null &&
-        micromamba create --yes --quiet --prefix "$work/newer" --override-channels --channel conda-forge "postgresql=$want" >"$work/log/micromamba.txt" 2>&1; then
-        newer=$work/newer/bin
+    want=${want:-18}
+    SKIP="there is no PostgreSQL newer than $PG_OLD, and PG_NEW_BIN names none"
+    if [ -z "$newer" ] && [ "$want" -gt "$PG_OLD" ]; then
+        newer=$("$LIVE_ROOT/tests/postgresql.sh" "$want") || SKIP=$newer newer=''
     fi
-    SKIP="no PostgreSQL ${1:-newer than $PG_OLD} beside $PG_OLD: PG_NEW_BIN names none, and conda-forge gave none"
     [ -n "$newer" ] || return 1
     PG_NEW=$(major_of "$newer")
     mkdir "$work/pg"
@@ -443,6 +452,12 @@ pgmesh_as() { # name, command...: with the operator's key, through that member
     shift
     "$LIVE_BIN/pgmesh" "$@" --config "$work/mesh/operator/pgmesh.conf" --control "$work/mesh/$name/state/control.sock"
 }
+# The member answers, and without these words. With `not` and grep, a member that is dead would pass, too.
+answers_without() { # name, words, command of pgmesh...
+    local said
+    said=$("$LIVE_BIN/pgmesh" "${@:3}" --control "$work/mesh/$1/state/control.sock" 2>/dev/null) || :
+    [ -n "$said" ] && [[ $said != *"$2"* ]]
+}
 field() { # name, jq expression
     status "$1" | jq -r "$2 // empty" 2>/dev/null || :
 }
@@ -543,13 +558,29 @@ writers_stop() { # the last one first: a writer before the PgBouncer that it goe
 }
 clock() { "$LIVE_BIN/live/checker" clock; }
 outage() { "$LIVE_BIN/live/checker" outage "$1" "$2" "${WRITER_LOGS[0]}"; } # from, to: as the first writer saw it
+# A bound on what the application saw, by the writer's own clock: a test that is slow to look does not lengthen it.
+outage_below() { # milliseconds, since
+    local longest
+    await 30 acks_after "${WRITER_LOGS[0]}" "$(clock)" && longest=$(outage "$2" "$(clock)") || return 1
+    say "the application waited for ${longest%% *} ms at most"
+    [ "${longest%%.*}" -lt "$1" ]
+}
 nothing_lost() { # primary, [--allow-loss]
     local checker
     checker=$(for_others live/checker) || return 1
     as_postgres "$checker" check "${@:2}" --conninfo "host=$work/$1 user=postgres dbname=app" "${WRITER_LOGS[@]}" \
         >"$work/log/checker.txt" 2>&1 && return
     sed 's/^/# /' "$work/log/checker.txt"
+    say 'UNSAFE: the ledger is not shown to be right, so this test is not run again'
     return 1
+}
+# A test that ends early never comes to its proof, and a second run must not hide what the first one lost.
+check_ledger_after_failure() {
+    local name checker status=0
+    [ "${#WRITER_LOGS[@]}" -gt 0 ] && name=$(primary) && [ -n "$name" ] && checker=$(for_others live/checker) || return 0
+    as_postgres timeout 10 "$checker" check --running --conninfo "host=$work/$name user=postgres dbname=app" "${WRITER_LOGS[@]}" \
+        >"$work/log/checker-after-failure.txt" 2>&1 || status=$?
+    [ "$status" != 1 ] || say "UNSAFE: $(head -n 1 "$work/log/checker-after-failure.txt")"
 }
 same_everywhere() { # every running database holds the primary's rows
     local name of
@@ -633,6 +664,8 @@ live_end() {
     set +e
     [ "$code" -eq 0 ] || [ "$code" -ge 128 ] || [ "$failed" = 1 ] || not_ok "the script ended early, with status $code"
     if [ -n "$work" ]; then
+        [ "$failed" = 0 ] || [ "${LIVE_RETRY:-0}" != 1 ] || check_ledger_after_failure
+        [ -z "$cgroup" ] || awk '$1 == "usage_usec" { printf "# its hosts used %.1f s of processor time\n", $2 / 1e6 }' "$cgroup/cpu.stat"
         { [ "$failed" = 0 ] && [ -z "${PGMESH_LIVE_LOGS:-}" ]; } || keep_logs
         for pid in "${WRITER_PIDS[@]}"; do kill -KILL "$pid" 2>/dev/null; done
         for name in $(awk -v d="$work/" 'index($5, d) == 1 { print $5 }' /proc/self/mountinfo); do

@@ -1,75 +1,135 @@
 #!/usr/bin/env bash
 # `make live`: tests with real PostgreSQL servers; each makes and removes its own hosts.
 #
-#     tests/live/run.sh [PATTERN]        those whose name matches, e.g. switchover, one after another; without one all but
-#                                        those that say `# ONLY WHEN NAMED`, LIVE_JOBS (2) at a time: they mostly wait
-#     tests/live/run.sh --core           only those that say `# CORE`: what every release of PostgreSQL and Debian must pass
-#     tests/live/run.sh --rest           all the others
+#     tests/live/run.sh              all but those that say `# ONLY WHEN NAMED`, several at a time, the longest first
+#     tests/live/run.sh --core       only those that say `# CORE`: what every release of PostgreSQL and Debian must pass
+#     tests/live/run.sh --rest       all the others
+#     tests/live/run.sh NAME...      test_copies.sh, or every test with `copies` in its name, one after another
 #
-# LIVE_TIMEOUT (seconds of an idle machine, 150, or what a line `# LIMIT: N` of the test says) bounds each. Logs of a test that failed are kept
-# in build/default/live-logs/. A signal ends what runs as well; each test then removes what it made.
+# LIVE_JOBS        tests at a time; by default two for each processor and one more, since they mostly wait
+# LIVE_TIMEOUT     seconds of an idle machine for each test; by default what its line `# LIMIT: N` says, or 150
+# LIVE_RETRY=1     a test that fails is run once more alone, and is listed as FLAKY if it then passes;
+#                  a failure that concerns rows or two primaries is never retried
+# PGMESH_LIVE_TMP  where the files lie; by default /dev/shm if it has room, and /tmp for a test that says `# DISK`
+#
+# Logs of a test that failed are kept in build/default/live-logs/.
 set -uo pipefail
 cd "$(dirname "$0")/../.." || exit 1
+. tests/jobs.sh
 export PGMESH_BUILD=${PGMESH_BUILD:-build/default}
-failed=0
 
-# TERM, for what runs in the background does not hear INT; patience.sh hands it on to its test and gives it 20 s.
-stop() {
-    trap '' INT TERM HUP
-    # shellcheck disable=SC2046
-    kill -TERM $(jobs -p) 2>/dev/null
-    wait
-    exit 130
+MEMORY_PER_TEST_MB=1200
+# The library prints "# UNSAFE" when the ledger is wrong. The words cover what a test checks by itself.
+NEVER_RETRIED='^# UNSAFE|^not ok [^:]*: .*\b(rows?|acknowledge[ds]?|nothing (is |was )?lost|(one|second) primary|primaries)\b'
+
+name_of() { # file
+    local name=${1##*/test_}
+    echo "${name%.sh}"
 }
-trap stop INT TERM HUP
+limit_of() { sed -n 's/^# LIMIT: //p' "$1" | grep . || echo 150; } # file
+repeat_command() { echo "${LIVE_REPEAT:+$LIVE_REPEAT }tests/live/run.sh ${1##*/}"; } # file
+memory_mb() { awk '$1 == "MemAvailable:" { print int($2 / 1024) }' /proc/meminfo; }
 
-run() { # file
-    local name limit status=0
-    name=$(basename "$1" .sh)
-    limit=$(sed -n 's/^# LIMIT: //p' "$1")
-    limit=${LIVE_TIMEOUT:-${limit:-150}}
-    tests/patience.sh "$limit" "$1" &
-    wait "$!" || status=$?
+default_jobs() {
+    local jobs=$(($(nproc) * 2 + 1)) fit=$(($(memory_mb) / 600))
+    jobs=$((jobs > 12 ? 12 : jobs))
+    echo $((fit < 1 ? 1 : fit < jobs ? fit : jobs))
+}
+
+# In memory a flush costs nothing, and one test's base backup does not stall the commits of another.
+fits_in_memory() { # tests at a time
+    [ "$(memory_mb)" -ge $(($1 * MEMORY_PER_TEST_MB + 2000)) ] &&
+        PGMESH_LIVE_TMP=/dev/shm bash -c '. tests/live/lib.sh; LIVE_ROOM_MB=$0; live_room' $(($1 * MEMORY_PER_TEST_MB)) >/dev/null
+}
+
+run_test() { # file
+    local limit=${LIVE_TIMEOUT:-$(limit_of "$1")} began=${EPOCHREALTIME/[.,]/} folder=$fast_folder status=0
+    ! grep -q '^# DISK' "$1" || folder=${PGMESH_LIVE_TMP:-/tmp}
+    run_interruptibly env PGMESH_LIVE_TMP="$folder" tests/patience.sh "$limit" "$1" || status=$?
     case $status in
-        0) ;;
-        124 | 137) printf 'not ok %s: not finished within %s s\n' "${name#test_}" "$limit"; failed=1 ;;
-        *) failed=1 ;;
+        0 | 1) ;;
+        124 | 137) echo "not ok $(name_of "$1"): not finished within $limit s" ;;
+        *) echo "not ok $(name_of "$1"): exit status $status" ;;
     esac
+    print_duration "$began" "$(repeat_command "$1")"
+    return "$status"
 }
 
-# One of several at a time: what it says comes in one piece.
-if [ "${1:-}" = --one ]; then
-    said=$(mktemp)
-    trap 'flock "$0" cat "$said"; rm -f "$said"' EXIT
-    run "$2" >"$said" 2>&1
-    exit "$failed"
-fi
-
-set=all pattern=${1:-}
-case $pattern in --core | --rest) set=${pattern#--} pattern= ;; esac
-
-why=$(bash -c '. tests/live/lib.sh; live_possible') || {
-    tests/live/test_checker.sh || failed=1
-    printf 'ok live # SKIP %s\n' "$why"
-    exit "$failed"
+# The output of a failure that may be retried is held back until the second run has shown how it counts.
+try_first() { # file
+    local output=$held/${1##*/} status=0
+    run_test "$1" >"$output" 2>&1 || status=1
+    ! grep -q '^not ok ' "$output" || status=1
+    [ "$status" = 0 ] || grep -qE "$NEVER_RETRIED" "$output" || return 0
+    cat "$output"
+    rm "$output"
+    return "$status"
 }
+
+try_again() { # file
+    local first=$held/${1##*/} second=$held/second name logs
+    name=$(name_of "$1")
+    logs=${PGMESH_LIVE_LOGS:-$PGMESH_BUILD/live-logs}/$name
+    rm -rf "$logs.first"
+    [ ! -d "$logs" ] || mv "$logs" "$logs.first"
+    sed 's/^/# first run: /' "$first"
+    if ! run_test "$1" >"$second" 2>&1 || grep -q '^not ok ' "$second"; then
+        cat "$second"
+        return 1
+    fi
+    cat "$second"
+    echo "FLAKY $(repeat_command "$1"): $(sed -n 's/^not ok //p' "$first" | head -n 1) (logs: $logs.first)"
+}
+
+choose_set() { # all, core or rest
+    local test
+    for test in tests/live/test_*.sh; do
+        ! grep -q '^# ONLY WHEN NAMED' "$test" || continue
+        [ "$1" = all ] || [ "$1" = "$(grep -q '^# CORE$' "$test" && echo core || echo rest)" ] || continue
+        echo "$(limit_of "$test") $test"
+    done | sort -s -k 1,1nr | cut -d ' ' -f 2
+}
+
 chosen=()
-for test in tests/live/test_*"$pattern"*.sh; do
-    [ -x "$test" ] || continue
-    [ -n "$pattern" ] || ! grep -q '^# ONLY WHEN NAMED' "$test" || continue
-    [ "$set" = all ] || [ "$set" = "$(grep -q '^# CORE$' "$test" && echo core || echo rest)" ] || continue
-    chosen+=("$test")
-done
-[ "${#chosen[@]}" -gt 0 ] || { printf 'not ok live: no test is called *%s*\n' "$pattern"; exit 1; }
-if [ -n "$pattern" ]; then
-    for test in "${chosen[@]}"; do run "$test"; done
-    exit "$failed"
+case ${1:---all} in
+    --all | --core | --rest)
+        set=${1:---all}
+        mapfile -t chosen < <(choose_set "${set#--}")
+        jobs=${LIVE_JOBS:-$(default_jobs)}
+        ;;
+    *)
+        for name in "$@"; do
+            case $name in
+                *.sh) found=("tests/live/${name##*/}") ;;
+                *) found=(tests/live/test_*"$name"*.sh) ;;
+            esac
+            [ -e "${found[0]}" ] || { echo "not ok live: no test is called $name"; exit 1; }
+            chosen+=("${found[@]}")
+        done
+        jobs=${LIVE_JOBS:-1}
+        ;;
+esac
+
+fast_folder=${PGMESH_LIVE_TMP:-/tmp}
+if ! why=$(bash -c '. tests/live/lib.sh; live_possible'); then
+    possible=()
+    for test in "${chosen[@]}"; do
+        if grep -q '^# NO CLUSTER' "$test"; then possible+=("$test"); else echo "ok $(name_of "$test") # SKIP $why"; fi
+    done
+    chosen=("${possible[@]}")
+elif [ -z "${PGMESH_LIVE_TMP:-}" ] && fits_in_memory "$jobs"; then
+    fast_folder=/dev/shm
 fi
-running=0
+
+if [ "${LIVE_RETRY:-0}" != 1 ]; then
+    run_jobs "$jobs" run_test "${chosen[@]}"
+    exit
+fi
+failed=0
+held=$(mktemp -d) || exit 1
+trap 'rm -rf "$held"' EXIT
+run_jobs "$jobs" try_first "${chosen[@]}" || failed=1
 for test in "${chosen[@]}"; do
-    [ "$running" -lt "${LIVE_JOBS:-2}" ] || { wait -n || failed=1; running=$((running - 1)); }
-    tests/live/run.sh --one "$test" &
-    running=$((running + 1))
+    [ ! -e "$held/${test##*/}" ] || try_again "$test" || failed=1
 done
-for (( ; running > 0; running--)); do wait -n || failed=1; done
 exit "$failed"

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # The checker itself: what is planted into its logs and tables must be reported, and nothing else. Needs no server.
+# NO CLUSTER
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 checker=${PGMESH_BUILD:-build/default}/live/checker

@@ -2,9 +2,8 @@
 # From PostgreSQL 17 on a subscription goes on over a switchover, its way back, a failover and a return, and a dead standby does not hold it up.
 # LIMIT: 300
 . "$(dirname "$0")/lib.sh"
-major=$("$PG_BIN/postgres" --version 2>/dev/null | sed 's/.* \([0-9]*\)[.a-z].*/\1/')
-if [ "${major:-0}" -lt 17 ]; then
-    echo "ok failover_slots # SKIP PostgreSQL ${major:-?} has no failover slots"
+if [ "$(major_of "$PG_BIN")" -lt 17 ] && ! PG_BIN=$("$LIVE_ROOT/tests/postgresql.sh" 18); then
+    echo "ok failover_slots # SKIP failover slots need PostgreSQL 17 or later; $PG_BIN"
     exit 0
 fi
 live_begin failover_slots

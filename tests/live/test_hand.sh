@@ -16,7 +16,7 @@ bin=${PG_BIN:-$(printf '%s\n' /usr/lib/postgresql/*/bin | sort -V | tail -n 1)}
 user=${USER_PG:-$([ "$(id -u)" = 0 ] && echo postgres || id -un)}
 port=${PORT:-$((20000 + RANDOM % 20000))}
 
-tmp=$(mktemp -d)
+tmp=$(mktemp -d -p "${PGMESH_LIVE_TMP:-/tmp}")
 trap 'rm -rf "$tmp"' EXIT
 mkdir "$tmp/sockets"
 for n in 1 2 3; do mkdir -p "$tmp/db$n/state"; done
@@ -25,18 +25,8 @@ if [ "$(id -u)" = 0 ]; then
     chown "$user" "$tmp/sockets"
 fi
 
-# The node's own sources but its main program and the guard; the rest out of what was built.
-built=${PGMESH_BUILD:-build/default}
-sources=(node/pg/*.c node/pg/*/*.c node/connect/*.c node/fence/*.c)
-if ! ${CC:-cc} -std=gnu11 -g -O1 -I. -pthread ${SAN:+-fsanitize=$SAN} -ffunction-sections -Wl,--gc-sections \
-    $(pkg-config --cflags libpq libcrypto jansson) -o "$tmp/test_hand" tests/live/test_hand.c "${sources[@]}" "$built/libio.a" "$built/libcore.a" \
-    $(pkg-config --libs libpq libcrypto libsodium libzmq jansson) -lmsgpackc; then
-    echo 'not ok hand: it is not built'
-    exit 1
-fi
-
 status=0
-"$tmp/test_hand" "$tmp" "$bin" "$user" "$port" "$fence" || status=$?
+"${PGMESH_BUILD:-build/default}/live/test_hand" "$tmp" "$bin" "$user" "$port" "$fence" || status=$?
 if [ $status -ne 0 ]; then
     for n in 1 2 3; do
         echo "# the end of server $n's log"

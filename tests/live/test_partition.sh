@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # An isolated primary stops acknowledging; a one-way cut that the mesh can go around costs nothing.
+# CORE
 . "$(dirname "$0")/lib.sh"
 live_begin partition
 three_databases

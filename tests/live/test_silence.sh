@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # A member that does not answer agrees to nothing: what the live tests wait for must be false then. Needs no server.
+# NO CLUSTER
 . "$(dirname "$0")/lib.sh"
 live_name=silence
 

@@ -3,6 +3,8 @@
 #
 #   tests/model/run.sh [-k DIR] [NAME...]     all cases, or those of these names; -k: work in DIR and keep it
 #
+#   tests/model/run.sh --small | --rest       the few quick cases of `make check`, or all the others
+#
 # JOBS searches run at a time (default: one per processor).
 #
 # A case is a line of tests/model/cases.txt: kind, name, model, what is expected, flags. The kinds:
@@ -17,6 +19,14 @@
 set -uo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 keep=
+# One complete search of each model, and for each promise a state that must be reached and a rule that must be missed.
+SMALL='lease-late-answers failover LEASE_FROM_RECEIPT IGNORE_ACCEPTED seals-release acked-then-takeover NO_SEALING sites-2-2-1 ONE_SITE_SUFFICES'
+wanted=1
+case ${1:-} in --small | --rest)
+    [ "$1" = --small ] || wanted=0
+    # shellcheck disable=SC2086
+    set -- $SMALL ;;
+esac
 [ "${1:-}" = -k ] && { keep=$2; shift 2; }
 work=${keep:-$(mktemp -d)} || exit 2
 mkdir -p "$work"
@@ -88,6 +98,6 @@ export work here
 export -f one told found
 status=0
 grep -vE '^ *(#|$)' "$here/cases.txt" |
-    awk -v names=" $* " 'names == "  " || index(names, " " $2 " ")' |
+    awk -v names=" $* " -v wanted="$wanted" 'names == "  " || (index(names, " " $2 " ") > 0) == wanted' |
     xargs -P "${JOBS:-$(getconf _NPROCESSORS_ONLN)}" -I{} bash -c 'one {}' | tee "$work/result" || status=1
 ! grep -q '^not ok' "$work/result" && [ -s "$work/result" ] && [ "$status" = 0 ]

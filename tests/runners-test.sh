@@ -1,0 +1,77 @@
+#!/usr/bin/env bash
+# Tests the test runners: each kind of outcome must be counted as what it is, and only what may be retried is retried.
+set -uo pipefail
+cd "$(dirname "$0")/.." || exit 1
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+export PGMESH_RESULTS=$work/results.txt PGMESH_SLOWNESS=100 PGMESH_STRICT_CHECK=0
+unset LIVE_RETRY LIVE_REPEAT PGMESH_LIVE_LOGS
+failed=0
+
+expect() { # name, command...
+    if "${@:2}"; then
+        echo "ok runners: $1"
+    else
+        echo "not ok runners: $1"
+        sed 's/^/# /' "$work/end"
+        failed=1
+    fi
+}
+counted() { # expected closing line, name, arguments of `tally.sh run`
+    tests/tally.sh start
+    tests/tally.sh run "${@:3}" >/dev/null 2>&1
+    tests/tally.sh close | tail -n 28 >"$work/end"
+    expect "$2: $1" [ "$(tail -n 1 "$work/end")" = "$1" ]
+}
+ends_with() { grep -qF -- "$1" "$work/end"; } # text
+
+counted '1 passed, 0 failed' 'a silent success' s 9 true
+counted '0 passed, 1 failed' 'a silent failure' s 9 false
+counted '2 passed, 1 failed' 'three results' s 9 printf 'ok a\nok b\nnot ok c\n'
+counted '1 passed, 1 failed' 'a failure that no line tells' s 9 sh -c 'echo ok a; echo x.c:1: error: no; echo more; exit 3'
+expect 'its reason is the first error' ends_with 'FAILED s: exit status 3: x.c:1: error: no'
+expect 'its command can be pasted' ends_with "repeat: sh -c 'echo ok a;"
+counted '1 passed, 0 failed, 1 skipped' 'a result that is skipped' s 9 printf 'ok a\nok b # SKIP no b\n'
+expect 'the reason is told' ends_with 'SKIPPED s: no b (b)'
+PGMESH_STRICT_CHECK=1 counted '0 passed, 1 failed' 'the same where nothing may be skipped' s 9 echo 'ok b # SKIP no b'
+counted '0 passed, 1 failed' 'a stage that hangs' s 1 sleep 60
+PGMESH_SLOWNESS=1000 counted '1 passed, 0 failed' 'the same on a slow machine' s 1 sleep 3
+counted '0 passed, 1 failed' 'a failure at idle priority' --idle s 60 false
+
+names_all() { # number of tests
+    local i
+    for ((i = 1; i <= $1; i++)); do ends_with "reason $i." && ends_with "repeat: again $i." || return 1; done
+}
+for tests in 1 13 14 26 27 100; do
+    for ((i = 1; i <= tests; i++)); do printf 'not ok reason %d.\n# a note\n# took %d.0 s: again %d.\n' "$i" "$i" "$i"; done >"$work/said"
+    counted "0 passed, $tests failed" 'many failures' s 9 cat "$work/said"
+    expect "the last lines name all $tests" names_all "$tests"
+done
+expect 'the ten slowest are listed' [ "$(tests/tally.sh close | awk '$2 == "s" && $3 == "again" { printf "%d ", $1 }')" = '100 99 98 97 96 95 94 93 92 91 ' ]
+
+# The runner of the live tests, in a tree whose only test fails the first so many times.
+mkdir -p "$work/tree/tests/live"
+cp tests/{jobs,patience}.sh "$work/tree/tests/"
+cp tests/live/run.sh "$work/tree/tests/live/"
+echo 'live_possible() { :; }; live_room() { false; }' >"$work/tree/tests/live/lib.sh"
+plant() { # failures, what it prints then
+    : >"$work/runs"
+    printf '#!/bin/sh\necho >>%s\n[ "$(wc -l <%s)" -gt %d ] || { printf "%s\\n"; exit 1; }\necho ok x: fine\n' \
+        "$work/runs" "$work/runs" "$1" "$2" >"$work/tree/tests/live/test_x.sh"
+    chmod +x "$work/tree/tests/live/test_x.sh"
+}
+live=(s 60 "$work/tree/tests/live/run.sh")
+plant 1 'not ok x: too slow'
+counted '0 passed, 1 failed' 'no retry unless it is asked for' "${live[@]}"
+expect 'the command names the one test' ends_with 'repeat: tests/live/run.sh test_x.sh'
+export LIVE_RETRY=1
+plant 1 'not ok x: too slow'
+counted '1 passed, 0 failed' 'a test that passes the second time' "${live[@]}"
+expect 'it is listed with its first failure' ends_with 'FLAKY tests/live/run.sh test_x.sh: x: too slow'
+plant 2 'not ok x: too slow'
+counted '0 passed, 1 failed' 'there is one retry only' "${live[@]}"
+for said in 'not ok x: every acknowledged row is there' 'not ok x: there are never two primaries' 'not ok x: too slow\n# UNSAFE: the ledger'; do
+    plant 1 "$said"
+    counted '0 passed, 1 failed' "never retried: ${said##*: }" "${live[@]}"
+done
+exit "$failed"
