@@ -2,6 +2,7 @@
 # docs/start/adopt.md, as it stands there: Debian's cluster with settings in conf.d, TLS, an archive, and an application.  What worked before
 # works after, after a failover, and on a standby that is added later.
 # LIMIT: 240
+# DISK: pgmesh takes a folder below /dev for one of the system.
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/migrate.sh"
 live_begin adopt

@@ -4,7 +4,7 @@
 live_begin bad_input
 three_databases
 live_cluster
-writer_start
+writer_start app --every-ms 20
 before=$(term) was=$(primary)
 
 # ---- configuration: file and line, what is wrong, what was meant

@@ -75,4 +75,4 @@ must 'both stop again' stop db2 db1
 for name in db1 db2; do cat "$work/$name.conf.was" >"$work/mesh/$name/node.conf"; done
 start db1 db2
 must 'a primary serves when the cause is mended' await 60 whole 1
-expect 'it is not told any more' await 10 not tells wit1 'does not start' status
+expect 'it is not told any more' await 10 answers_without wit1 'does not start' status

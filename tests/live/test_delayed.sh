@@ -50,7 +50,7 @@ expect 'a delay is taken by a reload' set_delay 20s
 must 'PostgreSQL has it' await 20 delay_is 20s
 expect 'without a restart' [ "$(postmaster_of db3)" = "$server" ]
 must 'no commit waits for db3 any more' await 20 not in_set db3
-writer_start # else replay has no commit to wait for, and goes on
+writer_start app --every-ms 20 # else replay has no commit to wait for, and goes on
 add db1 1
 expect 'what is written comes to it late' comes_late 1
 

@@ -117,7 +117,7 @@ must 'the agent is started anew' await 20 has_other_agent db1 "$agent"
 told_again() { [ "$(grep -c 'configuration_refused.*64 MByte' "$work/log/db1.log")" = 2 ]; }
 expect 'and finds the slip, too' await 20 told_again
 cat "$work/postgresql.conf" >"$data/postgresql.conf"
-expect 'it is not told any more once that is mended' await 20 not tells status
+expect 'it is not told any more once that is mended' await 20 answers_without db2 'db1: PostgreSQL would not start again' status
 
 # ---- a library that never ends loading: the trial hangs, and nothing waits for it
 hang=$work/db1/hang

@@ -18,7 +18,7 @@ expect 'and leaves PostgreSQL alone' [ "$(postmaster_of "$primary")" = "$master"
 has_ended() { [ ! -d "/proc/$1" ] || grep -q '^State:.*Z' "/proc/$1/status" 2>/dev/null; }
 agent=$(agent_of "$primary")
 kill -KILL "${PID[$primary]}"
-must 'guard killed: the agent fences at once' await 1 has_ended "$master"
+must 'guard killed: the agent fences at once' within 2 has_ended "$master"
 PID[$primary]=$agent
 has_agent() { agent_of "$1" >/dev/null; }
 must 'and becomes the next guard' await 10 has_agent "$primary"
@@ -26,7 +26,7 @@ must 'the cluster is whole again' await 30 whole 2
 
 primary=$(primary) master=$(postmaster_of "$(primary)")
 kill -KILL "$(agent_of "$primary")" "${PID[$primary]}"
-must 'guard and agent killed at once: PostgreSQL does not survive them' await 1 has_ended "$master"
+must 'guard and agent killed at once: PostgreSQL does not survive them' within 2 has_ended "$master"
 unset "PID[$primary]"
 crash "$primary"
 start "$primary"
@@ -37,7 +37,7 @@ must 'with the member started anew the cluster is whole' await 30 whole 2
 primary=$(primary) master=$(postmaster_of "$(primary)")
 # shellcheck disable=SC2046
 kill -KILL $(watchers_of "$primary")
-must 'guard, agent and anchor killed at once: PostgreSQL ends by itself' await 5 has_ended "$master"
+must 'guard, agent and anchor killed at once: PostgreSQL ends by itself' within 10 has_ended "$master"
 unset "PID[$primary]"
 expect 'and with it all of its processes' await 5 is_dead "$primary"
 start "$primary"

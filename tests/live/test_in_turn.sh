@@ -7,11 +7,10 @@ live_begin in_turn
 three_databases
 live_cluster
 await 30 settled 2
-writer_start
+writer_start app --every-ms 20
 pending() { status wit1 | jq -e '[.members[] | select(.pending_restart)] | length == 3' >/dev/null; }
 none_pending() { status wit1 | jq -e '[.members[] | select(.pending_restart)] | length == 0' >/dev/null; }
 told() { "$LIVE_BIN/pgmesh" status --control "$work/mesh/$1/state/control.sock" 2>&1 | grep -q "$2"; }
-silence() { say "$1: the application waited for $(outage "$2" "$(clock)" | cut -d ' ' -f 1) ms"; } # what, since
 before=$(term)
 was=$(primary)
 
@@ -23,7 +22,7 @@ must 'the witness tells that a restart is pending everywhere' await 30 pending
 expect 'and for what' told wit1 'restarted for the new value of max_locks_per_transaction'
 since=$(clock)
 must 'all are restarted in turn' logged restart.txt pgmesh_as app restart --pending --yes
-silence 'restart of all' "$since"
+expect 'that costs the application less than 10 s at a time' outage_below 10000 "$since"
 expect 'nothing is pending any more' await 30 none_pending
 expect 'the command told of each' [ "$(grep -c 'is restarted' "$work/log/restart.txt")" -eq 3 ]
 has_new() { [ "$(sql "$1" 'SHOW max_locks_per_transaction')" = 128 ]; }
@@ -35,7 +34,7 @@ was=$(primary) before=$(term)
 started() { sql "$1" 'SELECT pg_postmaster_start_time()'; }
 at=$(started "$was") since=$(clock)
 must 'the primary alone is restarted where it is' pgmesh_as app restart "$was" --yes
-silence 'restart of the primary in its term' "$since"
+expect 'that costs it less than 15 s' outage_below 15000 "$since"
 expect 'by a new postmaster, in the same term' eval '[ "$(started "$was")" != "$at" ] && [ "$(term)" -eq "$before" ]'
 
 to=$(other_than "$was")
@@ -47,17 +46,18 @@ must 'one is planned for the next minute' pgmesh_as app switchover --to "$to" --
 kill_agent "$was"
 since=$(clock)
 must 'it is carried out, though the agent was started anew' await 120 primary_is "$to"
-silence 'switchover at a given time' "$since"
-planned() { status wit1 | jq -e '.planned != null' >/dev/null; }
-expect 'and is not planned any more' await 10 not planned
+expect 'that costs it less than 10 s' outage_below 10000 "$since"
+unplanned() { status wit1 | jq -e '.planned == null' >/dev/null; }
+expect 'and is not planned any more' await 10 unplanned
 must 'all follow' await 60 whole 2
 
 must 'a standby is put into maintenance' pgmesh_as app member maintenance "$was" on
-left() { ! status "$to" | jq -e --arg n "$was" '.joint != null or (.sync.members | index($n))' >/dev/null; }
+left() { status "$to" | jq -e --arg n "$was" '.joint == null and (.sync.members | index($n) | not)' >/dev/null; }
 must 'no commit waits for it' await 30 left
 since=$(clock)
 crash "$was"
-never 3 not writes_flow && silence 'loss of a host in maintenance' "$since"
+expect 'the loss of a host in maintenance moves no primary' never 3 primary_is_not "$to"
+expect 'and holds up no commit' outage_below 1000 "$since"
 healthy() { [ "$(field wit1 .healthy)" = true ]; }
 expect 'nobody is alarmed' await 10 healthy
 start "$was"

@@ -5,7 +5,7 @@
 live_begin inspector
 three_databases
 live_cluster
-writer_start
+writer_start app --every-ms 20
 
 export COLUMNS=200 # no sentence is broken
 control() { printf '%s/mesh/%s/state/control.sock' "$work" "$1"; } # name
@@ -163,7 +163,7 @@ check 'ready: that is not ready' 5 says 2 '^  commits wait' db2 ready
 start db1 db3
 must 'the standbys are back' await 60 whole 2
 check 'and commits return' 10 says 0 '^cluster live .* healthy' db2 status
-expect 'which status tells by its silence' not says 0 'commits wait' db2 status
+expect 'which status tells by its silence' answers_without db2 'commits wait' status
 
 # ---- watch
 expect 'watch into a pipe' eval '[ "$(ask db1 watch --count 2 --interval 0.2 | grep -c "^cluster live")" = 2 ]'
@@ -193,9 +193,13 @@ crash db2
 check 'status: no primary serves' 10 says 4 'NOT SERVING' db1 status
 check 'ready: not' 5 says 2 'does not serve' db1 ready
 check 'why-not: held back by the pause' 10 tells '[.considered[].outcome] | index("held_back")' db1 why-not
-must 'failover by an order' pgmesh_as app failover --to db1
-must 'db1 is the primary' await 20 primary_is db1
-lost='.history[-1] | .kind == "failover" and .outage_ms > 500 and .nothing_lost_proven and .primary == "db1"'
+# Whoever is named, the standby with the most WAL is promoted, and either one may have received the last commit alone.
+received() { sql "$1" "SELECT pg_last_wal_receive_lsn() - '0/0'"; } # name
+best=db1
+[ "$(received db1)" -ge "$(received db3)" ] || best=db3
+must 'failover by an order' pgmesh_as app failover --to "$best"
+must "$best is the primary" await 20 primary_is "$best"
+lost='.history[-1] | .kind == "failover" and .outage_ms > 500 and .nothing_lost_proven and .primary == "'$best'"'
 check 'history: a failover, with what app saw' 10 tells "$lost" db1 history
 say "failover: $(ask db1 history --output json | jq -c '.history[-1] | [.kind, .outage_ms, .observer, .gap_bytes, .ready_ms]')"
 start db2

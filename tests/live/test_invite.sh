@@ -23,7 +23,7 @@ url=http://${ADDRESS[db1]}:8008
 serves() { in_net db3 curl -s -m 5 -o /dev/null "$url/liveness"; }
 must 'pgmesh-http answers the new host' await 10 serves
 MEMBERS=("${every[@]}")
-writer_start || not_ok 'the writer writes'
+writer_start app --every-ms 20 || not_ok 'the writer writes'
 MEMBERS=("${first[@]}")
 
 mkdir -p "$work/db3"

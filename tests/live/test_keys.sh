@@ -6,7 +6,7 @@
 live_begin keys
 three_databases
 live_cluster
-writer_start || not_ok 'the writer writes'
+writer_start app --every-ms 20 || not_ok 'the writer writes'
 must 'the cluster has settled' await 30 settled 2
 
 p=$(primary) before=$(term)

@@ -19,7 +19,7 @@ start_all
 must 'a cluster comes up from nothing' await 90 whole 2
 must 'the application makes its table' make_ledger "$(primary)"
 MEMBERS=("${every[@]}")
-writer_start || not_ok 'the writer writes'
+writer_start app --every-ms 20 || not_ok 'the writer writes'
 MEMBERS=("${first[@]}")
 
 # As packages install it: its secrets belong to the user of the service.

@@ -6,7 +6,7 @@
 live_begin operators
 three_databases
 live_cluster
-writer_start || not_ok 'the writer writes'
+writer_start app --every-ms 20 || not_ok 'the writer writes'
 
 root=(--root-key "$work/mesh/root.key")
 printf 'correct horse battery\n' >"$work/pass"

@@ -8,7 +8,7 @@
 live_begin parameters
 three_databases
 live_cluster
-writer_start || not_ok 'the writer writes'
+writer_start app --every-ms 20 || not_ok 'the writer writes'
 
 # wanted exit code, command...: what it says stays in log/last.txt
 exits() {

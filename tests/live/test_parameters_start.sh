@@ -7,7 +7,7 @@ live_begin parameters_start
 three_databases
 live_cluster
 await 30 settled 2
-writer_start || not_ok 'the writer writes'
+writer_start app --every-ms 20 || not_ok 'the writer writes'
 was=$(primary)
 
 has() { [ "$(sql "$was" 'SHOW wal_level' 2>/dev/null)" = "$1" ]; }

@@ -24,7 +24,8 @@ must "$to is the primary" await 20 primary_is "$to"
 start "$was"
 must 'the former primary comes back' await 60 whole 2
 must 'resume is accepted' pgmesh_as app resume
-expect 'no member shows a pause' await 5 not shown app
+resumed() { [ "$(field app '.paused | tostring')" = false ]; }
+expect 'no member shows a pause' await 5 resumed
 crash "$(primary)"
 must 'after resume a failover happens by itself' await 20 primary_is_not "$to"
 start "$to"

@@ -41,4 +41,4 @@ expect 'no session was opened there' eval '! tail -n +$((said + 1)) "$work/log/o
 expect 'nothing was made there' [ "$(sql db2 "SELECT string_agg(rolname, ',') FROM pg_roles WHERE rolname LIKE 'pgmesh%'")" = pgmesh ]
 other_stop
 expect 'db2 is a standby as soon as the port is free' await 60 whole 1
-expect 'the trouble is not told any more' await 10 not tells db2 status
+expect 'the trouble is not told any more' await 10 answers_without db2 'is used by another PostgreSQL' status

@@ -5,7 +5,7 @@ live_begin refused
 three_databases
 live_cluster
 await 30 settled 2
-writer_start
+writer_start app --every-ms 20
 was=$(primary) term=$(term)
 told() { grep -c postgres_refuses "$work/log/$was.log"; }
 refused() { [ "$(told)" = "$1" ]; }
@@ -39,7 +39,7 @@ says_why() { { "$LIVE_BIN/pgmesh" status --control "$work/mesh/$standby/state/co
 expect 'a standby that does not reach its primary tells why' await 40 says_why
 in_net "$standby" iptables -F OUTPUT
 expect 'and comes back' await 30 whole 2
-expect 'which ends it' await 5 not says_why
+expect 'which ends it' await 5 answers_without "$standby" "$was does not answer" status
 
 # None of our roles, as a dump of another server leaves it, and no PL/pgSQL to make them with.
 sql "$was" 'DROP EXTENSION plpgsql'

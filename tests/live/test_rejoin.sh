@@ -10,6 +10,8 @@ writer_start
 was=$(primary)
 others=$(for n in db1 db2 db3; do [ "$n" = "$was" ] || echo "$n"; done)
 # It writes what it cannot have confirmed: cut off first, then a large row that no standby gets.
+await 30 settled 2
+since=$(clock)
 unplug "$was"
 # Its certificate is a link here and a file there, its key is read-only, and so is a file of root's: pg_rewind alone gives up at each.
 for name in $was $others; do
@@ -23,6 +25,7 @@ chown root: "$work/$was/data/conf.d/own.conf"
 sql "$was" "BEGIN; CREATE TABLE diverged AS SELECT repeat('x', 1000) FROM generate_series(1, 2000); SET LOCAL synchronous_commit = local; COMMIT" \
     >/dev/null 2>&1 || say "the isolated primary refused the write (it was frozen already)"
 must 'another takes over' await 20 primary_is_not "$was"
+expect 'the application waits for less than 5 s' outage_below 5000 "$since"
 new=$(primary)
 heal "$was"
 must "$was is a standby again" await 60 is_standby "$was"

@@ -12,7 +12,7 @@ member db2 database ams "hook=$work/hook,hook_timeout=50s"
 member wit1 witness lux
 member app observer -
 live_cluster
-writer_start
+writer_start app --every-ms 20
 
 primary=$(primary) term=$(term) master=$(postmaster_of "$(primary)")
 says() { [ "$(grep -c -- "$2" "$work/log/$1.log" || :)" -gt "${3:-0}" ]; } # name, what, more often than

@@ -40,13 +40,16 @@ must 'members that were started a moment ago take part in takeovers' await 20 ev
 hanging=$(pids_of db3)
 # shellcheck disable=SC2086
 kill -STOP $hanging
+since=$(clock)
 crash db1
 must 'db2 takes over while db3 hangs' await 60 serves db2
 must 'and takes writes' await 20 writes_flow
+expect 'the failover has not waited for db3' outage_below 5000 "$since"
 # shellcheck disable=SC2086
 kill -CONT $hanging
 must 'db3 follows when it is back' await 60 streams db3
 start db1
 must 'db1 confirms commits' await 60 set_is db1
-expect 'db3 does not' not set_is 'db1 db3'
+confirmers() { sql db2 "SELECT string_agg(split_part(application_name, '_', 2) || ' ' || (sync_state <> 'async'), ', ' ORDER BY application_name) FROM pg_stat_replication"; }
+expect 'db3 streams, and PostgreSQL waits for db1 alone' await 10 eval '[[ $(confirmers) == "db1 true, db3 false" ]]'
 prove

@@ -12,7 +12,7 @@ for setting in default_transaction_read_only=off statement_timeout=0 idle_sessio
     sql "$(primary)" "ALTER ROLE app SET $setting"
 done
 await 30 settled 2
-writer_start
+writer_start app --every-ms 20
 was=$(primary) term=$(term)
 
 # A hand that hardens, and one that errs.

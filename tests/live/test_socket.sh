@@ -5,7 +5,7 @@ live_begin socket
 three_databases
 live_cluster
 await 30 settled 2
-writer_start
+writer_start app --every-ms 20
 was=$(primary) term=$(term)
 not_moved() { [ "$(primary) $(term)" = "$was $term" ] && writes_flow 2000; }
 told() { grep -q "socket_gone" "$work/log/$1.log"; }

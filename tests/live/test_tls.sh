@@ -54,7 +54,7 @@ login() { # role, sslmode, [more of the connection string]: from a standby's hos
 }
 
 live_cluster
-writer_start
+writer_start app --every-ms 20
 begin_with_db1 2
 term=$(term) master=$(postmaster_of db1)
 expect 'to begin with our roles are let in without TLS' login pgmesh_rewind disable

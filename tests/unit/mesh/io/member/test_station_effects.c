@@ -98,6 +98,97 @@ START_TEST(a_vote_that_hangs_and_then_fails_is_never_given)
 }
 END_TEST
 
+static int n_orders;
+static void count_lease(void *arg, instant until, uint64_t term)
+{
+    (void)arg, (void)until, (void)term;
+    n_orders++;
+}
+
+static void count_goal(void *arg, const struct pg_goal *goal)
+{
+    (void)arg, (void)goal;
+    n_orders++;
+}
+
+static void count_sync(void *arg, const struct pg_sync_order *order)
+{
+    (void)arg, (void)order;
+    n_orders++;
+}
+
+/* Frames that the station has handed to its transport, whether a connection took them or not. */
+static uint64_t count_frames(void)
+{
+    struct transport_counters counters;
+    transport_count(station->transport, &counters);
+    return counters.sent + counters.send_failed;
+}
+
+/* Gives the station one peer, which listens on the loopback interface. Returns the peer's end. */
+static struct transport *connect_peer(struct transport_hub *own_hub, struct transport_hub *peer_hub)
+{
+    static struct folder folder = {.cluster.n = 1};
+    static struct key own_key, peer_key;
+    struct problem problem;
+    keys_generate(&own_key, NULL);
+    keys_generate(&peer_key, NULL);
+    struct transport_options options = {
+        .key = &peer_key, .n_listen = 1, .listen = {{.host = "127.0.0.1"}}, .silence = span_ms(200)};
+    struct transport *peer = transport_open(peer_hub, &options, &problem);
+    ck_assert_msg(peer != NULL, "%s", problem.fact);
+
+    options.key = &own_key;
+    options.n_peers = 1;
+    options.peers[0] = (struct transport_peer){.id = 2, .n = 1, .addresses = {options.listen[0]}};
+    options.peers[0].addresses[0].port = transport_port(peer, 0);
+    memcpy(options.peers[0].key, peer_key.public, KEY_SIZE);
+    station->transport = transport_open(own_hub, &options, &problem);
+    ck_assert_msg(station->transport != NULL, "%s", problem.fact);
+    folder.cluster.members[0].member.id = options.peers[0].id;
+    station->folder = &folder;
+    return peer;
+}
+
+/* The four rows: the store is written by a thread or at once, and that works or fails. */
+START_TEST(votes_and_orders_follow_only_a_store_that_worked)
+{
+    static const enum effect_kind kinds[] = {EFFECT_STORE, EFFECT_SEND, EFFECT_LEASE, EFFECT_GOAL,
+                                             EFFECT_SYNC};
+    bool on_thread = _i & 1, fails = _i & 2;
+    struct problem problem;
+    struct transport_hub *own_hub = transport_hub_open(1, false, &problem);
+    struct transport_hub *peer_hub = transport_hub_open(1, false, &problem);
+    ck_assert(own_hub != NULL && peer_hub != NULL);
+    struct transport *peer = connect_peer(own_hub, peer_hub);
+    station->hand = (struct loop_hand){.lease = count_lease, .goal = count_goal, .sync = count_sync};
+    n_orders = 0;
+    if (fails)
+        ck_assert_int_eq(mkdir(scratch_path("state/store.tmp"), 0700), 0);
+
+    loop.effects->n = 0;
+    loop.effects->arena[0] = 'v';
+    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
+        loop.effects->e[loop.effects->n++] =
+            (struct effect){.kind = kinds[i], .to = 1, .bytes = loop.effects->arena, .len = 1};
+    station_perform(station, on_thread);
+    if (on_thread) {
+        await_flush();
+        ck_assert_uint_eq(count_frames(), 0);
+        ck_assert_int_eq(n_orders, 0);
+        station_perform_held(station);
+    }
+    ck_assert_uint_eq(count_frames(), fails ? 0 : 1);
+    ck_assert_int_eq(n_orders, fails ? 0 : 3);
+    ck_assert(station->running == !fails);
+
+    transport_close(&station->transport);
+    transport_close(&peer);
+    transport_hub_close(&own_hub);
+    transport_hub_close(&peer_hub);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("station_effects");
@@ -106,5 +197,6 @@ int main(void)
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, effects_keep_their_order_around_flushes);
     tcase_add_test(tcase, a_vote_that_hangs_and_then_fails_is_never_given);
+    tcase_add_loop_test(tcase, votes_and_orders_follow_only_a_store_that_worked, 0, 4);
     return suite_run(suite);
 }
