@@ -1,0 +1,161 @@
+#include "node/pg/datadir/pg_wal_end.h"
+
+#include <string.h>
+
+enum {
+    NEAR_PAGES = 16,
+    MISSING_SEGMENTS_MAX = 64, /* in a row, before the search gives up */
+    SECTOR_BYTES = 512,        /* A write that is interrupted ends at a multiple of this. */
+    ALIGNMENT = 8,
+    PREDECESSOR_BYTES = 65536,
+    COMMIT_BYTES_MAX = 1024, /* of a commit record whose predecessor is searched for */
+    BODY_PREFIX = 8,
+    BLOCK_DATA_SHORT = 255,
+    BLOCK_DATA_LONG = 254,
+    BLOCK_ORIGIN = 253
+};
+
+/* ---- the last page that was written ---- */
+
+static lsn_t find_last_segment(struct wal_reader *r, lsn_t from)
+{
+    lsn_t last = from - from % r->segment_bytes;
+    int missing = 0;
+    for (lsn_t at = last + r->segment_bytes; missing < MISSING_SEGMENTS_MAX; at += r->segment_bytes) {
+        missing = wal_reader_has_segment(r, at) ? 0 : missing + 1;
+        if (!missing && wal_reader_is_current(r, at))
+            last = at;
+    }
+    return last;
+}
+
+/* Returns the end of the last page that was written for its position, or of the page of `from`. */
+static lsn_t find_last_page(struct wal_reader *r, lsn_t from, enum wal_search search)
+{
+    lsn_t last = from - from % r->page_bytes, at_least = 0;
+    if (search == WAL_SEARCH_ALL) {
+        lsn_t segment = find_last_segment(r, from);
+        last = segment > last ? segment : last;
+        at_least = segment + r->segment_bytes;
+    }
+    const lsn_t near = (lsn_t)NEAR_PAGES * r->page_bytes;
+    for (lsn_t at = last + r->page_bytes; at <= (last > at_least ? last : at_least) + near;
+         at += r->page_bytes)
+        if (wal_reader_is_current(r, at))
+            last = at;
+    return last + r->page_bytes;
+}
+
+/* ---- the last intact record ---- */
+
+/* Searches backwards, since the length of a damaged record does not lead to the next one.  Page headers are
+ * ignored, because they may be what is damaged.  Returns the record's end, or `replayed` if there is none. */
+static lsn_t find_last_record(struct wal_reader *r, lsn_t replayed, lsn_t limit)
+{
+    struct wal_header header;
+    for (lsn_t start = limit - ALIGNMENT; start >= replayed && start > 0; start -= ALIGNMENT) {
+        if (wal_reader_skip_header(r, start) != start)
+            continue;
+        wal_reader_copy(r, start, &header, sizeof header);
+        if (header.length <= limit - start && wal_reader_is_linked(r, start, header.previous, replayed) &&
+            wal_reader_check_crc(r, start, &header))
+            return wal_reader_find_end(r, start, &header);
+    }
+    return replayed;
+}
+
+/* ---- what follows it ---- */
+
+/* A transaction's record refers to no block, so its body states the record's length once more.  Returns that
+ * length, or 0 if the body is of another shape. */
+static uint64_t read_stated_length(struct wal_reader *r, lsn_t start)
+{
+    uint8_t body[BODY_PREFIX];
+    uint32_t length;
+    wal_reader_copy(r, wal_reader_advance(r, start, WAL_RECORD_HEADER), body, sizeof body);
+    size_t at = body[0] == BLOCK_ORIGIN ? 1 + sizeof(uint16_t) : 0;
+    if (body[at] == BLOCK_DATA_SHORT)
+        return WAL_RECORD_HEADER + at + 2 + body[at + 1];
+    memcpy(&length, body + at + 1, sizeof length);
+    return body[at] == BLOCK_DATA_LONG ? WAL_RECORD_HEADER + at + 1 + sizeof length + length : 0;
+}
+
+/* Would the checksum be right with another link to the record before? */
+static bool has_damaged_link(struct wal_reader *r, lsn_t start, struct wal_header header)
+{
+    if (header.rmid != WAL_RM_XACT || header.length > COMMIT_BYTES_MAX)
+        return false;
+    for (lsn_t back = WAL_RECORD_HEADER; back <= PREDECESSOR_BYTES && back < start; back += ALIGNMENT) {
+        header.previous = start - back;
+        if (wal_reader_check_crc(r, start, &header))
+            return true;
+    }
+    return false;
+}
+
+static bool ends_in_zeros(struct wal_reader *r, lsn_t end)
+{
+    static const uint8_t zeros[SECTOR_BYTES];
+    uint8_t bytes[SECTOR_BYTES];
+    lsn_t from = wal_reader_skip_header(r, (end - 1) - (end - 1) % SECTOR_BYTES);
+    wal_reader_copy(r, from, bytes, end - from);
+    return memcmp(bytes, zeros, end - from) == 0;
+}
+
+/* No intact record follows position `at`.  Returns the end of a record there that was written completely and
+ * may have been a commit, or `at`. */
+static lsn_t find_damaged_record(struct wal_reader *r, lsn_t at)
+{
+    struct wal_header header;
+    lsn_t start = wal_reader_skip_header(r, at);
+    if (!wal_reader_is_current(r, wal_reader_advance(r, start, WAL_RECORD_HEADER + BODY_PREFIX) - 1))
+        return at;
+    wal_reader_copy(r, start, &header, sizeof header);
+    if (!wal_reader_is_linked(r, start, header.previous, at))
+        return has_damaged_link(r, start, header) ? wal_reader_find_end(r, start, &header) : at;
+    uint64_t stated = header.rmid == WAL_RM_XACT ? read_stated_length(r, start) : 0;
+    if (stated && stated != header.length) { /* One of the two is damaged, and the smaller one will do. */
+        if (stated < header.length || header.length < WAL_RECORD_HEADER)
+            header.length = (uint32_t)stated;
+        return wal_reader_find_end(r, start, &header);
+    }
+    lsn_t end = wal_reader_advance(r, start, header.length);
+    if (header.length < WAL_RECORD_HEADER || !wal_reader_is_current(r, end - 1))
+        return at;
+    bool may_be_torn = start / SECTOR_BYTES != (end - 1) / SECTOR_BYTES;
+    if (may_be_torn && (header.rmid != WAL_RM_XACT || ends_in_zeros(r, end)))
+        return at;
+    return wal_reader_find_end(r, start, &header);
+}
+
+/* Does the record after position `at`, which is not intact, extend beyond `received`? */
+static bool is_cut_short(struct wal_reader *r, lsn_t at, lsn_t received)
+{
+    struct wal_header header;
+    lsn_t start = wal_reader_skip_header(r, at);
+    if (wal_reader_advance(r, start, WAL_RECORD_HEADER) > received)
+        return true;
+    wal_reader_copy(r, start, &header, sizeof header);
+    return header.previous != 0 && header.previous < start && wal_reader_is_current(r, received - 1) &&
+           wal_reader_advance(r, start, header.length) > received;
+}
+
+bool wal_end_find(struct wal_reader *r, lsn_t replayed, lsn_t received, enum wal_search search,
+                  struct wal_end *out)
+{
+    lsn_t written = find_last_page(r, received > replayed ? received : replayed, search);
+    lsn_t intact = find_last_record(r, replayed, written + r->page_bytes);
+    out->complete = find_damaged_record(r, intact);
+    if (received > out->complete && (out->complete != intact || !is_cut_short(r, intact, received)))
+        out->complete = received;
+    out->lsn = received > out->complete ? received : out->complete;
+    out->timeline = wal_reader_find_timeline(r, out->lsn);
+    return !r->failed;
+}
+
+bool wal_end_is_reached(struct wal_reader *r, lsn_t replayed, lsn_t lsn)
+{
+    return replayed >= lsn ||
+           (is_cut_short(r, replayed, lsn) && find_damaged_record(r, replayed) == replayed &&
+            find_last_record(r, replayed, lsn - lsn % ALIGNMENT) == replayed && !r->failed);
+}

@@ -1,0 +1,30 @@
+/* pg_wal_end.h: where the WAL of a data directory ends, whether or not all of it can be read.
+ *
+ * Recovery stops at the first record that it cannot read, and does not tell damage from the end of the WAL.
+ * After a restart the server does not even know how much it had received.  So the files are searched for
+ * anything that was written beyond the replayed position: intact records, or a damaged commit record at the
+ * very end.  A last record that has only partly arrived acknowledges nothing, and is no damage. */
+#ifndef PGMESH_NODE_PG_DATADIR_PG_WAL_END_H
+#define PGMESH_NODE_PG_DATADIR_PG_WAL_END_H
+
+#include "node/pg/datadir/pg_wal_reader.h"
+
+struct wal_end {
+    lsn_t lsn;      /* No commit that this directory acknowledged lies beyond it. */
+    lsn_t complete; /* Replay that has reached this position has missed nothing; at most `lsn`. */
+    uint32_t timeline;
+};
+
+enum wal_search {
+    WAL_SEARCH_NEAR, /* The server has been receiving: only the next pages can hold more. */
+    WAL_SEARCH_ALL   /* Every later segment is looked at, for there may be a gap of any size. */
+};
+
+/* `replayed` is a record boundary up to which the WAL is known to be good.  `received` is a position up to
+ * which it is known to have been written, or 0.  Returns false if a file could not be read. */
+bool wal_end_find(struct wal_reader *r, lsn_t replayed, lsn_t received, enum wal_search search,
+                  struct wal_end *out);
+/* Is all that lies between `replayed` and `lsn` the beginning of a single record? */
+bool wal_end_is_reached(struct wal_reader *r, lsn_t replayed, lsn_t lsn);
+
+#endif

@@ -1,0 +1,90 @@
+/* pg_wal_reader.h: reads pages and records from the files in pg_wal, without a server.
+ *
+ * Only the framing is understood: page headers, record headers and checksums (xlog_internal.h, xlogrecord.h),
+ * which are the same in every supported version.  A position is either the first byte of a record or the end
+ * of the record before it; the two differ by a page header when a record begins a page. */
+#ifndef PGMESH_NODE_PG_DATADIR_PG_WAL_READER_H
+#define PGMESH_NODE_PG_DATADIR_PG_WAL_READER_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "policy/base.h"
+
+enum {
+    WAL_PAGE_MAX = 65536,
+    WAL_TIMELINES_MAX = 32,
+    WAL_RECORD_HEADER = 24,
+    WAL_SEGMENT_NAME_SIZE = 32,
+    WAL_RM_XACT = 1 /* the resource manager of commit and prepare records */
+};
+
+struct wal_timeline {
+    uint32_t id;
+    lsn_t begin;
+};
+
+struct wal_reader {
+    int dir; /* pg_wal */
+    uint32_t segment_bytes, page_bytes;
+    int n_timelines;
+    struct wal_timeline timelines[WAL_TIMELINES_MAX]; /* the newest last */
+    bool failed; /* A file exists and could not be read, so nothing that was concluded can be trusted. */
+
+    /* Bytes that are read in place of the files' own, to check WAL before it is written. */
+    const uint8_t *overlay;
+    lsn_t overlay_from, overlay_to;
+
+    int file; /* the open segment */
+    uint32_t file_timeline;
+    uint64_t file_segment;
+    bool has_page;
+    lsn_t page_at;
+    uint8_t page[WAL_PAGE_MAX];
+    uint32_t crc_table[256];
+};
+
+/* PostgreSQL's XLogRecord. */
+struct wal_header {
+    uint32_t length, xid;
+    lsn_t previous;
+    uint8_t info, rmid, padding[2];
+    uint32_t crc;
+};
+
+/* The directory is known to have reached `timeline`; a later one counts if its first page has arrived.
+ * NULL if pg_wal cannot be read or holds no segment. */
+struct wal_reader *wal_reader_open(const char *data_dir, uint32_t timeline);
+void wal_reader_close(struct wal_reader *r);
+void wal_reader_set_overlay(struct wal_reader *r, const uint8_t *bytes, lsn_t from, lsn_t to);
+
+/* The timeline of the last byte before `end`. */
+uint32_t wal_reader_find_timeline(const struct wal_reader *r, lsn_t end);
+/* Where `timeline` left its parent, according to its history file; 0 if that cannot be read. */
+lsn_t wal_reader_find_fork(const char *data_dir, uint32_t timeline);
+void wal_reader_name_segment(const struct wal_reader *r, char out[static WAL_SEGMENT_NAME_SIZE],
+                             uint32_t timeline, lsn_t at);
+bool wal_reader_has_segment(struct wal_reader *r, lsn_t at);
+/* Was the page that holds `at` written for this position?  A recycled segment has pages of an earlier one. */
+bool wal_reader_is_current(struct wal_reader *r, lsn_t at);
+
+/* The first byte of the record that follows position `at`. */
+lsn_t wal_reader_skip_header(const struct wal_reader *r, lsn_t at);
+/* The position after `n` bytes of a record, counted from `at`. */
+lsn_t wal_reader_advance(const struct wal_reader *r, lsn_t at, uint64_t n);
+/* Copies `n` bytes of a record, leaving page headers out.  Missing pages read as zeros. */
+void wal_reader_copy(struct wal_reader *r, lsn_t at, void *out, size_t n);
+/* Where the record with this header ends, as pg_last_wal_replay_lsn() would report it. */
+lsn_t wal_reader_find_end(const struct wal_reader *r, lsn_t start, const struct wal_header *header);
+/* Does the record at `start` have the checksum of this header? */
+bool wal_reader_check_crc(struct wal_reader *r, lsn_t start, const struct wal_header *header);
+/* Could a record at `start` have this predecessor, if the WAL up to `known` has been written?  Leftovers in a
+ * recycled segment point back by more than a segment. */
+bool wal_reader_is_linked(const struct wal_reader *r, lsn_t start, lsn_t previous, lsn_t known);
+
+/* Follows the records after position `from` as recovery would, and returns the end of the last good one.
+ * It stops at the first record that ends at or after `until`. */
+lsn_t wal_reader_walk(struct wal_reader *r, lsn_t from, lsn_t until);
+
+#endif
