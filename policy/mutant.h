@@ -70,6 +70,11 @@
     X(DELAYED_SEALED, "L19", "a delayed standby is asked for seals that no proof needs") \
     X(DELAYED_PROMOTED, "L19", "a delayed standby may be promoted") \
     X(LOSS_UNBOUNDED, "L20", "a takeover under async loses more than max_loss") \
+    X(UNREPLAYED_CHOSEN, "L7", "a standby is proposed whose replay has not reached the end of its seal") \
+    X(UNREADABLE_LOWERS, "I2", "a standby with unreadable WAL seals at the position that it can read") \
+    X(PROMOTE_SHORT, "I2", "a standby is promoted although its replay has not reached the certified position") \
+    X(SEAL_AFTER_REPLAY, "I6", "a standby gives no seal until it has replayed all its WAL") \
+    X(NO_WAL_COPY, "I6", "no standby copies the last WAL from one that cannot be promoted") \
     X(GUARD_SLEEPS, "I9", "the guard ignores the deadline") \
     X(ONE_PERSON_SUFFICES, "L17", "an order that destroys needs no second person") \
     X(ROLES_IGNORED, "L17", "every person may order everything") \

@@ -87,6 +87,9 @@ struct pg_report {
     uint16_t priority;
 };
 
+/* How far a sealed standby has replayed its WAL.  Only one that is done may be promoted without a loss. */
+enum pg_replay { PG_REPLAY_DONE, PG_REPLAY_RUNS, PG_REPLAY_STUCK };
+
 enum pg_goal_kind {
     GOAL_NONE, /* no PostgreSQL here (witness, observer) */
     GOAL_KEEP, /* leave alone whatever runs or does not (just started, nothing known) */
@@ -128,6 +131,9 @@ struct pg_goal {
     bool delayed;    /* a standby's: replay stays behind by the configured delay, for nobody waits for it */
     uint32_t copy_orders; /* CLONE: how many copies operators have ordered in this start; with one more nothing is waited for */
     instant copy_turn;    /* CLONE: an idle primary is copied no sooner; never: at once */
+    lsn_t certified;      /* PROMOTE, and SEAL of the same directory: where the record has `timeline` begin */
+    member_id fetch_from; /* SEAL: another sealed standby, whose WAL is copied up to fetch_to */
+    lsn_t fetch_to;
     uint8_t n_slots; /* members for which a physical slot is kept (primary) */
     member_id slots[DATABASES_MAX];
 };
@@ -181,7 +187,9 @@ struct pg_sample {
     bool clean;          /* pg_control says "shut down" (or "shut down in recovery") */
     bool
         leaving; /* the agent is about to be replaced: a long lease, so that the next one has the time to come up */
-    bool sealed; /* GOAL_SEAL reached: receives nothing, `lsn` is final; all local WAL is replayed, unless `delayed` */
+    bool sealed; /* GOAL_SEAL: it receives nothing, and has acknowledged nothing beyond `lsn` */
+    enum pg_replay replay;    /* if sealed; a delayed standby says DONE */
+    uint32_t sealed_timeline; /* if sealed: the timeline of `lsn`, which replay may not reach; 0: `timeline` */
     uint64_t goal_seq;
     enum pg_progress progress;
     uint32_t goal_failures; /* since the agent's start, for people to watch */

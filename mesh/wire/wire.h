@@ -40,7 +40,7 @@ struct accepted {
 struct sealed_statement {
     struct ballot ballot;
     struct sealed sealed;
-    uint64_t backlog_bytes;
+    uint64_t backlog_bytes; /* not replayed; older programs count a last record that is incomplete, too */
     uint32_t timeline_max; /* highest timeline id of which it sees a .history file */
     uint8_t signature[SIGNATURE_SIZE];
 };
@@ -224,6 +224,8 @@ struct heartbeat {
     uint32_t pg_installed; /* databases: major versions of PostgreSQL that its host has, bit i: the 15 + i th; 0: not known */
     uint32_t restarted; /* databases: the planned work (by its id) for which PostgreSQL was stopped and started again */
     struct host_sites hosts; /* members with a relay */
+    uint8_t seal_replay; /* databases: 1 + enum pg_replay, DONE unless sealed; 0: its program seals only after replay */
+    uint8_t rewinding;   /* databases: its goal is a rewind that has not finished */
 #if defined PGMESH_PROTOCOL_NEXT || defined PGMESH_MUTANTS
     uint32_t
         next; /* what the version to come adds: test builds alone; the simulator looks into cores of both versions */

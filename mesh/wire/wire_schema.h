@@ -124,7 +124,8 @@
     X(LATER, copy_ms) X(LATER, roster_reads) X(WORDS, restart_for) \
     X(LATER, connections) X(LATER, connections_max) X(LATER, archive_late) \
     X(LATER, parameters) X(WORDS, parameters_apart) X(LATER, pg_installed) X(LATER, restarted) \
-    X(ROWS, host_site, hosts) HEARTBEAT_NEXT(X) X(REST, )
+    X(ROWS, host_site, hosts) \
+    X(LATER, seal_replay) X(LATER, rewinding) HEARTBEAT_NEXT(X) X(REST, )
 /* What the neighbouring version to come adds: in the test build alone (docs/development.md, "Two versions"). */
 #ifdef PGMESH_PROTOCOL_NEXT
 #define HEARTBEAT_NEXT(X) X(LATER, next)

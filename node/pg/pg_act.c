@@ -21,6 +21,8 @@
 #include "node/pg/server/pg_process.h"
 #include "node/pg/bootstrap/pg_rewind.h"
 #include "node/pg/bootstrap/pg_roles.h"
+#include "node/pg/replication/pg_promote.h"
+#include "node/pg/replication/pg_seal.h"
 #include "node/pg/replication/pg_slots.h"
 #include "node/pg/replication/pg_slots_named.h"
 #include "node/pg/server/pg_stop.h"
@@ -109,7 +111,8 @@ static enum pg_outcome step_wait(struct hand *h)
         }
         PQclear(r);
     }
-    if (trouble == PG_CONN_OK || trouble == PG_CONN_REFUSED) { /* our role may not exist yet */
+    bool locked = trouble == PG_CONN_FAILED && standby && pg_process_is_ready(h); /* A catalog lock can keep every session out. */
+    if (trouble == PG_CONN_OK || trouble == PG_CONN_REFUSED || locked) { /* our role may not exist yet */
         h->stillborn = 0;
         h->start_failed = false;
         log_as_owner(h);
@@ -160,6 +163,7 @@ static enum pg_outcome start_standby(struct hand *h, bool sealed)
 {
     struct problem why = {0};
     struct pg_control control;
+    pg_seal_report_stopped(h);
     if (crash_held(h))
         return OUTCOME_LATER;
     if (h->start_failed)
@@ -188,9 +192,10 @@ static enum pg_outcome start_standby(struct hand *h, bool sealed)
     pg_standby_limits_of_standby(h, &s);
     if (s.upstream && !pg_slots_leave(h))
         return hand_fail(h, "a logical replication slot could not be dropped");
-    pg_switch_clean_history(h);
+    pg_promote_clean_history(h);
     if (!sealed)
         pg_delayed_drop(h);
+    pg_seal_note_start(h, sealed);
     if (!pg_config_write_all(h, &s, &why) || !pg_process_signal_file(h, true, &why) ||
         !pg_process_start(h, false, &why))
         return hand_fail(h, "%s", why.fact);
@@ -203,7 +208,7 @@ static enum pg_outcome step_promote(struct hand *h)
     static const char waits[] = "waits for its promote_program";
     char why[PG_DETAIL_SIZE / 2] = "";
     if (hand_phase_now(h) != PG_RECOVERY || !h->setup.permit)
-        return pg_switch_promote(h);
+        return pg_promote_standby(h);
     bool told = strcmp(h->sample.detail, waits) == 0;
     switch (h->setup.permit(h->setup.permit_arg, h->goal.term, why, sizeof why)) {
     case HAND_PERMIT_GIVEN: break;
@@ -223,7 +228,7 @@ static enum pg_outcome step_promote(struct hand *h)
         h->sample.detail[0] = '\0';
         hand_post(h);
     }
-    return pg_switch_promote(h);
+    return pg_promote_standby(h);
 }
 
 static enum pg_outcome step_start(struct hand *h, enum pg_step step)
@@ -265,15 +270,16 @@ static enum pg_outcome perform(struct hand *h, enum pg_step step)
     case STEP_START_SEALED: return step_start(h, step);
     case STEP_PRIMARY: return pg_switch_primary(h);
     case STEP_PROMOTE: return step_promote(h);
-    case STEP_PROMOTED: return pg_switch_promoted(h);
+    case STEP_PROMOTED: return pg_promote_finish(h);
     case STEP_FOLLOW: {
         enum pg_outcome o = pg_switch_follow(h);
         return o == OUTCOME_REACHED && hand_phase_now(h) == PG_STARTING ? step_wait(h) : o;
     }
     case STEP_SEAL: {
         if (hand_phase_now(h) != PG_STARTING)
-            return pg_switch_seal(h);
-        enum pg_outcome o = pg_switch_cut(h);
+            return pg_seal_standby(h);
+        pg_seal_report_stopped(h);
+        enum pg_outcome o = pg_seal_cut(h);
         return o == OUTCOME_AGAIN ? step_wait(h) : o;
     }
     case STEP_REWIND:
@@ -423,7 +429,7 @@ static void idle(struct hand *h, enum pg_state state)
         pg_archive_keep_wal(h);
     }
     if (state == STATE_RECOVERY && h->goal.kind == GOAL_SEAL && h->reached)
-        pg_switch_calm(h);
+        pg_seal_calm(h);
     if (state == STATE_PRIMARY && commands_primary(h->goal.kind)) {
         bool worked = pg_sync_work(h); /* first: commits may wait for it */
         pg_roles_keep(h);              /* after a change that failed, too, which may rest on it */

@@ -89,6 +89,7 @@ static void start_standby(struct world *w, int i, int upstream)
 {
     struct pg *p = &w->m[i].pg;
     p->renewed = 0;
+    p->started_sealed = upstream < 0;
     p->upstream = upstream;
     p->name_dir = p->goal.dir;
     p->writable_once = false;
@@ -127,8 +128,14 @@ static void promote(struct world *w, int i)
         progress(w, i, PG_GOAL_FAILED);
         return;
     }
+    if (seal_readable_end(p) < p->goal.certified && seal_readable_end(p) < p->at.lsn) {
+        progress(w, i, PG_GOAL_FAILED);
+        return;
+    }
     if (!in_time(w, i))
         return;
+    p->at = wal_normal(w, (struct content){p->at.branch, seal_readable_end(p)});
+    p->damaged_at = 0;
     p->upstream = -1;
     p->sealed = false;
     p->promote_timeline = p->goal.timeline;
@@ -153,7 +160,13 @@ static void work_seal(struct world *w, int i)
         kill_first(w, i);
     else if (p->phase == PG_DOWN && !p->torn)
         start_standby(w, i, -1);
-    else if (p->phase == PG_RECOVERY && !p->sealed) {
+    else if (p->phase == PG_RECOVERY && !p->sealed && p->no_sessions && !p->started_sealed)
+        hand_start_op(w, i, OP_KILL, MS(rng_range(&w->rng, 100, 1500))); /* only a start proves the cut */
+    else if (p->sealed && p->at.lsn < p->goal.fetch_to && p->fetched_seq != p->goal.seq &&
+             seal_replay_state(p) == PG_REPLAY_DONE) {
+        p->fetched_seq = p->goal.seq;
+        hand_start_op(w, i, OP_FETCH, MS(rng_range(&w->rng, 3, 60)));
+    } else if (p->phase == PG_RECOVERY && !p->sealed) {
         if (MUTANT(LSN_BEFORE_CUT)) {
             p->sealed_lsn = p->at.lsn;
             p->sealed = true;
@@ -181,7 +194,7 @@ static void work_follow(struct world *w, int i)
             p->name_dir = p->goal.dir;
             p->retry_at = w->now + MS(rng_below(&w->rng, 20));
         }
-        p->sealed = false;
+        p->sealed = p->started_sealed = false;
         if (p->phase == PG_RECOVERY)
             progress(w, i, PG_GOAL_REACHED);
     } else if (p->phase == PG_ABSENT || p->torn) {
@@ -339,7 +352,7 @@ void hand_goal(struct world *w, int i, const struct pg_goal *goal)
         p->op == OP_START_PRIMARY || p->op == OP_SWITCH || p->op == OP_WRITABLE || p->op == OP_STOP;
     if (copying && goal->kind != GOAL_KEEP)
         pg_kill(w, i);
-    else if (p->op == OP_CUT || p->op == OP_REPLAY)
+    else if (p->op == OP_CUT || p->op == OP_REPLAY || p->op == OP_FETCH)
         p->op = OP_NONE;
     else if (primary_op && kills)
         kill_first(w, i);
@@ -378,6 +391,7 @@ static void op_copied(struct world *w, int i, bool rewind)
     p->torn = false;
     p->at = wal_normal(w, (struct content){theirs.branch, lsn});
     p->replay = p->replay_next = p->at.lsn;
+    p->damaged_at = 0;
     p->consistent = u->flushed;
     p->system_id = u->system_id;
     p->history_max = u->history_max;
@@ -416,7 +430,7 @@ void hand_op(struct world *w, int i, uint32_t op_seq)
     if (op_seq != p->op_seq || !w->m[i].host_up)
         return;
     enum op op = p->op;
-    bool by_hand = op == OP_CUT || op == OP_REPLAY || op == OP_REAP || op == OP_KILL;
+    bool by_hand = op == OP_CUT || op == OP_REPLAY || op == OP_FETCH || op == OP_REAP || op == OP_KILL;
     if (p->frozen && op != OP_KILL && op != OP_REAP) {
         p->op_stalled = true;
         return;
@@ -437,7 +451,7 @@ void hand_op(struct world *w, int i, uint32_t op_seq)
         break;
     case OP_START_STANDBY:
         if (!p->delay_ns)
-            p->replay = p->at.lsn;
+            p->replay = seal_readable_end(p);
         if (p->at.lsn >= p->consistent)
             pg_set_phase(w, i, PG_RECOVERY);
         break;
@@ -465,10 +479,19 @@ void hand_op(struct world *w, int i, uint32_t op_seq)
         if (p->sealed)
             break;
         hand_start_op(w, i, OP_REPLAY, p->replay == p->at.lsn || p->delay_ns ? US(300) : p->replay_ns);
+        if (seal_replay_state(p) == PG_REPLAY_RUNS && p->replay_ns > MS(10)) {
+            p->sealed = true;
+            p->sealed_lsn = p->at.lsn;
+            hand_changed(w, i);
+        }
+        break;
+    case OP_FETCH:
+        if (seal_copy_wal(w, i))
+            p->sealed = false;
         break;
     case OP_REPLAY:
         if (!p->delay_ns)
-            p->replay = p->at.lsn;
+            p->replay = seal_readable_end(p);
         p->sealed = true;
         p->sealed_lsn = p->at.lsn;
         progress(w, i, PG_GOAL_REACHED);
@@ -484,7 +507,7 @@ void hand_agent_lost(struct world *w, int i)
     struct pg *p = &w->m[i].pg;
     if (p->op == OP_REWIND || p->op == OP_CLONE || p->op == OP_INIT || p->op == OP_UPGRADE)
         pg_kill(w, i);
-    else if (p->op == OP_CUT || p->op == OP_REPLAY || p->op == OP_KILL) {
+    else if (p->op == OP_CUT || p->op == OP_REPLAY || p->op == OP_FETCH || p->op == OP_KILL) {
         p->op = OP_NONE;
         p->op_seq++;
     }
@@ -496,7 +519,8 @@ void hand_agent_lost(struct world *w, int i)
     p->sample_due = false;
     memset(&p->goal, 0, sizeof p->goal);
     p->goal.kind = GOAL_KEEP; /* a promotion under way ends as it began */
-    p->done_seq = 0;
+    p->done_seq = p->fetched_seq = 0;
+    p->started_sealed = false;
 }
 
 /* ---- the order to change synchronous_standby_names ----------------------------------------------------------------------------- */
@@ -585,6 +609,7 @@ void hand_sample(struct world *w, int i, struct pg_sample *s)
     s->confirmed_dead = p->phase == PG_DOWN || p->phase == PG_ABSENT;
     s->clean = p->clean;
     s->sealed = p->sealed && p->goal.kind == GOAL_SEAL;
+    s->replay = s->sealed ? seal_replay_state(p) : PG_REPLAY_DONE;
     s->goal_seq = p->goal.seq;
     s->progress = p->progress;
     s->sync_seq = p->order.seq;

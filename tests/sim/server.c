@@ -164,7 +164,7 @@ void pg_tick(struct world *w, int i)
                 p->beat_at = w->now;
             }
         } else if (p->replay_ns < MS(100) || w->now - p->beat_at > p->replay_ns) {
-            p->replay = p->at.lsn;
+            p->replay = seal_readable_end(p);
             p->beat_at = w->now;
         }
         if (w->now / MS(100) != (w->now - MS(25)) / MS(100))

@@ -76,7 +76,9 @@ struct world;
     X(ROLE, "role", BY_ITSELF)                          \
     X(CMD_UPGRADE, "postgres-upgrade", AT_ONCE)         \
     X(CMD_REST, "maintenance-on", AT_ONCE)              \
-    X(CMD_REST_END, "maintenance-off", AT_ONCE)
+    X(CMD_REST_END, "maintenance-off", AT_ONCE)         \
+    X(WAL_UNREADABLE, "unreadable-wal", HEALED)         \
+    X(NO_SESSIONS, "no-sessions", HEALED)
 enum fault_kind {
 #define X(name, text, end) FAULT_##name,
     FAULT_LIST(X)
@@ -170,6 +172,9 @@ void plan_recover_early(struct world *w);
 void plan_votes(struct world *w);
 void plan_site_lost(struct world *w);
 void plan_barred_ahead(struct world *w);
+void plan_unreadable_ahead(struct world *w);
+void plan_replay_backlog(struct world *w);
+void plan_damaged_elect(struct world *w);
 void plan_first_start(struct world *w);
 void plan_frozen_briefly(struct world *w);
 void plan_silent_briefly(struct world *w);

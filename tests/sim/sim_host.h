@@ -66,6 +66,7 @@ enum op {
     OP_UPGRADE,
     OP_CUT,
     OP_REPLAY,
+    OP_FETCH,
     OP_REAP
 };
 
@@ -115,6 +116,10 @@ struct pg {
     bool op_stalled; /* its time came while frozen */
     bool sealed;
     lsn_t sealed_lsn;
+    lsn_t damaged_at;     /* replay cannot pass the record that begins here; 0: there is none */
+    bool no_sessions;     /* a standby answers no query */
+    bool started_sealed;  /* it has had no upstream since its start */
+    uint64_t fetched_seq; /* the goal for which WAL was last copied from another standby */
     ns_t promote_ns, replay_ns;
     uint64_t armed_term; /* the guard freezes it whenever no deadline of that term lies ahead */
     uint32_t promote_timeline;

@@ -283,6 +283,7 @@ void wal_connect(struct world *w, int standby)
     w->repl[i][standby].last = w->repl[standby][i].last =
         w->now; /* another connection waits for no retransmission */
     s->conn = ++w->conn_next;
+    s->damaged_at = 0; /* It is fetched again. */
     s->last_msg = w->now;
     struct sender *x = &p->sender[standby];
     *x = (struct sender){.up = true,

@@ -7,6 +7,7 @@
  *   a deadline missed, or the target silent, before the RELEASE: UNDO (start again, clear the record) -> NONE */
 #include "mesh/core/commands/switchover.h"
 
+#include "mesh/core/commands/switchover_wait.h"
 #include "mesh/core/state/members.h"
 #include "mesh/core/state/operation.h"
 #include "mesh/core/primary/primary.h"
@@ -140,6 +141,29 @@ static bool propose_switchover(struct core *c)
     return true;
 }
 
+static bool is_delayed(struct core *c)
+{
+    char why[TEXT_SIZE];
+    enum switchover_wait wait = switchover_wait_check(c);
+    if (wait != SWITCHOVER_GOES && !c->operation.told_wait) {
+        switchover_wait_describe(c, wait, why, sizeof why);
+        event_say(c, "+switchover-waits", "%s; writes go on meanwhile", why);
+        c->operation.told_wait = true;
+    }
+    return wait != SWITCHOVER_GOES;
+}
+
+static void give_up_waiting(struct core *c, enum switchover_wait wait)
+{
+    char why[TEXT_SIZE], detail[TEXT_SIZE * 2];
+    switchover_wait_describe(c, wait, why, sizeof why);
+    snprintf(detail, sizeof detail, "%s. Nothing was changed.", why);
+    if (wait == SWITCHOVER_REPLAY)
+        give_up(c, "the target is too far behind", detail, "Try again when it has caught up, or name another standby.");
+    else
+        give_up(c, "another operation is under way", detail, "Try again when \"pgmesh status\" shows it streaming.");
+}
+
 /* The checkpoint is written: nobody has noticed anything yet, and the target may have become unfit meanwhile. */
 static void announce(struct core *c)
 {
@@ -160,7 +184,7 @@ static void announce(struct core *c)
         give_up(c, why, detail, "Nothing was changed.");
         return;
     }
-    if (takeover_waits(c, o->command.target))
+    if (is_delayed(c) || takeover_waits(c, o->command.target))
         return; /* of all the waiting that a switchover needs, this nobody notices */
     if (!propose_switchover(c))
         return; /* in a moment */
@@ -177,7 +201,10 @@ static void drive_checkpoint(struct core *c)
                    c->sample.progress == PG_GOAL_REACHED;
     const char *waits = operation_restarts(c) ? NULL : takeover_waits(c, c->operation.command.target);
     if (!is_primary(c) || !lease_held(c) || late || decided(c)->term != c->operation.command.term) {
-        if (written && waits)
+        enum switchover_wait wait = written && late && !operation_restarts(c) ? switchover_wait_check(c) : SWITCHOVER_GOES;
+        if (wait != SWITCHOVER_GOES)
+            give_up_waiting(c, wait);
+        else if (written && waits)
             give_up(
                 c, waits,
                 "A member that was started a moment ago refuses takeovers for the longest lease. Nothing was changed.",

@@ -170,12 +170,22 @@ static bool is_spared(const struct core *c, member_id id)
            !seal_needed(base_record(c), id) && !MUTANT(DELAYED_SEALED);
 }
 
+/* Until every replay is done, a seal may still be replaced by a better one, and that message can be lost. */
+static bool seals_may_change(const struct core *c)
+{
+    for (int i = 0; i < c->proposer.n_seals; i++)
+        if (seal_is_unfinished(c, &c->proposer.seals[i]))
+            return true;
+    return false;
+}
+
 static void send_seal(struct core *c)
 {
+    bool again = seals_may_change(c);
     struct seal m = {.ballot = c->proposer.ballot, .term = decided(c)->term};
     for (int i = 0; i < decided(c)->n_databases; i++) {
         member_id to = decided(c)->databases[i];
-        if (sealed_by(&c->proposer, to) || is_spared(c, to))
+        if ((sealed_by(&c->proposer, to) && !again) || is_spared(c, to))
             continue;
         if (to == c->self)
             seal_myself(c, &m);
@@ -279,16 +289,27 @@ enum reject on_nack(struct core *c, const struct nack *n, member_id origin)
     return REJECT_NONE;
 }
 
+/* Each seal of a ballot is a true bound.  A later one has more WAL, or less of it to replay. */
+static bool seal_replaces(const struct sealed_statement *s, const struct sealed_statement *held)
+{
+    int order = sealed_cmp(&s->sealed, &held->sealed);
+    return s->sealed.dir == held->sealed.dir && (order > 0 || (order == 0 && s->backlog_bytes < held->backlog_bytes));
+}
+
 enum reject on_sealed(struct core *c, const struct sealed_statement *s)
 {
     struct proposer *p = &c->proposer;
     if (p->phase != PROPOSER_PREPARE || !p->takeover || ballot_cmp(s->ballot, p->ballot) != 0)
         return REJECT_STALE;
-    if (sealed_by(p, s->sealed.id) || p->n_seals == DATABASES_MAX)
+    int at = 0;
+    while (at < p->n_seals && p->seals[at].sealed.id != s->sealed.id)
+        at++;
+    if (at == DATABASES_MAX || (at < p->n_seals && !seal_replaces(s, &p->seals[at])))
         return REJECT_STALE;
     if (s->sealed.id != c->self && !sealed_holds(c, s, true))
         return REJECT_STATEMENT;
-    p->seals[p->n_seals++] = *s;
+    p->seals[at] = *s;
+    p->n_seals += at == p->n_seals;
     return REJECT_NONE;
 }
 
@@ -408,10 +429,10 @@ static void takeover_build(struct core *c, const struct sealed_statement *use, i
     bool repeats =
         record_unserved(&r) && use[best].sealed.id == r.primary && use[best].sealed.dir == r.primary_dir;
     if (!repeats) { /* a first start that is repeated finds its timeline in the directory */
-        uint32_t timeline = timeline_next(c, use[best].sealed.timeline);
-        lineage_append(&r, use[best].sealed.timeline,
-                       (struct history_row){
-                           .timeline = timeline, .switch_lsn = use[best].sealed.lsn, .term = r.term + 1});
+        struct sealed fork = seal_find_fork(c, &use[best]);
+        uint32_t timeline = timeline_next(c, fork.timeline);
+        lineage_append(&r, fork.timeline,
+                       (struct history_row){.timeline = timeline, .switch_lsn = fork.lsn, .term = r.term + 1});
     }
     r.version++;
     r.term++;
@@ -467,6 +488,29 @@ static void change_found(struct core *c)
     accept_begin(c);
 }
 
+/* The seal that is furthest ahead has not been replayed.  Returns whether that explains the wait. */
+static bool tell_replay(struct core *c, member_id ahead)
+{
+    struct proposer *p = &c->proposer;
+    const struct sealed_statement *s = p->seals;
+    while (s < p->seals + p->n_seals && s->sealed.id != ahead)
+        s++;
+    if (s == p->seals + p->n_seals || !seal_is_unfinished(c, s))
+        return false;
+    if (seal_is_stuck(c, ahead)) {
+        p->told_short = true;
+        event_say(c, "+operator-needed",
+                  "%s cannot read the last %llu bytes of its WAL, and no other standby has them; bring %s back, or "
+                  "\"pgmesh failover --allow-data-loss\"",
+                  member_name(c, ahead), (unsigned long long)s->backlog_bytes, member_name(c, decided(c)->primary));
+    } else if (!p->told_replay) {
+        p->told_replay = true;
+        event_say(c, "+replay-awaited", "%s has %llu bytes of WAL to replay; the failover goes on when it is done",
+                  member_name(c, ahead), (unsigned long long)s->backlog_bytes);
+    }
+    return true;
+}
+
 /* The voters agree, and yet nobody may be promoted: the one case that waits for a person (or for the databases that
  * are missing). */
 static void seals_short(struct core *c)
@@ -475,8 +519,10 @@ static void seals_short(struct core *c)
     if (p->told_short ||
         instant_elapsed_most(c->now, p->started).ns < span_ms(2 * (int64_t)c->set.lease_ms).ns)
         return;
-    p->told_short = true;
     member_id barred = seals_barred(c, base_record(c));
+    if (tell_replay(c, barred))
+        return;
+    p->told_short = true;
     if (barred != MEMBER_NONE) {
         event_say(c, "+operator-needed",
                   "%s has commits that nobody else has, and may not be promoted; bring %s back, set candidate = on "

@@ -16,8 +16,53 @@ bool sealed_by(const struct proposer *p, member_id id)
     return false;
 }
 
+/* Older programs seal after replay, and their backlog is a record that has only partly arrived. */
+bool seal_is_unfinished(const struct core *c, const struct sealed_statement *s)
+{
+    int i = member_index(c, s->sealed.id);
+    return s->backlog_bytes != 0 && (i == c->self_index || c->peers[i].beat.seal_replay != 0);
+}
+
+bool seal_is_stuck(const struct core *c, member_id id)
+{
+    if (id == c->self)
+        return c->sample.sealed && c->sample.replay == PG_REPLAY_STUCK;
+    return c->peers[member_index(c, id)].beat.seal_replay == 1 + PG_REPLAY_STUCK;
+}
+
+/* Only the database that carries the operator's command out knows exactly how far it can read. */
+static bool gives_up_rest(const struct core *c, const struct sealed_statement *s)
+{
+    const struct proposer *p = &c->proposer;
+    return p->has_command && p->command.allow_data_loss && s->sealed.id == c->self && seal_is_unfinished(c, s) &&
+           seal_is_stuck(c, c->self);
+}
+
+struct sealed seal_find_fork(const struct core *c, const struct sealed_statement *s)
+{
+    struct sealed fork = s->sealed;
+    if (gives_up_rest(c, s)) {
+        fork.lsn = c->sample.replay_lsn;
+        fork.timeline = c->sample.timeline;
+        fork.wal_term = record_term_of_timeline(decided(c), fork.timeline);
+    }
+    return fork;
+}
+
+/* Has that database sealed, and finished its replay or found that it cannot? */
+static bool has_finished(const struct core *c, member_id id)
+{
+    const struct proposer *p = &c->proposer;
+    for (int i = 0; i < p->n_seals; i++)
+        if (p->seals[i].sealed.id == id)
+            return !seal_is_unfinished(c, &p->seals[i]) || seal_is_stuck(c, id);
+    return false;
+}
+
 static bool seal_eligible(const struct core *c, const struct sealed_statement *s)
 {
+    if (seal_is_unfinished(c, s) && !gives_up_rest(c, s) && !MUTANT(UNREPLAYED_CHOSEN))
+        return false;
     if (s->sealed.id == c->self)
         return may_be_promoted(c) && !(c->sample.preflight & PREFLIGHT_BARS);
     int i = member_index(c, s->sealed.id);
@@ -28,7 +73,7 @@ static bool seal_eligible(const struct core *c, const struct sealed_statement *s
 static struct candidate as_candidate(const struct core *c, const struct record *base,
                                      const struct sealed_statement *s)
 {
-    struct candidate k = {.sealed = s->sealed, .eligible = true, .backlog_bytes = s->backlog_bytes};
+    struct candidate k = {.sealed = seal_find_fork(c, s), .eligible = true, .backlog_bytes = s->backlog_bytes};
     int i = member_index(c, s->sealed.id), primary = member_index(c, base->primary);
     k.named = c->proposer.has_command ? c->proposer.command.target == s->sealed.id
                                       : c->disk.has_release && c->disk.release.term == base->term &&
@@ -48,31 +93,38 @@ static bool seal_is_better(const struct core *c, const struct record *base, cons
     return candidate_cmp(&a, &b, NULL) < 0;
 }
 
-/* Seals of databases that must not be promoted are left out while the rest still suffices; otherwise the best of all must be fit, or
- * nobody is proposed. */
-static int choose_seals(const struct core *c, const struct record *base, struct sealed_statement *use,
-                        int *best)
+static bool seal_is_usable(const struct record *base, const struct sealed_statement *s)
+{
+    return record_is_database(base, s->sealed.id) && seal_counts(base, &s->sealed);
+}
+
+/* The best database that may be promoted is proposed, if the seals that are not ahead of it suffice.  Those of databases that must not be
+ * promoted are shown only if they are needed. */
+static int choose_seals(const struct core *c, const struct record *base, struct sealed_statement *use, int *best)
 {
     const struct proposer *p = &c->proposer;
+    const struct sealed_statement *chosen = NULL;
     bool loss = p->has_command && p->command.allow_data_loss;
     if (MUTANT(RELEASE_SKIPS_SEALING))
         loss |= c->judged.verdict == VERDICT_RELEASED;
+    for (const struct sealed_statement *s = p->seals; s < p->seals + p->n_seals; s++)
+        if (seal_is_usable(base, s) && seal_eligible(c, s) && (!chosen || seal_is_better(c, base, s, chosen)))
+            chosen = s;
+    if (!chosen || (!loss && data_loss_is_too_large(c, &chosen->sealed)))
+        return 0;
     for (int pass = 0; pass < 2; pass++) {
-        struct sealed s[DATABASES_MAX];
+        struct sealed shown[DATABASES_MAX];
         int n = 0;
-        for (int i = 0; i < p->n_seals; i++)
-            if (record_is_database(base, p->seals[i].sealed.id) && seal_counts(base, &p->seals[i].sealed) &&
-                (pass == 1 || seal_eligible(c, &p->seals[i]))) {
-                use[n] = p->seals[i];
-                s[n++] = p->seals[i].sealed;
-            }
-        if (n == 0 || !(loss || seals_prove(c, base, s, (size_t)n)))
-            continue;
-        *best = 0;
-        for (int i = 1; i < n; i++)
-            if (seal_is_better(c, base, &use[i], &use[*best]))
-                *best = i;
-        if (seal_eligible(c, &use[*best]) && (loss || !data_loss_is_too_large(c, &use[*best].sealed)))
+        for (const struct sealed_statement *s = p->seals; s < p->seals + p->n_seals; s++) {
+            bool ahead = sealed_cmp(&s->sealed, &chosen->sealed) > 0 && !MUTANT(NOT_BEST_SEALED);
+            if (!seal_is_usable(base, s) || ahead || (pass == 0 && !seal_eligible(c, s)))
+                continue;
+            if (s == chosen)
+                *best = n;
+            use[n] = *s;
+            shown[n++] = s->sealed;
+        }
+        if (loss || seals_prove(c, base, shown, (size_t)n))
             return n;
     }
     return 0;
@@ -136,7 +188,7 @@ static bool successor_awaited(const struct core *c)
     int i = member_index(c, r->successor);
     bool there = i == c->self_index ? may_be_promoted(c) && !(c->sample.preflight & PREFLIGHT_BARS)
                                     : i >= 0 && database_eligible(c, i);
-    return there && !sealed_by(&c->proposer, r->successor) &&
+    return there && !has_finished(c, r->successor) &&
            !instant_due_any(c->now, instant_add(c->proposer.enough,
                                                 span_ms(SUCCESSOR_WAITS * (int64_t)c->set.seal_wait_ms)));
 }
@@ -154,9 +206,9 @@ bool seals_are_complete(const struct core *c)
     const struct proposer *p = &c->proposer;
     if (successor_awaited(c))
         return false;
-    bool all = sealed_by(p, c->self) || !may_be_promoted(c); /* others may suffice before our own is there */
+    bool all = has_finished(c, c->self) || !may_be_promoted(c); /* others may suffice before our own is there */
     for (int i = 0; i < c->n_members; i++)
         all = all && (i == c->self_index || !database_eligible(c, i) || !is_awaited(c, i) ||
-                      sealed_by(p, c->members[i].id));
+                      has_finished(c, c->members[i].id));
     return all || instant_due_any(c->now, instant_add(p->enough, span_ms(c->set.seal_wait_ms)));
 }

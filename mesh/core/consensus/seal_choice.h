@@ -12,6 +12,12 @@ int seals_choose(const struct core *c, const struct record *base, struct sealed_
 /* Where the seals prove enough and yet nobody may be proposed: the database that has more WAL than those that may be promoted, and may
  * not be promoted itself; else MEMBER_NONE. */
 member_id seals_barred(const struct core *c, const struct record *base);
+/* Is that seal of a database whose replay has not reached its end? */
+bool seal_is_unfinished(const struct core *c, const struct sealed_statement *s);
+/* Is that database's replay unable to go on, by its own word? */
+bool seal_is_stuck(const struct core *c, member_id id);
+/* Where the timeline of the database with that seal would begin: at its end, unless an operator gives up WAL that cannot be read. */
+struct sealed seal_find_fork(const struct core *c, const struct sealed_statement *s);
 /* Can no better seal come?  All databases that are alive have sealed, or the wait is over. */
 bool seals_are_complete(const struct core *c);
 

@@ -1,18 +1,25 @@
 /* sealing.c: a database swears that it receives nothing any more, and where its WAL ends (docs/protocol.md,
  * "Takeover and seals", step 3).
  *
- * The order is the rule: the receiver is cut and all local WAL replayed (GOAL_SEAL reached), only then is the LSN read,
+ * The order is the rule: the receiver is cut, only then is the end of the WAL read,
  * then the ballot is stored, then the statement is signed and sent.  From then on this database replicates from a
  * primary, and grants it, only under a decided record at or above that ballot; there is no flag to clear.
+ *
+ * A seal is an upper bound of what this directory has acknowledged, and that is all the proof needs.  So it is given before replay is
+ * done, and also if replay is stuck; its backlog then says that this database cannot be promoted yet.  A proposer of an older version would
+ * not heed that, and is answered only when replay is done.
  *
  * The first primary of a cluster whose start failed has no WAL of this cluster to show.  To itself alone it seals at 0 without
  * PostgreSQL, so an adopted server that still runs is left alone.  Such a seal counts only where no primary was ever ready. */
 #include "mesh/core/consensus/sealing.h"
 
 #include "mesh/core/consensus/acceptor.h"
+#include "mesh/core/state/members.h"
 #include "mesh/core/state/send.h"
 
 #include <string.h>
+
+enum { FETCH_BYTES_MAX = 64 << 20 };
 
 bool start_repeatable(const struct core *c)
 {
@@ -52,6 +59,7 @@ enum reject sealing_begin(struct core *c, const struct seal *s, member_id origin
     if (c->sealing.active && ballot_cmp(s->ballot, c->sealing.ballot) < 0)
         return REJECT_STALE;
     c->sealing.active = true;
+    c->sealing.answered = false;
     c->sealing.ballot = s->ballot;
     c->sealing.asked_by = origin;
     return REJECT_NONE;
@@ -72,23 +80,37 @@ static bool sealed_at_zero(const struct core *c)
     return c->sealing.asked_by == c->self && start_repeatable(c);
 }
 
+static uint32_t sealed_timeline(const struct core *c)
+{
+    return c->sample.sealed_timeline ? c->sample.sealed_timeline : c->sample.timeline;
+}
+
+static uint64_t count_backlog(const struct pg_sample *s)
+{
+    if (s->replay == PG_REPLAY_DONE)
+        return 0;
+    return s->lsn > s->replay_lsn ? s->lsn - s->replay_lsn : 1;
+}
+
 static struct sealed_statement seal_sign(const struct core *c)
 {
     struct sealed_statement s = {.ballot = c->sealing.ballot};
     s.sealed = (struct sealed){.id = c->self, .dir = c->disk.dir};
     if (!sealed_at_zero(c)) {
         s.timeline_max = c->sample.timeline_max;
-        s.sealed.timeline = c->sample.timeline;
+        s.sealed.timeline = sealed_timeline(c);
         s.sealed.lsn = c->sample.lsn;
-        s.sealed.wal_term = record_term_of_timeline(decided(c), c->sample.timeline);
-        s.backlog_bytes = c->sample.lsn > c->sample.replay_lsn ? c->sample.lsn - c->sample.replay_lsn : 0;
+        s.sealed.wal_term = record_term_of_timeline(decided(c), s.sealed.timeline);
+        s.backlog_bytes = count_backlog(&c->sample);
+        if (MUTANT(UNREADABLE_LOWERS) && c->sample.replay == PG_REPLAY_STUCK)
+            s.sealed.lsn = c->sample.replay_lsn;
     }
     uint8_t bytes[STATEMENT_MAX];
     sign_make(s.signature, &c->secret, bytes, sealed_bytes(bytes, &c->cluster, &s));
     return s;
 }
 
-/* The hand has reached GOAL_SEAL, by the goal that is still in force. */
+/* The receiver is cut, by the goal that is still in force. */
 static bool cut(const struct core *c)
 {
     if (MUTANT(LSN_BEFORE_CUT))
@@ -96,10 +118,39 @@ static bool cut(const struct core *c)
     return c->goal.kind == GOAL_SEAL && c->sample.goal_seq == c->goal.seq && c->sample.sealed;
 }
 
+/* A standby that was promoted by hand is on a timeline of no term, so its seal would rank below every other, whatever it had acknowledged.
+ * It must not be counted in a set. */
+static bool is_off_record(const struct core *c)
+{
+    const struct record *r = decided(c);
+    bool counted = false;
+    for (int k = 0; k <= (r->joint ? 1 : 0); k++) {
+        const struct sync_member *m = sync_set_find(&r->sync[k], c->self);
+        counted = counted || (m && m->dir == c->disk.dir);
+    }
+    return counted && r->n_history != 0 && sealed_timeline(c) > r->timeline;
+}
+
+static bool may_answer(const struct core *c)
+{
+    int asker = member_index(c, c->sealing.asked_by);
+    bool understood = asker == c->self_index || (asker >= 0 && c->peers[asker].beat.seal_replay != 0);
+    return cut(c) && !is_off_record(c) &&
+           (c->sample.replay == PG_REPLAY_DONE || (understood && !MUTANT(SEAL_AFTER_REPLAY)));
+}
+
+/* Replay has finished, or WAL was copied, since we answered the ballot that is still open. */
+static bool answer_is_outdated(const struct core *c)
+{
+    const struct sealing *s = &c->sealing;
+    return s->answered && ballot_cmp(s->ballot, c->disk.sealed_for) == 0 && may_answer(c) &&
+           (s->answered_lsn != c->sample.lsn || s->answered_replay != c->sample.replay);
+}
+
 bool sealing_drive(struct core *c, struct sealed_statement *own)
 {
     struct sealing *s = &c->sealing;
-    if (!s->active)
+    if (!s->active && !answer_is_outdated(c))
         return false;
     if (ballot_cmp(s->ballot, decided_ballot(c)) <= 0) { /* overtaken by a decision */
         s->active = false;
@@ -111,7 +162,7 @@ bool sealing_drive(struct core *c, struct sealed_statement *own)
         s->active = false;
         return false;
     }
-    if (!cut(c) && !sealed_at_zero(c))
+    if (!may_answer(c) && !sealed_at_zero(c))
         return false;
     if (ballot_cmp(c->disk.sealed_for, s->ballot) < 0) {
         c->disk.sealed_for = s->ballot;
@@ -119,12 +170,47 @@ bool sealing_drive(struct core *c, struct sealed_statement *own)
             state_store(c);
         if (!sealed_at_zero(c))
             event_say(c, "+sealed", "sealed at %X/%X on timeline %u for %s", (unsigned)(c->sample.lsn >> 32),
-                      (unsigned)c->sample.lsn, c->sample.timeline, member_name(c, s->ballot.member));
+                      (unsigned)c->sample.lsn, sealed_timeline(c), member_name(c, s->ballot.member));
     }
     s->active = false;
+    s->answered = !sealed_at_zero(c);
+    s->answered_lsn = c->sample.lsn;
+    s->answered_replay = c->sample.replay;
+    c->speech.beat_now |= c->sample.replay != PG_REPLAY_DONE; /* Another standby may have to copy our last WAL. */
     *own = seal_sign(c);
     if (s->asked_by == c->self)
         return true;
     send_to(c, FRAME_SEALED, s->asked_by, wire_put_sealed(body_find_room(c), own));
     return false;
+}
+
+/* Would a takeover have to wait for that member's replay, although we could have its WAL at once? */
+static bool is_source(const struct core *c, int i)
+{
+    const struct heartbeat *h = &c->peers[i].beat;
+    const struct record *r = decided(c);
+    return i != c->self_index && peer_fresh(c, i, span_ms(c->set.lease_ms)) && h->seal_replay > 1 + PG_REPLAY_DONE &&
+           h->decided_term == r->term && h->pg.system_id == r->system_id && h->pg.timeline == c->sample.timeline &&
+           h->pg.wal_term != 0 && r->durability != DURABILITY_ASYNC && seal_needed(r, c->members[i].id);
+}
+
+void sealing_choose_source(const struct core *c, struct pg_goal *g)
+{
+    const struct pg_sample *s = &c->sample;
+    bool done = cut(c) && s->replay == PG_REPLAY_DONE;
+    if (!done) { /* A copy that is under way goes on. */
+        g->fetch_from = c->goal.fetch_from;
+        g->fetch_to = c->goal.fetch_to;
+        return;
+    }
+    if (!may_be_promoted(c) || (s->preflight & PREFLIGHT_BARS) || g->delayed || MUTANT(NO_WAL_COPY))
+        return;
+    for (int i = 0; i < c->n_members; i++) {
+        lsn_t end = c->peers[i].beat.pg.lsn;
+        bool wanted = end > s->lsn ? end - s->lsn <= FETCH_BYTES_MAX : end == c->goal.fetch_to;
+        if (is_source(c, i) && wanted && end > g->fetch_to) {
+            g->fetch_from = c->members[i].id;
+            g->fetch_to = end;
+        }
+    }
 }

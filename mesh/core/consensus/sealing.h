@@ -13,4 +13,7 @@ enum reject sealing_begin(struct core *c, const struct seal *s, member_id origin
 /* Seals when all is ready.  True: it was asked for by ourselves, and the statement is `own`. */
 bool sealing_drive(struct core *c, struct sealed_statement *own);
 
+/* While a takeover is open: if another sealed standby is a little ahead and has not replayed its WAL, the goal is to copy the rest. */
+void sealing_choose_source(const struct core *c, struct pg_goal *g);
+
 #endif

@@ -86,16 +86,25 @@ static int confirms_cmp(const struct core *c, int other)
     return decided(c)->durability == DURABILITY_ASYNC ? 0 : database_confirms(c, other) - c->set.confirms;
 }
 
+/* The choice among seals would pass over a standby with much to replay. */
+static uint64_t coarse_backlog(lsn_t lsn, lsn_t replay_lsn)
+{
+    enum { BACKLOG_SHIFT = 24 };
+    return lsn > replay_lsn ? (lsn - replay_lsn) >> BACKLOG_SHIFT : 0;
+}
+
 static int rank_of_self(const struct core *c)
 {
     struct candidate self = candidate_of(c, c->self_index);
     self.sealed.lsn >>= LEAD_SHIFT;
+    self.backlog_bytes = coarse_backlog(c->sample.lsn, c->sample.replay_lsn);
     int rank = self.eligible ? 0 : 1;
     for (int i = 0; i < c->n_members; i++) {
         if (i == c->self_index || !database_eligible(c, i))
             continue;
         struct candidate other = candidate_of(c, i);
         other.sealed.lsn >>= LEAD_SHIFT;
+        other.backlog_bytes = coarse_backlog(c->peers[i].beat.pg.lsn, c->peers[i].beat.pg.replay_lsn);
         if (other.named && !self.named)
             rank += 4;
         else if (!self.named && confirms_cmp(c, i) >= 0 &&

@@ -8,6 +8,7 @@
  *                          REWIND or CLONE; where the end of the local WAL is not known, SEAL first to learn it */
 #include "mesh/core/primary/goals.h"
 
+#include "mesh/core/consensus/sealing.h"
 #include "mesh/core/primary/clone_turn.h"
 #include "mesh/core/state/members.h"
 #include "mesh/core/state/notice.h"
@@ -123,6 +124,8 @@ static void goal_primary(struct core *c, const struct record *r, struct pg_goal 
     g->term = r->term;
     g->timeline = r->timeline;
     g->not_after = c->hold.until;
+    if (own && r->n_history != 0 && !MUTANT(PROMOTE_SHORT))
+        g->certified = r->history[r->n_history - 1].switch_lsn;
     g->sync = syncset_setting(c, r);
     g->checkpoint = operation_wants_checkpoint(c);
     g->successor = g->checkpoint ? operation_successor(c) : MEMBER_NONE;
@@ -195,7 +198,8 @@ static bool end_known(const struct core *c, const struct record *r, const struct
     if ((s->timeline == r->timeline && s->timeline != 0) || (g->delayed && s->phase == PG_RECOVERY && s->replay_lsn))
         return true;
     if (s->phase == PG_RECOVERY)
-        return c->goal.kind != GOAL_SEAL || (s->goal_seq == c->goal.seq && s->sealed);
+        return c->goal.kind != GOAL_SEAL || (s->goal_seq == c->goal.seq && s->sealed && s->replay != PG_REPLAY_RUNS &&
+                                             c->goal.fetch_from == MEMBER_NONE); /* A copy may be adding WAL. */
     if (s->phase != PG_DOWN || s->lsn == 0)
         return false;
     /* The WAL of one that crashed goes at least so far.  Past the fork by that, PostgreSQL may not start on it at all: what it must
@@ -264,6 +268,7 @@ static void goal_standby(struct core *c, const struct record *r, struct pg_goal 
         g->kind = GOAL_DOWN; /* a primary of another term: before anything else */
     } else if (c->disk.dir != 0 && sealed_above(c) && s->phase != PG_ABSENT) {
         g->kind = GOAL_SEAL;
+        sealing_choose_source(c, g);
     } else if (reform_in_force(c)) {
         g->kind = GOAL_KEEP; /* a takeover comes, by seals */
     } else if (!c->vouching.done) {
@@ -314,7 +319,7 @@ static bool same_goal(const struct pg_goal *a, const struct pg_goal *b)
 {
     return a->kind == b->kind && a->term == b->term && a->timeline == b->timeline && a->dir == b->dir &&
            a->system_id == b->system_id && a->back == b->back && a->replaced == b->replaced && a->upstream == b->upstream && a->checkpoint == b->checkpoint && a->successor == b->successor &&
-           a->delayed == b->delayed &&
+           a->delayed == b->delayed && a->fetch_from == b->fetch_from && a->fetch_to == b->fetch_to &&
            a->copy_orders == b->copy_orders && clone_turn_same(a->copy_turn, b->copy_turn) &&
            a->n_slots == b->n_slots &&
            memcmp(a->slots, b->slots, sizeof a->slots) == 0;

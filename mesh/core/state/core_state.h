@@ -154,6 +154,7 @@ struct proposer {
     struct sealed_statement seals[DATABASES_MAX];
     instant enough;  /* since when the seals suffice */
     bool told_short; /* the operator was told that they do not */
+    bool told_replay; /* ... or that a standby's replay is waited for */
     bool has_command;
     struct command command;
     struct proposal proposal; /* PROPOSER_ACCEPT */
@@ -203,6 +204,9 @@ struct operation {
     uint64_t version; /* of the record that fulfils it */
     instant proposed; /* a readmission: last; a switchover: since when the checkpoint stands */
     lsn_t stop_lsn;
+    lsn_t replay_mark; /* a switchover: what the target had received at replay_marked */
+    instant replay_marked;
+    bool replay_is_near, told_wait;
     uint64_t system_id; /* an upgrade: of the data that are to come, */
     uint32_t timeline;  /* and on which they begin */
 };
@@ -265,6 +269,9 @@ struct sealing {
     bool active;
     struct ballot ballot;
     member_id asked_by;
+    bool answered; /* The last answer stands; it is sent again when one of these changes. */
+    lsn_t answered_lsn;
+    enum pg_replay answered_replay;
 };
 
 /* For people alone. */

@@ -285,15 +285,29 @@ static struct wal_gap gap_of(const struct archived *last, uint64_t first)
     return gap;
 }
 
+/* Returns the size of a segment if the server will archive as a primary, and otherwise 0. */
+static uint32_t find_archived_bytes(struct hand *h)
+{
+    struct pg_config_state s = {.nobody = true};
+    struct pg_control control;
+    PGresult *r = h->seal.sessionless ? NULL : pg_conn_query(h, pg_conn_cache_control(h), OWN_SQL, ASK_MS, true);
+    bool known = PQresultStatus(r) == PGRES_TUPLES_OK;
+    uint32_t bytes = pg_conn_bool(r, 0, "archives") ? (uint32_t)pg_conn_number(r, 0, "bytes") : 0;
+    PQclear(r);
+    if (known)
+        return bytes;
+    pg_config_read_own(h, &s);
+    bool archives = pg_config_archives(h->config, &s);
+    pg_config_forget_own(&s);
+    return archives && pg_process_control(h, &control, NULL) ? control.segment_bytes : 0;
+}
+
 void pg_archive_doubt(struct hand *h)
 {
     struct wal_folder wal = folder_of(h);
     struct archived last = load_archived(h);
-    PGresult *r = pg_conn_query(h, pg_conn_cache_control(h), OWN_SQL, ASK_MS, true);
-    bool archives = PQresultStatus(r) == PGRES_TUPLES_OK && pg_conn_bool(r, 0, "archives");
-    uint32_t bytes = (uint32_t)pg_conn_number(r, 0, "bytes");
-    PQclear(r);
-    if (!archives || !bytes)
+    uint32_t bytes = find_archived_bytes(h);
+    if (!bytes)
         return;
     bool answered = last.of != MEMBER_NONE && last.timeline == h->sample.timeline;
     if (!answered) { /* the primary that is lost now was never asked: it is once it is back */

@@ -18,7 +18,7 @@
 #include "node/pg/settings/pg_parameters.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/health/pg_standbys.h"
-#include "node/pg/replication/pg_switch.h"
+#include "node/pg/replication/pg_seal_view.h"
 #include "node/pg/settings/pg_tls_watch.h"
 #include "node/pg/state/pg_network.h"
 

@@ -247,6 +247,21 @@ pid_t pg_process_server(struct hand *h)
     return cwd.st_dev == data.st_dev && cwd.st_ino == data.st_ino ? pid : 0;
 }
 
+bool pg_process_is_ready(struct hand *h)
+{
+    enum { STATUS_LINE = 8 };
+    char path[FILE_PATH_SIZE], line[FILE_PATH_SIZE] = "";
+    int n = 0;
+    if (!h->postmaster || pg_process_server(h) != h->postmaster || !hand_path(path, h->config->data_dir, "postmaster.pid"))
+        return false;
+    FILE *f = fopen(path, "re");
+    while (f && n < STATUS_LINE && fgets(line, sizeof line, f))
+        n++;
+    if (f)
+        fclose(f);
+    return n == STATUS_LINE && strncmp(line, "ready", strlen("ready")) == 0;
+}
+
 static bool is_ours(struct hand *h, pid_t pid)
 {
     char text[64];

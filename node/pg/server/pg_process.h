@@ -38,7 +38,9 @@ void pg_process_look(struct hand *h);
 
 /* The live postmaster of this directory, whoever started it; 0: none. */
 pid_t pg_process_server(struct hand *h);
-/* The same, if we did not start it. */
+/* Does our postmaster say in postmaster.pid that it accepts connections? */
+bool pg_process_is_ready(struct hand *h);
+/* The live postmaster, if we did not start it. */
 pid_t pg_process_foreign(struct hand *h);
 /* May it be stopped?  Once in a member's life, when it is to adopt what it finds. */
 bool pg_process_adopts(struct hand *h);

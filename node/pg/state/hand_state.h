@@ -15,6 +15,7 @@
 #include "node/pg/state/pg_config.h"
 #include "node/pg/state/pg_drift.h"
 #include "node/pg/state/pg_sigstop.h"
+#include "node/pg/state/pg_seal_state.h"
 #include "node/pg/state/pg_step.h"
 #include "node/pg/state/pg_clone_backoff.h"
 
@@ -104,6 +105,7 @@ struct hand {
     bool start_failed;      /* the last one did, whatever was ordered since */
     bool reached;           /* the goal was reached, */
     int reached_state;      /* in this state */
+    struct pg_seal_state seal;
     uint64_t promote_asked; /* goal term for which pg_promote was called */
     const char *version_dir; /* a mere check asks the programs of this directory's version; NULL: of our data directory's */
     int server_major;       /* of bin_dir/postgres, while it is the file that was asked; 0: unknown */

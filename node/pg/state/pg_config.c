@@ -97,6 +97,13 @@ bool pg_config_decodes(const struct config *c, const struct pg_config_state *s)
     return strcasecmp(value, "logical") == 0;
 }
 
+bool pg_config_archives(const struct config *c, const struct pg_config_state *s)
+{
+    char value[CONFIG_PARAMETER_SIZE];
+    find_setting(value, c, s, "archive_mode");
+    return !strcasecmp(value, "on") || !strcasecmp(value, "true") || !strcasecmp(value, "yes") || !strcmp(value, "1");
+}
+
 static bool copies_slots(const struct config *c, const struct pg_config_state *s)
 {
     return pg_config_decodes(c, s) && s->major >= FIRST_WITH_FAILOVER_SLOTS;

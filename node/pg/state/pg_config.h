@@ -91,6 +91,8 @@ enum pg_config_own pg_config_own(char out[static CONFIG_PARAMETER_SIZE], const s
                                  const struct pg_config_state *s, const char *name);
 /* Will the server have wal_level = logical? */
 bool pg_config_decodes(const struct config *c, const struct pg_config_state *s);
+/* Will it have archive_mode = on? */
+bool pg_config_archives(const struct config *c, const struct pg_config_state *s);
 /* The text of pgmesh_hba.conf; `adopted`: the lines of the directory's own pg_hba.conf, or NULL; `decodes`: members copy logical slots. */
 size_t pg_config_hba(char *out, size_t size, const struct config *c, const struct hand_member *members,
                      size_t n_members, const char *adopted, bool decodes);

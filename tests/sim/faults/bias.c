@@ -82,6 +82,11 @@ static const struct bias biases[] = {
     {.mutant = MUTANT_STRICT_STAYS_HOME, ONLY, .weight = {CUTS, [FAULT_HOST_CRASH] = 40}, .durability = DURABILITY_STRICT + 1, .two_sites = 1},
     {.mutant = MUTANT_RESTART_IN_SET, ONLY, .weight = {[FAULT_CMD_RESTART] = 60, [FAULT_CMD_RESTART_ONE] = 20}, SYNC, .databases = 3, .k = 1},
     {.mutant = MUTANT_RESTART_TOGETHER, ONLY, .weight = {[FAULT_CMD_RESTART] = 60}, SYNC, .databases = 3, .k = 1},
+    {.mutant = MUTANT_UNREPLAYED_CHOSEN, SYNC, .databases = 3, .witnesses = 2, .k = 1, .quiet = 1, .directed = plan_unreadable_ahead},
+    {.mutant = MUTANT_UNREADABLE_LOWERS, ONLY, .weight = {LATE_WAL, [FAULT_WAL_UNREADABLE] = 50, [FAULT_SLOW_REPLAY] = 15, [FAULT_NO_SESSIONS] = 10}, SYNC, .databases = 3, .k = 1, .slow_wal = 1},
+    {.mutant = MUTANT_PROMOTE_SHORT, SYNC, .databases = 3, .witnesses = 2, .k = 1, .quiet = 1, .directed = plan_damaged_elect},
+    {.mutant = MUTANT_SEAL_AFTER_REPLAY, SYNC, .databases = 3, .witnesses = 2, .k = 1, .quiet = 1, .directed = plan_replay_backlog},
+    {.mutant = MUTANT_NO_WAL_COPY, SYNC, .databases = 3, .witnesses = 2, .k = 1, .quiet = 1, .directed = plan_unreadable_ahead},
     {.mutant = MUTANT_GUARD_SLEEPS, ONLY, .weight = {[FAULT_CUT_MEMBER] = 50, [FAULT_PAUSE_AGENT] = 50}},
 };
 // clang-format on

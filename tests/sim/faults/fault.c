@@ -368,6 +368,8 @@ static void befall(struct world *w, const struct fault *f, int via)
     case FAULT_KEY_THIEF: rotate_thief(w, f->who); break;
     case FAULT_START_FAILS: m->pg.refuses = true; break;
     case FAULT_FORBIDS: m->pg.forbids = true; break;
+    case FAULT_WAL_UNREADABLE: seal_damage_wal(w, f->who, f->arg); break;
+    case FAULT_NO_SESSIONS: m->pg.no_sessions = true; break;
     case FAULT_CMD_UPGRADE:
     case FAULT_CMD_REST:
     case FAULT_CMD_REST_END:
@@ -460,6 +462,8 @@ void fault_heal(struct world *w, int index)
     case FAULT_ENEMY: w->enemy_rate = 0; break;
     case FAULT_START_FAILS: m->pg.refuses = false; break;
     case FAULT_FORBIDS: m->pg.forbids = false; break;
+    case FAULT_WAL_UNREADABLE: m->pg.damaged_at = 0; break;
+    case FAULT_NO_SESSIONS: m->pg.no_sessions = false; break;
     }
     TELL(w, "HEALED %s %s", fault_name(f->kind), world_name(w, f->who));
 }

@@ -35,6 +35,7 @@ static const uint8_t usual[FAULT_COUNT] = {
     [FAULT_CMD_RESTART] = 4,     [FAULT_CMD_RESTART_ONE] = 4,
     [FAULT_CMD_CANCEL] = 1,      [FAULT_CMD_REST] = 4,
     [FAULT_CMD_REST_END] = 1,
+    [FAULT_WAL_UNREADABLE] = 4,  [FAULT_NO_SESSIONS] = 2,
 };
 
 static enum fault_kind draw_kind(struct world *w, const uint8_t *weight)
@@ -58,6 +59,8 @@ static enum target draw_target_kind(struct world *w, enum fault_kind k)
     case FAULT_PG_HANG: return rng_chance(&w->rng, 800) ? TARGET_PRIMARY : TARGET_STANDBY;
     case FAULT_SLOW_PROMOTE:
     case FAULT_SLOW_REPLAY:
+    case FAULT_WAL_UNREADABLE:
+    case FAULT_NO_SESSIONS:
     case FAULT_STRAY_TIMELINE:
     case FAULT_CMD_REST:
     case FAULT_CMD_SWITCHOVER:

@@ -13,7 +13,7 @@
  *   L5   a promise tells of the highest record that its voter accepted before
  *   L6   between a decided record and the next the voters differ by one step
  *   L7   every seal that a takeover shows is on the sealed database's disk; the proposed primary is among them, and none
- *        is ahead of it
+ *        is ahead of it; it has replayed all that it sealed, unless an operator accepts a loss
  *   L8   a released term is not asked for again, nor granted by the one that released it
  *   L9   a primary's change is on its disk before it leaves
  *   L10  a joint is left for its new set when the setting is in force and k of that set have flushed past that point
@@ -166,6 +166,9 @@ static void takeover_sealed(struct world *w, const struct decided *d)
     }
     if (!best)
         violate(w, "L7", "%s is proposed for term %llu and not sealed",
+                world_name(w, world_index(w, d->record.primary)), (unsigned long long)d->record.term);
+    if (best->backlog_bytes && !(j->has_command && j->command.allow_data_loss))
+        violate(w, "L7", "%s is proposed for term %llu, and has not replayed what it sealed",
                 world_name(w, world_index(w, d->record.primary)), (unsigned long long)d->record.term);
     for (int k = 0; k < j->n_seals; k++) {
         const struct sealed *s = &j->seals[k].sealed;

@@ -185,7 +185,7 @@ START_TEST(the_rest_of_a_segment_is_waited_for)
     r->pg.progress = PG_GOAL_REACHED;
     rig_wait(r, 300);
     ck_assert_int_eq(decided(r->core)->switchover_to, MEMBER_NONE);
-    r->beat[DB2].pg.lsn = r->pg.lsn;
+    r->beat[DB2].pg.lsn = r->beat[DB2].pg.replay_lsn = r->pg.lsn;
     rig_wait(r, 100);
     ck_assert_int_eq(decided(r->core)->switchover_to, DB2);
 }

@@ -1,0 +1,61 @@
+#include "mesh/core/commands/switchover_wait.h"
+
+#include <stdio.h>
+
+#include "mesh/core/state/members.h"
+
+enum {
+    SMALL_BYTES = 1 << 20,
+    HELD_BYTES = 16 << 20, /* Replay that is paused or blocked goes on only with the seal. */
+    REPLAY_MS = 1000       /* Half of this is the age of what a heartbeat reports. */
+};
+
+static uint64_t count_backlog(const struct pg_report *g)
+{
+    return g->lsn > g->replay_lsn ? g->lsn - g->replay_lsn : 0;
+}
+
+/* A busy standby always has a backlog, and its size says little.  So the time is measured that replay takes to
+ * pass what the standby had received at some moment. */
+static bool replay_is_behind(struct core *c, const struct pg_report *g)
+{
+    struct operation *o = &c->operation;
+    bool held = (g->preflight & (PREFLIGHT_REPLAY_PAUSED | PREFLIGHT_CONFLICT)) != 0;
+    if (o->replay_is_near || count_backlog(g) <= (held ? HELD_BYTES : SMALL_BYTES))
+        return false;
+    if (g->replay_lsn < o->replay_mark)
+        return true;
+    o->replay_is_near =
+        o->replay_mark != 0 && instant_elapsed_most(c->now, o->replay_marked).ns <= span_ms(REPLAY_MS).ns;
+    o->replay_mark = g->lsn;
+    o->replay_marked = c->now;
+    return !o->replay_is_near;
+}
+
+static int find_rewinding(const struct core *c)
+{
+    for (int i = 0; i < c->n_members; i++)
+        if (i != c->self_index && c->peers[i].beat.rewinding && peer_fresh(c, i, span_ms(c->set.lease_ms)))
+            return i;
+    return -1;
+}
+
+enum switchover_wait switchover_wait_check(struct core *c)
+{
+    int target = member_index(c, c->operation.command.target);
+    if (target >= 0 && replay_is_behind(c, &c->peers[target].beat.pg))
+        return SWITCHOVER_REPLAY;
+    return find_rewinding(c) >= 0 ? SWITCHOVER_REWIND : SWITCHOVER_GOES;
+}
+
+void switchover_wait_describe(const struct core *c, enum switchover_wait wait, char *out, size_t size)
+{
+    int i = wait == SWITCHOVER_REWIND ? find_rewinding(c) : member_index(c, c->operation.command.target);
+    if (i < 0 || wait == SWITCHOVER_GOES)
+        snprintf(out, size, "%s", "");
+    else if (wait == SWITCHOVER_REWIND)
+        snprintf(out, size, "%s is being rewound from the primary", c->members[i].name);
+    else
+        snprintf(out, size, "%s has %llu MB of WAL to replay", c->members[i].name,
+                 (unsigned long long)(count_backlog(&c->peers[i].beat.pg) >> 20));
+}

@@ -1,0 +1,18 @@
+/* switchover_wait.h: what a planned switchover waits for while the primary still accepts writes. */
+#ifndef PGMESH_MESH_CORE_COMMANDS_SWITCHOVER_WAIT_H
+#define PGMESH_MESH_CORE_COMMANDS_SWITCHOVER_WAIT_H
+
+#include "mesh/core/state/core_state.h"
+
+enum switchover_wait {
+    SWITCHOVER_GOES,
+    SWITCHOVER_REPLAY, /* Writes would stop until the target has replayed its backlog. */
+    SWITCHOVER_REWIND  /* Stopping the primary would break a rewind off, and force a full clone. */
+};
+
+/* To be called at each step before the switchover is announced, since it times the target's replay. */
+enum switchover_wait switchover_wait_check(struct core *c);
+/* Writes a sentence that names the member which is waited for. */
+void switchover_wait_describe(const struct core *c, enum switchover_wait wait, char *out, size_t size);
+
+#endif

@@ -1,0 +1,257 @@
+#include "node/pg/replication/pg_promote.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "node/pg/archive/pg_archive.h"
+#include "node/pg/replication/pg_fork_check.h"
+#include "node/pg/replication/pg_seal.h"
+#include "node/pg/replication/pg_seal_view.h"
+#include "node/pg/replication/pg_slots.h"
+#include "node/pg/server/pg_conn.h"
+#include "node/pg/server/pg_conn_cache.h"
+#include "node/pg/server/pg_process.h"
+#include "node/pg/state/hand_state.h"
+
+enum { POLL_MS = 1, ASK_MS = 2000, GUARD_MS = 1000 };
+
+/* ---- timelines ---- */
+
+#define FILLER_TEXT "1\t0/1\tmade by pgmesh: this timeline was never used\n"
+
+static bool history_path(struct hand *h, char out[static FILE_PATH_SIZE], uint32_t id)
+{
+    return hand_path(out, h->config->data_dir, "pg_wal/%08X.history", id);
+}
+
+static bool is_filler(const char *path)
+{
+    char text[sizeof FILLER_TEXT + 1] = "";
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    ssize_t n = fd >= 0 ? read(fd, text, sizeof text - 1) : -1;
+    if (fd >= 0)
+        close(fd);
+    return n == (ssize_t)strlen(FILLER_TEXT) && strcmp(text, FILLER_TEXT) == 0;
+}
+
+void pg_promote_clean_history(struct hand *h)
+{
+    char path[FILE_PATH_SIZE];
+    for (uint32_t top; (top = pg_process_timeline_max(h)) > 0;) {
+        if (!history_path(h, path, top) || !is_filler(path) || unlink(path) < 0)
+            return;
+    }
+}
+
+/* A standby that waits for WAL keeps looking for new history files, so a file gets such a name only when it
+ * is complete and belongs to PostgreSQL's user. */
+static bool write_filler(struct hand *h, const char *path)
+{
+    unlink(path);
+    int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
+    bool ok = fd >= 0 && (!h->drop || fchown(fd, h->uid, h->gid) == 0) &&
+              write(fd, FILLER_TEXT, strlen(FILLER_TEXT)) == (ssize_t)strlen(FILLER_TEXT) && fsync(fd) == 0;
+    if (fd >= 0)
+        close(fd);
+    return ok;
+}
+
+/* PostgreSQL counts up from its own timeline and takes the first one without a history file, so the ones in
+ * between must look used.  They are links to one file, which is flushed once. */
+static bool fill_history(struct hand *h, uint32_t from, uint32_t to, struct problem *err)
+{
+    char one[FILE_PATH_SIZE], path[FILE_PATH_SIZE];
+    if (!hand_path(one, h->config->data_dir, "pg_wal/pgmesh-history.tmp"))
+        return problem_fact(err, "the path of the data directory is too long");
+    if (from < to && !write_filler(h, one))
+        return problem_fact(err, "could not write \"%s\": %s", one, strerror(errno));
+    for (uint32_t id = from; id < to; id++)
+        if (!history_path(h, path, id) || (link(one, path) != 0 && errno != EEXIST))
+            return problem_fact(err, "could not write \"%s\": %s", path, strerror(errno));
+    unlink(one);
+    return hand_path(path, h->config->data_dir, "pg_wal") && pg_process_sync_dir(path);
+}
+
+/* ---- before the promotion ---- */
+
+uint32_t pg_promote_identify(struct hand *h)
+{
+    PGresult *id = pg_conn_query(h, pg_conn_cache_walsender(h), "IDENTIFY_SYSTEM", ASK_MS, true);
+    uint32_t timeline = 0;
+    if (PQresultStatus(id) == PGRES_TUPLES_OK) {
+        timeline = (uint32_t)pg_conn_number(id, 0, "timeline");
+        hand_edit(h);
+        h->sample.timeline = timeline;
+        h->sample.system_id = pg_conn_number(id, 0, "systemid");
+        h->sample.lsn = pg_conn_lsn(id, 0, "xlogpos");
+        if (timeline > h->sample.timeline_max)
+            h->sample.timeline_max = timeline;
+        pthread_mutex_unlock(&h->lock);
+    }
+    PQclear(id);
+    return timeline;
+}
+
+/* Replay that is done has reached the certified position, which counts as received.  Replay that is stuck is
+ * good enough only where an operator gave up what lies beyond. */
+static enum pg_outcome check_replay(struct hand *h, const struct pg_seal_proof *proof, uint32_t timeline)
+{
+    uint32_t top = pg_process_timeline_max(h);
+    if (timeline >= h->goal.timeline || top >= h->goal.timeline)
+        return hand_fail(h, "timeline %u is used already, %u was to be opened",
+                         timeline > top ? timeline : top, h->goal.timeline);
+    if (proof->replay == PG_REPLAY_STUCK && proof->replayed < h->goal.certified)
+        return hand_fail(h, "replay ends at %X/%X, before the certified position %X/%X",
+                         (unsigned)(proof->replayed >> 32), (unsigned)proof->replayed,
+                         (unsigned)(h->goal.certified >> 32), (unsigned)h->goal.certified);
+    const struct pg_shortfall expected = {.opened = h->goal.timeline,
+                                          .parent = proof->end.timeline,
+                                          .required = proof->replayed,
+                                          .end = proof->end.lsn};
+    /* If the note cannot be written, the comparison with the certified position above has to do. */
+    pg_fork_check_expect(h, &expected);
+    return OUTCOME_REACHED;
+}
+
+/* Does everything that needs no lease.  OUTCOME_REACHED: the server may be promoted. */
+static enum pg_outcome prepare_promotion(struct hand *h)
+{
+    struct problem why = {0};
+    struct pg_seal_proof proof;
+    struct pg_config_state s = {.sealed = true, .sync = h->goal.sync, .dir = h->goal.dir};
+    if (!pg_config_write(h, &s, &why))
+        return hand_fail(h, "%s", why.fact);
+    pg_process_reload(h);
+    enum pg_outcome o = pg_seal_prove(h, &proof);
+    if (o != OUTCOME_REACHED)
+        return o;
+    uint32_t timeline = proof.replay == PG_REPLAY_DONE ? proof.end.timeline : proof.timeline;
+    if ((o = check_replay(h, &proof, timeline)) != OUTCOME_REACHED)
+        return o;
+    hand_edit(h);
+    h->sample.timeline = timeline;
+    h->sample.lsn = proof.end.lsn;
+    pthread_mutex_unlock(&h->lock);
+    if (!h->seal.sessionless) /* Otherwise the slots are created once the server is the primary. */
+        pg_slots_keep(h);
+    pg_archive_doubt(h);
+    pg_seal_view_signal(h, proof.startup, SIGCONT); /* If it was stopped, it would never finish. */
+    if (!fill_history(h, timeline + 1, h->goal.timeline, &why))
+        return hand_fail(h, "%s", why.fact);
+    return OUTCOME_REACHED;
+}
+
+/* ---- the promotion ---- */
+
+/* This is all that pg_ctl promote and pg_promote() do. */
+static bool signal_promotion(struct hand *h)
+{
+    char path[FILE_PATH_SIZE];
+    if (!hand_path(path, h->config->data_dir, "promote"))
+        return false;
+    hand_files_as_postgres(h, true);
+    int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0600);
+    hand_files_as_postgres(h, false);
+    if (fd < 0)
+        return false;
+    close(fd);
+    return h->postmaster > 1 && kill(h->postmaster, SIGUSR1) == 0;
+}
+
+static enum pg_outcome request_promotion(struct hand *h)
+{
+    enum pg_outcome o;
+    while ((o = hand_in_time(h)) ==
+           OUTCOME_LATER) /* The election is decided, but the lease is not here yet. */
+        if (!hand_wait(h, -1, 0, POLL_MS))
+            return OUTCOME_AGAIN;
+    if (o != OUTCOME_AGAIN)
+        return o;
+    if (!fence_page_arm(h->setup.page, h->setup.bell, h->goal.term, GUARD_MS))
+        return hand_fail(h, "the guard does not answer");
+    o = hand_in_time(h);
+    if (o != OUTCOME_AGAIN) {
+        fence_page_disarm(h->setup.page, h->setup.bell);
+        return o;
+    }
+    h->promote_asked = h->goal.term;
+    hand_phase(h, PG_PROMOTING);
+    return signal_promotion(h) ? OUTCOME_AGAIN
+                               : hand_fail(h, "could not request the promotion: %s", strerror(errno));
+}
+
+/* The control file says so when recovery has ended. */
+static bool is_promoted_on_disk(struct hand *h)
+{
+    struct pg_control control;
+    return !atomic_load(&h->interrupt) && !pg_process_has_signal_file(h) &&
+           pg_process_control(h, &control, NULL) && !control.standby && pg_process_server(h) == h->postmaster;
+}
+
+static bool is_promoted(struct hand *h)
+{
+    if (pg_process_has_signal_file(h)) /* Until PostgreSQL removes it, a query could only wait for a lock. */
+        return false;
+    PGresult *r =
+        pg_conn_query(h, pg_conn_cache_control(h), "SELECT pg_is_in_recovery() AS recovery", ASK_MS, true);
+    bool known = PQresultStatus(r) == PGRES_TUPLES_OK, recovery = pg_conn_bool(r, 0, "recovery");
+    PQclear(r);
+    return known ? !recovery : is_promoted_on_disk(h);
+}
+
+enum pg_outcome pg_promote_standby(struct hand *h)
+{
+    if (hand_phase_now(h) != PG_PROMOTING || h->promote_asked != h->goal.term) {
+        enum pg_outcome o = prepare_promotion(h);
+        if (o != OUTCOME_REACHED)
+            return o;
+        o = atomic_load(&h->interrupt) ? OUTCOME_AGAIN : request_promotion(h);
+        if (o != OUTCOME_AGAIN || atomic_load(&h->interrupt))
+            return o;
+    }
+    if (is_promoted(h))
+        return pg_promote_finish(h);
+    hand_wait(h, h->postmaster_fd, POLLIN, POLL_MS);
+    return OUTCOME_AGAIN;
+}
+
+/* Returns the timeline that our own promotion opened, or 0. */
+static uint32_t identify_from_files(struct hand *h)
+{
+    if (h->promote_asked != h->goal.term || !is_promoted_on_disk(h))
+        return 0;
+    uint32_t timeline = pg_process_timeline_max(h);
+    hand_edit(h);
+    h->sample.timeline = h->sample.timeline_max = timeline;
+    pthread_mutex_unlock(&h->lock);
+    return timeline;
+}
+
+enum pg_outcome pg_promote_finish(struct hand *h)
+{
+    uint32_t timeline = pg_promote_identify(h);
+    if (timeline == 0 && (timeline = identify_from_files(h)) == 0)
+        return OUTCOME_LATER;
+    if (timeline != h->goal.timeline) {
+        bool promoted = h->promote_asked == h->goal.term;
+        pg_process_kill(h, ASK_MS);
+        if (promoted)
+            return hand_fail(h, "PostgreSQL opened timeline %u instead of %u", timeline, h->goal.timeline);
+        return OUTCOME_AGAIN; /* It was the primary of a former term, and comes back as a standby. */
+    }
+    if (!pg_fork_check_primary(h, timeline))
+        return OUTCOME_FAILED;
+    h->seal = (struct pg_seal_state){0};
+    hand_phase(h, PG_PRIMARY);
+    if (h->conf_known && h->conf.sealed) { /* The owner's restore_command applies again. */
+        struct pg_config_state s = h->conf;
+        s.sealed = false;
+        if (pg_config_write(h, &s, NULL))
+            pg_process_reload(h);
+    }
+    return OUTCOME_REACHED;
+}

@@ -1,0 +1,401 @@
+#include "node/pg/replication/pg_seal.h"
+
+#include <signal.h>
+#include <string.h>
+
+#include "mesh/io/system/log.h"
+#include "node/pg/archive/pg_archive.h"
+#include "node/pg/replication/pg_delayed.h"
+#include "node/pg/replication/pg_fork_check.h"
+#include "node/pg/replication/pg_seal_view.h"
+#include "node/pg/replication/pg_wal_catchup.h"
+#include "node/pg/server/pg_process.h"
+#include "node/pg/state/hand_state.h"
+
+enum {
+    POLL_MS = 1,
+    SLOW_POLL_MS = 10,
+    SLOW_AFTER_MS = 500,
+    DELAYED_POLL_MS = 200,
+    CONFIRM_MS = 4,       /* without a receiver, in case one had been requested and not yet started */
+    EARLY_MS = 10,        /* Replay that takes longer does not hold the seal back. */
+    STUCK_MS = 500,       /* a hundred attempts to read the next record */
+    RELOAD_MS = 500,      /* A reload that shows no effect by then has applied nothing. */
+    NO_SESSION_MS = 1500, /* A restart costs more than waiting this long for a session. */
+    STOPPED_MS = 200,
+    KILL_MS = 2000,
+    CALM_MS = 5000
+};
+
+#define LSN_ARGS(lsn) (unsigned)((lsn) >> 32), (unsigned)(lsn)
+
+/* ---- the end of the WAL ---- */
+
+static void remember_received(struct hand *h, uint32_t timeline, lsn_t lsn)
+{
+    struct pg_seal_state *s = &h->seal;
+    if (pg_delayed_wanted_ms(h) || (s->dir == h->goal.dir && s->timeline == timeline && s->received >= lsn))
+        return;
+    s->dir = h->goal.dir;
+    s->timeline = timeline;
+    s->received = lsn;
+}
+
+/* The furthest position that this directory is known to have had, by whatever evidence. */
+static lsn_t recall_received(const struct hand *h, const struct wal_reader *r, lsn_t received)
+{
+    uint32_t timeline = wal_reader_find_timeline(r, UINT64_MAX);
+    if (h->seal.dir == h->goal.dir && h->seal.timeline == timeline && h->seal.received > received)
+        received = h->seal.received;
+    if (timeline < h->goal.timeline && h->goal.certified > received)
+        received = h->goal.certified;
+    return received;
+}
+
+/* Finds the end from proof->replayed on proof->timeline.  With `walk`, `replayed` is first moved as far as
+ * the records can be read. */
+static bool find_end(struct hand *h, lsn_t received, bool walk, struct pg_seal_proof *proof)
+{
+    struct wal_reader *r = wal_reader_open(h->config->data_dir, proof->timeline);
+    if (!r)
+        return false;
+    /* The position of a receiver that has received nothing is the beginning of a segment. */
+    bool streamed = received >= proof->replayed && received % r->segment_bytes != 0;
+    if (walk) {
+        proof->replayed = wal_reader_walk(r, proof->replayed, UINT64_MAX);
+        proof->timeline = wal_reader_find_timeline(r, proof->replayed);
+    }
+    bool found = wal_end_find(r, proof->replayed, recall_received(h, r, received),
+                              streamed ? WAL_SEARCH_NEAR : WAL_SEARCH_ALL, &proof->end);
+    wal_reader_close(r);
+    if (found)
+        remember_received(h, proof->end.timeline, proof->end.lsn);
+    return found;
+}
+
+static bool find_end_from_control(struct hand *h, bool walk, struct pg_seal_proof *proof)
+{
+    struct pg_control control;
+    if (!pg_process_control(h, &control, NULL))
+        return false;
+    *proof = (struct pg_seal_proof){.replayed = control.lsn, .timeline = control.timeline};
+    return find_end(h, 0, walk, proof);
+}
+
+static enum pg_outcome fail_reading(struct hand *h)
+{
+    return hand_fail(h, "could not read the files in pg_wal, so the end of the WAL is not known");
+}
+
+static void report_seal(struct hand *h, const struct pg_seal_proof *proof)
+{
+    struct pg_sample *s = &h->sample;
+    hand_edit(h);
+    s->timeline = proof->replay == PG_REPLAY_DONE ? proof->end.timeline : proof->timeline;
+    s->sealed_timeline = proof->end.timeline;
+    s->lsn = proof->end.lsn;
+    s->replay_lsn = proof->replayed;
+    s->replay = proof->replay;
+    s->upstream = MEMBER_NONE;
+    s->sealed = true;
+    hand_post(h);
+}
+
+/* ---- without a session ---- */
+
+static enum pg_outcome restart_sealed(struct hand *h, const char *why)
+{
+    hand_edit(h);
+    uint32_t timeline = h->sample.timeline;
+    lsn_t received = h->sample.lsn;
+    pthread_mutex_unlock(&h->lock);
+    remember_received(h, timeline, received);
+    h->seal.restarted = true;
+    log_event(LOG_LEVEL_WARNING, "seal_restart", "restarting PostgreSQL without a WAL receiver: %s", why);
+    return pg_process_kill(h, KILL_MS) ? OUTCOME_AGAIN : OUTCOME_LATER;
+}
+
+/* A catalog lock that the lost primary held stays in force on its standbys until one is promoted. */
+static enum pg_outcome prove_without_session(struct hand *h, struct pg_seal_proof *proof)
+{
+    struct pg_seal_state *s = &h->seal;
+    if (atomic_load(&h->interrupt) || pg_process_server(h) != h->postmaster)
+        return OUTCOME_LATER;
+    if (!s->started_sealed)
+        return hand_ms_since(s->silent_since) < NO_SESSION_MS ? OUTCOME_LATER
+                                                              : restart_sealed(h, "it answers no query");
+    if (!s->sessionless)
+        log_event(LOG_LEVEL_WARNING, "seal_from_files",
+                  "PostgreSQL answers no query, so the end of its WAL is read from pg_wal");
+    s->sessionless = true;
+    bool delayed = pg_delayed_is(h);
+    if (!find_end_from_control(h, !delayed, proof))
+        return fail_reading(h);
+    proof->replay = delayed || proof->replayed >= proof->end.complete ? PG_REPLAY_DONE : PG_REPLAY_STUCK;
+    return OUTCOME_REACHED;
+}
+
+void pg_seal_report_stopped(struct hand *h)
+{
+    struct pg_seal_proof proof;
+    bool slow = h->postmaster ? h->seal.started_sealed && hand_ms_since(h->phase_since) >= STOPPED_MS
+                              : h->start_failed;
+    if (h->goal.kind != GOAL_SEAL || !h->seal.restarted || h->seal.dir != h->goal.dir || h->sample.sealed ||
+        !slow || !find_end_from_control(h, false, &proof))
+        return;
+    proof.replay = PG_REPLAY_RUNS;
+    report_seal(h, &proof);
+}
+
+/* ---- with a session ---- */
+
+static bool look(struct hand *h, struct pg_seal_view *v)
+{
+    instant asked = fence_now();
+    bool answered = pg_seal_view_read(h, v);
+    if (answered || atomic_load(&h->interrupt))
+        h->seal.silent_since = instant_never();
+    else if (instant_is_never(h->seal.silent_since))
+        h->seal.silent_since = asked;
+    return answered;
+}
+
+/* Writing the configuration again leaves out the owner's files if PostgreSQL refuses them by now. */
+static void repeat_reload(struct hand *h)
+{
+    const struct pg_config_state s = h->conf;
+    if (pg_config_write(h, &s, NULL))
+        pg_process_reload(h);
+}
+
+static enum pg_outcome handle_void_reload(struct hand *h, const struct pg_seal_view *v)
+{
+    if (h->seal.started_sealed)
+        return hand_fail(h, "primary_conninfo or restore_command is set although the server is sealed");
+    hand_edit(h);
+    if (v->received > h->sample.lsn)
+        h->sample.lsn = v->received;
+    pthread_mutex_unlock(&h->lock);
+    return restart_sealed(h, "a reload did not clear primary_conninfo and restore_command");
+}
+
+/* Returns OUTCOME_REACHED when nothing can arrive any more.  *answered is false if a query failed. */
+static enum pg_outcome await_cut(struct hand *h, struct pg_seal_view *v, bool *answered)
+{
+    struct pg_seal_push push = {.began = fence_now()};
+    instant gone_since = instant_never(), reloaded = push.began;
+    bool delayed = pg_delayed_is(h), signalled = false, repeated = false;
+    if (delayed)
+        pg_delayed_cut(h, NULL);
+    while ((*answered = look(h, v))) {
+        if (v->has_source && hand_ms_since(reloaded) >= RELOAD_MS) {
+            if (repeated)
+                return handle_void_reload(h, v);
+            repeat_reload(h);
+            repeated = true;
+            reloaded = fence_now();
+        }
+        /* The postmaster may have told our session of the reload, and not yet the startup process. */
+        if (!v->has_source && !signalled)
+            pg_seal_view_signal(h, v->startup, SIGHUP);
+        signalled = !v->has_source;
+        if (v->has_source || v->receiver || v->restoring)
+            gone_since = instant_never();
+        else if (instant_is_never(gone_since))
+            gone_since = fence_now();
+        else if (hand_ms_since(gone_since) >= CONFIRM_MS && (v->received || !delayed))
+            return OUTCOME_REACHED;
+        if (!delayed && !v->has_source)
+            pg_seal_view_push(h, v, &push);
+        if (!hand_wait(h, -1, 0, delayed && !v->received ? DELAYED_POLL_MS : POLL_MS))
+            return OUTCOME_AGAIN;
+    }
+    return OUTCOME_LATER;
+}
+
+/* Replay is stuck when it stands still although the startup process keeps trying to read on. */
+struct standstill {
+    lsn_t at;
+    instant since;
+    int looks, waits;
+};
+
+static bool is_stuck(struct hand *h, const struct pg_seal_view *v, struct standstill *s)
+{
+    if (v->replayed != s->at || (s->waits * 2 < s->looks && hand_ms_since(s->since) >= STUCK_MS))
+        *s = (struct standstill){.at = v->replayed, .since = fence_now()};
+    s->looks++;
+    s->waits += v->waits;
+    if (v->waits && hand_ms_since(s->since) >= STUCK_MS)
+        h->seal.stuck_at = v->replayed;
+    return h->seal.stuck_at == v->replayed;
+}
+
+static enum pg_outcome await_replay(struct hand *h, struct pg_seal_view *v, bool report_early,
+                                    struct pg_seal_proof *proof, bool *answered)
+{
+    struct pg_seal_push push = {.began = fence_now()};
+    struct standstill still = {0};
+    /* The core takes a standby's timeline and its end for one position, so they must belong together. */
+    report_early = report_early && proof->timeline == proof->end.timeline;
+    do {
+        proof->replayed = v->replayed;
+        proof->replay = v->replayed >= proof->end.complete ? PG_REPLAY_DONE
+                        : is_stuck(h, v, &still)           ? PG_REPLAY_STUCK
+                                                           : PG_REPLAY_RUNS;
+        if (proof->replay != PG_REPLAY_RUNS)
+            return OUTCOME_REACHED;
+        int64_t waited_ms = hand_ms_since(push.began);
+        if (report_early && waited_ms >= EARLY_MS) {
+            report_seal(h, proof);
+            report_early = false;
+        }
+        pg_seal_view_push(h, v, &push);
+        if (!hand_wait(h, -1, 0, waited_ms < SLOW_AFTER_MS ? POLL_MS : SLOW_POLL_MS))
+            return OUTCOME_AGAIN;
+    } while ((*answered = look(h, v)));
+    return OUTCOME_LATER;
+}
+
+static enum pg_outcome prove_in_session(struct hand *h, bool report_early, struct pg_seal_proof *proof,
+                                        bool *answered)
+{
+    struct pg_seal_view v;
+    enum pg_outcome o = await_cut(h, &v, answered);
+    if (o != OUTCOME_REACHED)
+        return o;
+    *proof = (struct pg_seal_proof){.replayed = v.replayed, .startup = v.startup};
+    if (!pg_seal_view_identify(h, &proof->timeline))
+        return OUTCOME_LATER;
+    h->seal.sessionless = false;
+    if (pg_delayed_is(h)) { /* It is never promoted, and its replay keeps its own pace. */
+        proof->end.lsn = proof->end.complete = v.received > v.replayed ? v.received : v.replayed;
+        proof->end.timeline = proof->timeline;
+        return OUTCOME_REACHED;
+    }
+    if (!find_end(h, v.received, false, proof))
+        return fail_reading(h);
+    o = await_replay(h, &v, report_early, proof, answered);
+    if (o == OUTCOME_REACHED && proof->replay == PG_REPLAY_STUCK &&
+        !pg_seal_view_identify(h, &proof->timeline))
+        return OUTCOME_LATER;
+    /* Replay has read more than was seen: a restore_command had just delivered a file. */
+    return o == OUTCOME_REACHED && proof->replayed > proof->end.lsn ? OUTCOME_AGAIN : o;
+}
+
+static enum pg_outcome prove(struct hand *h, bool report_early, struct pg_seal_proof *proof)
+{
+    bool answered = false;
+    bool hopeless = h->seal.sessionless && h->goal.kind == GOAL_PROMOTE;
+    enum pg_outcome o = hopeless ? OUTCOME_LATER : prove_in_session(h, report_early, proof, &answered);
+    return answered ? o : prove_without_session(h, proof);
+}
+
+enum pg_outcome pg_seal_prove(struct hand *h, struct pg_seal_proof *proof)
+{
+    return prove(h, false, proof);
+}
+
+/* ---- the goal ---- */
+
+enum pg_outcome pg_seal_cut(struct hand *h)
+{
+    struct problem why = {0};
+    struct pg_config_state s = {.sealed = true,
+                                .nobody = true,
+                                .delay_ms = pg_delayed_wanted_ms(h),
+                                .keeps_wal = !h->conf_known && pg_archive_waits(h),
+                                .dir = h->goal.dir};
+    if (h->conf_known && h->conf.sealed && h->conf.nobody && (!h->conf.slow || h->seal.stuck_at) &&
+        h->conf.delay_ms == s.delay_ms)
+        return OUTCOME_AGAIN;
+    if (!pg_config_write(h, &s, &why))
+        return hand_fail(h, "%s", why.fact);
+    pg_process_reload(h);
+    return OUTCOME_AGAIN;
+}
+
+/* Returns whether WAL was added, so that the proof has to be repeated. */
+static bool catch_up(struct hand *h, const struct pg_seal_proof *proof)
+{
+    if (h->goal.fetch_from == MEMBER_NONE || h->seal.fetched_for == h->goal.seq ||
+        proof->replay != PG_REPLAY_DONE || proof->end.lsn >= h->goal.fetch_to)
+        return false;
+    h->seal.fetched_for = h->goal.seq;
+    enum pg_catchup result = pg_wal_catchup(h, proof->end.timeline, proof->end.complete);
+    if (result == PG_CATCHUP_WRITTEN)
+        remember_received(h, proof->end.timeline, h->goal.fetch_to);
+    return result != PG_CATCHUP_NOTHING;
+}
+
+enum pg_outcome pg_seal_standby(struct hand *h)
+{
+    struct pg_seal_proof proof;
+    struct pg_shortfall shortfall;
+    bool was_stuck = h->seal.stuck_at != 0;
+    pg_seal_view_prepare(h);
+    enum pg_outcome o = pg_seal_cut(h);
+    bool fell_short = pg_fork_check_find(h, &shortfall);
+    if (o != OUTCOME_AGAIN || (o = prove(h, !fell_short, &proof)) != OUTCOME_REACHED)
+        return o;
+    if (fell_short && proof.end.timeline == shortfall.opened) {
+        proof.replay = PG_REPLAY_STUCK;
+        proof.end.timeline = shortfall.parent;
+        proof.end.lsn = shortfall.end;
+        report_seal(h, &proof);
+        return hand_fail(h, "timeline %u began at %X/%X, but the WAL before it went on to %X/%X",
+                         shortfall.opened, LSN_ARGS(shortfall.fork), LSN_ARGS(shortfall.end));
+    }
+    if (catch_up(h, &proof))
+        return OUTCOME_AGAIN;
+    report_seal(h, &proof);
+    bool stuck = proof.replay == PG_REPLAY_STUCK;
+    if (!stuck || !was_stuck)
+        h->sealed_at = fence_now();
+    h->seal.stuck_at = stuck ? proof.replayed : 0;
+    if (!stuck)
+        return OUTCOME_REACHED;
+    pg_seal_calm(h);
+    return hand_fail(h, "its WAL is unreadable at %X/%X, and was received up to %X/%X",
+                     LSN_ARGS(proof.replayed), LSN_ARGS(proof.end.lsn));
+}
+
+/* ---- before and after ---- */
+
+void pg_seal_note_start(struct hand *h, bool sealed)
+{
+    struct pg_seal_proof proof;
+    h->seal.started_sealed = sealed;
+    h->seal.sessionless = false;
+    h->seal.silent_since = instant_never();
+    h->seal.stuck_at = 0;
+    if (sealed)
+        return;
+    h->seal.restarted = false;
+    /* Until the receiver has fetched again what lies behind a gap, its position says too little. */
+    find_end_from_control(h, false, &proof);
+}
+
+bool pg_seal_leave(struct hand *h)
+{
+    bool stuck = h->seal.stuck_at != 0 && !h->seal.started_sealed;
+    h->seal.started_sealed = h->seal.sessionless = h->seal.restarted = false;
+    h->seal.silent_since = instant_never();
+    h->seal.stuck_at = 0;
+    if (!stuck)
+        return true;
+    log_event(LOG_LEVEL_WARNING, "wal_refetch", "restarting PostgreSQL to fetch its unreadable WAL again");
+    pg_process_kill(h, KILL_MS);
+    return false;
+}
+
+void pg_seal_calm(struct hand *h)
+{
+    struct pg_config_state s = h->conf;
+    if (!h->conf_known || !s.sealed || s.slow || hand_ms_since(h->sealed_at) < CALM_MS)
+        return;
+    s.slow = true;
+    h->sealed_at = fence_now(); /* If the file cannot be written, the next attempt waits as long. */
+    if (pg_config_write(h, &s, NULL))
+        pg_process_reload(h);
+}

@@ -1,0 +1,44 @@
+/* pg_seal.h: proves that a standby receives no more WAL, where its WAL ends, and whether it can be replayed.
+ *
+ * The receiver counts as cut when a session sees primary_conninfo and restore_command empty and no receiver
+ * process, or when the server was started without them.  A server for which neither can be shown is restarted.
+ * The end of the WAL is read from the files (datadir/pg_wal_end.h), so it is known before replay gets there,
+ * and also when replay never will. */
+#ifndef PGMESH_NODE_PG_REPLICATION_PG_SEAL_H
+#define PGMESH_NODE_PG_REPLICATION_PG_SEAL_H
+
+#include <sys/types.h>
+
+#include "node/pg/datadir/pg_wal_end.h"
+#include "node/pg/state/pg_step.h"
+
+struct hand;
+
+struct pg_seal_proof {
+    struct wal_end end;
+    lsn_t replayed;    /* Without a session: how far replay will get. */
+    uint32_t timeline; /* of `replayed` */
+    enum pg_replay replay;
+    pid_t startup; /* 0: not known */
+};
+
+/* Takes the upstream and restore_command away (OUTCOME_AGAIN), also from a server that is still starting. */
+enum pg_outcome pg_seal_cut(struct hand *h);
+/* Works on GOAL_SEAL for a running standby.  The sample says `sealed` as soon as the end of the WAL is known;
+ * the goal is reached when replay is there, and fails if replay cannot get there. */
+enum pg_outcome pg_seal_standby(struct hand *h);
+/* The same proof for a promotion, after the caller has written a sealed configuration.  OUTCOME_REACHED:
+ * replay is done or stuck. */
+enum pg_outcome pg_seal_prove(struct hand *h, struct pg_seal_proof *proof);
+/* Reports the end of the WAL of a server that was stopped for a seal and is not back yet. */
+void pg_seal_report_stopped(struct hand *h);
+
+/* To be called before each start of a standby. */
+void pg_seal_note_start(struct hand *h, bool sealed);
+/* To be called before a running standby is given an upstream.  Returns false if it had to be stopped: only
+ * after a restart does PostgreSQL fetch WAL again that it has received and cannot read. */
+bool pg_seal_leave(struct hand *h);
+/* A server that has been sealed for long looks for WAL, and logs that it does, only once a second. */
+void pg_seal_calm(struct hand *h);
+
+#endif

@@ -1,0 +1,27 @@
+/* pg_seal_state.h: what the worker remembers between attempts to seal (replication/pg_seal.h). */
+#ifndef PGMESH_NODE_PG_STATE_PG_SEAL_STATE_H
+#define PGMESH_NODE_PG_STATE_PG_SEAL_STATE_H
+
+#include <stdbool.h>
+#include <sys/types.h>
+
+#include "policy/base.h"
+#include "policy/instant.h"
+
+struct pg_seal_state {
+    /* Of the running server. */
+    bool started_sealed;  /* It has had no primary_conninfo and no restore_command since its start. */
+    bool sessionless;     /* The last attempt got no SQL session, and read the files instead. */
+    instant silent_since; /* Queries have failed since then; never: the last one succeeded. */
+    lsn_t stuck_at;       /* Replay was found unable to pass this position; 0: it was not. */
+
+    /* PostgreSQL forgets at a restart how much WAL it had received. */
+    bool restarted; /* The server was stopped in order to seal it, and has not followed a primary since. */
+    dir_id dir;
+    uint32_t timeline;
+    lsn_t received;
+
+    uint64_t fetched_for; /* the goal for which WAL was last fetched from another standby */
+};
+
+#endif

@@ -1,0 +1,52 @@
+#!/usr/bin/env bash
+# A failover needs no SQL session: not when the lost primary held a catalog lock, which its standby has replayed
+# and will never see released, and not when the standby has no connection left.
+. "$(dirname "$0")/lib.sh"
+live_begin seal_no_session
+member db1 database fra
+member db2 database ams
+member wit1 witness lux
+member app observer -
+live_cluster --set answer_timeout=1min --set pg.max_connections=19 --set pg.max_wal_senders=6
+begin_with_db1 1
+writer_start
+
+fail_over() { # what is wrong, primary, standby
+    crash "$2"
+    must "$1: the standby takes over" await 40 primary_is "$3"
+    expect "$1: writes flow again" await 20 writes_flow 1000
+    start "$2"
+    must "$1: the former primary follows" await 60 settled 1
+}
+keeps_sessions_out() { # name
+    ! PGCONNECT_TIMEOUT=2 sql "$1" 'SELECT 1' >/dev/null 2>&1
+}
+hold_lock() { # primary, statement; the WAL switch sends the lock to the standby
+    sql "$1" "BEGIN; $2; SELECT pg_switch_wal(); SELECT pg_sleep(300)" >/dev/null 2>&1 &
+    disown
+}
+
+hold_lock db1 'LOCK TABLE pg_class, pg_attribute, pg_proc'
+must 'db2 replays the lock on pg_class' await 20 keeps_sessions_out db2
+kill_agent db2 # Its sessions, which were opened before the lock, go with it.
+fail_over 'pg_class is locked' db1 db2
+expect 'it was sealed from its files' grep -q seal_from_files "$work/log/db2.log"
+
+hold_lock db2 'LOCK TABLE pg_authid'
+must 'db1 replays the lock on pg_authid' await 20 keeps_sessions_out db1
+fail_over 'pg_authid is locked' db2 db1
+
+take_all_connections() { # name: ordinary ones, and those for replication
+    local database
+    for database in postgres 'dbname=postgres replication=database'; do
+        for _ in $(seq 30); do
+            sql "$1" 'SELECT 1' "$database" >/dev/null 2>&1 || break
+            sql "$1" 'SELECT pg_sleep(300)' "$database" >/dev/null 2>&1 &
+            disown
+        done
+    done
+}
+take_all_connections db2
+must 'db2 has no connection left' await 20 keeps_sessions_out db2
+fail_over 'all connections are taken' db1 db2
+prove
