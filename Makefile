@@ -62,12 +62,13 @@ CORE_SRC    := $(call below,policy mesh/wire mesh/core mesh/hosts)
 IO_SRC      := $(call below,mesh/io)
 GUARD_SRC   := $(call below,node/guard) node/fence/watchdog.c
 FENCE_SRC   := $(filter-out $(GUARD_SRC),$(call below,node/fence))
-NODE_SRC    := $(wildcard node/*.c) $(FENCE_SRC) $(call below,node/connect node/routing node/pg)
+NODE_SRC    := $(wildcard node/*.c) $(FENCE_SRC) $(call below,node/connect node/routing node/pg) node/port/protocol.c
+PORT_SRC    := $(call below,node/port)
 WITNESS_SRC := $(wildcard witness/*.c)
 INSPECT_SRC := $(call below,mesh/cli)
 HTTP_SRC    := $(call below,mesh/http)
 # Application hosts route as observers do, by the same files.
-HOSTS_SRC   := $(call below,node/hosts) node/connect/databases.c node/connect/pg_link.c \
+HOSTS_SRC   := $(call below,node/hosts) node/connect/databases.c node/connect/pg_link.c node/port/protocol.c \
                $(filter-out %observer.c %/promote_program.c,$(call below,node/routing))
 SIM_SRC     := $(wildcard tests/sim/*.c tests/sim/*/*.c)
 SIM_CORE    := $(filter-out mesh/wire/sign.c mesh/wire/wire_hosts.c mesh/hosts/%,$(CORE_SRC))
@@ -133,7 +134,7 @@ flags_of = $(if $(filter .,$(1)),,$(or $(FLAGS_$(1)),$(call flags_of,$(patsubst 
 
 # ---- programs -----------------------------------------------------------------------------------------------
 
-PROGRAMS := $(addprefix $(B)/,pgmesh-node pgmesh-guard pgmesh-witness pgmesh pgmesh-http pgmesh-hosts)
+PROGRAMS := $(addprefix $(B)/,pgmesh-node pgmesh-guard pgmesh-witness pgmesh pgmesh-http pgmesh-hosts pgmesh-port)
 
 .PHONY: all
 all: $(PROGRAMS) ## the programs, in build/default/
@@ -164,6 +165,10 @@ $(B)/pgmesh-http: LIBS = $(HTTP_LIBS) $(IO_LIBS) -pthread
 $(B)/pgmesh-hosts: $(call object,$(HOSTS_SRC)) $(LIBIO) $(LIBCORE)
 $(B)/pgmesh-hosts: LIBS = $(CZMQ_LIBS) $(PQ_LIBS) $(IO_LIBS) -pthread
 
+# It parses what any local user sends, and outlives upgrades: libc only.
+$(B)/pgmesh-port: $(call object,$(PORT_SRC))
+$(B)/pgmesh-port: LIBS =
+
 $(PROGRAMS): $(B)/sources
 	$(call say,LINK,$@)
 	$(Q)$(LINK) -o $@ $(filter %.o,$^) $(filter %.a,$^) $(LIBS)
@@ -183,7 +188,7 @@ $(B)/obj/%.o: %.c $(B)/flags
 
 # Two stamps, touched only when their text changes: other flags rebuild all, another list of sources links anew.
 $(B)/flags: TEXT = $(COMPILE) $(LINK) $(VERSION)
-$(B)/sources: TEXT = $(CORE_SRC) $(IO_SRC) $(NODE_SRC) $(GUARD_SRC) $(WITNESS_SRC) $(INSPECT_SRC) $(HTTP_SRC) $(HOSTS_SRC) $(SIM_SRC)
+$(B)/sources: TEXT = $(CORE_SRC) $(IO_SRC) $(NODE_SRC) $(GUARD_SRC) $(WITNESS_SRC) $(INSPECT_SRC) $(HTTP_SRC) $(HOSTS_SRC) $(PORT_SRC) $(SIM_SRC)
 $(B)/flags $(B)/sources: FORCE | libraries
 	@mkdir -p $(@D)
 	@printf '%s\n' '$(TEXT)' | cmp -s - $@ || printf '%s\n' '$(TEXT)' >$@
@@ -519,4 +524,4 @@ help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-16s %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
 
 -include $(patsubst %.o,%.d,$(call object,$(CORE_SRC) $(IO_SRC) $(NODE_SRC) $(GUARD_SRC) $(WITNESS_SRC) \
-    $(INSPECT_SRC) $(HTTP_SRC) $(HOSTS_SRC) $(call below,tests/unit) $(FUZZ_SRC) tests/fuzz/support/replay.c $(LIVE_SRC) tests/live/acklog.c tests/live/test_hand.c $(BENCH_SRC)) $(SIM_OBJ) $(HERD_OBJ) $(SIM_CORE:%.c=$(B)/sim-next/%.o))
+    $(INSPECT_SRC) $(HTTP_SRC) $(HOSTS_SRC) $(PORT_SRC) $(call below,tests/unit) $(FUZZ_SRC) tests/fuzz/support/replay.c $(LIVE_SRC) tests/live/acklog.c tests/live/test_hand.c $(BENCH_SRC)) $(SIM_OBJ) $(HERD_OBJ) $(SIM_CORE:%.c=$(B)/sim-next/%.o))

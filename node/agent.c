@@ -397,7 +397,7 @@ static bool open_hand(struct agent *a, struct loop_hand *calls, struct problem *
 static bool open_observer(struct agent *a, struct loop_hand *calls, struct problem *err)
 {
     struct observer_setup setup = {
-        .config = &a->folder->config, .post = on_post, .confirmed = on_confirmed, .post_arg = a};
+        .config = &a->folder->config, .folder = a->folder, .post = on_post, .confirmed = on_confirmed, .post_arg = a};
     setup.n_members = (uint8_t)hand_member_databases(&a->folder->cluster, setup.members);
     a->observer = observer_open(&setup, err);
     *calls = (struct loop_hand){.arg = a, .roster = on_roster, .route = on_route};

@@ -10,6 +10,7 @@
 #include "mesh/io/cluster/listen_check.h"
 #include "node/pg/replication/pg_slots_named.h"
 #include "node/routing/promote_program.h"
+#include "node/routing/local_port.h"
 #include "node/routing/route_hook.h"
 #include "node/routing/route_pgbouncer.h"
 #include "node/fence/virtual_address.h"
@@ -102,7 +103,7 @@ bool agent_check(const struct folder *f, struct problem *err)
     if (!route_hook_check(c, err) || !route_pgbouncer_check(c, err))
         return false;
     if (f->self->member.role != ROLE_DATABASE)
-        return true;
+        return local_port_check(c, err);
     if (access(c->pg_pass_file, R_OK) < 0) {
         problem_fact(err, "could not read \"%s\": %s", c->pg_pass_file, strerror(errno));
         return problem_hint(err, "\"pgmesh init\" makes it; option pg_pass_file says where it is.");

@@ -153,7 +153,8 @@ followed() {
     step relay /debs wit1
     step application-host /debs web1
     must 'a site has a line by which its hosts join' await 30 make_line
-    must 'a host joins by it' quietly on web1 sh -c "$line"
+    must 'a host joins by it' quietly on web1 sh -c "$line --local-port 5432"
+    local_port_survives
     expect 'it knows the primary' await 10 leads web1 db1
     expect 'members count it' await 10 counts_host
     expect 'and its relay names it' quietly on wit1 sh -c 'pgmesh hosts --site lux | grep web1'
@@ -162,6 +163,25 @@ followed() {
             "$(on "$name" journalctl -u 'pgmesh-relay@*' -u pgmesh-hosts -o cat | grep -iE 'could not|cannot|not permitted|denied|read-only' || :)"
     done
 }
+# The forwarder is a service of its own, so that nothing that systemd does to the agent closes a connection.
+local_port_survives() {
+    local session action
+    expect 'its local port leads to the primary' await 10 quietly through_port 'SELECT 1'
+    through_port 'SELECT pg_sleep(600)' >/dev/null 2>&1 &
+    session=$!
+    await 10 is_sleeping
+    for action in reload restart 'kill --signal=KILL'; do
+        on web1 sh -c "systemctl $action pgmesh-hosts"
+        await 20 leads web1 db1
+        expect "a connection survives systemctl $action" kill -0 "$session"
+    done
+    on web1 systemctl stop 'pgmesh-port@*'
+    expect 'stopping the forwarder closes it' await 10 not kill -0 "$session" 2>/dev/null
+    expect 'and a new forwarder takes over' await 10 quietly through_port 'SELECT 1'
+    sql db1 "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE wait_event = 'PgSleep'" >/dev/null
+}
+through_port() { PGPASSWORD='change me' nsenter --net="/run/netns/$prefix-web1" -- psql -XAtqc "$1" 'host=localhost user=app dbname=app'; }
+is_sleeping() { [ "$(sql db1 "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'")" = 1 ]; }
 make_line() { line=$(on db1 pgmesh hosts key --site lux 2>/dev/null); }
 leads() { [ "$(on "$1" pgmesh where --format host 2>/dev/null)" = "${ADDRESS[$2]}" ]; } # host, primary
 counts_host() { status db1 | jq -e '[.hosts[] | select(.site == "lux") | .up] == [1]' >/dev/null; }

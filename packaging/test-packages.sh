@@ -28,7 +28,7 @@ contents() {
     # shellcheck disable=SC2016
     expect 'the shell can read the completion' bash -c '. "$1" && complete -p pgmesh >/dev/null' sh "$unpacked/usr/share/bash-completion/completions/pgmesh"
     expect 'and zsh has one' grep -q '^#compdef pgmesh' "$unpacked/usr/share/zsh/vendor-completions/_pgmesh"
-    for program in pgmesh-node pgmesh-guard pgmesh-witness pgmesh-http pgmesh-hosts; do
+    for program in pgmesh-node pgmesh-guard pgmesh-witness pgmesh-http pgmesh-hosts pgmesh-port; do
         expect "$program knows its version" [ "$("$unpacked/usr/bin/$program" --version)" = "$program (pgmesh) $version" ]
     done
     expect 'rules and dashboards are there, as they are here' shared
@@ -51,7 +51,7 @@ shared() {
 debug_symbols() {
     local program id package list
     list=$(for package in "$out"/*-dbgsym_*.deb; do dpkg-deb -c "$package"; done)
-    for program in pgmesh pgmesh-node pgmesh-guard pgmesh-witness pgmesh-http pgmesh-hosts; do
+    for program in pgmesh pgmesh-node pgmesh-guard pgmesh-witness pgmesh-http pgmesh-hosts pgmesh-port; do
         id=$(readelf -n "$unpacked/usr/bin/$program" | sed -n 's/.*Build ID: //p')
         grep -q "${id:0:2}/${id:2}.debug" <<<"$list" || return 1
     done
@@ -62,7 +62,7 @@ manual_pages() {
     local man=$unpacked/usr/share/man page program word option section missing
     gunzip "$man"/man*/*.gz
     sed -i 's/\\-/-/g' "$man"/man*/*
-    for program in 'pgmesh-node 8' 'pgmesh-guard 8' 'pgmesh-witness 8' 'pgmesh-http 8' 'pgmesh-hosts 8' 'pgmesh-member 8'; do
+    for program in 'pgmesh-node 8' 'pgmesh-guard 8' 'pgmesh-witness 8' 'pgmesh-http 8' 'pgmesh-hosts 8' 'pgmesh-port 8' 'pgmesh-member 8'; do
         read -r program section <<<"$program"
         missing=
         for word in $("$unpacked/usr/bin/$program" --help | sed -n '/^Options of node.conf/q;p' | grep -oE -- '--[a-z-]+' | sort -u); do
@@ -92,7 +92,7 @@ manual_pages() {
 
 units() {
     local row unit limit
-    for row in 'pgmesh-node@ 2.5' 'pgmesh-observer@ 2.0' 'pgmesh-witness@ 1.5' 'pgmesh-http@ 2.5' 'pgmesh-hosts 1.5' 'pgmesh-relay@ 1.5'; do
+    for row in 'pgmesh-node@ 2.5' 'pgmesh-observer@ 2.0' 'pgmesh-witness@ 1.5' 'pgmesh-http@ 2.5' 'pgmesh-hosts 1.5' 'pgmesh-port@ 1.5' 'pgmesh-relay@ 1.5'; do
         read -r unit limit <<<"$row"
         expect "$unit is exposed no more than $limit" \
             quietly systemd-analyze security --offline=true --threshold="${limit/./}" --no-pager "$unpacked/lib/systemd/system/$unit.service"

@@ -27,6 +27,7 @@ cli     mesh/cli/common mesh/cli/pgconf mesh/cli/status mesh/cli/history mesh/cl
 cli     mesh/cli/operate mesh/cli/members mesh/cli/doctor mesh/cli
 http    mesh/http/model mesh/http/api mesh/http
 fence   node/fence node/guard
+port    node/port
 routing node/connect node/routing
 agent   node/pg/state node/pg/server node/pg/datadir node/pg/archive node/pg/settings node/pg/bootstrap
 agent   node/pg/replication node/pg/health node/pg/upgrade node/pg node
@@ -37,7 +38,7 @@ io      pure
 cli     pure io
 http    pure io
 fence   pure io
-routing pure io
+routing pure io port
 agent   pure io fence routing
 hosts   pure io routing
 witness pure io'

@@ -13,6 +13,7 @@
 #include "mesh/io/util/clock.h"
 #include "mesh/io/system/log.h"
 #include "mesh/wire/wire.h"
+#include "node/routing/local_port.h"
 #include "node/routing/pg_observer.h"
 #include "node/routing/route_file.h"
 #include "node/routing/route_pgbouncer.h"
@@ -28,6 +29,7 @@ enum {
 struct observer {
     struct observer_setup setup;
     struct route_pgbouncer *pooler; /* NULL: none is configured */
+    struct local_port *port;        /* NULL: none is configured */
     pthread_t thread;
     bool running;
     int wake;
@@ -37,6 +39,7 @@ struct observer {
     uint64_t answered_term;
     instant answered;
     enum pooler_state pooler_state;
+    bool doubted; /* under lock: the primary did not answer our last question */
     /* the thread's own */
     void *conn[MEMBERS_MAX];
     uint64_t written;   /* the term that the files say */
@@ -76,7 +79,7 @@ static void post(struct observer *o)
         s.sql_term = o->answered_term;
         s.sql_age_ms = age < 3600000 ? (uint32_t)age : EVIDENCE_NEVER;
     }
-    s.pooler = o->pooler_state;
+    s.pooler = local_port_pooler_state(o->port, o->pooler_state);
     o->setup.post(o->setup.post_arg, &s);
     pthread_mutex_unlock(&o->lock);
 }
@@ -88,6 +91,27 @@ static void on_pooler(void *arg, enum pooler_state state)
     o->pooler_state = state;
     pthread_mutex_unlock(&o->lock);
     post(o);
+}
+
+static void on_port_changed(void *arg)
+{
+    post(arg);
+}
+
+/* The caller holds the lock, so that routes reach the port in order. */
+static void update_port(const struct observer *o)
+{
+    local_port_set_route(o->port, &(struct local_port_route){.routing = o->route, .doubted = o->doubted});
+}
+
+static void set_doubted(struct observer *o, bool doubted)
+{
+    pthread_mutex_lock(&o->lock);
+    if (o->doubted != doubted) {
+        o->doubted = doubted;
+        update_port(o);
+    }
+    pthread_mutex_unlock(&o->lock);
 }
 
 /* The first write of a term: only now does this host's applications' outage end.  What the primary of the former term
@@ -138,6 +162,8 @@ static void ask(struct observer *o, int i, const struct routing *route)
     if (getrandom(&q.nonce, sizeof q.nonce, 0) != sizeof q.nonce)
         return;
     enum pg_observer_answer a = pg_observer_ask(&o->conn[i], &q);
+    if (primary)
+        set_doubted(o, a == PG_OBSERVER_SILENT);
     if (!primary) { /* the session is kept: a login costs both ends far more than a question */
         if (a == PG_OBSERVER_PRIMARY && route->primary != MEMBER_NONE)
             log_event(LOG_LEVEL_WARNING, "second_primary", "%s answers as a primary too", m->name);
@@ -199,7 +225,10 @@ struct observer *observer_open(const struct observer_setup *setup, struct proble
                                            .members = o->setup.members,
                                            .told = on_pooler,
                                            .arg = o};
-    bool ok = !setup->config->route_pgbouncer[0] || (o->pooler = route_pgbouncer_open(&pooler, err));
+    const struct local_port_setup port = {
+        .folder = setup->folder, .cluster = setup->folder->cluster.id, .changed = on_port_changed, .arg = o};
+    bool ok = local_port_open(&o->port, &port, err) &&
+              (!setup->config->route_pgbouncer[0] || (o->pooler = route_pgbouncer_open(&pooler, err)));
     if (ok) {
         o->running = o->wake >= 0 && pthread_create(&o->thread, NULL, run, o) == 0;
         ok = o->running || problem_fact(err, "could not start a thread: %s", strerror(errno));
@@ -212,14 +241,18 @@ struct observer *observer_open(const struct observer_setup *setup, struct proble
 void observer_members(struct observer *o, const struct hand_member *members, unsigned n)
 {
     hand_member_add(o->setup.members, &o->setup.n_members, members, n);
+    local_port_update_members(o->port);
 }
 
 void observer_route(struct observer *o, const struct routing *route)
 {
     pthread_mutex_lock(&o->lock);
     bool stale = route->term < o->route.term;
-    if (!stale)
+    if (!stale) {
+        o->doubted = o->doubted && route->term == o->route.term;
         o->route = *route;
+        update_port(o);
+    }
     pthread_mutex_unlock(&o->lock);
     if (!stale && o->pooler)
         route_pgbouncer_route(o->pooler, route);
@@ -240,6 +273,7 @@ void observer_close(struct observer **observer)
     route_pgbouncer_close(&o->pooler);
     if (o->running)
         pthread_join(o->thread, NULL);
+    local_port_close(&o->port);
     close(o->wake);
     pthread_mutex_destroy(&o->lock);
     free(o);

@@ -11,8 +11,10 @@
 #include "mesh/io/config/config.h"
 #include "node/connect/databases.h"
 
+struct folder;
 struct observer_setup {
     const struct config *config; /* must outlive the observer */
+    const struct folder *folder; /* likewise */
     uint8_t n_members;
     struct hand_member members[MEMBERS_MAX]; /* databases */
     void (*post)(void *arg, const struct pg_sample *sample);

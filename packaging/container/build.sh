@@ -34,7 +34,7 @@ done
 # installed: everybody who has the image would have it.
 # shellcheck disable=SC2016
 mmdebstrap --format=tar --variant=minbase \
-    --include=systemd-standalone-sysusers,systemd-standalone-tmpfiles,postgresql,pgmesh-node,pgmesh-witness,pgmesh-http,pgmesh \
+    --include=systemd-standalone-sysusers,systemd-standalone-tmpfiles,postgresql,pgmesh-node,pgmesh-witness,pgmesh-http,pgmesh-hosts,pgmesh \
     --dpkgopt='path-exclude=/usr/share/locale/*' --dpkgopt='path-exclude=/usr/share/doc/*' --dpkgopt='path-exclude=/usr/share/man/*' \
     --dpkgopt='path-include=/usr/share/doc/*/copyright' \
     --essential-hook='printf "postgres:x:999:999:PostgreSQL administrator:/var/lib/postgresql:/bin/bash\npgmesh:x:900:900:pgmesh member:/var/lib/pgmesh:/usr/sbin/nologin\n" >>"$1/etc/passwd"' \

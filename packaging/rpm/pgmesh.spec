@@ -95,8 +95,8 @@ which server is the primary.
 
 This package holds the program by which any number of application hosts
 follow the cluster without being members of it, and the relay that they
-connect to, beside a witness or an observer. Nothing is started by the
-installation.
+connect to, beside a witness or an observer. It also contains the forwarder
+of the local port. Nothing is started by the installation.
 
 %package common
 Summary:        High-availability mesh for PostgreSQL: common files
@@ -142,7 +142,8 @@ rm %{buildroot}%{_docdir}/pgmesh/LICENSE
 install -d %{buildroot}%{_sysconfdir}/pgmesh
 %if %{own_strip}
 strip %{buildroot}%{_bindir}/pgmesh %{buildroot}%{_bindir}/pgmesh-node %{buildroot}%{_bindir}/pgmesh-guard \
-    %{buildroot}%{_bindir}/pgmesh-witness %{buildroot}%{_bindir}/pgmesh-http %{buildroot}%{_bindir}/pgmesh-hosts
+    %{buildroot}%{_bindir}/pgmesh-witness %{buildroot}%{_bindir}/pgmesh-http %{buildroot}%{_bindir}/pgmesh-hosts \
+    %{buildroot}%{_bindir}/pgmesh-port
 gzip -9n %{buildroot}%{_mandir}/man*/*
 %endif
 
@@ -202,6 +203,7 @@ fi
 %preun hosts
 if [ $1 -eq 0 ] && [ -d /run/systemd/system ]; then
     systemctl stop 'pgmesh-relay@*.service' pgmesh-hosts.service || :
+    systemctl stop pgmesh-port.socket 'pgmesh-port@*.service' || :
 fi
 
 %files
@@ -221,8 +223,6 @@ fi
 %{_unitdir}/pgmesh-observer@.service
 %{_mandir}/man8/pgmesh-node.8*
 %{_mandir}/man8/pgmesh-guard.8*
-%dir %{_datadir}/pgmesh
-%{_datadir}/pgmesh/pgbouncer
 
 %files witness
 %license LICENSE
@@ -246,6 +246,10 @@ fi
 %{_unitdir}/pgmesh-hosts.service
 %{_unitdir}/pgmesh-relay@.service
 %{_mandir}/man8/pgmesh-hosts.8*
+%{_bindir}/pgmesh-port
+%{_unitdir}/pgmesh-port.socket
+%{_unitdir}/pgmesh-port@.service
+%{_mandir}/man8/pgmesh-port.8*
 
 %files common
 %license LICENSE
@@ -255,6 +259,8 @@ fi
 %{_tmpfilesdir}/pgmesh.conf
 %{_mandir}/man8/pgmesh-member.8*
 %{_mandir}/man5/pgmesh-node.conf.5*
+%dir %{_datadir}/pgmesh
+%{_datadir}/pgmesh/pgbouncer
 
 %changelog
 * Sat Nov 21 2026 pgmesh contributors <pgmesh@example.org> - 0.1-1

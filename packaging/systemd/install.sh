@@ -5,7 +5,7 @@
 set -eu
 here=$(dirname "$0")
 install -d "$1"
-for unit in "$here"/*.service; do
+for unit in "$here"/*.service "$here"/*.socket; do
     sed -e "s,@BINDIR@,$2,g" -e "/^@SANDBOX@\$/{
 r $here/sandbox.inc
 d

@@ -174,6 +174,17 @@ scene_site() {
     wait_whole
 }
 
+# The client records which server answered behind the port. It sets no short timeout: resets are the port's job.
+start_client() {
+    local name behind=() log=$work/log/writer0.acks
+    for name in $(databases); do behind+=(--behind "$name=${ADDRESS[$name]}"); done
+    on_host app "$LIVE_BIN/live/writer" --log "$log" "${behind[@]}" --answer-ms 20000 localhost=127.0.0.1:5432 </dev/null >"$work/log/writer0.txt" 2>&1 &
+    WRITER_PIDS+=($!)
+    WRITER_LOGS+=("$log")
+    disown
+    await 20 acks_in "$log"
+}
+
 introduction() {
     cat <<'TEXT'
   Three PostgreSQL servers in two sites, two witnesses in a third, and an application's host with an observer:
@@ -181,7 +192,8 @@ introduction() {
       fra  db1          ams  db2 db3          lux  wit1 wit2          app (the client)
 
   Five voters, three of them decide: whichever site is lost, a majority is left. Every commit is confirmed by a standby before it is acknowledged (sync, k = 1).
-  The client inserts a row every 5 ms and tries all servers at once; its log is what is checked at the end.
+  The client inserts a row every 5 ms. It knows only localhost:5432, the observer's local port, which leads to the primary.
+  Its log is checked at the end.
 
 TEXT
 }
@@ -190,7 +202,7 @@ live_begin demo
 printf '%spgmesh: a mesh that keeps a PostgreSQL writable%s\n\n' "$bold" "$plain"
 introduction
 heading 'From an empty folder to a cluster'
-three_databases
+three_databases local_port=5432
 live_network
 line "\$ pgmesh init --cluster live --out mesh --member db1,database,fra,${ADDRESS[db1]}:7400 ..."
 live_init
@@ -201,7 +213,7 @@ event 'all members are started: pgmesh-node --config mesh/db1/node.conf, and so 
 await 60 settled 2 || { bad 'the cluster did not come up'; pgmesh_says status; exit 1; }
 event 'one database is made, two are copied from it, both confirm commits'
 make_ledger "$(primary)"
-writer_start
+start_client
 echo
 pgmesh_says status
 

@@ -38,6 +38,25 @@ static void print_relays(struct output *o, const json_t *relays)
                      json_text(one, "site"), json_text(one, "state"));
 }
 
+static void print_local_port(struct output *o, const json_t *port)
+{
+    long long primary = json_number(port, "port", 0), replicas = json_number(port, "replicas_port", 0);
+    if (!json_is_object(port))
+        return;
+    if (!json_flag(port, "listening")) {
+        output_field(o, "port", "NOT LISTENING: %s",
+                     *json_text(port, "error") ? json_text(port, "error") : "starting");
+        return;
+    }
+    output_field(o, "port", "%s%s%s · %lld connections, %lld waiting, %lld reset", json_text(port, "listen"),
+                 primary ? text(" · %lld to the primary", primary) : "",
+                 replicas ? text(" · %lld to standbys", replicas) : "", json_number(port, "connections", 0),
+                 json_number(port, "waiting", 0), json_number(port, "resets", 0));
+    if (json_number(port, "outage_term", 0) > 0)
+        output_field(o, "outage", "%s before term %lld", text_duration(json_number(port, "outage_ms", 0)),
+                     json_number(port, "outage_term", 0));
+}
+
 void status_host_print(struct output *o, const struct view *v)
 {
     const json_t *host = json_object_get(v->json, "host");
@@ -53,6 +72,7 @@ void status_host_print(struct output *o, const struct view *v)
     if (strcmp(pooler, "none") != 0)
         output_field(o, "pooler", "%s",
                      strcmp(pooler, "held") == 0 ? "PgBouncer holds its clients back" : "PgBouncer serves");
+    print_local_port(o, json_object_get(host, "local_port"));
     if (json_flag(host, "key_refused"))
         output_field(o, "key", "REFUSED by relays. %s", status_host_line(v));
     print_relays(o, json_object_get(host, "relays"));

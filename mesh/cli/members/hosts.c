@@ -8,7 +8,16 @@
 #include "mesh/cli/common/client.h"
 
 /* In the order of options_hosts. */
-enum { HOSTS_SITE, HOSTS_STATE, HOSTS_AFTER, HOSTS_NEW, HOSTS_REVOKE_FORMER, HOSTS_SET, HOSTS_OUT };
+enum {
+    HOSTS_SITE,
+    HOSTS_STATE,
+    HOSTS_AFTER,
+    HOSTS_NEW,
+    HOSTS_REVOKE_FORMER,
+    HOSTS_SET,
+    HOSTS_OUT,
+    HOSTS_LOCAL_PORT
+};
 const struct option_row options_hosts[] = {
     {"site", "SITE", "of that site alone; with \"key\": whose hosts the line is for"},
     {"state", "STATE", "connected, stalled, connecting or none: how applications there do with the primary"},
@@ -19,6 +28,7 @@ const struct option_row options_hosts[] = {
     {"set", "OPTION=VALUE",
      "with \"join\": an option of host.conf, as of an observer's node.conf; may be repeated"},
     {"out", "FOLDER", "with \"join\": write the folder there, and start nothing"},
+    {"local-port", "PORT", "with \"join\": a port on localhost that always leads to the primary; 0: none"},
     {NULL, NULL, NULL},
 };
 
@@ -138,6 +148,7 @@ static int forget_relay(struct inspect *x)
 
 static bool take_option(struct hosts_asked *a, int option, const char *value)
 {
+    static char local_port[128];
     switch (option) {
     case HOSTS_SITE: a->site = value; return true;
     case HOSTS_STATE: a->state = value; return true;
@@ -145,6 +156,10 @@ static bool take_option(struct hosts_asked *a, int option, const char *value)
     case HOSTS_NEW: a->new_key = true; return true;
     case HOSTS_REVOKE_FORMER: a->revoke_former = true; return true;
     case HOSTS_OUT: a->out = value; return true;
+    case HOSTS_LOCAL_PORT:
+        snprintf(local_port, sizeof local_port, "local_port=%s", value);
+        value = local_port;
+        /* fall through */
     case HOSTS_SET:
         if (a->n_set == HOSTS_SET_MAX)
             return false;

@@ -10,6 +10,7 @@
 
 #include <ctype.h>
 #include <errno.h>
+#include <glob.h>
 #include <poll.h>
 #include <pwd.h>
 #include <stdlib.h>
@@ -22,6 +23,7 @@
 #include "mesh/cli/common/problems.h"
 #include "mesh/io/config/config.h"
 #include "mesh/io/config/config_line.h"
+#include "mesh/io/config/config_port.h"
 #include "mesh/io/join/host_token.h"
 #include "mesh/io/system/run.h"
 
@@ -41,6 +43,8 @@ struct joining {
     size_t conf_len;
     char control[FILE_PATH_SIZE], cluster_file[FILE_PATH_SIZE]; /* as it says */
     bool changed;
+    uint16_t local_port; /* 0: none */
+    bool has_port;       /* that one, or one for replicas */
 };
 
 /* ---- the line --------------------------------------------------------------------------------------------------------- */
@@ -159,6 +163,21 @@ static char *first_conf(void)
                : out;
 }
 
+/* With two clusters on one port, applications could reach the wrong database. */
+static bool check_other_clusters(const struct config *ours, struct problem *err)
+{
+    static struct config other;
+    struct problem ignored;
+    glob_t found = {0};
+    bool good = true;
+    glob(HOSTS_ETC "/*/host.conf", 0, NULL, &found);
+    for (size_t i = 0; good && i < found.gl_pathc; i++)
+        if (strcmp(found.gl_pathv[i], ours->file) != 0 && config_load(found.gl_pathv[i], &other, &ignored))
+            good = config_check_ports_differ(ours, &other, err);
+    globfree(&found);
+    return good;
+}
+
 static int make_conf(struct joining *j, bool exists)
 {
     static struct config config;
@@ -173,7 +192,11 @@ static int make_conf(struct joining *j, bool exists)
     if (copy && f)
         put_lines(f, j->a, copy);
     bool good = f != NULL && fclose(f) == 0 && copy != NULL &&
-                config_parse(j->conf, j->conf_len, path, &config, &problem);
+                config_parse(j->conf, j->conf_len, path, &config, &problem) &&
+                config_check_ports(&config, &problem) &&
+                (!j->installed || check_other_clusters(&config, &problem));
+    j->local_port = config.local_port;
+    j->has_port = config.local_port != 0 || config.local_port_replicas != 0;
     strcpy(j->control, config.control_socket);
     strcpy(j->cluster_file, config.cluster_file);
     j->changed = !exists || (good && strcmp(former, j->conf) != 0);
@@ -361,11 +384,44 @@ static void name_socket(const struct joining *j)
         file_replace(path, conf, strlen(conf), 0644, &unused);
 }
 
+/* The service keeps trying a port that is taken, so this is where the operator hears of it. */
+static int await_port(struct joining *j)
+{
+    static struct client c;
+    struct problem why = {.fact = "the local port is not listening yet",
+                          .hint = "See \"journalctl -u pgmesh-hosts\"."};
+    bool listening = false, failed = false;
+    j->x->out.quiet = true;
+    for (unsigned waited = 0; !listening && !failed && waited < WAIT_MS; waited += LOOK_MS) {
+        json_t *answer = NULL;
+        c = (struct client){.x = j->x, .answering = -1, .n_sockets = 1};
+        snprintf(c.sockets[0], CLIENT_PATH, "%s", j->control);
+        if (client_ask(&c, json_pack("{s:s}", "command", "status"), &answer) == EXIT_OK) {
+            const json_t *port = json_object_get(json_object_get(answer, "host"), "local_port");
+            listening = json_flag(port, "listening");
+            failed = json_text(port, "error")[0] != '\0';
+            if (failed) {
+                problem_fact(&why, "%s", json_text(port, "error"));
+                problem_detail(&why, "This host has joined the cluster, and keeps trying to open the port.");
+                problem_hint(&why, "%s", json_text(port, "hint"));
+            }
+            json_decref(answer);
+        }
+        if (!listening)
+            poll(NULL, 0, LOOK_MS);
+    }
+    j->x->out.quiet = false;
+    return listening ? EXIT_OK : output_problem(&j->x->out, EXIT_REFUSED, &why);
+}
+
 static int install_service(struct joining *j)
 {
     int code = start_service(j);
     name_socket(j);
-    return code == EXIT_OK && access("/run/systemd/system", F_OK) == 0 ? await_relay(j) : code;
+    if (code != EXIT_OK || access("/run/systemd/system", F_OK) != 0)
+        return code;
+    code = await_relay(j);
+    return code == EXIT_OK && j->has_port ? await_port(j) : code;
 }
 
 static void report_join(const struct joining *j)
@@ -379,6 +435,8 @@ static void report_join(const struct joining *j)
                     j->door.name, j->door.site, j->folder);
     else
         output_text(out, 2, "Nothing has changed: this host follows cluster %s.", j->door.name);
+    if (!out->json && j->local_port != 0)
+        output_text(out, 2, "Port %u of this host leads to the primary.", j->local_port);
 }
 
 int hosts_join(struct inspect *x, const struct hosts_asked *a, char *line)

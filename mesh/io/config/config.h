@@ -101,6 +101,10 @@ struct config {
     char http_user[NAME_SIZE];
     uint16_t http_max_connections;
     /* routes and hooks */
+    uint16_t local_port, local_port_replicas; /* 0: off */
+    char local_port_listen[CONFIG_PARAMETER_SIZE];
+    uint32_t local_port_wait_ms;
+    uint16_t local_port_max_connections;
     char route_file[FILE_PATH_SIZE];
     char route_pgbouncer[CONFIG_TEXT_SIZE];           /* conninfo of the admin console; "": no pooler */
     char route_pgbouncer_file[FILE_PATH_SIZE];        /* its %include'd [databases] */

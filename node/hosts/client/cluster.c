@@ -11,6 +11,7 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/eventfd.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -101,6 +102,7 @@ bool followed_members(struct followed *f, const struct hosts_members *m, instant
     take_over(f);
     find_relays(f, now);
     routes_members(f->routes);
+    local_port_update_members(f->port);
     f->wake = now;
     return good;
 }
@@ -120,6 +122,31 @@ static void save_state(const struct followed *f, bool term)
         log_problem(LOG_LEVEL_WARNING, "followed_not_kept", &problem);
 }
 
+/* The port leaves a primary as soon as another one is elected, so that applications have reconnected and are
+ * waiting by the time that it is ready. */
+static void update_port(const struct followed *f, instant now)
+{
+    const struct follow *known = &f->follow;
+    struct local_port_route to = {.routing = known->route, .delay_ms = routes_delay_left_ms(f->routes, now)};
+    bool heard = false, ready = false;
+    if (known->route.primary == MEMBER_NONE || known->record.term < routes_now(f->routes)->term)
+        return;
+    for (int i = 0; i < FOLLOW_LINKS; i++) {
+        const struct hosts_service *s = &known->service[i];
+        heard = heard || s->counter != 0;
+        ready = ready || (s->counter != 0 && s->ready && s->term == known->record.term);
+    }
+    to.doubted = heard && !ready;
+    to.keep_replicas = !ready && known->route.n_replicas == 0;
+    if (known->record.term > known->route.term && known->record.primary != MEMBER_NONE) {
+        to.promoting = true;
+        to.routing.term = known->record.term;
+        to.routing.primary = known->record.primary;
+        to.routing.successor = MEMBER_NONE;
+    }
+    local_port_set_route(f->port, &to);
+}
+
 bool followed_news(struct followed *f, int slot, const struct hosts_news *news, bool *behind, instant now)
 {
     if (!f->known) { /* MEMBERS is on its way, or was refused */
@@ -130,12 +157,13 @@ bool followed_news(struct followed *f, int slot, const struct hosts_news *news, 
     uint64_t term = f->follow.record.term;
     const struct follow_outcome out = follow_news(&f->follow, slot, news);
     *behind = out.behind;
-    if (out.decided || out.routed)
-        save_state(f, f->follow.record.term > term);
     if (out.routed) {
         routes_set(f->routes, &f->follow.route, now);
         f->wake = now;
     }
+    update_port(f, now); /* before the disk is waited for; the forwarder remembers the term itself */
+    if (out.decided || out.routed)
+        save_state(f, f->follow.record.term > term);
     if (out.refusal != FOLLOW_REFUSAL_NONE && f->refused_told != (uint64_t)out.refusal)
         log_event(LOG_LEVEL_WARNING, "news_refused", "what a relay told was not believed: %s",
                   follow_refusal_name(out.refusal));
@@ -185,7 +213,8 @@ struct address followed_primary(const struct followed *f)
 
 uint8_t followed_evidence(const struct followed *f)
 {
-    return host_evidence((enum host_contact)f->contact, routes_pooler(f->routes));
+    return host_evidence((enum host_contact)f->contact,
+                         local_port_pooler_state(f->port, routes_pooler(f->routes)));
 }
 
 static void on_request(void *arg, control_client client, struct json_t *request, instant now)
@@ -261,7 +290,7 @@ struct followed *followed_read(const char *config_path, struct problem *err)
     bool good =
         config_load(config_path, c, err) &&
         (file_path(path, c->folder, "door.key") || problem_fact(err, "the path of the folder is too long")) &&
-        host_credentials_read(path, &f->door, err) && routes_check(c, err) &&
+        host_credentials_read(path, &f->door, err) && routes_check(c, err) && local_port_check(c, err) &&
         control_path_check(c->control_socket, err) && read_members(f, err);
     if (!good) {
         followed_close(&f);
@@ -288,6 +317,12 @@ static bool lock_state(struct followed *f, struct problem *err)
                         dir);
 }
 
+static void on_port_changed(void *arg)
+{
+    const struct followed *f = arg;
+    eventfd_write(f->bell, 1);
+}
+
 bool followed_start(struct followed *f, uint64_t seed, int bell, instant now, struct problem *err)
 {
     const struct config *c = &f->folder.config;
@@ -298,10 +333,17 @@ bool followed_start(struct followed *f, uint64_t seed, int bell, instant now, st
     find_relays(f, now);
     f->routes = routes_open(&f->folder, bell, err);
     f->control = f->routes ? control_open(c->control_socket, on_request, f, err) : NULL;
-    if (f->control && f->known)
+    const struct local_port_setup port = {
+        .folder = &f->folder, .cluster = f->door.cluster, .changed = on_port_changed, .arg = f};
+    f->bell = bell;
+    if (!f->control || !local_port_open(&f->port, &port, err))
+        return false;
+    if (f->known) {
         routes_set(f->routes, &f->follow.route, now);
+        update_port(f, now);
+    }
     f->wake = now;
-    return f->control != NULL;
+    return true;
 }
 
 bool followed_has_relay(const struct followed *f, const struct host_relay *r)
@@ -319,6 +361,7 @@ void followed_close(struct followed **at)
     if (!f)
         return;
     control_close(&f->control);
+    local_port_close(&f->port);
     routes_close(&f->routes);
     if (f->lock >= 0)
         close(f->lock);

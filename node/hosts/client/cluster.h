@@ -13,6 +13,7 @@
 #include "mesh/io/cluster/folder.h"
 #include "mesh/io/join/host_credentials.h"
 #include "node/hosts/client/routes.h"
+#include "node/routing/local_port.h"
 
 struct link;
 struct followed {
@@ -28,6 +29,8 @@ struct followed {
     struct host_relay relays[RELAYS_MAX]; /* as in choice.relay */
     struct link *links[CHOICE_SLOTS];     /* to the relays of choice.slot; NULL: none */
     struct routes *routes;
+    struct local_port *port; /* NULL: none is configured */
+    int bell;                /* an eventfd, written when the port has news for the relays */
     struct control *control;
     instant wake;    /* when routes, or the control socket, want to be called again */
     uint8_t contact; /* enum host_contact, as found last */

@@ -99,6 +99,7 @@ static json_t *describe_cluster(const struct followed *f)
                                   contacts[f->contact], "pooler", poolers[routes_pooler(f->routes)],
                                   "key_refused", (int)f->key_refused, "relays", relays_json(f), "refused",
                                   refused_json(f)));
+    json_object_set_new(json_object_get(out, "host"), "local_port", local_port_status(f->port));
     return out;
 }
 

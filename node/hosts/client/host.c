@@ -4,6 +4,7 @@
 #define _GNU_SOURCE
 #include "node/hosts/client/host.h"
 
+#include "mesh/io/config/config_port.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/cluster/roster_site_keys.h"
 #include "mesh/io/system/log.h"
@@ -473,6 +474,9 @@ static bool is_new(const struct host *h, const struct followed *f, struct proble
                          h->of[i]->folder.config.folder);
             return problem_hint(err, "Keep one of the two folders.");
         }
+    for (int i = 0; i < h->n; i++)
+        if (!config_check_ports_differ(&f->folder.config, &h->of[i]->folder.config, err))
+            return false;
     return true;
 }
 

@@ -153,6 +153,12 @@ void routes_set(struct routes *r, const struct routing *to, instant now)
                      : now;
 }
 
+uint32_t routes_delay_left_ms(const struct routes *r, instant now)
+{
+    int64_t ms = instant_is_never(r->due) ? 0 : -span_to_ms(instant_elapsed_most(now, r->due));
+    return ms > 0 ? (uint32_t)ms : 0;
+}
+
 /* Tried again until it is there: an application that starts reads it. */
 static void write_files(struct routes *r, instant now)
 {

@@ -22,6 +22,8 @@ void routes_members(struct routes *r);
 
 /* The newest route; at once or later it is acted upon. */
 void routes_set(struct routes *r, const struct routing *to, instant now);
+/* What remains of this host's share of hosts_delay before the newest route is acted upon. */
+uint32_t routes_delay_left_ms(const struct routes *r, instant now);
 /* Does what is due; the answer: when to call again, instant_never() if only something new can make a difference. */
 instant routes_drive(struct routes *r, instant now);
 /* Does a hook run, or wait for its turn?  routes_close() would wait for it. */

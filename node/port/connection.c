@@ -1,0 +1,150 @@
+/* connection.c: the sockets and the memory of a connection, from accept() to close(). */
+#define _GNU_SOURCE
+#include "node/port/port.h"
+
+#include <errno.h>
+#include <netinet/tcp.h>
+#include <stdlib.h>
+#include <sys/epoll.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+static const uint32_t ENDPOINT_EVENTS = EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET;
+
+bool watch_add(struct port *p, struct watch *w, uint32_t events)
+{
+    struct epoll_event e = {.events = events, .data.ptr = w};
+    return epoll_ctl(p->epoll, EPOLL_CTL_ADD, w->fd, &e) == 0;
+}
+
+void watch_close(struct watch *w)
+{
+    if (w->fd >= 0)
+        close(w->fd);
+    w->fd = -1;
+}
+
+/* Makes epoll report the socket again if it is still ready. */
+void endpoint_rearm(struct port *p, struct endpoint *e)
+{
+    struct epoll_event event = {.events = ENDPOINT_EVENTS, .data.ptr = e};
+    epoll_ctl(p->epoll, EPOLL_CTL_MOD, e->watch.fd, &event);
+}
+
+static void set_option(int fd, int level, int name, int value)
+{
+    setsockopt(fd, level, name, &value, sizeof value);
+}
+
+/* Keepalives keep firewalls open, and draw a reset from a host that has rebooted.  They give up only after
+ * two hours of silence, because a network fault alone is no reason to end a connection. */
+static void configure_tcp(int fd)
+{
+    set_option(fd, IPPROTO_TCP, TCP_NODELAY, 1);
+    set_option(fd, IPPROTO_TCP, TCP_KEEPIDLE, 60);
+    set_option(fd, IPPROTO_TCP, TCP_KEEPINTVL, 60);
+    set_option(fd, IPPROTO_TCP, TCP_KEEPCNT, 127);
+    set_option(fd, SOL_SOCKET, SO_KEEPALIVE, 1);
+}
+
+struct connection *connection_create(struct port *p, int fd, bool is_unix)
+{
+    struct connection *c = calloc(1, sizeof *c);
+    if (!c)
+        return NULL;
+    c->client = (struct endpoint){.watch = {WATCH_CLIENT, fd}, .writable = true, .is_unix = is_unix};
+    c->upstream.watch = (struct watch){WATCH_SERVER, -1};
+    c->since = p->now;
+    if (!watch_add(p, &c->client.watch, ENDPOINT_EVENTS)) {
+        free(c);
+        return NULL;
+    }
+    if (!is_unix)
+        configure_tcp(fd);
+    TAILQ_INSERT_TAIL(&p->starting, c, link);
+    p->n_connections++;
+    return c;
+}
+
+int server_connect(const struct server *s)
+{
+    if (s->is.n_addresses == 0) {
+        errno = EDESTADDRREQ;
+        return -1;
+    }
+    const union port_address *to = &s->is.addresses[s->address % s->is.n_addresses];
+    int fd = socket(to->any.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (fd < 0 || connect(fd, &to->any, sizeof *to) == 0 || errno == EINPROGRESS)
+        return fd;
+    int error = errno;
+    close(fd);
+    errno = error;
+    return -1;
+}
+
+bool connection_dial(struct port *p, struct connection *c, struct server *s)
+{
+    c->upstream = (struct endpoint){.watch = {WATCH_SERVER, server_connect(s)}};
+    if (c->upstream.watch.fd < 0)
+        return false;
+    if (!watch_add(p, &c->upstream.watch, ENDPOINT_EVENTS)) {
+        watch_close(&c->upstream.watch);
+        return false;
+    }
+    configure_tcp(c->upstream.watch.fd);
+    c->server = s;
+    s->connections++;
+    c->phase = PHASE_DIALING;
+    c->dialed_at = p->now;
+    return true;
+}
+
+/* A connection that no server has answered goes back to waiting. */
+void connection_detach(struct connection *c)
+{
+    watch_close(&c->upstream.watch);
+    if (c->server)
+        c->server->connections--;
+    c->server = NULL;
+    if (c->phase == PHASE_DIALING || c->phase == PHASE_SENT)
+        c->phase = PHASE_WAITING;
+}
+
+void connection_end_drain(struct port *p, struct connection *c)
+{
+    p->n_draining -= c->draining;
+    c->draining = false;
+}
+
+/* The memory stays until the end of the turn, since events that were already fetched may point to it. */
+void connection_close(struct port *p, struct connection *c)
+{
+    struct connection_list *list = c->phase == PHASE_OPEN ? &p->open : &p->starting;
+    TAILQ_REMOVE(list, c, link);
+    TAILQ_INSERT_TAIL(&p->closed, c, link);
+    connection_end_drain(p, c);
+    connection_detach(c);
+    watch_close(&c->client.watch);
+    c->phase = PHASE_CLOSED;
+    p->n_connections--;
+}
+
+void connection_reset(struct port *p, struct connection *c)
+{
+    static const struct linger at_once = {.l_onoff = 1, .l_linger = 0};
+    setsockopt(c->client.watch.fd, SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
+    setsockopt(c->upstream.watch.fd, SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
+    connection_close(p, c);
+}
+
+void connections_free_closed(struct port *p)
+{
+    for (struct connection *c = TAILQ_FIRST(&p->closed), *next; c; c = next) {
+        next = TAILQ_NEXT(c, link);
+        free(c->client.unsent);
+        free(c->upstream.unsent);
+        free(c->packet);
+        free(c);
+    }
+    TAILQ_INIT(&p->closed);
+}

@@ -1,0 +1,139 @@
+/* forward.c: moves the bytes of an open connection.
+ *
+ * A short message costs one recv() and one send() through a buffer that all connections share.  If the
+ * receiver does not accept all of it, the rest is kept and the sender is not read until it is gone.  A long
+ * stream is only peeked at, and consumed as far as it was sent, so the backlog stays in the kernel and TCP
+ * slows the sender down.  A connection therefore never holds more than SHORT_BYTES in each direction. */
+#define _GNU_SOURCE
+#include "node/port/port.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+
+enum { SHORT_BYTES = 16 * 1024, BULK_BYTES = 256 * 1024, READS_PER_TURN = 4 };
+
+static uint8_t buffer[BULK_BYTES];
+
+/* PostgreSQL flushes after ReadyForQuery, so that message ends what was read.  Row data that happens to end
+ * in the same bytes can make a drain end early, and has no other effect. */
+static bool ends_transaction(size_t n)
+{
+    static const uint8_t ready[] = {'Z', 0, 0, 0, 5, 'I'};
+    return n >= sizeof ready && memcmp(buffer + n - sizeof ready, ready, sizeof ready) == 0;
+}
+
+static void note_request(struct port *p, const struct connection *c)
+{
+    if (!c->for_replicas && p->outage.asked_at == 0)
+        p->outage.asked_at = p->now;
+}
+
+static void note_bytes(struct port *p, struct connection *c, const struct endpoint *from, size_t n)
+{
+    if (from == &c->client) {
+        c->idle = false;
+        note_request(p, c);
+        return;
+    }
+    if (c->opaque || ends_transaction(n)) {
+        c->idle = true;
+        connection_end_drain(p, c);
+    }
+    if (!c->for_replicas && p->hold_until == 0)
+        p->outage.asked_at = p->outage.dialed_at = 0;
+}
+
+/* Returns how many bytes are dealt with.  Bytes for a peer that has gone are dropped; the connection ends
+ * when that peer's own last words, such as a FATAL message, have been forwarded. */
+static size_t send_bytes(struct endpoint *to, const uint8_t *bytes, size_t n)
+{
+    ssize_t sent = send(to->watch.fd, bytes, n, MSG_NOSIGNAL);
+    if (sent < 0 && errno != EAGAIN) {
+        to->readable = to->hung_up = to->broken = true;
+        return n;
+    }
+    to->writable = sent == (ssize_t)n;
+    return sent < 0 ? 0 : (size_t)sent;
+}
+
+static void flush_unsent(struct endpoint *from, struct endpoint *to)
+{
+    size_t n = (size_t)(from->unsent_end - from->unsent_at);
+    from->unsent_at += (uint16_t)send_bytes(to, from->unsent + from->unsent_at, n);
+    if (from->unsent_at < from->unsent_end)
+        return;
+    free(from->unsent);
+    from->unsent = NULL;
+}
+
+static bool keep_unsent(struct endpoint *from, const uint8_t *bytes, size_t n)
+{
+    from->unsent = malloc(n);
+    if (!from->unsent)
+        return false;
+    memcpy(from->unsent, bytes, n);
+    from->unsent_at = 0;
+    from->unsent_end = (uint16_t)n;
+    return true;
+}
+
+/* Returns false if the connection is broken. */
+static bool move_once(struct port *p, struct connection *c, struct endpoint *from, struct endpoint *to)
+{
+    bool peek = from->bulk;
+    size_t size = peek ? BULK_BYTES : SHORT_BYTES;
+    ssize_t got = recv(from->watch.fd, buffer, size, peek ? MSG_PEEK : 0);
+    if (got <= 0) {
+        from->readable = false;
+        from->finished = got == 0 || errno != EAGAIN;
+        if (from->finished && from == &c->client)
+            return got == 0 && shutdown(to->watch.fd, SHUT_WR) == 0;
+        return true;
+    }
+    size_t n = (size_t)got, sent = send_bytes(to, buffer, n);
+    if (!peek || sent == n)
+        note_bytes(p, c, from, n);
+    from->bulk = n >= SHORT_BYTES;
+    /* A short read has emptied the socket, which saves the call that would fail with EAGAIN. */
+    from->readable = n == size || from->hung_up || (peek && sent < n);
+    if (peek)
+        return sent == 0 ||
+               recv(from->watch.fd, buffer, sent, from->is_unix ? 0 : MSG_TRUNC) == (ssize_t)sent;
+    return sent == n || keep_unsent(from, buffer + sent, n - sent);
+}
+
+static bool move_bytes(struct port *p, struct connection *c, struct endpoint *from, struct endpoint *to)
+{
+    if (from->unsent && to->writable)
+        flush_unsent(from, to);
+    for (int reads = 0; from->readable && !from->finished && !from->unsent && to->writable; reads++) {
+        if (reads == READS_PER_TURN) { /* let other connections and the agent have their turn */
+            endpoint_rearm(p, from);
+            break;
+        }
+        if (!move_once(p, c, from, to))
+            return false;
+    }
+    return true;
+}
+
+/* During a drain, the request that would start a new transaction stays unread. */
+static bool is_held(const struct port *p, const struct connection *c)
+{
+    return p->hold_until != 0 && c->idle && !c->opaque && !c->for_replicas && !c->client.hung_up;
+}
+
+void forward_bytes(struct port *p, struct connection *c)
+{
+    bool intact = true;
+    if (!is_held(p, c))
+        intact = move_bytes(p, c, &c->client, &c->upstream);
+    else if (c->client.readable)
+        note_request(p, c);
+    if (!intact || !move_bytes(p, c, &c->upstream, &c->client) || (c->client.broken && c->client.finished))
+        connection_reset(p, c);
+    else if (c->upstream.finished && !c->upstream.unsent)
+        connection_close(p, c);
+}

@@ -1,0 +1,44 @@
+/* outage.c: measures how long the applications of this host had no primary.
+ *
+ * An outage starts with the first request or connection attempt that the old primary left unanswered, and
+ * ends when the new primary answers a connection.  If no application wanted anything in between, nothing is
+ * reported. */
+#include "node/port/port.h"
+
+enum {
+    SLOW_QUERY_MS = 5000, /* a request older than this was probably a long query, not a victim of the fault */
+    RECONNECT_MS = 1000   /* a client that takes longer to come back was not waiting for the primary */
+};
+
+void outage_note_change(struct port *p)
+{
+    struct outage *o = &p->outage;
+    if (o->measuring && (p->promoting || o->dialed_at != 0)) /* the last successor never answered */
+        return;
+    o->measuring = true;
+    o->began_at = o->dialed_at;
+    bool recent = o->asked_at != 0 && p->now - o->asked_at <= SLOW_QUERY_MS;
+    if (recent && (o->began_at == 0 || o->asked_at < o->began_at))
+        o->began_at = o->asked_at;
+}
+
+void outage_note_ready(struct port *p)
+{
+    struct outage *o = &p->outage;
+    o->ready_at = p->now;
+    if (o->began_at == 0)
+        o->began_at = o->dialed_at;
+    o->asked_at = o->dialed_at = 0; /* connections that still wait set it again */
+    o->measuring = o->measuring && o->began_at != 0;
+}
+
+void outage_note_connected(struct port *p, const struct connection *c)
+{
+    struct outage *o = &p->outage;
+    if (!o->measuring || c->for_replicas)
+        return;
+    port_time end = c->since - o->ready_at > RECONNECT_MS ? o->ready_at : p->now;
+    p->report.outage_term = p->report.term;
+    p->report.outage_ms = (uint64_t)(end - o->began_at);
+    *o = (struct outage){0};
+}

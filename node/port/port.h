@@ -1,0 +1,173 @@
+/* port.h: the state of the forwarder, and what its files call in each other.  README.md has the design. */
+#ifndef PGMESH_NODE_PORT_PORT_H
+#define PGMESH_NODE_PORT_PORT_H
+
+#include "node/port/protocol.h"
+
+#include <sys/queue.h>
+
+/* Times are milliseconds of CLOCK_MONOTONIC; 0 means "not set". */
+typedef int64_t port_time;
+
+enum watch_kind { WATCH_CLIENT, WATCH_SERVER, WATCH_LISTENER, WATCH_PROBE, WATCH_CONTROL, WATCH_AGENT };
+
+/* What an epoll event points to.  It is the first member of the struct that its kind stands for. */
+struct watch {
+    enum watch_kind kind;
+    int fd; /* -1: closed */
+};
+
+/* One socket of a connection.  Events are edge-triggered, so the flags remember what they announced. */
+struct endpoint {
+    struct watch watch;
+    bool readable, writable;
+    bool hung_up;  /* the peer has closed; data may still be unread */
+    bool broken;   /* nothing can be sent to it any more */
+    bool finished; /* nothing more will be read from it */
+    bool bulk;     /* the last read filled its buffer */
+    bool is_unix;
+    uint16_t unsent_at, unsent_end;
+    uint8_t *unsent; /* read from this socket and not yet accepted by the other one */
+};
+
+struct server {
+    struct watch probe;
+    struct port_server is; /* id 0: the slot is free */
+    bool listed;           /* by the current route */
+    port_time unlisted_at, probe_at;
+    uint32_t connections;
+    unsigned address; /* which of its addresses is in use */
+    int error;        /* of the last attempt to connect; 0: it succeeded */
+    port_time retry_at;
+};
+/* In place of an errno: PostgreSQL answered "the database system is starting up", or the like. */
+enum { SERVER_NOT_ACCEPTING = -1 };
+
+enum phase {
+    PHASE_READING, /* the client's startup packet, or its request for encryption, is incomplete */
+    PHASE_WAITING, /* for a server to send that packet to */
+    PHASE_DIALING,
+    PHASE_SENT, /* the server has the packet and has not answered */
+    PHASE_OPEN, /* bytes are forwarded, and nothing is ever sent twice */
+    PHASE_CLOSED
+};
+
+enum refusal { REFUSAL_NONE, REFUSAL_UNAVAILABLE, REFUSAL_FULL };
+
+struct connection {
+    struct endpoint client, upstream;
+    TAILQ_ENTRY(connection) link;
+    struct server *server;
+    enum phase phase;
+    enum refusal refusal; /* the error that the client gets as soon as it can understand one */
+    bool for_replicas;
+    bool is_remote;   /* the client is not on this host's loopback interface or Unix socket */
+    bool opaque;      /* encrypted, or for replication: transaction boundaries cannot be seen */
+    bool replication; /* never idle, so a drain does not wait for it */
+    bool idle;        /* between transactions; if opaque, the server spoke last */
+    bool draining;    /* a switchover waits for its transaction */
+    uint16_t packet_size;
+    uint8_t *packet;
+    port_time since, dialed_at;
+};
+TAILQ_HEAD(connection_list, connection);
+
+struct listener {
+    struct watch watch;
+    bool for_replicas;
+};
+
+/* What applications have been waiting for since the primary last sent anything. */
+struct outage {
+    port_time asked_at, dialed_at; /* the first request, and the first attempt to connect */
+    port_time began_at, ready_at;  /* of the change of primary that is being measured */
+    bool measuring;
+};
+
+enum { SERVER_SLOTS = 2 * PORT_SERVERS_MAX };
+
+struct port {
+    int epoll;
+    port_time (*read_clock)(void);
+    port_time now;
+    port_time due; /* when the timers need attention; 0: never */
+    struct port_setup setup;
+    uint32_t fd_limit;
+    int n_listeners;
+    struct listener listeners[PORT_LISTENERS_MAX];
+    port_time accept_at; /* accept() failed for lack of resources; try again then */
+
+    struct connection_list starting, open, closed;
+    uint32_t n_connections, n_draining;
+
+    struct server servers[SERVER_SLOTS];
+    struct server *primary; /* NULL: none is known */
+    bool promoting, doubted;
+    bool switching;       /* the agent says that a switchover is under way */
+    port_time hold_until; /* 0: no drain is in progress */
+    port_time delay_until;
+    struct outage outage;
+
+    struct watch control, agent;
+    port_time agent_left_at, reported_at;
+    bool agent_stopped, quit;
+    struct port_report report, reported;
+};
+
+static inline void port_schedule(struct port *p, port_time at)
+{
+    if (p->due == 0 || at < p->due)
+        p->due = at;
+}
+
+/* connection.c */
+bool watch_add(struct port *p, struct watch *w, uint32_t events);
+void watch_close(struct watch *w);
+void endpoint_rearm(struct port *p, struct endpoint *e);
+struct connection *connection_create(struct port *p, int fd, bool is_unix);
+/* Starts to connect to the server's current address.  Returns the socket, or -1 with errno set. */
+int server_connect(const struct server *s);
+bool connection_dial(struct port *p, struct connection *c, struct server *s);
+void connection_detach(struct connection *c);
+void connection_end_drain(struct port *p, struct connection *c);
+void connection_close(struct port *p, struct connection *c);
+/* Closes both sockets with a TCP reset, which also wakes a client that is only waiting. */
+void connection_reset(struct port *p, struct connection *c);
+void connections_free_closed(struct port *p);
+
+/* outage.c */
+void outage_note_change(struct port *p);
+void outage_note_ready(struct port *p);
+void outage_note_connected(struct port *p, const struct connection *c);
+
+/* forward.c */
+void forward_bytes(struct port *p, struct connection *c);
+
+/* route.c */
+void route_apply(struct port *p, const struct port_route *route);
+void route_forget(struct port *p);
+/* The server for a new connection; NULL: it has to wait. */
+struct server *route_choose(struct port *p, const struct connection *c);
+void route_note_failure(struct port *p, struct server *s, int error);
+void route_finish_probe(struct port *p, struct server *s, uint32_t events);
+void route_run_timers(struct port *p);
+
+/* refusal.c */
+void refusal_send(struct port *p, struct connection *c);
+
+/* startup.c */
+void startup_accept(struct port *p, const struct listener *l);
+void startup_advance(struct port *p, struct connection *c);
+void startup_run_timers(struct port *p);
+
+/* control.c */
+void control_accept(struct port *p);
+void control_read(struct port *p);
+void control_report(struct port *p);
+void control_run_timers(struct port *p);
+
+/* loop.c.  `control` is the listening socket that agents connect to. */
+bool port_init(struct port *p, int control, uint32_t fd_limit, port_time (*read_clock)(void));
+void port_run_turn(struct port *p, bool wait);
+
+#endif

@@ -1,0 +1,249 @@
+/* route.c: applies the agent's routes, and chooses the server for each new connection. */
+#define _GNU_SOURCE
+#include "node/port/port.h"
+
+#include <errno.h>
+#include <string.h>
+#include <sys/epoll.h>
+
+enum {
+    RETRY_MS = 20,               /* between two attempts on a server that refuses connections */
+    RETRY_UNREACHABLE_MS = 5000, /* for a standby that did not answer at all */
+    PROBE_MS = 1200,             /* long enough for one lost SYN to be repeated */
+    UNFIT_GRACE_MS = 10000       /* standbys drop out briefly after every failover and every bulk load */
+};
+
+/* Resets the open connections to a server; those it has not answered will go to another one. */
+static void evict_connections(struct port *p, const struct server *s, bool for_replicas)
+{
+    for (struct connection *c = TAILQ_FIRST(&p->open), *next; c; c = next) {
+        next = TAILQ_NEXT(c, link);
+        if (c->server == s && c->for_replicas == for_replicas) {
+            connection_reset(p, c);
+            p->report.resets++;
+        }
+    }
+    for (struct connection *c = TAILQ_FIRST(&p->starting); c; c = TAILQ_NEXT(c, link))
+        if (c->server == s && c->for_replicas == for_replicas)
+            connection_detach(c);
+    port_schedule(p, p->now);
+}
+
+static void start_drain(struct port *p, uint32_t hold_ms)
+{
+    p->hold_until = p->now + hold_ms;
+    for (struct connection *c = TAILQ_FIRST(&p->starting); c; c = TAILQ_NEXT(c, link))
+        if (!c->for_replicas)
+            connection_detach(c);
+    for (struct connection *c = TAILQ_FIRST(&p->open); c; c = TAILQ_NEXT(c, link)) {
+        c->draining = !c->for_replicas && !c->idle && !c->replication;
+        p->n_draining += c->draining;
+    }
+}
+
+static void end_drain(struct port *p)
+{
+    if (p->hold_until == 0)
+        return;
+    p->hold_until = 0;
+    for (struct connection *c = TAILQ_FIRST(&p->open); c; c = TAILQ_NEXT(c, link)) {
+        connection_end_drain(p, c);
+        if (c->client.readable)
+            endpoint_rearm(p, &c->client);
+    }
+    port_schedule(p, p->now);
+}
+
+static struct server *find_slot(struct port *p, uint32_t id)
+{
+    struct server *unused = NULL;
+    for (struct server *s = p->servers; s < p->servers + SERVER_SLOTS; s++) {
+        if (s->is.id == id)
+            return s;
+        if (!unused && !s->listed && s->connections == 0 && s != p->primary)
+            unused = s;
+    }
+    if (unused) {
+        watch_close(&unused->probe);
+        *unused = (struct server){.probe = {WATCH_PROBE, -1}};
+    }
+    return unused;
+}
+
+/* Returns the primary, or NULL if the route names none. */
+static struct server *update_servers(struct port *p, const struct port_route *route)
+{
+    struct server *primary = NULL;
+    bool named[SERVER_SLOTS] = {false};
+    for (int i = 0; i < route->n_servers && i < PORT_SERVERS_MAX; i++) {
+        const struct port_server *is = &route->servers[i];
+        struct server *s = is->id != 0 && is->n_addresses <= PORT_ADDRESSES_MAX ? find_slot(p, is->id) : NULL;
+        if (!s)
+            continue;
+        if (is->n_addresses > 0 || s->is.id == 0) /* a restarted agent may not have resolved its name yet */
+            s->is = *is;
+        s->is.name[PORT_NAME_SIZE - 1] = '\0';
+        s->listed = named[s - p->servers] = true;
+        watch_close(&s->probe);
+        primary = is->is_primary ? s : primary;
+    }
+    for (struct server *s = p->servers; s < p->servers + SERVER_SLOTS; s++) {
+        if (!s->listed || named[s - p->servers] || (route->keep_replicas && s != p->primary))
+            continue;
+        s->listed = false;
+        s->unlisted_at = s->probe_at = p->now;
+    }
+    return primary;
+}
+
+void route_apply(struct port *p, const struct port_route *route)
+{
+    /* A restarted agent may know less than its predecessor did. */
+    if (route->term < p->report.term)
+        return;
+    bool same_term = route->term == p->report.term, was_ready = p->primary && !p->promoting;
+    struct server *primary = update_servers(p, route);
+    bool changed = primary != p->primary;
+    if (changed && p->primary) {
+        outage_note_change(p);
+        evict_connections(p, p->primary, false);
+    }
+    p->promoting = route->promoting && (changed || p->promoting);
+    if (primary && !p->promoting && (changed || !was_ready)) {
+        outage_note_ready(p);
+        p->delay_until = p->primary ? p->now + route->delay_ms : 0;
+        primary->error = 0;
+    }
+    p->primary = primary;
+    p->report.term = route->term;
+    p->doubted = route->doubted;
+    if (route->hold_ms == 0 || !same_term)
+        end_drain(p);
+    if (route->hold_ms != 0 && (!p->switching || !same_term))
+        start_drain(p, route->hold_ms);
+    p->switching = route->hold_ms != 0;
+    port_schedule(p, p->now);
+}
+
+/* The agent follows another cluster now, whose terms and member ids are unrelated. */
+void route_forget(struct port *p)
+{
+    for (struct server *s = p->servers; s < p->servers + SERVER_SLOTS; s++) {
+        evict_connections(p, s, false);
+        evict_connections(p, s, true);
+        watch_close(&s->probe);
+        *s = (struct server){.probe = {WATCH_PROBE, -1}};
+    }
+    end_drain(p);
+    p->primary = NULL;
+    p->promoting = p->switching = false;
+    p->outage = (struct outage){0};
+    p->report.term = p->report.outage_term = 0;
+}
+
+static bool can_try(const struct port *p, const struct server *s, const struct connection *c)
+{
+    /* pg_hba.conf often trusts the loopback interface, which a client from elsewhere must not profit from. */
+    if (c->is_remote && s->is.n_addresses > 0 &&
+        port_address_is_loopback(&s->is.addresses[s->address % s->is.n_addresses]))
+        return false;
+    return s->error == 0 || p->now >= s->retry_at;
+}
+
+static struct server *choose_replica(struct port *p, const struct connection *c)
+{
+    struct server *best = NULL;
+    for (struct server *s = p->servers; s < p->servers + SERVER_SLOTS; s++) {
+        if (!s->listed || s == p->primary || !can_try(p, s, c))
+            continue;
+        if (!best || s->is.is_local > best->is.is_local ||
+            (s->is.is_local == best->is.is_local && s->connections < best->connections))
+            best = s;
+    }
+    return best;
+}
+
+static struct server *choose_primary(struct port *p, const struct connection *c)
+{
+    struct server *s = p->primary;
+    if (!s || p->promoting || p->hold_until != 0 || p->now < p->delay_until || !can_try(p, s, c))
+        return NULL;
+    /* A server in crash recovery completes the TLS handshake and then rejects the client, too late for
+     * another attempt.  So wait for the cluster's word, but not to the end: that word may never arrive. */
+    if (s->error != 0 && p->doubted && p->now - c->since < p->setup.wait_ms / 2)
+        return NULL;
+    return s;
+}
+
+struct server *route_choose(struct port *p, const struct connection *c)
+{
+    struct server *s = c->for_replicas ? choose_replica(p, c) : NULL;
+    if (!s)
+        s = choose_primary(p, c);
+    if (s && s->error != 0) /* one client at a time finds out whether it is back */
+        s->retry_at = p->now + RETRY_MS;
+    return s;
+}
+
+void route_note_failure(struct port *p, struct server *s, int error)
+{
+    if (s->error == 0 || p->now >= s->retry_at - RETRY_MS)
+        s->address++;
+    s->error = error;
+    bool unreachable = error == ETIMEDOUT || error == EHOSTUNREACH;
+    s->retry_at = p->now + (unreachable && s != p->primary ? RETRY_UNREACHABLE_MS : RETRY_MS);
+}
+
+void route_finish_probe(struct port *p, struct server *s, uint32_t events)
+{
+    int error = 0;
+    socklen_t size = sizeof error;
+    if (events & EPOLLERR)
+        getsockopt(s->probe.fd, SOL_SOCKET, SO_ERROR, &error, &size);
+    watch_close(&s->probe);
+    if (error != 0)
+        evict_connections(p, s, true);
+}
+
+static void close_idle_readers(struct port *p, const struct server *s)
+{
+    for (struct connection *c = TAILQ_FIRST(&p->open), *next; c; c = next) {
+        next = TAILQ_NEXT(c, link);
+        if (c->server == s && c->idle && !c->upstream.unsent && !c->upstream.readable) {
+            connection_close(p, c);
+            p->report.resets++;
+        }
+    }
+}
+
+/* The cluster says that this server is not fit to read from, but not whether it is lost or merely behind.
+ * Readers of a lost server would hang, so they are reset.  Readers of one that is behind may finish. */
+static void check_unlisted(struct port *p, struct server *s)
+{
+    if (p->now >= s->probe_at) {
+        bool unanswered = s->probe.fd >= 0;
+        watch_close(&s->probe);
+        s->probe_at = p->now + PROBE_MS;
+        if (unanswered) {
+            evict_connections(p, s, true);
+            return;
+        }
+        if (p->now - s->unlisted_at >= UNFIT_GRACE_MS)
+            close_idle_readers(p, s);
+        s->probe.fd = server_connect(s);
+        if (s->probe.fd >= 0 && !watch_add(p, &s->probe, EPOLLOUT))
+            watch_close(&s->probe);
+    }
+    port_schedule(p, s->probe_at);
+}
+
+void route_run_timers(struct port *p)
+{
+    if (p->hold_until != 0 && p->now >= p->hold_until) /* the agent may have died during the switchover */
+        end_drain(p);
+    if (p->hold_until != 0)
+        port_schedule(p, p->hold_until);
+    for (struct server *s = p->servers; s < p->servers + SERVER_SLOTS; s++)
+        if (!s->listed && s->connections > 0)
+            check_unlisted(p, s);
+}

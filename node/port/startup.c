@@ -1,0 +1,326 @@
+/* startup.c: a connection from accept() until a server has answered it.
+ *
+ * Exactly one packet is read from the client: its startup packet, a request for encryption, or a TLS
+ * ClientHello.  None of them can contain a statement, so the packet may be offered to one server after
+ * another.  Whatever the client sent behind it stays unread until a server has answered. */
+#define _GNU_SOURCE
+#include "node/port/port.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+enum {
+    CANCEL_REQUEST = 80877102,
+    SSL_REQUEST = 80877103,
+    GSS_REQUEST = 80877104,
+    TLS_HANDSHAKE = 0x16,
+    HEADER_BYTES = 8,
+    PACKET_MAX = 16384 + 5, /* a TLS record; PostgreSQL allows 10,000 bytes for a startup packet */
+    SILENT_MS = 60000,      /* PostgreSQL's default authentication_timeout */
+    REFUSE_MS = 2000,       /* for a client to send the packet that an error can answer */
+    DIAL_MS = 1500,
+    TICK_MS = 20,
+    SLOW_TICK_MS = 500,
+    ACCEPTS_PER_TURN = 64,
+    OVERFLOW_MAX = 64 /* connections beyond the limit that are being refused */
+};
+
+static uint32_t get_u32(const uint8_t *at)
+{
+    return (uint32_t)at[0] << 24 | (uint32_t)at[1] << 16 | (uint32_t)at[2] << 8 | at[3];
+}
+
+static uint32_t request_code(const struct connection *c)
+{
+    return c->packet[0] == TLS_HANDSHAKE ? 0 : get_u32(c->packet + 4);
+}
+
+static bool asks_for_encryption(const struct connection *c)
+{
+    return request_code(c) == SSL_REQUEST || request_code(c) == GSS_REQUEST;
+}
+
+static void drop_packet(struct connection *c)
+{
+    free(c->packet);
+    c->packet = NULL;
+    c->packet_size = 0;
+}
+
+/* Tells the client to continue without encryption, and expects its next packet. */
+static void decline_encryption(struct port *p, struct connection *c)
+{
+    drop_packet(c);
+    c->phase = PHASE_READING;
+    if (send(c->client.watch.fd, "N", 1, MSG_NOSIGNAL) != 1)
+        connection_close(p, c);
+    else if (c->client.readable)
+        endpoint_rearm(p, &c->client);
+}
+
+/* Clients do not display an error that answers a request for encryption, so that is declined first. */
+static void refuse_client(struct port *p, struct connection *c, enum refusal why)
+{
+    if (c->refusal == REFUSAL_NONE)
+        c->since = p->now;
+    c->refusal = why;
+    connection_detach(c);
+    if (asks_for_encryption(c))
+        decline_encryption(p, c);
+    else
+        refusal_send(p, c);
+}
+
+static void fail_attempt(struct port *p, struct connection *c, int error)
+{
+    route_note_failure(p, c->server, error);
+    connection_detach(c);
+    port_schedule(p, p->now + (c->for_replicas ? 0 : TICK_MS));
+}
+
+static void open_connection(struct port *p, struct connection *c)
+{
+    static const char replication[] = "\0replication";
+    c->replication = memmem(c->packet, c->packet_size, replication, sizeof replication) != NULL;
+    c->opaque = c->replication || asks_for_encryption(c) || c->packet[0] == TLS_HANDSHAKE;
+    drop_packet(c);
+    if (c->server->error != 0)
+        port_schedule(p, p->now); /* others are waiting for this server */
+    c->server->error = 0;
+    TAILQ_REMOVE(&p->starting, c, link);
+    TAILQ_INSERT_TAIL(&p->open, c, link);
+    c->phase = PHASE_OPEN;
+    outage_note_connected(p, c);
+    forward_bytes(p, c);
+}
+
+static void read_answer(struct port *p, struct connection *c)
+{
+    static const char cannot_connect_now[] = "\0C57P03";
+    char answer[256];
+    ssize_t n = recv(c->upstream.watch.fd, answer, sizeof answer, MSG_PEEK);
+    if (n < 0 && errno == EAGAIN) {
+        c->upstream.readable = false;
+    } else if (n <= 0) {
+        fail_attempt(p, c, n == 0 ? ECONNRESET : errno);
+    } else if (answer[0] == 'E' && memmem(answer, (size_t)n, cannot_connect_now, sizeof cannot_connect_now)) {
+        fail_attempt(p, c, SERVER_NOT_ACCEPTING);
+    } else if (answer[0] == 'N' && asks_for_encryption(c)) {
+        recv(c->upstream.watch.fd, answer, 1, 0);
+        decline_encryption(p, c);
+    } else {
+        open_connection(p, c);
+    }
+}
+
+static void send_packet(struct port *p, struct connection *c)
+{
+    ssize_t n = send(c->upstream.watch.fd, c->packet, c->packet_size, MSG_NOSIGNAL);
+    if (n == c->packet_size)
+        c->phase = PHASE_SENT;
+    else if (n >= 0 || errno != EAGAIN)
+        fail_attempt(p, c, n < 0 ? errno : ENOBUFS);
+}
+
+static void dial_server(struct port *p, struct connection *c)
+{
+    struct server *s = route_choose(p, c);
+    if (s && !connection_dial(p, c, s))
+        route_note_failure(p, s, errno);
+    port_schedule(p, p->now + TICK_MS);
+}
+
+/* Gives a server a copy of a cancel request, on a connection that has no client. */
+static void copy_cancel(struct port *p, const struct connection *original, struct server *s)
+{
+    int pair[2];
+    if (p->n_connections >= p->report.max_connections + OVERFLOW_MAX ||
+        socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, pair) != 0)
+        return;
+    close(pair[1]);
+    struct connection *c = connection_create(p, pair[0], true);
+    if (!c) {
+        close(pair[0]);
+        return;
+    }
+    c->for_replicas = true;
+    c->packet = malloc(original->packet_size);
+    if (!c->packet || !connection_dial(p, c, s)) {
+        connection_close(p, c);
+        return;
+    }
+    c->packet_size = original->packet_size;
+    memcpy(c->packet, original->packet, c->packet_size);
+}
+
+/* A cancel request never waits.  It does not say which server it is for, so on the port for replicas all
+ * servers with sessions get it; the others ignore a key that they do not know. */
+static void dial_cancel(struct port *p, struct connection *c)
+{
+    struct server *last = c->for_replicas ? NULL : p->primary;
+    for (struct server *s = p->servers; c->for_replicas && s < p->servers + SERVER_SLOTS; s++) {
+        if (s->connections == 0)
+            continue;
+        if (last)
+            copy_cancel(p, c, last);
+        last = s;
+    }
+    if (!last || !connection_dial(p, c, last))
+        connection_close(p, c);
+}
+
+/* The client learns that the request was processed when the server closes the connection. */
+static void advance_cancel(struct port *p, struct connection *c)
+{
+    if (c->phase == PHASE_DIALING && c->upstream.writable)
+        c->phase = send(c->upstream.watch.fd, c->packet, c->packet_size, MSG_NOSIGNAL) > 0 ? PHASE_SENT
+                                                                                           : PHASE_WAITING;
+    if (c->phase == PHASE_WAITING || c->upstream.readable)
+        connection_close(p, c);
+}
+
+/* How long the packet is, as far as can be told yet; 0: it is not PostgreSQL's protocol. */
+static size_t expected_size(const struct connection *c)
+{
+    if (c->packet_size < HEADER_BYTES)
+        return HEADER_BYTES;
+    size_t size = c->packet[0] == TLS_HANDSHAKE ? 5 + (get_u32(c->packet + 1) & 0xffff) : get_u32(c->packet);
+    return size >= HEADER_BYTES && size <= PACKET_MAX ? size : 0;
+}
+
+/* Returns true when the packet is complete. */
+static bool read_packet(struct port *p, struct connection *c)
+{
+    for (size_t size; (size = expected_size(c)) != c->packet_size;) {
+        uint8_t *grown = size ? realloc(c->packet, size) : NULL;
+        ssize_t n = 0;
+        if (grown) {
+            c->packet = grown;
+            n = recv(c->client.watch.fd, grown + c->packet_size, size - c->packet_size, 0);
+        }
+        if (n <= 0) {
+            c->client.readable = false;
+            if (n == 0 || errno != EAGAIN)
+                connection_close(p, c);
+            return false;
+        }
+        c->packet_size += (uint16_t)n;
+    }
+    return true;
+}
+
+static void route_packet(struct port *p, struct connection *c)
+{
+    c->phase = PHASE_WAITING;
+    if (request_code(c) == CANCEL_REQUEST) {
+        connection_detach(c);
+        dial_cancel(p, c);
+    } else if (c->refusal != REFUSAL_NONE) {
+        refuse_client(p, c, c->refusal);
+    } else if (c->server) { /* it has declined encryption and expects this packet */
+        c->phase = PHASE_DIALING;
+        c->dialed_at = p->now;
+        send_packet(p, c);
+    } else {
+        port_schedule(p, p->now);
+    }
+}
+
+void startup_advance(struct port *p, struct connection *c)
+{
+    if (c->phase == PHASE_READING) {
+        if (c->client.readable && read_packet(p, c))
+            route_packet(p, c);
+        if (c->phase == PHASE_WAITING && c->client.hung_up)
+            connection_close(p, c);
+    } else if (request_code(c) == CANCEL_REQUEST) {
+        advance_cancel(p, c);
+    } else if (c->client.hung_up) {
+        connection_close(p, c);
+    } else if (c->phase == PHASE_DIALING && c->upstream.writable) {
+        send_packet(p, c);
+    } else if (c->phase == PHASE_SENT && c->upstream.readable) {
+        read_answer(p, c);
+    }
+}
+
+void startup_accept(struct port *p, const struct listener *l)
+{
+    for (int i = 0; i < ACCEPTS_PER_TURN; i++) {
+        union port_address peer = {.any.sa_family = AF_UNSPEC};
+        socklen_t size = sizeof peer;
+        int fd = accept4(l->watch.fd, &peer.any, &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
+        if (fd < 0 && errno == EAGAIN)
+            return;
+        if (fd < 0)
+            break;
+        bool is_unix = peer.any.sa_family == AF_UNIX, full = p->n_connections >= p->report.max_connections;
+        struct connection *c = p->n_connections < p->report.max_connections + OVERFLOW_MAX
+                                   ? connection_create(p, fd, is_unix)
+                                   : NULL;
+        if (!c) {
+            p->report.refused_full++;
+            close(fd);
+            continue;
+        }
+        p->report.accepted++;
+        c->for_replicas = l->for_replicas;
+        c->is_remote = !is_unix && !port_address_is_loopback(&peer);
+        c->refusal = full ? REFUSAL_FULL : REFUSAL_NONE;
+        port_schedule(p, p->now + SLOW_TICK_MS);
+    }
+    /* The listener is edge-triggered, so that a lack of descriptors cannot make the loop spin. */
+    p->accept_at = p->now + 1;
+    port_schedule(p, p->accept_at);
+}
+
+static void check_starting(struct port *p, struct connection *c)
+{
+    port_time waited = p->now - c->since;
+    if (c->phase == PHASE_READING) {
+        if (waited >= (c->refusal == REFUSAL_NONE ? SILENT_MS : REFUSE_MS))
+            connection_close(p, c);
+        return;
+    }
+    if (request_code(c) == CANCEL_REQUEST) {
+        if (c->phase == PHASE_WAITING || waited >= SILENT_MS ||
+            (c->phase == PHASE_DIALING && p->now - c->dialed_at >= DIAL_MS))
+            connection_close(p, c);
+        return;
+    }
+    if (!c->for_replicas && p->outage.dialed_at == 0)
+        p->outage.dialed_at = c->since;
+    if (c->phase == PHASE_DIALING && p->now - c->dialed_at >= DIAL_MS)
+        fail_attempt(p, c, ETIMEDOUT);
+    if (c->server && !c->server->listed)
+        connection_detach(c);
+    /* A server that has accepted the connection may be as slow as it likes, while the cluster trusts it. */
+    bool hopeless = c->phase == PHASE_WAITING || (c->phase == PHASE_DIALING && c->server->error != 0) ||
+                    (p->doubted && c->server == p->primary);
+    if (waited >= p->setup.wait_ms && hopeless)
+        refuse_client(p, c, REFUSAL_UNAVAILABLE);
+    else if (c->phase == PHASE_WAITING)
+        dial_server(p, c);
+}
+
+void startup_run_timers(struct port *p)
+{
+    if (p->accept_at != 0 && p->now >= p->accept_at) {
+        p->accept_at = 0;
+        for (int i = 0; i < p->n_listeners; i++)
+            startup_accept(p, &p->listeners[i]);
+    }
+    if (p->accept_at != 0)
+        port_schedule(p, p->accept_at);
+    p->report.waiting = 0;
+    for (struct connection *c = TAILQ_FIRST(&p->starting), *next; c; c = next) {
+        next = TAILQ_NEXT(c, link);
+        check_starting(p, c);
+        bool waits = c->phase != PHASE_READING && c->phase != PHASE_CLOSED;
+        p->report.waiting += waits && p->now - c->since >= TICK_MS;
+        port_schedule(p, p->now + (waits ? TICK_MS : SLOW_TICK_MS));
+    }
+}

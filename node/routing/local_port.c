@@ -1,0 +1,558 @@
+/* local_port.c: see local_port.h. */
+#define _GNU_SOURCE
+#include "node/routing/local_port.h"
+
+#include "mesh/io/config/config_port.h"
+#include "mesh/io/system/log.h"
+#include "mesh/io/util/clock.h"
+#include "node/routing/local_port_sockets.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <jansson.h>
+#include <netdb.h>
+#include <poll.h>
+#include <pthread.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
+
+enum {
+    HOLD_EXTRA_MS = 2000, /* beyond the switchover's own limit, since undoing it takes a moment */
+    FIRST_RETRY_MS = 25,  /* doubled after each failure */
+    RETRY_MS = 1000,
+    RESOLVE_MS = 10000,
+    METRICS_MS = 1000,
+    STACK_BYTES = 512 * 1024
+};
+
+struct known_server {
+    struct address app;
+    bool numeric;
+    struct port_server server;
+};
+
+struct local_port {
+    struct local_port_setup setup;
+    char cluster[NAME_SIZE], member[NAME_SIZE];
+    pthread_t thread;
+    int wake;
+
+    pthread_mutex_t lock; /* protects this group, and is never held across anything that blocks */
+    bool closing;
+    int link;     /* to the forwarder; -1: none */
+    bool greeted; /* it has its setup, and may be sent routes */
+    bool route_unsent, must_resolve, listening;
+    struct local_port_route route;
+    int n_servers;
+    struct known_server servers[MEMBERS_MAX];
+    struct port_report report;
+    struct problem problem; /* why the port does not work */
+
+    /* These belong to the thread. */
+    struct port_listeners listeners;
+    long long retry_at, resolve_at, metrics_at; /* 0: nothing to do */
+    int retry_ms;
+    bool adopted; /* the forwarder was running before this agent */
+};
+
+static const struct config *config_of(const struct local_port *p)
+{
+    return &p->setup.folder->config;
+}
+
+bool local_port_check(const struct config *c, struct problem *err)
+{
+    struct port_listeners listeners;
+    return (c->local_port == 0 && c->local_port_replicas == 0) ||
+           (config_check_ports(c, err) && port_listeners_parse(&listeners, c, err) &&
+            port_forwarder_check(c, err));
+}
+
+/* ---- routes; the caller holds the lock ---------------------------------------------------------------- */
+
+static struct known_server *find_server(struct local_port *p, member_id id)
+{
+    for (int i = 0; i < p->n_servers; i++)
+        if (p->servers[i].server.id == id)
+            return &p->servers[i];
+    return NULL;
+}
+
+/* A primary that the roster does not list yet is sent without an address, so that the old one is left. */
+static void send_route(struct local_port *p)
+{
+    const struct routing *r = &p->route.routing;
+    if (!p->greeted || r->primary == MEMBER_NONE)
+        return;
+    struct port_route out = {.kind = PORT_ROUTE,
+                             .term = r->term,
+                             .hold_ms = r->successor != MEMBER_NONE ? r->hold_ms + HOLD_EXTRA_MS : 0,
+                             .delay_ms = p->route.delay_ms,
+                             .promoting = p->route.promoting,
+                             .doubted = p->route.doubted,
+                             .keep_replicas = p->route.keep_replicas,
+                             .n_servers = 1};
+    const struct known_server *known = find_server(p, r->primary);
+    out.servers[0] = known ? known->server : (struct port_server){.id = r->primary, .name = "?"};
+    out.servers[0].is_primary = true;
+    for (int i = 0; i < r->n_replicas; i++) {
+        known = find_server(p, r->replicas[i]);
+        if (known && r->replicas[i] != r->primary)
+            out.servers[out.n_servers++] = known->server;
+    }
+    p->route_unsent = !port_send(p->link, &out, sizeof out, NULL);
+    if (p->route_unsent)
+        eventfd_write(p->wake, 1);
+}
+
+void local_port_set_route(struct local_port *p, const struct local_port_route *route)
+{
+    if (!p)
+        return;
+    pthread_mutex_lock(&p->lock);
+    if (route->routing.term >= p->route.routing.term) {
+        p->route = *route;
+        send_route(p);
+    }
+    pthread_mutex_unlock(&p->lock);
+}
+
+/* ---- addresses ---------------------------------------------------------------------------------------- */
+
+/* Debian resolves a host's own name to 127.0.1.1, and pg_hba.conf may trust loopback more than the network.
+ * Such addresses are therefore used only if they were asked for. */
+static bool resolve_address(struct port_server *out, const struct address *app, int flags)
+{
+    char port[8];
+    struct addrinfo *found = NULL, hints = {.ai_flags = AI_NUMERICSERV | flags, .ai_socktype = SOCK_STREAM};
+    snprintf(port, sizeof port, "%u", app->port);
+    if (getaddrinfo(app->host, port, &hints, &found) != 0)
+        return false;
+    bool allow_loopback = (flags & AI_NUMERICHOST) || strcmp(app->host, "localhost") == 0;
+    out->n_addresses = 0;
+    for (const struct addrinfo *a = found; a && out->n_addresses < PORT_ADDRESSES_MAX; a = a->ai_next) {
+        union port_address one;
+        memset(&one, 0, sizeof one);
+        memcpy(&one, a->ai_addr, a->ai_addrlen < sizeof one ? a->ai_addrlen : sizeof one);
+        if (allow_loopback || !port_address_is_loopback(&one))
+            out->addresses[out->n_addresses++] = one;
+    }
+    freeaddrinfo(found);
+    return true;
+}
+
+void local_port_update_members(struct local_port *p)
+{
+    if (!p)
+        return;
+    const struct folder *f = p->setup.folder;
+    pthread_mutex_lock(&p->lock);
+    for (int i = 0; i < f->cluster.n; i++) {
+        const struct cluster_member *m = &f->cluster.members[i];
+        struct known_server *known = find_server(p, m->member.id);
+        if (m->member.role != ROLE_DATABASE || m->member.revoked ||
+            (known && address_equal(&known->app, &m->app)))
+            continue;
+        if (!known && p->n_servers < MEMBERS_MAX)
+            known = &p->servers[p->n_servers++];
+        if (!known)
+            continue;
+        *known = (struct known_server){
+            .app = m->app,
+            .server = {.id = m->member.id, .is_local = strcmp(m->member.site, f->self->member.site) == 0}};
+        snprintf(known->server.name, sizeof known->server.name, "%s", m->member.name);
+        known->numeric = resolve_address(&known->server, &m->app, AI_NUMERICHOST);
+        p->must_resolve = p->must_resolve || !known->numeric;
+    }
+    send_route(p);
+    pthread_mutex_unlock(&p->lock);
+    eventfd_write(p->wake, 1);
+}
+
+/* Names are resolved ahead of time, so that a failover never waits for a name server.  A failed lookup
+ * leaves the previous addresses in place. */
+static void resolve_names(struct local_port *p)
+{
+    bool failed = false;
+    pthread_mutex_lock(&p->lock);
+    p->must_resolve = false;
+    for (int i = 0; i < p->n_servers && !p->closing; i++) {
+        struct known_server copy = p->servers[i];
+        if (copy.numeric)
+            continue;
+        pthread_mutex_unlock(&p->lock);
+        bool found = resolve_address(&copy.server, &copy.app, 0);
+        pthread_mutex_lock(&p->lock);
+        failed = failed || !found;
+        if (found && address_equal(&copy.app, &p->servers[i].app)) {
+            p->servers[i] = copy;
+            send_route(p);
+        }
+    }
+    pthread_mutex_unlock(&p->lock);
+    p->resolve_at = clock_ms() + (failed ? RETRY_MS : RESOLVE_MS);
+}
+
+/* ---- the forwarder ------------------------------------------------------------------------------------ */
+
+/* The first failures are often only a predecessor that has not let go of its sockets yet. */
+static void retry_later(struct local_port *p, const struct problem *why)
+{
+    p->retry_at = clock_ms() + p->retry_ms;
+    p->retry_ms = p->retry_ms * 2 < RETRY_MS ? p->retry_ms * 2 : RETRY_MS;
+    if (p->retry_ms <= 8 * FIRST_RETRY_MS || strcmp(why->fact, p->problem.fact) == 0)
+        return;
+    log_problem(LOG_LEVEL_ERROR, "port_failed", why);
+    pthread_mutex_lock(&p->lock);
+    p->problem = *why;
+    pthread_mutex_unlock(&p->lock);
+}
+
+static void send_setup(struct local_port *p)
+{
+    const struct config *c = config_of(p);
+    struct problem why = {0};
+    struct port_fds fds = {0};
+    struct port_setup setup = {.kind = PORT_SETUP,
+                               .wait_ms = c->local_port_wait_ms,
+                               .max_connections = c->local_port_max_connections};
+    bool bound = port_listeners_bind(&p->listeners, &why);
+    memcpy(setup.cluster_id, p->setup.cluster.b, sizeof setup.cluster_id);
+    snprintf(setup.cluster, sizeof setup.cluster, "%s", p->cluster);
+    for (int i = 0; i < p->listeners.n; i++) {
+        if (p->listeners.of[i].fd < 0)
+            continue;
+        setup.for_replicas[fds.n] = p->listeners.of[i].for_replicas;
+        fds.fd[fds.n++] = p->listeners.of[i].fd;
+    }
+    bool sent = port_send(p->link, &setup, sizeof setup, &fds);
+    if (!sent)
+        problem_fact(&why, "could not send the configuration to pgmesh-port: %s", strerror(errno));
+    pthread_mutex_lock(&p->lock);
+    p->greeted = true;
+    p->listening = bound && sent;
+    if (p->listening)
+        p->problem = (struct problem){0};
+    send_route(p);
+    pthread_mutex_unlock(&p->lock);
+    p->retry_at = 0;
+    if (bound && sent)
+        log_event(LOG_LEVEL_INFO, "port_listening", "the local port listens on %s; %s", c->local_port_listen,
+                  p->adopted ? "its forwarder was already running" : "started a forwarder");
+    else
+        retry_later(p, &why);
+}
+
+static void attach_forwarder(struct local_port *p)
+{
+    struct problem why = {0};
+    int link = port_forwarder_connect(config_of(p));
+    p->adopted = link >= 0;
+    if (link < 0)
+        link = port_forwarder_start(config_of(p), &why);
+    p->retry_at = 0;
+    if (link < 0)
+        retry_later(p, &why);
+    pthread_mutex_lock(&p->lock);
+    p->link = link;
+    pthread_mutex_unlock(&p->lock);
+}
+
+static void lose_forwarder(struct local_port *p)
+{
+    struct problem why = {0};
+    if (p->greeted)
+        log_event(LOG_LEVEL_WARNING, "port_failed",
+                  "pgmesh-port exited, and its %u connections were closed; starting a new one",
+                  p->report.connections);
+    pthread_mutex_lock(&p->lock);
+    close(p->link);
+    p->link = -1;
+    p->greeted = p->listening = p->route_unsent = false;
+    p->report = (struct port_report){0};
+    pthread_mutex_unlock(&p->lock);
+    problem_fact(&why, "pgmesh-port exits immediately after it is started");
+    problem_hint(&why, "Under systemd, see \"journalctl -u 'pgmesh-port*'\".");
+    retry_later(p, &why);
+    p->setup.changed(p->setup.arg);
+}
+
+static void log_report(const struct local_port *p, const struct port_report *was, const struct port_report *r)
+{
+    if (was->kind == 0 && r->max_connections < config_of(p)->local_port_max_connections)
+        log_event(LOG_LEVEL_WARNING, "port_limited",
+                  "the limit on open files allows only %u connections to the local port", r->max_connections);
+    if (was->kind == 0)
+        return;
+    if (r->resets > was->resets)
+        log_event(LOG_LEVEL_INFO, "port_reset",
+                  "reset %" PRIu64 " connections to servers that lost their role", r->resets - was->resets);
+    if (r->refused_unavailable > was->refused_unavailable)
+        log_event(LOG_LEVEL_WARNING, "port_refused",
+                  "refused %" PRIu64 " connections: no server was available",
+                  r->refused_unavailable - was->refused_unavailable);
+    if (r->refused_full > was->refused_full)
+        log_event(LOG_LEVEL_WARNING, "port_refused",
+                  "refused %" PRIu64 " connections: the limit of %u is reached",
+                  r->refused_full - was->refused_full, r->max_connections);
+    if (r->drained && !was->drained)
+        log_event(LOG_LEVEL_INFO, "port_drained", "the local port is drained for a planned switchover");
+    if (r->outage_term != was->outage_term && r->outage_term != 0)
+        log_event(LOG_LEVEL_INFO, "port_outage",
+                  "applications on this host had no primary for %" PRIu64 " ms before term %" PRIu64,
+                  r->outage_ms, r->outage_term);
+}
+
+static void take_report(struct local_port *p, const struct port_report *r)
+{
+    if (r->max_connections == 0) /* sent before it had its setup */
+        return;
+    struct port_report was = p->report;
+    pthread_mutex_lock(&p->lock);
+    p->report = *r;
+    pthread_mutex_unlock(&p->lock);
+    if (p->listening)
+        p->retry_ms = FIRST_RETRY_MS;
+    if (was.kind == 0 || r->drained != was.drained || r->outage_term != was.outage_term)
+        p->setup.changed(p->setup.arg);
+    if (p->metrics_at == 0)
+        p->metrics_at = clock_ms() + METRICS_MS;
+    log_report(p, &was, r);
+}
+
+static void read_forwarder(struct local_port *p)
+{
+    union port_message message;
+    struct port_fds fds;
+    enum port_received got;
+    while ((got = port_receive(p->link, &message, &fds)) == PORT_RECEIVED) {
+        if (message.kind == PORT_HELLO) {
+            port_listeners_adopt(&p->listeners, &fds);
+            send_setup(p);
+        } else if (message.kind == PORT_REPORT) {
+            take_report(p, &message.report);
+        }
+        port_close_fds(&fds);
+    }
+    if (got == PORT_CLOSED)
+        lose_forwarder(p);
+}
+
+/* ---- reports ------------------------------------------------------------------------------------------ */
+
+static void put_metric(FILE *out, const struct local_port *p, const char *name, const char *type,
+                       const char *help, double value)
+{
+    fprintf(out, "# HELP %s %s\n# TYPE %s %s\n%s{cluster=\"%s\"} %.15g\n", name, help, name, type, name,
+            p->cluster, value);
+}
+
+/* Application hosts run no HTTP server, so the metrics go where node_exporter's textfile collector reads. */
+static void write_metrics(struct local_port *p)
+{
+    const struct port_report *r = &p->report;
+    char path[FILE_PATH_SIZE], *text = NULL;
+    size_t size = 0;
+    FILE *out = open_memstream(&text, &size);
+    p->metrics_at = 0;
+    if (!out)
+        return;
+    put_metric(out, p, "pgmesh_port_connections", "gauge", "Client connections of the local port.",
+               r->connections);
+    put_metric(out, p, "pgmesh_port_max_connections", "gauge", "The limit on client connections.",
+               r->max_connections);
+    put_metric(out, p, "pgmesh_port_waiting", "gauge", "New connections that wait for a server.", r->waiting);
+    put_metric(out, p, "pgmesh_port_accepted_total", "counter", "Client connections accepted.",
+               (double)r->accepted);
+    put_metric(out, p, "pgmesh_port_resets_total", "counter",
+               "Connections closed because their server lost its role.", (double)r->resets);
+    put_metric(out, p, "pgmesh_port_refused_unavailable_total", "counter",
+               "Connections refused because no server was available.", (double)r->refused_unavailable);
+    put_metric(out, p, "pgmesh_port_refused_full_total", "counter",
+               "Connections refused because of the limit.", (double)r->refused_full);
+    if (r->outage_term != 0)
+        put_metric(out, p, "pgmesh_port_last_outage_seconds", "gauge",
+                   "The last outage that applications on this host saw.", (double)r->outage_ms / 1000);
+    if (fclose(out) == 0 && file_path(path, config_of(p)->state_dir, "port.prom"))
+        file_replace_at_once(path, text, size, 0644, NULL);
+    free(text);
+}
+
+struct port_report local_port_report(struct local_port *p)
+{
+    if (!p)
+        return (struct port_report){0};
+    pthread_mutex_lock(&p->lock);
+    struct port_report report = p->report;
+    pthread_mutex_unlock(&p->lock);
+    return report;
+}
+
+enum pooler_state local_port_pooler_state(struct local_port *p, enum pooler_state pgbouncer)
+{
+    struct port_report r = local_port_report(p);
+    if (r.kind == 0 || config_of(p)->local_port == 0)
+        return pgbouncer;
+    return r.drained && pgbouncer != POOLER_OPEN ? POOLER_HELD : POOLER_OPEN;
+}
+
+static json_t *number_or_null(bool known, uint64_t value)
+{
+    return known ? json_integer((json_int_t)value) : json_null();
+}
+
+json_t *local_port_status(struct local_port *p)
+{
+    if (!p)
+        return json_null();
+    const struct config *c = config_of(p);
+    pthread_mutex_lock(&p->lock);
+    const struct port_report *r = &p->report;
+    json_t *out = json_pack(
+        "{s:o, s:o, s:s, s:b, s:s?, s:s?, s:o, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:b, s:o, s:o}", "port",
+        number_or_null(c->local_port, c->local_port), "replicas_port",
+        number_or_null(c->local_port_replicas, c->local_port_replicas), "listen", c->local_port_listen,
+        "listening", (int)p->listening, "error", p->problem.fact[0] ? p->problem.fact : NULL, "hint",
+        p->problem.hint[0] ? p->problem.hint : NULL, "pid", number_or_null(r->pid, r->pid), "connections",
+        (json_int_t)r->connections, "max_connections", (json_int_t)r->max_connections, "waiting",
+        (json_int_t)r->waiting, "accepted", (json_int_t)r->accepted, "resets", (json_int_t)r->resets,
+        "refused_unavailable", (json_int_t)r->refused_unavailable, "refused_full",
+        (json_int_t)r->refused_full, "drained", (int)r->drained, "outage_term",
+        number_or_null(r->outage_term, r->outage_term), "outage_ms",
+        number_or_null(r->outage_term, r->outage_ms));
+    pthread_mutex_unlock(&p->lock);
+    return out;
+}
+
+/* ---- the thread --------------------------------------------------------------------------------------- */
+
+static bool is_due(long long at)
+{
+    return at != 0 && clock_ms() >= at;
+}
+
+static int time_to_next_task(const struct local_port *p)
+{
+    const long long times[] = {p->retry_at, p->resolve_at, p->metrics_at};
+    long long now = clock_ms(), least = -1;
+    for (size_t i = 0; i < sizeof times / sizeof *times; i++) {
+        long long left = times[i] > now ? times[i] - now : 0;
+        if (times[i] != 0 && (least < 0 || left < least))
+            least = left;
+    }
+    return (int)least;
+}
+
+static void *run_thread(void *arg)
+{
+    struct local_port *p = arg;
+    log_as(p->cluster, p->member);
+    attach_forwarder(p);
+    for (;;) {
+        pthread_mutex_lock(&p->lock);
+        if (p->route_unsent)
+            send_route(p);
+        bool closing = p->closing, resolve = p->must_resolve, unsent = p->route_unsent;
+        pthread_mutex_unlock(&p->lock);
+        if (closing)
+            return NULL;
+        struct pollfd fds[] = {{.fd = p->link, .events = POLLIN},
+                               {.fd = unsent ? -1 : p->wake, .events = POLLIN}};
+        eventfd_t count;
+        poll(fds, 2, resolve ? 0 : unsent ? FIRST_RETRY_MS : time_to_next_task(p));
+        eventfd_read(p->wake, &count);
+        if (fds[0].revents)
+            read_forwarder(p);
+        if (is_due(p->retry_at))
+            (p->link < 0 ? attach_forwarder : send_setup)(p);
+        if (resolve || is_due(p->resolve_at))
+            resolve_names(p);
+        if (is_due(p->metrics_at))
+            write_metrics(p);
+    }
+}
+
+static void stop_leftover_forwarder(const struct config *c)
+{
+    static const uint32_t quit = PORT_QUIT;
+    char metrics[FILE_PATH_SIZE];
+    int link = port_forwarder_connect(c);
+    if (link < 0)
+        return;
+    if (port_send(link, &quit, sizeof quit, NULL))
+        log_event(LOG_LEVEL_INFO, "port_closed", "closed the local port, because it is no longer configured");
+    close(link);
+    if (file_path(metrics, c->state_dir, "port.prom"))
+        unlink(metrics);
+}
+
+static int start_thread(struct local_port *p)
+{
+    pthread_attr_t attr;
+    pthread_attr_init(&attr);
+    pthread_attr_setstacksize(&attr, STACK_BYTES);
+    int error = pthread_create(&p->thread, &attr, run_thread, p);
+    pthread_attr_destroy(&attr);
+    return error;
+}
+
+static void free_port(struct local_port *p)
+{
+    port_listeners_close(&p->listeners);
+    if (p->link >= 0)
+        close(p->link);
+    if (p->wake >= 0)
+        close(p->wake);
+    pthread_mutex_destroy(&p->lock);
+    free(p);
+}
+
+bool local_port_open(struct local_port **port, const struct local_port_setup *setup, struct problem *err)
+{
+    const struct config *c = &setup->folder->config;
+    *port = NULL;
+    if (c->local_port == 0 && c->local_port_replicas == 0) {
+        stop_leftover_forwarder(c);
+        return true;
+    }
+    struct local_port *p = calloc(1, sizeof *p);
+    if (!p)
+        return problem_fact(err, "out of memory");
+    p->setup = *setup;
+    p->link = -1;
+    p->retry_ms = FIRST_RETRY_MS;
+    p->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    snprintf(p->cluster, sizeof p->cluster, "%s", setup->folder->cluster.name);
+    snprintf(p->member, sizeof p->member, "%s", c->member);
+    pthread_mutex_init(&p->lock, NULL);
+    local_port_update_members(p);
+    if (port_listeners_parse(&p->listeners, c, err)) {
+        *port = p; /* before the thread starts: its callback asks the owner for the port */
+        int error = p->wake < 0 ? EMFILE : start_thread(p);
+        if (error == 0)
+            return true;
+        problem_fact(err, "could not start a thread: %s", strerror(error));
+    }
+    *port = NULL;
+    free_port(p);
+    return false;
+}
+
+void local_port_close(struct local_port **port)
+{
+    static const uint32_t goodbye = PORT_GOODBYE;
+    struct local_port *p = *port;
+    if (!p)
+        return;
+    pthread_mutex_lock(&p->lock);
+    p->closing = true;
+    pthread_mutex_unlock(&p->lock);
+    eventfd_write(p->wake, 1);
+    pthread_join(p->thread, NULL);
+    *port = NULL;
+    if (p->link >= 0)
+        port_send(p->link, &goodbye, sizeof goodbye, NULL);
+    free_port(p);
+}

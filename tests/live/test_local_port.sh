@@ -1,0 +1,131 @@
+#!/usr/bin/env bash
+# An unmodified psycopg pool says host=localhost, and gets through a crash of its agent, a switchover and the loss of the
+# primary's host. The port of an application host and that of an observer pass TLS, SCRAM, COPY, LISTEN and cancel requests.
+# CORE
+. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/drivers.sh"
+live_begin local_port
+must 'psycopg is installed' prepare_driver psycopg
+
+openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=orders.localhost \
+    -addext subjectAltName=DNS:orders.localhost -keyout "$work/server.key" -out "$work/server.crt" 2>/dev/null
+chown postgres "$work/server.key"
+tls="pg.ssl=on,pg.ssl_cert_file=$work/server.crt,pg.ssl_key_file=$work/server.key,pg_hba='hostssl all guarded 10.77.0.0/16 scram-sha-256'"
+member db1 database fra "$tls"
+member db2 database ams "$tls"
+member wit1 witness lux
+member app observer - local_port=5432
+member web host lux
+live_network
+unset 'MEMBERS[-1]'
+live_init
+start_all
+start_relay wit1
+begin_with_db1 1
+make_ledger db1
+make_driver_table db1
+sql db1 "CREATE ROLE guarded LOGIN PASSWORD 'secret'"
+
+query() { in_net "$1" timeout 60 psql -XAtq -v VERBOSITY=verbose "host=localhost user=app dbname=app ${3:-}" -c "$2" 2>&1; } # host, statement, [settings]
+reaches() { [ "$(query "$1" 'SELECT host(inet_server_addr())' "${3:-}")" = "${ADDRESS[$2]}" ]; } # host, server, [settings]
+is_running() { [ "$(sql "$(primary)" "SELECT count(*) FROM pg_stat_activity WHERE application_name = '$1' AND query LIKE '%pg_sleep%'")" = 1 ]; }
+start_session() { # host, name, settings, statements...: waits until it is in its pg_sleep()
+    local statement options=()
+    for statement in "${@:4}"; do options+=(-c "$statement"); done
+    run_in_background "$1" "$2.txt" psql -XAt "host=localhost user=app dbname=app application_name=$2 $3" "${options[@]}"
+    session=$!
+    await 20 is_running "$2"
+}
+has_ended() { ! kill -0 "$1" 2>/dev/null; }
+has_forwarder() { [ "$(port_field web listening)" = true ] && [ -n "$(port_field web pid)" ]; }
+has_started() { [ "$(grep -c port_listening "$work/log/web.log")" -ge "$1" ]; } # times
+
+must 'the relay hands out a token' await 30 fetch_join_token lux
+must 'one option sets the port up' join_host web --local-port 5432 --set local_port_replicas=5433 --set local_port_wait=3s \
+    --set "local_port_listen=localhost,$work/web"
+mkdir "$work/web"
+start_host web
+must 'localhost leads to the primary on an application host' await 30 reaches web db1
+expect 'and on an observer' await 30 reaches app db1
+expect 'and so does the Unix socket' reaches web db1 "host=$work/web"
+expect 'the port for replicas leads to the standby' await 30 reaches web db2 port=5433
+expect 'other addresses are not listened on' not reaches app db1 "host=${ADDRESS[web]}"
+
+# ---- what passes through -----------------------------------------------------------------------------------------------
+
+expect 'verify-full and SCRAM with channel binding work' reaches web db1 \
+    "host=orders.localhost hostaddr=127.0.0.1 user=guarded password=secret sslmode=verify-full sslrootcert=$work/server.crt channel_binding=require"
+copy_is_intact() {
+    local out
+    out=$(seq 300000 | in_net web psql -XAtq 'host=localhost user=app dbname=app sslmode=disable' -c 'CREATE TEMP TABLE t (n int)' \
+        -c 'COPY t FROM STDIN' -c 'COPY t TO STDOUT' | md5sum)
+    [ "$out" = "$(seq 300000 | md5sum)" ]
+}
+expect 'COPY works in both directions' copy_is_intact
+expect 'LISTEN works' grep -q 'notification "news"' <(query web 'LISTEN news; NOTIFY news')
+start_session web cancelled '' 'SELECT pg_sleep(600)'
+kill -INT "$session"
+expect 'a cancel request works' await 20 grep -q 'canceling statement' "$work/log/cancelled.txt"
+
+# ---- the agent comes and goes --------------------------------------------------------------------------------------------
+
+began=$(wall_ms)
+start_driver web psycopg 5432
+must 'psycopg writes' await 30 driver_writes_since psycopg "$began"
+start_session app observed '' 'SELECT pg_sleep(600)'
+observed=$session
+await 10 has_forwarder
+forwarder=$(port_field web pid)
+kill -HUP "${HOST_AGENT[web]}"
+must 'the agent reloads' await 30 has_started 2
+starts=2
+for signal in KILL TERM; do
+    kill "-$signal" "${HOST_AGENT[web]}"
+    await 20 has_ended "${HOST_AGENT[web]}"
+    expect "new connections work while the agent is away after SIG$signal" reaches web db1
+    start_host web
+    must 'the agent is back' await 30 has_started $((++starts))
+done
+kill -KILL "${PID[app]}"
+await 20 has_ended "${PID[app]}"
+start app
+await 10 has_forwarder
+expect 'the same forwarder still runs' test "$(port_field web pid)" = "$forwarder"
+expect 'psycopg saw no error' test "$(driver_errors_since psycopg "$began")" = 0
+must 'all have settled' await 30 settled 1
+expect "the observer's connection survived its crash" not has_ended "$observed"
+
+# ---- a switchover --------------------------------------------------------------------------------------------------------
+
+began=$(wall_ms)
+must 'a switchover succeeds' logged switchover.txt pgmesh_as db1 switchover --to db2
+must 'psycopg writes again' await 30 driver_writes_since psycopg "$(wall_ms)"
+expect 'it cost at most one error for each open connection' test "$(driver_errors_since psycopg "$began")" -le 4
+expect 'the observer leads to the new primary' await 20 reaches app db2
+
+# ---- the primary's host is cut off ---------------------------------------------------------------------------------------
+
+must 'all have settled again' await 60 settled 1
+start_session web waiting '' 'SELECT pg_sleep(600)'
+began=$(wall_ms)
+unplug db2
+expect 'a connection that only waits is reset' await 20 has_ended "$session"
+must 'psycopg writes again after the failover' await 20 driver_writes_since psycopg "$(wall_ms)"
+say "the slowest insert took $(driver_slowest_since psycopg "$began") ms"
+expect 'that cost at most one error for each open connection' test "$(driver_errors_since psycopg "$began")" -le 4
+expect 'the metrics count the resets' await 10 grep -q '^pgmesh_port_resets_total{cluster="live"} [1-9]' "$work/hosts/web/state/port.prom"
+kill "${DRIVER_PID[psycopg]}"
+
+# ---- no relay, no forwarder, no primary ------------------------------------------------------------------------------------
+
+in_net web iptables -A OUTPUT -d "${ADDRESS[wit1]}" -j DROP
+kill -KILL "$(port_field web pid)"
+expect 'a killed forwarder is replaced, and works without a relay' await 20 reaches web db1
+unplug db1
+refusal=$(in_net web /usr/bin/python3 -c 'import psycopg; psycopg.connect("host=127.0.0.1 user=app")' 2>&1 || :)
+expect 'without a primary, the error says why' grep -q 'no primary of cluster "live" is available: could not connect to server "db1"' <<<"$refusal"
+
+forwarder=$(port_field web pid)
+join_host web --local-port 0 --set local_port_replicas=0
+kill -HUP "${HOST_AGENT[web]}"
+expect 'the forwarder exits when the port is no longer configured' await 20 has_ended "$forwarder"
