@@ -75,7 +75,7 @@ static const struct {
     {"replicas", "\"where --role replica\" tells where they are, \"members\" each in detail."},
     {"standbys", "\"where --role replica\" tells where they are, \"members\" each in detail."},
     {"nodes", "Here it is called \"members\"."},
-    {"backup", "pgmesh makes none: a tool such as pgBackRest or Barman does (docs/operating.md)."},
+    {"backup", "pgmesh makes none: a tool such as pgBackRest or Barman does (docs/guides/backup.md)."},
     {"restore", "A cluster is made out of a backup by \"init --bootstrap restore\"."},
     {"maintenance", "It is \"member maintenance MEMBER on|off\"."},
     {"create", "A cluster is made by \"init\", one more member by \"member add SPEC\"."},
@@ -85,25 +85,25 @@ static const struct {
 static const struct {
     const char *words, *leads;
 } topics[] = {
-    {"etcd|consul|zookeeper|dcs|raft|paxos", "pgmesh needs no store beside itself: its members agree among themselves, and witnesses vote in other places (docs/layouts.md)."},
-    {"quorum|vote|votes|voter|voters|witness|witnesses|arbiter|layout|layouts|sites", "\"pgmesh status\" lists the voters, \"pgmesh member vote MEMBER on|off\" changes them. Which layout survives what: docs/layouts.md."},
-    {"keepalived|vip|virtual-ip|virtual_ip|virtual_address", "virtual_address = ADDRESS in node.conf: the host of the primary has it (docs/routing.md)."},
-    {"haproxy|pgbouncer|pooler|proxy|routing|jdbc|libpq|connect|connection", "\"pgmesh where\" prints a connection string. Drivers, PgBouncer, HAProxy and hooks: docs/routing.md."},
-    {"pgbackrest|barman|wal-g|archive|archiving|pitr", "Backups and the archive: docs/operating.md. A cluster is made out of a backup by \"pgmesh init --bootstrap restore\"."},
-    {"prometheus|grafana|nagios|icinga|zabbix|metrics|alerts|monitoring|webhook|webhooks", "\"pgmesh ready\" tells a check by its exit code. Metrics, alerts and webhooks: docs/monitoring.md."},
-    {"tls|ssl|certificate|certificates", "PostgreSQL's connections: docs/tls.md. Between members everything is encrypted anyway."},
-    {"key|keys|passphrase|token|tokens", "Keys of members and of people: docs/keys.md. \"pgmesh operator\" names who may give orders."},
-    {"security", "See docs/security.md."},
-    {"docker|podman|container|containers|kubernetes|k8s", "A member in a container: docs/containers.md. Databases in Kubernetes are not served."},
-    {"ansible", "See docs/ansible.md."},
-    {"api|rest|http|page|gui", "pgmesh-http serves a page, health checks and an API: docs/http.md."},
-    {"fence|fencing|stonith|split-brain|splitbrain|lease|ttl", "Only a primary with a lease acknowledges commits; \"pgmesh status\" shows it. The words: docs/glossary.md; the times: docs/timings.md."},
-    {"slot|slots|logical|subscriber|subscribers|debezium", "Logical slots that follow the primary: docs/routing.md."},
-    {"sync|async|synchronous|asynchronous|rpo", "\"pgmesh durability\" tells what a commit waits for (docs/operating.md)."},
-    {"migrate|migration|migrating|moving", "From Patroni or repmgr, and back: docs/migration.md. A single PostgreSQL: \"pgmesh init --adopt\" (docs/adopting.md)."},
-    {"adopt|adopting|adoption", "\"pgmesh init --adopt\" makes a PostgreSQL that runs the first primary (docs/adopting.md)."},
-    {"install|installing|packages", "See docs/install.md."},
-    {"tutorial|example|demo", "docs/tutorial.md tries a whole cluster on one machine."},
+    {"etcd|consul|zookeeper|dcs|raft|paxos", "pgmesh needs no store beside itself: its members agree among themselves, and witnesses vote in other places (docs/deploy/planning.md)."},
+    {"quorum|vote|votes|voter|voters|witness|witnesses|arbiter|layout|layouts|sites", "\"pgmesh status\" lists the voters, \"pgmesh member vote MEMBER on|off\" changes them. Which layout survives what: docs/deploy/planning.md."},
+    {"keepalived|vip|virtual-ip|virtual_ip|virtual_address", "virtual_address = ADDRESS in node.conf: the host of the primary has it (docs/guides/applications.md)."},
+    {"haproxy|pgbouncer|pooler|proxy|routing|jdbc|libpq|connect|connection", "\"pgmesh where\" prints a connection string. Drivers, PgBouncer, HAProxy and hooks: docs/guides/applications.md."},
+    {"pgbackrest|barman|wal-g|archive|archiving|pitr", "Backups and the archive: docs/guides/backup.md. A cluster is made out of a backup by \"pgmesh init --bootstrap restore\"."},
+    {"prometheus|grafana|nagios|icinga|zabbix|metrics|alerts|monitoring|webhook|webhooks", "\"pgmesh ready\" tells a check by its exit code. Metrics, alerts and webhooks: docs/guides/monitoring.md."},
+    {"tls|ssl|certificate|certificates", "PostgreSQL's connections: docs/security/tls.md. Between members everything is encrypted anyway."},
+    {"key|keys|passphrase|token|tokens", "Keys of members and of people: docs/security/keys.md. \"pgmesh operator\" names who may give orders."},
+    {"security", "See docs/security/threat-model.md."},
+    {"docker|podman|container|containers|kubernetes|k8s", "A member in a container: docs/deploy/containers.md. Databases in Kubernetes are not served."},
+    {"ansible", "See docs/deploy/ansible.md."},
+    {"api|rest|http|page|gui", "pgmesh-http serves a page, health checks and an API: docs/guides/http.md."},
+    {"fence|fencing|stonith|split-brain|splitbrain|lease|ttl", "Only a primary with a lease acknowledges commits; \"pgmesh status\" shows it. The words: docs/reference/glossary.md; the times: docs/guides/configuration.md."},
+    {"slot|slots|logical|subscriber|subscribers|debezium", "Logical slots that follow the primary: docs/guides/logical-replication.md."},
+    {"sync|async|synchronous|asynchronous|rpo", "\"pgmesh durability\" tells what a commit waits for (docs/guides/replication.md)."},
+    {"migrate|migration|migrating|moving", "From Patroni or repmgr, and back: docs/start/migrate.md. A single PostgreSQL: \"pgmesh init --adopt\" (docs/start/adopt.md)."},
+    {"adopt|adopting|adoption", "\"pgmesh init --adopt\" makes a PostgreSQL that runs the first primary (docs/start/adopt.md)."},
+    {"install|installing|packages", "See docs/deploy/packages.md."},
+    {"tutorial|example|demo", "docs/start/tutorial.md tries a whole cluster on one machine."},
 };
 /* clang-format on */
 
@@ -148,7 +148,7 @@ bool aliases_tell(struct output *out, const char *name)
             output_text(out, width + 4, "  %-*s  %s", width, habits[i].theirs, habits[i].ours);
     if (strcmp(program, "pg_autoctl") != 0) {
         output_blank(out);
-        output_text(out, 0, "How a cluster moves, with its data as they are: docs/migration.md.");
+        output_text(out, 0, "How a cluster moves, with its data as they are: docs/start/migrate.md.");
     }
     return true;
 }

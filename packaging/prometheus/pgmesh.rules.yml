@@ -29,8 +29,8 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "PostgreSQL on {{ $labels.member }} of {{ $labels.cluster }} does not answer"
-          description: "If it was the primary, another has taken over by now: see FailoverOccurred. Otherwise redundancy is less."
+          summary: "PostgreSQL on {{ $labels.member }} of {{ $labels.cluster }} is not responding"
+          description: "If it was the primary, check for FailoverOccurred. Otherwise the cluster has lost a standby."
           runbook: "docs/runbooks/README.md"
 
       - alert: PostgresHighConnections
@@ -38,8 +38,8 @@ groups:
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value | humanizePercentage }} of the connections to {{ $labels.member }} of {{ $labels.cluster }} are taken"
-          description: "At 100 % new sessions are refused. Use a pooler, or find who holds idle ones: pg_stat_activity."
+          summary: "{{ $value | humanizePercentage }} of the connections to {{ $labels.member }} of {{ $labels.cluster }} are in use"
+          description: "New sessions are refused at 100%. Look for idle sessions in pg_stat_activity, or use a pooler."
 
       # By how much more than its owner wants: a delayed standby is late on purpose.
       - record: pgmesh:replication_late_seconds
@@ -53,7 +53,7 @@ groups:
         labels: {severity: info}
         annotations:
           summary: "{{ $labels.standby }} of {{ $labels.cluster }} is {{ $value | humanizeDuration }} behind"
-          description: "More than 10 s. A replica's lag never deposes a healthy primary."
+          description: "The lag is more than 10 s. Lag never causes a failover."
 
       - alert: PostgresReplicationLag
         expr: pgmesh:replication_late_seconds > 30
@@ -61,7 +61,8 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.standby }} of {{ $labels.cluster }} is {{ $value | humanizeDuration }} behind"
-          description: "More than 30 s. Look at its disk, its network, and long queries that hold replay back."
+          description: "The lag is more than 30 s. Check the standby's disk and network, and look for queries that block replay."
+          runbook: "docs/runbooks/high-lag.md"
 
       - alert: PostgresReplicationLagCritical
         expr: pgmesh:replication_late_seconds > 60
@@ -69,7 +70,8 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.standby }} of {{ $labels.cluster }} is {{ $value | humanizeDuration }} behind"
-          description: "More than 60 s. Reads from it are old, and it would replay for long before it could serve as primary."
+          description: "The lag is more than 60 s. Reads from this standby are stale, and promoting it would be slow."
+          runbook: "docs/runbooks/high-lag.md"
 
   - name: failover
     rules:
@@ -84,8 +86,8 @@ groups:
         for: 10s
         labels: {severity: critical}
         annotations:
-          summary: "No primary of {{ $labels.cluster }} serves"
-          description: "A failover takes about a second; this one did not happen. pgmesh why-not, pgmesh ready and docs/runbooks/standby-not-promoted.md tell why."
+          summary: "No primary of {{ $labels.cluster }} accepts writes"
+          description: "An automatic failover has not happened. Run pgmesh status and pgmesh why-not to find out why."
           runbook: "docs/runbooks/standby-not-promoted.md"
 
       - alert: AllDatabasesDown
@@ -93,8 +95,8 @@ groups:
         for: 10s
         labels: {severity: critical}
         annotations:
-          summary: "No database of {{ $labels.cluster }} is healthy"
-          description: "Neither a primary nor a standby that streams is seen by any member."
+          summary: "No database server of {{ $labels.cluster }} is healthy"
+          description: "No member sees a primary or a streaming standby."
           runbook: "docs/runbooks/total-outage.md"
 
       - alert: FailoverOccurred
@@ -107,7 +109,8 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.cluster }} failed over to another primary"
-          description: "pgmesh why shows the evidence and the proof; pgmesh history the times. Is the old primary back as a standby?"
+          description: "Run pgmesh why for the cause, and check that the old primary has rejoined as a standby."
+          runbook: "docs/runbooks/primary-down.md"
 
       - alert: ManyFailovers
         expr: >
@@ -119,7 +122,8 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.cluster }} failed over {{ $value | humanize }} times within an hour"
-          description: "Something is wrong below: network, disk, memory. pgmesh pause stops automatic failovers while you look."
+          description: "Check the network, disks and memory. Use pgmesh pause to stop automatic failover meanwhile."
+          runbook: "docs/runbooks/many-failovers.md"
 
       - alert: FailoverSlow
         expr: >
@@ -130,8 +134,8 @@ groups:
           )) > 0
         labels: {severity: warning}
         annotations:
-          summary: "A failover of {{ $labels.cluster }} took more than two seconds from judgement to readiness"
-          description: "pgmesh why shows the phases."
+          summary: "A failover of {{ $labels.cluster }} took more than two seconds after the failure was detected"
+          description: "Run pgmesh why to see which phase was slow."
 
   - name: pgmesh
     rules:
@@ -149,15 +153,15 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Prometheus cannot scrape {{ $labels.instance }}"
-          description: "The host, its network or pgmesh-http is down, or Prometheus needs a token there. What that member would tell is missing in all other alerts."
+          description: "The host, its network or pgmesh-http is down, or Prometheus needs a token. Other alerts lack this member's data."
 
       - alert: PgmeshAllTargetsDown
         expr: max by (job) (up{job=~".*pgmesh.*"}) == 0
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "Prometheus can scrape no member of the job {{ $labels.job }}"
-          description: "All hosts are down, or Prometheus is cut off from them. Nothing is known of the databases."
+          summary: "Prometheus cannot scrape any member of the job {{ $labels.job }}"
+          description: "All hosts are down, or Prometheus cannot reach them. The state of the cluster is unknown."
           runbook: "docs/runbooks/total-outage.md"
 
       - alert: PgmeshMemberUnanswering
@@ -165,24 +169,24 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "The member {{ $labels.member }} of {{ $labels.cluster }} does not answer on its own host"
-          description: "Its agent or witness is down or hangs. Its log tells more."
+          summary: "Member {{ $labels.member }} of {{ $labels.cluster }} is not responding on its own host"
+          description: "Its process is down or hanging. Check its log."
 
       - alert: PgmeshMemberDown
         expr: max by (cluster, peer) (pgmesh_member_up) == 0 unless on (cluster, peer) pgmesh:maintenance
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "No other member of {{ $labels.cluster }} hears {{ $labels.peer }}"
-          description: "One more loss may be one too many: pgmesh ready."
+          summary: "No other member of {{ $labels.cluster }} can reach {{ $labels.peer }}"
+          description: "Run pgmesh ready to see whether the cluster can tolerate another failure."
 
       - alert: PgmeshQuorumLost
         expr: max by (cluster) (pgmesh:pgmesh_quorum:told) == 0
         for: 10s
         labels: {severity: critical}
         annotations:
-          summary: "No member of {{ $labels.cluster }} sees enough voters to decide"
-          description: "No primary can keep its lease and none can be elected. Bring voters or their network back."
+          summary: "No member of {{ $labels.cluster }} can reach a quorum"
+          description: "No primary can keep its lease or be elected. Restore the missing voters or their network."
           runbook: "docs/runbooks/lost-majority.md"
 
       - alert: PgmeshCutOff
@@ -191,31 +195,32 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.member }} of {{ $labels.cluster }} is cut off from the majority"
-          description: "The others go on. pgmesh links shows who hears whom."
+          description: "The other members continue. Run pgmesh links to see which links have failed."
+          runbook: "docs/runbooks/partition.md"
 
       - alert: PgmeshVoterMissing
         expr: min by (cluster) (pgmesh_voters - pgmesh_votes) > 0 # neither counts a member in maintenance
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} voters of {{ $labels.cluster }} do not vote"
-          description: "They are down, unheard, or lost their store: pgmesh members."
+          summary: "{{ $value }} voters of {{ $labels.cluster }} are not voting"
+          description: "They are down or unreachable, or have lost their vote files. Run pgmesh members."
 
       - alert: PgmeshNoTakeover
         expr: max by (cluster) (pgmesh_takeover_possible) == 0 and on (cluster) max by (cluster) (failover_primary_healthy) == 1
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "If the primary of {{ $labels.cluster }} died now, nobody would take over"
-          description: "pgmesh status says why: paused, too few voters, or no standby that has every commit."
+          summary: "If the primary of {{ $labels.cluster }} failed now, no standby would be promoted"
+          description: "Failover is paused, too few voters are reachable, or no standby has every commit. Run pgmesh status."
 
       - alert: PgmeshCommitsWait
         expr: max by (cluster) (pgmesh_commits_wait and on (cluster, member) pgmesh_primary == 1) == 1
         for: 10s
         labels: {severity: critical}
         annotations:
-          summary: "Commits wait in {{ $labels.cluster }}: too few standbys confirm them"
-          description: "With strict they wait until one is back, or until: pgmesh durability sync."
+          summary: "Commits in {{ $labels.cluster }} are blocked because too few standbys acknowledge them"
+          description: "In strict mode, commits wait until a standby returns or you run pgmesh durability sync."
 
       - alert: PgmeshSyncEmpty
         expr: >
@@ -224,8 +229,8 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "No standby confirms the commits of {{ $labels.cluster }}"
-          description: "The primary goes on alone, and only it may come back by itself."
+          summary: "{{ $labels.cluster }} has no synchronous standby"
+          description: "Commits are not protected by a standby, and automatic failover is not possible."
 
       - alert: PgmeshOneSite
         expr: >
@@ -234,24 +239,24 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "The commits of {{ $labels.cluster }} are in one site only"
-          description: "No standby in another site confirms them. When the primary's site is lost, nobody takes over by itself."
+          summary: "The commits of {{ $labels.cluster }} are in only one site"
+          description: "No standby in another site acknowledges them. Losing the primary's site would require an operator."
 
       - alert: PgmeshPaused
         expr: max by (cluster) (pgmesh_paused) == 1
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "Automatic failover of {{ $labels.cluster }} is paused for more than an hour"
-          description: "pgmesh status shows why; pgmesh resume ends it."
+          summary: "Automatic failover of {{ $labels.cluster }} has been paused for more than an hour"
+          description: "Run pgmesh status for the reason, and pgmesh resume to end the pause."
 
       - alert: PgmeshLeaseShort
         expr: pgmesh_primary == 1 and pgmesh_lease_left_seconds / pgmesh_lease_seconds < 0.3
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "The lease of {{ $labels.member }} of {{ $labels.cluster }} is renewed late"
-          description: "Less than a third of it is left when it is looked at: slow links, or a starved host."
+          summary: "The lease of {{ $labels.member }} of {{ $labels.cluster }} is being renewed late"
+          description: "Less than a third of the lease remains. The network is slow or the host is overloaded."
 
       - alert: PgmeshLoopLate
         expr: pgmesh_loop_late_seconds > 0.2
@@ -259,21 +264,21 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.member }} of {{ $labels.cluster }} was late by {{ $value | humanizeDuration }}"
-          description: "The host gave it no processor time. A lease of 600 ms bears little more."
+          description: "The process did not get CPU time. A slightly longer delay would cause a failover with the default lease."
 
       - alert: PgmeshForeignKey
         expr: increase(pgmesh_frames_refused_total{reason="refused_key"}[10m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "Somebody connected to {{ $labels.member }} of {{ $labels.cluster }} with a key that belongs to no member"
-          description: "A member with old files, or a stranger. It was refused before a byte of it was read."
+          summary: "A peer connected to {{ $labels.member }} of {{ $labels.cluster }} with an unknown key"
+          description: "The connection was refused. It came from a member with outdated files or from an outsider."
 
       - alert: PgmeshTokenReused
         expr: increase(pgmesh_http_joins_total{result="used"}[10m]) > 0
         labels: {severity: critical}
         annotations:
-          summary: "Somebody came to {{ $labels.member }} of {{ $labels.cluster }} with a token that was used already"
-          description: "Two have had it, so whoever came first may not be the host that was invited: pgmesh member invite --list shows from where. Revoke that member."
+          summary: "A join token was presented to {{ $labels.member }} of {{ $labels.cluster }} a second time"
+          description: "Check who used it first with pgmesh member invite --list. If that was not your host, revoke the member."
           runbook: "docs/runbooks/stolen-key.md"
 
       - alert: PgmeshFlushSlow
@@ -282,30 +287,30 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A small write and flush of PostgreSQL on {{ $labels.member }} of {{ $labels.cluster }} takes {{ $value | humanizeDuration }}"
-          description: "Each commit takes that long. After answer_timeout (3 s) the primary is failed over."
+          description: "Every commit takes at least that long. If a write exceeds answer_timeout, the primary is failed over."
 
       - alert: PgmeshArchiveLate
         expr: pgmesh_archive_waiting_seconds > 300
         labels: {severity: critical}
         annotations:
           summary: "WAL of {{ $labels.cluster }} has waited for the archive for {{ $value | humanizeDuration }}"
-          description: "archive_command on {{ $labels.member }} fails, hangs or is too slow. No restore gets past that point, and pg_wal grows until the disk is full."
+          description: "archive_command on {{ $labels.member }} is failing, hanging or too slow. Recent WAL cannot be restored, and pg_wal keeps growing."
           runbook: "docs/guides/backup.md"
 
       - alert: PgmeshArchiveFar
         expr: pgmesh_archive_waiting_bytes > pgmesh_archive_kept_bytes / 2
         labels: {severity: critical}
         annotations:
-          summary: "{{ $value | humanize1024 }}B of WAL of {{ $labels.cluster }} wait for the archive, and standbys keep little more"
-          description: "What is older than max_slot_wal_keep_size will be missing in the archive if {{ $labels.member }} is lost. Mend its archive_command."
+          summary: "{{ $value | humanize1024 }}B of WAL of {{ $labels.cluster }} is unarchived, which is half of what standbys retain"
+          description: "If {{ $labels.member }} is lost, WAL beyond max_slot_wal_keep_size will be missing from the archive. Fix archive_command."
           runbook: "docs/guides/backup.md"
 
       - alert: PgmeshArchiveGap
         expr: pgmesh_archive_missing > 0
         labels: {severity: critical}
         annotations:
-          summary: "WAL of {{ $labels.cluster }} is missing in the archive"
-          description: "A former primary had not archived it, and no server has it: pgmesh status names the files. A restore of an older backup ends there. Make a base backup now."
+          summary: "The WAL archive of {{ $labels.cluster }} has a gap"
+          description: "Older backups cannot be restored past the gap, so take a base backup now. Run pgmesh status for the missing segments."
           runbook: "docs/guides/backup.md"
 
       - alert: PgmeshSlotKeepsWal
@@ -313,16 +318,16 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "A replication slot on {{ $labels.member }} of {{ $labels.cluster }} keeps {{ $value | humanize1024 }}B of WAL that nobody fetches"
-          description: "A standby, a subscriber or a backup tool stays away. The WAL goes at max_slot_wal_keep_size, and with it the slot. pgmesh status on that host names the slot."
+          summary: "An unused replication slot on {{ $labels.member }} of {{ $labels.cluster }} retains {{ $value | humanize1024 }}B of WAL"
+          description: "Its consumer is absent. The slot is invalidated at max_slot_wal_keep_size. Run pgmesh status on that host for its name."
 
       - alert: PgmeshRoundTripLong
         expr: pgmesh_round_trip_seconds > 0.1
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "From {{ $labels.member }} to {{ $labels.peer }} of {{ $labels.cluster }} and back takes {{ $value | humanizeDuration }}"
-          description: "The primary asks for a longer lease on slow links, so that the next failover takes that much longer."
+          summary: "The round trip from {{ $labels.member }} to {{ $labels.peer }} of {{ $labels.cluster }} takes {{ $value | humanizeDuration }}"
+          description: "On slow links the primary extends its lease, which makes the next failover slower."
 
       - alert: PgmeshReplicationFar
         expr: max by (cluster, standby) (pgmesh_replication_lag_bytes) > 4e9
@@ -330,14 +335,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.standby }} of {{ $labels.cluster }} is {{ $value | humanize1024 }}B behind"
-          description: "Its slot keeps WAL on the primary, 8 GB by default (max_slot_wal_keep_size); past that it must be copied anew."
+          description: "If the lag exceeds max_slot_wal_keep_size (8 GB by default), the standby must be re-cloned."
 
       - alert: PgmeshCertificateEnds
         expr: max by (cluster, peer) (pgmesh_certificate_end_seconds) - time() < 30 * 86400
         labels: {severity: warning}
         annotations:
-          summary: "The certificate of {{ $labels.peer }} of {{ $labels.cluster }} ends in {{ $value | humanizeDuration }}"
-          description: "Then it is heard no more. pgmesh member renew makes a new one."
+          summary: "The certificate of {{ $labels.peer }} of {{ $labels.cluster }} expires in {{ $value | humanizeDuration }}"
+          description: "After that, the member cannot start. Run pgmesh member renew."
 
       - alert: PgmeshHostsCutOff
         expr: |
@@ -345,6 +350,6 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $value | humanizePercentage }} of the application hosts in {{ $labels.site }} do not reach the primary of {{ $labels.cluster }}"
-          description: "They are connected to a relay, and their applications' connections to the primary are stalled or cannot be made. Look at the network between that site and the primary's, and at the primary's max_connections. pgmesh hosts --site {{ $labels.site }} --state stalled names them on a relay's host."
+          summary: "{{ $value | humanizePercentage }} of the application hosts in {{ $labels.site }} cannot reach the primary of {{ $labels.cluster }}"
+          description: "Check the network between the sites, and the primary's max_connections. To list the hosts, run pgmesh hosts --site {{ $labels.site }} --state stalled on a relay's host."
           runbook: "docs/guides/application-hosts.md"

@@ -16,8 +16,8 @@ done
 for word in 'start systemctl' 'stop systemctl' 'logs journalctl' 'list "status"' 'topology "links"' 'edit-config "set' 'patronictl help'; do
     expect "what people type first: ${word% *}" 2 "${word#* }" "${word% *}"
 done
-for word in 'patroni pgmesh status' 'Patroni docs/migration.md' 'pg_auto_failover pgmesh where' 'etcd witnesses vote' 'pgbouncer docs/routing.md' \
-    'backup docs/operating.md' 'list pgmesh status' 'switchover pgmesh switchover'; do
+for word in 'patroni pgmesh status' 'Patroni docs/start/migrate.md' 'pg_auto_failover pgmesh where' 'etcd witnesses vote' 'pgbouncer docs/guides/applications.md' \
+    'backup docs/guides/backup.md' 'list pgmesh status' 'switchover pgmesh switchover'; do
     expect "help ${word%% *}" 0 '' help "${word%% *}"
     verdict 'leads on' grep -qF "${word#* }" <<<"$out"
 done

@@ -269,7 +269,7 @@ static int no_contact(struct client *c)
         return output_fail(&c->x->out, EXIT_PERMISSION, text("not allowed to ask the member at \"%s\"", path),
                            text("%s.", why),
                            "Its control socket answers root and the user that the member runs as. pgmesh-http shows the same to others "
-                           "(docs/http.md).");
+                           "(docs/guides/http.md).");
     const char *unit = strncmp(path, "/etc/pgmesh/hosts/", 18) == 0
                            ? "pgmesh-hosts"
                            : service_of_member(SERVICE_FOLDER, last == 0 ? path : NULL);

@@ -18,18 +18,18 @@
 #include "mesh/io/util/suggest.h"
 #include "mesh/io/util/format.h"
 
-/* Exit codes of the program, documented in --help and docs/reference-json.md. */
+/* Exit codes of the program.  "make docs" copies each comment, with the name in JSON, into the manual. */
 enum exit_code {
-    EXIT_OK = 0,
-    EXIT_REFUSED = 1,
-    EXIT_USAGE = 2,
-    EXIT_NO_CONTACT = 3,
-    EXIT_NO_PRIMARY = 4,
-    EXIT_PERMISSION = 5,
-    EXIT_UNKNOWN = 6,       /* no member or site of that name, or several that could be meant */
-    EXIT_OTHER_CLUSTER = 7, /* the member, the key or the word belongs to another cluster */
-    EXIT_STALE = 8,         /* what the order rested on has changed since it was looked at */
-    EXIT_WAITS = 9          /* the order waits for a second person's approval */
+    EXIT_OK = 0,            /* ok: the command succeeded */
+    EXIT_REFUSED = 1,       /* refused: the command was refused or failed, or a check found an error */
+    EXIT_USAGE = 2,         /* usage: the command line is invalid */
+    EXIT_NO_CONTACT = 3,    /* no_contact: no member responds */
+    EXIT_NO_PRIMARY = 4,    /* no_primary: there is no primary or no quorum */
+    EXIT_PERMISSION = 5,    /* permission: the socket or key is not accessible, or the role is insufficient */
+    EXIT_UNKNOWN = 6,       /* unknown_name: the name of a member or site is unknown or ambiguous */
+    EXIT_OTHER_CLUSTER = 7, /* other_cluster: the member, key or name belongs to another cluster */
+    EXIT_STALE = 8,         /* stale: the cluster state changed while the command was being prepared */
+    EXIT_WAITS = 9          /* waits: the command is waiting for a second admin's approval */
 };
 
 struct output {

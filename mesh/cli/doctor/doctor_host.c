@@ -393,9 +393,9 @@ static void settings_logical_slot(struct doctor *d, const json_t *a, const char 
         say(d, FINDING_WARN,
             text("logical replication slot \"%s\" does not go along when the primary changes", name),
             *setting(a, "sync_replication_slots") == '\0'
-                ? "PostgreSQL can do that from 17 on. Here its reader is to be set up anew then (docs/routing.md)."
+                ? "PostgreSQL can do that from 17 on. Here its reader is to be set up anew then (docs/guides/logical-replication.md)."
                 : "Its reader is to be set up anew then, unless the slot is made with failover = true "
-                  "(docs/routing.md).");
+                  "(docs/guides/logical-replication.md).");
     else if (is(a, "sync_replication_slots", "off"))
         say(d, FINDING_WARN, text("logical replication slot \"%s\" is not copied to standbys", name),
             "Set pg.wal_level = logical in node.conf on every database: pgmesh turns the rest on.");

@@ -61,7 +61,7 @@ static void notice_slots(struct order *o, const struct view_member *target)
     if (primary != NULL && view_has_finding(primary, "slots"))
         output_notice(&o->x->out, text("%s has logical replication slots that do not go along", primary->name),
                       "Their readers are to be set up anew on the new primary. \"pgmesh doctor\" on the old one names "
-                      "them (docs/routing.md).");
+                      "them (docs/guides/logical-replication.md).");
     if (target != NULL && view_has_finding(target, "slots"))
         output_notice(&o->x->out, text("%s lacks the copy of a logical replication slot yet", target->name),
                       "The switchover waits for it, for half of switchover_timeout, and goes on without it then.");

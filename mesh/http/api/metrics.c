@@ -72,34 +72,34 @@ static void put_state(struct text *t, const struct http *h, int64_t wall_us)
 {
     enum health_state now = failover_state(h, wall_us);
     family(t, "failover_state", "gauge",
-           "State of the cluster as this member sees it: 1 for the one that holds.");
+           "State of the cluster as this member sees it; the current state is 1.");
     for (int i = 0; i < STATE_COUNT; i++)
         value(t, i == (int)now, "", "state=\"%s\"", health_state_name((enum health_state)i));
     if (!h->keep.known)
         return;
-    counter(t, "failover_recoveries_total", "Times that a database became healthy again.",
+    counter(t, "failover_recoveries_total", "Times that a database server became healthy again.",
             (double)h->watch.recoveries);
     counter(t, "failover_health_check_failures_total",
-            "Looks, once a second, at which a database was not healthy.", (double)watch_failures(&h->watch));
+            "Health checks, one per second, that found a server unhealthy.", (double)watch_failures(&h->watch));
 }
 
 /* Left out until the member has told its history: a counter that begins at 0 and then has its old value counts all over again. */
 static void put_takeovers(struct text *t, const struct takeover_counts *c)
 {
-    counter(t, "failover_total", "Failovers that this member knows of: terms whose primary was lost.",
+    counter(t, "failover_total", "Failovers after the loss of a primary that this member knows of.",
             (double)c->failovers);
     counter(t, "pgmesh_handovers_total",
-            "Terms that their primary gave up, as this member knows: switchovers, crashes on a living host.",
+            "Switchovers and PostgreSQL crashes in which the primary gave up its lease.",
             (double)c->planned);
     family(
         t, "pg_failover_time", "histogram",
-        "Seconds from this member's judgement that the primary is lost until the new one was ready, where it saw both.");
+        "Seconds from detecting the loss of the primary until the new one was ready.");
     histogram(t, &c->of[TAKEOVER_TOOK], "");
     family(t, "pgmesh_outage_seconds", "histogram",
-           "Seconds without a primary at each change of it, as the observer saw it that waited longest.");
+           "Longest outage that an observer measured at each change of primary.");
     histogram(t, &c->of[TAKEOVER_OUTAGE], "");
     family(t, "pgmesh_failover_phase_seconds", "histogram",
-           "Seconds of each phase of takeovers: a voter's wait after its grant, agreement, promotion.");
+           "Failover phases: waited (after lease expiry), agreed (election) and promoted.");
     histogram(t, &c->of[TAKEOVER_WAITED], "phase=\"waited\"");
     histogram(t, &c->of[TAKEOVER_AGREED], "phase=\"agreed\"");
     histogram(t, &c->of[TAKEOVER_PROMOTED], "phase=\"promoted\"");
@@ -165,61 +165,61 @@ static void put_server(struct text *t, const struct view *v)
               most = json_number(server, "connections_max", -1);
     if (server == NULL)
         return;
-    gauge(t, "pg_up", "Whether PostgreSQL on this host answers.", runs && json_flag(server, "answering"));
+    gauge(t, "pg_up", "Whether the local PostgreSQL server responds.", runs && json_flag(server, "answering"));
     gauge(t, "pg_connection_pool_status",
-          "Whether PostgreSQL here takes one more connection: answers, and has places left.",
+          "Whether the local server can accept another connection.",
           runs && json_flag(server, "answering") && used >= 0 && used < most);
     if (used >= 0) {
-        gauge(t, "pg_connections", "Connections of clients to PostgreSQL here.", (double)used);
-        gauge(t, "pg_connections_max", "PostgreSQL's max_connections here.", (double)most);
+        gauge(t, "pg_connections", "Client connections to the local server, counted every 5 seconds.", (double)used);
+        gauge(t, "pg_connections_max", "The local server's max_connections.", (double)most);
     }
     const json_t *archive = json_object_get(server, "archive");
     if (json_is_object(archive)) {
-        gauge(t, "pgmesh_archive_waiting_files", "Files of WAL that wait for the archive of this primary.",
+        gauge(t, "pgmesh_archive_waiting_files", "WAL segments waiting to be archived.",
               (double)json_number(archive, "files", 0));
-        gauge(t, "pgmesh_archive_waiting_seconds", "Since when the first of them waits.",
+        gauge(t, "pgmesh_archive_waiting_seconds", "Age of the oldest unarchived segment.",
               (double)json_number(archive, "wait_s", 0));
-        gauge(t, "pgmesh_archive_waiting_bytes", "The size of these files.",
+        gauge(t, "pgmesh_archive_waiting_bytes", "Size of the unarchived WAL.",
               (double)json_number(archive, "bytes", 0));
-        gauge(t, "pgmesh_archive_missing", "Whether WAL is missing in the archive that no server has.",
+        gauge(t, "pgmesh_archive_missing", "Whether the archive has a gap that no server can fill.",
               json_is_array(json_object_get(archive, "missing")));
         if (json_number(archive, "kept_bytes", 0) > 0)
-            gauge(t, "pgmesh_archive_kept_bytes", "How much of these files standbys keep as well, at most.",
+            gauge(t, "pgmesh_archive_kept_bytes", "Most unarchived WAL that standbys retain.",
                   (double)json_number(archive, "kept_bytes", 0));
     }
     gauge(t, "pgmesh_guard_late_seconds",
-          "How late the guard was at most in the last hour or two; \"fence\" must be longer.",
+          "Worst delay of the guard in the last hour or two; must be below fence.",
           (double)json_number(server, "guard_late_ms", 0) / 1000);
     int64_t until = clock_parse(json_text(server, "certificate_until"));
     if (until > 0)
         gauge(t, "pgmesh_postgres_certificate_end_seconds",
-              "When the first certificate ends by which PostgreSQL here and the other databases know each other, in seconds since 1970.",
+              "Unix time at which the first of PostgreSQL's TLS certificates expires.",
               (double)(until / 1000000));
     const json_t *slot = json_object_get(server, "slot");
     gauge(t, "pgmesh_slot_wal_bytes",
-          "WAL kept here for a replication slot that nobody reads, if it is more than max_wal_size.",
+          "WAL retained for an inactive slot if it exceeds max_wal_size; otherwise 0.",
           (double)json_number(slot, "wal_bytes", 0));
-    gauge(t, "pgmesh_restart_pending", "A changed parameter of PostgreSQL here waits for a restart.",
+    gauge(t, "pgmesh_restart_pending", "Whether a changed parameter is waiting for a restart.",
           json_flag(server, "pending_restart"));
-    gauge(t, "pgmesh_flush_seconds", "Duration of the last small write and flush by PostgreSQL here.",
+    gauge(t, "pgmesh_flush_seconds", "Duration of the last test write and flush on the local server.",
           (double)json_number(server, "flush_us", 0) / 1e6);
     counter(t, "pgmesh_goal_failures_total",
-            "Times that PostgreSQL here was not brought to what was ordered (goal_failed).",
+            "Failed attempts to bring PostgreSQL to its target state.",
             (double)json_number(server, "goal_failures", 0));
 }
 
 static void put_databases(struct text *t, const struct view *v)
 {
     put_server(t, v);
-    standbys(t, v, "pg_replication_lag", "Seconds that a standby is behind, by heartbeats; 0 when caught up.",
+    standbys(t, v, "pg_replication_lag", "Lag of a standby in seconds; 0 when it has caught up.",
              lag_seconds);
-    standbys(t, v, "pgmesh_replication_lag_bytes", "Bytes of WAL that a standby is behind.", lag_bytes);
-    standbys(t, v, "pgmesh_standby_delay_seconds", "Seconds by which a standby applies WAL later on purpose; 0: at once.",
+    standbys(t, v, "pgmesh_replication_lag_bytes", "Lag of a standby in bytes of WAL.", lag_bytes);
+    standbys(t, v, "pgmesh_standby_delay_seconds", "Configured replay delay of a standby.",
              delay_seconds);
-    standbys(t, v, "pgmesh_standby_confirms", "Whether a standby is meant to confirm commits.", confirms);
-    standbys(t, v, "pgmesh_standby_readers", "Whether a standby is meant for readers.", takes_readers);
-    gauge(t, "failover_primary_healthy", "Whether a primary serves.", v->serving);
-    standbys(t, v, "failover_standby_healthy", "Whether a standby streams.", is_healthy);
+    standbys(t, v, "pgmesh_standby_confirms", "Whether a standby may be synchronous.", confirms);
+    standbys(t, v, "pgmesh_standby_readers", "Whether a standby is offered to readers.", takes_readers);
+    gauge(t, "failover_primary_healthy", "Whether a primary accepts writes.", v->serving);
+    standbys(t, v, "failover_standby_healthy", "Whether a standby is streaming.", is_healthy);
 }
 
 /* ---- the mesh -------------------------------------------------------------------------------------------------------------- */
@@ -236,14 +236,14 @@ static void put_lease(struct text *t, const struct http *h, instant now)
 {
     const struct view *v = &h->snapshot.view;
     double left = (double)snapshot_lease_left_ms(&h->snapshot, now) / 1000;
-    gauge(t, "pgmesh_primary", "Whether this member holds the lease and is ready: the truth behind /primary.",
+    gauge(t, "pgmesh_primary", "Whether this member holds the lease and accepts writes.",
           health_is_primary(v, snapshot_lease_left_ms(&h->snapshot, now)));
-    gauge(t, "pgmesh_lease_left_seconds", "Rest of the lease held here, 0 without one.", left);
+    gauge(t, "pgmesh_lease_left_seconds", "Time left on this member's lease; 0 if none.", left);
     if (v->lease_ms >= 0)
-        gauge(t, "pgmesh_lease_seconds", "Length of the lease that the primary asks for.",
+        gauge(t, "pgmesh_lease_seconds", "Length of the lease that the primary requests.",
               (double)v->lease_ms / 1000);
     if (json_number(v->json, "grants", -1) >= 0)
-        gauge(t, "pgmesh_lease_grants", "Voters whose grants to this primary run.",
+        gauge(t, "pgmesh_lease_grants", "Voters that currently grant the lease.",
               (double)json_number(v->json, "grants", 0));
 }
 
@@ -261,37 +261,37 @@ static void put_cluster(struct text *t, const struct view *v)
         votes += m->voter && m->votes && m->heard;
     }
     view_estimate(v, &e);
-    gauge(t, "pgmesh_term", "Rises by one with every change of primary.", (double)v->term);
+    gauge(t, "pgmesh_term", "Current term; increases with every change of primary.", (double)v->term);
     gauge(t, "pgmesh_members", "Members of the cluster.", v->n);
     family(t, "pgmesh_certificate_end_seconds", "gauge",
-           "When a member's certificate ends, in seconds since 1970; none for one without an end.");
+           "Unix time at which a member's certificate expires, if it does.");
     for (int i = 0; i < v->n; i++)
         if (v->members[i].expires_us >= 0)
             value(t, (double)(v->members[i].expires_us / 1000000), "", "peer=\"%s\"", v->members[i].name);
-    gauge(t, "pgmesh_voters", "Members that decide.", voters);
-    gauge(t, "pgmesh_votes", "Voters that are heard here and vote.", votes);
-    gauge(t, "pgmesh_quorum", "Whether those are enough to decide.", view_quorum(v));
+    gauge(t, "pgmesh_voters", "Voters, not counting those in maintenance.", voters);
+    gauge(t, "pgmesh_votes", "Voters that are reachable and voting.", votes);
+    gauge(t, "pgmesh_quorum", "Whether the reachable voters are a quorum.", view_quorum(v));
     gauge(t, "pgmesh_healthy",
-          "Whether the primary serves, every voter votes and every other database streams.", v->healthy);
+          "Whether the primary accepts writes, all voters vote and all standbys stream.", v->healthy);
     gauge(t, "pgmesh_paused", "Whether automatic failover is paused.", v->paused);
-    gauge(t, "pgmesh_sync_standbys", "Standbys in the set that confirms commits.",
+    gauge(t, "pgmesh_sync_standbys", "Number of synchronous standbys.",
           (double)json_array_size(json_object_get(json_object_get(v->json, "sync"), "members")));
-    gauge(t, "pgmesh_sync_needed", "Standbys of that set that must confirm each commit.", (double)v->sync_k);
+    gauge(t, "pgmesh_sync_needed", "Standbys that must acknowledge each commit.", (double)v->sync_k);
     if (v->sites_now > 0) {
-        gauge(t, "pgmesh_commit_sites", "On how many sites each commit is sure to be (2: two or more).",
+        gauge(t, "pgmesh_commit_sites", "Sites that are sure to have each commit; 2 means two or more.",
               (double)v->sites_now);
-        gauge(t, "pgmesh_commit_sites_wanted", "On how many it is to be.", (double)v->sites_wanted);
+        gauge(t, "pgmesh_commit_sites_wanted", "Sites that should have each commit.", (double)v->sites_wanted);
     }
     gauge(t, "pgmesh_commits_wait",
-          "Whether commits wait for standbys that do not stream, or do not confirm them.",
+          "Whether commits are blocked, waiting for standbys.",
           view_commits_wait(v) != NULL);
     gauge(t, "pgmesh_takeover_possible",
-          "Whether somebody would take over by itself if the primary died now.", e.who != NULL);
+          "Whether a standby would be promoted if the primary failed now.", e.who != NULL);
     if (e.who != NULL && e.bytes_at_risk >= 0)
-        gauge(t, "pgmesh_bytes_at_risk", "WAL that would be missing then.", (double)e.bytes_at_risk);
-    put_set(t, "pgmesh_durability", "When a commit is acknowledged: 1 for what the cluster does.", "mode",
+        gauge(t, "pgmesh_bytes_at_risk", "WAL that a failover would lose now.", (double)e.bytes_at_risk);
+    put_set(t, "pgmesh_durability", "Durability of the cluster; the current mode is 1.", "mode",
             modes, sizeof modes / sizeof modes[0], v->durability);
-    put_set(t, "pgmesh_verdict", "This member's judgement of the primary: 1 for the one that holds.",
+    put_set(t, "pgmesh_verdict", "This member's verdict on the primary; the current one is 1.",
             "verdict", verdicts, sizeof verdicts / sizeof verdicts[0], v->verdict);
 }
 
@@ -299,7 +299,7 @@ static void put_cluster(struct text *t, const struct view *v)
 static void put_hosts(struct text *t, const struct view *v)
 {
     family(t, "pgmesh_hosts", "gauge",
-           "Application hosts that are connected to a relay, by how their applications do with the primary.");
+           "Application hosts, by the state of their connections to the primary.");
     for (int i = 0; i < v->n_hosts; i++) {
         const struct view_hosts *h = &v->hosts[i];
         value(t, (double)h->connected, "", "site=\"%s\",state=\"connected\"", h->site);
@@ -311,18 +311,18 @@ static void put_hosts(struct text *t, const struct view *v)
 
 static void put_peers(struct text *t, const struct view *v)
 {
-    family(t, "pgmesh_member_up", "gauge", "Whether a member's heartbeats arrive here in time.");
+    family(t, "pgmesh_member_up", "gauge", "Whether a member's heartbeats arrive in time.");
     for (int i = 0; i < v->n; i++)
         value(t, strcmp(v->members[i].state, "up") == 0, "", "peer=\"%s\",role=\"%s\",site=\"%s\"",
               v->members[i].name, v->members[i].role, v->members[i].site);
-    family(t, "pgmesh_member_maintenance", "gauge", "Whether an operator has put a member into maintenance.");
+    family(t, "pgmesh_member_maintenance", "gauge", "Whether a member is in maintenance mode.");
     for (int i = 0; i < v->n; i++)
         value(t, json_flag(v->members[i].json, "maintenance"), "", "peer=\"%s\"", v->members[i].name);
-    family(t, "pgmesh_heartbeat_age_seconds", "gauge", "Since a member was last heard, by any path.");
+    family(t, "pgmesh_heartbeat_age_seconds", "gauge", "Age of a member's last heartbeat, by any path.");
     for (int i = 0; i < v->n; i++)
         if (v->members[i].heard_ms >= 0)
             value(t, (double)v->members[i].heard_ms / 1000, "", "peer=\"%s\"", v->members[i].name);
-    family(t, "pgmesh_link_up", "gauge", "Whether our own link to a member is up.");
+    family(t, "pgmesh_link_up", "gauge", "Whether the direct link to a member is up.");
     for (int i = 0; i < v->n; i++)
         if (!v->members[i].is_self)
             value(t, json_flag(v->members[i].json, "link"), "", "peer=\"%s\"", v->members[i].name);
@@ -334,7 +334,7 @@ static void put_round_trips(struct text *t, const struct view *v)
     size_t i;
     json_t *one;
     family(t, "pgmesh_round_trip_seconds", "gauge",
-           "There and back to a member over our own link, where it is measured.");
+           "Round-trip time of the direct link to a member.");
     json_array_foreach(self != NULL ? json_object_get(self->json, "hears") : NULL, i,
                        one) if (json_number(one, "rtt_us", -1) >= 0)
         value(t, (double)json_number(one, "rtt_us", 0) / 1e6, "", "peer=\"%s\"", json_text(one, "name"));
@@ -346,27 +346,27 @@ static void put_frames(struct text *t, const struct view *v)
     static const char *const refused[] = {"refused_key", "refused_rate", "refused_size", "refused_sender"};
     const char *reason;
     json_t *number;
-    counter(t, "pgmesh_frames_received_total", "Frames that came from other members.",
+    counter(t, "pgmesh_frames_received_total", "Messages received from other members.",
             (double)json_number(c, "received", 0));
-    counter(t, "pgmesh_frames_sent_total", "Frames sent to other members.",
+    counter(t, "pgmesh_frames_sent_total", "Messages sent to other members.",
             (double)json_number(c, "sent", 0));
-    counter(t, "pgmesh_frames_unsent_total", "Frames that no link took.",
+    counter(t, "pgmesh_frames_unsent_total", "Messages that could not be sent.",
             (double)json_number(c, "send_failed", 0));
-    counter(t, "pgmesh_links_rebuilt_total", "Links that fell silent and were made anew.",
+    counter(t, "pgmesh_links_rebuilt_total", "Links that were reopened after a timeout.",
             (double)json_number(c, "links_rebuilt", 0));
     family(t, "pgmesh_frames_refused_total", "counter",
-           "Frames and connections that were refused, by reason.");
+           "Messages and connections that were refused.");
     json_object_foreach((json_t *)rejected, reason, number)
         value(t, (double)json_integer_value(number), "", "reason=\"%s\"", reason);
     for (size_t i = 0; i < sizeof refused / sizeof refused[0]; i++)
         value(t, (double)json_number(c, refused[i], 0), "", "reason=\"%s\"", refused[i]);
     family(t, "pgmesh_votes_refused_total", "counter",
-           "Promises, votes for a record and seals that this member refused, by reason.");
+           "Votes and seals that this member refused; a few in each failover are normal.");
     json_object_foreach(json_object_get(c, "votes_refused"), reason, number)
         value(t, (double)json_integer_value(number), "", "reason=\"%s\"", reason);
-    gauge(t, "pgmesh_loop_late_seconds", "Worst lateness of the member's loop in the last minutes.",
+    gauge(t, "pgmesh_loop_late_seconds", "Worst delay of the event loop in the last minutes.",
           (double)json_number(c, "loop_late_us", 0) / 1e6);
-    gauge(t, "pgmesh_store_save_seconds", "Worst duration of writing a vote to disk.",
+    gauge(t, "pgmesh_store_save_seconds", "Longest time taken to write a vote to disk.",
           (double)json_number(c, "store_us", 0) / 1e6);
 }
 
@@ -375,7 +375,7 @@ static void put_frames(struct text *t, const struct view *v)
 static void put_http(struct text *t, const struct http *h)
 {
     const struct http_counters *c = &h->counters;
-    counter(t, "pgmesh_http_requests_total", "Requests to this program.", (double)c->requests);
+    counter(t, "pgmesh_http_requests_total", "HTTP requests.", (double)c->requests);
     family(t, "pgmesh_http_refused_total", "counter",
            "Requests and connections that were refused, by reason.");
     value(t, (double)c->refused_token, "", "reason=\"token\"");
@@ -386,25 +386,25 @@ static void put_http(struct text *t, const struct http *h)
     value(t, (double)c->evicted, "", "reason=\"evicted\"");
     value(t, (double)c->late, "", "reason=\"late\"");
     value(t, (double)c->turned_away, "", "reason=\"full\"");
-    counter(t, "pgmesh_http_connections_total", "Connections to this program.", (double)c->connections);
-    counter(t, "pgmesh_http_orders_total", "Orders given over HTTP.", (double)c->orders);
-    counter(t, "pgmesh_http_orders_failed_total", "Orders given over HTTP that were refused or broke off.",
+    counter(t, "pgmesh_http_connections_total", "HTTP connections.", (double)c->connections);
+    counter(t, "pgmesh_http_orders_total", "Commands received over HTTP.", (double)c->orders);
+    counter(t, "pgmesh_http_orders_failed_total", "HTTP commands that were refused or failed.",
             (double)c->orders_failed);
     family(
         t, "pgmesh_http_joins_total", "counter",
-        "Hosts that asked for their folder by a token, by what came of it; used: somebody else had that token.");
+        "Join requests, by result: given, used, ended, unknown or limited.");
     value(t, (double)c->joins, "", "result=\"given\"");
     value(t, (double)c->joins_used, "", "result=\"used\"");
     value(t, (double)c->joins_ended, "", "result=\"ended\"");
     value(t, (double)c->joins_unknown, "", "result=\"unknown\"");
     value(t, (double)c->joins_limited, "", "result=\"limited\"");
-    counter(t, "pgmesh_webhooks_sent_total", "Notes posted to webhooks.",
+    counter(t, "pgmesh_webhooks_sent_total", "Webhook notifications delivered.",
             (double)atomic_load(&h->hooks.sent));
     family(t, "pgmesh_webhooks_failed_total", "counter",
-           "Notes that were given up, or found the queue full.");
+           "Webhook notifications that were abandoned or dropped.");
     value(t, (double)atomic_load(&h->hooks.failed), "", "reason=\"refused\"");
     value(t, (double)atomic_load(&h->hooks.dropped), "", "reason=\"full\"");
-    counter(t, "pgmesh_http_unanswered_total", "Looks, once a second, at which the member did not answer.",
+    counter(t, "pgmesh_http_unanswered_total", "Polls, one per second, that the member did not answer.",
             (double)h->watch.unanswered);
 }
 
@@ -418,9 +418,9 @@ static char *metrics_text(struct http *h, instant now, int64_t wall_us)
     if (t.out == NULL)
         return NULL;
     snprintf(t.labels, sizeof t.labels, "cluster=\"%s\",member=\"%s\"", h->cluster->name, h->config->member);
-    gauge(&t, "pgmesh_up", "Whether the member answers; without it what follows is missing.",
+    gauge(&t, "pgmesh_up", "Whether the member responds; if not, its other series are absent.",
           h->snapshot.status != NULL);
-    family(&t, "pgmesh_build_info", "gauge", "Version of this program.");
+    family(&t, "pgmesh_build_info", "gauge", "Version of pgmesh-http.");
     value(&t, 1, "", "version=\"%s\"", PGMESH_VERSION);
     put_state(&t, h, wall_us);
     if (h->snapshot.history_known)
