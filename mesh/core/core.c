@@ -75,8 +75,8 @@ static void announce_decision(struct core *c, const struct record *before)
     e->term = r->term;
     c->out->used += FRAME_MAX;
     if (r->term != before->term && !ballot_reforms(decided_ballot(c)))
-        event_say(c, "+decided", "term %llu: primary %s on timeline %u", (unsigned long long)r->term,
-                  member_name(c, r->primary), r->timeline);
+        event_emit(c, EV_DECIDED, .term = r->term, .primary = member_name(c, r->primary),
+                   .timeline = r->timeline);
     if (r->term == before->term + 1)
         notice_decided(c, before);
 }
@@ -147,8 +147,7 @@ static void start_without_store(struct core *c, const struct record *first)
     c->disk.decided.proposal.record = *first;
     c->disk.lease_ms_max = first->lease_ms_max;
     c->disk.epoch = EPOCH_UNKNOWN;
-    event_say(c, "+store-lost",
-              "the store is missing or damaged: this member does not vote until it is admitted again");
+    event_emit(c, EV_STORE_LOST, .reason = "the store is missing or damaged");
 }
 
 bool core_start(struct core *c, const struct core_setup *s, struct effects *out, const char **why)
@@ -199,8 +198,7 @@ bool core_start(struct core *c, const struct core_setup *s, struct effects *out,
     state_store(c);
     c->vouching.start_counter = c->disk.counter;
     hold_reset(c, false);
-    event_say(c, "+start", "started, term %llu, primary %s", (unsigned long long)decided(c)->term,
-              member_name(c, decided(c)->primary));
+    event_emit(c, EV_START, .term = decided(c)->term, .primary = member_name(c, decided(c)->primary));
     core_check(c);
     return true;
 }

@@ -267,6 +267,16 @@ struct accept {
     struct proposal proposal;
     uint64_t known_counter;
 };
+/* The reason of a RELEASE for a switchover begins with these words, which released members compare; the operator's name follows. */
+#define RELEASE_PLANNED "planned switchover, ordered by "
+/* That name, or NULL if the term was given up for another reason. */
+static inline const char *release_ordered_by(const char *reason)
+{
+    for (const char *p = RELEASE_PLANNED; *p != '\0'; p++)
+        if (*reason++ != *p)
+            return NULL;
+    return reason;
+}
 struct answer { /* to an operator's command */
     uint64_t id;
     bool done, final;

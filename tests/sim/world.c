@@ -236,7 +236,10 @@ static void perform(struct world *w, int i)
             break;
         case EFFECT_ROUTE: m->route = e->route.primary; break;
         case EFFECT_DECIDED: effect_decided(w, i, e); break;
-        case EFFECT_EVENT: TELL(w, "%s: %s %s", world_name(w, i), e->name, e->text); break;
+        case EFFECT_EVENT:
+            TELL(w, "%s: %s %s", world_name(w, i), e->name,
+                 event_format((char[EVENT_TEXT_SIZE]){0}, &e->event));
+            break;
         case EFFECT_ANSWER: effect_answer(w, i, e); break;
         case EFFECT_FATAL:
             TELL(w, "%s stops for good: %s", world_name(w, i), e->text);

@@ -173,7 +173,7 @@ static enum exit_code code_of(const json_t *final)
 
 static int tell(struct order *o)
 {
-    const char *sentence = json_text(o->final, "text"), *detail = json_text(o->final, "detail"),
+    const char *sentence = json_message(o->final), *detail = json_text(o->final, "detail"),
                *hint = json_text(o->final, "hint"), *reason = answer_code_name(answer_code_read(o->final));
     if (o->trying && !json_flag(o->final, "done"))
         return EXIT_REFUSED;
@@ -192,7 +192,7 @@ static int tell(struct order *o)
         output_json(&o->x->out,
                     json_pack("{s:s,s:s,s:I,s:b,s:s?,s:s,s:s?,s:O}", "cluster", o->cluster.name, "command",
                               o->x->command->name, "term", (json_int_t)o->command.term, "done", 1, "code",
-                              reason, "text", sentence, "detail", *detail == '\0' ? NULL : detail, "progress", o->progress));
+                              reason, "text", json_text(o->final, "text"), "detail", *detail == '\0' ? NULL : detail, "progress", o->progress));
     output_tone(&o->x->out, TONE_GOOD, 2, "%s", *sentence == '\0' ? "done" : sentence);
     if (*detail != '\0')
         output_text(&o->x->out, 2, "%s", detail);

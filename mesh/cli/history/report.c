@@ -106,7 +106,7 @@ static void timeline(const struct why *w, const struct why_measured *m)
             continue;
         fprintf(to, "| %+.3f | `%s` | ", (double)(json_number(one, "at_us", -1) - m->decided_us) / 1e6,
                 json_text(one, "name"));
-        cell(to, json_text(one, "text"));
+        cell(to, json_message(one));
         fputs(" |\n", to);
     }
 }

@@ -247,7 +247,7 @@ static void print_events(const struct why *w)
             continue;
         table_cell(&t, TONE_PLAIN, "%+.3f", (double)(json_number(one, "at_us", -1) - decided) / 1e6);
         table_cell(&t, TONE_STRONG, "%s", json_text(one, "name"));
-        table_cell(&t, TONE_PLAIN, "%s", json_text(one, "text"));
+        table_cell(&t, TONE_PLAIN, "%s", json_message(one));
     }
     if (t.n_cells > 0) {
         output_blank(&w->x->out);

@@ -37,7 +37,7 @@ static json_t *item(const struct story *s, const json_t *event, const char *outc
     return json_pack("{s:s,s:I,s:I,s:s,s:s,s:o}", "at", json_text(event, "at"), "at_us",
                      (json_int_t)json_number(event, "at_us", 0), "term",
                      (json_int_t)json_number(event, "term", 0), "outcome", outcome, "text",
-                     json_text(event, "text"), "evidence", evidence);
+                     json_message(event), "evidence", evidence);
 }
 
 /* Ends what is open as `outcome` (NULL: it succeeded, and is no story for here). */
@@ -57,7 +57,7 @@ static void end(struct story *s, const char *outcome, const char *text_at_end)
 
 static void tell(struct story *s, const json_t *event)
 {
-    const char *name = json_text(event, "name"), *sentence = json_text(event, "text");
+    const char *name = json_text(event, "name"), *sentence = json_message(event);
     if (strcmp(name, "+verdict") == 0) {
         s->verdict = sentence;
         s->verdict_term = json_number(event, "term", 0);

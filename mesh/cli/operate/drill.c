@@ -207,7 +207,7 @@ static int switch_over(struct drill *d, const char *to, unsigned long long *term
         const char *reason = answer_code_name(answer_code_read(order.final));
         char fact[300], detail[200], hint[200];
         *term = order.view.term;
-        snprintf(fact, sizeof fact, "cannot switch over to %s: %s", to, json_text(order.final, "text"));
+        snprintf(fact, sizeof fact, "cannot switch over to %s: %s", to, json_message(order.final));
         snprintf(detail, sizeof detail, "%s", json_text(order.final, "detail"));
         snprintf(hint, sizeof hint, "%s", json_text(order.final, "hint"));
         if (given && order.final == NULL)

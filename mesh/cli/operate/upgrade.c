@@ -331,7 +331,7 @@ static const char *find_failure(struct upgrade *u)
     u->x->out.quiet = false;
     if (code == EXIT_OK)
         json_array_foreach(json_object_get(answer, "events"), i, event)
-            snprintf(why, sizeof why, "%s", json_text(event, "text"));
+            snprintf(why, sizeof why, "%s", json_message(event));
     json_decref(answer);
     return why;
 }

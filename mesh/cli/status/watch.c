@@ -118,7 +118,7 @@ static void events(struct watch *w, struct output *o)
         const char *at = json_text(one, "at");
         if (i >= from)
             output_tone(o, TONE_FAINT, 4, "  %.8s %s %s", strlen(at) > 19 ? at + 11 : at,
-                        json_text(one, "name"), json_text(one, "text"));
+                        json_text(one, "name"), json_message(one));
     }
     json_decref(answer);
 }

@@ -26,7 +26,8 @@
 
 /* Why not, for the answer. */
 struct bar {
-    const char *text, *hint;
+    enum answer_code code;
+    const char *hint;
     char detail[TEXT_SIZE * 2];
 };
 
@@ -120,9 +121,9 @@ static bool fulfilled(const struct core *c, const struct command *m)
 
 /* ---- what is refused ---------------------------------------------------------------------------------------------------- */
 
-static bool bars(struct bar *b, const char *text, const char *hint)
+static bool bars(struct bar *b, enum answer_code code, const char *hint)
 {
-    b->text = text;
+    b->code = code;
     b->hint = hint;
     return true;
 }
@@ -163,7 +164,7 @@ static bool voters_barred(const struct core *c, const struct voters *want, struc
         return false;
     snprintf(b->detail, sizeof b->detail, "Of the %d voters that would be left %d answer: no quorum.",
              want->n, n);
-    return bars(b, want->n ? "too few voters would be left" : "the last voter cannot be removed",
+    return bars(b, want->n ? ANSWER_TOO_FEW_VOTERS : ANSWER_LAST_VOTER,
                 "Bring voters back first, or give the vote to others that are alive.");
 }
 
@@ -171,10 +172,10 @@ static bool vote_barred(const struct core *c, const struct command *m, struct ba
 {
     const struct member *who = member_of(c, m->target);
     if (who->role != ROLE_DATABASE && who->role != ROLE_WITNESS)
-        return bars(b, "observers and operators never vote", "");
+        return bars(b, ANSWER_NEVER_VOTES, "");
     if (decided(c)->voters.n == VOTERS_MAX) {
         snprintf(b->detail, sizeof b->detail, "There are %d, the most that there may be.", VOTERS_MAX);
-        return bars(b, "there are too many voters", "Take the vote from another first.");
+        return bars(b, ANSWER_TOO_MANY_VOTERS, "Take the vote from another first.");
     }
     int i = member_index(c, m->target);
     if (level(c, i))
@@ -182,7 +183,7 @@ static bool vote_barred(const struct core *c, const struct command *m, struct ba
     snprintf(b->detail, sizeof b->detail, "%s",
              peer_fresh(c, i, span_ms(c->set.lease_ms)) ? "It does not know the newest record yet."
                                                         : "It is not heard by the primary.");
-    return bars(b, "the member is not fit to vote",
+    return bars(b, ANSWER_MEMBER_UNFIT,
                 "Start it, and wait until \"pgmesh status\" calls it up.");
 }
 
@@ -194,13 +195,13 @@ static bool durability_barred(const struct core *c, const struct command *m, str
     if (m->kind != COMMAND_ASYNC && r->durability == DURABILITY_STRICT)
         return false; /* weaker */
     if (m->kind == COMMAND_STRICT && r->commit_sites == 2 && !syncset_streaming_elsewhere(c, MEMBER_NONE))
-        return bars(b, "no standby in another site streams",
+        return bars(b, ANSWER_NO_STANDBY_ELSEWHERE,
                     "Each commit would wait for one; \"pgmesh durability sites 1\" lifts that rule.");
     if (streaming >= needed)
         return false;
     snprintf(b->detail, sizeof b->detail, "%d stream%s from the primary, and %d %s to confirm each commit.",
              streaming, streaming == 1 ? "s" : "", needed, needed == 1 ? "is" : "are");
-    return bars(b, "too few standbys", "\"pgmesh status\" shows what each of them does.");
+    return bars(b, ANSWER_TOO_FEW_STANDBYS, "\"pgmesh status\" shows what each of them does.");
 }
 
 static bool sites_barred(const struct core *c, const struct command *m, struct bar *b)
@@ -210,16 +211,16 @@ static bool sites_barred(const struct core *c, const struct command *m, struct b
     if (m->kind == COMMAND_SITES_ONE)
         return false;
     if (decided(c)->durability == DURABILITY_ASYNC)
-        return bars(b, "durability is async: no commit waits for a standby",
+        return bars(b, ANSWER_SITES_ASYNC,
                     "\"pgmesh durability sync\" first.");
     if (unread != NULL) {
         snprintf(b->detail, sizeof b->detail, "%s %s.", unread->name,
                  heard ? "runs a version that does not know it"
                        : "has not been heard since the primary's agent was started, and may not know it");
-        return bars(b, "not every member knows this rule",
+        return bars(b, ANSWER_SITES_UNKNOWN,
                     "Upgrade or start it first; one that is gone for good: \"pgmesh member remove\".");
     }
-    return !syncset_streaming_elsewhere(c, MEMBER_NONE) && bars(b, "no standby in another site streams",
+    return !syncset_streaming_elsewhere(c, MEMBER_NONE) && bars(b, ANSWER_NO_STANDBY_ELSEWHERE,
                                                    "\"pgmesh status\" shows what each of them does.");
 }
 
@@ -235,8 +236,8 @@ static bool removal_barred(const struct core *c, const struct command *m, struct
     bool votes = record_voter(r, m->target) != NULL;
     if (m->target == r->primary)
         return bars(b,
-                    m->kind == COMMAND_VOTE_TAKE ? "the primary's vote cannot be taken"
-                                                 : "the primary cannot be removed",
+                    m->kind == COMMAND_VOTE_TAKE ? ANSWER_IS_PRIMARY_VOTE
+                                                 : ANSWER_IS_PRIMARY,
                     "Switch over to another database first.");
     if (votes && voters_barred(c, &want.voters, b))
         return true;
@@ -244,18 +245,18 @@ static bool removal_barred(const struct core *c, const struct command *m, struct
         !record_is_database(&want, m->target) && want.n_databases <= c->set.sync_standbys) {
         snprintf(b->detail, sizeof b->detail, "Durability is strict, and each commit waits for %u of them.",
                  (unsigned)c->set.sync_standbys);
-        return bars(b, "too few standbys would be left",
+        return bars(b, ANSWER_TOO_FEW_STANDBYS_LEFT,
                     "Add another database first, or \"pgmesh durability sync\".");
     }
     if (m->kind == COMMAND_VOTE_TAKE || !listed(r, m->target) || r->durability == DURABILITY_ASYNC)
         return false;
     if (r->durability == DURABILITY_STRICT && r->commit_sites == 2 && !syncset_streaming_elsewhere(c, m->target))
-        return bars(b, "no standby in another site would be left to confirm commits",
+        return bars(b, ANSWER_NO_STANDBY_ELSEWHERE_LEFT,
                     "Add another database there first, or \"pgmesh durability sites 1\".");
     int needed = r->durability == DURABILITY_STRICT ? c->set.sync_standbys : 1;
     if (syncset_streaming(c, m->target) >= needed)
         return false;
-    return bars(b, "no standby would be left to confirm commits",
+    return bars(b, ANSWER_NO_STANDBY_LEFT,
                 "Add another database first, or \"pgmesh durability async\".");
 }
 
@@ -270,18 +271,18 @@ static bool barred(const struct core *c, const struct command *m, struct bar *b)
     if (of_sites(m->kind))
         return sites_barred(c, m, b);
     if (schedule_is_ordered_by(m->kind)) {
-        b->text = schedule_barred(c, m, b->detail, sizeof b->detail, &b->hint);
-        return b->text != NULL;
+        b->code = schedule_barred(c, m, b->detail, sizeof b->detail, &b->hint);
+        return b->code != ANSWER_NONE;
     }
     if (m->kind == COMMAND_VOTE_TAKE || m->kind == COMMAND_MEMBER_REMOVE)
         return removal_barred(c, m, b);
     if (who == NULL)
-        return bars(b, "the primary does not know the member",
+        return bars(b, ANSWER_MEMBER_UNKNOWN,
                     "Its certificate reaches all members within a second; try again.");
     if (m->kind == COMMAND_DATABASE_ADD) {
         if (who->role != ROLE_DATABASE)
-            return bars(b, "the member is no database", "");
-        return decided(c)->n_databases == DATABASES_MAX && bars(b, "there are too many databases", "");
+            return bars(b, ANSWER_MEMBER_NOT_DATABASE, "");
+        return decided(c)->n_databases == DATABASES_MAX && bars(b, ANSWER_TOO_MANY_DATABASES, "");
     }
     if (vote_barred(c, m, b))
         return true;
@@ -318,24 +319,24 @@ static const char *awaited(const struct core *c, const struct command *m)
     return c->disk.has_own || c->proposer.phase != PROPOSER_IDLE ? "another change is under way" : NULL;
 }
 
-static const char *done_text(enum command_kind kind)
+static enum answer_code done_answer(enum command_kind kind)
 {
     switch (kind) {
-    case COMMAND_ASYNC: return "durability is async: commits are acknowledged before a standby has them";
-    case COMMAND_SYNC: return "durability is sync";
-    case COMMAND_STRICT: return "durability is strict";
-    case COMMAND_DATABASE_ADD: return "the cluster has one more database";
-    case COMMAND_VOTE_GIVE: return "the member votes";
-    case COMMAND_VOTE_TAKE: return "the member votes no more";
-    case COMMAND_MEMBER_REMOVE: return "the member is in the record no more";
-    case COMMAND_SITES_TWO: return "each commit is confirmed in another site than the primary's";
-    case COMMAND_SITES_ONE: return "commits may be in one site only";
+    case COMMAND_ASYNC: return ANSWER_DURABILITY_ASYNC;
+    case COMMAND_SYNC: return ANSWER_DURABILITY_SYNC;
+    case COMMAND_STRICT: return ANSWER_DURABILITY_STRICT;
+    case COMMAND_DATABASE_ADD: return ANSWER_DATABASE_ADDED;
+    case COMMAND_VOTE_GIVE: return ANSWER_VOTE_GIVEN;
+    case COMMAND_VOTE_TAKE: return ANSWER_VOTE_TAKEN;
+    case COMMAND_MEMBER_REMOVE: return ANSWER_MEMBER_REMOVED;
+    case COMMAND_SITES_TWO: return ANSWER_SITES_TWO;
+    case COMMAND_SITES_ONE: return ANSWER_SITES_ONE;
     case COMMAND_SWITCHOVER_AT:
     case COMMAND_RESTART:
     case COMMAND_RESTART_PENDING:
     case COMMAND_CANCEL:
     case COMMAND_REST:
-    case COMMAND_REST_END: return schedule_done_text(kind);
+    case COMMAND_REST_END: return schedule_done_answer(kind);
     case COMMAND_SWITCHOVER:
     case COMMAND_FAILOVER:
     case COMMAND_PAUSE:
@@ -344,7 +345,7 @@ static const char *done_text(enum command_kind kind)
     case COMMAND_REINIT:
     case COMMAND_UPGRADE: break;
     }
-    return "done";
+    return ANSWER_OTHER;
 }
 
 /* A vote whose owner has lost its store counts for every quorum and is never given: its admission follows at once. */
@@ -353,7 +354,7 @@ static void amend_done(struct core *c, const struct command *m, const char *deta
     if (m->kind == COMMAND_VOTE_GIVE && lost(c, member_index(c, m->target)))
         operation_readmit(c);
     else
-        operation_finish(c, true, done_text(m->kind), detail, "");
+        operation_finish(c, true, done_answer(m->kind), detail, "");
 }
 
 void amend(struct core *c, const struct command *m, member_id from)
@@ -363,7 +364,7 @@ void amend(struct core *c, const struct command *m, member_id from)
     if (fulfilled(c, m))
         amend_done(c, m, "It was so already.");
     else if (barred(c, m, &b))
-        operation_finish(c, false, b.text, b.detail, b.hint);
+        operation_finish(c, false, b.code, b.detail, b.hint);
 }
 
 void amend_drive(struct core *c)
@@ -371,7 +372,7 @@ void amend_drive(struct core *c)
     const struct command m = c->operation.command;
     struct bar b;
     if (decided(c)->term != m.term || !is_primary(c)) {
-        operation_finish(c, false, "another member took over",
+        operation_finish(c, false, ANSWER_OTHER_TOOK_OVER,
                          "The change was not made, or is yet to be seen.",
                          "\"pgmesh status\" shows the record; give the command again.");
         return;
@@ -383,21 +384,21 @@ void amend_drive(struct core *c)
     const char *first = awaited(c, &m);
     if (instant_elapsed_most(c->now, c->operation.started).ns > span_ms(c->set.switchover_timeout_ms).ns) {
         snprintf(b.detail, sizeof b.detail, "Until now %s.", first ? first : "too few voters answer");
-        operation_finish(c, false, "the change was not made in time", b.detail,
+        operation_finish(c, false, ANSWER_CHANGE_NOT_MADE_IN_TIME, b.detail,
                          "Should it be decided yet, \"pgmesh status\" shows it.");
         return;
     }
     if (first || !lease_held(c))
         return;
     if (barred(c, &m, &b)) {
-        operation_finish(c, false, b.text, b.detail, b.hint);
+        operation_finish(c, false, b.code, b.detail, b.hint);
         return;
     }
     struct record want = amended(c, &m);
     const char *why = "";
     if (record_classify(decided(c), &want, &why) !=
         CHANGE_KEEP) { /* written down as our own, it would never be decided */
-        operation_finish(c, false, "the record cannot be changed so", why, "");
+        operation_finish(c, false, ANSWER_RECORD_ILLEGAL, why, "");
         return;
     }
     propose_change(c, &want);

@@ -23,7 +23,7 @@
 
 enum reject on_answer(struct core *c, const struct answer *a)
 {
-    effect_add(c, EFFECT_ANSWER)->answer = *a;
+    operation_deliver(c, a, answer_code_of_sentence(a->text));
     return REJECT_NONE;
 }
 
@@ -54,7 +54,7 @@ static void pause_begin(struct core *c, const struct command *m, member_id from)
 {
     operation_begin(c, OPERATION_WAIT_RECORD, m, from);
     if (!propose_pause(c, m))
-        operation_finish(c, false, "another change is under way", "", "Try again in a moment.");
+        operation_finish(c, false, ANSWER_ANOTHER_CHANGE, "", "Try again in a moment.");
 }
 
 static void readmit_begin(struct core *c, const struct command *m, member_id from)
@@ -62,7 +62,7 @@ static void readmit_begin(struct core *c, const struct command *m, member_id fro
     if (record_voter(decided(c), m->target))
         operation_begin(c, OPERATION_WAIT_RECORD, m, from);
     else
-        operation_refuse(c, from, m, "not a voter", "Only a voter of the record can be admitted again.", "");
+        operation_refuse(c, from, m, ANSWER_NOT_VOTER, "Only a voter of the record can be admitted again.", "");
 }
 
 /* An admission is proposed only for one that says, knowing the record decided here, that its store is lost: then all that it
@@ -87,7 +87,7 @@ static void drive_readmit(struct core *c)
     if (!level)
         return;
     if (!lost) {
-        operation_finish(c, true, "admitted again", o->version ? "" : "It had lost nothing.", "");
+        operation_finish(c, true, ANSWER_ADMITTED, o->version ? "" : "It had lost nothing.", "");
         return;
     }
     if (o->version && decided(c)->version >= o->version &&
@@ -103,14 +103,14 @@ static void record_late(struct core *c)
 {
     const struct operation *o = &c->operation;
     if (o->version == 0)
-        operation_finish(c, false, "the member was not admitted",
+        operation_finish(c, false, ANSWER_NOT_ADMITTED,
                          "It is not heard by the primary, or does not know the newest record.",
                          "\"pgmesh status\" shows it; admit it again when it is up.");
     else if (decided(c)->version >= o->version && decided(c)->term == o->command.term)
-        operation_finish(c, false, "the member was admitted, and has not been heard to vote", "",
+        operation_finish(c, false, ANSWER_NOT_HEARD_TO_VOTE, "",
                          "\"pgmesh status\" shows it; admit it again when it is up.");
     else
-        operation_finish(c, false, "the change was not decided in time", "Too few voters answer.",
+        operation_finish(c, false, ANSWER_CHANGE_NOT_DECIDED_IN_TIME, "Too few voters answer.",
                          "\"pgmesh status\" shows them.");
 }
 
@@ -140,7 +140,7 @@ void operate_decided(struct core *c)
         o->phase = OPERATION_POOLERS;
     else if (o->phase == OPERATION_WAIT_RECORD && o->command.kind != COMMAND_READMIT) {
         if (decided(c)->paused == pause)
-            operation_finish(c, true, pause ? "paused" : "resumed", "", "");
+            operation_finish(c, true, pause ? ANSWER_PAUSED : ANSWER_RESUMED, "", "");
         else
             o->version = decided(c)->version + 1; /* that was another change */
     }
@@ -152,7 +152,7 @@ static void failover(struct core *c, const struct command *m, member_id from)
 {
     verdict_update(c);
     if (!verdict_promises(c->judged.verdict, decided(c)->durability)) {
-        operation_refuse(c, from, m, "the primary is not gone",
+        operation_refuse(c, from, m, ANSWER_PRIMARY_NOT_GONE,
                          c->judged.verdict == VERDICT_ALIVE ? "This member granted it a lease that still runs."
                                                      : "Its state is not known here.",
                          "Use \"pgmesh switchover\" to move a primary that is alive.");
@@ -163,7 +163,7 @@ static void failover(struct core *c, const struct command *m, member_id from)
         char missing[TEXT_SIZE], detail[TEXT_SIZE + 1];
         data_loss_describe(c, missing, sizeof missing);
         snprintf(detail, sizeof detail, "%s.", missing);
-        operation_refuse(c, from, m, "more would be lost than max_loss allows", detail,
+        operation_refuse(c, from, m, ANSWER_LOSS_TOO_LARGE, detail,
                          "\"pgmesh failover --allow-data-loss\" accepts that.");
         return;
     }
@@ -173,8 +173,7 @@ static void failover(struct core *c, const struct command *m, member_id from)
     c->failover.command = *m;
     c->failover.reply_to = from;
     operation_begin(c, OPERATION_NONE, m, from);
-    event_say(c, "+failover", "an operator asks for a failover%s",
-              m->allow_data_loss ? ", accepting the loss of data" : "");
+    event_emit(c, m->allow_data_loss ? EV_FAILOVER_WITH_LOSS : EV_FAILOVER);
 }
 
 /* The takeover is decided; the order is done once applications can write. */
@@ -188,17 +187,17 @@ static void drive_taken_over(struct core *c, bool late)
     bool ready = self ? c->hold.ready : h->pg.ready && h->decided_term == decided(c)->term;
     char detail[TEXT_SIZE * 2];
     if (m->target != MEMBER_NONE && primary != m->target) {
-        operation_answer(c, c->failover.reply_to, m, false, "another member took over",
+        operation_answer(c, c->failover.reply_to, m, false, ANSWER_OTHER_TOOK_OVER,
                          "It was better placed, or faster.",
                          "\"pgmesh why\" tells the reason; \"pgmesh switchover\" moves the primary.");
     } else if (ready) {
-        operation_answer(c, c->failover.reply_to, m, true, "failed over", "", "");
+        operation_answer(c, c->failover.reply_to, m, true, ANSWER_FAILED_OVER, "", "");
     } else if (late) {
         enum pg_phase phase = self ? c->sample.phase : h->pg.phase;
         snprintf(detail, sizeof detail, "%s has taken over; its PostgreSQL is \"%s\"%s.",
                  member_name(c, primary), pg_phase_name(phase),
                  phase == PG_PRIMARY ? ", and waits for its lease or for a standby" : "");
-        operation_answer(c, c->failover.reply_to, m, false, "the new primary has not become ready in time",
+        operation_answer(c, c->failover.reply_to, m, false, ANSWER_NOT_READY_IN_TIME,
                          detail, "\"pgmesh status\" shows when it is; no second order is needed.");
     } else {
         return;
@@ -220,7 +219,7 @@ static void drive_failover(struct core *c)
         return;
     c->failover.armed = false;
     bool alone = instant_is_never(c->quorum_since);
-    operation_answer(c, c->failover.reply_to, m, false, "the takeover was not decided in time",
+    operation_answer(c, c->failover.reply_to, m, false, ANSWER_NOT_DECIDED_IN_TIME,
                      alone ? "No quorum of voters agrees that the primary is gone."
                            : "The voters agree, but too few databases of the sync set could be sealed.",
                      alone ? "\"pgmesh status\" shows who is alive; no order replaces the votes."
@@ -263,14 +262,14 @@ static member_id executor(const struct core *c, const struct command *m)
 static void reinit(struct core *c, const struct command *m, member_id from)
 {
     if (c->role != ROLE_DATABASE || is_primary(c)) {
-        operation_refuse(c, from, m, "only a standby can be copied anew", "", "");
+        operation_refuse(c, from, m, ANSWER_NOT_STANDBY, "", "");
         return;
     }
     c->directory.reclone = true;
     if (c->goal.kind != GOAL_CLONE || c->sample.phase != PG_BUSY) /* else it is being made */
         c->directory.orders++;
-    event_say(c, "+reinit", "an operator asks for a fresh copy");
-    operation_answer(c, from, m, true, "the standby is being copied anew", "",
+    event_emit(c, EV_REINIT);
+    operation_answer(c, from, m, true, ANSWER_COPYING, "",
                      "\"pgmesh status\" shows the progress.");
 }
 
@@ -286,33 +285,31 @@ static bool seen(struct core *c, uint64_t id)
 
 static void stale(struct core *c, const struct command *m, member_id from)
 {
-    operation_refuse(c, from, m, "the record has changed",
+    operation_refuse(c, from, m, ANSWER_RECORD_CHANGED,
                      "The command was signed for another version of the record.",
                      "Look at the status and try again.");
 }
 
 static void execute(struct core *c, const struct command *m, member_id from)
 {
-    char deed[TEXT_SIZE * 2];
     if (ballot_cmp(m->base, decided_ballot(c)) != 0 || m->term != decided(c)->term) {
         stale(c, m, from);
         return;
     }
     bool instead = c->failover.armed && m->kind == COMMAND_FAILOVER && m->allow_data_loss;
     if (instead)
-        operation_answer(c, c->failover.reply_to, &c->failover.command, false, "another order took its place",
+        operation_answer(c, c->failover.reply_to, &c->failover.command, false, ANSWER_ORDER_REPLACED,
                          "", "");
     if (c->operation.phase != OPERATION_NONE || c->failover.decided || (c->failover.armed && !instead)) {
-        operation_refuse(c, from, m, "another operation is under way", "", "Wait for it to finish.");
+        operation_refuse(c, from, m, ANSWER_OTHER_OPERATION, "", "Wait for it to finish.");
         return;
     }
     if (seen(c, m->id)) {
-        operation_refuse(c, from, m, "this command was executed already", "Its number was seen before.",
+        operation_refuse(c, from, m, ANSWER_ORDER_REPEATED, "Its number was seen before.",
                          "Give the command again.");
         return;
     }
-    right_describe(c, m, deed, sizeof deed);
-    event_say_order(c, m, "+order", "%s", deed);
+    right_emit(c, m, EV_ORDER);
     switch (m->kind) {
     case COMMAND_SWITCHOVER: switchover_begin(c, m, from); break;
     case COMMAND_PAUSE: pause_begin(c, m, from); break;
@@ -347,19 +344,19 @@ static void execute(struct core *c, const struct command *m, member_id from)
 static void not_allowed(struct core *c, const struct command *m, member_id from, enum right right)
 {
     const struct member *who = member_of(c, m->who);
-    char text[TEXT_SIZE * 2], detail[TEXT_SIZE * 2];
+    char text[TEXT_SIZE], detail[TEXT_SIZE * 2];
     if (m->approved && right_reaches(who->role, right_role(m)) && !who->expired)
         who = member_of(c, m->approval.who);
     if (right == RIGHT_EXPIRED)
-        snprintf(text, sizeof text, "no permission: the key of %s is not valid now", who->name);
+        snprintf(text, sizeof text, "the key of %s is not valid now", who->name);
     else
-        snprintf(text, sizeof text, "no permission: %s is %s", who->name, right_role_name(who->role));
+        snprintf(text, sizeof text, "%s is %s", who->name, right_role_name(who->role));
     snprintf(detail, sizeof detail,
              right == RIGHT_EXPIRED ? "It has expired, or begins later, by the clock of %s."
                                     : "\"%s\" takes %s.",
              right == RIGHT_EXPIRED ? member_name(c, c->self) : right_deed(m->kind),
              right_role_name(right_role(m)));
-    operation_refuse(c, from, m, text, detail, "\"pgmesh operator list\" shows who may what.");
+    operation_deny(c, from, m, text, detail, "\"pgmesh operator list\" shows who may what.");
 }
 
 static void await_second(struct core *c, const struct command *m, member_id from)
@@ -373,7 +370,7 @@ static void await_second(struct core *c, const struct command *m, member_id from
     right_describe(c, m, detail, sizeof detail);
     snprintf(hint, sizeof hint, "Another admin, within %d minutes: pgmesh approve %08x", PENDING_MS / 60000,
              (unsigned)m->id);
-    operation_answer(c, from, m, false, "the order waits for a second person", detail, hint);
+    operation_answer(c, from, m, false, ANSWER_SECOND_PERSON, detail, hint);
 }
 
 /* It would never answer. */
@@ -389,7 +386,7 @@ static void not_heard(struct core *c, const struct command *m, member_id to)
                  (long long)(instant_elapsed_least(c->now, c->peers[i].at).ns / 1000000));
     else
         snprintf(detail, sizeof detail, "%s never heard it since its own start.", self);
-    operation_refuse(c, c->self, m, "the target is not heard", detail,
+    operation_refuse(c, c->self, m, ANSWER_TARGET_NOT_HEARD, detail,
                      "Start it, or ask a member that hears it; \"pgmesh links\" shows who does.");
 }
 
@@ -410,7 +407,7 @@ enum reject on_command(struct core *c, const struct command *m, const uint8_t *b
     if (to == c->self)
         execute(c, m, from);
     else if (to == MEMBER_NONE || from != c->self)
-        operation_refuse(c, from, m, "no member can execute this command now",
+        operation_refuse(c, from, m, ANSWER_NO_EXECUTOR,
                          "There is no primary that is heard from here.",
                          "\"pgmesh status\" shows who is alive.");
     else if (!reaches(c, to) || !hears_us(c, to))

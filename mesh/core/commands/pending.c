@@ -24,7 +24,6 @@ void pending_drop(struct core *c, uint64_t id)
 static bool pending_keep(struct core *c, const struct command *m)
 {
     struct pending *at = &c->pending[0];
-    char deed[TEXT_SIZE * 2];
     for (int i = 0; i < PENDING_MAX; i++) {
         struct pending *p = &c->pending[i];
         const struct command *k = &p->command;
@@ -37,8 +36,7 @@ static bool pending_keep(struct core *c, const struct command *m)
         if (!pending_runs(c, &c->pending[i]) || c->pending[i].until.boot_ns < at->until.boot_ns)
             at = &c->pending[i];
     *at = (struct pending){.command = *m, .until = instant_add(c->now, span_ms(PENDING_MS))};
-    right_describe(c, m, deed, sizeof deed);
-    event_say_order(c, m, "+pending", "%s; it waits for a second person", deed);
+    right_emit(c, m, EV_PENDING);
     return true;
 }
 

@@ -146,84 +146,84 @@ bool schedule_is_fulfilled(const struct core *c, const struct command *m)
 
 /* ---- what is refused ---------------------------------------------------------------------------------------------------- */
 
-static const char *plan_barred(const struct core *c, const struct command *m, char *detail, size_t size,
-                               const char **hint)
+static enum answer_code plan_barred(const struct core *c, const struct command *m, char *detail, size_t size,
+                                    const char **hint)
 {
     const struct record *r = decided(c);
     char lacks[TEXT_SIZE];
     if (r->care.planned && r->care.work.state != WORK_STOPPED) {
         snprintf(detail, size, "%s ordered it.", member_name(c, r->care.work.by));
         *hint = "\"pgmesh status\" shows it; \"pgmesh restart --cancel\" calls it off.";
-        return "a planned order is not done yet";
+        return ANSWER_ALREADY_PLANNED;
     }
     if (m->target != MEMBER_NONE && !record_is_database(r, m->target))
-        return "the member is no database";
+        return ANSWER_MEMBER_NOT_DATABASE;
     if (m->when && m->when + WORK_LATE_S < c->wall_s)
-        return "that time is over";
+        return ANSWER_TIME_OVER;
     if (m->when) /* what is so now says little of then */
-        return NULL;
+        return ANSWER_NONE;
     int i = member_index(c, m->target);
     if (i >= 0 && i != c->self_index && !peer_fresh(c, i, span_ms(2 * (int64_t)c->set.lease_ms))) {
         *hint = "Its PostgreSQL is restarted by its own agent: start that first.";
-        return "the target is not heard";
+        return ANSWER_TARGET_NOT_HEARD;
     }
     const char *why = m->target == MEMBER_NONE ? schedule_lacks(c, lacks, sizeof lacks) : NULL;
     if (why) {
         snprintf(detail, size, "Now %s.", why);
         *hint = "Name one member to restart it alone; \"pgmesh ready\" tells what is missing.";
-        return "the cluster is not whole";
+        return ANSWER_NOT_WHOLE;
     }
     if (m->target != MEMBER_NONE && m->target != r->primary && !schedule_can_spare(c, m->target)) {
         *hint = "Wait until \"pgmesh status\" shows others in sync, or take \"pgmesh durability sync\".";
-        return "commits would wait for the member";
+        return ANSWER_COMMITS_WOULD_WAIT;
     }
-    return NULL;
+    return ANSWER_NONE;
 }
 
-static const char *rest_barred(const struct core *c, const struct command *m, const char **hint)
+static enum answer_code rest_barred(const struct core *c, const struct command *m, const char **hint)
 {
     const struct record *r = decided(c);
     if (member_of(c, m->target) == NULL)
-        return "the primary does not know the member";
+        return ANSWER_MEMBER_UNKNOWN;
     if (m->target == r->primary) {
         *hint = "Switch over to another database first: pgmesh switchover.";
-        return "the primary cannot be put into maintenance";
+        return ANSWER_IS_PRIMARY_REST;
     }
     if (r->care.n_resting == RESTING_MAX)
-        return "too many members are in maintenance";
+        return ANSWER_TOO_MANY_REST;
     if (record_is_database(r, m->target) && r->durability == DURABILITY_STRICT &&
         !schedule_can_spare(c, m->target)) {
         *hint = "Add another database first, or take \"pgmesh durability sync\".";
-        return "commits would wait for the member";
+        return ANSWER_COMMITS_WOULD_WAIT;
     }
-    return NULL;
+    return ANSWER_NONE;
 }
 
-const char *schedule_barred(const struct core *c, const struct command *m, char *detail, size_t size,
-                            const char **hint)
+enum answer_code schedule_barred(const struct core *c, const struct command *m, char *detail, size_t size,
+                                 const char **hint)
 {
     bool heard = false;
     const struct member *unread = two_sites_unread_by(c, &heard);
     *hint = "";
     detail[0] = '\0';
     if (m->kind == COMMAND_CANCEL || m->kind == COMMAND_REST_END)
-        return NULL; /* who does not read the next record does not read this one either */
+        return ANSWER_NONE; /* who does not read the next record does not read this one either */
     if (unread != NULL) {
         snprintf(detail, size, "%s %s.", unread->name,
                  heard ? "runs a version that does not know it"
                        : "has not been heard since the primary's agent was started, and may not know it");
         *hint = "Upgrade or start it first; one that is gone for good: \"pgmesh member remove\".";
-        return "not every member knows this order";
+        return ANSWER_ORDER_NOT_KNOWN;
     }
     return is_scheduled(m->kind) ? plan_barred(c, m, detail, size, hint) : rest_barred(c, m, hint);
 }
 
-const char *schedule_done_text(enum command_kind kind)
+enum answer_code schedule_done_answer(enum command_kind kind)
 {
-    return kind == COMMAND_CANCEL     ? "nothing is planned"
-           : kind == COMMAND_REST     ? "the member is in maintenance"
-           : kind == COMMAND_REST_END ? "the member is not in maintenance"
-                                      : "the order is kept";
+    return kind == COMMAND_CANCEL     ? ANSWER_PLAN_CANCELLED
+           : kind == COMMAND_REST     ? ANSWER_MAINTENANCE_BEGUN
+           : kind == COMMAND_REST_END ? ANSWER_MAINTENANCE_ENDED
+                                      : ANSWER_PLANNED;
 }
 
 /* Hosts that are worked on are switched off, sooner or later. */

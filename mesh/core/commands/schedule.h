@@ -15,10 +15,10 @@ bool schedule_is_ordered_by(enum command_kind kind);
 /* Changes the record as the order wants it; schedule_barred() has found it possible. */
 void schedule_amend(const struct core *c, const struct command *m, struct record *r);
 bool schedule_is_fulfilled(const struct core *c, const struct command *m);
-/* Why the order is refused, or NULL. */
-const char *schedule_barred(const struct core *c, const struct command *m, char *detail, size_t size,
-                            const char **hint);
-const char *schedule_done_text(enum command_kind kind);
+/* Why the order is refused, or ANSWER_NONE. */
+enum answer_code schedule_barred(const struct core *c, const struct command *m, char *detail, size_t size,
+                                 const char **hint);
+enum answer_code schedule_done_answer(enum command_kind kind);
 /* What the cluster lacks as long as it lasts: a sentence for whoever has just put a member into maintenance, or "". */
 const char *schedule_warning(const struct core *c, enum command_kind kind);
 

@@ -41,14 +41,14 @@ static void stop_work(struct core *c, const char *why)
     bool begun = k.state == WORK_GOES;
     k.state = WORK_STOPPED;
     snprintf(k.why, sizeof k.why, "%s", why);
-    event_say(c, "+work-stopped", "the planned %s %s: %s", kind_name(&k),
-              begun ? "was stopped" : "was not carried out", why);
+    event_emit(c, begun ? EV_SCHEDULE_STOPPED : EV_SCHEDULE_SKIPPED, .operation = kind_name(&k),
+               .reason = why);
     propose_work(c, &k);
 }
 
 static void finish_work(struct core *c)
 {
-    event_say(c, "-work", "the planned %s is done", kind_name(&decided(c)->care.work));
+    event_emit(c, EV_SCHEDULE_DONE, .operation = kind_name(&decided(c)->care.work));
     propose_work(c, NULL);
 }
 
@@ -128,10 +128,10 @@ static void begin_switchover(struct core *c, const struct work *k)
 {
     member_id to = k->target != MEMBER_NONE ? k->target : choose_successor(c);
     char detail[TEXT_SIZE * 2] = "";
-    const char *why =
-        to == MEMBER_NONE ? "no standby qualifies" : switchover_barred(c, to, detail, sizeof detail);
-    if (why) {
-        snprintf(c->tending.why, sizeof c->tending.why, "%s", why);
+    enum answer_code barred = to == MEMBER_NONE ? ANSWER_NONE : switchover_barred(c, to, detail, sizeof detail);
+    if (to == MEMBER_NONE || barred != ANSWER_NONE) { /* the sentence may end up in the record */
+        snprintf(c->tending.why, sizeof c->tending.why, "%s",
+                 barred != ANSWER_NONE ? answer_sentence(barred) : "no standby qualifies");
         return;
     }
     struct command m = as_command(c, k, COMMAND_SWITCHOVER, to);
@@ -144,7 +144,7 @@ static void begin_restart(struct core *c, const struct work *waiting)
     struct work k = *waiting;
     k.state = WORK_GOES;
     list_members(c, &k);
-    event_say(c, "+work", "the planned restart begins: %d database%s", k.n_left, k.n_left == 1 ? "" : "s");
+    event_emit(c, EV_SCHEDULE_STARTED, .databases = k.n_left);
     propose_work(c, &k);
 }
 

@@ -26,53 +26,54 @@ enum { FAR_BYTES = 16 << 20 };
 /* ---- begun: the checkpoint, while everybody still writes --------------------------------------------------------------- */
 
 /* Why the target does not qualify, or NULL. */
-static const char *unfit(const struct core *c, member_id target, char *detail, size_t size)
+static enum answer_code unfit(const struct core *c, member_id target, char *detail, size_t size)
 {
     int i = member_index(c, target);
     snprintf(detail, size, "%s", "");
     if (i < 0 || !record_is_database(decided(c), target))
-        return "the target is not a database of this cluster";
+        return ANSWER_TARGET_NOT_DATABASE;
     if (target == c->self)
-        return "the target is the primary already";
+        return ANSWER_TARGET_IS_PRIMARY;
     if (!peer_fresh(c, i, span_ms(c->set.lease_ms)))
-        return "the target is not heard";
+        return ANSWER_TARGET_NOT_HEARD;
     const struct pg_report *g = &c->peers[i].beat.pg;
     const char *barred = database_barred(c, i);
     if (!barred && !g->streaming)
         barred = "It does not stream from the primary yet: a new standby needs a moment.";
     if (barred) {
         snprintf(detail, size, "%s", barred);
-        return "the target does not qualify";
+        return ANSWER_TARGET_UNFIT;
     }
     if (g->lsn + FAR_BYTES < c->sample.lsn) {
         snprintf(detail, size, "It lacks %llu MB of WAL; %d may be missing at most.",
                  (unsigned long long)((c->sample.lsn - g->lsn) >> 20), FAR_BYTES >> 20);
-        return "the target is too far behind";
+        return ANSWER_TARGET_BEHIND;
     }
     if (!takeover_possible(c)) {
         snprintf(detail, size, "Without them nobody can prove that no acknowledged commit is missing.");
-        return "too few standbys of the sync set are alive to take over";
+        return ANSWER_TOO_FEW_SYNC;
     }
-    return NULL;
+    return ANSWER_NONE;
 }
 
 /* Why it cannot be done now, or NULL. */
-static const char *busy(const struct core *c, const char **detail)
+static enum answer_code busy(const struct core *c, const char **detail)
 {
     *detail = "";
     if (decided(c)->joint || c->sample.phase != PG_PRIMARY || !c->hold.ready) {
         *detail = "The sync set is changing, or the primary is not ready yet.";
-        return "the primary is busy";
+        return ANSWER_PRIMARY_BUSY;
     }
     if (c->disk.has_own || c->proposer.phase != PROPOSER_IDLE)
-        return "another change is under way"; /* of two changes with one version, which one was decided? */
-    return NULL;
+        return ANSWER_ANOTHER_CHANGE; /* of two changes with one version, which one was decided? */
+    return ANSWER_NONE;
 }
 
-const char *switchover_barred(const struct core *c, member_id target, char *detail, size_t size)
+enum answer_code switchover_barred(const struct core *c, member_id target, char *detail, size_t size)
 {
-    const char *moment, *why = unfit(c, target, detail, size);
-    if (why == NULL && (why = busy(c, &moment)) != NULL)
+    const char *moment;
+    enum answer_code why = unfit(c, target, detail, size);
+    if (why == ANSWER_NONE && (why = busy(c, &moment)) != ANSWER_NONE)
         snprintf(detail, size, "%s", moment);
     return why;
 }
@@ -80,14 +81,14 @@ const char *switchover_barred(const struct core *c, member_id target, char *deta
 void switchover_restart(struct core *c, const struct command *m)
 {
     operation_begin(c, OPERATION_CHECKPOINT, m, c->self);
-    event_say(c, "+restarting", "PostgreSQL of the primary is restarted where it is, in term %llu",
-              (unsigned long long)m->term);
+    event_emit(c, EV_RESTARTING, .term = m->term);
 }
 
 void switchover_begin(struct core *c, const struct command *m, member_id from)
 {
     char detail[TEXT_SIZE * 2];
-    const char *moment, *why = unfit(c, m->target, detail, sizeof detail);
+    const char *moment;
+    enum answer_code why = unfit(c, m->target, detail, sizeof detail);
     if (why) {
         operation_refuse(c, from, m, why, detail,
                          "Try again when \"pgmesh status\" shows it streaming, or name another standby.");
@@ -100,15 +101,14 @@ void switchover_begin(struct core *c, const struct command *m, member_id from)
     }
     operation_begin(c, OPERATION_CHECKPOINT, m, from);
     why = takeover_waits(c, m->target);
-    event_say(c, "+switchover", "switching over to %s%s%s", member_name(c, m->target),
-              why ? ", not at once: " : "", why ? why : "");
+    event_emit(c, why ? EV_SWITCHOVER_DELAYED : EV_SWITCHOVER, .to = member_name(c, m->target), .code = why);
 }
 
 /* Before anything was changed. */
-static void give_up(struct core *c, const char *text, const char *detail, const char *hint)
+static void give_up(struct core *c, enum answer_code code, const char *detail, const char *hint)
 {
-    event_say(c, "-switchover", "%s", text);
-    operation_finish(c, false, text, detail, hint);
+    event_emit(c, EV_SWITCHOVER_UNDONE, .code = code);
+    operation_finish(c, false, code, detail, hint);
 }
 
 static bool catches_up(struct core *c)
@@ -147,7 +147,7 @@ static bool is_delayed(struct core *c)
     enum switchover_wait wait = switchover_wait_check(c);
     if (wait != SWITCHOVER_GOES && !c->operation.told_wait) {
         switchover_wait_describe(c, wait, why, sizeof why);
-        event_say(c, "+switchover-waits", "%s; writes go on meanwhile", why);
+        event_emit(c, EV_SWITCHOVER_WAITS, .reason = why);
         c->operation.told_wait = true;
     }
     return wait != SWITCHOVER_GOES;
@@ -159,9 +159,9 @@ static void give_up_waiting(struct core *c, enum switchover_wait wait)
     switchover_wait_describe(c, wait, why, sizeof why);
     snprintf(detail, sizeof detail, "%s. Nothing was changed.", why);
     if (wait == SWITCHOVER_REPLAY)
-        give_up(c, "the target is too far behind", detail, "Try again when it has caught up, or name another standby.");
+        give_up(c, ANSWER_TARGET_BEHIND, detail, "Try again when it has caught up, or name another standby.");
     else
-        give_up(c, "another operation is under way", detail, "Try again when \"pgmesh status\" shows it streaming.");
+        give_up(c, ANSWER_OTHER_OPERATION, detail, "Try again when \"pgmesh status\" shows it streaming.");
 }
 
 /* The checkpoint is written: nobody has noticed anything yet, and the target may have become unfit meanwhile. */
@@ -179,7 +179,7 @@ static void announce(struct core *c)
     }
     if (catches_up(c))
         return;
-    const char *why = unfit(c, o->command.target, detail, sizeof detail);
+    enum answer_code why = unfit(c, o->command.target, detail, sizeof detail);
     if (why) {
         give_up(c, why, detail, "Nothing was changed.");
         return;
@@ -199,7 +199,7 @@ static void drive_checkpoint(struct core *c)
         instant_elapsed_most(c->now, c->operation.started).ns > span_ms(c->set.switchover_timeout_ms).ns;
     bool written = g->kind == GOAL_PRIMARY && g->checkpoint && c->sample.goal_seq == g->seq &&
                    c->sample.progress == PG_GOAL_REACHED;
-    const char *waits = operation_restarts(c) ? NULL : takeover_waits(c, c->operation.command.target);
+    enum answer_code waits = operation_restarts(c) ? ANSWER_NONE : takeover_waits(c, c->operation.command.target);
     if (!is_primary(c) || !lease_held(c) || late || decided(c)->term != c->operation.command.term) {
         enum switchover_wait wait = written && late && !operation_restarts(c) ? switchover_wait_check(c) : SWITCHOVER_GOES;
         if (wait != SWITCHOVER_GOES)
@@ -210,7 +210,7 @@ static void drive_checkpoint(struct core *c)
                 "A member that was started a moment ago refuses takeovers for the longest lease. Nothing was changed.",
                 "\"pgmesh status\" shows for how much longer; try again then.");
         else
-            give_up(c, "the checkpoint before the switchover did not finish in time", "Nothing was changed.",
+            give_up(c, ANSWER_CHECKPOINT_LATE, "Nothing was changed.",
                     "Raise switchover_timeout, or run CHECKPOINT before.");
     } else if (written) {
         announce(c);
@@ -219,11 +219,11 @@ static void drive_checkpoint(struct core *c)
 
 /* ---- in the record: poolers, the stop, the release --------------------------------------------------------------------- */
 
-static void undo(struct core *c, const char *text, const char *detail)
+static void undo(struct core *c, enum answer_code code, const char *detail)
 {
     struct operation o = c->operation;
-    event_say(c, "-switchover", "%s", text);
-    operation_answer(c, o.reply_to, &o.command, false, text, detail, "The old primary goes on.");
+    event_emit(c, EV_SWITCHOVER_UNDONE, .code = code);
+    operation_answer(c, o.reply_to, &o.command, false, code, detail, "The old primary goes on.");
     c->operation.phase = OPERATION_UNDO;
     c->hold.restarted = true;
     c->hold.fine = c->now;
@@ -236,7 +236,7 @@ static void handover(struct core *c)
         takeover_waits(c, c->operation.command.target))
         return;
     char reason[TEXT_SIZE];
-    snprintf(reason, sizeof reason, "planned switchover, ordered by %s",
+    snprintf(reason, sizeof reason, RELEASE_PLANNED "%s",
              member_name(c, c->operation.command.who));
     c->operation.phase = OPERATION_RELEASED;
     release_term(c, c->operation.command.target, reason);
@@ -255,34 +255,34 @@ static void clear(struct core *c)
 }
 
 /* What it was waiting for when its time was over. */
-static const char *missing(const struct core *c, char *detail, size_t size)
+static enum answer_code missing(const struct core *c, char *detail, size_t size)
 {
     const struct operation *o = &c->operation;
-    const char *waits = takeover_waits(c, o->command.target);
+    enum answer_code waits = takeover_waits(c, o->command.target);
     lsn_t has = c->peers[member_index(c, o->command.target)].beat.pg.lsn;
     snprintf(detail, size, "%s", "");
     if (o->phase == OPERATION_RECORD)
-        return "too few voters agreed to the switchover in time";
+        return ANSWER_VOTERS_NOT_AGREED_IN_TIME;
     if (o->phase == OPERATION_STOP) {
         if (c->sample.phase == PG_STOPPING && c->sample.detail[0])
             snprintf(detail, size, "PostgreSQL %s. ", c->sample.detail);
-        return "PostgreSQL did not stop in time";
+        return ANSWER_STOP_LATE;
     }
     if (waits)
         return waits;
     if (o->phase == OPERATION_HANDOVER && has < o->stop_lsn) {
         snprintf(detail, size, "It lacks %llu bytes. ", (unsigned long long)(o->stop_lsn - has));
-        return "the target did not receive all WAL in time";
+        return ANSWER_WAL_LATE;
     }
-    return "the switchover did not finish in time";
+    return ANSWER_SWITCHOVER_LATE;
 }
 
 static void undo_late(struct core *c)
 {
     char why[TEXT_SIZE * 2], detail[TEXT_SIZE * 2];
-    const char *text = missing(c, why, sizeof why);
+    enum answer_code code = missing(c, why, sizeof why);
     snprintf(detail, sizeof detail, "%.130sIt was undone before the primary gave its term up.", why);
-    undo(c, text, detail);
+    undo(c, code, detail);
 }
 
 /* Has every pooler that an observer drives, or an application host of a relay, let its last transaction end?  A member that does not know of
@@ -308,7 +308,7 @@ static void finish_well(struct core *c)
     if (n > 0)
         snprintf(detail, sizeof detail, "%u logical replication slot%s of %s did not go along.", (unsigned)n,
                  n == 1 ? "" : "s", member_name(c, c->self));
-    operation_finish(c, true, "switched over", detail,
+    operation_finish(c, true, ANSWER_SWITCHED_OVER, detail,
                    n > 0 ? "Their readers are to be set up anew on the new primary (docs/routing.md)." : "");
 }
 
@@ -325,7 +325,7 @@ static void drive_restart(struct core *c)
     struct operation *o = &c->operation;
     bool late = instant_elapsed_most(c->now, o->started).ns > span_ms(c->set.switchover_timeout_ms).ns;
     if (!is_primary(c) || !lease_held(c) || late) {
-        undo(c, late ? "PostgreSQL did not stop in time for its restart" : "the primary lost its lease during its restart",
+        undo(c, late ? ANSWER_STOP_LATE_RESTART : ANSWER_LEASE_LOST_RESTART,
              "");
         return;
     }
@@ -336,8 +336,7 @@ static void drive_restart(struct core *c)
         o->phase = OPERATION_STOP;
     if (o->phase != OPERATION_STOP || !is_stopped(c))
         return;
-    event_say(c, "+restart", "PostgreSQL was stopped as ordered: starting it again in term %llu",
-              (unsigned long long)decided(c)->term);
+    event_emit(c, EV_RESTART, .reason = "PostgreSQL was stopped as ordered", .term = decided(c)->term);
     o->phase = OPERATION_UNDO;
     c->hold.restarted = true;
     c->hold.fine = c->now;
@@ -353,20 +352,20 @@ static void drive_announced(struct core *c)
             c->peers[i].beat.decided_term == decided(c)->term)
             finish_well(c);
         else if (decided(c)->term > o->command.term && decided(c)->primary != o->command.target)
-            operation_finish(c, false, "another member took over", "", "\"pgmesh why\" tells the reason.");
+            operation_finish(c, false, ANSWER_OTHER_TOOK_OVER, "", "\"pgmesh why\" tells the reason.");
         else if (instant_elapsed_most(c->now, o->started).ns >
                  span_ms(2 * (int64_t)c->set.switchover_timeout_ms).ns)
-            operation_finish(c, false, "the target has not become ready in time", "",
+            operation_finish(c, false, ANSWER_TARGET_NOT_READY_IN_TIME, "",
                              "\"pgmesh status\" shows the state.");
         return;
     }
     if (!is_primary(c) || !lease_held(c)) {
-        undo(c, "the primary lost its lease during the switchover", "It was undone.");
+        undo(c, ANSWER_LEASE_LOST, "It was undone.");
         return;
     }
     int target = member_index(c, o->command.target);
     if (target < 0 || !peer_fresh(c, target, span_ms(c->set.lease_ms))) {
-        undo(c, "the target is not heard any more",
+        undo(c, ANSWER_TARGET_LOST,
              "The switchover was undone before the primary gave its term up.");
         return;
     }
@@ -381,7 +380,7 @@ static void drive_announced(struct core *c)
         o->phase = OPERATION_STOP;
     if (o->phase == OPERATION_STOP && is_stopped(c)) {
         if (!c->sample.clean || c->sample.lsn == 0) {
-            undo(c, "PostgreSQL did not stop cleanly", "");
+            undo(c, ANSWER_STOP_UNCLEAN, "");
             return;
         }
         o->stop_lsn = c->sample.lsn;

@@ -6,8 +6,8 @@
 
 /* The command came to the primary; refused when the target does not qualify, or not now. */
 void switchover_begin(struct core *c, const struct command *m, member_id from);
-/* Why it would be refused now, or NULL. */
-const char *switchover_barred(const struct core *c, member_id target, char *detail, size_t size);
+/* Why it would be refused now, or ANSWER_NONE. */
+enum answer_code switchover_barred(const struct core *c, member_id target, char *detail, size_t size);
 /* Restarts the primary's PostgreSQL in its term; `target` is a name for the record, by which poolers hold their clients back, or
  * MEMBER_NONE. */
 void switchover_restart(struct core *c, const struct command *m);

@@ -25,7 +25,7 @@ static uint64_t allowed_next(const struct core *c)
 }
 
 /* A member that would not understand the new record; or does not know yet that the root allows it. */
-static const struct member *left_behind(const struct core *c, const char **text, const char **why)
+static const struct member *left_behind(const struct core *c, enum answer_code *code, const char **why)
 {
     for (int i = 0; i < c->n_members; i++) {
         const struct member *m = &c->members[i];
@@ -33,14 +33,14 @@ static const struct member *left_behind(const struct core *c, const char **text,
         bool matters = record_voter(decided(c), m->id) || record_is_database(decided(c), m->id);
         if (i == c->self_index || m->revoked || !matters)
             continue;
-        *text = "not every member is ready for an upgrade";
+        *code = ANSWER_UPGRADE_MEMBERS;
         *why = "It is not heard.";
         if (!peer_fresh(c, i, span_ms(4 * (int64_t)c->set.lease_ms)))
             return m;
         *why = "Its version of pgmesh knows no major upgrades.";
         if (p->beat.roster_reads < ROSTER_READS_DATA)
             return m;
-        *text = "not every member has heard the root key's word";
+        *code = ANSWER_UPGRADE_UNHEARD;
         *why = "It has not heard it yet.";
         if (p->beat.roster != c->roster.digest)
             return m;
@@ -50,18 +50,19 @@ static const struct member *left_behind(const struct core *c, const char **text,
 
 void upgrade_begin(struct core *c, const struct command *m, member_id from)
 {
-    const char *text, *why = "";
-    const struct member *behind = left_behind(c, &text, &why);
+    enum answer_code code = ANSWER_NONE;
+    const char *why = "";
+    const struct member *behind = left_behind(c, &code, &why);
     char detail[TEXT_SIZE * 2];
     if (m->target != c->self || !c->hold.ready) {
-        operation_refuse(c, from, m, "the primary is another one, or does not serve", "",
+        operation_refuse(c, from, m, ANSWER_UPGRADE_ELSEWHERE, "",
                          "\"pgmesh status\" shows it.");
     } else if (allowed_next(c) == 0) {
-        operation_refuse(c, from, m, "the root key has not allowed other data", "",
+        operation_refuse(c, from, m, ANSWER_UPGRADE_UNSIGNED, "",
                          "\"pgmesh upgrade\" signs them with --root-key.");
     } else if (behind) {
         snprintf(detail, sizeof detail, "%s: %s", behind->name, why);
-        operation_refuse(c, from, m, text, detail,
+        operation_refuse(c, from, m, code, detail,
                          "Start or upgrade it first, or take it out; or try again in a moment.");
     } else {
         operation_begin(c, OPERATION_UPGRADE, m, from);
@@ -69,9 +70,8 @@ void upgrade_begin(struct core *c, const struct command *m, member_id from)
         c->operation.timeline = timeline_next(c, decided(c)->timeline);
         c->disk.dir_next = (c->entropy * 0x9E3779B97F4A7C15u) | 1;
         state_store(c);
-        event_say(c, "+upgrade", "writes stop: PostgreSQL %s",
-                  m->allow_data_loss ? "goes back to its data of before" : "is upgraded");
-        operation_answer(c, from, m, true, "the upgrade has begun", "", "");
+        event_emit(c, m->allow_data_loss ? EV_UPGRADE_BACK : EV_UPGRADE);
+        operation_answer(c, from, m, true, ANSWER_UPGRADE_BEGUN, "", "");
     }
 }
 
@@ -80,7 +80,7 @@ static void give_up(struct core *c, const char *why)
 {
     c->disk.dir_next = 0;
     state_store(c);
-    event_say(c, "-upgrade", "the data of before go on: %s", why);
+    event_emit(c, EV_UPGRADE_FAILED, .reason = why);
     memset(&c->operation, 0, sizeof c->operation);
     c->hold.seen_up = c->hold.ever_ready = false;
     c->hold.restarted = true;
@@ -115,10 +115,7 @@ void upgrade_drive(struct core *c)
             c->now; /* since when it stops: a stop that hangs must not stop the application for good */
     if (decided(c)->term != o->command.term) {
         bool done = is_primary(c) && decided(c)->system_id == o->system_id;
-        event_say(c, done ? "+upgraded" : "-upgrade",
-                  done ? "the cluster goes on with the new data, in term %llu; standbys are copied from them"
-                       : "the data of before go on: another member took over term %llu",
-                  (unsigned long long)decided(c)->term);
+        event_emit(c, done ? EV_UPGRADED : EV_UPGRADE_OVERTAKEN, .term = decided(c)->term);
         memset(&c->operation, 0, sizeof c->operation);
     } else if (upgrade_undecided(c)) {
         return; /* the primary proposes it again until it is decided, or a takeover is */

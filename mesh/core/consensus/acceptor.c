@@ -103,9 +103,9 @@ void verdict_update(struct core *c)
     const struct verdict_rule *rule = verdict_judge(&e, &set);
     if (rule->verdict != c->judged.verdict) {
         c->speech.beat_now = true;
-        event_say(c, rule->verdict == VERDICT_ALIVE ? "-suspect" : "+verdict",
-                  "primary %s of term %llu: %s (%s)", member_name(c, r->primary), (unsigned long long)r->term,
-                  verdict_name(rule->verdict), rule->sentence);
+        event_emit(c, rule->verdict == VERDICT_ALIVE ? EV_VERDICT_ALIVE : EV_VERDICT,
+                   .primary = member_name(c, r->primary), .term = r->term,
+                   .verdict = verdict_name(rule->verdict), .reason = rule->sentence);
     }
     c->judged.verdict = rule->verdict;
     c->judged.rule = rule->id;
@@ -386,7 +386,7 @@ static void voter_admitted(struct core *c, const struct record *before)
     c->disk.lost = false;
     c->disk.epoch = is->epoch;
     c->votes_from = instant_add(c->now, span_ms(c->disk.lease_ms_max));
-    event_say(c, "+voter-admitted", "this member votes again, epoch %u", is->epoch);
+    event_emit(c, EV_VOTER_ADMITTED, .epoch = is->epoch);
 }
 
 /* The cluster goes on with other data: what we have of before counts no more, under any id. */
@@ -522,7 +522,8 @@ enum reject on_release(struct core *c, const struct release *r)
     c->disk.release = *r;
     state_store(c);
     grant_drop(&c->grant, r->term);
-    event_say(c, "+released", "%s gave up term %llu: %s", member_name(c, r->who), (unsigned long long)r->term,
-              r->reason);
+    const char *ordered_by = release_ordered_by(r->reason);
+    event_emit(c, ordered_by ? EV_RELEASED_PLANNED : EV_RELEASED, .primary = member_name(c, r->who),
+               .term = r->term, .reason = r->reason, .ordered_by = ordered_by);
     return REJECT_NONE;
 }

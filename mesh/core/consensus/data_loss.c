@@ -49,3 +49,10 @@ void data_loss_describe(const struct core *c, char *text, size_t size)
         snprintf(text, size, "%llu bytes that %s wrote are missing here, and max_loss is %u kB",
                  (unsigned long long)count_missing(c, c->sample.lsn), primary, c->set.max_loss_kb);
 }
+
+void data_loss_emit(struct core *c)
+{
+    event_emit(c, c->written.lsn == 0 ? EV_LOSS_UNKNOWN : EV_LOSS_TOO_LARGE,
+               .missing_bytes = count_missing(c, c->sample.lsn), .primary = member_name(c, decided(c)->primary),
+               .max_loss_kb = c->set.max_loss_kb);
+}

@@ -14,5 +14,7 @@ void data_loss_hear(struct core *c);
 bool data_loss_is_too_large(const struct core *c, const struct sealed *s);
 /* The same, as a clause for people: "12 MB that db1 wrote are missing here, and max_loss is 1 MB". */
 void data_loss_describe(const struct core *c, char *text, size_t size);
+/* The same as an event that calls for an operator. */
+void data_loss_emit(struct core *c);
 
 #endif

@@ -244,9 +244,8 @@ void propose_takeover(struct core *c, const struct command *command)
         c->proposer.has_command = true;
         c->proposer.command = *command;
     }
-    event_say(c, "+takeover", "asking to take over term %llu: primary %s is %s",
-              (unsigned long long)decided(c)->term, member_name(c, decided(c)->primary),
-              verdict_name(c->judged.verdict));
+    event_emit(c, EV_TAKEOVER, .term = decided(c)->term, .primary = member_name(c, decided(c)->primary),
+               .verdict = verdict_name(c->judged.verdict));
     send_phase(c);
 }
 
@@ -284,8 +283,8 @@ enum reject on_nack(struct core *c, const struct nack *n, member_id origin)
         return REJECT_NONE;
     }
     if (p->takeover && instant_elapsed_most(c->now, p->started).ns < beat_interval(c).ns)
-        event_say(c, "-refused", "%s refuses the takeover: %s; it judges the primary %s",
-                  member_name(c, origin), nack_clause(n->reason), verdict_name(n->verdict));
+        event_emit(c, EV_TAKEOVER_REFUSED, .member = member_name(c, origin), .reason = nack_clause(n->reason),
+                   .verdict = verdict_name(n->verdict));
     return REJECT_NONE;
 }
 
@@ -499,14 +498,11 @@ static bool tell_replay(struct core *c, member_id ahead)
         return false;
     if (seal_is_stuck(c, ahead)) {
         p->told_short = true;
-        event_say(c, "+operator-needed",
-                  "%s cannot read the last %llu bytes of its WAL, and no other standby has them; bring %s back, or "
-                  "\"pgmesh failover --allow-data-loss\"",
-                  member_name(c, ahead), (unsigned long long)s->backlog_bytes, member_name(c, decided(c)->primary));
+        event_emit(c, EV_WAL_UNREADABLE, .member = member_name(c, ahead), .backlog_bytes = s->backlog_bytes,
+                   .primary = member_name(c, decided(c)->primary));
     } else if (!p->told_replay) {
         p->told_replay = true;
-        event_say(c, "+replay-awaited", "%s has %llu bytes of WAL to replay; the failover goes on when it is done",
-                  member_name(c, ahead), (unsigned long long)s->backlog_bytes);
+        event_emit(c, EV_REPLAY_AWAITED, .member = member_name(c, ahead), .backlog_bytes = s->backlog_bytes);
     }
     return true;
 }
@@ -524,16 +520,11 @@ static void seals_short(struct core *c)
         return;
     p->told_short = true;
     if (barred != MEMBER_NONE) {
-        event_say(c, "+operator-needed",
-                  "%s has commits that nobody else has, and may not be promoted; bring %s back, set candidate = on "
-                  "for %s, or \"pgmesh failover --allow-data-loss\"",
-                  member_name(c, barred), member_name(c, decided(c)->primary), member_name(c, barred));
+        event_emit(c, EV_NEEDS_CANDIDATE, .barred = member_name(c, barred),
+                   .primary = member_name(c, decided(c)->primary));
         return;
     }
-    event_say(c, "+operator-needed",
-              "%d databases sealed: too few to prove that no acknowledged commit is missing; "
-              "bring the others back, or \"pgmesh failover --allow-data-loss\"",
-              p->n_seals);
+    event_emit(c, EV_NEEDS_SEALS, .sealed = (uint64_t)p->n_seals);
 }
 
 static void takeover_accept(struct core *c)
@@ -573,8 +564,8 @@ void proposer_drive(struct core *c)
     bool turned =
         p->takeover && p->phase == PROPOSER_PREPARE && !verdict_promises(c->judged.verdict, decided(c)->durability);
     if (turned)
-        event_say(c, "-takeover", "the takeover is given up: primary %s is %s",
-                  member_name(c, decided(c)->primary), verdict_name(c->judged.verdict));
+        event_emit(c, EV_TAKEOVER_ABANDONED, .primary = member_name(c, decided(c)->primary),
+                   .verdict = verdict_name(c->judged.verdict));
     if (turned || instant_elapsed_most(c->now, p->started).ns > span_ms(limit).ns) {
         proposer_stop(c, true);
         return;

@@ -21,10 +21,7 @@ void reform_hear(struct core *c, const struct roster_news *news)
         c->reform_served = lease_held(c);
         c->reform = news->reform;
         if (reform_awaited(c))
-            event_say(
-                c, "+superseded",
-                "the root has re-formed the voters (number %u): the record of term %llu counts no longer",
-                c->reform.epoch, (unsigned long long)decided(c)->term);
+            event_emit(c, EV_SUPERSEDED, .reform = c->reform.epoch, .term = decided(c)->term);
     }
     if (news->reformed && reform_holds(c, news->reformed))
         on_decided(c, news->reformed);
@@ -37,17 +34,11 @@ static void tell(struct core *c, const struct record *before)
     const struct record *r = decided(c);
     uint64_t known = r->n_history > 1 ? r->history[r->n_history - 2].term : 0;
     bool votes = record_voter(r, c->self) != NULL, voted = record_voter(before, c->self) != NULL;
-    event_say(c, "+reformed", "the root has re-formed the voters (number %u, %u of them): %s",
-              (unsigned)ballot_epoch(decided_ballot(c)), r->voters.n,
-              votes   ? "this member votes"
-              : voted ? "this member has no vote any more, until \"pgmesh member vote\" gives it one"
-                      : "this member has no vote");
+    event_emit(c, votes ? EV_REFORMED : voted ? EV_REFORMED_VOTE_LOST : EV_REFORMED_NO_VOTE,
+               .reform = ballot_epoch(decided_ballot(c)), .voters = r->voters.n);
     if (c->reform_served || before->term > known)
-        event_say(c, "+split-found",
-                  "the voters of old had gone on without those re-formed: %s was primary of term %llu, up to "
-                  "now%s; what it wrote alone is put aside",
-                  member_name(c, before->primary), (unsigned long long)before->term,
-                  c->reform_served ? " and on this host" : "");
+        event_emit(c, c->reform_served ? EV_SPLIT_FOUND_HERE : EV_SPLIT_FOUND,
+                   .primary = member_name(c, before->primary), .term = before->term);
 }
 
 void reform_adopted(struct core *c, const struct record *before)

@@ -23,10 +23,9 @@ static void rekey(struct core *c, struct member *of, const struct member *m)
 {
     bool rotates = member_rotates(m), rotated = member_rotates(of);
     if (memcmp(of->key, m->key, KEY_SIZE) != 0)
-        event_say(c, "+key", "%s has a new key%s", m->name,
-                  rotates ? "; the former one is good as well until every voter knows it" : "");
+        event_emit(c, rotates ? EV_KEY_ROTATING : EV_KEY_REPLACED, .member = m->name);
     if (rotated && !rotates)
-        event_say(c, "-key", "the former key of %s is retired: it is refused from now on", m->name);
+        event_emit(c, EV_KEY_RETIRED, .member = m->name);
     memcpy(of->key, m->key, KEY_SIZE);
     memcpy(of->former, m->former, sizeof of->former);
     of->n_former = m->n_former;
@@ -41,12 +40,12 @@ void roster_set(struct core *c, const struct roster_news *news)
         int i = member_index(c, m->id);
         if (i < 0 && c->n_members < MEMBERS_MAX) {
             c->members[c->n_members++] = *m;
-            event_say(c, "+member", "%s is %s now", m->name,
-                      role_is_person(m->role) ? right_role_name(m->role) : "a member");
+            event_emit(c, EV_MEMBER_ADDED, .member = m->name,
+                       .role = role_is_person(m->role) ? right_role_name(m->role) : "a member");
         } else if (i >= 0) {
             rekey(c, &c->members[i], m);
             if (m->revoked && !c->members[i].revoked)
-                event_say(c, "-member", "%s is revoked: nothing of it is taken any more", m->name);
+                event_emit(c, EV_MEMBER_REVOKED, .member = m->name);
             c->members[i].revoked |= m->revoked;
         }
         if ((i = member_index(c, m->id)) >= 0)

@@ -17,6 +17,7 @@
 #include "mesh/core/state/members.h"
 #include "mesh/core/state/send.h"
 
+#include <stdio.h>
 #include <string.h>
 
 enum { FETCH_BYTES_MAX = 64 << 20 };
@@ -168,9 +169,11 @@ bool sealing_drive(struct core *c, struct sealed_statement *own)
         c->disk.sealed_for = s->ballot;
         if (!MUTANT(SEAL_NOT_DURABLE))
             state_store(c);
+        char lsn[sizeof "FFFFFFFF/FFFFFFFF"];
+        snprintf(lsn, sizeof lsn, "%X/%X", (unsigned)(c->sample.lsn >> 32), (unsigned)c->sample.lsn);
         if (!sealed_at_zero(c))
-            event_say(c, "+sealed", "sealed at %X/%X on timeline %u for %s", (unsigned)(c->sample.lsn >> 32),
-                      (unsigned)c->sample.lsn, sealed_timeline(c), member_name(c, s->ballot.member));
+            event_emit(c, EV_SEALED, .lsn = lsn, .timeline = c->sample.timeline,
+                       .member = member_name(c, s->ballot.member));
     }
     s->active = false;
     s->answered = !sealed_at_zero(c);

@@ -189,14 +189,14 @@ static bool quorum_may_promise(const struct core *c)
     return quorum_reached(v, have);
 }
 
-const char *takeover_waits(const struct core *c, member_id target)
+enum answer_code takeover_waits(const struct core *c, member_id target)
 {
     int i = member_index(c, target);
     if (i >= 0 && c->peers[i].beat.quarantine_ms)
-        return "the target was started a moment ago";
+        return ANSWER_TARGET_STARTED;
     if (!quorum_may_promise(c))
-        return "too few voters would promise a takeover now";
-    return others_suffice(c, 0) ? NULL : "too few standbys of the sync set would be sealed now";
+        return ANSWER_VOTERS_STARTED;
+    return others_suffice(c, 0) ? ANSWER_NONE : ANSWER_STANDBYS_STARTED;
 }
 
 /* Too much would be lost here.  Another database may take over meanwhile; if none does, a person has to know why. */
@@ -209,11 +209,7 @@ static bool loss_bars(struct core *c)
     bool long_enough =
         instant_elapsed_most(c->now, c->quorum_since).ns >= span_ms(2 * (int64_t)c->set.lease_ms).ns;
     if (long_enough && !c->written.told) {
-        char missing[TEXT_SIZE];
-        data_loss_describe(c, missing, sizeof missing);
-        event_say(c, "+operator-needed",
-                  "%s; bring %s back, or \"pgmesh failover --allow-data-loss\"", missing,
-                  member_name(c, decided(c)->primary));
+        data_loss_emit(c);
         c->written.told = true;
     }
     return true;
@@ -229,8 +225,7 @@ static void tell_rest(struct core *c)
     for (int i = 0; i < c->n_members; i++)
         if (i != c->self_index && database_eligible(c, i))
             return;
-    event_say(c, "+operator-needed", "%s is in maintenance, and no other database is left: \"pgmesh failover --to %s\"",
-              member_name(c, c->self), member_name(c, c->self));
+    event_emit(c, EV_ONLY_IN_MAINTENANCE, .member = member_name(c, c->self));
     c->written.told = true;
 }
 
@@ -252,8 +247,8 @@ void takeover_consider(struct core *c)
         return;
     if ((r->paused || c->set.observe_only) && !c->failover.armed) {
         if (first)
-            event_say(c, "+would-takeover", "would take over term %llu, but %s", (unsigned long long)r->term,
-                      r->paused ? "the cluster is paused" : "this member only observes");
+            event_emit(c, EV_WOULD_TAKE_OVER, .term = r->term,
+                       .reason = r->paused ? "the cluster is paused" : "this member only observes");
         return;
     }
     if (loss_bars(c) || !instant_due_any(c->now, start_at(c)))

@@ -9,9 +9,9 @@ void takeover_consider(struct core *c);
 bool takeover_possible(const struct core *c);
 /* Would another database take over by itself if we gave our term up now? */
 bool takeover_expected(const struct core *c);
-/* Could `target` take over at once, were the term released now?  NULL: yes; otherwise why it, or those whom it needs, would
+/* Could `target` take over at once, were the term released now?  ANSWER_NONE: yes; otherwise why it, or those whom it needs, would
  * still refuse: whoever was started a moment ago is in quarantine. */
-const char *takeover_waits(const struct core *c, member_id target);
+enum answer_code takeover_waits(const struct core *c, member_id target);
 instant takeover_deadline(const struct core *c);
 
 #endif

@@ -68,10 +68,7 @@ static void foreign_tell(struct core *c)
     uint64_t ours = decided(c)->system_id, found = c->sample.system_id;
     bool foreign = ours != 0 && found != 0 && found != ours && !renewals_know(&c->renewals, found);
     if (foreign && c->directory.foreign != found)
-        event_say(
-            c, "+foreign-directory",
-            "the data directory belongs to another cluster (system identifier %llu, not %llu): it is not touched",
-            (unsigned long long)found, (unsigned long long)ours);
+        event_emit(c, EV_FOREIGN_DIRECTORY, .found_system_id = found, .system_id = ours);
     c->directory.foreign = foreign ? found : 0;
 }
 
@@ -365,8 +362,8 @@ static void goal_update(struct core *c)
         c->directory.follow_failures = 0;
     g.seq = c->goal.seq + 1;
     if (g.kind != c->goal.kind && c->sample.phase != PG_NONE)
-        event_say(c, "+goal", "PostgreSQL: %s (it is \"%s\" on timeline %u)", pg_goal_name(g.kind),
-                  pg_phase_name(c->sample.phase), c->sample.timeline);
+        event_emit(c, EV_GOAL, .goal = pg_goal_name(g.kind), .postgres = pg_phase_name(c->sample.phase),
+                   .timeline = c->sample.timeline);
     c->goal = g;
     c->goal_set = c->now;
     effect_add(c, EFFECT_GOAL)->goal = g;

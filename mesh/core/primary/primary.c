@@ -63,7 +63,7 @@ static void lease_length(struct core *c)
     uint32_t max = decided(c)->lease_ms_max;
     if (left < h->ask_ms / 3 && h->ask_ms < max) {
         h->ask_ms = h->ask_ms * 5 / 4 < max ? h->ask_ms * 5 / 4 : max;
-        event_say(c, "+lease-longer", "renewals come late: asking for a lease of %u ms", h->ask_ms);
+        event_emit(c, EV_LEASE_LONGER, .lease_ms = h->ask_ms);
     } else if (h->ask_ms > c->set.lease_ms) {
         h->ask_ms--;
     }
@@ -131,8 +131,7 @@ static void crash_decide(struct core *c)
     c->hold.ready = false;
     c->hold.fine = c->now;
     c->upkeep.known = false;
-    event_say(c, "+restart", "%s: starting it again in term %llu", why_down(c),
-              (unsigned long long)decided(c)->term);
+    event_emit(c, EV_RESTART, .reason = why_down(c), .term = decided(c)->term);
 }
 
 static void fail(struct core *c, const char *why)
@@ -140,8 +139,7 @@ static void fail(struct core *c, const char *why)
     if (c->hold.failing)
         return;
     c->hold.failing = why;
-    event_say(c, "+primary-failing", "%s: PostgreSQL is stopped and term %llu given up", why,
-              (unsigned long long)decided(c)->term);
+    event_emit(c, EV_PRIMARY_FAILING, .reason = why, .term = decided(c)->term);
 }
 
 /* A standby that has WAL of this term which we lack proves that our data directory was rolled back.  Each start of
@@ -365,8 +363,7 @@ static void readiness(struct core *c)
     c->hold.ready = ready;
     c->speech.beat_now = true;
     if (ready && !c->hold.ever_ready)
-        event_say(c, "+ready", "primary of term %llu, writable on timeline %u", (unsigned long long)r->term,
-                  r->timeline);
+        event_emit(c, EV_READY, .term = r->term, .timeline = r->timeline);
     if (ready)
         c->hold.ever_ready = true;
 }

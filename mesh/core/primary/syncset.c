@@ -332,7 +332,7 @@ static void joint_stuck(struct core *c)
         return;
     bool hope = satisfiable(c, &decided(c)->sync[0]) || satisfiable(c, &decided(c)->sync[1]);
     if (!hope && (decided(c)->durability != DURABILITY_STRICT || another_could_confirm(c))) {
-        event_say(c, "+sync-empty", "no listed standby is left: only this primary may come back by itself");
+        event_emit(c, EV_SYNC_NONE_LISTED);
         leave_joint(c, &nobody);
     } else if (u->backwards || decided(c)->sync[0].n) {
         u->backwards = !u->backwards;
@@ -352,7 +352,7 @@ static void change_set(struct core *c)
     if (want.n == 0 || MUTANT(SYNC_WITHOUT_JOINT)) {
         r.sync[0] = want;
         if (want.n == 0)
-            event_say(c, "+sync-empty", "no standby is left: only this primary may come back by itself");
+            event_emit(c, EV_SYNC_EMPTY);
     } else {
         r.joint = true;
         r.sync[1] = want;

@@ -77,10 +77,9 @@ void two_sites_tell(struct core *c)
     c->upkeep.one_site = missing;
     const struct member *self = member_of(c, c->self);
     if (missing)
-        event_say(c, "+one-site", "no standby in another site confirms commits: they are in site %s only",
-                  self->site);
+        event_emit(c, EV_ONE_SITE, .site = self->site);
     else
-        event_say(c, "-one-site", "commits are confirmed in another site than %s again", self->site);
+        event_emit(c, EV_TWO_SITES, .site = self->site);
 }
 
 /* ---- who reads it ---------------------------------------------------------------------------------------------- */

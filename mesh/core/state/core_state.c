@@ -163,34 +163,16 @@ void state_store(struct core *c)
     e->len = n;
 }
 
-/* NULL: no room is left for it, since words yield to deeds. */
-__attribute__((format(printf, 3, 0))) static struct effect *event_add(struct core *c, const char *name,
-                                                                      const char *format, va_list args)
+void event_add(struct core *c, enum event_code code, const struct event_values *values,
+               const struct command *m)
 {
-    if (c->out->n > EFFECTS_MAX - 32)
-        return NULL;
+    if (c->out->n > EFFECTS_MAX - 32) /* words yield to deeds */
+        return;
     struct effect *e = effect_add(c, EFFECT_EVENT);
-    e->name = name;
+    e->name = event_row(code)->name;
     e->term = decided(c)->term;
-    vsnprintf(e->text, sizeof e->text, format, args);
-    return e;
-}
-
-void event_say(struct core *c, const char *name, const char *format, ...)
-{
-    va_list args;
-    va_start(args, format);
-    event_add(c, name, format, args);
-    va_end(args);
-}
-
-void event_say_order(struct core *c, const struct command *m, const char *name, const char *format, ...)
-{
-    va_list args;
-    va_start(args, format);
-    struct effect *e = event_add(c, name, format, args);
-    va_end(args);
-    if (e == NULL)
+    event_fill(&e->event, code, values);
+    if (m == NULL)
         return;
     uint8_t *bytes = arena_find_room(c, STATEMENT_MAX);
     e->bytes = bytes;

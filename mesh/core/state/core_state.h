@@ -385,11 +385,11 @@ bool lease_held(const struct core *c);
 struct effect *effect_add(struct core *c, enum effect_kind kind);
 /* The state on disk, as it is now: an effect. */
 void state_store(struct core *c);
-void event_say(struct core *c, const char *name, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
-/* The same of somebody's order, which goes along as it was signed. */
-void event_say_order(struct core *c, const struct command *m, const char *name, const char *format, ...)
-    __attribute__((format(printf, 4, 5)));
+/* Emits an event of event_table.h: event_emit(c, EV_READY, .term = r->term, .timeline = r->timeline). */
+#define event_emit(c, code, ...) event_add(c, code, &(struct event_values){.none = 0, __VA_ARGS__}, NULL)
+/* `m`: the command that the event is about, which goes along as it was signed; or NULL. */
+void event_add(struct core *c, enum event_code code, const struct event_values *values,
+               const struct command *m);
 void reject_count(struct core *c, enum reject r);
 /* Where the next n bytes go; the arena's owner raises `used`. */
 uint8_t *arena_find_room(struct core *c, size_t n);

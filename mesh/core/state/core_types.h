@@ -2,6 +2,7 @@
 #ifndef PGMESH_MESH_CORE_STATE_CORE_TYPES_H
 #define PGMESH_MESH_CORE_STATE_CORE_TYPES_H
 
+#include "mesh/core/state/event.h"
 #include "mesh/wire/frame.h"
 #include "mesh/wire/pg.h"
 #include "mesh/wire/wire.h"
@@ -153,9 +154,9 @@ enum effect_kind {
     EFFECT_SYNC,    /* `sync` for the hand */
     EFFECT_ROUTE,   /* `route`: where applications should go */
     EFFECT_DECIDED, /* `bytes`: a certificate (wire "decided") for the journal; `term` its term */
-    EFFECT_EVENT,   /* `name`: stable event name, `text`: a sentence; for logs and the history.  Of an order
+    EFFECT_EVENT,   /* `event`, and its stable `name`; for logs and the history.  Of an order
                        `bytes` are the order as it was signed (wire "command"), else there are none */
-    EFFECT_ANSWER,  /* `answer` to the local caller of a command */
+    EFFECT_ANSWER,  /* `answer` and its `code` to the local caller of a command */
     EFFECT_ROSTER,  /* `bytes`: another's roster, unverified, in the event's own packet */
     EFFECT_KEY,     /* the rotation of our own key may go one step further; `round` for the retirement */
     EFFECT_FATAL,   /* the member must not go on (a twin); `text` says why */
@@ -191,8 +192,12 @@ struct effect {
     struct pg_goal goal;
     struct pg_sync_order sync;
     const char *name;
-    char text[TEXT_SIZE * 2];
-    struct answer answer;
+    enum answer_code code;
+    union {
+        char text[TEXT_SIZE * 2];
+        struct answer answer;
+        struct emitted_event event;
+    };
 };
 enum { EFFECTS_MAX = 96, EFFECTS_ARENA = 512 * 1024 };
 struct effects {

@@ -17,7 +17,7 @@ enum { TWIN_LOSSES = 5 }; /* a store is rolled back once; two processes overtake
 void lost_store(struct core *c, uint64_t at_least, const char *why)
 {
     if (!c->disk.lost) {
-        event_say(c, "+store-lost", "%s: this member does not vote until it is admitted again", why);
+        event_emit(c, EV_STORE_LOST, .reason = why);
         c->disk.lost = true;
         if (c->role == ROLE_DATABASE)
             c->disk.dir = 0;

@@ -49,8 +49,7 @@ uint32_t notice_rtt_us(const struct core *c, int i)
 
 static void say_outage(struct core *c, member_id observer, uint32_t ms)
 {
-    event_say(c, "+outage", "%u ms without a primary before term %llu, as %s saw it", ms,
-              (unsigned long long)decided(c)->term, member_name(c, observer));
+    event_emit(c, EV_OUTAGE, .outage_ms = ms, .term = decided(c)->term, .observer = member_name(c, observer));
 }
 
 /* An observer: the first answer of a new term's primary ends an outage that began with the last answer of the old one. */
@@ -106,7 +105,7 @@ static int opinion_of(const struct core *c, member_id id)
     return h->quarantine_ms && h->verdict == VERDICT_UNKNOWN ? OPINION_QUARANTINE : (int)h->verdict;
 }
 
-static void say_considered(struct core *c, const char *name, const char *how)
+static void say_considered(struct core *c, enum event_code code)
 {
     const struct notice *n = &c->notice;
     const struct voters *v = &decided(c)->voters;
@@ -121,8 +120,8 @@ static void say_considered(struct core *c, const char *name, const char *how)
                          member_name(c, v->v[i].id), said);
         used += k > 0 ? (size_t)k : 0;
     }
-    event_say(c, name, "%lld ms %s: %s", (long long)span_to_ms(instant_elapsed_least(c->now, n->considered)),
-              how, answers);
+    event_emit(c, code, .opinions = answers,
+               .considered_ms = (uint64_t)span_to_ms(instant_elapsed_least(c->now, n->considered)));
 }
 
 static void considering(struct core *c)
@@ -143,7 +142,7 @@ static void considering(struct core *c)
     if (!n->told && instant_elapsed_least(c->now, n->considered).ns >
                         span_ms(TELL_LEASES * (int64_t)c->set.lease_ms).ns) {
         n->told = true;
-        say_considered(c, "+considered", "a takeover is considered, and no quorum agrees");
+        say_considered(c, EV_CONSIDERING);
     }
 }
 
@@ -157,7 +156,7 @@ void notice_considered(struct core *c, bool would, bool agree)
     if (instant_is_never(n->considered))
         return;
     if (!would && n->considered_term == decided(c)->term)
-        say_considered(c, "-considered", "a takeover was considered, and refused");
+        say_considered(c, EV_CONSIDERED);
     n->considered = instant_never();
 }
 
@@ -211,9 +210,10 @@ void notice_decided(struct core *c, const struct record *before)
     lsn_t from = r->history[r->n_history - 1].switch_lsn;
     if (at == 0 || from == 0 || timeline != before->timeline)
         return;
-    event_say(c, "+gap", "%llu bytes of WAL of %s were last heard of beyond where %s goes on (%X/%08X)",
-              (unsigned long long)(at > from ? at - from : 0), member_name(c, before->primary),
-              member_name(c, r->primary), (unsigned)(from >> 32), (unsigned)from);
+    char lsn[sizeof "FFFFFFFF/FFFFFFFF"];
+    snprintf(lsn, sizeof lsn, "%X/%08X", (unsigned)(from >> 32), (unsigned)from);
+    event_emit(c, EV_GAP, .gap_bytes = at > from ? at - from : 0, .former = member_name(c, before->primary),
+               .primary = member_name(c, r->primary), .lsn = lsn);
 }
 
 /* The primary: each standby that begins to stream from it. */
@@ -231,7 +231,7 @@ void notice_followers(struct core *c)
             now |= mask_of(c, s->standbys[i].id);
     for (int i = 0; i < c->n_members; i++)
         if ((now & ~n->followers) & 1u << i)
-            event_say(c, "+follower", "%s streams from %s in term %llu", c->members[i].name,
-                      member_name(c, c->self), (unsigned long long)decided(c)->term);
+            event_emit(c, EV_FOLLOWER, .follower = c->members[i].name, .primary = member_name(c, c->self),
+                       .term = decided(c)->term);
     n->followers = now;
 }

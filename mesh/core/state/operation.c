@@ -9,24 +9,45 @@
 
 /* ---- begun, and answered --------------------------------------------------------------------------------------- */
 
-void operation_answer(struct core *c, member_id to, const struct command *m, bool done, const char *text,
-                      const char *detail, const char *hint)
+/* `reason` follows a sentence that ends in a colon. */
+static void send_answer(struct core *c, member_id to, const struct command *m, bool done, enum answer_code code,
+                        const char *reason, const char *detail, const char *hint)
 {
     struct answer a = {.id = m->id, .done = done, .final = true};
-    snprintf(a.text, sizeof a.text, "%s", text);
+    snprintf(a.text, sizeof a.text, "%s%s%s", answer_sentence(code), *reason ? " " : "", reason);
     snprintf(a.detail, sizeof a.detail, "%s", detail);
     snprintf(a.hint, sizeof a.hint, "%s", hint);
     if (to == c->self)
-        effect_add(c, EFFECT_ANSWER)->answer = a;
+        operation_deliver(c, &a, code);
     else
         send_to(c, FRAME_ANSWER, to, wire_put_answer(body_find_room(c), &a));
 }
 
-void operation_refuse(struct core *c, member_id to, const struct command *m, const char *text,
+void operation_deliver(struct core *c, const struct answer *a, enum answer_code code)
+{
+    struct effect *e = effect_add(c, EFFECT_ANSWER);
+    e->answer = *a;
+    e->code = code;
+}
+
+void operation_answer(struct core *c, member_id to, const struct command *m, bool done, enum answer_code code,
                       const char *detail, const char *hint)
 {
-    event_say(c, "-command", "refused: %s", text);
-    operation_answer(c, to, m, false, text, detail, hint);
+    send_answer(c, to, m, done, code, "", detail, hint);
+}
+
+void operation_refuse(struct core *c, member_id to, const struct command *m, enum answer_code code,
+                      const char *detail, const char *hint)
+{
+    event_emit(c, EV_COMMAND_REFUSED, .code = code);
+    operation_answer(c, to, m, false, code, detail, hint);
+}
+
+void operation_deny(struct core *c, member_id to, const struct command *m, const char *reason,
+                    const char *detail, const char *hint)
+{
+    event_emit(c, EV_COMMAND_DENIED, .code = ANSWER_NO_PERMISSION, .reason = reason);
+    send_answer(c, to, m, false, ANSWER_NO_PERMISSION, reason, detail, hint);
 }
 
 void operation_begin(struct core *c, enum operation_phase phase, const struct command *m, member_id from)
@@ -38,12 +59,12 @@ void operation_begin(struct core *c, enum operation_phase phase, const struct co
     c->operation.started = c->now;
 }
 
-void operation_finish(struct core *c, bool done, const char *text, const char *detail, const char *hint)
+void operation_finish(struct core *c, bool done, enum answer_code code, const char *detail, const char *hint)
 {
     struct operation o = c->operation;
     memset(&c->operation, 0, sizeof c->operation);
-    event_say(c, done ? "+command" : "-command", "%s", text);
-    operation_answer(c, o.reply_to, &o.command, done, text, detail, hint);
+    event_emit(c, done ? EV_COMMAND_DONE : EV_COMMAND_FAILED, .code = code);
+    operation_answer(c, o.reply_to, &o.command, done, code, detail, hint);
 }
 
 void operation_readmit(struct core *c)

@@ -8,11 +8,16 @@
 void operation_begin(struct core *c, enum operation_phase phase, const struct command *m, member_id from);
 /* The running operation has given a vote to a member that lost its store, and goes on until it votes. */
 void operation_readmit(struct core *c);
-void operation_finish(struct core *c, bool done, const char *text, const char *detail, const char *hint);
-void operation_refuse(struct core *c, member_id to, const struct command *m, const char *text,
+void operation_finish(struct core *c, bool done, enum answer_code code, const char *detail, const char *hint);
+void operation_refuse(struct core *c, member_id to, const struct command *m, enum answer_code code,
                       const char *detail, const char *hint);
+/* Refuses with ANSWER_NO_PERMISSION, followed by the reason. */
+void operation_deny(struct core *c, member_id to, const struct command *m, const char *reason,
+                    const char *detail, const char *hint);
+/* Hands an answer to the local caller of the command. */
+void operation_deliver(struct core *c, const struct answer *a, enum answer_code code);
 /* The answer alone: the person who gave the command waits no longer, whatever goes on. */
-void operation_answer(struct core *c, member_id to, const struct command *m, bool done, const char *text,
+void operation_answer(struct core *c, member_id to, const struct command *m, bool done, enum answer_code code,
                       const char *detail, const char *hint);
 /* A switchover wants PostgreSQL checkpointed; then stopped cleanly. */
 bool operation_wants_checkpoint(const struct core *c);

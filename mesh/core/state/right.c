@@ -128,22 +128,40 @@ enum right right_judge(const struct core *c, const struct command *m)
     return right;
 }
 
+static void put_order(char *out, size_t size, const struct command *m, const struct right_names *names)
+{
+    snprintf(out, size, "%s%s%s%s%s%s", right_deed(m->kind), m->target == MEMBER_NONE ? "" : " ",
+             m->target == MEMBER_NONE ? "" : names->target, m->allow_data_loss ? ", data may be lost" : "",
+             m->approved ? "; approved by " : "", m->approved ? names->approver : "");
+}
+
 void right_put_sentence(char *out, size_t size, const struct command *m, const struct right_names *names)
 {
-    int n = snprintf(out, size, "%s (%s) orders: %s%s%s%s", names->who, right_role_name(names->role),
-                     right_deed(m->kind), m->target == MEMBER_NONE ? "" : " ",
-                     m->target == MEMBER_NONE ? "" : names->target,
-                     m->allow_data_loss ? ", data may be lost" : "");
-    if (m->approved && n > 0 && (size_t)n < size)
-        snprintf(out + n, size - (size_t)n, "; approved by %s", names->approver);
+    int n = snprintf(out, size, "%s (%s) orders: ", names->who, right_role_name(names->role));
+    if (n > 0 && (size_t)n < size)
+        put_order(out + n, size - (size_t)n, m, names);
+}
+
+static struct right_names names_of(const struct core *c, const struct command *m)
+{
+    const struct member *who = member_of(c, m->who);
+    return (struct right_names){.who = who ? who->name : "?",
+                                .role = who ? who->role : ROLE_VIEWER,
+                                .target = member_name(c, m->target),
+                                .approver = member_name(c, m->approval.who)};
 }
 
 void right_describe(const struct core *c, const struct command *m, char *out, size_t size)
 {
-    const struct member *who = member_of(c, m->who);
-    struct right_names names = {.who = who ? who->name : "?",
-                                .role = who ? who->role : ROLE_VIEWER,
-                                .target = member_name(c, m->target),
-                                .approver = member_name(c, m->approval.who)};
+    struct right_names names = names_of(c, m);
     right_put_sentence(out, size, m, &names);
+}
+
+void right_emit(struct core *c, const struct command *m, enum event_code code)
+{
+    struct right_names names = names_of(c, m);
+    char order[TEXT_SIZE * 2];
+    put_order(order, sizeof order, m, &names);
+    struct event_values values = {.operator = names.who, .role = right_role_name(names.role), .order = order};
+    event_add(c, code, &values, m);
 }

@@ -35,6 +35,8 @@ enum right right_judge(const struct core *c, const struct command *m);
 bool right_two_persons(const struct core *c);
 /* "anna (an admin) orders: member remove db3; approved by bert" */
 void right_describe(const struct core *c, const struct command *m, char *out, size_t size);
+/* Emits EV_ORDER or EV_PENDING for the command. */
+void right_emit(struct core *c, const struct command *m, enum event_code code);
 /* The same where no core is.  Exported orders are held against this sentence: one of an earlier release must stay readable. */
 struct right_names {
     const char *who, *target, *approver; /* target, approver: looked at where the order has one */

@@ -38,9 +38,7 @@ void version_drive(struct core *c)
     if (before == 0 || before == c->speech.version)
         return;
     if (c->speech.version > before)
-        event_say(c, "+protocol", "every member reads version %u of the protocol: it is spoken from now on",
-                  c->speech.version);
+        event_emit(c, EV_PROTOCOL_RAISED, .version = c->speech.version);
     else
-        event_say(c, "-protocol", "a member reads version %u of the protocol only: it is spoken again",
-                  c->speech.version);
+        event_emit(c, EV_PROTOCOL_LOWERED, .version = c->speech.version);
 }

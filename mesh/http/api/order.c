@@ -83,7 +83,7 @@ static void end_refused(struct order *o, json_t *final)
                    [REFUSAL_WAITS] = {409, "waits"}};
     enum command_refusal why = command_sign_refusal(final);
     struct reply reply = {0};
-    const char *error = json_text(final, "error"), *sentence = json_text(final, "text");
+    const char *error = json_text(final, "error"), *sentence = json_message(final);
     char fact[320];
     snprintf(fact, sizeof fact, "cannot %s: %s", o->deed,
              *sentence != '\0' ? sentence

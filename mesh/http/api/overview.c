@@ -123,7 +123,7 @@ static json_t *change_json(const json_t *row)
 static json_t *event_json(const json_t *event)
 {
     return json_pack("{s:o, s:o, s:o}", "at", copy_of(event, "at"), "name", copy_of(event, "name"), "text",
-                     copy_of(event, "text"));
+                     json_string(json_message(event)));
 }
 
 /* Newest first. */

@@ -171,7 +171,7 @@ bool note_event(const json_t *event, const char *cluster, const char *member, st
                              .term = (uint64_t)json_number(event, "term", 0)};
         snprintf(out->key, sizeof out->key, "pgmesh/%s/%s/%s/%llu", cluster, member, name,
                  (unsigned long long)out->term);
-        snprintf(out->text, sizeof out->text, "%s: %.300s", name, json_text(event, "text"));
+        snprintf(out->text, sizeof out->text, "%s: %.300s", name, json_message(event));
         return true;
     }
     return false;
@@ -224,7 +224,8 @@ bool note_is_planned(const json_t *events, uint64_t term)
         if (strcmp(json_text(one, "name"), "+released") != 0 ||
             (uint64_t)json_number(one, "term", 0) + 1 != term)
             continue;
-        json_t *fields = event_fields("+released", text, strlen(text));
+        json_t *sent = json_incref(json_object_get(one, "fields"));
+        json_t *fields = sent != NULL ? sent : event_fields("+released", text, strlen(text));
         planned = json_object_get(fields, "ordered_by") != NULL;
         json_decref(fields);
     }

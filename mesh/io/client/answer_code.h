@@ -1,122 +1,12 @@
-/* answer_code.h: a code for each final answer to an order, beside its sentence.
- *
- * Between members an answer travels as a sentence alone (wire.h, struct answer), so this table is the one place that knows
- * which sentence stands for which code.  The member that is asked puts the code into its answer as "code"; an answer of an
- * older member, or one that was saved, has none, and answer_code_read() finds it by the sentence.  Names are stable: scripts
- * compare them.  tests/sentences.sh checks that the members still say each of these sentences. */
+/* answer_code.h: the code of a member's final answer (mesh/wire/answer.h).  An answer of an older member, or one that was saved, has
+ * no "code", and is recognized by its sentence. */
 #ifndef PGMESH_MESH_IO_CLIENT_ANSWER_CODE_H
 #define PGMESH_MESH_IO_CLIENT_ANSWER_CODE_H
 
+#include "mesh/wire/answer.h"
+
 struct json_t; /* jansson */
 
-// clang-format off
-/* A sentence that ends in a colon is the beginning of several. */
-#define ANSWER_CODE_LIST(X) \
-    /* done */ \
-    X(SWITCHED_OVER, "switched_over", "switched over") \
-    X(FAILED_OVER, "failed_over", "failed over") \
-    X(PAUSED, "paused", "paused") \
-    X(RESUMED, "resumed", "resumed") \
-    X(ADMITTED, "admitted", "admitted again") \
-    X(COPYING, "copying", "the standby is being copied anew") \
-    X(DURABILITY_ASYNC, "durability_async", "durability is async:") \
-    X(DURABILITY_SYNC, "durability_sync", "durability is sync") \
-    X(DURABILITY_STRICT, "durability_strict", "durability is strict") \
-    X(DATABASE_ADDED, "database_added", "the cluster has one more database") \
-    X(VOTE_GIVEN, "vote_given", "the member votes") \
-    X(VOTE_TAKEN, "vote_taken", "the member votes no more") \
-    X(SITES_TWO, "sites_two", "each commit is confirmed in another site than the primary's") \
-    X(SITES_ONE, "sites_one", "commits may be in one site only") \
-    X(UPGRADE_BEGUN, "upgrade_begun", "the upgrade has begun") \
-    X(MEMBER_REMOVED, "member_removed", "the member is in the record no more") \
-    X(PLANNED, "planned", "the order is kept") \
-    X(PLAN_CANCELLED, "plan_cancelled", "nothing is planned") \
-    X(MAINTENANCE_BEGUN, "maintenance_begun", "the member is in maintenance") \
-    X(MAINTENANCE_ENDED, "maintenance_ended", "the member is not in maintenance") \
-    /* refused, and worth another try at once */ \
-    X(RECORD_CHANGED, "record_changed", "the record has changed") \
-    X(ANOTHER_CHANGE, "another_change", "another change is under way") \
-    X(PRIMARY_BUSY, "primary_busy", "the primary is busy") \
-    X(MEMBER_UNKNOWN, "member_unknown", "the primary does not know the member") \
-    /* refused */ \
-    X(NO_EXECUTOR, "no_executor", "no member can execute this command now") \
-    X(NO_PERMISSION, "no_permission", "no permission:") \
-    X(SECOND_PERSON, "second_person", "the order waits for a second person") \
-    X(OTHER_OPERATION, "other_operation", "another operation is under way") \
-    X(ORDER_REPLACED, "order_replaced", "another order took its place") \
-    X(ORDER_REPEATED, "order_repeated", "this command was executed already") \
-    X(PRIMARY_NOT_GONE, "primary_not_gone", "the primary is not gone") \
-    X(LOSS_TOO_LARGE, "loss_too_large", "more would be lost than max_loss allows") \
-    X(UPGRADE_ELSEWHERE, "not_primary", "the primary is another one, or does not serve") \
-    X(UPGRADE_UNSIGNED, "not_signed", "the root key has not allowed other data") \
-    X(UPGRADE_MEMBERS, "members_not_ready", "not every member is ready for an upgrade") \
-    X(UPGRADE_UNHEARD, "root_not_heard", "not every member has heard the root key's word") \
-    X(NOT_VOTER, "not_voter", "not a voter") \
-    X(NOT_STANDBY, "not_standby", "only a standby can be copied anew") \
-    X(TARGET_NOT_DATABASE, "target_not_database", "the target is not a database of this cluster") \
-    X(MEMBER_NOT_DATABASE, "target_not_database", "the member is no database") \
-    X(TARGET_IS_PRIMARY, "target_is_primary", "the target is the primary already") \
-    X(TARGET_NOT_HEARD, "target_not_heard", "the target is not heard") \
-    X(TARGET_UNFIT, "target_unfit", "the target does not qualify") \
-    X(TARGET_BEHIND, "target_behind", "the target is too far behind") \
-    X(TOO_FEW_SYNC, "too_few_sync", "too few standbys of the sync set are alive to take over") \
-    X(SITES_ASYNC, "sites_async", "durability is async: no commit waits for a standby") \
-    X(SITES_UNKNOWN, "sites_unknown", "not every member knows this rule") \
-    X(NO_STANDBY_ELSEWHERE, "no_standby_elsewhere", "no standby in another site streams") \
-    X(NO_STANDBY_ELSEWHERE_LEFT, "no_standby_elsewhere", "no standby in another site would be left to confirm commits") \
-    X(TOO_FEW_STANDBYS, "too_few_standbys", "too few standbys") \
-    X(TOO_FEW_STANDBYS_LEFT, "too_few_standbys", "too few standbys would be left") \
-    X(NO_STANDBY_LEFT, "too_few_standbys", "no standby would be left to confirm commits") \
-    X(TOO_FEW_VOTERS, "too_few_voters", "too few voters would be left") \
-    X(LAST_VOTER, "last_voter", "the last voter cannot be removed") \
-    X(NEVER_VOTES, "never_votes", "observers and operators never vote") \
-    X(TOO_MANY_VOTERS, "too_many_voters", "there are too many voters") \
-    X(TOO_MANY_DATABASES, "too_many_databases", "there are too many databases") \
-    X(MEMBER_UNFIT, "member_unfit", "the member is not fit to vote") \
-    X(IS_PRIMARY, "is_primary", "the primary cannot be removed") \
-    X(IS_PRIMARY_VOTE, "is_primary", "the primary's vote cannot be taken") \
-    X(RECORD_ILLEGAL, "record_illegal", "the record cannot be changed so") \
-    X(IS_PRIMARY_REST, "is_primary", "the primary cannot be put into maintenance") \
-    X(ALREADY_PLANNED, "already_planned", "a planned order is not done yet") \
-    X(TIME_OVER, "time_over", "that time is over") \
-    X(NOT_WHOLE, "not_whole", "the cluster is not whole") \
-    X(COMMITS_WOULD_WAIT, "too_few_standbys", "commits would wait for the member") \
-    X(ORDER_NOT_KNOWN, "not_known", "not every member knows this order") \
-    X(TOO_MANY_REST, "too_many_in_maintenance", "too many members are in maintenance") \
-    /* begun, and not done */ \
-    X(OTHER_TOOK_OVER, "other_took_over", "another member took over") \
-    X(NOT_READY_IN_TIME, "not_ready_in_time", "the new primary has not become ready in time") \
-    X(TARGET_NOT_READY_IN_TIME, "not_ready_in_time", "the target has not become ready in time") \
-    X(NOT_DECIDED_IN_TIME, "not_decided_in_time", "the takeover was not decided in time") \
-    X(CHANGE_NOT_DECIDED_IN_TIME, "not_decided_in_time", "the change was not decided in time") \
-    X(CHANGE_NOT_MADE_IN_TIME, "not_decided_in_time", "the change was not made in time") \
-    X(VOTERS_NOT_AGREED_IN_TIME, "not_decided_in_time", "too few voters agreed to the switchover in time") \
-    X(NOT_ADMITTED, "not_admitted", "the member was not admitted") \
-    X(NOT_HEARD_TO_VOTE, "not_heard_to_vote", "the member was admitted, and has not been heard to vote") \
-    X(CHECKPOINT_LATE, "checkpoint_late", "the checkpoint before the switchover did not finish in time") \
-    X(STOP_LATE, "stop_late", "PostgreSQL did not stop in time") \
-    X(STOP_LATE_RESTART, "stop_late", "PostgreSQL did not stop in time for its restart") \
-    X(STOP_UNCLEAN, "stop_unclean", "PostgreSQL did not stop cleanly") \
-    X(LEASE_LOST, "lease_lost", "the primary lost its lease during the switchover") \
-    X(LEASE_LOST_RESTART, "lease_lost", "the primary lost its lease during its restart") \
-    X(TARGET_LOST, "target_lost", "the target is not heard any more") \
-    X(TARGET_STARTED, "not_yet", "the target was started a moment ago") \
-    X(VOTERS_STARTED, "not_yet", "too few voters would promise a takeover now") \
-    X(STANDBYS_STARTED, "not_yet", "too few standbys of the sync set would be sealed now") \
-    X(WAL_LATE, "wal_late", "the target did not receive all WAL in time") \
-    X(SWITCHOVER_LATE, "switchover_late", "the switchover did not finish in time")
-// clang-format on
-
-enum answer_code {
-    ANSWER_OTHER, /* the sentence alone says it */
-#define X(code, name, sentence) ANSWER_##code,
-    ANSWER_CODE_LIST(X)
-#undef X
-};
-
-/* "record_changed"; NULL for ANSWER_OTHER. */
-const char *answer_code_name(enum answer_code code);
-enum answer_code answer_code_of_sentence(const char *sentence);
 /* Of a member's final answer. */
 enum answer_code answer_code_read(const struct json_t *final);
 

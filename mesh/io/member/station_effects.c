@@ -1,6 +1,6 @@
 /* station_effects.c: does what a step of the core asks for, in order. */
 #include "mesh/core/state/core_state.h"
-#include "mesh/io/client/answer_code.h"
+#include "mesh/io/status/event_json.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/system/json.h"
 #include "mesh/io/system/log.h"
@@ -36,17 +36,18 @@ static void decided_effect(struct station *s, const struct effect *e)
 
 static void event_effect(struct station *s, const struct effect *e)
 {
-    static const char *const alarming[] = {"+store-lost",        "+primary-failing", "+lease-longer",
-                                           "+operator-needed",   "+sync-empty",      "+would-takeover",
-                                           "+foreign-directory", "+superseded"};
-    enum log_level level = strcmp(e->name, "+split-found") == 0 ? LOG_LEVEL_ERROR : LOG_LEVEL_INFO;
-    for (size_t i = 0; i < sizeof alarming / sizeof alarming[0]; i++)
-        if (strcmp(e->name, alarming[i]) == 0)
-            level = LOG_LEVEL_WARNING;
+    static const enum log_level levels[] = {[EVENT_LEVEL_INFO] = LOG_LEVEL_INFO,
+                                            [EVENT_LEVEL_WARNING] = LOG_LEVEL_WARNING,
+                                            [EVENT_LEVEL_ERROR] = LOG_LEVEL_ERROR};
+    char stored[EVENT_TEXT_SIZE], message[EVENT_TEXT_SIZE];
+    json_t *fields = event_json_fields(&e->event);
+    event_format_stored(stored, &e->event);
+    event_format(message, &e->event);
     if (e->len > 0)
         journal_order(&s->journal, e->term, e->bytes, e->len);
-    journal_event(&s->journal, e->term, e->name, e->text);
-    log_event(level, e->name, "%s", e->text);
+    journal_event_with_fields(&s->journal, e->term, e->name, stored, message, fields);
+    log_event_with_fields(levels[event_row(e->event.code)->level], e->name, message, fields);
+    json_decref(fields);
 }
 
 static void answer_effect(struct station *s, const struct effect *e, instant now)
@@ -57,7 +58,10 @@ static void answer_effect(struct station *s, const struct effect *e, instant now
             continue;
         json_t *json = json_pack("{s:I, s:b, s:b}", "id", (json_int_t)e->answer.id, "done",
                                  (int)e->answer.done, "final", (int)e->answer.final);
-        const char *code = e->answer.final ? answer_code_name(answer_code_of_sentence(e->answer.text)) : NULL;
+        const char *code = e->answer.final ? answer_code_name(e->code) : NULL;
+        char message[sizeof e->answer.text];
+        answer_format(message, sizeof message, e->code, e->answer.text);
+        json_object_set_new(json, "message", status_text(message));
         json_object_set_new(json, "code", json_text_or_null(code));
         json_object_set_new(json, "text", status_text(e->answer.text));
         json_object_set_new(json, "detail", status_text(e->answer.detail));

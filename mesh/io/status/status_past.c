@@ -4,7 +4,6 @@
 
 #include "mesh/core/state/core_state.h"
 #include "mesh/io/util/clock.h"
-#include "mesh/io/system/event_fields.h"
 #include "mesh/io/storage/journal.h"
 #include "mesh/io/system/json.h"
 #include "mesh/io/status/status_phases.h"
@@ -26,10 +25,13 @@ static json_t *when_json(int64_t at_us)
 
 static json_t *event_json(const struct journal_line *line)
 {
-    return json_pack("{s:o, s:I, s:I, s:s, s:o, s:o*}", "at", when_json(line->at_us), "at_us",
-                     (json_int_t)line->at_us, "term", (json_int_t)line->term, "name", line->name, "text",
-                     status_text_of(line->text, line->text_len), "fields",
-                     event_fields(line->name, line->text, line->text_len));
+    json_t *event = json_pack("{s:o, s:I, s:I, s:s, s:o}", "at", when_json(line->at_us), "at_us",
+                              (json_int_t)line->at_us, "term", (json_int_t)line->term, "name", line->name,
+                              "text", status_text_of(line->text, line->text_len));
+    json_t *notes = journal_line_notes(line);
+    json_object_update_missing(event, notes);
+    json_decref(notes);
+    return event;
 }
 
 /* ---- events ---------------------------------------------------------------------------------------------------------- */
@@ -139,7 +141,7 @@ static void see_released(struct released *r, const struct journal_line *line)
 {
     if (line->kind != JOURNAL_EVENT || strcmp(line->name, "+released") != 0)
         return;
-    json_t *fields = event_fields(line->name, line->text, line->text_len);
+    json_t *fields = journal_line_fields(line);
     r->term = line->term;
     r->planned = json_object_get(fields, "ordered_by") != NULL;
     snprintf(r->reason, sizeof r->reason, "%s", json_text(fields, "reason"));
@@ -222,7 +224,7 @@ static void tell_event(struct telling *t, const struct journal_line *line)
         json_object_set_new(t->last, "ready_ms", json_integer((line->at_us - t->decided_us) / 1000));
     if (!gap && !outage)
         return;
-    json_t *fields = event_fields(line->name, line->text, line->text_len);
+    json_t *fields = journal_line_fields(line);
     if (gap && json_object_get(fields, "gap_bytes") != NULL)
         json_object_set(t->last, "gap_bytes", json_object_get(fields, "gap_bytes"));
     if (outage)

@@ -1,7 +1,6 @@
 #define _GNU_SOURCE
 #include "mesh/io/status/status_phases.h"
 
-#include "mesh/io/system/event_fields.h"
 #include "mesh/io/system/json.h"
 
 #include <string.h>
@@ -11,7 +10,7 @@ static bool says_lost(const struct journal_line *line)
 {
     if (strcmp(line->name, "+verdict") != 0)
         return false;
-    json_t *fields = event_fields(line->name, line->text, line->text_len);
+    json_t *fields = journal_line_fields(line);
     const char *verdict = json_text(fields, "verdict");
     bool lost = strcmp(verdict, verdict_name(VERDICT_GONE)) == 0 ||
                 strcmp(verdict, verdict_name(VERDICT_RELEASED)) == 0 ||

@@ -1,6 +1,8 @@
 #define _GNU_SOURCE
 #include "mesh/io/storage/journal.h"
 
+#include "mesh/io/system/event_fields.h"
+#include "mesh/io/system/json.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/crypto/keys.h"
 
@@ -15,6 +17,7 @@
 #include <unistd.h>
 
 enum { TEXT_LINE_SIZE = 1024, CERTIFICATE_MAX = 32 * 1024, WHEN_SIZE = 27 };
+static const char notes_word[] = " fields ";
 
 static bool path_of(char out[static FILE_PATH_SIZE], const struct journal *j, const char *suffix)
 {
@@ -116,31 +119,73 @@ void journal_order(struct journal *j, uint64_t term, const uint8_t *command, siz
     append_hex(j, head, length, command, n);
 }
 
-static void remember(struct journal *j, int64_t at_us, uint64_t term, const char *name, const char *text)
+static void remember(struct journal *j, int64_t at_us, uint64_t term, const char *name, const char *text,
+                     const char *notes)
 {
     struct journal_recent *r = &j->recent[j->n_recent % JOURNAL_RECENT];
     if (j->n_recent++ >= JOURNAL_RECENT)
-        j->recent_since_us = r->at_us;
+        j->recent_since_us = r->at_us > j->recent_since_us ? r->at_us : j->recent_since_us;
     r->at_us = at_us;
     r->term = term;
     snprintf(r->name, sizeof r->name, "%s", name);
     snprintf(r->text, sizeof r->text, "%s", text);
+    if (snprintf(r->notes, sizeof r->notes, "%s", notes) >= (int)sizeof r->notes)
+        j->recent_since_us = at_us; /* only the file has all of it */
 }
 
-void journal_event(struct journal *j, uint64_t term, const char *name, const char *text)
+/* Both lines are written at once, so that no rotation separates them. */
+static void write_event(struct journal *j, uint64_t term, const char *name, const char *text, char *notes)
 {
     char line[TEXT_LINE_SIZE], when[CLOCK_TEXT_SIZE];
     int64_t at_us = clock_wall_us();
     int n = snprintf(line, sizeof line - 1, "%s event %" PRIu64 " %s %s", clock_print(when, at_us), term,
                      name, text);
-    remember(j, at_us, term, name, text);
+    remember(j, at_us, term, name, text, notes ? notes : "");
     if (n > (int)sizeof line - 2)
         n = (int)sizeof line - 2;
     for (int i = 0; i < n; i++)
         if ((unsigned char)line[i] < ' ' || line[i] == 127)
             line[i] = '?';
     line[n++] = '\n';
-    append(j, (struct iovec[]){{line, (size_t)n}}, 1);
+    struct iovec parts[] = {{when, strlen(when)},
+                            {(char *)notes_word, strlen(notes_word)},
+                            {notes, notes ? strlen(notes) : 0},
+                            {(char *)"\n", 1},
+                            {line, (size_t)n}};
+    append(j, notes ? parts : parts + 4, notes ? 5 : 1);
+}
+
+void journal_event(struct journal *j, uint64_t term, const char *name, const char *text)
+{
+    write_event(j, term, name, text, NULL);
+}
+
+void journal_event_with_fields(struct journal *j, uint64_t term, const char *name, const char *text,
+                               const char *message, json_t *fields)
+{
+    json_t *notes = json_pack("{s:O*}", "fields", json_object_size(fields) > 0 ? fields : NULL);
+    if (strcmp(message, text) != 0)
+        json_object_set_new(notes, "message", json_string(message));
+    char *dumped = json_object_size(notes) > 0 ? json_dumps(notes, JSON_COMPACT) : NULL;
+    write_event(j, term, name, text, dumped);
+    free(dumped);
+    json_decref(notes);
+}
+
+json_t *journal_line_notes(const struct journal_line *line)
+{
+    json_t *notes = line->notes_len > 0 ? json_loadb(line->notes, line->notes_len, 0, NULL) : NULL;
+    if (json_is_object(notes))
+        return notes;
+    json_decref(notes);
+    return json_pack("{s:o*}", "fields", event_fields(line->name, line->text, line->text_len));
+}
+
+json_t *journal_line_fields(const struct journal_line *line)
+{
+    json_t *notes = journal_line_notes(line), *fields = json_incref(json_object_get(notes, "fields"));
+    json_decref(notes);
+    return fields;
 }
 
 bool journal_visit_recent(const struct journal *j, int64_t since_us, journal_visit *visit, void *arg)
@@ -154,7 +199,9 @@ bool journal_visit_recent(const struct journal *j, int64_t since_us, journal_vis
                                     .at_us = r->at_us,
                                     .term = r->term,
                                     .text = r->text,
-                                    .text_len = strlen(r->text)};
+                                    .text_len = strlen(r->text),
+                                    .notes = r->notes,
+                                    .notes_len = strlen(r->notes)};
         memcpy(line.name, r->name, sizeof line.name);
         if (r->at_us > since_us && !visit(arg, &line))
             break;
@@ -235,17 +282,38 @@ static bool wanted(const char *line, size_t n, int kinds)
            ((kinds & JOURNAL_ORDER) && line[WHEN_SIZE + 1] == 'o');
 }
 
+enum { NOTES_AT = WHEN_SIZE + sizeof notes_word - 1 };
+
+static bool is_notes(const char *line, size_t n)
+{
+    return n > NOTES_AT && memcmp(line + WHEN_SIZE, notes_word, strlen(notes_word)) == 0;
+}
+
 static bool read_lines(const char *text, size_t n, int kinds, journal_visit *visit, void *arg)
 {
     struct journal_line line;
     const char *end = text + n;
-    for (const char *p = text, *newline; p < end && (newline = memchr(p, '\n', (size_t)(end - p)));
-         p = newline + 1) {
+    for (const char *p = text, *before = text, *newline; p < end && (newline = memchr(p, '\n', (size_t)(end - p)));
+         before = p, p = newline + 1) {
         size_t length = (size_t)(newline - p);
-        if (wanted(p, length, kinds) && journal_parse(&line, p, length) && !visit(arg, &line))
+        if (!wanted(p, length, kinds) || !journal_parse(&line, p, length))
+            continue;
+        if (is_notes(before, (size_t)(p - before)) && memcmp(before, p, WHEN_SIZE) == 0) {
+            line.notes = before + NOTES_AT;
+            line.notes_len = (size_t)(p - 1 - line.notes);
+        }
+        if (!visit(arg, &line))
             return false;
     }
     return true;
+}
+
+/* A piece must not end between an event's fields and the event. */
+static size_t without_last_notes(const char *piece, size_t n)
+{
+    const char *newline = n > 1 ? memrchr(piece, '\n', n - 1) : NULL;
+    size_t last = newline ? (size_t)(newline - piece) + 1 : 0;
+    return last > 0 && is_notes(piece + last, n - last) ? last : n;
 }
 
 static uint64_t open_reading(struct journal_reading *r, int i, const char *path)
@@ -302,6 +370,7 @@ bool journal_reading_go(struct journal_reading *r, int kinds, journal_visit *vis
     const char *newline = memrchr(r->piece, '\n', (size_t)n);
     size_t lines =
         newline ? (size_t)(newline - r->piece) + 1 : (size_t)n; /* no line is so long, but a torn one */
+    lines = without_last_notes(r->piece, lines);
     r->at[i] += lines;
     return read_lines(r->piece, lines, kinds, visit, arg) && file_of(r) < JOURNAL_FILES;
 }

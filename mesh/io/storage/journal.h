@@ -4,7 +4,8 @@
  *   2026-11-21T09:14:02.120000Z event TERM NAME TEXT...
  *   2026-11-21T09:14:02.119000Z order TERM HEX(wire "command" body)
  *
- * An order stands before the event that tells of it, as it was signed, so that it can be proven later.  Programs that do not
+ * An event of the core is preceded by a line "WHEN fields {"fields":{...},"message":"..."}": its fields, and its display text if that
+ * is not TEXT.  An order stands before the event that tells of it, as it was signed, so that it can be proven later.  Programs that do not
  * know this kind of line skip it.
  *
  * Nothing is decided by it and nothing waits for it: a line that cannot be written is forgotten.  Past
@@ -20,14 +21,15 @@
 enum {
     JOURNAL_SIZE_MAX = 4 * 1024 * 1024,
     JOURNAL_NAME_SIZE = 48,
-    JOURNAL_TEXT_SIZE = 208,
+    JOURNAL_TEXT_SIZE = 256,
+    JOURNAL_NOTES_SIZE = 384,
     JOURNAL_RECENT = 64 /* events kept in memory as well, for those who ask every second what is new */
 };
 
 struct journal_recent {
     int64_t at_us;
     uint64_t term;
-    char name[JOURNAL_NAME_SIZE], text[JOURNAL_TEXT_SIZE];
+    char name[JOURNAL_NAME_SIZE], text[JOURNAL_TEXT_SIZE], notes[JOURNAL_NOTES_SIZE];
 };
 struct journal {
     char path[FILE_PATH_SIZE];
@@ -46,6 +48,9 @@ void journal_drop(struct journal *j);
 void journal_decided(struct journal *j, uint64_t term, uint64_t version, const uint8_t *certificate,
                      size_t n);
 void journal_event(struct journal *j, uint64_t term, const char *name, const char *text);
+struct json_t; /* jansson */
+void journal_event_with_fields(struct journal *j, uint64_t term, const char *name, const char *text,
+                               const char *message, struct json_t *fields);
 /* Just before the event that tells of it. */
 void journal_order(struct journal *j, uint64_t term, const uint8_t *command, size_t n);
 
@@ -60,7 +65,14 @@ struct journal_line {
     char name[JOURNAL_NAME_SIZE]; /* EVENT */
     const char *text;             /* EVENT: not terminated */
     size_t text_len;
+    const char *notes; /* EVENT: the JSON of its "fields" line, not terminated */
+    size_t notes_len;  /* 0: it has none */
 };
+/* A new object with "fields", if the event has any, and perhaps "message".  The fields of an event that a released version has
+ * written are recovered from its sentence. */
+struct json_t *journal_line_notes(const struct journal_line *line);
+/* The fields alone: a new reference, or NULL. */
+struct json_t *journal_line_fields(const struct journal_line *line);
 typedef bool journal_visit(void *arg, const struct journal_line *line);
 
 /* A journal of years takes long to read, and who reads it may be waited for: it is read piece by piece, as it was when it was

@@ -11,8 +11,7 @@
 enum { KEY_SIZE_MAX = 24 };
 
 /* {key#} is a number, {key} a word, {key*} whatever comes before the next words of the form; {*} is left out.  `term` is the term
- * that the sentence speaks of.  An event may have several forms: each that fits adds its fields.  tests/sentences.sh checks that the
- * core still says them. */
+ * that the sentence speaks of.  An event may have several forms: each that fits adds its fields. */
 static const struct form {
     const char *event, *sentence;
 } forms[] = {

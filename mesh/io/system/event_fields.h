@@ -1,8 +1,7 @@
-/* event_fields.h: the numbers and names in an event's sentence, as fields.
+/* event_fields.h: recovers the fields of an event from the sentence that a released version wrote.
  *
- * The core tells events as sentences, and journals keep them so; the forms of these sentences are in one table, in
- * event_fields.c.  Everything else reads fields: `fields` of an event in an answer, in JSON logs and in history.  A journal of an
- * older release has the same sentences and therefore the same fields. */
+ * This is only for journal entries and members that carry no fields.  The patterns describe those versions and never change; new
+ * events get their fields from event_table.h. */
 #ifndef PGMESH_MESH_IO_SYSTEM_EVENT_FIELDS_H
 #define PGMESH_MESH_IO_SYSTEM_EVENT_FIELDS_H
 

@@ -10,6 +10,12 @@ const char *json_text(const json_t *object, const char *key)
     return s == NULL ? "" : s;
 }
 
+const char *json_message(const json_t *object)
+{
+    const char *message = json_text(object, "message");
+    return *message != '\0' ? message : json_text(object, "text");
+}
+
 long long json_number(const json_t *object, const char *key, long long otherwise)
 {
     const json_t *v = json_object_get(object, key);

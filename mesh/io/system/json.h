@@ -7,6 +7,8 @@
 #include <stdbool.h>
 
 const char *json_text(const json_t *object, const char *key); /* "" */
+/* What to show of an event or an answer: its "message", or else its "text". */
+const char *json_message(const json_t *object);
 long long json_number(const json_t *object, const char *key, long long otherwise);
 bool json_flag(const json_t *object, const char *key);
 /* Exactly n bytes, written in hex. */

@@ -3,7 +3,6 @@
 
 #include "mesh/io/util/clock.h"
 #include "mesh/io/config/config_line.h"
-#include "mesh/io/system/event_fields.h"
 #include "mesh/io/util/text.h"
 
 #include <errno.h>
@@ -157,21 +156,18 @@ static void finish(struct line *l)
         atomic_fetch_add(&settings.lost, 1);
 }
 
-/* What a sentence of the core says in numbers and names. */
-static void put_event_fields(struct line *l, const char *name, const char *message)
+static void put_event_fields(struct line *l, const json_t *fields)
 {
-    json_t *fields = event_fields(name, message, strlen(message));
-    char *text = fields ? json_dumps(fields, JSON_COMPACT) : NULL;
+    char *text = json_object_size(fields) > 0 ? json_dumps(fields, JSON_COMPACT) : NULL;
     if (text && l->n + strlen(text) < sizeof l->text / 2) {
         put(l, ",\"pgmesh\":");
         put(l, text);
     }
     free(text);
-    json_decref(fields);
 }
 
 static void line_json(struct line *l, enum log_level level, const char *name, const char *message,
-                      const struct problem *p)
+                      const struct problem *p, const json_t *fields)
 {
     char when[CLOCK_TEXT_SIZE];
     put(l, "{");
@@ -180,7 +176,7 @@ static void line_json(struct line *l, enum log_level level, const char *name, co
     put_field(l, "log.level", level_name(level));
     put_field(l, "event.action", name);
     put_field(l, "message", message);
-    put_event_fields(l, name, message);
+    put_event_fields(l, fields);
     if (p) {
         put_field(l, "error.detail", p->detail);
         put_field(l, "error.hint", p->hint);
@@ -216,15 +212,22 @@ static void line_text(struct line *l, enum log_level level, const char *name, co
 void log_event(enum log_level level, const char *name, const char *format, ...)
 {
     char message[MESSAGE_SIZE];
-    struct line line = {.n = 0};
     va_list args;
     if (level < settings.least)
         return;
     va_start(args, format);
     vsnprintf(message, sizeof message, format, args);
     va_end(args);
+    log_event_with_fields(level, name, message, NULL);
+}
+
+void log_event_with_fields(enum log_level level, const char *name, const char *message, const json_t *fields)
+{
+    struct line line = {.n = 0};
+    if (level < settings.least)
+        return;
     if (settings.json)
-        line_json(&line, level, name, message, NULL);
+        line_json(&line, level, name, message, NULL, fields);
     else
         line_text(&line, level, name, message);
     finish(&line);
@@ -237,7 +240,7 @@ void log_problem(enum log_level level, const char *name, const struct problem *p
     if (level < settings.least)
         return;
     if (settings.json) {
-        line_json(&line, level, name, p->fact, p);
+        line_json(&line, level, name, p->fact, p, NULL);
     } else {
         snprintf(message, sizeof message, "%s%s%s%s%s", p->fact, p->detail[0] ? "  DETAIL: " : "", p->detail,
                  p->hint[0] ? "  HINT: " : "", p->hint);

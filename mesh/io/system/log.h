@@ -18,6 +18,10 @@ void log_as(const char *cluster, const char *member);
 
 void log_event(enum log_level level, const char *name, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
+struct json_t; /* jansson */
+/* A JSON log has the fields, an object or NULL, under "pgmesh". */
+void log_event_with_fields(enum log_level level, const char *name, const char *message,
+                           const struct json_t *fields);
 /* Fact as the message, detail and hint as fields. */
 void log_problem(enum log_level level, const char *name, const struct problem *p);
 

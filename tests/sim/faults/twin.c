@@ -33,7 +33,8 @@ static void perform(struct world *w)
         if (e->kind == EFFECT_SEND)
             world_send_as(w, twin.of, e);
         else if (e->kind == EFFECT_EVENT)
-            TELL(w, "twin of %s: %s %s", world_name(w, twin.of), e->name, e->text);
+            TELL(w, "twin of %s: %s %s", world_name(w, twin.of), e->name,
+                 event_format((char[EVENT_TEXT_SIZE]){0}, &e->event));
         else if (e->kind == EFFECT_FATAL) {
             TELL(w, "twin of %s stops for good: %s", world_name(w, twin.of), e->text);
             twin.of = -1;

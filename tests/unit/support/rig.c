@@ -2,7 +2,6 @@
 #include "tests/unit/support/rig.h"
 
 #include "mesh/core/core.h"
-#include "mesh/io/client/answer_code.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -197,17 +196,20 @@ static void said(struct rig *r, const char *name, const char *text)
     snprintf(r->events + n, sizeof r->events - n, "%s: %s\n", name, text);
 }
 
-/* Scripts compare codes, so no order may be answered by a sentence that has none. */
-static void expect_code(const char *name, const char *text)
+/* As "NAME: field=value field=value", so that no test of the core depends on a display text. */
+static void emitted(struct rig *r, const char *name, const struct emitted_event *e)
 {
-    static const char refused[] = "refused: ";
-    if (strcmp(name, "+command") != 0 && strcmp(name, "-command") != 0 && strcmp(name, "-switchover") != 0)
-        return;
-    text += strncmp(text, refused, strlen(refused)) == 0 ? strlen(refused) : 0;
-    if (answer_code_of_sentence(text) == ANSWER_OTHER) {
-        fprintf(stderr, "the answer \"%s\" has no code in mesh/io/client/answer_code.h\n", text);
-        abort();
+    char text[EVENT_STRINGS_SIZE + 200] = "";
+    for (const struct event_field *f = e->fields; f < e->fields + e->n; f++) {
+        char number[24];
+        size_t n = strlen(text);
+        snprintf(number, sizeof number, "%llu", (unsigned long long)f->value);
+        snprintf(text + n, sizeof text - n, "%s%s=%s", n ? " " : "", f->name,
+                 f->type == EVENT_TYPE_TEXT     ? event_field_text(e, f)
+                 : f->type == EVENT_TYPE_ANSWER ? answer_code_name((enum answer_code)f->value)
+                                                : number);
     }
+    said(r, name, text);
 }
 
 static void gather(struct rig *r)
@@ -244,10 +246,7 @@ static void gather(struct rig *r)
             break;
         case EFFECT_ROUTE: r->route = e->route.primary; break;
         case EFFECT_DECIDED: r->decisions++; break;
-        case EFFECT_EVENT:
-            said(r, e->name, e->text);
-            expect_code(e->name, e->text);
-            break;
+        case EFFECT_EVENT: emitted(r, e->name, &e->event); break;
         case EFFECT_ANSWER:
             r->answer = e->answer;
             r->answers++;

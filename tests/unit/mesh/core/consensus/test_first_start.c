@@ -88,7 +88,7 @@ START_TEST(repeated)
     EXPECT_INT(now->primary, DB1, row);
     EXPECT_INT(now->primary_dir, 101, row);
     EXPECT_INT(now->timeline, 0, row);
-    EXPECT(!rig_said(r, "PostgreSQL: seal"), row); /* an adopted server that still runs is left alone */
+    EXPECT(!rig_said(r, "goal=seal"), row); /* an adopted server that still runs is left alone */
 }
 END_TEST
 

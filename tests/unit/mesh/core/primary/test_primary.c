@@ -254,7 +254,7 @@ START_TEST(a_stop_is_no_crash)
     struct rig *r = rig_running_with(DB1, paused);
     r->pg.clean = true;
     dead(r);
-    ck_assert(rig_said(r, "PostgreSQL was stopped: starting it again"));
+    ck_assert(rig_said(r, "+restart: reason=PostgreSQL was stopped term="));
     ck_assert(!rig_said(r, "PostgreSQL crashed"));
 }
 END_TEST

@@ -66,7 +66,7 @@ START_TEST(an_observer_measures_an_outage)
     rig_run(r, 100);
     r->pg.sql_term = RIG_TERM + 1, r->pg.sql_age_ms = 10;
     rig_sample(r);
-    ck_assert_msg(rig_said(r, "+outage: 810 ms without a primary before term 4, as app1 saw it"), "%s",
+    ck_assert_msg(rig_said(r, "+outage: outage_ms=810 term=4 observer=app1"), "%s",
                   r->events);
     ck_assert_uint_eq(notice_outage_ms(r->core), 810);
 }
@@ -79,7 +79,7 @@ START_TEST(what_an_observer_measured_is_noted_once)
     ck_assert(!rig_said(r, "+outage"));
     r->beat[APP1].outage_ms = 640;
     rig_run(r, 100);
-    ck_assert_msg(rig_said(r, "+outage: 640 ms without a primary before term 3, as app1 saw it"), "%s",
+    ck_assert_msg(rig_said(r, "+outage: outage_ms=640 term=3 observer=app1"), "%s",
                   r->events);
     rig_clear(r);
     rig_run(r, 300);
@@ -109,7 +109,7 @@ START_TEST(a_refused_takeover_tells_who_answered_what)
     r->alive |= 1u << (DB1 - 1);
     rig_run(r, 100);
     ck_assert_msg(rig_said(r,
-                           " ms a takeover was considered, and refused: db1 not heard, db2 gone, db3 alive, "
+                           " opinions=db1 not heard, db2 gone, db3 alive, "
                            "w1 alive, w2 not heard"),
                   "%s", r->events);
     rig_clear(r);
@@ -124,7 +124,7 @@ START_TEST(one_that_lasts_is_told_meanwhile)
     r->alive = 0;
     rig_run(r, 3000);
     ck_assert_msg(rig_said(r, "+considered: "), "%s", r->events);
-    ck_assert(rig_said(r, "no quorum agrees: db1 not heard, db2 gone, db3 not heard"));
+    ck_assert(rig_said(r, "opinions=db1 not heard, db2 gone, db3 not heard"));
 }
 END_TEST
 
@@ -166,7 +166,7 @@ START_TEST(what_was_written_beyond_is_told)
     lsn_t from = p->record.history[p->record.n_history - 1].switch_lsn;
     char wanted[96];
     rig_decide(r, p);
-    snprintf(wanted, sizeof wanted, "+gap: %llu bytes of WAL of db1",
+    snprintf(wanted, sizeof wanted, "+gap: gap_bytes=%llu former=db1",
              (unsigned long long)(RIG_LSN + 4096 - from));
     ck_assert_msg(rig_said(r, wanted), "wanted %s in %s", wanted, r->events);
 }
@@ -181,13 +181,13 @@ START_TEST(each_follower_is_told_once)
     r->pg.n_standbys = 2;
     r->pg.standbys[1].streaming = false;
     rig_sample(r);
-    ck_assert(rig_said(r, "+follower: db2 streams from db1 in term 3"));
+    ck_assert(rig_said(r, "+follower: follower=db2 primary=db1 term=3"));
     ck_assert(!rig_said(r, "db3"));
     rig_clear(r);
     r->pg.standbys[1].streaming = true;
     rig_sample(r);
     rig_sample(r);
-    ck_assert_str_eq(r->events, "+follower: db3 streams from db1 in term 3\n");
+    ck_assert_str_eq(r->events, "+follower: follower=db3 primary=db1 term=3\n");
 }
 END_TEST
 

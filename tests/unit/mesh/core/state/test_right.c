@@ -263,7 +263,7 @@ START_TEST(the_second_signature_ends_the_wait)
     sign(r, &m, &r->setup.cluster);
     hand_in(r, &m, FRAME_COMMAND, DB1);
     ck_assert_int_eq(waiting(r), 0);
-    ck_assert(rig_said(r, "op (an admin) orders: member remove db3; approved by anna"));
+    ck_assert(rig_said(r, "+order: operator=op role=an admin order=member remove db3; approved by anna"));
 }
 END_TEST
 

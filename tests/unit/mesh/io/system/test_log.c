@@ -70,7 +70,9 @@ START_TEST(fields_of_an_event)
 {
     catch_begin();
     log_open("test", CONFIG_LOG_INFO, CONFIG_LOG_JSON);
-    log_event(LOG_LEVEL_INFO, "+outage", "%d ms without a primary before term %d, as %s saw it", 918, 2, "app1");
+    json_t *emitted = json_pack("{s:i, s:i, s:s}", "outage_ms", 918, "term", 2, "observer", "app1");
+    log_event_with_fields(LOG_LEVEL_INFO, "+outage", "any text", emitted);
+    json_decref(emitted);
     json_t *json = catch_end(), *fields = json_object_get(json, "pgmesh");
     ck_assert_int_eq(json_integer_value(json_object_get(fields, "outage_ms")), 918);
     ck_assert_int_eq(json_integer_value(json_object_get(fields, "term")), 2);
