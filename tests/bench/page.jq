@@ -19,17 +19,22 @@ def groups: runs | group_by(order);
 # For people: 87 ms, 0.81 s, 22 s.
 def human: if . < 100 then "\(round) ms" elif . < 10000 then (. / 10 | round | tostring | if length < 3 then "0" + . else . end | .[:-2] + "." + .[-2:] + " s") else "\(. / 100 | round / 10) s" end;
 
-def machine: [.[] | select(.machine)] as $m | if $m == [] then "The machine was not recorded." else
+# Each series begins with a line that names the machine and the commit. A peer's figures do not depend on the commit.
+def own_commits: reduce .[] as $line ({}; if $line.machine then .now = $line.commit
+        elif ($line.system // "" | startswith("pgmesh")) then .all += [.now // "unknown"] else . end) | .all // [] | unique;
+def hardware: [.[].machine | select(.memory_gib != null) | "\(.cpus) × \(.model), \(.memory_gib) GiB, Linux \(.kernel)"] | unique;
+
+def machine: own_commits as $commits | hardware as $hardware | [.[] | select(.machine)] as $m | if $m == [] then "The machine was not recorded." else
     def said($k): [$m[].machine[$k] | select(. != null and . != "")] | unique;
     "Measured " + ([$m[].day | select(. != null)] | unique | if length == 1 then "on \(.[0])" else "from \(.[0]) to \(.[-1])" end)
-      + ([$m[].commit | select(. != null and . != "")] | unique | if length == 0 then "" elif length == 1 then " at commit \(.[0])" else " at commits " + join(", ") end)
-      + ": " + ([$m[].machine | select(.memory_gib != null) | "\(.cpus) × \(.model), \(.memory_gib) GiB, Linux \(.kernel)"] | unique | join("; ")) + ""
+      + ($commits | if length == 0 then "" elif length == 1 then " at commit \(.[0])" else " at commits " + join(", ") end)
+      + ": " + ($hardware | join("; "))
       + ([said("postgres"), (said("patroni") | select(. != [])), (said("etcd") | select(. != []))] | map(", " + join(", ")) | add) + "." end;
 
 # One row for a fault, one column for each system under sync.
 def glance: [groups[] | select(.[0].durability == "sync")] as $g | [systems[] as $s | select(any($g[]; .[0].system == $s)) | $s] as $have
-    | (["", ($have[] | system_name)] | @tsv),
-      (faults[] as $f | select(any($g[]; .[0].fault == $f))
+    | (["Failure", ($have[] | system_name)] | @tsv),
+      (faults[] as $f | select(any($g[]; .[0].fault == $f and .[0].system == $have[0]))
        | [($f | fault_name), ($have[] as $s | [$g[] | select(.[0].fault == $f and .[0].system == $s)] | if . == [] then "–" else
             (.[0] | ([.[].outage_ms] | "\(rank(50) | human) (\(max | human)); n = \(length)")) end)] | @tsv);
 
@@ -73,8 +78,8 @@ def commits: [.[] | select(.commits_on)] | if length == 0 then empty else
 # Sums over all series of a system: "N rows acknowledged: M missing ...; D double primaries; ...", the checker's last line.
 def proofs: runs as $runs | [.[] | select(.proof)] | group_by([(.system as $s | systems | index($s)), .durability])[]
     | . as $all | def sum($re): [$all[].proof.said[] | capture($re; "x").n | tonumber] | add // 0;
-      "- \(.[0].system | system_name), \(.[0].durability), \(length) series, \([$runs[] | select(.failover and .system == $all[0].system and .durability == $all[0].durability)] | length) changes of the primary: \(sum("^(?<n>[0-9]+)\\ rows\\ acknowledged")) rows acknowledged, \(sum("acknowledged:\\ (?<n>[0-9]+)\\ missing")) of them missing, "
-      + "\(sum("(?<n>[0-9]+)\\ strangers")) from nowhere, \(sum(";\\ (?<n>[0-9]+)\\ double\\ primaries")) times two primaries at once.";
+      "- \(.[0].system | system_name), \(.[0].durability), \(length) series, \([$runs[] | select(.failover and .system == $all[0].system and .durability == $all[0].durability)] | length) changes of primary: \(sum("^(?<n>[0-9]+)\\ rows\\ acknowledged")) rows acknowledged, \(sum("acknowledged:\\ (?<n>[0-9]+)\\ missing")) of them missing, "
+      + "\(sum("(?<n>[0-9]+)\\ strangers")) unexpected, \(sum(";\\ (?<n>[0-9]+)\\ double\\ primaries")) overlaps of two primaries.";
 
 # ---- pictures --------------------------------------------------------------------------------------------------------
 

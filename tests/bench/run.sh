@@ -11,7 +11,7 @@
 #     BENCH_PEERS='fastest default'     '' for none
 #     BENCH_PEER_N=5                    runs of each fault for a peer (a cut host costs it half a minute)
 #     BENCH_ROUNDS=30                   runs of pgbench for the price; 0: none
-#     BENCH_DIR=build/bench             results.jsonl, summary.txt, README.md and pictures; the page is made of all *.jsonl there
+#     BENCH_DIR=build/bench             results.jsonl, summary.txt and pictures; publish.sh puts them into the manual
 #     BENCH_LOSSES=5                    losses of the site of the primary in each layout (layouts.sh), and restarts of all databases
 #                                       (daily.sh, with an upgrade to a newer major version); 0: none
 #     BENCH_NEWS=10                     changes of the primary that application hosts are told of, beside Serf (news.sh), and what

@@ -1,0 +1,41 @@
+#!/usr/bin/env bash
+# Puts a set of measurements into the manual, in place of the previous one.
+#
+#     tests/bench/publish.sh DIRECTORY      reads every *.jsonl there, as "make bench" leaves them in build/bench
+#
+# It writes tests/bench/results.jsonl, two pictures, and the figures of docs/reference/benchmarks.md and README.md. It refuses
+# measurements from several machines, or from several commits of pgmesh.
+set -euo pipefail
+if [ $# != 1 ] || ! compgen -G "$1/*.jsonl" >/dev/null; then
+    echo 'usage: tests/bench/publish.sh DIRECTORY, where DIRECTORY contains *.jsonl files' >&2
+    exit 2
+fi
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+cat "$1"/*.jsonl >"$work/results.jsonl"
+cd "$(dirname "$0")/../.."
+
+require_one() { # what, query that lists them
+    local found
+    found=$(jq -L tests/bench -cs "include \"page\"; $2" "$work/results.jsonl")
+    if [ "$(jq 'length == 1 and .[0] != "" and .[0] != "unknown"' <<<"$found")" != true ]; then
+        echo "publish: the measurements must be from exactly one $1, but are from $found" >&2
+        exit 1
+    fi
+}
+require_one machine hardware
+require_one commit own_commits
+tests/bench/page.sh "$work"
+
+replace_figures() { # page, file with the figures
+    awk -v figures="$2" '
+        /^<!-- end -->$/ && inside { inside = 0; replaced = 1 }
+        !inside { print }
+        /^<!-- figures -->$/ { print ""; while ((getline line <figures) > 0) print line; print ""; inside = 1 }
+        END { exit !replaced }' "$1" >"$work/page.md" || { echo "publish: $1 has no place for figures" >&2; exit 1; }
+    cat "$work/page.md" >"$1"
+}
+replace_figures docs/reference/benchmarks.md "$work/figures.md"
+replace_figures README.md "$work/headline.md"
+cp "$work"/{outage,phases}.svg docs/images/
+cp "$work/results.jsonl" tests/bench/
