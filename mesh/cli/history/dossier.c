@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "mesh/wire/given_up.h"
 #include "policy/candidate.h"
 #include "policy/quorum.h"
 
@@ -144,7 +145,8 @@ static void judge_seals(struct dossier *d, const struct sealed *seals)
         base.primary = MEMBER_NONE;
         base.primary_dir = 0;
     }
-    d->seals_enough = dossier_voters_proven(d) && seals_suffice(&base, seals, p->why.n_seals);
+    claimed = claimed && given_up_bytes(p) == 0;
+    d->seals_enough = claimed && dossier_voters_proven(d) && seals_suffice(&base, seals, p->why.n_seals);
     if (claimed && !dossier_voters_proven(d))
         doubt(
             d, DOUBT_SEALS,
@@ -368,7 +370,7 @@ static void hold_takeover(struct dossier *d, const struct record *before)
         wrong(d, "version %llu of its term came before it", (unsigned long long)before->version);
     if (next && record_classify(before, r, &why) != CHANGE_TAKEOVER)
         wrong(d, "it is no takeover of the record before: %s", why);
-    if (d->chosen < 0 || p->why.seals[d->chosen].sealed.lsn != begins)
+    if (d->chosen < 0 || p->why.seals[d->chosen].sealed.lsn != begins + given_up_bytes(p))
         doubt(
             d, DOUBT_KIND,
             "that promises and seals are of this term: its timeline does not begin where the chosen seal ends");
