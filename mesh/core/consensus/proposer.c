@@ -507,6 +507,23 @@ static bool tell_replay(struct core *c, member_id ahead)
     return true;
 }
 
+/* The missing seals are of databases that are reachable.  One may have to be restarted first, and one of an older version seals only after
+ * its replay.  Returns whether it is too early to ask for an operator. */
+static bool await_seals(struct core *c)
+{
+    enum { RESTART_MS = 8000 };
+    struct proposer *p = &c->proposer;
+    member_id slow;
+    uint64_t backlog = 0;
+    if (!seals_are_expected(c, base_record(c), &slow, &backlog))
+        return false;
+    if (slow != MEMBER_NONE && !p->told_replay) {
+        p->told_replay = true;
+        event_emit(c, EV_REPLAY_AWAITED, .member = member_name(c, slow), .backlog_bytes = backlog);
+    }
+    return slow != MEMBER_NONE || instant_elapsed_most(c->now, p->started).ns < span_ms(RESTART_MS).ns;
+}
+
 /* The voters agree, and yet nobody may be promoted: the one case that waits for a person (or for the databases that
  * are missing). */
 static void seals_short(struct core *c)
@@ -516,7 +533,7 @@ static void seals_short(struct core *c)
         instant_elapsed_most(c->now, p->started).ns < span_ms(2 * (int64_t)c->set.lease_ms).ns)
         return;
     member_id barred = seals_barred(c, base_record(c));
-    if (tell_replay(c, barred))
+    if (tell_replay(c, barred) || (barred == MEMBER_NONE && await_seals(c)))
         return;
     p->told_short = true;
     if (barred != MEMBER_NONE) {

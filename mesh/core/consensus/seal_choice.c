@@ -148,6 +148,33 @@ member_id seals_barred(const struct core *c, const struct record *base)
                                                                                  : MEMBER_NONE;
 }
 
+bool seals_are_expected(const struct core *c, const struct record *base, member_id *slow, uint64_t *backlog)
+{
+    enum { BACKLOG_BYTES = 1 << 20 };
+    const struct proposer *p = &c->proposer;
+    struct sealed all[DATABASES_MAX];
+    size_t n = 0;
+    *slow = MEMBER_NONE;
+    for (; n < p->n_seals; n++)
+        all[n] = p->seals[n].sealed;
+    for (int i = 0; i < c->n_members && n < DATABASES_MAX; i++) {
+        const struct heartbeat *h = &c->peers[i].beat;
+        const struct pg_sample *s = &c->sample;
+        bool self = i == c->self_index;
+        const struct pg_report g =
+            self ? (struct pg_report){.phase = s->phase, .lsn = s->lsn, .replay_lsn = s->replay_lsn, .dir = c->disk.dir} : h->pg;
+        bool runs = g.phase == PG_RECOVERY || g.phase == PG_STARTING || g.phase == PG_DOWN;
+        if (sealed_by(p, c->members[i].id) || !runs || !(self || peer_fresh(c, i, span_ms(c->set.lease_ms))))
+            continue;
+        all[n++] = (struct sealed){.id = c->members[i].id, .dir = g.dir};
+        if (g.phase == PG_RECOVERY && g.lsn > g.replay_lsn + BACKLOG_BYTES && (self || !h->delay_ms)) {
+            *slow = c->members[i].id;
+            *backlog = g.lsn - g.replay_lsn;
+        }
+    }
+    return n > p->n_seals && seals_prove(c, base, all, n);
+}
+
 /* Leaving rules out on purpose: a member that is not sealed proposes itself by what it last saw of its own WAL. */
 static int add_unsealed(const struct core *c, struct sealed_statement *use, int *best, int n)
 {

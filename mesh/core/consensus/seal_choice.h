@@ -18,6 +18,8 @@ bool seal_is_unfinished(const struct core *c, const struct sealed_statement *s);
 bool seal_is_stuck(const struct core *c, member_id id);
 /* Where the timeline of the database with that seal would begin: at its end, unless an operator gives up WAL that cannot be read. */
 struct sealed seal_find_fork(const struct core *c, const struct sealed_statement *s);
+/* Would the seals suffice once the databases that are reachable have sealed?  *slow is one of those that has much to replay, or MEMBER_NONE. */
+bool seals_are_expected(const struct core *c, const struct record *base, member_id *slow, uint64_t *backlog);
 /* Can no better seal come?  All databases that are alive have sealed, or the wait is over. */
 bool seals_are_complete(const struct core *c);
 

@@ -1,0 +1,37 @@
+#!/usr/bin/env bash
+# db2 is elected, and loses the end of its WAL before it is promoted.  It gives its term up, its next seal still
+# states the certified position, and db3 takes over with every commit.
+. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/wal_damage.sh"
+live_begin promotion_short
+cat >"$work/gate" <<GATE
+#!/bin/sh
+touch "$work/db2/elected"
+for _ in \$(seq 300); do [ ! -e "$work/go" ] || exit 0; sleep 0.1; done
+GATE
+chmod 755 "$work/gate"
+member db1 database fra
+member db2 database ams "priority=200,promote_program=$work/gate,promote_program_timeout=40s"
+member db3 database ams
+member wit1 witness lux
+member wit2 witness lux
+live_cluster
+begin_with_db1 2
+
+read -r segment offset < <(locate_wal db1 'pg_current_wal_flush_lsn() + 100000')
+sql db1 'CREATE TABLE filler AS SELECT generate_series(1, 20000)' app
+position=$(flush_position db1)
+must 'db2 receives the table' await 20 has_received db2 "$position"
+must 'db3 receives the table' await 20 has_received db3 "$position"
+# An orderly stop sends both standbys the same WAL, so that db2's priority decides.
+kill -INT "$(postmaster_of db1)"
+must 'db2 is elected' await 30 test -e "$work/db2/elected"
+crash db1
+
+damage_wal db2 "$segment" "$offset"
+kill_postmaster db2
+touch "$work/go"
+must 'db3 takes over' await 60 primary_is db3
+expect 'db2 has told why it was not promoted' has_logged db2 'before the certified position'
+expect 'no row is missing' [ "$(sql db3 'SELECT count(*) FROM filler' app)" = 20000 ]
+expect 'db2 follows db3' await 40 is_standby db2

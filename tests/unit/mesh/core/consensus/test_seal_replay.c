@@ -1,0 +1,210 @@
+/* Seals of standbys that have not replayed their WAL: who gets them, what they count for, and who is proposed. */
+// LINK: tests/unit/support/rig.c tests/unit/support/rig_word.c
+#include "tests/unit/support/takeover_base.h"
+
+enum { AHEAD = RIG_LSN + 64, READABLE = RIG_LSN - 64, OLDER_VERSION = 0 };
+
+static void report_own_seal(struct rig *r, enum pg_replay replay, lsn_t lsn)
+{
+    r->pg.sealed = true;
+    r->pg.upstream = MEMBER_NONE;
+    r->pg.replay = replay;
+    r->pg.lsn = lsn;
+    r->pg.replay_lsn = replay == PG_REPLAY_DONE ? lsn : READABLE;
+    rig_sample(r);
+}
+
+/* ---- db2 is asked by db3 ---- */
+
+static struct rig *ask_for_seal(uint8_t asker_says)
+{
+    struct rig *r = rig_running(DB2);
+    r->beat[DB3].seal_replay = asker_says;
+    rig_silence(r);
+    rig_clear(r);
+    rig_seal(r, DB3, 20);
+    return r;
+}
+
+static struct sealed_statement read_seal(const struct rig *r)
+{
+    struct sealed_statement s;
+    const struct rig_frame *f = rig_sent(r, FRAME_SEALED);
+    ck_assert(f && wire_get_sealed(&s, f->body, f->len));
+    return s;
+}
+
+START_TEST(a_seal_states_all_that_was_received_and_is_renewed_after_replay)
+{
+    struct rig *r = ask_for_seal(1 + PG_REPLAY_DONE);
+    report_own_seal(r, _i ? PG_REPLAY_STUCK : PG_REPLAY_RUNS, RIG_LSN);
+    ck_assert_uint_eq(read_seal(r).sealed.lsn, RIG_LSN);
+    ck_assert_uint_eq(read_seal(r).backlog_bytes, RIG_LSN - READABLE);
+    report_own_seal(r, PG_REPLAY_DONE, RIG_LSN);
+    rig_sample(r);
+    ck_assert_int_eq(rig_count(r, FRAME_SEALED), 2);
+    ck_assert_uint_eq(read_seal(r).backlog_bytes, 0);
+}
+END_TEST
+
+START_TEST(an_older_proposer_is_answered_only_after_replay)
+{
+    struct rig *r = ask_for_seal(OLDER_VERSION);
+    report_own_seal(r, PG_REPLAY_STUCK, RIG_LSN);
+    ck_assert_int_eq(rig_count(r, FRAME_SEALED), 0);
+    report_own_seal(r, PG_REPLAY_DONE, RIG_LSN);
+    ck_assert_int_eq(rig_count(r, FRAME_SEALED), 1);
+}
+END_TEST
+
+START_TEST(a_counted_directory_on_a_timeline_of_no_term_gives_no_seal)
+{
+    struct rig *r = ask_for_seal(1 + PG_REPLAY_DONE);
+    r->pg.timeline = RIG_TIMELINE + 1;
+    report_own_seal(r, PG_REPLAY_DONE, RIG_LSN);
+    ck_assert_int_eq(rig_count(r, FRAME_SEALED), 0);
+}
+END_TEST
+
+START_TEST(the_last_wal_is_copied_from_a_standby_that_is_ahead_and_replays)
+{
+    struct rig *r = ask_for_seal(1 + PG_REPLAY_DONE);
+    report_own_seal(r, PG_REPLAY_DONE, RIG_LSN);
+    r->beat[DB3].pg.lsn = AHEAD;
+    rig_beat(r, DB3);
+    ck_assert_int_eq(r->core->goal.fetch_from, MEMBER_NONE);
+    r->beat[DB3].seal_replay = 1 + PG_REPLAY_RUNS;
+    rig_beat(r, DB3);
+    ck_assert_int_eq(r->core->goal.fetch_from, DB3);
+    ck_assert_uint_eq(r->core->goal.fetch_to, AHEAD);
+    report_own_seal(r, PG_REPLAY_DONE, AHEAD);
+    ck_assert_uint_eq(read_seal(r).sealed.lsn, AHEAD);
+}
+END_TEST
+
+START_TEST(nobody_is_followed_while_a_copy_may_add_wal)
+{
+    struct rig *r = ask_for_seal(1 + PG_REPLAY_RUNS);
+    r->beat[DB3].pg.lsn = AHEAD;
+    rig_beat(r, DB3);
+    report_own_seal(r, PG_REPLAY_DONE, RIG_LSN);
+    rig_sample(r);
+    ck_assert_int_eq(r->core->goal.fetch_from, DB3);
+    rig_decide(r, rig_takeover(r, 20, DB3));
+    ck_assert_int_eq(r->core->goal.kind, GOAL_SEAL);
+    ck_assert_int_eq(r->core->goal.fetch_from, MEMBER_NONE);
+    rig_sample(r);
+    ck_assert_int_eq(r->core->goal.kind, GOAL_FOLLOW);
+}
+END_TEST
+
+/* ---- db2 proposes ---- */
+
+static void collect_promises(struct rig *r)
+{
+    for (member_id id = W1; id <= W2; id++) {
+        static struct promised m;
+        m.accepted = r->core->disk.decided.proposal;
+        m.promise = (struct promise){.who = id,
+                                     .ballot = r->core->proposer.ballot,
+                                     .takeover = true,
+                                     .accepted = m.accepted.ballot,
+                                     .term = RIG_TERM,
+                                     .verdict = VERDICT_GONE};
+        rig_sign_promise(r, &m.promise);
+        rig_say(r, promised, FRAME_PROMISE, id, &m);
+    }
+}
+
+static void say_seal(struct rig *r, uint8_t says, lsn_t lsn, uint64_t backlog)
+{
+    struct sealed_statement s = {
+        .ballot = r->core->proposer.ballot,
+        .sealed = {.id = DB3, .dir = 103, .wal_term = RIG_TERM, .timeline = RIG_TIMELINE, .lsn = lsn},
+        .backlog_bytes = backlog};
+    r->beat[DB3].seal_replay = says;
+    rig_beat(r, DB3);
+    rig_sign_sealed(r, &s);
+    rig_say(r, sealed, FRAME_SEALED, DB3, &s);
+}
+
+static const struct record *find_proposed(const struct rig *r)
+{
+    return r->core->proposer.phase == PROPOSER_ACCEPT ? &r->core->proposer.proposal.record : NULL;
+}
+
+static const struct choice_row {
+    const char *name, *event;
+    lsn_t lsn; /* of db3 */
+    enum pg_replay own;
+    uint8_t says;
+    member_id proposed;
+} choice_rows[] = {
+    {"db3 replays the same WAL", NULL, RIG_LSN, PG_REPLAY_DONE, 1 + PG_REPLAY_RUNS, DB2},
+    {"db3 cannot read the same WAL", NULL, RIG_LSN, PG_REPLAY_DONE, 1 + PG_REPLAY_STUCK, DB2},
+    {"db3 replays more", "+replay-awaited", AHEAD, PG_REPLAY_DONE, 1 + PG_REPLAY_RUNS, MEMBER_NONE},
+    {"db3 has more and cannot read it", "+operator-needed", AHEAD, PG_REPLAY_DONE, 1 + PG_REPLAY_STUCK,
+     MEMBER_NONE},
+    {"neither can read its WAL", "+operator-needed", RIG_LSN, PG_REPLAY_STUCK, 1 + PG_REPLAY_STUCK,
+     MEMBER_NONE},
+    {"an older version's backlog is an incomplete record", NULL, AHEAD, PG_REPLAY_DONE, OLDER_VERSION, DB3},
+};
+
+START_TEST(only_a_standby_that_has_replayed_is_proposed)
+{
+    const struct choice_row *row = &choice_rows[_i];
+    struct rig *r = asking();
+    rig_clear(r);
+    collect_promises(r);
+    report_own_seal(r, row->own, RIG_LSN);
+    say_seal(r, row->says, row->lsn, 32);
+    rig_wait(r, row->event ? 1300 : 60);
+    EXPECT_INT(find_proposed(r) ? find_proposed(r)->primary : MEMBER_NONE, row->proposed, row);
+    EXPECT(!row->event || rig_said(r, row->event), row);
+    EXPECT(row->says != 1 + PG_REPLAY_RUNS || !rig_said(r, "+operator-needed"), row);
+}
+END_TEST
+
+START_TEST(the_seal_after_replay_replaces_the_one_before)
+{
+    struct rig *r = asking();
+    collect_promises(r);
+    say_seal(r, 1 + PG_REPLAY_RUNS, AHEAD, 32);
+    say_seal(r, 1 + PG_REPLAY_DONE, AHEAD, 0);
+    say_seal(r, 1 + PG_REPLAY_DONE, AHEAD, 32); /* a late duplicate */
+    report_own_seal(r, PG_REPLAY_DONE, RIG_LSN);
+    rig_wait(r, 60);
+    ck_assert(find_proposed(r) && find_proposed(r)->primary == DB3);
+}
+END_TEST
+
+START_TEST(an_accepted_loss_begins_the_timeline_where_replay_ends)
+{
+    struct rig *r = asking();
+    struct command m = rig_command(r, COMMAND_FAILOVER, DB2);
+    m.allow_data_loss = true;
+    rig_submit(r, &m);
+    report_own_seal(r, PG_REPLAY_STUCK, RIG_LSN);
+    collect_promises(r);
+    rig_wait(r, 60);
+    const struct record *proposed = find_proposed(r);
+    ck_assert(proposed && proposed->primary == DB2);
+    ck_assert_uint_eq(proposed->history[proposed->n_history - 1].switch_lsn, READABLE);
+    ck_assert_uint_eq(r->core->proposer.proposal.why.seals[0].sealed.lsn, RIG_LSN);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("seal_replay");
+    TCase *asked = suite_case(suite, "asked"), *proposing = suite_case(suite, "proposing");
+    tcase_add_loop_test(asked, a_seal_states_all_that_was_received_and_is_renewed_after_replay, 0, 2);
+    tcase_add_test(asked, an_older_proposer_is_answered_only_after_replay);
+    tcase_add_test(asked, a_counted_directory_on_a_timeline_of_no_term_gives_no_seal);
+    tcase_add_test(asked, the_last_wal_is_copied_from_a_standby_that_is_ahead_and_replays);
+    tcase_add_test(asked, nobody_is_followed_while_a_copy_may_add_wal);
+    tcase_add_loop_test(proposing, only_a_standby_that_has_replayed_is_proposed, 0, ROWS(choice_rows));
+    tcase_add_test(proposing, the_seal_after_replay_replaces_the_one_before);
+    tcase_add_test(proposing, an_accepted_loss_begins_the_timeline_where_replay_ends);
+    return suite_run(suite);
+}
