@@ -83,6 +83,10 @@
     X(RESTART_IN_SET, "L23", "a standby is restarted in turn while commits wait for it") \
     X(RESTART_TOGETHER, "L23", "a standby is restarted before the one before it confirms commits again") \
     X(STRICT_STAYS_HOME, "I11", "under strict a new primary's commits need not leave its site") \
+    X(SEAL_UNVERIFIED, "I8", "a seal trusts a reload to have disconnected the WAL receiver") \
+    X(DRIFT_IGNORED, "I2", "the sync set still counts after synchronous_standby_names was changed from outside") \
+    X(CAVEAT_DROPPED, "I12", "a failover is called proven although commits were made under unsafe settings") \
+    X(RECOVERY_PROVEN, "I12", "a failover after a quorum recovery is called proven") \
     X(FORMER_DATA_SERVED, "L22", "a directory of before an upgrade keeps its id and goes on")
 
 enum mutant {

@@ -1,5 +1,6 @@
 /* core.c: the door of the machine: start, step, deadline, check; dispatch of packets; the list of effects. */
 #include "mesh/core/core.h"
+#include "mesh/core/consensus/caveats.h"
 #include "mesh/core/state/core_state.h"
 #include "mesh/core/consensus/acceptor.h"
 #include "mesh/core/consensus/voter_history.h"
@@ -79,6 +80,8 @@ static void announce_decision(struct core *c, const struct record *before)
                    .timeline = r->timeline);
     if (r->term == before->term + 1)
         notice_decided(c, before);
+    if (r->term != before->term)
+        caveats_note_failover(c, before);
 }
 
 /* What a decision means for everybody but the voter, in the order in which one rests on the other; on disk before it is told. */

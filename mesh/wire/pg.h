@@ -206,6 +206,9 @@ struct pg_sample {
     uint32_t drift;           /* enum drift: what differs now */
     uint32_t sync_drifts;     /* how often a primary's synchronous_standby_names was found changed, since the agent's start */
     uint32_t cancelled_waits; /* commits whose wait for a standby was cancelled, since the agent's start */
+    lsn_t diverged_at;        /* the fork beyond which WAL was last put aside; 0: none was, or its end is unknown */
+    uint64_t diverged_bytes;
+    uint32_t diverged_commits;
     uint32_t slots_left; /* logical slots that would not go along with a change of primary; kept when we are none any more */
     uint32_t version;    /* as server_version_num; 0: not known */
     uint32_t installed;  /* major versions whose programs this host has: pg_installed of struct heartbeat */

@@ -11,6 +11,7 @@
 #ifndef PGMESH_MESH_WIRE_WIRE_H
 #define PGMESH_MESH_WIRE_WIRE_H
 
+#include "mesh/wire/caveat.h"
 #include "mesh/wire/frame.h"
 #include "mesh/wire/pg.h"
 #include "policy/durability.h"
@@ -226,6 +227,9 @@ struct heartbeat {
     struct host_sites hosts; /* members with a relay */
     uint8_t seal_replay; /* databases: 1 + enum pg_replay, DONE unless sealed; 0: its program seals only after replay */
     uint8_t rewinding;   /* databases: its goal is a rewind that has not finished */
+    uint32_t drift;          /* databases: enum drift, until no commit is at risk by it any more */
+    uint32_t cancelled;      /* the primary: cancelled waits whose commits no standby is known to have */
+    struct caveats caveats;
 #if defined PGMESH_PROTOCOL_NEXT || defined PGMESH_MUTANTS
     uint32_t
         next; /* what the version to come adds: test builds alone; the simulator looks into cores of both versions */

@@ -112,6 +112,8 @@
     X(NUM, who) X(NUM, counter) X(NUM, nonce) X(NUM, seq) X(NUM, dwell_us) X(NUM, rtt_us)
 #define HOST_SITE(X) \
     X(TEXT, site) X(NUM, up) X(NUM, connected) X(NUM, stalled) X(NUM, connecting) X(NUM, poolers) X(NUM, holding)
+#define CAVEAT(X) \
+    X(NUM, term) X(NUM, drift) X(NUM, cancelled) X(FLAG, measured) X(NUM, lost_bytes) X(NUM, lost_commits) X(REST, )
 #define HEARTBEAT(X) \
     X(PART, ballot, decided) X(PART, ballot, accepted) X(PART, ballot, promised) X(PART, ballot, sealed_for) \
     X(NUM, decided_term) X(NUM, accepted_term) X(FLAG, votes) X(FLAG, lost) X(NUM, request_term) X(NUM, request_ms) \
@@ -125,7 +127,8 @@
     X(LATER, connections) X(LATER, connections_max) X(LATER, archive_late) \
     X(LATER, parameters) X(WORDS, parameters_apart) X(LATER, pg_installed) X(LATER, restarted) \
     X(ROWS, host_site, hosts) \
-    X(LATER, seal_replay) X(LATER, rewinding) HEARTBEAT_NEXT(X) X(REST, )
+    X(LATER, seal_replay) X(LATER, rewinding) \
+    X(LATER, drift) X(LATER, cancelled) X(ROWS, caveat, caveats) HEARTBEAT_NEXT(X) X(REST, )
 /* What the neighbouring version to come adds: in the test build alone (docs/development.md, "Two versions"). */
 #ifdef PGMESH_PROTOCOL_NEXT
 #define HEARTBEAT_NEXT(X) X(LATER, next)
@@ -203,6 +206,7 @@
     X(pg_report, struct pg_report, PG_REPORT) \
     X(heard, struct heard, HEARD) \
     X(host_site, struct host_site, HOST_SITE) \
+    X(caveat, struct caveat, CAVEAT) \
     X(heartbeat, struct heartbeat, HEARTBEAT) \
     X(prepare, struct prepare, PREPARE) \
     X(promised, struct promised, PROMISED) \

@@ -160,7 +160,8 @@ static void work_seal(struct world *w, int i)
         kill_first(w, i);
     else if (p->phase == PG_DOWN && !p->torn)
         start_standby(w, i, -1);
-    else if (p->phase == PG_RECOVERY && !p->sealed && p->no_sessions && !p->started_sealed)
+    else if (p->phase == PG_RECOVERY && !p->sealed && !p->started_sealed &&
+             (p->no_sessions || (p->void_reloads && !MUTANT(SEAL_UNVERIFIED))))
         hand_start_op(w, i, OP_KILL, MS(rng_range(&w->rng, 100, 1500))); /* only a start proves the cut */
     else if (p->sealed && p->at.lsn < p->goal.fetch_to && p->fetched_seq != p->goal.seq &&
              seal_replay_state(p) == PG_REPLAY_DONE) {
@@ -474,7 +475,8 @@ void hand_op(struct world *w, int i, uint32_t op_seq)
         progress(w, i, PG_GOAL_REACHED);
         break;
     case OP_CUT:
-        p->upstream = -1;
+        if (!p->void_reloads || !MUTANT(SEAL_UNVERIFIED))
+            p->upstream = -1;
         wal_disconnect(w, i);
         if (p->sealed)
             break;
@@ -516,6 +518,7 @@ void hand_agent_lost(struct world *w, int i)
     p->order = (struct pg_sync_order){0};
     p->order_progress = PG_GOAL_RUNNING;
     p->order_lsn = 0;
+    p->sync_drifts = 0;
     p->sample_due = false;
     memset(&p->goal, 0, sizeof p->goal);
     p->goal.kind = GOAL_KEEP; /* a promotion under way ends as it began */
@@ -629,6 +632,7 @@ void hand_sample(struct world *w, int i, struct pg_sample *s)
         s->upstream_age_ms = (uint32_t)((w->now - p->last_msg) / MS(1));
     }
     s->flush_us = 300;
+    disobey_sample(w, i, s);
     if (w->now < p->forbidden) {
         s->preflight = PREFLIGHT_FORBIDDEN;
         strcpy(s->detail, "promote_program forbids it: exit status 1");

@@ -155,7 +155,7 @@ void pg_tick(struct world *w, int i)
             pg_set_phase(w, i, PG_RECOVERY);
         bool receives =
             (p->phase == PG_RECOVERY || p->phase == PG_STARTING) && p->upstream >= 0 && p->op != OP_CUT;
-        if (receives && !p->conn && w->now >= p->retry_at && !p->sealed)
+        if (receives && !p->conn && w->now >= p->retry_at && (!p->sealed || p->void_reloads))
             wal_connect(w, i);
         if (p->delay_ns) {
             if (w->now - p->beat_at > p->delay_ns) {
@@ -171,6 +171,7 @@ void pg_tick(struct world *w, int i)
             wal_broadcast(w, i);
     }
     if (w->m[i].up) {
+        disobey_poll(w, i);
         hand_poll_order(w, i);
         hand_work(w, i);
         if (w->now - p->sampled_at > (p->order_active || p->sealed ? MS(20) : MS(100)))

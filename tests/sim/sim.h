@@ -200,6 +200,7 @@ struct world {
     int top; /* index of the highest decided one, -1: the first record */
     bool i1_dirty;
     bool two_leases, early_votes; /* I1, L1 did not hold, and need not have (drift_ppm) */
+    int async_commits;            /* faults under which one client has synchronous_commit = off by default */
     bool lossy_command;           /* an operator accepted the loss of commits */
     bool commanded;               /* any operator's command that moves the primary */
     ns_t linked_since;            /* I5: healthy and linked since */
@@ -346,6 +347,10 @@ lsn_t seal_readable_end(const struct pg *p);
 enum pg_replay seal_replay_state(const struct pg *p);
 void seal_damage_wal(struct world *w, int i, uint32_t arg);
 bool seal_copy_wal(struct world *w, int i);
+void disobey_alter_system(struct world *w, int i);
+void disobey_notice_setting(struct world *w, int i);
+void disobey_poll(struct world *w, int i);
+void disobey_sample(const struct world *w, int i, struct pg_sample *s);
 void hand_changed(struct world *w, int i);
 void hand_agent_lost(struct world *w, int i);
 void hand_start_op(struct world *w, int i, enum op op, ns_t lasts);
@@ -364,6 +369,7 @@ struct content wal_normal(const struct world *w, struct content c);
 lsn_t wal_common(const struct world *w, struct content a, struct content b);
 uint16_t wal_branch(struct world *w, uint32_t timeline, struct content from, uint64_t term, member_id maker);
 uint64_t wal_term(const struct world *w, struct content c);
+void wal_reload(struct world *w, int i, const struct sync_set *set, bool at_once);
 void wal_setting(struct world *w, int i, const struct sync_set *set, bool at_once);
 void wal_disconnect(struct world *w, int standby);
 void wal_disconnect_all(struct world *w, int primary);

@@ -78,7 +78,10 @@ struct world;
     X(CMD_REST, "maintenance-on", AT_ONCE)              \
     X(CMD_REST_END, "maintenance-off", AT_ONCE)         \
     X(WAL_UNREADABLE, "unreadable-wal", HEALED)         \
-    X(NO_SESSIONS, "no-sessions", HEALED)
+    X(NO_SESSIONS, "no-sessions", HEALED)               \
+    X(ALTER_SYSTEM, "alter-system", AT_ONCE)            \
+    X(ASYNC_COMMIT, "async-commit", HEALED)             \
+    X(VOID_RELOAD, "void-reload", HEALED)
 enum fault_kind {
 #define X(name, text, end) FAULT_##name,
     FAULT_LIST(X)
@@ -175,6 +178,10 @@ void plan_barred_ahead(struct world *w);
 void plan_unreadable_ahead(struct world *w);
 void plan_replay_backlog(struct world *w);
 void plan_damaged_elect(struct world *w);
+void plan_altered_setting(struct world *w);
+void plan_async_commits(struct world *w);
+void plan_void_reload(struct world *w);
+void plan_lossy_recovery(struct world *w);
 void plan_first_start(struct world *w);
 void plan_frozen_briefly(struct world *w);
 void plan_silent_briefly(struct world *w);

@@ -45,6 +45,9 @@ struct branch { /* one history of WAL: made by initdb or a promotion, written by
     member_id maker;
     lsn_t acked; /* highest commit that a client was told about */
     ns_t acked_at;
+    lsn_t unsynced, unflushed; /* the same under an altered synchronous_standby_names, and synchronous_commit */
+    lsn_t announced;           /* of the latter, the highest that a heartbeat has warned of; and that heartbeat */
+    uint64_t announced_nonce, announced_seq;
 };
 enum { BRANCH_ROOT = 0, BRANCH_NONE = 0xffff };
 struct content { /* what lies in a data directory: all of `branch` and its parents up to `lsn` */
@@ -137,6 +140,11 @@ struct pg {
     uint32_t waits_view;         /* the newest setting that they know */
     struct sender sender[SIM_MEMBERS];
     lsn_t wait[SIM_CLIENTS]; /* commits not yet acknowledged, 0 none */
+    bool altered;             /* the setting was changed from outside, and some backend may still have that */
+    ns_t noticed_at;          /* when the agent will find it out; 0: it has */
+    struct sync_set intended; /* what it then puts back */
+    uint32_t sync_drifts;
+    bool void_reloads; /* a standby's reloads apply nothing */
     /* order */
     bool order_active, order_written;
     struct pg_sync_order order;

@@ -58,18 +58,28 @@ static const struct sync_set *setting(const struct pg *p, uint32_t number)
     return &p->setting[number % 16];
 }
 
+static void answer_client(struct world *w, int i, int c)
+{
+    struct pg *p = &w->m[i].pg;
+    inv_i9_ack(w, i);
+    p->wait[c] = 0;
+    w->acks++;
+    world_push(w, w->now + MS(rng_range(&w->rng, 2, 40)), EV_CLIENT, i, c, p->start, 0);
+}
+
 static void acknowledge(struct world *w, int i, lsn_t upto)
 {
     struct pg *p = &w->m[i].pg;
     for (int c = 0; c < SIM_CLIENTS; c++) {
         if (p->wait[c] == 0 || p->wait[c] > upto)
             continue;
-        inv_i9_ack(w, i);
-        inv_i2_acked(w, i, p->wait[c]);
-        inv_i11_acked(w, i, p->wait[c]);
-        p->wait[c] = 0;
-        w->acks++;
-        world_push(w, w->now + MS(rng_range(&w->rng, 2, 40)), EV_CLIENT, i, c, p->start, 0);
+        if (p->altered && !p->waits_known) {
+            inv_i12_acked(w, i, p->wait[c]);
+        } else {
+            inv_i2_acked(w, i, p->wait[c]);
+            inv_i11_acked(w, i, p->wait[c]);
+        }
+        answer_client(w, i, c);
     }
 }
 
@@ -98,12 +108,11 @@ static void release_waiters(struct world *w, int i, int who)
 }
 
 /* A new synchronous_standby_names: written and reloaded now, known by each process at its own time. */
-void wal_setting(struct world *w, int i, const struct sync_set *set, bool at_once)
+void wal_reload(struct world *w, int i, const struct sync_set *set, bool at_once)
 {
     struct pg *p = &w->m[i].pg;
     p->setting_now++;
     p->setting[p->setting_now % 16] = *set;
-    lemma_setting(w, i, set, 0);
     if (at_once) {
         p->waits_known = set->n > 0 || set->k > 0;
         p->waits_view = p->setting_now;
@@ -118,6 +127,14 @@ void wal_setting(struct world *w, int i, const struct sync_set *set, bool at_onc
         if (k == i || p->sender[k].up)
             world_push(w, w->now + late, EV_LEARN, i, k, p->setting_now, p->start);
     }
+}
+
+/* The same by the hand. */
+void wal_setting(struct world *w, int i, const struct sync_set *set, bool at_once)
+{
+    disobey_notice_setting(w, i);
+    lemma_setting(w, i, set, 0);
+    wal_reload(w, i, set, at_once);
 }
 
 /* A process comes round to the signal and reads the file as it is by then: perhaps a newer setting than the one that it
@@ -180,6 +197,10 @@ void wal_flushed(struct world *w, int i, int client, uint32_t start, lsn_t lsn)
     wal_broadcast(w, i);
     if (!p->waits_known)
         acknowledge(w, i, lsn);
+    else if (client == 0 && w->async_commits) {
+        inv_i12_acked(w, i, lsn);
+        answer_client(w, i, client);
+    }
 }
 
 /* ---- streaming ---------------------------------------------------------------------------------------------------------- */

@@ -102,11 +102,13 @@ static void look_at_heartbeat(struct world *w, int i, const struct frame *f)
         violate(w, "I10", "%s sends a heartbeat that no reader takes", world_name(w, i));
     lemma_waits(w, i);
     lemma_heartbeat(w, i, &h);
+    inv_i12_heartbeat(w, i, f);
     bool ready = h.pg.ready;
     if (ready && (!m->ready || m->ready_term != h.decided_term)) {
         TELL(w, "%s is ready in term %llu", world_name(w, i), (unsigned long long)h.decided_term);
         m->ready_term = h.decided_term;
         m->ready = true;
+        inv_i12_ready(w, i);
         inv_i2_ready(w, i);
     }
     if (m->ready != ready)

@@ -8,6 +8,7 @@
 
 #include "mesh/cli/common/client.h"
 #include "mesh/cli/history/why.h"
+#include "mesh/io/client/loss_report.h"
 
 enum { STORY_BEFORE_US = 2000000, STORY_AFTER_US = 30000000 };
 
@@ -88,9 +89,10 @@ void why_measure(const struct why *w, struct why_measured *m)
                                .follower_us = -1,
                                .outage_ms = -1,
                                .gap_bytes = -1};
+    loss_report_copy(w->answer, json_object_get(w->answer, "measured")); /* from a saved document */
     m->decided_us = json_number(w->answer, "at_us", -1);
     m->proven = dossier_takes_over(&w->dossier) && w->dossier.valid && w->dossier.seals_enough &&
-                w->dossier.certificate.proposal.record.durability != DURABILITY_ASYNC;
+                seals_prove_no_loss(&w->dossier.certificate.proposal) && !loss_report_has_caveat(w->answer);
     json_array_foreach((json_t *)events, i, one)
     {
         if (!why_story(w, one))
@@ -127,10 +129,11 @@ const char *why_lost(const struct why *w, const struct why_measured *m)
     bool allowed = p->why.has_command && p->why.command.allow_data_loss;
     if (m->proven)
         return "no acknowledged commit lost (proven by the seals)";
-    if (m->gap_bytes < 0)
-        return allowed ? "an operator allowed loss; how much is not known" : "what was lost is not known";
-    return text("%s of WAL last heard of were lost%s", text_bytes(m->gap_bytes),
-                allowed ? ", as an operator allowed" : "");
+    json_t *report = w->answer ? json_copy(w->answer) : json_object();
+    json_object_set_new(report, "gap_bytes", json_integer(m->gap_bytes));
+    const char *clause = loss_report_clause(report);
+    json_decref(report);
+    return allowed ? text("an operator accepted data loss; %s", clause) : clause;
 }
 
 const char *why_name(const struct why *w, member_id id)

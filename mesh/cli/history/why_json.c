@@ -4,6 +4,7 @@
 
 #include "mesh/cli/common/client.h"
 #include "mesh/cli/history/why.h"
+#include "mesh/io/client/loss_report.h"
 
 static json_t *promises_json(const struct why *w)
 {
@@ -74,10 +75,12 @@ static json_t *measured_json(const struct why *w)
                                span_json(m.sealed_us >= m.asked_us ? m.sealed_us : m.asked_us, m.decided_us),
                                "promote_ms", span_json(m.decided_us, m.ready_us), "first_follower_ms",
                                span_json(m.decided_us, m.follower_us));
-    return json_pack("{s:o,s:s?,s:b,s:o,s:o}", "outage_ms",
+    json_t *out = json_pack("{s:o,s:s?,s:b,s:o,s:o}", "outage_ms",
                      m.outage_ms < 0 ? json_null() : json_integer(m.outage_ms), "observer",
                      m.outage_ms < 0 ? NULL : m.observer, "nothing_lost_proven", m.proven, "gap_bytes",
                      m.gap_bytes < 0 ? json_null() : json_integer(m.gap_bytes), "phases", phases);
+    loss_report_copy(out, w->answer);
+    return out;
 }
 
 /* What the certificate is verified with beside the cluster file, so that the document is enough. */

@@ -44,7 +44,7 @@ static const char *lost_text(const struct why *w, const struct why_measured *m)
 {
     if (m->proven)
         return "nothing was lost";
-    return m->gap_bytes == 0 ? "nothing is known to be lost" : why_lost(w, m);
+    return why_lost(w, m);
 }
 
 void why_sentence(const struct why *w, const struct why_measured *m, struct line *l)

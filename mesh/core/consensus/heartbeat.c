@@ -2,6 +2,7 @@
 #include "mesh/core/consensus/heartbeat.h"
 
 #include "mesh/core/consensus/acceptor.h"
+#include "mesh/core/consensus/caveats.h"
 #include "mesh/core/consensus/voter_history.h"
 #include "mesh/core/consensus/lease_grants.h"
 #include "mesh/core/state/members.h"
@@ -101,6 +102,7 @@ enum reject heartbeat_hear(struct core *c, const struct frame *f, const uint8_t 
     if (from == f->origin)
         notice_link(c, member_index(c, from), self);
     notice_outage(c, member_index(c, f->origin));
+    caveats_hear(c, &h);
     if (self)
         members_heard_of_self(c, self);
     members_find_epoch(c);
@@ -223,6 +225,7 @@ void heartbeat_fill(struct core *c, struct heartbeat *h)
         h->request_ms = c->hold.ask_ms;
     }
     grant_fill(c, h);
+    caveats_fill(c, h);
     if (c->role == ROLE_DATABASE)
         fill_postgres(c, h);
     if (c->role == ROLE_OBSERVER && c->sample.sql_term == decided(c)->term &&

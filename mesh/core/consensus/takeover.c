@@ -166,6 +166,8 @@ bool takeover_possible(const struct core *c)
 
 bool takeover_expected(const struct core *c)
 {
+    if (c->drift.withdraw && decided(c)->durability != DURABILITY_ASYNC)
+        return false; /* The standbys may lack acknowledged commits. */
     for (int i = 0; i < c->n_members; i++) {
         const struct pg_report *g = &c->peers[i].beat.pg;
         const struct sealed s = {.id = c->members[i].id, .dir = g->dir, .lsn = g->lsn};

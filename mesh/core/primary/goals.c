@@ -10,6 +10,7 @@
 
 #include "mesh/core/consensus/sealing.h"
 #include "mesh/core/primary/clone_turn.h"
+#include "mesh/core/primary/drift.h"
 #include "mesh/core/state/members.h"
 #include "mesh/core/state/notice.h"
 #include "mesh/core/state/operation.h"
@@ -89,6 +90,7 @@ void on_sample(struct core *c, const struct pg_sample *s)
     if (c->role != ROLE_DATABASE)
         return;
     notice_followers(c);
+    drift_take_sample(c);
     rebuilt(c);
     adopt(c);
     foreign_tell(c);

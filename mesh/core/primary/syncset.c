@@ -8,6 +8,7 @@
  * does not change.  Every member of a set is a (member, data directory): a re-cloned standby is another one. */
 #include "mesh/core/primary/syncset.h"
 
+#include "mesh/core/primary/drift.h"
 #include "mesh/core/state/members.h"
 #include "mesh/core/state/operation.h"
 #include "mesh/core/consensus/proposer.h"
@@ -239,7 +240,7 @@ static void order(struct core *c)
     memset(o, 0, sizeof *o);
     o->seq = seq;
     o->set = set;
-    o->from_empty = set.k && maybe_empty;
+    o->from_empty = set.k && (maybe_empty || c->drift.unproven_wait);
     for (int k = 0; k <= (r->joint ? 1 : 0); k++)
         for (int i = 0; i < r->sync[k].n; i++)
             o->before[o->n_before++] = r->sync[k].m[i];
@@ -258,6 +259,7 @@ static bool in_force(struct core *c)
         u->running = false;
         u->known = c->sample.sync_progress == PG_GOAL_REACHED;
         u->in_force = c->sample.sync_lsn;
+        c->drift.unproven_wait &= !u->known;
     }
     if (u->running && instant_elapsed_most(c->now, u->ordered).ns > span_ms(ORDER_MS).ns)
         u->running = false;
@@ -374,6 +376,14 @@ void syncset_drive(struct core *c)
     if (r->system_id == 0 || c->sample.timeline != r->timeline)
         return;
     two_sites_tell(c);
+    bool withdrawn = c->drift.withdraw;
+    if (drift_withdraw_set(c))
+        return;
+    /* A withdrawn set is formed again at once, so that PostgreSQL is not told in between to wait for nobody. */
+    if (withdrawn)
+        change_set(c);
+    if (c->proposer.phase != PROPOSER_IDLE)
+        return;
     bool force = in_force(c);
     if (!r->joint) {
         c->upkeep.turned = instant_never();

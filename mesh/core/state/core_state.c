@@ -123,6 +123,14 @@ bool lease_held(const struct core *c)
            !instant_due_any(c->now, h->until);
 }
 
+struct commit_risk commits_at_risk(const struct core *c)
+{
+    const struct drift_state *d = &c->drift;
+    uint32_t names = d->withdraw ? DRIFT_SYNC_NAMES : 0;
+    return (struct commit_risk){.drift = c->sample.drift | d->fresh.drift | d->batch.drift | names,
+                                .cancelled = d->fresh.cancelled + d->batch.cancelled};
+}
+
 /* ---- effects --------------------------------------------------------------------------------------------------- */
 
 struct effect *effect_add(struct core *c, enum effect_kind kind)

@@ -26,6 +26,8 @@
  *   lease_grants.c       what the voters have granted to us                                      (hold.granted)
  *   primary.c    the lease, health, release, readiness                                   (hold)
  *   spread.c     commits on two sites: which standbys confirm                            (upkeep.one_site)
+ *   drift.c      PostgreSQL did not wait for the sync set                                (drift)
+ *   caveats.c    what is in doubt about the latest failovers                             (caveats)
  *   syncset.c    upkeep of the sync set                                                  (upkeep)
  *   right.c      who may order what                                                      (reads only)
  *   pending.c    orders that wait for a second person                                    (pending)
@@ -265,6 +267,30 @@ struct written {
     bool told; /* people know that too much is missing here */
 };
 
+/* Why commits that clients were told of may be on no standby's disk. */
+struct commit_risk {
+    uint32_t drift; /* enum drift */
+    uint32_t cancelled;
+};
+
+struct drift_state {
+    uint32_t sync_drifts, cancelled_waits; /* the sample's counters, as far as they were taken in */
+    bool withdraw;      /* the sync set is void, and the record does not say so yet or the setting is still wrong */
+    bool unproven_wait; /* no commit has been seen to wait since then */
+    struct commit_risk fresh, batch;
+    instant batched;
+    lsn_t mark; /* the batch is safe once the standbys have flushed this; 0: not known yet */
+};
+
+struct caveat_state {
+    struct caveats known;
+    uint64_t handed_over; /* the latest term whose primary passed on all its WAL */
+    struct caveat own;    /* of the failover that ended our term, until we follow again; term 0: none */
+    dir_id own_dir;       /* from which we served */
+    uint64_t measured_term;
+    instant measured;
+};
+
 struct sealing {
     bool active;
     struct ballot ballot;
@@ -327,6 +353,8 @@ struct core {
     struct proposer proposer;
     struct hold hold;
     struct upkeep upkeep;
+    struct drift_state drift;
+    struct caveat_state caveats;
     struct operation operation;
     struct tending tending;
     struct sealing sealing;
@@ -381,6 +409,8 @@ bool reform_in_force(const struct core *c);
 bool upgrade_undecided(const struct core *c);
 /* We are the primary, and hold the lease that says so. */
 bool lease_held(const struct core *c);
+/* The drift of our PostgreSQL now, and what still puts earlier commits at risk. */
+struct commit_risk commits_at_risk(const struct core *c);
 
 struct effect *effect_add(struct core *c, enum effect_kind kind);
 /* The state on disk, as it is now: an effect. */

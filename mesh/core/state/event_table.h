@@ -14,6 +14,7 @@
 #define EVENT_FIELD_LIST(X) \
     X(backlog_bytes,   NUMBER, "WAL that a standby has received but not replayed") \
     X(barred,          TEXT,   "the standby that has the last commits but must not be promoted") \
+    X(cancelled_waits, NUMBER, "commits whose wait for a standby was cancelled") \
     X(code,            ANSWER, "the code of the answer to a command") \
     X(considered_ms,   NUMBER, "how long a failover has been considered") \
     X(databases,       NUMBER, "the number of database servers") \
@@ -24,6 +25,8 @@
     X(gap_bytes,       NUMBER, "WAL that the previous primary reported and the new one lacks") \
     X(goal,            TEXT,   "the target state of PostgreSQL") \
     X(lease_ms,        NUMBER, "the requested lease") \
+    X(lost_bytes,      NUMBER, "WAL that the previous primary had beyond the fork") \
+    X(lost_commits,    NUMBER, "commit records in that WAL, acknowledged or not") \
     X(lsn,             TEXT,   "a WAL position") \
     X(max_loss_kb,     NUMBER, "the setting max_loss") \
     X(member,          TEXT,   "the member that the event is about") \
@@ -41,6 +44,7 @@
     X(reform,          NUMBER, "the number of the quorum recovery") \
     X(role,            TEXT,   "the role of an operator or member") \
     X(sealed,          NUMBER, "the number of sealed standbys") \
+    X(settings,        TEXT,   "names of PostgreSQL settings") \
     X(site,            TEXT,   "the primary's site") \
     X(system_id,       ID,     "the cluster's system identifier") \
     X(term,            NUMBER, "the term that the event is about") \
@@ -132,6 +136,18 @@
     X(GAP, "+gap", INFO, "gap_bytes former primary lsn", \
       "How much WAL the previous primary had reported beyond the start of the new timeline.", \
       "{gap_bytes} bytes of WAL of {former} were last heard of beyond where {primary} goes on ({lsn})") \
+    X(UNPROVEN_DRIFT, "+unproven", WARNING, "term settings", \
+      "The seals of a failover do not prove that nothing was lost, because the last commits were made under unsafe settings.", \
+      "the failover to term {term} may have lost commits that were acknowledged under an unsafe value of {settings}") \
+    X(UNPROVEN_CANCELLED, "+unproven", WARNING, "term cancelled_waits", \
+      "A failover may have lost commits that returned with a warning because their wait for a standby was cancelled.", \
+      "the failover to term {term} may have lost {cancelled_waits} commit{cancelled_waits:s} whose wait for a standby was cancelled") \
+    X(DIVERGED, "+diverged", INFO, "term lost_bytes lost_commits", \
+      "The previous primary is back and has compared its WAL with the new timeline. If the failover is proven, none of these commits was acknowledged.", \
+      "the previous primary had {lost_commits} commit{lost_commits:s} ({lost_bytes} bytes of WAL) that term {term} does not have") \
+    X(NOT_DIVERGED, "+diverged", INFO, "term lost_bytes lost_commits", \
+      "The previous primary is back and had nothing beyond the start of the new timeline.", \
+      "the previous primary had no WAL that term {term} does not have") \
     /* The primary */ \
     X(READY, "+ready", INFO, "term timeline", \
       "This primary accepts writes.", \
@@ -154,6 +170,9 @@
     X(RELEASED_PLANNED, "+released", INFO, "primary term reason ordered_by", \
       "A primary gave up its term for a switchover.", \
       "{primary} gave up term {term}: {reason}") \
+    X(SYNC_WITHDRAWN, "+sync-withdrawn", WARNING, "primary", \
+      "`synchronous_standby_names` was changed outside pgmesh. No standby is promoted automatically until the setting is restored and the standbys have caught up.", \
+      "{primary} may have acknowledged commits without its standbys; automatic failover waits until they have caught up") \
     X(SYNC_EMPTY, "+sync-empty", WARNING, "", \
       "No synchronous standby is left, so no automatic failover is possible.", \
       "no standby is left: only this primary may come back by itself") \

@@ -1,6 +1,7 @@
 #define _GNU_SOURCE
 #include "mesh/io/client/status_summary.h"
 
+#include "mesh/io/client/loss_report.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/client/status_warnings.h"
 #include "mesh/io/system/json.h"
@@ -259,12 +260,11 @@ const char *summary_vote(const struct view_member *m)
 
 const char *summary_lost(const json_t *row)
 {
-    long long bytes = json_number(row, "gap_bytes", -1);
     if (json_object_get(row, "nothing_lost_proven") == NULL)
         return "–";
     if (json_flag(row, "nothing_lost_proven"))
         return "none (proven)";
-    return bytes < 0 ? "not known" : text("%s heard of", text_bytes(bytes));
+    return loss_report_cell(row);
 }
 
 static const char *time_of(const json_t *row, const char *key)

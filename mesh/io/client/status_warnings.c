@@ -68,6 +68,20 @@ static const char *words_of(const struct view *v, const struct view_member *m, e
                       : text("%s (\"pgmesh doctor\" on its host tells more)", table[which].words);
 }
 
+static void add_drift(json_t *list, const struct view_member *m)
+{
+    const char *settings = json_text(m->json, "unsafe_settings");
+    long long cancelled = json_number(m->json, "cancelled_waits", 0);
+    if (*settings != '\0')
+        json_array_append_new(
+            list, json_string(text("%s: PostgreSQL runs with an unsafe value of %s", m->name, settings)));
+    if (cancelled > 0)
+        json_array_append_new(
+            list,
+            json_string(text("%s: %lld commit%s may be on no standby, because the wait for one was cancelled",
+                             m->name, cancelled, cancelled == 1 ? "" : "s")));
+}
+
 json_t *status_warnings_list(const struct view *v, bool notes)
 {
     json_t *list = json_array();
@@ -76,6 +90,8 @@ json_t *status_warnings_list(const struct view *v, bool notes)
     for (int i = 0; i < v->n; i++) {
         const struct view_member *m = &v->members[i];
         bool serves = m->heard && (m->ready || m->streaming);
+        if (m->heard && !notes)
+            add_drift(list, m);
         for (enum concern c = 0; c < CONCERNS && serves; c++)
             if (table[c].note == notes && (m->is_primary || !table[c].of_primary) &&
                 view_has_finding(m, table[c].finding))

@@ -446,6 +446,9 @@ void view_estimate(const struct view *v, struct view_estimate *e)
         e->bytes_at_risk = primary->lsn < 0 || e->who->lsn < 0 ? -1
                            : primary->lsn > e->who->lsn        ? primary->lsn - e->who->lsn
                                                                : 0;
+    for (int i = 0; i < v->n; i++)
+        if ((&v->members[i] == primary || v->members[i].in_sync) && json_flag(v->members[i].json, "commits_at_risk"))
+            e->bytes_at_risk = -1;
 }
 
 static bool set_waits(const struct view *v, const char *key)

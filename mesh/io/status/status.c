@@ -76,6 +76,7 @@ struct sight {
     uint32_t pg_version;             /* 0: not known */
     uint32_t pg_installed;           /* as in struct heartbeat */
     uint32_t sql_seen_ms, outage_ms;
+    struct commit_risk risk;
     uint32_t flush_us;
     uint32_t connections, connections_max, archive_late; /* as in a heartbeat */
     int64_t quarantine_ms; /* -1: not known */
@@ -114,6 +115,7 @@ static void see_self(const struct core *c, struct sight *s)
     s->pg_installed = p->installed;
     s->outage_ms = notice_outage_ms(c);
     s->flush_us = p->flush_us;
+    s->risk = commits_at_risk(c);
     s->connections = p->connections;
     s->connections_max = p->connections_max;
     s->archive_late = p->phase == PG_PRIMARY && p->archive_wait_s != EVIDENCE_NEVER ? p->archive_wait_s + 1 : 0;
@@ -138,6 +140,7 @@ static void see_peer(const struct core *c, int index, instant now, struct sight 
     s->sql_seen_ms = p->beat.sql_seen_ms;
     s->outage_ms = p->beat.decided_term == decided(c)->term ? p->beat.outage_ms : EVIDENCE_NEVER;
     s->flush_us = p->beat.flush_us;
+    s->risk = (struct commit_risk){.drift = p->beat.drift, .cancelled = p->beat.cancelled};
     s->connections = p->beat.connections;
     s->connections_max = p->beat.connections_max;
     s->archive_late = p->beat.archive_late;
@@ -215,6 +218,12 @@ static void add_database(json_t *out, const struct core *c, const struct sight *
     json_object_set_new(out, "readers", json_boolean(s->readers));
     json_object_set_new(out, "delay_ms", json_integer(s->delay_ms));
     json_object_set_new(out, "preflight", preflight_json(s->pg.preflight));
+    char settings[DRIFT_NAMES_SIZE];
+    json_object_set_new(out, "unsafe_settings",
+                        *drift_format(settings, s->risk.drift) ? json_string(settings) : json_null());
+    json_object_set_new(out, "cancelled_waits", json_integer(s->risk.cancelled));
+    json_object_set_new(out, "commits_at_risk",
+                        json_boolean((s->risk.drift & DRIFT_RISKS_COMMITS) || s->risk.cancelled));
     json_object_set_new(out, "trouble", s->trouble[0] ? status_text(s->trouble) : json_null());
     json_object_set_new(out, "server_version_num", s->pg_version ? json_integer(s->pg_version) : json_null());
     json_object_set_new(out, "pg_installed", installed_json(s->pg_installed));
@@ -319,7 +328,7 @@ static bool healthy(const struct status_view *v)
     const struct record *r = decided(c);
     struct sight p = see(c, r->primary, v->now);
     bool good = r->primary != MEMBER_NONE && strcmp(p.state, "up") == 0 && p.pg.ready && !c->vouching.twin &&
-                !(p.pg.preflight & PREFLIGHT_COMMITS_WAIT);
+                !(p.pg.preflight & PREFLIGHT_COMMITS_WAIT) && !(p.risk.drift & (DRIFT_SYNC_NAMES | DRIFT_FSYNC));
     for (int i = 0; i < r->voters.n; i++) {
         struct sight s = see(c, r->voters.v[i].id, v->now);
         good = good && (record_rests(r, r->voters.v[i].id) || (strcmp(s.state, "up") == 0 && s.votes));

@@ -1,5 +1,6 @@
 /* status_past.c: the past: what the journal holds. */
 #define _GNU_SOURCE
+#include "mesh/io/client/loss_report.h"
 #include "mesh/io/status/status.h"
 
 #include "mesh/core/state/core_state.h"
@@ -118,18 +119,6 @@ static const char *kind_of(const struct proposal *p, bool planned)
     return released == 0 ? "failover" : planned ? "switchover" : "handover";
 }
 
-/* Do the seals prove that no acknowledged commit is missing? */
-static bool proven(const struct proposal *p)
-{
-    struct sealed seals[DATABASES_MAX];
-    struct record base = p->record;
-    base.primary = p->why.former;
-    base.primary_dir = p->why.former_dir;
-    for (int i = 0; i < p->why.n_seals; i++)
-        seals[i] = p->why.seals[i].sealed;
-    return p->record.durability != DURABILITY_ASYNC && seals_suffice(&base, seals, p->why.n_seals);
-}
-
 /* Why a term was given up: by "+released". */
 struct released {
     uint64_t term;
@@ -194,7 +183,7 @@ static void tell_certificate(struct telling *t, const struct journal_line *line)
                   "at", when_json(line->at_us), "at_us", (json_int_t)line->at_us, "kind",
                   kind_of(p, released && t->released.planned), "voters_agreed", (int)t->cert.n_accepted);
     if (p->why.takeover) {
-        json_object_set_new(t->last, "nothing_lost_proven", json_boolean(proven(p)));
+        json_object_set_new(t->last, "nothing_lost_proven", json_boolean(seals_prove_no_loss(p)));
         json_object_set_new(t->last, "lsn", begins_at(p));
         json_object_set_new(t->last, "reason",
                             p->why.has_command                ? ordered_json(t->v->cluster, &p->why.command)
@@ -232,6 +221,15 @@ static void tell_event(struct telling *t, const struct journal_line *line)
     json_decref(fields);
 }
 
+/* What is learned about a failover may be journaled long after it, even in a later term. */
+static void add_to_loss_report(json_t *failover, const struct journal_line *line)
+{
+    json_t *fields = journal_line_fields(line);
+    if (json_number(fields, "term", -1) == json_number(failover, "term", 0))
+        loss_report_add(failover, fields);
+    json_decref(fields);
+}
+
 static bool tell(void *arg, const struct journal_line *line)
 {
     struct telling *t = arg;
@@ -240,6 +238,9 @@ static bool tell(void *arg, const struct journal_line *line)
         tell_certificate(t, line);
     if (line->kind == JOURNAL_EVENT && line->term == t->term && t->last)
         tell_event(t, line);
+    if (line->kind == JOURNAL_EVENT && loss_report_takes(line->name))
+        for (size_t i = 0; i < json_array_size(t->list); i++)
+            add_to_loss_report(json_array_get(t->list, i), line);
     return true;
 }
 
@@ -535,6 +536,14 @@ static json_t *whole_events(const struct past *p, const struct status_view *v)
     return out;
 }
 
+static bool gather_story(void *arg, const struct journal_line *line)
+{
+    struct past *p = arg;
+    if (line->kind == JOURNAL_EVENT && loss_report_takes(line->name))
+        add_to_loss_report(p->found, line);
+    return gather(&p->events, line);
+}
+
 json_t *status_past_go(struct past *p, const struct status_view *v)
 {
     p->telling.v = v;
@@ -545,7 +554,7 @@ json_t *status_past_go(struct past *p, const struct status_view *v)
                    ? NULL
                    : begin_story(p, v);
     case PAST_STORY:
-        if (journal_reading_go(&p->reading, JOURNAL_EVENT, gather, &p->events))
+        if (journal_reading_go(&p->reading, JOURNAL_EVENT, gather_story, p))
             return NULL;
         json_object_set(p->found, "events", p->events.list);
         return json_incref(p->found);

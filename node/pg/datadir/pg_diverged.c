@@ -139,7 +139,7 @@ static lsn_t wal_end(struct hand *h, uint32_t timeline, lsn_t start)
     snprintf(from, sizeof from, "%X/%X", (unsigned)(start >> 32), (unsigned)start);
     snprintf(number, sizeof number, "%u", timeline);
     run = (struct pg_run){.program = "pg_waldump",
-                          .args = {"-p", wal, "-t", number, "-s", from, "--stats", NULL}};
+                          .args = {"-p", wal, "-t", number, "-s", from, "--stats=record", NULL}};
     pg_run(h, &run);
     return end_in(run.output);
 }
@@ -280,6 +280,24 @@ static bool write_summary(const char *folder, const char *head, int segments)
     return ok && pg_process_sync_tree(folder);
 }
 
+/* Adds up the rows of pg_waldump's statistics for COMMIT and COMMIT_PREPARED. */
+static uint32_t count_commits(const char *statistics)
+{
+    unsigned long commits = 0;
+    for (const char *row = statistics; (row = strstr(row, "Transaction/COMMIT")); row++)
+        commits += strtoul(row + strcspn(row, " "), NULL, 10);
+    return commits < UINT32_MAX ? (uint32_t)commits : UINT32_MAX;
+}
+
+static void report_divergence(struct hand *h, lsn_t at, uint64_t bytes)
+{
+    hand_edit(h);
+    h->sample.diverged_at = at;
+    h->sample.diverged_bytes = bytes;
+    h->sample.diverged_commits = count_commits(run.output);
+    hand_post(h);
+}
+
 bool pg_diverged_keep(struct hand *h, const struct pg_control *control, const struct pg_fork *fork,
                       uint64_t *bytes)
 {
@@ -290,8 +308,10 @@ bool pg_diverged_keep(struct hand *h, const struct pg_control *control, const st
         return false;
     lsn_t end = wal_end(h, fork->timeline, fork->at > fork->began ? fork->at : fork->began);
     *bytes = end >= fork->at ? end - fork->at : UINT64_MAX;
-    if (*bytes != UINT64_MAX)
+    if (*bytes != UINT64_MAX) {
         snprintf(size, sizeof size, "%" PRIu64 " bytes", *bytes);
+        report_divergence(h, fork->at, *bytes);
+    }
     snprintf(head, sizeof head, "timeline %u, left at %X/%X, ended at %X/%X: %s; ", fork->timeline,
              (unsigned)(fork->at >> 32), (unsigned)fork->at, (unsigned)(end >> 32), (unsigned)end, size);
     if (!kept_before(base, head, folder, sizeof folder)) {

@@ -368,6 +368,9 @@ static void befall(struct world *w, const struct fault *f, int via)
     case FAULT_KEY_THIEF: rotate_thief(w, f->who); break;
     case FAULT_START_FAILS: m->pg.refuses = true; break;
     case FAULT_FORBIDS: m->pg.forbids = true; break;
+    case FAULT_ALTER_SYSTEM: disobey_alter_system(w, f->who); break;
+    case FAULT_ASYNC_COMMIT: w->async_commits++; break;
+    case FAULT_VOID_RELOAD: m->pg.void_reloads = true; break;
     case FAULT_WAL_UNREADABLE: seal_damage_wal(w, f->who, f->arg); break;
     case FAULT_NO_SESSIONS: m->pg.no_sessions = true; break;
     case FAULT_CMD_UPGRADE:
@@ -462,6 +465,8 @@ void fault_heal(struct world *w, int index)
     case FAULT_ENEMY: w->enemy_rate = 0; break;
     case FAULT_START_FAILS: m->pg.refuses = false; break;
     case FAULT_FORBIDS: m->pg.forbids = false; break;
+    case FAULT_ASYNC_COMMIT: w->async_commits--; break;
+    case FAULT_VOID_RELOAD: m->pg.void_reloads = false; break;
     case FAULT_WAL_UNREADABLE: m->pg.damaged_at = 0; break;
     case FAULT_NO_SESSIONS: m->pg.no_sessions = false; break;
     }

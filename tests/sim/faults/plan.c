@@ -34,6 +34,8 @@ static const uint8_t usual[FAULT_COUNT] = {
     [FAULT_CMD_UPGRADE] = 4,
     [FAULT_CMD_RESTART] = 4,     [FAULT_CMD_RESTART_ONE] = 4,
     [FAULT_CMD_CANCEL] = 1,      [FAULT_CMD_REST] = 4,
+    [FAULT_ALTER_SYSTEM] = 4,    [FAULT_ASYNC_COMMIT] = 2,
+    [FAULT_VOID_RELOAD] = 3,
     [FAULT_CMD_REST_END] = 1,
     [FAULT_WAL_UNREADABLE] = 4,  [FAULT_NO_SESSIONS] = 2,
 };
@@ -53,10 +55,12 @@ static enum fault_kind draw_kind(struct world *w, const uint8_t *weight)
 static enum target draw_target_kind(struct world *w, enum fault_kind k)
 {
     switch (k) {
+    case FAULT_ALTER_SYSTEM: return TARGET_PRIMARY;
     case FAULT_PG_CRASH:
     case FAULT_GUARD_CRASH:
     case FAULT_PG_HALT:
     case FAULT_PG_HANG: return rng_chance(&w->rng, 800) ? TARGET_PRIMARY : TARGET_STANDBY;
+    case FAULT_VOID_RELOAD:
     case FAULT_SLOW_PROMOTE:
     case FAULT_SLOW_REPLAY:
     case FAULT_WAL_UNREADABLE:

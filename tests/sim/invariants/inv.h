@@ -30,6 +30,9 @@ void inv_i9_ack(struct world *w, int i);
 void inv_i10_step(struct world *w, int i, const struct effects *fx);
 void inv_i11_acked(struct world *w, int i, lsn_t lsn);
 bool inv_i11_stays_home(const struct world *w);
+void inv_i12_acked(struct world *w, int i, lsn_t lsn);
+void inv_i12_heartbeat(struct world *w, int i, const struct frame *f);
+void inv_i12_ready(struct world *w, int i);
 /* inv_lemmas.c */
 void lemma_started(struct world *w, int i);
 void lemma_forgets(struct world *w, int i);

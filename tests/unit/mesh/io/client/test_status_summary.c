@@ -118,9 +118,14 @@ static const struct past_row {
 } past_rows[] = {
     {"a failover that an observer saw", "{\"outage_ms\":996,\"nothing_lost_proven\":true,\"ready_ms\":80}",
      "996 ms", "none (proven)", "80 ms"},
-    {"nobody saw it", "{\"nothing_lost_proven\":false}", "–", "not known", "–"},
+    {"nobody saw it", "{\"nothing_lost_proven\":false}", "–", "unknown", "–"},
     {"some was lost", "{\"outage_ms\":1500,\"nothing_lost_proven\":false,\"gap_bytes\":4096}", "1.5 s",
-     "4.0 kB heard of", "–"},
+     "at least 4.0 kB", "–"},
+    {"a gap of 0 proves nothing", "{\"nothing_lost_proven\":false,\"gap_bytes\":0}", "–", "unknown", "–"},
+    {"waits were cancelled", "{\"nothing_lost_proven\":false,\"cancelled_waits\":2}", "–",
+     "unknown (2 cancelled waits)", "–"},
+    {"the former primary is back", "{\"nothing_lost_proven\":false,\"lost_bytes\":2048,\"lost_commits\":58}", "–",
+     "58 commits (2.0 kB)", "–"},
     {"no change of the primary", "{\"ready_ms\":80}", "–", "–", "80 ms"},
 };
 
