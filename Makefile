@@ -453,6 +453,10 @@ install: all man ## into DESTDIR, below PREFIX
 	$(if $(SYSUSERSDIR),install -D -m 644 packaging/systemd/pgmesh.sysusers $(DESTDIR)$(SYSUSERSDIR)/pgmesh.conf)
 	$(if $(TMPFILESDIR),install -D -m 644 packaging/systemd/pgmesh.tmpfiles $(DESTDIR)$(TMPFILESDIR)/pgmesh.conf)
 
+.PHONY: docs
+docs: $(B)/pgmesh ## regenerates docs/reference from the tables in the code
+	packaging/docs/generate.py $(B)/pgmesh
+
 .PHONY: man
 man: $(B)/man/made ## manual pages, from the programs' own help, in build/default/man/
 $(B)/man/made: $(PROGRAMS) $(wildcard packaging/man/*) packaging/deb/changelog Makefile

@@ -63,6 +63,7 @@ compute_main() {
     stage build-tests 900 "$make" "${parallel[@]}" sim-build herd-build
     if pkg-config --exists check; then stage build-unit 900 "$make" "${parallel[@]}" unit-build; fi
     stage layers 120 tests/layers.sh
+    stage manual 60 tests/manual.sh
     stage events 60 tests/events.sh
     [ ! -e tests/sentences.sh ] || stage sentences 60 tests/sentences.sh
     stage sim-scenarios 180 "$sim" --scenarios tests/sim/scenarios

@@ -1,9 +1,8 @@
 #!/usr/bin/env bash
-# Does the manual fit the tree?  Every source file that a page names exists, every link
-# from one page to another arrives, and docs/reference/configuration.md has the options that the programs have.
+# Does the manual fit the tree?  Every source file that a page names exists, every link from one page to another arrives, and
+# the generated sections of docs/reference are what "make docs" writes now.
 #
 #   tests/manual.sh               checks this tree
-#   tests/manual.sh --update      writes docs/reference/configuration.md anew
 #   tests/manual.sh --self-test   breaks each of these in a copy, and demands that it is reported
 set -uo pipefail
 self=$(cd "$(dirname "$0")" && pwd)/$(basename "$0")
@@ -56,17 +55,8 @@ broken_links() {
         }'
 }
 
-# Of the programs as they were built last.
-pgmesh=${BUILDDIR:-build}/default/pgmesh
-print_options() {
-    printf '# Every option of node.conf\n\n'
-    printf 'Made by `tests/manual.sh --update`. Each line tells what the option does, its values, and its default behind the `#`.\n\n'
-    "$pgmesh" config sample | sed 's/^\(.\)/    \1/'
-}
-outdated_options() {
-    print_options | cmp -s - docs/reference/configuration.md ||
-        echo 'docs/reference/configuration.md is not what the programs print: tests/manual.sh --update'
-}
+# The program as it was built last. The self-test runs it from a copy of the tree.
+pgmesh=${MANUAL_PGMESH:-$(realpath -m "${BUILDDIR:-build}/default/pgmesh")}
 
 self_test() {
     local copy change wanted said
@@ -77,7 +67,7 @@ self_test() {
         rm -rf "${copy:?}"/*
         cp -R LICENSE README.md docs policy mesh node witness tests packaging "$copy/"
         (cd "$copy" && eval "$change")
-        if ! said=$(MANUAL_ROOT=$copy "$self") && grep -qF "$wanted" <<<"$said"; then
+        if ! said=$(MANUAL_ROOT=$copy MANUAL_PGMESH=$pgmesh "$self") && grep -qF "$wanted" <<<"$said"; then
             echo "ok reported: $wanted"
         else
             echo "not ok reported: $wanted"
@@ -87,18 +77,21 @@ self_test() {
 mv policy/quorum.c policy/majority.c|docs/internals/model.md names policy/quorum.c, which does not exist
 mv docs/deploy/planning.md docs/size.md|docs/README.md links to deploy/planning.md, which does not exist
 sed -i 's/^## Durability/## Commits/' docs/guides/replication.md|docs/runbooks/README.md links to ../guides/replication.md#durability, which does not exist
+sed -i 's/VOTERS_MAX = 9/VOTERS_MAX = 7/' policy/base.h|section "limits" of docs/reference/limits.md is stale
+sed -i 's/"pgmesh_term"/"pgmesh_terms"/' mesh/http/api/metrics.c|section "metrics" of docs/reference/metrics.md is stale
+sed -i 's/"+ready"/"+up"/' mesh/core/state/event_table.h|section "events" of docs/reference/events.md is stale
+sed -i '/^### lease$/d' docs/reference/configuration.md|section "options" of docs/reference/configuration.md is stale
+sed -i '/generated: alerts/d' docs/reference/alerts.md|no page of docs/reference has the section "alerts"
+sed -i 's/VOTERS_MAX/VOTES_MAX/' policy/base.h|found no VOTERS_MAX in policy/base.h
 ROWS
 }
 
 case ${1:-} in
     '') ;;
     --self-test) self_test; exit "$status" ;;
-    --update) print_options >docs/reference/configuration.md; exit ;;
     *) sed -n '2,/^set /{/^set /d;s/^# \{0,1\}//;p}' "$0" >&2; exit 2 ;;
 esac
 verdict 'files that the manual names exist' "$(missing_files)"
 verdict 'links of the manual arrive' "$(broken_links)"
-if [ -x "$pgmesh" ]; then
-    verdict 'docs/reference/configuration.md has the options of the programs' "$(outdated_options)"
-fi
+verdict 'the generated reference is current' "$(packaging/docs/generate.py --check "$pgmesh" 2>&1 || echo "exit status $?")"
 exit "$status"

@@ -13,10 +13,4 @@ while IFS=$'\t' read -r name sentence; do
         status=1
     fi
 done <tests/released-answers.tsv
-while read -r name; do
-    if ! grep -q "\`$name\`" docs/reference/json.md; then
-        echo "not ok the code \"$name\" of an answer is not in docs/reference/json.md"
-        status=1
-    fi
-done < <(cut -f1 <<<"$table" | sort -u)
 exit "$status"

@@ -3,7 +3,7 @@
  * The core passes an enum answer_code.  Between members the answer travels as its wire sentence (wire.h, struct answer), which
  * released members and tools compare, so names and wire sentences never change.  Nothing compares the display text.
  *
- * To add an answer, add a row, and describe its name in the manual's JSON reference.  Older members show the wire sentence as it
+ * To add an answer, add a row and run "make docs".  Older members show the wire sentence as it
  * is, so make it readable.  A sentence that ends in a colon is followed by a reason. */
 #ifndef PGMESH_MESH_WIRE_ANSWER_H
 #define PGMESH_MESH_WIRE_ANSWER_H
@@ -74,7 +74,7 @@
     X(MAINTENANCE_ENDED, "maintenance_ended", \
       "the member is not in maintenance", \
       "the member is not in maintenance") \
-    /* refused, and worth another try at once */ \
+    /* refused temporarily */ \
     X(RECORD_CHANGED, "record_changed", \
       "the record has changed", \
       "the record has changed") \
@@ -220,7 +220,7 @@
     X(TOO_MANY_REST, "too_many_in_maintenance", \
       "too many members are in maintenance", \
       "too many members are in maintenance") \
-    /* begun, and not done */ \
+    /* started but not completed */ \
     X(OTHER_TOOK_OVER, "other_took_over", \
       "another member took over", \
       "another member took over") \

@@ -38,7 +38,7 @@ for metric in pg_up pg_replication_lag pg_failover_time pg_connection_pool_statu
     verdict "$metric is there" grep -qx "$metric" there.txt
 done
 
-missing=$(sed -n 's/.*- alert: //p' "$prometheus/pgmesh.rules.yml" | while read -r alert; do grep -qF -- "\`$alert\`" "$repo/docs/guides/monitoring.md" || echo "$alert"; done)
+missing=$(sed -n 's/.*- alert: //p' "$prometheus/pgmesh.rules.yml" | while read -r alert; do grep -qxF -- "## $alert" "$repo/docs/reference/alerts.md" || echo "$alert"; done)
 if [ -z "$missing" ]; then ok 'each alert is explained'; else not_ok 'each alert is explained' "${missing//$'\n'/ }"; fi
 missing=$(grep -rhoE '`(Pgmesh|Postgres|PrimaryDatabase)[A-Z][A-Za-z]+`' "$repo/docs" | tr -d '`' | sort -u |
     while read -r alert; do grep -qE -- "- alert: $alert\$" "$prometheus/pgmesh.rules.yml" || echo "$alert"; done)

@@ -1,0 +1,370 @@
+#!/usr/bin/env python3
+"""Fills the generated sections of docs/reference from the tables in the code.
+
+    packaging/docs/generate.py PGMESH            rewrites the sections; PGMESH is the built program
+    packaging/docs/generate.py --check PGMESH    changes nothing, and names each section that is stale
+
+Run it in the root of the sources. A section lies between "<!-- generated: NAME -->" and "<!-- end generated -->", and NAME is a
+key of SECTIONS. The text around it is written by hand.
+"""
+
+import json
+import math
+import os
+import re
+import subprocess
+import sys
+from collections.abc import Callable, Iterable, Sequence
+from pathlib import Path
+from typing import Any
+
+SECTION = re.compile(r"(<!-- generated: ([a-z-]+) -->\n)(.*?)(<!-- end generated -->)", re.DOTALL)
+STRING = r'"(?:[^"\\]|\\.)*"'
+STRINGS = rf"(?:{STRING}\s*)+"
+
+
+class SourceError(Exception):
+    """A source no longer has the form that this script reads."""
+
+
+def read_source(path: str) -> str:
+    return Path(path).read_text(encoding="utf-8").replace("\\\n", "\n")
+
+
+def find_all(pattern: str, text: str, what: str) -> list[re.Match[str]]:
+    """Finding nothing is an error, so that a changed source cannot silently empty a page."""
+    found = list(re.finditer(pattern, text, re.DOTALL | re.MULTILINE))
+    if not found:
+        raise SourceError(f"found no {what}")
+    return found
+
+
+def join_literals(literals: str) -> str:
+    return "".join(re.sub(r"\\(.)", r"\1", part[1:-1]) for part in re.findall(STRING, literals))
+
+
+def read_macro(path: str, name: str) -> str:
+    text = Path(path).read_text(encoding="utf-8")
+    return find_all(rf"^#define {name}\(X\)(?:[^\n]*\\\n)*[^\n]*", text, f"{name} in {path}")[0][0].replace("\\\n", "\n")
+
+
+def run_program(pgmesh: str, *words: str) -> str:
+    # A wide terminal keeps each paragraph on one line.
+    environment = {**os.environ, "COLUMNS": "5000", "LC_ALL": "C.UTF-8"}
+    return subprocess.run([pgmesh, *words], env=environment, check=True, capture_output=True, encoding="utf-8").stdout
+
+
+def format_text(text: str) -> str:
+    """Turns plain text into Markdown, with links for the pages of the manual that it names."""
+    text = re.sub(r"([*<|])", r"\\\1", text)
+    return re.sub(r"docs/([A-Za-z/-]+\.md(?:#[a-z-]+)?)", r"[\1](../\1)", text)
+
+
+def format_sentence(text: str) -> str:
+    first = text.split(" ", 1)[0]
+    # Names and literal values keep their case.
+    is_word = first.rstrip(",").replace("'", "").replace("-", "").isalpha() and not first.startswith("pgmesh")
+    return format_text(text[0].upper() + text[1:] if is_word else text).rstrip(".") + "."
+
+
+def format_names(names: Iterable[str]) -> str:
+    return ", ".join(f"`{name}`" for name in names)
+
+
+def format_table(heads: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
+    lines = ["| " + " | ".join(row) + " |" for row in (heads, *rows)]
+    return "\n".join([lines[0], "|" + "---|" * len(heads), *lines[1:]]) + "\n"
+
+
+# ---- Commands ----
+
+
+def format_help(text: str) -> str:
+    lines: list[str] = []
+    for line in text.strip("\n").split("\n"):
+        option = re.match(r"  (--?\S+(?: [A-Z][^ ]*| [a-z0-9]+(?:\|[a-z0-9]+)+| [A-Za-z]+(?=  ))?) +(.*)", line)
+        if option:
+            lines.append(f"- `{option[1]}`: {format_text(option[2])}")
+        elif line.startswith("    "):
+            lines.append(line)
+        elif re.fullmatch(r"[A-Z][a-z ]*:", line):
+            lines += ["", line, ""]
+        else:
+            lines.append(format_text(line.strip()))
+    return re.sub(r"\n{3,}", "\n\n", "\n".join(lines)).strip("\n") + "\n"
+
+
+def list_commands(pgmesh: str) -> list[tuple[str, str]]:
+    overview = run_program(pgmesh, "--help")
+    return [(row[1], row[2]) for row in find_all(r"^  ([a-z][a-z-]*)  +([^\n]*)", overview, "commands")]
+
+
+def write_commands(pgmesh: str) -> str:
+    commands = list_commands(pgmesh)
+    parts = [format_table(["Command", "Purpose"], ([f"[`{name}`](#{name})", format_sentence(text)] for name, text in commands))]
+    for name, _ in commands:
+        usage, _, rest = run_program(pgmesh, name, "--help").partition("\n")
+        body = format_help(rest.split("Common options:")[0])
+        parts.append(f"### {name}\n\n    {usage.removeprefix('usage: ')}\n\n{body}")
+    return "\n".join(parts)
+
+
+def write_common_options(pgmesh: str) -> str:
+    return format_help(run_program(pgmesh, "status", "--help").split("Common options:")[1])
+
+
+def write_exit_codes(_: str) -> str:
+    rows = find_all(r"^    EXIT_[A-Z_]+ = (\d+),? +/\* ([a-z_]+): (.*?) \*/", read_source("mesh/cli/common/output.h"), "exit codes")
+    if [int(row[1]) for row in rows] != list(range(len(rows))):
+        raise SourceError('an exit code lacks its comment "/* name: meaning */"')
+    return format_table(["Status", "`error.code`", "Meaning"], ([row[1], f"`{row[2]}`", format_sentence(row[3])] for row in rows))
+
+
+def write_result_codes(_: str) -> str:
+    parts = []
+    groups = re.split(r"/\* (.*?) \*/", read_macro("mesh/wire/answer.h", "ANSWER_CODE_LIST"))[1:]
+    for title, group in zip(groups[::2], groups[1::2]):
+        texts: dict[str, list[str]] = {}
+        for row in find_all(rf'X\(\w+,\s*"(\w+)",\s*{STRINGS},\s*({STRINGS})\)', group, f"result codes under {title}"):
+            texts.setdefault(row[1], []).append(format_sentence(join_literals(row[2]).rstrip(": ")))
+        rows = ([f"`{code}`", " Or: ".join(dict.fromkeys(each))] for code, each in texts.items())
+        parts.append(f"### {title.capitalize()}\n\n" + format_table(["Code", "Meaning"], rows))
+    return "\n".join(parts)
+
+
+# ---- Configuration ----
+
+# The guard reads these once, when it starts. The agent cannot tell, so it does not refuse the reload.
+GUARD_OPTIONS = {"cgroup", "watchdog", "realtime"}
+APPLIED_BY = {
+    "lease": "reload; the guard's delay before it kills PostgreSQL changes at a restart",
+    "pg.NAME": "reload, or a restart if PostgreSQL requires one",
+}
+
+
+def format_values(values: str) -> str:
+    return ", ".join(part.replace("..", " to ") if ".." in part or "|" not in values else f"`{part}`" for part in values.split("|"))
+
+
+def write_options(pgmesh: str) -> str:
+    refused = find_all(r"^bool agent_check_reload.*?^}", read_source("node/agent_check.c"), "agent_check_reload()")[0][0]
+    restart = GUARD_OPTIONS | {row[1] for row in find_all(r'\{"(\w+)", ', refused, "options that need a restart")}
+    pattern = r"^# ---- ([^\n]*) ----$|^# ([^\n]*) \(([^()\n]*)\)\n#(\S+) = ([^\n]*)"
+    parts = []
+    for row in find_all(pattern, run_program(pgmesh, "config", "sample"), "options"):
+        if row[1]:
+            parts.append(f"## {row[1].split(' (')[0]}\n")
+            continue
+        name = "pg.NAME" if row[4].startswith("pg.") else row[4]
+        default = "none" if row[5] == "''" else f"`{row[5]}`"
+        applied = APPLIED_BY.get(name, "**restart**" if name in restart else "reload")
+        facts = f"Values: {format_values(row[3])}. Default: {default}. Applied by {applied}."
+        parts.append(f"### {name}\n\n{format_sentence(row[2])}\n\n{facts}\n")
+    return "\n".join(parts)
+
+
+# ---- Limits ----
+
+
+def count(n: int) -> str:
+    return f"{n:,}"
+
+
+def text_size(n: int) -> str:
+    return f"{n - 1:,} bytes"  # The constant includes the terminating NUL.
+
+
+def kilobytes(n: int) -> str:
+    return f"{n // 1024:,} kB"
+
+
+# What is limited, the file and the constant that limit it, and how to show the value.
+LIMITS: list[tuple[str, str, str, Callable[[int], str]]] = [
+    ("Members and operators, including revoked ones", "policy/base.h", "MEMBERS_MAX", count),
+    ("Database servers", "policy/base.h", "DATABASES_MAX", count),
+    ("Voters", "policy/base.h", "VOTERS_MAX", count),
+    ("Synchronous standbys", "policy/base.h", "SYNC_MAX", count),
+    ("Members in maintenance mode", "policy/base.h", "RESTING_MAX", count),
+    ("Name of a cluster, member, site or operator", "policy/base.h", "NAME_SIZE", text_size),
+    ("Addresses of a member, or in `listen` or `http_listen`", "mesh/io/util/address.h", "ADDRESSES_MAX", count),
+    ("Replication addresses of a server", "mesh/io/util/address.h", "PG_ADDRESSES_MAX", count),
+    ("Virtual addresses", "node/fence/virtual_address.h", "VIRTUAL_ADDRESSES_MAX", count),
+    ("Size of the roster", "mesh/core/state/core_types.h", "ROSTER_FRAME_MAX", kilobytes),
+    ("Rotations of the root key", "mesh/io/cluster/roster.h", "ROSTER_ROOTS_MAX", count),
+    ("Cluster-wide parameters, including unset ones", "mesh/io/cluster/roster.h", "ROSTER_PARAMETERS_MAX", count),
+    ("Total size of cluster-wide parameters", "mesh/io/cluster/roster.h", "ROSTER_PARAMETERS_TEXT", kilobytes),
+    ("Commands waiting for approval", "mesh/core/state/core_state.h", "PENDING_MAX", count),
+    ("Invitations stored on one member", "mesh/io/join/invites.h", "INVITES_MAX", count),
+    ("A value in `node.conf`", "mesh/io/config/config_line.h", "CONFIG_LINE_VALUE_SIZE", text_size),
+    ("`pg.NAME` lines", "mesh/io/config/config.h", "CONFIG_PARAMETERS_MAX", count),
+    ("Value of a PostgreSQL parameter", "mesh/io/config/config.h", "CONFIG_PARAMETER_SIZE", text_size),
+    ("`pg_hba` lines", "mesh/io/config/config.h", "CONFIG_HBA_MAX", count),
+    ("One `pg_hba` line", "mesh/io/config/config.h", "CONFIG_HBA_SIZE", text_size),
+    ("Lines in `http_tokens`", "mesh/http/model/token.h", "TOKENS_MAX", count),
+    ("Lines in `webhooks`", "mesh/http/model/hook.h", "HOOKS_MAX", count),
+    ("Clusters of one witness process", "mesh/io/transport/transport.h", "HUB_CLUSTERS_MAX", count),
+    ("Site keys for application hosts", "policy/base.h", "HOST_SITES_MAX", count),
+    ("Clusters of one application host or relay", "mesh/wire/wire_hosts.h", "HOST_CLUSTERS_MAX", count),
+    ("Relay connections of one application host", "node/hosts/client/host.c", "LINKS_MAX", count),
+]
+
+
+def read_constant(path: str, name: str) -> int:
+    product = find_all(rf"\b{name} = (\d+(?: \* \d+)*) *[,}}/\n]", read_source(path), f"{name} in {path}")[0][1]
+    return math.prod(int(factor) for factor in product.split("*"))
+
+
+def write_limits(_: str) -> str:
+    return format_table(["Item", "Limit"], ([what, show(read_constant(path, name))] for what, path, name, show in LIMITS))
+
+
+# ---- Events ----
+
+EVENT_TABLE = "mesh/core/state/event_table.h"
+
+
+def write_events(_: str) -> str:
+    parts = []
+    groups = re.split(r"/\* (.*?) \*/", read_macro(EVENT_TABLE, "EVENT_LIST"))[1:]
+    for title, group in zip(groups[::2], groups[1::2]):
+        found = find_all(rf'X\(\w+,\s*"(\S+)",\s*(\w+),\s*"([^"]*)",\s*({STRINGS}),', group, f"events under {title}")
+        rows = ([f"`{row[1]}`", row[2].lower(), format_text(join_literals(row[4])), format_names(row[3].split())] for row in found)
+        parts.append(f"### {title}\n\n" + format_table(["Event", "Level", "Meaning", "Fields"], rows))
+    return "\n".join(parts)
+
+
+def write_event_fields(_: str) -> str:
+    found = find_all(rf"X\((\w+),\s*(\w+),\s*({STRINGS})\)", read_macro(EVENT_TABLE, "EVENT_FIELD_LIST"), "event fields")
+    rows = ([f"`{row[1]}`", "integer" if row[2] == "NUMBER" else "text", format_sentence(join_literals(row[3]))] for row in found)
+    return format_table(["Field", "Type", "Meaning"], rows)
+
+
+# ---- Metrics and alerts ----
+
+
+def write_metrics(_: str) -> str:
+    source = read_source("mesh/http/api/metrics.c")
+    call = rf'\b(\w+)\(\s*&?t,\s*(?:v,\s*)?"((?:pg|pgmesh|failover)_\w+)",\s*(?:"(gauge|counter|histogram)",\s*)?({STRINGS})(?:,\s*"(\w+)")?'
+    found = find_all(call, source, "metrics")
+    missed = set(re.findall(r'"((?:pg|pgmesh|failover)_[a-z_]+)"', source)) - {row[2] for row in found}
+    if missed:
+        raise SourceError(f"cannot read the type and help of {', '.join(sorted(missed))}")
+    rows = []
+    for row, end in zip(found, [row.start() for row in found[1:]] + [len(source)]):
+        # A family's series are written between its declaration and the next one, or the end of the function.
+        series = source[row.end() : end].split("\n}\n")[0]
+        labels = {"family": re.findall(r'(\w+)=\\"', series), "standbys": ["standby"], "put_set": [row[5]]}.get(row[1], [])
+        kind = row[3] or ("counter" if row[1] == "counter" else "gauge")
+        rows.append([f"`{row[2]}`", kind, format_names(dict.fromkeys(labels)), format_text(join_literals(row[4]))])
+    return format_table(["Metric", "Type", "Labels", "Meaning"], sorted(rows))
+
+
+def write_patroni_metrics(_: str) -> str:
+    body = find_all(r"^void patroni_put_metrics.*?^}", read_source("mesh/http/api/patroni.c"), "patroni_put_metrics()")[0][0]
+    found = find_all(rf'\{{"(\w+)",\s*({STRINGS}),', body, "Patroni's metrics")
+    return format_table(["Metric", "Meaning"], ([f"`patroni_{row[1]}`", format_text(join_literals(row[2]))] for row in found))
+
+
+def write_alerts(_: str) -> str:
+    parts = []
+    rules = read_source("packaging/prometheus/pgmesh.rules.yml")
+    for rule in find_all(r"- alert: (\w+)\n((?: {8}[^\n]*\n)+)", rules, "alerts"):
+        fields = dict(re.findall(r'^ +(for|summary|description|runbook): "?(.*?)"?$', rule[2], re.MULTILINE))
+        severity = find_all(r"severity: (\w+)", rule[2], f"severity of {rule[1]}")[0][1]
+        expression = find_all(r"expr: >?(.*?)\n {8}\w", rule[2], f"expression of {rule[1]}")[0][1]
+        text = f"{fields['summary']}. {fields['description']}"
+        text = re.sub(r"\{\{ \$labels\.(\w+) \}\}", lambda label: label[1].upper(), text)
+        text = format_text(re.sub(r"\{\{ \$value[^}]*\}\}B?", "VALUE", text))
+        facts = f"Severity: {severity}. Fires {'after ' + fields['for'] if 'for' in fields else 'at once'}."
+        if "runbook" in fields:
+            facts += f" See {format_text(fields['runbook'])}."
+        code = "".join(f"    {line.strip()}\n" for line in expression.strip().split("\n"))
+        parts.append(f"## {rule[1]}\n\n{text}\n\n{facts}\n\n{code}")
+    return "\n".join(parts)
+
+
+# ---- HTTP ----
+
+
+def write_http(_: str) -> str:
+    api = json.loads(read_source("mesh/http/assets/openapi.json"))
+
+    def resolve(item: dict[str, Any]) -> dict[str, Any]:
+        if "$ref" not in item:
+            return item
+        kind, name = str(item["$ref"]).split("/")[-2:]
+        return dict(api["components"][kind][name])
+
+    groups: dict[str, list[list[str]]] = {}
+    statuses: dict[str, dict[str, None]] = {}
+    for path, methods in api["paths"].items():
+        for method, operation in methods.items():
+            inputs = [f"`{resolve(parameter)['name']}`" for parameter in operation.get("parameters", [])]
+            if "requestBody" in operation:
+                body = resolve(operation["requestBody"]["content"]["application/json"]["schema"])
+                required = body.get("required", [])
+                inputs += [f"`{name}`" + " (required)" * (name in required) for name in body.get("properties", {})]
+            text = format_text(" ".join(operation[key] for key in ("summary", "description") if key in operation))
+            row = [f"`{method.upper()} {path}`", text, ", ".join(inputs), ", ".join(sorted(operation["responses"]))]
+            groups.setdefault(operation["tags"][0], []).append(row)
+            for status, response in operation["responses"].items():
+                if not status.startswith("200"):
+                    statuses.setdefault(status, {})[format_sentence(resolve(response)["description"])] = None
+    titles = {"health": "Health checks", "orders": "Commands"}
+    heads = ["Request", "Purpose", "Parameters or body", "Statuses"]
+    parts = [f"## {titles.get(tag, tag.capitalize())}\n\n{format_table(heads, rows)}" for tag, rows in groups.items()]
+    meanings = ([status, " ".join(texts)] for status, texts in sorted(statuses.items()))
+    return "\n".join([*parts, "## Status codes\n\n" + format_table(["Status", "Possible causes"], meanings)])
+
+
+SECTIONS: dict[str, Callable[[str], str]] = {
+    "alerts": write_alerts,
+    "commands": write_commands,
+    "common-options": write_common_options,
+    "event-fields": write_event_fields,
+    "events": write_events,
+    "exit-codes": write_exit_codes,
+    "http": write_http,
+    "limits": write_limits,
+    "metrics": write_metrics,
+    "options": write_options,
+    "patroni-metrics": write_patroni_metrics,
+    "result-codes": write_result_codes,
+}
+
+
+def update_pages(pgmesh: str, check: bool) -> list[str]:
+    """Returns the complaints. No page is written unless every section could be generated."""
+    texts = {name: f"\n{write(pgmesh)}\n" for name, write in SECTIONS.items()}
+    unused = set(texts)
+    complaints = []
+    for page in sorted(Path("docs/reference").glob("*.md")):
+        old = page.read_text(encoding="utf-8")
+        for section in SECTION.finditer(old):
+            if section[2] not in texts:
+                raise SourceError(f'{page} has the unknown section "{section[2]}"')
+            unused.discard(section[2])
+            if check and section[3] != texts[section[2]]:
+                complaints.append(f'section "{section[2]}" of {page} is stale: run "make docs"')
+        new = SECTION.sub(lambda section: section[1] + texts[section[2]] + section[4], old)
+        if not check and new != old:
+            page.write_text(new, encoding="utf-8")
+    return complaints + [f'no page of docs/reference has the section "{name}"' for name in sorted(unused)]
+
+
+def main(arguments: list[str]) -> int:
+    check = arguments[:1] == ["--check"]
+    if len(arguments) != 1 + check or arguments[-1].startswith("-"):
+        print(__doc__, file=sys.stderr)
+        return 2
+    try:
+        complaints = update_pages(arguments[-1], check)
+    except (SourceError, OSError, subprocess.CalledProcessError) as error:
+        complaints = [f"could not generate the reference: {error}"]
+    for complaint in complaints:
+        print(complaint, file=sys.stderr)
+    return 1 if complaints else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))
