@@ -149,17 +149,30 @@ const char *why_former(const struct why *w)
     return dossier_former_proven(&w->dossier) ? name : text("%s (not proven)", name);
 }
 
-const char *why_kind(const struct why *w)
+enum why_class why_classify(const struct why *w)
 {
     const struct proposal *p = &w->dossier.certificate.proposal;
     switch (w->dossier.kind) {
-    case DOSSIER_FIRST: return "the first record";
-    case DOSSIER_REFORMED: return "new voters by the root's word";
-    case DOSSIER_CHANGE: return "a change by the primary";
-    case DOSSIER_FAILOVER: return p->why.has_command ? "ordered failover" : "failover";
+    case DOSSIER_FIRST: break;
+    case DOSSIER_REFORMED: return WHY_REFORMED;
+    case DOSSIER_CHANGE: return WHY_CHANGE;
+    case DOSSIER_FAILOVER: return p->why.has_command ? WHY_ORDERED_FAILOVER : WHY_FAILOVER;
     case DOSSIER_HANDOVER:
-        return strcmp(json_text(w->answer, "kind"), "switchover") == 0 ? "planned switchover" : "handover";
-    case DOSSIER_RETURN: return "return of the same primary";
+        return strcmp(json_text(w->answer, "kind"), "switchover") == 0 ? WHY_SWITCHOVER : WHY_HANDOVER;
+    case DOSSIER_RETURN: return WHY_RETURN;
     }
-    return "";
+    return WHY_FIRST;
+}
+
+const char *why_kind(const struct why *w)
+{
+    static const char *const texts[] = {[WHY_FIRST] = "the first record",
+                                        [WHY_REFORMED] = "new voters by the root's word",
+                                        [WHY_CHANGE] = "a change by the primary",
+                                        [WHY_FAILOVER] = "failover",
+                                        [WHY_ORDERED_FAILOVER] = "ordered failover",
+                                        [WHY_HANDOVER] = "handover",
+                                        [WHY_SWITCHOVER] = "planned switchover",
+                                        [WHY_RETURN] = "return of the same primary"};
+    return texts[why_classify(w)];
 }

@@ -32,7 +32,7 @@ static void say_cause(const struct why *w, const struct why_measured *m, struct 
         released = released || j->promises[i].verdict == VERDICT_RELEASED;
     if (justification_reformed(j))
         line_add(l, "new voters took the place of lost ones%s", when);
-    else if (w->dossier.kind == DOSSIER_HANDOVER && strcmp(why_kind(w), "planned switchover") == 0)
+    else if (why_classify(w) == WHY_SWITCHOVER)
         line_add(l, "%s handed over as planned%s", former, when);
     else if (released)
         line_add(l, "PostgreSQL on %s ended%s", former, when);
