@@ -15,6 +15,7 @@
 #include "mesh/io/system/log.h"
 #include "mesh/io/member/loop.h"
 #include "mesh/io/system/process.h"
+#include "mesh/io/system/reexec.h"
 #include "node/agent_check.h"
 #include "node/agent_reload.h"
 #include "node/guard/guard.h"
@@ -51,25 +52,12 @@ struct agent {
 
 /* ---- before ------------------------------------------------------------------------------------------------------------- */
 
-static bool beside_ourselves(char out[static FILE_PATH_SIZE], const char *name)
-{
-    ssize_t n = readlink("/proc/self/exe", out, FILE_PATH_SIZE - 1);
-    if (n <= 0)
-        return false;
-    out[n] = '\0';
-    char *slash = strrchr(out, '/');
-    if (!slash || (size_t)(slash + 1 - out) + strlen(name) >= FILE_PATH_SIZE)
-        return false;
-    strcpy(slash + 1, name);
-    return true;
-}
-
 bool agent_become_guard(const struct folder *f, const char *config_path, struct problem *err)
 {
     char guard[FILE_PATH_SIZE], self[FILE_PATH_SIZE], lock[FILE_PATH_SIZE], name[2 * NAME_SIZE + 16],
         lease[16], stop[16];
     const struct config *c = &f->config;
-    if (!beside_ourselves(guard, "pgmesh-guard") || !beside_ourselves(self, "pgmesh-node"))
+    if (!reexec_find_sibling(guard, "pgmesh-guard") || !reexec_find_sibling(self, "pgmesh-node"))
         return problem_fact(err, "could not find out where this program lies");
     if (!file_path(lock, c->state_dir, "guard.lock"))
         return problem_fact(err, "the path of the state directory is too long");
@@ -106,7 +94,7 @@ bool agent_become_guard(const struct folder *f, const char *config_path, struct 
 static int begin_anew(const struct agent *a)
 {
     char self[FILE_PATH_SIZE];
-    if (beside_ourselves(self, "pgmesh-node")) {
+    if (reexec_find_sibling(self, "pgmesh-node")) {
         close_range(3, ~0U, CLOSE_RANGE_CLOEXEC);
         execv(self, (char *const[]){self, "--config", (char *)a->config_path, NULL});
     }

@@ -13,6 +13,7 @@
 #include "mesh/io/system/log.h"
 #include "mesh/io/cluster/listen_check.h"
 #include "mesh/io/system/process.h"
+#include "mesh/io/system/reexec.h"
 #include "node/agent.h"
 #include "node/agent_check.h"
 #include "node/guard/guard.h"
@@ -100,10 +101,8 @@ static void spare_libraries(char **argv)
 {
     static const char name[] = "GNUTLS_NO_IMPLICIT_INIT";
     char self[FILE_PATH_SIZE];
-    ssize_t n = readlink("/proc/self/exe", self, sizeof self);
-    if (n <= 0 || n == (ssize_t)sizeof self || getenv(name) || setenv(name, "1", 1) < 0)
+    if (!reexec_find_program(self) || getenv(name) || setenv(name, "1", 1) < 0)
         return;
-    self[n] = '\0';
     execv(self, argv); /* when it fails, so much for the memory */
 }
 

@@ -5,6 +5,7 @@
 #include "mesh/io/cluster/listen_check.h"
 #include "mesh/io/system/process.h"
 
+#include "mesh/io/system/reexec.h"
 #include "witness/signals.h"
 
 #include <errno.h>
@@ -144,7 +145,7 @@ int main(int argc, char **argv)
     for (int i = 0; i < options.n; i++)
         folder_close(&options.folders[i]);
     if (again) {
-        signals_begin_anew(argv);
+        reexec_reload(argv);
         return 1;
     }
     return process_end(program, status);

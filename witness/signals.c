@@ -2,12 +2,12 @@
 #include "witness/signals.h"
 
 #include <errno.h>
-#include <linux/close_range.h>
 #include <pthread.h>
 #include <signal.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "mesh/io/system/reexec.h"
 #include "mesh/io/util/file.h"
 #include "mesh/io/system/log.h"
 #include "mesh/io/system/run.h"
@@ -40,20 +40,6 @@ void signals_block(void)
     signal(SIGPIPE, SIG_IGN);
 }
 
-/* After an upgrade the file that we run has been replaced: its path is what counts, not the file. */
-static bool find_program(char path[static FILE_PATH_SIZE])
-{
-    static const char gone[] = " (deleted)";
-    ssize_t n = readlink("/proc/self/exe", path, FILE_PATH_SIZE - 1);
-    if (n <= 0)
-        return false;
-    path[n] = '\0';
-    size_t tail = sizeof gone - 1;
-    if ((size_t)n > tail && strcmp(path + n - tail, gone) == 0)
-        path[(size_t)n - tail] = '\0';
-    return true;
-}
-
 /* Could a witness start with the files as they are now?  What speaks against it is logged. */
 static bool check_files(void)
 {
@@ -67,7 +53,7 @@ static bool check_files(void)
                         .timeout_ms = CHECK_MS,
                         .output = {.at = good, .size = sizeof good}, /* a line for each file that is right */
                         .errors = {.at = errors, .size = sizeof errors, .newest = true}};
-    if (find_program(program) && run_program(&check))
+    if (reexec_find_program(program) && run_program(&check))
         return true;
     for (char *end = strchr(errors, '\n'); end; end = strchr(end, '\n'))
         *end = ' ';
@@ -106,14 +92,4 @@ bool signals_leave(void)
     pthread_cancel(watched.thread);
     pthread_join(watched.thread, NULL);
     return watched.again;
-}
-
-void signals_begin_anew(char *const *argv)
-{
-    char program[FILE_PATH_SIZE];
-    if (!find_program(program))
-        return;
-    close_range(3, ~0U, CLOSE_RANGE_CLOEXEC);
-    execv(program, argv);
-    log_event(LOG_LEVEL_ERROR, "reload", "could not execute \"%s\": %s", program, strerror(errno));
 }

@@ -14,7 +14,5 @@ void signals_block(void);
 bool signals_watch(struct loop *loop, char *const *argv);
 /* Once the loop has ended; it is not used any more.  True: it ended for SIGHUP. */
 bool signals_leave(void);
-/* Becomes the program that is installed now.  Returns only when that fails. */
-void signals_begin_anew(char *const *argv);
 
 #endif

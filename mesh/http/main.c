@@ -13,6 +13,7 @@
 #include "mesh/io/cluster/listen_check.h"
 #include "mesh/io/system/process.h"
 #include "mesh/io/cluster/roster.h"
+#include "mesh/io/system/reexec.h"
 #include "mesh/io/system/run.h"
 
 #include <errno.h>
@@ -281,14 +282,14 @@ static void wipe(struct server_options *o)
 static bool works(char **argv, struct problem *why)
 {
     const char *args[ARGUMENTS_MAX + 2];
-    char said[sizeof why->detail] = "";
+    char said[sizeof why->detail] = "", self[FILE_PATH_SIZE];
     int n = 0;
     for (; n < ARGUMENTS_MAX && argv[n + 1] != NULL; n++)
         args[n] = argv[n + 1];
     args[n] = "--check";
     args[n + 1] = NULL;
-    struct run r = {.program = "/proc/self/exe", .args = args, .output = {.at = said, .size = sizeof said}};
-    if (run_program(&r))
+    struct run r = {.program = self, .args = args, .output = {.at = said, .size = sizeof said}};
+    if (reexec_find_program(self) && run_program(&r))
         return true;
     problem_fact(why, "goes on as before: it would not start with the files as they are now");
     said[strcspn(said, "\n")] = '\0';
@@ -335,7 +336,7 @@ static int split(struct server_options *o, char **argv, uid_t uid, gid_t gid)
     while (child > 0 && waitpid(child, &status, 0) < 0 && stop)
         continue;
     if (again)
-        execv("/proc/self/exe", argv);
+        reexec_reload(argv);
     return ended && !stop ? 1 : 0;
 }
 

@@ -3,6 +3,7 @@
 #include "node/routing/local_port_sockets.h"
 
 #include "mesh/io/system/log.h"
+#include "mesh/io/system/reexec.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -215,12 +216,7 @@ void port_listeners_close(struct port_listeners *l)
 
 static bool find_program(char path[static FILE_PATH_SIZE])
 {
-    static const char name[] = "/pgmesh-port";
-    ssize_t n = readlink("/proc/self/exe", path, FILE_PATH_SIZE - sizeof name);
-    path[n > 0 ? n : 0] = '\0';
-    char *slash = strrchr(path, '/');
-    memcpy(slash ? slash : path, name, sizeof name);
-    return access(path, X_OK) == 0;
+    return reexec_find_sibling(path, "pgmesh-port") && access(path, X_OK) == 0;
 }
 
 bool port_forwarder_check(const struct config *c, struct problem *err)

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "mesh/io/system/json.h"
+#include "mesh/io/system/reexec.h"
 #include "mesh/io/system/run.h"
 
 enum { ANSWER_SIZE = 4096, WAIT_MS = 120000, NOT_JUDGED = 1 };
@@ -13,12 +14,7 @@ enum { ANSWER_SIZE = 4096, WAIT_MS = 120000, NOT_JUDGED = 1 };
 /* Beside this program, where a build and the packages have it; else by PATH. */
 static void find_node(char path[static FILE_PATH_SIZE])
 {
-    ssize_t n = readlink("/proc/self/exe", path, FILE_PATH_SIZE - 16);
-    path[n < 0 ? 0 : n] = '\0';
-    char *slash = strrchr(path, '/');
-    if (slash != NULL)
-        snprintf(slash + 1, 16, "pgmesh-node");
-    if (slash == NULL || access(path, X_OK) != 0)
+    if (!reexec_find_sibling(path, "pgmesh-node") || access(path, X_OK) != 0)
         snprintf(path, FILE_PATH_SIZE, "pgmesh-node");
 }
 

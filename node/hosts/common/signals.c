@@ -2,15 +2,12 @@
 #define _GNU_SOURCE
 #include "node/hosts/common/signals.h"
 
+#include "mesh/io/system/reexec.h"
 #include "mesh/io/util/clock.h"
-#include "mesh/io/util/file.h"
 #include "mesh/io/system/log.h"
 #include "mesh/io/system/process.h"
 
-#include <errno.h>
-#include <linux/close_range.h>
 #include <signal.h>
-#include <string.h>
 #include <sys/signalfd.h>
 #include <unistd.h>
 
@@ -69,30 +66,13 @@ bool signals_goes_on(void)
     return again;
 }
 
-/* After an upgrade the file that we run has been replaced: its path is what counts, not the file. */
-static bool find_program(char path[static FILE_PATH_SIZE])
-{
-    static const char gone[] = " (deleted)";
-    ssize_t n = readlink("/proc/self/exe", path, FILE_PATH_SIZE - 1);
-    size_t tail = sizeof gone - 1;
-    if (n <= 0)
-        return false;
-    path[n] = '\0';
-    if ((size_t)n > tail && strcmp(path + n - tail, gone) == 0)
-        path[(size_t)n - tail] = '\0';
-    return true;
-}
-
 void signals_reexec(char *const *argv)
 {
-    char path[FILE_PATH_SIZE];
     sigset_t none;
-    if (!again || !find_program(path))
+    if (!again)
         return;
     log_event(LOG_LEVEL_INFO, "reload", "begins anew with its files as they are");
     sigemptyset(&none);
     sigprocmask(SIG_SETMASK, &none, NULL);
-    close_range(3, ~0U, CLOSE_RANGE_CLOEXEC);
-    execv(path, argv);
-    log_event(LOG_LEVEL_ERROR, "reload", "could not execute \"%s\": %s", path, strerror(errno));
+    reexec_reload(argv);
 }
