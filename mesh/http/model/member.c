@@ -2,6 +2,7 @@
 #include "mesh/http/model/member.h"
 
 #include "mesh/http/model/dial.h"
+#include "mesh/io/client/control_client.h"
 
 #include <errno.h>
 #include <jansson.h>
@@ -10,8 +11,6 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
-
-enum { READ_SIZE = 64 * 1024 };
 
 /*   FREE      no conversation
  *   DIALLING  waits for its connection (they come in the order asked: `number`)
@@ -22,12 +21,12 @@ enum talk_state { FREE, DIALLING, ASKING, HEARING };
 struct talk {
     enum talk_state state;
     uint64_t number;
-    int fd;
+    struct control_client link;
     instant deadline;
     member_take *take;
     void *arg;
-    char *out, *in;
-    size_t out_len, out_done, in_len, in_room;
+    char *out;
+    size_t out_len, out_done;
 };
 
 struct member_line {
@@ -45,17 +44,15 @@ struct member_line *member_open(int channel)
         return NULL;
     line->channel = channel;
     for (int i = 0; i < MEMBER_TALKS; i++)
-        line->talks[i].fd = -1;
+        line->talks[i].link.fd = -1;
     return line;
 }
 
 static void clear(struct talk *t)
 {
-    if (t->fd >= 0)
-        close(t->fd);
+    control_client_close(&t->link);
     free(t->out);
-    free(t->in);
-    *t = (struct talk){.state = FREE, .fd = -1};
+    *t = (struct talk){.state = FREE, .link.fd = -1};
 }
 
 void member_close(struct member_line **at)
@@ -83,8 +80,8 @@ bool member_ask(struct member_line *line, json_t *request, int64_t timeout_ms, m
                 instant now)
 {
     struct talk *t = NULL;
-    char *text = json_dumps(request, JSON_COMPACT);
-    json_decref(request);
+    size_t n;
+    char *text = control_client_format(request, &n);
     for (int i = 0; i < MEMBER_TALKS && t == NULL; i++)
         if (line->talks[i].state == FREE)
             t = &line->talks[i];
@@ -92,16 +89,14 @@ bool member_ask(struct member_line *line, json_t *request, int64_t timeout_ms, m
         free(text);
         return false;
     }
-    size_t n = strlen(text);
-    text[n] = '\n'; /* in place of the NUL: the length is known */
     *t = (struct talk){.state = DIALLING,
                        .number = ++line->last,
-                       .fd = -1,
+                       .link.fd = -1,
                        .deadline = instant_add(now, span_ms(timeout_ms)),
                        .take = take,
                        .arg = arg,
                        .out = text,
-                       .out_len = n + 1};
+                       .out_len = n};
     return true;
 }
 
@@ -138,7 +133,7 @@ static void take_connections(struct member_line *line)
         } else if (fd < 0) {
             refused(line, t, error);
         } else {
-            t->fd = fd;
+            t->link.fd = fd;
             t->state = ASKING;
         }
     }
@@ -147,7 +142,7 @@ static void take_connections(struct member_line *line)
 
 static void write_out(struct member_line *line, struct talk *t)
 {
-    ssize_t done = send(t->fd, t->out + t->out_done, t->out_len - t->out_done, MSG_NOSIGNAL | MSG_DONTWAIT);
+    ssize_t done = send(t->link.fd, t->out + t->out_done, t->out_len - t->out_done, MSG_NOSIGNAL | MSG_DONTWAIT);
     if (done < 0 && errno != EAGAIN && errno != EINTR) {
         break_off(line, t, "the member hung up");
         return;
@@ -157,47 +152,21 @@ static void write_out(struct member_line *line, struct talk *t)
         t->state = HEARING;
 }
 
-/* Every complete line.  `t` is free afterwards when it was the last. */
-static void dispatch(struct member_line *line, struct talk *t, size_t seen)
-{
-    char *end;
-    while (t->state == HEARING && (end = memchr(t->in + seen, '\n', t->in_len - seen)) != NULL) {
-        size_t n = (size_t)(end - t->in);
-        json_t *answer = json_loadb(t->in, n, 0, NULL);
-        t->in_len -= n + 1;
-        memmove(t->in, end + 1, t->in_len);
-        seen = 0;
-        if (!json_is_object(answer)) {
-            break_off(line, t, "the member's answer is no JSON object");
-        } else {
-            if (t->take(t->arg, answer, NULL)) /* it may have begun another one: ours is still taken */
-                clear(t);
-        }
-        json_decref(answer);
-    }
-}
-
 static void take_in(struct member_line *line, struct talk *t)
 {
-    if (t->in_room - t->in_len < READ_SIZE) {
-        char *more = t->in_len > MEMBER_LINE_MAX ? NULL : realloc(t->in, t->in_room + 4 * READ_SIZE);
-        if (more == NULL) {
-            break_off(line, t, "the member's answer is longer than any that this program knows");
+    json_t *answer;
+    const char *why;
+    enum control_got got;
+    while ((got = control_client_receive(&t->link, &answer, &why)) == CONTROL_ANSWER) {
+        bool last = t->take(t->arg, answer, NULL); /* it may have begun another one: ours is still taken */
+        json_decref(answer);
+        if (last) {
+            clear(t);
             return;
         }
-        t->in = more;
-        t->in_room += 4 * READ_SIZE;
     }
-    ssize_t got = recv(t->fd, t->in + t->in_len, t->in_room - t->in_len, MSG_DONTWAIT);
-    if (got < 0 && (errno == EAGAIN || errno == EINTR))
-        return;
-    if (got <= 0) {
-        break_off(line, t, "the member hung up");
-        return;
-    }
-    size_t seen = t->in_len;
-    t->in_len += (size_t)got;
-    dispatch(line, t, seen);
+    if (got == CONTROL_BROKEN)
+        break_off(line, t, why);
 }
 
 int member_poll(const struct member_line *line, struct pollfd *fds, int room)
@@ -206,8 +175,8 @@ int member_poll(const struct member_line *line, struct pollfd *fds, int room)
     if (room > 0)
         fds[n++] = (struct pollfd){.fd = line->channel, .events = POLLIN};
     for (int i = 0; i < MEMBER_TALKS && n < room; i++)
-        if (line->talks[i].fd >= 0)
-            fds[n++] = (struct pollfd){.fd = line->talks[i].fd,
+        if (line->talks[i].link.fd >= 0)
+            fds[n++] = (struct pollfd){.fd = line->talks[i].link.fd,
                                        .events = line->talks[i].state == ASKING ? POLLOUT : POLLIN};
     return n;
 }

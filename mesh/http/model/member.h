@@ -10,7 +10,7 @@
 struct json_t; /* jansson */
 struct member_line;
 
-enum { MEMBER_TALKS = 6, MEMBER_LINE_MAX = 8 * 1024 * 1024 };
+enum { MEMBER_TALKS = 6 };
 
 /* Called with each answer; true: that was all.  `answer` NULL: the conversation broke off, and `why` says why; it is
  * over then.  The callee owns nothing. */

@@ -56,7 +56,7 @@ static void note_failure(struct served *s, const char *why, instant now)
 void served_drive(struct served *s, int epoll, instant now)
 {
     if (!s->follow.asked && (instant_is_never(s->again) || instant_due_any(now, s->again)) &&
-        !member_client_ask(&s->follow, s->control, build_question(s), epoll, s))
+        !control_client_ask(&s->follow, s->control, build_question(s), epoll, s))
         note_failure(s, "it does not listen", now);
 }
 
@@ -194,21 +194,21 @@ static void read_word(struct served *s, instant now)
 {
     json_t *answer;
     bool asked = s->word.asked;
-    enum talk_got got = member_client_read(&s->word, &answer);
-    bool refused = got == TALK_BROKEN || (got == TALK_ANSWER && json_text(answer, "error")[0]);
-    if (got == TALK_ANSWER && refused && !s->refused)
+    enum control_got got = control_client_read(&s->word, &answer);
+    bool refused = got == CONTROL_BROKEN || (got == CONTROL_ANSWER && json_text(answer, "error")[0]);
+    if (got == CONTROL_ANSWER && refused && !s->refused)
         log_event(LOG_LEVEL_WARNING, "relay_refused",
                   "the member at \"%s\" does not take what the relay tells: %s", s->control,
                   json_text(answer, "error"));
-    if (got == TALK_ANSWER) {
+    if (got == CONTROL_ANSWER) {
         s->refused = refused;
         s->heard = now;
     }
-    if (got == TALK_BROKEN && asked) { /* it may not have heard the sums: a primary waits for them */
+    if (got == CONTROL_BROKEN && asked) { /* it may not have heard the sums: a primary waits for them */
         s->told = UINT64_MAX;
         s->told_holding = false;
     }
-    if (got != TALK_NOTHING && s->introducing) {
+    if (got != CONTROL_NOTHING && s->introducing) {
         s->introducing = false;
         s->listens = !refused;
         s->introduce_at = instant_add(now, span_ms(INTRODUCE_MS));
@@ -221,14 +221,14 @@ enum served_news served_read(struct served *s, instant now)
     enum served_news news = SERVED_NOTHING;
     json_t *answer;
     if (s->follow.asked) {
-        enum talk_got got = member_client_read(&s->follow, &answer);
-        if (got == TALK_ANSWER)
+        enum control_got got = control_client_read(&s->follow, &answer);
+        if (got == CONTROL_ANSWER)
             news = take_answer(s, answer, now);
-        else if (got == TALK_BROKEN)
+        else if (got == CONTROL_BROKEN)
             note_failure(s, "it has closed the connection", now);
         json_decref(answer);
     } else if (s->follow.fd >= 0) {
-        member_client_read(&s->follow, &answer);
+        control_client_read(&s->follow, &answer);
     }
     if (s->word.fd >= 0)
         read_word(s, now);
@@ -254,8 +254,8 @@ void served_fill(const struct served *s, struct ballot above, struct hosts_news 
 void served_close(struct served *s)
 {
     control_close(&s->asked);
-    member_client_close(&s->follow);
-    member_client_close(&s->word);
+    control_client_close(&s->follow);
+    control_client_close(&s->word);
     free(s->steps);
     free(s->cluster_file);
     free(s->roster_text);

@@ -10,7 +10,7 @@
 #include "mesh/io/system/control.h"
 #include "mesh/io/cluster/roster_site_keys.h"
 #include "node/hosts/relay/auth.h"
-#include "node/hosts/relay/member_client.h"
+#include "mesh/io/client/control_client.h"
 
 struct served {
     char name[NAME_SIZE]; /* of the cluster */
@@ -22,7 +22,7 @@ struct served {
     struct control *asked; /* relay.sock, beside the member's socket: "pgmesh hosts" */
     instant asked_wake;    /* when it wants to be served again */
 
-    struct talk follow, word; /* questions; what we tell */
+    struct control_client follow, word; /* questions; what we tell */
     instant again;            /* not to be asked before */
     bool refused;             /* it did not take what we told last */
     bool answers;             /* it has answered the last question */

@@ -235,7 +235,7 @@ static void announce_relay(struct serve *s, struct served *of, instant now)
         return;
     char key[2 * KEY_SIZE + 1];
     hex_put(key, s->public, KEY_SIZE);
-    of->introducing = member_client_ask(
+    of->introducing = control_client_ask(
         &of->word, of->control,
         json_pack("{s:s, s:s, s:s}", "command", "relay", "listen", s->advertised, "key", key), s->epoll, of);
 }
@@ -273,7 +273,7 @@ static void report_hosts(struct serve *s, struct served *of, instant now)
     bool all = poolers > 0 && holding == poolers;
     if (since.ns < span_ms(all == of->told_holding ? SUMS_MS : HOLDING_MS).ns)
         return;
-    if (!member_client_ask(&of->word, of->control, sums_json(sums, n), s->epoll, of))
+    if (!control_client_ask(&of->word, of->control, sums_json(sums, n), s->epoll, of))
         return;
     of->told = version;
     of->told_at = now;

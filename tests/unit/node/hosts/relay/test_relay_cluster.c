@@ -1,5 +1,5 @@
 /* What a relay takes from the member beside it, and what of that it has for hosts. */
-// LINK: node/hosts/relay/cluster.c node/hosts/relay/member_client.c
+// LINK: node/hosts/relay/cluster.c
 #define _GNU_SOURCE
 #include "mesh/io/system/log.h"
 #include "node/hosts/relay/cluster.h"
@@ -53,7 +53,7 @@ static enum served_news answer(json_t *more)
         got = served_read(&served, now);
     }
     close(ends[1]);
-    member_client_close(&served.follow);
+    control_client_close(&served.follow);
     free(text);
     json_decref(all);
     json_decref(more);
