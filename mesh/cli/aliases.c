@@ -59,26 +59,41 @@ static const struct habit {
 
 /* Typed as a command of ours. */
 static const struct {
-    const char *word, *hint;
+    const char *word, *command, *hint; /* either the command that does the same, or a hint */
 } words[] = {
-    {"start", "A member is a service of its host: systemctl start pgmesh-node@MEMBER (pgmesh-witness@, pgmesh-observer@)."},
-    {"stop", "A member is a service of its host: systemctl stop pgmesh-node@MEMBER. Another database takes over from a primary."},
-    {"reload", "A member is a service of its host: systemctl reload pgmesh-node@MEMBER."},
-    {"logs", "On the member's host: journalctl -u 'pgmesh-*'; PostgreSQL's log is /var/lib/pgmesh/MEMBER/postgresql.log."},
-    {"edit-config", "It is \"set NAME=VALUE\", for all databases at once."},
-    {"remove", "It is \"member remove MEMBER\"."},
-    {"add", "It is \"member add SPEC\"."},
-    {"drop", "It is \"member remove MEMBER\"."},
-    {"primary", "\"where\" tells where the primary is, \"status\" the whole."},
-    {"master", "\"where\" tells where the primary is, \"status\" the whole."},
-    {"leader", "\"where\" tells where the primary is, \"status\" the whole."},
-    {"replicas", "\"where --role replica\" tells where they are, \"members\" each in detail."},
-    {"standbys", "\"where --role replica\" tells where they are, \"members\" each in detail."},
-    {"nodes", "Here it is called \"members\"."},
-    {"backup", "pgmesh makes none: a tool such as pgBackRest or Barman does (docs/guides/backup.md)."},
-    {"restore", "A cluster is made out of a backup by \"init --bootstrap restore\"."},
-    {"maintenance", "It is \"member maintenance MEMBER on|off\"."},
-    {"create", "A cluster is made by \"init\", one more member by \"member add SPEC\"."},
+    {.word = "start", .hint = "A member is a service of its host: systemctl start pgmesh-node@MEMBER (pgmesh-witness@, pgmesh-observer@)."},
+    {.word = "stop", .hint = "A member is a service of its host: systemctl stop pgmesh-node@MEMBER. Another database takes over from a primary."},
+    {.word = "reload", .hint = "A member is a service of its host: systemctl reload pgmesh-node@MEMBER."},
+    {.word = "logs", .hint = "On the member's host: journalctl -u 'pgmesh-*'; PostgreSQL's log is /var/lib/pgmesh/MEMBER/postgresql.log."},
+    {.word = "edit-config", .hint = "It is \"set NAME=VALUE\", for all databases at once."},
+    {.word = "remove", .hint = "It is \"member remove MEMBER\"."},
+    {.word = "add", .hint = "It is \"member add SPEC\"."},
+    {.word = "drop", .hint = "It is \"member remove MEMBER\"."},
+    {.word = "primary", .hint = "\"where\" tells where the primary is, \"status\" the whole."},
+    {.word = "master", .hint = "\"where\" tells where the primary is, \"status\" the whole."},
+    {.word = "leader", .hint = "\"where\" tells where the primary is, \"status\" the whole."},
+    {.word = "replicas", .hint = "\"where --role replica\" tells where they are, \"members\" each in detail."},
+    {.word = "standbys", .hint = "\"where --role replica\" tells where they are, \"members\" each in detail."},
+    {.word = "nodes", .hint = "Here it is called \"members\"."},
+    {.word = "backup", .hint = "pgmesh makes none: a tool such as pgBackRest or Barman does (docs/guides/backup.md)."},
+    {.word = "restore", .hint = "A cluster is made out of a backup by \"init --bootstrap restore\"."},
+    {.word = "maintenance", .hint = "It is \"member maintenance MEMBER on|off\"."},
+    {.word = "create", .hint = "A cluster is made by \"init\", one more member by \"member add SPEC\"."},
+    {.word = "list", .command = "status"},
+    {.word = "parameters", .command = "show"},
+    {.word = "cluster", .command = "status"},
+    {.word = "topology", .command = "links"},
+    {.word = "check", .command = "ready"},
+    {.word = "health", .command = "ready"},
+    {.word = "monitor", .command = "watch"},
+    {.word = "promote", .command = "failover"},
+    {.word = "standby", .command = "failover"},
+    {.word = "perform", .command = "switchover"},
+    {.word = "validate", .command = "config"},
+    {.word = "show-config", .command = "show"},
+    {.word = "dsn", .command = "where"},
+    {.word = "events", .command = "why-not"},
+    {.word = "test", .command = "drill"},
 };
 
 /* Words of the field that are no command. */
@@ -118,6 +133,14 @@ static const char *program_of(const char *name)
     for (size_t i = 0; i < sizeof habits / sizeof *habits; i++)
         if (strcasecmp(habits[i].program, name) == 0)
             return habits[i].program;
+    return NULL;
+}
+
+const char *aliases_command(const char *word)
+{
+    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
+        if (strcasecmp(words[i].word, word) == 0)
+            return words[i].command;
     return NULL;
 }
 
@@ -176,5 +199,8 @@ const char *aliases_hint(const char *word, const char *member)
         return hint;
     if (program_of(word) != NULL)
         return text("\"pgmesh help %s\" names what does here what its commands do.", word);
-    return aliases_topic(word);
+    if ((hint = aliases_topic(word)) != NULL)
+        return hint;
+    const char *command = aliases_command(word);
+    return command != NULL ? text("Here it is called \"%s\".", command) : NULL;
 }

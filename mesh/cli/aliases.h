@@ -6,6 +6,8 @@
 
 /* `pgmesh help PROGRAM`: its commands with ours beside them.  false: no program that is known. */
 bool aliases_tell(struct output *out, const char *name);
+/* The command that other tools and scripts call `word`, or NULL. */
+const char *aliases_command(const char *word);
 /* `pgmesh help WORD`: the command or page that a word of the field leads to; NULL: not known. */
 const char *aliases_topic(const char *word);
 /* A sentence that leads on from a command that pgmesh does not have; `member`: the word behind it, or NULL.  NULL: nobody's habit. */

@@ -441,22 +441,6 @@ static const struct command_row *command_find(const char *name)
     return NULL;
 }
 
-/* What scripts, patronictl, repmgr and pg_autoctl call it. */
-static const char *elsewhere(const char *name)
-{
-    static const struct {
-        const char *word, *command;
-    } words[] = {{"list", "status"},        {"parameters", "show"},  {"cluster", "status"},
-                 {"topology", "links"},     {"check", "ready"},      {"health", "ready"},
-                 {"monitor", "watch"},      {"promote", "failover"}, {"standby", "failover"},
-                 {"perform", "switchover"}, {"validate", "config"},  {"show-config", "show"},
-                 {"dsn", "where"},          {"events", "why-not"},   {"test", "drill"}};
-    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
-        if (strcasecmp(words[i].word, name) == 0)
-            return words[i].command;
-    return NULL;
-}
-
 static int unknown_command(struct inspect *x, const char *name)
 {
     const char *names[COMMANDS],
@@ -464,9 +448,6 @@ static int unknown_command(struct inspect *x, const char *name)
                             x->at + 1 < x->argc && x->argv[x->at + 1][0] != '-' ? x->argv[x->at + 1] : NULL);
     if (near != NULL)
         return usage(x, text("unknown command \"%s\"", name), near);
-    near = elsewhere(name);
-    if (near != NULL)
-        return usage(x, text("unknown command \"%s\"", name), text("Here it is called \"%s\".", near));
     for (int i = 0; i < COMMANDS; i++)
         names[i] = commands[i].name;
     near = text_nearest(name, names, COMMANDS);
@@ -515,7 +496,7 @@ static int run(int argc, char **argv)
             output_text(&x.out, 0, "%s", topic);
             return EXIT_OK;
         }
-        const char *ours = command_find(argv[x.at + 1]) == NULL ? elsewhere(argv[x.at + 1]) : NULL;
+        const char *ours = command_find(argv[x.at + 1]) == NULL ? aliases_command(argv[x.at + 1]) : NULL;
         argv[x.at] = ours != NULL ? (char *)ours : argv[x.at + 1];
         argv[x.at + 1] = option;
     }
