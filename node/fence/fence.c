@@ -1,5 +1,7 @@
 #include "node/fence/fence.h"
 
+#include "mesh/io/system/procfs.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -221,16 +223,9 @@ struct ladder {
 
 static bool runs_postgres(pid_t pid, const struct stat *data_dir)
 {
-    char path[64], exe[FENCE_PATH];
-    struct stat cwd;
-    snprintf(path, sizeof path, "/proc/%d/cwd", (int)pid);
-    if (stat(path, &cwd) < 0 || cwd.st_dev != data_dir->st_dev || cwd.st_ino != data_dir->st_ino)
+    char exe[FENCE_PATH];
+    if (!procfs_works_in(pid, data_dir) || !procfs_read_link(pid, "exe", exe, sizeof exe))
         return false;
-    snprintf(path, sizeof path, "/proc/%d/exe", (int)pid);
-    ssize_t n = readlink(path, exe, sizeof exe - 1);
-    if (n < 0)
-        return false;
-    exe[n] = '\0';
     const char *base = strrchr(exe, '/');
     base = base ? base + 1 : exe;
     return strcmp(base, "postgres") == 0 || strcmp(base, "postgres (deleted)") == 0;
@@ -238,22 +233,10 @@ static bool runs_postgres(pid_t pid, const struct stat *data_dir)
 
 static bool read_stat(pid_t pid, struct ladder_process *p)
 {
-    char path[64], text[512];
-    snprintf(path, sizeof path, "/proc/%d/stat", (int)pid);
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
+    struct procfs_stat s;
+    if (!procfs_read_stat(pid, &s) || s.state == 'Z' || s.state == 'X')
         return false;
-    ssize_t n = read(fd, text, sizeof text - 1);
-    close(fd);
-    if (n <= 0)
-        return false;
-    text[n] = '\0';
-    const char *after = strrchr(text, ')'); /* the name may hold anything */
-    char state;
-    int parent;
-    if (!after || sscanf(after + 1, " %c %d", &state, &parent) != 2 || state == 'Z' || state == 'X')
-        return false;
-    *p = (struct ladder_process){.pid = pid, .parent = parent, .stopped = state == 'T'};
+    *p = (struct ladder_process){.pid = pid, .parent = s.parent, .stopped = s.state == 'T'};
     return true;
 }
 

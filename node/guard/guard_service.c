@@ -1,6 +1,8 @@
 #define _GNU_SOURCE
 #include "node/guard/guard_service.h"
 
+#include "mesh/io/system/procfs.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -56,14 +58,9 @@ int guard_service_stop(const char *guard)
 static bool find_answer(pid_t guard, char path[static PATH_SIZE])
 {
     static char text[8192];
-    char name[32];
-    snprintf(name, sizeof name, "/proc/%d/cmdline", (int)guard);
-    int fd = open(name, O_RDONLY | O_CLOEXEC);
-    ssize_t n = fd < 0 ? -1 : read(fd, text, sizeof text - 1);
-    if (fd >= 0)
-        close(fd);
+    size_t n = procfs_read(guard, "cmdline", text, sizeof text);
     const char *lock = NULL;
-    for (ssize_t i = 0; i < n && !lock; i += (ssize_t)strlen(text + i) + 1)
+    for (size_t i = 0; i < n && !lock; i += strlen(text + i) + 1)
         if (strcmp(text + i, "--lock") == 0)
             lock = text + i + sizeof "--lock";
     const char *slash = lock ? strrchr(lock, '/') : NULL;

@@ -2,6 +2,8 @@
 #define _GNU_SOURCE
 #include "mesh/cli/init/adopt_find.h"
 
+#include "mesh/io/system/procfs.h"
+
 #include <ctype.h>
 #include <dirent.h>
 #include <fcntl.h>
@@ -84,23 +86,13 @@ bool adopt_find_debian_owner(const char *data, char name[static FILE_PATH_SIZE])
 
 static bool read_link(char out[static FILE_PATH_SIZE], const char *pid, const char *name)
 {
-    char path[64];
-    snprintf(path, sizeof path, "/proc/%.20s/%s", pid, name);
-    ssize_t n = readlink(path, out, FILE_PATH_SIZE - 1);
-    out[n < 0 ? 0 : n] = '\0';
-    return n > 0 && n < FILE_PATH_SIZE - 1;
+    return procfs_read_link((pid_t)strtol(pid, NULL, 10), name, out, FILE_PATH_SIZE);
 }
 
 /* Its arguments, each ended by a NUL, and one more NUL behind the last. */
 static void read_arguments(const char *pid, char out[static ARGUMENTS_SIZE])
 {
-    char path[64];
-    snprintf(path, sizeof path, "/proc/%.20s/cmdline", pid);
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    ssize_t n = fd >= 0 ? read(fd, out, ARGUMENTS_SIZE - 2) : 0;
-    if (fd >= 0)
-        close(fd);
-    memset(out + (n > 0 ? n : 0), 0, 2);
+    out[procfs_read((pid_t)strtol(pid, NULL, 10), "cmdline", out, ARGUMENTS_SIZE - 1) + 1] = '\0';
 }
 
 /* "-c" "config_file=PATH", "--config_file=PATH", "--config-file=PATH"; else the one in the folder behind -D, which may name the data
@@ -144,7 +136,8 @@ static bool is_postmaster(struct adopt_found *found, const char *pid)
 static bool sees_our_files(const char *pid)
 {
     char ours[FILE_PATH_SIZE], theirs[FILE_PATH_SIZE];
-    return read_link(ours, "self", "ns/mnt") && read_link(theirs, pid, "ns/mnt") && strcmp(ours, theirs) == 0;
+    return procfs_read_link(getpid(), "ns/mnt", ours, sizeof ours) && read_link(theirs, pid, "ns/mnt") &&
+           strcmp(ours, theirs) == 0;
 }
 
 static bool take_running(struct adopt_found *f, const char *pid)

@@ -1,6 +1,8 @@
 #define _GNU_SOURCE /* struct ucred */
 #include "mesh/io/system/port_owner.h"
 
+#include "mesh/io/system/procfs.h"
+
 #include <arpa/inet.h>
 #include <ctype.h>
 #include <dirent.h>
@@ -151,26 +153,12 @@ bool port_owner_is(pid_t pid, const char *address, uint16_t port)
     return holds_socket(name, socket);
 }
 
-static pid_t parent_of(pid_t pid)
-{
-    char path[32], text[512] = "";
-    int parent = 0;
-    snprintf(path, sizeof path, "/proc/%d/stat", (int)pid);
-    FILE *f = fopen(path, "re");
-    const char *end = f && fgets(text, sizeof text, f) ? strrchr(text, ')') : NULL; /* of its name */
-    if (!end || sscanf(end, ") %*c %d", &parent) != 1)
-        parent = 0;
-    if (f)
-        fclose(f);
-    return (pid_t)parent;
-}
-
 /* A session that has just begun still has its server's socket, and the lower number once the numbers have begun anew. */
 static pid_t first_holder(pid_t pid, const char *socket)
 {
     char name[16];
-    for (pid_t parent; (parent = parent_of(pid)) > 0; pid = parent) {
-        snprintf(name, sizeof name, "%d", (int)parent);
+    for (struct procfs_stat s; procfs_read_stat(pid, &s) && s.parent > 0; pid = s.parent) {
+        snprintf(name, sizeof name, "%d", (int)s.parent);
         if (!holds_socket(name, socket))
             break;
     }
@@ -252,14 +240,8 @@ void port_owner_describe(pid_t pid, const char *program, const char *directory, 
 
 static void read_line(pid_t pid, const char *file, char *out, size_t size)
 {
-    char path[64];
-    snprintf(path, sizeof path, "/proc/%d/%s", (int)pid, file);
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    ssize_t n = fd >= 0 ? read(fd, out, size - 1) : -1;
-    if (fd >= 0)
-        close(fd);
-    out[n < 0 ? 0 : n] = '\0';
-    for (ssize_t i = 0; i + 1 < n; i++)
+    size_t n = procfs_read(pid, file, out, size);
+    for (size_t i = 0; i + 1 < n; i++)
         if (out[i] == '\0') /* arguments */
             out[i] = '\n';
 }
@@ -280,7 +262,7 @@ bool port_owner_was_given(pid_t pid, const char *argument)
 
 void port_owner_name(pid_t pid, char out[static LISTENER_NAME_SIZE])
 {
-    char program[64], arguments[1024], path[64], directory[256];
+    char program[64], arguments[1024], directory[256];
     if (pid <= 0) {
         snprintf(out, LISTENER_NAME_SIZE, "a program that cannot be seen from here");
         return;
@@ -288,9 +270,7 @@ void port_owner_name(pid_t pid, char out[static LISTENER_NAME_SIZE])
     read_line(pid, "comm", program, sizeof program);
     program[strcspn(program, "\n")] = '\0';
     read_line(pid, "cmdline", arguments, sizeof arguments);
-    snprintf(path, sizeof path, "/proc/%d/cwd", (int)pid);
-    ssize_t n = readlink(path, directory, sizeof directory - 1);
-    directory[n < 0 ? 0 : n] = '\0';
+    procfs_read_link(pid, "cwd", directory, sizeof directory);
     port_owner_describe(pid, program, directory, arguments, out);
 }
 

@@ -20,6 +20,7 @@
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/system/port_owner.h"
 #include "mesh/io/system/log.h"
+#include "mesh/io/system/procfs.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/server/pg_archive_mark.h"
 #include "node/pg/server/pg_conn_cache.h"
@@ -213,25 +214,14 @@ bool pg_process_control_of(struct hand *h, const char *data_dir, struct pg_contr
 /* When a process started, in clock ticks since boot: a pid alone may have been used again. */
 static uint64_t start_ticks(pid_t pid)
 {
-    char path[64], text[1024];
-    snprintf(path, sizeof path, "/proc/%d/stat", (int)pid);
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    ssize_t n = fd >= 0 ? read(fd, text, sizeof text - 1) : -1;
-    if (fd >= 0)
-        close(fd);
-    if (n <= 0)
-        return 0;
-    text[n] = '\0';
-    char *p = strrchr(text, ')');
-    for (int field = 2; p && field < 22; field++)
-        p = strchr(p + 1, ' ');
-    return p ? strtoull(p + 1, NULL, 10) : 0;
+    struct procfs_stat s;
+    return procfs_read_stat(pid, &s) ? s.start_ticks : 0;
 }
 
 pid_t pg_process_server(struct hand *h)
 {
     char path[FILE_PATH_SIZE], text[32];
-    struct stat cwd, data;
+    struct stat data;
     int fd = hand_path(path, h->config->data_dir, "postmaster.pid") ? open(path, O_RDONLY | O_CLOEXEC) : -1;
     if (fd < 0)
         return 0;
@@ -241,10 +231,7 @@ pid_t pg_process_server(struct hand *h)
     pid_t pid = (pid_t)strtol(text, NULL, 10);
     if (pid < 2 || kill(pid, 0) < 0)
         return 0;
-    snprintf(path, sizeof path, "/proc/%d/cwd", (int)pid);
-    if (stat(path, &cwd) < 0 || stat(h->config->data_dir, &data) < 0)
-        return 0;
-    return cwd.st_dev == data.st_dev && cwd.st_ino == data.st_ino ? pid : 0;
+    return stat(h->config->data_dir, &data) == 0 && procfs_works_in(pid, &data) ? pid : 0;
 }
 
 bool pg_process_is_ready(struct hand *h)

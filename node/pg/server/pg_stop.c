@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "mesh/io/system/log.h"
+#include "mesh/io/system/procfs.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/server/pg_conn_cache.h"
@@ -42,18 +43,6 @@ struct left {
     char title[TITLE_SIZE];
 };
 
-static bool read_proc(pid_t pid, const char *file, char *text, size_t size)
-{
-    char path[64];
-    snprintf(path, sizeof path, "/proc/%d/%s", (int)pid, file);
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    ssize_t n = fd >= 0 ? read(fd, text, size - 1) : -1;
-    if (fd >= 0)
-        close(fd);
-    text[n > 0 ? n : 0] = '\0';
-    return n > 0;
-}
-
 /* "checkpointer", or "CLUSTER_NAME: checkpointer". */
 static bool is_called(const char *title, const char *name)
 {
@@ -79,12 +68,11 @@ static int rank_of(char state, const char *title)
 static bool look_at(pid_t pid, struct left *out)
 {
     static const char prefix[] = "postgres: ";
-    char stat[512], line[TITLE_SIZE + sizeof prefix];
-    bool read_both =
-        read_proc(pid, "stat", stat, sizeof stat) && read_proc(pid, "cmdline", line, sizeof line);
-    const char *after = read_both ? strrchr(stat, ')') : NULL; /* the name may hold anything */
-    if (!after || sscanf(after + 1, " %c", &out->state) != 1 || out->state == 'Z')
+    char line[TITLE_SIZE + sizeof prefix];
+    struct procfs_stat s;
+    if (!procfs_read_stat(pid, &s) || s.state == 'Z' || procfs_read(pid, "cmdline", line, sizeof line) == 0)
         return false;
+    out->state = s.state;
     bool child = strncmp(line, prefix, sizeof prefix - 1) == 0;
     out->pid = pid;
     snprintf(out->title, sizeof out->title, "%s", child ? line + sizeof prefix - 1 : "the postmaster");
@@ -117,17 +105,10 @@ static int64_t command_ms(const pid_t *pids, int n, pid_t parent)
     struct timespec now;
     clock_gettime(CLOCK_BOOTTIME, &now);
     for (int i = 0; i < n; i++) {
-        char stat[512];
-        int its_parent;
-        unsigned long long began; /* in ticks since boot */
-        const char *after = read_proc(pids[i], "stat", stat, sizeof stat) ? strrchr(stat, ')') : NULL;
-        if (after &&
-            sscanf(after + 1,
-                   " %*c %d %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %llu",
-                   &its_parent, &began) == 2 &&
-            its_parent == parent)
+        struct procfs_stat s;
+        if (procfs_read_stat(pids[i], &s) && s.parent == parent)
             return now.tv_sec * 1000 + now.tv_nsec / 1000000 -
-                   (int64_t)(began * 1000 / (unsigned long long)sysconf(_SC_CLK_TCK));
+                   (int64_t)(s.start_ticks * 1000 / (uint64_t)sysconf(_SC_CLK_TCK));
     }
     return -1;
 }
@@ -156,10 +137,8 @@ int pg_stop_commands(struct hand *h, pid_t parent)
     static pid_t pids[LEFT_MAX]; /* the worker's alone */
     int killed = 0, n = fence_list(&h->setup.fence, pids, LEFT_MAX);
     for (int i = 0; i < n && parent > 1; i++) {
-        char stat[512];
-        int its_parent;
-        const char *after = read_proc(pids[i], "stat", stat, sizeof stat) ? strrchr(stat, ')') : NULL;
-        if (after && sscanf(after + 1, " %*c %d", &its_parent) == 1 && its_parent == parent)
+        struct procfs_stat s;
+        if (procfs_read_stat(pids[i], &s) && s.parent == parent)
             killed += kill(pids[i], SIGKILL) == 0;
     }
     return killed;

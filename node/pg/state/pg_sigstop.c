@@ -1,5 +1,7 @@
 #include "node/pg/state/pg_sigstop.h"
 
+#include "mesh/io/system/procfs.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -28,18 +30,9 @@ bool pg_sigstop_note(struct pg_halt *s, bool halted)
 /* Its state, as proc(5) has it; 0: it is gone. */
 static char state_of(pid_t pid)
 {
-    char path[32], stat[256];
-    snprintf(path, sizeof path, "/proc/%d/stat", (int)pid);
-    FILE *f = fopen(path, "re");
-    if (!f)
-        return 0;
-    size_t n = fread(stat, 1, sizeof stat - 1, f);
-    fclose(f);
-    stat[n] = '\0';
-    const char *name_end = strrchr(stat, ')'); /* the name may hold anything */
-    if (!name_end || name_end[1] != ' ')
-        return 0;
-    return name_end[2];
+    struct procfs_stat s = {0};
+    procfs_read_stat(pid, &s);
+    return s.state;
 }
 
 bool pg_sigstop_look(const struct fence *f)
