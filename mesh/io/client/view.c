@@ -9,6 +9,7 @@
 #include "mesh/io/util/clock.h"
 #include "mesh/io/config/config_table.h"
 #include "mesh/io/system/json.h"
+#include "mesh/io/util/lsn.h"
 #include "policy/candidate.h"
 #include "policy/durability.h"
 #include "policy/quorum.h"
@@ -29,8 +30,8 @@ static bool lists(const json_t *list, const struct view_member *m)
 
 long long view_lsn(const char *text)
 {
-    unsigned high, low;
-    return sscanf(text, "%X/%X", &high, &low) == 2 ? (long long)high << 32 | low : -1;
+    lsn_t lsn;
+    return lsn_parse(text, &lsn) ? (long long)lsn : -1;
 }
 
 /* A server that serves has no trouble: its detail is about a goal.  An older member that is asked knows its own detail only. */

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "mesh/io/system/log.h"
+#include "mesh/io/util/lsn.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/server/pg_process.h"
@@ -48,9 +49,9 @@ static lsn_t left_at(const char *history, uint32_t timeline)
 {
     lsn_t left = 0;
     for (const char *line = history; *line; line += strcspn(line, "\n"), line += *line == '\n') {
-        unsigned id, high, low;
-        if (sscanf(line, "%u %X/%X", &id, &high, &low) == 3 && id == timeline)
-            left = (lsn_t)high << 32 | low;
+        char *rest;
+        if (strtoul(line, &rest, 10) == timeline && rest != line)
+            lsn_parse(rest, &left);
     }
     return left;
 }
@@ -122,11 +123,8 @@ bool pg_diverged_fork(struct hand *h, const struct hand_member *source, const st
 static lsn_t end_in(const char *text)
 {
     lsn_t end = 0;
-    for (const char *p = text; (p = strstr(p, " at ")); p += 4) {
-        unsigned high, low;
-        if (sscanf(p, " at %X/%X", &high, &low) == 2)
-            end = (lsn_t)high << 32 | low;
-    }
+    for (const char *p = text; (p = strstr(p, " at ")); p += 4)
+        lsn_parse(p + 4, &end);
     return end;
 }
 

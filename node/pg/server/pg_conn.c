@@ -14,6 +14,7 @@
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/system/port_owner.h"
 #include "mesh/io/system/log.h"
+#include "mesh/io/util/lsn.h"
 #include "node/pg/state/hand_state.h"
 #include "node/connect/pg_link.h"
 #include "node/connect/pg_sqlstate.h"
@@ -447,8 +448,8 @@ uint64_t pg_conn_number(const PGresult *r, int row, const char *column)
 
 lsn_t pg_conn_lsn(const PGresult *r, int row, const char *column)
 {
-    unsigned high, low;
-    return sscanf(pg_conn_text(r, row, column), "%X/%X", &high, &low) == 2 ? (lsn_t)high << 32 | low : 0;
+    lsn_t lsn;
+    return lsn_parse(pg_conn_text(r, row, column), &lsn) ? lsn : 0;
 }
 
 bool pg_conn_bool(const PGresult *r, int row, const char *column)

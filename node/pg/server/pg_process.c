@@ -21,6 +21,7 @@
 #include "mesh/io/system/port_owner.h"
 #include "mesh/io/system/log.h"
 #include "mesh/io/system/procfs.h"
+#include "mesh/io/util/lsn.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/server/pg_archive_mark.h"
 #include "node/pg/server/pg_conn_cache.h"
@@ -156,8 +157,8 @@ static uint32_t number_of(const char *text, const char *key)
 
 static lsn_t lsn_of(const char *text, const char *key)
 {
-    unsigned high = 0, low = 0;
-    return sscanf(value_of(text, key), "%X/%X", &high, &low) == 2 ? (lsn_t)high << 32 | low : 0;
+    lsn_t lsn;
+    return lsn_parse(value_of(text, key), &lsn) ? lsn : 0;
 }
 
 static int64_t seconds_of(const char *text, const char *key)
