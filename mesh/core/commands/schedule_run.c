@@ -128,7 +128,8 @@ static void begin_switchover(struct core *c, const struct work *k)
 {
     member_id to = k->target != MEMBER_NONE ? k->target : choose_successor(c);
     char detail[TEXT_SIZE * 2] = "";
-    enum answer_code barred = to == MEMBER_NONE ? ANSWER_NONE : switchover_barred(c, to, detail, sizeof detail);
+    enum answer_code barred =
+        to == MEMBER_NONE ? ANSWER_NONE : switchover_barred(c, to, detail, sizeof detail);
     if (to == MEMBER_NONE || barred != ANSWER_NONE) { /* the sentence may end up in the record */
         snprintf(c->tending.why, sizeof c->tending.why, "%s",
                  barred != ANSWER_NONE ? answer_sentence(barred) : "no standby qualifies");

@@ -55,8 +55,7 @@ void upgrade_begin(struct core *c, const struct command *m, member_id from)
     const struct member *behind = left_behind(c, &code, &why);
     char detail[TEXT_SIZE * 2];
     if (m->target != c->self || !c->hold.ready) {
-        operation_refuse(c, from, m, ANSWER_UPGRADE_ELSEWHERE, "",
-                         "\"pgmesh status\" shows it.");
+        operation_refuse(c, from, m, ANSWER_UPGRADE_ELSEWHERE, "", "\"pgmesh status\" shows it.");
     } else if (allowed_next(c) == 0) {
         operation_refuse(c, from, m, ANSWER_UPGRADE_UNSIGNED, "",
                          "\"pgmesh upgrade\" signs them with --root-key.");

@@ -53,6 +53,6 @@ void data_loss_describe(const struct core *c, char *text, size_t size)
 void data_loss_emit(struct core *c)
 {
     event_emit(c, c->written.lsn == 0 ? EV_LOSS_UNKNOWN : EV_LOSS_TOO_LARGE,
-               .missing_bytes = count_missing(c, c->sample.lsn), .primary = member_name(c, decided(c)->primary),
-               .max_loss_kb = c->set.max_loss_kb);
+               .missing_bytes = count_missing(c, c->sample.lsn),
+               .primary = member_name(c, decided(c)->primary), .max_loss_kb = c->set.max_loss_kb);
 }

@@ -10,8 +10,8 @@
 /* ---- begun, and answered --------------------------------------------------------------------------------------- */
 
 /* `reason` follows a sentence that ends in a colon. */
-static void send_answer(struct core *c, member_id to, const struct command *m, bool done, enum answer_code code,
-                        const char *reason, const char *detail, const char *hint)
+static void send_answer(struct core *c, member_id to, const struct command *m, bool done,
+                        enum answer_code code, const char *reason, const char *detail, const char *hint)
 {
     struct answer a = {.id = m->id, .done = done, .final = true};
     snprintf(a.text, sizeof a.text, "%s%s%s", answer_sentence(code), *reason ? " " : "", reason);

@@ -23,11 +23,11 @@ struct served {
     instant asked_wake;    /* when it wants to be served again */
 
     struct control_client follow, word; /* questions; what we tell */
-    instant again;            /* not to be asked before */
-    bool refused;             /* it did not take what we told last */
-    bool answers;             /* it has answered the last question */
-    instant heard;            /* its last answer of any kind; never: none yet */
-    char digest[20];          /* of the last answer; "": there is none */
+    instant again;                      /* not to be asked before */
+    bool refused;                       /* it did not take what we told last */
+    bool answers;                       /* it has answered the last question */
+    instant heard;                      /* its last answer of any kind; never: none yet */
+    char digest[20];                    /* of the last answer; "": there is none */
 
     struct hosts_service service;
     int n_steps; /* changes of voters, and the newest decided record as the last one; oldest first */

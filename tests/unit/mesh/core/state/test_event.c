@@ -8,8 +8,8 @@
 #include "tests/unit/support/suite.h"
 
 #define SAMPLE_NUMBER 7
-#define SAMPLE_ID UINT64_MAX
-#define SAMPLE_TEXT "word"
+#define SAMPLE_ID     UINT64_MAX
+#define SAMPLE_TEXT   "word"
 #define SAMPLE_ANSWER ANSWER_PAUSED
 static const struct event_values samples = {
 #define X(name, type, meaning) .name = SAMPLE_##type,
@@ -114,7 +114,8 @@ START_TEST(the_journal_keeps_fields_whatever_the_text)
         json_decref(fields);
     }
     journal_reading_open(&reading, scratch, JOURNAL_ALL);
-    while (journal_reading_go(&reading, JOURNAL_EVENT, count_line, &count)) {}
+    while (journal_reading_go(&reading, JOURNAL_EVENT, count_line, &count)) {
+    }
     journal_reading_close(&reading);
     ck_assert_int_eq(count, EVENTS);
     count = 0;
