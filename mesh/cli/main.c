@@ -173,8 +173,9 @@ static const struct command_row commands[] = {
      "Example:\n"
      "    pgmesh readmit wit1",
      options_none, command_readmit},
-    {"reinit", "MEMBER", "clone a standby anew from the primary",
-     "The standby's data directory is put aside and copied again. Never the primary's.\n"
+    {"reinit", "MEMBER", "replace the data of a standby with a fresh clone",
+     "The standby's data directory is set aside and cloned again, by default from a nearby standby. The primary\n"
+     "cannot be re-cloned.\n"
      "\n"
      "Example:\n"
      "    pgmesh reinit db3",
@@ -333,9 +334,11 @@ static const struct command_row commands[] = {
      "Each person has a key of their own. \"key\" makes one under a passphrase and prints its public part; \"passphrase\" gives\n"
      "the file of one another passphrase; \"add\" certifies it\n"
      "with the root key and tells all members; \"remove\" revokes it, for good. A viewer orders nothing; an operator orders\n"
-     "switchover, drill, pause, resume, reinit, and failover without loss; an admin everything.\n"
+     "switchover, drill, pause, resume, reinit, restart, member maintenance, and failover without loss; an admin\n"
+     "everything.\n"
      "\n"
-     "From the second admin on, orders that destroy (failover --allow-data-loss, member remove, durability async) take two:\n"
+     "From the second admin on, orders that destroy (failover --allow-data-loss, member remove, durability async,\n"
+     "upgrade --back, and setting a parameter that runs a program or risks commits) take two:\n"
      "they wait until another admin approves them (\"pgmesh approve\"), ten minutes at most. \"two-persons\" says always or\n"
      "never instead (auto: as said).\n"
      "\n"
@@ -366,7 +369,7 @@ static const struct command_row commands[] = {
      "--passphrase-file. Only --open-root-key leaves both to the modes of their files, --open-operator-key the operator's.\n"
      "\n"
      "A member is NAME,ROLE,SITE,ADDRESS[,ADDRESS...][,pg=ADDRESS[,ADDRESS]][,app=ADDRESS][,data=FOLDER]\n"
-     "[,OPTION=VALUE...]. ROLE: database, witness (votes, holds no data) or observer (an application host). ADDRESS: HOST[:PORT]\n"
+     "[,OPTION=VALUE...]. ROLE: database, witness (votes, holds no data) or observer (measures outages and routes applications; no vote). ADDRESS: HOST[:PORT]\n"
      "at which the others reach it; without a port it is 7400. pg=: where they reach its PostgreSQL, over one network or two, if\n"
      "that is elsewhere; app=: where applications do; without a port it is 5432. OPTION: any option of node.conf, see \"pgmesh config sample\"; put a VALUE with commas into '...'.\n"
      "\n"

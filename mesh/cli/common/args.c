@@ -30,10 +30,16 @@ int usage(struct inspect *x, const char *fact, const char *detail)
     return output_fail(&x->out, EXIT_USAGE, fact, detail, hint);
 }
 
-static void help_options(struct output *o, const char *title, const struct option_row *rows)
+static const struct option_row *row_find(const struct option_row *rows, const char *name, size_t n);
+
+/* Leaves out the options that `overriding`, if not NULL, gives another meaning. */
+static void help_options(struct output *o, const char *title, const struct option_row *rows,
+                         const struct option_row *overriding)
 {
     output_text(o, 0, "%s", title);
     for (; rows->name != NULL; rows++) {
+        if (overriding != NULL && row_find(overriding, rows->name, strlen(rows->name)) != NULL)
+            continue;
         const char *head = text("  --%s %s", rows->name, rows->value == NULL ? "" : rows->value);
         output_text(o, 30, "%s%*s %s", head, text_cells(head) < 29 ? 29 - text_cells(head) : 0, "",
                     rows->help);
@@ -78,8 +84,8 @@ static void help_command(struct inspect *x, const struct command_row *command)
     help_paragraphs(&o, command->help);
     output_blank(&o);
     if (command->options[0].name != NULL)
-        help_options(&o, "Options:", command->options);
-    help_options(&o, "Common options:", options_common);
+        help_options(&o, "Options:", command->options, NULL);
+    help_options(&o, "Common options:", options_common, command->options);
 }
 
 static const struct option_row *row_find(const struct option_row *rows, const char *name, size_t n)
