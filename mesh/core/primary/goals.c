@@ -197,7 +197,8 @@ static bool end_known(const struct core *c, const struct record *r, const struct
     if ((s->timeline == r->timeline && s->timeline != 0) || (g->delayed && s->phase == PG_RECOVERY && s->replay_lsn))
         return true;
     if (s->phase == PG_RECOVERY)
-        return c->goal.kind != GOAL_SEAL || (s->goal_seq == c->goal.seq && s->sealed && s->replay != PG_REPLAY_RUNS &&
+        return c->goal.kind != GOAL_SEAL || (s->goal_seq == c->goal.seq && s->sealed &&
+                                             (s->replay != PG_REPLAY_RUNS || s->sealed_timeline <= s->timeline) &&
                                              c->goal.fetch_from == MEMBER_NONE); /* A copy may be adding WAL. */
     if (s->phase != PG_DOWN || s->lsn == 0)
         return false;
