@@ -1,4 +1,4 @@
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2154
 # wal_damage.sh: damages WAL that a standby has received and not replayed.  To be sourced after lib.sh.
 
 has_received() { [ "$(sql "$1" "SELECT pg_last_wal_receive_lsn() >= '$2'")" = t ]; } # name, position

@@ -147,6 +147,22 @@ void pg_seal_report_stopped(struct hand *h)
     report_seal(h, &proof);
 }
 
+void pg_seal_read_position(struct hand *h)
+{
+    struct pg_control control;
+    if (h->sample.sealed || !pg_process_control(h, &control, NULL))
+        return;
+    struct pg_seal_proof proof = {.replayed = control.lsn, .timeline = control.timeline};
+    if (!find_end(h, 0, false, &proof))
+        return;
+    hand_edit(h);
+    h->sample.system_id = control.system_id;
+    h->sample.timeline = proof.end.timeline;
+    h->sample.lsn = proof.end.lsn;
+    h->sample.replay_lsn = control.lsn;
+    pthread_mutex_unlock(&h->lock);
+}
+
 /* ---- with a session ---- */
 
 static bool look(struct hand *h, struct pg_seal_view *v)
@@ -330,7 +346,7 @@ static bool catch_up(struct hand *h, const struct pg_seal_proof *proof)
 
 enum pg_outcome pg_seal_standby(struct hand *h)
 {
-    struct pg_seal_proof proof;
+    struct pg_seal_proof proof = {0};
     struct pg_shortfall shortfall;
     bool was_stuck = h->seal.stuck_at != 0;
     pg_seal_view_prepare(h);

@@ -33,6 +33,9 @@ enum pg_outcome pg_seal_prove(struct hand *h, struct pg_seal_proof *proof);
 /* Reports the end of the WAL of a server that was stopped for a seal and is not back yet. */
 void pg_seal_report_stopped(struct hand *h);
 
+/* Puts into the sample what the files say of a running standby that gives the agent no session. */
+void pg_seal_read_position(struct hand *h);
+
 /* To be called before each start of a standby. */
 void pg_seal_note_start(struct hand *h, bool sealed);
 /* To be called before a running standby is given an upstream.  Returns false if it had to be stopped: only

@@ -102,7 +102,8 @@ END_TEST
 
 static void collect_promises(struct rig *r)
 {
-    for (member_id id = W1; id <= W2; id++) {
+    for (int i = W1; i <= W2; i++) {
+        member_id id = (member_id)i;
         static struct promised m;
         m.accepted = r->core->disk.decided.proposal;
         m.promise = (struct promise){.who = id,
