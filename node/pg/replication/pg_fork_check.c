@@ -64,10 +64,11 @@ bool pg_fork_check_primary(struct hand *h, uint32_t timeline)
             unlink(path);
         return true;
     }
+    /* The failure is reported first, or the core would take the kill for a crash and start the server again. */
+    hand_fail(h, "timeline %u began at %X/%X, before the certified position %X/%X", timeline,
+              (unsigned)(s.fork >> 32), (unsigned)s.fork, (unsigned)(s.required >> 32), (unsigned)s.required);
     pg_process_kill(h, KILL_MS);
     format_note(text, h->goal.dir, &s);
     pg_process_note(h, NOTE, text);
-    hand_fail(h, "timeline %u began at %X/%X, before the certified position %X/%X", timeline,
-              (unsigned)(s.fork >> 32), (unsigned)s.fork, (unsigned)(s.required >> 32), (unsigned)s.required);
     return false;
 }
