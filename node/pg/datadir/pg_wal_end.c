@@ -81,14 +81,15 @@ static uint64_t read_stated_length(struct wal_reader *r, lsn_t start)
 }
 
 /* Would the checksum be right with another link to the record before? */
-static bool has_damaged_link(struct wal_reader *r, lsn_t start, struct wal_header header)
+static bool has_damaged_link(struct wal_reader *r, lsn_t at, struct wal_header header)
 {
+    lsn_t start = wal_reader_skip_header(r, at);
     if (header.rmid != WAL_RM_XACT || header.length > COMMIT_BYTES_MAX)
         return false;
     for (lsn_t back = WAL_RECORD_HEADER; back <= PREDECESSOR_BYTES && back < start; back += ALIGNMENT) {
         header.previous = start - back;
         if (wal_reader_check_crc(r, start, &header))
-            return true;
+            return wal_reader_is_linked(r, start, header.previous, at);
     }
     return false;
 }
@@ -112,7 +113,7 @@ static lsn_t find_damaged_record(struct wal_reader *r, lsn_t at)
         return at;
     wal_reader_copy(r, start, &header, sizeof header);
     if (!wal_reader_is_linked(r, start, header.previous, at))
-        return has_damaged_link(r, start, header) ? wal_reader_find_end(r, start, &header) : at;
+        return has_damaged_link(r, at, header) ? wal_reader_find_end(r, start, &header) : at;
     uint64_t stated = header.rmid == WAL_RM_XACT ? read_stated_length(r, start) : 0;
     if (stated && stated != header.length) { /* One of the two is damaged, and the smaller one will do. */
         if (stated < header.length || header.length < WAL_RECORD_HEADER)

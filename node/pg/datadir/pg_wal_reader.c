@@ -201,9 +201,23 @@ bool wal_reader_check_crc(struct wal_reader *r, lsn_t start, const struct wal_he
     return ~update_crc(r, crc, (const uint8_t *)header, offsetof(struct wal_header, crc)) == header->crc;
 }
 
-bool wal_reader_is_linked(const struct wal_reader *r, lsn_t start, lsn_t previous, lsn_t known)
+bool wal_reader_is_linked(struct wal_reader *r, lsn_t start, lsn_t previous, lsn_t known)
 {
-    return previous != 0 && previous < start && (previous >= known || start - previous < r->segment_bytes);
+    struct wal_header before;
+    if (previous == 0 || previous >= start || previous % sizeof(uint64_t) != 0)
+        return false;
+    if (previous >= start - start % r->page_bytes) /* A leftover was written for an earlier page. */
+        return true;
+    if (previous < known && start != wal_reader_skip_header(r, known))
+        return false;
+    if (previous < known && !wal_reader_is_current(r, previous)) /* That segment has been removed. */
+        return start - previous < r->segment_bytes && start % r->segment_bytes < r->page_bytes;
+    wal_reader_copy(r, previous, &before, sizeof before);
+    bool fits = before.length <= start - previous;
+    if (fits && wal_reader_skip_header(r, wal_reader_find_end(r, previous, &before)) == start)
+        return true;
+    /* The predecessor ends elsewhere, and only damage to it excuses that. */
+    return previous >= known && !(fits && wal_reader_check_crc(r, previous, &before));
 }
 
 static bool load_valid_header(struct wal_reader *r, lsn_t at, struct page_header *header)

@@ -79,9 +79,10 @@ void wal_reader_copy(struct wal_reader *r, lsn_t at, void *out, size_t n);
 lsn_t wal_reader_find_end(const struct wal_reader *r, lsn_t start, const struct wal_header *header);
 /* Does the record at `start` have the checksum of this header? */
 bool wal_reader_check_crc(struct wal_reader *r, lsn_t start, const struct wal_header *header);
-/* Could a record at `start` have this predecessor, if the WAL up to `known` has been written?  Leftovers in a
- * recycled segment point back by more than a segment. */
-bool wal_reader_is_linked(const struct wal_reader *r, lsn_t start, lsn_t previous, lsn_t known);
+/* Does a record at `start` with this predecessor belong there, if the WAL up to position `known` is good?  Intact
+ * records also lie beyond the end of the WAL: those of a recycled segment, and in the first segment of a
+ * timeline copies of the page of the fork, with which a promotion fills the rest. */
+bool wal_reader_is_linked(struct wal_reader *r, lsn_t start, lsn_t previous, lsn_t known);
 
 /* Follows the records after position `from` as recovery would, and returns the end of the last good one.
  * It stops at the first record that ends at or after `until`. */

@@ -250,6 +250,28 @@ START_TEST(a_new_timeline_counts_from_its_fork_on)
 }
 END_TEST
 
+/* A promotion fills the rest of its first segment with the page of the fork.  A standby then overwrites the
+ * copies only as far as it has received, and its WAL may end at any offset. */
+START_TEST(copies_of_the_page_of_a_fork_are_not_wal)
+{
+    begin_wal(false);
+    put_transactions(FIRST + 2 * PAGE - 300);
+    for (size_t page = 2; page < SEGMENT / PAGE; page++)
+        memcpy(wal + page * PAGE, wal + PAGE, PAGE);
+    while (position < FIRST + 3 * PAGE + 1000) {
+        put_record(WAL_RM_XACT, COMMIT);
+        write_segment(1, 0);
+        struct wal_end end;
+        struct wal_reader *r = wal_reader_open(data_dir, 1);
+        lsn_t replayed = _i ? position : FIRST;
+        ck_assert(wal_end_find(r, replayed, 0, WAL_SEARCH_NEAR, &end));
+        ck_assert_uint_eq(end.lsn, position);
+        ck_assert_uint_eq(wal_reader_walk(r, replayed, UINT64_MAX), position);
+        wal_reader_close(r);
+    }
+}
+END_TEST
+
 START_TEST(an_empty_pg_wal_has_no_end)
 {
     ck_assert_ptr_null(wal_reader_open(data_dir, 1));
@@ -268,6 +290,7 @@ int main(void)
     tcase_add_loop_test(files, a_gap_of_any_size_does_not_hide_what_follows, 0, 4);
     tcase_add_loop_test(files, wal_that_was_received_and_is_gone_still_counts, 0, 2);
     tcase_add_test(files, a_new_timeline_counts_from_its_fork_on);
+    tcase_add_loop_test(files, copies_of_the_page_of_a_fork_are_not_wal, 0, 2);
     tcase_add_test(files, an_empty_pg_wal_has_no_end);
     return suite_run(suite);
 }
