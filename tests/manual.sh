@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# Does the manual fit the tree?  Every source file that a page names exists, every link from one page to another arrives, and
-# the generated sections of docs/reference are what "make docs" writes now.
+# Does the manual fit the tree?  Every source file that a page names exists, every link from one page to another arrives, the
+# JSON reference has every field of the recorded replies, and the generated sections of docs/reference are what
+# "make docs" writes now.
 #
 #   tests/manual.sh               checks this tree
 #   tests/manual.sh --self-test   breaks each of these in a copy, and demands that it is reported
@@ -55,6 +56,15 @@ broken_links() {
         }'
 }
 
+# The keys of "rejected" and "refused" are reasons, not fields.
+undocumented_fields() {
+    local fields known
+    fields=$(jq -r 'paths | select(.[-2] != "rejected" and .[-2] != "refused") | .[-1] | strings' \
+        tests/cli/recorded/*.json tests/page/recorded/*.json) || echo 'could not read the recorded replies'
+    known=$(grep -ohP '[`".]\K[a-z_]+(?=[`".[])' docs/reference/json.md docs/reference/events.md | sort -u)
+    sort -u <<<"$fields" | grep -vxF "$known" | sed 's|.*|the field "&" is not in docs/reference/json.md|'
+}
+
 # The program as it was built last. The self-test runs it from a copy of the tree.
 pgmesh=${MANUAL_PGMESH:-$(realpath -m "${BUILDDIR:-build}/default/pgmesh")}
 
@@ -83,6 +93,7 @@ sed -i 's/"+ready"/"+up"/' mesh/core/state/event_table.h|section "events" of doc
 sed -i '/^### lease$/d' docs/reference/configuration.md|section "options" of docs/reference/configuration.md is stale
 sed -i '/generated: alerts/d' docs/reference/alerts.md|no page of docs/reference has the section "alerts"
 sed -i 's/VOTERS_MAX/VOTES_MAX/' policy/base.h|found no VOTERS_MAX in policy/base.h
+sed -i 's/uptime_ms//' docs/reference/json.md|the field "uptime_ms" is not in docs/reference/json.md
 ROWS
 }
 
@@ -93,5 +104,6 @@ case ${1:-} in
 esac
 verdict 'files that the manual names exist' "$(missing_files)"
 verdict 'links of the manual arrive' "$(broken_links)"
+verdict 'every field of the recorded replies is documented' "$(undocumented_fields)"
 verdict 'the generated reference is current' "$(packaging/docs/generate.py --check "$pgmesh" 2>&1 || echo "exit status $?")"
 exit "$status"
