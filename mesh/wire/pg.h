@@ -63,11 +63,13 @@ enum preflight {
     PREFLIGHT_ARCHIVE_GAP = 1 << 19,   /* WAL is missing in the archive for good */
     PREFLIGHT_FORBIDDEN = 1 << 20,     /* an operator's program forbade its promotion a moment ago */
     PREFLIGHT_CERTIFICATE = 1 << 21, /* a certificate by which databases know each other ends soon, or has ended */
+    PREFLIGHT_RELOAD = 1 << 22,      /* it does not apply what pgmesh writes, so it could be neither sealed nor promoted */
+    PREFLIGHT_CATALOG_LOCK = 1 << 23, /* new sessions wait for a lock on a system catalog */
 };
 /* Those that bar a promotion. */
 #define PREFLIGHT_BARS \
     (PREFLIGHT_PARAMETERS | PREFLIGHT_RECOVERY_TARGET | PREFLIGHT_DELAYED | PREFLIGHT_CHECKSUM | \
-     PREFLIGHT_DISK_FULL | PREFLIGHT_FORBIDDEN)
+     PREFLIGHT_DISK_FULL | PREFLIGHT_RELOAD | PREFLIGHT_FORBIDDEN)
 
 /* What a database says of its PostgreSQL in every heartbeat. */
 struct pg_report {
@@ -124,6 +126,7 @@ struct pg_goal {
     struct sync_set
         sync; /* PRIMARY, PROMOTE, INIT: synchronous_standby_names before anything is writable; n = 0 with
                              k = 1: a name that nobody has, so every commit waits (strict) */
+    bool restarted;  /* PRIMARY: it ran in this term before, so it may hold commits that no standby has confirmed */
     bool checkpoint; /* PRIMARY: reached only after a CHECKPOINT, so that a stop that follows is quick */
     member_id successor; /* who takes over after that: what else it needs is waited for, too */
     bool back;       /* UPGRADE: to the data of before one */
@@ -205,6 +208,9 @@ struct pg_sample {
     uint32_t preflight;
     uint32_t drift;           /* enum drift: what differs now */
     uint32_t sync_drifts;     /* how often a primary's synchronous_standby_names was found changed, since the agent's start */
+    bool closed;              /* a primary that admits no application yet: its standbys lack some of its WAL */
+    bool promoted_by_hand;    /* the directory was promoted outside pgmesh, and has not been rewound or copied since */
+    bool cancels_unknown;     /* the server's log does not show every cancelled wait: the count is a lower bound */
     uint32_t cancelled_waits; /* commits whose wait for a standby was cancelled, since the agent's start */
     lsn_t diverged_at;        /* the fork beyond which WAL was last put aside; 0: none was, or its end is unknown */
     uint64_t diverged_bytes;

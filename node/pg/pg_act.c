@@ -6,6 +6,8 @@
 
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/system/log.h"
+#include "node/pg/replication/pg_by_hand.h"
+#include "node/pg/settings/pg_admission.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/archive/pg_archive.h"
 #include "node/pg/bootstrap/pg_clone.h"
@@ -112,11 +114,14 @@ static enum pg_outcome step_wait(struct hand *h)
         PQclear(r);
     }
     bool locked = trouble == PG_CONN_FAILED && standby && pg_process_is_ready(h); /* A catalog lock can keep every session out. */
-    if (trouble == PG_CONN_OK || trouble == PG_CONN_REFUSED || locked) { /* our role may not exist yet */
+    if (trouble == PG_CONN_OK || trouble == PG_CONN_REFUSED || trouble == PG_CONN_LOCKED || locked) { /* our role may not exist yet */
         h->stillborn = 0;
         h->start_failed = false;
         log_as_owner(h);
         pg_parameters_started(h);
+        pg_admission_resume(h);
+        if (!standby)
+            pg_by_hand_review(h);
         hand_phase(h, standby ? PG_RECOVERY : PG_PRIMARY);
         return OUTCOME_AGAIN;
     }
@@ -147,6 +152,7 @@ static enum pg_outcome step_start_primary(struct hand *h)
     struct pg_config_state s = {.plain = h->start_failed, .sync = h->goal.sync, .dir = h->goal.dir};
     pg_parameters_start(h, &s);
     pg_standby_limits_of_primary(h, &s);
+    pg_admission_prepare(h, &s);
     if (!pg_config_write_all(h, &s, &why) || !pg_process_signal_file(h, false, &why))
         return hand_fail(h, "%s", why.fact);
     if (!fence_page_arm(h->setup.page, h->setup.bell, h->goal.term, 1000))
@@ -196,6 +202,7 @@ static enum pg_outcome start_standby(struct hand *h, bool sealed)
     if (!sealed)
         pg_delayed_drop(h);
     pg_seal_note_start(h, sealed);
+    pg_admission_prepare(h, &s);
     if (!pg_config_write_all(h, &s, &why) || !pg_process_signal_file(h, true, &why) ||
         !pg_process_start(h, false, &why))
         return hand_fail(h, "%s", why.fact);
@@ -236,6 +243,7 @@ static enum pg_outcome step_start(struct hand *h, enum pg_step step)
     enum pg_outcome o = pg_upgrade_settle(h);
     if (o != OUTCOME_REACHED)
         return o;
+    pg_drift_review(h);
     return step == STEP_START_PRIMARY ? step_start_primary(h) : start_standby(h, step == STEP_START_SEALED);
 }
 
@@ -249,6 +257,8 @@ static enum pg_outcome step_copy(struct hand *h, enum pg_step step)
 
 static enum pg_outcome perform(struct hand *h, enum pg_step step)
 {
+    if (h->sample.promoted_by_hand && (step == STEP_FOLLOW || step == STEP_START_STANDBY))
+        return hand_fail(h, "it was promoted outside pgmesh, and must be rewound or copied");
     switch (step) {
     case STEP_UNSET:
     case STEP_COUNT: break;
@@ -431,7 +441,9 @@ static void idle(struct hand *h, enum pg_state state)
     if (state == STATE_RECOVERY && h->goal.kind == GOAL_SEAL && h->reached)
         pg_seal_calm(h);
     if (state == STATE_PRIMARY && commands_primary(h->goal.kind)) {
+        pg_admission_open(h);          /* an order may take a second */
         bool worked = pg_sync_work(h); /* first: commits may wait for it */
+        pg_admission_open(h);
         pg_roles_keep(h);              /* after a change that failed, too, which may rest on it */
         if (worked)
             return;
@@ -539,6 +551,7 @@ void *pg_act_thread(void *hand)
     while (!atomic_load(&h->closing)) {
         if (has_news(h))
             take_goal(h);
+        pg_by_hand_fence(h);
         bool starting = hand_phase_now(h) == PG_STARTING;
         if (h->postmaster && pg_process_ended(h)) {
             h->stillborn += starting;

@@ -77,6 +77,7 @@ void on_sample(struct core *c, const struct pg_sample *s)
 {
     enum pg_phase before = c->sample.phase;
     enum pooler_state pooler = c->sample.pooler;
+    bool promoted = s->promoted_by_hand && !c->sample.promoted_by_hand;
     c->sample = *s;
     c->sampled = c->now;
     if (pooler != s->pooler)
@@ -91,6 +92,10 @@ void on_sample(struct core *c, const struct pg_sample *s)
         return;
     notice_followers(c);
     drift_take_sample(c);
+    if (promoted && c->disk.dir != 0) { /* its timeline is in no record, so its seal would rank too low */
+        c->disk.dir = draw(c, 3);
+        state_store(c);
+    }
     rebuilt(c);
     adopt(c);
     foreign_tell(c);
@@ -126,6 +131,7 @@ static void goal_primary(struct core *c, const struct record *r, struct pg_goal 
     if (own && r->n_history != 0 && !MUTANT(PROMOTE_SHORT))
         g->certified = r->history[r->n_history - 1].switch_lsn;
     g->sync = syncset_setting(c, r);
+    g->restarted = c->hold.restarted;
     g->checkpoint = operation_wants_checkpoint(c);
     g->successor = g->checkpoint ? operation_successor(c) : MEMBER_NONE;
     for (int i = 0; i < r->n_databases; i++)

@@ -357,7 +357,8 @@ static void readiness(struct core *c)
     const struct pg_sample *s = &c->sample;
     bool ready = lease_held(c) && !c->hold.failing && s->phase == PG_PRIMARY && s->answering && !s->frozen &&
                  r->system_id != 0 && s->system_id == r->system_id && s->timeline == r->timeline &&
-                 sync_passed(c) && (r->durability != DURABILITY_STRICT || r->joint || r->sync[0].n);
+                 sync_passed(c) && !s->closed &&
+                 (r->durability != DURABILITY_STRICT || r->joint || r->sync[0].n);
     if (ready == c->hold.ready)
         return;
     c->hold.ready = ready;

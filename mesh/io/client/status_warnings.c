@@ -15,6 +15,8 @@ enum concern {
     CONNECTIONS,
     SLOTS,
     CONFIGURATION,
+    RELOAD,
+    CATALOG_LOCK,
     CERTIFICATE,
     RESTART,
     CONCERNS
@@ -40,6 +42,8 @@ static const struct {
     [SLOTS] = {"slot_wal", false, false, "a replication slot keeps WAL that nobody fetches"},
     [CONFIGURATION] = {"configuration", false, false,
                        "PostgreSQL would not start again with its configuration"},
+    [RELOAD] = {"reload", false, false, "PostgreSQL does not apply the settings that pgmesh writes"},
+    [CATALOG_LOCK] = {"catalog_lock", false, false, "new sessions wait for a lock on a system catalog"},
     [CERTIFICATE] = {"certificate", false, false,
                      "a certificate by which databases know each other ends soon, or has ended"},
     [RESTART] = {"restart", false, true, "a changed parameter waits for a restart of PostgreSQL"},

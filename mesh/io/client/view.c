@@ -190,7 +190,7 @@ bool view_has_finding(const struct view_member *m, const char *name)
 
 const char *view_barred(const struct view_member *m)
 {
-    static const char *const bars[] = {"parameters", "recovery_target", "delayed", "checksum", "disk_full"};
+    static const char *const bars[] = {"parameters", "recovery_target", "delayed", "checksum", "disk_full", "reload"};
     for (size_t i = 0; i < sizeof bars / sizeof *bars; i++)
         if (view_has_finding(m, bars[i]))
             return bars[i];

@@ -33,6 +33,7 @@ static json_t *preflight_json(uint32_t bits)
                  {PREFLIGHT_COMMITS_WAIT, "commits_wait"}, {PREFLIGHT_CONNECTIONS, "connections"},
                  {PREFLIGHT_RESTART, "restart"},           {PREFLIGHT_CONFIGURATION, "configuration"},
                  {PREFLIGHT_ARCHIVE_FAR, "archive_far"},   {PREFLIGHT_ARCHIVE_GAP, "archive_gap"},
+                 {PREFLIGHT_RELOAD, "reload"},             {PREFLIGHT_CATALOG_LOCK, "catalog_lock"},
                  {PREFLIGHT_FORBIDDEN, "forbidden"},       {PREFLIGHT_CERTIFICATE, "certificate"}};
     json_t *list = json_array();
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)

@@ -66,7 +66,7 @@ void pg_liveness_note(struct hand *h, bool *ok, enum pg_conn_trouble trouble, ui
     if (atomic_load(&page->frozen) || atomic_load(&page->freezes) != epoch)
         return;
     refusal_tell(h, ok == &h->fresh_ok ? REFUSED_FRESH : REFUSED_WRITER, trouble == PG_CONN_REFUSED, why);
-    bool good = trouble == PG_CONN_OK || trouble == PG_CONN_REFUSED;
+    bool good = trouble == PG_CONN_OK || trouble == PG_CONN_REFUSED || trouble == PG_CONN_LOCKED;
     hand_edit(h);
     if (good && ok == &h->writer_ok)
         h->answered = fence_now();
@@ -169,7 +169,23 @@ static enum pg_conn_trouble come_in(struct hand *h, int *knocks, char *why, size
     PQfinish(pg_conn_open(h, PG_CONN_LOCAL, NULL, pg_liveness_within_ms(h), false, &trouble, why, why_size));
     if (trouble == PG_CONN_OK)
         *knocks = FRESH_KNOCKS;
+    if (trouble == PG_CONN_LOCKED && pg_conn_knock(h, pg_liveness_within_ms(h)) == PG_KNOCK_SILENT) {
+        snprintf(why, why_size, "no answer in time"); /* a lock does not explain a silent postmaster */
+        return PG_CONN_FAILED;
+    }
     return trouble;
+}
+
+/* No application gets in either, and no failover would help: the standbys have replayed the lock. */
+static void tell_locked(struct hand *h, bool locked)
+{
+    if (atomic_exchange(&h->catalog_locked, locked) == locked)
+        return;
+    if (locked)
+        log_event(LOG_LEVEL_WARNING, "catalog_locked",
+                  "new sessions wait for a lock on a system catalog; PostgreSQL is alive, and is left alone");
+    else
+        log_event(LOG_LEVEL_INFO, "catalog_unlocked", "new sessions do not wait for a lock any more");
 }
 
 void *pg_probe_fresh(void *hand)
@@ -185,6 +201,7 @@ void *pg_probe_fresh(void *hand)
             trouble = come_in(h, &knocks, why, sizeof why);
             pg_liveness_note(h, &h->fresh_ok, trouble, epoch, phase, "new connection", why);
         }
+        tell_locked(h, trouble == PG_CONN_LOCKED);
         if (pg_liveness_rest(h, HAND_NUDGE_FRESH, trouble == PG_CONN_OK ? FRESH_EVERY_MS : FRESH_AGAIN_MS))
             knocks = 0;
     }

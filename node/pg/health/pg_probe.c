@@ -5,9 +5,16 @@
 #include <string.h>
 #include <sys/eventfd.h>
 #include <sys/statvfs.h>
+#include <unistd.h>
 
 #include "mesh/io/system/log.h"
 #include "mesh/wire/wire.h"
+#include "node/pg/health/pg_cancel_log.h"
+#include "node/pg/health/pg_defaults.h"
+#include "node/pg/health/pg_file_events.h"
+#include "node/pg/replication/pg_by_hand.h"
+#include "node/pg/server/pg_lock_wait.h"
+#include "node/pg/settings/pg_admission.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/health/pg_liveness.h"
 #include "node/pg/health/pg_commit_wait.h"
@@ -24,6 +31,9 @@
 
 enum {
     COMMITS_EVERY_MS = 500,
+    DEFAULTS_EVERY_MS = 1000,
+    DEFAULTS_REFUSED_MS = 30000,
+    CANCELS_TOLD_EVERY_MS = 10000,
     STATUS_EVERY_MS = 50,
     STATUS_CALM_MS = 250,
     STATUS_CALM_LEAST_MS = 150,
@@ -46,6 +56,12 @@ struct status {
     instant commits_at;
     struct pg_commits commits;
     bool commits_wait;
+    instant defaults_at;
+    bool cancels_logged; /* as far as the server's settings are known */
+    struct pg_cancel_log cancels;
+    uint32_t cancels_untold;
+    instant cancels_told;
+    int file_events;
     char heard[64]; /* last_msg_receipt_time as last seen */
     lsn_t replayed; /* as last seen */
     bool replay_stands; /* it did not move then, though there was more */
@@ -62,21 +78,23 @@ static void status_close(struct status *s)
     PQfinish(s->walsender);
     s->sql = s->walsender = NULL;
     s->heard[0] = '\0';
-    s->preflight_at = instant_never();
+    s->preflight_at = s->defaults_at = instant_never();
     s->preflight &= ~(uint32_t)PREFLIGHT_RESTART; /* the next server has begun with the new values */
 }
 
 /* Without this right the columns of these views are NULL, as if no standby streamed. */
 #define MAY_SEE "pg_has_role('pg_read_all_stats', 'USAGE') AS may"
 
+/* These two read no table, so a lock on a catalog does not hold them up; pg_stat_replication would join pg_authid. */
 #define AS_PRIMARY \
-    "application_name, state, flush_lsn, replay_lsn, pg_current_wal_flush_lsn() AS flushed, " MAY_SEE ", " PG_DRIFT_COLUMNS \
-    " FROM (SELECT 1) one LEFT JOIN pg_stat_replication ON true"
+    "application_name, w.state, flush_lsn, replay_lsn, pg_current_wal_flush_lsn() AS flushed, " MAY_SEE ", " PG_DRIFT_COLUMNS \
+    " FROM (SELECT 1) one LEFT JOIN (pg_stat_get_wal_senders() w JOIN pg_stat_get_activity(NULL) a USING (pid)) ON true"
 
 #define AS_STANDBY \
     "r.status, coalesce(substring(r.conninfo FROM 'hostaddr=''?([^ '',]+)'), r.sender_host) AS sender_host, r.sender_port," \
     " r.received_tli, r.last_msg_receipt_time::text AS heard, pg_last_wal_receive_lsn() AS received," \
-    " pg_last_wal_replay_lsn() AS replayed, pg_get_wal_replay_pause_state() <> 'not paused' AS paused, " MAY_SEE \
+    " pg_last_wal_replay_lsn() AS replayed, pg_is_in_recovery() AS recovery," \
+    " CASE WHEN pg_is_in_recovery() THEN pg_get_wal_replay_pause_state() <> 'not paused' END AS paused, " MAY_SEE \
     ", " PG_DRIFT_COLUMNS \
     " FROM (SELECT 1) one LEFT JOIN pg_stat_wal_receiver r ON true"
 
@@ -87,7 +105,9 @@ static const char PREPARE_SQL[] =
     "PREPARE as_primary_and_commits AS SELECT (" PG_COMMITS_SQL ") AS oldest, " AS_PRIMARY ";"
     "PREPARE as_standby AS SELECT " AS_STANDBY ";"
     "PREPARE as_standby_and_conflict AS SELECT " PG_SWITCH_HELD_UP " AS held_up, " AS_STANDBY
-    " LEFT JOIN pg_stat_activity s ON s.backend_type = 'startup';"
+    " LEFT JOIN pg_stat_get_activity(NULL) s ON s.backend_type = 'startup';"
+    "PREPARE defaults AS " PG_DEFAULTS_SQL ";"
+    "PREPARE lock_waits AS " PG_LOCK_WAIT_SQL ";"
     /* Templates sort nothing that anybody reads. */
     "PREPARE versions AS SELECT string_agg(DISTINCT (CASE datlocprovider WHEN 'c' THEN 'libc ' ELSE 'ICU ' END"
     " || pg_database_collation_actual_version(oid)) COLLATE \"C\", ', ') AS collation"
@@ -119,7 +139,7 @@ static PGresult *ask(struct status *s, PGconn **c, enum pg_conn_kind kind, const
     s->trouble = PG_CONN_OK;
     if (!*c) {
         *c = pg_conn_open(s->h, kind, NULL, pg_liveness_within_ms(s->h), false, &s->trouble, s->why, sizeof s->why);
-        if (*c && kind == PG_CONN_DUTY && !pg_conn_command(s->h, *c, PREPARE_SQL, pg_liveness_within_ms(s->h), false)) {
+        if (*c && kind == PG_CONN_PROBE && !pg_conn_command(s->h, *c, PREPARE_SQL, pg_liveness_within_ms(s->h), false)) {
             bool late = PQtransactionStatus(*c) == PQTRANS_ACTIVE;
             s->trouble = late ? PG_CONN_FAILED : PG_CONN_STARTING;
             snprintf(s->why, sizeof s->why, "no answer in time");
@@ -150,7 +170,7 @@ static PGresult *ask(struct status *s, PGconn **c, enum pg_conn_kind kind, const
 static PGresult *ask_with_settings(struct status *s, const char *sql)
 {
     struct pg_drift before = pg_drift_expected(s->h);
-    PGresult *r = ask(s, &s->sql, PG_CONN_DUTY, sql);
+    PGresult *r = ask(s, &s->sql, PG_CONN_PROBE, sql);
     pg_drift_observe(s->h, &before, r);
     return r;
 }
@@ -186,6 +206,13 @@ static void post_if_new(struct status *s, bool changed)
     }
     h->posted = fence_now();
     hand_post(h);
+}
+
+/* With the hand's lock held: the findings that other threads make. */
+static uint32_t find_blocked(struct hand *h)
+{
+    return (h->sample.drift & DRIFT_RELOAD ? PREFLIGHT_RELOAD : 0) |
+           (atomic_load(&h->catalog_locked) ? PREFLIGHT_CATALOG_LOCK : 0);
 }
 
 static void put_identity(struct pg_sample *s, const PGresult *id)
@@ -236,9 +263,10 @@ static void status_primary(struct status *s, uint32_t top)
         if (r) {
             pg_standbys_read(h, r);
             h->sample.lsn = h->sample.replay_lsn = pg_conn_lsn(r, 0, "flushed");
+            pg_admission_observe(h);
         }
         h->sample.timeline_max = top > h->sample.timeline ? top : h->sample.timeline;
-        h->sample.preflight = s->preflight | (s->commits_wait ? PREFLIGHT_COMMITS_WAIT : 0);
+        h->sample.preflight = s->preflight | find_blocked(h) | (s->commits_wait ? PREFLIGHT_COMMITS_WAIT : 0);
     }
     post_if_new(s, !pg_standbys_same(&old, &h->sample) || old.preflight != h->sample.preflight ||
                        old.timeline != h->sample.timeline);
@@ -270,8 +298,14 @@ static void status_standby(struct status *s, uint32_t top)
     struct hand *h = s->h;
     uint32_t epoch = atomic_load(&h->setup.page->freezes);
     instant asked = fence_now();
+    pid_t postmaster = h->postmaster;
     PGresult *r = ask_with_settings(s, s->replay_stands ? "EXECUTE as_standby_and_conflict" : "EXECUTE as_standby");
     uint32_t took_us = (uint32_t)span_to_us(instant_elapsed_most(fence_now(), asked));
+    if (r && !pg_conn_bool(r, 0, "recovery")) {
+        pg_by_hand_observe(h, postmaster);
+        PQclear(r);
+        return;
+    }
     if (s->trouble != PG_CONN_STARTING)
         pg_liveness_note(h, &h->writer_ok, s->trouble, epoch, PG_RECOVERY, "question", s->why);
     const struct pg_place place = {.received = pg_conn_lsn(r, 0, "received"),
@@ -291,7 +325,7 @@ static void status_standby(struct status *s, uint32_t top)
         if (r)
             pg_position_put(now, &place, id != NULL);
         now->timeline_max = top > now->timeline ? top : now->timeline;
-        now->preflight = s->preflight;
+        now->preflight = s->preflight | find_blocked(h);
     }
     if (r && now->phase == PG_RECOVERY) {
         now->upstream = upstream_of(h, r);
@@ -329,7 +363,7 @@ static uint32_t preflight_disk(struct hand *h)
 
 static void look_at_versions(struct status *s)
 {
-    PGresult *r = ask(s, &s->sql, PG_CONN_DUTY, "EXECUTE versions");
+    PGresult *r = ask(s, &s->sql, PG_CONN_PROBE, "EXECUTE versions");
     if (!r)
         return;
     hand_edit(s->h);
@@ -350,7 +384,7 @@ static void preflight(struct status *s, enum pg_phase phase)
         s->sql = NULL;
     }
     look_at_versions(s);
-    PGresult *r = ask(s, &s->sql, PG_CONN_DUTY, "EXECUTE preflight");
+    PGresult *r = ask(s, &s->sql, PG_CONN_PROBE, "EXECUTE preflight");
     if (!r)
         return;
     uint32_t bits = preflight_disk(h);
@@ -395,6 +429,69 @@ static void preflight(struct status *s, enum pg_phase phase)
     PQclear(r);
 }
 
+/* ---- what the promise about commits rests on ----------------------------------------------------------------------------- */
+
+static void look_at_defaults(struct status *s)
+{
+    if (!s->sql || !instant_due_any(fence_now(), s->defaults_at))
+        return;
+    PGresult *r = ask(s, &s->sql, PG_CONN_PROBE, "EXECUTE defaults");
+    s->defaults_at =
+        instant_add(fence_now(), span_ms(s->trouble == PG_CONN_REFUSED ? DEFAULTS_REFUSED_MS : DEFAULTS_EVERY_MS));
+    if (!r)
+        return;
+    struct pg_defaults defaults = pg_defaults_read(s->sql, r);
+    PQclear(r);
+    s->cancels_logged = defaults.cancels_logged;
+    pg_drift_observe_commits(s->h, defaults.weak_commits);
+}
+
+static void count_cancels(struct status *s)
+{
+    struct hand *h = s->h;
+    pg_cancel_log_read(h, &s->cancels);
+    bool unknown = !s->cancels_logged || s->cancels.behind;
+    hand_edit(h);
+    uint32_t more = s->cancels.count - h->sample.cancelled_waits;
+    bool changed = more || unknown != h->sample.cancels_unknown;
+    h->sample.cancelled_waits = s->cancels.count;
+    h->sample.cancels_unknown = unknown;
+    if (changed)
+        hand_post(h);
+    else
+        pthread_mutex_unlock(&h->lock);
+    s->cancels_untold += more;
+    if (!s->cancels_untold || hand_ms_since(s->cancels_told) < CANCELS_TOLD_EVERY_MS)
+        return;
+    log_event(LOG_LEVEL_WARNING, "commit_wait_cancelled",
+              "commits that stopped waiting for a standby, by a cancel or the end of their session: %u",
+              (unsigned)s->cancels_untold);
+    s->cancels_untold = 0;
+    s->cancels_told = fence_now();
+}
+
+/* Only the session that is open already can tell; a new one would wait as well. */
+static void look_at_locks(struct status *s)
+{
+    if (!s->sql || !pg_lock_wait_is_suspected(s->h))
+        return;
+    PGresult *r = ask(s, &s->sql, PG_CONN_PROBE, "EXECUTE lock_waits");
+    pg_lock_wait_note(s->h, pg_conn_bool(r, 0, "waits") || s->trouble == PG_CONN_LOCKED);
+    PQclear(r);
+}
+
+static void watch_files(struct status *s, enum pg_phase phase)
+{
+    if (s->file_events >= 0 && !pg_liveness_check(phase) && phase != PG_PROMOTING) {
+        close(s->file_events);
+        s->file_events = -1;
+    }
+    if (s->file_events < 0 && pg_liveness_check(phase))
+        s->file_events = pg_file_events_open(s->h);
+    if (!pg_liveness_check(phase))
+        pg_drift_forget(s->h);
+}
+
 /* WAL counts as received when we see it.  The last of a dead primary must be seen well before its grant ends, or it would pass for a sign of life. */
 static int calm_pace_ms(const struct hand *h)
 {
@@ -404,7 +501,8 @@ static int calm_pace_ms(const struct hand *h)
 
 void *pg_probe_status(void *hand)
 {
-    struct status s = {.h = hand};
+    struct status s = {.h = hand, .cancels_logged = true, .file_events = -1};
+    pg_cancel_log_open(s.h, &s.cancels);
     uint32_t top = 0;
     instant trim_at = instant_never();
     for (enum pg_phase phase, last = PG_NONE; !atomic_load(&s.h->closing); s.turn++, last = phase) {
@@ -412,7 +510,11 @@ void *pg_probe_status(void *hand)
         if (phase != last) {
             s.turn = 0;
             s.settled = false;
+            watch_files(&s, phase);
         }
+        count_cancels(&s); /* before the log is trimmed */
+        if (pg_liveness_check(phase))
+            look_at_locks(&s);
         if (instant_due_any(fence_now(), trim_at)) {
             trim_at = instant_add(fence_now(), span_ms(TRIM_EVERY_MS));
             pg_log_trim(s.h);
@@ -434,12 +536,17 @@ void *pg_probe_status(void *hand)
             s.h->sample.restart_for[0] = '\0';
             post_if_new(&s, false);
         }
+        if (pg_liveness_check(phase))
+            look_at_defaults(&s);
         int ms = !pg_liveness_check(phase) ? POST_EVERY_MS : s.turn < EAGER_TURNS ? STATUS_EVERY_MS : calm_pace_ms(s.h);
-        if (pg_liveness_rest(s.h, HAND_NUDGE_STATUS, ms)) {
+        if (pg_file_events_rest(s.h, s.file_events, ms)) {
             s.turn = 0;
             s.settled = false;
         }
     }
     status_close(&s);
+    pg_cancel_log_close(s.h, &s.cancels);
+    if (s.file_events >= 0)
+        close(s.file_events);
     return NULL;
 }

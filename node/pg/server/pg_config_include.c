@@ -13,7 +13,13 @@
 
 enum { DEPTH_MAX = 10 /* PostgreSQL's own */, PATH_SIZE = 4096, LONGEST = 16 << 20 };
 
-static void put_file(FILE *out, const char *path, int depth);
+static bool put_file(FILE *out, const char *path, int depth);
+
+/* PostgreSQL refuses a missing include, so the text must differ from that without the include. */
+static void put_missing(FILE *out, const char *path)
+{
+    fprintf(out, "# could not be included: %s\n", path);
+}
 
 /* A pipe or a device is not waited for. */
 static FILE *open_regular(const char *path)
@@ -50,6 +56,8 @@ static void put_folder(FILE *out, const char *path, int depth)
     }
     if (n >= 0)
         free(names);
+    else
+        put_missing(out, path);
 }
 
 /* Does the line say `word` 'NAME'?  The name is relative to the folder of the file that it is in. */
@@ -68,7 +76,7 @@ static bool names_file(const char *line, const char *word, const char *in, char 
     return snprintf(path, PATH_SIZE, "%.*s%.*s", folder, in, length, line) < PATH_SIZE;
 }
 
-static void put_file(FILE *out, const char *path, int depth)
+static bool put_file(FILE *out, const char *path, int depth)
 {
     char *line = NULL, other[PATH_SIZE];
     size_t room = 0;
@@ -76,15 +84,17 @@ static void put_file(FILE *out, const char *path, int depth)
     while (f && getline(&line, &room, f) >= 0) {
         if (names_file(line, "include_dir", path, other))
             put_folder(out, other, depth + 1);
-        else if (names_file(line, "include", path, other) ||
-                 names_file(line, "include_if_exists", path, other))
+        else if (names_file(line, "include_if_exists", path, other))
             put_file(out, other, depth + 1);
-        else
+        else if (!names_file(line, "include", path, other))
             fprintf(out, "%s%s", line, strchr(line, '\n') ? "" : "\n");
+        else if (!put_file(out, other, depth + 1))
+            put_missing(out, other);
     }
     free(line);
     if (f)
         fclose(f);
+    return f != NULL;
 }
 
 char *pg_config_include_read(const char *path)

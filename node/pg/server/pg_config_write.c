@@ -10,6 +10,8 @@
 
 #include "mesh/io/system/pg_install.h"
 #include "node/pg/state/hand_state.h"
+#include "node/pg/state/pg_hba_gate.h"
+#include "node/pg/server/pg_config_fallback.h"
 #include "node/pg/server/pg_config_include.h"
 #include "node/connect/pg_tls.h"
 #include "node/connect/pg_tls_cert.h"
@@ -102,9 +104,16 @@ static bool strip_auto(struct hand *h, const char *folder, struct problem *err)
     size_t n = room ? pg_config_strip(room, size, text, &removed) : 0;
     free(text);
     bool as_it_is = room && removed == 0 && strcmp(folder, h->config->data_dir) == 0;
-    bool ok = as_it_is || (room && write_file(h, folder, name, room, n, err));
+    bool ok = as_it_is || (room && (folder == h->config->data_dir && h->postmaster
+                                        ? pg_config_replace_auto(h, room, NULL, err)
+                                        : write_file(h, folder, name, room, n, err)));
     free(room);
     return ok;
+}
+
+bool pg_config_put_file(struct hand *h, const char *name, const char *text, struct problem *err)
+{
+    return write_file(h, h->config->data_dir, name, text, strlen(text), err);
 }
 
 bool pg_config_same_file(const struct stat *a, const struct stat *b)
@@ -113,40 +122,46 @@ bool pg_config_same_file(const struct stat *a, const struct stat *b)
            a->st_mtim.tv_nsec == b->st_mtim.tv_nsec;
 }
 
-/* ALTER SYSTEM may run at the same time, and its change must not be lost: the file is replaced only if it is still the one that
- * was read, and not by way of postgresql.auto.conf.tmp, which PostgreSQL uses.  It holds the user's settings, so it is flushed. */
-bool pg_config_strip_guarded(struct hand *h, unsigned set, unsigned *removed, struct problem *err)
+/* ALTER SYSTEM may run at the same time, so this does not go by way of postgresql.auto.conf.tmp, which PostgreSQL uses.  The file
+ * holds the user's settings, so it is flushed. */
+bool pg_config_replace_auto(struct hand *h, const char *text, const struct stat *read, struct problem *err)
 {
-    static const char name[] = "postgresql.auto.conf", next_name[] = "pgmesh.auto.conf";
+    static const char next_name[] = "pgmesh.auto.conf";
     char path[FILE_PATH_SIZE], next[FILE_PATH_SIZE];
-    *removed = 0;
-    if (!hand_path(path, h->config->data_dir, name) || !hand_path(next, h->config->data_dir, next_name))
+    struct stat now;
+    if (!hand_path(path, h->config->data_dir, "postgresql.auto.conf") ||
+        !hand_path(next, h->config->data_dir, next_name))
         return problem_fact(err, "the path of the data directory is too long");
-    for (int tries = 0; tries < STRIP_TRIES; tries++) {
-        struct stat before = {0}, after = {0};
-        char *text = NULL;
-        stat(path, &before);
+    if (!pg_config_put_file(h, next_name, text, err))
+        return false;
+    int fd = open(next, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+    bool ok = fd >= 0 && fsync(fd) == 0 && stat(path, &now) == 0;
+    if (ok && read && !pg_config_same_file(read, &now))
+        ok = problem_fact(err, "could not write \"%s\": it keeps changing", path);
+    else if (!ok || rename(next, path) < 0)
+        ok = problem_fact(err, "could not write \"%s\": %s", path, strerror(errno));
+    if (fd >= 0)
+        close(fd);
+    unlink(next);
+    return ok;
+}
+
+/* What the file includes is written into it, as ALTER SYSTEM itself does. */
+bool pg_config_strip_guarded(struct hand *h, unsigned set, struct problem *err)
+{
+    char path[FILE_PATH_SIZE];
+    if (!hand_path(path, h->config->data_dir, "postgresql.auto.conf"))
+        return problem_fact(err, "the path of the data directory is too long");
+    bool ok = false;
+    for (int tries = 0; !ok && tries < STRIP_TRIES; tries++) {
+        struct stat read = {0};
         hand_files_as_postgres(h, true);
-        bool ok = read_own(h, name, &text, err);
+        char *text = stat(path, &read) == 0 ? pg_config_include_read(path) : NULL;
         hand_files_as_postgres(h, false);
-        unsigned found = ok && text ? pg_drift_strip(text, set) : 0;
-        ok = ok && (!found || write_file(h, h->config->data_dir, next_name, text, strlen(text), err));
+        ok = !text || !pg_drift_strip(text, set) || pg_config_replace_auto(h, text, &read, err);
         free(text);
-        if (!ok || !found)
-            return ok;
-        int fd = open(next, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
-        ok = fd >= 0 && fsync(fd) == 0 && stat(path, &after) == 0;
-        bool same = ok && pg_config_same_file(&before, &after);
-        if (!ok || (same && rename(next, path) < 0))
-            ok = problem_fact(err, "could not write \"%s\": %s", path, strerror(errno));
-        if (fd >= 0)
-            close(fd);
-        unlink(next);
-        *removed = ok && same ? found : 0;
-        if (!ok || same)
-            return ok;
     }
-    return problem_fact(err, "could not write \"%s\": it keeps changing", path);
+    return ok;
 }
 
 /* The directory's own postgresql.conf, and behind it the one that node.conf names; NULL: there is neither.  To be freed. */
@@ -193,14 +208,21 @@ static bool write_conf(struct hand *h, const char *folder, const struct pg_confi
                        struct problem *err)
 {
     size_t size;
-    char *room = make_room(NULL, &size, err);
-    if (!room)
-        return false;
     struct pg_config_state with_own = *s;
     pg_config_read_own(h, &with_own);
-    size_t n =
-        pg_config_text(room, size, h->config, h->setup.self, &with_own, h->setup.members, h->setup.n_members);
+    char *instead = folder == h->config->data_dir ? pg_config_fallback_choose(h, &with_own) : NULL;
+    if (instead) {
+        free((char *)with_own.included);
+        with_own.included = instead;
+        with_own.inlined = true;
+    }
+    char *room = make_room(instead, &size, err);
+    size_t n = room ? pg_config_text(room, size, h->config, h->setup.self, &with_own, h->setup.members,
+                                     h->setup.n_members)
+                    : 0;
     pg_config_forget_own(&with_own);
+    if (!room)
+        return false;
     bool ok =
         n > 0 ? write_file(h, folder, "pgmesh.conf", room, n, err)
               : problem_fact(err, "the configuration of PostgreSQL is too long, or names an unknown member");
@@ -296,6 +318,8 @@ static bool write_hba(struct hand *h, const char *folder, struct problem *err)
     size_t n =
         room ? pg_config_hba(room, size, h->config, h->setup.members, h->setup.n_members, adopted, decodes)
              : 0;
+    if (n > 0 && h->closed)
+        n = pg_hba_close(room, size);
     free(adopted);
     bool ok = room && (n > 0 ? write_file(h, folder, "pgmesh_hba.conf", room, n, err)
                              : problem_fact(err, "the pg_hba lines are too long"));

@@ -15,6 +15,7 @@
 #include "mesh/io/system/port_owner.h"
 #include "mesh/io/system/log.h"
 #include "mesh/io/util/lsn.h"
+#include "node/pg/server/pg_lock_wait.h"
 #include "node/pg/state/hand_state.h"
 #include "node/connect/pg_link.h"
 #include "node/connect/pg_sqlstate.h"
@@ -22,6 +23,9 @@
 #include "node/pg/state/pg_network.h"
 
 enum { PARAMETERS = 20, YOUNG_MS = 1000, OPTIONS_SIZE = 1024, FIRST_WITH_LOGIN_TRIGGERS = 17 };
+enum { LOCK_LOOK_MS = 10, LOCK_LOOKS = 10 };
+
+static const char LOCK_NOT_AVAILABLE[] = "55P03", LOCKED[] = "a system catalog is locked";
 
 struct conninfo {
     int n;
@@ -67,8 +71,11 @@ static void add_options(const struct hand *h, struct conninfo *i, enum pg_conn_k
     bool super = kind == PG_CONN_SUPERUSER || kind == PG_CONN_SPARE;
     /* another member's server may be of another version than our data, and its roles have these settings */
     bool later = local && pg_install_version_of(h->config->data_dir) >= FIRST_WITH_LOGIN_TRIGGERS;
-    snprintf(i->options, sizeof i->options, "%s%s%s%s%s", PG_LINK_OPTIONS,
-             local ? " -c synchronous_commit=local" : "", super ? superuser : "",
+    /* A statement that gives up on a lock keeps its session, and no other could be opened meanwhile. */
+    bool impatient = kind == PG_CONN_LOCAL || kind == PG_CONN_DUTY || kind == PG_CONN_PROBE;
+    snprintf(i->options, sizeof i->options, "%s%s%s%s%s%s", PG_LINK_OPTIONS,
+             impatient ? " -c lock_timeout=100" : "",
+             local && kind != PG_CONN_PROBE ? " -c synchronous_commit=local" : "", super ? superuser : "",
              later ? " -c transaction_timeout=0" : "", later && super ? " -c event_triggers=off" : "");
     add(i, "options", i->options);
 }
@@ -77,6 +84,7 @@ static void add_identity(const struct hand *h, struct conninfo *i, enum pg_conn_
 {
     switch (kind) {
     case PG_CONN_LOCAL:
+    case PG_CONN_PROBE:
     case PG_CONN_DUTY: add(i, "user", "pgmesh"); break;
     case PG_CONN_SUPERUSER:
     case PG_CONN_SPARE: add(i, "user", h->config->user); break;
@@ -230,6 +238,8 @@ static enum pg_conn_trouble judge(struct hand *h, const char *message, char sqls
 {
     char control[FILE_PATH_SIZE];
     pg_sqlstate_read(message, sqlstate, why, why_size);
+    if (strcmp(sqlstate, LOCK_NOT_AVAILABLE) == 0)
+        return PG_CONN_LOCKED;
     bool data_there = hand_path(control, h->config->data_dir, "global/pg_control") && access(control, F_OK) == 0;
     switch (pg_sqlstate_judge(sqlstate, data_there)) {
     case PG_REFUSAL_ANSWER: return PG_CONN_REFUSED;
@@ -319,19 +329,50 @@ bool pg_conn_may(struct hand *h, PGconn *c, int timeout_ms, bool worker)
         " AND NOT EXISTS (SELECT FROM pg_class WHERE relname IN (" PG_CONN_VIEWS ")"
         "  AND relnamespace = 'pg_catalog'::regnamespace AND NOT has_table_privilege(oid, 'SELECT')) AS may";
     PGresult *r = pg_conn_query(h, c, sql, timeout_ms, worker);
-    bool may = pg_conn_bool(r, 0, "may");
+    bool may = pg_conn_bool(r, 0, "may") || pg_conn_result(h, r, NULL, 0) == PG_CONN_LOCKED; /* not known */
     PQclear(r);
     return may;
+}
+
+static PGconn *log_in(struct hand *h, enum pg_conn_kind kind, const struct hand_member *to, int timeout_ms,
+                      bool worker, struct attempt *a)
+{
+    PGconn *c = finish(h, start(h, kind, to, "postgres"), timeout_ms, worker, a);
+    if (!c && wants_another_database(a))
+        c = finish(h, start(h, kind, to, "template1"), timeout_ms, worker, a);
+    return c;
+}
+
+/* The same at our own server, unless an earlier session still waits there for a lock. */
+static PGconn *log_in_here(struct hand *h, enum pg_conn_kind kind, int timeout_ms, bool worker, struct attempt *a)
+{
+    enum pg_session_kind session = kind == PG_CONN_WALSENDER ? PG_SESSION_REPLICATION : PG_SESSION_SQL;
+    if (!pg_lock_wait_holds(h, session)) {
+        instant began = fence_now();
+        PGconn *c = log_in(h, kind, NULL, timeout_ms, worker, a);
+        bool late = !c && a->trouble == PG_CONN_FAILED && hand_ms_since(began) >= timeout_ms;
+        if (c || a->sqlstate[0])
+            pg_lock_wait_clear(h, session);
+        if (!late)
+            return c;
+        pg_lock_wait_suspect(h, session);
+        for (int i = 0; !worker && i < LOCK_LOOKS && !pg_lock_wait_holds(h, session); i++)
+            poll(NULL, 0, LOCK_LOOK_MS); /* the probe may have to ask first */
+        if (!pg_lock_wait_holds(h, session))
+            return NULL;
+    }
+    *a = (struct attempt){.trouble = PG_CONN_LOCKED};
+    snprintf(a->why, sizeof a->why, "%s", LOCKED);
+    return NULL;
 }
 
 PGconn *pg_conn_open(struct hand *h, enum pg_conn_kind kind, const struct hand_member *to, int timeout_ms,
                      bool worker, enum pg_conn_trouble *trouble, char *why, size_t why_size)
 {
     struct attempt a, other;
-    PGconn *c = finish(h, start(h, kind, to, "postgres"), timeout_ms, worker, &a);
-    if (!c && wants_another_database(&a))
-        c = finish(h, start(h, kind, to, "template1"), timeout_ms, worker, &a);
-    if (c && kind == PG_CONN_DUTY && !pg_conn_may(h, c, timeout_ms, worker)) {
+    bool duty = kind == PG_CONN_DUTY || kind == PG_CONN_PROBE;
+    PGconn *c = to ? log_in(h, kind, to, timeout_ms, worker, &a) : log_in_here(h, kind, timeout_ms, worker, &a);
+    if (c && duty && !pg_conn_may(h, c, timeout_ms, worker)) {
         bool answered = PQstatus(c) == CONNECTION_OK && PQtransactionStatus(c) != PQTRANS_ACTIVE;
         a.trouble = answered ? PG_CONN_REFUSED : PG_CONN_FAILED;
         snprintf(a.why, sizeof a.why, "%s", answered ? "role pgmesh lacks rights" : "no answer in time");
@@ -340,8 +381,8 @@ PGconn *pg_conn_open(struct hand *h, enum pg_conn_kind kind, const struct hand_m
         PQfinish(c);
         c = NULL;
     }
-    if (!c && a.trouble == PG_CONN_REFUSED && (kind == PG_CONN_DUTY || kind == PG_CONN_SUPERUSER))
-        c = pg_conn_open(h, kind == PG_CONN_DUTY ? PG_CONN_SUPERUSER : PG_CONN_SPARE, NULL, timeout_ms, worker,
+    if (!c && a.trouble == PG_CONN_REFUSED && (duty || kind == PG_CONN_SUPERUSER))
+        c = pg_conn_open(h, duty ? PG_CONN_SUPERUSER : PG_CONN_SPARE, NULL, timeout_ms, worker,
                          &other.trouble, NULL, 0);
     if (c && to && !is_of_our_cluster(h, c, kind, timeout_ms, worker, &a)) {
         PQfinish(c);

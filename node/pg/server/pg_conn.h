@@ -27,6 +27,7 @@ struct hand_member;
 enum pg_conn_kind {
     PG_CONN_LOCAL,     /* role pgmesh, over the socket */
     PG_CONN_DUTY,      /* the same, and the superuser where that is refused or lacks a right: what the mesh must do */
+    PG_CONN_PROBE,     /* like DUTY, but it commits nothing, and as role pgmesh shows the default of synchronous_commit */
     PG_CONN_SUPERUSER, /* role `user` over the socket: what the mesh's own roles may not, or cannot */
     PG_CONN_SPARE,     /* the same on a place of max_wal_senders, where SQL works too: clients cannot take those */
     PG_CONN_WALSENDER, /* role pgmesh_replication over the socket: the replication protocol */
@@ -39,6 +40,7 @@ enum pg_conn_trouble {
     PG_CONN_OK,
     PG_CONN_REFUSED, /* it lives, and does not do it for us (node/connect/pg_sqlstate.h) */
     PG_CONN_STARTING,
+    PG_CONN_LOCKED, /* it lives, and a system catalog is locked (node/pg/server/pg_lock_wait.h) */
     PG_CONN_FAILED, /* it does not answer, or is broken */
 };
 

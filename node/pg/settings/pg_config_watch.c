@@ -13,6 +13,7 @@
 #include "mesh/io/system/log.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/settings/pg_parameters.h"
+#include "node/pg/settings/pg_drift_watch.h"
 #include "node/pg/settings/pg_dry_run.h"
 
 enum { TURN_MS = 2000 };
@@ -46,7 +47,8 @@ static uint64_t sum_of_all(const struct hand *h)
     char below[FILE_PATH_SIZE];
     uint64_t sum = sum_of_files(h->config->data_dir) + sum_of_file(AT_FDCWD, h->config->pg_hba_file) +
                    sum_of_file(AT_FDCWD, h->config->pg_ident_file) +
-                   sum_of_file(AT_FDCWD, h->config->pg_conf_file);
+                   sum_of_file(AT_FDCWD, h->config->pg_conf_file) +
+                   (h->files.verdict >= FILES_BAD_VALUE); /* the worker also reads what they include */
     return hand_path(below, h->config->data_dir, "conf.d") ? sum * 3 + sum_of_files(below) : sum;
 }
 
@@ -88,6 +90,7 @@ void *pg_config_watch_thread(void *hand)
     while (!atomic_load(&h->closing)) {
         if (pg_parameters_due(h))
             pg_parameters_try(h);
+        pg_drift_flush(h);
         enum pg_phase phase = hand_phase_now(h);
         uint64_t now = phase == PG_PRIMARY || phase == PG_RECOVERY ? sum_of_all(h) : before;
         if (judged == 0 && !found)

@@ -1,18 +1,76 @@
 #include "node/pg/settings/pg_drift_watch.h"
 
+#include <dirent.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
 
 #include "mesh/io/system/log.h"
-#include "node/pg/state/hand_state.h"
+#include "node/pg/server/pg_config_fallback.h"
+#include "node/pg/server/pg_config_include.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/server/pg_process.h"
+#include "node/pg/state/hand_state.h"
 
 enum {
     PENDING_MS = 1000, /* a reload that has not taken effect by then is repeated */
+    VOID_MS = 3000,    /* and by then, over so many probes, reloads count as void */
+    VOID_PROBES = 5,
     RETRY_MS = 1000,
+    CHECK_FILES_MS = 5000,
+    SETTLE_MS = 1000, /* for every process of the server to apply a reload */
+    CONNECT_MS = 2000,
+    CHECKPOINT_MS = 120000,
     LIST_SIZE = 160
 };
+
+enum {
+    STANDBY_NAMES = 1u << GUARDED_STANDBY_NAMES,
+    FSYNC = 1u << GUARDED_FSYNC,
+    FULL_PAGE_WRITES = 1u << GUARDED_FULL_PAGE_WRITES,
+    RESTORE_COMMAND = 1u << GUARDED_RESTORE_COMMAND,
+    UPSTREAM = 1u << GUARDED_PRIMARY_CONNINFO | RESTORE_COMMAND,
+    ALWAYS_GUARDED = ((1u << GUARDED_COUNT) - 1) & ~RESTORE_COMMAND
+};
+
+/* ---- what the core is told ---------------------------------------------------------------------------------- */
+
+static uint32_t find_drift(const struct pg_drift_watch *w)
+{
+    bool stuck = w->wrong_probes >= VOID_PROBES && hand_ms_since(w->wrong_since) >= VOID_MS;
+    unsigned wrong = w->foreign | w->unflushed | (stuck ? w->pending : 0);
+    return (wrong & STANDBY_NAMES ? DRIFT_SYNC_NAMES : 0) | (wrong & FSYNC ? DRIFT_FSYNC : 0) |
+           (wrong & FULL_PAGE_WRITES ? DRIFT_FULL_PAGE_WRITES : 0) | (wrong & UPSTREAM ? DRIFT_UPSTREAM : 0) |
+           (w->weak_commits ? DRIFT_SYNC_COMMIT : 0) | (stuck ? DRIFT_RELOAD : 0);
+}
+
+/* Ends a hand_edit().  `found`: settings that somebody else has just been seen to set. */
+static void publish(struct hand *h, unsigned found, bool primary)
+{
+    struct pg_drift_watch *w = &h->drift;
+    if (found & (FSYNC | FULL_PAGE_WRITES)) {
+        w->unflushed |= found & (FSYNC | FULL_PAGE_WRITES);
+        w->unflushed_at = fence_now();
+    }
+    bool counts = primary && found & STANDBY_NAMES;
+    uint32_t was = h->sample.drift, is = find_drift(w);
+    h->sample.drift = is;
+    h->sample.sync_drifts += counts;
+    if (counts || is != was)
+        hand_post(h);
+    else
+        pthread_mutex_unlock(&h->lock);
+    if (is & ~was & DRIFT_RELOAD)
+        log_event(LOG_LEVEL_ERROR, "reload_void",
+                  "PostgreSQL does not apply the settings that pgmesh writes; its log may say why");
+}
+
+static bool runs_as_primary(const struct hand *h)
+{
+    return h->sample.phase == PG_PRIMARY || h->sample.phase == PG_PROMOTING;
+}
+
+/* ---- observing ------------------------------------------------------------------------------------------------ */
 
 struct pg_drift pg_drift_expected(struct hand *h)
 {
@@ -54,21 +112,80 @@ void pg_drift_observe(struct hand *h, const struct pg_drift *before, const PGres
     if (!r || PQntuples(r) == 0)
         return;
     struct pg_guarded_values seen = read_values(r);
-    pthread_mutex_lock(&h->lock);
+    hand_edit(h);
     struct pg_drift_verdict v = pg_drift_judge(&w->expected, before, &seen);
     unsigned was = w->foreign;
     w->foreign = v.foreign;
-    if (!v.pending)
-        w->pending_since = instant_never();
-    else if (instant_is_never(w->pending_since))
-        w->pending_since = fence_now();
-    bool overdue = v.pending && hand_ms_since(w->pending_since) >= PENDING_MS;
-    pthread_mutex_unlock(&h->lock);
+    w->pending = v.pending;
+    w->wrong_probes = v.foreign || v.pending ? w->wrong_probes + 1 : 0;
+    if (w->wrong_probes == 1)
+        w->wrong_since = fence_now();
+    bool overdue = v.pending && hand_ms_since(w->wrong_since) >= PENDING_MS;
+    publish(h, v.foreign & ~(was & STANDBY_NAMES), runs_as_primary(h));
     tell_changes(was, v.foreign, &seen);
     atomic_store(&w->repair, v.foreign || overdue);
     if (v.foreign & ~was)
         eventfd_write(h->wake, 1);
 }
+
+void pg_drift_observe_commits(struct hand *h, bool weak)
+{
+    hand_edit(h);
+    bool was = h->drift.weak_commits;
+    h->drift.weak_commits = weak;
+    publish(h, 0, false);
+    if (weak && !was)
+        log_event(
+            LOG_LEVEL_WARNING, "setting_drift",
+            "synchronous_commit is off, local or remote_write for the server, a role or a database: such "
+            "commits can be lost in a failover, and pgmesh does not change it");
+    else if (was && !weak)
+        log_event(LOG_LEVEL_INFO, "setting_restored",
+                  "every default of synchronous_commit waits for a flush");
+}
+
+void pg_drift_forget(struct hand *h)
+{
+    hand_edit(h);
+    h->drift.foreign = h->drift.pending = h->drift.wrong_probes = 0;
+    publish(h, 0, false);
+}
+
+static unsigned find_guarded(struct hand *h)
+{
+    struct pg_drift expected = pg_drift_expected(h);
+    return ALWAYS_GUARDED | pg_drift_guarded(&expected);
+}
+
+/* The settings of `set` that postgresql.auto.conf sets, itself or by an include. */
+static unsigned find_overrides(struct hand *h, unsigned set)
+{
+    char path[FILE_PATH_SIZE];
+    hand_files_as_postgres(h, true);
+    char *text =
+        hand_path(path, h->config->data_dir, "postgresql.auto.conf") ? pg_config_include_read(path) : NULL;
+    hand_files_as_postgres(h, false);
+    unsigned found = text ? pg_drift_strip(text, set) : 0;
+    free(text);
+    return found;
+}
+
+static void report_found(struct hand *h, unsigned found)
+{
+    hand_edit(h);
+    publish(h, found, runs_as_primary(h));
+}
+
+void pg_drift_observe_auto(struct hand *h)
+{
+    unsigned found = find_overrides(h, find_guarded(h));
+    if (!found)
+        return;
+    report_found(h, found);
+    eventfd_write(h->wake, 1);
+}
+
+/* ---- repairing ------------------------------------------------------------------------------------------------ */
 
 /* Has the file been replaced, written to or removed since *known? */
 static bool has_changed(struct hand *h, const char *name, const struct stat *known, struct stat *now)
@@ -82,15 +199,26 @@ static bool has_changed(struct hand *h, const char *name, const struct stat *kno
 static bool strip_overrides(struct hand *h, unsigned *removed, struct problem *why)
 {
     char list[LIST_SIZE];
-    struct pg_drift expected = pg_drift_expected(h);
-    if (!pg_config_strip_guarded(h, pg_drift_guarded(&expected), removed, why))
+    *removed = find_overrides(h, find_guarded(h));
+    if (!*removed)
+        return true;
+    report_found(h, *removed);
+    if (!pg_config_strip_guarded(h, *removed, why))
         return false;
     pg_drift_list(list, sizeof list, *removed);
-    if (*removed)
-        log_event(LOG_LEVEL_WARNING, "setting_removed",
-                  "removed %s from postgresql.auto.conf: ALTER SYSTEM cannot change what pgmesh manages",
-                  list);
+    log_event(LOG_LEVEL_WARNING, "setting_removed",
+              "removed %s from postgresql.auto.conf: ALTER SYSTEM cannot change what pgmesh manages", list);
     return true;
+}
+
+/* The owner's files are checked ahead of time, so that a seal need not.  True: pgmesh.conf has a copy in their place, and
+ * they may have been corrected. */
+static bool check_owners_files(struct hand *h)
+{
+    if (!h->files.replaced && !instant_due_any(fence_now(), h->drift.check_at))
+        return false;
+    h->drift.check_at = instant_add(fence_now(), span_ms(CHECK_FILES_MS));
+    return pg_config_fallback_check(h) && h->files.replaced;
 }
 
 void pg_drift_repair(struct hand *h)
@@ -98,27 +226,94 @@ void pg_drift_repair(struct hand *h)
     struct pg_drift_watch *w = &h->drift;
     struct problem why = {0};
     struct stat auto_conf, own_conf;
-    if (!h->conf_known || !instant_due_any(fence_now(), w->retry_at))
+    if (!h->conf_known || (w->failure_told && !instant_due_any(fence_now(), w->retry_at)))
         return;
-    bool asked = atomic_exchange(&w->repair, false);
+    bool asked = instant_due_any(fence_now(), w->retry_at) && atomic_exchange(&w->repair, false);
     bool altered = has_changed(h, "postgresql.auto.conf", &w->auto_conf, &auto_conf);
     bool edited = has_changed(h, "pgmesh.conf", &w->own_conf, &own_conf);
-    if (!asked && !altered && !edited)
+    bool write = check_owners_files(h) || asked || edited;
+    if (!write && !altered)
         return;
-    if (edited && !w->failure_told)
+    if (edited && !w->failure_told) {
+        report_found(h, STANDBY_NAMES | FSYNC | FULL_PAGE_WRITES); /* any of them may have been changed */
         log_event(LOG_LEVEL_WARNING, "setting_removed",
                   "pgmesh.conf was changed outside pgmesh, and is written again");
+    }
     unsigned removed = 0;
     bool ok = strip_overrides(h, &removed, &why);
     if (ok)
         w->auto_conf = auto_conf;
-    if (asked || edited)
+    if (write || removed) {
         ok = pg_config_write(h, &h->conf, &why) && ok;
-    if (asked || edited || removed)
         pg_process_reload(h);
+    }
     if (!ok && !w->failure_told)
         log_problem(LOG_LEVEL_ERROR, "configuration_failed", &why);
     w->failure_told = !ok;
-    if (!ok || (asked && !edited && !removed)) /* no cause was found, so the same may be needed again */
+    if (!ok || asked) /* the probe goes on asking until the reload has taken effect */
         w->retry_at = instant_add(fence_now(), span_ms(RETRY_MS));
+}
+
+void pg_drift_review(struct hand *h)
+{
+    struct pg_control control;
+    struct stat auto_conf;
+    if (!has_changed(h, "postgresql.auto.conf", &h->drift.auto_conf, &auto_conf))
+        return;
+    h->drift.auto_conf = auto_conf;
+    unsigned found = find_overrides(h, STANDBY_NAMES | FSYNC | FULL_PAGE_WRITES);
+    if (!found || pg_process_adopts(h)) /* a former manager's lines are nothing that pgmesh has relied on */
+        return;
+    bool primary = !pg_process_control(h, &control, NULL) || !control.standby;
+    hand_edit(h);
+    publish(h, found, primary);
+}
+
+/* ---- flushing ------------------------------------------------------------------------------------------------- */
+
+/* The file systems of the data directory, of its WAL and of every tablespace. */
+static bool sync_file_systems(struct hand *h)
+{
+    char path[FILE_PATH_SIZE];
+    bool ok = pg_process_sync_tree(h->config->data_dir) && hand_path(path, h->config->data_dir, "pg_wal") &&
+              pg_process_sync_tree(path) && hand_path(path, h->config->data_dir, "pg_tblspc");
+    DIR *dir = ok ? opendir(path) : NULL;
+    for (struct dirent *d; ok && dir && (d = readdir(dir));)
+        if (d->d_name[0] >= '0' && d->d_name[0] <= '9')
+            ok =
+                hand_path(path, h->config->data_dir, "pg_tblspc/%s", d->d_name) && pg_process_sync_tree(path);
+    if (dir)
+        closedir(dir);
+    return ok && dir;
+}
+
+static bool run_checkpoint(struct hand *h)
+{
+    enum pg_conn_trouble trouble;
+    PGconn *c = pg_conn_open(h, PG_CONN_DUTY, NULL, CONNECT_MS, false, &trouble, NULL, 0);
+    bool done = c && pg_conn_command(h, c, "CHECKPOINT", CHECKPOINT_MS, false);
+    PQfinish(c);
+    return done;
+}
+
+void pg_drift_flush(struct hand *h)
+{
+    struct pg_drift_watch *w = &h->drift;
+    pthread_mutex_lock(&h->lock);
+    unsigned owed = w->unflushed;
+    instant found_at = w->unflushed_at;
+    enum pg_phase phase = h->sample.phase;
+    bool restored = !((w->foreign | w->pending) & owed) && hand_ms_since(found_at) >= SETTLE_MS;
+    pthread_mutex_unlock(&h->lock);
+    if (!owed || !restored || (phase != PG_PRIMARY && phase != PG_RECOVERY))
+        return;
+    if (owed & FSYNC && !sync_file_systems(h))
+        return;
+    if (owed & FULL_PAGE_WRITES && phase == PG_PRIMARY &&
+        !run_checkpoint(h)) /* a standby writes no pages to WAL */
+        return;
+    hand_edit(h);
+    if (w->unflushed_at.boot_ns == found_at.boot_ns)
+        w->unflushed = 0;
+    publish(h, 0, false);
 }

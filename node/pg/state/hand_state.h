@@ -27,14 +27,39 @@ struct pg_drift_watch {
     /* under the hand's lock */
     struct pg_drift expected;
     unsigned foreign;      /* settings that the server was last seen to have from somebody else */
-    instant pending_since; /* never: it has shown the latest values */
+    unsigned pending;      /* those that still had an earlier value */
+    instant wrong_since;   /* since when there have been any of either; never: there are none */
+    unsigned wrong_probes; /* how many probes in a row have seen some */
+    unsigned unflushed;    /* fsync or full_page_writes may have been off, and that has not been made good yet */
+    instant unflushed_at;  /* when that was last found */
+    bool weak_commits;     /* a default of synchronous_commit does not wait for a standby's flush */
 
     _Atomic bool repair; /* the probe asks the worker to write the settings again */
 
     /* the worker's own */
     struct stat auto_conf, own_conf; /* as last read, and as last written */
-    instant retry_at;
+    instant retry_at, check_at;
     bool failure_told;
+};
+
+/* What PostgreSQL says of the owner's configuration files (pg_config_fallback.h). */
+enum pg_files_verdict {
+    FILES_UNCHECKED,
+    FILES_ACCEPTED,
+    FILES_BAD_VALUE, /* a reload applies the rest; a start fails */
+    FILES_REFUSED    /* a reload applies nothing */
+};
+struct pg_files {
+    _Atomic enum pg_files_verdict verdict;
+    uint64_t digest; /* of the files that it is about */
+    bool replaced;   /* pgmesh.conf has an earlier copy in their place */
+};
+
+/* A standby that was promoted outside pgmesh (pg_by_hand.h). */
+struct pg_by_hand {
+    _Atomic pid_t seen; /* the postmaster that the probe found promoted; 0: none */
+    bool loaded;        /* the note in the state directory has been read */
+    dir_id dir_done;    /* as it was at the promotion */
 };
 
 /* The cluster-wide parameters on this host (pg_parameters.h). */
@@ -143,6 +168,14 @@ struct hand {
     struct pg_halt halt;
     struct pg_parameters parameters;
     struct pg_drift_watch drift;
+    struct pg_files files;          /* the worker's own */
+    struct pg_by_hand by_hand;      /* likewise */
+    _Atomic bool closed;            /* pg_hba admits no application (pg_admission.h), */
+    lsn_t closed_until;             /* until standbys have flushed so far; 0: not known yet */
+    instant open_at;                /* after a failure to open it: not sooner again */
+    _Atomic unsigned sessions_late; /* kinds of sessions whose last login timed out (pg_lock_wait.h) */
+    _Atomic bool catalog_locked;    /* the last new session was seen to wait for a lock */
+    instant lock_wait_seen;         /* when the probe last saw a wait for a catalog lock; never: it saw none */
     unsigned refused; /* bits of those probes whose questions PostgreSQL refuses: it lives, and more is not known */
 };
 

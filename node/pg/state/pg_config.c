@@ -338,11 +338,20 @@ static void put_plain_log(struct text *t)
     put_setting(t, "log_destination", "stderr");
 }
 
+void pg_config_includes(struct text *t, const struct config *c)
+{
+    char path[FILE_PATH_SIZE + 32], whole[PATH_MAX];
+    snprintf(path, sizeof path, "%s/postgresql.conf", c->data_dir);
+    put_setting(t, "include_if_exists", path);
+    if (c->pg_conf_file[0])
+        put_setting(t, "include", realpath(c->pg_conf_file, whole) ? whole : c->pg_conf_file);
+}
+
 size_t pg_config_text(char *out, size_t size, const struct config *c, member_id self,
                       const struct pg_config_state *s, const struct hand_member *members, size_t n_members)
 {
     struct text t = {out, size, 0};
-    char names[PG_NAMES_SIZE], slot[PG_APPLICATION_SIZE], path[FILE_PATH_SIZE + 32], whole[PATH_MAX];
+    char names[PG_NAMES_SIZE], slot[PG_APPLICATION_SIZE], path[FILE_PATH_SIZE + 32];
     if (!pg_config_names(names, s, members, n_members))
         return 0;
     text_put(&t, "# Written by pgmesh before every start and at every change: what is edited here is lost.\n"
@@ -363,10 +372,10 @@ size_t pg_config_text(char *out, size_t size, const struct config *c, member_id 
     }
     if (s->major >= FIRST_WITH_RESERVED && !has_few_connections(c, s)) /* for pgmesh's roles, when an application takes all others */
         put_setting(&t, "reserved_connections", "5");
-    snprintf(path, sizeof path, "%s/postgresql.conf", c->data_dir);
-    put_setting(&t, "include_if_exists", path);
-    if (c->pg_conf_file[0])
-        put_setting(&t, "include", realpath(c->pg_conf_file, whole) ? whole : c->pg_conf_file);
+    if (s->inlined)
+        text_put(&t, "\n# PostgreSQL refuses postgresql.conf as it is now: this is what it accepted last\n%s\n", s->included);
+    else
+        pg_config_includes(&t, c);
     for (unsigned i = 0; s->cluster && i < s->cluster->n; i++) {
         if (i == 0)
             text_put(&t, "\n# set for the whole cluster\n");

@@ -60,6 +60,7 @@ struct pg_config_state {
     /* While the text is made: postgresql.conf, the directory's own and that of pg_conf_file, with all that it includes, and what ALTER SYSTEM has set, which
      * counts more than node.conf.  NULL: none. */
     const char *included, *altered;
+    bool inlined; /* `included` is written out, and the files themselves are not included */
     const struct parameters *cluster; /* set for the whole cluster; NULL: those that PostgreSQL takes here */
 };
 
@@ -77,6 +78,8 @@ bool pg_config_names(char out[static PG_NAMES_SIZE], const struct pg_config_stat
 /* The text of pgmesh.conf; its length, or 0 when it does not fit. */
 size_t pg_config_text(char *out, size_t size, const struct config *c, member_id self,
                       const struct pg_config_state *s, const struct hand_member *members, size_t n_members);
+/* Its lines that include the owner's files. */
+void pg_config_includes(struct text *t, const struct config *c);
 /* primary_conninfo of a standby of s->upstream. */
 void pg_config_conninfo(struct text *t, const struct config *c, const struct pg_config_state *s);
 /* "NAME=VALUE" of a parameter in s->least, for the command line, which alone counts more than ALTER SYSTEM; false: as
@@ -111,8 +114,12 @@ void pg_config_forget_own(struct pg_config_state *s);
 /* Writes all files for the next start, or pgmesh.conf alone for a running server (which then wants SIGHUP). */
 bool pg_config_write_all(struct hand *h, const struct pg_config_state *s, struct problem *err);
 bool pg_config_write(struct hand *h, const struct pg_config_state *s, struct problem *err);
-/* Removes the lines that set one of `set` (node/pg/state/pg_drift.h) from the postgresql.auto.conf of a running server; *removed: those found. */
-bool pg_config_strip_guarded(struct hand *h, unsigned set, unsigned *removed, struct problem *err);
+/* Removes the lines that set one of `set` (node/pg/state/pg_drift.h) from the postgresql.auto.conf of a running server. */
+bool pg_config_strip_guarded(struct hand *h, unsigned set, struct problem *err);
+/* Replaces that file, unless it is no longer as *read (NULL: in any case). */
+bool pg_config_replace_auto(struct hand *h, const char *text, const struct stat *read, struct problem *err);
+/* Replaces one of pgmesh's files in the data directory. */
+bool pg_config_put_file(struct hand *h, const char *name, const char *text, struct problem *err);
 /* Do both describe one file with unchanged contents? */
 bool pg_config_same_file(const struct stat *a, const struct stat *b);
 /* The files of a start, but pgmesh.pass, in another folder; the data directory is only read.  They name each other by their places in the

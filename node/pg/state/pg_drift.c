@@ -28,7 +28,7 @@ void pg_drift_list(char *out, size_t size, unsigned set)
 }
 
 /* FNV-1a, and never ANY_VALUE for a text. */
-static uint64_t digest_value(const char *value)
+uint64_t pg_drift_digest(const char *value)
 {
     if (!value)
         return ANY_VALUE;
@@ -41,7 +41,7 @@ static uint64_t digest_value(const char *value)
 void pg_drift_start(struct pg_drift *d, const struct pg_guarded_values *wanted)
 {
     for (int i = 0; i < GUARDED_COUNT; i++) {
-        d->of[i].written[0] = digest_value(wanted->of[i]);
+        d->of[i].written[0] = pg_drift_digest(wanted->of[i]);
         d->of[i].n = 1;
     }
 }
@@ -49,7 +49,7 @@ void pg_drift_start(struct pg_drift *d, const struct pg_guarded_values *wanted)
 void pg_drift_expect(struct pg_drift *d, const struct pg_guarded_values *wanted)
 {
     for (int i = 0; i < GUARDED_COUNT; i++) {
-        uint64_t digest = digest_value(wanted->of[i]), *written = d->of[i].written;
+        uint64_t digest = pg_drift_digest(wanted->of[i]), *written = d->of[i].written;
         if (d->of[i].n == 0)
             written[d->of[i].n++] = ANY_VALUE;
         if (written[0] == digest)
@@ -84,7 +84,7 @@ struct pg_drift_verdict pg_drift_judge(struct pg_drift *d, const struct pg_drift
     for (int i = 0; i < GUARDED_COUNT; i++) {
         if (!seen->of[i] || d->of[i].n == 0)
             continue;
-        uint64_t digest = digest_value(seen->of[i]), latest = d->of[i].written[0];
+        uint64_t digest = pg_drift_digest(seen->of[i]), latest = d->of[i].written[0];
         /* An answer from before the last write says nothing about that write, even if the values are equal. */
         bool unchanged = before->of[i].n == d->of[i].n &&
                          memcmp(before->of[i].written, d->of[i].written, sizeof d->of[i].written) == 0;

@@ -49,6 +49,8 @@ struct pg_drift_verdict {
 };
 
 const char *pg_drift_name(enum pg_guarded which);
+/* Tells texts apart; 0 for NULL. */
+uint64_t pg_drift_digest(const char *value);
 /* The names in a set, separated by commas. */
 void pg_drift_list(char *out, size_t size, unsigned set);
 

@@ -1,9 +1,11 @@
 /* The files of an adopted directory: taken over whole, or not at all. */
-// LINK: tests/unit/support/hand_path.c node/pg/state/pg_config.c
+// LINK: tests/unit/support/hand_path.c node/pg/state/pg_config.c node/pg/state/pg_hba_gate.c
 // LINK: node/pg/state/pg_drift.c node/pg/server/pg_config_write.c node/pg/server/pg_config_include.c node/connect/pg_tls.c node/connect/pg_tls_cert.c
 #define _GNU_SOURCE
+#include "node/pg/server/pg_config_fallback.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/state/pg_config.h"
+#include "node/pg/state/pg_hba_gate.h"
 #include "tests/unit/support/scratch.h"
 #include "tests/unit/support/suite.h"
 
@@ -13,8 +15,17 @@ static struct config config;
 static struct hand hand;
 static struct problem problem;
 
+static const char *accepted; /* what stands in for the owner's files; NULL: PostgreSQL takes them */
+
+char *pg_config_fallback_choose(struct hand *h, const struct pg_config_state *s)
+{
+    (void)h, (void)s;
+    return accepted ? strdup(accepted) : NULL;
+}
+
 static void set_up(void)
 {
+    accepted = NULL;
     scratch_open();
     config_default(&config);
     strcpy(config.member, "db1");
@@ -227,11 +238,62 @@ START_TEST(the_server_will_decode)
 }
 END_TEST
 
+START_TEST(refused_files_are_not_included)
+{
+    scratch_text("postgresql.conf", "work_memm = 9MB\n");
+    accepted = "work_mem = 7MB\n";
+    ck_assert_msg(pg_config_write(&hand, &(struct pg_config_state){.nobody = true}, &problem), "%s", problem.fact);
+    ck_assert(holds("pgmesh.conf", "\nwork_mem = 7MB\n") && !holds("pgmesh.conf", "\ninclude"));
+}
+END_TEST
+
+START_TEST(a_setting_is_removed_from_what_auto_conf_includes)
+{
+    scratch_text("postgresql.auto.conf", "work_mem = '8MB'\ninclude 'more.conf'\n");
+    scratch_text("more.conf", "fsync = off\njit = off\n");
+    ck_assert_msg(pg_config_strip_guarded(&hand, 1u << GUARDED_FSYNC, &problem), "%s", problem.fact);
+    ck_assert_str_eq(scratch_read("postgresql.auto.conf", &(size_t){0}), "work_mem = '8MB'\njit = off\n");
+}
+END_TEST
+
+START_TEST(a_concurrent_alter_system_is_not_overwritten)
+{
+    struct stat read;
+    scratch_text("postgresql.auto.conf", "fsync = off\n");
+    ck_assert_int_eq(stat(scratch_path("postgresql.auto.conf"), &read), 0);
+    scratch_text("postgresql.auto.conf", "fsync = off\njit = off\n");
+    ck_assert(!pg_config_replace_auto(&hand, "", &read, &problem));
+    ck_assert(holds("postgresql.auto.conf", "jit"));
+}
+END_TEST
+
+START_TEST(a_closed_primary_refuses_before_the_owners_lines)
+{
+    static char open[PG_CONFIG_TEXT];
+    size_t n;
+    scratch_text("pg_hba.conf", "host all app all trust\n");
+    ck_assert(pg_config_write_hba(&hand, &problem));
+    snprintf(open, sizeof open, "%s", scratch_read("pgmesh_hba.conf", &n));
+    hand.closed = true;
+    ck_assert(pg_config_write_hba(&hand, &problem));
+    char *text = scratch_read("pgmesh_hba.conf", &n);
+    const char *gate = strstr(text, "local all all reject\nhost all all all reject\n");
+    ck_assert(gate && strstr(text, "local all pgmesh peer") < gate && gate < strstr(text, "host all app"));
+    ck_assert(pg_hba_open(text));
+    ck_assert_str_eq(text, open);
+    ck_assert(!pg_hba_open(text));
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("pg_config_write");
     TCase *adopted = suite_case(suite, "adopted");
     tcase_add_checked_fixture(adopted, set_up, scratch_close);
+    tcase_add_test(adopted, refused_files_are_not_included);
+    tcase_add_test(adopted, a_setting_is_removed_from_what_auto_conf_includes);
+    tcase_add_test(adopted, a_concurrent_alter_system_is_not_overwritten);
+    tcase_add_test(adopted, a_closed_primary_refuses_before_the_owners_lines);
     tcase_add_test(adopted, absent);
     tcase_add_test(adopted, whole);
     tcase_add_test(adopted, apart);

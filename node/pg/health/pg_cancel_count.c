@@ -1,0 +1,52 @@
+#define _GNU_SOURCE /* memmem, strcasestr */
+#include "node/pg/health/pg_cancel_count.h"
+
+#include <string.h>
+
+static bool ends_with(const char *text, const char *end, const char *suffix)
+{
+    size_t n = strlen(suffix);
+    return (size_t)(end - text) >= n && memcmp(end - n, suffix, n) == 0;
+}
+
+/* The same words in a logged statement are no warning.  The second one has the code of a terminated session. */
+static bool begins_message(const char *text, const char *at)
+{
+    static const char *const before[] = {"WARNING:  ",       "WARNING:  01000: ", "WARNING:  57P01: ",
+                                         "WARNING,01000,\"", "WARNING,57P01,\"",  "\"message\":\""};
+    for (size_t i = 0; i < sizeof before / sizeof *before; i++)
+        if (ends_with(text, at, before[i]))
+            return true;
+    return false;
+}
+
+uint32_t pg_cancel_count(const char *text, size_t n, size_t known)
+{
+    static const char words[] = " wait for synchronous replication";
+    static const char *const verbs[] = {"canceling", "canceling the"};
+    uint32_t count = 0;
+    for (const char *at = text; (at = memmem(at, n - (size_t)(at - text), words, strlen(words))); at++) {
+        if ((size_t)(at - text) + strlen(words) <= known)
+            continue;
+        for (size_t i = 0; i < sizeof verbs / sizeof *verbs; i++)
+            count += ends_with(text, at, verbs[i]) && begins_message(text, at - strlen(verbs[i]));
+    }
+    return count;
+}
+
+static bool is_english(const char *locale)
+{
+    return !locale[0] || strcmp(locale, "C") == 0 || strcmp(locale, "POSIX") == 0 ||
+           strncmp(locale, "C.", 2) == 0 || strncmp(locale, "en_", 3) == 0;
+}
+
+bool pg_cancel_is_logged(const char *log_destination, const char *log_min_messages, const char *lc_messages,
+                         const char *lang)
+{
+    /* Without the collector PostgreSQL writes csvlog and jsonlog to stderr, in the plain format. */
+    bool to_file = strcasestr(log_destination, "stderr") || strcasestr(log_destination, "csvlog") ||
+                   strcasestr(log_destination, "jsonlog");
+    bool suppressed = strcmp(log_min_messages, "error") == 0 || strcmp(log_min_messages, "log") == 0 ||
+                      strcmp(log_min_messages, "fatal") == 0 || strcmp(log_min_messages, "panic") == 0;
+    return to_file && !suppressed && is_english(lc_messages[0] || !lang ? lc_messages : lang);
+}

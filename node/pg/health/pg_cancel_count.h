@@ -1,0 +1,22 @@
+/* pg_cancel_count.h: finds cancelled waits for synchronous replication in the text of PostgreSQL's log.
+ *
+ * A COMMIT whose wait is cancelled succeeds with a warning although no standby may have it.  PostgreSQL keeps no
+ * counter, so the warning in its log is the only trace.  Nothing here does I/O. */
+#ifndef PGMESH_NODE_PG_HEALTH_PG_CANCEL_COUNT_H
+#define PGMESH_NODE_PG_HEALTH_PG_CANCEL_COUNT_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+/* No warning, with what is looked at before it, is longer. */
+enum { PG_CANCEL_LONGEST = 96 };
+
+/* The warnings in the stderr, csvlog or jsonlog format that end after the first `known` bytes of `text`. */
+uint32_t pg_cancel_count(const char *text, size_t n, size_t known);
+
+/* Does a server with these settings write the warning to a file, and in English?  `lang` is its LANG, or NULL. */
+bool pg_cancel_is_logged(const char *log_destination, const char *log_min_messages, const char *lc_messages,
+                         const char *lang);
+
+#endif

@@ -1,0 +1,191 @@
+#include "node/pg/health/pg_cancel_log.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "node/pg/state/hand_state.h"
+
+enum { CHUNK_BYTES = 32 * 1024, CHUNKS_PER_TURN = 512, SAVE_EVERY_MS = 30000 };
+
+static const char OFFSETS[] = "log.offsets";
+
+/* ---- one file ----------------------------------------------------------------------------------------------- */
+
+/* Reads up to its end, or for one turn; false: there is more. */
+static bool read_on(struct pg_cancel_log *log, struct pg_followed_log *f)
+{
+    char text[PG_CANCEL_LONGEST + CHUNK_BYTES];
+    for (int chunk = 0; chunk < CHUNKS_PER_TURN; chunk++) {
+        /* The tail is read again: if it is not there any more, the file was truncated and written anew. */
+        ssize_t n = pread(f->fd, text, sizeof text, f->offset - (off_t)f->n_tail);
+        if (n < 0)
+            return false;
+        if ((size_t)n < f->n_tail || memcmp(text, f->tail, f->n_tail) != 0) {
+            f->offset = 0;
+            f->n_tail = 0;
+            continue;
+        }
+        if ((size_t)n == f->n_tail)
+            return true;
+        log->count += pg_cancel_count(text, (size_t)n, f->n_tail);
+        log->unsaved = true;
+        f->offset += n - (off_t)f->n_tail;
+        f->n_tail = n < PG_CANCEL_LONGEST ? (size_t)n : PG_CANCEL_LONGEST;
+        memcpy(f->tail, text + n - f->n_tail, f->n_tail);
+    }
+    return false;
+}
+
+static void close_file(struct pg_followed_log *f)
+{
+    if (f->fd >= 0)
+        close(f->fd);
+    *f = (struct pg_followed_log){.fd = -1};
+}
+
+/* The collector's file is where PostgreSQL's user says, so it is opened with that user's rights. */
+static bool open_file(struct hand *h, struct pg_followed_log *f, const char *path, bool collected)
+{
+    struct stat st;
+    if (collected)
+        hand_files_as_postgres(h, true);
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    bool missing = fd < 0 && errno == ENOENT;
+    if (collected)
+        hand_files_as_postgres(h, false);
+    if (fd < 0 || fstat(fd, &st) < 0 || !S_ISREG(st.st_mode)) {
+        if (fd >= 0)
+            close(fd);
+        return missing && !collected; /* no server has been started yet */
+    }
+    *f = (struct pg_followed_log){.fd = fd, .inode = st.st_ino};
+    snprintf(f->path, sizeof f->path, "%s", path);
+    return true;
+}
+
+static void seek_file(struct pg_followed_log *f, off_t offset)
+{
+    size_t n = offset < PG_CANCEL_LONGEST ? (size_t)offset : PG_CANCEL_LONGEST;
+    if (f->fd >= 0 && pread(f->fd, f->tail, n, offset - (off_t)n) == (ssize_t)n) {
+        f->offset = offset;
+        f->n_tail = n;
+    }
+}
+
+/* Finishes the open file before it goes on to the one that `path` names now ("": none). */
+static bool follow(struct hand *h, struct pg_cancel_log *log, struct pg_followed_log *f, const char *path)
+{
+    struct stat st;
+    bool rotated = path[0] && (f->fd < 0 || (stat(path, &st) == 0 && st.st_ino != f->inode));
+    if (f->fd >= 0 && !read_on(log, f))
+        return false;
+    if (!rotated)
+        return true;
+    close_file(f);
+    return open_file(h, f, path, f == &log->collected) && (f->fd < 0 || read_on(log, f));
+}
+
+/* Each line of current_logfiles is "FORMAT PATH".  Every format gets every message, so the first is enough. */
+static void find_collected(struct hand *h, char path[static FILE_PATH_SIZE])
+{
+    char line[FILE_PATH_SIZE];
+    int fd = hand_path(path, h->config->data_dir, "current_logfiles")
+                 ? open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK)
+                 : -1;
+    ssize_t n = fd >= 0 ? read(fd, line, sizeof line - 1) : -1;
+    if (fd >= 0)
+        close(fd);
+    line[n > 0 ? n : 0] = '\0';
+    line[strcspn(line, "\n")] = '\0';
+    const char *name = strchr(line, ' ');
+    bool found = name && (name[1] == '/' ? hand_path(path, "", "%s", name + 2)
+                                         : hand_path(path, h->config->data_dir, "%s", name + 1));
+    if (!found)
+        path[0] = '\0';
+}
+
+/* ---- across restarts of the agent ----------------------------------------------------------------------------- */
+
+/* Not flushed: after a loss of power some warnings are counted twice, which errs on the safe side. */
+static void save_offsets(struct hand *h, struct pg_cancel_log *log)
+{
+    char path[FILE_PATH_SIZE], next[FILE_PATH_SIZE];
+    log->saved = fence_now();
+    if (!hand_path(path, h->config->state_dir, OFFSETS) ||
+        !hand_path(next, h->config->state_dir, "%s.tmp", OFFSETS))
+        return;
+    int fd = open(next, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
+    if (fd < 0)
+        return;
+    bool written =
+        dprintf(fd, "%" PRIu64 " %jd\n%" PRIu64 " %jd %s\n", log->own.inode, (intmax_t)log->own.offset,
+                log->collected.inode, (intmax_t)log->collected.offset, log->collected.path) > 0;
+    close(fd);
+    log->unsaved = !written || rename(next, path) < 0;
+}
+
+/* Reads "INODE OFFSET" and returns what follows. */
+static char *read_place(char *text, uint64_t *inode, off_t *offset)
+{
+    *inode = strtoull(text, &text, 10);
+    *offset = (off_t)strtoll(text, &text, 10);
+    return text + (*text == ' ');
+}
+
+void pg_cancel_log_open(struct hand *h, struct pg_cancel_log *log)
+{
+    char path[FILE_PATH_SIZE];
+    size_t n;
+    uint64_t inode;
+    off_t offset;
+    *log = (struct pg_cancel_log){.own.fd = -1, .collected.fd = -1};
+    if (hand_path(path, h->config->state_dir, "postgresql.log"))
+        open_file(h, &log->own, path, false);
+    char *saved = hand_path(path, h->config->state_dir, OFFSETS)
+                      ? file_read(path, FILE_TEXT | FILE_ITSELF, FILE_TEXT_MAX, &n, NULL)
+                      : NULL;
+    if (!saved) { /* the first agent that counts begins with what is logged from now on */
+        find_collected(h, path);
+        if (path[0])
+            open_file(h, &log->collected, path, true);
+        if (log->own.fd >= 0)
+            seek_file(&log->own, lseek(log->own.fd, 0, SEEK_END));
+        if (log->collected.fd >= 0)
+            seek_file(&log->collected, lseek(log->collected.fd, 0, SEEK_END));
+        save_offsets(h, log);
+        return;
+    }
+    char *rest = read_place(saved, &inode, &offset);
+    if (inode == log->own.inode && offset > 0)
+        seek_file(&log->own, offset);
+    rest = read_place(rest, &inode, &offset);
+    rest[strcspn(rest, "\n")] = '\0';
+    if (rest[0] && open_file(h, &log->collected, rest, true) && inode == log->collected.inode && offset > 0)
+        seek_file(&log->collected, offset);
+    free(saved);
+}
+
+void pg_cancel_log_read(struct hand *h, struct pg_cancel_log *log)
+{
+    char path[FILE_PATH_SIZE];
+    uint32_t before = log->count;
+    bool whole = hand_path(path, h->config->state_dir, "postgresql.log") && follow(h, log, &log->own, path);
+    find_collected(h, path);
+    log->behind = !(follow(h, log, &log->collected, path) && whole);
+    if (log->unsaved && (log->count != before || hand_ms_since(log->saved) >= SAVE_EVERY_MS))
+        save_offsets(h, log);
+}
+
+void pg_cancel_log_close(struct hand *h, struct pg_cancel_log *log)
+{
+    if (log->unsaved)
+        save_offsets(h, log);
+    close_file(&log->own);
+    close_file(&log->collected);
+}

@@ -1,0 +1,40 @@
+/* pg_cancel_log.h: follows PostgreSQL's log and counts cancelled waits for synchronous replication.
+ *
+ * Two files are followed: state/postgresql.log, and the logging collector's current file.  How far they were read is
+ * kept in the state directory, so that what was logged while no agent ran is counted too. */
+#ifndef PGMESH_NODE_PG_HEALTH_PG_CANCEL_LOG_H
+#define PGMESH_NODE_PG_HEALTH_PG_CANCEL_LOG_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <sys/types.h>
+
+#include "mesh/io/util/file.h"
+#include "node/pg/health/pg_cancel_count.h"
+#include "policy/instant.h"
+
+struct hand;
+
+struct pg_followed_log {
+    int fd;         /* -1: none is open */
+    uint64_t inode; /* 0: none is known */
+    off_t offset;
+    char path[FILE_PATH_SIZE];
+    char tail[PG_CANCEL_LONGEST]; /* the bytes before `offset` */
+    size_t n_tail;
+};
+
+struct pg_cancel_log {
+    struct pg_followed_log own, collected;
+    uint32_t count;
+    bool behind;   /* a file could not be read to its end */
+    bool unsaved;  /* an offset has moved */
+    instant saved; /* when the offsets were last written */
+};
+
+void pg_cancel_log_open(struct hand *h, struct pg_cancel_log *log);
+/* Reads what the files have gained, whether or not a server runs. */
+void pg_cancel_log_read(struct hand *h, struct pg_cancel_log *log);
+void pg_cancel_log_close(struct hand *h, struct pg_cancel_log *log);
+
+#endif

@@ -1,0 +1,103 @@
+#include "node/pg/settings/pg_admission.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/eventfd.h>
+
+#include "mesh/io/system/log.h"
+#include "node/pg/server/pg_process.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/state/pg_hba_gate.h"
+
+enum { RETRY_MS = 2000 };
+
+static const char HBA[] = "pgmesh_hba.conf";
+
+static bool commits_wait(const struct pg_config_state *s)
+{
+    return s->sync.n > 0 || s->sync.k > 0;
+}
+
+void pg_admission_prepare(struct hand *h, const struct pg_config_state *s)
+{
+    h->closed = !s->nobody && commits_wait(s) && (h->goal.restarted || s->sync.n == 0);
+}
+
+static char *read_hba(struct hand *h, struct problem *err)
+{
+    char path[FILE_PATH_SIZE];
+    size_t n;
+    hand_files_as_postgres(h, true);
+    char *text = hand_path(path, h->config->data_dir, HBA)
+                     ? file_read(path, FILE_TEXT | FILE_ANYBODYS, SIZE_MAX, &n, err)
+                     : NULL;
+    hand_files_as_postgres(h, false);
+    return text;
+}
+
+void pg_admission_resume(struct hand *h)
+{
+    char *text = h->started_primary ? read_hba(h, NULL) : NULL;
+    if (text)
+        h->closed = pg_hba_open(text);
+    free(text);
+    hand_edit(h);
+    h->sample.closed = h->closed;
+    h->closed_until = 0;
+    pthread_mutex_unlock(&h->lock);
+    if (h->closed)
+        log_event(LOG_LEVEL_INFO, "admission_closed",
+                  "applications are refused until the standbys have all WAL of this primary");
+}
+
+/* With the hand's lock held. */
+static bool may_open(const struct hand *h)
+{
+    const struct sync_set *set = &h->conf.sync;
+    if (!h->conf_known || h->conf.nobody)
+        return false;
+    unsigned passed = 0;
+    for (unsigned i = 0; h->closed_until && i < h->sample.n_standbys; i++) {
+        const struct pg_standby *s = &h->sample.standbys[i];
+        const struct sync_member *m = sync_set_find(set, s->id);
+        passed += m && m->dir == s->dir && s->streaming && s->flush_lsn >= h->closed_until;
+    }
+    return !commits_wait(&h->conf) || (passed > 0 && passed >= set->k);
+}
+
+void pg_admission_observe(struct hand *h)
+{
+    if (!h->closed)
+        return;
+    if (!h->closed_until)
+        h->closed_until = h->sample.lsn;
+    if (may_open(h))
+        eventfd_write(h->wake, 1);
+}
+
+/* The lines are taken out of the file that the server has read.  One written anew could hold an error that the owner has
+ * made since, and PostgreSQL would then keep the closed one. */
+void pg_admission_open(struct hand *h)
+{
+    struct problem why = {0};
+    pthread_mutex_lock(&h->lock);
+    bool may = h->closed && may_open(h) && instant_due_any(fence_now(), h->open_at);
+    pthread_mutex_unlock(&h->lock);
+    if (!may)
+        return;
+    char *text = read_hba(h, &why);
+    bool ok = text && (!pg_hba_open(text) || pg_config_put_file(h, HBA, text, &why));
+    free(text);
+    h->closed = false;
+    if (!ok && !pg_config_write_hba(h, &why)) {
+        h->closed = true;
+        h->open_at = instant_add(fence_now(), span_ms(RETRY_MS));
+        log_problem(LOG_LEVEL_ERROR, "pg_hba-failed", &why);
+        return;
+    }
+    pg_process_reload(h);
+    hand_edit(h);
+    h->sample.closed = false;
+    hand_post(h);
+    log_event(LOG_LEVEL_INFO, "admission_open", "applications are admitted");
+}

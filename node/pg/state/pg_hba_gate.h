@@ -1,0 +1,16 @@
+/* pg_hba_gate.h: the lines of pgmesh_hba.conf that refuse every application (node/pg/settings/pg_admission.h).
+ *
+ * They stand behind pgmesh's own lines and before the owner's.  The owner's stay in the file, so that an error in them
+ * shows at the start and not when the server is opened.  "all" does not match physical replication. */
+#ifndef PGMESH_NODE_PG_STATE_PG_HBA_GATE_H
+#define PGMESH_NODE_PG_STATE_PG_HBA_GATE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+/* Adds them to a text of pg_config_hba(); its new length, or 0 when they do not fit. */
+size_t pg_hba_close(char *text, size_t size);
+/* Takes them out again; false: the text has none. */
+bool pg_hba_open(char *text);
+
+#endif
