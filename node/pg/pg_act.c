@@ -23,6 +23,7 @@
 #include "node/pg/server/pg_process.h"
 #include "node/pg/bootstrap/pg_rewind.h"
 #include "node/pg/bootstrap/pg_roles.h"
+#include "node/pg/replication/pg_fork_check.h"
 #include "node/pg/replication/pg_promote.h"
 #include "node/pg/replication/pg_seal.h"
 #include "node/pg/replication/pg_slots.h"
@@ -122,6 +123,8 @@ static enum pg_outcome step_wait(struct hand *h)
         pg_admission_resume(h);
         if (!standby)
             pg_by_hand_review(h);
+        if (standby && trouble != PG_CONN_OK)
+            pg_seal_read_position(h);
         hand_phase(h, standby ? PG_RECOVERY : PG_PRIMARY);
         return OUTCOME_AGAIN;
     }
@@ -146,6 +149,8 @@ static enum pg_outcome step_start_primary(struct hand *h)
     if (h->goal.timeline && control.timeline != h->goal.timeline)
         return hand_fail(h, "the directory is on timeline %u, the record says %u", control.timeline,
                            h->goal.timeline);
+    if (!pg_fork_check_primary(h, control.timeline))
+        return OUTCOME_FAILED;
     enum pg_outcome in_time = hand_in_time(h);
     if (in_time != OUTCOME_AGAIN)
         return in_time;
