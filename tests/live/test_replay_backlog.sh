@@ -34,5 +34,5 @@ must 'db2 takes over' await 30 primary_is db2
 is_replaying() { [ "$(sql db3 'SELECT pg_last_wal_receive_lsn() > pg_last_wal_replay_lsn()')" = t ]; }
 expect 'db3 is still replaying' is_replaying
 touch "$work/replay"
-expect 'db3 follows once it has caught up' await 60 whole 1
+expect 'db3 follows once it has caught up' await 60 is_standby db3
 prove

@@ -9,8 +9,7 @@
 #include "mesh/cli/status/links.h"
 #include "mesh/cli/status/versions.h"
 
-/* More to replay than this, and the promotion takes longer than the estimate says. */
-enum { BACKLOG_BYTES = 64 * 1024 * 1024, LAG_BYTES = 256 * 1024 * 1024 };
+enum { LAG_BYTES = 256 * 1024 * 1024 };
 
 static const char *readiness_name(enum readiness r)
 {
@@ -49,6 +48,8 @@ static void judge_database(const struct view *v, const struct view_member *m, js
         find(list, text("%s is not streaming", m->name));
     else if (m->lag_bytes > LAG_BYTES)
         find(list, text("%s is %s behind", m->name, text_bytes(m->lag_bytes)));
+    if (view_backlog(m) > 0)
+        find(list, text("%s has %s to replay first", m->name, text_bytes(view_backlog(m))));
 }
 
 static void judge_best(const struct view_estimate *e, json_t *list)
@@ -59,9 +60,6 @@ static void judge_best(const struct view_estimate *e, json_t *list)
     if (e->bytes_at_risk != 0)
         find(list, e->bytes_at_risk < 0 ? "the number of bytes at risk is not known"
                                         : text("%s at risk (async)", text_bytes(e->bytes_at_risk)));
-    long long replayed = view_lsn(json_text(m->json, "replay_lsn"));
-    if (m->lsn > 0 && replayed > 0 && m->lsn - replayed > BACKLOG_BYTES)
-        find(list, text("%s has %s to replay first", m->name, text_bytes(m->lsn - replayed)));
     json_array_foreach((json_t *)m->preflight, i, one)
         if (json_is_string(one) && !status_warnings_tells(json_string_value(one)))
             find(list, text("%s: pre-flight finding \"%s\"", m->name, json_string_value(one)));

@@ -161,6 +161,8 @@ const char *view_second(const struct view *v, const struct view_member *m, const
     const char *step = view_behind(v, m, best, &bytes);
     if (strcmp(step, "wal") == 0)
         return text("it is %s behind %s", text_bytes(bytes), best->name);
+    if (strcmp(step, "backlog") == 0)
+        return text("it has %s to replay", text_bytes(view_backlog(m)));
     if (strcmp(step, "confirms") == 0)
         return "it confirms no commits, so nobody waits for it";
     if (strcmp(step, "site") == 0)
@@ -198,8 +200,9 @@ const char *view_estimate_text(const struct view *v, const struct view_estimate 
                     v->primary, e->blocked);
     if (!v->serving)
         return text("While %s does not serve: %s is the next to take over.", v->primary, e->who->name);
-    return text("If %s died now: %s takes over in about %.1f s, %s at risk.", v->primary, e->who->name,
+    return text("If %s died now: %s takes over in about %.1f s%s, %s at risk.", v->primary, e->who->name,
                 (double)e->ms / 1000,
+                e->replay_bytes ? text(" or more, after replaying %s", text_bytes(e->replay_bytes)) : "",
                 e->bytes_at_risk < 0    ? "an unknown number of bytes"
                 : e->bytes_at_risk == 0 ? "0 bytes"
                                         : text_bytes(e->bytes_at_risk));

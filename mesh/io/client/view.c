@@ -305,10 +305,29 @@ const char *view_unfit(const struct view *v, const struct view_member *m, uint32
     return json_number(m->json, "priority", 1) == 0 ? "it is configured as no candidate" : NULL;
 }
 
+/* How fast a standby replays is not known here; the estimate assumes a modest rate. */
+enum { BACKLOG_BYTES = 32 << 20, REPLAY_BYTES_PER_MS = 50000 };
+
+long long view_backlog(const struct view_member *m)
+{
+    long long replayed = view_lsn(json_text(m->json, "replay_lsn"));
+    return m->delay_ms <= 0 && replayed > 0 && m->lsn - replayed > BACKLOG_BYTES ? m->lsn - replayed : 0;
+}
+
+/* One without a backlog is promoted first, and copies the little WAL that it may lack from the other. */
+static bool is_passed_over(const struct view_member *m, const struct view_member *other)
+{
+    return view_backlog(m) > 0 && view_backlog(other) == 0 && other->lsn + BACKLOG_BYTES >= m->lsn;
+}
+
 /* Who confirms commits asks first, and waits for no other: <0 a, >0 b. */
 static int compare(const struct view *v, const struct view_member *a, const struct view_member *b, const char **step)
 {
     const struct candidate x = candidate_of(v, a), y = candidate_of(v, b);
+    if (is_passed_over(a, b) || is_passed_over(b, a)) {
+        *step = "backlog";
+        return is_passed_over(a, b) ? 1 : -1;
+    }
     if (a->confirms == b->confirms || durability_of(v) == DURABILITY_ASYNC)
         return candidate_cmp(&x, &y, step);
     *step = "confirms";
@@ -443,6 +462,8 @@ void view_estimate(const struct view *v, struct view_estimate *e)
         return;
     long long lease_ms = v->lease_ms > 0 ? v->lease_ms : 600, quarantine_ms = e->who->quarantine_ms;
     e->ms = (quarantine_ms > lease_ms ? quarantine_ms : lease_ms) + VIEW_DECIDE_AND_PROMOTE_MS;
+    e->replay_bytes = view_backlog(e->who);
+    e->ms += e->replay_bytes / REPLAY_BYTES_PER_MS;
     if (durability_of(v) == DURABILITY_ASYNC)
         e->bytes_at_risk = primary->lsn < 0 || e->who->lsn < 0 ? -1
                            : primary->lsn > e->who->lsn        ? primary->lsn - e->who->lsn

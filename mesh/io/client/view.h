@@ -87,8 +87,11 @@ struct view_estimate {
     bool known;                    /* the record names a primary */
     const struct view_member *who; /* takes over, NULL: nobody by itself */
     long long ms, bytes_at_risk;
+    long long replay_bytes; /* that it has to replay first, if that takes noticeably long; else 0 */
     char blocked[200]; /* why nobody */
 };
+/* The WAL that a standby has received and not replayed, if that would delay its promotion noticeably; else 0. */
+long long view_backlog(const struct view_member *m);
 void view_estimate(const struct view *v, struct view_estimate *e);
 /* Who has no answer to an order that the members keep (a restart, or one for a given time): "The member that was asked", or the
  * primary's name; NULL: both know it. */
