@@ -28,10 +28,10 @@
       "resumed") \
     X(ADMITTED, "admitted", \
       "admitted again", \
-      "admitted again") \
+      "the voter was readmitted") \
     X(COPYING, "copying", \
       "the standby is being copied anew", \
-      "the standby is being copied anew") \
+      "the standby is being re-cloned") \
     X(DURABILITY_ASYNC, "durability_async", \
       "durability is async: commits are acknowledged before a standby has them", \
       "durability is async: commits are acknowledged before a standby has them") \
@@ -43,44 +43,44 @@
       "durability is strict") \
     X(DATABASE_ADDED, "database_added", \
       "the cluster has one more database", \
-      "the cluster has one more database") \
+      "the database server was added to the cluster") \
     X(VOTE_GIVEN, "vote_given", \
       "the member votes", \
-      "the member votes") \
+      "the member is a voter") \
     X(VOTE_TAKEN, "vote_taken", \
       "the member votes no more", \
-      "the member votes no more") \
+      "the member is no longer a voter") \
     X(SITES_TWO, "sites_two", \
       "each commit is confirmed in another site than the primary's", \
-      "each commit is confirmed in another site than the primary's") \
+      "each commit is acknowledged by a standby outside the primary's site") \
     X(SITES_ONE, "sites_one", \
       "commits may be in one site only", \
-      "commits may be in one site only") \
+      "commits may be stored in one site only") \
     X(UPGRADE_BEGUN, "upgrade_begun", \
       "the upgrade has begun", \
-      "the upgrade has begun") \
+      "the upgrade has started") \
     X(MEMBER_REMOVED, "member_removed", \
       "the member is in the record no more", \
-      "the member is in the record no more") \
+      "the member was removed from the cluster") \
     X(PLANNED, "planned", \
       "the order is kept", \
-      "the order is kept") \
+      "the operation is scheduled") \
     X(PLAN_CANCELLED, "plan_cancelled", \
       "nothing is planned", \
-      "nothing is planned") \
+      "no operation is scheduled") \
     X(MAINTENANCE_BEGUN, "maintenance_begun", \
       "the member is in maintenance", \
-      "the member is in maintenance") \
+      "the member is in maintenance mode") \
     X(MAINTENANCE_ENDED, "maintenance_ended", \
       "the member is not in maintenance", \
-      "the member is not in maintenance") \
+      "the member is not in maintenance mode") \
     /* refused temporarily */ \
     X(RECORD_CHANGED, "record_changed", \
       "the record has changed", \
-      "the record has changed") \
+      "the cluster state has changed") \
     X(ANOTHER_CHANGE, "another_change", \
       "another change is under way", \
-      "another change is under way") \
+      "another change is in progress") \
     X(PRIMARY_BUSY, "primary_busy", \
       "the primary is busy", \
       "the primary is busy") \
@@ -93,76 +93,76 @@
       "no member can execute this command now") \
     X(NO_PERMISSION, "no_permission", \
       "no permission:", \
-      "no permission:") \
+      "permission denied:") \
     X(SECOND_PERSON, "second_person", \
       "the order waits for a second person", \
-      "the order waits for a second person") \
+      "the command needs approval by a second admin") \
     X(OTHER_OPERATION, "other_operation", \
       "another operation is under way", \
-      "another operation is under way") \
+      "another operation is in progress") \
     X(ORDER_REPLACED, "order_replaced", \
       "another order took its place", \
-      "another order took its place") \
+      "the command was replaced by another command") \
     X(ORDER_REPEATED, "order_repeated", \
       "this command was executed already", \
-      "this command was executed already") \
+      "this command was already executed") \
     X(PRIMARY_NOT_GONE, "primary_not_gone", \
       "the primary is not gone", \
-      "the primary is not gone") \
+      "the primary is not known to be down") \
     X(LOSS_TOO_LARGE, "loss_too_large", \
       "more would be lost than max_loss allows", \
-      "more would be lost than max_loss allows") \
+      "more data would be lost than max_loss allows") \
     X(UPGRADE_ELSEWHERE, "not_primary", \
       "the primary is another one, or does not serve", \
-      "the primary is another one, or does not serve") \
+      "the member is not the primary, or does not accept writes") \
     X(UPGRADE_UNSIGNED, "not_signed", \
       "the root key has not allowed other data", \
-      "the root key has not allowed other data") \
+      "the upgraded data was not authorized with the root key") \
     X(UPGRADE_MEMBERS, "members_not_ready", \
       "not every member is ready for an upgrade", \
       "not every member is ready for an upgrade") \
     X(UPGRADE_UNHEARD, "root_not_heard", \
       "not every member has heard the root key's word", \
-      "not every member has heard the root key's word") \
+      "not every member has received the authorization for the upgrade") \
     X(NOT_VOTER, "not_voter", \
       "not a voter", \
-      "not a voter") \
+      "the member is not a voter") \
     X(NOT_STANDBY, "not_standby", \
       "only a standby can be copied anew", \
-      "only a standby can be copied anew") \
+      "only a standby can be re-cloned") \
     X(TARGET_NOT_DATABASE, "target_not_database", \
       "the target is not a database of this cluster", \
-      "the target is not a database of this cluster") \
+      "the target is not a database server of this cluster") \
     X(MEMBER_NOT_DATABASE, "target_not_database", \
       "the member is no database", \
-      "the member is no database") \
+      "the member is not a database server") \
     X(TARGET_IS_PRIMARY, "target_is_primary", \
       "the target is the primary already", \
-      "the target is the primary already") \
+      "the target is already the primary") \
     X(TARGET_NOT_HEARD, "target_not_heard", \
       "the target is not heard", \
-      "the target is not heard") \
+      "the target is not reachable") \
     X(TARGET_UNFIT, "target_unfit", \
       "the target does not qualify", \
-      "the target does not qualify") \
+      "the target is not eligible for promotion") \
     X(TARGET_BEHIND, "target_behind", \
       "the target is too far behind", \
       "the target is too far behind") \
     X(TOO_FEW_SYNC, "too_few_sync", \
       "too few standbys of the sync set are alive to take over", \
-      "too few standbys of the sync set are alive to take over") \
+      "too few synchronous standbys are reachable") \
     X(SITES_ASYNC, "sites_async", \
       "durability is async: no commit waits for a standby", \
       "durability is async: no commit waits for a standby") \
     X(SITES_UNKNOWN, "sites_unknown", \
       "not every member knows this rule", \
-      "not every member knows this rule") \
+      "not every member supports this setting") \
     X(NO_STANDBY_ELSEWHERE, "no_standby_elsewhere", \
       "no standby in another site streams", \
-      "no standby in another site streams") \
+      "no standby in another site is streaming") \
     X(NO_STANDBY_ELSEWHERE_LEFT, "no_standby_elsewhere", \
       "no standby in another site would be left to confirm commits", \
-      "no standby in another site would be left to confirm commits") \
+      "no standby in another site would be left to acknowledge commits") \
     X(TOO_FEW_STANDBYS, "too_few_standbys", \
       "too few standbys", \
       "too few standbys") \
@@ -171,7 +171,7 @@
       "too few standbys would be left") \
     X(NO_STANDBY_LEFT, "too_few_standbys", \
       "no standby would be left to confirm commits", \
-      "no standby would be left to confirm commits") \
+      "no standby would be left to acknowledge commits") \
     X(TOO_FEW_VOTERS, "too_few_voters", \
       "too few voters would be left", \
       "too few voters would be left") \
@@ -180,59 +180,59 @@
       "the last voter cannot be removed") \
     X(NEVER_VOTES, "never_votes", \
       "observers and operators never vote", \
-      "observers and operators never vote") \
+      "observers and operators cannot vote") \
     X(TOO_MANY_VOTERS, "too_many_voters", \
       "there are too many voters", \
       "there are too many voters") \
     X(TOO_MANY_DATABASES, "too_many_databases", \
       "there are too many databases", \
-      "there are too many databases") \
+      "there are too many database servers") \
     X(MEMBER_UNFIT, "member_unfit", \
       "the member is not fit to vote", \
-      "the member is not fit to vote") \
+      "the member is not ready to vote") \
     X(IS_PRIMARY, "is_primary", \
       "the primary cannot be removed", \
       "the primary cannot be removed") \
     X(IS_PRIMARY_VOTE, "is_primary", \
       "the primary's vote cannot be taken", \
-      "the primary's vote cannot be taken") \
+      "the primary's vote cannot be removed") \
     X(RECORD_ILLEGAL, "record_illegal", \
       "the record cannot be changed so", \
-      "the record cannot be changed so") \
+      "the change would make the cluster state invalid") \
     X(IS_PRIMARY_REST, "is_primary", \
       "the primary cannot be put into maintenance", \
-      "the primary cannot be put into maintenance") \
+      "the primary cannot be put into maintenance mode") \
     X(ALREADY_PLANNED, "already_planned", \
       "a planned order is not done yet", \
-      "a planned order is not done yet") \
+      "another operation is already scheduled") \
     X(TIME_OVER, "time_over", \
       "that time is over", \
-      "that time is over") \
+      "the scheduled time is in the past") \
     X(NOT_WHOLE, "not_whole", \
       "the cluster is not whole", \
-      "the cluster is not whole") \
+      "the cluster is not healthy") \
     X(COMMITS_WOULD_WAIT, "too_few_standbys", \
       "commits would wait for the member", \
       "commits would wait for the member") \
     X(ORDER_NOT_KNOWN, "not_known", \
       "not every member knows this order", \
-      "not every member knows this order") \
+      "not every member supports this command") \
     X(TOO_MANY_REST, "too_many_in_maintenance", \
       "too many members are in maintenance", \
-      "too many members are in maintenance") \
+      "too many members are in maintenance mode") \
     /* started but not completed */ \
     X(OTHER_TOOK_OVER, "other_took_over", \
       "another member took over", \
-      "another member took over") \
+      "another member became the primary") \
     X(NOT_READY_IN_TIME, "not_ready_in_time", \
       "the new primary has not become ready in time", \
-      "the new primary has not become ready in time") \
+      "the new primary did not become ready in time") \
     X(TARGET_NOT_READY_IN_TIME, "not_ready_in_time", \
       "the target has not become ready in time", \
-      "the target has not become ready in time") \
+      "the target did not become ready in time") \
     X(NOT_DECIDED_IN_TIME, "not_decided_in_time", \
       "the takeover was not decided in time", \
-      "the takeover was not decided in time") \
+      "the failover was not decided in time") \
     X(CHANGE_NOT_DECIDED_IN_TIME, "not_decided_in_time", \
       "the change was not decided in time", \
       "the change was not decided in time") \
@@ -244,10 +244,10 @@
       "too few voters agreed to the switchover in time") \
     X(NOT_ADMITTED, "not_admitted", \
       "the member was not admitted", \
-      "the member was not admitted") \
+      "the member was not readmitted") \
     X(NOT_HEARD_TO_VOTE, "not_heard_to_vote", \
       "the member was admitted, and has not been heard to vote", \
-      "the member was admitted, and has not been heard to vote") \
+      "the member was readmitted, but has not voted yet") \
     X(CHECKPOINT_LATE, "checkpoint_late", \
       "the checkpoint before the switchover did not finish in time", \
       "the checkpoint before the switchover did not finish in time") \
@@ -268,16 +268,16 @@
       "the primary lost its lease during its restart") \
     X(TARGET_LOST, "target_lost", \
       "the target is not heard any more", \
-      "the target is not heard any more") \
+      "the target is no longer reachable") \
     X(TARGET_STARTED, "not_yet", \
       "the target was started a moment ago", \
-      "the target was started a moment ago") \
+      "the target was started too recently") \
     X(VOTERS_STARTED, "not_yet", \
       "too few voters would promise a takeover now", \
-      "too few voters would promise a takeover now") \
+      "too few voters can take part in an election now") \
     X(STANDBYS_STARTED, "not_yet", \
       "too few standbys of the sync set would be sealed now", \
-      "too few standbys of the sync set would be sealed now") \
+      "too few synchronous standbys can be sealed now") \
     X(WAL_LATE, "wal_late", \
       "the target did not receive all WAL in time", \
       "the target did not receive all WAL in time") \

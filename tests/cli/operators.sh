@@ -42,9 +42,9 @@ expect 'not the root key' 5 'is not the root key' operator add vera --role viewe
 expect 'a viewer is added' 0 '' operator add vera --role viewer --public "$vera" "${root[@]}" "${one[@]}"
 expect 'an operator is added' 0 '' operator add otto --role operator --out otto.key --no-passphrase --valid 30 "${root[@]}" "${one[@]}" --output json
 holds 'the rule is off still' '.role == "operator" and .two_persons == false'
-expect 'a viewer pauses' 5 'no permission: vera is a viewer' pause --key vera.key "${one[@]}"
+expect 'a viewer pauses' 5 'permission denied: vera is a viewer' pause --key vera.key "${one[@]}"
 expect 'an operator pauses, without a primary' 4 'no member can execute' pause --key otto.key "${one[@]}"
-expect 'an operator changes durability' 5 'no permission: otto is an operator' durability strict --key otto.key "${one[@]}"
+expect 'an operator changes durability' 5 'permission denied: otto is an operator' durability strict --key otto.key "${one[@]}"
 expect 'the complaint as JSON' 5 '' durability strict --key otto.key "${one[@]}" --output json
 expect 'the only admin removes, without a primary' 4 'no member can execute' member remove wit2 "${first[@]}"
 
@@ -54,8 +54,8 @@ knows() { "$pgmesh" operator list "${two[@]}" --output json | jq -e '.two_person
 verdict 'the other witness hears of it' await knows
 expect 'the list' 0 '' operator list "${two[@]}"
 verdict 'names them' [ "$(grep -cE '^ *(root1 +admin|vera +viewer|otto +operator|anna +admin) +valid' <<<"$out")" = 4 ]
-expect 'one of two removes' 9 'cannot remove wit2 yet: the order waits for a second person' member remove wit2 "${first[@]}"
-expect 'one of two gives durability up' 9 'waits for a second person' durability async "${first[@]}"
+expect 'one of two removes' 9 'cannot remove wit2 yet: the command needs approval by a second admin' member remove wit2 "${first[@]}"
+expect 'one of two gives durability up' 9 'needs approval by a second admin' durability async "${first[@]}"
 expect 'one of two changes a vote' 4 'no member can execute' member vote wit2 off "${first[@]}"
 shown() { "$pgmesh" pending "${two[@]}" --output json | jq -e '.pending | length == 2'; }
 verdict 'every member shows what waits' await shown
@@ -66,8 +66,8 @@ expect 'as a table' 0 '' pending "${two[@]}"
 verdict 'with the number' grep -q "^ *$number +root1 +member remove wit2" -E <<<"$out"
 expect 'a number that is none' 6 'no order "zz" waits' approve zz --key anna2.key --key-passphrase-file pass "${two[@]}"
 expect 'no number' 2 'no order is named' approve --key anna2.key "${two[@]}"
-expect 'one'"'"'s own order' 5 'it is your own order' approve "$number" "${first[@]}"
-expect 'an operator approves' 5 'no permission: otto is an operator' approve "$number" --key otto.key "${two[@]}"
+expect 'one'"'"'s own order' 5 'you cannot approve your own command' approve "$number" "${first[@]}"
+expect 'an operator approves' 5 'permission denied: otto is an operator' approve "$number" --key otto.key "${two[@]}"
 expect 'a wrong passphrase' 5 'does not open' approve "$number" --key anna2.key --key-passphrase-file wrong "${two[@]}"
 expect 'another admin approves, by the other member' 4 'no member can execute' approve "$number" --key anna2.key --key-passphrase-file pass "${two[@]}"
 expect 'it waits no longer there' 6 'waits' approve "$number" --key anna2.key --key-passphrase-file pass "${two[@]}"
@@ -75,7 +75,7 @@ export PGMESH_OPERATOR_KEY=anna2.key
 expect 'the key by the environment' 5 'does not open' durability async --key-passphrase-file wrong "${one[@]}"
 unset PGMESH_OPERATOR_KEY
 mkdir -p .config/pgmesh && cp anna2.key .config/pgmesh/operator.key
-expect 'the key in its usual place' 9 'waits for a second person' durability async --key-passphrase-file pass "${one[@]}"
+expect 'the key in its usual place' 9 'needs approval by a second admin' durability async --key-passphrase-file pass "${one[@]}"
 chmod 640 .config/pgmesh/operator.key
 expect 'a key that others can read' 5 'can be read by others' durability async --key-passphrase-file pass "${one[@]}"
 rm .config/pgmesh/operator.key

@@ -47,9 +47,9 @@ verdict 'of which nothing is said' [ -z "$err" ]
 
 # a target that is not heard: told at once, not after a minute of waiting
 operator=(--config live/operator/pgmesh.conf --control live/wit1/state/control.sock)
-expect 'reinit of one that is not heard' 1 'cannot clone anew db2: the target is not heard' reinit db2 "${operator[@]}"
+expect 'reinit of one that is not heard' 1 'cannot clone anew db2: the target is not reachable' reinit db2 "${operator[@]}"
 verdict 'since when is told' grep -q 'wit1 never heard it since its own start' <<<"$err"
-expect 'failover to one that is not heard' 1 'cannot fail over to db3: the target is not heard' failover --to db3 "${operator[@]}"
+expect 'failover to one that is not heard' 1 'cannot fail over to db3: the target is not reachable' failover --to db3 "${operator[@]}"
 
 # a planned switchover is told from a crash by what the primary said when it gave its term up
 kill "${started[0]}"

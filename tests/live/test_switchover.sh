@@ -29,7 +29,7 @@ crash db3
 gone() { [ "$(field db1 '.members[] | select(.name == "db3") | .state')" = silent ]; }
 await 10 gone || :
 expect 'a switchover to a dead standby is refused' refused db3
-expect 'the refusal says why' grep -Eq 'not heard|DETAIL' "$work/log/refused-db3.txt"
+expect 'the refusal says why' grep -Eq 'not reachable|DETAIL' "$work/log/refused-db3.txt"
 expect 'the primary stayed' primary_is db1
 expect 'the term stayed' [ "$(term)" -eq "$before" ]
 start db3

@@ -118,7 +118,7 @@ static int check_person(struct order *o)
     if (o->who->member.role == ROLE_ADMIN)
         return EXIT_OK;
     return output_fail(&o->x->out, EXIT_PERMISSION,
-                       text("no permission: %s is no admin", o->who->member.name),
+                       text("permission denied: %s is not an admin", o->who->member.name),
                        "The key that lets application hosts in takes an admin.",
                        "\"pgmesh operator list\" shows who may what.");
 }

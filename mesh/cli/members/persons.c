@@ -464,13 +464,13 @@ static int check_order(struct order *o, const struct command *m)
         return output_fail(&o->x->out, EXIT_REFUSED, "the order's first signature does not hold",
                            "It is of nobody who may give it in this cluster.", NULL);
     if (m->who == o->who->member.id)
-        return output_fail(&o->x->out, EXIT_PERMISSION, "no permission: it is your own order",
+        return output_fail(&o->x->out, EXIT_PERMISSION, "permission denied: you cannot approve your own command",
                            "The second signature is another person's.",
                            "\"pgmesh operator list\" shows who may.");
     if (!right_reaches(o->who->member.role, right_role(m)))
         return output_fail(
             &o->x->out, EXIT_PERMISSION,
-            text("no permission: %s is %s", o->who->member.name, right_role_name(o->who->member.role)),
+            text("permission denied: %s is %s", o->who->member.name, right_role_name(o->who->member.role)),
             text("\"%s\" takes %s.", right_deed(m->kind), right_role_name(right_role(m))),
             "\"pgmesh operator list\" shows who may.");
     return EXIT_OK;

@@ -193,7 +193,7 @@ static int check_person(struct order *o)
     if (o->who->member.role == ROLE_ADMIN)
         return EXIT_OK;
     return output_fail(
-        &o->x->out, EXIT_PERMISSION, text("no permission: %s is no admin", o->who->member.name),
+        &o->x->out, EXIT_PERMISSION, text("permission denied: %s is not an admin", o->who->member.name),
         "Parameters of the whole cluster take an admin.", "\"pgmesh operator list\" shows who may what.");
 }
 
@@ -223,7 +223,7 @@ static void tell_waiting(struct inspect *x, const json_t *answer)
         if (one != NULL)
             output_refuse(
                 &x->out, EXIT_WAITS, "second_person",
-                text("cannot set %s yet: the order waits for a second person", json_text(one, "name")),
+                text("cannot set %s yet: the command needs approval by a second admin", json_text(one, "name")),
                 json_flag(one, "runs_program") ? "PostgreSQL can be made to run a program by it."
                                                : "Commits that were acknowledged can be lost with it.",
                 text("Another admin: pgmesh approve %s", json_text(one, "number")));
@@ -372,7 +372,7 @@ bool parameter_approve_number(struct order *o, const char *number, int *code)
     if ((*code = check_person(o)) != EXIT_OK)
         return true;
     if (p.who == o->who->member.id) {
-        *code = output_fail(&o->x->out, EXIT_PERMISSION, "no permission: it is your own order",
+        *code = output_fail(&o->x->out, EXIT_PERMISSION, "permission denied: you cannot approve your own command",
                             "The second signature is another person's.",
                             "\"pgmesh operator list\" shows who may.");
         return true;

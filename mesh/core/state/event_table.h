@@ -62,22 +62,22 @@
       "started, term {term}, primary {primary}") \
     X(GOAL, "+goal", INFO, "goal postgres timeline", \
       "The target state of the local PostgreSQL server has changed.", \
-      "PostgreSQL: {goal} (it is \"{postgres}\" on timeline {timeline})") \
+      "PostgreSQL: {goal} (currently \"{postgres}\" on timeline {timeline})") \
     X(STORE_LOST, "+store-lost", WARNING, "reason", \
       "The vote file is missing, damaged or out of date, so the member stops voting.", \
-      "{reason}: this member does not vote until it is admitted again") \
+      "{reason}: this member does not vote until it is readmitted") \
     X(VOTER_ADMITTED, "+voter-admitted", INFO, "epoch", \
       "The member was readmitted as a voter.", \
       "this member votes again, epoch {epoch}") \
     X(FOREIGN_DIRECTORY, "+foreign-directory", WARNING, "found_system_id system_id", \
       "The data directory belongs to another cluster and is left unchanged.", \
-      "the data directory belongs to another cluster (system identifier {found_system_id}, not {system_id}): it is not touched") \
+      "the data directory belongs to another cluster (system identifier {found_system_id}, not {system_id}) and is left unchanged") \
     X(PROTOCOL_RAISED, "+protocol", INFO, "version", \
       "All members support the next protocol version, which is now used.", \
-      "every member reads version {version} of the protocol: it is spoken from now on") \
+      "switching to protocol version {version}, which all members support") \
     X(PROTOCOL_LOWERED, "-protocol", INFO, "version", \
       "A member supports only the previous protocol version, which is used again.", \
-      "a member reads version {version} of the protocol only: it is spoken again") \
+      "returning to protocol version {version}: a member supports no later version") \
     /* Failover */ \
     X(VERDICT, "+verdict", INFO, "primary term verdict reason", \
       "The member no longer considers the primary alive.", \
@@ -87,55 +87,55 @@
       "primary {primary} of term {term}: {verdict} ({reason})") \
     X(CONSIDERING, "+considered", INFO, "considered_ms opinions", \
       "This standby would start a failover, but no quorum agrees.", \
-      "{considered_ms} ms a takeover is considered, and no quorum agrees: {opinions}") \
+      "no quorum has agreed to a failover for {considered_ms} ms: {opinions}") \
     X(CONSIDERED, "-considered", INFO, "considered_ms opinions", \
       "This standby considered a failover, and no quorum agreed.", \
-      "{considered_ms} ms a takeover was considered, and refused: {opinions}") \
+      "failover was considered for {considered_ms} ms and refused: {opinions}") \
     X(WOULD_TAKE_OVER, "+would-takeover", WARNING, "term reason", \
       "A failover is due, but the cluster is paused or the member has observe_only set.", \
-      "would take over term {term}, but {reason}") \
+      "would start a failover from term {term}, but {reason}") \
     X(TAKEOVER, "+takeover", INFO, "term primary verdict", \
       "This standby asks the voters for a failover.", \
-      "asking to take over term {term}: primary {primary} is {verdict}") \
+      "requesting a failover from term {term}: primary {primary} is {verdict}") \
     X(TAKEOVER_ABANDONED, "-takeover", INFO, "primary verdict", \
       "This standby has abandoned its failover request.", \
-      "the takeover is given up: primary {primary} is {verdict}") \
+      "failover abandoned: primary {primary} is {verdict}") \
     X(TAKEOVER_REFUSED, "-refused", INFO, "member reason verdict", \
       "A voter refused the failover.", \
-      "{member} refuses the takeover: {reason}; it judges the primary {verdict}") \
+      "{member} refuses the failover: {reason}; its verdict on the primary is {verdict}") \
     X(SEALED, "+sealed", INFO, "lsn timeline member", \
       "This standby has stopped receiving WAL and signed its position.", \
       "sealed at {lsn} on timeline {timeline} for {member}") \
     X(NEEDS_SEALS, "+operator-needed", WARNING, "sealed", \
       "Too few standbys are sealed to prove that a failover loses nothing.", \
-      "{sealed} databases sealed: too few to prove that no acknowledged commit is missing; bring the others back, or \"pgmesh failover --allow-data-loss\"") \
+      "{sealed} server{sealed:s} sealed: too few to prove that no acknowledged commit is missing; bring the others back, or run \"pgmesh failover --allow-data-loss\"") \
     X(NEEDS_CANDIDATE, "+operator-needed", WARNING, "barred primary", \
       "The only standby with the last commits must not be promoted.", \
-      "{barred} has commits that nobody else has, and may not be promoted; bring {primary} back, set candidate = on for {barred}, or \"pgmesh failover --allow-data-loss\"") \
+      "{barred} has commits that no other standby has, but must not be promoted; bring {primary} back, set candidate = on for {barred}, or run \"pgmesh failover --allow-data-loss\"") \
     X(LOSS_TOO_LARGE, "+operator-needed", WARNING, "missing_bytes primary max_loss_kb", \
       "A failover would lose more than max_loss allows.", \
-      "{missing_bytes} bytes that {primary} wrote are missing here, and max_loss is {max_loss_kb} kB; bring {primary} back, or \"pgmesh failover --allow-data-loss\"") \
+      "{missing_bytes} bytes that {primary} wrote are missing here, and max_loss is {max_loss_kb} kB; bring {primary} back, or run \"pgmesh failover --allow-data-loss\"") \
     X(LOSS_UNKNOWN, "+operator-needed", WARNING, "primary max_loss_kb", \
       "A failover could lose more than max_loss allows.", \
-      "how much {primary} wrote is not known here, and max_loss is {max_loss_kb} kB; bring {primary} back, or \"pgmesh failover --allow-data-loss\"") \
+      "the last WAL position of {primary} is unknown here, and max_loss is {max_loss_kb} kB; bring {primary} back, or run \"pgmesh failover --allow-data-loss\"") \
     X(ONLY_IN_MAINTENANCE, "+operator-needed", WARNING, "member", \
       "The only remaining standby is in maintenance mode.", \
-      "{member} is in maintenance, and no other database is left: \"pgmesh failover --to {member}\"") \
+      "{member} is in maintenance mode, and no other standby is left; run \"pgmesh failover --to {member}\"") \
     X(WAL_UNREADABLE, "+operator-needed", WARNING, "member backlog_bytes primary", \
       "The standby with the last commits cannot read them.", \
-      "{member} cannot read the last {backlog_bytes} bytes of its WAL, and no other standby has them; bring {primary} back, or \"pgmesh failover --allow-data-loss\"") \
+      "{member} cannot read the last {backlog_bytes} bytes of its WAL, and no other standby has them; bring {primary} back, or run \"pgmesh failover --allow-data-loss\"") \
     X(REPLAY_AWAITED, "+replay-awaited", INFO, "member backlog_bytes", \
       "A failover waits until the standby with the last commits has replayed them.", \
-      "{member} has {backlog_bytes} bytes of WAL to replay; the failover goes on when it is done") \
+      "{member} has {backlog_bytes} bytes of WAL to replay; the failover continues when it is done") \
     X(DECIDED, "+decided", INFO, "term primary timeline", \
       "A new term was decided.", \
       "term {term}: primary {primary} on timeline {timeline}") \
     X(OUTAGE, "+outage", INFO, "outage_ms term observer", \
       "An observer measured how long no primary accepted writes.", \
-      "{outage_ms} ms without a primary before term {term}, as {observer} saw it") \
+      "{outage_ms} ms without a primary before term {term}, measured by {observer}") \
     X(GAP, "+gap", INFO, "gap_bytes former primary lsn", \
       "How much WAL the previous primary had reported beyond the start of the new timeline.", \
-      "{gap_bytes} bytes of WAL of {former} were last heard of beyond where {primary} goes on ({lsn})") \
+      "{former} had reported {gap_bytes} bytes of WAL beyond {lsn}, where {primary} continues") \
     X(UNPROVEN_DRIFT, "+unproven", WARNING, "term settings", \
       "The seals of a failover do not prove that nothing was lost, because the last commits were made under unsafe settings.", \
       "the failover to term {term} may have lost commits that were acknowledged under an unsafe value of {settings}") \
@@ -157,10 +157,10 @@
       "{follower} streams from {primary} in term {term}") \
     X(LEASE_LONGER, "+lease-longer", WARNING, "lease_ms", \
       "Lease renewals arrive late, so the primary requests a longer lease.", \
-      "renewals come late: asking for a lease of {lease_ms} ms") \
+      "lease renewals arrive late: requesting a lease of {lease_ms} ms") \
     X(PRIMARY_FAILING, "+primary-failing", WARNING, "reason term", \
       "The primary is failing. PostgreSQL is stopped and the term is given up.", \
-      "{reason}: PostgreSQL is stopped and term {term} given up") \
+      "{reason}: stopping PostgreSQL and giving up term {term}") \
     X(RESTART, "+restart", INFO, "reason term", \
       "PostgreSQL has stopped and is started again in the same term.", \
       "{reason}: starting it again in term {term}") \
@@ -169,29 +169,29 @@
       "{primary} gave up term {term}: {reason}") \
     X(RELEASED_PLANNED, "+released", INFO, "primary term reason ordered_by", \
       "A primary gave up its term for a switchover.", \
-      "{primary} gave up term {term}: {reason}") \
+      "{primary} gave up term {term}: planned switchover, requested by {ordered_by}") \
     X(SYNC_WITHDRAWN, "+sync-withdrawn", WARNING, "primary", \
       "`synchronous_standby_names` was changed outside pgmesh. No standby is promoted automatically until the setting is restored and the standbys have caught up.", \
       "{primary} may have acknowledged commits without its standbys; automatic failover waits until they have caught up") \
     X(SYNC_EMPTY, "+sync-empty", WARNING, "", \
       "No synchronous standby is left, so no automatic failover is possible.", \
-      "no standby is left: only this primary may come back by itself") \
+      "no standby is left: automatic failover is not possible") \
     X(SYNC_NONE_LISTED, "+sync-empty", WARNING, "", \
       "None of the listed synchronous standbys is left, so no automatic failover is possible.", \
-      "no listed standby is left: only this primary may come back by itself") \
+      "no listed standby is left: automatic failover is not possible") \
     X(ONE_SITE, "+one-site", INFO, "site", \
       "Commits should reach two sites, but no standby in another site acknowledges them.", \
-      "no standby in another site confirms commits: they are in site {site} only") \
+      "no standby in another site acknowledges commits: they are stored in site {site} only") \
     X(TWO_SITES, "-one-site", INFO, "site", \
       "Commits reach two sites again.", \
-      "commits are confirmed in another site than {site} again") \
+      "commits are acknowledged outside site {site} again") \
     /* Commands */ \
     X(ORDER, "+order", INFO, "operator role order", \
       "An operator's command is being executed.", \
-      "{operator} ({role}) orders: {order}") \
+      "{operator} ({role}) requests: {order}") \
     X(PENDING, "+pending", INFO, "operator role order", \
       "A command waits for approval by a second admin.", \
-      "{operator} ({role}) orders: {order}; it waits for a second person") \
+      "{operator} ({role}) requests: {order}; waiting for approval by a second admin") \
     X(COMMAND_DONE, "+command", INFO, "code", \
       "A command has succeeded.", \
       "{code}") \
@@ -206,90 +206,90 @@
       "refused: {code} {reason}") \
     X(FAILOVER, "+failover", INFO, "", \
       "An operator requested a failover.", \
-      "an operator asks for a failover") \
+      "an operator requested a failover") \
     X(FAILOVER_WITH_LOSS, "+failover", INFO, "", \
       "An operator requested a failover with --allow-data-loss.", \
-      "an operator asks for a failover, accepting the loss of data") \
+      "an operator requested a failover and accepts data loss") \
     X(REINIT, "+reinit", INFO, "", \
       "An operator requested that this standby be re-cloned.", \
-      "an operator asks for a fresh copy") \
+      "an operator requested a re-clone") \
     X(SWITCHOVER, "+switchover", INFO, "to", \
       "A switchover has started.", \
       "switching over to {to}") \
     X(SWITCHOVER_DELAYED, "+switchover", INFO, "to code", \
       "A switchover has started and waits for a member that started recently.", \
-      "switching over to {to}, not at once: {code}") \
+      "switching over to {to} after a delay: {code}") \
     X(SWITCHOVER_WAITS, "+switchover-waits", INFO, "reason", \
       "A switchover waits for replay or for a rewind while the primary accepts writes.", \
-      "{reason}; writes go on meanwhile") \
+      "{reason}; writes continue meanwhile") \
     X(SWITCHOVER_UNDONE, "-switchover", INFO, "code", \
       "A switchover was cancelled or undone.", \
       "{code}") \
     X(RESTARTING, "+restarting", INFO, "term", \
       "The primary's PostgreSQL server is restarted without a switchover.", \
-      "PostgreSQL of the primary is restarted where it is, in term {term}") \
+      "restarting the primary in place, in term {term}") \
     X(SCHEDULE_STARTED, "+work", INFO, "databases", \
       "A scheduled restart has started.", \
-      "the planned restart begins: {databases} database{databases:s}") \
+      "starting the scheduled restart of {databases} server{databases:s}") \
     X(SCHEDULE_DONE, "-work", INFO, "operation", \
       "A scheduled restart or switchover has finished.", \
-      "the planned {operation} is done") \
+      "the scheduled {operation} has finished") \
     X(SCHEDULE_STOPPED, "+work-stopped", INFO, "operation reason", \
       "A scheduled operation was stopped after it had started.", \
-      "the planned {operation} was stopped: {reason}") \
+      "the scheduled {operation} was stopped: {reason}") \
     X(SCHEDULE_SKIPPED, "+work-stopped", INFO, "operation reason", \
       "A scheduled operation could not be started.", \
-      "the planned {operation} was not carried out: {reason}") \
+      "the scheduled {operation} was not carried out: {reason}") \
     X(UPGRADE, "+upgrade", INFO, "", \
       "A major upgrade has started, and writes stop.", \
-      "writes stop: PostgreSQL is upgraded") \
+      "stopping writes to upgrade PostgreSQL") \
     X(UPGRADE_BACK, "+upgrade", INFO, "", \
       "The rollback of a major upgrade has started, and writes stop.", \
-      "writes stop: PostgreSQL goes back to its data of before") \
+      "stopping writes to return to the data from before the upgrade") \
     X(UPGRADED, "+upgraded", INFO, "term", \
       "A major upgrade has succeeded.", \
-      "the cluster goes on with the new data, in term {term}; standbys are copied from them") \
+      "the cluster continues with the new data in term {term}; the standbys are re-cloned") \
     X(UPGRADE_FAILED, "-upgrade", INFO, "reason", \
       "A major upgrade has failed, and the cluster keeps its previous data.", \
-      "the data of before go on: {reason}") \
+      "the cluster continues with its previous data: {reason}") \
     X(UPGRADE_OVERTAKEN, "-upgrade", INFO, "term", \
       "A failover interrupted a major upgrade, and the cluster keeps its previous data.", \
-      "the data of before go on: another member took over term {term}") \
+      "the cluster continues with its previous data: another member became primary in term {term}") \
     /* Members and keys */ \
     X(MEMBER_ADDED, "+member", INFO, "member role", \
       "A member or an operator was added to the roster.", \
-      "{member} is {role} now") \
+      "{member} was added as {role}") \
     X(MEMBER_REVOKED, "-member", INFO, "member", \
       "The key of a member or an operator was revoked.", \
-      "{member} is revoked: nothing of it is taken any more") \
+      "{member} is revoked: its key is no longer accepted") \
     X(KEY_REPLACED, "+key", INFO, "member", \
       "A member has a new key.", \
       "{member} has a new key") \
     X(KEY_ROTATING, "+key", INFO, "member", \
       "A key rotation has started, and both keys are valid.", \
-      "{member} has a new key; the former one is good as well until every voter knows it") \
+      "{member} has a new key; the previous key stays valid until every voter knows the new one") \
     X(KEY_RETIRED, "-key", INFO, "member", \
       "A key rotation has finished.", \
-      "the former key of {member} is retired: it is refused from now on") \
+      "the previous key of {member} is retired and no longer accepted") \
     /* Quorum recovery */ \
     X(SUPERSEDED, "+superseded", WARNING, "reform term", \
       "A quorum recovery has replaced the voters, so this member's cluster state is obsolete.", \
-      "the root has re-formed the voters (number {reform}): the record of term {term} counts no longer") \
+      "quorum recovery {reform} has replaced the voters: the cluster state of term {term} is obsolete") \
     X(REFORMED, "+reformed", INFO, "reform voters", \
       "This member has the recovered cluster state, and votes.", \
-      "the root has re-formed the voters (number {reform}, {voters} of them): this member votes") \
+      "quorum recovery {reform} has named {voters} voter{voters:s}: this member votes") \
     X(REFORMED_VOTE_LOST, "+reformed", INFO, "reform voters", \
       "This member has the recovered cluster state, and has lost its vote.", \
-      "the root has re-formed the voters (number {reform}, {voters} of them): this member has no vote any more, until \"pgmesh member vote\" gives it one") \
+      "quorum recovery {reform} has named {voters} voter{voters:s}: this member has no vote until \"pgmesh member vote\" restores it") \
     X(REFORMED_NO_VOTE, "+reformed", INFO, "reform voters", \
       "This member has the recovered cluster state, and has no vote.", \
-      "the root has re-formed the voters (number {reform}, {voters} of them): this member has no vote") \
+      "quorum recovery {reform} has named {voters} voter{voters:s}: this member has no vote") \
     X(SPLIT_FOUND, "+split-found", ERROR, "primary term", \
       "The voters that a quorum recovery left out had continued, so two primaries accepted writes.", \
-      "the voters of old had gone on without those re-formed: {primary} was primary of term {term}, up to now; what it wrote alone is put aside") \
+      "the previous voters continued after the quorum recovery: {primary} was primary of term {term} until now; its diverged writes are set aside") \
     X(SPLIT_FOUND_HERE, "+split-found", ERROR, "primary term", \
       "The voters that a quorum recovery left out had continued, with their primary on this host.", \
-      "the voters of old had gone on without those re-formed: {primary} was primary of term {term}, up to now and on this host; what it wrote alone is put aside")
+      "the previous voters continued after the quorum recovery: {primary} was primary of term {term} until now, on this host; its diverged writes are set aside")
 
 /* X(code, sentence).  Released programs parse these sentences, so the journal and the field "text" keep them.  Never change them,
  * and add none. */
