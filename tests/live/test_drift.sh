@@ -42,6 +42,20 @@ sql db1 'SELECT pg_reload_conf()' >/dev/null
 expect 'an edited pgmesh.conf is written again' await 3 has_logged db1 'setting_removed.*pgmesh.conf'
 expect 'and applied' await 3 shows db1 synchronous_standby_names "$names"
 
+expect 'the sync set is withdrawn after such a change' await 5 has_logged db1 +sync-withdrawn
+must 'and built again' await 30 whole 1
+
+# The repair fails: a directory stands where the new postgresql.auto.conf is written.
+db2_is() { status db1 | jq -e ".members[] | select(.name == \"db2\") | $1" >/dev/null; }
+must 'the earlier change of fsync has been made good' await 15 db2_is '.unsafe_settings == null'
+mkdir "$work/db2/data/pgmesh.auto.conf.tmp"
+alter db2 fsync off
+expect 'drift that cannot be repaired is reported' await 10 db2_is '.unsafe_settings // "" | test("fsync")'
+expect 'and bars the promotion of that standby' await 10 db2_is '.preflight | index("reload")'
+expect 'ready promises no failover' not logged ready.txt "$LIVE_BIN/pgmesh" ready --control "$work/mesh/db1/state/control.sock"
+rmdir "$work/db2/data/pgmesh.auto.conf.tmp"
+expect 'the report ends after the repair and a flush' await 15 db2_is '.unsafe_settings == null and (.preflight | index("reload") | not)'
+
 must 'the cluster is whole' await 30 whole 1
 writer_start wit1
 in_net db1 iptables -A OUTPUT -p tcp --sport 5432 -j DROP

@@ -442,6 +442,10 @@ static void look_at_defaults(struct status *s)
         return;
     struct pg_defaults defaults = pg_defaults_read(s->sql, r);
     PQclear(r);
+    if (s->cancels_logged && !defaults.cancels_logged)
+        log_event(LOG_LEVEL_WARNING, "commit_waits_unknown",
+                  "cancelled waits for a standby cannot be counted: that takes a log file, English lc_messages, and "
+                  "log_min_messages at warning or lower");
     s->cancels_logged = defaults.cancels_logged;
     pg_drift_observe_commits(s->h, defaults.weak_commits);
 }

@@ -108,9 +108,9 @@ void hand_post(struct hand *h)
     judge_answering(h);
     judge_forbidden(h);
     judge_guard(h);
-    struct pg_sample copy = h->sample;
+    /* Under the lock, or an older sample could overtake a newer one, and the core would see counters go back. */
+    h->setup.post(h->setup.post_arg, &h->sample);
     pthread_mutex_unlock(&h->lock);
-    h->setup.post(h->setup.post_arg, &copy);
 }
 
 enum pg_phase hand_phase_now(struct hand *h)

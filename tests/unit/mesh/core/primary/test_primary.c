@@ -28,6 +28,10 @@ static void frozen(struct rig *r)
 {
     r->pg.frozen = true;
 }
+static void closed(struct rig *r)
+{
+    r->pg.closed = true;
+}
 static void other_timeline(struct rig *r)
 {
     r->pg.timeline++;
@@ -60,6 +64,7 @@ static const struct ready_row {
     {"no lease", NULL, no_grants, false},
     {"it does not write and flush", NULL, no_answer, false},
     {"frozen by the guard", NULL, frozen, false},
+    {"it admits no application yet", NULL, closed, false},
     {"on another timeline", NULL, other_timeline, false},
     {"of another cluster", NULL, other_system, false},
     {"still a standby", NULL, in_recovery, false},
@@ -99,6 +104,19 @@ START_TEST(restarted_it_waits_for_its_standbys)
         ck_assert(r->core->hold.ready);
         r->pg.standbys[1].streaming = true;
     }
+}
+END_TEST
+
+START_TEST(a_standby_promoted_by_hand_loses_its_identity_once)
+{
+    struct rig *r = rig_running(DB2);
+    dir_id listed = r->core->disk.dir;
+    r->pg.promoted_by_hand = true;
+    dead(r);
+    dir_id drawn = r->core->disk.dir;
+    ck_assert(drawn != 0 && drawn != listed);
+    rig_sample(r);
+    ck_assert(r->core->disk.dir == drawn);
 }
 END_TEST
 
@@ -370,6 +388,7 @@ int main(void)
     TCase *tcase = suite_case(suite, "ready");
     tcase_add_loop_test(tcase, ready, 0, ROWS(ready_rows));
     tcase_add_test(tcase, restarted_it_waits_for_its_standbys);
+    tcase_add_test(tcase, a_standby_promoted_by_hand_loses_its_identity_once);
     tcase_add_test(tcase, a_standby_ahead_proves_a_rollback);
     tcase_add_test(tcase, what_the_first_primary_finds_goes_into_the_record);
     tcase = suite_case(suite, "giving up");
