@@ -13,7 +13,7 @@
 
 #include "mesh/cli/init/adopt_dirs.h"
 #include "mesh/cli/pgconf/hba.h"
-#include "mesh/cli/pgconf/pgconf.h"
+#include "mesh/io/config/pgconf.h"
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/cluster/listen_check.h"
 

@@ -4,7 +4,7 @@
 #define PGMESH_MESH_CLI_INIT_ADOPT_DIRS_H
 
 #include "mesh/cli/init/adopt.h"
-#include "mesh/cli/pgconf/pgconf.h"
+#include "mesh/io/config/pgconf.h"
 
 /* `automatic` counts more than `conf`. */
 bool adopt_find_dirs(struct adoption *a, struct plan *p, const struct pgconf *conf,

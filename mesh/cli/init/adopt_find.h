@@ -6,7 +6,7 @@
 
 #include <sys/types.h>
 
-#include "mesh/cli/pgconf/pgconf.h"
+#include "mesh/io/config/pgconf.h"
 
 enum { ADOPT_FOUND_MAX = 32 };
 

@@ -10,7 +10,7 @@
 #include "mesh/cli/common/client.h"
 #include "mesh/cli/pgconf/lint.h"
 #include "mesh/cli/pgconf/passfile.h"
-#include "mesh/cli/pgconf/pgconf.h"
+#include "mesh/io/config/pgconf.h"
 #include "mesh/cli/common/problems.h"
 #include "mesh/io/cluster/cluster.h"
 #include "mesh/io/config/config_line.h"

@@ -3,7 +3,7 @@
 #include "mesh/cli/pgconf/lint.h"
 
 #include "mesh/cli/common/output.h"
-#include "mesh/cli/pgconf/pgconf.h"
+#include "mesh/io/config/pgconf.h"
 #include "mesh/io/config/config.h"
 #include "mesh/io/util/text.h"
 

@@ -12,7 +12,7 @@
 #include "node/pg/state/hand_state.h"
 #include "node/pg/state/pg_hba_gate.h"
 #include "node/pg/server/pg_config_fallback.h"
-#include "node/pg/server/pg_config_include.h"
+#include "mesh/io/config/pgconf.h"
 #include "node/connect/pg_tls.h"
 #include "node/connect/pg_tls_cert.h"
 
@@ -156,7 +156,7 @@ bool pg_config_strip_guarded(struct hand *h, unsigned set, struct problem *err)
     for (int tries = 0; !ok && tries < STRIP_TRIES; tries++) {
         struct stat read = {0};
         hand_files_as_postgres(h, true);
-        char *text = stat(path, &read) == 0 ? pg_config_include_read(path) : NULL;
+        char *text = stat(path, &read) == 0 ? pgconf_flatten(path) : NULL;
         hand_files_as_postgres(h, false);
         ok = !text || !pg_drift_strip(text, set) || pg_config_replace_auto(h, text, &read, err);
         free(text);
@@ -168,8 +168,8 @@ bool pg_config_strip_guarded(struct hand *h, unsigned set, struct problem *err)
 static char *read_settings(struct hand *h)
 {
     char path[FILE_PATH_SIZE], *whole = NULL;
-    char *own = hand_path(path, h->config->data_dir, "postgresql.conf") ? pg_config_include_read(path) : NULL;
-    char *named = h->config->pg_conf_file[0] ? pg_config_include_read(h->config->pg_conf_file) : NULL;
+    char *own = hand_path(path, h->config->data_dir, "postgresql.conf") ? pgconf_flatten(path) : NULL;
+    char *named = h->config->pg_conf_file[0] ? pgconf_flatten(h->config->pg_conf_file) : NULL;
     if (!own || !named)
         return own ? own : named;
     if (asprintf(&whole, "%s\n%s", own, named) < 0)
@@ -191,7 +191,7 @@ void pg_config_read_own(struct hand *h, struct pg_config_state *s)
     hand_files_as_postgres(h, true); /* they include what that user wants */
     s->included = read_settings(h);
     s->altered =
-        hand_path(path, h->config->data_dir, "postgresql.auto.conf") ? pg_config_include_read(path) : NULL;
+        hand_path(path, h->config->data_dir, "postgresql.auto.conf") ? pgconf_flatten(path) : NULL;
     hand_files_as_postgres(h, false);
 }
 

@@ -7,7 +7,7 @@
 
 #include "mesh/io/system/log.h"
 #include "node/pg/server/pg_config_fallback.h"
-#include "node/pg/server/pg_config_include.h"
+#include "mesh/io/config/pgconf.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/state/hand_state.h"
@@ -163,7 +163,7 @@ static unsigned find_overrides(struct hand *h, unsigned set)
     char path[FILE_PATH_SIZE];
     hand_files_as_postgres(h, true);
     char *text =
-        hand_path(path, h->config->data_dir, "postgresql.auto.conf") ? pg_config_include_read(path) : NULL;
+        hand_path(path, h->config->data_dir, "postgresql.auto.conf") ? pgconf_flatten(path) : NULL;
     hand_files_as_postgres(h, false);
     unsigned found = text ? pg_drift_strip(text, set) : 0;
     free(text);

@@ -1,9 +1,9 @@
 /* What is read of a PostgreSQL that is adopted: its postgresql.conf, its pg_hba.conf, and the folders to which its commands write. */
-// LINK: mesh/cli/pgconf/pgconf.c mesh/cli/pgconf/hba.c mesh/cli/init/adopt_dirs.c mesh/cli/pgconf/extra_files.c mesh/cli/common/output.c
+// LINK: mesh/cli/pgconf/hba.c mesh/cli/init/adopt_dirs.c mesh/cli/pgconf/extra_files.c mesh/cli/common/output.c
 #define _GNU_SOURCE
 #include "mesh/cli/init/adopt_dirs.h"
 #include "mesh/cli/pgconf/hba.h"
-#include "mesh/cli/pgconf/pgconf.h"
+#include "mesh/io/config/pgconf.h"
 #include "tests/unit/support/scratch.h"
 #include "tests/unit/support/suite.h"
 

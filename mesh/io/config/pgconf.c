@@ -1,6 +1,6 @@
 /* pgconf.c: see pgconf.h. */
 #define _GNU_SOURCE
-#include "mesh/cli/pgconf/pgconf.h"
+#include "mesh/io/config/pgconf.h"
 
 #include <ctype.h>
 #include <dirent.h>
@@ -8,13 +8,21 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "mesh/io/util/text.h"
 
-enum { DEPTH_MAX = 10 /* as in PostgreSQL */ };
+enum { DEPTH_MAX = 10 /* as in PostgreSQL */, FLAT_FILE_MAX = 16 << 20 };
 
-static bool read_file(struct pgconf *c, const char *file, int depth, struct problem *err);
+/* Either the settings are collected, and the first error ends the reading, or the lines are copied, and errors are skipped. */
+struct reading {
+    struct pgconf *settings;
+    FILE *flat;
+    struct problem *err;
+};
+
+static bool read_file(const struct reading *r, const char *file, int depth);
 
 const struct pgconf_setting *pgconf_find(const struct pgconf *c, const char *name)
 {
@@ -185,63 +193,94 @@ static int by_name(const struct dirent **a, const struct dirent **b)
     return strcmp((*a)->d_name, (*b)->d_name);
 }
 
-static bool read_folder(struct pgconf *c, const char *folder, int depth, struct problem *err)
+static bool read_folder(const struct reading *r, const char *folder, int depth)
 {
     struct dirent **found;
     char path[FILE_PATH_SIZE];
     int n = scandir(folder, &found, is_included, by_name);
-    bool good = n >= 0 || problem_fact(err, "could not open \"%s\": %s", folder, strerror(errno));
+    bool good = n >= 0 || problem_fact(r->err, "could not open \"%s\": %s", folder, strerror(errno));
     for (int i = 0; i < n; i++) {
-        good = good &&
-               (file_path(path, folder, found[i]->d_name) ||
-                problem_fact(err, "\"%s\": the path is too long", folder)) &&
-               read_file(c, path, depth, err);
+        if (good || r->flat != NULL)
+            good = file_path(path, folder, found[i]->d_name)
+                       ? read_file(r, path, depth)
+                       : problem_fact(r->err, "\"%s\": the path is too long", folder);
         free(found[i]);
     }
     if (n >= 0)
         free(found);
-    return good;
+    return r->flat != NULL ? n >= 0 : good;
 }
 
-/* *taken: the line was one that includes. */
-static bool read_include(struct pgconf *c, const char *name, const char *value, const char *file, int depth,
-                         bool *taken, struct problem *err)
+static bool is_include(const char *name)
+{
+    return text_choice("include|include_dir|include_if_exists", name) >= 0;
+}
+
+static bool read_include(const struct reading *r, const char *name, const char *value, const char *file,
+                         int depth)
 {
     char path[FILE_PATH_SIZE];
-    bool folder = strcmp(name, "include_dir") == 0, perhaps = strcmp(name, "include_if_exists") == 0;
-    *taken = folder || perhaps || strcmp(name, "include") == 0;
-    if (!*taken)
-        return true;
+    bool optional = strcmp(name, "include_if_exists") == 0 || (r->settings != NULL && r->settings->is_copy);
     if (!complete_path(path, file, value))
-        return problem_fact(err, "\"%s\": the path is too long", value);
-    if ((perhaps || c->is_copy) && access(path, F_OK) != 0)
+        return problem_fact(r->err, "\"%s\": the path is too long", value);
+    if (optional && access(path, F_OK) != 0)
         return true;
-    return folder ? read_folder(c, path, depth + 1, err) : read_file(c, path, depth + 1, err);
+    return strcmp(name, "include_dir") == 0 ? read_folder(r, path, depth + 1) : read_file(r, path, depth + 1);
 }
 
-static bool read_file(struct pgconf *c, const char *file, int depth, struct problem *err)
+/* The agent copies the bytes as they are, and must never wait for a pipe or a device. */
+static char *read_text(const struct reading *r, const char *file, size_t *n)
+{
+    struct stat st;
+    if (r->flat == NULL)
+        return file_read(file, FILE_TEXT | FILE_ANYBODYS, FILE_TEXT_MAX, n, r->err);
+    bool regular = stat(file, &st) == 0 && S_ISREG(st.st_mode);
+    return regular ? file_read(file, FILE_ANYBODYS, FLAT_FILE_MAX, n, r->err) : NULL;
+}
+
+static bool read_file(const struct reading *r, const char *file, int depth)
 {
     char name[PGCONF_NAME_SIZE], value[PGCONF_VALUE_SIZE];
     size_t n;
-    bool included, good = true;
+    bool good = true;
     if (depth > DEPTH_MAX)
-        return problem_fact(err, "\"%s\" is included too deeply", file);
-    char *text = file_read(file, FILE_TEXT | FILE_ANYBODYS, FILE_TEXT_MAX, &n, err);
+        return problem_fact(r->err, "\"%s\" is included too deeply", file);
+    char *text = read_text(r, file, &n);
     if (text == NULL)
         return false;
     struct text_lines lines = {.next = text, .end = text + n};
-    while (good && text_lines_next(&lines)) {
-        if (!read_line(lines.line, lines.line_end, name, value))
-            good = problem_fact_at(err, file, lines.number, "PostgreSQL does not take this line");
+    while ((good || r->flat != NULL) && text_lines_next(&lines)) {
+        bool valid = read_line(lines.line, lines.line_end, name, value);
+        if (valid && name[0] != '\0' && is_include(name)) {
+            good = read_include(r, name, value, file, depth);
+            /* PostgreSQL refuses a missing include, so the text must differ from that without the include. */
+            if (!good && r->flat != NULL)
+                fprintf(r->flat, "# could not be included: %s\n", value);
+        } else if (r->flat != NULL)
+            fprintf(r->flat, "%.*s\n", (int)(lines.line_end - lines.line), lines.line);
+        else if (!valid)
+            good = problem_fact_at(r->err, file, lines.number, "PostgreSQL does not take this line");
         else if (name[0] != '\0')
-            good = read_include(c, name, value, file, depth, &included, err) &&
-                   (included || pgconf_set(c, name, value, file, lines.number, err));
+            good = pgconf_set(r->settings, name, value, file, lines.number, r->err);
     }
     free(text);
-    return good;
+    return good || r->flat != NULL;
 }
 
 bool pgconf_read(struct pgconf *c, const char *file, struct problem *err)
 {
-    return read_file(c, file, 0, err);
+    return read_file(&(struct reading){.settings = c, .err = err}, file, 0);
+}
+
+char *pgconf_flatten(const char *file)
+{
+    struct problem ignored;
+    char *text = NULL;
+    size_t n;
+    FILE *flat = access(file, F_OK) == 0 ? open_memstream(&text, &n) : NULL;
+    if (flat == NULL)
+        return NULL;
+    read_file(&(struct reading){.flat = flat, .err = &ignored}, file, 0);
+    fclose(flat);
+    return text;
 }

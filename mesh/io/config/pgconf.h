@@ -1,8 +1,8 @@
 /* pgconf.h: a postgresql.conf with all that it includes, read as PostgreSQL reads it.
  *
  * Of a parameter that is set more than once the last line counts. */
-#ifndef PGMESH_MESH_CLI_PGCONF_PGCONF_H
-#define PGMESH_MESH_CLI_PGCONF_PGCONF_H
+#ifndef PGMESH_MESH_IO_CONFIG_PGCONF_H
+#define PGMESH_MESH_IO_CONFIG_PGCONF_H
 
 #include <stdio.h>
 
@@ -24,6 +24,9 @@ struct pgconf {
 
 /* Adds what stands in `file`.  False: it cannot be read, or PostgreSQL would refuse it. */
 bool pgconf_read(struct pgconf *c, const char *file, struct problem *err);
+/* Returns the text of the file, to be freed, with everything that it includes in its place; NULL if there is no such file.
+ * Whatever cannot be read is left out, and a malformed line stays as it is, because PostgreSQL reports those itself. */
+char *pgconf_flatten(const char *file);
 /* As if that line of the file had it. */
 bool pgconf_set(struct pgconf *c, const char *name, const char *value, const char *file, int line,
                 struct problem *err);
