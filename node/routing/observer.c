@@ -42,32 +42,11 @@ struct observer {
     bool doubted; /* under lock: the primary did not answer our last question */
     /* the thread's own */
     void *conn[MEMBERS_MAX];
-    uint64_t written;   /* the term that the files say */
-    bool complained;    /* that they cannot be written */
+    struct route_file_state files;
     uint64_t confirmed; /* the term in which a write went through */
     uint64_t tried;     /* the term in which writes are tried, since `trying` */
     instant trying;
 };
-
-/* Tried again with every turn until it stands. */
-static void write_files(struct observer *o, const struct routing *r)
-{
-    const struct observer_setup *s = &o->setup;
-    struct problem why = {0};
-    if (r->primary == MEMBER_NONE || r->term <= o->written)
-        return;
-    if (!route_file_write(s->config, s->members, s->n_members, r, &why)) {
-        if (!o->complained)
-            log_problem(LOG_LEVEL_WARNING, "route_not_written", &why);
-        o->complained = true;
-        return;
-    }
-    o->complained = false;
-    o->written = r->term;
-    const struct hand_member *m = hand_member_find(s->members, s->n_members, r->primary);
-    log_event(LOG_LEVEL_INFO, "route", "applications go to %s, %s:%u, in term %llu", m->name, m->app.host,
-              m->app.port, (unsigned long long)r->term);
-}
 
 /* From any thread. */
 static void post(struct observer *o)
@@ -186,7 +165,7 @@ static void *run(void *arg)
         pthread_mutex_unlock(&o->lock);
         member_id primary = route.primary;
         bool all = instant_due_any(clock_now(), others);
-        write_files(o, &route);
+        route_file_update(&o->files, o->setup.config, o->setup.members, o->setup.n_members, &route);
         for (int i = 0; i < o->setup.n_members; i++) {
             const struct hand_member *m = &o->setup.members[i];
             if (m->id == primary)

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "mesh/io/system/log.h"
 #include "mesh/io/util/conninfo.h"
 
 static const char TERM_FILE[] = "route.term";
@@ -51,4 +52,23 @@ bool route_file_write(const struct config *c, const struct hand_member *members,
     snprintf(all, sizeof all, "%s.all", c->route_file);
     return keep_term(c, r->term, err) && write_one(c->route_file, hosts, 1, err) &&
            write_one(all, hosts, used, err);
+}
+
+bool route_file_update(struct route_file_state *s, const struct config *c, const struct hand_member *members,
+                       int n, const struct routing *r)
+{
+    struct problem why = {0};
+    if (r->primary == MEMBER_NONE || r->term <= s->written)
+        return true;
+    if (!route_file_write(c, members, n, r, &why)) {
+        if (!s->failed)
+            log_problem(LOG_LEVEL_WARNING, "route_not_written", &why);
+        s->failed = true;
+        return false;
+    }
+    *s = (struct route_file_state){.written = r->term};
+    const struct hand_member *m = hand_member_find(members, n, r->primary);
+    log_event(LOG_LEVEL_INFO, "route", "applications go to %s, %s:%u, in term %llu", m->name, m->app.host,
+              m->app.port, (unsigned long long)r->term);
+    return true;
 }

@@ -23,8 +23,8 @@ struct routes {
     _Atomic int pooler_state;
     struct routing next, now; /* the newest; acted upon */
     instant due;              /* never: `now` is the newest */
-    uint64_t written;         /* the term that the files say */
-    instant again;            /* the files could not be written; never: they could */
+    struct route_file_state files;
+    instant again; /* the files could not be written; never: they could */
 };
 
 bool routes_check(const struct config *c, struct problem *err)
@@ -108,7 +108,7 @@ void routes_members(struct routes *r)
         return;
     if (had && !open_pooler(r, &problem))
         log_problem(LOG_LEVEL_ERROR, "pooler_failed", &problem);
-    r->written = 0;
+    r->files.written = 0;
     r->again = clock_now();
     if (r->pooler && r->now.primary != MEMBER_NONE)
         route_pgbouncer_route(r->pooler, &r->now);
@@ -162,20 +162,8 @@ uint32_t routes_delay_left_ms(const struct routes *r, instant now)
 /* Tried again until it is there: an application that starts reads it. */
 static void write_files(struct routes *r, instant now)
 {
-    struct problem why = {0};
-    if (r->now.primary == MEMBER_NONE || r->now.term <= r->written)
-        return;
-    if (!route_file_write(&r->folder->config, r->members, r->n_members, &r->now, &why)) {
-        if (instant_is_never(r->again))
-            log_problem(LOG_LEVEL_WARNING, "route_not_written", &why);
-        r->again = instant_add(now, span_ms(AGAIN_MS));
-        return;
-    }
-    r->again = instant_never();
-    r->written = r->now.term;
-    const struct hand_member *m = hand_member_find(r->members, r->n_members, r->now.primary);
-    log_event(LOG_LEVEL_INFO, "route", "applications go to %s, %s:%u, in term %llu", m->name, m->app.host,
-              m->app.port, (unsigned long long)r->now.term);
+    bool done = route_file_update(&r->files, &r->folder->config, r->members, r->n_members, &r->now);
+    r->again = done ? instant_never() : instant_add(now, span_ms(AGAIN_MS));
 }
 
 /* Of a database that has just been added the record may tell before the roster does: a hook is told once, and should hear where it is. */
