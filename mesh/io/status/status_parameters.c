@@ -5,6 +5,7 @@
 #include "mesh/io/cluster/roster_parameters.h"
 #include "mesh/io/system/status_text.h"
 #include "mesh/core/state/members.h"
+#include "mesh/wire/parameter_result.h"
 
 #include <jansson.h>
 #include <stdlib.h>
@@ -34,23 +35,17 @@ static void add_line(json_t *set, json_t *waiting, const struct cluster *c, cons
     json_array_append_new(set, one);
 }
 
-/* "own work_mem=64MB; refused shared_buffers: out of memory" as a list. */
-static json_t *apart_json(const char *text)
+static json_t *apart_json(const char *encoded)
 {
+    struct parameter_results results;
     json_t *list = json_array();
-    for (size_t n; *text; text += n + strspn(text + n, "; ")) {
-        n = strcspn(text, ";");
-        size_t how = strcspn(text, " "), name = how < n ? strcspn(text + how + 1, "=:;") : 0;
-        const char *what = text + how + 1 + name;
-        if (how >= n || what >= text + n)
-            continue;
-        bool refused = *what == ':';
-        what += refused ? 2 : 1;
-        json_t *one = json_pack("{s:o, s:o}", "name", status_text_of(text + how + 1, name), "how",
-                                status_text_of(text, how));
-        json_object_set_new(one, refused ? "reason" : "value",
-                            status_text_of(what, what < text + n ? (size_t)(text + n - what) : 0));
-        json_array_append_new(list, one);
+    parameter_results_decode(&results, encoded);
+    for (unsigned i = 0; i < results.n; i++) {
+        const struct parameter_result *r = &results.of[i];
+        json_array_append_new(list, json_pack("{s:o, s:s, s:o}", "name", status_text(r->name), "how",
+                                              parameter_state_name(r->state),
+                                              r->state == PARAMETER_REFUSED ? "reason" : "value",
+                                              status_text(r->text)));
     }
     return list;
 }

@@ -13,7 +13,7 @@
 #include "node/pg/server/pg_process.h"
 #include "node/pg/settings/pg_dry_run.h"
 
-enum { AGAIN_MS = 60000, UNDECIDED_MS = 30000, REASON_SIZE = 120 };
+enum { AGAIN_MS = 60000, UNDECIDED_MS = 30000 };
 
 /* ---- on disk ---------------------------------------------------------------------------------------------------------- */
 
@@ -114,24 +114,9 @@ struct trial {
     struct hand *h;
     struct pg_config_state state;
     struct parameters asked, taken, next;
-    struct text apart;
-    char room[PG_DETAIL_SIZE], before[PG_DETAIL_SIZE]; /* what is told now, and was told last */
+    struct parameter_results apart, before; /* of this trial, and of the previous one */
     bool refused;
 };
-
-/* One more; where it does not fit any more, nothing is cut in the middle. */
-static void tell_apart(struct trial *t, const char *how, const char *name, const char *between,
-                       const char *what)
-{
-    char text[PG_DETAIL_SIZE];
-    int n = snprintf(text, sizeof text, "%s%s %s%s%.*s", t->apart.used ? "; " : "", how, name, between,
-                     REASON_SIZE, what);
-    for (char *at = text + (t->apart.used ? 2 : 0); *at; at++)
-        if (*at == ';')
-            *at = ',';
-    if (t->apart.used + (size_t)n < t->apart.size)
-        text_put(&t->apart, "%s", text);
-}
 
 /* Is one of PostgreSQL's TLS in `a` and not the same in `b`? */
 static bool has_other_tls(const struct parameters *a, const struct parameters *b)
@@ -191,10 +176,8 @@ static void try_each(struct trial *t, const struct parameters *names, bool gone)
             continue;
         }
         t->refused = true;
-        tell_apart(t, "refused", name, ": ", why.fact);
-        char told[CONFIG_PARAMETER_NAME_SIZE + 16];
-        snprintf(told, sizeof told, "refused %s: ", name);
-        if (!hand_ends(t->h) && !strstr(t->before, told))
+        parameter_results_add(&t->apart, PARAMETER_REFUSED, name, why.fact);
+        if (!hand_ends(t->h) && !parameter_results_find(&t->before, PARAMETER_REFUSED, name))
             log_event(
                 LOG_LEVEL_ERROR, "parameter_refused",
                 "PostgreSQL does not take %s as it is set for the whole cluster, and keeps what it has: %s",
@@ -204,7 +187,6 @@ static void try_each(struct trial *t, const struct parameters *names, bool gone)
 
 static void tell_own(struct trial *t)
 {
-    static const char *const how[] = {[OWN_NODE] = "own", [OWN_ALTERED] = "altered"};
     char value[CONFIG_PARAMETER_SIZE];
     struct pg_config_state own = t->state;
     own.cluster = &t->asked;
@@ -212,7 +194,8 @@ static void tell_own(struct trial *t)
     for (unsigned i = 0; i < t->asked.n; i++) {
         enum pg_config_own whose = pg_config_own(value, t->h->config, &own, t->asked.of[i].name);
         if (whose != OWN_NONE && strcmp(value, t->asked.of[i].value) != 0)
-            tell_apart(t, how[whose], t->asked.of[i].name, "=", value);
+            parameter_results_add(&t->apart, whose == OWN_NODE ? PARAMETER_OWN : PARAMETER_ALTERED,
+                                  t->asked.of[i].name, value);
     }
     pg_config_forget_own(&own);
 }
@@ -229,7 +212,7 @@ static void keep_result(struct trial *t)
     p->told_us = INT64_MAX; /* it is not in force before the worker has written it */
     p->tried_at = fence_now();
     p->refused = t->refused;
-    snprintf(p->apart, sizeof p->apart, "%s", t->room);
+    p->apart = t->apart;
     pthread_mutex_unlock(&h->lock);
     if (other)
         save_parameters(h, TAKEN, &t->taken);
@@ -246,14 +229,13 @@ void pg_parameters_try(struct hand *h)
     if (t == NULL)
         return;
     t->h = h;
-    t->apart = (struct text){t->room, sizeof t->room, 0};
     atomic_store(&h->parameters.trying, true);
     atomic_store(&h->parameters.news, false);
     pthread_mutex_lock(&h->lock);
     t->asked = h->parameters.asked;
     t->taken = h->parameters.taken;
     t->state = h->conf;
-    memcpy(t->before, h->parameters.apart, sizeof t->before);
+    t->before = h->parameters.apart;
     pthread_mutex_unlock(&h->lock);
     t->state.upstream = NULL;
     t->state.nobody = true;
@@ -329,15 +311,17 @@ void pg_parameters_tell(struct hand *h, int64_t loaded_us)
     if (loaded_us < p->told_us)
         return;
     h->sample.parameters = p->tried;
-    struct text apart = {h->sample.parameters_apart, sizeof h->sample.parameters_apart, 0};
-    apart.at[0] = '\0';
-    text_put(&apart, "%s", p->apart);
+    struct parameter_results apart = p->apart;
     for (int i = 0; h->sample.phase == PG_RECOVERY && i < LEAST_COUNT;
          i++) { /* a standby's, until its primary has less (pg_standby_limits.h) */
         char setting[CONFIG_PARAMETER_NAME_SIZE + 16];
-        if (pg_config_least(setting, sizeof setting, &h->conf, (enum pg_least)i) &&
-            apart.used + strlen(setting) + 12 < apart.size)
-            text_put(&apart, "%sprimary %s", apart.used ? "; " : "", setting);
+        bool kept = pg_config_least(setting, sizeof setting, &h->conf, (enum pg_least)i);
+        char *sign = kept ? strchr(setting, '=') : NULL;
+        if (sign != NULL) {
+            *sign = '\0';
+            parameter_results_add(&apart, PARAMETER_PRIMARY, setting, sign + 1);
+        }
     }
+    parameter_results_encode(h->sample.parameters_apart, sizeof h->sample.parameters_apart, &apart);
     atomic_store(&p->late, false);
 }

@@ -10,6 +10,7 @@
 #include <stdatomic.h>
 #include <sys/stat.h>
 
+#include "mesh/wire/parameter_result.h"
 #include "node/pg/state/hand_setup.h"
 #include "node/pg/state/hand_told.h"
 #include "node/pg/state/pg_config.h"
@@ -72,7 +73,7 @@ struct pg_parameters {
     int64_t told_us;            /* wall clock: when PostgreSQL was last told to read them */
     instant tried_at;           /* never: in this start not yet */
     bool refused;               /* some of them; tried again, for what was missing may be there by then */
-    char apart[PG_DETAIL_SIZE]; /* as in the sample */
+    struct parameter_results apart;
     /* the worker's alone */
     struct parameters proven, started; /* `started`: those of the last start, */
     bool has_proven, starts;           /* which has not answered yet */
