@@ -24,6 +24,7 @@
 #include "mesh/io/config/config.h"
 #include "mesh/io/config/config_line.h"
 #include "mesh/io/config/config_port.h"
+#include "mesh/io/config/config_quote.h"
 #include "mesh/io/join/host_token.h"
 #include "mesh/io/system/run.h"
 
@@ -95,14 +96,6 @@ static void own_name(char out[static NAME_SIZE])
     out[n] = '\0';
 }
 
-static void put_value(FILE *f, const char *name, const char *value)
-{
-    fprintf(f, "%s = '", name);
-    for (const char *at = value; *at; at++)
-        fprintf(f, *at == '\'' ? "''" : "%c", *at);
-    fputs("'\n", f);
-}
-
 /* Of "NAME=VALUE" as given with --set; there may be blanks around the sign, as in the file. */
 static int name_length(const char *set)
 {
@@ -115,7 +108,7 @@ static int name_length(const char *set)
 static void put_option(FILE *f, const char *set)
 {
     const char *value = strchr(set, '=') + 1;
-    put_value(f, text("%.*s", name_length(set), set), value + strspn(value, " \t"));
+    config_quote_write(f, QUOTE_PGMESH, text("%.*s", name_length(set), set), value + strspn(value, " \t"));
 }
 
 /* Which of the options given is this line about; -1: none. */

@@ -10,6 +10,7 @@
 #include "mesh/cli/common/node_check.h"
 #include "mesh/cli/pgconf/lint.h"
 #include "mesh/cli/common/problems.h"
+#include "mesh/io/config/config_quote.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/cluster/roster_parameters.h"
@@ -125,10 +126,8 @@ static const char *suggest_parameter(const char *name)
 
 static void put_line(FILE *f, const struct config_parameter *p)
 {
-    fprintf(f, "pg.%s = '", p->name);
-    for (const char *at = p->value; *at; at++)
-        fprintf(f, *at == '\'' ? "''" : "%c", *at);
-    fputs("'\n", f);
+    fputs("pg.", f);
+    config_quote_write(f, QUOTE_PGMESH, p->name, p->value);
 }
 
 /* A node.conf with all that will be set then. */

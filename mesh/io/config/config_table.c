@@ -3,6 +3,7 @@
 #include "mesh/io/config/config_table.h"
 
 #include "mesh/io/config/config.h"
+#include "mesh/io/config/config_quote.h"
 #include "mesh/io/util/suggest.h"
 
 #include <string.h>
@@ -199,14 +200,10 @@ static void print_value(FILE *out, const char *value)
     bool plain =
         value[0] != '\0' && strspn(value, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
                                           "_-./:,[]@%+*") == strlen(value);
-    if (!plain)
-        fputc('\'', out);
-    for (const char *p = value; *p; p++) {
-        if (*p == '\'')
-            fputc('\'', out);
-        fputc(*p, out);
-    }
-    fputs(plain ? "\n" : "'\n", out);
+    if (plain)
+        fprintf(out, "%s\n", value);
+    else
+        config_quote_write_value(out, QUOTE_PGMESH, value);
 }
 
 static bool option_named(const struct config_option *o, const char *name)

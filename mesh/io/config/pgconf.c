@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "mesh/io/config/config_quote.h"
 #include "mesh/io/util/text.h"
 
 enum { DEPTH_MAX = 10 /* as in PostgreSQL */, FLAT_FILE_MAX = 16 << 20 };
@@ -55,10 +56,7 @@ bool pgconf_is_same_value(const char *a, const char *b)
 
 void pgconf_write(FILE *out, const struct pgconf_setting *s)
 {
-    fprintf(out, "%s = '", s->name);
-    for (const char *c = s->value; *c; c++)
-        fprintf(out, *c == '\'' ? "''" : *c == '\\' ? "\\\\" : *c == '\n' ? "\\n" : "%c", *c);
-    fputs("'\n", out);
+    config_quote_write(out, QUOTE_POSTGRESQL, s->name, s->value);
 }
 
 void pgconf_close(struct pgconf *c)

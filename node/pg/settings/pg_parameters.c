@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/eventfd.h>
 
+#include "mesh/io/config/config_quote.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/config/config_line.h"
 #include "mesh/io/system/log.h"
@@ -31,12 +32,8 @@ static void save_parameters(struct hand *h, const char *file, const struct param
         return;
     }
     text_put(&t, "# Written by pgmesh: what PostgreSQL takes here of the whole cluster's parameters.\n");
-    for (unsigned i = 0; i < p->n; i++) {
-        text_put(&t, "%s = '", p->of[i].name);
-        for (const char *at = p->of[i].value; *at; at++)
-            text_put(&t, *at == '\'' ? "''" : "%c", *at);
-        text_put(&t, "'\n");
-    }
+    for (unsigned i = 0; i < p->n; i++)
+        config_quote_put(&t, QUOTE_PGMESH, p->of[i].name, p->of[i].value);
     if (!file_replace(path, room, text_length(&t), 0600, &why))
         log_problem(LOG_LEVEL_WARNING, "parameters_not_kept", &why);
     free(room);

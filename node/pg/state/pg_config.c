@@ -7,6 +7,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "mesh/io/config/config_quote.h"
 #include "mesh/io/util/text.h"
 #include "node/pg/state/hand_setup.h"
 #include "node/connect/pg_tls.h"
@@ -67,10 +68,7 @@ bool pg_config_names(char out[static PG_NAMES_SIZE], const struct pg_config_stat
 /* name = 'value', with quotes and backslashes as guc-file.l wants them. */
 static void put_setting(struct text *t, const char *name, const char *value)
 {
-    text_put(t, "%s = '", name);
-    for (const char *p = value; *p; p++)
-        text_put(t, *p == '\'' ? "''" : *p == '\\' ? "\\\\" : "%c", *p);
-    text_put(t, "'\n");
+    config_quote_put(t, QUOTE_POSTGRESQL, name, value);
 }
 
 /* A certificate or key of that name beside node.conf is meant before one in the data directory. */
