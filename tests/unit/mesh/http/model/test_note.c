@@ -150,7 +150,7 @@ START_TEST(a_switchover_that_takes_its_time)
 }
 END_TEST
 
-static const struct event_row {
+static const struct note_row {
     const char *name, *event, *text; /* NULL: others are not told */
 } event_rows[] = {
     {"an alarm", "{\"name\":\"+sync-empty\",\"text\":\"nobody\",\"at_us\":5,\"term\":3}",
@@ -162,7 +162,7 @@ static const struct event_row {
 
 START_TEST(events)
 {
-    const struct event_row *row = &event_rows[_i];
+    const struct note_row *row = &event_rows[_i];
     struct note n;
     json_t *j = json_loads(row->event, 0, NULL);
     bool told_of = note_event(j, "orders", "wit1", &n);
