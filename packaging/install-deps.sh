@@ -28,7 +28,7 @@ appliance=(busybox-static grub-common grub-pc-bin grub-efi-amd64-bin xorriso mto
            qemu-system-x86 ovmf skopeo)
 fuzz=('clang-14|clang' 'libclang-rt-14-dev|libclang-rt-dev')
 format=(clang-format)
-lint=("${format[@]}" clang-tidy shellcheck git)
+lint=("${format[@]}" clang-tidy shellcheck pyflakes3 mypy git)
 # What the bench compares with.
 peers=(patroni serf python3-psycopg2 etcd-server etcd-client 'postgresql-15-repmgr|postgresql-17-repmgr|postgresql-18-repmgr')
 

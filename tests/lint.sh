@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Reads what is newer than the released version: clang-format and clang-tidy its C sources, shellcheck its scripts.
+# Reads what is newer than the released version: clang-format and clang-tidy its C sources, shellcheck its scripts, and
+# pyflakes its Python. Python outside tests/ must also pass mypy --strict.
 #
 #   tests/lint.sh [FILE...]      all new files of this tree, or those named
 #   tests/lint.sh --self-test    plants faults in a small repository and demands that each is reported
@@ -72,11 +73,13 @@ tidy() { # sources...
 }
 
 lint() { # files...
-    local file sources=() headers=() scripts=()
+    local file sources=() headers=() scripts=() python=() typed=()
     for file in "$@"; do
         case $file in
             *.c) sources+=("$file") ;;
             *.h) headers+=("$file") ;;
+            tests/*.py) python+=("$file") ;;
+            *.py) python+=("$file") typed+=("$file") ;;
         esac
     done
     mapfile -d '' -t scripts < <([ $# -eq 0 ] || printf '%s\0' "$@" | pick_scripts)
@@ -96,6 +99,8 @@ lint() { # files...
     # shellcheck disable=SC2016
     look clang-tidy 4 4 bash -c 'tidy "$@"' clang-tidy "${sources[@]}"
     look shellcheck 20 1 shellcheck "${scripts[@]}"
+    look pyflakes3 20 1 pyflakes3 "${python[@]}"
+    look mypy 20 3 mypy --strict --cache-dir=/dev/null "${typed[@]}"
 }
 
 # ---- the check itself ---------------------------------------------------------------------------------------
@@ -130,11 +135,12 @@ self_test() {
     printf '#include "new.h"\nint new_size(void)\n{\n    return SIZE;\n}\n' >new.c
     printf '#define SIZE 1\nint new_size(void);\n' >new.h
     printf '#!/bin/sh\necho "$1"\n' >new
+    printf 'SIZE: int = 1\n' >new.py
     expect 'what is well written passes' 0 'clang-tidy, 1 files'
     for fault in 'clang-format|new.c|int  f( void );' 'clang-format|new.h|int  f( void );' \
         'clang-tidy|new.c|int f(const char *s);\nint f(const char *s)\n{\n    if (s)\n        ;\n    return 0;\n}' \
         'clang-tidy|new.h|static inline int g(const char *s)\n{\n    if (s)\n        ;\n    return 0;\n}' \
-        'shellcheck|new|cd $1'; do
+        'shellcheck|new|cd $1' 'pyflakes3|new.py|import os' 'mypy|new.py|SIZE += "1"'; do
         IFS='|' read -r tool file text <<<"$fault"
         cp "$file" kept
         printf '%b\n' "$text" >>"$file"
