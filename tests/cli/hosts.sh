@@ -162,7 +162,10 @@ verdict 'one folder of a cluster is enough' refused 'cluster "orders" is followe
 
 # A real relay beside the first witness, and a real host that follows by its line.
 echo 'relay_hosts = 16' >>orders/wit1/node.conf
-start relay "$hosts" --relay --config orders/wit1/node.conf
+# Its service has no capabilities, and what the kernel lets it do to a socket depends on that.
+unprivileged=()
+[ "$(id -u)" != 0 ] || unprivileged=(setpriv --bounding-set=-net_admin)
+start relay "${unprivileged[@]}" "$hosts" --relay --config orders/wit1/node.conf
 relay=$!
 told_json() { "$pgmesh" "$@" --output json || :; } # there is no primary here, which is an exit code of its own
 told() { grep -q "relay 2 $net.2:7410 " orders/wit2/state/roster && ! grep -q "relay 2 $net.2:7410 $key" orders/wit2/state/roster; }
@@ -195,14 +198,14 @@ lead_strangers() { # a line when the relay is full; they go when this ends
     await test -s strangers.txt
     "$pgmesh" hosts "${socket[@]}" --output json >there.json
 }
-python3 -c 'import socket, sys
+python3 -c 'import select, socket, sys
 all = []
 def connect():
     try: all.append(socket.create_connection((sys.argv[1], 7410), timeout=0.3))
     except OSError: return False
     return True
-for _ in range(100):
-    if not connect(): break
+# A relay that is slow to accept lets a connection time out, too, so only its own word ends this.
+while len(all) < 100 and not select.select([sys.stdin], [], [], 0)[0]: connect()
 sys.stdin.readline()
 print("taken" if connect() else "not answered", flush=True)
 sys.stdin.read()' "$net.2" < <(lead_strangers) >strangers.txt

@@ -7,6 +7,7 @@
 
 #include <errno.h>
 #include <linux/filter.h>
+#include <netinet/in.h>
 #include <sys/socket.h>
 
 enum { EVENTS_ROOM = 100000 };
@@ -27,13 +28,24 @@ static bool listen_at_all(const struct crowd *c, const struct address *at, int n
     return true;
 }
 
+/* Recent kernels let only privileged processes filter a TCP socket. Anybody may demand the highest time to live,
+ * which no ordinary packet has. One of the two options fails, by the socket's address family. */
+static void demand_highest_ttl(int listener, bool demand)
+{
+    const int least = demand ? 255 : 0;
+    setsockopt(listener, IPPROTO_IP, IP_MINTTL, &least, sizeof least);
+    setsockopt(listener, IPPROTO_IPV6, IPV6_MINHOPCOUNT, &least, sizeof least);
+}
+
 static void block_listener(struct crowd *c, bool full)
 {
     static struct sock_filter nothing = {.code = BPF_RET | BPF_K, .k = 0};
     const struct sock_fprog filter = {.len = 1, .filter = &nothing};
-    for (int i = 0; i < c->n; i++)
-        setsockopt(c->listeners[i], SOL_SOCKET, full ? SO_ATTACH_FILTER : SO_DETACH_FILTER, &filter,
-                   sizeof filter);
+    for (int i = 0; i < c->n; i++) {
+        int option = full ? SO_ATTACH_FILTER : SO_DETACH_FILTER;
+        if (setsockopt(c->listeners[i], SOL_SOCKET, option, &filter, sizeof filter) != 0)
+            demand_highest_ttl(c->listeners[i], full);
+    }
     c->full = full;
 }
 
