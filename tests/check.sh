@@ -20,7 +20,9 @@ export PGMESH_RESULTS=$BUILDDIR/results-$set.txt
 export PGMESH_BUILD=$BUILDDIR/default
 sim=$PGMESH_BUILD/sim
 san=$BUILDDIR/san-address-undefined
-sanitized=SAN=address,undefined
+# -O1 compiles in half the time. Warnings are the plain build's business: under the sanitizers gcc gives false ones.
+sanitized=("SAN=address,undefined" 'CFLAGS=-O1 -g1' WERROR=0)
+export PATH=$PATH:/usr/sbin:/sbin # haproxy and pgbouncer, for a user who is not root
 
 # The makes below are commands of this script, not branches of the one that called it.
 unset MAKEFLAGS MFLAGS MAKELEVEL MAKEOVERRIDES SAN LIVE_RETRY
@@ -95,7 +97,7 @@ await_unit_tests() {
 # ---- make check-more -----------------------------------------------------------------------------------------------
 
 compute_more() {
-    stage san-build 1500 "$make" "${parallel[@]}" "$sanitized" CFLAGS='-O1 -g1' unit-build sim-build fuzz-build \
+    stage san-build 1500 "$make" "${parallel[@]}" "${sanitized[@]}" unit-build sim-build fuzz-build \
         "$san/pgmesh" "$san/pgmesh-witness" "$san/pgmesh-http" "$san/pgmesh-hosts"
     root_stage packages 1200 "$make" packages-check
     needs lint clang-format clang-tidy shellcheck && stage lint-self-test 120 tests/lint.sh --self-test && stage lint 1500 "$make" lint
@@ -105,7 +107,7 @@ compute_more() {
     stage drift 120 tests/sim/drift.sh "$sim"
     stage san-sim-scenarios 300 "$san/sim" --scenarios tests/sim/scenarios
     stage san-sim-seeds 300 "$san/sim" --seeds 2000 --jobs 0
-    stage fuzz-corpus 300 "$make" "$sanitized" CFLAGS='-O1 -g1' fuzz-corpus
+    stage fuzz-corpus 300 "$make" "${sanitized[@]}" fuzz-corpus
     needs model spin && stage model 1200 tests/model/run.sh --rest
 }
 
@@ -119,7 +121,7 @@ check_more() {
     LIVE_RETRY=1 stage live 3600 tests/live/run.sh --rest
     LIVE_RETRY=1 stage postgresql-18 900 tests/suite.sh 18
     until tests/tally.sh has san-build || [ -z "$(jobs -pr)" ]; do sleep 1; done
-    stage san-unit 900 "$make" "$sanitized" CFLAGS='-O1 -g1' unit-run
+    stage san-unit 900 "$make" "${sanitized[@]}" unit-run
     stage san-http 300 env PGMESH_BUILD="$san" tests/cli/run.sh http
     wait
 }

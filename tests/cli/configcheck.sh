@@ -163,6 +163,7 @@ if compgen -G '/usr/lib/postgresql/*/bin/postgres' >/dev/null; then
 fi
 "$pgmesh" init --open-root-key --cluster near --out near --member wit1,witness,lux,127.0.0.1:7400 --member db1,database,fra,127.0.0.1:7401 >/dev/null 2>&1
 echo 'listen = 203.0.113.9:7400' >>near/wit1/node.conf
+[ "$(id -u)" = 0 ] || echo "user = $(id -un)" >>near/wit1/node.conf # the host is checked only for a user who can start the member
 expect "an address that its own host has not" 1 '203.0.113.9 is not an address of this host' config check near/wit1/node.conf
 
 # ---- show
