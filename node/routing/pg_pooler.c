@@ -407,6 +407,23 @@ bool pg_pooler_same_host(const char *addr, const char *host)
     return same;
 }
 
+int pg_pooler_find_readers(struct pg_pooler *p, const struct address *server, struct pooler_names *to)
+{
+    PGresult *r = show(p, "SHOW SERVERS", NULL);
+    int n = r ? 0 : -1;
+    for (int row = 0; row < PQntuples(r); row++) {
+        const char *name = field(r, row, "database");
+        size_t length = strlen(name);
+        if (length > 3 && strcmp(name + length - 3, "_ro") == 0 && strcmp(field(r, row, "state"), "active") == 0 &&
+            atoi(field(r, row, "port")) == server->port && pg_pooler_same_host(field(r, row, "addr"), server->host)) {
+            pooler_names_add(to, name);
+            n++;
+        }
+    }
+    PQclear(r);
+    return n;
+}
+
 int pg_pooler_find_hanging(struct pg_pooler *p, const struct address *primary, struct pooler_names *to)
 {
     struct pooler_names led = {0};

@@ -57,6 +57,8 @@ bool pg_pooler_same_host(const char *addr, const char *host);
 /* Adds the databases some of whose clients wait for a server at another address than the primary's.  How many clients, -1 when it
  * cannot be told. */
 int pg_pooler_find_hanging(struct pg_pooler *p, const struct address *primary, struct pooler_names *to);
+/* Adds the databases NAME_ro that have clients on that server.  Returns how many clients, or -1. */
+int pg_pooler_find_readers(struct pg_pooler *p, const struct address *server, struct pooler_names *to);
 void pg_pooler_hang_up(struct pg_pooler *p);
 
 #endif

@@ -13,9 +13,10 @@
 #include "mesh/io/system/log.h"
 #include "mesh/io/util/text.h"
 #include "node/routing/pg_pooler.h"
+#include "node/routing/tcp_probe.h"
 
 enum {
-    GRACE_MS = 300,       /* for clients in flight to notice by themselves that their server is gone */
+    GRACE_MS = 60,        /* for clients in flight to notice by themselves that their server is gone */
     GRACE_STEP_MS = 30,   /* between two looks */
     SETTLE_MS = 1000,     /* standbys reconnect one after the other */
     HOLD_EXTRA_MS = 2000, /* beyond the switchover's own limit: its undoing takes a moment */
@@ -53,6 +54,8 @@ struct route_pgbouncer {
     instant paused_at;        /* by us */
     uint32_t hold_ms;
     instant changed;     /* since when the replicas are others than written; never: they are the same */
+    int n_dropped;       /* servers that readers were sent to before, and may still be on */
+    member_id dropped[MEMBERS_MAX];
     unsigned failures;   /* in a row */
     struct problem said; /* of the last one */
     bool warned;         /* that pgbouncer.ini is not whole */
@@ -197,11 +200,24 @@ static bool release(struct route_pgbouncer *p, const char *reason)
 
 /* ---- routes --------------------------------------------------------------------------------------------------------------------- */
 
+static void kill_clients(struct route_pgbouncer *p, int left, const char *server)
+{
+    struct problem why = {0};
+    write_marker(p, NULL);
+    p->pause = HELD;
+    p->paused_at = clock_now();
+    p->hold_ms = HOLD_MS;
+    if (pg_pooler_kill(&p->pooler, &p->held, &why))
+        log_event(LOG_LEVEL_WARNING, "pooler_killed",
+                  "%d clients hung on %s: all of their databases' were disconnected", left, server);
+    else
+        complain(p, &why);
+}
+
 /* Whoever waits for an answer of a server that is not the primary waits in vain, perhaps for long.  PgBouncer 1.18 cannot
  * drop one client alone.  KILL pauses a database as well, so it is a pause of ours until RESUME has come through. */
 static void free_hanging(struct route_pgbouncer *p, const struct routing *r)
 {
-    struct problem why = {0};
     int left = 0;
     for (int ms = 0; ms < GRACE_MS; ms += GRACE_STEP_MS) {
         p->held.n = 0;
@@ -210,15 +226,7 @@ static void free_hanging(struct route_pgbouncer *p, const struct routing *r)
             return;
         poll(NULL, 0, GRACE_STEP_MS);
     }
-    write_marker(p, NULL);
-    p->pause = HELD;
-    p->paused_at = clock_now();
-    p->hold_ms = HOLD_MS;
-    if (pg_pooler_kill(&p->pooler, &p->held, &why))
-        log_event(LOG_LEVEL_WARNING, "pooler_killed",
-                  "%d clients hung on a former primary: all of their databases' were disconnected", left);
-    else
-        complain(p, &why);
+    kill_clients(p, left, "a former primary");
     release(p, "they connect to the new primary");
 }
 
@@ -228,6 +236,35 @@ static bool lists(const struct routing *r, member_id id)
         if (r->replicas[i] == id)
             return true;
     return false;
+}
+
+static void note_dropped(struct route_pgbouncer *p, const struct routing *to)
+{
+    for (int i = 0; i <= p->written.n_replicas; i++) {
+        member_id id = i < p->written.n_replicas ? p->written.replicas[i] : p->written.primary;
+        bool skip = id == MEMBER_NONE || id == to->primary || lists(to, id);
+        for (int k = 0; k < p->n_dropped; k++)
+            skip = skip || p->dropped[k] == id;
+        if (!skip && p->n_dropped < MEMBERS_MAX)
+            p->dropped[p->n_dropped++] = id;
+    }
+}
+
+/* Readers of a standby that only lags may finish.  Those of a lost one would hang for many minutes. */
+static void free_readers(struct route_pgbouncer *p, const struct routing *r)
+{
+    for (int i = p->n_dropped - 1; i >= 0 && p->pause == FREE; i--) {
+        member_id id = p->dropped[i];
+        int left = id == r->primary || lists(r, id) ? 0 : pg_pooler_find_readers(&p->pooler, address_of(p, id), &p->held);
+        if (left == 0)
+            p->dropped[i] = p->dropped[--p->n_dropped];
+        if (left > 0 && tcp_probe_is_unreachable(address_of(p, id), p->wake)) {
+            kill_clients(p, left, "a lost standby");
+            release(p, "they connect to another server");
+        } else {
+            p->held.n = 0;
+        }
+    }
 }
 
 /* After a change of primary the standbys reconnect: those that served readers go on until that has settled. */
@@ -271,6 +308,7 @@ static bool lead(struct route_pgbouncer *p, const struct routing *r)
     if (!write_file(p, &to, false, &why) || !reload(p, &why))
         return complain(p, &why);
     p->loaded = true;
+    note_dropped(p, &to);
     p->written = to;
     p->changed = instant_never();
     p->given_up = false;
@@ -333,7 +371,10 @@ static bool step(struct route_pgbouncer *p, const struct routing *r)
         return p->given_up || (p->pause == HELD && !p->databases.all) || hold(p, r);
     p->given_up = false;
     pg_pooler_prepare(&p->pooler);
-    return settle_replicas(p, r);
+    bool settled = settle_replicas(p, r);
+    if (settled)
+        free_readers(p, r);
+    return settled;
 }
 
 /* ---- the thread ------------------------------------------------------------------------------------------------------------------- */

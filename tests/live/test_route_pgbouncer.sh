@@ -98,6 +98,23 @@ expect 'NAME leads to the new primary' leads_to app "$(primary)"
 heal "$was"
 must "$was comes back" await 60 whole 2
 
+# ---- slow work is not interrupted; a reader of a lost standby is --------------------------------------------------------------
+
+slow_reader() { [ "$(pooled app "COPY (SELECT repeat('x', 1000) FROM generate_series(1, 30000)) TO STDOUT" | { sleep 5; wc -l; })" = 30000 ]; }
+expect 'a client may pause while it reads a long result' slow_reader
+
+reader_is_on() { [ "$(sql "$1" "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'")" = 1 ]; }
+find_reader() { for standby in db1 db2 db3; do ! reader_is_on "$standby" || return 0; done; false; }
+await 20 to_a_standby
+pooled app_ro 'SELECT pg_sleep(600)' &
+reader=$!
+must 'a reader waits on a standby' await 10 find_reader
+unplug "$standby"
+expect 'the agent frees it when that standby is lost' await 20 grep -q 'hung on a lost standby' "$work/log/app.log"
+expect 'and it gets its error' await 10 not kill -0 "$reader" 2>/dev/null
+heal "$standby"
+must "$standby comes back" await 60 whole 2
+
 # ---- a switchover that is undone: the target's agent is stopped once it is under way ----------------------------------------
 
 was=$(primary)

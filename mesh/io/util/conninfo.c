@@ -16,12 +16,13 @@ static void put_list(struct text *t, const struct address *hosts, int n, bool po
 }
 
 /* connect_timeout has a floor of 2 s and counts for each host; keepalives and tcp_user_timeout end a connection whose
- * server is gone without a word. */
+ * server is gone without a word.  Linux also counts the time in which a healthy server accepts no data, as
+ * during a COPY that waits for a lock, so the timeout must not be short. */
 static void put_settings(struct text *t, const char *attrs, const char *between)
 {
     text_put(t,
              "target_session_attrs=%s%sconnect_timeout=2%skeepalives_idle=1%skeepalives_interval=1%s"
-             "keepalives_count=3%stcp_user_timeout=1500",
+             "keepalives_count=3%stcp_user_timeout=10000",
              attrs, between, between, between, between, between);
 }
 

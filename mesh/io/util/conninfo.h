@@ -1,7 +1,7 @@
 /* conninfo.h: where a database is, as libpq's clients and scripts write it; without user, database and password, which
  * are the application's.
  *
- * The settings notice a dead server within about 1.5 s (docs/routing.md has the reasons for each). */
+ * The settings notice a dead server within about 10 s (docs/routing.md has the reasons for each). */
 #ifndef PGMESH_MESH_IO_UTIL_CONNINFO_H
 #define PGMESH_MESH_IO_UTIL_CONNINFO_H
 

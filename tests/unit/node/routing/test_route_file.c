@@ -9,9 +9,9 @@
 /* ---- connection strings ----------------------------------------------------------------------------------------------------- */
 
 #define KEYS \
-    " connect_timeout=2 keepalives_idle=1 keepalives_interval=1 keepalives_count=3 tcp_user_timeout=1500\n"
+    " connect_timeout=2 keepalives_idle=1 keepalives_interval=1 keepalives_count=3 tcp_user_timeout=10000\n"
 #define URIS \
-    "&connect_timeout=2&keepalives_idle=1&keepalives_interval=1&keepalives_count=3&tcp_user_timeout=1500\n"
+    "&connect_timeout=2&keepalives_idle=1&keepalives_interval=1&keepalives_count=3&tcp_user_timeout=10000\n"
 static const struct address hosts[] = {{"10.0.0.2", 5432}, {"fd00::3", 5433}};
 static const struct text_row {
     const char *name;
