@@ -420,7 +420,7 @@ page-test: ## the page in a headless browser: recorded states, then a real clust
 	$(Q)tests/page/live.sh
 
 bench: ## measures outages, footprint and price, beside Patroni
-	$(Q)packaging/install-deps.sh peers
+	$(Q)packaging/install-deps.sh bench
 	+$(Q)$(MAKE) --no-print-directory all live-build bench-build
 	$(Q)tests/bench/run.sh
 

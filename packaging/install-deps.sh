@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Installs what is missing from Debian's own packages (12 or later), and nothing else.
 #
-#   packaging/install-deps.sh [build|demo|live|test|package|repo|arm64|ansible|container|appliance|peers|fuzz|format|lint|all]      (default: build)
+#   packaging/install-deps.sh [build|demo|live|test|package|repo|arm64|ansible|container|appliance|peers|bench|fuzz|format|lint|all]      (default: build)
 #
 # Each group holds the one before it where that makes sense: build < demo < live < test. When every package is
 # there already, nothing is asked of apt and no privilege is needed, so it may stand before every target.
@@ -31,6 +31,8 @@ format=(clang-format)
 lint=("${format[@]}" clang-tidy shellcheck pyflakes3 mypy git)
 # What the bench compares with.
 peers=(patroni serf python3-psycopg2 etcd-server etcd-client 'postgresql-15-repmgr|postgresql-17-repmgr|postgresql-18-repmgr')
+# The ordinary drivers of the benchmark. If node-postgres is missing, the benchmark gets it with npm.
+drivers=(default-jdk-headless libpostgresql-jdbc-java libhikaricp-java golang-go golang-github-jackc-pgx-v4-dev 'node-pg|nodejs')
 
 # A terminal in which pgmesh watch is looked at; what many keep their backups with.
 check+=(tmux pgbackrest barman)
@@ -59,12 +61,13 @@ case $group in
     container) wanted=("${build[@]}" "${demo[@]}" "${packaging[@]}" "${container[@]}") ;;
     appliance) wanted=("${build[@]}" "${demo[@]}" "${appliance[@]}") ;;
     peers)  wanted=("${build[@]}" "${demo[@]}" "${peers[@]}") ;;
+    bench)  wanted=("${build[@]}" "${demo[@]}" "${peers[@]}" "${routes[@]}" "${drivers[@]}") ;;
     fuzz)   wanted=("${build[@]}" "${fuzz[@]}") ;;
     format) wanted=("${format[@]}") ;;
     lint)   wanted=("${lint[@]}") ;;
-    all)    wanted=("${build[@]}" "${demo[@]}" "${check[@]}" "${routes[@]}" "${packaging[@]}" "${repository[@]}" "${arm64[@]}" "${ansible[@]}" "${container[@]}" "${appliance[@]}" "${peers[@]}" "${fuzz[@]}" "${lint[@]}") ;;
+    all)    wanted=("${build[@]}" "${demo[@]}" "${check[@]}" "${routes[@]}" "${packaging[@]}" "${repository[@]}" "${arm64[@]}" "${ansible[@]}" "${container[@]}" "${appliance[@]}" "${peers[@]}" "${drivers[@]}" "${fuzz[@]}" "${lint[@]}") ;;
     -h | --help) sed -n '2,/^set /{/^set /d;s/^# \{0,1\}//;p}' "$0"; exit 0 ;;
-    *) fail "unknown group \"$group\"" "The groups are build, demo, live, test, page, package, repo, arm64, ansible, container, appliance, peers, fuzz, format, lint and all." \
+    *) fail "unknown group \"$group\"" "The groups are build, demo, live, test, page, package, repo, arm64, ansible, container, appliance, peers, bench, fuzz, format, lint and all." \
             "Try: packaging/install-deps.sh test" ;;
 esac
 

@@ -30,6 +30,7 @@ describe() {
         '{machine: {cpus: ($cpus | tonumber), $model, memory_gib: ($memory | tonumber), $kernel, $postgres, $patroni, $etcd}, $commit, $day}'
 }
 describe >>"$out"
+[ -z "${BENCH_DRIVERS:-}" ] || . "$(dirname "${BASH_SOURCE[0]}")/drivers.sh"
 
 # What the checker said at the end of a series, and how many complaints there were.
 record_proof() { # complaints
@@ -71,6 +72,7 @@ one_run() { # fault, number
         {$system, $fault, $durability, $run, $outage_ms, $from, $to, failover: ($after > $before), last_ack_ms: $last}
         + (if $how == null then {} else {phases: ($how.phases + {route_ms: (($back - ($how.ready_us - $at)) / 1000)})} end)' \
         >>"$out"
+    [ -z "${BENCH_DRIVERS:-}" ] || after_fault "$fault" "$at_wall" "$ms" || not_ok "$fault: a driver did not recover"
     "mend_$fault" || return 1
     last_start_us=$(clock)
     await 90 in_order

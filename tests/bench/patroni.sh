@@ -131,6 +131,7 @@ must 'a cluster comes up from nothing' await 120 in_order
 must 'the application makes its table' make_ledger "$(serving)"
 [ "$idle" -eq 0 ] || footprint
 writer_start
+[ -z "${BENCH_DRIVERS:-}" ] || start_drivers start_haproxy
 # shellcheck disable=SC2086 # words on purpose
 all_runs ${BENCH_FAULTS:-host_cut host_crash postmaster_kill agent_kill switchover} || :
 writers_stop || not_ok 'the writer ends'

@@ -87,6 +87,7 @@ await 20 in_order || :
 must 'the servers have something to do' work_prepare
 [ "$idle" -eq 0 ] || footprint
 writer_start
+[ -z "${BENCH_DRIVERS:-}" ] || start_drivers start_local_port
 # shellcheck disable=SC2086 # words on purpose
 all_runs ${BENCH_FAULTS:-host_cut host_crash postmaster_kill postgres_halt postgres_mute agent_kill switchover host_stop site_loss} || :
 work_stop

@@ -16,6 +16,8 @@
 #                                       (daily.sh, with an upgrade to a newer major version); 0: none
 #     BENCH_NEWS=10                     changes of the primary that application hosts are told of, beside Serf (news.sh), and what
 #                                       2,000 of them cost a relay (hosts.sh); 0: none
+#     BENCH_PORT_N=10                   runs of each fault with ordinary drivers (port.sh), and the cost of the local port
+#                                       (port_cost.sh); 0: none
 #     and those of pgmesh.sh, sites.sh, layouts.sh, daily.sh, patroni.sh and price.sh
 #
 # The machine must have nothing else to do. Interrupted, it keeps what was measured; BENCH_KEEP=1 adds to it. The same in
@@ -46,6 +48,12 @@ done
 [ "${BENCH_LOSSES:-5}" = 0 ] || BENCH_N=${BENCH_LOSSES:-5} BENCH_OUT=$dir/daily.txt tests/bench/daily.sh || failed=1
 [ "${BENCH_NEWS:-10}" = 0 ] || BENCH_IDLE=60 NEWS_RUNS=${BENCH_NEWS:-10} BENCH_OUT=$dir/news.txt tests/bench/news.sh || failed=1
 [ "${BENCH_NEWS:-10}" = 0 ] || tests/bench/hosts.sh >"$dir/hosts.txt" || failed=1
+if [ "${BENCH_PORT_N:-10}" != 0 ]; then
+    [ "${BENCH_KEEP:-0}" = 1 ] || rm -f "$dir/port/drivers.jsonl"
+    [ -n "${BENCH_PEERS-fastest}" ] && peer_runs=${BENCH_PEER_N:-5} || peer_runs=0
+    BENCH_DIR=$dir BENCH_N=${BENCH_PORT_N:-10} BENCH_PEER_N=$peer_runs tests/bench/port.sh || failed=1
+    BENCH_DIR=$dir BENCH_ROUNDS=7 tests/bench/port_cost.sh || failed=1
+fi
 unset BENCH_IDLE
 for peer in ${BENCH_PEERS-fastest default}; do
     BENCH_PEER=$peer BENCH_N=${BENCH_PEER_N:-5} tests/bench/patroni.sh || failed=1
