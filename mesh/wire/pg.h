@@ -229,6 +229,7 @@ struct pg_sample {
     int64_t certificate_until; /* wall clock, seconds: when the first certificate ends that is looked after; 0: there is none */
     bool certificate_lacks_app; /* the server's is not made for the address at which applications look for it */
     char restart_for[PG_RESTART_SIZE];     /* changed parameters that wait for a restart, separated by commas */
+    char long_transactions[TEXT_SIZE]; /* primary: the oldest ones, for people; "": none */
     bool restart_here; /* a primary's: one of them went down, which only a restart as the primary brings: standbys keep what it has */
     uint32_t parameters; /* which set of the whole cluster's parameters this host has looked at (digest); 0: none */
     char parameters_apart[PG_DETAIL_SIZE]; /* where it has others: "own NAME=VALUE; altered ...; primary ...; refused NAME: REASON" */

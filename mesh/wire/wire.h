@@ -230,6 +230,7 @@ struct heartbeat {
     uint32_t drift;          /* databases: enum drift, until no commit is at risk by it any more */
     uint32_t cancelled;      /* the primary: cancelled waits whose commits no standby is known to have */
     struct caveats caveats;
+    char long_transactions[TEXT_SIZE]; /* the primary: as in struct pg_sample; for people */
 #if defined PGMESH_PROTOCOL_NEXT || defined PGMESH_MUTANTS
     uint32_t
         next; /* what the version to come adds: test builds alone; the simulator looks into cores of both versions */

@@ -128,7 +128,8 @@
     X(LATER, parameters) X(WORDS, parameters_apart) X(LATER, pg_installed) X(LATER, restarted) \
     X(ROWS, host_site, hosts) \
     X(LATER, seal_replay) X(LATER, rewinding) \
-    X(LATER, drift) X(LATER, cancelled) X(ROWS, caveat, caveats) HEARTBEAT_NEXT(X) X(REST, )
+    X(LATER, drift) X(LATER, cancelled) X(ROWS, caveat, caveats) \
+    X(WORDS, long_transactions) HEARTBEAT_NEXT(X) X(REST, )
 /* What the neighbouring version to come adds: in the test build alone (docs/development.md, "Two versions"). */
 #ifdef PGMESH_PROTOCOL_NEXT
 #define HEARTBEAT_NEXT(X) X(LATER, next)

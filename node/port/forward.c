@@ -33,6 +33,7 @@ static void note_request(struct port *p, const struct connection *c)
 static void note_bytes(struct port *p, struct connection *c, const struct endpoint *from, size_t n)
 {
     if (from == &c->client) {
+        c->since = c->idle ? p->now : c->since;
         c->idle = false;
         note_request(p, c);
         return;

@@ -68,7 +68,8 @@ struct connection {
     bool draining;    /* a switchover waits for its transaction */
     uint16_t packet_size;
     uint8_t *packet;
-    port_time since, dialed_at;
+    port_time since; /* the start of its wait for a server; once open, of its last transaction */
+    port_time dialed_at;
 };
 TAILQ_HEAD(connection_list, connection);
 

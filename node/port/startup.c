@@ -94,6 +94,7 @@ static void open_connection(struct port *p, struct connection *c)
     TAILQ_INSERT_TAIL(&p->open, c, link);
     c->phase = PHASE_OPEN;
     outage_note_connected(p, c);
+    c->since = p->now;
     forward_bytes(p, c);
 }
 

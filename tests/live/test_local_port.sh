@@ -42,8 +42,12 @@ has_started() { [ "$(grep -c port_listening "$work/log/web.log")" -ge "$1" ]; } 
 
 must 'the relay hands out a token' await 30 fetch_join_token lux
 must 'one option sets the port up' join_host web --local-port 5432 --set local_port_replicas=5433 --set local_port_wait=3s \
-    --set "local_port_listen=localhost,$work/web"
+    --set "local_port_listen=localhost,$work/web" --set "hook=$work/web/hook" --set hook_user=root
 mkdir "$work/web"
+install /dev/stdin "$work/web/hook" <<END
+#!/bin/sh
+[ "\$1" != switchover ] || touch "$work/web/announced"
+END
 start_host web
 must 'localhost leads to the primary on an application host' await 30 reaches web db1
 expect 'and on an observer' await 30 reaches app db1
@@ -97,8 +101,20 @@ expect "the observer's connection survived its crash" not has_ended "$observed"
 
 # ---- a switchover --------------------------------------------------------------------------------------------------------
 
+# These transactions commit only once the switchover has been announced, which the hook of the host reports.
+open_transaction() { # sslmode, value
+    run_in_background web "drain-$1.txt" psql -XAt "host=localhost user=app dbname=app sslmode=$1" -c BEGIN -c "INSERT INTO driver_rows VALUES ($2)" \
+        -c "\\! timeout 60 sh -c 'until [ -e $work/web/announced ]; do sleep 0.02; done'; sleep 0.2" -c COMMIT
+}
+are_open() { [ "$(sql db1 "SELECT count(*) FROM pg_stat_activity WHERE query LIKE '%driver_rows VALUES (-%' AND state = 'idle in transaction'")" = 2 ]; }
+long=$(sql db1 "SELECT pid FROM pg_stat_activity WHERE application_name = 'observed'")
+open_transaction disable -1
+open_transaction require -2
+await 20 are_open
 began=$(wall_ms)
-must 'a switchover succeeds' logged switchover.txt pgmesh_as db1 switchover --to db2
+must 'a switchover succeeds' logged switchover.txt pgmesh_as wit1 switchover --to db2
+expect 'it names the long transaction' grep -q "long transactions are running on db1: pid $long (app, " "$work/log/switchover.txt"
+expect 'running transactions could commit, with and without TLS' test "$(sql db2 'SELECT count(*) FROM driver_rows WHERE n < 0' app)" = 2
 must 'psycopg writes again' await 30 driver_writes_since psycopg "$(wall_ms)"
 expect 'it cost at most one error for each open connection' test "$(driver_errors_since psycopg "$began")" -le 4
 expect 'the observer leads to the new primary' await 20 reaches app db2

@@ -67,6 +67,15 @@ static void notice_slots(struct order *o, const struct view_member *target)
                       "The switchover waits for it, for half of switchover_timeout, and goes on without it then.");
 }
 
+static void notice_long_transactions(struct order *o)
+{
+    const struct view_member *primary = view_find(&o->view, o->view.primary);
+    const char *which = primary == NULL ? "" : json_text(primary->json, "long_transactions");
+    if (*which != '\0')
+        output_notice(&o->x->out, text("long transactions are running on %s: %s", primary->name, which),
+                      "The switchover waits at most two seconds for running transactions, and then aborts them.");
+}
+
 /* Who would take over now, if the person agrees; NULL: return *code. */
 static const char *propose_target(struct order *o, bool yes, int *code)
 {
@@ -126,6 +135,7 @@ int command_switchover(struct inspect *x)
         return switchover_at(x, to, at);
     if ((code = order_open(&order, x)) != EXIT_OK)
         return code;
+    notice_long_transactions(&order);
     if (to == NULL && (to = propose_target(&order, yes, &code)) == NULL) {
         order_close(&order);
         return code;

@@ -73,7 +73,7 @@ struct sight {
     bool votes;
     enum verdict verdict;
     struct pg_report pg;
-    const char *trouble, *collation, *restart_for; /* "": none */
+    const char *trouble, *collation, *restart_for, *long_transactions; /* "": none */
     uint32_t pg_version;             /* 0: not known */
     uint32_t pg_installed;           /* as in struct heartbeat */
     uint32_t sql_seen_ms, outage_ms;
@@ -112,6 +112,7 @@ static void see_self(const struct core *c, struct sight *s)
     s->trouble = s->pg.ready || s->pg.streaming ? "" : p->detail;
     s->collation = p->collation;
     s->restart_for = p->restart_for;
+    s->long_transactions = p->phase == PG_PRIMARY ? p->long_transactions : "";
     s->pg_version = p->version;
     s->pg_installed = p->installed;
     s->outage_ms = notice_outage_ms(c);
@@ -152,6 +153,7 @@ static void see_peer(const struct core *c, int index, instant now, struct sight 
     s->trouble = p->beat.trouble;
     s->collation = p->beat.collation;
     s->restart_for = p->beat.restart_for;
+    s->long_transactions = p->beat.long_transactions;
     s->pg_version = p->beat.pg_version;
     s->pg_installed = p->beat.pg_installed;
 }
@@ -163,6 +165,7 @@ static struct sight see(const struct core *c, member_id id, instant now)
                       .trouble = "",
                       .collation = "",
                       .restart_for = "",
+                      .long_transactions = "",
                       .sql_seen_ms = EVIDENCE_NEVER,
                       .outage_ms = EVIDENCE_NEVER,
                       .quarantine_ms = -1};
@@ -231,6 +234,8 @@ static void add_database(json_t *out, const struct core *c, const struct sight *
     json_object_set_new(out, "collation_version", s->collation[0] ? status_text(s->collation) : json_null());
     json_object_set_new(out, "pending_restart", json_boolean(s->pg.preflight & PREFLIGHT_RESTART));
     json_object_set_new(out, "restart_for", s->restart_for[0] ? status_text(s->restart_for) : json_null());
+    if (s->long_transactions[0])
+        json_object_set_new(out, "long_transactions", status_text(s->long_transactions));
     bool counted = s->connections_max > 0 && (primary || s->pg.phase == PG_RECOVERY);
     json_object_set_new(out, "connections", counted ? json_integer(s->connections) : json_null());
     json_object_set_new(out, "connections_max", counted ? json_integer(s->connections_max) : json_null());

@@ -19,6 +19,7 @@
 #include "node/pg/health/pg_liveness.h"
 #include "node/pg/health/pg_commit_wait.h"
 #include "node/pg/server/pg_conn.h"
+#include "node/pg/server/pg_drain.h"
 #include "node/pg/settings/pg_drift_watch.h"
 #include "node/pg/server/pg_log.h"
 #include "node/pg/health/pg_position.h"
@@ -102,7 +103,8 @@ static void status_close(struct status *s)
  * reading them.  pg_stat_activity is the dearest of them, and is read only when it has something to tell. */
 static const char PREPARE_SQL[] =
     "PREPARE as_primary AS SELECT " AS_PRIMARY ";"
-    "PREPARE as_primary_and_commits AS SELECT (" PG_COMMITS_SQL ") AS oldest, " AS_PRIMARY ";"
+    "PREPARE as_primary_and_commits AS SELECT (" PG_COMMITS_SQL ") AS oldest, (" PG_DRAIN_LONG_SQL ") AS long_transactions, "
+    AS_PRIMARY ";"
     "PREPARE as_standby AS SELECT " AS_STANDBY ";"
     "PREPARE as_standby_and_conflict AS SELECT " PG_SWITCH_HELD_UP " AS held_up, " AS_STANDBY
     " LEFT JOIN pg_stat_get_activity(NULL) s ON s.backend_type = 'startup';"
@@ -244,8 +246,13 @@ static PGresult *ask_primary(struct status *s)
     PGresult *r = ask_with_settings(s, due ? "EXECUTE as_primary_and_commits" : "EXECUTE as_primary");
     if (due)
         s->commits_at = instant_add(fence_now(), span_ms(COMMITS_EVERY_MS));
-    if (due && r)
+    if (due && r) {
         judge_commits(s, pg_conn_text(r, 0, "oldest"));
+        pthread_mutex_lock(&s->h->lock);
+        snprintf(s->h->sample.long_transactions, sizeof s->h->sample.long_transactions, "%s",
+                 pg_conn_text(r, 0, "long_transactions"));
+        pthread_mutex_unlock(&s->h->lock);
+    }
     return r;
 }
 

@@ -13,6 +13,7 @@
 #include "mesh/io/system/procfs.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/server/pg_conn.h"
+#include "node/pg/server/pg_drain.h"
 #include "node/pg/server/pg_conn_cache.h"
 #include "node/pg/server/pg_process.h"
 
@@ -337,6 +338,8 @@ enum pg_outcome pg_stop_cleanly(struct hand *h)
             pg_stop_await_archive(h); /* the stop would wait for the same one, and nobody could write */
         if (hand_phase_now(h) == PG_PRIMARY && !fresh && pg_conn_cache_control(h))
             pg_conn_command(h, h->control, "CHECKPOINT", 60000, true);
+        if (hand_phase_now(h) == PG_PRIMARY && fresh)
+            pg_drain_transactions(h);
         if (atomic_load(&h->interrupt))
             return OUTCOME_AGAIN;
         begin(h);

@@ -318,6 +318,8 @@ START_TEST(drain_lets_transactions_finish_and_holds_the_rest)
 {
     start_with_db1();
     struct session idle = open_session(false, DB1), busy = open_session(false, DB1);
+    run_query(open_session(false, DB1), BYTES(IN_BLOCK)); /* too old to be waited for */
+    advance_clock(5000);
     run_query(busy, BYTES(IN_BLOCK));
     struct port_route r = make_route(5, DB1);
     r.hold_ms = 3000;

@@ -1,0 +1,26 @@
+/* pg_drain.h: the primary's part in draining for a planned switchover.
+ *
+ * Local ports and PgBouncer keep new work away, but a port cannot see transactions inside TLS, and direct
+ * clients have no proxy at all.  So the primary itself gives running transactions a moment before it stops. */
+#ifndef PGMESH_NODE_PG_SERVER_PG_DRAIN_H
+#define PGMESH_NODE_PG_SERVER_PG_DRAIN_H
+
+#define PG_DRAIN_CLIENTS \
+    " FROM pg_stat_activity WHERE backend_type = 'client backend' AND left(usename::text, 6) <> 'pgmesh'"
+
+/* One value in printable ASCII that fits TEXT_SIZE: the two oldest transactions that have run for more than
+ * a second, and how many more there are.  NULL if there is none. */
+#define PG_DRAIN_LONG_SQL \
+    "SELECT string_agg('pid ' || pid || ' (' || regexp_replace(left(usename::text, 12), '[^ -~]', '?', 'g')" \
+    " || ', ' || floor(extract(epoch FROM now() - xact_start)) || ' s)', ', ' ORDER BY xact_start)" \
+    " || coalesce(' and ' || nullif(max(n) - count(*), 0) || ' more', '')" \
+    " FROM (SELECT pid, usename, xact_start, count(*) OVER () AS n" PG_DRAIN_CLIENTS \
+    " AND xact_start < now() - interval '1 s' ORDER BY xact_start LIMIT 2) oldest"
+
+struct hand;
+
+/* Waits for the transactions that are running now, until two seconds after the switchover's checkpoint at
+ * the latest; that includes the time that poolers have already had.  A new goal ends the wait. */
+void pg_drain_transactions(struct hand *h);
+
+#endif
