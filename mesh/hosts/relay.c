@@ -34,6 +34,9 @@ struct served {
     uint64_t digest; /* of all that */
     struct relay_sum sum[RELAY_SITES_MAX];
     uint64_t sums_version;
+    struct relay_outage outage; /* the longest that hosts have reported so far */
+    instant outage_heard;       /* the first report of it */
+    bool outage_settled;
     int passes;  /* of the round that is under way, yet to be made: 2, 1; 0: there is none */
     uint32_t at; /* the next host of the present pass */
 };
@@ -294,6 +297,23 @@ enum hosts_refusal relay_hello(struct relay *r, uint64_t connection, const char 
     return HOSTS_REFUSAL_NONE;
 }
 
+/* Members journal one figure for each term, so the other hosts get a moment to report theirs. */
+static void take_outage(struct served *s, const struct hosts_ping *p, instant now)
+{
+    if (p->outage_term != s->service.term || p->outage_ms > INT32_MAX)
+        return;
+    if (s->outage.term != p->outage_term) {
+        s->outage = (struct relay_outage){.term = p->outage_term};
+        s->outage_heard = now;
+        s->outage_settled = false;
+    }
+    if (s->outage_settled)
+        return;
+    s->outage.ms = p->outage_ms > s->outage.ms ? p->outage_ms : s->outage.ms;
+    s->outage_settled = instant_elapsed_least(now, s->outage_heard).ns >= span_ms(RELAY_OUTAGE_MS).ns;
+    s->sums_version += s->outage_settled;
+}
+
 enum hosts_refusal relay_ping(struct relay *r, uint64_t connection, const struct hosts_ping *p,
                               struct hosts_pong *answer, instant now)
 {
@@ -308,6 +328,8 @@ enum hosts_refusal relay_ping(struct relay *r, uint64_t connection, const struct
             continue;
         struct served *s = &r->cluster[f->cluster];
         answer->digest += s->digest;
+        if (p->outage_term != 0 && p->outage_cluster == i && f->first)
+            take_outage(s, p, now);
         if (f->evidence == p->evidence[i])
             continue;
         sum_count(s, f, -1);
@@ -415,6 +437,12 @@ int relay_sums(const struct relay *r, int cluster, struct relay_sum out[static R
         if (s->sum[i].up > 0)
             out[n++] = s->sum[i];
     return n;
+}
+
+struct relay_outage relay_outage(const struct relay *r, int cluster)
+{
+    const struct served *s = served_at(r, cluster);
+    return s->outage_settled ? s->outage : (struct relay_outage){0};
 }
 
 uint64_t relay_sums_version(const struct relay *r, int cluster)

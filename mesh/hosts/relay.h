@@ -17,6 +17,7 @@ enum {
     RELAY_SITES_MAX =
         8, /* that are told apart in sums; hosts of further sites are in the last one, "others" */
     RELAY_SILENCE_MS = 5000, /* a host that was not heard for so long is gone */
+    RELAY_OUTAGE_MS = 800,   /* for how long reports of an outage are collected */
     RELAY_MESSAGES_MAX = 50  /* of one host within a second; what is above is refused */
 };
 
@@ -80,6 +81,12 @@ bool relay_next(struct relay *r, struct relay_push *push);
 
 /* The sums of a cluster, one for each site that has hosts; how many. */
 int relay_sums(const struct relay *r, int cluster, struct relay_sum out[static RELAY_SITES_MAX]);
+/* The longest outage that the local ports of those hosts measured before a term; term 0: none is known. */
+struct relay_outage {
+    uint64_t term;
+    uint32_t ms;
+};
+struct relay_outage relay_outage(const struct relay *r, int cluster);
 /* Rises with each change of any sum of that cluster. */
 uint64_t relay_sums_version(const struct relay *r, int cluster);
 uint32_t relay_hosts(const struct relay *r); /* that are up */

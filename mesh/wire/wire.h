@@ -184,6 +184,9 @@ struct host_site {
 struct host_sites {
     uint8_t n;
     struct host_site of[HOST_SITES_MAX];
+    /* The longest outage that their local ports measured.  It travels in the heartbeat's outage_ms. */
+    uint64_t outage_term; /* 0: none */
+    uint32_t outage_ms;
 };
 struct heartbeat {
     struct ballot decided, accepted, promised, sealed_for;

@@ -98,6 +98,10 @@ static inline enum pooler_state evidence_pooler(uint8_t evidence)
 struct hosts_ping {
     uint16_t n; /* as many as in its last HELLO over this link, in that order */
     uint8_t evidence[HOST_CLUSTERS_MAX];
+    /* The outage that the local port of one of these clusters measured; they take turns. */
+    uint16_t outage_cluster; /* its position in the HELLO */
+    uint64_t outage_term;    /* the term that ended it; 0: there is none to report */
+    uint32_t outage_ms;
 };
 struct hosts_pong {
     uint64_t digest; /* hosts_digest() of what the relay knows of the same clusters, added up */

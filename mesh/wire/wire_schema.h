@@ -175,7 +175,7 @@
 #define HOSTS_NEWS_FIELDS(X) \
     X(BYTES, cluster.b) X(FLAG, more) X(PART, hosts_service, service) X(LIST, step, steps, n_steps) X(REST, )
 #define HOSTS_PING_FIELDS(X) \
-    X(NUMS, evidence, n) X(REST, )
+    X(NUMS, evidence, n) X(LATER, outage_cluster) X(LATER, outage_term) X(LATER, outage_ms) X(REST, )
 #define HOSTS_PONG_FIELDS(X) \
     X(NUM, digest) X(REST, )
 #define HOSTS_MEMBERS_FIELDS(X) \

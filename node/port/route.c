@@ -10,7 +10,7 @@ enum {
     RETRY_MS = 20,               /* between two attempts on a server that refuses connections */
     RETRY_UNREACHABLE_MS = 5000, /* for a standby that did not answer at all */
     PROBE_MS = 1200,             /* long enough for one lost SYN to be repeated */
-    HOPELESS_MS = 5000, /* a transaction this old is unlikely to end during a drain */
+    HOPELESS_MS = 5000,          /* a transaction this old is unlikely to end during a drain */
     UNFIT_GRACE_MS = 10000       /* standbys drop out briefly after every failover and every bulk load */
 };
 

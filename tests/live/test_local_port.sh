@@ -130,6 +130,8 @@ must 'psycopg writes again after the failover' await 20 driver_writes_since psyc
 say "the slowest insert took $(driver_slowest_since psycopg "$began") ms"
 expect 'that cost at most one error for each open connection' test "$(driver_errors_since psycopg "$began")" -le 4
 expect 'the metrics count the resets' await 10 grep -q '^pgmesh_port_resets_total{cluster="live"} [1-9]' "$work/hosts/web/state/port.prom"
+hosts_reported() { grep -q "before term $(term), as application hosts saw it" "$work/mesh/db1/state/journal"; }
+expect "the outage that the host saw reaches the primary's journal" await 20 hosts_reported
 kill "${DRIVER_PID[psycopg]}"
 
 # ---- no relay, no forwarder, no primary ------------------------------------------------------------------------------------

@@ -289,7 +289,7 @@ static void layout_members(struct doctor *d, const struct view *all)
                    "a commit may be in one site only: when that is lost, nobody takes over without an operator",
                    "\"pgmesh durability sites 2\": each commit then waits for a standby in another site.");
     if (n_observers == 0)
-        doctor_say(d, "layout", FINDING_NOTE, "no observer: nobody measures outages as applications see them",
+        doctor_say(d, "layout", FINDING_NOTE, "no observer: outages are measured only while applications use a local port",
                    "Make an application host a member with the role observer.");
 }
 

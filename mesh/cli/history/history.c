@@ -29,7 +29,8 @@ static void row(struct table *t, const json_t *one)
     table_cell(t, TONE_PLAIN, "%s", json_text(one, "kind"));
     table_cell(t, TONE_PLAIN, "%s%s%s", from, *from == '\0' ? "" : " → ", *to == '\0' ? "nobody" : to);
     table_cell(t, TONE_PLAIN, "%lld", json_number(one, "timeline", 0));
-    table_cell(t, TONE_PLAIN, "%s", summary_outage(one));
+    bool unmeasured = *from != '\0' && json_number(one, "outage_ms", -1) < 0;
+    table_cell(t, TONE_PLAIN, "%s", unmeasured ? "not measured" : summary_outage(one));
     table_cell(t, TONE_PLAIN, "%s", summary_lost(one));
     table_cell(t, TONE_PLAIN, "%s", summary_ready(one));
     table_cell(t, TONE_FAINT, "%s", json_text(one, "reason"));

@@ -40,7 +40,7 @@ static void summary(const struct why *w, const struct why_measured *m)
     row(to, "Real RTO",
         m->outage_ms >= 0
             ? text("%.2f s without a primary, as %s saw it", (double)m->outage_ms / 1000, m->observer)
-        : m->ready_us >= 0 ? text("not measured by an observer; writable %.2f s after the decision",
+        : m->ready_us >= 0 ? text("not measured; writable %.2f s after the decision",
                                   (double)(m->ready_us - m->decided_us) / 1e6)
                            : "not measured");
     row(to, "Real RPO", why_lost(w, m));

@@ -222,7 +222,7 @@ static void print_times(const struct why *w)
         output_field(&w->x->out, "cost", "no primary for %.2f s, as %s saw it · %s",
                      (double)m.outage_ms / 1000, m.observer, why_lost(w, &m));
     else
-        output_field(&w->x->out, "cost", "no observer told how long · %s", why_lost(w, &m));
+        output_field(&w->x->out, "cost", "outage not measured · %s", why_lost(w, &m));
     why_phases(&m, &l);
     if (l.n > 0)
         output_field(&w->x->out, "time", "%s", l.s);

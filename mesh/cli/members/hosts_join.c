@@ -429,7 +429,7 @@ static void report_join(const struct joining *j)
     else
         output_text(out, 2, "Nothing has changed: this host follows cluster %s.", j->door.name);
     if (!out->json && j->local_port != 0)
-        output_text(out, 2, "Port %u of this host leads to the primary.", j->local_port);
+        output_text(out, 2, "Applications reach the primary through port %u of this host.", j->local_port);
 }
 
 int hosts_join(struct inspect *x, const struct hosts_asked *a, char *line)

@@ -191,6 +191,7 @@ void heartbeat_take_hosts(struct core *c, const struct host_sites *hosts)
 {
     enum pooler_state before = pooler_now(c);
     c->hosts = *hosts;
+    notice_hosts_outage(c);
     if (pooler_now(c) != before)
         c->speech.beat_now = true;
 }

@@ -31,7 +31,7 @@
     X(max_loss_kb,     NUMBER, "the setting max_loss") \
     X(member,          TEXT,   "the member that the event is about") \
     X(missing_bytes,   NUMBER, "WAL of the primary that this standby lacks") \
-    X(observer,        TEXT,   "the member that measured the outage") \
+    X(observer,        TEXT,   "the observer that measured the outage, or the words: application hosts") \
     X(operation,       TEXT,   "restart or switchover") \
     X(operator,        TEXT,   "the operator who signed the command") \
     X(opinions,        TEXT,   "each voter's verdict on the primary") \
@@ -131,7 +131,7 @@
       "A new term was decided.", \
       "term {term}: primary {primary} on timeline {timeline}") \
     X(OUTAGE, "+outage", INFO, "outage_ms term observer", \
-      "An observer measured how long no primary accepted writes.", \
+      "An observer or the local ports measured how long no primary accepted writes.", \
       "{outage_ms} ms without a primary before term {term}, measured by {observer}") \
     X(GAP, "+gap", INFO, "gap_bytes former primary lsn", \
       "How much WAL the previous primary had reported beyond the start of the new timeline.", \

@@ -47,9 +47,11 @@ uint32_t notice_rtt_us(const struct core *c, int i)
 
 /* ---- what applications saw --------------------------------------------------------------------------------------- */
 
+/* A witness measures nothing itself, and only passes on what the hosts of its relay report. */
 static void say_outage(struct core *c, member_id observer, uint32_t ms)
 {
-    event_emit(c, EV_OUTAGE, .outage_ms = ms, .term = decided(c)->term, .observer = member_name(c, observer));
+    bool relayed = c->members[member_index(c, observer)].role == ROLE_WITNESS;
+    event_emit(c, EV_OUTAGE, .outage_ms = ms, .term = decided(c)->term, .observer = relayed ? "application hosts" : member_name(c, observer));
 }
 
 /* An observer: the first answer of a new term's primary ends an outage that began with the last answer of the old one. */
@@ -73,6 +75,16 @@ void notice_sample(struct core *c)
     }
 }
 
+void notice_hosts_outage(struct core *c)
+{
+    struct notice *n = &c->notice;
+    if (c->hosts.outage_term == 0 || c->hosts.outage_term != decided(c)->term || n->outage_term >= c->hosts.outage_term)
+        return;
+    n->outage_term = c->hosts.outage_term;
+    n->outage_ms = c->hosts.outage_ms;
+    say_outage(c, c->self, n->outage_ms);
+}
+
 uint32_t notice_outage_ms(const struct core *c)
 {
     const struct notice *n = &c->notice;
@@ -84,7 +96,7 @@ void notice_outage(struct core *c, int i)
 {
     struct peer *p = &c->peers[i];
     uint64_t term = decided(c)->term;
-    if (c->members[i].role != ROLE_OBSERVER || p->beat.outage_ms == EVIDENCE_NEVER ||
+    if (c->members[i].role == ROLE_DATABASE || p->beat.outage_ms == EVIDENCE_NEVER ||
         p->beat.decided_term != term || p->outage_term == term)
         return;
     p->outage_term = term;

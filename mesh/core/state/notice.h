@@ -11,6 +11,8 @@ uint32_t notice_rtt_us(const struct core *c, int i);
 void notice_sample(struct core *c);
 /* What our heartbeat says: EVIDENCE_NEVER, or the outage before the decided term, as we (an observer) saw it. */
 uint32_t notice_outage_ms(const struct core *c);
+/* Takes the outage that the hosts of our relay measured, unless we measured one ourselves. */
+void notice_hosts_outage(struct core *c);
 void notice_outage(struct core *c, int i);
 /* Our verdict would promise a takeover; those of a quorum would. */
 void notice_considered(struct core *c, bool would, bool agree);

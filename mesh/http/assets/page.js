@@ -82,7 +82,7 @@ function links(o) {
 /* ---- the past ---- */
 
 const change = c => make('li', [when(c.at), make('b', (c.from ? c.from + ' → ' : '') + (c.to || 'nobody')), c.kind,
-  !c.from ? '' : make('span', c.outage === '–' ? 'outage not observed' : 'outage ' + c.outage, 'outage'),
+  !c.from ? '' : make('span', c.outage === '–' ? 'outage not measured' : 'outage ' + c.outage, 'outage'),
   c.lost === '–' ? '' : make('span', 'lost: ' + c.lost), make('span', c.reason, 'faint')]);
 const event = e => make('li', [when(e.at), make('b', e.name), make('span', e.text)]);
 

@@ -104,6 +104,8 @@ json_t *station_hosts_answer(struct station *s, const json_t *request, instant n
         if (!read_site(&hosts.of[hosts.n++], one))
             return json_pack("{s:s}", "error", "a site has a name and counts");
     }
+    if (read_count(request, "outage_ms", &hosts.outage_ms) && hosts.outage_ms != EVIDENCE_NEVER)
+        hosts.outage_term = (uint64_t)json_number(request, "outage_term", 0);
     s->hosts_until = instant_add(now, span_ms(SUMS_KEPT_MS));
     tell_core(s, &hosts, now);
     return json_pack("{s:i}", "sites", (int)hosts.n);

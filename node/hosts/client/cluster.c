@@ -217,6 +217,16 @@ uint8_t followed_evidence(const struct followed *f)
                          local_port_pooler_state(f->port, routes_pooler(f->routes)));
 }
 
+void followed_add_outage(const struct followed *f, uint16_t position, struct hosts_ping *ping)
+{
+    struct port_report report = local_port_report(f->port);
+    if (report.outage_term == 0 || report.outage_term != f->follow.route.term || report.outage_ms > INT32_MAX)
+        return;
+    ping->outage_cluster = position;
+    ping->outage_term = report.outage_term;
+    ping->outage_ms = (uint32_t)report.outage_ms;
+}
+
 static void on_request(void *arg, control_client client, struct json_t *request, instant now)
 {
     const struct followed *f = arg;

@@ -381,6 +381,12 @@ static void send_ping(struct host *h, struct link *l)
     p.n = (uint16_t)l->n;
     for (int i = 0; i < l->n; i++)
         p.evidence[i] = followed_evidence(h->of[l->clusters[i]]);
+    p.outage_cluster = 0;
+    p.outage_term = p.outage_ms = 0;
+    for (int i = 0; i < l->n && p.outage_term == 0; i++) {
+        l->outage_turn = (uint16_t)((l->outage_turn + 1) % l->n);
+        followed_add_outage(h->of[l->clusters[l->outage_turn]], l->outage_turn, &p);
+    }
     link_send(l, h->out, wire_put_hosts_ping(h->out, &p));
 }
 

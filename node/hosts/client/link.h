@@ -14,6 +14,7 @@ struct link {
     zsock_t *socket, *events;
     bool lost; /* given up: whoever wants that relay again needs another connection */
     struct session session;
+    uint16_t outage_turn; /* the position whose outage was reported last */
     /* Which clusters it is for, by the caller's numbers, in the order of the last HELLO. */
     int n;
     uint16_t clusters[HOST_CLUSTERS_MAX];

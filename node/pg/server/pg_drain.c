@@ -18,7 +18,8 @@ enum { DRAIN_MS = 2000, LOOK_MS = 10, ASK_MS = 1000 };
 
 void pg_drain_transactions(struct hand *h)
 {
-    int64_t quarter = h->config->core.switchover_timeout_ms / 4, most = quarter < DRAIN_MS ? quarter : DRAIN_MS;
+    int64_t quarter = h->config->core.switchover_timeout_ms / 4,
+            most = quarter < DRAIN_MS ? quarter : DRAIN_MS;
     instant began = fence_now();
     while (hand_ms_since(h->checkpointed) < most && !atomic_load(&h->interrupt) && pg_conn_cache_control(h)) {
         char sql[512];

@@ -292,6 +292,34 @@ START_TEST(as_many_clusters_as_there_may_be)
 }
 END_TEST
 
+static void report_outage(uint64_t connection, uint64_t term, uint32_t ms)
+{
+    static struct hosts_ping p;
+    struct hosts_pong pong;
+    p = (struct hosts_ping){.n = 1, .outage_term = term, .outage_ms = ms};
+    ck_assert_int_eq(relay_ping(r, connection, &p, &pong, now), HOSTS_REFUSAL_NONE);
+}
+
+START_TEST(the_longest_outage_of_the_current_term_is_passed_on)
+{
+    const struct cluster_id id = cluster_of(0);
+    begin(10);
+    relay_cluster_add(r, &id);
+    greet(11, "fra", 0, 0, true);
+    greet(12, "fra", 0, 0, true);
+    tell(0, 5, true);
+    report_outage(11, 5, 700);
+    report_outage(12, 5, 900);
+    report_outage(12, 4, 5000);
+    ck_assert_uint_eq(relay_outage(r, 0).term, 0);
+    uint64_t version = relay_sums_version(r, 0);
+    pass(1000);
+    report_outage(11, 5, 700);
+    ck_assert(relay_outage(r, 0).term == 5 && relay_outage(r, 0).ms == 900);
+    ck_assert_uint_gt(relay_sums_version(r, 0), version);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("hosts_relay");
@@ -301,6 +329,7 @@ int main(void)
     tcase_add_test(tcase, a_pong_tells_whether_anything_is_missing);
     tcase = suite_case(suite, "hosts");
     tcase_add_test(tcase, sums_by_site);
+    tcase_add_test(tcase, the_longest_outage_of_the_current_term_is_passed_on);
     tcase_add_test(tcase, sites_beyond_those_that_are_told_apart);
     tcase_add_test(tcase, hosts_beyond_its_size_are_refused_and_silent_ones_make_room);
     tcase_add_test(tcase, a_flood_is_refused_for_the_rest_of_the_second);

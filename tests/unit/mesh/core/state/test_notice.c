@@ -87,6 +87,18 @@ START_TEST(what_an_observer_measured_is_noted_once)
 }
 END_TEST
 
+START_TEST(a_witness_passes_on_what_its_hosts_measured_in_this_term)
+{
+    struct rig *r = rig_running(W1);
+    r->core->hosts = (struct host_sites){.outage_term = RIG_TERM - 1, .outage_ms = 500};
+    notice_hosts_outage(r->core);
+    ck_assert_uint_eq(notice_outage_ms(r->core), EVIDENCE_NEVER);
+    r->beat[W2].outage_ms = 640;
+    rig_run(r, 100);
+    ck_assert_msg(rig_said(r, "+outage: outage_ms=640 term=3 observer=application hosts"), "%s", r->events);
+}
+END_TEST
+
 START_TEST(an_outage_of_another_term_is_not_noted)
 {
     struct rig *r = rig_running(DB2);
@@ -200,6 +212,7 @@ int main(void)
     tcase = suite_case(suite, "outages");
     tcase_add_test(tcase, an_observer_measures_an_outage);
     tcase_add_test(tcase, what_an_observer_measured_is_noted_once);
+    tcase_add_test(tcase, a_witness_passes_on_what_its_hosts_measured_in_this_term);
     tcase_add_test(tcase, an_outage_of_another_term_is_not_noted);
     tcase = suite_case(suite, "considered");
     tcase_add_test(tcase, a_refused_takeover_tells_who_answered_what);
