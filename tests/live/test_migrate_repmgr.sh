@@ -92,6 +92,7 @@ expect 'it is refused' await 30 grep -q "the directory to adopt is a standby's" 
 expect 'and PostgreSQL goes on as before' eval 'writes_flow && streaming 2 && [ "$(serving)" = "$was" ]'
 step back-stop db1 db2 db3
 step back-stop-witness wit1 wit2
+for name in db1 db2 db3; do at "$name" pgmesh-member release "$name" >/dev/null; done
 for name in db1 db2 db3 wit1 wit2; do at "$name" sh -c 'rm -rf /etc/pgmesh/* /var/lib/pgmesh/* /root/orders'; done
 expect 'nor when the members are gone again' eval 'writes_flow && streaming 2'
 
