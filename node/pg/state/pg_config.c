@@ -162,9 +162,13 @@ static void put_upstream(struct text *t, const struct config *c, const struct ha
     pg_tls_put_word(t, "port", ports);
 }
 
+/* For the connection between a standby and its primary alone: either side of logical replication may be busy for longer. */
+#define WAL_TIMEOUT   "5s"
+#define SENDER_OPTION "-c wal_sender_timeout=" WAL_TIMEOUT
+
 /* One connection at a time can use a standby's slot.  So the one that a network has swallowed must end soon on the primary's side,
  * too, or none is let in over the other network. */
-static const char WALSENDER_OPTIONS[] = "-c tcp_user_timeout=1500 -c tcp_keepalives_idle=1"
+static const char WALSENDER_OPTIONS[] = SENDER_OPTION " -c tcp_user_timeout=1500 -c tcp_keepalives_idle=1"
                                         " -c tcp_keepalives_interval=1 -c tcp_keepalives_count=2";
 
 void pg_config_conninfo(struct text *t, const struct config *c, const struct pg_config_state *s)
@@ -180,8 +184,7 @@ void pg_config_conninfo(struct text *t, const struct config *c, const struct pg_
              " connect_timeout=2 keepalives=1 keepalives_idle=1 keepalives_interval=1 keepalives_count=3"
              " tcp_user_timeout=%d",
              pg_network_is_choice(s->upstream) ? 1500 : 3000);
-    if (pg_network_is_choice(s->upstream))
-        pg_tls_put_word(t, "options", WALSENDER_OPTIONS);
+    pg_tls_put_word(t, "options", pg_network_is_choice(s->upstream) ? WALSENDER_OPTIONS : SENDER_OPTION);
 }
 
 static void put_conninfo_setting(struct text *t, const struct config *c, const struct pg_config_state *s)
@@ -415,6 +418,8 @@ size_t pg_config_text(char *out, size_t size, const struct config *c, member_id 
     if (s->sealed)
         put_setting(&t, "restore_command", "");
     put_conninfo_setting(&t, c, s);
+    if (s->upstream && !s->sealed)
+        put_setting(&t, "wal_receiver_timeout", WAL_TIMEOUT);
     pg_config_slot(slot, self);
     put_setting(&t, "primary_slot_name", s->upstream && !s->sealed ? slot : "");
     put_setting(&t, "synchronous_standby_names", names);
