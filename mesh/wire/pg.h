@@ -65,6 +65,7 @@ enum preflight {
     PREFLIGHT_CERTIFICATE = 1 << 21, /* a certificate by which databases know each other ends soon, or has ended */
     PREFLIGHT_RELOAD = 1 << 22,      /* it does not apply what pgmesh writes, so it could be neither sealed nor promoted */
     PREFLIGHT_CATALOG_LOCK = 1 << 23, /* new sessions wait for a lock on a system catalog */
+    PREFLIGHT_SLOT_XMIN = 1 << 27,   /* the slot of an absent standby holds VACUUM back on the primary */
 };
 /* Those that bar a promotion. */
 #define PREFLIGHT_BARS \

@@ -182,6 +182,8 @@ static const char question[] =
     " 'copy', COALESCE((to_jsonb(s) ->> 'synced')::bool, false), 'bytes', CASE WHEN pg_is_in_recovery()"
     " THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END - restart_lsn))"
     " FROM pg_replication_slots s WHERE slot_name !~ '^pgmesh_' AND NOT temporary), '[]'::json),"
+    "'xmin_slots', (SELECT string_agg(slot_name || ' (' || age(xmin) || ' transactions)', ', ' ORDER BY slot_name)"
+    " FROM pg_replication_slots WHERE NOT active AND xmin IS NOT NULL AND NOT pg_is_in_recovery()),"
     "'collations', COALESCE((SELECT json_agg(c) FROM (SELECT datname AS database, datcollversion AS built,"
     " pg_database_collation_actual_version(oid) AS here, count(*) OVER () AS all FROM pg_database"
     " WHERE datallowconn AND NOT datistemplate AND datcollversion <> pg_database_collation_actual_version(oid)"
@@ -407,6 +409,10 @@ static void settings_slots(struct doctor *d, const json_t *a)
     bool standby = json_flag(a, "recovery");
     size_t i;
     json_t *one;
+    if (*json_text(a, "xmin_slots") != '\0')
+        say(d, FINDING_WARN,
+            text("replication slots of absent standbys hold VACUUM back: %s", json_text(a, "xmin_slots")),
+            "Start the standby. If it is gone for good, \"pgmesh member remove\" drops its slot.");
     json_array_foreach(json_object_get(a, "slots"), i, one)
     {
         const char *name = json_text(one, "name"), *kept = text_bytes(json_number(one, "bytes", 0));

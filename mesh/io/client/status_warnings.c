@@ -14,6 +14,7 @@ enum concern {
     ARCHIVE_GAP,
     CONNECTIONS,
     SLOTS,
+    VACUUM,
     CONFIGURATION,
     RELOAD,
     CATALOG_LOCK,
@@ -40,6 +41,9 @@ static const struct {
     [CONNECTIONS] = {"connections", true, false,
                      "hardly any connection is left: pools are larger than max_connections, or leak"},
     [SLOTS] = {"slot_wal", false, false, "a replication slot keeps WAL that nobody fetches"},
+    [VACUUM] = {"slot_xmin", true, false,
+                "the replication slot of an absent standby holds VACUUM back (hot_standby_feedback): start "
+                "that standby, or remove it"},
     [CONFIGURATION] = {"configuration", false, false,
                        "PostgreSQL would not start again with its configuration"},
     [RELOAD] = {"reload", false, false, "PostgreSQL does not apply the settings that pgmesh writes"},

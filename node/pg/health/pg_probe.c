@@ -413,6 +413,7 @@ static void preflight(struct status *s, enum pg_phase phase)
     bits |= atomic_load(&h->archive_far) ? PREFLIGHT_ARCHIVE_FAR : 0;
     bits |= atomic_load(&h->archive_gap) ? PREFLIGHT_ARCHIVE_GAP : 0;
     bits |= atomic_load(&h->conf_refused) ? PREFLIGHT_CONFIGURATION : 0;
+    bits |= phase == PG_PRIMARY && atomic_load(&h->slots_hold_vacuum) ? PREFLIGHT_SLOT_XMIN : 0;
     bits |= atomic_load(&h->slots_lack) ? PREFLIGHT_SLOTS : 0;
     bool few = pg_conn_number(r, 0, "clients") * 10 >= pg_conn_number(r, 0, "c") * 9;
     bits |= phase == PG_PRIMARY && few ? PREFLIGHT_CONNECTIONS : 0;

@@ -87,34 +87,73 @@ bool pg_slots_leave(struct hand *h)
 
 /* ---- the mesh's own -------------------------------------------------------------------------------------------------- */
 
+/* The position among the members of the database for which that slot is kept; -1 if there is none, or none any more. */
+static int find_reader(const struct hand *h, const char *name)
+{
+    char slot[PG_APPLICATION_SIZE];
+    uint32_t removed = atomic_load(&h->members_removed);
+    for (unsigned i = 0; i < h->setup.n_members; i++) {
+        const struct hand_member *m = &h->setup.members[i];
+        pg_config_slot(slot, m->id);
+        if (strcmp(slot, name) == 0 && m->id != h->setup.self && m->pg.host[0] && !(removed >> i & 1))
+            return (int)i;
+    }
+    return -1;
+}
+
+/* A standby that is only restarted is back before the third look. */
+static void watch_vacuum(struct hand *h, uint32_t holding)
+{
+    uint32_t long_held = holding & h->slots_holding[0] & h->slots_holding[1];
+    uint32_t before = atomic_exchange(&h->slots_hold_vacuum, long_held);
+    h->slots_holding[1] = h->slots_holding[0];
+    h->slots_holding[0] = holding;
+    for (unsigned i = 0; i < h->setup.n_members; i++)
+        if ((long_held & ~before) >> i & 1)
+            log_event(
+                LOG_LEVEL_WARNING, "slot_holds_vacuum",
+                "the replication slot of %s keeps VACUUM from removing dead rows until %s streams again or "
+                "is removed",
+                h->setup.members[i].name, h->setup.members[i].name);
+}
+
 void pg_slots_keep(struct hand *h)
 {
     char sql[256], slot[PG_APPLICATION_SIZE];
+    uint32_t there = 0, holding = 0;
     PGresult *have = pg_conn_query(h, pg_conn_cache_control(h),
-                                   "SELECT slot_name, wal_status = 'lost' OR (pg_is_in_recovery()"
-                                   " AND NOT active AND restart_lsn IS NOT NULL) AS stale"
-                                   " FROM pg_replication_slots WHERE slot_name LIKE 'pgmesh\\_%'",
+                                   "SELECT slot_name, active, wal_status = 'lost' OR (pg_is_in_recovery()"
+                                   " AND NOT active AND restart_lsn IS NOT NULL) AS stale,"
+                                   " NOT active AND xmin IS NOT NULL AND NOT pg_is_in_recovery() AS holds"
+                                   " FROM pg_replication_slots"
+                                   " WHERE slot_name ~ '^pgmesh_[1-9][0-9]*$' AND slot_type = 'physical'",
                                    ASK_MS, true);
     if (PQresultStatus(have) != PGRES_TUPLES_OK) {
         PQclear(have);
         return;
     }
-    for (unsigned i = 0; i < h->setup.n_members; i++) {
-        if (h->setup.members[i].id == h->setup.self || !h->setup.members[i].pg.host[0])
-            continue;
-        bool there = false;
-        pg_config_slot(slot, h->setup.members[i].id);
-        for (int row = 0; row < PQntuples(have); row++) {
-            if (strcmp(pg_conn_text(have, row, "slot_name"), slot) != 0)
-                continue;
-            there = !pg_conn_bool(have, row, "stale");
-            snprintf(sql, sizeof sql, "DROP_REPLICATION_SLOT %s", slot);
-            if (!there)
-                pg_conn_command(h, pg_conn_cache_walsender(h), sql, ASK_MS, true);
-        }
-        snprintf(sql, sizeof sql, "CREATE_REPLICATION_SLOT %s PHYSICAL", slot);
-        if (!there)
+    for (int row = 0; row < PQntuples(have); row++) {
+        const char *name = pg_conn_text(have, row, "slot_name");
+        int reader = find_reader(h, name);
+        snprintf(sql, sizeof sql, "DROP_REPLICATION_SLOT %s", name);
+        if (reader < 0) {
+            if (!pg_conn_bool(have, row, "active") &&
+                pg_conn_command(h, pg_conn_cache_walsender(h), sql, ASK_MS, true))
+                log_event(LOG_LEVEL_INFO, "slot_removed",
+                          "replication slot \"%s\" is dropped: its standby is no member any more", name);
+        } else if (pg_conn_bool(have, row, "stale")) {
             pg_conn_command(h, pg_conn_cache_walsender(h), sql, ASK_MS, true);
+        } else {
+            there |= 1u << reader;
+            holding |= pg_conn_bool(have, row, "holds") ? 1u << reader : 0;
+        }
     }
     PQclear(have);
+    for (unsigned i = 0; i < h->setup.n_members; i++) {
+        pg_config_slot(slot, h->setup.members[i].id);
+        snprintf(sql, sizeof sql, "CREATE_REPLICATION_SLOT %s PHYSICAL", slot);
+        if (!(there >> i & 1) && find_reader(h, slot) >= 0)
+            pg_conn_command(h, pg_conn_cache_walsender(h), sql, ASK_MS, true);
+    }
+    watch_vacuum(h, holding);
 }

@@ -15,7 +15,8 @@
 
 struct hand;
 
-/* The mesh's own.  On standbys they hold no WAL: one left from a time as primary is made anew, as is a lost one. */
+/* The mesh's own.  On standbys they hold no WAL: one left from a time as primary is made anew, as is a lost one.  That of a
+ * removed member is dropped, and one that holds VACUUM back for an absent standby is reported. */
 void pg_slots_keep(struct hand *h);
 
 /* Our server is about to follow another one, stopped or running: drops its logical slots where they would do harm.  False: one is

@@ -102,6 +102,8 @@ struct hand {
     _Atomic bool archive_gap;  /* and lacks WAL that nobody has */
     _Atomic bool conf_refused; /* PostgreSQL runs, and would not start again with its configuration */
     _Atomic bool slots_lack;   /* a standby without the copy of a logical slot; a primary with one that stays behind */
+    _Atomic uint32_t members_removed;   /* bit i: setup.members[i] has left the cluster */
+    _Atomic uint32_t slots_hold_vacuum; /* bit i: its slot has held VACUUM back for a while, in its absence */
     _Atomic bool refused_news; /* PostgreSQL refused what our roles may do: they want to be put right */
     _Atomic bool socket_gone;  /* PostgreSQL's socket is not to be had: we ask over TCP */
     pthread_t threads[HAND_THREADS];
@@ -121,6 +123,7 @@ struct hand {
     instant stop_slow; /* when a stop that takes long was last looked at; never: not yet */
     int failures;
     struct hand_told told;
+    uint32_t slots_holding[2]; /* whose slots held VACUUM back at the last two looks */
     instant slots_at; /* when the named slots were last looked after */
     struct pg_patience patience; /* with copies that failed */
     instant
