@@ -66,6 +66,7 @@ enum preflight {
     PREFLIGHT_RELOAD = 1 << 22,      /* it does not apply what pgmesh writes, so it could be neither sealed nor promoted */
     PREFLIGHT_CATALOG_LOCK = 1 << 23, /* new sessions wait for a lock on a system catalog */
     PREFLIGHT_SLOT_XMIN = 1 << 27,   /* the slot of an absent standby holds VACUUM back on the primary */
+    PREFLIGHT_ARCHIVE_FOREIGN = 1 << 28, /* a primary's archive has a timeline that is not the cluster's */
 };
 /* Those that bar a promotion. */
 #define PREFLIGHT_BARS \
@@ -113,6 +114,12 @@ enum pg_goal_kind {
 };
 const char *pg_goal_name(enum pg_goal_kind k);
 
+/* The timelines of the record's history: the cluster's own, as far back as it remembers. */
+struct pg_lineage {
+    uint8_t n;
+    uint32_t timelines[HISTORY_MAX];
+};
+
 struct pg_goal {
     uint64_t seq; /* rises with every goal of this start; samples repeat it */
     enum pg_goal_kind kind;
@@ -138,6 +145,7 @@ struct pg_goal {
     lsn_t certified;      /* PROMOTE, and SEAL of the same directory: where the record has `timeline` begin */
     member_id fetch_from; /* SEAL: another sealed standby, whose WAL is copied up to fetch_to */
     lsn_t fetch_to;
+    struct pg_lineage lineage; /* a standby's */
     uint8_t n_slots; /* members for which a physical slot is kept (primary) */
     member_id slots[DATABASES_MAX];
 };

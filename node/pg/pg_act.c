@@ -8,6 +8,7 @@
 #include "mesh/io/system/log.h"
 #include "node/pg/replication/pg_by_hand.h"
 #include "node/pg/settings/pg_admission.h"
+#include "node/pg/archive/pg_archive_timeline.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/archive/pg_archive.h"
 #include "node/pg/bootstrap/pg_clone.h"
@@ -203,6 +204,7 @@ static enum pg_outcome start_standby(struct hand *h, bool sealed)
     pg_standby_limits_of_standby(h, &s);
     if (s.upstream && !pg_slots_leave(h))
         return hand_fail(h, "a logical replication slot could not be dropped");
+    pg_archive_timeline_set_aside(h);
     pg_promote_clean_history(h);
     if (!sealed)
         pg_delayed_drop(h);

@@ -266,6 +266,8 @@ static void goal_standby(struct core *c, const struct record *r, struct pg_goal 
     g->term = r->term;
     g->timeline = r->timeline;
     g->upstream = r->primary;
+    for (int i = 0; i < r->n_history; i++)
+        g->lineage.timelines[g->lineage.n++] = r->history[i].timeline;
     g->delayed = c->set.delay_ms != 0 && !counted(c, r);
     if (s->phase == PG_NONE || r->primary == MEMBER_NONE || r->system_id == 0) {
         g->kind = GOAL_KEEP;

@@ -12,6 +12,7 @@ enum concern {
     ARCHIVE,
     ARCHIVE_FAR,
     ARCHIVE_GAP,
+    ARCHIVE_FOREIGN,
     CONNECTIONS,
     SLOTS,
     VACUUM,
@@ -38,6 +39,9 @@ static const struct {
          "server is lost, WAL will be missing in the archive"},
     [ARCHIVE_GAP] = {"archive_gap", true, false,
                      "WAL is missing in the archive, and no server has it: make a base backup now"},
+    [ARCHIVE_FOREIGN] = {"archive_foreign", true, false,
+                         "the archive has a timeline that is not this cluster's, and a restore would follow "
+                         "it: remove its files, or switch over"},
     [CONNECTIONS] = {"connections", true, false,
                      "hardly any connection is left: pools are larger than max_connections, or leak"},
     [SLOTS] = {"slot_wal", false, false, "a replication slot keeps WAL that nobody fetches"},

@@ -8,6 +8,7 @@
 #include <time.h>
 
 #include "mesh/io/system/log.h"
+#include "node/pg/archive/pg_archive_timeline.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/archive/pg_archive_gap.h"
 #include "node/pg/archive/pg_archive_duplicate.h"
@@ -19,6 +20,7 @@
 #include "node/pg/server/pg_wal_status.h"
 
 enum {
+    TIMELINES_MS = 10000,
     TURN_MS = 1000,
     ASK_MS = 1000,
     REST_MAX_MS = 10000, /* between two questions while the primary's archive stands still */
@@ -48,6 +50,7 @@ static member_id followed; /* the upstream that was seen last, whether it has an
 /* The thread's own. */
 struct archive {
     struct hand *h;
+    instant timelines_at; /* when the archive is next asked for timelines above ours */
     struct wal_folder wal;
     enum pg_phase phase;
     instant since; /* in this phase */
@@ -290,7 +293,8 @@ static uint32_t find_archived_bytes(struct hand *h)
 {
     struct pg_config_state s = {.nobody = true};
     struct pg_control control;
-    PGresult *r = h->seal.sessionless ? NULL : pg_conn_query(h, pg_conn_cache_control(h), OWN_SQL, ASK_MS, true);
+    PGresult *r =
+        h->seal.sessionless ? NULL : pg_conn_query(h, pg_conn_cache_control(h), OWN_SQL, ASK_MS, true);
     bool known = PQresultStatus(r) == PGRES_TUPLES_OK;
     uint32_t bytes = pg_conn_bool(r, 0, "archives") ? (uint32_t)pg_conn_number(r, 0, "bytes") : 0;
     PQclear(r);
@@ -484,12 +488,18 @@ static void run_turn(struct archive *a)
         a->settled = false;
         a->asked = a->watched = instant_never();
         a->rest_ms = TURN_MS;
+        a->timelines_at = instant_add(a->since, span_ms(TIMELINES_MS));
+        atomic_store(&a->h->archive_foreign, false);
     }
     bool asked = (phase == PG_PRIMARY || phase == PG_RECOVERY) && (a->known || ask_own(a));
     if (hand_ms_since(a->watched) >= WATCH_MS)
         watch_backlog(a, asked && phase == PG_PRIMARY);
     if (!asked)
         return;
+    if (instant_due_any(fence_now(), a->timelines_at)) {
+        pg_archive_timeline_look(a->h, phase == PG_PRIMARY);
+        a->timelines_at = instant_add(fence_now(), span_ms(TIMELINES_MS));
+    }
     if (phase == PG_PRIMARY || !a->archives) /* a primary removes nothing that is not archived */
         hold_wal(a, false);
     if (phase == PG_RECOVERY && a->archives)

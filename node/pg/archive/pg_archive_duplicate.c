@@ -112,7 +112,7 @@ static bool is_same(const char *one, const char *other)
 
 enum { LACKS_IT, HAS_IT, HAS_ANOTHER };
 
-static int ask_archive(struct hand *h, const char *restore_command, const char *name)
+static int ask_archive(struct hand *h, const char *restore_command, const char *name, int limit_ms)
 {
     static const char *const nothing_more[] = {NULL};
     static struct pg_run run; /* the thread's alone */
@@ -126,13 +126,18 @@ static int ask_archive(struct hand *h, const char *restore_command, const char *
                         .args = {"-c", "cd \"$1\" && eval \"$2\"", "sh", h->config->data_dir, command, NULL},
                         .environment = nothing_more,
                         .lasting = true,
-                        .limit_ms = FETCH_MS};
+                        .limit_ms = limit_ms};
     unlink(fetched);
     int status = pg_run(h, &run), has = LACKS_IT;
     if (status == 0 && access(fetched, F_OK) == 0)
         has = is_same(fetched, here) ? HAS_IT : HAS_ANOTHER;
     unlink(fetched);
     return has;
+}
+
+bool pg_archive_duplicate_fetches(struct hand *h, const char *restore_command, const char *name, int limit_ms)
+{
+    return ask_archive(h, restore_command, name, limit_ms) != LACKS_IT;
 }
 
 /* ---- the file that is refused ---------------------------------------------------------------------------------------------- */
@@ -173,7 +178,7 @@ void pg_archive_duplicate_look(struct hand *h, const struct wal_folder *wal, con
     bool again = strcmp(asked, file.name) != 0 || hand_ms_since(asked_at) >= AGAIN_MS;
     if (!known && !again)
         return;
-    int has = known ? HAS_IT : ask_archive(h, command, file.name);
+    int has = known ? HAS_IT : ask_archive(h, command, file.name, FETCH_MS);
     if (has == HAS_ANOTHER && strcmp(asked, file.name) != 0)
         log_event(LOG_LEVEL_WARNING, "archive_differs",
                   "the archive has another %s than this server, and archive_command refuses this one: a copy "

@@ -6,6 +6,7 @@
 #ifndef PGMESH_NODE_PG_ARCHIVE_PG_ARCHIVE_DUPLICATE_H
 #define PGMESH_NODE_PG_ARCHIVE_PG_ARCHIVE_DUPLICATE_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct hand;
@@ -20,6 +21,10 @@ char *pg_archive_done_by(struct hand *h, const struct hand_member *former);
  * NULL. */
 void pg_archive_duplicate_look(struct hand *h, const struct wal_folder *wal,
                                const struct hand_member *former);
+
+/* For the thread of the archive: does that command find the file within the time? */
+bool pg_archive_duplicate_fetches(struct hand *h, const char *restore_command, const char *name,
+                                  int limit_ms);
 
 /* For the worker, around a rewind: it takes pg_wal over from its source, the notes included, and what this server has archived
  * would be forgotten. */

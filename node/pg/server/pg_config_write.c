@@ -256,6 +256,7 @@ static struct pg_drift expect_settings(struct hand *h, const struct pg_config_st
 bool pg_config_write(struct hand *h, const struct pg_config_state *wanted, struct problem *err)
 {
     struct pg_config_state s = *wanted;
+    s.lineage = h->goal.lineage;
     s.major = pg_install_version_of(hand_version_dir(h));
     if (h->postmaster && h->conf_known) { /* chosen for its start, unless an earlier agent started it */
         memcpy(s.least, h->conf.least, sizeof s.least);

@@ -108,6 +108,8 @@ void hand_post(struct hand *h)
     judge_answering(h);
     judge_forbidden(h);
     judge_guard(h);
+    if (h->sample.timeline_max < atomic_load(&h->archive_timeline))
+        h->sample.timeline_max = atomic_load(&h->archive_timeline);
     /* Under the lock, or an older sample could overtake a newer one, and the core would see counters go back. */
     h->setup.post(h->setup.post_arg, &h->sample);
     pthread_mutex_unlock(&h->lock);

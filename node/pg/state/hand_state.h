@@ -100,6 +100,8 @@ struct hand {
     _Atomic bool archive_late; /* its archive is behind, */
     _Atomic bool archive_far;  /* nearly as much as standbys keep; */
     _Atomic bool archive_gap;  /* and lacks WAL that nobody has */
+    _Atomic bool archive_foreign;      /* a primary's archive has a timeline above its own */
+    _Atomic uint32_t archive_timeline; /* the highest that was ever found there; no promotion may take its number */
     _Atomic bool conf_refused; /* PostgreSQL runs, and would not start again with its configuration */
     _Atomic bool slots_lack;   /* a standby without the copy of a logical slot; a primary with one that stays behind */
     _Atomic uint32_t members_removed;   /* bit i: setup.members[i] has left the cluster */

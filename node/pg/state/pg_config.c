@@ -12,6 +12,7 @@
 #include "node/pg/state/hand_setup.h"
 #include "node/connect/pg_tls.h"
 #include "node/pg/state/pg_network.h"
+#include "node/pg/state/pg_restore_filter.h"
 
 /* ---- names ------------------------------------------------------------------------------------------------------ */
 
@@ -417,6 +418,9 @@ size_t pg_config_text(char *out, size_t size, const struct config *c, member_id 
     put_setting(&t, "wal_retrieve_retry_interval", !s->sealed ? "100ms" : s->slow ? "1s" : "5ms");
     if (s->sealed)
         put_setting(&t, "restore_command", "");
+    const struct config_parameter *restore = find_parameter(c, s, "restore_command");
+    if (s->upstream && !s->sealed)
+        pg_restore_filter_put(&t, &s->lineage, restore ? restore->value : NULL, s->included);
     put_conninfo_setting(&t, c, s);
     if (s->upstream && !s->sealed)
         put_setting(&t, "wal_receiver_timeout", WAL_TIMEOUT);

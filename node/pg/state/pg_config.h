@@ -24,6 +24,7 @@
 #include "mesh/io/util/file.h"
 #include "mesh/io/cluster/roster_parameters.h"
 #include "mesh/io/util/text.h"
+#include "mesh/wire/pg.h"
 #include "policy/record.h"
 
 struct hand_member;
@@ -55,6 +56,7 @@ struct pg_config_state {
     struct sync_set sync; /* unless nobody */
     const struct hand_member *upstream; /* NULL: none */
     unsigned way;                       /* the first of its addresses to be tried */
+    struct pg_lineage lineage;          /* the timelines whose history files may come from the archive */
     dir_id dir;                         /* own, part of application_name */
     uint32_t least[LEAST_COUNT];        /* set over whatever is configured; 0: as configured */
     /* While the text is made: postgresql.conf, the directory's own and that of pg_conf_file, with all that it includes, and what ALTER SYSTEM has set, which

@@ -1,5 +1,5 @@
 /* Every parameter that pgmesh writes is known to the PostgreSQL that reads it: each installed version is asked. */
-// LINK: node/pg/state/pg_config.c node/connect/pg_tls.c
+// LINK: node/pg/state/pg_config.c node/pg/state/pg_restore_filter.c node/connect/pg_tls.c
 #define _GNU_SOURCE /* nftw */
 #include "node/pg/hand.h"
 #include "node/pg/state/pg_config.h"

@@ -1,0 +1,75 @@
+#include "node/pg/archive/pg_archive_timeline.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "mesh/io/system/log.h"
+#include "node/pg/archive/pg_archive_duplicate.h"
+#include "node/pg/server/pg_conn.h"
+#include "node/pg/server/pg_log.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/state/pg_restore_filter.h"
+
+enum { ASK_MS = 1000, FETCH_MS = 10000, TIMELINES_MAX = 64 };
+
+/* The highest of the timelines that follow `own` without a gap, as PostgreSQL looks for them; `own` if there is none. */
+static uint32_t find_newest(struct hand *h, const char *command, uint32_t own)
+{
+    char name[32];
+    uint32_t newest = own;
+    for (; newest - own < TIMELINES_MAX; newest++) {
+        snprintf(name, sizeof name, "%08X.history", newest + 1);
+        if (!pg_archive_duplicate_fetches(h, command, name, FETCH_MS))
+            break;
+    }
+    return newest;
+}
+
+void pg_archive_timeline_look(struct hand *h, bool primary)
+{
+    enum pg_conn_trouble trouble;
+    pthread_mutex_lock(&h->lock);
+    uint32_t own = h->sample.timeline, newest = own;
+    bool may_restore = h->sample.preflight & PREFLIGHT_RESTORE_SLOW;
+    pthread_mutex_unlock(&h->lock);
+    if (may_restore && own != 0) {
+        PGconn *c = pg_conn_open(h, PG_CONN_LOCAL, NULL, ASK_MS, false, &trouble, NULL, 0);
+        PGresult *r = c ? pg_conn_query(h, c, "SHOW restore_command", ASK_MS, false) : NULL;
+        PQfinish(c);
+        newest = find_newest(h, pg_restore_filter_skip(pg_conn_text(r, 0, "restore_command")), own);
+        PQclear(r);
+    }
+    if (newest > own && newest > atomic_load(&h->archive_timeline))
+        atomic_store(&h->archive_timeline, newest);
+    /* A standby may merely be behind its primary. */
+    bool foreign = primary && newest > own;
+    if (!atomic_exchange(&h->archive_foreign, foreign) && foreign)
+        log_event(LOG_LEVEL_WARNING, "archive_foreign_timeline",
+                  "the archive has timeline %u, which is not this cluster's: another server writes to it",
+                  newest);
+}
+
+void pg_archive_timeline_set_aside(struct hand *h)
+{
+    static const char begin[] = "requested timeline ";
+    char cause[PG_DETAIL_SIZE], path[FILE_PATH_SIZE], aside[FILE_PATH_SIZE];
+    if (!h->start_failed || h->goal.timeline == 0)
+        return;
+    pg_log_read_cause(h, cause, sizeof cause);
+    if (strncmp(cause, begin, strlen(begin)) != 0)
+        return;
+    unsigned timeline = (unsigned)strtoul(cause + strlen(begin), NULL, 10);
+    if (timeline > h->goal.timeline &&
+        hand_path(path, h->config->data_dir, "pg_wal/%08X.history", timeline) &&
+        hand_path(aside, h->config->data_dir, "pg_wal/%08X.history.foreign", timeline) &&
+        rename(path, aside) == 0) {
+        if (timeline > atomic_load(&h->archive_timeline))
+            atomic_store(&h->archive_timeline, timeline);
+        log_event(
+            LOG_LEVEL_WARNING, "history_set_aside",
+            "timeline %u is not this cluster's, and kept PostgreSQL from starting: its history file is now "
+            "\"%s\"",
+            timeline, aside);
+    }
+}

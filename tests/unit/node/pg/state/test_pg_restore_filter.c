@@ -1,0 +1,55 @@
+/* A standby's restore_command keeps the user's words, however they were quoted, behind the filter for history files. */
+// LINK: node/pg/state/pg_restore_filter.c mesh/io/util/text.c
+#include "node/pg/state/pg_restore_filter.h"
+#include "tests/unit/support/suite.h"
+
+#include <string.h>
+
+#define FILTER "case %f in 00000001.history|0000001A.history) ;; *.history) exit 1 ;; esac; "
+
+static const struct filter_row {
+    const char *name, *value, *conf, *command; /* NULL for `command`: no line is written */
+} filters[] = {
+    {"there is none", NULL, "work_mem = 1MB\n#restore_command = 'cp'\n", NULL},
+    {"there is no file", NULL, NULL, NULL},
+    {"node.conf", "cp /a/%f %p", NULL, "cp /a/%f %p"},
+    {"quotes in node.conf", "cp '/a b/%f' \\x", NULL, "cp \\'/a b/%f\\' \\\\x"},
+    {"node.conf outranks the file", "one", "restore_command = 'two'\n", "one"},
+    {"node.conf turns it off", "", "restore_command = 'two'\n", NULL},
+    {"the last line counts", NULL, "restore_command = 'one'\n  RESTORE_COMMAND 'two' # 'three'\n", "two"},
+    {"the last line turns it off", NULL, "restore_command = 'one'\nrestore_command = ''", NULL},
+    {"quotes in the file", NULL, "restore_command='cp ''/a #/%f'' \\'%p\\''", "cp ''/a #/%f'' \\'%p\\'"},
+    {"a bare word", NULL, "restore_command = false # none\n", "false"},
+    {"a quote that is not closed", NULL, "restore_command = 'cp \\\nwork_mem = '1MB'\n", NULL},
+    {"a longer name", NULL, "restore_command_x = 'one'\n", NULL},
+};
+
+START_TEST(the_users_command_is_kept)
+{
+    const struct filter_row *row = &filters[_i];
+    const struct pg_lineage lineage = {.n = 2, .timelines = {1, 26}};
+    char room[512] = "", wanted[512] = "";
+    struct text t = {room, sizeof room, 0};
+    pg_restore_filter_put(&t, &lineage, row->value, row->conf);
+    if (row->command)
+        snprintf(wanted, sizeof wanted, "restore_command = '%s%s'\n", FILTER, row->command);
+    EXPECT(strcmp(room, wanted) == 0, row);
+}
+END_TEST
+
+START_TEST(the_filter_is_skipped)
+{
+    static const char own[] = "case %f in *.partial) exit 1 ;; esac; cp";
+    ck_assert_str_eq(pg_restore_filter_skip(FILTER "cp /a/%f %p"), "cp /a/%f %p");
+    ck_assert_str_eq(pg_restore_filter_skip(own), own);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("pg_restore_filter");
+    TCase *tcase = suite_case(suite, "pg_restore_filter");
+    tcase_add_loop_test(tcase, the_users_command_is_kept, 0, ROWS(filters));
+    tcase_add_test(tcase, the_filter_is_skipped);
+    return suite_run(suite);
+}
