@@ -9,6 +9,7 @@
 #include "node/pg/replication/pg_by_hand.h"
 #include "node/pg/settings/pg_admission.h"
 #include "node/pg/archive/pg_archive_timeline.h"
+#include "node/pg/replication/pg_stall_watch.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/archive/pg_archive.h"
 #include "node/pg/bootstrap/pg_clone.h"
@@ -46,7 +47,6 @@ enum {
     RETRY_MS = 500,
     RETRY_MAX_MS = 5000,
     UPKEEP_MS = 5000,
-    STARVED_MS = 10000,
     KNOCK_EVERY_MS = 3000, /* at an upstream from which nothing streams */
     PERMIT_TICK_MS = 10,
     FORBIDDEN_MS = 10000 /* long enough for another candidate to be voted for; then we may ask again */
@@ -401,13 +401,10 @@ static void admit_members(struct hand *h)
         log_problem(LOG_LEVEL_ERROR, "pg_hba-failed", &why);
 }
 
-/* A standby that was away for too long asks for WAL that nobody has any more, for ever.  As a failure of its goal, time
- * after time, it comes to be copied anew. */
+/* Finds out why a standby gets no WAL, or cannot replay it. */
 static void starve_watch(struct hand *h)
 {
     bool streams = h->sample.upstream != MEMBER_NONE;
-    if (streams || hand_ms_since(h->phase_since) < STARVED_MS)
-        h->fed = fence_now();
     if (streams)
         pg_upstream_streams(h);
     if (streams || hand_ms_since(h->phase_since) < KNOCK_EVERY_MS)
@@ -416,12 +413,7 @@ static void starve_watch(struct hand *h)
         pg_upstream_ask(h);
         h->knocked = fence_now();
     }
-    if (hand_ms_since(h->fed) < STARVED_MS || h->sample.progress != PG_GOAL_REACHED)
-        return;
-    if (pg_switch_wal_gone(h))
-        hand_fail(h, "the WAL that it needs is gone from its primary");
-    else
-        h->fed = fence_now();
+    pg_stall_watch(h);
 }
 
 /* Packages come while we run: for a major upgrade all members tell what their hosts have. */

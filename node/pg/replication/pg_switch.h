@@ -10,9 +10,6 @@
 
 struct hand;
 
-/* Asks the upstream whether the segment that our replay has reached is still there, under any timeline: false also when
- * that cannot be known, or an archive may have it. */
-bool pg_switch_wal_gone(struct hand *h);
 /* Upstream and application_name in force; nothing is touched when they are already. */
 enum pg_outcome pg_switch_follow(struct hand *h);
 /* A primary under GOAL_PRIMARY or GOAL_INIT. */

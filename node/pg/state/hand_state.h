@@ -17,6 +17,7 @@
 #include "node/pg/state/pg_drift.h"
 #include "node/pg/state/pg_sigstop.h"
 #include "node/pg/state/pg_seal_state.h"
+#include "node/pg/state/pg_stall.h"
 #include "node/pg/state/pg_step.h"
 #include "node/pg/state/pg_clone_backoff.h"
 
@@ -128,8 +129,7 @@ struct hand {
     uint32_t slots_holding[2]; /* whose slots held VACUUM back at the last two looks */
     instant slots_at; /* when the named slots were last looked after */
     struct pg_patience patience; /* with copies that failed */
-    instant
-        fed; /* when our standby was last seen to stream, or its upstream was last asked about missing WAL */
+    struct pg_stall stall;
     bool ended;             /* a server that we ran has ended */
     bool barred;            /* ... and its directory was marked as a standby's since then */
     int stillborn;          /* how many servers in a row ended before they answered */

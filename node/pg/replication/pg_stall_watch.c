@@ -1,0 +1,154 @@
+#include "node/pg/replication/pg_stall_watch.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "mesh/io/system/log.h"
+#include "node/pg/server/pg_conn.h"
+#include "node/pg/server/pg_conn_cache.h"
+#include "node/pg/server/pg_log.h"
+#include "node/pg/server/pg_process.h"
+#include "node/pg/state/hand_state.h"
+
+enum {
+    LOOK_MS = 3000, /* a primary writes WAL several times a second */
+    TELL_MS = 5000,
+    ASK_EVERY_MS = 1000,
+    ASK_MS = 2000,
+    KILL_MS = 2000,
+    IDLE_LEAST = 3,
+    CAUSE_SIZE = 160
+};
+
+#define STANDS "replay stands at "
+
+/* Replay that is paused, delayed, held up by a query or waiting for restore_command is none of our business. */
+static bool waits_for_wal(struct hand *h)
+{
+    PGresult *r = pg_conn_query(h, pg_conn_cache_control(h),
+                                "SELECT wait_event = 'RecoveryRetrieveRetryInterval' AS waits"
+                                " FROM pg_stat_activity WHERE backend_type = 'startup'",
+                                ASK_MS, true);
+    bool waits = pg_conn_bool(r, 0, "waits");
+    PQclear(r);
+    return waits;
+}
+
+/* False if the primary does not answer, or has nothing more. */
+static bool ask_primary(struct hand *h, lsn_t at, struct pg_stall_facts *f)
+{
+    char sql[384];
+    enum pg_conn_trouble trouble;
+    const struct hand_member *up = hand_member(h, h->goal.upstream);
+    PGresult *r = pg_conn_query(h, pg_conn_cache_control(h),
+                                "SELECT pg_size_bytes(current_setting('wal_segment_size')) AS bytes,"
+                                " current_setting('restore_command') <> '' AS restores",
+                                ASK_MS, true);
+    uint64_t bytes = pg_conn_number(r, 0, "bytes");
+    f->restores = pg_conn_bool(r, 0, "restores");
+    PQclear(r);
+    if (!up || bytes == 0)
+        return false;
+    snprintf(
+        sql, sizeof sql,
+        "SELECT pg_current_wal_lsn() > '%X/%X' AS ahead, NOT EXISTS (SELECT FROM"
+        " pg_ls_dir('pg_wal', true, false) f WHERE length(f) = 24 AND right(f, 16) = '%08X%08X') AS gone",
+        (unsigned)(at >> 32), (unsigned)at, (unsigned)(at >> 32), (unsigned)((uint32_t)at / bytes));
+    PGconn *c = pg_conn_open(h, PG_CONN_REWIND, up, ASK_MS, true, &trouble, NULL, 0);
+    r = c ? pg_conn_query(h, c, sql, ASK_MS, true) : NULL;
+    bool ahead = pg_conn_bool(r, 0, "ahead");
+    f->gone = pg_conn_bool(r, 0, "gone");
+    PQclear(r);
+    PQfinish(c);
+    return ahead;
+}
+
+static enum pg_stall_cause read_cause(struct hand *h, char out[static CAUSE_SIZE])
+{
+    static char text[PG_LOG_NEWEST]; /* the worker's alone */
+    pg_log_read_newest(h, true, text);
+    if (text[0] == '\0')
+        pg_log_read_newest(h, false, text);
+    return pg_stall_find_cause(text, out, CAUSE_SIZE);
+}
+
+static void explain(struct hand *h, const struct pg_stall_facts *f, const char *cause)
+{
+    char detail[PG_DETAIL_SIZE];
+    lsn_t at = h->stall.replayed;
+    const char *why = !f->gone      ? cause
+                      : f->restores ? "neither its primary nor the archive has that WAL"
+                                    : "its primary no longer has that WAL";
+    snprintf(detail, sizeof detail, STANDS "%X/%X: %s", (unsigned)(at >> 32), (unsigned)at,
+             why[0] ? why : "PostgreSQL's log says why");
+    if (!h->stall.told)
+        log_event(LOG_LEVEL_WARNING, "replay_stalled", "%s", detail);
+    h->stall.told = true;
+    hand_edit(h);
+    snprintf(h->sample.detail, sizeof h->sample.detail, "%s", detail);
+    hand_post(h);
+}
+
+static void start_over(struct hand *h, lsn_t replayed)
+{
+    if (h->stall.told) {
+        hand_edit(h);
+        if (strncmp(h->sample.detail, STANDS, strlen(STANDS)) == 0)
+            h->sample.detail[0] = '\0';
+        hand_post(h);
+    }
+    h->stall = (struct pg_stall){.replayed = replayed, .since = fence_now(), .restarted = h->stall.restarted};
+}
+
+static void repair(struct hand *h, const struct pg_stall_facts *f, const char *cause)
+{
+    switch (pg_stall_judge(f)) {
+    case STALL_WAIT: break;
+    case STALL_RESTART:
+        log_event(LOG_LEVEL_WARNING, "replay_restarted", "PostgreSQL is restarted to fetch its WAL again");
+        h->stall.restarted = h->stall.replayed;
+        start_over(h, 0);
+        pg_process_kill(h, KILL_MS);
+        break;
+    case STALL_COPY:
+        if (f->gone)
+            hand_fail(h, "the WAL that it needs is gone from its primary");
+        else
+            hand_fail(h, "its WAL cannot be replayed: %s", cause);
+        break;
+    }
+}
+
+void pg_stall_watch(struct hand *h)
+{
+    struct pg_stall *s = &h->stall;
+    char cause[CAUSE_SIZE];
+    pthread_mutex_lock(&h->lock);
+    lsn_t replayed = h->sample.replay_lsn, received = h->sample.lsn;
+    bool reached = h->sample.progress == PG_GOAL_REACHED;
+    pthread_mutex_unlock(&h->lock);
+    if (replayed != s->replayed || replayed == 0 || h->upstream_refuses ||
+        hand_ms_since(h->phase_since) < hand_ms_since(s->since)) {
+        start_over(h, replayed);
+        return;
+    }
+    if (!reached || hand_ms_since(s->since) < LOOK_MS)
+        return;
+    bool waits = waits_for_wal(h);
+    s->idle += waits;
+    if (!waits || s->idle < IDLE_LEAST || hand_ms_since(s->since) < TELL_MS ||
+        !instant_due_any(fence_now(), s->next))
+        return;
+    struct pg_stall_facts f = {.ms = hand_ms_since(s->since),
+                               .unreplayed = received > replayed,
+                               .restarted = s->restarted == replayed};
+    s->next = instant_add(fence_now(), span_ms(ASK_EVERY_MS));
+    if (!ask_primary(h, replayed, &f)) {
+        if (!atomic_load(&h->interrupt))
+            start_over(h, replayed);
+        return;
+    }
+    f.cause = read_cause(h, cause);
+    explain(h, &f, cause);
+    repair(h, &f, cause);
+}

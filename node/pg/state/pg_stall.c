@@ -1,0 +1,93 @@
+#define _GNU_SOURCE /* strchrnul */
+#include "node/pg/state/pg_stall.h"
+
+#include <stdio.h>
+#include <string.h>
+
+enum {
+    REPAIR_MS = 10000,
+    ARCHIVE_MS = 30000, /* an archive that is out of reach may come back */
+    NEAR_LINES = 12     /* one attempt to get WAL logs fewer */
+};
+
+enum pg_stall_action pg_stall_judge(const struct pg_stall_facts *f)
+{
+    if (f->ms < REPAIR_MS)
+        return STALL_WAIT;
+    if (f->gone)
+        return !f->restores || f->ms >= ARCHIVE_MS ? STALL_COPY : STALL_WAIT;
+    /* A copy would have the same trouble with its connection. */
+    if (f->cause == STALL_STREAM || (f->cause == STALL_UNKNOWN && !f->unreplayed))
+        return STALL_WAIT;
+    if (!f->restarted)
+        return STALL_RESTART;
+    return f->cause == STALL_WAL ? STALL_COPY : STALL_WAIT;
+}
+
+static enum pg_stall_cause classify(const char *message)
+{
+    static const struct {
+        const char *begin;
+        enum pg_stall_cause cause;
+    } known[] = {{"could not connect to the primary", STALL_STREAM},
+                 {"streaming replication receiver", STALL_STREAM},
+                 {"could not start WAL streaming", STALL_STREAM},
+                 {"could not receive ", STALL_STREAM},
+                 {"could not send data to WAL stream", STALL_STREAM},
+                 {"terminating walreceiver due to timeout", STALL_STREAM},
+                 {"database system identifier differs", STALL_STREAM},
+                 {"incorrect resource manager data checksum", STALL_WAL},
+                 {"invalid record ", STALL_WAL},
+                 {"invalid resource manager ID", STALL_WAL},
+                 {"invalid magic number", STALL_WAL},
+                 {"invalid info bits", STALL_WAL},
+                 {"invalid contrecord length", STALL_WAL},
+                 {"invalid block_id", STALL_WAL},
+                 {"out-of-order block_id", STALL_WAL},
+                 {"out-of-sequence timeline ID", STALL_WAL},
+                 {"record with ", STALL_WAL},
+                 {"record length ", STALL_WAL},
+                 {"there is no contrecord flag", STALL_WAL},
+                 {"contrecord is requested", STALL_WAL},
+                 {"unexpected pageaddr", STALL_WAL},
+                 {"could not read from log segment", STALL_WAL},
+                 {"could not read from WAL segment", STALL_WAL},
+                 {"WAL file is from different database system", STALL_WAL},
+                 {"highest timeline ", STALL_WAL},
+                 {"new timeline ", STALL_WAL}};
+    for (size_t i = 0; i < sizeof known / sizeof *known; i++)
+        if (strncmp(message, known[i].begin, strlen(known[i].begin)) == 0)
+            return known[i].cause;
+    return STALL_UNKNOWN;
+}
+
+static const char *find_message(const char *line, const char *end)
+{
+    static const char *const severities[] = {"LOG:  ", "FATAL:  "};
+    for (size_t i = 0; i < sizeof severities / sizeof *severities; i++) {
+        const char *at = memmem(line, (size_t)(end - line), severities[i], strlen(severities[i]));
+        if (at)
+            return at + strlen(severities[i]);
+    }
+    return NULL;
+}
+
+/* The ordinary end of WAL is logged like damage, so a failure of the stream nearby counts more. */
+enum pg_stall_cause pg_stall_find_cause(const char *log, char *out, size_t size)
+{
+    const char *found = "";
+    enum pg_stall_cause cause = STALL_UNKNOWN;
+    int since_stream = 0;
+    for (const char *line = log, *end; *line; line = end + (*end == '\n')) {
+        end = strchrnul(line, '\n');
+        const char *message = find_message(line, end);
+        enum pg_stall_cause is = message ? classify(message) : STALL_UNKNOWN;
+        since_stream = is == STALL_STREAM ? 0 : since_stream + 1;
+        if (is == STALL_STREAM || (is == STALL_WAL && (cause != STALL_STREAM || since_stream > NEAR_LINES))) {
+            found = message;
+            cause = is;
+        }
+    }
+    snprintf(out, size, "%.*s", (int)strcspn(found, "\n"), found);
+    return cause;
+}
