@@ -6,12 +6,12 @@
 #     oracle WHAT           healed, is all as it should be? A result for each thing that is not.
 #     arena_end             the same at the end, and more
 #
-# What it may be told: layout (three, or six: two databases in each of three sites, and each commit on two sites), durability, load (0: no pgbench), pooler (1: a second writer through PgBouncer, which the observer drives), record (a file for memory and descriptors), WHOLE_SECONDS (90).
+# What it may be told: layout (three, or six: two databases in each of three sites, and each commit on two sites), durability, load (0: no pgbench), history (1: list_append.py), pooler (1: a second writer through PgBouncer, which the observer drives), record (a file for memory and descriptors), WHOLE_SECONDS (90).
 
 . "$LIVE_ROOT/tests/live/footprint.sh"
 . "$LIVE_ROOT/tests/live/pooler.sh"
 
-layout=three standbys=2 durability=sync load=1 pooler=0 disks=1 record=$LIVE_BIN/footprint.tsv
+layout=three standbys=2 durability=sync load=1 history=0 pooler=0 disks=1 record=$LIVE_BIN/footprint.tsv
 whole_seconds=${WHOLE_SECONDS:-90}
 
 # ---- the oracle -----------------------------------------------------------------------------------------------------
@@ -114,6 +114,7 @@ arena_begin() { # name
         must 'a second writer goes through it' pooled_writer --first-id 100000001 --read-every 4 --every-ms "${WRITER_EVERY_MS:-20}"
     fi
     [ "$load" = 0 ] || load_start
+    [ "$history" = 0 ] || history_start
     await 20 settled "$standbys"
 }
 
@@ -165,13 +166,34 @@ state_disks_make() {
 }
 needs_disk() { case $1 in data-* | wal-* | state-* | standby-data-* | standby-stall-* | witness-state-*) return 0 ;; *) return 1 ;; esac; }
 
+all_databases() { # a connection string
+    local name hosts=
+    for name in $(databases); do hosts+=${hosts:+,}${ADDRESS[$name]}; done
+    echo "host=$hosts user=app dbname=app target_session_attrs=read-write connect_timeout=2 tcp_user_timeout=3000" \
+        'keepalives_idle=1 keepalives_interval=1 keepalives_count=3'
+}
+
+# Serializable transactions of clients that cancel and retry; their history is checked at the end.
+history_start() {
+    must 'the lists are created' sql "$(primary)" 'SET ROLE app; CREATE TABLE lists (k int PRIMARY KEY, v int[])' app
+    (
+        [ -z "$cgroup" ] || { mkdir -p "$cgroup/writers" && echo 0 >"$cgroup/writers/cgroup.procs"; }
+        exec setsid nsenter --net="/run/netns/$prefix-app" -- "$LIVE_ROOT/tests/live/list_append.py" run "$(all_databases)" \
+            "$work/log/history.json"
+    ) </dev/null >"$work/log/history.txt" 2>&1 &
+    history_pid=$!
+    disown
+}
+history_holds() {
+    kill -TERM "$history_pid"
+    await 20 not kill -0 "$history_pid" 2>/dev/null &&
+        in_net app "$LIVE_ROOT/tests/live/list_append.py" check "$(all_databases)" "$work/log/history.json"
+}
+
 # pgbench's bank beside the writer, through one connection string; begun again whenever it breaks off.
 load_start() {
-    local all name hosts=
-    for name in $(databases); do hosts+=${hosts:+,}${ADDRESS[$name]}; done
-    all="host=$hosts user=app dbname=app target_session_attrs=read-write
-        connect_timeout=2 tcp_user_timeout=3000 keepalives_idle=1 keepalives_interval=1 keepalives_count=3"
-    all=$(tr -s '\n ' '  ' <<<"$all")
+    local all
+    all=$(all_databases)
     must 'pgbench makes its bank' logged pgbench.txt in_net app "$PG_BIN/pgbench" -i -q -s 1 "$all"
     (
         [ -z "$cgroup" ] || { mkdir -p "$cgroup/writers" && echo 0 >"$cgroup/writers/cgroup.procs"; }
@@ -204,6 +226,7 @@ arena_end() {
     expect 'every acknowledged row is there, none twice, none from nowhere, one primary at a time, no read backwards' \
         nothing_lost "$(primary)" $(loss_option) "${EXCUSES[@]}"
     tail -n 1 "$work/log/checker.txt" | sed 's/^/# /'
+    [ "$history" = 0 ] || expect 'no acknowledged transaction is lost, and the history is serializable' history_holds
     expect 'every database holds the same rows' await 30 same_everywhere
     [ "$load" = 0 ] || expect 'the bank of pgbench balances' balances
     expect 'no password and no key is in a log' no_secret

@@ -21,7 +21,7 @@
 # The oracle, after every step, when everything has been healed: a primary serves and every database follows it, within
 # WHOLE_SECONDS (90); every row acknowledged is there, none from nowhere, none twice; no two servers acknowledged in the
 # same interval; no read went backwards; all of it also for the writer that goes through PgBouncer, which the observer drives; no agent, guard or witness fell by a bug of its own. At the end also: every
-# database holds the same rows, and the bank of pgbench balances.
+# database holds the same rows, the bank of pgbench balances, and the history of list_append.py has no anomaly (not under async).
 . "$(dirname "$0")/lib.sh"
 . "$LIVE_ROOT/tests/live/faults.sh"
 . "$LIVE_ROOT/tests/live/arena.sh"
@@ -173,6 +173,7 @@ if [ -z "$chosen" ]; then
 fi
 [ "$each" = 1 ] || say "seed $seed: replay with  tests/live/chaos.sh --seed $seed --seconds $seconds --durability $durability --layout $layout"
 RANDOM=$((seed % 32768))
+[ "$durability" = async ] || history=1
 arena_begin chaos
 if [ "$each" = 1 ]; then
     for name in $chosen; do one "$name" || :; done

@@ -9,6 +9,7 @@
 # Whatever is expected, the oracle of chaos.sh holds in every case.
 
 FAULTS=$(grep -v "^#" "$LIVE_ROOT/tests/live/faults.txt")
+. "$LIVE_ROOT/tests/live/faults_disobey.sh"
 
 # ---- the table -----------------------------------------------------------------------------------------------------
 
