@@ -8,7 +8,8 @@ if [ "$(major_of "$PG_BIN")" -lt 17 ] && ! PG_BIN=$("$LIVE_ROOT/tests/postgresql
 fi
 live_begin failover_slots
 three_databases
-live_cluster --set pg.wal_level=logical --set switchover_timeout=40s
+# A switchover waits half of its timeout for the copy. A former primary may need three of PostgreSQL's tries, 10 s apart.
+live_cluster --set pg.wal_level=logical --set switchover_timeout=70s
 begin_with_db1 2
 
 # The subscriber: a server of its own on the application's host.

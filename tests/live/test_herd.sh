@@ -12,11 +12,12 @@ expect "$clusters primaries serve by its vote" counted ".serving == $clusters"
 expect 'and are answered all the time' counted ".grant_us.n > 10 * $clusters"
 
 # A site is lost, so that all clusters vote at once; the first one cannot, for its store never gets written.
+# The lease is long: one process plays all 48 databases, and on a busy machine their primaries would move before the loss.
 member lux witness lux
 live_network
 configs=()
 for ((i = 1; i <= clusters; i++)); do
-    "$LIVE_BIN/pgmesh" init --open-root-key --cluster "c$i" --out "$work/c$i" --member "db1,database,a,127.0.0.1:$((20000 + i))" \
+    "$LIVE_BIN/pgmesh" init --open-root-key --cluster "c$i" --set lease=3s --out "$work/c$i" --member "db1,database,a,127.0.0.1:$((20000 + i))" \
         --member "db2,database,b,127.0.0.2:$((20000 + i)),data=/nowhere" --member "wit1,witness,c,127.0.0.3:$((20000 + i))" >>"$work/log/init.txt" 2>&1
     configs+=(--config "$work/c$i/wit1/node.conf")
 done
