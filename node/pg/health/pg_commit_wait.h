@@ -11,8 +11,8 @@
 
 /* One row: who has been waiting for longest, NULL when nobody waits.  The mesh's own sessions do not count. */
 #define PG_COMMITS_SQL \
-    "SELECT pid || '/' || backend_xid AS oldest FROM (SELECT 1) one LEFT JOIN pg_stat_activity" \
-    " ON wait_event = 'SyncRep' AND backend_xid IS NOT NULL AND usename NOT LIKE 'pgmesh%'" \
+    "SELECT pid || '/' || backend_xid AS oldest FROM (SELECT 1) one LEFT JOIN pg_stat_get_activity(NULL)" \
+    " ON wait_event = 'SyncRep' AND backend_xid IS NOT NULL AND pg_get_userbyid(usesysid) NOT LIKE 'pgmesh%'" \
     " ORDER BY query_start, pid LIMIT 1"
 
 struct pg_commits {
