@@ -10,35 +10,11 @@
 
 #include "mesh/io/system/pg_install.h"
 #include "node/pg/state/hand_state.h"
+#include "node/pg/state/pg_config_file.h"
 #include "node/pg/state/pg_hba_gate.h"
 #include "node/pg/server/pg_config_fallback.h"
-#include "mesh/io/config/pgconf.h"
 #include "node/connect/pg_tls.h"
 #include "node/connect/pg_tls_cert.h"
-
-enum { STRIP_TRIES = 5 };
-
-/* Replaces FOLDER/name.  Not synced: what is written anew before every start need not survive a crash of the machine, and a seal
- * has no time for it. */
-static bool write_file(struct hand *h, const char *folder, const char *name, const char *text, size_t n,
-                       struct problem *err)
-{
-    char path[FILE_PATH_SIZE], tmp[FILE_PATH_SIZE + 8];
-    if (!hand_path(path, folder, "%s", name))
-        return problem_fact(err, "the path of the data directory is too long");
-    snprintf(tmp, sizeof tmp, "%s.tmp", path);
-    unlink(tmp);
-    int fd = open(tmp, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
-    bool ok = fd >= 0 && file_write_all(fd, text, n);
-    if (fd >= 0 && h->drop)
-        ok = fchown(fd, h->uid, h->gid) == 0 && ok;
-    if (fd >= 0)
-        close(fd);
-    ok = ok && rename(tmp, path) == 0;
-    if (!ok)
-        problem_fact(err, "could not write \"%s\": %s", path, strerror(errno));
-    return ok;
-}
 
 /* The whole of a file, however long: PostgreSQL has no limit either.  NULL with errno when it cannot be had.  To be freed. */
 static char *read_whole(const char *path)
@@ -106,102 +82,9 @@ static bool strip_auto(struct hand *h, const char *folder, struct problem *err)
     bool as_it_is = room && removed == 0 && strcmp(folder, h->config->data_dir) == 0;
     bool ok = as_it_is || (room && (folder == h->config->data_dir && h->postmaster
                                         ? pg_config_replace_auto(h, room, NULL, err)
-                                        : write_file(h, folder, name, room, n, err)));
+                                        : pg_config_file_write(h, folder, name, room, n, err)));
     free(room);
     return ok;
-}
-
-bool pg_config_put_file(struct hand *h, const char *name, const char *text, struct problem *err)
-{
-    return write_file(h, h->config->data_dir, name, text, strlen(text), err);
-}
-
-bool pg_config_same_file(const struct stat *a, const struct stat *b)
-{
-    return a->st_ino == b->st_ino && a->st_size == b->st_size && a->st_mtim.tv_sec == b->st_mtim.tv_sec &&
-           a->st_mtim.tv_nsec == b->st_mtim.tv_nsec;
-}
-
-/* ALTER SYSTEM may run at the same time, so this does not go by way of postgresql.auto.conf.tmp, which PostgreSQL uses.  The file
- * holds the user's settings, so it is flushed. */
-bool pg_config_replace_auto(struct hand *h, const char *text, const struct stat *read, struct problem *err)
-{
-    static const char next_name[] = "pgmesh.auto.conf";
-    char path[FILE_PATH_SIZE], next[FILE_PATH_SIZE];
-    struct stat now;
-    if (!hand_path(path, h->config->data_dir, "postgresql.auto.conf") ||
-        !hand_path(next, h->config->data_dir, next_name))
-        return problem_fact(err, "the path of the data directory is too long");
-    if (!pg_config_put_file(h, next_name, text, err))
-        return false;
-    int fd = open(next, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
-    bool ok = fd >= 0 && fsync(fd) == 0 && stat(path, &now) == 0;
-    if (ok && read && !pg_config_same_file(read, &now))
-        ok = problem_fact(err, "could not write \"%s\": it keeps changing", path);
-    else if (!ok || rename(next, path) < 0)
-        ok = problem_fact(err, "could not write \"%s\": %s", path, strerror(errno));
-    if (fd >= 0)
-        close(fd);
-    unlink(next);
-    return ok;
-}
-
-/* What the file includes is written into it, as ALTER SYSTEM itself does. */
-bool pg_config_strip_guarded(struct hand *h, unsigned set, struct problem *err)
-{
-    char path[FILE_PATH_SIZE];
-    if (!hand_path(path, h->config->data_dir, "postgresql.auto.conf"))
-        return problem_fact(err, "the path of the data directory is too long");
-    bool ok = false;
-    for (int tries = 0; !ok && tries < STRIP_TRIES; tries++) {
-        struct stat read = {0};
-        hand_files_as_postgres(h, true);
-        char *text = stat(path, &read) == 0 ? pgconf_flatten(path) : NULL;
-        hand_files_as_postgres(h, false);
-        ok = !text || !pg_drift_strip(text, set) || pg_config_replace_auto(h, text, &read, err);
-        free(text);
-    }
-    return ok;
-}
-
-/* The directory's own postgresql.conf, and behind it the one that node.conf names; NULL: there is neither.  To be freed. */
-static char *read_settings(struct hand *h)
-{
-    char path[FILE_PATH_SIZE], *whole = NULL;
-    char *own = hand_path(path, h->config->data_dir, "postgresql.conf") ? pgconf_flatten(path) : NULL;
-    char *named = h->config->pg_conf_file[0] ? pgconf_flatten(h->config->pg_conf_file) : NULL;
-    if (!own || !named)
-        return own ? own : named;
-    if (asprintf(&whole, "%s\n%s", own, named) < 0)
-        whole = NULL;
-    free(own);
-    free(named);
-    return whole;
-}
-
-void pg_config_read_own(struct hand *h, struct pg_config_state *s)
-{
-    struct parameters *cluster = malloc(sizeof *cluster);
-    pthread_mutex_lock(&h->lock);
-    if (cluster)
-        *cluster = s->cluster ? *s->cluster : h->parameters.taken;
-    pthread_mutex_unlock(&h->lock);
-    s->cluster = cluster;
-    char path[FILE_PATH_SIZE];
-    hand_files_as_postgres(h, true); /* they include what that user wants */
-    s->included = read_settings(h);
-    s->altered =
-        hand_path(path, h->config->data_dir, "postgresql.auto.conf") ? pgconf_flatten(path) : NULL;
-    hand_files_as_postgres(h, false);
-}
-
-void pg_config_forget_own(struct pg_config_state *s)
-{
-    free((void *)s->cluster);
-    free((char *)s->included);
-    free((char *)s->altered);
-    s->included = s->altered = NULL;
-    s->cluster = NULL;
 }
 
 static bool write_conf(struct hand *h, const char *folder, const struct pg_config_state *s,
@@ -224,7 +107,7 @@ static bool write_conf(struct hand *h, const char *folder, const struct pg_confi
     if (!room)
         return false;
     bool ok =
-        n > 0 ? write_file(h, folder, "pgmesh.conf", room, n, err)
+        n > 0 ? pg_config_file_write(h, folder, "pgmesh.conf", room, n, err)
               : problem_fact(err, "the configuration of PostgreSQL is too long, or names an unknown member");
     free(room);
     return ok;
@@ -322,7 +205,7 @@ static bool write_hba(struct hand *h, const char *folder, struct problem *err)
     if (n > 0 && h->closed)
         n = pg_hba_close(room, size);
     free(adopted);
-    bool ok = room && (n > 0 ? write_file(h, folder, "pgmesh_hba.conf", room, n, err)
+    bool ok = room && (n > 0 ? pg_config_file_write(h, folder, "pgmesh_hba.conf", room, n, err)
                              : problem_fact(err, "the pg_hba lines are too long"));
     free(room);
     return ok;
@@ -340,7 +223,7 @@ static bool write_ident(struct hand *h, const char *folder, struct problem *err)
         pg_tls_cert_read(&cert, h->config->pg_tls_cert, NULL);
     size_t n = room ? pg_config_ident(room, size, h->config, h->setup.members, h->setup.n_members, cert.name, own) : 0;
     free(own);
-    bool ok = room && (n > 0 ? write_file(h, folder, "pgmesh_ident.conf", room, n, err)
+    bool ok = room && (n > 0 ? pg_config_file_write(h, folder, "pgmesh_ident.conf", room, n, err)
                              : problem_fact(err, "the lines of pg_ident.conf are too long"));
     free(room);
     return ok;
@@ -365,7 +248,7 @@ bool pg_config_write_all(struct hand *h, const struct pg_config_state *s, struct
     bool ok =
         pass || problem_fact(err, "could not read \"%s\": %s", h->config->pg_pass_file, strerror(errno));
     size_t mark = pass ? file_mark(pass, strlen(pass)) : 0; /* libpq reads it */
-    ok = ok && write_file(h, data, "pgmesh.pass", pass + mark, strlen(pass + mark), err) && write_hba(h, data, err) &&
+    ok = ok && pg_config_file_write(h, data, "pgmesh.pass", pass + mark, strlen(pass + mark), err) && write_hba(h, data, err) &&
          write_ident(h, data, err) && strip_auto(h, data, err);
     free(pass);
     return ok && pg_config_write(h, s, err);
