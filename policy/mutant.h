@@ -41,6 +41,7 @@
     X(SYNC_WITHOUT_JOINT, "I2", "the sync set changes without a joint") \
     X(EMPTY_SYNC_ANYBODY, "I2", "an empty sync set lets anybody take over") \
     X(RECLONED_COUNTS, "I2", "a re-cloned standby still counts under its old name") \
+    X(ROLLED_BACK_COUNTS, "I2", "a data directory that went back in time keeps its id") \
     X(FOLLOW_UNDECIDED, "I2", "replication resumes under an undecided record") \
     X(PROMOTE_UNDECIDED, "I2", "a database promotes itself on an undecided record") \
     X(TIMELINE_COLLIDES, "I3", "the timeline is only one more than the record's") \

@@ -202,6 +202,8 @@ struct pg_sample {
     bool sealed; /* GOAL_SEAL: it receives nothing, and has acknowledged nothing beyond `lsn` */
     enum pg_replay replay;    /* if sealed; a delayed standby says DONE */
     uint32_t sealed_timeline; /* if sealed: the timeline of `lsn`, which replay may not reach; 0: `timeline` */
+    dir_id rolled_back; /* the id under which the directory had WAL that it may now lack; 0: none */
+    bool unmounted;     /* ABSENT, because the volume that held the data is not mounted */
     uint64_t goal_seq;
     enum pg_progress progress;
     uint32_t goal_failures; /* since the agent's start, for people to watch */

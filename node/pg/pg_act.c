@@ -16,6 +16,7 @@
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/replication/pg_delayed.h"
 #include "node/pg/datadir/pg_dir.h"
+#include "node/pg/pg_datadir_watch.h"
 #include "node/pg/settings/pg_drift_watch.h"
 #include "node/pg/bootstrap/pg_restore_backup.h"
 #include "node/pg/server/pg_conn_cache.h"
@@ -251,6 +252,7 @@ static enum pg_outcome step_start(struct hand *h, enum pg_step step)
     if (o != OUTCOME_REACHED)
         return o;
     pg_drift_review(h);
+    pg_datadir_stamp(h);
     return step == STEP_START_PRIMARY ? step_start_primary(h) : start_standby(h, step == STEP_START_SEALED);
 }
 
@@ -511,6 +513,8 @@ static void look_again(struct hand *h)
 
 static void turn(struct hand *h)
 {
+    if (!pg_datadir_check(h))
+        return;
     enum pg_state state = state_now(h);
     if (state == STATE_DOWN) {
         bar_by_hand(h);
@@ -547,6 +551,7 @@ static void turn(struct hand *h)
 void *pg_act_thread(void *hand)
 {
     struct hand *h = hand;
+    pg_datadir_begin(h);
     while (!atomic_load(&h->closing)) {
         if (has_news(h))
             take_goal(h);
@@ -571,5 +576,6 @@ void *pg_act_thread(void *hand)
             pthread_mutex_unlock(&h->lock);
         }
     }
+    pg_datadir_end();
     return NULL;
 }

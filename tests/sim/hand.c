@@ -611,6 +611,7 @@ void hand_sample(struct world *w, int i, struct pg_sample *s)
     s->halted = p->halted || p->frozen; /* a guard without a cgroup stops processes in the same way */
     s->confirmed_dead = p->phase == PG_DOWN || p->phase == PG_ABSENT;
     s->clean = p->clean;
+    s->rolled_back = m->stale_dir;
     s->sealed = p->sealed && p->goal.kind == GOAL_SEAL;
     s->replay = s->sealed ? seal_replay_state(p) : PG_REPLAY_DONE;
     s->goal_seq = p->goal.seq;

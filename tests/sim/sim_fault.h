@@ -37,6 +37,7 @@ struct world;
     X(DISK_LOST, "disk-lost", HEALED)                   \
     X(DATA_LOST, "data-lost", AT_ONCE)                  \
     X(DISK_RESTORED, "disk-restored", HEALED)           \
+    X(DATA_RESTORED, "data-restored", HEALED)           \
     X(ROLLBACK, "rollback", BY_ITSELF)                  \
     X(SLOW_PROMOTE, "slow-promote", HEALED)             \
     X(SLOW_REPLAY, "slow-replay", HEALED)               \
@@ -153,6 +154,7 @@ void plan_second_takeover(struct world *w);
 void plan_joint_grows(struct world *w);
 void plan_set_grows(struct world *w);
 void plan_restored_standby(struct world *w);
+void plan_restored_data(struct world *w);
 void plan_restored_primary(struct world *w);
 void plan_upgrade_refused(struct world *w);
 void plan_voters_restart(struct world *w);

@@ -205,6 +205,25 @@ static void drive_taken_over(struct core *c, bool late)
     c->failover.decided = false;
 }
 
+/* The operator has accepted a loss already, so something else is in the way. */
+static void answer_forced_failover(struct core *c, const struct command *m)
+{
+    const struct pg_sample *s = &c->sample;
+    const char *detail = "Its PostgreSQL could not be sealed, or another database is ahead of it.";
+    const char *hint = "\"pgmesh status\" and its log tell why; give the order again afterwards.";
+    if (renewals_allow(&c->renewals, s->system_id, decided(c)->system_id)) {
+        detail = "That database has only the data from before the major upgrade.";
+        hint = "If no database has the new data, \"pgmesh recover\" returns to the old.";
+    } else if (s->phase == PG_ABSENT || s->system_id != decided(c)->system_id) {
+        detail = "That database has no data of this cluster.";
+        hint = "Mount its volume, name another database with --to, or restore from a backup.";
+    } else if (!c->set.candidate || c->set.delay_ms != 0) {
+        detail = "That database is configured never to be promoted.";
+        hint = "Remove \"candidate = off\" and \"delay\" from its node.conf, and reload it.";
+    }
+    operation_answer(c, c->failover.reply_to, m, false, ANSWER_NOT_DECIDED_IN_TIME, detail, hint);
+}
+
 static void drive_failover(struct core *c)
 {
     const struct command *m = &c->failover.command;
@@ -219,6 +238,10 @@ static void drive_failover(struct core *c)
         return;
     c->failover.armed = false;
     bool alone = instant_is_never(c->quorum_since);
+    if (!alone && m->allow_data_loss) {
+        answer_forced_failover(c, m);
+        return;
+    }
     operation_answer(c, c->failover.reply_to, m, false, ANSWER_NOT_DECIDED_IN_TIME,
                      alone ? "No quorum of voters agrees that the primary is gone."
                            : "The voters agree, but too few databases of the sync set could be sealed.",

@@ -10,6 +10,7 @@
 
 #include "mesh/core/consensus/sealing.h"
 #include "mesh/core/primary/clone_turn.h"
+#include "mesh/core/primary/directory_id.h"
 #include "mesh/core/primary/drift.h"
 #include "mesh/core/state/members.h"
 #include "mesh/core/state/notice.h"
@@ -51,7 +52,8 @@ static void rebuilt(struct core *c)
 static void adopt(struct core *c)
 {
     const struct pg_sample *s = &c->sample;
-    if (c->disk.dir != 0 || c->disk.dir_next != 0 || c->directory.reclone)
+    bool needed = directory_id_abandon_rebuild(c);
+    if (c->disk.dir != 0 || c->disk.dir_next != 0 || (c->directory.reclone && !needed))
         return;
     if (is_primary(c) && c->disk.released_term < decided(c)->term)
         return;
@@ -97,6 +99,7 @@ void on_sample(struct core *c, const struct pg_sample *s)
         state_store(c);
     }
     rebuilt(c);
+    directory_id_check(c);
     adopt(c);
     foreign_tell(c);
     if (is_primary(c))
@@ -184,6 +187,7 @@ static void rebuild(struct core *c, struct pg_goal *g, enum pg_goal_kind kind)
         c->disk.dir = 0;
         state_store(c);
     }
+    c->directory.rewinding = kind == GOAL_REWIND;
     g->kind = kind;
     g->dir = c->disk.dir_next;
 }
@@ -284,6 +288,8 @@ static void goal_standby(struct core *c, const struct record *r, struct pg_goal 
             GOAL_KEEP; /* a store that was rolled back may have forgotten a seal: nothing is followed on its word */
     } else if (!record_is_database(r, c->self)) {
         g->kind = s->phase == PG_ABSENT ? GOAL_KEEP : GOAL_SHUTDOWN; /* taken out, or not taken in yet */
+    } else if (s->phase == PG_ABSENT && s->unmounted && !c->directory.reclone) {
+        g->kind = GOAL_KEEP;
     } else if (of_before(c, r) && !rebuilding) {
         g->kind = GOAL_DOWN;
         if (s->confirmed_dead && upstream_writable(c, r) && clone_turn_known(c))
@@ -294,7 +300,8 @@ static void goal_standby(struct core *c, const struct record *r, struct pg_goal 
     } else if (s->phase == PG_ABSENT || torn || c->directory.reclone || c->disk.dir == 0) {
         g->kind = GOAL_KEEP;
         if (upstream_writable(c, r) && clone_turn_known(c) &&
-            (s->phase == PG_ABSENT || torn || c->directory.reclone || c->disk.dir_next != 0))
+            (s->phase == PG_ABSENT || torn || c->directory.reclone ||
+             (c->disk.dir_next != 0 && !directory_id_may_rewind_again(c))))
             rebuild(c, g, GOAL_CLONE);
     } else if (s->system_id != r->system_id) {
         g->kind = GOAL_KEEP; /* a foreign data directory: never touched */

@@ -119,6 +119,8 @@ struct judgement {
 struct directory {
     bool reclone; /* an operator asked for a fresh copy, or a rewind failed */
     uint32_t orders; /* of operators, for a fresh copy */
+    bool rewinding;   /* the rebuild under way began as a rewind */
+    instant orphaned; /* since when the primary is gone; never: it is not */
     int follow_failures;
     uint32_t restarted; /* the planned work, by its id, since whose beginning our PostgreSQL has been down */
     uint64_t foreign; /* the system id of a foreign data directory that was told of, 0: none */

@@ -45,6 +45,7 @@ static const struct bias biases[] = {
     {.mutant = MUTANT_JOINT_SECOND_IGNORED, SYNC, .databases = 3, .witnesses = 2, .k = 1, .directed = plan_joint_grows},
     {.mutant = MUTANT_SYNC_WITHOUT_JOINT, SYNC, .databases = 3, .witnesses = 2, .k = 2, .slow_learn = 1, .directed = plan_set_grows},
     {.mutant = MUTANT_EMPTY_SYNC_ANYBODY, ONLY, .weight = {LATE_WAL}, SYNC, .databases = 2},
+    {.mutant = MUTANT_ROLLED_BACK_COUNTS, SYNC, .databases = 3, .witnesses = 2, .k = 1, .directed = plan_restored_data},
     {.mutant = MUTANT_RECLONED_COUNTS, SYNC, .databases = 3, .witnesses = 2, .k = 1, .directed = plan_restored_standby},
     {.mutant = MUTANT_FOLLOW_UNDECIDED, ONLY, .weight = {CUTS, CRASHES, [FAULT_PAUSE_VM] = 20}, SYNC, .when = 1},
     {.mutant = MUTANT_PROMOTE_UNDECIDED, ONLY, .weight = {CUTS, CRASHES}, .when = 1},

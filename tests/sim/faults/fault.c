@@ -344,6 +344,11 @@ static void befall(struct world *w, const struct fault *f, int via)
         lose_store(w, f->who);
         restore_data(w, f->who);
         break;
+    case FAULT_DATA_RESTORED: /* The store keeps the directory's id. */
+        w->m[f->who].stale_dir = w->m[f->who].pg.goal.dir;
+        host_die(w, f->who);
+        restore_data(w, f->who);
+        break;
     case FAULT_ROLLBACK:
         agent_die(w, f->who, f->lasts ? f->lasts : MS(40));
         roll_back(w, f->who);
@@ -447,6 +452,7 @@ void fault_heal(struct world *w, int index)
     case FAULT_COUNT: return;
     case FAULT_HOST_CRASH:
     case FAULT_DISK_LOST:
+    case FAULT_DATA_RESTORED:
     case FAULT_DISK_RESTORED: host_boot(w, f->who); break;
     case FAULT_CLUSTER_RESTART:
         for (int i = 0; i < w->n; i++)

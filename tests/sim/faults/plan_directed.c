@@ -132,6 +132,17 @@ void plan_restored_standby(struct world *w)
     w->healed_at = SECONDS(7) + MS(300);
 }
 
+/* The same, but only the standby's data volume is restored. */
+void plan_restored_data(struct world *w)
+{
+    int a, b;
+    two_standbys(w, &a, &b);
+    add(w, at(w, FAULT_CUT_REPLICATION, b, 900, 200, 6000));
+    add(w, at(w, FAULT_DATA_RESTORED, a, 1300, 200, 150));
+    add(w, at(w, FAULT_HOST_CRASH, 0, 1500, 100, 4500));
+    w->healed_at = SECONDS(7) + MS(300);
+}
+
 /* The primary comes back from an old backup within its lease. */
 void plan_restored_primary(struct world *w)
 {

@@ -374,6 +374,49 @@ START_TEST(a_copy_gets_an_id_of_its_own_before_anything_is_touched)
 }
 END_TEST
 
+START_TEST(a_directory_that_went_back_loses_its_id)
+{
+    static struct durable d;
+    struct rig *r = rig_running(_i ? DB1 : DB2);
+    dir_id before = r->core->disk.dir;
+    down(&r->pg);
+    r->pg.rolled_back = before;
+    rig_sample(r);
+    ck_assert(wire_get_durable(&d, r->stored, r->stored_len) && d.dir != before);
+    ck_assert(rig_said(r, "+rolled-back"));
+    ck_assert(r->core->goal.kind != GOAL_PRIMARY && r->core->goal.dir != before);
+    rig_wait(r, 200);
+    ck_assert(r->core->disk.dir != 0 && r->core->disk.dir != before);
+}
+END_TEST
+
+START_TEST(the_old_directory_is_the_last_copy)
+{
+    struct rig *r = rig_running(DB2);
+    dir_id before = r->core->disk.dir;
+    reinit(r);
+    down(&r->pg);
+    rig_wait(r, 5000);
+    ck_assert(r->core->goal.kind == GOAL_CLONE && r->core->disk.dir == 0);
+    rig_silence(r);
+    rig_wait(r, 10000);
+    ck_assert(r->core->disk.dir != 0 && r->core->disk.dir != before && r->core->disk.dir_next == 0);
+}
+END_TEST
+
+START_TEST(a_volume_that_is_not_mounted_is_awaited)
+{
+    struct rig *r = rig_running(DB2);
+    absent(&r->pg);
+    r->pg.unmounted = true;
+    rig_wait(r, 500);
+    ck_assert(r->core->goal.kind == GOAL_KEEP && r->core->disk.dir != 0);
+    reinit(r);
+    rig_wait(r, 500);
+    ck_assert_int_eq(r->core->goal.kind, GOAL_CLONE);
+}
+END_TEST
+
 START_TEST(a_rewind_that_fails_becomes_a_copy)
 {
     struct rig *r = rewinding();
@@ -384,12 +427,22 @@ START_TEST(a_rewind_that_fails_becomes_a_copy)
 }
 END_TEST
 
+START_TEST(a_rewind_cut_before_its_first_write_is_begun_again)
+{
+    struct rig *r = rewinding();
+    rig_restart(r);
+    down_forked(&r->pg);
+    rig_wait(r, 500);
+    ck_assert_int_eq(r->core->goal.kind, GOAL_REWIND);
+}
+END_TEST
+
 START_TEST(a_copy_cut_by_a_restart_starts_again)
 {
     struct rig *r = rewinding();
     dir_id drawn = r->goal.dir;
     rig_restart(r);
-    r->pg.phase = PG_DOWN;
+    r->pg.phase = PG_BROKEN, r->pg.confirmed_dead = true; /* torn */
     rig_sample(r);
     rig_run(r, 100);
     ck_assert_int_eq(r->core->goal.kind, GOAL_CLONE);
@@ -467,6 +520,10 @@ int main(void)
     tcase = suite_case(suite, "copies");
     tcase_add_test(tcase, a_copy_gets_an_id_of_its_own_before_anything_is_touched);
     tcase_add_test(tcase, nobody_to_copy_from);
+    tcase_add_test(tcase, a_rewind_cut_before_its_first_write_is_begun_again);
+    tcase_add_loop_test(tcase, a_directory_that_went_back_loses_its_id, 0, 2);
+    tcase_add_test(tcase, the_old_directory_is_the_last_copy);
+    tcase_add_test(tcase, a_volume_that_is_not_mounted_is_awaited);
     tcase_add_test(tcase, a_rewind_that_fails_becomes_a_copy);
     tcase_add_test(tcase, a_copy_cut_by_a_restart_starts_again);
     tcase_add_test(tcase, data_without_an_id_get_a_new_one);

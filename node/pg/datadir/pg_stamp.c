@@ -1,0 +1,120 @@
+#include "node/pg/datadir/pg_stamp.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "node/pg/state/hand_state.h"
+#include "node/pg/datadir/pg_remove.h"
+
+#define STAMP "pg_wal/" PG_STAMP_FILE
+#define NOTE  "hand.stamp"
+
+enum { FIELDS = 4, FIELD_SIZE = 17, TEXT_BYTES = FIELDS * FIELD_SIZE, SEGMENT_NAME = 24 };
+
+/* Both files have this content, in a fixed size, so that an update is one write to one sector and needs no free space. */
+struct stamp {
+    uint64_t dir, count, birth, running;
+};
+
+/* False if it cannot be read.  A missing or garbled file reads as zeros. */
+static bool read_stamp(const char *path, struct stamp *out)
+{
+    char text[TEXT_BYTES + 1] = "";
+    struct stamp s;
+    *out = (struct stamp){0};
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+    if (fd < 0)
+        return errno == ENOENT;
+    ssize_t n = read(fd, text, TEXT_BYTES);
+    close(fd);
+    uint64_t *const fields[FIELDS] = {&s.dir, &s.count, &s.birth, &s.running};
+    if (n != TEXT_BYTES)
+        return n >= 0;
+    for (size_t i = 0; i < FIELDS; i++)
+        *fields[i] = strtoull(text + i * FIELD_SIZE, NULL, 16);
+    *out = s;
+    return true;
+}
+
+static bool sync_directory_of(const char *path)
+{
+    char parent[FILE_PATH_SIZE];
+    snprintf(parent, sizeof parent, "%.*s", (int)(strrchr(path, '/') - path), path);
+    int fd = open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    bool ok = fd >= 0 && fsync(fd) == 0;
+    if (fd >= 0)
+        close(fd);
+    return ok;
+}
+
+static bool write_stamp(const char *path, const struct stamp *s)
+{
+    char text[TEXT_BYTES + 1];
+    struct stat st;
+    snprintf(text, sizeof text, "%016" PRIx64 " %016" PRIx64 " %016" PRIx64 " %016" PRIx64 "\n", s->dir,
+             s->count, s->birth, s->running);
+    int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0600);
+    if (fd < 0)
+        return false;
+    bool ok = fstat(fd, &st) == 0 && write(fd, text, TEXT_BYTES) == TEXT_BYTES && fdatasync(fd) == 0;
+    close(fd);
+    return ok && ((st.st_size > 0 && s->count > 1) || sync_directory_of(path));
+}
+
+static bool has_data(const struct hand *h)
+{
+    char path[FILE_PATH_SIZE];
+    bool found = false;
+    if (!hand_path(path, h->config->data_dir, "global/pg_control") || access(path, F_OK) < 0)
+        return false;
+    DIR *dir = hand_path(path, h->config->data_dir, "pg_wal") ? opendir(path) : NULL;
+    for (struct dirent *d; dir && !found && (d = readdir(dir));)
+        found = strspn(d->d_name, "0123456789ABCDEF") == SEGMENT_NAME;
+    if (dir)
+        closedir(dir);
+    return found;
+}
+
+struct pg_stamp_finding pg_stamp_check(const struct hand *h)
+{
+    char path[FILE_PATH_SIZE];
+    struct stamp noted, found;
+    if (!hand_path(path, h->config->state_dir, NOTE) || !read_stamp(path, &noted))
+        return (struct pg_stamp_finding){.unknown = true};
+    struct pg_stamp_finding f = {.dir = noted.dir, .running = noted.running != 0};
+    /* The data are looked for twice, because a volume may come or go while the stamp is read. */
+    f.unknown = !has_data(h) || !hand_path(path, h->config->data_dir, STAMP) || !read_stamp(path, &found);
+    if (f.unknown || noted.dir == 0)
+        return f;
+    uint64_t birth = (uint64_t)pg_remove_read_birth(path);
+    bool copied = noted.running && noted.birth != 0 && birth != 0 && birth != noted.birth;
+    if (found.dir != noted.dir || found.count < noted.count || copied) {
+        f.stale = has_data(h);
+        f.unknown = !f.stale;
+    }
+    return f;
+}
+
+bool pg_stamp_write(const struct hand *h, dir_id dir, bool running)
+{
+    char note[FILE_PATH_SIZE], path[FILE_PATH_SIZE];
+    struct stamp noted, found;
+    if (!hand_path(note, h->config->state_dir, NOTE) || !hand_path(path, h->config->data_dir, STAMP) ||
+        !read_stamp(note, &noted) || !read_stamp(path, &found))
+        return false;
+    /* After a crash between the two writes the directory is ahead. */
+    uint64_t count = found.dir == dir && found.count > noted.count ? found.count : noted.count;
+    struct stamp next = {.dir = dir, .count = count + 1, .running = running};
+    hand_files_as_postgres(h, true);
+    bool ok = write_stamp(path, &next) && (noted.dir == dir || sync_directory_of(path));
+    hand_files_as_postgres(h, false);
+    next.birth = (uint64_t)pg_remove_read_birth(path);
+    return ok && write_stamp(note, &next);
+}

@@ -1,0 +1,16 @@
+/* pg_volume.h: tells a data directory that was deleted from one whose volume is not mounted.
+ *
+ * The first is cloned again.  A clone of the second would fill the file system below the mount point, and vanish under the volume. */
+#ifndef PGMESH_NODE_PG_DATADIR_PG_VOLUME_H
+#define PGMESH_NODE_PG_DATADIR_PG_VOLUME_H
+
+#include <stdbool.h>
+
+#include "mesh/io/util/file.h"
+
+/* Records in state_dir where the file system that holds the data is mounted. */
+void pg_volume_note(const char *data_dir, const char *state_dir);
+/* Whether nothing is mounted there now.  `point` receives the path. */
+bool pg_volume_is_missing(const char *data_dir, const char *state_dir, char point[static FILE_PATH_SIZE]);
+
+#endif

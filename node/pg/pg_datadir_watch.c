@@ -1,0 +1,203 @@
+#include "node/pg/pg_datadir_watch.h"
+
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "mesh/io/system/log.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/bootstrap/pg_clone.h"
+#include "node/pg/datadir/pg_dir.h"
+#include "node/pg/server/pg_process.h"
+#include "node/pg/datadir/pg_stamp.h"
+#include "node/pg/upgrade/pg_upgrade.h"
+#include "node/pg/datadir/pg_volume.h"
+
+enum { TICK_MS = 250, STAMP_MS = 1000, LOOK_MS = 500, WAIT_MS = 50, KILL_WAIT_MS = 2000 };
+
+static pthread_t stamper;
+static pthread_mutex_t stamping = PTHREAD_MUTEX_INITIALIZER;
+static _Atomic bool replaced; /* The directory was replaced under a server that still runs. */
+static bool resume_due;       /* Only the worker uses it. */
+
+/* ---- stamps ------------------------------------------------------------------------------------------ */
+
+/* The id that the present contents have, or 0.  Until the first primary is ready they may still be created again, and during a
+ * clone or a rewind the goal's id belongs to what is to come. */
+static dir_id find_id(const struct hand *h)
+{
+    bool rebuilds = h->goal.kind == GOAL_CLONE || h->goal.kind == GOAL_REWIND;
+    return h->goal.system_id == 0 || (rebuilds && h->dir_done != h->goal.dir) ? 0 : h->goal.dir;
+}
+
+/* The finding stays until the id is given up, even if the right directory comes back. */
+static struct pg_stamp_finding check_stamp(struct hand *h)
+{
+    struct pg_stamp_finding f = pg_stamp_check(h);
+    hand_edit(h);
+    bool known = f.dir != 0 && h->sample.rolled_back == f.dir;
+    if (f.stale && !known) {
+        h->sample.rolled_back = f.dir;
+        hand_post(h);
+    } else {
+        pthread_mutex_unlock(&h->lock);
+    }
+    f.stale = f.stale || known;
+    return f;
+}
+
+void pg_datadir_stamp(struct hand *h)
+{
+    dir_id id = find_id(h);
+    pthread_mutex_lock(&stamping);
+    struct pg_stamp_finding f = check_stamp(h);
+    if (id != 0 && !f.unknown && (f.dir != id || (!f.stale && !f.running)))
+        pg_stamp_write(h, id, true);
+    pthread_mutex_unlock(&stamping);
+}
+
+struct last_stamp {
+    dir_id dir;
+    lsn_t lsn;
+    instant at;
+    bool running;
+};
+
+static void stamp_if_due(struct hand *h, struct last_stamp *last)
+{
+    pthread_mutex_lock(&h->lock);
+    struct last_stamp now = {find_id(h), h->sample.lsn, fence_now(), h->postmaster != 0};
+    pthread_mutex_unlock(&h->lock);
+    bool changed = now.dir != last->dir || now.running != last->running;
+    if (!changed && hand_ms_since(last->at) < STAMP_MS - TICK_MS / 2)
+        return;
+    pthread_mutex_lock(&stamping);
+    struct pg_stamp_finding f = check_stamp(h);
+    if (now.running && f.stale && f.dir == now.dir) {
+        atomic_store(&replaced, true);
+    } else if (!f.unknown && now.running && now.dir != 0 && (changed || now.lsn != last->lsn)) {
+        pg_stamp_write(h, now.dir, true);
+        if (changed)
+            pg_volume_note(h->config->data_dir, h->config->state_dir);
+    } else if (!f.unknown && !f.stale && f.running && !h->postmaster && !pg_process_server(h)) {
+        pg_stamp_write(h, f.dir, false);
+    }
+    pthread_mutex_unlock(&stamping);
+    *last = now;
+}
+
+static void *write_stamps(void *hand)
+{
+    struct hand *h = hand;
+    struct last_stamp last = {.at = instant_never()};
+    struct pollfd end = {.fd = h->end, .events = POLLIN};
+    while (!atomic_load(&h->closing)) {
+        stamp_if_due(h, &last);
+        if (poll(&end, 1, TICK_MS) > 0)
+            poll(NULL, 0, WAIT_MS); /* The agent is stopping, and PostgreSQL ends first. */
+    }
+    last.at = instant_never();
+    stamp_if_due(h, &last);
+    return NULL;
+}
+
+/* ---- a directory that appears ------------------------------------------------------------------------ */
+
+static void report_volume(struct hand *h, bool absent)
+{
+    char point[FILE_PATH_SIZE] = "";
+    bool missing = absent && pg_volume_is_missing(h->config->data_dir, h->config->state_dir, point);
+    if (missing && !h->sample.unmounted)
+        log_event(LOG_LEVEL_WARNING, "volume_missing",
+                  "nothing is mounted at \"%s\", where the data directory was: waiting for it", point);
+    if (!missing && !h->sample.unmounted)
+        return;
+    hand_edit(h);
+    h->sample.unmounted = missing;
+    h->sample.detail[0] = '\0';
+    if (missing)
+        snprintf(h->sample.detail, sizeof h->sample.detail,
+                 "waits for the volume at \"%.120s\"; \"pgmesh reinit\" clones without it", point);
+    hand_post(h);
+}
+
+static void resume_swaps(struct hand *h)
+{
+    pg_clone_resume(h);
+    resume_due = pg_dir_is_empty(h) || pg_dir_is_between(h);
+    uint64_t renewed = pg_upgrade_resume(h);
+    pthread_mutex_lock(&h->lock);
+    h->sample.renewed = renewed;
+    pthread_mutex_unlock(&h->lock);
+}
+
+void pg_datadir_begin(struct hand *h)
+{
+    resume_due = !h->postmaster;
+    report_volume(h, hand_phase_now(h) == PG_ABSENT);
+    int error = pthread_create(&stamper, NULL, write_stamps, h);
+    if (error == 0)
+        return;
+    log_event(LOG_LEVEL_ERROR, "fatal", "could not start a thread: %s", strerror(error));
+    abort(); /* Without stamps a restored directory would keep its id.  The guard starts another agent. */
+}
+
+void pg_datadir_end(void)
+{
+    pthread_join(stamper, NULL);
+}
+
+static bool has_control_file(const struct hand *h)
+{
+    char path[FILE_PATH_SIZE];
+    return hand_path(path, h->config->data_dir, "global/pg_control") && access(path, F_OK) == 0;
+}
+
+/* True if the phase has changed. */
+static bool look_for_data(struct hand *h, enum pg_phase before)
+{
+    static instant looked;
+    if (hand_ms_since(looked) < LOOK_MS && hand_ms_since(looked) < hand_ms_since(h->phase_since))
+        return false;
+    looked = fence_now();
+    bool resumes = resume_due || pg_dir_is_between(h);
+    if (resumes)
+        resume_swaps(h);
+    if (before == PG_ABSENT ? has_control_file(h) : resumes)
+        pg_process_find(h);
+    report_volume(h, hand_phase_now(h) == PG_ABSENT);
+    return hand_phase_now(h) != before;
+}
+
+static bool starts_server(const struct hand *h)
+{
+    enum pg_goal_kind k = h->goal.kind;
+    return find_id(h) != 0 && k != GOAL_KEEP && k != GOAL_DOWN && k != GOAL_SHUTDOWN;
+}
+
+bool pg_datadir_check(struct hand *h)
+{
+    enum pg_phase phase = hand_phase_now(h);
+    if (atomic_exchange(&replaced, false) && h->postmaster) {
+        hand_phase(h, PG_STOPPING);
+        atomic_store(&replaced, !pg_process_kill(h, KILL_WAIT_MS));
+        return false;
+    }
+    if (h->postmaster || (phase != PG_ABSENT && phase != PG_DOWN))
+        return true;
+    if (look_for_data(h, phase))
+        return false;
+    if (phase == PG_ABSENT || !starts_server(h))
+        return true;
+    pthread_mutex_lock(&stamping);
+    struct pg_stamp_finding f = check_stamp(h);
+    pthread_mutex_unlock(&stamping);
+    if (!(f.stale && f.dir == h->goal.dir) && !pg_dir_is_between(h))
+        return true;
+    if (f.stale)
+        pg_process_look(h);
+    hand_wait(h, -1, 0, WAIT_MS);
+    return false;
+}

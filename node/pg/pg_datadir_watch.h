@@ -1,0 +1,20 @@
+/* pg_datadir_watch.h: keeps looking at the data directory, which can be replaced or mounted at any time.
+ *
+ * A directory that went back in time (node/pg/datadir/pg_stamp.h) is reported in the sample and is neither started nor sealed under its id.  A
+ * directory that appears is examined, after any swap or upgrade that was interrupted in it has been dealt with. */
+#ifndef PGMESH_NODE_PG_PG_DATADIR_WATCH_H
+#define PGMESH_NODE_PG_PG_DATADIR_WATCH_H
+
+#include <stdbool.h>
+
+struct hand;
+
+/* For the worker, first and last.  A thread writes the stamps of a running server, so that the worker never waits for them. */
+void pg_datadir_begin(struct hand *h);
+void pg_datadir_end(void);
+/* For the worker, before each step.  False: no step may be taken now. */
+bool pg_datadir_check(struct hand *h);
+/* For the worker, just before it starts PostgreSQL. */
+void pg_datadir_stamp(struct hand *h);
+
+#endif
