@@ -160,6 +160,8 @@ static void watch_child(struct run *r, struct pipes *p, pid_t pid, bool grouped,
     close_one(&pidfd);
     while (waitpid(pid, &status, 0) < 0 && errno == EINTR) {
     }
+    if ((r->stopped || r->timed_out) && p->out[0] >= 0) /* Its last words tell how far it got. */
+        read_output(r, &r->output, p->out[0]);
     r->status = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 }
 

@@ -81,13 +81,13 @@ static bool note_directory(struct hand *h, dir_id id)
     char text[32];
     snprintf(text, sizeof text, "%016" PRIx64 "\n", id);
     return pg_process_note(h, "directory", text) && pg_process_note(h, "rewinding", NULL) &&
-           pg_process_note(h, "swap", NULL);
+           pg_process_note(h, PG_CLONE_WAL_SAVED, NULL) && pg_process_note(h, "swap", NULL);
 }
 
 enum pg_outcome pg_clone_finished(struct hand *h)
 {
     h->conf_known = false;
-    if (!pg_process_sync_tree(h->config->data_dir) || !note_directory(h, h->goal.dir)) {
+    if (!pg_dir_sync_server(h->config->data_dir) || !note_directory(h, h->goal.dir)) {
         pg_process_look(h);
         return hand_fail(h, "could not write to the disk");
     }
@@ -135,9 +135,12 @@ static struct old judge_old(struct hand *h, const struct hand_member *from)
     bool known = pg_process_control(h, &control, NULL) &&
                  pg_diverged_fork(h, from, &control, &fork, text, sizeof text);
     o.ours = known && fork.same_cluster;
-    if (!o.torn) /* after one that was cut short its note is all that can be known */
+    /* A rewind that failed before it wrote anything has saved the WAL past the fork. */
+    bool saved = o.ours && pg_process_noted(h, PG_CLONE_WAL_SAVED, text, sizeof text) &&
+                 strtoul(text, NULL, 10) == fork.timeline;
+    if (!o.torn && !saved) /* after one that was cut short its note is all that can be known */
         o.keep = o.keep || !known || pg_diverged_matters(h, &control, &fork);
-    o.serves = o.ours && !o.torn && !o.keep;
+    o.serves = o.ours && !o.torn && !saved && !o.keep;
     return o;
 }
 
@@ -473,6 +476,10 @@ enum pg_outcome pg_clone_backup(struct hand *h)
         return o;
     if (pg_dir_is_between(h) && pg_dir_resume(h, &id) && id == h->goal.dir)
         return pg_clone_finished(h);
+    if (pg_dir_is_between(h))
+        pg_clone_resume(h);
+    if (pg_dir_is_between(h) && !pg_dir_abandon_swap(h))
+        return hand_fail(h, "the last copy has yet to take the old directory's place");
     if (!look_ahead(h, from, &source, &old, why, sizeof why))
         return not_copied(h, &old, source.answers ? PG_FAILED_LOOK : PG_FAILED_REACH, "", why);
     from = choose_source(h, from, &source);

@@ -8,6 +8,9 @@
 
 #include "node/pg/state/pg_step.h"
 
+/* The note that holds the timeline whose WAL past the fork is in DATA.diverged. */
+#define PG_CLONE_WAL_SAVED "wal_saved"
+
 struct hand;
 
 struct hand_member;

@@ -16,7 +16,7 @@
 #include "node/connect/pg_tls.h"
 #include "node/pg/state/pg_network.h"
 
-enum { SOURCE_MS = 3000, CHECKPOINT_MS = 120000 };
+enum { SOURCE_MS = 3000, CHECKPOINT_MS = 120000, AGAIN_MS = 1000, TRIES = 8 };
 
 static struct pg_run run; /* the worker's alone */
 
@@ -53,7 +53,7 @@ static int run_rewind(struct hand *h, const struct hand_member *from)
     run = (struct pg_run){.program = "pg_rewind",
                           .in_fence = true,
                           .args = {"--target-pgdata", h->config->data_dir, "--source-server", source,
-                                   "--config-file", conf, "--no-sync", NULL}};
+                                   "--config-file", conf, "--no-sync", "--progress", NULL}};
     int status = pg_run(h, &run);
     pg_clone_take_back_passwords(h);
     return status;
@@ -65,6 +65,52 @@ static enum pg_outcome broken_off(struct hand *h, const char *fmt, const char *w
     snprintf(text, sizeof text, "%s", what);
     pg_process_look(h);
     return atomic_load(&h->interrupt) ? OUTCOME_AGAIN : hand_fail(h, fmt, text);
+}
+
+/* With --progress pg_rewind says how much it needs to copy just before its first write.  Output that fills the buffer may have lost
+ * its beginning. */
+static bool has_written(void)
+{
+    return strstr(run.output, "need to copy") || strstr(run.output, " copied") ||
+           run.n_output >= PG_RUN_KEEP / 2;
+}
+
+static bool lost_source(void)
+{
+    static const char *const signs[] = {"connection to server",   "closed the connection",
+                                        "terminating connection", "could not receive data",
+                                        "could not send data",    "no connection to"};
+    for (size_t i = 0; i < sizeof signs / sizeof *signs; i++)
+        if (strstr(run.output, signs[i]))
+            return true;
+    return false;
+}
+
+/* The directory is as it was before pg_rewind ran. */
+static bool note_untouched(struct hand *h, const struct pg_fork *fork)
+{
+    char timeline[16];
+    snprintf(timeline, sizeof timeline, "%u\n", fork->timeline);
+    return pg_local_files_restore(h, h->config->data_dir) && pg_process_signal_file(h, true, NULL) &&
+           (fork->same_timeline || pg_process_note(h, PG_CLONE_WAL_SAVED, timeline)) &&
+           pg_process_note(h, "rewinding", NULL);
+}
+
+/* A failure makes the core order a clone, so a source that is being switched over gets time to be replaced. */
+static enum pg_outcome await_source(struct hand *h, const struct hand_member *from, const char *why)
+{
+    static dir_id tried_for; /* the worker's alone */
+    static int tries;
+    tries = tried_for == h->goal.dir ? tries + 1 : 1;
+    tried_for = h->goal.dir;
+    if (atomic_load(&h->interrupt))
+        return OUTCOME_AGAIN;
+    if (tries > TRIES)
+        return hand_fail(h, "%s: %s", from->name, why);
+    hand_progress(h, PG_GOAL_RUNNING, "waits to rewind from %s: %s", from->name, why);
+    for (instant began = fence_now(); hand_ms_since(began) < AGAIN_MS && hand_wait(h, -1, 0, AGAIN_MS / 10);)
+        continue;
+    return OUTCOME_AGAIN;
 }
 
 enum pg_outcome pg_rewind_directory(struct hand *h)
@@ -81,10 +127,10 @@ enum pg_outcome pg_rewind_directory(struct hand *h)
     if (!pg_process_control(h, &control, &why) || !control.rewindable || control.segment_bytes == 0)
         return pg_clone_backup(h);
     if (!checkpoint_source(h, from, text, sizeof text))
-        return atomic_load(&h->interrupt) ? OUTCOME_AGAIN : hand_fail(h, "%s: %s", from->name, text);
+        return await_source(h, from, text);
     struct pg_fork fork;
     if (!pg_diverged_fork(h, from, &control, &fork, text, sizeof text))
-        return atomic_load(&h->interrupt) ? OUTCOME_AGAIN : hand_fail(h, "%s: %s", from->name, text);
+        return await_source(h, from, text);
 
     hand_phase(h, PG_BUSY);
     hand_progress(h, PG_GOAL_RUNNING, "rewinding from %s", from->name);
@@ -101,8 +147,13 @@ enum pg_outcome pg_rewind_directory(struct hand *h)
     pg_local_files_make_plain(h);
     pg_archive_duplicate_save(h);
     int status = run_rewind(h, from);
+    bool untouched = status != 0 && !has_written() && note_untouched(h, &fork);
     if (run.interrupted)
         return broken_off(h, "%s", "interrupted");
+    if (untouched && lost_source()) {
+        pg_process_look(h);
+        return await_source(h, from, pg_run_first_error(&run));
+    }
     if (status != 0) {
         log_event(LOG_LEVEL_WARNING, "rewind_failed", "pg_rewind: %s; a base backup takes its place",
                   pg_run_first_error(&run));

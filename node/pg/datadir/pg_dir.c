@@ -15,8 +15,9 @@
 
 #include "mesh/io/system/log.h"
 #include "node/pg/state/hand_state.h"
-#include "node/pg/server/pg_process.h"
+#include "node/pg/datadir/pg_dir_parts.h"
 #include "node/pg/datadir/pg_remove.h"
+#include "node/pg/datadir/pg_stamp.h"
 
 enum { KEPT_MAX = 999, NAMES_MAX = 9 };
 #define PLACE      "/pgmesh-" /* and a directory's id */
@@ -72,11 +73,11 @@ static bool is_ours(const struct pg_dir_copy *c, const char *mark, const char *p
     return c->fixed || pg_remove_is_marked(c->state_dir, mark, path);
 }
 
-static void find_root(const struct hand *h, struct pg_dir_copy *c)
+void pg_dir_find_root(const struct hand *h, const char *data_dir, struct pg_dir_copy *c)
 {
-    char *real = realpath(h->config->data_dir, NULL);
+    char *real = realpath(data_dir, NULL);
     bool fits = real && strlen(real) < FILE_PATH_SIZE;
-    snprintf(c->root, sizeof c->root, "%s", fits ? real : h->config->data_dir);
+    snprintf(c->root, sizeof c->root, "%s", fits ? real : data_dir);
     free(real);
     c->fixed = is_fixed(c->root);
     snprintf(c->state_dir, sizeof c->state_dir, "%s", h->config->state_dir);
@@ -85,6 +86,11 @@ static void find_root(const struct hand *h, struct pg_dir_copy *c)
         snprintf(c->fresh, sizeof c->fresh, "%.*s/" INSIDE "new", FILE_PATH_SIZE, c->root);
     else
         choose_name(c, ".new", MARK_NEW, c->fresh);
+}
+
+static void find_root(const struct hand *h, struct pg_dir_copy *c)
+{
+    pg_dir_find_root(h, h->config->data_dir, c);
 }
 
 static void drop_name(const struct pg_dir_copy *c, char out[static PG_DIR_PATH])
@@ -173,6 +179,11 @@ void pg_dir_mark_inherited(struct hand *h)
         pg_remove_mark(h->config->state_dir, MARK_NEW, path);
 }
 
+bool pg_dir_is_empty_at(const char *path)
+{
+    return is_empty(path);
+}
+
 bool pg_dir_is_empty(struct hand *h)
 {
     return is_empty(h->config->data_dir);
@@ -194,7 +205,8 @@ bool pg_dir_is_fixed(struct hand *h)
 
 static bool is_wal(const char *name)
 {
-    static const char *const others[] = {"archive_status", "summaries", "xlogtemp.", "pgmesh-history.tmp"};
+    static const char *const others[] = {"archive_status", "summaries", "xlogtemp.", "pgmesh-history.tmp",
+                                         PG_STAMP_FILE};
     for (size_t i = 0; i < sizeof others / sizeof *others; i++)
         if (strncmp(name, others[i], strlen(others[i])) == 0)
             return true;
@@ -205,7 +217,7 @@ static bool is_wal(const char *name)
 /* Held while a directory is removed, and while one is made or renamed: what is in use must not change meanwhile. */
 static pthread_mutex_t removal = PTHREAD_MUTEX_INITIALIZER;
 
-static bool remove_unused(const struct pg_dir_copy *c, const char *path)
+bool pg_dir_remove_unused(const struct pg_dir_copy *c, const char *path)
 {
     if (access(path, F_OK) < 0 && errno == ENOENT)
         return true;
@@ -274,7 +286,7 @@ static bool remove_marked(const struct pg_dir_copy *c, const char *mark, const c
         log_event(LOG_LEVEL_WARNING, "old_data_kept", "\"%s\" is not removed: %s", path,
                   error == EBUSY ? "it is in use by the data directory, or contains a mount"
                                  : strerror(error));
-    if (!c->fixed)
+    if (!c->fixed && pg_dir_sync_parent(path))
         pg_remove_mark(c->state_dir, mark, NULL);
     errno = error;
     return ok;
@@ -287,7 +299,7 @@ void pg_dir_discard(const struct pg_dir_copy *c)
     for (int i = -1; i < c->n_spaces; i++) { /* made, and never linked */
         const char *place = i < 0 ? c->wal : c->spaces[i];
         if (pg_remove_is_own_name(place))
-            remove_unused(c, place);
+            pg_dir_remove_unused(c, place);
     }
     pthread_mutex_unlock(&removal);
 }
@@ -357,7 +369,7 @@ static bool choose_place(struct hand *h, const struct pg_dir_copy *c, char out[s
     if (is_empty(base) && !is_mount(base) && !is_used(c, base) && make_path(h, base))
         return true;
     snprintf(out, PG_DIR_PATH, "%.*s" PLACE "%016" PRIx64, FILE_PATH_SIZE, base, id);
-    return ((how & PG_DIR_AGAIN) || remove_unused(c, out)) && make_folder(h, out);
+    return ((how & PG_DIR_AGAIN) || pg_dir_remove_unused(c, out)) && make_folder(h, out);
 }
 
 /* What follows the data directory's name in a path inside of it, or NULL. */
@@ -379,7 +391,7 @@ static bool choose_inner(struct hand *h, struct pg_dir_copy *c, int i, uint32_t 
     c->inner[i].oid = oid;
     snprintf(c->inner[i].location, PG_DIR_PATH, "%s", now);
     snprintf(c->spaces[i], PG_DIR_PATH, "%.*s.pgmesh-%016x", FILE_PATH_SIZE + 22, c->fresh, oid);
-    return ((how & PG_DIR_AGAIN) || remove_unused(c, c->spaces[i])) && make_folder(h, c->spaces[i]);
+    return ((how & PG_DIR_AGAIN) || pg_dir_remove_unused(c, c->spaces[i])) && make_folder(h, c->spaces[i]);
 }
 
 /* fsck's folder belongs to root, and neither a base backup nor a rewind reads past it: it is PostgreSQL's from now on. */
@@ -450,7 +462,7 @@ bool pg_dir_prepare(struct hand *h, struct pg_dir_copy *c, const struct pg_dir_s
 }
 
 /* Where initdb --allow-group-access was asked for, a backup tool reads by the group: what is inside tells. */
-static bool set_mode(const char *root)
+bool pg_dir_set_mode(const char *root)
 {
     char path[PG_DIR_PATH];
     struct stat s;
@@ -461,14 +473,14 @@ static bool set_mode(const char *root)
 bool pg_dir_settle(const struct hand *h, const struct pg_dir_copy *c)
 {
     char path[PG_DIR_PATH], link[32];
-    if (!set_mode(c->fresh))
+    if (!pg_dir_set_mode(c->fresh))
         return false;
     for (int i = 0; i < c->n_spaces; i++) {
         if (!c->inner[i].location[0])
             continue;
         /* A base backup has made the folder, too: empty, or with the same in it. */
         join_path(path, c->fresh, path_inside(h, c, c->inner[i].location) + 1);
-        if (!remove_unused(c, path) || rename(c->spaces[i], path) < 0)
+        if (!pg_dir_remove_unused(c, path) || rename(c->spaces[i], path) < 0)
             return false;
         snprintf(link, sizeof link, "pg_tblspc/%u", c->inner[i].oid);
         join_path(path, c->fresh, link);
@@ -478,143 +490,30 @@ bool pg_dir_settle(const struct hand *h, const struct pg_dir_copy *c)
     return true;
 }
 
-bool pg_dir_sync(const struct pg_dir_copy *c)
-{
-    bool ok = pg_process_sync_tree(c->fresh) && (!c->wal[0] || pg_process_sync_tree(c->wal));
-    for (int i = 0; ok && i < c->n_spaces; i++)
-        ok = c->inner[i].location[0] || pg_process_sync_tree(c->spaces[i]);
-    return ok;
-}
+/* ---- the old directory in a swap ------------------------------------------------------------------------------------- */
 
-/* ---- changing places ------------------------------------------------------------------------------------------------- */
-
-/* Everything but what is named for a change of places itself. */
-static bool move_entries(const char *from, const char *to)
+bool pg_dir_name_old(const struct pg_dir_copy *c, bool keep, char out[static PG_DIR_PATH])
 {
-    bool ok = true;
-    DIR *dir = opendir(from);
-    int into = dir ? open(to, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
-    for (struct dirent *d; into >= 0 && ok && (d = readdir(dir));)
-        if (is_entry(d) && strncmp(d->d_name, INSIDE, strlen(INSIDE)) != 0)
-            ok = renameat(dirfd(dir), d->d_name, into, d->d_name) == 0;
-    ok = ok && into >= 0 && fsync(into) == 0 && fsync(dirfd(dir)) == 0;
-    int error = errno;
-    if (into >= 0)
-        close(into);
-    if (dir)
-        closedir(dir);
-    errno = error;
-    return ok;
-}
-
-static bool sync_parent(const struct pg_dir_copy *c)
-{
-    char parent[PG_DIR_PATH];
-    snprintf(parent, sizeof parent, "%s", c->root);
-    char *slash = strrchr(parent, '/');
-    if (slash)
-        slash[slash == parent] = '\0';
-    return pg_process_sync_dir(parent);
-}
-
-/* The note "swap": how far it is.  OUT: the old one leaves.  IN: the copy comes. */
-static bool note_swap(struct hand *h, const char *step, bool keep, dir_id id)
-{
-    char text[64];
-    snprintf(text, sizeof text, "%s %d %016" PRIx64 "\n", step, keep, id);
-    return pg_process_note(h, "swap", text);
-}
-
-static bool move_out(const struct pg_dir_copy *c, bool keep)
-{
-    char old[PG_DIR_PATH];
-    if (!c->fixed && (rmdir(c->root) == 0 || errno == ENOENT))
-        return true;
-    if (keep && !keep_name(c, old))
-        return false;
-    if (!keep)
-        drop_name(c, old);
-    if (c->fixed) {
-        bool moved = (mkdir(old, 0700) == 0 || errno == EEXIST) && move_entries(c->root, old);
-        int error = errno;
-        rmdir(old); /* nothing was there */
-        errno = error;
-        return moved;
-    }
-    if ((!keep && !pg_remove_mark(c->state_dir, MARK_OLD, c->root)) || rename(c->root, old) < 0)
-        return false;
     if (keep)
-        log_event(LOG_LEVEL_WARNING, "old_data_kept",
-                  "the directory before this copy holds what the cluster has not: it is kept as %s", old);
-    return true;
+        return keep_name(c, out);
+    drop_name(c, out);
+    return c->fixed || pg_remove_mark(c->state_dir, MARK_OLD, c->root);
 }
 
-/* What is left of the copy's own folder then is another file system's lost+found. */
-static bool move_in(struct hand *h, const struct pg_dir_copy *c)
+void pg_dir_unmark_old(const struct pg_dir_copy *c)
 {
-    if (!c->fixed)
-        return (rename(c->fresh, c->root) == 0 || errno == ENOENT) && sync_parent(c) && pg_dir_mark(c, NULL);
-    bool whole =
-        access(c->fresh, F_OK) < 0 || (move_entries(c->fresh, c->root) && remove_unused(c, c->fresh));
-    return whole && set_mode(c->root) && (!h->drop || chown(c->root, h->uid, h->gid) == 0);
+    if (pg_remove_is_marked(c->state_dir, MARK_OLD, c->root))
+        pg_remove_mark(c->state_dir, MARK_OLD, NULL);
 }
 
-static bool finish_swap(struct hand *h, const struct pg_dir_copy *c, bool out, bool keep, dir_id id)
-{
-    if (out && (!move_out(c, keep) || !note_swap(h, "in", keep, id)))
-        return false;
-    return move_in(h, c);
-}
-
-bool pg_dir_replace(struct hand *h, const struct pg_dir_copy *c, bool keep, dir_id id)
+bool pg_dir_remove_old(const struct pg_dir_copy *c)
 {
     char old[PG_DIR_PATH];
-    if (keep && c->fixed) {
-        errno = EBUSY;
-        return false;
-    }
     pthread_mutex_lock(&removal);
     drop_name(c, old);
-    bool room = keep || remove_marked(c, MARK_OLD, old) || !c->fixed;
+    bool room = remove_marked(c, MARK_OLD, old) || !c->fixed;
     pthread_mutex_unlock(&removal);
-    if (room && note_swap(h, "out", keep, id) && finish_swap(h, c, true, keep, id))
-        return true;
-    int error = errno;
-    if (!c->fixed && access(c->root, F_OK) == 0 && access(c->fresh, F_OK) == 0)
-        pg_process_note(h, "swap", NULL); /* nothing has moved */
-    if (!keep && pg_remove_is_marked(c->state_dir, MARK_OLD, c->root))
-        pg_remove_mark(c->state_dir, MARK_OLD, NULL);
-    errno = error;
-    return false;
-}
-
-bool pg_dir_is_between(struct hand *h)
-{
-    char text[64];
-    return pg_process_noted(h, "swap", text, sizeof text);
-}
-
-bool pg_dir_resume(struct hand *h, dir_id *id)
-{
-    char text[64], step[8];
-    int keep;
-    struct pg_dir_copy c = {.n_spaces = 0};
-    if (!pg_process_noted(h, "swap", text, sizeof text) ||
-        sscanf(text, "%7s %d %16" SCNx64, step, &keep, id) != 3)
-        return false;
-    pg_dir_mark_inherited(h);
-    find_root(h, &c);
-    bool out = strcmp(step, "out") == 0;
-    if (out && access(c.fresh, F_OK) < 0) { /* nothing is there to take the old one's place */
-        pg_process_note(h, "swap", NULL);
-        return false;
-    }
-    if (!finish_swap(h, &c, out, keep, *id)) {
-        log_event(LOG_LEVEL_ERROR, "swap_failed", "a copy could not take the old directory's place: %s",
-                  strerror(errno));
-        return false;
-    }
-    return true;
+    return room;
 }
 
 /* ---- what is not needed any more ------------------------------------------------------------------------------------- */

@@ -76,6 +76,10 @@ bool pg_dir_is_begun(const struct pg_dir_copy *c);
 bool pg_dir_settle(const struct hand *h, const struct pg_dir_copy *c);
 /* All of the copy is on disk afterwards, wherever its parts are. */
 bool pg_dir_sync(const struct pg_dir_copy *c);
+/* The same for a server's directory, with its WAL and its tablespaces. */
+bool pg_dir_sync_server(const char *data_dir);
+/* Flushes the directory that holds `path`, so that a rename or a removal of it lasts. */
+bool pg_dir_sync_parent(const char *path);
 /* Puts the copy, complete and on disk, in the place of the old directory, which is kept when `keep`.  False with errno.  The caller
  * removes the note "swap" when it has noted whose copy is there now. */
 bool pg_dir_replace(struct hand *h, const struct pg_dir_copy *c, bool keep, dir_id id);
@@ -83,6 +87,8 @@ bool pg_dir_replace(struct hand *h, const struct pg_dir_copy *c, bool keep, dir_
 bool pg_dir_is_between(struct hand *h);
 /* Goes on with a change of places that was cut short.  True: a copy is in place now, of that id. */
 bool pg_dir_resume(struct hand *h, dir_id *id);
+/* Gives up a swap of which neither directory is left.  False if one is. */
+bool pg_dir_abandon_swap(struct hand *h);
 
 /* Removes a copy that was not completed. */
 void pg_dir_discard(const struct pg_dir_copy *c);

@@ -1,33 +1,14 @@
 /* What lies beside a data directory that goes, and what a second version needs beside one that stays. */
-// LINK: tests/unit/support/hand_path.c node/pg/datadir/pg_dir.c node/pg/datadir/pg_remove.c node/pg/upgrade/pg_upgrade_space.c
+// LINK: tests/unit/support/hand_path.c node/pg/datadir/pg_dir.c node/pg/datadir/pg_remove.c node/pg/datadir/pg_dir_flush.c node/pg/datadir/pg_swap.c node/pg/upgrade/pg_upgrade_space.c
 #define _GNU_SOURCE
 #include "node/pg/datadir/pg_dir.h"
 
 #include <jansson.h>
 
 #include "node/pg/state/hand_state.h"
-#include "node/pg/server/pg_process.h"
 #include "node/pg/upgrade/pg_upgrade_space.h"
 #include "tests/unit/support/scratch.h"
 #include "tests/unit/support/suite.h"
-
-/* Of node/pg/server/pg_process.c, which would bring all of the hand along. */
-bool pg_process_sync_dir(const char *path)
-{
-    return path != NULL;
-}
-bool pg_process_sync_tree(const char *path)
-{
-    return path != NULL;
-}
-bool pg_process_note(struct hand *h, const char *name, const char *text)
-{
-    return h && name && text;
-}
-bool pg_process_noted(struct hand *h, const char *name, char *text, size_t size)
-{
-    return h && name && text && size == 0;
-}
 
 /* A server's directory with one tablespace, 16384. */
 static void make_server(const char *name, const char *version, const char *place)

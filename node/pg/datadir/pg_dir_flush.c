@@ -1,0 +1,60 @@
+/* pg_dir_flush.c: flushes a data directory, whose parts may lie on several file systems (node/pg/datadir/pg_dir.h). */
+#define _GNU_SOURCE /* syncfs */
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "node/pg/datadir/pg_dir.h"
+
+/* Flushes the whole file system that holds `path`. */
+static bool sync_file_system(const char *path)
+{
+    int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    bool ok = fd >= 0 && syncfs(fd) == 0;
+    if (fd >= 0)
+        close(fd);
+    return ok;
+}
+
+bool pg_dir_sync_server(const char *data_dir)
+{
+    char wal[PG_DIR_PATH + 16], spaces[PG_DIR_PATH + 16], link[PATH_MAX];
+    snprintf(wal, sizeof wal, "%s/pg_wal", data_dir);
+    snprintf(spaces, sizeof spaces, "%s/pg_tblspc", data_dir);
+    bool ok = sync_file_system(data_dir) && (sync_file_system(wal) || errno == ENOENT);
+    DIR *dir = opendir(spaces);
+    for (struct dirent *d; dir && ok && (d = readdir(dir));) {
+        snprintf(link, sizeof link, "%s/%s", spaces, d->d_name);
+        ok = d->d_name[0] == '.' || sync_file_system(link) || errno == ENOENT || errno == ENOTDIR;
+    }
+    if (dir)
+        closedir(dir);
+    return ok;
+}
+
+/* pg_upgrade writes into tablespaces that `c` does not list, so the links are followed as well. */
+bool pg_dir_sync(const struct pg_dir_copy *c)
+{
+    bool ok = pg_dir_sync_server(c->fresh) && (!c->wal[0] || sync_file_system(c->wal));
+    for (int i = 0; ok && i < c->n_spaces; i++)
+        ok = c->inner[i].location[0] || sync_file_system(c->spaces[i]);
+    return ok;
+}
+
+bool pg_dir_sync_parent(const char *path)
+{
+    char parent[PG_DIR_PATH];
+    snprintf(parent, sizeof parent, "%s", path);
+    char *slash = strrchr(parent, '/');
+    if (slash)
+        slash[slash == parent] = '\0';
+    int fd = open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    bool ok = fd >= 0 && fsync(fd) == 0;
+    if (fd >= 0)
+        close(fd);
+    return ok;
+}

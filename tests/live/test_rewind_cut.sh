@@ -1,0 +1,35 @@
+#!/usr/bin/env bash
+# LIMIT: 180
+# A second failover interrupts pg_rewind before its first write. The former primary is rewound from the new one, and is not cloned.
+. "$(dirname "$0")/lib.sh"
+live_begin rewind_cut
+member db1 database fra
+member db2 database ams
+member db3 database lux
+BIN_DIR[db1]=$work/slow/bin
+mkdir -p "$work/slow/bin"
+ln -s "$PG_BIN"/* "$work/slow/bin/"
+rm "$work/slow/bin/pg_rewind"
+# The first run hangs, as if it were reading WAL and listing files.
+printf '#!/bin/sh\n! mkdir %s/db1/rewinds 2>/dev/null || sleep 600\nexec %s/pg_rewind "$@"\n' "$work" "$PG_BIN" >"$work/slow/bin/pg_rewind"
+chmod 755 "$work/slow/bin/pg_rewind"
+live_cluster
+begin_with_db1 2
+before=$(copies db1)
+
+unplug db1
+sql db1 "SET synchronous_commit = local; INSERT INTO ledger VALUES (-1, 'db1', '')" app 2>/dev/null || :
+must 'another database takes over' await 30 eval '[[ $(field db2 .primary) == db[23] ]]'
+plug db1
+must 'the rewind of db1 begins' await 60 test -e "$work/db1/rewinds"
+now=$(primary) next=db2
+[ "$now" != db2 ] || next=db3
+confirms_alone() { [[ $(pgmesh_as "$now" status) == *"sync ANY 1 ($next) · "* ]]; }
+must 'the other standby confirms commits' await 30 confirms_alone
+crash "$now"
+must 'it takes over' await 60 primary_is "$next"
+start "$now"
+must 'db1 is a standby again' await 60 whole 2
+expect 'it was rewound' grep -q ' rewound ' "$work/log/db1.log"
+expect '... and not cloned' [ "$(copies db1)" = "$before" ]
+expect 'every database holds the same rows' await 30 same_everywhere
