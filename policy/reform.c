@@ -37,9 +37,27 @@ bool reform_record(struct record *r, const struct voters *voters, const struct s
     memset(r->paused_why, 0, sizeof r->paused_why);
     memset(&r->care, 0, sizeof r->care); /* who is left may be in maintenance, and must be able to take over */
     r->has_care = false;
-    lineage_append(r, r->timeline,
+    /* After reform_return_to() the history ends below the record's timeline, whose id stays used. */
+    lineage_append(r, r->n_history ? r->history[r->n_history - 1].timeline : r->timeline,
                    (struct history_row){.timeline = r->timeline + REFORM_TIMELINES,
                                         .switch_lsn = UINT64_MAX,
                                         .term = r->term});
     return record_valid(r, why);
+}
+
+void reform_return_to(struct record *r, const struct reform_old_data *old)
+{
+    r->system_id = old->system_id;
+    r->joint = false;
+    memset(r->sync, 0, sizeof r->sync);
+    r->sync[0] = old->holders;
+    r->sync[0].k = old->holders.n > 0;
+    /* The upgrade has erased their history.  Where one timeline ended is no longer known, so all of it may be followed. */
+    memset(r->history, 0, sizeof r->history);
+    r->n_history = 0;
+    if (old->timeline_min < old->timeline_max)
+        r->history[r->n_history++] = (struct history_row){.timeline = old->timeline_min, .term = r->term - 1};
+    r->history[r->n_history] = (struct history_row){
+        .timeline = old->timeline_max, .switch_lsn = r->n_history ? UINT64_MAX : 0, .term = r->term};
+    r->n_history++;
 }

@@ -47,4 +47,14 @@ struct ballot reform_ballot(const struct reform *f);
 bool reform_record(struct record *r, const struct voters *voters, const struct sync_member *primary,
                    const char **why);
 
+/* The databases that still have the cluster's data from before a major upgrade. */
+struct reform_old_data {
+    uint64_t system_id;
+    uint32_t timeline_min, timeline_max; /* the range in which their WAL may end */
+    struct sync_set holders;             /* with the ids that their directories are to have */
+};
+/* Before reform_record(): the record names those data again.  A takeover then needs the seals of all holders, so that the one with
+ * the most WAL is promoted, or the seal of the primary's directory. */
+void reform_return_to(struct record *r, const struct reform_old_data *old);
+
 #endif

@@ -56,6 +56,7 @@ expect 'writes flow all the while' writes_flow 3000
 # ---- the primary dies in the middle ---------------------------------------------------------------------------------------
 
 before=$(term)
+old_timeline=$(sql db1 'SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)')
 upgrade killed --to "$new" --root-key "$root" &
 asked=$!
 in_the_middle() { [ "$(field db1 '.members[] | select(.name == "db1") | .postgres')" = busy ]; }
@@ -98,6 +99,7 @@ expect 'every acknowledged row is there, none twice, none from nowhere' nothing_
 # ---- the way back -----------------------------------------------------------------------------------------------------------
 
 begin_with_db1 2
+old_rows=$(sql db1 "SELECT count(*), md5(string_agg(id || server || timeline, ',' ORDER BY id)) FROM ledger WHERE timeline <= '$old_timeline'" app)
 sql db1 "INSERT INTO ledger VALUES (-1, 'written after the upgrade', '')" app
 expect 'nobody confirms: refused' not upgrade nobody --back --root-key "$root" </dev/null
 printf 'correct horse battery\n' >"$work/pass"
@@ -115,7 +117,7 @@ must 'the other approves' logged approve.txt "$LIVE_BIN/pgmesh" approve "$(order
     --key-passphrase-file "$work/pass" --config "$work/mesh/operator/pgmesh.conf" --control "$work/mesh/db1/state/control.sock"
 must "all run PostgreSQL $old again" await 180 eval 'whole 2 && all_run "$old"'
 expect 'what was written since is lost' eval '[ "$(sql db1 "SELECT count(*) FROM ledger WHERE id = -1" app)" = 0 ]'
-expect 'what was written before is there' eval '[ "$(sql db1 "SELECT count(*) > 0 FROM ledger" app)" = t ]'
+expect 'every row from before the upgrade is there, and no other' [ "$(digest db1)" = "$old_rows" ]
 expect 'every database holds the same rows' await 30 same_everywhere
 
 # ---- once more, by links --------------------------------------------------------------------------------------------------

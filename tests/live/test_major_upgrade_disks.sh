@@ -63,6 +63,7 @@ expect '... from the tablespace, too' [ "$(versions_in db1)" = "$old" ]
 # ---- linked ------------------------------------------------------------------------------------------------------------
 
 begin_with_db1 1
+old_timeline=$(sql db1 'SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)')
 upgrade linked db1 --to "$new" --link --root-key "$work/mesh/root.key" &
 asked=$!
 must 'the next one is under way' await 90 busy
@@ -82,6 +83,8 @@ expect 'every acknowledged row is there' nothing_lost "$(primary)"
 
 # ---- back, by the data that the standby has kept -------------------------------------------------------------------------
 
+old_rows=$(sql db2 "SELECT count(*), md5(string_agg(id || server || timeline, ',' ORDER BY id)) FROM ledger WHERE timeline <= '$old_timeline'" app)
 must 'it goes back' upgrade back db2 --back --root-key "$work/mesh/root.key" --confirm live
 must "all run PostgreSQL $old again" await 180 eval 'whole 1 && all_run "$old"'
 expect 'the tablespace is as it was' [ "$(sql db2 'SELECT count(*) FROM far' app)" = 1000 ]
+expect 'every row from before the upgrade is there, and no other' [ "$(digest db2)" = "$old_rows" ]

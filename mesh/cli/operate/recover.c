@@ -163,6 +163,8 @@ static int sign(struct recovery *r, const struct key *root, struct certificate *
         primary = (struct sync_member){.id = r->primary->wal.id, .dir = r->primary->wal.dir};
     memset(cert, 0, sizeof *cert);
     cert->proposal.record = r->base.proposal.record;
+    if (r->old.system_id != 0)
+        reform_return_to(&cert->proposal.record, &r->old);
     if (f.epoch >= REFORM_EPOCH_MAX ||
         !reform_record(&cert->proposal.record, &r->left, r->primary ? &primary : NULL, &why))
         return output_fail(&r->x->out, EXIT_REFUSED, "the voters cannot be re-formed", why, NULL);
@@ -242,7 +244,8 @@ static int recover(struct recovery *r)
         code = submit(r, &cert, line);
     if (code != EXIT_OK)
         return code;
-    output_text(&r->x->out, 2, "the voters are re-formed; a takeover follows");
+    output_text(&r->x->out, 2, "%s; a takeover follows",
+                r->old.system_id ? "the cluster returns to its old data" : "the voters are re-formed");
     return await_primary(r, cert.proposal.record.term);
 }
 

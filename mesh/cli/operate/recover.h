@@ -10,6 +10,7 @@
 #include "mesh/cli/common/rootkey.h"
 #include "mesh/io/cluster/roster.h"
 #include "mesh/wire/wire.h"
+#include "policy/reform.h"
 
 /* A member as the one that was asked sees it. */
 struct remnant {
@@ -22,6 +23,8 @@ struct remnant {
     const char *postgres;
     unsigned timeline;
     struct sealed wal;
+    uint64_t old_system_id; /* of its data, if a major upgrade has replaced them; otherwise 0 */
+    unsigned timeline_max;
 };
 
 struct recovery {
@@ -43,6 +46,7 @@ struct recovery {
     /* as judged */
     bool majority; /* enough voters are heard to decide without us: the member would refuse */
     struct voters left;
+    struct reform_old_data old; /* system_id is not 0 if only data from before a major upgrade are left */
     const struct remnant *most;    /* the database with the most WAL of those left, NULL: there is none */
     const struct remnant *primary; /* whose directory counts from now on, loss accepted; NULL: the record's */
     bool complete;                 /* the record proves that nothing acknowledged is missing */

@@ -62,6 +62,8 @@ static void read_member(struct recovery *r, const json_t *json)
                              .timeline = m->timeline,
                              .lsn = (lsn_t)json_number(json, "lsn", 0),
                              .wal_term = (uint64_t)json_number(json, "wal_term", 0)};
+    m->old_system_id = strtoull(json_text(json, "old_system_id"), NULL, 16);
+    m->timeline_max = (unsigned)json_number(json, "timeline_max", m->timeline);
     m->counted = m->database && m->wal.dir != 0 && in_a_set(base(r), &m->wal);
     r->n++;
 }
@@ -151,9 +153,39 @@ static int choose_voters(struct recovery *r)
 
 /* ---- the data ----------------------------------------------------------------------------------------------------------- */
 
-static bool usable(const struct remnant *m)
+static bool usable(const struct recovery *r, const struct remnant *m)
 {
-    return m->database && m->heard && m->wal.dir != 0 && m->wal.lsn != 0;
+    bool counts = r->old.system_id ? m->old_system_id == r->old.system_id : m->wal.dir != 0;
+    return m->database && m->heard && counts && m->wal.lsn != 0;
+}
+
+/* The primary was lost after a major upgrade, before any standby had been cloned.  The upgrade took the ids of the standbys'
+ * directories, so they are given new ones. */
+static void choose_old_data(struct recovery *r)
+{
+    struct reform_old_data *old = &r->old;
+    for (int i = 0; i < r->n; i++) {
+        struct remnant *m = &r->all[i];
+        if (old->system_id == 0 && m->database && m->heard)
+            old->system_id = m->old_system_id;
+        if (!usable(r, m))
+            continue;
+        if (m->wal.dir == 0)
+            m->wal.dir = keys_random_u64() | 1;
+        if (old->timeline_min == 0 || m->timeline < old->timeline_min)
+            old->timeline_min = m->timeline;
+        if (m->timeline_max > old->timeline_max)
+            old->timeline_max = m->timeline_max;
+        if (m->wal.id == base(r)->primary)
+            r->primary = m;
+        else
+            sync_set_add(&old->holders, m->wal.id, m->wal.dir);
+        if (r->most == NULL || m->wal.lsn > r->most->wal.lsn)
+            r->most = m;
+    }
+    r->behind = -1;
+    if (r->most != NULL && r->majority && r->voters == NULL)
+        r->left = base(r)->voters;
 }
 
 static int choose_data(struct recovery *r)
@@ -165,7 +197,7 @@ static int choose_data(struct recovery *r)
         const struct remnant *m = &r->all[i];
         if (m->m->member.id == base(r)->primary && m->wal.lsn)
             told = (long long)m->wal.lsn;
-        if (!usable(m))
+        if (!usable(r, m))
             continue;
         seals[n++] = m->wal;
         if (r->most == NULL || sealed_cmp(&m->wal, &r->most->wal) > 0)
@@ -176,6 +208,8 @@ static int choose_data(struct recovery *r)
     if (r->behind < 0 && r->most && told >= 0)
         r->behind = 0;
     if (r->most == NULL)
+        choose_old_data(r);
+    if (r->most == NULL)
         return output_fail(&r->x->out, EXIT_REFUSED, "no database is left",
                            "Not one that is heard has a data directory whose WAL is known.",
                            "Start one (its PostgreSQL may be down), or restore from a backup.");
@@ -185,11 +219,17 @@ static int choose_data(struct recovery *r)
 static int choose_primary(struct recovery *r)
 {
     const struct remnant *m = r->to ? find(r, r->to) : r->most;
-    if (r->to && (m == NULL || !usable(m)))
+    if (r->to && (m == NULL || !usable(r, m)))
         return output_fail(&r->x->out, EXIT_UNKNOWN, text("\"%s\" cannot be primary", r->to),
                            "It is no database that is heard and has data.", NULL);
-    if (!r->complete || (r->loss && r->to))
+    if ((!r->complete && r->old.system_id == 0) || (r->loss && r->to))
         r->primary = m;
+    if (r->old.system_id != 0 && r->primary != NULL)
+        memset(&r->old.holders, 0, sizeof r->old.holders);
+    if (r->old.system_id != 0 && !r->loss && !r->dry)
+        return output_fail(&r->x->out, EXIT_REFUSED, "only data from before the major upgrade are left",
+                           "Whatever was written since the upgrade would be lost.",
+                           "See what is left with --dry-run; go on with --allow-data-loss, which is final.");
     if (!r->complete && !r->loss && !r->dry)
         return output_fail(&r->x->out, EXIT_REFUSED, "acknowledged commits may be missing in what is left",
                            r->behind > 0 ? text("%s ends %s before the last position that %s told.",

@@ -96,6 +96,12 @@ static void tell_loss(const struct recovery *r)
 {
     struct output *o = &r->x->out;
     const char *primary = name_of(r, base(r)->primary);
+    if (r->old.system_id != 0) {
+        output_tone(o, TONE_BAD, 2,
+                    "Loss: only data from before the major upgrade are left. The cluster returns to that version, "
+                    "and whatever was written since the upgrade is lost.");
+        return;
+    }
     if (r->complete && base(r)->durability == DURABILITY_ASYNC)
         output_tone(o, TONE_WARN, 2,
                     "Loss: commits wait for nobody (async): what %s acknowledged last may be missing.",
@@ -140,7 +146,7 @@ void recover_report(const struct recovery *r)
     output_blank(o);
     members_table(r);
     output_blank(o);
-    if (r->majority)
+    if (r->majority && r->old.system_id == 0)
         output_tone(
             o, TONE_BAD, 2,
             "A majority of the voters has been heard within the last seconds: they decide by themselves, "
@@ -153,7 +159,10 @@ void recover_report(const struct recovery *r)
                 text_lsn(r->most->wal.lsn));
     tell_loss(r);
     tell_dead(r);
-    output_text(
+    if (r->old.system_id != 0 && voters_equal(&r->left, &b->voters))
+        output_text(o, 2, "The voters stay as they are.");
+    else
+        output_text(
         o, 2,
         "Afterwards %s decide%s%s. Give votes to others as soon as they are there: pgmesh member vote MEMBER on.",
         voters_text(r), r->left.n == 1 ? "s alone" : "", r->left.n == 2 ? ", both of them or nobody" : "");
@@ -176,6 +185,7 @@ json_t *recover_json(const struct recovery *r)
         json_array_append_new(voters, json_string(name_of(r, r->left.v[i].id)));
     json_object_set_new(out, "voters", voters);
     json_object_set_new(out, "majority", json_boolean(r->majority));
+    json_object_set_new(out, "undoes_upgrade", json_boolean(r->old.system_id != 0));
     json_object_set(out, "members", json_object_get(r->survey, "members"));
     return out;
 }

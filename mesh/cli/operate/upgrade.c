@@ -208,6 +208,11 @@ static void warn_of_debian(const struct upgrade *u)
 static int inspect_data(struct upgrade *u)
 {
     char what[32];
+    if (u->back && !u->order.view.serving)
+        return output_fail(
+            &u->x->out, EXIT_REFUSED, "no primary is serving", "Only a primary can go back.",
+            "If it was lost before a standby had been cloned, \"pgmesh recover\" returns to the "
+            "standbys' old data.");
     int code = u->back ? EXIT_OK : check_newer(u);
     if (code == EXIT_OK)
         code = find_node_conf(u);
@@ -238,6 +243,10 @@ static void report_plan(const struct upgrade *u)
     if (u->back) {
         output_text(out, 2, "  its data are those in %s: everything written since the upgrade is lost",
                     json_text(u->found, "kept"));
+        if (json_is_false(json_object_get(u->found, "verified")))
+            output_notice(out,
+                          "these are a standby's data, and the upgrade did not record where the WAL ended",
+                          "If this standby lagged then, commits from before the upgrade are lost too.");
         return;
     }
     output_text(out, 2, "  data: %s; %s free here", text_bytes(bytes),

@@ -399,6 +399,10 @@ static void directory_renewed(struct core *c, const struct record *before)
     if (!ours && MUTANT(FORMER_DATA_SERVED))
         return;
     c->disk.dir = ours ? c->disk.dir_next : 0;
+    /* The root's word returns to the data of before an upgrade, and names the directories that hold them. */
+    const struct sync_member *holder = sync_set_find(&r->sync[0], c->self);
+    if (ballot_reforms(decided_ballot(c)) && c->sample.system_id == r->system_id)
+        c->disk.dir = r->primary == c->self ? r->primary_dir : holder ? holder->dir : 0;
     c->disk.dir_next = 0;
 }
 

@@ -53,6 +53,8 @@ static void add_data(const struct status_view *v, int i, json_t *out)
     if (i == c->self_index)
         g = (struct pg_report){.phase = c->sample.phase,
                                .timeline = c->sample.timeline,
+                               .timeline_max = c->sample.timeline_max,
+                               .system_id = c->sample.system_id,
                                .lsn = c->sample.lsn,
                                .dir = c->disk.dir,
                                .wal_term = record_term_of_timeline(decided(c), c->sample.timeline)};
@@ -61,6 +63,10 @@ static void add_data(const struct status_view *v, int i, json_t *out)
     json_object_set_new(out, "lsn", json_integer((json_int_t)g.lsn));
     json_object_set_new(out, "wal_term", json_integer((json_int_t)g.wal_term));
     add_hex(out, "dir", g.dir);
+    if (renewals_allow(&c->renewals, g.system_id, decided(c)->system_id)) {
+        add_hex(out, "old_system_id", g.system_id);
+        json_object_set_new(out, "timeline_max", json_integer(g.timeline_max));
+    }
 }
 
 static json_t *member_json(const struct status_view *v, int i)
@@ -148,6 +154,25 @@ struct certificate *recover_read(const json_t *request, struct problem *why)
 
 /* ---- refusing ---------------------------------------------------------------------------------------------------------- */
 
+/* The voters cannot decide this by themselves, so a majority is no obstacle.  Anybody who could serve the present data is. */
+static bool return_is_barred(const struct status_view *v, const struct record *r, struct problem *why)
+{
+    const struct core *c = v->core;
+    if (!renewals_allow(&c->renewals, r->system_id, decided(c)->system_id))
+        return !problem_fact(why, "those data are not the cluster's from before an upgrade");
+    for (int i = 0; i < c->n_members; i++) {
+        uint64_t found = i == c->self_index ? c->sample.system_id : c->peers[i].beat.pg.system_id;
+        bool leads = i == c->self_index ? lease_held(c) : c->peers[i].beat.request_term == decided(c)->term;
+        if (!heard(v, i) || (found != decided(c)->system_id && !leads))
+            continue;
+        problem_fact(why, "%s has the cluster's present data", c->members[i].name);
+        problem_detail(why, "%s has heard it within %d s.", name_of(v, c->self), RECOVER_HEARD_MS / 1000);
+        problem_hint(why, "\"pgmesh status\" shows whether it serves; otherwise use \"pgmesh failover\".");
+        return true;
+    }
+    return false;
+}
+
 bool recover_barred(const struct status_view *v, const struct record *r, struct problem *why)
 {
     const struct voters *now = &decided(v->core)->voters;
@@ -157,7 +182,12 @@ bool recover_barred(const struct status_view *v, const struct record *r, struct 
         if (heard(v, i) && whole(v, i))
             have |= 1u << k;
     }
-    if (quorum_reached(now, have)) {
+    bool returns = r->system_id != last_record(v)->record.system_id;
+    if (returns && return_is_barred(v, r, why))
+        return true;
+    if (returns && voters_equal(now, &r->voters) && quorum_reached(now, have))
+        return false;
+    if (!returns && quorum_reached(now, have)) {
         problem_fact(why, "a majority of the voters is there");
         problem_detail(why, "%s has heard enough of them within %d s.", name_of(v, v->core->self),
                        RECOVER_HEARD_MS / 1000);

@@ -22,6 +22,7 @@
 #include "node/pg/settings/pg_dry_run.h"
 #include "node/pg/settings/pg_dry_run_dir.h"
 #include "node/pg/datadir/pg_old_data.h"
+#include "node/pg/upgrade/pg_upgrade_end.h"
 #include "node/pg/upgrade/pg_upgrade_program.h"
 #include "node/pg/upgrade/pg_upgrade_space.h"
 
@@ -119,6 +120,7 @@ static void forget_upgrade(struct hand *h, const struct note *n)
     if (stays)
         log_event(LOG_LEVEL_ERROR, "upgrade_kept", "the data of before stay in %s: %s", c.fresh,
                   strerror(errno));
+    pg_dir_sync_parent(c.fresh); /* before the mark and the note go */
     if (n->how == PG_UPGRADE_BACK && (stays || access(c.fresh, F_OK) < 0))
         pg_dir_mark(&c, NULL);
     else if (there)
@@ -138,6 +140,8 @@ uint64_t pg_upgrade_resume(struct hand *h)
     struct note n;
     if (!note_read(h, &n))
         return 0;
+    if (pg_dir_is_empty(h)) /* Nothing can be undone without the volume. */
+        return n.step == NOTE_MADE ? n.system_id : 0;
     if (n.how != PG_UPGRADE_BACK || n.step != NOTE_READY)
         pg_dir_mark_inherited(h);
     /* The agent died, and a server of pg_upgrade may run on the data: it is no stranger's. */
@@ -255,8 +259,12 @@ static bool make_ready(struct hand *h, const struct pg_upgrade_wish *w, struct p
 
 static bool find_kept(struct hand *h, struct note *n, json_t *found, struct problem *err)
 {
-    return pg_old_data_find(h, n->kept, &n->system_id, found, err) &&
-           (note_write(h, n) || problem_fact(err, "could not write to the disk: %s", strerror(errno)));
+    bool verified = false;
+    if (!pg_old_data_find(h, n->kept, &n->system_id, found, err) ||
+        !pg_upgrade_end_check(h, n->kept, &verified, err))
+        return false;
+    json_object_set_new(found, "verified", json_boolean(verified));
+    return note_write(h, n) || problem_fact(err, "could not write to the disk: %s", strerror(errno));
 }
 
 bool pg_upgrade_prepare(struct hand *h, const struct pg_upgrade_wish *w, struct json_t **found,
@@ -307,7 +315,8 @@ bool pg_upgrade_analyze(struct hand *h, struct problem *err)
 
 /* The new data begin on a timeline of their own, above every one of before, and where WAL has not been: so no file in an archive is
  * ever written twice.  A standby asks for the timeline's history, which is empty. */
-static bool begin_timeline(struct hand *h, const struct pg_dir_copy *c, struct pg_run *run)
+static bool begin_timeline(struct hand *h, const struct pg_dir_copy *c, const struct pg_control *stopped,
+                           struct pg_run *run)
 {
     char segment[32], path[PG_DIR_PATH + 32];
     struct pg_control old, fresh;
@@ -327,7 +336,7 @@ static bool begin_timeline(struct hand *h, const struct pg_dir_copy *c, struct p
     snprintf(path, sizeof path, "%s/pg_wal/%08X.history", c->fresh, (unsigned)h->goal.timeline);
     hand_files_as_postgres(h, true);
     FILE *f = fopen(path, "we");
-    bool ok = f && fputs("# the data of an upgrade begin here\n", f) >= 0;
+    bool ok = f && fputs("# the data of an upgrade begin here\n", f) >= 0 && pg_upgrade_end_write(f, stopped);
     ok = f && fclose(f) == 0 && ok;
     hand_files_as_postgres(h, false);
     return ok;
@@ -355,23 +364,42 @@ static bool carry_settings(struct hand *h, const char *fresh)
 }
 
 /* The data of before were stopped in order, or killed as a standby: a server that serves nobody brings them to the end of their WAL. */
-static bool wake_kept(struct hand *h, const struct note *n, const struct pg_dir_copy *c, struct pg_run *run)
+static bool wake_kept(struct hand *h, const struct note *n, const struct pg_dir_copy *c, struct pg_run *run,
+                      struct problem *err)
 {
-    char path[PG_DIR_PATH + 32];
+    char path[PG_DIR_PATH + 32], target[64];
+    struct pg_control control;
     if (rmdir(c->fresh) < 0 && errno != ENOENT)
         return false;
-    if (!pg_dir_mark(c, n->kept) || rename(n->kept, c->fresh) < 0)
+    if (!pg_dir_mark(c, n->kept) || rename(n->kept, c->fresh) < 0 || !pg_dir_sync_parent(c->fresh) ||
+        !pg_process_control_of(h, c->fresh, &control, err))
         return false;
+    struct pg_upgrade_end end = pg_upgrade_end_read(h, n->system_id);
     snprintf(path, sizeof path, "%s/standby.signal", c->fresh);
     unlink(path);
+    /* Crash recovery stays on the control file's timeline, which a standby that was killed may have left. */
+    bool switches = control.timeline < end.timeline;
+    snprintf(target, sizeof target, "recovery_target_timeline=%u",
+             switches ? end.timeline : control.timeline);
+    snprintf(path, sizeof path, "%s/recovery.signal", c->fresh);
+    hand_files_as_postgres(h, true);
+    int fd = switches ? open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600) : -1;
+    hand_files_as_postgres(h, false);
+    if (fd >= 0)
+        close(fd);
     *run = (struct pg_run){.program = "postgres",
                            .data_dir = c->fresh,
                            .in_fence = true,
                            .input = "",
                            .args = {"--single", "-D", c->fresh, "-c", PG_UPGRADE_NO_CONF, "-c",
                                     "archive_mode=off", "-c", "wal_level=logical", "-c",
-                                    "max_replication_slots=1000", "template1", NULL}};
-    return pg_run(h, run) == 0;
+                                    "max_replication_slots=1000", "-c", "hot_standby=off", "-c",
+                                    "restore_command=false", "-c", target, "template1", NULL}};
+    bool ok = pg_run(h, run) == 0 && pg_process_control_of(h, c->fresh, &control, err);
+    unlink(path);
+    return ok && (control.lsn >= end.lsn ||
+                  problem_fact(err, "replay of the old data ended before %X/%X, where the primary stopped",
+                               (unsigned)(end.lsn >> 32), (unsigned)end.lsn));
 }
 
 static bool upgrade_data(struct hand *h, const struct note *n, const struct pg_dir_copy *c,
@@ -423,14 +451,15 @@ enum pg_outcome pg_upgrade_run(struct hand *h)
     hand_progress(h, PG_GOAL_RUNNING, "%s", back ? "the data of before are made ready" : "pg_upgrade begins");
     n.step = NOTE_UNDER_WAY;
     bool ok = find_made(h, &c, &n) && note_write(h, &n);
-    ok = ok && (back ? wake_kept(h, &n, &c, &run) : upgrade_data(h, &n, &c, &run, &why));
+    ok = ok && (back ? wake_kept(h, &n, &c, &run, &why) : upgrade_data(h, &n, &c, &run, &why));
     if (!ok && !why.fact[0])
         problem_fact(&why, "%s", run.n_output ? pg_run_first_error(&run) : strerror(errno));
     if (ok) {
         if (n.how == PG_UPGRADE_LINK)
             give_control_back(h); /* until it is decided they may be wanted */
         hand_progress(h, PG_GOAL_RUNNING, "the new data are written to the disk");
-        ok = begin_timeline(h, &c, &run) || problem_fact(&why, "pg_resetwal: %s", pg_run_first_error(&run));
+        ok = begin_timeline(h, &c, &control, &run) ||
+             problem_fact(&why, "pg_resetwal: %s", pg_run_first_error(&run));
         ok = ok && (back || carry_settings(h, c.fresh) ||
                     problem_fact(&why, "could not copy the settings: %s", strerror(errno)));
         ok = ok && (is_wanted(h, &n, &c) ||
@@ -478,7 +507,8 @@ enum pg_outcome pg_upgrade_settle(struct hand *h)
     if (!note_read(h, &n))
         return OUTCOME_REACHED;
     if (n.step == NOTE_MADE && n.system_id == h->goal.system_id) {
-        bool there = pg_process_control(h, &control, NULL) && control.system_id == n.system_id;
+        bool there = !pg_dir_is_between(h) && pg_process_control(h, &control, NULL) &&
+                     control.system_id == n.system_id;
         enum pg_outcome o = there ? OUTCOME_REACHED : take_place(h, &n);
         if (o != OUTCOME_REACHED)
             return o;

@@ -1,0 +1,85 @@
+#include "node/pg/upgrade/pg_upgrade_end.h"
+
+#include <dirent.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "node/pg/datadir/pg_dir.h"
+#include "node/pg/server/pg_process.h"
+#include "node/pg/server/pg_run.h"
+#include "node/pg/state/hand_state.h"
+
+#define LINE "# system %" PRIu64 " ended on timeline "
+
+bool pg_upgrade_end_write(FILE *history, const struct pg_control *old)
+{
+    return fprintf(history, LINE "%u at %X/%X\n", old->system_id, (unsigned)old->timeline,
+                   (unsigned)(old->lsn >> 32), (unsigned)old->lsn) > 0;
+}
+
+static void read_history(const char *path, const char *prefix, struct pg_upgrade_end *end)
+{
+    char line[256], *at;
+    FILE *f = fopen(path, "re");
+    while (f && end->lsn == 0 && fgets(line, sizeof line, f)) {
+        if (strncmp(line, prefix, strlen(prefix)) != 0)
+            continue;
+        end->timeline = (uint32_t)strtoul(line + strlen(prefix), &at, 10);
+        lsn_t high = strncmp(at, " at ", 4) == 0 ? strtoull(at + 4, &at, 16) : 0;
+        end->lsn = *at == '/' ? high << 32 | strtoull(at + 1, NULL, 16) : 0;
+    }
+    if (f)
+        fclose(f);
+}
+
+struct pg_upgrade_end pg_upgrade_end_read(const struct hand *h, uint64_t system_id)
+{
+    char path[FILE_PATH_SIZE], prefix[64];
+    struct pg_upgrade_end end = {0};
+    snprintf(prefix, sizeof prefix, LINE, system_id);
+    DIR *dir = hand_path(path, h->config->data_dir, "pg_wal") ? opendir(path) : NULL;
+    for (struct dirent *d; dir && (d = readdir(dir));)
+        if (strstr(d->d_name, ".history") && hand_path(path, h->config->data_dir, "pg_wal/%s", d->d_name))
+            read_history(path, prefix, &end);
+    if (dir)
+        closedir(dir);
+    return end;
+}
+
+static bool has_record(struct hand *h, const char *kept, struct pg_upgrade_end end)
+{
+    char wal[PG_DIR_PATH + 8], timeline[16], lsn[32];
+    struct pg_run *run = calloc(1, sizeof *run);
+    if (!run)
+        return false;
+    snprintf(wal, sizeof wal, "%s/pg_wal", kept);
+    snprintf(timeline, sizeof timeline, "%u", (unsigned)end.timeline);
+    snprintf(lsn, sizeof lsn, "%X/%X", (unsigned)(end.lsn >> 32), (unsigned)end.lsn);
+    *run = (struct pg_run){.program = "pg_waldump",
+                           .data_dir = kept,
+                           .steady = true,
+                           .args = {"-p", wal, "-t", timeline, "-s", lsn, "-n", "1", NULL}};
+    bool found = pg_run(h, run) == 0 && strstr(run->output, "CHECKPOINT_SHUTDOWN");
+    free(run);
+    return found;
+}
+
+bool pg_upgrade_end_check(struct hand *h, const char *kept, bool *verified, struct problem *err)
+{
+    struct pg_control control;
+    if (!pg_process_control_of(h, kept, &control, err))
+        return false;
+    struct pg_upgrade_end end = pg_upgrade_end_read(h, control.system_id);
+    /* Without a position, only the old primary's own data are known to be complete. */
+    *verified = end.lsn != 0 || (control.clean && !control.standby);
+    if (end.lsn == 0 || (control.timeline >= end.timeline && control.lsn >= end.lsn) ||
+        has_record(h, kept, end))
+        return true;
+    problem_fact(err, "the old data on this host lack commits from before the upgrade");
+    problem_detail(err,
+                   "The WAL in \"%s\" ends before %X/%X, where the primary stopped: this standby lagged.",
+                   kept, (unsigned)(end.lsn >> 32), (unsigned)end.lsn);
+    return problem_hint(err,
+                        "Switch over to another database that has kept its old data, and go back there.");
+}

@@ -1,0 +1,57 @@
+/* cut.so: stops the agent just before each rename or removal that a major upgrade consists of, the first time that it comes.
+ *
+ * Loaded by LD_PRELOAD.  Nothing happens until the directory named by CUT_STEPS exists.  Each step leaves a file there, so an agent that
+ * is started again gets one step further. */
+#define _GNU_SOURCE
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+static bool is_step(const char *name)
+{
+    static const char *const names[] = {"hand.upgrade", "hand.swap", "data", "data.old"};
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+        if (strcmp(name, names[i]) == 0)
+            return true;
+    return false;
+}
+
+/* The first bytes of a note tell its steps apart. */
+static void stop_before(const char *verb, const char *content, const char *target)
+{
+    char head[7] = "", path[512];
+    const char *steps = getenv("CUT_STEPS"), *name = strrchr(target, '/');
+    if (!steps || !name || !is_step(name + 1) || !strstr(program_invocation_name, "pgmesh-node"))
+        return;
+    int fd = open(content, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return;
+    ssize_t n = read(fd, head, sizeof head - 1);
+    close(fd);
+    snprintf(path, sizeof path, "%s/%s %s %s", steps, verb, name + 1, n > 0 ? head : "");
+    fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    if (fd < 0)
+        return;
+    close(fd);
+    (void)raise(SIGSTOP);
+}
+
+/* NOLINTBEGIN(readability-inconsistent-declaration-parameter-name): these replace the C library's */
+int rename(const char *from, const char *to)
+{
+    stop_before("rename", from, to);
+    return (int)syscall(SYS_renameat2, AT_FDCWD, from, AT_FDCWD, to, 0);
+}
+
+int unlink(const char *path)
+{
+    stop_before("unlink", path, path);
+    return (int)syscall(SYS_unlinkat, AT_FDCWD, path, 0);
+}
+/* NOLINTEND(readability-inconsistent-declaration-parameter-name) */
