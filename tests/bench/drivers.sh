@@ -40,7 +40,7 @@ after_fault() { # fault, its time in microseconds, the outage of our own client 
     for driver in "${drivers[@]}"; do
         jq -cn --arg system "$system" --arg fault "$1" --arg driver "$driver" --argjson own_ms "$3" \
             --argjson slowest_ms "$(driver_slowest_since "$driver" "$since")" --argjson errors "$(driver_errors_since "$driver" "$since")" \
-            '{$system, $fault, $driver, $own_ms, $slowest_ms, $errors}' >>"$out"
+            '{$system, driver_fault: $fault, $driver, $own_ms, $slowest_ms, $errors}' >>"$out"
     done
 }
 all_workers_write() {

@@ -75,6 +75,26 @@ def commits: [.[] | select(.commits_on)] | if length == 0 then empty else
      [.[0].between_ms, of(1; .median_ms), of(1; .p95_ms), of(2; .median_ms), of(2; .p95_ms)] | @tsv)
     end;
 
+# Ordinary drivers: through a local port for pgmesh, through HAProxy for Patroni.
+def driver_name: {psycopg: "psycopg 3", hikari: "JDBC with HikariCP", "node-pg": "node-postgres"}[.] // .;
+def driver_groups: [.[] | select(.driver)]
+    | group_by([(.driver_fault as $f | faults | index($f)), (.system as $s | systems | index($s)), .driver]);
+def drivers: (["fault", "system", "driver", "n", "median", "max", "our own client", "most errors"] | @tsv),
+    (driver_groups[] | [.[0].driver_fault, .[0].system, (.[0].driver | driver_name), length, (map(.slowest_ms) | rank(50), max),
+                        (map(.own_ms) | rank(50) | round), (map(.errors) | max)] | @tsv);
+# For each fault and system: the median of its slowest driver, and the worst run of any.
+def drivers_glance: driver_groups as $g | [systems[] as $s | select(any($g[]; .[0].system == $s)) | $s] as $have
+    | (["Failure, with ordinary drivers", ($have[] | system_name + (if startswith("pgmesh") then ", local port" else ", HAProxy" end))] | @tsv),
+      (faults[] as $f | select(any($g[]; .[0].driver_fault == $f))
+       | [($f | fault_name), ($have[] as $s | [$g[] | select(.[0].driver_fault == $f and .[0].system == $s) | map(.slowest_ms)]
+           | if . == [] then "–" else "\(map(rank(50)) | max | human) (\(map(max) | max | human)); n = \(.[0] | length)" end)] | @tsv);
+def hops: (["path", "n", "round trip, µs", "CPU for a query, µs", "bulk, MB/s", "CPU for 100 MB, ms"] | @tsv),
+    ([.[] | select(.hop)] | group_by(.hop)[]
+     | [.[0].hop, length, (map(.round_trip_us) | rank(50)), (map(.query_cpu_ns) | rank(50) / 100 | round / 10),
+        (map(.bulk_mb_per_s) | rank(50)), (map(.cpu_ms_per_100mb) | rank(50))] | @tsv);
+def idle_port: (["idle connections", "RSS MiB", "CPU, µs a second"] | @tsv),
+    (.[] | select(.idle_connections) | [.idle_connections, (.rss_kb / 102.4 | round / 10), .cpu_us_per_s] | @tsv);
+
 # Sums over all series of a system: "N rows acknowledged: M missing ...; D double primaries; ...", the checker's last line.
 def proofs: runs as $runs | [.[] | select(.proof)] | group_by([(.system as $s | systems | index($s)), .durability])[]
     | . as $all | def sum($re): [$all[].proof.said[] | capture($re; "x").n | tonumber] | add // 0;

@@ -29,6 +29,7 @@ markdown() { # columns of words: the same as a table
     printf '\n'
     query commits | columns
     printf '\n'
+    for table in drivers hops idle_port; do query "$table" | columns && printf '\n'; done
     query proofs
 } >"$to/summary.txt"
 
@@ -43,6 +44,10 @@ section() { # title, query, columns of words, caption: left out if nothing was m
 }
 
 {
+    if [ "$(query drivers_glance | wc -l)" -gt 1 ]; then
+        query drivers_glance | markdown 1
+        printf '\n%s\n\n' 'That is the slowest of the drivers, all with default settings. With our own client, which tries all servers at once:'
+    fi
     query glance | markdown 1
     printf '\n%s\n' "$(query machine)"
 } >"$to/headline.md"
@@ -53,6 +58,9 @@ section() { # title, query, columns of words, caption: left out if nothing was m
     printf '![The outage of each run, on a logarithmic scale](../images/outage.svg)\n\n'
     section 'Phases of a failover' phases 2 'Median milliseconds, as the new primary saw them.'
     printf '![Median phases of a failover](../images/phases.svg)\n\n'
+    section 'Ordinary drivers' drivers 3 'Milliseconds that the slowest insert took, with its retries, and the errors of a pool of four connections.'
+    section 'Cost of the local port' hops 1 'Medians for one client without TLS. The CPU time is that of the proxy alone.'
+    section 'Idle connections' idle_port 0 'The forwarder of a local port.'
     section 'Resources at rest' footprints 2 'The most demanding member of each role, without PostgreSQL.'
     section 'Throughput' price 1 'pgbench with pgmesh running and with it suspended, and the CPU time that pgmesh uses under that load.'
     section 'Commit latency across sites' commits 1 'Milliseconds for one commit of a single client, by the one-way delay between the sites.'

@@ -7,22 +7,21 @@
 #     BENCH_PEER=fastest        Patroni's timings, as in patroni.sh
 #     BENCH_FAULTS='host_cut postmaster_kill switchover'
 #     BENCH_DRIVERS='psycopg hikari node-pg pgx'
-#     BENCH_DIR=build/bench     runs are added to port/drivers.jsonl there; port.txt is the table of all of them
+#     BENCH_DIR=build/bench     results are added to port.jsonl there, for page.sh and publish.sh
 set -uo pipefail
 cd "$(dirname "$0")/../.." || exit 1
 dir=${BENCH_DIR:-build/bench}
-export BENCH_OUT=$dir/port/drivers.jsonl BENCH_IDLE=0 BENCH_DURABILITY=sync
+mkdir -p "$dir"
+BENCH_OUT=$(mktemp)
+trap 'rm -f "$BENCH_OUT"' EXIT
+export BENCH_OUT BENCH_IDLE=0 BENCH_DURABILITY=sync
 export BENCH_DRIVERS=${BENCH_DRIVERS:-psycopg hikari node-pg pgx} BENCH_FAULTS=${BENCH_FAULTS:-host_cut postmaster_kill switchover}
 failed=0
 
 [ "${BENCH_N:-5}" = 0 ] || BENCH_N=${BENCH_N:-5} tests/bench/pgmesh.sh || failed=1
 [ "${BENCH_PEER_N:-1}" = 0 ] || BENCH_N=${BENCH_PEER_N:-1} BENCH_PEER=${BENCH_PEER:-fastest} tests/bench/patroni.sh || failed=1
 
-jq -rs '
-    def median: sort | (.[(length - 1) / 2 | floor] + .[length / 2 | floor]) / 2 | round;
-    "| System | Fault | Driver | Runs | Median, ms | Worst, ms | Our own client, median, ms | Most errors (4 connections) |",
-    "|---|---|---|--:|--:|--:|--:|--:|",
-    (map(select(.driver)) | group_by([.system, .fault, .driver])[]
-     | "| \(.[0].system) | \(.[0].fault) | \(.[0].driver) | \(length) | \(map(.slowest_ms) | median) | \(map(.slowest_ms) | max)"
-       + " | \(map(.own_ms) | median) | \(map(.errors) | max) |")' "$BENCH_OUT" | tee "$dir/port.txt"
+# The drivers add load, so the other lines of these series must not mix with those of pgmesh.sh itself.
+jq -c 'select(.machine or .driver)' "$BENCH_OUT" >>"$dir/port.jsonl"
+jq -L tests/bench -rs 'include "page"; drivers' "$dir/port.jsonl"
 exit "$failed"

@@ -4,16 +4,16 @@
 #
 #     BENCH_ROUNDS=7            rounds; each measures every path in turn, and the table shows medians
 #     BENCH_CONNECTIONS=5000    idle connections
-#     BENCH_DIR=build/bench     port_cost.txt is written there
+#     BENCH_DIR=build/bench     results are added to port.jsonl there, for page.sh and publish.sh
 #
 # For the idle connections a PgBouncer takes PostgreSQL's place behind the port, since 5,000 backends would need many
 # gigabytes. The forwarder does the same work either way.
 . "$(dirname "$0")/../live/lib.sh"
 . "$(dirname "$0")/../live/drivers.sh"
 live_begin port_cost
-dir=${BENCH_DIR:-$LIVE_BIN/../bench} connections=${BENCH_CONNECTIONS:-5000}
+BENCH_OUT=${BENCH_DIR:-$LIVE_BIN/../bench}/port.jsonl connections=${BENCH_CONNECTIONS:-5000}
+. "$(dirname "$0")/common.sh"
 QUERIES=5000 BULK_MB=300 IDLE_SECONDS=5
-mkdir -p "$dir"
 ulimit -n "$(ulimit -Hn)"
 
 member db1 database fra
@@ -56,27 +56,23 @@ await 10 has_forwarder
 cpu_ns() { # path
     if [ -z "${PROXY[$1]:-}" ]; then echo 0; else cat "/proc/${PROXY[$1]}"/task/*/schedstat | awk '{ n += $1 } END { printf "%.0f\n", n }'; fi
 }
-measure_path() { # path: prints MB/s, CPU ms for 100 MB, the round trip in microseconds, CPU microseconds for a query
-    local before between began
+measure_path() { # path
+    local before between began bulk_ms
     rm -f "$work"/latency.*
     before=$(cpu_ns "$1")
     in_net app "$PG_BIN/pgbench" -n -f "$work/query.sql" -t "$QUERIES" -l --log-prefix "$work/latency" "$(conninfo "$1")" >/dev/null
     between=$(cpu_ns "$1") began=$(wall_ms)
     in_net app psql -XAtq "$(conninfo "$1")" -c "COPY (SELECT repeat('x', 10000) FROM generate_series(1, $BULK_MB * 100)) TO STDOUT (FORMAT binary)" >/dev/null
-    echo "$((BULK_MB * 1000 / ($(wall_ms) - began))) $((($(cpu_ns "$1") - between) / 10000 / BULK_MB))" \
-        "$(cut -d' ' -f3 "$work"/latency.* | sort -n | sed -n "$((QUERIES / 2))p") $(((between - before) / QUERIES / 1000))"
+    bulk_ms=$(($(wall_ms) - began))
+    printf '{"system":"pgmesh","hop":"%s","round_trip_us":%d,"query_cpu_ns":%d,"bulk_mb_per_s":%d,"cpu_ms_per_100mb":%d}\n' "$1" \
+        "$(cut -d' ' -f3 "$work"/latency.* | sort -n | sed -n "$((QUERIES / 2))p")" $(((between - before) / QUERIES)) \
+        $((BULK_MB * 1000 / bulk_ms)) $((($(cpu_ns "$1") - between) / 10000 / BULK_MB)) >>"$out"
 }
-median() { cut -d' ' -f"$2" "$work/$1.rounds" | sort -n | awk '{ v[NR] = $1 } END { print v[int((NR + 1) / 2)] }'; } # path, column
 
 echo 'SELECT 1' >"$work/query.sql"
 for _ in $(seq "${BENCH_ROUNDS:-7}"); do
-    for path in "${paths[@]}"; do measure_path "$path" >>"$work/$path.rounds"; done
+    for path in "${paths[@]}"; do measure_path "$path"; done
 done
-{
-    echo '| Path | Round trip, µs | Proxy CPU per query, µs | Bulk, MB/s | Proxy CPU per 100 MB, ms |'
-    echo '|---|--:|--:|--:|--:|'
-    for path in "${paths[@]}"; do echo "| $path | $(median "$path" 3) | $(median "$path" 4) | $(median "$path" 1) | $(median "$path" 2) |"; done
-} | tee "$dir/port_cost.txt"
 
 start_pgbouncer db1 6432
 in_net db1 iptables -t nat -A PREROUTING -s "${ADDRESS[app]}" -p tcp --dport 5432 -j REDIRECT --to-ports 6432
@@ -86,5 +82,6 @@ must "$connections connections are open" await 120 grep -q '^open' "$work/log/id
 await 10 eval '[ "$(port_field app connections)" = "$connections" ]'
 before=$(cpu_ns port)
 sleep "$IDLE_SECONDS" # what is measured is rest
-printf '\n%s idle connections: the forwarder has %s kB resident, and used %s µs of CPU time in %s s.\n' "$connections" \
-    "$(awk '$1 == "VmRSS:" { print $2 }' "/proc/${PROXY[port]}/status")" $((($(cpu_ns port) - before) / 1000)) "$IDLE_SECONDS" | tee -a "$dir/port_cost.txt"
+printf '{"system":"pgmesh","idle_connections":%d,"rss_kb":%d,"cpu_us_per_s":%d}\n' "$connections" "$(rss_kb "${PROXY[port]}")" \
+    $((($(cpu_ns port) - before) / 1000 / IDLE_SECONDS)) >>"$out"
+jq -L "$LIVE_ROOT/tests/bench" -rs 'include "page"; hops, idle_port' "$out"

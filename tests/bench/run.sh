@@ -49,7 +49,6 @@ done
 [ "${BENCH_NEWS:-10}" = 0 ] || BENCH_IDLE=60 NEWS_RUNS=${BENCH_NEWS:-10} BENCH_OUT=$dir/news.txt tests/bench/news.sh || failed=1
 [ "${BENCH_NEWS:-10}" = 0 ] || tests/bench/hosts.sh >"$dir/hosts.txt" || failed=1
 if [ "${BENCH_PORT_N:-10}" != 0 ]; then
-    [ "${BENCH_KEEP:-0}" = 1 ] || rm -f "$dir/port/drivers.jsonl"
     [ -n "${BENCH_PEERS-fastest}" ] && peer_runs=${BENCH_PEER_N:-5} || peer_runs=0
     BENCH_DIR=$dir BENCH_N=${BENCH_PORT_N:-10} BENCH_PEER_N=$peer_runs tests/bench/port.sh || failed=1
     BENCH_DIR=$dir BENCH_ROUNDS=7 tests/bench/port_cost.sh || failed=1

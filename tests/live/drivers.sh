@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2154 # $work: lib.sh
+# shellcheck shell=bash disable=SC2154 # $work, $cgroup: lib.sh
 # drivers.sh: application hosts with a local port, and the programs of tests/drivers. Source it after lib.sh.
 
 DRIVER_BUILD=$LIVE_BIN/../drivers
@@ -9,6 +9,7 @@ declare -A HOST_AGENT=() DRIVER_PID=()
 wall_ms() { echo $((${EPOCHREALTIME/./} / 1000)); }
 run_in_background() { # host, log, command...: the pid is in $!
     on_host "$1" "${@:3}" </dev/null >>"$work/log/$2" 2>&1 &
+    [ -n "$cgroup" ] || WRITER_PIDS+=($!) # without a cgroup, nothing else would stop it at the end
     disown
 }
 
