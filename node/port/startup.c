@@ -299,7 +299,7 @@ static void check_starting(struct port *p, struct connection *c)
     if (c->server && !c->server->listed)
         connection_detach(c);
     /* A server that has accepted the connection may be as slow as it likes, while the cluster trusts it. */
-    bool hopeless = c->phase == PHASE_WAITING || (c->phase == PHASE_DIALING && c->server->error != 0) ||
+    bool hopeless = !c->server || (c->phase == PHASE_DIALING && c->server->error != 0) ||
                     (p->doubted && c->server == p->primary);
     if (waited >= p->setup.wait_ms && hopeless)
         refuse_client(p, c, REFUSAL_UNAVAILABLE);

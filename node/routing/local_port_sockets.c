@@ -72,7 +72,7 @@ static bool add_listener(struct port_listeners *l, const char *where, uint16_t p
         return problem_fact(err, "local_port_listen: invalid address \"%s\"", where);
     }
     for (int i = 0; i < l->n; i++)
-        if (memcmp(&l->of[i].at, &one.at, sizeof one.at) == 0)
+        if (memcmp(l->of[i].at.bytes, one.at.bytes, sizeof one.at) == 0)
             return true;
     if (l->n == PORT_LISTENERS_MAX)
         return problem_fact(err, "local_port_listen has too many entries");
@@ -114,7 +114,7 @@ void port_listeners_adopt(struct port_listeners *l, struct port_fds *fds)
             continue;
         struct port_listener *wanted = NULL;
         for (int i = 0; i < l->n; i++)
-            if (memcmp(&l->of[i].at, &found.at, sizeof found.at) == 0)
+            if (memcmp(l->of[i].at.bytes, found.at.bytes, sizeof found.at) == 0)
                 wanted = &l->of[i];
         bool is_unix = found.at.local.sun_family == AF_UNIX;
         if (!wanted && is_unix)

@@ -11,6 +11,7 @@ struct port_listener {
     union {
         union port_address inet;
         struct sockaddr_un local;
+        uint8_t bytes[sizeof(struct sockaddr_un)]; /* zeroed first, so addresses can be compared */
     } at;
     bool for_replicas;
     bool optional; /* the IPv6 half of "localhost" or "*", which a host may lack */
