@@ -15,8 +15,9 @@ set -euo pipefail
 patience=$(dirname "$0")/patience.sh
 all=$(mktemp -d)
 trap 'rm -rf "$all"' EXIT
-# Seconds for each check, which libcheck counts by the clock on the wall.
-each=${CK_DEFAULT_TIMEOUT:-$((60 * $("$patience") / 100))}
+# libcheck counts a check's seconds by the clock on the wall. The multiplier also reaches a limit that a test sets itself.
+each=${CK_DEFAULT_TIMEOUT:-60}
+export CK_TIMEOUT_MULTIPLIER=${CK_TIMEOUT_MULTIPLIER:-$((($("$patience") + 99) / 100))}
 
 run_binary() { # binary
     local binary=$1 name=${1##*/} began=${EPOCHREALTIME/[.,]/} tmp status=0 failed=0

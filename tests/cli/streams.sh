@@ -26,6 +26,10 @@ for program in "${programs[@]}"; do
 done
 "$pgmesh" init --open-root-key --cluster orders --out orders --member db1,database,fra,127.0.0.1:7400 --member wit1,witness,lux,127.0.0.3:7400 \
     --member db2,database,ams,127.0.0.2:7400 >/dev/null 2>&1
+if [ "$(id -u)" != 0 ]; then # or the check ends before it prints
+    sed -i '/^\(user\|data_dir\|socket_dir\) *=/d' orders/db1/node.conf
+    printf 'user = %s\ndata_dir = %s/data\nsocket_dir = %s\n' "$(id -un)" "$PWD" "$PWD" >>orders/db1/node.conf
+fi
 ends 'a check that nobody reads: node' 1 'standard output' "'$build/pgmesh-node' --config orders/db1/node.conf --check >/dev/full"
 ends 'a check that nobody reads: witness' 1 'standard output' "'$witness' --config orders/wit1/node.conf --check >/dev/full"
 [ ! -x "$build/pgmesh-http" ] ||
