@@ -158,6 +158,7 @@ struct pg_sync_order {
     uint64_t seq;
     struct sync_set set; /* n = 0: none; with k = 1 still: nobody, so every commit waits (strict) */
     bool from_empty;
+    bool unchanged; /* it was in force before: if PostgreSQL shows it, there is nothing to prove */
     uint8_t n_before;
     struct sync_member before[2 * SYNC_MAX];
 };
@@ -211,6 +212,8 @@ struct pg_sample {
     uint64_t sync_seq;
     enum pg_progress sync_progress;
     lsn_t sync_lsn; /* at which it came into force */
+    uint32_t commit_wait_ms; /* how long the oldest commit has been seen waiting for a standby */
+    lsn_t commit_wait_lsn;   /* a standby that has flushed this far does not hold it up */
     uint32_t timeline, timeline_max;
     lsn_t lsn, replay_lsn;
     uint64_t system_id;

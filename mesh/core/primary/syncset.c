@@ -17,13 +17,32 @@
 #include <string.h>
 
 enum { SETTLE_MS = 200, ORDER_MS = 5000, LAG_MAX = 16 << 20, STALLS = 5 /* times standby_timeout */ };
+/* In units of standby_timeout: how long a commit may wait under sync, and how long a standby that made it wait longer must keep up. */
+enum { COMMIT_WAITS = 2, PROBATION = 3 };
+enum { KEEPS_UP_LEAST_MS = 600 }; /* two samples of a primary at rest */
+
+static int64_t ms_since(const struct core *c, instant then)
+{
+    return instant_is_never(then) ? 0 : span_to_ms(instant_elapsed_least(c->now, then));
+}
+
+/* The directory under which a set of the record lists that member; 0 if none does. */
+static dir_id listed_dir(const struct core *c, member_id id)
+{
+    const struct record *r = decided(c);
+    const struct sync_member *m = r->joint ? sync_set_find(&r->sync[1], id) : NULL;
+    m = m ? m : sync_set_find(&r->sync[0], id);
+    return m ? m->dir : 0;
+}
 
 static const struct pg_standby *standby_row(const struct core *c, member_id id)
 {
     int i = member_index(c, id);
+    /* An agent that has just started knows the directories of the others only from the record. */
+    dir_id dir = i < 0 ? 0 : c->peers[i].heard ? c->peers[i].beat.pg.dir : listed_dir(c, id);
     for (int k = 0; k < c->sample.n_standbys; k++) {
         const struct pg_standby *s = &c->sample.standbys[k];
-        if (s->id == id && s->streaming && i >= 0 && s->dir != 0 && s->dir == c->peers[i].beat.pg.dir)
+        if (s->id == id && s->streaming && s->dir != 0 && s->dir == dir)
             return s;
     }
     return NULL;
@@ -36,10 +55,58 @@ static void marks_note(struct core *c, int i)
     struct upkeep *u = &c->upkeep;
     const struct pg_standby *row = standby_row(c, decided(c)->databases[i]);
     bool serving = c->sample.phase == PG_PRIMARY && c->sample.answering && !c->sample.frozen;
+    if (row && row->flush_lsn > u->flushed[i]) {
+        u->flushed[i] = row->flush_lsn;
+        u->advanced[i] = c->now;
+    }
     if (serving && !instant_is_never(u->marked[i]) && (!row || row->flush_lsn < u->mark[i]))
         return;
     u->mark[i] = c->sample.lsn;
-    u->marked[i] = c->now;
+    u->marked[i] = u->advanced[i] = c->now;
+}
+
+static bool may_go_alone(const struct core *c)
+{
+    return operation_durability(c) == DURABILITY_SYNC && decided(c)->durability != DURABILITY_STRICT;
+}
+
+/* Has a commit waited for longer than sync allows?  A standby that is merely behind, as during a bulk load, harms nobody. */
+static bool commit_is_overdue(const struct core *c)
+{
+    int64_t limit_ms = COMMIT_WAITS * (int64_t)c->set.standby_timeout_ms;
+    return may_go_alone(c) && c->sample.commit_wait_ms > limit_ms && ms_since(c, c->upkeep.began) > limit_ms;
+}
+
+/* A standby that holds up such a commit is slow until it has kept up for a while.  Otherwise it would join again at once. */
+static void note_slowness(struct core *c, int i)
+{
+    struct upkeep *u = &c->upkeep;
+    member_id id = decided(c)->databases[i];
+    const struct pg_standby *row = standby_row(c, id);
+    int64_t timeout_ms = c->set.standby_timeout_ms;
+    int64_t mark_ms = timeout_ms * 3 / 4 > KEEPS_UP_LEAST_MS ? timeout_ms * 3 / 4 : KEEPS_UP_LEAST_MS;
+    bool holds_up = row && listed_dir(c, id) == row->dir && row->flush_lsn < c->sample.commit_wait_lsn;
+    if (holds_up && commit_is_overdue(c)) {
+        if (!u->slow[i])
+            event_emit(c, EV_STANDBY_SLOW, .member = member_name(c, id), .waited_ms = c->sample.commit_wait_ms);
+        u->slow[i] = true;
+        u->keeps_up[i] = c->now;
+    } else if (!row || ms_since(c, u->marked[i]) > mark_ms) {
+        u->keeps_up[i] = c->now;
+    } else if (ms_since(c, u->keeps_up[i]) > PROBATION * timeout_ms) {
+        u->slow[i] = false;
+    }
+}
+
+static bool is_slow(const struct core *c, int i)
+{
+    return c->upkeep.slow[i] && may_go_alone(c);
+}
+
+/* It may be making progress, but what it confirms was written long ago. */
+static bool lags(const struct core *c, int i)
+{
+    return ms_since(c, c->upkeep.marked[i]) > STALLS * (int64_t)c->set.standby_timeout_ms;
 }
 
 /* A host that vanished sends no reset: its walsender goes on "streaming" until a time limit of its own (5 s).  So one that
@@ -51,7 +118,7 @@ static bool stalled(const struct core *c, int i)
     int m = member_index(c, decided(c)->databases[i]);
     bool heard = m >= 0 && peer_fresh(c, m, span_ms(timeout_ms)) &&
                  instant_elapsed_most(c->now, c->peers[m].direct).ns <= span_ms(timeout_ms).ns;
-    instant since = c->upkeep.marked[i];
+    instant since = c->upkeep.advanced[i];
     return !instant_is_never(since) &&
            instant_elapsed_least(c->now, since).ns > span_ms(heard ? STALLS * timeout_ms : timeout_ms).ns;
 }
@@ -61,6 +128,7 @@ void syncset_sampled(struct core *c)
 {
     struct upkeep *u = &c->upkeep;
     for (int i = 0; i < decided(c)->n_databases; i++) {
+        note_slowness(c, i);
         marks_note(c, i);
         bool up = standby_row(c, decided(c)->databases[i]) != NULL;
         u->came[i] |= up;
@@ -84,7 +152,9 @@ void syncset_databases(struct core *c)
         bool listed = i < decided(c)->n_databases;
         u->up[i] = listed && standby_row(c, decided(c)->databases[i]) != NULL;
         u->came[i] = true;
-        u->since[i] = u->marked[i] = c->now;
+        u->slow[i] = false;
+        u->flushed[i] = 0;
+        u->since[i] = u->marked[i] = u->advanced[i] = c->now;
         u->mark[i] = c->sample.lsn;
     }
 }
@@ -122,7 +192,10 @@ bool syncset_streaming_elsewhere(const struct core *c, member_id but)
 static bool agent_is_silent(const struct core *c, int i)
 {
     int m = member_index(c, decided(c)->databases[i]);
-    return m >= 0 && !peer_fresh(c, m, span_ms(STALLS * (int64_t)c->set.standby_timeout_ms));
+    int64_t limit_ms = STALLS * (int64_t)c->set.standby_timeout_ms;
+    if (m >= 0 && !c->peers[m].heard) /* this agent has not been listening for long */
+        return ms_since(c, c->upkeep.began) > limit_ms;
+    return m >= 0 && !peer_fresh(c, m, span_ms(limit_ms));
 }
 
 /* Are there as many others that stream as have to confirm? */
@@ -131,7 +204,8 @@ static bool enough_are_heard(const struct core *c)
     uint32_t n = 0;
     for (int i = 0; i < decided(c)->n_databases; i++)
         n += decided(c)->databases[i] != c->self && may_confirm(c, decided(c)->databases[i]) &&
-             standby_row(c, decided(c)->databases[i]) && !agent_is_silent(c, i) && !stalled(c, i);
+             standby_row(c, decided(c)->databases[i]) && !agent_is_silent(c, i) && !stalled(c, i) &&
+             !lags(c, i) && !is_slow(c, i);
     return n > 0 && n >= c->set.sync_standbys;
 }
 
@@ -157,18 +231,44 @@ static bool wanted(const struct core *c, int i, const struct sync_set *now)
     const struct sync_member *listed = sync_set_find(now, id);
     int64_t ms = span_to_ms(instant_elapsed_least(c->now, c->upkeep.since[i]));
     bool off = !may_confirm(c, id) && may_leave(c, id, now);
-    if (id == c->self || id == operation_leaving_member(c) || off || stalled(c, i))
+    if (id == c->self || id == operation_leaving_member(c) || off || stalled(c, i) || is_slow(c, i))
         return false;
     if (!row)
         return listed && ms < c->set.standby_timeout_ms && !went_with_former(c, i);
-    if (agent_is_silent(c, i) && enough_are_heard(c))
+    if ((agent_is_silent(c, i) || lags(c, i)) && enough_are_heard(c))
         return false;
     if (listed && listed->dir == row->dir)
         return true;
     int m = member_index(c, id); /* a copy that is not consistent yet could not be sealed */
     if (m < 0 || c->peers[m].beat.pg.phase != PG_RECOVERY)
         return false;
-    return ms >= SETTLE_MS && row->flush_lsn + LAG_MAX >= c->sample.lsn;
+    return ms >= SETTLE_MS && row->flush_lsn + LAG_MAX >= c->sample.lsn && !lags(c, i);
+}
+
+/* Will that standby qualify in a moment?  It has just begun to stream, or it is about to turn to this new primary. */
+static bool is_arriving(const struct core *c, int i)
+{
+    const struct record *r = decided(c);
+    member_id id = r->databases[i];
+    int m = member_index(c, id);
+    if (id == c->self || id == operation_leaving_member(c) || m < 0 || !may_confirm(c, id) || stalled(c, i) ||
+        is_slow(c, i) || ms_since(c, c->upkeep.since[i]) >= c->set.standby_timeout_ms)
+        return false;
+    const struct pg_standby *row = standby_row(c, id);
+    const struct pg_report *g = &c->peers[m].beat.pg;
+    if (row)
+        return row->flush_lsn + LAG_MAX >= c->sample.lsn;
+    return c->judged.learnt && !c->upkeep.came[i] && peer_fresh(c, m, span_ms(c->set.lease_ms)) &&
+           g->phase == PG_RECOVERY && g->lsn + LAG_MAX >= c->sample.lsn &&
+           lineage_join(r, g->timeline, g->lsn) == JOIN_FOLLOW;
+}
+
+static bool any_is_arriving(const struct core *c)
+{
+    for (int i = 0; i < decided(c)->n_databases; i++)
+        if (is_arriving(c, i))
+            return true;
+    return false;
 }
 
 /* It is configured never to be the primary. */
@@ -208,6 +308,8 @@ static bool desired(const struct core *c, struct sync_set *want)
     }
     if (!form_of_heirs(c, could, n, want) && !two_sites_form(c, could, n, want) && durability == DURABILITY_STRICT)
         return false;
+    if (want->n == 0 && may_go_alone(c) && any_is_arriving(c) && !commit_is_overdue(c))
+        return false;
     return !sync_set_equal(want, now);
 }
 
@@ -241,6 +343,8 @@ static void order(struct core *c)
     o->seq = seq;
     o->set = set;
     o->from_empty = set.k && (maybe_empty || c->drift.unproven_wait);
+    /* A set stands alone in the record only after it was in force, and PostgreSQL is started or promoted with it. */
+    o->unchanged = set.n && !r->joint && !o->from_empty;
     for (int k = 0; k <= (r->joint ? 1 : 0); k++)
         for (int i = 0; i < r->sync[k].n; i++)
             o->before[o->n_before++] = r->sync[k].m[i];
@@ -263,9 +367,11 @@ static bool in_force(struct core *c)
     }
     if (u->running && instant_elapsed_most(c->now, u->ordered).ns > span_ms(ORDER_MS).ns)
         u->running = false;
+    const struct sync_set want = syncset_setting(c, decided(c));
+    if (want.k == 0 && u->in_pg.k != 0) /* commits do not wait for the proof of a set that was given up */
+        u->running = false;
     if (u->running)
         return false;
-    const struct sync_set want = syncset_setting(c, decided(c));
     if (u->known && sync_set_equal(&u->in_pg, &want))
         return true;
     if (!u->known && !instant_is_never(u->ordered) &&
@@ -286,13 +392,21 @@ static bool caught_up(const struct core *c, const struct sync_set *set)
     return n >= set->k;
 }
 
+static bool member_is_slow(const struct core *c, member_id id)
+{
+    for (int i = 0; i < decided(c)->n_databases; i++)
+        if (decided(c)->databases[i] == id)
+            return is_slow(c, i);
+    return false;
+}
+
 /* Are k of that set here, with the directories that it lists?  Those re-cloned since are others. */
 static bool satisfiable(const struct core *c, const struct sync_set *set)
 {
     int n = sync_set_find(set, c->self) ? 1 : 0;
     for (int i = 0; i < set->n; i++) {
         const struct pg_standby *row = standby_row(c, set->m[i].id);
-        if (row && row->dir == set->m[i].dir)
+        if (row && row->dir == set->m[i].dir && !member_is_slow(c, row->id))
             n++;
     }
     return set->n && n >= set->k;
@@ -330,7 +444,8 @@ static void joint_stuck(struct core *c)
     if (instant_is_never(u->turned))
         u->turned = c->now;
     int64_t ms = span_to_ms(instant_elapsed_least(c->now, u->turned));
-    if (ms < 2 * (int64_t)c->set.standby_timeout_ms || MUTANT(JOINT_NO_WAY_BACK))
+    bool urgent = commit_is_overdue(c) && !satisfiable(c, target(c));
+    if ((ms < 2 * (int64_t)c->set.standby_timeout_ms && !urgent) || MUTANT(JOINT_NO_WAY_BACK))
         return;
     bool hope = satisfiable(c, &decided(c)->sync[0]) || satisfiable(c, &decided(c)->sync[1]);
     if (!hope && (decided(c)->durability != DURABILITY_STRICT || another_could_confirm(c))) {
@@ -384,6 +499,8 @@ void syncset_drive(struct core *c)
         change_set(c);
     if (c->proposer.phase != PROPOSER_IDLE)
         return;
+    if (instant_is_never(c->upkeep.began))
+        c->upkeep.began = c->now;
     bool force = in_force(c);
     if (!r->joint) {
         c->upkeep.turned = instant_never();

@@ -257,6 +257,11 @@ struct upkeep {
     bool up[DATABASES_MAX], came[DATABASES_MAX]; /* it streams; it has streamed in this term */
     lsn_t mark[DATABASES_MAX]; /* where our WAL ended when that standby had last passed its former mark */
     instant marked[DATABASES_MAX];
+    lsn_t flushed[DATABASES_MAX];    /* the furthest that it has confirmed */
+    instant advanced[DATABASES_MAX]; /* when that last rose, or it lacked nothing */
+    bool slow[DATABASES_MAX];        /* it has held up a commit for too long, and has yet to show that it keeps up */
+    instant keeps_up[DATABASES_MAX]; /* since when it has passed every mark in time */
+    instant began;                   /* when this agent first looked after the set in this term */
     bool backwards; /* leaving the joint towards the old set */
     instant turned; /* when the direction in which the joint is left was last chosen */
     bool one_site;  /* it was told that commits are in one site only, against the rule */

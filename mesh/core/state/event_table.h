@@ -52,7 +52,8 @@
     X(to,              TEXT,   "the target of the switchover") \
     X(verdict,         TEXT,   "a verdict on the primary") \
     X(version,         NUMBER, "a protocol version") \
-    X(voters,          NUMBER, "the number of voters")
+    X(voters,          NUMBER, "the number of voters") \
+    X(waited_ms,       NUMBER, "how long a commit has waited")
 
 /* X(code, name, level, fields, meaning, display text) */
 #define EVENT_LIST(X) \
@@ -176,6 +177,9 @@
     X(SYNC_WITHDRAWN, "+sync-withdrawn", WARNING, "primary", \
       "`synchronous_standby_names` was changed outside pgmesh. No standby is promoted automatically until the setting is restored and the standbys have caught up.", \
       "{primary} may have acknowledged commits without its standbys; automatic failover waits until they have caught up") \
+    X(STANDBY_SLOW, "+standby-slow", WARNING, "member waited_ms", \
+      "A standby made a commit wait for twice standby_timeout, and is not synchronous until it keeps up.", \
+      "{member} has held up a commit for {waited_ms} ms: it is not synchronous until it keeps up") \
     X(SYNC_EMPTY, "+sync-empty", WARNING, "", \
       "No synchronous standby is left, so no automatic failover is possible.", \
       "no standby is left: automatic failover is not possible") \

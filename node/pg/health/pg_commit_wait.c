@@ -3,11 +3,25 @@
 #include <stdio.h>
 #include <string.h>
 
-bool pg_commit_wait_is_long(struct pg_commits *c, const char *oldest, instant now, int64_t limit_ms)
+enum {
+    STEP_MAX_MS = 1000, /* between two looks; after a longer gap the primary itself had stood still */
+    NEAR_MS = 500
+};
+
+void pg_commit_wait_note(struct pg_commits *c, const char *oldest, lsn_t flushed, instant now)
 {
     if (!oldest[0] || strcmp(oldest, c->oldest) != 0) {
+        *c = (struct pg_commits){.seen = now, .lsn = flushed};
         snprintf(c->oldest, sizeof c->oldest, "%s", oldest);
-        c->since = now;
+        return;
     }
-    return oldest[0] && span_to_ms(instant_elapsed_least(now, c->since)) > limit_ms;
+    int64_t step_ms = span_to_ms(instant_elapsed_least(now, c->seen));
+    c->waited_ms += (uint32_t)(step_ms < STEP_MAX_MS ? step_ms : STEP_MAX_MS);
+    c->seen = now;
+}
+
+bool pg_commit_wait_nears_limit(const struct pg_commits *c, uint32_t standby_timeout_ms)
+{
+    return c->waited_ms > 0 && c->waited_ms + NEAR_MS > 2 * standby_timeout_ms &&
+           c->waited_ms < 2 * standby_timeout_ms + NEAR_MS;
 }

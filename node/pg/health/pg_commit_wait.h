@@ -7,19 +7,26 @@
 
 #include <stdbool.h>
 
+#include "policy/base.h"
 #include "policy/instant.h"
 
-/* One row: who has been waiting for longest, NULL when nobody waits.  The mesh's own sessions do not count. */
+/* One row: who has been waiting for longest, NULL when nobody waits.  The mesh's own sessions do not count.  A procedure commits
+ * several times in one statement, and COMMIT PREPARED has no transaction id.  The view pg_stat_activity would lock pg_authid. */
 #define PG_COMMITS_SQL \
-    "SELECT pid || '/' || backend_xid AS oldest FROM (SELECT 1) one LEFT JOIN pg_stat_get_activity(NULL)" \
-    " ON wait_event = 'SyncRep' AND backend_xid IS NOT NULL AND pg_get_userbyid(usesysid) NOT LIKE 'pgmesh%'" \
+    "SELECT pid || concat('/', backend_xid, '/', extract(epoch FROM query_start)) AS oldest" \
+    " FROM (SELECT 1) one LEFT JOIN pg_stat_get_activity(NULL) ON wait_event = 'SyncRep'" \
+    " AND pg_get_userbyid(usesysid) NOT LIKE 'pgmesh%'" \
     " ORDER BY query_start, pid LIMIT 1"
 
 struct pg_commits {
-    char oldest[32]; /* as last seen; "": nobody waited */
-    instant since;   /* when that one was first seen */
+    char oldest[64];    /* as last seen; "": nobody waited */
+    instant seen;       /* when that was */
+    uint32_t waited_ms; /* for how long that one has been watched waiting */
+    lsn_t lsn;          /* its commit record ends no later */
 };
-/* Takes what the question answered ("" for NULL); true: commits have waited for more than limit_ms. */
-bool pg_commit_wait_is_long(struct pg_commits *c, const char *oldest, instant now, int64_t limit_ms);
+/* Takes what the question answered ("" for NULL), and how far the primary had flushed. */
+void pg_commit_wait_note(struct pg_commits *c, const char *oldest, lsn_t flushed, instant now);
+/* Is the wait about to exceed twice that timeout, or has it just done so?  The core should then hear of every look. */
+bool pg_commit_wait_nears_limit(const struct pg_commits *c, uint32_t standby_timeout_ms);
 
 #endif

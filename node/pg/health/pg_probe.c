@@ -79,6 +79,7 @@ static void status_close(struct status *s)
     PQfinish(s->walsender);
     s->sql = s->walsender = NULL;
     s->heard[0] = '\0';
+    s->commits = (struct pg_commits){0};
     s->preflight_at = s->defaults_at = instant_never();
     s->preflight &= ~(uint32_t)PREFLIGHT_RESTART; /* the next server has begun with the new values */
 }
@@ -227,10 +228,11 @@ static void put_identity(struct pg_sample *s, const PGresult *id)
         s->timeline_max = s->timeline;
 }
 
-static void judge_commits(struct status *s, const char *oldest)
+static void judge_commits(struct status *s, const PGresult *r)
 {
     uint32_t most_ms = s->h->config->core.standby_timeout_ms;
-    bool wait = pg_commit_wait_is_long(&s->commits, oldest, fence_now(), most_ms);
+    pg_commit_wait_note(&s->commits, pg_conn_text(r, 0, "oldest"), pg_conn_lsn(r, 0, "flushed"), fence_now());
+    bool wait = s->commits.waited_ms > most_ms;
     if (wait && !s->commits_wait)
         log_event(LOG_LEVEL_WARNING, "commits_wait",
                   "commits wait: no standby has confirmed one for more than %u ms", most_ms);
@@ -242,12 +244,12 @@ static void judge_commits(struct status *s, const char *oldest)
 /* One question, to which that for the commits is added when it is due. */
 static PGresult *ask_primary(struct status *s)
 {
-    bool due = instant_due_any(fence_now(), s->commits_at);
+    bool due = instant_due_any(fence_now(), s->commits_at) || s->commits.waited_ms > 0;
     PGresult *r = ask_with_settings(s, due ? "EXECUTE as_primary_and_commits" : "EXECUTE as_primary");
     if (due)
         s->commits_at = instant_add(fence_now(), span_ms(COMMITS_EVERY_MS));
     if (due && r) {
-        judge_commits(s, pg_conn_text(r, 0, "oldest"));
+        judge_commits(s, r);
         pthread_mutex_lock(&s->h->lock);
         snprintf(s->h->sample.long_transactions, sizeof s->h->sample.long_transactions, "%s",
                  pg_conn_text(r, 0, "long_transactions"));
@@ -273,9 +275,12 @@ static void status_primary(struct status *s, uint32_t top)
             pg_admission_observe(h);
         }
         h->sample.timeline_max = top > h->sample.timeline ? top : h->sample.timeline;
+        h->sample.commit_wait_ms = s->commits.waited_ms;
+        h->sample.commit_wait_lsn = s->commits.lsn;
         h->sample.preflight = s->preflight | find_blocked(h) | (s->commits_wait ? PREFLIGHT_COMMITS_WAIT : 0);
     }
     post_if_new(s, !pg_standbys_same(&old, &h->sample) || old.preflight != h->sample.preflight ||
+                       pg_commit_wait_nears_limit(&s->commits, h->config->core.standby_timeout_ms) ||
                        old.timeline != h->sample.timeline);
     settle(s, settled);
     PQclear(id);

@@ -1,5 +1,6 @@
 #include "node/pg/replication/pg_sync.h"
 
+#include <poll.h>
 #include <signal.h>
 #include <string.h>
 
@@ -9,13 +10,17 @@
 #include "node/pg/server/pg_conn_cache.h"
 #include "node/pg/server/pg_process.h"
 
-enum { ORDER_MS = 4000, CONFIRM_MS = 1000, ASK_MS = 1000, POLL_MS = 2 };
+enum { ORDER_MS = 4000, CONFIRM_MS = 1000, CONFIRM_NEEDED_MS = 3000, ASK_MS = 1000, POLL_MS = 2, SENDERS_MAX = 64 };
 
 struct change {
     struct hand *h;
     struct pg_sync_order order;
     instant by;
     char why[TEXT_SIZE];
+    bool superseded;
+    pid_t senders[SENDERS_MAX]; /* that had not confirmed at the first look, and were not ended */
+    int n_senders;
+    bool senders_known;
 };
 
 static bool give_up(struct change *c, const char *why)
@@ -24,9 +29,11 @@ static bool give_up(struct change *c, const char *why)
     return false;
 }
 
+/* The worker notices a crash only when it is back from here. */
 static bool in_time(const struct change *c)
 {
-    return !instant_due_any(fence_now(), c->by);
+    struct pollfd server = {.fd = c->h->postmaster_fd, .events = POLLIN};
+    return !instant_due_any(fence_now(), c->by) && poll(&server, 1, 0) <= 0;
 }
 
 static bool set_names(struct change *c, bool nobody, const struct sync_set *set)
@@ -43,21 +50,35 @@ static bool set_names(struct change *c, bool nobody, const struct sync_set *set)
     return true;
 }
 
+static bool fresh_session_shows(struct change *c, const char *names)
+{
+    char why[TEXT_SIZE];
+    enum pg_conn_trouble trouble;
+    PGconn *fresh = pg_conn_open(c->h, PG_CONN_DUTY, NULL, ASK_MS, true, &trouble, why, sizeof why);
+    PGresult *r = fresh ? pg_conn_query(c->h, fresh, "SHOW synchronous_standby_names", ASK_MS, true) : NULL;
+    bool seen = r && strcmp(pg_conn_text(r, 0, "synchronous_standby_names"), names) == 0;
+    PQclear(r);
+    PQfinish(fresh);
+    return seen;
+}
+
+/* A new agent finds the set as the former one left it, and must not end a walsender to prove that again. */
+static bool is_in_force_already(struct change *c)
+{
+    char names[PG_NAMES_SIZE];
+    const struct pg_config_state wanted = {.sync = c->order.set};
+    return c->order.unchanged && pg_config_names(names, &wanted, c->h->setup.members, c->h->setup.n_members) &&
+           fresh_session_shows(c, names);
+}
+
 /* Until a session opened now starts with the setting. */
 static bool fresh_session_sees(struct change *c)
 {
-    char names[PG_NAMES_SIZE], why[TEXT_SIZE];
+    char names[PG_NAMES_SIZE];
     if (!pg_config_names(names, &c->h->conf, c->h->setup.members, c->h->setup.n_members))
         return give_up(c, "the set names an unknown member");
     while (in_time(c)) {
-        enum pg_conn_trouble trouble;
-        PGconn *fresh = pg_conn_open(c->h, PG_CONN_DUTY, NULL, ASK_MS, true, &trouble, why, sizeof why);
-        PGresult *r =
-            fresh ? pg_conn_query(c->h, fresh, "SHOW synchronous_standby_names", ASK_MS, true) : NULL;
-        bool seen = r && strcmp(pg_conn_text(r, 0, "synchronous_standby_names"), names) == 0;
-        PQclear(r);
-        PQfinish(fresh);
-        if (seen)
+        if (fresh_session_shows(c, names))
             return true;
         if (!hand_wait(c->h, -1, 0, POLL_MS))
             break;
@@ -112,27 +133,41 @@ static lsn_t write_record(struct change *c)
     return at;
 }
 
-static bool concerns(const struct change *c, const char *application)
+enum part { PART_NONE, PART_LEAVES, PART_STAYS };
+
+static enum part find_part(const struct change *c, const char *application)
 {
     char name[NAME_SIZE];
     dir_id dir;
     if (!pg_config_parse_application(application, name, &dir))
-        return false;
+        return PART_NONE;
     for (unsigned i = 0; i < c->h->setup.n_members; i++) {
         const struct hand_member *m = &c->h->setup.members[i];
         if (strcmp(m->name, name) != 0)
             continue;
         if (sync_set_find(&c->order.set, m->id))
-            return true;
+            return PART_STAYS;
         for (unsigned k = 0; k < c->order.n_before; k++)
             if (c->order.before[k].id == m->id)
-                return true;
+                return PART_LEAVES;
     }
+    return PART_NONE;
+}
+
+/* Each is ended once, and none that was started after the record: its standby would never get to confirm. */
+static bool may_end(struct change *c, pid_t pid)
+{
+    for (int i = 0; i < c->n_senders; i++)
+        if (c->senders[i] == pid) {
+            c->senders[i] = 0;
+            return pid > 1 && fence_has(&c->h->setup.fence, pid);
+        }
     return false;
 }
 
-/* How many walsenders of either set are still to confirm past `at`; -1: not known.  `end_them`: they had their time. */
-static int unconfirmed(struct change *c, lsn_t at, bool end_them)
+/* How many walsenders of either set are still to confirm past `at`; -1: not known.  Those that had their time are ended.  One that
+ * commits wait for has longer, for its standby would ask for its whole segment again. */
+static int unconfirmed(struct change *c, lsn_t at, int64_t waited_ms)
 {
     PGresult *r =
         pg_conn_query(c->h, pg_conn_cache_control(c->h),
@@ -141,30 +176,43 @@ static int unconfirmed(struct change *c, lsn_t at, bool end_them)
         PQclear(r);
         return -1;
     }
-    int n = 0;
+    int n = 0, confirmed = 0;
+    for (int i = 0; i < PQntuples(r); i++)
+        confirmed += find_part(c, pg_conn_text(r, i, "application_name")) == PART_STAYS &&
+                     pg_conn_lsn(r, i, "flush_lsn") > at;
     for (int i = 0; i < PQntuples(r); i++) {
-        if (!concerns(c, pg_conn_text(r, i, "application_name")) || pg_conn_lsn(r, i, "flush_lsn") > at)
+        enum part part = find_part(c, pg_conn_text(r, i, "application_name"));
+        if (part == PART_NONE || pg_conn_lsn(r, i, "flush_lsn") > at)
             continue;
         pid_t pid = (pid_t)pg_conn_number(r, i, "pid");
+        bool needed = part == PART_STAYS && confirmed < c->order.set.k;
         n++;
-        if (end_them && pid > 1 && fence_has(&c->h->setup.fence, pid)) {
+        if (!c->senders_known && c->n_senders < SENDERS_MAX)
+            c->senders[c->n_senders++] = pid;
+        if (waited_ms > (needed ? CONFIRM_NEEDED_MS : CONFIRM_MS) && may_end(c, pid)) {
             kill(pid, SIGTERM);
             kill(pid, SIGCONT); /* one that somebody stopped hears no other */
         }
     }
+    c->senders_known = true;
     PQclear(r);
     return n;
+}
+
+/* The set was given up meanwhile, and commits wait until PostgreSQL is told so. */
+static bool is_superseded(struct change *c)
+{
+    pthread_mutex_lock(&c->h->lock);
+    c->superseded = c->h->has_order && c->h->order.set.k == 0;
+    pthread_mutex_unlock(&c->h->lock);
+    return c->superseded;
 }
 
 static bool everyone_confirmed(struct change *c, lsn_t at)
 {
     instant began = fence_now();
-    bool ended = false;
-    while (in_time(c)) {
-        bool end_them = !ended && hand_ms_since(began) > CONFIRM_MS;
-        int left = unconfirmed(c, at, end_them);
-        ended = ended || end_them;
-        if (left == 0)
+    while (in_time(c) && !is_superseded(c)) {
+        if (unconfirmed(c, at, hand_ms_since(began)) == 0)
             return true;
         if (!hand_wait(c->h, -1, 0, POLL_MS))
             break;
@@ -176,14 +224,15 @@ static bool everyone_confirmed(struct change *c, lsn_t at)
 static bool bring_into_force(struct change *c, lsn_t *lsn)
 {
     struct hand *h = c->h;
-    lsn_t at;
+    lsn_t at = 0;
     if (c->order.from_empty && !(set_names(c, true, &c->order.set) && commit_waits(c)))
         return false;
-    if (!set_names(c, false, &c->order.set) || !fresh_session_sees(c))
+    bool proven = is_in_force_already(c);
+    if (!set_names(c, false, &c->order.set) || !(proven || fresh_session_sees(c)))
         return false;
-    if ((at = write_record(c)) == 0)
+    if (!proven && (at = write_record(c)) == 0)
         return give_up(c, "could not write a WAL record");
-    if (!everyone_confirmed(c, at))
+    if (!proven && !everyone_confirmed(c, at))
         return false;
     PGresult *r =
         pg_conn_query(h, pg_conn_cache_control(h), "SELECT pg_current_wal_insert_lsn() AS at", ASK_MS, true);
@@ -217,6 +266,8 @@ bool pg_sync_work(struct hand *h)
         say(h, &c.order, PG_GOAL_REACHED, lsn);
         return true;
     }
+    if (c.superseded)
+        return true;
     log_event(LOG_LEVEL_WARNING, "sync_failed", "synchronous_standby_names is not known to be in force: %s",
               c.why);
     atomic_store(&h->refused_news, true); /* perhaps a right of our roles is missing */

@@ -5,7 +5,7 @@
  * new setting (the postmaster has signalled every process by then), a WAL record is written, and every walsender of
  * either set has confirmed past it, or was terminated and is gone.  From the empty set the checkpointer must also have
  * told the backends that there is something to wait for: a name that nobody bears is set first, until a commit of ours
- * is seen to wait. */
+ * is seen to wait.  A set that was in force before, and that PostgreSQL shows already, needs no proof. */
 #ifndef PGMESH_NODE_PG_REPLICATION_PG_SYNC_H
 #define PGMESH_NODE_PG_REPLICATION_PG_SYNC_H
 

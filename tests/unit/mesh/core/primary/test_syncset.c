@@ -320,6 +320,143 @@ START_TEST(who_confirms_without_an_agent_leaves_if_others_suffice)
 }
 END_TEST
 
+/* ---- standbys that are slow ------------------------------------------------------------------------------------------- */
+
+/* db2 makes progress all the time, `behind` bytes after the primary, which writes 100 in every 100 ms. */
+static void trail(struct rig *r, int ms, lsn_t behind, bool commit_waits)
+{
+    if (commit_waits && r->pg.commit_wait_ms == 0)
+        r->pg.commit_wait_lsn = r->pg.lsn + 100;
+    for (int t = 0; t < ms; t += 100) {
+        r->pg.lsn += 100;
+        lsn_t flushed = r->pg.standbys[0].flush_lsn + 1;
+        row_set(r, DB2, true, r->pg.lsn > flushed + behind ? r->pg.lsn - behind : flushed);
+        bool waits = commit_waits && r->core->upkeep.in_pg.k != 0;
+        r->pg.commit_wait_ms = waits ? r->pg.commit_wait_ms + 100 : 0;
+        wait(r, 100, true);
+    }
+}
+
+static void strict_db2(struct durable *d)
+{
+    strict(d), only_db2(d);
+}
+
+static const struct slow_row {
+    const char *name;
+    void (*disk)(struct durable *);
+    int ms;
+    lsn_t behind;
+    bool commit_waits, agent_gone;
+    const struct sync_set *set;
+} slow_rows[] = {
+    {"a commit has waited for less than twice standby_timeout", only_db2, 1900, 9000, true, false, &db2},
+    {"for longer", only_db2, 2300, 9000, true, false, &none},
+    {"under strict it goes on waiting", strict_db2, 3000, 9000, true, false, &db2},
+    {"a bulk load that no commit waits for", only_db2, 6500, 9000, false, false, &db2},
+    {"the same while its agent is restarted", only_db2, 6500, 9000, false, true, &db2},
+    {"it has flushed the commit, which waits for replay", only_db2, 3000, 0, true, false, &db2},
+};
+
+START_TEST(a_slow_standby_leaves_when_commits_wait)
+{
+    const struct slow_row *row = &slow_rows[_i];
+    struct rig *r = settled(row->disk, true, false);
+    trail(r, 3000, 0, false);
+    if (row->agent_gone)
+        r->alive &= ~(1u << (DB2 - 1));
+    uint64_t before = now(r)->version;
+    trail(r, row->ms, row->behind, row->commit_waits);
+    EXPECT(!now(r)->joint && sync_set_equal(&now(r)->sync[0], row->set), row);
+    EXPECT(sync_set_equal(&r->core->upkeep.in_pg, row->set), row);
+    EXPECT_INT(now(r)->version - before, row->set == &none, row);
+}
+END_TEST
+
+START_TEST(a_slow_standby_returns_when_it_keeps_up)
+{
+    struct rig *r = settled(only_db2, true, false);
+    trail(r, 3000, 0, false);
+    trail(r, 2300, 2200, true);
+    ck_assert(rig_said(r, "+standby-slow"));
+    uint64_t before = now(r)->version;
+    trail(r, 4000, 2200, false);
+    trail(r, 2000, 0, false);
+    ck_assert_uint_eq(now(r)->version, before);
+    trail(r, 2000, 0, false);
+    ck_assert(sync_set_equal(&now(r)->sync[0], &db2));
+}
+END_TEST
+
+/* The proof that the new set is in force waits for the same standby as the commits do. */
+START_TEST(a_joint_does_not_wait_for_a_slow_standby)
+{
+    struct rig *r = settled(empty, false, false);
+    wait(r, 4000, true);
+    row_set(r, DB2, true, RIG_LSN);
+    until_joint(r);
+    wait(r, 100, false);
+    r->pg.commit_wait_lsn = r->pg.lsn += 100;
+    r->pg.commit_wait_ms = 2100;
+    wait(r, 300, false);
+    ck_assert(!now(r)->joint && now(r)->sync[0].n == 0);
+    ck_assert_int_eq(r->sync.set.k, 0);
+}
+END_TEST
+
+START_TEST(only_the_slow_one_leaves)
+{
+    struct rig *r = rig_new(DB1);
+    r->disk.decided.proposal.record.sync[0].k = r->setup.settings.sync_standbys = 2;
+    r->accepted = r->disk.decided.proposal;
+    rig_start(r);
+    wait(r, 4000, true);
+    r->pg.commit_wait_lsn = r->pg.lsn += 100;
+    r->pg.commit_wait_ms = 2100;
+    row_set(r, DB2, true, r->pg.lsn);
+    wait(r, 500, true);
+    ck_assert(!now(r)->joint && sync_set_equal(&now(r)->sync[0], &db2));
+}
+END_TEST
+
+/* ---- restarts ----------------------------------------------------------------------------------------------------------- */
+
+/* Both agents are restarted, and the standby's takes its time. */
+START_TEST(a_new_agent_keeps_a_standby_that_it_has_not_heard)
+{
+    struct rig *r = rig_new(DB1);
+    only_db2(&r->disk);
+    row_set(r, DB3, false, RIG_LSN);
+    r->alive &= ~(1u << (DB2 - 1));
+    r->accepted = r->disk.decided.proposal;
+    rig_start(r);
+    trail(r, 6500, 0, false);
+    ck_assert(!rig_said(r, "+sync-empty") && sync_set_equal(&now(r)->sync[0], &db2));
+    ck_assert(r->sync.unchanged);
+}
+END_TEST
+
+START_TEST(a_joint_is_always_proven)
+{
+    struct rig *r = settled(joint, true, true);
+    wait(r, 1000, false);
+    ck_assert(r->syncs > 0 && !r->sync.unchanged);
+}
+END_TEST
+
+START_TEST(the_set_is_not_emptied_while_a_standby_arrives)
+{
+    struct rig *r = settled(only_db2, true, false);
+    wait(r, 2000, true);
+    row_set(r, DB2, false, RIG_LSN);
+    wait(r, 950, true);
+    row_set(r, DB3, true, RIG_LSN);
+    wait(r, 1000, true);
+    ck_assert(!rig_said(r, "+sync-empty"));
+    ck_assert(!now(r)->joint && sync_set_equal(&now(r)->sync[0], &db3));
+}
+END_TEST
+
 START_TEST(from_nobody_a_commit_must_be_seen_to_wait)
 {
     struct rig *r = settled(empty, true, false);
@@ -427,6 +564,13 @@ int main(void)
     tcase_add_test(tcase, who_neither_confirms_nor_is_heard_is_gone);
     tcase_add_test(tcase, who_confirms_stays_whatever_way_it_is_heard);
     tcase_add_test(tcase, who_confirms_without_an_agent_leaves_if_others_suffice);
+    tcase_add_loop_test(tcase, a_slow_standby_leaves_when_commits_wait, 0, ROWS(slow_rows));
+    tcase_add_test(tcase, a_slow_standby_returns_when_it_keeps_up);
+    tcase_add_test(tcase, a_joint_does_not_wait_for_a_slow_standby);
+    tcase_add_test(tcase, only_the_slow_one_leaves);
+    tcase_add_test(tcase, a_new_agent_keeps_a_standby_that_it_has_not_heard);
+    tcase_add_test(tcase, a_joint_is_always_proven);
+    tcase_add_test(tcase, the_set_is_not_emptied_while_a_standby_arrives);
     tcase_add_test(tcase, from_nobody_a_commit_must_be_seen_to_wait);
     tcase_add_test(tcase, an_undecided_change_leaves_the_setting_alone);
     tcase_add_test(tcase, an_order_that_failed_is_given_again);

@@ -20,11 +20,22 @@ START_TEST(the_same_one_has_waited)
 {
     const struct look_row *row = &looks[_i];
     struct pg_commits c = {0};
-    bool waits = false;
     instant now = {.boot_ns = 1000000000, .raw_ns = 1000000000};
     for (int i = 0; i < ROWS(row->oldest); i++, now = instant_add(now, span_ms(400)))
-        waits = pg_commit_wait_is_long(&c, row->oldest[i], now, 1000);
-    EXPECT_INT(waits, row->waits, row);
+        pg_commit_wait_note(&c, row->oldest[i], 100, now);
+    EXPECT_INT(c.waited_ms > 1000, row->waits, row);
+}
+END_TEST
+
+/* While the primary's host is paused no standby could confirm anything. */
+START_TEST(a_pause_of_the_primary_is_not_held_against_a_standby)
+{
+    struct pg_commits c = {0};
+    instant now = {.boot_ns = 1000000000, .raw_ns = 1000000000};
+    pg_commit_wait_note(&c, "1/10", 100, now);
+    pg_commit_wait_note(&c, "1/10", 200, instant_add(now, span_ms(60000)));
+    ck_assert_uint_le(c.waited_ms, 1000);
+    ck_assert_uint_eq(c.lsn, 100);
 }
 END_TEST
 
@@ -33,5 +44,6 @@ int main(void)
     Suite *suite = suite_create("pg_commits");
     TCase *tcase = suite_case(suite, "pg_commits");
     tcase_add_loop_test(tcase, the_same_one_has_waited, 0, ROWS(looks));
+    tcase_add_test(tcase, a_pause_of_the_primary_is_not_held_against_a_standby);
     return suite_run(suite);
 }
