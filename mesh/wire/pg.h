@@ -197,6 +197,7 @@ struct pg_sample {
     uint32_t unanswered_ms; /* not answering: since its last good answer; 0: not known */
     uint32_t guard_late_ms; /* the latest that its timer was in the last hour or two */
     bool confirmed_dead; /* DOWN, and every process was reaped */
+    bool session_crashed; /* DOWN, because a session's process died */
     bool clean;          /* pg_control says "shut down" (or "shut down in recovery") */
     bool
         leaving; /* the agent is about to be replaced: a long lease, so that the next one has the time to come up */

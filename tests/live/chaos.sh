@@ -67,6 +67,8 @@ roles() { # P, and S and T of the others, as a shuffle says
 }
 writes_after() { acks_after "${WRITER_LOGS[0]}" "$1"; }
 changed() { primary_is_not "$P" && writes_flow; }
+# A session that crashes the second primary in a row causes no failover.
+restarted_in_place() { [ "$(grep -c crash-repeats "$work/log/$P.log")" -gt "$repeats" ] && writes_flow; }
 kept() { [ "$(term)" = "$before" ] && [ "$(primary)" = "$P" ]; }
 
 # What must be seen while it lasts. Sets `seen` to why not.
@@ -82,7 +84,7 @@ judge() { # expectation, hold, begun (us)
             [ "$(term)" = "$before" ] || seen="$seen the term rose from $before to $(term)"
             ;;
         failover)
-            await "$within" changed || seen="no other primary within $within s"
+            await "$within" eval 'changed || restarted_in_place' || seen="no other primary within $within s"
             sleep "$2"
             ;;
         any)
@@ -114,7 +116,7 @@ one() { # fault: alone
         await 30 settled "$standbys" || :
     ;; esac
     roles || { not_ok "$1: there is a primary to begin with"; return 1; }
-    before=$(term)
+    before=$(term) repeats=$(grep -c crash-repeats "$work/log/$P.log" || :)
     begun=$(clock)
     begin_fault "$1" "$P" "$S" "$T" || note='it could not be done as meant; '
     judge "$expectation" "$hold" "$begun" && note+="as expected ($expectation)" || note+="NOT as expected ($expectation): $seen"

@@ -13,7 +13,7 @@ void hold_reset(struct core *c, bool confirmed)
     c->hold.term = decided(c)->term;
     c->hold.confirmed = confirmed;
     c->hold.ask_ms = c->set.lease_ms;
-    c->hold.fine = c->now;
+    c->hold.fine = c->hold.began = c->now;
     c->hold.restarted = c->disk.served_term == decided(c)->term;
 }
 

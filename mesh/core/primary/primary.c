@@ -17,7 +17,10 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { READ_BEATS = 3 };
+enum { READ_BEATS = 3, CRASH_QUIET_MS = 60000, CRASH_SERIES_MS = 600000 };
+
+/* The successor knows such a release by these words. */
+static const char SESSION_CRASHED[] = "PostgreSQL crashed with one of its sessions";
 
 static bool own_directory(const struct core *c)
 {
@@ -108,9 +111,23 @@ static bool crashed(const struct core *c)
 
 static const char *why_down(const struct core *c)
 {
+    if (!c->sample.clean && c->sample.session_crashed && lease_held(c))
+        return SESSION_CRASHED;
     return c->sample.clean ? "PostgreSQL was stopped"
            : lease_held(c) ? "PostgreSQL crashed"
                            : "the lease ended, and PostgreSQL with it";
+}
+
+/* A session took the former primary down, and now this one: the client sends its statement again, and would take down the next one
+ * too.  Each failover would cost a rewind.  After a long series another host is tried all the same, in case this one is at fault. */
+static bool crash_follows_client(const struct core *c)
+{
+    const struct release *r = &c->disk.release;
+    instant last = instant_is_never(c->hold.crashed) ? c->hold.began : c->hold.crashed;
+    return why_down(c) == SESSION_CRASHED && c->disk.has_release && r->term + 1 == decided(c)->term &&
+           strncmp(r->reason, SESSION_CRASHED, sizeof r->reason) == 0 &&
+           instant_elapsed_least(c->now, last).ns < span_ms(CRASH_QUIET_MS).ns &&
+           instant_elapsed_least(c->now, c->hold.began).ns < span_ms(CRASH_SERIES_MS).ns;
 }
 
 static void crash_decide(struct core *c)
@@ -121,6 +138,11 @@ static void crash_decide(struct core *c)
                 (c->set.on_crash == ON_CRASH_AUTO && !all && takeover_expected(c));
     if (decided(c)->paused)
         over = false;
+    if (over && c->set.on_crash == ON_CRASH_AUTO && crash_follows_client(c)) {
+        over = false;
+        c->hold.crashed = c->now;
+        event_emit(c, EV_CRASH_REPEATS, .term = decided(c)->term);
+    }
     if (over) {
         release_term(c, MEMBER_NONE, why_down(c));
         return;

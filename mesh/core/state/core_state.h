@@ -178,6 +178,7 @@ struct hold {
     instant fine;    /* PostgreSQL last answered, or was last given a new task */
     instant reproposed;
     instant release_sent;
+    instant began, crashed; /* the term, in this start; the last crash that was not failed over because it repeats */
     bool ready, ever_ready; /* in this term and start */
     bool seen_up;           /* PostgreSQL was writable in this term and start */
     bool restarted;         /* this term was served before this start: readiness waits for the sync set */

@@ -168,6 +168,9 @@
     X(RESTART, "+restart", INFO, "reason term", \
       "PostgreSQL has stopped and is started again in the same term.", \
       "{reason}: starting it again in term {term}") \
+    X(CRASH_REPEATS, "+crash-repeats", WARNING, "term", \
+      "A session has crashed two primaries in a row, so this one is restarted in place.", \
+      "a session has crashed the previous primary and this one: term {term} is kept, because another failover would not help") \
     X(RELEASED, "+released", INFO, "primary term reason", \
       "A primary gave up its term.", \
       "{primary} gave up term {term}: {reason}") \

@@ -157,3 +157,38 @@ void pg_log_read_cause(struct hand *h, char *out, size_t size)
     read_collected(h, text);
     pg_log_find_cause(text, out, size);
 }
+
+/* The message about the process whose death ended the last server in that text; NULL if there is none. */
+static const char *find_death(const char *text)
+{
+    const char *found = NULL;
+    for (const char *line = text; *line; line = strchrnul(line, '\n'), line += *line == '\n') {
+        const char *end = strchrnul(line, '\n'), *log = memmem(line, (size_t)(end - line), "LOG:  ", 6);
+        size_t n = log ? (size_t)(end - log) : 0;
+        if (log && memmem(log, n, "starting PostgreSQL", 19))
+            found = NULL;
+        else if (log && !found &&
+                 (memmem(log, n, ") was terminated by signal", 26) ||
+                  memmem(log, n, "received immediate shutdown", 27)))
+            found = log + 6;
+    }
+    return found;
+}
+
+/* A postmaster that was killed itself leaves its pid file.  One whose log cannot be understood gets the benefit of the doubt. */
+bool pg_log_blames_session(struct hand *h)
+{
+    static char text[PG_LOG_NEWEST]; /* the worker's alone */
+    static const char *const sessions[] = {"server process", "client backend", "background worker"};
+    char path[FILE_PATH_SIZE];
+    if (!hand_path(path, h->config->data_dir, "postmaster.pid") || access(path, F_OK) == 0)
+        return false;
+    pg_log_read_newest(h, true, text);
+    if (text[0] == '\0')
+        pg_log_read_newest(h, false, text);
+    const char *death = find_death(text);
+    for (size_t i = 0; death && i < sizeof sessions / sizeof *sessions; i++)
+        if (strncmp(death, sessions[i], strlen(sessions[i])) == 0)
+            return true;
+    return death == NULL;
+}

@@ -17,6 +17,9 @@ void pg_log_read_cause(struct hand *h, char *out, size_t size);
 /* The same, from what that server has written. */
 void pg_log_find_cause(const char *text, char *out, size_t size);
 
+/* Did the server that has just ended shut itself down because a session's process died?  For the worker. */
+bool pg_log_blames_session(struct hand *h);
+
 enum { PG_LOG_NEWEST = 1 << 16 };
 /* The end of what PostgreSQL has written, in the state folder or by its logging collector; "" when there is nothing. */
 void pg_log_read_newest(struct hand *h, bool collected, char text[static PG_LOG_NEWEST]);

@@ -555,6 +555,10 @@ bool pg_process_ended(struct hand *h)
     bool over = h->postmaster_fd >= 0 ? poll(&p, 1, 0) > 0 : kill(h->postmaster, 0) < 0;
     if (!over)
         return false;
+    bool by_session = hand_phase_now(h) == PG_PRIMARY && pg_log_blames_session(h);
+    hand_edit(h);
+    h->sample.session_crashed = by_session;
+    pthread_mutex_unlock(&h->lock);
     return pg_process_kill(
         h, KILL_WAIT_MS); /* a postmaster that dies leaves backends that go on acknowledging */
 }

@@ -382,6 +382,52 @@ START_TEST(what_the_first_primary_finds_goes_into_the_record)
 }
 END_TEST
 
+/* ---- a statement that crashes every primary ------------------------------------------------------------------------------- */
+
+static const char BY_SESSION[] = "PostgreSQL crashed with one of its sessions";
+static const struct series_row {
+    const char *name, *former; /* why the former primary gave up */
+    int every_s, crashes;
+    bool by_session;
+    enum on_crash on_crash;
+    bool gives_up; /* at the last one */
+} series_rows[] = {
+    {"the second primary stays", BY_SESSION, 1, 3, true, ON_CRASH_AUTO, false},
+    {"for as long as the crashes go on", BY_SESSION, 50, 3, true, ON_CRASH_AUTO, false},
+    {"but not for more than ten minutes", BY_SESSION, 55, 11, true, ON_CRASH_AUTO, true},
+    {"a minute later it is another matter", BY_SESSION, 61, 1, true, ON_CRASH_AUTO, true},
+    {"the former one fell for another reason", "PostgreSQL crashed", 1, 1, true, ON_CRASH_AUTO, true},
+    {"this one does", BY_SESSION, 1, 1, false, ON_CRASH_AUTO, true},
+    {"on_crash = failover means it", BY_SESSION, 1, 1, true, ON_CRASH_FAILOVER, true},
+};
+
+START_TEST(a_crash_that_follows_the_client_is_not_failed_over)
+{
+    const struct series_row *row = &series_rows[_i];
+    struct rig *r = rig_running(DB1);
+    struct release *former = &r->core->disk.release;
+    r->core->set.on_crash = row->on_crash;
+    r->core->disk.has_release = true;
+    *former = (struct release){.who = DB2, .term = RIG_TERM - 1};
+    snprintf(former->reason, sizeof former->reason, "%s", row->former);
+    for (int i = 1; i <= row->crashes; i++) {
+        r->pg.session_crashed = false;
+        up(r);
+        rig_wait(r, 200);
+        /* Time passes for the series alone. */
+        struct hold *h = &r->core->hold;
+        h->began = instant_add(h->began, span_ms(-1000 * (int64_t)row->every_s));
+        if (i > 1)
+            h->crashed = instant_add(h->crashed, span_ms(-1000 * (int64_t)row->every_s));
+        r->pg.session_crashed = row->by_session;
+        dead(r);
+        EXPECT_INT(r->core->disk.released_term == RIG_TERM, row->gives_up && i == row->crashes, row);
+    }
+    if (row->gives_up && row->by_session)
+        EXPECT(strcmp(former->reason, BY_SESSION) == 0, row);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("primary");
@@ -397,5 +443,6 @@ int main(void)
     tcase_add_loop_test(tcase, a_long_recovery, 0, ROWS(recovery_rows));
     tcase_add_test(tcase, a_failing_primary_lets_them_take_over);
     tcase_add_test(tcase, a_release_is_whole);
+    tcase_add_loop_test(tcase, a_crash_that_follows_the_client_is_not_failed_over, 0, ROWS(series_rows));
     return suite_run(suite);
 }
