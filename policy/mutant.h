@@ -85,6 +85,8 @@
     X(RESTART_TOGETHER, "L23", "a standby is restarted before the one before it confirms commits again") \
     X(STRICT_STAYS_HOME, "I11", "under strict a new primary's commits need not leave its site") \
     X(SEAL_UNVERIFIED, "I8", "a seal trusts a reload to have disconnected the WAL receiver") \
+    X(REMINDER_IGNORED, "I2", "a standby seals short of what the voters heard it replay") \
+    X(BY_HAND_COUNTS, "I2", "the seal of a standby that was promoted by hand still counts") \
     X(DRIFT_IGNORED, "I2", "the sync set still counts after synchronous_standby_names was changed from outside") \
     X(CAVEAT_DROPPED, "I12", "a failover is called proven although commits were made under unsafe settings") \
     X(RECOVERY_PROVEN, "I12", "a failover after a quorum recovery is called proven") \

@@ -188,6 +188,15 @@ struct host_sites {
     uint64_t outage_term; /* 0: none */
     uint32_t outage_ms;
 };
+/* How far a standby's data directory was heard to have replayed. */
+struct replayed {
+    dir_id dir;
+    lsn_t lsn;
+};
+struct replayed_list {
+    uint8_t n;
+    struct replayed of[DATABASES_MAX];
+};
 struct heartbeat {
     struct ballot decided, accepted, promised, sealed_for;
     uint64_t decided_term, accepted_term;
@@ -234,6 +243,7 @@ struct heartbeat {
     uint32_t cancelled;      /* the primary: cancelled waits whose commits no standby is known to have */
     struct caveats caveats;
     char long_transactions[TEXT_SIZE]; /* the primary: as in struct pg_sample; for people */
+    struct replayed_list behind; /* of the directories that now report less than that */
 #if defined PGMESH_PROTOCOL_NEXT || defined PGMESH_MUTANTS
     uint32_t
         next; /* what the version to come adds: test builds alone; the simulator looks into cores of both versions */

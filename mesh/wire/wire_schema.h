@@ -114,6 +114,8 @@
     X(TEXT, site) X(NUM, up) X(NUM, connected) X(NUM, stalled) X(NUM, connecting) X(NUM, poolers) X(NUM, holding)
 #define CAVEAT(X) \
     X(NUM, term) X(NUM, drift) X(NUM, cancelled) X(FLAG, measured) X(NUM, lost_bytes) X(NUM, lost_commits) X(REST, )
+#define REPLAYED(X) \
+    X(NUM, dir) X(NUM, lsn)
 #define HEARTBEAT(X) \
     X(PART, ballot, decided) X(PART, ballot, accepted) X(PART, ballot, promised) X(PART, ballot, sealed_for) \
     X(NUM, decided_term) X(NUM, accepted_term) X(FLAG, votes) X(FLAG, lost) X(NUM, request_term) X(NUM, request_ms) \
@@ -129,7 +131,8 @@
     X(ROWS, host_site, hosts) \
     X(LATER, seal_replay) X(LATER, rewinding) \
     X(LATER, drift) X(LATER, cancelled) X(ROWS, caveat, caveats) \
-    X(WORDS, long_transactions) HEARTBEAT_NEXT(X) X(REST, )
+    X(WORDS, long_transactions) \
+    X(ROWS, replayed, behind) HEARTBEAT_NEXT(X) X(REST, )
 /* What the neighbouring version to come adds: in the test build alone (docs/development.md, "Two versions"). */
 #ifdef PGMESH_PROTOCOL_NEXT
 #define HEARTBEAT_NEXT(X) X(LATER, next)
@@ -208,6 +211,7 @@
     X(heard, struct heard, HEARD) \
     X(host_site, struct host_site, HOST_SITE) \
     X(caveat, struct caveat, CAVEAT) \
+    X(replayed, struct replayed, REPLAYED) \
     X(heartbeat, struct heartbeat, HEARTBEAT) \
     X(prepare, struct prepare, PREPARE) \
     X(promised, struct promised, PROMISED) \

@@ -397,7 +397,7 @@ static void op_copied(struct world *w, int i, bool rewind)
     p->system_id = u->system_id;
     p->history_max = u->history_max;
     p->done_seq = p->goal.seq;
-    w->m[i].dir_lost = p->restored = false;
+    w->m[i].dir_lost = p->restored = p->promoted_by_hand = false;
     pg_set_phase(w, i, PG_DOWN);
 }
 

@@ -350,6 +350,7 @@ void seal_damage_wal(struct world *w, int i, uint32_t arg);
 bool seal_copy_wal(struct world *w, int i);
 void disobey_alter_system(struct world *w, int i);
 void disobey_notice_setting(struct world *w, int i);
+void disobey_promote(struct world *w, int i);
 void disobey_poll(struct world *w, int i);
 void disobey_sample(const struct world *w, int i, struct pg_sample *s);
 void hand_changed(struct world *w, int i);

@@ -82,7 +82,9 @@ struct world;
     X(NO_SESSIONS, "no-sessions", HEALED)               \
     X(ALTER_SYSTEM, "alter-system", AT_ONCE)            \
     X(ASYNC_COMMIT, "async-commit", HEALED)             \
-    X(VOID_RELOAD, "void-reload", HEALED)
+    X(VOID_RELOAD, "void-reload", HEALED)               \
+    X(PROMOTE_BY_HAND, "promote-by-hand", AT_ONCE)      \
+    X(HOST_RESTORED, "host-restored", HEALED)
 enum fault_kind {
 #define X(name, text, end) FAULT_##name,
     FAULT_LIST(X)
@@ -184,6 +186,8 @@ void plan_altered_setting(struct world *w);
 void plan_async_commits(struct world *w);
 void plan_void_reload(struct world *w);
 void plan_lossy_recovery(struct world *w);
+void plan_promoted_by_hand(struct world *w);
+void plan_restored_host(struct world *w);
 void plan_first_start(struct world *w);
 void plan_frozen_briefly(struct world *w);
 void plan_silent_briefly(struct world *w);

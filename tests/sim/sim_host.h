@@ -144,6 +144,7 @@ struct pg {
     ns_t noticed_at;          /* when the agent will find it out; 0: it has */
     struct sync_set intended; /* what it then puts back */
     uint32_t sync_drifts;
+    bool promoted_by_hand;
     bool void_reloads; /* a standby's reloads apply nothing */
     /* order */
     bool order_active, order_written;

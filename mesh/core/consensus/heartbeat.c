@@ -3,6 +3,7 @@
 
 #include "mesh/core/consensus/acceptor.h"
 #include "mesh/core/consensus/caveats.h"
+#include "mesh/core/consensus/rollback.h"
 #include "mesh/core/consensus/voter_history.h"
 #include "mesh/core/consensus/lease_grants.h"
 #include "mesh/core/state/members.h"
@@ -97,6 +98,7 @@ enum reject heartbeat_hear(struct core *c, const struct frame *f, const uint8_t 
     p->heard = true;
     p->at = c->now;
     p->beat = h;
+    rollback_hear(p);
     pass_on_heartbeat(c, f->origin, bytes, n, from);
     const struct heard *self = heard_find(&h, c->self);
     if (from == f->origin)
@@ -229,6 +231,7 @@ void heartbeat_fill(struct core *c, struct heartbeat *h)
     }
     grant_fill(c, h);
     caveats_fill(c, h);
+    rollback_fill(c, h);
     if (c->role == ROLE_DATABASE)
         fill_postgres(c, h);
     if (c->role == ROLE_OBSERVER && c->sample.sql_term == decided(c)->term &&

@@ -129,7 +129,7 @@ static bool is_off_record(const struct core *c)
         const struct sync_member *m = sync_set_find(&r->sync[k], c->self);
         counted = counted || (m && m->dir == c->disk.dir);
     }
-    return counted && r->n_history != 0 && sealed_timeline(c) > r->timeline;
+    return counted && r->n_history != 0 && sealed_timeline(c) > r->timeline && !MUTANT(BY_HAND_COUNTS);
 }
 
 static bool may_answer(const struct core *c)

@@ -1,12 +1,13 @@
 #include "mesh/core/primary/directory_id.h"
 
+#include "mesh/core/consensus/rollback.h"
 #include "policy/lineage.h"
 
 enum { ORPHANED_LEASES = 4 }; /* Longer than an ordinary failover, after which a clone just goes on. */
 
 void directory_id_check(struct core *c)
 {
-    dir_id stale = c->sample.rolled_back;
+    dir_id stale = rollback_is_proven(c) ? c->disk.dir : c->sample.rolled_back;
     if (stale == 0 || (stale != c->disk.dir && stale != c->disk.dir_next) || MUTANT(ROLLED_BACK_COUNTS))
         return;
     c->disk.dir = c->disk.dir_next = 0;

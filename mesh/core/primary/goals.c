@@ -79,7 +79,7 @@ void on_sample(struct core *c, const struct pg_sample *s)
 {
     enum pg_phase before = c->sample.phase;
     enum pooler_state pooler = c->sample.pooler;
-    bool promoted = s->promoted_by_hand && !c->sample.promoted_by_hand;
+    bool promoted = s->promoted_by_hand && !c->sample.promoted_by_hand && !MUTANT(BY_HAND_COUNTS);
     c->sample = *s;
     c->sampled = c->now;
     if (pooler != s->pooler)

@@ -71,6 +71,7 @@ struct peer {
     instant roster_told;     /* when we last sent it our roster */
     uint16_t roster_next;    /* where the next part begins, if the roster needs several frames */
     uint32_t rtt_us;         /* over our own link, smoothed; 0: not measured */
+    struct replayed replayed; /* the most that it has reported as a standby */
     uint64_t outage_term;    /* of the newest outage that it told of */
 };
 

@@ -89,6 +89,8 @@ static const struct bias biases[] = {
     {.mutant = MUTANT_SEAL_AFTER_REPLAY, SYNC, .databases = 3, .witnesses = 2, .k = 1, .quiet = 1, .directed = plan_replay_backlog},
     {.mutant = MUTANT_NO_WAL_COPY, SYNC, .databases = 3, .witnesses = 2, .k = 1, .quiet = 1, .directed = plan_unreadable_ahead},
     {.mutant = MUTANT_SEAL_UNVERIFIED, SYNC, .databases = 3, .witnesses = 2, .k = 1, .directed = plan_void_reload},
+    {.mutant = MUTANT_REMINDER_IGNORED, SYNC, .databases = 3, .witnesses = 2, .k = 1, .quiet = 1, .directed = plan_restored_host},
+    {.mutant = MUTANT_BY_HAND_COUNTS, SYNC, .databases = 3, .witnesses = 2, .k = 1, .directed = plan_promoted_by_hand},
     {.mutant = MUTANT_DRIFT_IGNORED, SYNC, .databases = 3, .witnesses = 2, .k = 1, .directed = plan_altered_setting},
     {.mutant = MUTANT_CAVEAT_DROPPED, SYNC, .databases = 3, .witnesses = 2, .k = 1, .directed = plan_async_commits},
     {.mutant = MUTANT_RECOVERY_PROVEN, SYNC, .databases = 3, .witnesses = 2, .k = 1, .directed = plan_lossy_recovery},

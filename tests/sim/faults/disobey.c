@@ -26,6 +26,24 @@ void disobey_notice_setting(struct world *w, int i)
     hand_changed(w, i);
 }
 
+/* pg_promote() on a standby.  Its commits wait for a standby that it does not have, so it acknowledges none. */
+void disobey_promote(struct world *w, int i)
+{
+    struct pg *p = &w->m[i].pg;
+    if (p->phase != PG_RECOVERY || p->op != OP_NONE || p->damaged_at || p->delay_ns || !w->m[i].up ||
+        p->sealed)
+        return;
+    pg_kill(w, i);
+    struct content end = wal_normal(w, p->at);
+    uint32_t timeline = w->branch[end.branch].timeline;
+    p->history_max = (p->history_max > timeline ? p->history_max : timeline) + 1;
+    p->at = (struct content){wal_branch(w, p->history_max, end, 0, w->m[i].id), end.lsn + 100};
+    p->replay = p->flushed = p->at.lsn;
+    p->promoted_by_hand = true;
+    w->m[i].dir_lost = w->m[i].ever_lost = true;
+    hand_changed(w, i);
+}
+
 void disobey_poll(struct world *w, int i)
 {
     struct pg *p = &w->m[i].pg;
@@ -45,6 +63,7 @@ void disobey_sample(const struct world *w, int i, struct pg_sample *s)
 {
     const struct pg *p = &w->m[i].pg;
     s->sync_drifts = p->sync_drifts;
+    s->promoted_by_hand = p->promoted_by_hand;
     s->drift = (w->async_commits ? DRIFT_SYNC_COMMIT : 0) | (p->void_reloads ? DRIFT_RELOAD : 0);
 }
 
@@ -103,4 +122,29 @@ void plan_lossy_recovery(struct world *w)
     add_fault(w, FAULT_HOST_CRASH, w->n_databases, ms, 7000);
     add_fault(w, FAULT_CMD_RECOVER, DB3, ms + 1000, 0);
     w->healed_at = MS(ms + 8000);
+}
+
+/* Only db2 has the last commits when the primary is lost.  Returns that time. */
+static int lose_primary_ahead_of_db3(struct world *w)
+{
+    int ms = 1500 + (int)rng_below(&w->rng, 500);
+    add_fault(w, FAULT_CUT_REPLICATION, DB3, ms - 500, 1000);
+    add_fault(w, FAULT_HOST_CRASH, DB1, ms, 6000);
+    w->healed_at = MS(ms + 6100);
+    return ms;
+}
+
+/* The failover waits for the witnesses, and an impatient operator promotes db2. */
+void plan_promoted_by_hand(struct world *w)
+{
+    int ms = lose_primary_ahead_of_db3(w);
+    for (int i = 0; i < w->n_witnesses; i++)
+        add_fault(w, FAULT_CUT_MEMBER, w->n_databases + i, ms, 3500);
+    add_fault(w, FAULT_PROMOTE_BY_HAND, DB2, ms + 2000 + (int)rng_below(&w->rng, 1400), 0);
+}
+
+void plan_restored_host(struct world *w)
+{
+    int ms = lose_primary_ahead_of_db3(w);
+    add_fault(w, FAULT_HOST_RESTORED, DB2, ms + 20 + (int)rng_below(&w->rng, 200), 200);
 }

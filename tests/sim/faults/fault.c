@@ -219,7 +219,7 @@ static void lose_data(struct world *w, int i)
 }
 
 /* The data directory of an old backup: the same timeline, and less of it. */
-static void restore_data(struct world *w, int i)
+static void restore_data(struct world *w, int i, uint32_t percent_max)
 {
     struct sim_member *m = &w->m[i];
     lsn_t base = w->branch[m->pg.at.branch].fork + 1;
@@ -227,7 +227,7 @@ static void restore_data(struct world *w, int i)
         base = 0x1000000;
     if (m->role != ROLE_DATABASE || !m->pg.exists || m->pg.at.lsn <= base)
         return;
-    m->pg.at.lsn = base + (m->pg.at.lsn - base) * rng_below(&w->rng, 90) / 100;
+    m->pg.at.lsn = base + (m->pg.at.lsn - base) * rng_below(&w->rng, percent_max) / 100;
     m->pg.replay = m->pg.flushed = m->pg.at.lsn;
     m->pg.consistent = 0;
     m->pg.restored = true;
@@ -342,12 +342,12 @@ static void befall(struct world *w, const struct fault *f, int via)
     case FAULT_DISK_RESTORED:
         host_die(w, f->who);
         lose_store(w, f->who);
-        restore_data(w, f->who);
+        restore_data(w, f->who, 90);
         break;
     case FAULT_DATA_RESTORED: /* The store keeps the directory's id. */
         w->m[f->who].stale_dir = w->m[f->who].pg.goal.dir;
         host_die(w, f->who);
-        restore_data(w, f->who);
+        restore_data(w, f->who, 90);
         break;
     case FAULT_ROLLBACK:
         agent_die(w, f->who, f->lasts ? f->lasts : MS(40));
@@ -375,6 +375,11 @@ static void befall(struct world *w, const struct fault *f, int via)
     case FAULT_FORBIDS: m->pg.forbids = true; break;
     case FAULT_ALTER_SYSTEM: disobey_alter_system(w, f->who); break;
     case FAULT_ASYNC_COMMIT: w->async_commits++; break;
+    case FAULT_PROMOTE_BY_HAND: disobey_promote(w, f->who); break;
+    case FAULT_HOST_RESTORED: /* Nothing on the host shows it.  It is older than the last heartbeats. */
+        host_die(w, f->who);
+        restore_data(w, f->who, 50);
+        break;
     case FAULT_VOID_RELOAD: m->pg.void_reloads = true; break;
     case FAULT_WAL_UNREADABLE: seal_damage_wal(w, f->who, f->arg); break;
     case FAULT_NO_SESSIONS: m->pg.no_sessions = true; break;
@@ -453,6 +458,7 @@ void fault_heal(struct world *w, int index)
     case FAULT_HOST_CRASH:
     case FAULT_DISK_LOST:
     case FAULT_DATA_RESTORED:
+    case FAULT_HOST_RESTORED:
     case FAULT_DISK_RESTORED: host_boot(w, f->who); break;
     case FAULT_CLUSTER_RESTART:
         for (int i = 0; i < w->n; i++)
