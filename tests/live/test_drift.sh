@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Settings that safety rests on are changed behind pgmesh's back. They are put back, and no acknowledged commit is lost.
+# CORE
 . "$(dirname "$0")/lib.sh"
 live_begin drift
 member db1 database fra
