@@ -128,7 +128,7 @@ static bool check_socket_folder(const char *path, const char *option, struct pro
 bool agent_check_whole(const struct folder *f, int cut, struct problem *err)
 {
     const struct config *c = &f->config;
-    if (!agent_check(f, err) || !listen_check_check_mesh(f, err))
+    if (!agent_check(f, err) || !listen_check_mesh(f, err))
         return false;
     bool elsewhere = strncmp(c->control_socket, c->state_dir, strlen(c->state_dir)) != 0;
     if (elsewhere && !check_socket_folder(c->control_socket, "control_socket", err)) /* state_dir is made */

@@ -214,7 +214,7 @@ static bool check_addresses(const struct config *c, struct problem *err)
     if (!check_ports(c, err))
         return false;
     for (int i = 0; i < c->n_http_listen; i++)
-        if (!listen_check_check(c->http_listen[i].host, "http_listen", err))
+        if (!listen_check_address(c->http_listen[i].host, "http_listen", err))
             return false;
     return true;
 }

@@ -220,12 +220,13 @@ static void tell_waiting(struct inspect *x, const json_t *answer)
     for (unsigned i = 0; i < wanted.n; i++) {
         const json_t *one = parameter_named(waiting, wanted.of[i].name);
         if (one != NULL)
-            output_refuse(
-                &x->out, EXIT_WAITS, "second_person",
-                text("cannot set %s yet: the command needs approval by a second admin", json_text(one, "name")),
-                json_flag(one, "runs_program") ? "PostgreSQL can be made to run a program by it."
-                                               : "Commits that were acknowledged can be lost with it.",
-                text("Another admin: pgmesh approve %s", json_text(one, "number")));
+            output_refuse(&x->out, EXIT_WAITS, "second_person",
+                          text("cannot set %s yet: the command needs approval by a second admin",
+                               json_text(one, "name")),
+                          json_flag(one, "runs_program")
+                              ? "PostgreSQL can be made to run a program by it."
+                              : "Commits that were acknowledged can be lost with it.",
+                          text("Another admin: pgmesh approve %s", json_text(one, "number")));
     }
 }
 
@@ -371,9 +372,9 @@ bool parameter_approve_number(struct order *o, const char *number, int *code)
     if ((*code = check_person(o)) != EXIT_OK)
         return true;
     if (p.who == o->who->member.id) {
-        *code = output_fail(&o->x->out, EXIT_PERMISSION, "permission denied: you cannot approve your own command",
-                            "The second signature is another person's.",
-                            "\"pgmesh operator list\" shows who may.");
+        *code = output_fail(
+            &o->x->out, EXIT_PERMISSION, "permission denied: you cannot approve your own command",
+            "The second signature is another person's.", "\"pgmesh operator list\" shows who may.");
         return true;
     }
     output_tone(&o->x->out, TONE_FAINT, 2, "%s sets %s = %s", cluster_member_name(&o->cluster, p.who),

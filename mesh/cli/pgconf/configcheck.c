@@ -196,7 +196,7 @@ static bool check_start(struct inspect *x, const char *file, const struct folder
     bool here = may_start(&f->config) && listen_check_has_member(f);
     enum role role = f->self->member.role;
     if (role == ROLE_WITNESS)
-        return !here || listen_check_check_mesh(f, p);
+        return !here || listen_check_mesh(f, p);
     if (!here && role == ROLE_DATABASE && !check_conf_file(f, p))
         return false;
     if (!here && (role != ROLE_DATABASE || f->config.n_parameters + f->config.n_hba == 0))

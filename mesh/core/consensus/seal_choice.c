@@ -34,8 +34,8 @@ bool seal_is_stuck(const struct core *c, member_id id)
 static bool gives_up_rest(const struct core *c, const struct sealed_statement *s)
 {
     const struct proposer *p = &c->proposer;
-    return p->has_command && p->command.allow_data_loss && s->sealed.id == c->self && seal_is_unfinished(c, s) &&
-           seal_is_stuck(c, c->self);
+    return p->has_command && p->command.allow_data_loss && s->sealed.id == c->self &&
+           seal_is_unfinished(c, s) && seal_is_stuck(c, c->self);
 }
 
 struct sealed seal_find_fork(const struct core *c, const struct sealed_statement *s)
@@ -73,7 +73,8 @@ static bool seal_eligible(const struct core *c, const struct sealed_statement *s
 static struct candidate as_candidate(const struct core *c, const struct record *base,
                                      const struct sealed_statement *s)
 {
-    struct candidate k = {.sealed = seal_find_fork(c, s), .eligible = true, .backlog_bytes = s->backlog_bytes};
+    struct candidate k = {
+        .sealed = seal_find_fork(c, s), .eligible = true, .backlog_bytes = s->backlog_bytes};
     int i = member_index(c, s->sealed.id), primary = member_index(c, base->primary);
     k.named = c->proposer.has_command ? c->proposer.command.target == s->sealed.id
                                       : c->disk.has_release && c->disk.release.term == base->term &&
@@ -100,7 +101,8 @@ static bool seal_is_usable(const struct record *base, const struct sealed_statem
 
 /* The best database that may be promoted is proposed, if the seals that are not ahead of it suffice.  Those of databases that must not be
  * promoted are shown only if they are needed. */
-static int choose_seals(const struct core *c, const struct record *base, struct sealed_statement *use, int *best)
+static int choose_seals(const struct core *c, const struct record *base, struct sealed_statement *use,
+                        int *best)
 {
     const struct proposer *p = &c->proposer;
     const struct sealed_statement *chosen = NULL;
@@ -161,8 +163,11 @@ bool seals_are_expected(const struct core *c, const struct record *base, member_
         const struct heartbeat *h = &c->peers[i].beat;
         const struct pg_sample *s = &c->sample;
         bool self = i == c->self_index;
-        const struct pg_report g =
-            self ? (struct pg_report){.phase = s->phase, .lsn = s->lsn, .replay_lsn = s->replay_lsn, .dir = c->disk.dir} : h->pg;
+        const struct pg_report g = self ? (struct pg_report){.phase = s->phase,
+                                                             .lsn = s->lsn,
+                                                             .replay_lsn = s->replay_lsn,
+                                                             .dir = c->disk.dir}
+                                        : h->pg;
         bool runs = g.phase == PG_RECOVERY || g.phase == PG_STARTING || g.phase == PG_DOWN;
         if (sealed_by(p, c->members[i].id) || !runs || !(self || peer_fresh(c, i, span_ms(c->set.lease_ms))))
             continue;
@@ -233,7 +238,8 @@ bool seals_are_complete(const struct core *c)
     const struct proposer *p = &c->proposer;
     if (successor_awaited(c))
         return false;
-    bool all = has_finished(c, c->self) || !may_be_promoted(c); /* others may suffice before our own is there */
+    bool all =
+        has_finished(c, c->self) || !may_be_promoted(c); /* others may suffice before our own is there */
     for (int i = 0; i < c->n_members; i++)
         all = all && (i == c->self_index || !database_eligible(c, i) || !is_awaited(c, i) ||
                       has_finished(c, c->members[i].id));

@@ -24,7 +24,7 @@ static bool is_of_this_host(const struct addrinfo *a)
     return here;
 }
 
-bool listen_check_check(const char *host, const char *option, struct problem *err)
+bool listen_check_address(const char *host, const char *option, struct problem *err)
 {
     struct addrinfo wanted = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_PASSIVE}, *found = NULL;
     int error = getaddrinfo(host, NULL, &wanted, &found);
@@ -48,7 +48,7 @@ bool listen_check_is_assigned(const char *host)
     bool is_4 = inet_pton(AF_INET, host, &v4) == 1, is_6 = !is_4 && inet_pton(AF_INET6, host, &v6) == 1;
     bool found = is_4 && ntohl(v4.s_addr) >> 24 == IN_LOOPBACKNET; /* the interface shows but one of them */
     if (getifaddrs(&all) != 0)
-        return listen_check_check(host, "", NULL);
+        return listen_check_address(host, "", NULL);
     for (const struct ifaddrs *i = all; i && !found; i = i->ifa_next) {
         const void *a = i->ifa_addr;
         int family = a ? i->ifa_addr->sa_family : AF_UNSPEC;
@@ -90,7 +90,7 @@ static bool check_port(const struct folder *f, const struct address *a, const ch
     return problem_hint(err, "Stop that program, or give the member another port.");
 }
 
-bool listen_check_check_mesh(const struct folder *f, struct problem *err)
+bool listen_check_mesh(const struct folder *f, struct problem *err)
 {
     const struct address *a;
     const char *option;
@@ -98,7 +98,7 @@ bool listen_check_check_mesh(const struct folder *f, struct problem *err)
     if (!control_path_check(f->config.control_socket, err))
         return false;
     for (int i = 0; i < n; i++)
-        if (!listen_check_check(a[i].host, option, err) || !check_port(f, &a[i], option, err))
+        if (!listen_check_address(a[i].host, option, err) || !check_port(f, &a[i], option, err))
             return false;
     return true;
 }
@@ -109,10 +109,10 @@ bool listen_check_has_member(const struct folder *f)
     const char *option;
     int n = mesh_addresses(f, &a, &option);
     for (int i = 0; i < n; i++)
-        if (!address_is_any(&a[i]) && listen_check_check(a[i].host, option, NULL))
+        if (!address_is_any(&a[i]) && listen_check_address(a[i].host, option, NULL))
             return true;
     for (int i = 0; i < f->self->n_mesh; i++)
-        if (listen_check_check(f->self->mesh[i].host, option, NULL))
+        if (listen_check_address(f->self->mesh[i].host, option, NULL))
             return true;
     return false;
 }

@@ -5,12 +5,12 @@
 #include "mesh/io/cluster/folder.h"
 
 /* Is it this host's?  A name is looked up.  `option`: what the complaint begins with. */
-bool listen_check_check(const char *host, const char *option, struct problem *err);
+bool listen_check_address(const char *host, const char *option, struct problem *err);
 /* The same for a numeric address, also where ip_nonlocal_bind lets programs listen at addresses that other hosts have. */
 bool listen_check_is_assigned(const char *host);
 /* The member's addresses in the mesh are this host's, and no other program has their ports.  The member itself may be
  * running. */
-bool listen_check_check_mesh(const struct folder *f, struct problem *err);
+bool listen_check_mesh(const struct folder *f, struct problem *err);
 /* Is one of them this host's, so that the member belongs here? */
 bool listen_check_has_member(const struct folder *f);
 

@@ -358,7 +358,7 @@ static bool find_place(struct config *c, const struct cluster *cluster,
     address_print(advertised, address_is_any(&c->relay_listen[0]) ? &at : &c->relay_listen[0]);
     for (int i = 0; i < c->n_relay_listen; i++)
         if (!address_is_any(&c->relay_listen[i]) &&
-            !listen_check_check(c->relay_listen[i].host, "relay_listen", err))
+            !listen_check_address(c->relay_listen[i].host, "relay_listen", err))
             return false;
     return true;
 }

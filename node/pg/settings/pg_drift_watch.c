@@ -162,8 +162,7 @@ static unsigned find_overrides(struct hand *h, unsigned set)
 {
     char path[FILE_PATH_SIZE];
     hand_files_as_postgres(h, true);
-    char *text =
-        hand_path(path, h->config->data_dir, "postgresql.auto.conf") ? pgconf_flatten(path) : NULL;
+    char *text = hand_path(path, h->config->data_dir, "postgresql.auto.conf") ? pgconf_flatten(path) : NULL;
     hand_files_as_postgres(h, false);
     unsigned found = text ? pg_drift_strip(text, set) : 0;
     free(text);

@@ -26,7 +26,7 @@ static bool check_addresses(const char *list, struct problem *err)
         size_t blank = strspn(p, ", \t"), n = strcspn(p + blank, ", \t");
         snprintf(host, sizeof host, "%.*s", (int)n, p + blank);
         p += blank + n;
-        if (n > 0 && strcmp(host, "*") != 0 && !listen_check_check(host, "pg_listen", err))
+        if (n > 0 && strcmp(host, "*") != 0 && !listen_check_address(host, "pg_listen", err))
             return false;
     }
     return true;
@@ -77,7 +77,7 @@ static bool check_reach_at(struct hand *h, const struct address *at, const char 
     struct in6_addr any;
     pid_t who = 0;
     if ((inet_pton(AF_INET, at->host, &any) != 1 && inet_pton(AF_INET6, at->host, &any) != 1) ||
-        !listen_check_check(at->host, "pg", NULL))
+        !listen_check_address(at->host, "pg", NULL))
         return true;
     bool port = at->port == c->pg_port;
     if ((port && answers_at(c->pg_listen, at->host)) ||

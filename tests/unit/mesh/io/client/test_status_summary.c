@@ -124,8 +124,8 @@ static const struct past_row {
     {"a gap of 0 proves nothing", "{\"nothing_lost_proven\":false,\"gap_bytes\":0}", "–", "unknown", "–"},
     {"waits were cancelled", "{\"nothing_lost_proven\":false,\"cancelled_waits\":2}", "–",
      "unknown (2 cancelled waits)", "–"},
-    {"the former primary is back", "{\"nothing_lost_proven\":false,\"lost_bytes\":2048,\"lost_commits\":58}", "–",
-     "58 commits (2.0 kB)", "–"},
+    {"the former primary is back", "{\"nothing_lost_proven\":false,\"lost_bytes\":2048,\"lost_commits\":58}",
+     "–", "58 commits (2.0 kB)", "–"},
     {"no change of the primary", "{\"ready_ms\":80}", "–", "–", "80 ms"},
 };
 
