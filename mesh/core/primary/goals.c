@@ -131,7 +131,8 @@ static void goal_primary(struct core *c, const struct record *r, struct pg_goal 
     g->term = r->term;
     g->timeline = r->timeline;
     g->not_after = c->hold.until;
-    if (own && r->n_history != 0 && !MUTANT(PROMOTE_SHORT))
+    /* The newest row of a re-formation stands for no WAL. */
+    if (own && r->n_history != 0 && !reform_in_force(c) && !MUTANT(PROMOTE_SHORT))
         g->certified = r->history[r->n_history - 1].switch_lsn;
     g->sync = syncset_setting(c, r);
     g->restarted = c->hold.restarted;
