@@ -18,10 +18,17 @@ static uint8_t buffer[BULK_BYTES];
 
 /* PostgreSQL flushes after ReadyForQuery, so that message ends what was read.  Row data that happens to end
  * in the same bytes can make a drain end early, and has no other effect. */
-static bool ends_transaction(size_t n)
+static bool ends_with_status(size_t n, uint8_t status)
 {
-    static const uint8_t ready[] = {'Z', 0, 0, 0, 5, 'I'};
+    const uint8_t ready[] = {'Z', 0, 0, 0, 5, status};
     return n >= sizeof ready && memcmp(buffer + n - sizeof ready, ready, sizeof ready) == 0;
+}
+
+/* A server answers neither Terminate nor the feedback of a replication client, so its silence is no outage. */
+static bool expects_answer(const struct connection *c, size_t n)
+{
+    static const uint8_t terminate[] = {'X', 0, 0, 0, 4};
+    return !c->replication && (n != sizeof terminate || memcmp(buffer, terminate, n) != 0);
 }
 
 static void note_request(struct port *p, const struct connection *c)
@@ -35,12 +42,15 @@ static void note_bytes(struct port *p, struct connection *c, const struct endpoi
     if (from == &c->client) {
         c->since = c->idle ? p->now : c->since;
         c->idle = false;
-        note_request(p, c);
+        if (expects_answer(c, n))
+            note_request(p, c);
         return;
     }
-    if (c->opaque || ends_transaction(n)) {
+    if (c->opaque || ends_with_status(n, 'I')) {
         c->idle = true;
         connection_end_drain(p, c);
+    } else if (ends_with_status(n, 'T') || ends_with_status(n, 'E')) {
+        c->idle = false; /* BEGIN was sent ahead, behind a statement that has been answered since */
     }
     if (!c->for_replicas && p->hold_until == 0)
         p->outage.asked_at = p->outage.dialed_at = 0;
@@ -52,6 +62,7 @@ static size_t send_bytes(struct endpoint *to, const uint8_t *bytes, size_t n)
 {
     ssize_t sent = send(to->watch.fd, bytes, n, MSG_NOSIGNAL);
     if (sent < 0 && errno != EAGAIN) {
+        shutdown(to->watch.fd, SHUT_WR); /* if the error passes, as ENOBUFS can, nothing may follow the gap */
         to->readable = to->hung_up = to->broken = true;
         return n;
     }

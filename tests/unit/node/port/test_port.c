@@ -22,8 +22,9 @@ enum { DB1 = 1, DB2, DB3, WAIT_MS = 10000, TURNS_MAX = 5000 };
 #define CANCEL \
     "\0\0\0\x10\x04\xd2\x16\x2e" \
     "pid!key!"
-#define IDLE     "Z\0\0\0\5I"
-#define IN_BLOCK "Z\0\0\0\5T"
+#define IDLE      "Z\0\0\0\5I"
+#define IN_BLOCK  "Z\0\0\0\5T"
+#define TERMINATE "X\0\0\0\4"
 
 static struct port port;
 static port_time fake_now;
@@ -263,6 +264,22 @@ START_TEST(idle_host_reports_no_outage)
     ck_assert_uint_eq(port.report.outage_term, 0);
 }
 
+START_TEST(closed_session_is_not_the_start_of_an_outage)
+{
+    start_with_db1();
+    struct session gone = open_session(false, DB1), busy = open_session(false, DB1);
+    put_bytes(gone.client, BYTES(TERMINATE));
+    expect_bytes(gone.backend, BYTES(TERMINATE));
+    close(gone.backend);
+    advance_clock(4000);
+    put_bytes(busy.client, BYTES("query"));
+    expect_bytes(busy.backend, BYTES("query"));
+    advance_clock(700);
+    send_route(make_route(6, DB2));
+    open_session(false, DB2);
+    ck_assert_uint_eq(port.report.outage_ms, 700);
+}
+
 START_TEST(waiting_client_gets_57p03_with_the_reason)
 {
     start_with_db1();
@@ -336,6 +353,21 @@ START_TEST(drain_lets_transactions_finish_and_holds_the_rest)
         advance_clock(3000);
     expect_bytes(idle.backend, BYTES("begin"));
     accept_packet(DB1, BYTES(STARTUP));
+}
+
+START_TEST(drain_lets_a_pipelined_transaction_commit)
+{
+    start_with_db1();
+    struct session s = open_session(false, DB1);
+    run_query(s, BYTES(IDLE)); /* the client has sent DISCARD ALL and BEGIN together */
+    put_bytes(s.backend, BYTES(IN_BLOCK));
+    expect_bytes(s.client, BYTES(IN_BLOCK));
+    struct port_route r = make_route(5, DB1);
+    r.hold_ms = 3000;
+    send_route(r);
+    ck_assert(!port.report.drained);
+    run_query(s, BYTES(IDLE));
+    ck_assert(port.report.drained);
 }
 
 START_TEST(readers_prefer_the_local_site_and_leave_an_unfit_standby_when_idle)
@@ -414,11 +446,13 @@ int main(void)
     tcase_add_test(t, connections_outlast_time_and_the_agent);
     tcase_add_test(t, forwarder_exits_when_unused_after_a_clean_stop);
     tcase_add_test(t, idle_host_reports_no_outage);
+    tcase_add_test(t, closed_session_is_not_the_start_of_an_outage);
     tcase_add_test(t, waiting_client_gets_57p03_with_the_reason);
     tcase_add_test(t, server_that_is_starting_up_is_tried_again);
     tcase_add_test(t, full_port_refuses_clearly_and_still_passes_cancel_requests);
     tcase_add_test(t, other_protocols_are_closed);
     tcase_add_loop_test(t, drain_lets_transactions_finish_and_holds_the_rest, 0, 2);
+    tcase_add_test(t, drain_lets_a_pipelined_transaction_commit);
     tcase_add_test(t, readers_prefer_the_local_site_and_leave_an_unfit_standby_when_idle);
     tcase_add_loop_test(t, slow_reader_stops_the_sender_and_loses_nothing, 0, 2);
     suite_add_tcase(suite, t);
