@@ -16,7 +16,7 @@
 #include "node/pg/datadir/pg_slot_file.h"
 #include "node/pg/replication/pg_slots_named.h"
 
-enum { ASK_MS = 2000, INVALIDATES_SINCE = 16, COPIES_SINCE = 17 };
+enum { ASK_MS = 2000, START_MS = 3000, START_LOOK_MS = 20, INVALIDATES_SINCE = 16, COPIES_SINCE = 17 };
 
 /* ---- logical slots of a former primary ------------------------------------------------------------------------------- */
 
@@ -59,6 +59,22 @@ static bool abandon_slot(struct hand *h, int slots, const char *name, bool copie
     return dropped;
 }
 
+/* A server that starts admits nobody.  After a switchover that is soon over, and worth waiting for: if PostgreSQL finds the slot in the
+ * way of its copy, it tries again only 10 s later.  After a crash the start may need WAL from the upstream, so the wait is bounded. */
+static void await_start(struct hand *h)
+{
+    while (h->postmaster && hand_phase_now(h) == PG_STARTING && hand_ms_since(h->phase_since) < START_MS &&
+           !pg_conn_cache_walsender(h) && hand_wait(h, -1, 0, START_LOOK_MS))
+        continue;
+}
+
+static void make_room_for_copy(struct hand *h, int slots, const char *name)
+{
+    await_start(h);
+    if (!abandon_slot(h, slots, name, true))
+        h->slots_at = instant_never(); /* The next upkeep tries again. */
+}
+
 bool pg_slots_leave(struct hand *h)
 {
     char path[FILE_PATH_SIZE];
@@ -77,7 +93,7 @@ bool pg_slots_leave(struct hand *h)
         if (major < INVALIDATES_SINCE)
             all = abandon_slot(h, dirfd(dir), d->d_name, false) && all;
         else if (pg_slots_named_follows(theirs, d->d_name))
-            abandon_slot(h, dirfd(dir), d->d_name, true);
+            make_room_for_copy(h, dirfd(dir), d->d_name);
     }
     PQclear(theirs);
     if (dir)
