@@ -210,14 +210,39 @@ static bool strip_overrides(struct hand *h, unsigned *removed, struct problem *w
     return true;
 }
 
-/* The owner's files are checked ahead of time, so that a seal need not.  True: pgmesh.conf has a copy in their place, and
- * they may have been corrected. */
+/* The owner's files are checked ahead of time, so that a seal need not.  True: they have changed. */
 static bool check_owners_files(struct hand *h)
 {
     if (!h->files.replaced && !instant_due_any(fence_now(), h->drift.check_at))
         return false;
     h->drift.check_at = instant_add(fence_now(), span_ms(CHECK_FILES_MS));
-    return pg_config_fallback_check(h) && h->files.replaced;
+    return pg_config_fallback_check(h);
+}
+
+static char *read_own_conf(struct hand *h)
+{
+    char path[FILE_PATH_SIZE];
+    size_t n;
+    hand_files_as_postgres(h, true);
+    char *text = hand_path(path, h->config->data_dir, "pgmesh.conf")
+                     ? file_read(path, FILE_TEXT | FILE_ANYBODYS, SIZE_MAX, &n, NULL)
+                     : NULL;
+    hand_files_as_postgres(h, false);
+    return text;
+}
+
+/* A standby's pgmesh.conf repeats the owner's restore_command behind a filter, and would hide a new value.  There is no reload unless
+ * something differs, because the owner may not want other edits applied yet. */
+static void refresh_restore_command(struct hand *h)
+{
+    if (!h->conf.upstream || h->conf.sealed || h->files.verdict != FILES_ACCEPTED)
+        return;
+    char *before = read_own_conf(h);
+    char *after = before && pg_config_write(h, &h->conf, NULL) ? read_own_conf(h) : NULL;
+    if (after && strcmp(before, after) != 0)
+        pg_process_reload(h);
+    free(before);
+    free(after);
 }
 
 void pg_drift_repair(struct hand *h)
@@ -230,7 +255,10 @@ void pg_drift_repair(struct hand *h)
     bool asked = instant_due_any(fence_now(), w->retry_at) && atomic_exchange(&w->repair, false);
     bool altered = has_changed(h, "postgresql.auto.conf", &w->auto_conf, &auto_conf);
     bool edited = has_changed(h, "pgmesh.conf", &w->own_conf, &own_conf);
-    bool write = check_owners_files(h) || asked || edited;
+    bool owners_changed = check_owners_files(h);
+    bool write = (owners_changed && h->files.replaced) || asked || edited; /* They may have been corrected. */
+    if (owners_changed && !write)
+        refresh_restore_command(h);
     if (!write && !altered)
         return;
     if (edited && !w->failure_told) {
