@@ -17,10 +17,10 @@
 #include "node/connect/pg_tls_cert.h"
 
 /* The whole of a file, however long: PostgreSQL has no limit either.  NULL with errno when it cannot be had.  To be freed. */
-static char *read_whole(const char *path)
+static char *read_whole(const char *path, int flags)
 {
     struct stat st;
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    int fd = open(path, O_RDONLY | O_CLOEXEC | flags);
     if (fd < 0)
         return NULL;
     size_t room = fstat(fd, &st) == 0 && st.st_size > 0 ? (size_t)st.st_size : 0, used = 0;
@@ -51,7 +51,14 @@ static bool read_own(struct hand *h, const char *name, char **text, struct probl
     char path[FILE_PATH_SIZE];
     if (!hand_path(path, h->config->data_dir, "%s", name))
         return problem_fact(err, "the path of the data directory is too long");
-    *text = read_whole(path);
+    *text = read_whole(path, O_NOFOLLOW | O_NONBLOCK);
+    if (!*text && errno == ELOOP) { /* PostgreSQL's user can make the link, and can read what is written from it. */
+        hand_files_as_postgres(h, true);
+        *text = read_whole(path, O_NONBLOCK);
+        int error = errno;
+        hand_files_as_postgres(h, false);
+        errno = error;
+    }
     return *text || errno == ENOENT || problem_fact(err, "could not read \"%s\": %s", path, strerror(errno));
 }
 
@@ -244,7 +251,7 @@ bool pg_config_write_apart(struct hand *h, const char *folder, const struct pg_c
 bool pg_config_write_all(struct hand *h, const struct pg_config_state *s, struct problem *err)
 {
     const char *data = h->config->data_dir;
-    char *pass = read_whole(h->config->pg_pass_file);
+    char *pass = read_whole(h->config->pg_pass_file, 0);
     bool ok =
         pass || problem_fact(err, "could not read \"%s\": %s", h->config->pg_pass_file, strerror(errno));
     size_t mark = pass ? file_mark(pass, strlen(pass)) : 0; /* libpq reads it */

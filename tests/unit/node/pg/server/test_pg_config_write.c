@@ -132,6 +132,16 @@ START_TEST(unreadable)
 }
 END_TEST
 
+START_TEST(a_link_is_followed_and_a_pipe_is_not_waited_for)
+{
+    scratch_text("elsewhere", "host all app all trust\n");
+    ck_assert_int_eq(symlink("elsewhere", scratch_path("pg_hba.conf")), 0);
+    ck_assert_int_eq(mkfifo(scratch_path("pg_ident.conf"), 0600), 0);
+    ck_assert_msg(pg_config_write_hba(&hand, &problem), "%s", problem.fact);
+    ck_assert(holds("pgmesh_hba.conf", "host all app all trust"));
+}
+END_TEST
+
 /* What ALTER SYSTEM set stands after all that pgmesh writes: a sealed database would go on asking the archive. */
 START_TEST(sealed_asks_no_archive)
 {
@@ -301,6 +311,7 @@ int main(void)
     tcase_add_test(adopted, not_adopted);
     tcase_add_test(adopted, named_files_from_windows);
     tcase_add_test(adopted, unreadable);
+    tcase_add_test(adopted, a_link_is_followed_and_a_pipe_is_not_waited_for);
     tcase_add_test(adopted, own_file_is_read);
     tcase_add_test(adopted, the_named_file_is_read);
     tcase_add_loop_test(adopted, the_server_will_decode, 0, ROWS(decode_rows));
