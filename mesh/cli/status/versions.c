@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-/* Minor versions that break a promise, by PostgreSQL's release notes.  docs/members.md tells people the same. */
+/* Minor versions that break a promise, by PostgreSQL's release notes.  docs/guides/upgrades.md tells people the same. */
 static const struct {
     int major, first, last;
     bool behind_older; /* only a standby whose primary has an older minor version is concerned */

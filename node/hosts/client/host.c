@@ -570,7 +570,7 @@ static bool open_all(struct host *h)
     log_as(NULL, NULL);
     h->n = good;
     h->reach = reachability_open();
-    h->poller = zpoller_new(reachability_socket(h->reach), &h->epoll, signals_signals(), NULL);
+    h->poller = zpoller_new(reachability_socket(h->reach), &h->epoll, signals_get_descriptor(), NULL);
     ask_reach(h);
     return good > 0;
 }

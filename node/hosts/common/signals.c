@@ -28,7 +28,7 @@ void signals_begin(void)
     signals = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
 }
 
-int *signals_signals(void)
+int *signals_get_descriptor(void)
 {
     return &signals;
 }

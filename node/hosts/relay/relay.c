@@ -528,9 +528,9 @@ static bool open_all(struct serve *s, struct problem *err)
 static void run_relay(struct serve *s, struct files *f)
 {
     zpoller_t *poller = zpoller_new(s->router, relay_auth_socket(s->gate), conn_limit_socket(s->count),
-                                    &s->epoll, signals_signals(), NULL);
+                                    &s->epoll, signals_get_descriptor(), NULL);
     zpoller_t *urgent = zpoller_new(relay_auth_socket(s->gate), conn_limit_socket(s->count), &s->epoll,
-                                    signals_signals(), NULL);
+                                    signals_get_descriptor(), NULL);
     bool more = false;
     log_event(LOG_LEVEL_INFO, "relay", "application hosts can connect to %s", s->advertised);
     process_notify("READY=1");

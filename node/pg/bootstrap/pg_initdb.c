@@ -14,7 +14,7 @@
 
 #define NO_CHECKSUMS "--no-data-checksums"
 /* A promotion copies a segment, and each standby asks for it again from its first byte: with PostgreSQL's 16 MB that is a twentieth of a second
- * more (docs/benchmarks/notes.md). */
+ * more. */
 #define SEGMENTS     "--wal-segsize=4"
 enum { FIRST_WITH_CHECKSUMS = 18 };
 
