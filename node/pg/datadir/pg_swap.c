@@ -192,8 +192,10 @@ bool pg_dir_resume(struct hand *h, dir_id *id)
         remove_note(h);
         return false;
     }
-    /* Earlier versions wrote "in" before the rename was flushed. */
-    s.out = s.out || (waits && !c.fixed && !pg_dir_is_empty_at(c.root));
+    /* Earlier versions wrote "in" before the rename was flushed.  The note does not prove that this is
+     * what happened, so the directory that is in place is kept. */
+    if (!s.out && waits && !c.fixed && !pg_dir_is_empty_at(c.root))
+        s.out = s.keep = true;
     if (finish_swap(h, &c, s)) {
         told = 0;
         return true;
