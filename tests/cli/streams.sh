@@ -63,7 +63,7 @@ done
 "$pgmesh" members --config closed/wit1/node.conf --output json >/dev/null
 kill "${started[0]}"
 wait "${started[0]}" 2>/dev/null
-verdict 'its journal holds nothing else' [ -z "$(grep -avE '^[0-9]{4}-[0-9-]+T[0-9:.]+Z (event|decided) ' closed/wit1/state/journal)" ]
+verdict 'its journal holds nothing else' [ -z "$(grep -avE '^[0-9]{4}-[0-9-]+T[0-9:.]+Z (event|fields|decided) ' closed/wit1/state/journal)" ]
 "$witness" --config closed/wit1/node.conf >again.log 2>&1 &
 started=($!)
 verdict 'and its votes are whole' await "$pgmesh" members --config closed/wit1/node.conf

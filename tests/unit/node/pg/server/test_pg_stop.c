@@ -1,6 +1,7 @@
 /* For which archive_command a planned stop waits while everybody still writes. */
 // LINK: node/pg/server/pg_stop.c node/fence/fence_page.c
 #define _GNU_SOURCE /* syscall */
+#include "node/pg/server/pg_drain.h"
 #include "node/pg/server/pg_stop.h"
 
 #include "node/pg/state/hand_state.h"
@@ -35,6 +36,10 @@ int fence_list(const struct fence *f, pid_t *pids, int max)
     pids[0] = archiver;
     pids[1] = command;
     return 1 + runs;
+}
+void pg_drain_transactions(struct hand *h)
+{
+    (void)h;
 }
 bool hand_wait(struct hand *h, int fd, short events, int timeout_ms)
 {
