@@ -221,6 +221,7 @@ fi
 %{_bindir}/pgmesh-guard
 %{_unitdir}/pgmesh-node@.service
 %{_unitdir}/pgmesh-observer@.service
+%{_unitdir}/pgmesh-protect@.service
 %{_mandir}/man8/pgmesh-node.8*
 %{_mandir}/man8/pgmesh-guard.8*
 

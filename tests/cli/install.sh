@@ -44,8 +44,21 @@ if [ "$(id -u)" = 0 ]; then
         chown -R postgres: data
         text=$(member add orders/db2 2>&1)
         verdict "Debian's cluster is known by an included file" grep -q "starting its cluster 15/main at boot" <<<"$text"
+        # postgres can link a cluster's name to a directory of root's, and must gain nothing by that.
+        mkdir -p roots debian/14
+        echo "data_directory = '$PWD/data'" >roots/postgresql.conf
+        ln -s "$PWD/roots" debian/14/linked
+        chown -hR postgres: debian
+        text=$(member protect db2 2>&1)
+        verdict "a cluster's files are changed as the member's user" [ "$(stat -c %U debian/15/main/README.pgmesh)" = postgres ]
+        verdict 'a link to a directory of root is reported' grep -q "could not protect .* cluster 14/linked" <<<"$text"
+        verdict 'and nothing is written there' [ "$(ls roots)" = postgresql.conf ]
+        member release db2 >/dev/null 2>&1
+        verdict 'a release restores the cluster' [ "$(cd debian/15/main && echo *)" = 'conf.d postgresql.conf' ]
         unset PG_CLUSTER_CONF_ROOT
     fi
     echo 'leese = 1s' >>orders/wit1/node.conf
     verdict 'what the daemon refuses is refused with its words' grep -q 'Did you mean "lease"' <<<"$(member add orders/wit1 2>&1)"
 fi
+verdict "no command gets root's rights together with a member's environment" \
+    [ "$(grep -cE '^Exec[A-Za-z]*=[-@:]*[+!]' "$here/../../packaging/systemd/pgmesh-node@.service")" = 0 ]
