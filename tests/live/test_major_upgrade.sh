@@ -56,7 +56,6 @@ expect 'writes flow all the while' writes_flow 3000
 # ---- the primary dies in the middle ---------------------------------------------------------------------------------------
 
 before=$(term)
-old_timeline=$(sql db1 'SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)')
 upgrade killed --to "$new" --root-key "$root" &
 asked=$!
 in_the_middle() { [ "$(field db1 '.members[] | select(.name == "db1") | .postgres')" = busy ]; }
@@ -75,6 +74,7 @@ expect 'what had been made is gone' await 20 eval '[ ! -e "$work/db1/data.new" ]
 
 begin_with_db1 2
 before=$(term)
+old_timeline=$(sql db1 'SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)')
 from=$(clock)
 must "it is upgraded to PostgreSQL $new" upgrade made --to "$new" --root-key "$root"
 expect 'the primary is the same' primary_is db1
