@@ -9,7 +9,7 @@
 set -uo pipefail
 
 # What this loop takes on an idle machine of 2 GHz or more, in microseconds.
-REFERENCE_US=120000
+REFERENCE_US=48000
 # Beyond ten times slower nothing is waited for.
 SLOWEST=1000
 STEP=15 # seconds between two looks at the speed
@@ -18,7 +18,7 @@ measure_slowness() { # sets slowness
     local i began=${EPOCHREALTIME/[.,]/}
     slowness=${PGMESH_SLOWNESS:-}
     if [ -z "$slowness" ]; then
-        for ((i = 0; i < 100000; i++)); do :; done
+        for ((i = 0; i < 40000; i++)); do :; done
         slowness=$(((${EPOCHREALTIME/[.,]/} - began) * 100 / REFERENCE_US))
     fi
     slowness=$((slowness < 100 ? 100 : slowness > SLOWEST ? SLOWEST : slowness))

@@ -536,7 +536,7 @@ writer_start() { # [host [options]]
     (
         [ -z "$cgroup" ] || { mkdir -p "$cgroup/writers" && echo 0 >"$cgroup/writers/cgroup.procs"; }
         exec setsid nsenter --net="/run/netns/$prefix-$name" -- "$LIVE_BIN/live/writer" --log "$log" \
-            --first-id $((number * 100000000 + 1)) "${@:2}" "${servers[@]}"
+            --first-id $((number * 100000000 + 1)) --every-ms "${WRITER_EVERY_MS:-5}" "${@:2}" "${servers[@]}"
     ) </dev/null >"$work/log/writer$number.txt" 2>&1 &
     WRITER_PIDS+=($!)
     WRITER_LOGS+=("$log")

@@ -72,7 +72,7 @@ def attempt(connection, transaction, keys, cancel):
 def run_client(conninfo, number, values, history, stop):
     import psycopg
     draw, connection, began = random.Random(number), None, time.monotonic()
-    while not stop.wait(0.04):
+    while not stop.wait(0.15):
         first = int(time.monotonic() - began) // 3  # Keys move on, so that lists stay short.
         keys = draw.sample(range(first, first + KEYS), 3)
         split = draw.randint(0, 3)

@@ -18,6 +18,9 @@ cd "$(dirname "$0")/../.." || exit 1
 . tests/jobs.sh
 export PGMESH_BUILD=${PGMESH_BUILD:-build/default}
 
+# At the 200 rows a second of the benchmarks, the writers of five tests take a whole processor.
+export WRITER_EVERY_MS=${WRITER_EVERY_MS:-30}
+
 MEMORY_PER_TEST_MB=1200
 # The library prints "# UNSAFE" when the ledger is wrong. The words cover what a test checks by itself.
 NEVER_RETRIED='^# UNSAFE|^not ok [^:]*: .*\b(rows?|acknowledge[ds]?|nothing (is |was )?lost|(one|second) primary|primaries)\b'
