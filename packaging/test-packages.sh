@@ -76,7 +76,7 @@ manual_pages() {
     done
     expect 'pgmesh-node.conf(5) has every setting' empty "$missing"
     missing=
-    for word in $("$unpacked/usr/bin/pgmesh" --help | sed -n '/^usage:/,/^$/s/^  \([a-z][a-z-]*\) .*/\1/p'); do
+    for word in $("$unpacked/usr/bin/pgmesh" --help | sed -n '/^usage:/,$s/^  \([a-z][a-z-]*\) .*/\1/p'); do
         grep -q "^\.SS $word" "$man/man1/pgmesh.1" || missing+=" $word"
         for option in $("$unpacked/usr/bin/pgmesh" "$word" --help | sed -n 's/^  \(--[a-z-]*\).*/\1/p'); do
             grep -qe "^\.B $option" "$man/man1/pgmesh.1" || missing+=" $word:$option"

@@ -10,124 +10,77 @@ static int command_completion(struct inspect *x);
 
 // clang-format off
 static const struct command_row commands[] = {
-    {"status", "", "the cluster at a glance: primary, lease, members, what if the primary died now",
-     "Asks one member and prints what it knows: a headline, a table of the members, and who would take over.\n"
-     "Exit code 0: a primary serves; 4: there is none, or this member does not reach a quorum.\n"
+    {"status", "", "show the primary, the members and who would take over",
+     "Shows the cluster as one member sees it: a summary line, a table of the members, and which standby\n"
+     "would take over. The exit code is 0 if a primary accepts writes, and 4 if there is no primary or\n"
+     "this member cannot reach a quorum.\n"
      "\n"
      "Example:\n"
      "    pgmesh status --config /etc/pgmesh/db1/node.conf\n"
      "    pgmesh status --output json | jq -r .primary",
      options_none, command_status},
-    {"members", "", "each member in detail: addresses, health, readiness to take over, what it reports",
-     "The same facts as \"status\", one paragraph for each member, with every address and what bars a promotion.\n"
-     "\n"
-     "Example:\n"
-     "    pgmesh members",
-     options_none, command_members},
-    {"links", "", "who hears whom: the matrix with round trips, cuts that go one way, paths by way of others",
-     "Each row is a member, each column one that it should hear: the round trip over their own link in milliseconds,\n"
-     "or what is wrong with it; below, a sentence for each link that is not as it should be. While any path is left\n"
-     "between two members heartbeats find it, so a silent link alone changes nothing.\n"
-     "\n"
-     "Example:\n"
-     "    pgmesh links\n"
-     "    pgmesh links --output json | jq -r '.troubles[]'",
-     options_none, command_links},
-    {"ready", "", "if the primary died now: who takes over, how soon, what is at risk, what blocks it",
-     "For monitoring, and before any work. Exit code 0: ready; 1: degraded (somebody would take over, but something is\n"
-     "not as it should be); 2: not ready (nobody would, by itself); 3: no contact with a member.\n"
+    {"ready", "", "check whether a failover would succeed now",
+     "Shows which standby would take over, how soon, how much data is at risk and what prevents a\n"
+     "failover. Use it for monitoring and before maintenance. The exit code is 0 if ready, 1 if degraded\n"
+     "(a standby would take over, but there is a problem), 2 if not ready (there would be no automatic\n"
+     "failover), and 3 if no member can be reached.\n"
      "\n"
      "Example:\n"
      "    pgmesh ready\n"
      "    pgmesh ready --output json | jq -r '.findings[]'",
      options_none, command_ready},
-    {"watch", "[--interval SECONDS]", "the status, links and events, live; q quits",
-     "Draws the whole terminal anew every second, also after it was resized. Keys: q quits, l and e show and hide links\n"
-     "and events. Into a pipe it prints a plain snapshot per interval, with --output json one document a line.\n"
+    {"watch", "[--interval SECONDS]", "show status, links and events continuously",
+     "Refreshes the screen every second. Press q to quit, l to show or hide links, and e to show or hide\n"
+     "events. If the output is not a terminal, one snapshot is printed per interval; with --output json,\n"
+     "one document per line.\n"
      "\n"
      "Example:\n"
      "    pgmesh watch\n"
      "    pgmesh watch --interval 5 --count 12 > minute.txt",
      options_watch, command_watch},
-    {"doctor", "", "checks network, clock, disks, files, PostgreSQL's settings and the layout, with a hint each",
-     "What any member tells is checked from anywhere. On a member's host, as root and with its own node.conf, its disks\n"
-     "(a write and a flush in a file that has no name), the modes of its secrets, and PostgreSQL's settings (through\n"
-     "psql) are checked as well. Nothing is changed. Exit code 1 when there is a warning or worse.\n"
+    {"members", "", "show each member in detail",
+     "Shows the same information as \"status\" in one paragraph per member, with all addresses and\n"
+     "anything that prevents a promotion.\n"
      "\n"
      "Example:\n"
-     "    pgmesh doctor --config /etc/pgmesh/db1/node.conf\n"
-     "    pgmesh doctor --output json | jq -r '.checks[] | select(.level == \"bad\") | .fact, .hint'",
-     options_none, command_doctor},
-    {"simulate", "cut SITE... | lose MEMBER...", "what each side would do if a site were cut off or members were lost",
-     "Counts quorums, sync sets and candidates by the very rules that the members follow, from what one of them sees\n"
-     "now. Nothing is changed. \"cut\" takes members as well: their hosts go on without the network.\n"
-     "\n"
-     "Example:\n"
-     "    pgmesh simulate cut fra\n"
-     "    pgmesh simulate lose db1 wit1 --output json | jq -r .writes",
-     options_none, command_simulate},
-    {"where", "", "where the primary or the replicas are, for scripts",
-     "Prints a connection string without user, database and password. The replicas are the standbys that stream and\n"
-     "replay within replica_lag_kb, as the asked member knows; their string prefers standbys and takes any of them.\n"
-     "Exit code 4, and nothing on standard output, when no primary serves or there is no such replica.\n"
+     "    pgmesh members",
+     options_none, command_members},
+    {"where", "", "print a connection string for the primary or the replicas",
+     "Prints a connection string without user, database and password. The replicas are the standbys that\n"
+     "are streaming and within replica_lag_kb of the primary, according to the member queried. Their\n"
+     "connection string prefers standbys and accepts any of them. If no primary accepts writes, or there\n"
+     "is no such replica, nothing is printed on standard output and the exit code is 4.\n"
      "\n"
      "Example:\n"
      "    pgmesh where --role replica --format uri\n"
      "    psql \"$(pgmesh where) dbname=orders user=app\"\n"
      "    export $(pgmesh where --format env); pg_dump orders",
      options_where, command_where},
-    {"why", "[TERM]", "the dossier of a failover: who agreed, on which evidence, sealed data, times",
-     "Prints the certificate by which a term was decided, and verifies it offline against the cluster file: the\n"
-     "signatures of those who promised, sealed and accepted, and that they were enough. Without TERM: the last\n"
-     "change of primary. Exit code 1 when the certificate does not hold.\n"
+    {"switchover", "[--to MEMBER] [--at TIME]", "make a standby the primary, without data loss",
+     "The primary stops cleanly once the standby has all its WAL, and the standby is promoted. Writes\n"
+     "wait for a fraction of a second. If the standby does not qualify, the command is refused with the\n"
+     "reason. Without --to, it proposes the best standby and asks for confirmation. Requires an operator\n"
+     "key, which pgmesh.conf names.\n"
      "\n"
-     "Example:\n"
-     "    pgmesh why          the last one\n"
-     "    pgmesh why 7        how term 7 came about\n"
-     "    pgmesh why --certificate FILE --cluster-file cluster     one that somebody sent, without any member\n"
-     "    pgmesh why --from why.json --cluster-file cluster        a saved answer",
-     options_why, command_why},
-    {"why-not", "[--since TIME]", "the takeovers that were considered and refused: who answered what",
-     "Each database notes when it would have taken over and a quorum did not agree, when it asked and was refused,\n"
-     "when a pause held it back, and when too few standbys were there to prove that no commit is lost. So ask a\n"
-     "database; each has a journal of its own.\n"
-     "\n"
-     "Example:\n"
-     "    pgmesh why-not --since 12h\n"
-     "    pgmesh why-not --control /etc/pgmesh/db2/state/control.sock",
-     options_why_not, command_why_not},
-    {"history", "[--orders [--since TIME | --verify FILE]]", "the terms so far: when, who, why, how soon it was ready",
-     "One row for each change of primary that the member's journal holds.\n"
-     "\n"
-     "With --orders: what people ordered, who signed and approved it, and what came of it. The newest 500 are shown. The\n"
-     "journal keeps 8 MB; to keep orders for longer, copy them to a file every day. It has them as they were signed: with\n"
-     "--verify FILE and the cluster's file anybody can prove them later, without a member.\n"
-     "\n"
-     "Example:\n"
-     "    pgmesh history --output json\n"
-     "    pgmesh history --orders --since 1d --output json >> /var/log/pgmesh-orders.json\n"
-     "    pgmesh history --orders --verify /var/log/pgmesh-orders.json --cluster-file /etc/pgmesh/db1/cluster",
-     options_history, command_history},
-    {"switchover", "[--to MEMBER] [--at TIME]", "make a standby the primary, as planned, without losing anything",
-     "The primary stops cleanly once the standby has all its WAL, and the standby takes over; clients see writes wait\n"
-     "for a fraction of a second. Refused, with the reason, when the standby does not qualify. Without --to it proposes the one\n"
-     "that would take over, and asks. Needs the operator's key (pgmesh.conf names it).\n"
-     "\n"
-     "With --at the members keep the order until then; \"status\" shows it. It is not carried out when the cluster is not whole\n"
-     "at that time, nor more than five minutes late: \"status\" then tells why.\n"
+     "With --at, the switchover is scheduled, and \"status\" shows it. It is skipped if the cluster is not\n"
+     "healthy at that time, or if it would start more than five minutes late; \"status\" then shows why.\n"
      "\n"
      "Example:\n"
      "    pgmesh switchover --to db2\n"
      "    pgmesh switchover --at 02:00\n"
      "    pgmesh switchover --cancel",
      options_to, command_switchover},
-    {"restart", "[MEMBER | --pending] [--at TIME]", "restart PostgreSQL: of one member, or of all in turn",
-     "One database after the other, the primary last. Whose turn it is confirms no commits meanwhile, and the next one's\n"
-     "turn comes when it does again, so commits do not wait. It stops at the first one that does not come back. The members\n"
-     "carry it out: if you end this command, they go on. In the end a standby takes over, and the former primary restarts as a\n"
-     "standby. Named alone, the primary restarts where it is, and stays the primary.\n"
+    {"restart", "[MEMBER | --pending] [--at TIME]", "restart PostgreSQL on one server, or on all in turn",
+     "Restarts the database servers one at a time, the primary last. Each standby stops being\n"
+     "synchronous before it restarts, and the next one waits until it is back, so commits do not wait.\n"
+     "Finally a standby is promoted, and the old primary restarts as a standby. If you name only the\n"
+     "primary, it restarts in place and remains the primary.\n"
      "\n"
-     "--pending restarts those in which a changed parameter waits for it. --at is as for \"switchover\".\n"
+     "The restart stops at the first server that does not come back. The members carry it out, so it\n"
+     "continues if you interrupt this command.\n"
+     "\n"
+     "--pending restarts only the servers on which a changed parameter requires it. --at works as for\n"
+     "\"switchover\".\n"
      "\n"
      "Example:\n"
      "    pgmesh restart db2\n"
@@ -135,110 +88,274 @@ static const struct command_row commands[] = {
      "    pgmesh restart --at '2026-12-24 02:00'\n"
      "    pgmesh restart --cancel",
      options_restart, command_restart},
-    {"drill", "[--to MEMBER]", "a planned switchover and back, with the outage as applications saw it",
-     "For a monthly timer: proves that the other host can serve, and that the way back works. It begins only when\n"
-     "\"pgmesh ready\" says ready, and waits after each leg until it says so again. When that takes too long the primary goes\n"
-     "back all the same, if nothing can be lost by that (exit code 1). The observers measure; --output json keeps the\n"
-     "figures. Needs the operator's key.\n"
+    {"pause", "[--reason TEXT]", "suspend automatic failover",
+     "Suspends automatic failover until \"pgmesh resume\". The lease and fencing remain in effect. The\n"
+     "reason is stored in the cluster state and shown by \"status\".\n"
+     "\n"
+     "Example:\n"
+     "    pgmesh pause --reason 'network works, back at 14:00'",
+     options_reason, command_pause},
+    {"resume", "", "resume automatic failover",
+     "Ends a pause that \"pgmesh pause\" started.\n"
+     "\n"
+     "Example:\n"
+     "    pgmesh resume",
+     options_none, command_resume},
+    {"drill", "[--to MEMBER]", "test a switchover and back, and measure the outage",
+     "Verifies that a standby can take over, and that switching back works. Suitable for a monthly\n"
+     "timer. The drill starts only if \"pgmesh ready\" reports ready, and waits for that again after each\n"
+     "switchover. If the wait times out, the drill switches back anyway, provided that no data can be\n"
+     "lost, and exits with code 1. Observers measure the outage, and --output json includes the figures.\n"
+     "Requires an operator key.\n"
      "\n"
      "Example:\n"
      "    pgmesh drill\n"
      "    pgmesh drill --to db3 --output json >> /var/log/pgmesh-drills.json",
      options_drill, command_drill},
-    {"failover", "--to MEMBER", "make a standby the primary when there is none",
-     "For what the mesh does not do by itself: while paused, or with data at risk. The votes of a quorum are needed all\n"
-     "the same. With --allow-data-loss it goes on without the seals that would prove that no acknowledged commit is\n"
-     "missing; then the cluster's name and the current term must be typed, as \"pgmesh status\" shows them.\n"
-     "\n"
-     "Example:\n"
-     "    pgmesh failover --to db2\n"
-     "    pgmesh failover --to db3 --allow-data-loss --cluster orders --term 7",
-     options_failover, command_failover},
-    {"pause", "[--reason TEXT]", "no automatic failover until \"resume\"; lease and fencing go on",
-     "For maintenance. The reason is kept in the record and shown by every \"status\".\n"
-     "\n"
-     "Example:\n"
-     "    pgmesh pause --reason 'network works, back at 14:00'",
-     options_reason, command_pause},
-    {"resume", "", "automatic failover again",
-     "Ends a pause.\n"
-     "\n"
-     "Example:\n"
-     "    pgmesh resume",
-     options_none, command_resume},
-    {"readmit", "MEMBER", "let a voter that lost its votes (its store) vote again",
-     "A voter whose store is lost or rolled back does not vote, for it may have promised what it no longer knows.\n"
-     "Readmitting gives it a new epoch; do it once its disk is repaired or replaced for good.\n"
-     "\n"
-     "Example:\n"
-     "    pgmesh readmit wit1",
-     options_none, command_readmit},
-    {"reinit", "MEMBER", "replace the data of a standby with a fresh clone",
-     "The standby's data directory is set aside and cloned again, by default from a nearby standby. The primary\n"
-     "cannot be re-cloned.\n"
-     "\n"
-     "Example:\n"
-     "    pgmesh reinit db3",
-     options_none, command_reinit},
-    {"durability", "async|sync|strict | sites 1|2", "whether a commit waits for standbys, and where, from now on",
-     "sync: a standby confirms each commit, as long as there is one. strict: writes wait for one. async: none confirms.\n"
-     "sites 2: one in another site than the primary's confirms it, too, so that any one site may be lost; each commit waits for\n"
-     "the way there and back. Without such a standby sync goes on in one site, and strict waits. sites 1 ends that.\n"
-     "Towards more safety the answer comes when it is true: PostgreSQL waits for a set of standbys that have caught up.\n"
-     "\n"
-     "Example:\n"
-     "    pgmesh durability strict\n"
-     "    pgmesh durability sites 2",
-     options_none, command_durability},
-    {"set", "NAME=VALUE...", "parameters of PostgreSQL, on all databases at once",
-     "PostgreSQL is asked first. Then each host takes the value, also one that is away now, or comes later. Where a host's\n"
-     "node.conf has a value of its own (pg.NAME), that counts. The answer tells where it is in force, and where PostgreSQL must\n"
-     "be restarted for it. What can make PostgreSQL run a program or lose commits takes two admins where there are two.\n"
-     "\n"
-     "Example:\n"
-     "    pgmesh set max_connections=300\n"
-     "    pgmesh set work_mem=64MB log_min_duration_statement=500ms",
-     options_none, command_set},
-    {"unset", "NAME...", "parameters that are not the whole cluster's affair any more",
-     "Each host goes back to its own value, or to PostgreSQL's default.\n"
-     "\n"
-     "Example:\n"
-     "    pgmesh unset work_mem",
-     options_none, command_unset},
-    {"show", "[NAME...]", "parameters that are set for the whole cluster, and where they are in force",
-     "Lists each parameter, its value, the hosts that have another one, and those where it waits for a restart. With names: what\n"
-     "became of these on each host.\n"
+    {"show", "[NAME...]", "show cluster-wide PostgreSQL parameters",
+     "Lists each cluster-wide parameter with its value, the servers that override it, and those on which\n"
+     "it requires a restart. If you name parameters, shows their state on each server.\n"
      "\n"
      "Example:\n"
      "    pgmesh show\n"
      "    pgmesh show max_connections",
      options_none, command_show},
+    {"set", "NAME=VALUE...", "set PostgreSQL parameters on all database servers",
+     "PostgreSQL validates the value first. Every server then applies it, including servers that are\n"
+     "down now or are added later. A pg.NAME setting in a server's node.conf overrides the cluster-wide\n"
+     "value. The output shows where the value is in effect and where PostgreSQL must be restarted. If\n"
+     "there are two admins, a parameter that can run a program or lose commits requires approval by the\n"
+     "second.\n"
+     "\n"
+     "Example:\n"
+     "    pgmesh set max_connections=300\n"
+     "    pgmesh set work_mem=64MB log_min_duration_statement=500ms",
+     options_none, command_set},
+    {"unset", "NAME...", "remove cluster-wide PostgreSQL parameters",
+     "Each server returns to its own value, or to PostgreSQL's default.\n"
+     "\n"
+     "Example:\n"
+     "    pgmesh unset work_mem",
+     options_none, command_unset},
+    {"durability", "async|sync|strict | sites 1|2", "set whether commits wait for a standby",
+     "With sync, each commit waits for a standby as long as one is available. With strict, commits wait\n"
+     "even if none is available. With async, commits do not wait.\n"
+     "\n"
+     "With \"sites 2\", a standby outside the primary's site must also acknowledge each commit, so that\n"
+     "any one site can be lost. Each commit then waits for that round trip. If no such standby is\n"
+     "available, sync continues in one site and strict waits. \"sites 1\" removes the requirement.\n"
+     "\n"
+     "When you raise the durability, the command returns once the change is in effect: PostgreSQL is\n"
+     "waiting for standbys that have caught up.\n"
+     "\n"
+     "Example:\n"
+     "    pgmesh durability strict\n"
+     "    pgmesh durability sites 2",
+     options_none, command_durability},
+    {"config", "check FILE... | show FILE | sample", "check or show configuration files, or print a sample",
+     "\"check\" validates node.conf files as the daemons would, including the cluster file and keys, and\n"
+     "reports errors with file and line. It also explains settings of other programs and of older\n"
+     "PostgreSQL versions, and accepts postgresql.conf, recovery.conf, repmgr.conf and patroni.yml.\n"
+     "\"show\" prints the effective value of every option. \"sample\" prints every option with its default.\n"
+     "\n"
+     "Example:\n"
+     "    pgmesh config check orders/*/node.conf /etc/patroni/patroni.yml\n"
+     "    pgmesh config show /etc/pgmesh/db1/node.conf\n"
+     "    pgmesh config sample > node.conf",
+     options_none, command_config},
+    {"doctor", "", "check network, clock, disks, settings and layout",
+     "Runs read-only checks and gives a hint for each problem. Cluster-wide checks work from any host.\n"
+     "Run it as root on a member's host, with that member's node.conf, to check its disks (by writing\n"
+     "and flushing a temporary file), the permissions of its secrets, and PostgreSQL's settings (through\n"
+     "psql) as well. The exit code is 1 if there is a warning or worse.\n"
+     "\n"
+     "Example:\n"
+     "    pgmesh doctor --config /etc/pgmesh/db1/node.conf\n"
+     "    pgmesh doctor --output json | jq -r '.checks[] | select(.level == \"bad\") | .fact, .hint'",
+     options_none, command_doctor},
+    {"why", "[TERM]", "explain a failover: who voted, and on what evidence",
+     "Shows the failover certificate of a term and verifies it offline against the cluster file: the\n"
+     "signatures of the members that promised, sealed and accepted, and that there were enough of them.\n"
+     "Without TERM, shows the last change of primary. The exit code is 1 if the certificate is not\n"
+     "valid.\n"
+     "\n"
+     "Example:\n"
+     "    pgmesh why          the last change of primary\n"
+     "    pgmesh why 7        how term 7 started\n"
+     "    pgmesh why --certificate FILE --cluster-file cluster     a certificate in a file, without a member\n"
+     "    pgmesh why --from why.json --cluster-file cluster        saved output",
+     options_why, command_why},
+    {"why-not", "[--since TIME]", "explain why a failover did not happen",
+     "Each database server records the failovers that it considered but did not carry out: because no\n"
+     "quorum agreed, its request was refused, failover was paused, or too few standbys were reachable to\n"
+     "prove that no commit would be lost. Each has its own journal, so run this command against a\n"
+     "database server.\n"
+     "\n"
+     "Example:\n"
+     "    pgmesh why-not --since 12h\n"
+     "    pgmesh why-not --control /etc/pgmesh/db2/state/control.sock",
+     options_why_not, command_why_not},
+    {"history", "[--orders [--since TIME | --verify FILE]]",
+     "list changes of primary, or operators' commands",
+     "Shows one row for each change of primary in the member's journal.\n"
+     "\n"
+     "With --orders, shows the last 500 commands that operators ran, who signed and approved each, and\n"
+     "the result. The journal keeps 8 MB; to keep commands for longer, append them to a file every day.\n"
+     "That file includes the signatures, so anyone with the cluster file can check it later with\n"
+     "--verify FILE, without a member.\n"
+     "\n"
+     "Example:\n"
+     "    pgmesh history --output json\n"
+     "    pgmesh history --orders --since 1d --output json >> /var/log/pgmesh-orders.json\n"
+     "    pgmesh history --orders --verify /var/log/pgmesh-orders.json --cluster-file /etc/pgmesh/db1/cluster",
+     options_history, command_history},
+    {"links", "", "show the network links between members",
+     "Shows a matrix with a row and a column for each member. A cell has the round-trip time of the\n"
+     "direct link in milliseconds, or its fault. Each faulty link is explained below the matrix.\n"
+     "Heartbeats use any remaining path between two members, so one failed link alone has no effect.\n"
+     "\n"
+     "Example:\n"
+     "    pgmesh links\n"
+     "    pgmesh links --output json | jq -r '.troubles[]'",
+     options_none, command_links},
+    {"simulate", "cut SITE... | lose MEMBER...", "predict the effect of losing a site or members",
+     "Applies the members' own rules for quorum, synchronous standbys and candidates to the current\n"
+     "state, as one member sees it. Nothing is changed. \"cut\" also accepts members: their hosts keep\n"
+     "running without a network.\n"
+     "\n"
+     "Example:\n"
+     "    pgmesh simulate cut fra\n"
+     "    pgmesh simulate lose db1 wit1 --output json | jq -r .writes",
+     options_none, command_simulate},
+    {"failover", "--to MEMBER", "promote a standby when there is no primary",
+     "Use this command when there is no automatic failover, because it is paused or data is at risk. A\n"
+     "quorum must still agree. With --allow-data-loss, the standby is promoted without proof that it has\n"
+     "every acknowledged commit. You must then give the cluster name and the current term, as \"pgmesh\n"
+     "status\" shows them.\n"
+     "\n"
+     "Example:\n"
+     "    pgmesh failover --to db2\n"
+     "    pgmesh failover --to db3 --allow-data-loss --cluster orders --term 7",
+     options_failover, command_failover},
+    {"reinit", "MEMBER", "replace the data of a standby with a fresh clone",
+     "The standby's data directory is set aside and cloned again, by default from a nearby standby. The\n"
+     "primary cannot be re-cloned.\n"
+     "\n"
+     "Example:\n"
+     "    pgmesh reinit db3",
+     options_none, command_reinit},
+    {"readmit", "MEMBER", "let a voter that lost its vote file vote again",
+     "A voter whose vote file is lost or rolled back does not vote, because it no longer knows what it\n"
+     "promised. This command gives it a new epoch. Run it once the disk has been repaired or replaced.\n"
+     "\n"
+     "Example:\n"
+     "    pgmesh readmit wit1",
+     options_none, command_readmit},
+    {"recover", "--root-key FILE", "restore a quorum after most voters are permanently lost",
+     "Queries one surviving member and shows the survivors, their votes and data, whether acknowledged\n"
+     "commits may be missing, and which members must be down for certain. After you type the cluster\n"
+     "name, the root key makes the survivors the new voters, and a failover follows automatically. A\n"
+     "lost voter that returns has no vote, and its data is rewound. The command is refused while a\n"
+     "majority is reachable. See docs/runbooks/lost-majority.md.\n"
+     "\n"
+     "If the primary is lost after a major upgrade, before any standby has been cloned, this command\n"
+     "returns the cluster to the standbys' old data. That needs --allow-data-loss, and works with a\n"
+     "majority too.\n"
+     "\n"
+     "pgmesh cannot distinguish a lost voter from one that is cut off and still running. Power off the\n"
+     "missing voters first.\n"
+     "\n"
+     "Example:\n"
+     "    pgmesh recover --dry-run --config /etc/pgmesh/db3/node.conf\n"
+     "    pgmesh recover --root-key root.key --config /etc/pgmesh/db3/node.conf\n"
+     "    pgmesh recover --root-key root.key --confirm orders --fenced db1,wit1,wit2 --output json",
+     options_recover, command_recover},
+    {"init", "--cluster NAME --out FOLDER --member SPEC ...", "create a cluster",
+     "Creates FOLDER with a directory for each member, a directory for the operator, and the cluster's\n"
+     "root key, and prints the commands that install each member on its host. To run a member by hand,\n"
+     "start pgmesh-node or pgmesh-witness with --config and the member's node.conf.\n"
+     "\n"
+     "The root key and the operator key are encrypted with a passphrase, which is prompted for twice or\n"
+     "read from --passphrase-file. --open-root-key leaves both keys unencrypted, and --open-operator-key\n"
+     "only the operator key.\n"
+     "\n"
+     "A member is NAME,ROLE,SITE,ADDRESS[,ADDRESS...][,pg=ADDRESS[,ADDRESS]][,app=ADDRESS][,data=FOLDER]\n"
+     "[,OPTION=VALUE...].\n"
+     "\n"
+     "ROLE is database, witness (votes, holds no data) or observer (measures outages and routes\n"
+     "applications; no vote). ADDRESS is the HOST[:PORT] at which the other members reach it; the\n"
+     "default port is 7400. pg= is where they reach its PostgreSQL, on one or two networks, if that\n"
+     "differs, and app= is where applications do; the default port is 5432. OPTION is any option of\n"
+     "node.conf (see \"pgmesh config sample\"). Put a VALUE that contains commas in single quotes.\n"
+     "\n"
+     "With --start, on a member's host, nothing has to be copied: the command prints what to run on the\n"
+     "other hosts, waits for them, and starts the local member. With --adopt, the PostgreSQL server on\n"
+     "this host becomes the first primary, and its configuration is copied to every database server;\n"
+     "--dry-run shows what would change.\n"
+     "\n"
+     "Example:\n"
+     "    pgmesh init --adopt --dry-run --cluster orders --out orders --members members.txt\n"
+     "    pgmesh init --cluster orders --out orders \\\n"
+     "        --member db1,database,fra,10.0.1.1 --member db2,database,ams,10.0.2.1 \\\n"
+     "        --member wit1,witness,lux,10.0.3.1",
+     options_init, command_init},
+    {"join", "TOKEN@ADDRESS | --from URL | --key FILE --request FILE | --key FILE --folder FOLDER",
+     "join this host to a cluster as a member",
+     "With TOKEN@ADDRESS, as printed by \"pgmesh init --start\", this host becomes the member that has one\n"
+     "of its addresses. The member's directory is fetched and installed, the member is started, and no\n"
+     "other copy remains.\n"
+     "\n"
+     "With --from, fetches the directory that \"pgmesh member invite\" stored on a member, from\n"
+     "pgmesh-http on that member's host. The token is prompted for, or read from --token-file. The\n"
+     "download is encrypted with the token, so the URL can be http. The directory is verified against\n"
+     "the cluster's root key, which the token identifies, and is created completely or not at all.\n"
+     "Requires curl. With --start, the member is then installed and started, and the directory, which\n"
+     "contains its key, is removed.\n"
+     "\n"
+     "With --request, creates a key in --key FILE and writes a signing request, which is not secret. On\n"
+     "the host with the root key, \"pgmesh member add SPEC --sign REQUEST\" certifies the key and creates\n"
+     "a directory without secrets. Back on this host, --folder combines that directory with the key: it\n"
+     "checks that the certificate is for this key, and decrypts PostgreSQL's passwords. Compare the root\n"
+     "key fingerprints that both commands print.\n"
+     "\n"
+     "Example:\n"
+     "    pgmesh join pgmesh-join-1-...@10.0.1.1:7400\n"
+     "    pgmesh join --from http://10.0.1.1:8008 --start\n"
+     "    pgmesh join --key db4.key --request db4.request\n"
+     "    pgmesh join --key db4.key --folder db4",
+     options_join, command_join},
     {"member", "add SPEC | invite SPEC | vote MEMBER on|off | rotate MEMBER | renew MEMBER | address MEMBER ADDRESSES | maintenance MEMBER on|off | remove MEMBER",
-     "who belongs to the cluster and who votes: one change at a time",
-     "\"add\" makes key, certificate and a ready folder as \"init\" does, and tells all members. SPEC is that of \"init\":\n"
-     "NAME,ROLE,SITE,ADDRESS[,...]. A database gets its place at once: started, it copies its data from the primary and\n"
-     "follows. With --start the command prints what to type on the new host, and waits until that has fetched the folder.\n"
+     "add, change or remove a member",
+     "\"add\" creates a key, a certificate and a member directory as \"init\" does, and informs all members.\n"
+     "SPEC is as for \"init\": NAME,ROLE,SITE,ADDRESS[,...]. A database server is added to the cluster\n"
+     "state at once; when started, it clones the data and becomes a standby. With --start, the command\n"
+     "prints what to run on the new host, and waits until that host has fetched the directory.\n"
      "\n"
-     "\"invite\" makes the same, and leaves the folder with the member that is asked, closed by a token that is shown once.\n"
-     "The new host fetches it there, by way of pgmesh-http: \"pgmesh join --from URL\". A token is used up by that, and ends\n"
-     "after --valid. --list shows who is invited at the member and who has come, --withdraw takes one back.\n"
+     "\"invite\" creates the same directory and stores it on the member queried, encrypted with a token\n"
+     "that is shown once. The new host fetches it through pgmesh-http with \"pgmesh join --from URL\". A\n"
+     "token works once, and expires after --valid. --list shows that member's invitations and which have\n"
+     "been used, and --withdraw cancels one.\n"
      "\n"
-     "\"vote\" gives a database or witness a vote, or takes it; the others go on deciding by majority (or by sites).\n"
-     "\"remove\" takes a member's vote and, of a database, its place: it leaves the sync set first, then the record, and\n"
-     "stops its PostgreSQL. Refused: the primary, and whatever would leave too few voters that answer.\n"
+     "\"vote\" gives a vote to a database server or witness, or takes it away. Decisions still require a\n"
+     "majority of the voters (or of the sites).\n"
      "\n"
-     "With the root key its certificate is revoked as well: no member takes its key any more.\n"
+     "\"remove\" takes away a member's vote. A database server first stops being synchronous, then leaves\n"
+     "the cluster state and stops PostgreSQL. You cannot remove the primary, or a member without which\n"
+     "too few voters would be reachable. With the root key, the member's certificate is revoked as well,\n"
+     "so that no member accepts its key.\n"
      "\n"
-     "\"rotate\" gives a member another key, while it serves: the member makes it itself, the root key signs it, and both are\n"
-     "good until every voter has heard; then the former one is refused. Ask the member on its own host; where the root key\n"
-     "is elsewhere, --request writes a file there, and --sign takes it here. \"renew\" makes a new certificate for the key\n"
-     "that it has.\n"
+     "\"rotate\" replaces a member's key while it runs. The member creates the key and the root key signs\n"
+     "it. Both keys are valid until every voter knows the new one; then the old one is refused. Run this\n"
+     "on the member's host. If the root key is elsewhere, write a request with --request, and sign it\n"
+     "there with --sign. \"renew\" issues a new certificate for the current key.\n"
      "\n"
-     "\"maintenance\" leaves a member alone while its host is worked on: it is not promoted, not read from, no commit waits\n"
-     "for it, and nobody is alarmed when it is away. The others go on protecting the service.\n"
+     "\"maintenance\" turns maintenance mode on or off. A member in maintenance mode is not promoted and\n"
+     "not used for reads, no commit waits for it, and no alert is raised while it is down. Automatic\n"
+     "failover continues among the other members.\n"
      "\n"
-     "\"address\" says where a member is reached from now on: ADDRESS[,ADDRESS...][,pg=ADDRESS[,ADDRESS]][,app=ADDRESS], as behind\n"
-     "the site in SPEC. Then reload the services, that member's first.\n"
+     "\"address\" changes a member's addresses. Give them as in SPEC:\n"
+     "ADDRESS[,ADDRESS...][,pg=ADDRESS[,ADDRESS]][,app=ADDRESS]. Then reload the services, starting with\n"
+     "that member's.\n"
      "\n"
      "Example:\n"
      "    pgmesh member add db4,database,fra,10.0.1.4:7400 --root-key root.key --like /etc/pgmesh/db1 --out db4\n"
@@ -249,71 +366,24 @@ static const struct command_row commands[] = {
      "    pgmesh member maintenance db3 on\n"
      "    pgmesh member remove db3 --root-key root.key",
      options_member, command_member},
-    {"recover", "--root-key FILE", "new voters, when a majority of the old ones is lost for good",
-     "Asks one member that is left, shows who is left, what their stores and databases hold, whether acknowledged\n"
-     "commits may be missing, and who must certainly be dead; asks for the cluster's name; then the root key's word makes\n"
-     "those left the voters, and a takeover follows by itself. Lost voters that come back have no vote, and their data is\n"
-     "rewound. Refused while a majority is heard. \"docs/runbooks/lost-majority.md\" goes through it.\n"
-     "\n"
-     "If the primary is lost after a major upgrade, before any standby has been cloned, this command returns the\n"
-     "cluster to the standbys' old data. That needs --allow-data-loss, and works with a majority too.\n"
-     "\n"
-     "A voter that is cut off and goes on looks as one that is lost: pgmesh cannot tell. Cut the power of those first.\n"
-     "\n"
-     "Example:\n"
-     "    pgmesh recover --dry-run --config /etc/pgmesh/db3/node.conf\n"
-     "    pgmesh recover --root-key root.key --config /etc/pgmesh/db3/node.conf\n"
-     "    pgmesh recover --root-key root.key --confirm orders --fenced db1,wit1,wit2 --output json",
-     options_recover, command_recover},
-    {"upgrade", "--to VERSION | --back", "another major version of PostgreSQL, by pg_upgrade; and the way back",
-     "Typed on the primary's host, as root, with the new version's packages on every database's host. First everything is\n"
-     "checked while PostgreSQL serves: programs, room, settings, and the data by pg_upgrade --check. Then writes stop, the\n"
-     "data are upgraded, and the cluster goes on with them: keys, members and journal stay. Standbys are copied anew. What\n"
-     "fails before leaves the old version serving. \"docs/runbooks/major-upgrade.md\" goes through it.\n"
-     "\n"
-     "With --back the cluster goes on with the data of before the upgrade, which this host has kept. What was written since\n"
-     "is lost, so it takes a second admin where there is one.\n"
-     "\n"
-     "Example:\n"
-     "    pgmesh upgrade --to 17 --dry-run --config /etc/pgmesh/db1/node.conf\n"
-     "    pgmesh upgrade --to 17 --root-key root.key\n"
-     "    pgmesh upgrade --back --root-key root.key",
-     options_upgrade, command_upgrade},
-    {"join", "TOKEN@ADDRESS | --from URL | --key FILE --request FILE | --key FILE --folder FOLDER",
-     "on a new host: fetches its folder by a token; or makes its key, which never leaves",
-     "With TOKEN@ADDRESS, as \"pgmesh init --start\" prints it on the first host, this host becomes the member that has one of its\n"
-     "addresses: its folder is fetched, installed and started, and remains nowhere else.\n"
-     "\n"
-     "With --from, fetches the folder that \"pgmesh member invite\" left with a member, from pgmesh-http on that member's host.\n"
-     "The token is asked for, or read from --token-file: it alone opens what comes, so the URL may be http. The folder is\n"
-     "checked against the cluster's root key, which the token names, and is there in full or not at all. Wants curl. With\n"
-     "--start the member is then installed and started, and the folder, which holds its key, removed.\n"
-     "\n"
-     "With --request, makes a key in --key FILE and writes what it asks for, which is no secret. Where the root key is,\n"
-     "\"pgmesh member add SPEC --sign REQUEST\" certifies it and makes a folder without any secret in it. With --folder, here\n"
-     "again, the folder and the key come together: the certificate must be for this very key, and PostgreSQL's passwords are\n"
-     "opened by it. Compare the root key's fingerprint that both print.\n"
-     "\n"
-     "Example:\n"
-     "    pgmesh join pgmesh-join-1-...@10.0.1.1:7400\n"
-     "    pgmesh join --from http://10.0.1.1:8008 --start\n"
-     "    pgmesh join --key db4.key --request db4.request\n"
-     "    pgmesh join --key db4.key --folder db4",
-     options_join, command_join},
     {"hosts", "[--site SITE] [--state STATE] | key --site SITE | join LINE | relay off",
-     "application hosts: by name, and how any number of them joins",
-     "Application hosts follow the cluster without being members: any number of them, each connected to a relay beside a witness or\n"
-     "an observer. Without a word, names those that the relay on this host serves, 20 at a time.\n"
+     "list or add application hosts",
+     "Application hosts follow the cluster without being members. There can be any number of them, each\n"
+     "connected to a relay that runs next to a witness or an observer. Without a subcommand, lists the\n"
+     "hosts connected to the local relay, 20 at a time.\n"
      "\n"
-     "\"key\" prints the line by which all hosts of a site join, made with your key, which must be an admin's; it can be printed\n"
-     "again. With --new it is another one: hosts that have the former line go on, until the next --new or --revoke-former. If a line\n"
-     "was stolen, --new --revoke-former ends it at once, for all hosts that have it.\n"
+     "\"key\" prints the join token (LINE) for all hosts of a site. It is derived from your key, which\n"
+     "must be an admin's, and can be printed again. --new creates a new token; the previous one remains\n"
+     "valid until the next --new or --revoke-former. If a token was stolen, --new --revoke-former\n"
+     "revokes it at once, for all hosts that use it.\n"
      "\n"
-     "\"join\", on an application host, takes that line, installs and starts the service, and waits until a relay has let this host\n"
-     "in. Given again, it changes nothing. - reads the line from the standard input. --set gives options that an observer has, such as route_file,\n"
-     "route_pgbouncer and hook.\n"
+     "\"join\", on an application host, installs and starts the service with that token, and waits until a\n"
+     "relay has accepted the host. Running it again changes nothing. If LINE is -, the token is read\n"
+     "from standard input. --set takes the options of an observer, such as route_file, route_pgbouncer\n"
+     "and hook.\n"
      "\n"
-     "\"relay off\", asked of the witness or observer beside it, leads hosts no more to a relay that was stopped for good.\n"
+     "\"relay off\" stops directing hosts to a relay that has been shut down permanently. Run it against\n"
+     "the witness or observer next to that relay.\n"
      "\n"
      "Example:\n"
      "    pgmesh hosts key --site fra\n"
@@ -321,29 +391,35 @@ static const struct command_row commands[] = {
      "    pgmesh hosts --site fra --state stalled\n"
      "    pgmesh hosts key --site fra --new --revoke-former",
      options_hosts, command_hosts},
-    {"root", "rotate | passphrase", "another root key for the cluster, another passphrase for its file",
-     "The root key signs who belongs to the cluster. Keep it offline, under a passphrase. \"passphrase\" changes that, or adds\n"
-     "one; no member is asked.\n"
+    {"upgrade", "--to VERSION | --back", "upgrade PostgreSQL to a new major version, or go back",
+     "Run this as root on the primary's host, after installing the new version's packages on every\n"
+     "database server. While PostgreSQL is still running, it checks programs, disk space and settings,\n"
+     "and runs pg_upgrade --check. Then writes stop, the data is upgraded, and the cluster resumes with\n"
+     "the same keys, members and journal. The standbys are re-cloned. If a step fails before the cluster\n"
+     "resumes, the old version keeps running. See docs/runbooks/major-upgrade.md.\n"
      "\n"
-     "\"rotate\" makes a new root key in --new FILE; the present one signs it, and the new one signs anew whatever stands. All\n"
-     "members take it at once, those that are away when they come back. From then on what the former one signs is\n"
-     "refused. Needs the operator's key.\n"
+     "With --back, the cluster returns to the data from before the upgrade, which this host has kept.\n"
+     "Everything written since is lost, so a second admin, if there is one, must approve.\n"
      "\n"
      "Example:\n"
-     "    pgmesh root passphrase --root-key root.key\n"
-     "    pgmesh root rotate --root-key root.key --new root-2027.key",
-     options_root, command_root},
-    {"operator", "list | key --out FILE | passphrase | add NAME | remove NAME | two-persons auto|on|off", "who may order what: viewers, operators, admins",
-     "Each person has a key of their own. \"key\" makes one under a passphrase and prints its public part; \"passphrase\" gives\n"
-     "the file of one another passphrase; \"add\" certifies it\n"
-     "with the root key and tells all members; \"remove\" revokes it, for good. A viewer orders nothing; an operator orders\n"
-     "switchover, drill, pause, resume, reinit, restart, member maintenance, and failover without loss; an admin\n"
-     "everything.\n"
+     "    pgmesh upgrade --to 17 --dry-run --config /etc/pgmesh/db1/node.conf\n"
+     "    pgmesh upgrade --to 17 --root-key root.key\n"
+     "    pgmesh upgrade --back --root-key root.key",
+     options_upgrade, command_upgrade},
+    {"operator", "list | key --out FILE | passphrase | add NAME | remove NAME | two-persons auto|on|off",
+     "manage operators, their keys and their roles",
+     "Each operator has a personal key. \"key\" creates one, encrypted with a passphrase, and prints its\n"
+     "public part. \"passphrase\" changes the passphrase of a key file. \"add\" certifies a key with the\n"
+     "root key and informs all members. \"remove\" revokes a key permanently.\n"
      "\n"
-     "From the second admin on, orders that destroy (failover --allow-data-loss, member remove, durability async,\n"
-     "upgrade --back, and setting a parameter that runs a program or risks commits) take two:\n"
-     "they wait until another admin approves them (\"pgmesh approve\"), ten minutes at most. \"two-persons\" says always or\n"
-     "never instead (auto: as said).\n"
+     "A viewer cannot change anything. An operator can run switchover, drill, pause, resume, reinit,\n"
+     "restart, member maintenance, and failover without data loss. An admin can run every command.\n"
+     "\n"
+     "Once there are two admins, destructive commands require two-person approval: failover\n"
+     "--allow-data-loss, member remove, durability async, upgrade --back, and setting a parameter that\n"
+     "runs a program or risks commits. They wait up to ten minutes for another admin to run \"pgmesh\n"
+     "approve\". \"two-persons on\" always requires approval, \"off\" never does, and \"auto\" restores the\n"
+     "default.\n"
      "\n"
      "Example:\n"
      "    pgmesh operator key --out ~/.config/pgmesh/operator.key\n"
@@ -352,54 +428,35 @@ static const struct command_row commands[] = {
      "    pgmesh operator add bert --role operator --out bert.key --root-key root.key --valid 365\n"
      "    pgmesh operator remove bert --root-key root.key",
      options_operator, command_operator},
-    {"pending", "", "the orders that wait for a second person",
-     "Every member knows them. An order is forgotten after ten minutes, and when the record changes meanwhile.\n"
+    {"pending", "", "list commands that await approval",
+     "Lists the commands that await approval by a second admin. Any member can be queried. A command\n"
+     "expires after ten minutes, or when the cluster state changes.\n"
      "\n"
      "Example:\n"
      "    pgmesh pending",
      options_none, command_pending},
-    {"approve", "NUMBER", "sign another admin's order as the second person",
-     "The order is shown as its first signature covers it, signed with your key, and carried out. The beginning of the number\n"
-     "will do. Both names are in the journal.\n"
+    {"approve", "NUMBER", "approve another admin's command",
+     "Shows the command as the first admin signed it, signs it with your key, and runs it. A prefix of\n"
+     "the number is enough. The journal records both names.\n"
      "\n"
      "Example:\n"
      "    pgmesh approve 5f3a --key ~/.config/pgmesh/operator.key",
      options_none, command_approve},
-    {"init", "--cluster NAME --out FOLDER --member SPEC ...", "make keys, certificates and one ready folder per member",
-     "Makes FOLDER with a folder for each member, the operator's folder, and the cluster's root key; then prints the commands\n"
-     "that install each member on its host (\"pgmesh-node --config FOLDER/node.conf\" or \"pgmesh-witness\" is all there is to\n"
-     "start). Root key and operator's key are closed by a passphrase: it is asked for at the terminal, twice, or read from\n"
-     "--passphrase-file. Only --open-root-key leaves both to the modes of their files, --open-operator-key the operator's.\n"
+    {"root", "rotate | passphrase", "rotate the root key, or change its passphrase",
+     "The root key certifies the members and operators of the cluster. Keep it offline, encrypted with a\n"
+     "passphrase. \"passphrase\" changes or adds the passphrase, without contacting a member.\n"
      "\n"
-     "A member is NAME,ROLE,SITE,ADDRESS[,ADDRESS...][,pg=ADDRESS[,ADDRESS]][,app=ADDRESS][,data=FOLDER]\n"
-     "[,OPTION=VALUE...]. ROLE: database, witness (votes, holds no data) or observer (measures outages and routes applications; no vote). ADDRESS: HOST[:PORT]\n"
-     "at which the others reach it; without a port it is 7400. pg=: where they reach its PostgreSQL, over one network or two, if\n"
-     "that is elsewhere; app=: where applications do; without a port it is 5432. OPTION: any option of node.conf, see \"pgmesh config sample\"; put a VALUE with commas into '...'.\n"
-     "\n"
-     "With --start, on the host of a member, nothing need be copied: the command prints what to type on the other hosts, waits for\n"
-     "them, and starts the member of this host. With --adopt the PostgreSQL of this host becomes the first primary, and its\n"
-     "configuration goes to every database; --dry-run prints what will be different.\n"
+     "\"rotate\" creates a new root key in --new FILE. The current key signs the new one, which then\n"
+     "re-signs everything that is still valid. Members switch to it at once, or when they return. From\n"
+     "then on, anything that the old key signs is refused. Requires an operator key.\n"
      "\n"
      "Example:\n"
-     "    pgmesh init --adopt --dry-run --cluster orders --out orders --members members.txt\n"
-     "    pgmesh init --cluster orders --out orders \\\n"
-     "        --member db1,database,fra,10.0.1.1 --member db2,database,ams,10.0.2.1 \\\n"
-     "        --member wit1,witness,lux,10.0.3.1",
-     options_init, command_init},
-    {"config", "check FILE... | show FILE | sample", "check configuration files, show what is in force, print a sample",
-     "\"check\" reads node.conf files as the daemons would (with cluster file and keys) and complains with file and\n"
-     "line. It explains settings of other programs and of older PostgreSQL, and finds them in a postgresql.conf,\n"
-     "recovery.conf, repmgr.conf or patroni.yml as well. \"show\" prints every option as it is in force, \"sample\" each with\n"
-     "its default.\n"
-     "\n"
-     "Example:\n"
-     "    pgmesh config check orders/*/node.conf /etc/patroni/patroni.yml\n"
-     "    pgmesh config show /etc/pgmesh/db1/node.conf\n"
-     "    pgmesh config sample > node.conf",
-     options_none, command_config},
-    {"completion", "bash | zsh", "completion of commands, options and members for the shell",
-     "Prints a script for the shell, made from this program's own table of commands. Names of members are asked of the\n"
-     "member that the configuration names.\n"
+     "    pgmesh root passphrase --root-key root.key\n"
+     "    pgmesh root rotate --root-key root.key --new root-2027.key",
+     options_root, command_root},
+    {"completion", "bash | zsh", "print a completion script for bash or zsh",
+     "Prints a shell script that completes commands, options and member names. Member names are fetched\n"
+     "from the member that the configuration names.\n"
      "\n"
      "Example:\n"
      "    pgmesh completion bash > /etc/bash_completion.d/pgmesh\n"
@@ -414,28 +471,57 @@ static int command_completion(struct inspect *x)
     return completion_print(x, commands, COMMANDS);
 }
 
+/* The commands are listed by task. Returns the heading of the group that this command opens, or NULL. */
+static const char *find_heading(const char *command)
+{
+    static const struct {
+        const char *first, *heading;
+    } groups[] = {
+        {"status", "Monitor the cluster:"},
+        {"switchover", "Do planned maintenance:"},
+        {"show", "Change settings:"},
+        {"doctor", "Investigate a problem:"},
+        {"failover", "Repair the cluster:"},
+        {"init", "Create, extend or upgrade a cluster:"},
+        {"operator", "Manage access:"},
+        {"completion", "Set up the shell:"},
+    };
+    for (size_t i = 0; i < sizeof groups / sizeof *groups; i++)
+        if (strcmp(groups[i].first, command) == 0)
+            return groups[i].heading;
+    return NULL;
+}
+
 static int help(struct inspect *x)
 {
     struct output *o = &x->out;
-    output_text(o, 0,
-                "pgmesh inspects and commands a mesh of PostgreSQL servers, by way of one of its members.");
+    output_text(o, 0, "pgmesh monitors and controls a PostgreSQL cluster through one of its members.");
     output_blank(o);
     output_text(o, 0, "usage: pgmesh COMMAND [OPTIONS]");
-    for (int i = 0; i < COMMANDS; i++)
+    for (int i = 0; i < COMMANDS; i++) {
+        const char *heading = find_heading(commands[i].name);
+        if (heading != NULL) {
+            output_blank(o);
+            output_text(o, 0, "%s", heading);
+        }
         output_text(o, 14, "  %-11s %s", commands[i].name, commands[i].summary);
+    }
     output_blank(o);
-    output_text(
-        o, 0,
-        "\"pgmesh COMMAND --help\" explains each, with an example; \"pgmesh help patronictl\" (repmgr, pg_autoctl) "
-        "names each under the name that you know, and \"pgmesh help backup\" where any other word leads; "
-        "\"pgmesh --version\" prints the version. "
-        "The member is found by --control SOCKET, "
-        "--config FILE, $PGMESH_CONFIG or /etc/pgmesh/pgmesh.conf.");
-    output_text(
-        o, 0,
-        "Exit codes: 0 done, 1 refused or failed, 2 wrong usage, 3 no contact with a member, "
-        "4 no primary or no quorum, 5 no permission, 6 unknown or ambiguous name, 7 another cluster, "
-        "8 what it rested on has changed, 9 it waits for a second person. \"ready\" has its own: 0 ready, 1 degraded, 2 not ready.");
+    output_text(o, 0,
+                "\"pgmesh COMMAND --help\" explains a command, with examples. \"pgmesh help patronictl\" "
+                "(or repmgr, pg_autoctl) lists the equivalents of that tool's commands. \"pgmesh help "
+                "TOPIC\" points to the manual for a topic such as backup. \"pgmesh --version\" prints the "
+                "version.");
+    output_blank(o);
+    output_text(o, 0,
+                "The member to connect to is taken from --control SOCKET, --config FILE, $PGMESH_CONFIG or "
+                "/etc/pgmesh/pgmesh.conf.");
+    output_blank(o);
+    output_text(o, 0,
+                "Exit codes: 0 success, 1 refused or failed, 2 invalid usage, 3 no member reachable, "
+                "4 no primary or no quorum, 5 permission denied, 6 unknown or ambiguous name, "
+                "7 wrong cluster, 8 cluster state has changed, 9 awaiting approval. "
+                "\"ready\" has its own: 0 ready, 1 degraded, 2 not ready.");
     return EXIT_OK;
 }
 

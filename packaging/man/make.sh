@@ -61,7 +61,7 @@ command_of() { # program, command
 
 commands_of() { # program
     local command
-    for command in $(help_of "$1" | sed -n '/^usage:/,/^$/s/^  \([a-z][a-z-]*\) .*/\1/p'); do
+    for command in $(help_of "$1" | sed -n '/^usage:/,$s/^  \([a-z][a-z-]*\) .*/\1/p'); do
         command_of "$1" "$command"
     done
     printf '.SH OPTIONS\nThese go with every command.\n'

@@ -11,15 +11,18 @@
 const struct option_row options_none[] = {{NULL, NULL, NULL}};
 
 const struct option_row options_common[] = {
-    {"control", "PATH", "the control socket of the member to ask"},
-    {"config", "FILE", "pgmesh.conf or a member's node.conf, which tells the socket"},
-    {"from", "FILE", "a document saved with --output json, instead of a member's answer (-: standard input)"},
-    {"output", "text|json", "for people (the default) or for programs"},
+    {"control", "PATH", "control socket of the member to connect to"},
+    {"config", "FILE", "pgmesh.conf or a member's node.conf, which names the socket"},
+    {"from", "FILE", "read output saved with --output json instead of querying a member (- for standard "
+                     "input)"},
+    {"output", "text|json", "output format (default: text)"},
     {"key", "FILE",
-     "your key, for commands that change something ($PGMESH_OPERATOR_KEY, pgmesh.conf, ~/.config/pgmesh/operator.key)"},
-    {"key-passphrase-file", "FILE", "your key's passphrase, mode 0600, or fd:N; else the terminal is asked"},
-    {"timeout", "SECONDS", "how long to wait for a member's answer (5; 60 for commands that act)"},
-    {"help", NULL, "this text"},
+     "operator key, for commands that change something (default: $PGMESH_OPERATOR_KEY, pgmesh.conf, "
+     "~/.config/pgmesh/operator.key)"},
+    {"key-passphrase-file", "FILE", "file (mode 0600) or fd:N with the key's passphrase (default: prompt)"},
+    {"timeout", "SECONDS", "how long to wait for a reply (default: 5, or 60 for commands that change "
+                           "something)"},
+    {"help", NULL, "show this help"},
     {NULL, NULL, NULL},
 };
 

@@ -8,16 +8,17 @@
 
 enum { HISTORY_ORDERS, HISTORY_SINCE, HISTORY_VERIFY, HISTORY_CLUSTER_FILE, HISTORY_ROSTER };
 const struct option_row options_history[] = {
-    [HISTORY_ORDERS] = {"orders", NULL, "what people ordered, instead of the terms"},
+    [HISTORY_ORDERS] = {"orders", NULL, "list operators' commands instead of terms"},
     [HISTORY_SINCE] = {"since", "TIME",
-                       "with --orders: how far back: 30min, 12h, 7d (all that the journal holds)"},
+                       "with --orders: how far back, such as 30min, 12h or 7d (default: the whole journal)"},
     [HISTORY_VERIFY] = {"verify", "FILE",
-                        "with --orders: prove the orders that --output json wrote there; no member is asked"},
+                        "with --orders: verify commands saved with --output json, without a member"},
     [HISTORY_CLUSTER_FILE] = {"cluster-file", "FILE",
-                              "with --verify: whose keys count (beside the configuration)"},
+                              "with --verify: cluster file with the trusted keys (default: next to the "
+                              "configuration)"},
     [HISTORY_ROSTER] =
         {"roster", "FILE",
-         "with --verify: persons and keys that came after that file (as the orders bring them)"},
+         "with --verify: roster with later operators and keys (default: those saved with the commands)"},
     {NULL, NULL, NULL},
 };
 

@@ -18,13 +18,14 @@ enum { WHY_CERTIFICATE, WHY_CLUSTER_FILE, WHY_ROSTER, WHY_REPORT };
 const struct option_row options_why[] = {
     [WHY_CERTIFICATE] =
         {"certificate", "FILE",
-         "a certificate in hex (as --output json shows it) instead of a member's journal; further lines: those from before, newest first"},
+         "read a certificate in hex, as --output json shows it; further lines hold earlier certificates, "
+         "newest first"},
     [WHY_CLUSTER_FILE] = {"cluster-file", "FILE",
-                          "whose keys it is verified with (beside the configuration)"},
+                          "cluster file with the trusted keys (default: next to the configuration)"},
     [WHY_ROSTER] =
         {"roster", "FILE",
-         "members and keys that came after that file: state/roster of any member (by itself, when one is asked)"},
-    [WHY_REPORT] = {"report", NULL, "an incident report in Markdown, with what was measured"},
+         "any member's state/roster, for members and keys added later (default: that of the member queried)"},
+    [WHY_REPORT] = {"report", NULL, "print an incident report in Markdown, with measurements"},
     {NULL, NULL, NULL},
 };
 

@@ -14,7 +14,7 @@
 
 enum { WHY_NOT_SINCE };
 const struct option_row options_why_not[] = {
-    [WHY_NOT_SINCE] = {"since", "TIME", "how far back: 30min, 12h, 7d (the default)"},
+    [WHY_NOT_SINCE] = {"since", "TIME", "how far back, such as 30min or 12h (default: 7d)"},
     {NULL, NULL, NULL},
 };
 

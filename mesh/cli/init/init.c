@@ -44,42 +44,45 @@ struct init {
 };
 // clang-format off
 const struct option_row options_init[] = {
-    [INIT_CLUSTER] = {"cluster", "NAME", "what people call the cluster"},
-    [INIT_OUT] = {"out", "FOLDER", "where to make it all; must not exist, or be empty"},
+    [INIT_CLUSTER] = {"cluster", "NAME", "name of the cluster"},
+    [INIT_OUT] = {"out", "FOLDER", "directory to create; must be empty if it exists"},
     [INIT_MEMBER] = {"member", "SPEC", "NAME,ROLE,SITE,ADDRESS[,...], once for each member"},
-    [INIT_MEMBERS] = {"members", "FILE", "the same, one SPEC per line, '#' comments"},
+    [INIT_MEMBERS] = {"members", "FILE", "read members from a file, one SPEC per line; # starts a comment"},
     [INIT_DURABILITY] = {"durability", "async|sync|strict",
-                         "sync (the default): a standby confirms each commit, as long as there is one; strict: writes "
-                         "wait for one; async: none confirms"},
+                         "sync (default): commits wait for a standby if one is available; strict: they "
+                         "always wait; async: they never wait"},
     [INIT_SITES] = {"sites", "1|2",
-                    "2: each commit is confirmed in another site than the primary's, too, so that any one site may be lost; "
-                    "1 (the default): wherever"},
+                    "2: a standby in another site must also acknowledge each commit, so that any one site "
+                    "can be lost (default: 1)"},
     [INIT_RULE] = {"rule", "auto|majority|sites",
-                   "who decides: most voters, or most sites by most of their voters; auto (the default) takes sites "
-                   "where one site holds half of the voters and there are three sites"},
+                   "quorum rule: a majority of the voters, or a majority of the voters in a majority of "
+                   "the sites; auto (default) counts by site if there are three sites and one has half of "
+                   "the voters"},
     [INIT_BOOTSTRAP] = {"bootstrap", "initdb|adopt|restore",
-                        "the first primary's data: made anew (the default), those that are there, or out of a backup"},
+                        "source of the first primary's data: initdb (default), the existing data "
+                        "directory, or a backup"},
     [INIT_ADOPT] = {"adopt", NULL,
-                    "the PostgreSQL of this host becomes the first primary, and its configuration goes to every database; "
-                    "where there are several, name one behind it: --adopt 15/main"},
-    [INIT_DRY_RUN] = {"dry-run", NULL, "only print what would be made, and with --adopt what will be different"},
+                    "make the PostgreSQL server on this host the first primary, and copy its configuration"
+                    " to every database server; if there are several, name one: --adopt 15/main"},
+    [INIT_DRY_RUN] = {"dry-run", NULL, "only show what would be created and, with --adopt, what would change"},
     [INIT_START] = {"start", NULL,
-                    "as root on the host of a member: print the command by which the other hosts join, wait for them, and "
-                    "start the members of this host; given again with the same --out it goes on"},
+                    "as root on a member's host: print the join command for the other hosts, wait for "
+                    "them, and start the local members; repeat with the same --out to resume"},
     [INIT_FROM] = {"from", "FOLDER|COMMAND",
-                   "restore: a base backup, or what fetches one into folder %d; %t is the time. The WAL comes by "
-                   "restore_command, the tool's own or --set pg.restore_command="},
-    [INIT_TO] = {"to", "TIME|latest", "restore: the time to go back to, such as '2026-11-21 18:04:00+00'"},
-    [INIT_PRIMARY] = {"primary", "NAME", "the first primary; the first database by default"},
-    [INIT_LEASE_MAX] = {"lease-max", "TIME", "the longest lease that may ever be asked for (3s)"},
-    [INIT_NO_VOTE] = {"no-vote", "NAME", "a database or witness without a vote"},
-    [INIT_SET] = {"set", "OPTION=VALUE", "into every node.conf that it concerns"},
-    [INIT_OPERATOR] = {"operator", "NAME", "whose key signs commands (operator)"},
+                   "restore: a base backup, or a command that fetches one into directory %d for time %t. "
+                   "WAL is fetched by the backup tool's restore_command, or by --set pg.restore_command="},
+    [INIT_TO] = {"to", "TIME|latest", "restore: the recovery target time, such as '2026-11-21 18:04:00+00'"},
+    [INIT_PRIMARY] = {"primary", "NAME", "the first primary (default: the first database server)"},
+    [INIT_LEASE_MAX] = {"lease-max", "TIME", "upper limit for the lease setting (default: 3s)"},
+    [INIT_NO_VOTE] = {"no-vote", "NAME", "give this database server or witness no vote"},
+    [INIT_SET] = {"set", "OPTION=VALUE", "set an option in every node.conf to which it applies"},
+    [INIT_OPERATOR] = {"operator", "NAME", "name of the first operator (default: operator)"},
     [INIT_PASSPHRASE_FILE] = {"passphrase-file", "FILE",
-                              "the passphrase of root key and operator's key, mode 0600, or fd:N; else the terminal is "
-                              "asked, twice"},
-    [INIT_OPEN_ROOT_KEY] = {"open-root-key", NULL, "no passphrase: both keys are protected by their files' modes alone"},
-    [INIT_OPEN_OPERATOR_KEY] = {"open-operator-key", NULL, "none for the operator's key: whoever reads its file may order"},
+                              "file (mode 0600) or fd:N with the passphrase for the root key and the "
+                              "operator key (default: prompt twice)"},
+    [INIT_OPEN_ROOT_KEY] = {"open-root-key", NULL, "encrypt neither key; only file permissions protect them"},
+    [INIT_OPEN_OPERATOR_KEY] = {"open-operator-key", NULL, "do not encrypt the operator key; anyone who "
+                                                           "can read it can run commands"},
     {NULL, NULL, NULL},
 };
 // clang-format on

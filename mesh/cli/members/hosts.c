@@ -19,16 +19,19 @@ enum {
     HOSTS_LOCAL_PORT
 };
 const struct option_row options_hosts[] = {
-    {"site", "SITE", "of that site alone; with \"key\": whose hosts the line is for"},
-    {"state", "STATE", "connected, stalled, connecting or none: how applications there do with the primary"},
-    {"after", "N", "pass over the first N"},
-    {"new", NULL, "with \"key\": another key; the former one lets hosts in until the next --new"},
+    {"site", "SITE", "list only this site; with \"key\": the site that the token is for"},
+    {"state", "STATE",
+     "list only hosts with this connection to the primary: connected, stalled, "
+     "connecting or none"},
+    {"after", "N", "skip the first N hosts"},
+    {"new", NULL, "with \"key\": create a new key; the previous one remains valid until the next --new"},
     {"revoke-former", NULL,
-     "with \"key\": the former key lets nobody in from now on; with --new: none but the new one does"},
-    {"set", "OPTION=VALUE",
-     "with \"join\": an option of host.conf, as of an observer's node.conf; may be repeated"},
-    {"out", "FOLDER", "with \"join\": write the folder there, and start nothing"},
-    {"local-port", "PORT", "with \"join\": a port on localhost that always leads to the primary; 0: none"},
+     "with \"key\": revoke the previous key; with --new, only the new key remains valid"},
+    {"set", "OPTION=VALUE", "with \"join\": set an option in host.conf, as for an observer; can be repeated"},
+    {"out", "FOLDER", "with \"join\": only write the directory, and start nothing"},
+    {"local-port", "PORT",
+     "with \"join\": port on localhost that always leads to the primary (0 disables "
+     "it)"},
     {NULL, NULL, NULL},
 };
 

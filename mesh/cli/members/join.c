@@ -11,19 +11,20 @@
 
 enum { JOIN_KEY, JOIN_REQUEST, JOIN_FOLDER, JOIN_FROM, JOIN_TOKEN_FILE, JOIN_CA_FILE, JOIN_OUT, JOIN_START, JOIN_MEMBER };
 const struct option_row options_join[] = {
-    [JOIN_KEY] = {"key", "FILE", "the new member's key: made with --request, used with --folder"},
-    [JOIN_REQUEST] = {"request", "FILE", "make the key, and write here what is to be certified"},
-    [JOIN_FOLDER] = {"folder", "FOLDER", "what \"member add --sign\" made: completed with the key"},
+    [JOIN_KEY] = {"key", "FILE", "the new member's key: created with --request, used with --folder"},
+    [JOIN_REQUEST] = {"request", "FILE", "create the key, and write a signing request to this file"},
+    [JOIN_FOLDER] = {"folder", "FOLDER", "directory from \"member add --sign\", to be completed with the key"},
     [JOIN_FROM] = {"from", "URL",
-                   "fetch the folder by a token, from pgmesh-http there; the token is asked for"},
+                   "fetch the member's directory from pgmesh-http at this URL; prompts for the token"},
     [JOIN_TOKEN_FILE] = {"token-file", "FILE",
-                         "the token (mode 0600, or fd:N), instead of asking at the terminal"},
+                         "file (mode 0600) or fd:N with the token (default: prompt)"},
     [JOIN_CA_FILE] = {"ca-file", "FILE",
-                      "whose certificates count for an https URL (PEM), instead of the system's"},
-    [JOIN_OUT] = {"out", "FOLDER", "where to make the folder that was fetched; by default the member's name"},
+                      "CA certificates (PEM) for an https URL (default: the system's)"},
+    [JOIN_OUT] = {"out", "FOLDER", "where to create the fetched directory (default: the member's name)"},
     [JOIN_START] = {"start", NULL,
-                    "with --from, as root: install the member as a service, start it, and remove the folder"},
-    [JOIN_MEMBER] = {"member", "NAME", "with TOKEN@ADDRESS: which member this host is, where its addresses do not tell"},
+                    "with --from, as root: install and start the member's service, and remove the directory"},
+    [JOIN_MEMBER] = {"member", "NAME", "with TOKEN@ADDRESS: which member this host is, if its addresses do"
+                                       " not identify it"},
     {NULL, NULL, NULL},
 };
 

@@ -178,20 +178,28 @@ enum {
 };
 // clang-format off
 const struct option_row options_member[] = {
-    [MEMBER_OUT] = {"out", "FOLDER", "add: where to make the new member's folder"},
-    [MEMBER_ROOT_KEY] = {"root-key", "FILE", "add, invite, rotate, renew, address: signs what is new; remove: revokes the certificate"},
-    [MEMBER_PASSPHRASE_FILE] = {"passphrase-file", "FILE", "the root key's passphrase (mode 0600), instead of asking at the terminal"},
-    [MEMBER_LIKE] = {"like", "FOLDER", "add, invite: the folder of a database that is there: the new member gets its settings, and the passwords that it needs"},
-    [MEMBER_SET] = {"set", "OPTION=VALUE", "add, invite: into its node.conf"},
-    [MEMBER_DAYS] = {"days", "N", "add, invite, rotate, renew: how long the certificate is valid (without an end)"},
-    [MEMBER_REQUEST] = {"request", "FILE", "rotate: on the member's host, write what it asks for; sign nothing"},
-    [MEMBER_SIGN] = {"sign", "FILE", "add, rotate: sign what that file asks for, whose key was made on the host"},
-    [MEMBER_VALID] = {"valid", "TIME", "invite: how long the token is good, 1min to 7d (1h)"},
-    [MEMBER_TOKEN_FILE] = {"token-file", "FILE", "invite: write the token there (mode 0600), instead of showing it"},
-    [MEMBER_LIST] = {"list", NULL, "invite: who is invited at the member that is asked, and who has come"},
-    [MEMBER_WITHDRAW] = {"withdraw", "NAME", "invite: the token of that member is good for nothing any more"},
+    [MEMBER_OUT] = {"out", "FOLDER", "add: where to create the new member's directory"},
+    [MEMBER_ROOT_KEY] = {"root-key", "FILE", "add, invite, rotate, renew, address: root key to sign with; "
+                                             "remove: also revoke the certificate"},
+    [MEMBER_PASSPHRASE_FILE] = {"passphrase-file", "FILE", "file (mode 0600) with the root key's "
+                                                           "passphrase (default: prompt)"},
+    [MEMBER_LIKE] = {"like", "FOLDER", "add, invite: inherit settings and passwords from this directory of"
+                                       " an existing database server"},
+    [MEMBER_SET] = {"set", "OPTION=VALUE", "add, invite: set an option in the new member's node.conf"},
+    [MEMBER_DAYS] = {"days", "N", "add, invite, rotate, renew: how long the certificate is valid (default:"
+                                  " no expiry)"},
+    [MEMBER_REQUEST] = {"request", "FILE", "rotate: on the member's host, only write a signing request"},
+    [MEMBER_SIGN] = {"sign", "FILE", "add, rotate: sign this request for a key that was created on the "
+                                     "member's host"},
+    [MEMBER_VALID] = {"valid", "TIME", "invite: how long the token is valid, from 1min to 7d (default: 1h)"},
+    [MEMBER_TOKEN_FILE] = {"token-file", "FILE", "invite: write the token to this file (mode 0600) instead"
+                                                 " of showing it"},
+    [MEMBER_LIST] = {"list", NULL, "invite: list the invitations on the member queried, and which have "
+                                   "been used"},
+    [MEMBER_WITHDRAW] = {"withdraw", "NAME", "invite: cancel the token of this member"},
     [MEMBER_START] = {"start", NULL,
-                      "add: print the command by which the new host joins, wait for it, and give the member its vote; given again it goes on"},
+                      "add: print the join command for the new host, wait for it, and give the member a "
+                      "vote; repeat to resume"},
     [MEMBER_NO_VOTE] = {"no-vote", NULL, "add --start: the new member gets no vote"},
     {NULL, NULL, NULL},
 };

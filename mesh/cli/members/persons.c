@@ -33,16 +33,18 @@ enum {
     PERSON_NEW_PASSPHRASE
 };
 const struct option_row options_operator[] = {
-    [PERSON_ROLE] = {"role", "viewer|operator|admin", "add: what the person may order"},
-    [PERSON_ROOT_KEY] = {"root-key", "FILE", "add, remove: the cluster's root key, which signs it"},
+    [PERSON_ROLE] = {"role", "viewer|operator|admin", "add: the operator's role"},
+    [PERSON_ROOT_KEY] = {"root-key", "FILE", "add, remove: the cluster's root key"},
     [PERSON_PASSPHRASE] = {"passphrase-file", "FILE",
-                           "add, remove: the root key's passphrase, mode 0600; else the terminal is asked"},
-    [PERSON_OUT] = {"out", "FILE", "key, add: where to make the person's key; under a passphrase"},
-    [PERSON_PUBLIC] = {"public", "HEX", "add: the public part of a key that the person made (operator key)"},
-    [PERSON_VALID] = {"valid", "DAYS", "add: for how long; without it there is no end"},
-    [PERSON_PLAIN] = {"no-passphrase", NULL, "key, add, passphrase: a key that a program is to use"},
+                           "add, remove: file (mode 0600) with the root key's passphrase (default: prompt)"},
+    [PERSON_OUT] = {"out", "FILE", "key, add: where to create the operator key, encrypted with a passphrase"},
+    [PERSON_PUBLIC] = {"public", "HEX", "add: public part of a key created with \"operator key\""},
+    [PERSON_VALID] = {"valid", "DAYS", "add: how long the key is valid (default: no expiry)"},
+    [PERSON_PLAIN] = {"no-passphrase", NULL, "key, add, passphrase: leave the key unencrypted, for use by "
+                                             "a service"},
     [PERSON_NEW_PASSPHRASE] = {"new-passphrase-file", "FILE",
-                               "passphrase: the new one, mode 0600, or fd:N; else the terminal is asked"},
+                               "passphrase: file (mode 0600) or fd:N with the new passphrase (default: "
+                               "prompt)"},
     {NULL, NULL, NULL},
 };
 

@@ -12,11 +12,13 @@
 enum { ROOT_KEY, ROOT_PASSPHRASE_FILE, ROOT_NEW, ROOT_NEW_PASSPHRASE_FILE, ROOT_NO_PASSPHRASE };
 // clang-format off
 const struct option_row options_root[] = {
-    [ROOT_KEY] = {"root-key", "FILE", "the present root key"},
-    [ROOT_PASSPHRASE_FILE] = {"passphrase-file", "FILE", "its passphrase (mode 0600), instead of asking at the terminal"},
+    [ROOT_KEY] = {"root-key", "FILE", "the current root key"},
+    [ROOT_PASSPHRASE_FILE] = {"passphrase-file", "FILE", "file (mode 0600) with its passphrase (default: "
+                                                         "prompt)"},
     [ROOT_NEW] = {"new", "FILE", "rotate: where to write the new root key; must not exist"},
-    [ROOT_NEW_PASSPHRASE_FILE] = {"new-passphrase-file", "FILE", "the new passphrase, instead of asking"},
-    [ROOT_NO_PASSPHRASE] = {"no-passphrase", NULL, "the new file is protected by its mode alone"},
+    [ROOT_NEW_PASSPHRASE_FILE] = {"new-passphrase-file", "FILE", "file with the new passphrase (default: prompt)"},
+    [ROOT_NO_PASSPHRASE] = {"no-passphrase", NULL, "do not encrypt the new file; only its permissions "
+                                                   "protect it"},
     {NULL, NULL, NULL},
 };
 // clang-format on

@@ -10,23 +10,23 @@
 
 enum { TO_TO, TO_AT, TO_CANCEL, TO_YES };
 const struct option_row options_to[] = {
-    [TO_TO] = {"to", "MEMBER", "the standby that is to be primary (who would take over; then you are asked)"},
-    [TO_AT] = {"at", "TIME", "then: 02:00, or '2026-12-24 02:00', by the clock of this terminal"},
-    [TO_CANCEL] = {"cancel", NULL, "call off what is planned"},
-    [TO_YES] = {"yes", NULL, "without --to: do not ask"},
+    [TO_TO] = {"to", "MEMBER", "standby to promote (default: the best one, after confirmation)"},
+    [TO_AT] = {"at", "TIME", "schedule for this local time, such as 02:00 or '2026-12-24 02:00'"},
+    [TO_CANCEL] = {"cancel", NULL, "cancel the scheduled switchover"},
+    [TO_YES] = {"yes", NULL, "without --to: do not ask for confirmation"},
     {NULL, NULL, NULL},
 };
 enum { FAILOVER_TO, FAILOVER_LOSS, FAILOVER_CLUSTER, FAILOVER_TERM };
 const struct option_row options_failover[] = {
-    [FAILOVER_TO] = {"to", "MEMBER", "the database that is to be primary"},
-    [FAILOVER_LOSS] = {"allow-data-loss", NULL, "even if acknowledged commits may be missing there"},
-    [FAILOVER_CLUSTER] = {"cluster", "NAME", "with --allow-data-loss: the cluster's name, typed"},
-    [FAILOVER_TERM] = {"term", "N", "with --allow-data-loss: the current term, typed"},
+    [FAILOVER_TO] = {"to", "MEMBER", "database server to promote"},
+    [FAILOVER_LOSS] = {"allow-data-loss", NULL, "promote it even if it may lack acknowledged commits"},
+    [FAILOVER_CLUSTER] = {"cluster", "NAME", "with --allow-data-loss: the cluster name, as confirmation"},
+    [FAILOVER_TERM] = {"term", "N", "with --allow-data-loss: the current term, as confirmation"},
     {NULL, NULL, NULL},
 };
 enum { REASON_REASON };
 const struct option_row options_reason[] = {
-    [REASON_REASON] = {"reason", "TEXT", "shown by every status until the pause ends"},
+    [REASON_REASON] = {"reason", "TEXT", "shown by \"status\" until the pause ends"},
     {NULL, NULL, NULL},
 };
 

@@ -19,10 +19,10 @@
 
 enum { DRILL_TO, DRILL_ONE_WAY, DRILL_DEGRADED, DRILL_SETTLE };
 const struct option_row options_drill[] = {
-    [DRILL_TO] = {"to", "MEMBER", "the standby to switch to (who would take over)"},
-    [DRILL_ONE_WAY] = {"one-way", NULL, "stay there: no way back"},
-    [DRILL_DEGRADED] = {"even-degraded", NULL, "begin though \"pgmesh ready\" says degraded"},
-    [DRILL_SETTLE] = {"settle", "SECONDS", "how long the mesh may take to be ready again (60)"},
+    [DRILL_TO] = {"to", "MEMBER", "standby to switch to (default: the best one)"},
+    [DRILL_ONE_WAY] = {"one-way", NULL, "do not switch back"},
+    [DRILL_DEGRADED] = {"even-degraded", NULL, "start even if \"pgmesh ready\" reports degraded"},
+    [DRILL_SETTLE] = {"settle", "SECONDS", "how long to wait for the cluster to be ready again (default: 60)"},
     {NULL, NULL, NULL},
 };
 

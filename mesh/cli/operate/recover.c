@@ -24,14 +24,17 @@ enum {
 };
 // clang-format off
 const struct option_row options_recover[] = {
-    [RECOVER_ROOT_KEY] = {"root-key", "FILE", "the cluster's root key: its word makes the new voters count"},
-    [RECOVER_PASSPHRASE] = {"passphrase-file", "FILE", "the root key's passphrase, mode 0600; else the terminal is asked"},
-    [RECOVER_VOTERS] = {"voters", "MEMBER,...", "who votes from now on; default: all voters that are left"},
-    [RECOVER_FENCED] = {"fenced", "MEMBER,...", "unattended: these are certainly dead; all that are silent must be named"},
-    [RECOVER_CONFIRM] = {"confirm", "NAME", "unattended: the cluster's name, instead of typing it"},
-    [RECOVER_LOSS] = {"allow-data-loss", NULL, "even if acknowledged commits may be missing in what is left"},
-    [RECOVER_TO] = {"to", "MEMBER", "with --allow-data-loss: whose data counts; default: the one with the most WAL"},
-    [RECOVER_DRY] = {"dry-run", NULL, "show what is left and what would be done; change nothing"},
+    [RECOVER_ROOT_KEY] = {"root-key", "FILE", "the cluster's root key, which signs the new set of voters"},
+    [RECOVER_PASSPHRASE] = {"passphrase-file", "FILE", "file (mode 0600) with the root key's passphrase "
+                                                       "(default: prompt)"},
+    [RECOVER_VOTERS] = {"voters", "MEMBER,...", "the new voters (default: all surviving voters)"},
+    [RECOVER_FENCED] = {"fenced", "MEMBER,...", "for scripts: members that are down for certain; must "
+                                                "include every unreachable one"},
+    [RECOVER_CONFIRM] = {"confirm", "NAME", "for scripts: the cluster name, instead of the prompt"},
+    [RECOVER_LOSS] = {"allow-data-loss", NULL, "continue even if the survivors may lack acknowledged commits"},
+    [RECOVER_TO] = {"to", "MEMBER", "with --allow-data-loss: the server whose data to keep (default: the "
+                                    "one with the most WAL)"},
+    [RECOVER_DRY] = {"dry-run", NULL, "only show the survivors and what would be done"},
     {NULL, NULL, NULL},
 };
 // clang-format on

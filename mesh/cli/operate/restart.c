@@ -16,10 +16,10 @@
 
 enum { RESTART_PENDING, RESTART_AT, RESTART_CANCEL, RESTART_YES };
 const struct option_row options_restart[] = {
-    [RESTART_PENDING] = {"pending", NULL, "only where a changed parameter waits for it"},
-    [RESTART_AT] = {"at", "TIME", "then: 02:00, or '2026-12-24 02:00', by the clock of this terminal"},
-    [RESTART_CANCEL] = {"cancel", NULL, "call off what is planned or under way"},
-    [RESTART_YES] = {"yes", NULL, "do not ask"},
+    [RESTART_PENDING] = {"pending", NULL, "restart only where a changed parameter requires it"},
+    [RESTART_AT] = {"at", "TIME", "schedule for this local time, such as 02:00 or '2026-12-24 02:00'"},
+    [RESTART_CANCEL] = {"cancel", NULL, "cancel a scheduled or running restart"},
+    [RESTART_YES] = {"yes", NULL, "do not ask for confirmation"},
     {NULL, NULL, NULL},
 };
 

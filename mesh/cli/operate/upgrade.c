@@ -30,14 +30,18 @@ enum {
 };
 // clang-format off
 const struct option_row options_upgrade[] = {
-    [UPGRADE_TO] = {"to", "VERSION", "the major version, whose packages are on every database's host: 17"},
-    [UPGRADE_LINK] = {"link", NULL, "the new data share the files of the old ones: quick, and no way back on this host"},
-    [UPGRADE_BACK] = {"back", NULL, "to the data of before the last upgrade: what was written since is lost"},
-    [UPGRADE_DRY] = {"dry-run", NULL, "check everything, and change nothing; needs no key"},
-    [UPGRADE_NODE] = {"node", "FILE", "the primary's node.conf, where the asked member's is not found by itself"},
-    [UPGRADE_ROOT_KEY] = {"root-key", "FILE", "the cluster's root key: its word makes the new data the cluster's"},
-    [UPGRADE_PASSPHRASE] = {"passphrase-file", "FILE", "the root key's passphrase, mode 0600; else the terminal is asked"},
-    [UPGRADE_CONFIRM] = {"confirm", "NAME", "with --back, unattended: the cluster's name, instead of typing it"},
+    [UPGRADE_TO] = {"to", "VERSION", "new major version, such as 17; must be installed on every database "
+                                     "server"},
+    [UPGRADE_LINK] = {"link", NULL, "link files instead of copying them: fast, but this host cannot go back"},
+    [UPGRADE_BACK] = {"back", NULL, "return to the data from before the last upgrade; everything written "
+                                    "since is lost"},
+    [UPGRADE_DRY] = {"dry-run", NULL, "only run the checks; requires no key"},
+    [UPGRADE_NODE] = {"node", "FILE", "the primary's node.conf, if it is not found automatically"},
+    [UPGRADE_ROOT_KEY] = {"root-key", "FILE", "the cluster's root key, which certifies the upgraded data"},
+    [UPGRADE_PASSPHRASE] = {"passphrase-file", "FILE", "file (mode 0600) with the root key's passphrase "
+                                                       "(default: prompt)"},
+    [UPGRADE_CONFIRM] = {"confirm", "NAME", "with --back, for scripts: the cluster name, instead of the "
+                                            "prompt"},
     {NULL, NULL, NULL},
 };
 // clang-format on

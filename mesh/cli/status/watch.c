@@ -21,8 +21,8 @@
 
 enum { WATCH_INTERVAL, WATCH_COUNT };
 const struct option_row options_watch[] = {
-    [WATCH_INTERVAL] = {"interval", "SECONDS", "between two looks (1)"},
-    [WATCH_COUNT] = {"count", "N", "end after so many (never)"},
+    [WATCH_INTERVAL] = {"interval", "SECONDS", "time between refreshes (default: 1)"},
+    [WATCH_COUNT] = {"count", "N", "exit after N refreshes (default: never)"},
     {NULL, NULL, NULL},
 };
 

@@ -9,9 +9,10 @@
 enum { WHERE_ROLE, WHERE_FORMAT, WHERE_ALL };
 const struct option_row options_where[] = {
     [WHERE_ROLE] = {"role", "primary|replica",
-                    "the server that can write (the default), or those for readers"},
-    [WHERE_FORMAT] = {"format", "conninfo|uri|host|env|json", "how it is written; conninfo is the default"},
-    [WHERE_ALL] = {"all", NULL, "every database, the primary first: for clients that look for it themselves"},
+                    "the primary (default), or the standbys for reads"},
+    [WHERE_FORMAT] = {"format", "conninfo|uri|host|env|json", "format of the result (default: conninfo)"},
+    [WHERE_ALL] = {"all", NULL, "list every database server, the primary first, for clients that find the "
+                                "primary themselves"},
     {NULL, NULL, NULL},
 };
 
