@@ -553,6 +553,7 @@ void *pg_act_thread(void *hand)
     struct hand *h = hand;
     pg_datadir_begin(h);
     while (!atomic_load(&h->closing)) {
+        pg_seal_note_received(h);
         if (has_news(h))
             take_goal(h);
         pg_by_hand_fence(h);

@@ -378,6 +378,19 @@ enum pg_outcome pg_seal_standby(struct hand *h)
 
 /* ---- before and after ---- */
 
+/* A server that has just started reports the timeline of its last restart point, which may be an older one. */
+void pg_seal_note_received(struct hand *h)
+{
+    pthread_mutex_lock(&h->lock);
+    bool runs = h->sample.phase == PG_RECOVERY && !h->sample.sealed;
+    bool streams = h->sample.upstream != MEMBER_NONE;
+    uint32_t timeline = h->sample.timeline;
+    lsn_t received = h->sample.lsn;
+    pthread_mutex_unlock(&h->lock);
+    if (h->goal.kind == GOAL_FOLLOW && runs && (streams || timeline == h->seal.timeline))
+        remember_received(h, timeline, received);
+}
+
 void pg_seal_note_start(struct hand *h, bool sealed)
 {
     struct pg_seal_proof proof;

@@ -36,6 +36,8 @@ void pg_seal_report_stopped(struct hand *h);
 /* Puts into the sample what the files say of a running standby that gives the agent no session. */
 void pg_seal_read_position(struct hand *h);
 
+/* Remembers how much WAL a following standby has received, which PostgreSQL forgets when it ends. */
+void pg_seal_note_received(struct hand *h);
 /* To be called before each start of a standby. */
 void pg_seal_note_start(struct hand *h, bool sealed);
 /* To be called before a running standby is given an upstream.  Returns false if it had to be stopped: only
