@@ -78,7 +78,7 @@ static enum ending judge_ending(const struct core *c, const struct record *befor
 {
     const struct justification *why = &c->disk.decided.proposal.why;
     const struct release *release = &c->disk.release;
-    if (c->disk.has_release && release->term == before->term && release->successor != MEMBER_NONE)
+    if (c->disk.has_release && release->term == before->term && release->successor == decided(c)->primary)
         return ENDED_CLEANLY;
     for (int i = 0; why->takeover && i < why->n_seals; i++)
         if (why->seals[i].sealed.id == before->primary && why->seals[i].sealed.dir == before->primary_dir)
@@ -104,8 +104,10 @@ void caveats_note_failover(struct core *c, const struct record *before)
         c->caveats.own = (struct caveat){.term = next->term, .cancelled = risk.cancelled};
         c->caveats.own_dir = before->primary_dir;
     }
-    c->drift = (struct drift_state){.sync_drifts = c->drift.sync_drifts,
-                                    .cancelled_waits = c->drift.cancelled_waits};
+    /* A primary that is elected again still has the commits that no standby has. */
+    if (before->primary != c->self || !is_primary(c))
+        c->drift = (struct drift_state){.sync_drifts = c->drift.sync_drifts,
+                                        .cancelled_waits = c->drift.cancelled_waits};
     if (next != NULL)
         merge_caveat(c,
                      &(struct caveat){.term = next->term, .drift = risk.drift, .cancelled = risk.cancelled});

@@ -164,6 +164,8 @@ static void fail(struct core *c, const char *why)
     event_emit(c, EV_PRIMARY_FAILING, .reason = why, .term = decided(c)->term);
 }
 
+static const char STANDBY_IS_AHEAD[] = "a standby is ahead of this primary";
+
 /* A standby that has WAL of this term which we lack proves that our data directory was rolled back.  Each start of
  * PostgreSQL has an end of recovery of its own. */
 static void rollback_check(struct core *c)
@@ -179,7 +181,7 @@ static void rollback_check(struct core *c)
         if (h->recovered == 0)
             h->recovered = c->sample.lsn;
         if (h->restarted && !h->ever_ready && h->recovered && h->recovered < h->standbys)
-            fail(c, "a standby is ahead of this primary");
+            fail(c, STANDBY_IS_AHEAD);
         return;
     }
     bool stopped = c->sample.phase == PG_DOWN || c->sample.phase == PG_STARTING;
@@ -245,10 +247,15 @@ static void health(struct core *c)
     else if (silent_ms(c) > patience_ms(c))
         fail(c, "PostgreSQL does not answer");
     if (h->failing && (s->phase == PG_DOWN || s->phase == PG_ABSENT || s->phase == PG_BROKEN) &&
-        s->confirmed_dead)
+        s->confirmed_dead) {
+        if (h->failing == STANDBY_IS_AHEAD) { /* The seal of a primary's directory would satisfy every set. */
+            c->disk.dir = 0;
+            event_emit(c, EV_ROLLED_BACK);
+        }
         release_term(c, MEMBER_NONE, h->failing);
-    else if (!h->failing && crashed(c))
+    } else if (!h->failing && crashed(c)) {
         crash_decide(c);
+    }
 }
 
 /* ---- giving up, asking, being ready --------------------------------------------------------------------------------- */

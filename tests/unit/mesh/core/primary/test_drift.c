@@ -153,6 +153,19 @@ START_TEST(the_former_primary_adds_what_nobody_heard)
 }
 END_TEST
 
+START_TEST(a_switchover_that_went_elsewhere_keeps_its_caveats)
+{
+    struct rig *r = rig_running(W1);
+    r->beat[DB1].cancelled = 1;
+    rig_beat(r, DB1);
+    rig_silence(r);
+    r->core->disk.has_release = true;
+    r->core->disk.release = (struct release){.who = DB1, .term = RIG_TERM, .successor = _i ? DB3 : DB2};
+    decide_failover(r);
+    ck_assert_int_eq(rig_said(r, "+unproven"), _i);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("drift");
@@ -163,5 +176,6 @@ int main(void)
     tcase_add_loop_test(tcase, a_failover_is_journaled_with_its_caveats, 0, ROWS(failover_rows));
     tcase_add_test(tcase, a_caveat_is_taken_from_others_once);
     tcase_add_test(tcase, the_former_primary_adds_what_nobody_heard);
+    tcase_add_loop_test(tcase, a_switchover_that_went_elsewhere_keeps_its_caveats, 0, 2);
     return suite_run(suite);
 }

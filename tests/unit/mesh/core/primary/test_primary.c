@@ -132,6 +132,13 @@ START_TEST(a_standby_ahead_proves_a_rollback)
     ck_assert(!r->core->hold.ready);
     ck_assert_int_eq(r->core->goal.kind, GOAL_DOWN);
     ck_assert(rig_said(r, "a standby is ahead"));
+    dir_id served_from = r->core->disk.dir;
+    r->pg.phase = PG_DOWN;
+    r->pg.confirmed_dead = true;
+    rig_sample(r);
+    rig_restart(r);
+    ck_assert(term_is_released(r->core));
+    ck_assert(r->core->disk.dir != served_from);
 }
 END_TEST
 
