@@ -14,6 +14,7 @@
 
 #include "mesh/io/system/log.h"
 #include "mesh/io/member/loop.h"
+#include "mesh/io/system/mutex.h"
 #include "mesh/io/system/process.h"
 #include "mesh/io/system/reexec.h"
 #include "node/agent_check.h"
@@ -419,7 +420,7 @@ int agent_run(struct folder *f, const char *config_path)
     }
     options.realtime = process_harden(f->config.realtime);
     bool database = f->self->member.role == ROLE_DATABASE;
-    pthread_mutex_init(&a.gate, NULL);
+    mutex_init_inheriting(&a.gate);
     a.hook = route_hook_open(f, on_quiet, &a, &why);
     a.permit = a.hook ? promote_program_open(f, &why) : NULL;
     if (!a.permit ||

@@ -12,6 +12,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "mesh/io/system/mutex.h"
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/system/log.h"
 #include "mesh/wire/wire.h"
@@ -283,7 +284,7 @@ struct hand *hand_open(const struct hand_setup *setup, struct problem *err)
                  true); /* a PostgreSQL that runs already may have been started before they came */
     h->config = setup->config;
     h->postmaster_fd = -1;
-    pthread_mutex_init(&h->lock, NULL);
+    mutex_init_inheriting(&h->lock);
     h->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     h->end = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     for (int i = 0; i < HAND_NUDGES; i++)

@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include "mesh/io/member/loop.h"
 
+#include "mesh/io/system/mutex.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/system/log.h"
 #include "mesh/io/member/loop_state.h"
@@ -110,7 +111,7 @@ struct loop *loop_open(const struct loop_options *o, struct problem *err)
         problem_fact(err, "one to %d clusters fit in one process", LOOP_CLUSTERS_MAX);
         return NULL;
     }
-    pthread_mutex_init(&l->lock, NULL);
+    mutex_init_inheriting(&l->lock);
     l->wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     if (pipe2(l->flushed, O_CLOEXEC | O_NONBLOCK) != 0)
         l->flushed[0] = l->flushed[1] = -1;
