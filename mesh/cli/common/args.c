@@ -130,7 +130,7 @@ static bool common(struct inspect *x, const struct option_row *row, const char *
         int form = text_choice("text|json", value);
         x->out.json = form == 1;
         if (form < 0) {
-            *code = usage(x, text("\"%s\" is no form of output", value), "It is text or json.");
+            *code = usage(x, text("\"%s\" is no form of output", value), "Valid formats are text and json.");
             return false;
         }
     } else if (strcmp(row->name, "timeout") == 0) {
@@ -138,7 +138,8 @@ static bool common(struct inspect *x, const struct option_row *row, const char *
         if (ms <= 0 || ms > QUANTITY_D) {
             *code = usage(
                 x, text("\"%s\" is no time limit", value),
-                "Seconds are wanted, such as 5 or 0.5, or a time with its unit, such as 2min, up to a day.");
+                "Specify seconds, such as 5 or 0.5, or a time with a unit, such as 2min. The maximum is "
+                "one day.");
             return false;
         }
         x->timeout_ms = (unsigned)ms + 1;
@@ -172,7 +173,7 @@ static int option_read(struct inspect *x, const struct option_row **row, const c
     if ((*row)->value != NULL && *value == NULL) {
         if (x->at >= x->argc) {
             *code = usage(x, text("option \"--%s\" lacks its value", (*row)->name),
-                          text("It is written --%s %s.", (*row)->name, (*row)->value));
+                          text("Use --%s %s.", (*row)->name, (*row)->value));
             return ARGS_STOP;
         }
         *value = x->argv[x->at++];
@@ -227,7 +228,7 @@ int args_next(struct inspect *x, const char **value, int *code)
             continue;
         }
         if (arg[1] != '-') {
-            *code = usage(x, text("unknown option \"%s\"", arg), "Options are written with two dashes.");
+            *code = usage(x, text("unknown option \"%s\"", arg), "Options start with two dashes.");
             return ARGS_STOP;
         }
         if (option_read(x, &row, &given, code) == ARGS_STOP)
@@ -258,7 +259,7 @@ bool args_common(struct inspect *x, int *code)
     spell_out(x);
     if (x->argv[x->at][1] != '-') {
         *code =
-            usage(x, text("unknown option \"%s\"", x->argv[x->at]), "Options are written with two dashes.");
+            usage(x, text("unknown option \"%s\"", x->argv[x->at]), "Options start with two dashes.");
         return false;
     }
     return option_read(x, &row, &value, code) != ARGS_STOP && common(x, row, value, code);
@@ -272,6 +273,7 @@ bool args_since(struct inspect *x, const char *since, int64_t *from_us, int *cod
         return true;
     *code =
         usage(x, text("\"%s\" is no span of time", since),
-              "It is written 30min, 12h or 7d, or as a moment with its time zone: '2026-11-21 18:04+00'.");
+              "Specify an interval, such as 30min, 12h or 7d, or a timestamp with a time zone, such as "
+              "'2026-11-21 18:04+00'.");
     return false;
 }

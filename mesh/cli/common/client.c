@@ -74,7 +74,7 @@ static int config_cannot(struct client *c, const char *file)
     return output_fail(
         &c->x->out, error == EACCES || error == EPERM ? EXIT_PERMISSION : EXIT_NO_CONTACT,
         text("cannot find out which member to ask: cannot read \"%s\"", file), text("%s.", strerror(error)),
-        "Name a member's socket with --control, or a configuration with --config FILE or $PGMESH_CONFIG.");
+        "Specify a member's socket with --control, or a configuration file with --config or $PGMESH_CONFIG.");
 }
 
 struct config_reading {
@@ -123,8 +123,8 @@ static int config_unknown(const struct config_reading *r)
                            NULL);
     case CONFIG_LINE_OTHER:
         return output_fail(out, EXIT_USAGE, text("%s:%d: not an option", r->file, r->unknown_at),
-                           "The line is not repeated here: in a file of keys or passwords it is a secret.",
-                           "A line is \"key = value\", or begins with #.");
+                           "The line is not shown, because it could contain a key or a password.",
+                           "Each line must be \"key = value\" or start with #.");
     }
     const char *near = text_nearest(name, known, 4);
     return output_fail(out, EXIT_USAGE, text("%s:%d: unknown option \"%s\"", r->file, r->unknown_at, name),
@@ -175,7 +175,7 @@ static int recorded_open(struct client *c)
     return output_fail(&c->x->out, EXIT_REFUSED, text("\"%s\" holds no answer of a member", file),
                        c->recorded == NULL ? text("Line %d: %s.", error.line, error.text)
                                            : "It is no JSON object.",
-                       "\"pgmesh status --output json > FILE\" makes one.");
+                       "Create such a file with \"pgmesh status --output json > FILE\".");
 }
 
 /* The answer to a request of that name; NULL: the document has none. */
@@ -201,7 +201,7 @@ static int recorded_answer(struct client *c, const json_t *request, client_take 
         return output_fail(&c->x->out, EXIT_REFUSED,
                            text("\"%s\" holds no answer to \"%s\"", c->x->from, command),
                            strcmp(command, "submit") == 0 ? "A document takes no orders." : NULL,
-                           strcmp(command, "submit") == 0 ? "Leave --from out to ask a member." : NULL);
+                           strcmp(command, "submit") == 0 ? "Omit --from to connect to a member." : NULL);
     take(arg, answer);
     return EXIT_OK;
 }
@@ -268,8 +268,8 @@ static int no_contact(struct client *c)
     if (error == EACCES || error == EPERM)
         return output_fail(&c->x->out, EXIT_PERMISSION, text("not allowed to ask the member at \"%s\"", path),
                            text("%s.", why),
-                           "Its control socket answers root and the user that the member runs as. pgmesh-http shows the same to others "
-                           "(docs/guides/http.md).");
+                           "Only root and the member's user can use its control socket. Other users can "
+                           "use pgmesh-http (docs/guides/http.md).");
     const char *unit = strncmp(path, "/etc/pgmesh/hosts/", 18) == 0
                            ? "pgmesh-hosts"
                            : service_of_member(SERVICE_FOLDER, last == 0 ? path : NULL);
@@ -278,10 +278,11 @@ static int no_contact(struct client *c)
         last == 0 ? text("no member answers at \"%s\"", path)
                   : text("no member answers at any of %d sockets, the last \"%s\"", last + 1, path),
         text("%s (told by %s).", why, c->source),
-        unit != NULL ? text("Start it with \"systemctl start %s\"; \"journalctl -u %s\" tells why it ended.",
+        unit != NULL ? text("Start it with \"systemctl start %s\". \"journalctl -u %s\" shows why it "
+                            "stopped.",
                             unit, unit)
         : error == ENOENT ? "Is the member running on this host? Its state folder holds the socket."
-                          : "Is the member running? Its log tells why not.");
+                          : "Check that the member is running, and see its log.");
 }
 
 static int dial_any(struct client *c)
@@ -351,7 +352,7 @@ static bool read_line(int fd, struct reader *r, size_t *n, long long until, cons
         }
         if (r->room - r->used < 65536) {
             char *more = r->room > CLIENT_LINE_MAX ? NULL : realloc(r->bytes, r->room + 262144);
-            *why = "Its answer is longer than any that this program knows.";
+            *why = "Its reply is too long.";
             if (more == NULL)
                 return false;
             r->bytes = more;
@@ -372,7 +373,7 @@ static int converse(struct client *c, int fd, const json_t *request, long long u
                     void *arg)
 {
     struct reader r = {0};
-    const char *why = "It did not take the request.", *path = c->sockets[c->answering];
+    const char *why = "It did not accept the request.", *path = c->sockets[c->answering];
     size_t n;
     bool done = false;
     if (send_line(fd, request, until)) {
@@ -393,7 +394,7 @@ static int converse(struct client *c, int fd, const json_t *request, long long u
     if (done)
         return EXIT_OK;
     return output_fail(&c->x->out, EXIT_NO_CONTACT, text("the member at \"%s\" gives no answer", path), why,
-                       "Its log may tell more; --timeout SECONDS waits longer.");
+                       "See the member's log, or wait longer with --timeout SECONDS.");
 }
 
 int client_stream(struct client *c, json_t *request, unsigned timeout_ms, client_take *take, void *arg)

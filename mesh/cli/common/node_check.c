@@ -44,8 +44,8 @@ enum node_answer node_check_config(const char *file, bool here, const char *show
     bool good = run_program(&r);
     json_t *said = json_loadb(answer, r.output.n, 0, NULL);
     if (said == NULL) {
-        problem_fact(p, "pgmesh-node could not be asked");
-        problem_hint(p, "Is its package installed on this host?");
+        problem_fact(p, "could not run pgmesh-node");
+        problem_hint(p, "Check that its package is installed on this host.");
         return NODE_UNKNOWN;
     }
     problem_fact(p, " ");
@@ -68,8 +68,9 @@ bool node_check_upgrade(const char *file, const char *what, struct json_t **foun
     run_program(&r);
     *found = json_loadb(answer, r.output.n, 0, NULL);
     if (*found == NULL) {
-        problem_fact(p, "pgmesh-node could not be asked");
-        return problem_hint(p, "Is its package installed on this host, of the same version? Are you root?");
+        problem_fact(p, "could not run pgmesh-node");
+        return problem_hint(p, "Check that the same version of its package is installed on this host, and "
+                               "run this command as root.");
     }
     if (json_flag(*found, "ok"))
         return true;

@@ -48,7 +48,7 @@ static int load_key(struct order *o)
     keys_wipe(&o->key, sizeof o->key);
     if (o->who != NULL)
         return output_fail(&o->x->out, EXIT_PERMISSION, text("the key of %s is revoked", o->who->member.name),
-                           text("No member takes an order that \"%s\" signs.", path),
+                           text("Members refuse commands signed with \"%s\".", path),
                            "\"pgmesh operator list\" shows who may give orders.");
     return output_fail(
         &o->x->out, EXIT_PERMISSION,
@@ -70,16 +70,16 @@ static int look(struct order *o)
     if (strcmp(id, json_text(o->status, "cluster_id")) == 0)
         return o->roster.n ? EXIT_OK : client_roster(&o->client, &o->roster, &o->cluster);
     return output_fail(&o->x->out, EXIT_OTHER_CLUSTER, "the member belongs to another cluster than the key",
-                       text("It is of \"%s\" (%s), the key of \"%s\" (%s).", o->view.cluster,
+                       text("The member belongs to \"%s\" (%s), and the key to \"%s\" (%s).", o->view.cluster,
                             json_text(o->status, "cluster_id"), o->cluster.name, id),
-                       "Two clusters may have one name; their ids differ.");
+                       "Clusters with the same name have different IDs.");
 }
 
 int order_look(struct order *o, struct inspect *x)
 {
     *o = (struct order){.x = x};
     if (x->from != NULL)
-        return usage(x, "a document takes no orders", "--from takes the place of a member that answers.");
+        return usage(x, "a document takes no orders", "Omit --from to connect to a member.");
     int code = client_open(&o->client, x);
     if (code == EXIT_OK)
         code = load_cluster(o);
@@ -220,7 +220,8 @@ int order_give(struct order *o)
             return code;
         if (!command_sign_base(&o->command.base, o->status))
             return output_fail(&o->x->out, EXIT_REFUSED, "the member does not tell which record is decided",
-                               "A command must name it.", "Is the member older than this program?");
+                               "Every command must refer to that state.", "Check that the member runs the same pgmesh "
+                                                          "version as this command.");
         o->command.term = o->view.term;
         code = send_once(o);
         if (code != EXIT_OK)

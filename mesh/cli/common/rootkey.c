@@ -41,10 +41,10 @@ int rootkey_for(struct inspect *x, const struct cluster *c, const struct roster 
     return output_fail(
         &x->out, EXIT_PERMISSION,
         text("\"%s\" is %s root key of cluster %s", r->file, former ? "a former" : "not the", c->name),
-        former ? "It was rotated: nothing that it signs is taken any more."
-               : "The cluster file names another.",
-        former ? "Take the file that \"pgmesh root rotate\" made last."
-               : "Each cluster has its own; init wrote it as root.key.");
+        former ? "The key was rotated, and its signatures are no longer accepted."
+               : "The cluster file names a different root key.",
+        former ? "Use the file that \"pgmesh root rotate\" created last."
+               : "Use the root.key that \"pgmesh init\" created for this cluster.");
 }
 
 static bool would_be_taken(struct order *o, const char *lines, struct problem *err)

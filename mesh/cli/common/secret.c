@@ -17,7 +17,7 @@ static bool from_descriptor(const char *name, struct passphrase *p, struct probl
     size_t n = 0;
     long fd = strtol(name, &end, 10);
     if (end == name || *end != '\0' || fd < 0)
-        return problem_fact(err, "\"fd:%s\" is no descriptor", name);
+        return problem_fact(err, "invalid file descriptor \"fd:%s\"", name);
     memset(p, 0, sizeof *p);
     while (n + 1 < sizeof p->text && read((int)fd, &c, 1) == 1 && c != '\n' && c != '\r')
         p->text[n++] = c;
@@ -112,12 +112,13 @@ bool secret_new(struct inspect *x, const char *path, const char *passphrase_file
     if (strlen(p->text) < PASSPHRASE_MIN) {
         problem_fact(err, "the new passphrase is shorter than %d characters", PASSPHRASE_MIN);
         return problem_detail(
-            err, "Blanks around it do not count, nor does what follows a NUL byte, as in UTF-16.");
+            err, "Leading and trailing spaces are ignored, as is anything after a NUL byte (as in UTF-16).");
     }
     const char *odd = passphrase_odd(p);
     if (odd)
         output_notice(&x->out, text("the new passphrase %s", odd),
-                      "Keep its file: typed at a terminal it may be another one.");
+                      "Keep the passphrase file, because you may not be able to type the same passphrase "
+                      "at a terminal.");
     return true;
 }
 

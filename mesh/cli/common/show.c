@@ -28,5 +28,5 @@ int view_ask(struct inspect *x, struct view *v, json_t **answer)
     *answer = NULL;
     return output_fail(&x->out, EXIT_REFUSED,
                        "this is an application host, which only knows where the primary is", NULL,
-                       "Ask a member of the cluster. Here \"pgmesh where\" works, and \"pgmesh status\".");
+                       "Run this command on a member. Only \"pgmesh where\" and \"pgmesh status\" work here.");
 }

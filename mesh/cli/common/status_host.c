@@ -14,7 +14,7 @@ static void print_primary(struct output *o, const struct view *v)
 {
     const struct view_member *m = view_find(v, v->primary);
     if (m == NULL)
-        output_tone(o, TONE_WARN, 2, "cluster %s · no relay has told yet who is a member", v->cluster);
+        output_tone(o, TONE_WARN, 2, "cluster %s · no relay has sent the member list yet", v->cluster);
     else
         output_tone(o, v->serving ? TONE_GOOD : TONE_BAD, 2, "cluster %s · term %llu · primary %s (%s) · %s",
                     v->cluster, v->term, m->name, m->site,
@@ -23,7 +23,7 @@ static void print_primary(struct output *o, const struct view *v)
 
 const char *status_host_line(const struct view *v)
 {
-    return text("Join again, with the line that \"pgmesh hosts key --site %s\" prints now.",
+    return text("Join again with the token that \"pgmesh hosts key --site %s\" prints now.",
                 json_text(json_object_get(v->json, "host"), "site"));
 }
 
@@ -65,13 +65,13 @@ void status_host_print(struct output *o, const struct view *v)
     output_field(o, "host", "%s, of site %s; it is no member", v->self, json_text(host, "site"));
     output_field(o, "state", "applications here %s",
                  strcmp(contact, "connected") == 0    ? "are connected to the primary"
-                 : strcmp(contact, "connecting") == 0 ? "try to connect to the primary"
+                 : strcmp(contact, "connecting") == 0 ? "are trying to connect to the primary"
                  : strcmp(contact, "stalled") == 0
-                     ? "wait: the primary's host does not acknowledge what they send"
+                     ? "are waiting: the primary's host does not acknowledge their packets"
                      : "have no connection to the primary");
     if (strcmp(pooler, "none") != 0)
         output_field(o, "pooler", "%s",
-                     strcmp(pooler, "held") == 0 ? "PgBouncer holds its clients back" : "PgBouncer serves");
+                     strcmp(pooler, "held") == 0 ? "PgBouncer is paused" : "PgBouncer serves");
     print_local_port(o, json_object_get(host, "local_port"));
     if (json_flag(host, "key_refused"))
         output_field(o, "key", "REFUSED by relays. %s", status_host_line(v));

@@ -87,8 +87,9 @@ static void target_tell(struct doctor *d, const struct target *t)
                    text("%s: %s at %s: %s", t->member, t->what, t->address,
                         t->error == -1 ? "no answer" : strerror(t->error)),
                    t->error == ECONNREFUSED
-                       ? "The host is there and nothing listens: is the process running, with this address?"
-                       : "Look at routes and firewalls between this host and that one, both ways.");
+                       ? "The host is reachable, but nothing is listening. Check that the process is "
+                         "running with this address."
+                       : "Check routes and firewalls between the two hosts, in both directions.");
 }
 
 static void check_network(struct doctor *d)
@@ -122,23 +123,24 @@ static void check_clock(struct doctor *d)
     int state = adjtimex(&t);
     double ppm = (double)t.freq / 65536;
     if (state < 0) {
-        doctor_say(d, "clock", FINDING_NOTE, "the kernel does not tell how its clock is kept", NULL);
+        doctor_say(d, "clock", FINDING_NOTE, "the kernel does not report whether its clock is synchronized", NULL);
         return;
     }
     if (state == TIME_ERROR || (t.status & STA_UNSYNC))
         doctor_say(
-            d, "clock", FINDING_WARN, "nothing keeps this host's clock",
+            d, "clock", FINDING_WARN, "this host's clock is not synchronized",
             "Leases count spans, not dates, so no failover rests on it; but the times in journals and logs of "
             "several hosts will not fit together. Run chrony or another NTP client.");
     else
         doctor_say(
             d, "clock", FINDING_GOOD,
-            text("the clock is kept to within %.1f ms, as the kernel estimates", (double)t.maxerror / 1000),
+            text("the clock is synchronized to within %.1f ms, according to the kernel", (double)t.maxerror / 1000),
             NULL);
     if (ppm > RATE_PPM || ppm < -RATE_PPM)
         doctor_say(
             d, "clock", FINDING_WARN, text("the clock's rate is corrected by %.0f ppm", ppm),
-            "Leases allow for 1 % (10000 ppm) between two hosts; a clock that wrong is about to fail.");
+            "Leases tolerate a drift of 1 % (10000 ppm) between two hosts. A clock that needs this much "
+            "correction is about to fail.");
 }
 
 /* ---- what the member says ------------------------------------------------------------------------------------------------ */
@@ -157,7 +159,8 @@ static void check_certificates(struct doctor *d)
                        "It goes on, and does not start again: pgmesh member renew MEMBER --root-key FILE.");
         if (m->rotating)
             doctor_say(d, "member", FINDING_NOTE, text("the key of %s is being rotated", m->name),
-                       "It ends when every voter has heard of it; a voter that stays away holds it up.");
+                       "The rotation finishes when every voter knows the new key. An unreachable voter "
+                       "delays it.");
     }
 }
 
@@ -195,23 +198,26 @@ static void check_member(struct doctor *d)
         doctor_say(
             d, "member", FINDING_WARN,
             text("%s was late by %lld ms lately", v->self, json_number(counters, "loop_late_us", 0) / 1000),
-            "The agent must run within a fraction of the lease: look at the host's load, steal time, memory.");
+            "The agent must be scheduled within a fraction of the lease. Check the host's load, steal time"
+            " and memory.");
     if (json_number(counters, "store_us", 0) > limit_us)
         doctor_say(
             d, "member", FINDING_WARN,
             text("writing a vote took %s %lld ms", v->self, json_number(counters, "store_us", 0) / 1000),
-            "A voter answers when its vote is on disk: give state_dir a quicker one.");
+            "A voter replies only when its vote is on disk. Put state_dir on a faster disk.");
     json_object_foreach((json_t *)rejected, key,
                         one) if (strcmp(key, "replayed") != 0 &&
                                  strcmp(key, "stale") != 0) /* those are copies that came by another way */
         doctor_say(d, "member", FINDING_NOTE,
                    text("%s has refused %lld frames: %s", v->self, (long long)json_integer_value(one), key),
-                   "A few after restarts are ordinary; many mean a twin, a wrong key or a bad network.");
+                   "A few are normal after restarts. Many indicate a duplicate member, a wrong key or a "
+                   "faulty network.");
     if (json_number(counters, "refused_key", 0) > 0)
         doctor_say(d, "member", FINDING_WARN,
                    text("%lld connections came with a key that no certificate names",
                         json_number(counters, "refused_key", 0)),
-                   "Somebody else knocks at the mesh's port: a member of another cluster, or a scanner.");
+                   "Something else is connecting to the mesh port, such as a member of another cluster or "
+                   "a port scanner.");
     check_certificates(d);
     if (json_flag(json_object_get(v->json, "server"), "certificate_lacks_app"))
         doctor_say(d, "member", FINDING_WARN,
@@ -223,7 +229,7 @@ static void check_member(struct doctor *d)
             doctor_say(d, "disk", FINDING_WARN,
                        text("a flush took %s %lld ms", v->members[k].name,
                             json_number(v->members[k].json, "flush_us", 0) / 1000),
-                       "Each commit waits for that. Look at the storage.");
+                       "Every commit waits for a flush. Check the storage.");
 }
 
 /* ---- the layout ------------------------------------------------------------------------------------------------------------ */
@@ -247,8 +253,8 @@ static void layout_sites(struct doctor *d, const struct view *all)
         else
             doctor_say(
                 d, "layout", FINDING_WARN, text("without site %s there is no quorum", all->members[i].site),
-                "When it is lost nobody can be promoted. A witness in a third site, so that no site holds half of "
-                "the voters, helps.");
+                "If that site is lost, no standby can be promoted. Add a witness in a third site, so that "
+                "no site has half of the voters.");
     }
 }
 
@@ -264,33 +270,34 @@ static void layout_members(struct doctor *d, const struct view *all)
         n_observers += strcmp(m->role, "observer") == 0;
         if (m->voter && !voters_survive(all, 1u << i))
             doctor_say(d, "layout", FINDING_BAD, text("without %s alone there is no quorum", m->name),
-                       "Three voters survive the loss of one, five that of two.");
+                       "Three voters survive the loss of one, and five survive the loss of two.");
     }
     int n = __builtin_popcount(voters);
     if (n % 2 == 0 && n > 0)
         doctor_say(d, "layout", FINDING_NOTE, text("%d voters survive no more losses than %d do", n, n - 1),
-                   "An odd number of voters is the better use of hosts, unless sites ask for this one.");
+                   "Use an odd number of voters, unless the site layout requires this one.");
     if (witnesses != 0)
         doctor_say(d, "layout", voters_survive(all, witnesses) ? FINDING_GOOD : FINDING_NOTE,
                    voters_survive(all, witnesses) ? "without any witness the databases are a quorum"
                                             : "without any witness the databases are no quorum",
                    voters_survive(all, witnesses)
                        ? NULL
-                       : "The witnesses are needed; keep their hosts apart from each other.");
+                       : "The witnesses are required. Keep them on separate hosts.");
     if (n_databases < 2)
         doctor_say(d, "layout", FINDING_BAD, "there is one database: nobody can take over",
-                   "Add a second one.");
+                   "Add a standby.");
     if (n_databases == 2 && strcmp(all->durability, "async") != 0)
         doctor_say(d, "layout", FINDING_NOTE,
-                   "one standby: without it commits are confirmed by nobody (sync) or wait (strict)",
-                   "A third database keeps both promises through the loss of one.");
+                   "there is only one standby: without it, commits are not replicated (sync) or wait "
+                   "(strict)",
+                   "With a third database server, commits stay replicated when one server is lost.");
     if (view_could_spread(all) && all->sites_wanted == 1 && strcmp(all->durability, "async") != 0)
         doctor_say(d, "layout", FINDING_NOTE,
                    "a commit may be in one site only: when that is lost, nobody takes over without an operator",
                    "\"pgmesh durability sites 2\": each commit then waits for a standby in another site.");
     if (n_observers == 0)
         doctor_say(d, "layout", FINDING_NOTE, "no observer: outages are measured only while applications use a local port",
-                   "Make an application host a member with the role observer.");
+                   "Add a member with the role observer on a host where applications run.");
 }
 
 static void check_layout(struct doctor *d)
@@ -326,15 +333,17 @@ static void check_relays(struct doctor *d)
     int up = 0;
     json_array_foreach(json_object_get(host, "relays"), i, one) up += strcmp(json_text(one, "state"), "up") == 0;
     if (json_flag(host, "key_refused"))
-        doctor_say(d, "relays", FINDING_BAD, "no relay takes the key of this host any more",
+        doctor_say(d, "relays", FINDING_BAD, "no relay accepts the key of this host any more",
                    status_host_line(&d->view));
     else if (up == 0)
         doctor_say(d, "relays", FINDING_BAD, "no relay is connected: this host does not hear of a new primary",
-                   "Do relays run (pgmesh-relay@MEMBER), and does a firewall let this host reach their port?");
+                   "Check that the relays (pgmesh-relay@MEMBER) are running, and that no firewall blocks "
+                   "their port.");
     else
         doctor_say(d, "relays", up == 1 ? FINDING_WARN : FINDING_GOOD,
                    text("%d relay%s connected", up, up == 1 ? " is" : "s are"),
-                   up == 1 ? "Without it this host hears of no new primary. Have two relays, in two sites." : NULL);
+                   up == 1 ? "Without a relay, this host does not learn of a new primary. Run two relays, "
+                             "in two sites." : NULL);
 }
 
 static void gather(struct doctor *d)
@@ -351,7 +360,7 @@ static void gather(struct doctor *d)
     int code = client_ask(&d->client, json_pack("{s:s}", "command", "status"), &d->status);
     d->x->out.quiet = false;
     if (code != EXIT_OK) {
-        doctor_say(d, "member", FINDING_BAD, "no member answers", "\"pgmesh status\" tells why not.");
+        doctor_say(d, "member", FINDING_BAD, "no member answers", "Run \"pgmesh status\" for the reason.");
         return;
     }
     view_read(&d->view, d->status);
@@ -400,16 +409,18 @@ static void check_persons(struct doctor *d)
         json_flag(one, "valid") && strcmp(json_text(one, "role"), "admin") == 0;
     if (json_flag(answer, "two_persons"))
         doctor_say(d, "people", admins < 2 ? FINDING_WARN : FINDING_GOOD,
-                   text("orders that destroy take two of %d admins", admins),
-                   admins < 2 ? "There are not two: none of them can be given. Add one: pgmesh operator add."
+                   text("destructive commands require two of %d admins", admins),
+                   admins < 2 ? "There are fewer than two admins, so these commands cannot be run. Add one"
+                                " with pgmesh operator add."
                               : NULL);
     else if (admins == 0 && json_object_get(answer, "persons") != NULL)
         doctor_say(d, "people", FINDING_WARN,
-                   "nobody is an admin: durability, votes and members cannot be changed",
+                   "there is no admin: durability, votes and members cannot be changed",
                    "Add one with the root key: pgmesh operator add NAME --role admin.");
     else if (admins > 0)
-        doctor_say(d, "people", FINDING_NOTE, text("one admin's signature is enough for orders that destroy"),
-                   "From the second admin on they take two: pgmesh operator add NAME --role admin.");
+        doctor_say(d, "people", FINDING_NOTE, text("a single admin can run destructive commands"),
+                   "Add a second admin to require two-person approval: pgmesh operator add NAME --role "
+                   "admin.");
     json_decref(answer);
 }
 
@@ -437,7 +448,8 @@ int command_doctor(struct inspect *x)
             doctor_postgres(&d);
         }
     } else if (x->from == NULL && (d.status == NULL || !status_host_is(&d.view))) {
-        doctor_say(&d, "host", FINDING_NOTE, "disks, files and PostgreSQL of a host are checked there",
+        doctor_say(&d, "host", FINDING_NOTE, "disks, files and PostgreSQL can be checked only on their own"
+                                             " host",
                    "Run it on the host, as root: pgmesh doctor --config FOLDER/node.conf.");
     }
     const json_t *recorded =

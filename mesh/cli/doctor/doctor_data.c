@@ -54,12 +54,12 @@ static void tell_kept(struct doctor *d, const char *path, const char *rest, bool
             doctor_say(d, "disk", level,
                        text("%s: %d folder%s of WAL that diverged, %s", path, n, n == 1 ? "" : "s",
                             text_bytes((long long)tree_size(path))),
-                       "pgmesh never deletes them. Look at each summary.txt, then remove what nobody needs.");
+                       "pgmesh never deletes them. Read each summary.txt, then remove what you do not need.");
     } else if (is_kept_directory(rest)) {
         doctor_say(d, "disk", level,
-                   text("%s: a directory that a copy replaced, with data that the cluster has not, %s", path,
+                   text("%s: a directory replaced by a clone, with data that the cluster lacks, %s", path,
                         text_bytes((long long)tree_size(path))),
-                   "pgmesh never deletes it. Remove it when nobody needs it.");
+                   "pgmesh never deletes it. Remove it when you no longer need it.");
     }
 }
 

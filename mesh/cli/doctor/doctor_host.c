@@ -42,7 +42,8 @@ static void secret(struct doctor *d, const char *what, const char *path, mode_t 
                    text("%s \"%s\" can be %s by others (mode %04o)", what, path,
                         s.st_mode & barred & 022 ? "changed" : "read", (unsigned)s.st_mode & 07777),
                    S_ISDIR(s.st_mode) ? text("chmod %o", 0777u & ~barred)
-                                      : "chmod 600, and make a new one: it may be known by now.");
+                                      : "Run chmod 600 on it, and replace the secret, which may have been "
+                                        "exposed.");
     else
         doctor_say(d, "files", FINDING_GOOD,
                    text("%s \"%s\" is its owner's alone%s", what, path, s.st_mode & 055 ? " to change" : ""),
@@ -65,8 +66,8 @@ static void odd_paths(struct doctor *d)
             doctor_say(
                 d, "files", FINDING_WARN,
                 text("%s %s %s: it is \"%s\"", o->name, odd ? "begins with" : "holds", odd ? odd : unseen, value),
-                "It was read so from the beginning, and stays. To have it elsewhere stop the member, move it, "
-                "and write the whole path.");
+                "This location has been in use from the start, and is kept. To change it, stop the member,"
+                " move the directory, and configure its absolute path.");
     }
 }
 
@@ -101,7 +102,8 @@ static void space(struct doctor *d, const char *what, const char *path)
     double share = 100.0 * (double)s.f_bavail / (double)s.f_blocks;
     enum finding level = share < 5 ? FINDING_BAD : share < 15 ? FINDING_WARN : FINDING_GOOD;
     doctor_say(d, "disk", level, text("%s: %s free (%.0f %%)", what, text_bytes(left), share),
-               level == FINDING_GOOD ? NULL : "PostgreSQL stops when pg_wal is full. Make room, or grow it.");
+               level == FINDING_GOOD ? NULL : "PostgreSQL stops when pg_wal is full. Free some disk space,"
+                                              " or enlarge the file system.");
 }
 
 static double now(void)
@@ -144,7 +146,8 @@ static void flushes(struct doctor *d, const char *what, const char *folder)
         text("%s: a write of 8 kB and its flush take %.1f ms, at worst %.1f (of %d)", what, ms[PROBES / 2],
              ms[PROBES - 1], PROBES),
         slow
-            ? "A quarter of the lease is the limit: votes and heartbeats wait for it. Give it a quicker disk."
+            ? "Votes and heartbeats wait for this disk, and the limit is a quarter of the lease. Use a "
+              "faster disk."
             : NULL);
 }
 
@@ -279,23 +282,24 @@ static void settings_failover(struct doctor *d, const json_t *a)
         databases += d->view.members[i].is_database;
     if (is(a, "wal_log_hints", "off") && is(a, "data_checksums", "off"))
         say(d, FINDING_WARN, "neither wal_log_hints nor data checksums are on",
-            "A former primary whose WAL diverged cannot be rewound and is cloned anew. pgmesh turns wal_log_hints on: "
-            "restart that PostgreSQL under it, or enable data checksums.");
+            "An old primary whose WAL has diverged cannot be rewound, and must be re-cloned. Restart "
+            "PostgreSQL under pgmesh, which turns wal_log_hints on, or enable data checksums.");
     if (!is(a, "wal_level", "replica") && !is(a, "wal_level", "logical"))
         say(d, FINDING_BAD, text("wal_level is %s", setting(a, "wal_level")),
-            "Nobody can follow. It must be replica.");
+            "Standbys cannot replicate from this server. Set it to replica.");
     if (is(a, "hot_standby", "off"))
         say(d, FINDING_BAD, "hot_standby is off",
             "A standby that answers nobody cannot be judged. Set it to on.");
     if (atoi(setting(a, "max_wal_senders")) < databases + 1)
         say(d, FINDING_BAD,
             text("max_wal_senders is %s for %d databases", setting(a, "max_wal_senders"), databases),
-            "Each standby needs one, a clone two more: at least the number of databases and 3.");
+            "Each standby needs one, and a clone needs two more. Set it to at least the number of database"
+            " servers plus 3.");
     if (atoi(setting(a, "max_replication_slots")) < databases)
         say(d, FINDING_BAD,
             text("max_replication_slots is %s for %d databases", setting(a, "max_replication_slots"),
                  databases),
-            "pgmesh keeps a slot for each other database.");
+            "pgmesh keeps a slot for every other database server.");
     if (*setting(a, "restore_command") != '\0')
         say(d, FINDING_NOTE, "restore_command is set",
             "A promotion asks it for the next segment and history file first: it must answer \"no such file\" at once.");
@@ -312,31 +316,32 @@ static void archive(struct doctor *d, const json_t *a)
     bool told = json_object_get(json_object_get(a, "settings"), "archive_command") != NULL;
     if (is(a, "archive_mode", "off"))
         say(d, FINDING_NOTE, "archive_mode is off",
-            "A failover is no backup: without an archive there is no restore to a point in time.");
+            "Failover does not replace backups. Point-in-time recovery requires a WAL archive.");
     else if (told && is(a, "archive_command", "") && is(a, "archive_library", ""))
         say(d, FINDING_BAD, "archive_mode is on, and there is no archive_command",
             "All WAL is kept until the disk is full. Set pg.archive_command, or pg.archive_mode = off.");
     else if (json_flag(archiver, "fails"))
         say(d, FINDING_BAD, text("archive_command fails for %s", json_text(archiver, "failed_wal")),
-            "PostgreSQL's log has its exit status, and what it said. Until it takes this file no later one is archived, "
-            "and pg_wal grows. It must take a file that the archive has already, when it is the same one.");
+            "See the PostgreSQL log for its exit status and output. Until this file is archived, no later "
+            "file is, and pg_wal grows. The command must succeed if the archive already has an identical "
+            "file.");
     else if (json_number(waits, "wait_s", 0) >= ARCHIVE_LATE_S)
         say(d, FINDING_BAD,
             text("%lld files of WAL wait for the archive, the first for %lld s",
                  json_number(waits, "files", 0), json_number(waits, "wait_s", 0)),
-            "archive_command hangs, or is slower than the server writes. pg_wal grows meanwhile.");
+            "archive_command hangs, or cannot keep up with the server. pg_wal grows meanwhile.");
     long long kept = json_number(waits, "kept_bytes", 0), bytes = json_number(waits, "bytes", 0);
     if (kept > 0 && bytes >= kept / 2)
         say(d, FINDING_BAD, text("%s of WAL wait for the archive, and standbys keep %s", text_bytes(bytes), text_bytes(kept)),
-            "What is older will be missing in the archive if this server is lost. Mend the archive, or raise "
-            "pg.max_slot_wal_keep_size on the standbys where their disks have room.");
+            "If this server is lost, older WAL will be missing in the archive. Fix archiving, or raise "
+            "pg.max_slot_wal_keep_size on standbys that have enough disk space.");
     const json_t *missing = json_object_get(waits, "missing");
     if (json_array_size(missing) == 2)
         say(d, FINDING_BAD,
             text("WAL from %s to %s is missing in the archive", json_string_value(json_array_get(missing, 0)),
                  json_string_value(json_array_get(missing, 1))),
-            "The former primary had not archived it, and no server has it. A restore of an older backup ends there: make "
-            "a base backup now.");
+            "The old primary had not archived it, and no server has it. A restore of an older backup stops"
+            " there, so make a base backup now.");
 }
 
 /* What may lose commits, or fill a disk. */
@@ -364,8 +369,8 @@ static void settings_data(struct doctor *d, const json_t *a)
         say(d, FINDING_WARN,
             text("synchronous_commit is %s%s%s%s%s", value,
                  *role == '\0' ? "" : " for role ", role, *database == '\0' ? "" : " in database ", database),
-            "Its commits are acknowledged without a standby: a failover loses the last ones. ALTER ... RESET "
-            "synchronous_commit, if that is not meant.");
+            "Its commits are acknowledged without a standby, so a failover loses the last ones. If that is"
+            " not intended, run ALTER ... RESET synchronous_commit.");
     }
     say_more(d, overrides, "roles and databases", "SELECT * FROM pg_db_role_setting lists them.");
     if (is(a, "max_slot_wal_keep_size", "-1"))
@@ -375,7 +380,8 @@ static void settings_data(struct doctor *d, const json_t *a)
         say(d, FINDING_WARN,
             text("at most %s MB of WAL are kept for a standby that is away",
                  setting(a, "max_slot_wal_keep_size")),
-            "A short absence then costs a clone. Raise pg.max_slot_wal_keep_size or pg.wal_keep_size.");
+            "A standby must then be re-cloned after a short absence. Raise pg.max_slot_wal_keep_size or "
+            "pg.wal_keep_size.");
     archive(d, a);
 }
 
@@ -395,12 +401,14 @@ static void settings_logical_slot(struct doctor *d, const json_t *a, const char 
         say(d, FINDING_WARN,
             text("logical replication slot \"%s\" does not go along when the primary changes", name),
             *setting(a, "sync_replication_slots") == '\0'
-                ? "PostgreSQL can do that from 17 on. Here its reader is to be set up anew then (docs/guides/logical-replication.md)."
-                : "Its reader is to be set up anew then, unless the slot is made with failover = true "
-                  "(docs/guides/logical-replication.md).");
+                ? "That requires PostgreSQL 17 or later. With this version, the subscriber must be set up "
+                  "again (docs/guides/logical-replication.md)."
+                : "The subscriber must then be set up again, unless the slot is created with failover = "
+                  "true (docs/guides/logical-replication.md).");
     else if (is(a, "sync_replication_slots", "off"))
         say(d, FINDING_WARN, text("logical replication slot \"%s\" is not copied to standbys", name),
-            "Set pg.wal_level = logical in node.conf on every database: pgmesh turns the rest on.");
+            "Set pg.wal_level = logical in node.conf on every database server. pgmesh enables the other "
+            "settings.");
 }
 
 /* Slots of others: what happens to them when the primary changes, and what one keeps that was left behind. */
@@ -412,7 +420,7 @@ static void settings_slots(struct doctor *d, const json_t *a)
     if (*json_text(a, "xmin_slots") != '\0')
         say(d, FINDING_WARN,
             text("replication slots of absent standbys hold VACUUM back: %s", json_text(a, "xmin_slots")),
-            "Start the standby. If it is gone for good, \"pgmesh member remove\" drops its slot.");
+            "Start the standby. If it is permanently lost, \"pgmesh member remove\" drops its slot.");
     json_array_foreach(json_object_get(a, "slots"), i, one)
     {
         const char *name = json_text(one, "name"), *kept = text_bytes(json_number(one, "bytes", 0));
@@ -432,7 +440,7 @@ static void settings_slots(struct doctor *d, const json_t *a)
         else
             say(d, FINDING_NOTE,
                 text("replication slot \"%s\" is on this server alone, and keeps %s of WAL", name, kept),
-                "Name it in \"slots\" on every database, and it is there after a change of primary, too.");
+                "To keep it after a change of primary, list it in \"slots\" on every database server.");
     }
 }
 
@@ -508,7 +516,7 @@ static void next_start(struct doctor *d)
     struct problem why = {0};
     const char *file = d->config.file;
     if (access(d->config.key_file, R_OK) != 0) {
-        say(d, FINDING_NOTE, "whether it would start again was not tried",
+        say(d, FINDING_NOTE, "could not check whether it would start again",
             "Run doctor as root, or as the member's user.");
         return;
     }
@@ -533,7 +541,8 @@ void doctor_postgres(struct doctor *d)
         say(d, FINDING_WARN,
             text("PostgreSQL does not answer psql as user %s at %s%s%s", d->config.user, d->config.socket_dir,
                  *why == '\0' ? "" : ": ", why),
-            "Is it running? Run as root or as that user; pg_hba must let it in over the socket.");
+            "Check that it is running, and run this command as root or as that user. pg_hba must allow the"
+            " user to connect over the socket.");
     else {
         doctor_settings(d, answer);
         doctor_sessions(d, answer);

@@ -12,8 +12,8 @@ void doctor_roster(struct doctor *d)
         return;
     long long free_bytes = json_number(answer, "free_bytes", LOW_BYTES); /* older members do not tell */
     if (free_bytes < LOW_BYTES)
-        doctor_say(
-            d, "member", FINDING_WARN, text("the roster has only %lld bytes left", free_bytes),
-            "A new member or person takes about 550 bytes, a parameter 170. Keys can always be revoked.");
+        doctor_say(d, "member", FINDING_WARN, text("the roster has only %lld bytes left", free_bytes),
+                   "A new member or operator takes about 550 bytes, and a parameter 170. Keys can always be "
+                   "revoked.");
     json_decref(answer);
 }

@@ -20,8 +20,8 @@ static void check_roles(struct doctor *d, const json_t *lame)
         const char *name = json_is_string(one) ? json_string_value(one) : "?";
         report_finding(
             d, FINDING_WARN, text("role %s cannot log in, or lacks rights that pgmesh gave it", name),
-            "The primary puts its roles right in each term, as the superuser over the socket. Its log says so where it "
-            "cannot (roles_failed).");
+            "The primary repairs its roles in each term, as the superuser over the socket. If it cannot, "
+            "it logs roles_failed.");
     }
 }
 
@@ -40,16 +40,16 @@ void doctor_sessions(struct doctor *d, const json_t *answer)
     check_roles(d, json_object_get(s, "lame"));
     if (!json_flag(s, "postgres"))
         report_finding(
-            d, FINDING_WARN, "there is no database \"postgres\" that takes connections",
-            "pgmesh works in template1 instead, and CREATE DATABASE fails while anybody does. Make it again: "
-            "CREATE DATABASE postgres TEMPLATE template0.");
+            d, FINDING_WARN, "there is no database \"postgres\" that accepts connections",
+            "pgmesh connects to template1 instead, which makes CREATE DATABASE fail. Re-create it: CREATE "
+            "DATABASE postgres TEMPLATE template0.");
     if (json_flag(s, "login"))
         report_finding(d, FINDING_NOTE, "an event trigger runs at each login",
-                       "On standbys one that writes shuts everybody out but pgmesh.");
+                       "On a standby, a login trigger that writes locks out everyone except pgmesh.");
     if (most > 0 && used * 10 >= most * 9)
         report_finding(
             d, FINDING_WARN, text("%lld of %lld connections are taken", used, most),
-            "After a failover all pools come back at once: together they must be smaller than max_connections.");
+            "After a failover, all pools reconnect at once. Their total size must be below max_connections.");
     if (d->counts[FINDING_WARN] + d->counts[FINDING_BAD] == before)
         report_finding(d, FINDING_GOOD, "pgmesh's own sessions get in", NULL);
 }

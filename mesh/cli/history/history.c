@@ -51,7 +51,8 @@ static void notice_missing(struct inspect *x, const char *self, unsigned long lo
                       text("the journal of %s holds nothing of %s %llu%s", self,
                            first == last ? "term" : "terms", first,
                            first == last ? "" : text(" to %llu", last)),
-                      "It begins later, or this member was down then. Ask another one with --control.");
+                      "The journal starts later, or this member was down at the time. Query another member"
+                      " with --control.");
 }
 
 int command_history(struct inspect *x)
@@ -84,11 +85,11 @@ int command_history(struct inspect *x)
     if (option == ARGS_STOP)
         return code;
     if (option == ARGS_WORD)
-        return usage(x, text("unexpected word \"%s\"", value), "\"history\" takes none.");
+        return usage(x, text("unexpected word \"%s\"", value), "\"history\" takes no arguments.");
     if (since != NULL && !orders)
         return usage(x, "--since works only with --orders", NULL);
     if (files.orders != NULL && (!orders || since != NULL))
-        return orders ? usage(x, "--since does not go with --verify", "All orders in the file are checked.")
+        return orders ? usage(x, "--since cannot be used with --verify", "All commands in the file are verified.")
                       : usage(x, "--verify works only with --orders", NULL);
     if (files.orders == NULL && (files.cluster != NULL || files.roster != NULL))
         return usage(x, "--cluster-file and --roster work only with --verify", NULL);

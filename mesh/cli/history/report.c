@@ -30,7 +30,7 @@ static void summary(const struct why *w, const struct why_measured *m)
     struct line phases;
     const char *at = json_text(w->answer, "at");
     fputs("| | |\n|---|---|\n", to);
-    row(to, "Date", *at == '\0' ? "not in the journal of the member asked" : at);
+    row(to, "Date", *at == '\0' ? "not in the journal of the member queried" : at);
     row(to, "What", why_kind(w));
     row(to, "Primary",
         dossier_takes_over(&w->dossier)
@@ -65,8 +65,8 @@ static void voters(const struct why *w)
     const struct justification *j = &w->dossier.certificate.proposal.why;
     FILE *to = w->x->out.to;
     fputs(
-        "\n## Who agreed, on which evidence\n\n| voter | verdict on the primary | its grant had been over for | signature |\n"
-        "|---|---|---|---|\n",
+        "\n## Who agreed, on which evidence\n\n| voter | verdict on the primary | lease grant expired for "
+        "| signature |\n|---|---|---|---|\n",
         to);
     for (int i = 0; i < j->n_promises; i++)
         fprintf(to, "| %s | %s | %s | %s |\n", why_name(w, j->promises[i].who),
@@ -124,8 +124,8 @@ void why_report(const struct why *w)
     if (sentence.n > 0)
         fprintf(to, "%s\n\n", sentence.s);
     summary(w, &m);
-    fputs("\n## Cause\n\n*(to be filled in: what happened to the former primary, and how that is known)*\n"
-          "\n## Resolution\n\n*(to be filled in: what was done by hand, if anything; what is to change)*\n",
+    fputs("\n## Cause\n\n*(to be filled in: what happened to the old primary, and how that is "
+          "known)*\n\n## Resolution\n\n*(to be filled in: any manual steps, and what should change)*\n",
           to);
     if (dossier_takes_over(&w->dossier)) {
         voters(w);

@@ -60,8 +60,9 @@ bool adopt_choose(struct adoption *a, const char *wanted, struct problem *err)
     }
     if (n == 0) {
         problem_fact(err, "there is no PostgreSQL on this host that could be adopted");
-        problem_detail(err, "Looked for were Debian's clusters in /etc/postgresql, and servers that run.");
-        return problem_hint(err, "Run this as root on the host of the database, or start it there.");
+        problem_detail(err, "pgmesh looked for Debian's clusters in /etc/postgresql, and for running "
+                            "servers.");
+        return problem_hint(err, "Run this as root on the database server's host, or start the server.");
     }
     problem_fact(err,
                  wanted ? "there is no PostgreSQL \"%s\" on this host"
@@ -191,8 +192,8 @@ static bool check_altered(const struct reading *r, struct problem *err)
                          count_needed(r, s->name));
         else
             continue;
-        problem_detail(err, "What it sets counts more than any file.");
-        return problem_hint(err, "Take it back, which needs no restart: ALTER SYSTEM RESET %s", s->name);
+        problem_detail(err, "ALTER SYSTEM overrides every configuration file.");
+        return problem_hint(err, "Reset it, which needs no restart: ALTER SYSTEM RESET %s", s->name);
     }
     return true;
 }
@@ -379,7 +380,7 @@ static bool take_data(struct reading *r, struct problem *err)
         return problem_detail(err, "The data of %s are in %s.", f->name, f->data);
     }
     if (version == 0)
-        return problem_fact(err, "\"%s\" is no data directory, or cannot be read", f->data);
+        return problem_fact(err, "\"%s\" is not a data directory, or cannot be read", f->data);
     if (version < INSTALLED_OLDEST) {
         problem_fact(err, "%s is PostgreSQL %d", f->name, version);
         return problem_hint(err, "pgmesh works with %d and newer: upgrade it first, by pg_upgrade.",

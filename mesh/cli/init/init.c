@@ -129,7 +129,7 @@ static bool take_lease_max(struct plan *p, const char *value, struct problem *er
     if (ms >= 100 && ms <= QUANTITY_MIN)
         return true;
     problem_fact(err, "--lease-max: \"%s\" is not possible", value);
-    return problem_detail(err, "A time from 100ms to 1min is wanted, with its unit: ms, s or min.");
+    return problem_detail(err, "Specify a time from 100ms to 1min, with the unit ms, s or min.");
 }
 
 static bool take_no_vote(struct plan *p, const char *value, struct problem *err)
@@ -272,7 +272,7 @@ static void print_text(struct inspect *x, const struct init *in, const struct ma
     if (in->dry_run) {
         for (int i = 0; i < p->n_members; i++)
             print_settings(&x->out, made->node_conf[i], p->members[i].name);
-        output_text(&x->out, 2, "Nothing was written. Without --dry-run the folders are made.");
+        output_text(&x->out, 2, "Nothing was written. Omit --dry-run to create the directories.");
         return;
     }
     if (!in->start)
@@ -281,7 +281,7 @@ static void print_text(struct inspect *x, const struct init *in, const struct ma
     output_text(&x->out, 2, "Keep \"%s/root.key\" offline: whoever has it%s can be any member.", p->out,
                 made->passphrase ? " and its passphrase" : "");
     output_text(&x->out, 2,
-                "Orders are signed with the key in \"%s/operator\"%s; pgmesh.conf there tells how.", p->out,
+                "Commands are signed with the key in \"%s/operator\"%s; see pgmesh.conf there.", p->out,
                 made->operator_passphrase ? ", under the same passphrase" : "");
 }
 
@@ -296,8 +296,8 @@ static int ask_passphrase(struct inspect *x, const struct init *in, struct passp
             &x->out, EXIT_USAGE,
             "a passphrase for the root key is wanted, and there is no terminal to ask at",
             "Whoever has the root key can be any member of the cluster.",
-            "Give a file with the passphrase, mode 0600: --passphrase-file FILE; or --open-root-key, for keys that "
-            "the modes of their files protect well enough.");
+            "Put the passphrase in a file with mode 0600, and use --passphrase-file FILE. If file "
+            "permissions are protection enough, use --open-root-key.");
     return secret_new(x,
                       text("%s/root.key%s", in->plan.out, in->open_operator_key ? "" : " and operator.key"),
                       in->passphrase_file, p, &problem)
@@ -352,7 +352,8 @@ static int start_again(struct inspect *x, struct init *in, const struct cluster 
     if (other)
         return output_fail(&x->out, EXIT_REFUSED,
                            text("in \"%s\" is cluster %s, with other members than those named here", p->out, c->name), NULL,
-                           text("To start that one: pgmesh init --start --out %s. To make another one: name another folder.",
+                           text("To start that cluster, run pgmesh init --start --out %s. To create a new "
+                                "one, choose another directory.",
                                 next_steps_quote(p->out)));
     return init_start_again(x, c, p->out, &in->door);
 }
@@ -388,11 +389,11 @@ int command_init(struct inspect *x)
         return usage(x, text("unexpected word \"%s\"", value),
                      "A member is given as --member NAME,ROLE,SITE,ADDRESS.");
     if (plan->out == NULL || *plan->out == '\0')
-        return usage(x, "no folder is named", "Give one with --out FOLDER.");
+        return usage(x, "no folder is named", "Specify one with --out FOLDER.");
     if (in.open_root_key && in.passphrase_file != NULL)
         return usage(x, "--open-root-key and --passphrase-file exclude each other", NULL);
     if (in.start && x->out.json)
-        return usage(x, "--start speaks to people, not JSON", "Without it the folders are made, and told as JSON.");
+        return usage(x, "--start cannot be used with --output json", "Omit --start to create the directories and get the result as JSON.");
     snprintf(out, sizeof out, "%s", plan->out);
     for (size_t n = strlen(out); n > 1 && out[n - 1] == '/'; n--)
         out[n - 1] = '\0';

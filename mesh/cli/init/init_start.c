@@ -46,9 +46,8 @@ int init_start_prepare(struct inspect *x, const struct cluster *c, struct door *
     if (code != EXIT_OK)
         return code;
     if (own == NULL)
-        return output_fail(
-            &x->out, EXIT_REFUSED, "none of the members is at an address of this host", NULL,
-            "Run this on the host of one of them; or without --start, which makes the folders alone.");
+        return output_fail(&x->out, EXIT_REFUSED, "none of the members is at an address of this host", NULL,
+                           "Run this on a member's host, or omit --start to create only the directories.");
     return join_server_open(d, &own->mesh[0], &err) ? EXIT_OK : output_problem(&x->out, EXIT_REFUSED, &err);
 }
 
@@ -81,9 +80,11 @@ static void tell_rest(struct output *out, const struct cluster *c, const char *f
             snprintf(own[i], sizeof own[i], "%s", folder_of(folder, &c->members[i]));
             rest[n++] = (struct next_folder){own[i], &c->members[i].mesh[0]};
         }
-    output_text(out, 0, "To go on waiting, with a new line for the other hosts: pgmesh init --start --out %s",
+    output_text(out, 0,
+                "To resume waiting, with a new token for the other hosts: pgmesh init --start "
+                "--out %s",
                 next_steps_quote(folder));
-    output_text(out, 0, "Or copy the folders that are left:");
+    output_text(out, 0, "Or copy the remaining directories:");
     output_blank(out);
     next_steps_tell(out, rest, n);
 }
@@ -130,8 +131,8 @@ int init_start_again(struct inspect *x, const struct cluster *c, const char *out
         left += is_left(out, &c->members[i]);
     if (left == 0)
         return output_fail(&x->out, EXIT_REFUSED, text("cluster %s was made in \"%s\" already", c->name, out),
-                           "Every member has taken its folder from there.",
-                           "For a new cluster name another folder: --out FOLDER.");
+                           "Every member has already fetched its directory from there.",
+                           "For a new cluster, choose another directory with --out FOLDER.");
     int code = init_start_prepare(x, c, d);
     if (code != EXIT_OK)
         return code;

@@ -18,7 +18,8 @@ static int judge(const struct run *r, const char *url, struct problem *err)
         problem_fact(err, "the program curl is not installed");
         problem_hint(
             err,
-            "Install it (apt-get install curl); or take the folder here by hand: \"pgmesh member add\".");
+            "Install it (apt-get install curl), or create the directory with \"pgmesh member add\" and "
+            "copy it here.");
         return FETCH_IMPOSSIBLE;
     }
     if (r->status != 0 || r->output.lost > 0 || code < 100) {
@@ -27,8 +28,8 @@ static int judge(const struct run *r, const char *url, struct problem *err)
             problem_detail(err, "%.*s", (int)strcspn(r->errors.at, "\n"), r->errors.at);
         problem_hint(
             err,
-            "There pgmesh-http must run beside the member that holds the invitation, and listen for this "
-            "host (http_listen).");
+            "pgmesh-http must be running next to the member that holds the invitation, on an address that "
+            "this host can reach (http_listen).");
         return 0;
     }
     *last = '\0';

@@ -84,10 +84,11 @@ json_t *join_client_call(const struct address *at, const json_t *request, unsign
     json_t *answer = send_line(fd, request) ? read_answer(fd) : NULL;
     close(fd);
     if (answer == NULL) {
-        problem_fact(err, "what listens at %s hands out no folders", address_print(shown, at));
+        problem_fact(err, "the server at %s did not answer the join request", address_print(shown, at));
         problem_hint(
             err,
-            "Is the command that printed the token still running there? It ends when all hosts have joined.");
+            "Check that the command that printed the token is still running there. It exits when all hosts"
+            " have joined.");
     }
     return answer;
 }

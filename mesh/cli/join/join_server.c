@@ -49,7 +49,8 @@ bool join_server_open(struct door *d, const struct address *at, struct problem *
     join_server_close(d);
     return problem_hint(err,
                         error == EADDRINUSE
-                            ? "Does a member run there already? Without --start only the folders are made."
+                            ? "Check whether a member is already running there. Without --start, only the "
+                              "directories are created."
                             : "It must be an address of this host.");
 }
 
@@ -70,7 +71,7 @@ void join_server_tell(struct output *out, const struct door *d, const struct add
     fprintf(out->to, "\n    pgmesh join %s@%s\n\n", token, address_print(shown, at));
     output_text(
         out, 0,
-        "Whoever has this line can take that place until the host has joined. This command waits for it.");
+        "Anyone with this token can join in that host's place until it has joined. Waiting for it now.");
     output_blank(out);
     keys_wipe(token, sizeof token);
 }
@@ -126,7 +127,7 @@ static json_t *send_bundle(struct door *d, struct door_guest *g, const uint8_t t
         return answer;
     const char *why = err.fact[0] != '\0' ? err.fact : "out of memory";
     output_notice(out, text("%s cannot be given its folder: %s", g->name, why),
-                  "Ctrl-C ends the wait, and tells how to copy what is left.");
+                  "Press Ctrl-C to stop waiting and see how to copy the remaining directories.");
     return build_refusal(why);
 }
 
@@ -166,7 +167,7 @@ json_t *join_server_answer(struct door *d, const json_t *request, const char *fr
     if (g->gone || done || (g->given && !same && strcmp(g->from, from) != 0)) {
         output_notice(
             out, text("%s asked for the folder of %s, which %s has had", from, g->name, g->from),
-            "Two have the token. If one of them is a stranger, stop here and make the cluster anew.");
+            "Two hosts have the token. If one of them is not yours, stop here and create the cluster again.");
         return build_refusal("another host has had that folder");
     }
     return send_bundle(d, g, taker, from, out);

@@ -43,7 +43,8 @@ static int get_token(struct joining *g)
     struct problem err = {0};
     if (g->j->token_file == NULL && !secret_has_terminal())
         return usage(x, "the token is wanted, and there is no terminal to ask at",
-                     "Give a file with it, mode 0600: --token-file FILE (fd:N: an open descriptor).");
+                     "Put the token in a file with mode 0600, and use --token-file FILE (or fd:N for an "
+                     "open descriptor).");
     bool good = secret_line("Token: ", g->j->token_file, &line, &err) &&
                 invite_token_read(&g->token, line.text, &err);
     keys_wipe(&line, sizeof line);
@@ -96,7 +97,8 @@ static int refused(struct joining *g, int status, const json_t *answer)
     if (*json_text(error, "message") == '\0')
         return output_fail(&g->x->out, EXIT_REFUSED,
                            text("%s answers with %d, not as pgmesh-http does", g->j->from, status), NULL,
-                           "Is it the address of pgmesh-http, and as new as this program?");
+                           "Check that this is the address of pgmesh-http, and that it runs the same "
+                           "version as this command.");
     return output_fail(&g->x->out, status == 503 ? EXIT_NO_CONTACT : EXIT_REFUSED,
                        json_text(error, "message"), *detail ? detail : NULL, *hint ? hint : NULL);
 }
@@ -115,7 +117,8 @@ static int open_answer(struct joining *g, const json_t *answer)
     return good ? EXIT_OK
                 : output_fail(&g->x->out, EXIT_OTHER_CLUSTER, "what came is not closed by this token",
                               "It was changed on its way, or is somebody else's.",
-                              "Tell whoever invited this host: pgmesh member remove NAME --root-key FILE.");
+                              "Ask whoever invited this host to run pgmesh member remove NAME --root-key "
+                              "FILE.");
 }
 
 static int fetch_folder(struct joining *g)
@@ -158,8 +161,8 @@ static int write_folder(struct joining *g)
 {
     struct problem err = {0};
     if (g->j->out == NULL && !cluster_name_valid(g->member))
-        return output_fail(&g->x->out, EXIT_REFUSED, "the folder has no name", NULL,
-                           "Name one: --out FOLDER.");
+        return output_fail(&g->x->out, EXIT_REFUSED, "the member directory has no name", NULL,
+                           "Specify one with --out FOLDER.");
     snprintf(g->out, sizeof g->out, "%s", g->j->out ? g->j->out : g->member);
     return make_target_free(g->out, &err) && make_in_one_move(g->out, fill, &g, &err)
                ? EXIT_OK
@@ -207,7 +210,8 @@ int join_by_token(struct inspect *x, const struct join *j)
         strlen(j->from) > URL_MAX || strcspn(j->from, " \t\r\n") != strlen(j->from))
         return usage(
             x, text("\"%.100s\" is no address to ask at", j->from),
-            "It is that of pgmesh-http on the host of the member that holds the invitation: --from http://10.0.1.1:8008");
+            "Specify the URL of pgmesh-http on the member that holds the invitation, such as --from "
+            "http://10.0.1.1:8008");
     if (j->out != NULL && !make_target_free(j->out, &err))
         return output_problem(&x->out, EXIT_REFUSED, &err);
     keys_begin();
@@ -253,7 +257,7 @@ static int choose_member(struct joining *g, const json_t *answer)
                ? EXIT_OK
                : output_fail(&g->x->out, EXIT_UNKNOWN, "no member that waits has an address of this host",
                              names[0] ? text("Those that wait are %s.", names) : "All have joined.",
-                             names[0] ? "If it is one of them, name it: --member NAME" : NULL);
+                             names[0] ? "If this host is one of them, specify it with --member NAME." : NULL);
 }
 
 static int ask_door(struct joining *g, const struct address *at, const uint8_t taker[static HASH_SIZE],
@@ -277,7 +281,8 @@ static int ask_door(struct joining *g, const struct address *at, const uint8_t t
     const char *error = json_text(*answer, "error");
     return *error == '\0' ? EXIT_OK
                           : output_fail(&g->x->out, EXIT_REFUSED, error, NULL,
-                                        "\"pgmesh init --start\" on the first host tells who has joined.");
+                                        "\"pgmesh init --start\" on the first host shows which members "
+                                        "have joined.");
 }
 
 static int join_at_door(struct joining *g, const struct address *at)
@@ -307,7 +312,8 @@ static int join_at_door(struct joining *g, const struct address *at)
         output_notice(
             &g->x->out, text("the first host was not told that \"%s\" is here", g->out),
             text(
-                "If it says that %s has joined: pgmesh-member add %s --start. Else remove the folder, and join again.",
+                "If it shows that %s has joined, run pgmesh-member add %s --start. Otherwise remove the "
+                "directory and join again.",
                 g->member, g->out));
     if (code != EXIT_OK)
         return code;
@@ -328,7 +334,8 @@ int join_by_word(struct inspect *x, const struct join *j, char *word)
     g = (struct joining){.x = x, .j = j};
     if (place == NULL || !address_parse(&at, place + 1, strlen(place + 1), true))
         return usage(x, "that is not what \"pgmesh init --start\" prints for the other hosts",
-                     "It is TOKEN@ADDRESS. With a token of \"pgmesh member invite\" say where to fetch: --from URL.");
+                     "Use TOKEN@ADDRESS, as printed by \"pgmesh init --start\". For a token from \"pgmesh "
+                     "member invite\", use --from URL.");
     *place = '\0';
     keys_begin();
     bool good = invite_token_read(&g.token, bare, &err);

@@ -39,9 +39,9 @@ enum { PARTS = sizeof parts / sizeof parts[0] };
 static bool append(uint8_t *to, size_t *n, const void *bytes, size_t more, struct problem *err)
 {
     if (more > INVITE_PARCEL_MAX - *n) {
-        problem_fact(err, "the folder is too large to be fetched by a token");
-        problem_detail(err, "At most %d bytes are.", INVITE_PARCEL_MAX);
-        return problem_hint(err, "Make it with \"pgmesh member add --out FOLDER\", and copy it.");
+        problem_fact(err, "the member directory is too large to be fetched with a token");
+        problem_detail(err, "The maximum is %d bytes.", INVITE_PARCEL_MAX);
+        return problem_hint(err, "Create it with \"pgmesh member add --out FOLDER\", and copy it.");
     }
     memcpy(to + *n, bytes, more);
     *n += more;
@@ -105,7 +105,7 @@ static long take_head(const uint8_t **at, size_t *left, const struct part *p)
 static bool is_damaged(struct problem *err)
 {
     problem_fact(err, "the folder that came is not one that this program reads");
-    return problem_hint(err, "Is the program where the token was made newer than this one?");
+    return problem_hint(err, "Check whether the token was created by a newer version of pgmesh.");
 }
 
 bool parcel_unpack(const char *folder, const uint8_t *bytes, size_t n, struct problem *err)

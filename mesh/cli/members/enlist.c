@@ -34,14 +34,14 @@ static int check_new(struct order *o, const struct plan_member *m)
     struct cluster_member at = {0};
     struct problem err = {0};
     if (o->cluster.n == MEMBERS_MAX)
-        return output_fail(&o->x->out, EXIT_REFUSED, "the cluster has as many members as it may have",
-                           text("%d were ever in it, those revoked included.", o->cluster.n), NULL);
+        return output_fail(&o->x->out, EXIT_REFUSED, "the cluster has reached the maximum number of members",
+                           text("It has had %d members, including revoked ones.", o->cluster.n), NULL);
     for (int i = 0; i < o->cluster.n; i++) {
         const struct cluster_member *k = &o->cluster.members[i];
         if (strcmp(k->member.name, m->name) == 0)
             return output_fail(
                 &o->x->out, EXIT_REFUSED, text("there is a member named \"%s\" already", m->name),
-                k->member.revoked ? "It was revoked; names are not used twice." : NULL, "Take another name.");
+                k->member.revoked ? "It was revoked; names are not used twice." : NULL, "Choose another name.");
     }
     snprintf(at.member.name, sizeof at.member.name, "%s", m->name);
     make_addresses(&at, m);
@@ -80,7 +80,8 @@ static int read_record(struct order *o, json_t *answer, struct certificate *cert
         memcmp(cert->proposal.record.nonce, o->cluster.first.nonce, sizeof o->cluster.first.nonce) == 0)
         return EXIT_OK;
     return output_fail(&o->x->out, EXIT_REFUSED, "the member does not tell the record in force",
-                       "A new member begins with it.", "Is the member older than this program?");
+                       "A new member needs that state to start.", "Check that the member runs the same pgmesh version"
+                                                       " as this command.");
 }
 
 static void tell_next(struct order *o, const struct plan *p, bool elsewhere)
@@ -103,7 +104,7 @@ static void tell_next(struct order *o, const struct plan *p, bool elsewhere)
     else
         next_steps_tell(out, &(struct next_folder){p->out, &m->mesh[0]}, 1);
     if (m->role != ROLE_OBSERVER)
-        output_text(out, 2, "When \"pgmesh status\" calls it up, it may vote: pgmesh member vote %s on",
+        output_text(out, 2, "When \"pgmesh status\" shows it as up, give it a vote: pgmesh member vote %s on",
                     m->name);
 }
 
@@ -131,7 +132,8 @@ static char *read_pass(const struct enlist *e, enum role role, size_t *n, struct
     if (e->like.folder != NULL)
         return inherit_read_pass(&e->like, role, n, err);
     problem_fact(err, "a %s needs the passwords of the mesh", cluster_role_name(role));
-    problem_hint(err, "Name the folder of another database with --like FOLDER: its pg.pass is copied.");
+    problem_hint(err, "Specify the directory of another database server with --like FOLDER, to copy its "
+                      "pg.pass.");
     return NULL;
 }
 
@@ -157,7 +159,7 @@ static void tell_certificate(struct output *out, const struct enlist *e)
         plan_value(&e->plan, m, option) != NULL)
         return;
     output_notice(out, text("%s has no certificate yet, and the other databases ask for one", m->name),
-                  text("Before the start name its own in the member's node.conf, with the key: %s and %s.", option,
+                  text("Before you start it, set its own certificate and key in its node.conf: %s and %s.", option,
                        by_certificate ? "pg_tls_key" : "pg.ssl_key_file"));
 }
 
@@ -171,7 +173,7 @@ static void tell_secrets(struct output *out, const struct enlist *e)
             output_notice(
                 out,
                 text("the folder of %s has no %s, which holds a secret", m->name, beside_rows[kind].file),
-                text("Make that file in the folder on the new host; %s has one.", e->like.settings.member));
+                text("Create that file in the member directory on the new host; %s has one.", e->like.settings.member));
 }
 
 static int enlist(struct order *o, struct enlist *e, struct made *made, const struct key *root)
@@ -319,7 +321,8 @@ int enlist_member(struct order *o, struct enlist *e)
     struct problem err = {0};
     struct inspect *x = o->x;
     if (e->plan.out == NULL)
-        return usage(x, "no folder is named", "The new member's folder is made there: --out FOLDER.");
+        return usage(x, "no folder is named", "Specify where to create the new member's directory with "
+                                              "--out FOLDER.");
     e->plan.cluster = "";
     if (!inherit_take_settings(&e->like, &e->plan, &err) || !plan_check_one(&e->plan, &err))
         return output_problem(&x->out, EXIT_USAGE, &err);

@@ -107,7 +107,7 @@ static int list_hosts(struct inspect *x, const struct hosts_asked *a)
         return usage(x, text("--after: \"%s\" is no number", a->after), NULL);
     if (a->state && text_choice("none|connected|connecting|stalled", a->state) < 0)
         return usage(x, text("\"%s\" is no state of a host", a->state),
-                     "It is connected, stalled, connecting or none.");
+                     "Valid states are connected, stalled, connecting and none.");
     int code = find_relay(&client, x);
     if (code != EXIT_OK)
         return code;
@@ -120,7 +120,7 @@ static int list_hosts(struct inspect *x, const struct hosts_asked *a)
     if (code == EXIT_NO_CONTACT)
         return output_fail(
             &x->out, code, "no relay for application hosts answers here",
-            "Hosts are known by name to the relay that they are connected to, and to nobody else.",
+            "Only the relay to which a host is connected knows its name.",
             "Ask on a host where pgmesh-relay@MEMBER runs, beside a witness or an observer. \"pgmesh status\" has "
             "the sums of all relays.");
     return code == EXIT_OK ? tell_hosts(x, a, answer)
@@ -191,7 +191,8 @@ int command_hosts(struct inspect *x)
     if (option == ARGS_WORD || (n > 0 && !key && !join && !forget))
         return usage(
             x, "this is not understood",
-            "It is \"hosts\", \"hosts key --site SITE\", \"hosts relay off\" or, on an application host, \"hosts join LINE\".");
+            "Use \"hosts\", \"hosts key --site SITE\", \"hosts relay off\" or, on an application host, "
+            "\"hosts join LINE\".");
     if ((!key && (a.new_key || a.revoke_former)) || (!join && (a.out || a.n_set > 0)) ||
         (n > 0 && (a.state || a.after)) || (join && a.site))
         return usage(x, "these options do not belong together", NULL);

@@ -202,7 +202,7 @@ static int check_options(struct joining *j)
 {
     for (int i = 0; i < j->a->n_set; i++)
         if (strchr(j->a->set[i], '=') == NULL || strchr(j->a->set[i], '\n') != NULL)
-            return usage(j->x, text("--set %s: no value", j->a->set[i]), "It is written --set OPTION=VALUE.");
+            return usage(j->x, text("--set %s: no value", j->a->set[i]), "Use --set OPTION=VALUE.");
     return EXIT_OK;
 }
 
@@ -211,7 +211,8 @@ static int check_options(struct joining *j)
 static bool set_owner(const struct joining *j, const char *path, struct problem *err)
 {
     return !j->installed || lchown(path, j->user->pw_uid, j->user->pw_gid) == 0 ||
-           problem_fact(err, "cannot give \"%s\" to user %s: %s", path, j->user->pw_name, strerror(errno));
+           problem_fact(err, "could not change the owner of \"%s\" to %s: %s", path, j->user->pw_name,
+                        strerror(errno));
 }
 
 static bool write_files(const struct joining *j, const char *folder, struct problem *err)
@@ -232,7 +233,7 @@ static bool write_state(const struct joining *j, const char *folder, struct prob
 {
     char state[FILE_PATH_SIZE], var[FILE_PATH_SIZE];
     if (!file_path(state, folder, "state") || !file_path(var, HOSTS_VAR, j->door.name))
-        return problem_fact(err, "the path of the folder is too long");
+        return problem_fact(err, "the directory path is too long");
     bool good = j->installed ? make_folder("/var/lib/pgmesh") && make_folder(HOSTS_VAR) && make_folder(var) &&
                                    symlink(var, state) == 0
                              : make_folder(state);
@@ -262,8 +263,9 @@ static int judge_former(struct joining *j)
     return same ? EXIT_OK
                 : output_fail(&j->x->out, EXIT_OTHER_CLUSTER,
                               text("this host follows another cluster \"%s\" already", j->door.name),
-                              "Two clusters may have one name; their ids differ.",
-                              text("If that one is gone: rm -r %s%s%s, then give the command again.",
+                              "Clusters with the same name have different IDs.",
+                              text("If that cluster no longer exists, run rm -r %s%s%s, and then this "
+                                   "command again.",
                                    j->folder, j->installed ? " " HOSTS_VAR "/" : "",
                                    j->installed ? j->door.name : ""));
 }
@@ -299,7 +301,7 @@ static int find_service(struct joining *j)
     char said[1024];
     if (geteuid() != 0)
         return output_fail(&j->x->out, EXIT_PERMISSION, "only root may install a service", NULL,
-                           "Run this as root; or, for a folder alone, name it: --out FOLDER");
+                           "Run this as root, or use --out FOLDER to create only the directory.");
     j->user = getpwnam("pgmesh");
     if (j->user == NULL || !call_tool("pgmesh-hosts", (const char *const[]){"--version", NULL}, said))
         return output_fail(&j->x->out, EXIT_REFUSED, "the program pgmesh-hosts is not installed", NULL,
@@ -321,7 +323,7 @@ static int start_service(struct joining *j)
         return EXIT_OK;
     return output_fail(
         &j->x->out, EXIT_REFUSED, text("%s could not be started", service), *said ? said : NULL,
-        text("The folder \"%s\" is complete. \"journalctl -u pgmesh-hosts\" tells more.", j->folder));
+        text("The directory \"%s\" is complete. See \"journalctl -u pgmesh-hosts\".", j->folder));
 }
 
 /* Has a relay let us in, and told who the members are? */
@@ -361,9 +363,9 @@ static int await_relay(struct joining *j)
               : output_fail(
                     &j->x->out, EXIT_NO_CONTACT, "no relay has let this host in yet",
                     text("It goes on trying: %s.", names),
-                    text(
-                        "Is the line outdated? \"pgmesh hosts key --site %s\" prints the present one. Or does a firewall stand between?",
-                        j->door.site));
+                    text("Check that the token is current (\"pgmesh hosts key --site %s\" prints it), and "
+                         "that no firewall blocks the relay.",
+                         j->door.site));
 }
 
 /* Whom "pgmesh where" asks on this host, if nobody has said so yet. */

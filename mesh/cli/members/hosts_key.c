@@ -119,7 +119,7 @@ static int check_person(struct order *o)
         return EXIT_OK;
     return output_fail(&o->x->out, EXIT_PERMISSION,
                        text("permission denied: %s is not an admin", o->who->member.name),
-                       "The key that lets application hosts in takes an admin.",
+                       "Only an admin can manage the keys of application hosts.",
                        "\"pgmesh operator list\" shows who may what.");
 }
 
@@ -137,20 +137,21 @@ static int check_new_site(const struct site_key *k, const struct hosts_asked *a)
     struct output *out = &k->o->x->out;
     if (a->revoke_former && !a->new_key)
         return output_fail(out, EXIT_REFUSED, text("hosts of %s have no key that could be ended", a->site),
-                           NULL, "Is the site spelled as in \"pgmesh status\"?");
+                           NULL, "Check the spelling of the site in \"pgmesh status\".");
     if (k->n_sites == HOST_SITES_MAX)
         return output_fail(
             out, EXIT_REFUSED,
             text("hosts of %d sites have keys, and there is room for no other site", HOST_SITES_MAX), NULL,
-            "Hosts of several sites can join by the line of one. \"pgmesh status\" then counts them there.");
+            "Hosts of several sites can share one site's token. \"pgmesh status\" then counts them in that"
+            " site.");
     if (a->new_key || has_site(&k->o->cluster, a->site))
         return EXIT_OK;
     return output_fail(
         out, EXIT_REFUSED, text("no member of the cluster is in site %s", a->site),
-        text("There is room for %d sites, and none is ever removed.", HOST_SITES_MAX),
-        text(
-            "Is it spelled as in \"pgmesh members\"? If there are hosts alone: pgmesh hosts key --site %s --new",
-            a->site));
+        text("The maximum is %d sites, and a site cannot be removed.", HOST_SITES_MAX),
+        text("Check the spelling in \"pgmesh members\". For a site with only application hosts, run pgmesh "
+             "hosts key --site %s --new",
+             a->site));
 }
 
 /* Makes what is asked for, or is missing; *changed: members must hear of it. */
@@ -171,8 +172,8 @@ static int update_site_key(struct site_key *k, const struct hosts_asked *a, bool
         return EXIT_OK;
     return output_fail(
         out, EXIT_PERMISSION, text("the key of the hosts of %s was made by another admin", k->door.site),
-        "It is derived from that admin's own key, and kept nowhere.",
-        text("Let %s print the line, or make another key: pgmesh hosts key --site %s --new",
+        "It is derived from that admin's own key, and is not stored anywhere.",
+        text("Ask %s to print the token, or create a new key: pgmesh hosts key --site %s --new",
              k->door.who == MEMBER_NONE ? "them" : cluster_member_name(&k->o->cluster, k->door.who),
              k->door.site));
 }
@@ -205,7 +206,7 @@ int hosts_key(struct inspect *x, const struct hosts_asked *a)
         return usage(x, "--site is wanted", "All hosts of a site have one key: pgmesh hosts key --site fra");
     if (!cluster_name_valid(a->site))
         return usage(x, text("\"%s\" is no name of a site", a->site),
-                     "It has small letters, digits, - and _, and begins with a letter.");
+                     "A site name has lower-case letters, digits, - and _, and starts with a letter.");
     int code = order_open(&order, x);
     if (code != EXIT_OK)
         return code;

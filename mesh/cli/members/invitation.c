@@ -21,7 +21,7 @@ bool invitation_valid(struct invitation *v, const char *value, struct problem *e
     if (v->valid_s >= INVITATION_VALID_MIN_S && v->valid_s <= INVITE_VALID_MAX_S)
         return true;
     problem_fact(err, "--valid: \"%s\" is not possible", value);
-    return problem_detail(err, "A time from 1min to 7d is wanted, with its unit: min, h or d.");
+    return problem_detail(err, "Specify a time from 1min to 7d, with the unit min, h or d.");
 }
 
 /* ---- made, and left with a member ------------------------------------------------------------------------------------ */
@@ -218,8 +218,8 @@ static int find_waiting(struct order *o, const char *name, uint8_t id[static HAS
             output_fail(&o->x->out, EXIT_UNKNOWN,
                         text("no token of \"%s\" waits at %s", name, json_text(answer, "member")),
                         "An invitation stands with the member that was asked when it was made.",
-                        "\"pgmesh member invite --list\" tells of those here; one that was used is ended by "
-                        "\"pgmesh member remove NAME --root-key FILE\".");
+                        "\"pgmesh member invite --list\" lists those on this member. If the token has been"
+                        " used, run \"pgmesh member remove NAME --root-key FILE\".");
     json_decref(answer);
     return code;
 }
@@ -241,8 +241,8 @@ int invitation_withdraw(struct order *o, struct inspect *x, const char *name, co
         output_json(&x->out, json_pack("{s:s,s:s,s:s}", "cluster", o->cluster.name, "command", "member",
                                        "member", name));
     if (code == EXIT_OK) {
-        output_tone(&x->out, TONE_GOOD, 2, "the token of %s is good for nothing any more", name);
-        output_text(&x->out, 2, "It is a member still: pgmesh member remove %s --root-key FILE", name);
+        output_tone(&x->out, TONE_GOOD, 2, "the token of %s is no longer valid", name);
+        output_text(&x->out, 2, "It is still a member. To remove it: pgmesh member remove %s --root-key FILE", name);
     }
     order_close(o);
     return code;

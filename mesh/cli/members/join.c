@@ -48,10 +48,12 @@ static int make_request(struct inspect *x, const char *path, const char *request
         return refuse(x, &err);
     if (x->out.json)
         output_json(&x->out, json_pack("{s:s,s:s,s:s}", "command", "join", "key", hex, "request", request));
-    output_tone(&x->out, TONE_GOOD, 2, "the key is in \"%s\" and stays here; what it asks for is in \"%s\"",
+    output_tone(&x->out, TONE_GOOD, 2, "the key is in \"%s\" and stays here; the signing request is in "
+                                       "\"%s\"",
                 path, request);
     output_text(&x->out, 2,
-                "Where the root key is: pgmesh member add SPEC --sign %s --root-key FILE --out FOLDER",
+                "On the host with the root key: pgmesh member add SPEC --sign %s --root-key FILE --out "
+                "FOLDER",
                 request);
     return EXIT_OK;
 }
@@ -68,7 +70,8 @@ static const struct cluster_member *certified(const char *folder, const struct k
         if (memcmp(c->members[i].member.key, key->public, KEY_SIZE) == 0)
             return &c->members[i];
     problem_fact(err, "nobody in \"%s\" is certified for this key", folder);
-    problem_hint(err, "The folder was made for another request: \"member add --sign\" with this host's.");
+    problem_hint(err, "The directory was created for another request. Run \"member add --sign\" with this "
+                      "host's request.");
     return NULL;
 }
 
@@ -83,7 +86,7 @@ static bool open_pass(const char *folder, const struct key *key, struct problem 
     if (hex == NULL)
         return false;
     bool good = keys_open_sealed(pass, &opened, hex, strcspn(hex, " \t\r\n"), key) ||
-                problem_fact(err, "\"%s\" is not for this key, or was changed", path);
+                problem_fact(err, "\"%s\" was encrypted for another key, or has been modified", path);
     good = good && file_replace(text("%s/pg.pass", folder), pass, opened, 0600, err);
     keys_wipe(pass, sizeof pass);
     free(hex);
@@ -113,7 +116,7 @@ static int complete(struct inspect *x, const char *path, const char *folder)
                                        "member", m->member.name, "folder", folder, "root", root));
     output_tone(&x->out, TONE_GOOD, 2, "\"%s\" is complete: %s, %s of cluster %s", folder, m->member.name,
                 cluster_role_name(m->member.role), c.name);
-    output_text(&x->out, 2, "Root key of the cluster: %.16s. Is it the one that \"member add\" showed?",
+    output_text(&x->out, 2, "Root key of the cluster: %.16s. Check that \"member add\" showed the same one.",
                 root);
     return EXIT_OK;
 }
@@ -141,7 +144,7 @@ int command_join(struct inspect *x)
         return code;
     if (option == ARGS_WORD)
         return usage(x, "there is a word too many",
-                     "TOKEN@ADDRESS is one word."); /* it may be half a token */
+                     "TOKEN@ADDRESS must be a single argument."); /* it may be half a token */
     if (word != NULL && (path || request || folder || token.from || token.token_file || token.ca_file))
         return usage(x, "with TOKEN@ADDRESS only --member and --out are possible", NULL);
     if (word != NULL)
@@ -154,7 +157,8 @@ int command_join(struct inspect *x)
     if (token.from != NULL)
         return usage(x, "--from takes none of --key, --request and --folder", NULL);
     if (token.token_file != NULL || token.ca_file != NULL || token.out != NULL || token.start)
-        return usage(x, "--from is wanted", "It says where the folder is fetched with the token.");
+        return usage(x, "--from is wanted", "It specifies the URL from which the token fetches the member "
+                                            "directory.");
     if (path == NULL || (request == NULL) == (folder == NULL))
         return usage(x, "--key and one of --request and --folder are wanted",
                      "Or, with a token, --from URL.");

@@ -25,7 +25,7 @@ static bool make_shelter(char path[static FILE_PATH_SIZE], struct problem *err)
         if (mkdtemp(path) != NULL)
             return true;
     }
-    return problem_fact(err, "cannot make a folder in /dev/shm or /tmp");
+    return problem_fact(err, "could not create a directory in /dev/shm or /tmp");
 }
 
 /* All of "member invite SPEC", with a folder of its own that does not outlast it. */
@@ -38,7 +38,8 @@ static int invitation_give(struct order *o, struct enlist *e)
     if (e->plan.out != NULL || e->sign != NULL)
         return usage(
             x, text("\"invite\" takes no --%s", e->sign ? "sign" : "out"),
-            "The folder waits with the member that is asked, closed by the token; \"add\" makes one here.");
+            "\"invite\" stores the directory on a member, encrypted with the token. Use \"add\" to create "
+            "it here.");
     if (e->invitation.token_file != NULL && access(e->invitation.token_file, F_OK) == 0)
         return output_fail(&x->out, EXIT_REFUSED, text("\"%s\" exists", e->invitation.token_file), NULL,
                            "Name another file for the token.");
@@ -92,9 +93,9 @@ int command_durability(struct inspect *x)
         return order_execute(&order, levels[i].kind, text("make durability %s", levels[i].word), MEMBER_NONE);
     }
     if (n > 0 && strcmp(word[0], "sites") == 0)
-        return usage(x, "commits are on 1 or 2 sites", "pgmesh durability sites 1|2");
-    return usage(x, n == 1 ? text("\"%s\" is no durability", word[0]) : "one durability is wanted",
-                 "It is one of async, sync and strict; or \"sites 1|2\".");
+        return usage(x, "the number of sites must be 1 or 2", "pgmesh durability sites 1|2");
+    return usage(x, n == 1 ? text("\"%s\" is no durability", word[0]) : "exactly one durability mode is required",
+                 "Specify async, sync, strict or \"sites 1|2\".");
 }
 
 static int on_member(struct inspect *x, const char *name, enum command_kind kind, const char *deed)
@@ -211,10 +212,10 @@ static int add(struct inspect *x, struct enlist *e, const char *spec)
     if (!plan_member_add(&e->plan, spec, text("%.60s", spec), &problem))
         return output_problem(&x->out, EXIT_USAGE, &problem);
     if (e->start && (e->invitation.valid_s || e->sign != NULL || x->out.json))
-        return usage(x, "--start is for \"member add\" alone",
-                     "It takes no --sign, and speaks to people, not JSON.");
+        return usage(x, "--start works only with \"member add\"",
+                     "It cannot be used with --sign or --output json.");
     if (e->no_vote && !e->start)
-        return usage(x, "--no-vote is for \"member add --start\"", "Without --start a new member has no vote until you give it one.");
+        return usage(x, "--no-vote works only with \"member add --start\"", "Without --start a new member has no vote until you give it one.");
     if (e->start && e->plan.out == NULL)
         e->plan.out = e->plan.members[0].name;
     return e->invitation.valid_s ? invitation_give(&order, e) : enlist_member(&order, e);
@@ -310,7 +311,7 @@ static int invite(struct inspect *x, struct asked *a, const char *spec)
 {
     struct enlist *e = &a->enlist;
     if ((spec != NULL) + a->list + (a->withdraw != NULL) != 1)
-        return usage(x, "one of SPEC, --list and --withdraw NAME is wanted", NULL);
+        return usage(x, "exactly one of SPEC, --list and --withdraw NAME is required", NULL);
     if (a->list)
         return invitation_list(&order, x);
     if (a->withdraw != NULL)
@@ -359,7 +360,8 @@ int command_member(struct inspect *x)
     if (n == 2 && strcmp(word[0], "renew") == 0)
         return rekey_renew(&order, x, &a.rekey);
     return usage(
-        x, n == 0 ? "nothing is asked for" : "this is not understood",
-        "It is \"member add SPEC\", \"member invite SPEC\", \"member vote MEMBER on|off\", \"member rotate MEMBER\", "
-        "\"member renew MEMBER\", \"member address MEMBER ADDRESS[,...]\", \"member maintenance MEMBER on|off\" or \"member remove MEMBER\".");
+        x, n == 0 ? "a subcommand is required" : "this is not understood",
+        "Use \"member add SPEC\", \"member invite SPEC\", \"member vote MEMBER on|off\", \"member rotate "
+        "MEMBER\", \"member renew MEMBER\", \"member address MEMBER ADDRESS[,...]\", \"member maintenance "
+        "MEMBER on|off\" or \"member remove MEMBER\".");
 }

@@ -20,7 +20,7 @@ static int addresses_read(struct inspect *x, struct cluster_member *m, const cha
         return output_problem(&x->out, EXIT_USAGE, &err);
     if (plan.members[0].n_values > 0)
         return usage(x, text("\"%s\" is no address", plan.members[0].values[0].name),
-                     "Options of the member are in its node.conf.");
+                     "Set the member's options in its node.conf.");
     make_addresses(m, &plan.members[0]);
     return EXIT_OK;
 }
@@ -32,7 +32,7 @@ static int report_address(struct order *o, const char *name)
         output_json(
             out, json_pack("{s:s,s:s,s:s}", "cluster", o->cluster.name, "command", "member", "member", name));
     output_tone(out, TONE_GOOD, 2, "all members are told of the new addresses of %s", name);
-    output_text(out, 2, "They count when a member's service is reloaded: first that of %s, then all others.",
+    output_text(out, 2, "They take effect when the services are reloaded. Reload %s first, then all others.",
                 name);
     return EXIT_OK;
 }

@@ -78,7 +78,7 @@ static int make_key(struct inspect *x, const struct person *p)
     uint8_t public[KEY_SIZE];
     char hex[2 * KEY_SIZE + 1];
     if (p->out == NULL)
-        return usage(x, "no file is named", "The key is made there: --out FILE.");
+        return usage(x, "no file is named", "Specify where to create the key with --out FILE.");
     if (!key_make(x, p, public, &err))
         return output_problem(&x->out, EXIT_REFUSED, &err);
     hex_put(hex, public, KEY_SIZE);
@@ -98,7 +98,7 @@ static int change_passphrase(struct inspect *x, const struct person *p)
     struct key key;
     const char *path = secret_path(x, "");
     if (path == NULL)
-        return usage(x, "no key is named", "Give the file of your key: --key FILE.");
+        return usage(x, "no key is named", "Specify your key file with --key FILE.");
     keys_begin();
     bool good = secret_key(path, x->key_passphrase, &key, &err) &&
                 (p->plain || secret_new(x, path, p->new_passphrase, &passphrase, &err)) &&
@@ -149,8 +149,9 @@ static void print_persons(struct inspect *x, const json_t *answer)
     output_text(
         &x->out, 2,
         json_flag(answer, "two_persons")
-            ? "Orders that destroy take two admins (a failover with loss, member remove, durability async)."
-            : "Orders that destroy take one admin; from the second admin on they take two.");
+            ? "Destructive commands require two admins (a failover with data loss, member remove, "
+              "durability async)."
+            : "Destructive commands require one admin. Once there is a second admin, they require both.");
 }
 
 static int list(struct inspect *x)
@@ -177,23 +178,24 @@ static int check_person(struct order *o, const struct person *p, struct member *
     int role = p->role == NULL ? -1 : text_choice("viewer|operator|admin", p->role);
     if (role < 0)
         return usage(x, p->role == NULL ? "no role is named" : text("\"%s\" is no role of a person", p->role),
-                     "It is one of viewer, operator and admin: --role ROLE.");
+                     "Specify --role viewer, operator or admin.");
     m->role = roles[role];
     if (!cluster_name_valid(p->name))
         return usage(x, text("\"%s\" is no name", p->name),
                      "A name is a lower-case letter, then letters, digits, \"-\" and \"_\".");
     if ((p->out == NULL) == (p->public == NULL))
         return usage(x, "one key is wanted",
-                     "Either --out FILE makes one, or --public HEX names the one that the person has made.");
+                     "--out FILE creates a key, and --public HEX certifies one that the operator has "
+                     "created.");
     if (cluster_find(&o->cluster, p->name) != NULL)
         return output_fail(&x->out, EXIT_REFUSED, text("there is a \"%s\" already", p->name),
                            cluster_find(&o->cluster, p->name)->member.revoked
                                ? "It was revoked; names are not used twice."
                                : NULL,
-                           "Take another name.");
+                           "Choose another name.");
     if (o->cluster.n == MEMBERS_MAX)
-        return output_fail(&x->out, EXIT_REFUSED, "the cluster has as many members as it may have",
-                           text("%d were ever in it, persons and revoked ones included.", o->cluster.n),
+        return output_fail(&x->out, EXIT_REFUSED, "the cluster has reached the maximum number of members",
+                           text("It has had %d members, including operators and revoked ones.", o->cluster.n),
                            NULL);
     return EXIT_OK;
 }
@@ -205,7 +207,7 @@ static int fill_person(struct order *o, const struct person *p, struct cluster_m
         int64_t valid_s = units_ms(p->valid, QUANTITY_D) / QUANTITY_S;
         if (valid_s <= 0 || valid_s > REKEY_VALID_MAX_S)
             return usage(o->x, text("--valid cannot be \"%s\"", p->valid),
-                         "A number of days is wanted, or a time with its unit, such as 12h.");
+                         "Specify a number of days, or a time with a unit, such as 12h.");
         m->until = rekey_until(valid_s);
     }
     m->member.id = cluster_next_id(&o->cluster);
@@ -233,7 +235,7 @@ static void tell_added(struct order *o, const struct person *p, const struct clu
     if (p->out != NULL)
         output_text(out, 2, "the key is in \"%s\"", p->out);
     if (two)
-        output_text(out, 2, "orders that destroy take two admins now");
+        output_text(out, 2, "destructive commands now require two admins");
     json_decref(answer);
 }
 
@@ -281,7 +283,7 @@ static void tell_parameters_of(struct order *o, const struct member *m)
             text_put(&t, "%s%s", t.used ? " " : "", l.is.name);
     if (t.used)
         output_notice(&o->x->out, text("what %s has set for the whole cluster stays: %s", m->name, names),
-                      text("\"pgmesh show\" tells the values. If that key was stolen: pgmesh unset %s", names));
+                      text("\"pgmesh show\" lists the values. If that key was stolen, run pgmesh unset %s", names));
 }
 
 static int remove_person(struct inspect *x, const struct person *p)
@@ -293,8 +295,8 @@ static int remove_person(struct inspect *x, const struct person *p)
     if (m == NULL || !role_is_person(m->member.role))
         code = output_fail(
             &x->out, EXIT_UNKNOWN, text("\"%s\" is no operator of cluster %s", p->name, order.cluster.name),
-            m != NULL ? "It is a member with a process." : NULL,
-            m != NULL ? "\"pgmesh member remove\" is for those." : "\"pgmesh operator list\" names them.");
+            m != NULL ? "It is a database server, a witness or an observer." : NULL,
+            m != NULL ? "Use \"pgmesh member remove\" instead." : "\"pgmesh operator list\" lists the operators.");
     json_t *pending = NULL;
     if (code == EXIT_OK)
         code = rootkey_revoke(&order, &p->root, m->member.id);
@@ -305,7 +307,7 @@ static int remove_person(struct inspect *x, const struct person *p)
             output_json(&x->out, json_pack("{s:s,s:s,s:s,s:b,s:O}", "cluster", order.cluster.name, "command",
                                            "operator", "name", p->name, "revoked", 1, "pending_on", pending));
         output_text(&x->out, 2, "the key of %s is revoked%s", p->name,
-                    revocation_is_everywhere(pending) ? ": no member takes an order of it any more" : "");
+                    revocation_is_everywhere(pending) ? ": members no longer accept its commands" : "");
         tell_parameters_of(&order, &m->member);
         if (admins_of(&order.cluster, m->member.id) == 0)
             output_notice(&x->out, "no admin is left: durability, votes and members cannot be changed",
@@ -325,7 +327,7 @@ static int set_two_persons(struct inspect *x, const struct person *p)
     struct key root = {0};
     json_t *answer = NULL;
     if (choice < 0)
-        return usage(x, text("\"%s\" is not possible", p->name), "It is one of auto, on and off.");
+        return usage(x, text("\"%s\" is not possible", p->name), "Valid values are auto, on and off.");
     enum two_persons when = choices[choice];
     int code = order_look(&order, x);
     if (code != EXIT_OK)
@@ -344,7 +346,7 @@ static int set_two_persons(struct inspect *x, const struct person *p)
     if (code == EXIT_OK && x->out.json)
         output_json(&x->out, json_incref(answer));
     if (code == EXIT_OK)
-        output_text(&x->out, 2, "orders that destroy take %s",
+        output_text(&x->out, 2, "destructive commands require %s",
                     json_flag(answer, "two_persons") ? "two admins" : "one admin");
     json_decref(answer);
     keys_wipe(&root, sizeof root);
@@ -386,9 +388,9 @@ int command_operator(struct inspect *x)
     if (n == 2 && strcmp(word[0], "two-persons") == 0)
         return set_two_persons(x, &p);
     return usage(
-        x, n == 0 ? "nothing is asked for" : "this is not understood",
-        "It is \"operator list\", \"operator key\", \"operator passphrase\", \"operator add NAME\", \"operator remove NAME\" or "
-        "\"operator two-persons auto|on|off\".");
+        x, n == 0 ? "a subcommand is required" : "this is not understood",
+        "Use \"operator list\", \"operator key\", \"operator passphrase\", \"operator add NAME\", "
+        "\"operator remove NAME\" or \"operator two-persons auto|on|off\".");
 }
 
 /* ---- what waits ------------------------------------------------------------------------------------------------------------ */
@@ -464,10 +466,10 @@ static int check_order(struct order *o, const struct command *m)
     if (who == NULL || !right_reaches(who->member.role, right_role(m)) ||
         !sign_holds(m->signature, who->member.key, bytes, command_bytes(bytes, &o->cluster.id, m)))
         return output_fail(&o->x->out, EXIT_REFUSED, "the order's first signature does not hold",
-                           "It is of nobody who may give it in this cluster.", NULL);
+                           "It was not signed by an operator who may run this command in this cluster.", NULL);
     if (m->who == o->who->member.id)
         return output_fail(&o->x->out, EXIT_PERMISSION, "permission denied: you cannot approve your own command",
-                           "The second signature is another person's.",
+                           "A different admin must approve it.",
                            "\"pgmesh operator list\" shows who may.");
     if (!right_reaches(o->who->member.role, right_role(m)))
         return output_fail(
@@ -489,7 +491,7 @@ int command_approve(struct inspect *x)
         return code;
     if (option == ARGS_WORD || number == NULL || *number == '\0')
         return usage(x, number == NULL ? "no order is named" : text("unexpected word \"%s\"", value),
-                     "One order is approved by its number: \"pgmesh pending\" shows it.");
+                     "Specify one number, as shown by \"pgmesh pending\".");
     if ((code = order_open(&order, x)) != EXIT_OK)
         return code;
     if (parameter_approve_number(&order, number, &code)) {
@@ -500,7 +502,8 @@ int command_approve(struct inspect *x)
     if ((code = ask_persons(&order, &answer)) == EXIT_OK && !find_order(answer, number, m))
         code = output_fail(&x->out, EXIT_UNKNOWN, text("no order \"%s\" waits", number),
                            "It was carried out, its time is over, or the record has changed since.",
-                           "\"pgmesh pending\" shows those that wait; it may have to be given again.");
+                           "\"pgmesh pending\" lists the commands that await approval. You may have to run"
+                           " the original command again.");
     json_decref(answer);
     if (code == EXIT_OK)
         code = check_order(&order, m);

@@ -36,14 +36,14 @@ static int ask_member(struct client *c, const char *name, struct request *q)
     if (code == EXIT_OK && strcmp(who, name) != 0)
         code = output_fail(
             &c->x->out, EXIT_REFUSED, text("the member that was asked is \"%s\", not \"%s\"", who, name),
-            "A member makes its new key itself, so it is asked on its own host.",
-            text("Ask there, by --config or --control: pgmesh member rotate %s --request FILE; "
-                 "then sign the file here with --sign FILE.",
+            "A member creates its new key itself, so the command must run on its host.",
+            text("On that host, with --config or --control, run pgmesh member rotate %s --request FILE. "
+                 "Then sign the file here with --sign FILE.",
                  name));
     if (code == EXIT_OK &&
         (!json_hex(answer, "key", q->key, KEY_SIZE) || !json_hex(answer, "proof", q->proof, SIGNATURE_SIZE)))
         code = output_fail(&c->x->out, EXIT_REFUSED, "the member's answer is not understood", NULL,
-                           "Is the member older than this program?");
+                           "Check that the member runs the same pgmesh version as this command.");
     snprintf(q->name, sizeof q->name, "%s", name);
     json_decref(answer);
     return code;
@@ -131,9 +131,10 @@ static int write_request(struct inspect *x, const struct rekey *r)
     if (x->out.json)
         output_json(&x->out, json_pack("{s:s,s:s,s:s,s:s}", "command", "member", "member", r->name, "key",
                                        key, "request", r->request));
-    output_text(&x->out, 2, "%s has made its new key; what it asks for is in \"%s\" and is no secret",
+    output_text(&x->out, 2, "%s has created its new key; the signing request is in \"%s\" and is not secret",
                 r->name, r->request);
-    output_text(&x->out, 2, "Where the root key is: pgmesh member rotate %s --sign %s --root-key FILE",
+    output_text(&x->out, 2, "On the host with the root key: pgmesh member rotate %s --sign %s --root-key "
+                            "FILE",
                 r->name, r->request);
     return EXIT_OK;
 }
@@ -156,7 +157,8 @@ static int get_request(struct order *o, const struct rekey *r, struct request *q
         return EXIT_OK;
     return output_fail(&o->x->out, EXIT_PERMISSION,
                        text("the request is not signed by the present key of %s", r->name),
-                       "It is of another cluster, was changed, or is older than the member's last rotation.",
+                       "It belongs to another cluster, has been modified, or is older than the member's "
+                       "last rotation.",
                        "Write a new one on the member's host: pgmesh member rotate NAME --request FILE.");
 }
 
@@ -189,8 +191,10 @@ static const struct cluster_member *target(struct order *o, const char *name, in
                             "Add the host under another name.");
     else if (m && member_rotates(&m->member))
         *code = output_fail(&o->x->out, EXIT_REFUSED, text("a rotation of the key of %s is under way", name),
-                            "It ends when every voter has heard of it, and the member runs.",
-                            "\"pgmesh members\" tells who is down; take the vote of one that stays away.");
+                            "The rotation finishes when every voter knows the new key and the member is "
+                            "running.",
+                            "\"pgmesh members\" shows which members are down. Remove the vote of any that "
+                            "will stay down.");
     return *code == EXIT_OK ? m : NULL;
 }
 
@@ -231,8 +235,8 @@ static int await_turn(struct order *o, const char *name)
         output_tone(out, TONE_GOOD, 2, "%s uses its new key; the former one is refused everywhere", name);
     else
         output_notice(
-            out, "the member has not turned to its new key yet",
-            "It does so by itself once every voter has heard of it; until then both keys are good.");
+            out, "the member has not switched to its new key yet",
+            "It switches automatically once every voter knows the new key. Until then, both keys are valid.");
     return turned ? EXIT_OK : EXIT_REFUSED;
 }
 

@@ -117,7 +117,7 @@ static void tell(struct root *r, const struct order *o)
                     json_pack("{s:s,s:s,s:s,s:I,s:O}", "cluster", o->cluster.name, "command", "root", "file",
                               r->new, "version", (json_int_t)o->roster.version, "members", members));
     output_tone(out, TONE_GOOD, 2,
-                "cluster %s has a new root key, in \"%s\"; it signed anew:", o->cluster.name, r->new);
+                "cluster %s has a new root key, in \"%s\"; it re-signed:", o->cluster.name, r->new);
     for (int i = 0; i < o->cluster.n; i++) {
         const struct member *m = &o->cluster.members[i].member;
         output_text(out, 6, "    %s, %s in %s%s", m->name, cluster_role_name(m->role), m->site,
@@ -149,8 +149,8 @@ static int hand_over(struct root *r, struct order *o, const struct key *present)
     if (code == EXIT_OK)
         code = client_roster(&o->client, &o->roster, &o->cluster);
     if (code == EXIT_OK && memcmp(o->cluster.root, next.public, KEY_SIZE) != 0)
-        code = output_fail(&r->x->out, EXIT_REFUSED, "the member did not take the new root key", NULL,
-                           "Is it older than this program?");
+        code = output_fail(&r->x->out, EXIT_REFUSED, "the member did not accept the new root key", NULL,
+                           "Check that the member runs the same pgmesh version as this command.");
     if (code == EXIT_OK)
         tell(r, o);
     free(lines);
@@ -162,7 +162,7 @@ static int rotate(struct root *r)
 {
     struct key present;
     if (r->new == NULL)
-        return usage(r->x, "no file for the new key is named", "It is written to --new FILE.");
+        return usage(r->x, "no file for the new key is named", "Specify one with --new FILE.");
     int code = order_open(&order, r->x);
     if (code != EXIT_OK)
         return code;
@@ -197,6 +197,6 @@ int command_root(struct inspect *x)
         return rotate(&r);
     if (word && strcmp(word, "passphrase") == 0)
         return passphrase(&r);
-    return usage(x, word ? text("\"%s\" is not understood", word) : "nothing is asked for",
-                 "It is \"root rotate\" or \"root passphrase\".");
+    return usage(x, word ? text("\"%s\" is not understood", word) : "a subcommand is required",
+                 "Use \"root rotate\" or \"root passphrase\".");
 }

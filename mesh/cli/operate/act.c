@@ -46,11 +46,12 @@ static int check_takeover(struct order *o, const struct cluster_member *to, cons
     const struct view_member *m = view_find(&o->view, to->member.name);
     if (strcmp(o->view.primary, to->member.name) == 0)
         return output_fail(&o->x->out, EXIT_REFUSED, text("cannot %s to %s", what, to->member.name),
-                           text("It is the primary of term %llu already.", o->view.term), NULL);
+                           text("It is already the primary of term %llu.", o->view.term), NULL);
     if (m != NULL && *view_barred(m) != '\0')
         return output_fail(&o->x->out, EXIT_REFUSED, text("cannot %s to %s", what, to->member.name),
-                           text("Its pre-flight check says \"%s\", which bars a promotion.", view_barred(m)),
-                           "Mend that, or name another member; \"pgmesh members\" shows who is fit.");
+                           text("Its pre-flight check reports \"%s\", which prevents a promotion.", view_barred(m)),
+                           "Fix the problem, or choose another member. \"pgmesh members\" shows which can "
+                           "be promoted.");
     return EXIT_OK;
 }
 
@@ -60,10 +61,10 @@ static void notice_slots(struct order *o, const struct view_member *target)
     const struct view_member *primary = view_find(&o->view, o->view.primary);
     if (primary != NULL && view_has_finding(primary, "slots"))
         output_notice(&o->x->out, text("%s has logical replication slots that do not go along", primary->name),
-                      "Their readers are to be set up anew on the new primary. \"pgmesh doctor\" on the old one names "
-                      "them (docs/guides/logical-replication.md).");
+                      "Their subscribers must be set up again on the new primary. \"pgmesh doctor\" on the"
+                      " old primary lists the slots (docs/guides/logical-replication.md).");
     if (target != NULL && view_has_finding(target, "slots"))
-        output_notice(&o->x->out, text("%s lacks the copy of a logical replication slot yet", target->name),
+        output_notice(&o->x->out, text("%s does not yet have a copy of a logical replication slot", target->name),
                       "The switchover waits for it, for half of switchover_timeout, and goes on without it then.");
 }
 
@@ -84,17 +85,18 @@ static const char *propose_target(struct order *o, bool yes, int *code)
     view_estimate(&o->view, &e);
     if (e.who == NULL) {
         *code = output_fail(&o->x->out, *o->view.primary == '\0' ? EXIT_NO_PRIMARY : EXIT_REFUSED,
-                            "there is nobody to switch over to", e.blocked[0] ? text("%s.", e.blocked) : NULL,
-                            "\"pgmesh ready\" tells all of it.");
+                            "there is no standby to switch over to", e.blocked[0] ? text("%s.", e.blocked) : NULL,
+                            "Run \"pgmesh ready\" for details.");
         return NULL;
     }
     snprintf(to, sizeof to, "%s", e.who->name);
     if (yes || restart_agreed(o->x, text("Switch over from %s to %s?", o->view.primary, to)))
         return to;
     *code = isatty(STDIN_FILENO) && !o->x->out.json
-                ? output_fail(&o->x->out, EXIT_REFUSED, "nothing was changed", NULL, "--to MEMBER names another standby.")
-                : usage(o->x, "no target is named",
-                        text("The standby is named with --to MEMBER; %s would take over now. --yes takes it unasked.", to));
+                ? output_fail(&o->x->out, EXIT_REFUSED, "nothing was changed", NULL, "Choose another standby with --to MEMBER.")
+                : usage(o->x, "no target was specified",
+                        text("Specify the standby with --to MEMBER, or use --yes to accept %s, which would"
+                             " take over now.", to));
     return NULL;
 }
 
@@ -126,9 +128,9 @@ int command_switchover(struct inspect *x)
     if (option == ARGS_STOP)
         return code;
     if (option == ARGS_WORD)
-        return usage(x, text("unexpected word \"%s\"", value), "The standby is named with --to MEMBER.");
+        return usage(x, text("unexpected word \"%s\"", value), "Specify the standby with --to MEMBER.");
     if (cancel && (to != NULL || at != NULL))
-        return usage(x, "--cancel stands alone", "pgmesh switchover --cancel");
+        return usage(x, "--cancel cannot be used with other arguments", "pgmesh switchover --cancel");
     if (cancel)
         return restart_cancel(&order, x);
     if (at != NULL)
@@ -144,7 +146,7 @@ int command_switchover(struct inspect *x)
     if (m != NULL && *order.view.primary == '\0')
         return refuse(&order, EXIT_NO_PRIMARY, text("cannot switch over to %s", to),
                       "There is no primary to switch from.",
-                      text("\"pgmesh failover --to %s\" is for that.", to));
+                      text("Use \"pgmesh failover --to %s\" instead.", to));
     if (m == NULL || (code = check_takeover(&order, m, "switch over")) != EXIT_OK) {
         order_close(&order);
         return code;
@@ -179,13 +181,13 @@ static bool read_failover(struct inspect *x, struct failover *f, int *code)
     if (option == ARGS_STOP)
         return false;
     if (option == ARGS_WORD || f->to == NULL)
-        *code = usage(x, option == ARGS_WORD ? text("unexpected word \"%s\"", value) : "no target is named",
-                      "The database is named with --to MEMBER.");
+        *code = usage(x, option == ARGS_WORD ? text("unexpected word \"%s\"", value) : "no target was specified",
+                      "Specify the database server with --to MEMBER.");
     else if (f->loss && (f->cluster == NULL || f->term == NULL))
         *code = usage(
             x, "to allow data loss, cluster and term must be typed",
-            "Data loss is final: --cluster NAME and --term N say that this very cluster is meant, as it is now. "
-            "\"pgmesh status\" shows both.");
+            "Data loss cannot be undone. Confirm the cluster and its current term with --cluster NAME and "
+            "--term N. \"pgmesh status\" shows both.");
     return *code == EXIT_OK;
 }
 
@@ -195,11 +197,11 @@ static int check_typed(struct order *o, const struct failover *f)
     if (f->cluster != NULL && strcmp(f->cluster, o->cluster.name) != 0)
         return output_fail(&o->x->out, EXIT_OTHER_CLUSTER,
                            text("this is cluster %s, not %s", o->cluster.name, f->cluster),
-                           "Nothing was done.", "Look at \"pgmesh status\" and at --config.");
+                           "Nothing was done.", "Check \"pgmesh status\" and the --config option.");
     if (f->term != NULL && (strtoull(f->term, &end, 10) != o->view.term || *end != '\0'))
         return output_fail(&o->x->out, EXIT_STALE, text("the term is %llu, not %s", o->view.term, f->term),
                            "The primary has changed since, or the number is mistyped. Nothing was done.",
-                           "Look at \"pgmesh status\" again before you decide.");
+                           "Check \"pgmesh status\" again before you decide.");
     return EXIT_OK;
 }
 
@@ -230,7 +232,7 @@ int command_pause(struct inspect *x)
     if (option == ARGS_STOP)
         return code;
     if (option == ARGS_WORD)
-        return usage(x, text("unexpected word \"%s\"", value), "A reason is given with --reason 'TEXT'.");
+        return usage(x, text("unexpected word \"%s\"", value), "Specify a reason with --reason 'TEXT'.");
     if (strlen(reason) >= TEXT_SIZE)
         return usage(x, "the reason is too long",
                      text("It has %zu bytes; %d are kept.", strlen(reason), TEXT_SIZE - 1));
@@ -258,19 +260,20 @@ static int command_on_member(struct inspect *x, enum command_kind kind)
     if (option == ARGS_STOP)
         return code;
     if (option == ARGS_WORD || name == NULL)
-        return usage(x, name == NULL ? "no member is named" : text("unexpected word \"%s\"", value),
-                     "One member is named.");
+        return usage(x, name == NULL ? "no member was specified" : text("unexpected word \"%s\"", value),
+                     "Specify exactly one member.");
     if ((code = order_open(&order, x)) != EXIT_OK)
         return code;
     const struct cluster_member *m = order_target(&order, name, kind == COMMAND_REINIT, &code);
     if (m != NULL && kind == COMMAND_REINIT && strcmp(order.view.primary, name) == 0)
         return refuse(&order, EXIT_REFUSED, text("cannot clone %s anew", name),
-                      "It is the primary: its data are the cluster's.",
+                      "It is the primary, and holds the cluster's current data.",
                       "Switch over to another database first.");
     const struct view_member *seen = m == NULL ? NULL : view_find(&order.view, name);
     if (seen != NULL && kind == COMMAND_READMIT && seen->votes)
         return refuse(&order, EXIT_REFUSED, text("cannot readmit %s: it votes", name),
-                      "It has lost nothing, and would take no part in a takeover for some seconds.", NULL);
+                      "It has not lost its votes, and readmitting it would exclude it from elections for "
+                      "several seconds.", NULL);
     if (m == NULL) {
         order_close(&order);
         return code;

@@ -73,8 +73,8 @@ static int begin(struct drill *d)
     if (json_is_object(planned) && strcmp(json_text(planned, "state"), "goes") == 0) {
         json_decref(answer);
         return output_fail(&d->x->out, EXIT_REFUSED, "the drill does not begin: a planned order is under way",
-                           "Each would take the primary from where the other has put it.",
-                           "\"pgmesh status\" shows how far it is.");
+                           "Both would move the primary.",
+                           "\"pgmesh status\" shows its progress.");
     }
     view_estimate(&v, &e);
     json_decref(d->findings);
@@ -86,12 +86,12 @@ static int begin(struct drill *d)
     json_decref(answer);
     if (r == READY_NOT || (r == READY_DEGRADED && !d->even_degraded))
         return output_fail(&d->x->out, EXIT_REFUSED,
-                           text("the drill does not begin: the mesh is %s",
+                           text("cannot start the drill: the cluster is %s",
                                 r == READY_NOT ? "not ready for a failover" : "degraded"),
                            text("%s.", first_finding(d)),
                            r == READY_NOT
-                               ? "\"pgmesh ready\" tells all of it."
-                               : "\"pgmesh ready\" tells all of it; --even-degraded begins all the same.");
+                               ? "Run \"pgmesh ready\" for details."
+                               : "Run \"pgmesh ready\" for details, or use --even-degraded to start anyway.");
     return EXIT_OK;
 }
 
@@ -263,13 +263,13 @@ static int not_ready(struct drill *d, const char *primary)
 {
     return output_fail(&d->x->out, EXIT_REFUSED,
                        text("the drill is over, %s is the primary, and the mesh is not ready again", primary),
-                       text("%s.", first_finding(d)), "\"pgmesh ready\" tells all of it.");
+                       text("%s.", first_finding(d)), "Run \"pgmesh ready\" for details.");
 }
 
 static int go_back(struct drill *d, bool *settled)
 {
     if (!*settled)
-        output_notice(&d->x->out, text("the mesh is not ready again at %s: %s", d->away, first_finding(d)),
+        output_notice(&d->x->out, text("the cluster is not ready again with primary %s: %s", d->away, first_finding(d)),
                       text("The primary goes back to %s.", d->home));
     int code = leg(d, d->away, d->home, settled);
     if (code != EXIT_OK)
@@ -321,12 +321,12 @@ int command_drill(struct inspect *x)
             d.even_degraded = true;
         else if (!take_settle(&d, value))
             return usage(x, text("\"%s\" is no time limit", value),
-                         "Seconds are wanted, or a time with its unit, such as 2min, up to a day.");
+                         "Specify seconds, or a time with a unit, such as 2min. The maximum is one day.");
     }
     if (option == ARGS_STOP)
         return code;
     if (option == ARGS_WORD)
-        return usage(x, text("unexpected word \"%s\"", value), "A standby is named with --to MEMBER.");
+        return usage(x, text("unexpected word \"%s\"", value), "Specify the standby with --to MEMBER.");
     code = begin(&d);
     if (code == EXIT_OK)
         code = carry_out(&d);

@@ -49,8 +49,8 @@ static int read_word(struct inspect *x, const char *word, bool set)
     size_t n = sign ? (size_t)(sign - word) : strlen(word), length = strlen(value);
     if (set != (sign != NULL))
         return usage(x, set ? text("\"%s\" has no value", word) : text("\"%s\" has a value", word),
-                     set ? "It is written NAME=VALUE: pgmesh set max_connections=300"
-                         : "It is written pgmesh unset NAME.");
+                     set ? "Use NAME=VALUE, for example: pgmesh set max_connections=300"
+                         : "Use pgmesh unset NAME.");
     if (strncmp(word, "pg.", 3) == 0) { /* as in node.conf */
         word += 3;
         n -= 3;
@@ -62,8 +62,9 @@ static int read_word(struct inspect *x, const char *word, bool set)
     if (code != EXIT_OK)
         return code;
     if (length >= CONFIG_PARAMETER_SIZE || !wire_text_valid(value, length))
-        return output_fail(&x->out, EXIT_REFUSED, text("the value of \"%s\" cannot be set", name),
-                           text("It has one line, and at most %d bytes.", CONFIG_PARAMETER_SIZE - 1), NULL);
+        return output_fail(
+            &x->out, EXIT_REFUSED, text("the value of \"%s\" cannot be set", name),
+            text("A value must be a single line of at most %d bytes.", CONFIG_PARAMETER_SIZE - 1), NULL);
     struct config_parameter *p = &wanted.of[wanted.n++];
     strcpy(p->name, name);
     strcpy(p->value, value);
@@ -181,7 +182,8 @@ static int check_values(struct inspect *x)
         return report_problem(x, &p);
     if (is == NODE_UNKNOWN)
         output_notice(&x->out, text("PostgreSQL was not asked here: %s", p.fact),
-                      "Each host asks its own, and keeps the former value where it refuses the new one.");
+                      "Each server validates the value itself, and keeps the previous value if PostgreSQL "
+                      "refuses the new one.");
     return EXIT_OK;
 }
 
@@ -225,7 +227,7 @@ static void tell_waiting(struct inspect *x, const json_t *answer)
                                json_text(one, "name")),
                           json_flag(one, "runs_program")
                               ? "PostgreSQL can be made to run a program by it."
-                              : "Commits that were acknowledged can be lost with it.",
+                              : "This parameter can cause acknowledged commits to be lost.",
                           text("Another admin: pgmesh approve %s", json_text(one, "number")));
     }
 }
@@ -291,8 +293,8 @@ static int complain_of_refused(struct inspect *x, const json_t *answer)
         if (why != NULL)
             return output_fail(&x->out, EXIT_REFUSED,
                                text("PostgreSQL refuses %s on every host: %s", name, why),
-                               "Each keeps the value that it had.",
-                               text("Set another value, or take it back: pgmesh unset %s", name));
+                               "Each server keeps its previous value.",
+                               text("Set another value, or remove it: pgmesh unset %s", name));
     }
     return EXIT_OK;
 }
@@ -334,7 +336,7 @@ static int change_parameters(struct inspect *x, bool set)
         return code;
     if (wanted.n == 0)
         return usage(x, "no parameter is named",
-                     set ? "It is written pgmesh set NAME=VALUE..." : "It is written pgmesh unset NAME...");
+                     set ? "Use pgmesh set NAME=VALUE..." : "Use pgmesh unset NAME...");
     if ((code = order_open(&order, x)) != EXIT_OK)
         return code;
     cluster_judge_persons(&order.cluster, clock_wall_us() / 1000000);
@@ -372,9 +374,9 @@ bool parameter_approve_number(struct order *o, const char *number, int *code)
     if ((*code = check_person(o)) != EXIT_OK)
         return true;
     if (p.who == o->who->member.id) {
-        *code = output_fail(
-            &o->x->out, EXIT_PERMISSION, "permission denied: you cannot approve your own command",
-            "The second signature is another person's.", "\"pgmesh operator list\" shows who may.");
+        *code =
+            output_fail(&o->x->out, EXIT_PERMISSION, "permission denied: you cannot approve your own command",
+                        "A different admin must approve it.", "\"pgmesh operator list\" shows who may.");
         return true;
     }
     output_tone(&o->x->out, TONE_FAINT, 2, "%s sets %s = %s", cluster_member_name(&o->cluster, p.who),

@@ -112,7 +112,7 @@ static const char *why_apart(const json_t *host)
     if (strcmp(state, "altered") == 0)
         return text("%s has its own value, %s, by ALTER SYSTEM", name, json_text(host, "value"));
     if (strcmp(state, "primary") == 0)
-        return text("%s keeps %s until the primary was restarted: a standby must not have less", name,
+        return text("%s keeps %s until the primary is restarted: a standby must not have a lower value", name,
                     json_text(host, "value"));
     if (strcmp(state, "refused") == 0)
         return text("%s keeps its former value, for PostgreSQL refuses this one there: %s", name,
@@ -191,7 +191,9 @@ static void print_all(struct inspect *x, const json_t *answer)
     if (i > 0)
         table_print(&x->out, &t);
     else
-        output_text(&x->out, 0, "No parameter is set for the whole cluster: \"pgmesh set NAME=VALUE\" does.");
+        output_text(&x->out, 0,
+                    "No parameter is set for the whole cluster. Set one with \"pgmesh set "
+                    "NAME=VALUE\".");
     table_close(&t);
     if (restart)
         output_text(&x->out, 0,
@@ -210,7 +212,7 @@ static int print_some(struct inspect *x, const json_t *answer, const char *const
             code =
                 output_fail(&x->out, EXIT_UNKNOWN, text("\"%s\" is not set for the whole cluster", names[i]),
                             "Each host has its own value, or PostgreSQL's default.",
-                            "\"pgmesh show\" lists those that are.");
+                            "\"pgmesh show\" lists the cluster-wide parameters.");
             continue;
         }
         output_text(&x->out, 2, "%s = %s", json_text(one, "name"), json_text(one, "value"));

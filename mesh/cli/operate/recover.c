@@ -73,10 +73,11 @@ static bool read_options(struct recovery *r, int *code)
     if (option == ARGS_WORD)
         *code = usage(r->x, text("unexpected word \"%s\"", value), NULL);
     else if (r->to && !r->loss)
-        *code = usage(r->x, "--to chooses between losses", "It stands beside --allow-data-loss.");
+        *code = usage(r->x, "--to requires --allow-data-loss", "It chooses which server's data to keep when "
+                                                           "commits may be lost.");
     else if ((r->confirm == NULL) != (r->fenced == NULL))
-        *code = usage(r->x, "--confirm and --fenced belong together",
-                      "Unattended, the cluster is named and every member that is certainly dead.");
+        *code = usage(r->x, "--confirm and --fenced must be used together",
+                      "For an unattended run, name the cluster and every member that is down for certain.");
     else if (r->root.file == NULL && !r->dry)
         *code = usage(
             r->x, "the root key is not named",
@@ -89,7 +90,7 @@ static int open_all(struct recovery *r)
 {
     struct problem problem = {0};
     if (r->x->from != NULL)
-        return usage(r->x, "a document takes no orders", "--from takes the place of a member that answers.");
+        return usage(r->x, "a document takes no orders", "Omit --from to connect to a member.");
     int code = client_open(&r->client, r->x);
     if (code != EXIT_OK)
         return code;
@@ -118,7 +119,8 @@ static int check_fenced(const struct recovery *r)
             return output_fail(&r->x->out, EXIT_REFUSED,
                                text("%.*s is silent, and not said to be dead", (int)strcspn(at, ","), at),
                                text("Silent are: %s.", silent),
-                               "Make sure of each, and name all of them with --fenced.");
+                               "Make sure that every unreachable member is down, and list them all with "
+                               "--fenced.");
     for (const char *at = r->fenced; *at; at += strcspn(at, ","), at += *at == ',')
         if (!listed(silent, at, strcspn(at, ",")))
             return output_fail(&r->x->out, EXIT_REFUSED,
@@ -131,7 +133,7 @@ static int wrong_name(const struct recovery *r, const char *typed)
 {
     return output_fail(&r->x->out, EXIT_OTHER_CLUSTER,
                        text("this is cluster %s, not %s", r->cluster.name, typed), "Nothing was done.",
-                       "Look at --config and --control.");
+                       "Check the --config and --control options.");
 }
 
 static int confirm(const struct recovery *r)
@@ -142,7 +144,7 @@ static int confirm(const struct recovery *r)
     if (!isatty(STDIN_FILENO))
         return output_fail(&r->x->out, EXIT_USAGE, "nobody is there to confirm",
                            "Standard input is no terminal.",
-                           "Unattended: --confirm CLUSTER --fenced MEMBER,... name what is meant.");
+                           "For an unattended run, use --confirm CLUSTER --fenced MEMBER,...");
     output_blank(&r->x->out);
     tty_show();
     fprintf(stderr, "  %s are dead, and \"%s\" is to go on: type the cluster's name: ", recover_silent(r),
@@ -219,7 +221,7 @@ static int await_primary(struct recovery *r, uint64_t term)
     }
     return output_fail(&r->x->out, EXIT_NO_PRIMARY, "the voters are re-formed, and nobody serves yet",
                        text("%d s have passed.", SERVES_TRIES * SERVES_MS / 1000),
-                       "\"pgmesh status\" and \"pgmesh why-not\" tell what it waits for.");
+                       "\"pgmesh status\" and \"pgmesh why-not\" show what the cluster is waiting for.");
 }
 
 static int recover(struct recovery *r)

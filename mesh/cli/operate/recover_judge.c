@@ -76,13 +76,13 @@ static int read_survey(struct recovery *r)
     hex_put(id, r->cluster.id.b, sizeof r->cluster.id.b);
     if (strcmp(id, json_text(r->survey, "cluster_id")) != 0)
         return output_fail(&r->x->out, EXIT_OTHER_CLUSTER, "the member belongs to another cluster",
-                           text("It is of \"%s\", \"%s\" tells of \"%s\".", json_text(r->survey, "cluster"),
+                           text("The member belongs to \"%s\", but \"%s\" describes \"%s\".", json_text(r->survey, "cluster"),
                                 r->client.cluster_file, r->cluster.name),
                            NULL);
     if (!read_record(r))
-        return output_fail(&r->x->out, EXIT_REFUSED, "the member does not tell the record that it knows",
-                           "The voters of that record are re-formed.",
-                           "Is the member older than this program?");
+        return output_fail(&r->x->out, EXIT_REFUSED, "the member did not report its cluster state",
+                           "Recovery replaces the voters in that state.",
+                           "Check that the member runs the same pgmesh version as this command.");
     r->undecided = json_flag(r->survey, "undecided");
     r->epoch = (uint32_t)json_number(r->survey, "epoch", 0);
     r->self = json_text(r->survey, "self");
@@ -91,7 +91,7 @@ static int read_survey(struct recovery *r)
         if (r->all[k].heard && r->all[k].knows_more)
             return output_fail(&r->x->out, EXIT_STALE,
                                text("%s knows a later record than %s", r->all[k].m->member.name, r->self),
-                               "The last one known is the one to re-form.",
+                               "Recovery must start from the newest known state.",
                                text("Ask it: run this on its host, or with --control for its socket."));
     return EXIT_OK;
 }
@@ -129,7 +129,7 @@ static int choose_voters(struct recovery *r)
                                "Databases and witnesses vote.");
         else if (!m->heard || !m->whole)
             code = output_fail(&r->x->out, EXIT_REFUSED, text("\"%s\" cannot vote", name),
-                               m->heard ? "Its store is lost." : text("%s does not hear it.", r->self),
+                               m->heard ? "Its vote file is lost." : text("%s does not hear it.", r->self),
                                "Others get a vote later, with \"pgmesh member vote\".");
         else if (!m->votes && r->left.n < VOTERS_MAX)
             add_voter(r, m);
@@ -141,7 +141,7 @@ static int choose_voters(struct recovery *r)
     if (code == EXIT_OK && r->left.n == 0)
         code = output_fail(
             &r->x->out, EXIT_REFUSED, "no voter is left", "Not one voter that is heard has its store.",
-            "Name witnesses or databases that are heard with --voters, or restore from a backup.");
+            "List reachable witnesses or database servers with --voters, or restore from a backup.");
     r->left.rule = quorum_default_rule(&r->left);
     uint32_t have = 0;
     for (int i = 0; i < r->n; i++)
@@ -211,7 +211,7 @@ static int choose_data(struct recovery *r)
         choose_old_data(r);
     if (r->most == NULL)
         return output_fail(&r->x->out, EXIT_REFUSED, "no database is left",
-                           "Not one that is heard has a data directory whose WAL is known.",
+                           "No reachable database server has a data directory with a known WAL position.",
                            "Start one (its PostgreSQL may be down), or restore from a backup.");
     return EXIT_OK;
 }
@@ -229,14 +229,16 @@ static int choose_primary(struct recovery *r)
     if (r->old.system_id != 0 && !r->loss && !r->dry)
         return output_fail(&r->x->out, EXIT_REFUSED, "only data from before the major upgrade are left",
                            "Whatever was written since the upgrade would be lost.",
-                           "See what is left with --dry-run; go on with --allow-data-loss, which is final.");
+                           "Use --dry-run to see what is left, and --allow-data-loss to continue. That "
+                           "cannot be undone.");
     if (!r->complete && !r->loss && !r->dry)
         return output_fail(&r->x->out, EXIT_REFUSED, "acknowledged commits may be missing in what is left",
                            r->behind > 0 ? text("%s ends %s before the last position that %s told.",
                                                 m->m->member.name, text_bytes(r->behind),
                                                 cluster_member_name(&r->cluster, base(r)->primary))
                                          : "The standbys left are too few to prove that they have every one.",
-                           "See what with --dry-run; go on with --allow-data-loss, which is final.");
+                           "Use --dry-run for details, and --allow-data-loss to continue. That cannot be "
+                           "undone.");
     return EXIT_OK;
 }
 
@@ -245,7 +247,7 @@ int recover_judge(struct recovery *r)
     int code = read_survey(r);
     if (code == EXIT_OK && base(r)->system_id == 0)
         code = output_fail(&r->x->out, EXIT_REFUSED, "the cluster has no data yet",
-                           "Its first primary has never served.", "Make it anew with \"pgmesh init\".");
+                           "Its first primary has never accepted writes.", "Create it again with \"pgmesh init\".");
     if (code == EXIT_OK)
         code = choose_voters(r);
     if (code == EXIT_OK)

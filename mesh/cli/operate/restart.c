@@ -76,8 +76,8 @@ int restart_plan(struct order *o, enum command_kind kind, member_id target, cons
                 text_duration((long long)o->command.when * 1000 - clock_wall_us() / 1000));
     output_text(
         &o->x->out, 2,
-        "The members keep the order, this terminal is not needed. If the cluster is not whole at that time, nothing is done. "
-        "\"pgmesh %s --cancel\" calls it off.",
+        "The members have stored the command, so you can close this terminal. It is skipped if the cluster"
+        " is not healthy at that time. To cancel it, run \"pgmesh %s --cancel\".",
         o->x->command->name);
     return EXIT_OK;
 }
@@ -125,7 +125,7 @@ static int tell_end(struct order *o, struct follow *f, const struct view *v)
 {
     if (json_array_size(f->left) > 1) /* the last one's turn ends with the work itself */
         return output_fail(&o->x->out, EXIT_REFUSED, "the restart was called off",
-                           text("Left when that was ordered: %s.", summary_names(f->left, "")), NULL);
+                           text("Not yet restarted at that time: %s.", summary_names(f->left, "")), NULL);
     tell_turn(o, f, "");
     if (o->x->out.json)
         output_json(&o->x->out, json_pack("{s:s,s:s,s:b,s:s,s:O}", "cluster", o->cluster.name, "command",
@@ -233,9 +233,11 @@ int command_restart(struct inspect *x)
         return code;
     if (option == ARGS_WORD)
         return usage(x, text("unexpected word \"%s\"", value),
-                     "One member is named, or none for all databases.");
+                     "Specify one member, or none to restart all database servers.");
     if ((pending && name != NULL) || (cancel && (pending || name != NULL || at != NULL)))
-        return usage(x, cancel ? "--cancel stands alone" : "--pending is for all databases",
+        return usage(x,
+                     cancel ? "--cancel cannot be used with other arguments"
+                            : "--pending cannot be used with a member name",
                      "pgmesh restart [MEMBER | --pending] [--at TIME], or pgmesh restart --cancel");
     if (cancel)
         return restart_cancel(&order, x);

@@ -64,7 +64,8 @@ static int read_version(struct upgrade *u)
 {
     char *end;
     static const char example[] =
-        "--to 17 upgrades to PostgreSQL 17; --back, alone, goes back to the data of before.";
+        "Use --to 17 to upgrade to PostgreSQL 17, or --back alone to return to the data from before the "
+        "last upgrade.";
     if (u->to_text == NULL)
         return usage(u->x, "which version is not said", example);
     long to = strtol(u->to_text, &end, 10);
@@ -75,7 +76,7 @@ static int read_version(struct upgrade *u)
             &u->x->out, EXIT_USAGE, text("PostgreSQL %ld is older than any that pgmesh works with", to),
             text("It works with %d and newer, and an upgrade goes to a newer version than the present one.",
                  INSTALLED_OLDEST),
-            "\"pgmesh upgrade --back\" goes back to the data of before the last upgrade.");
+            "\"pgmesh upgrade --back\" returns to the data from before the last upgrade.");
     u->to = (int)to;
     return EXIT_OK;
 }
@@ -103,7 +104,7 @@ static bool read_options(struct upgrade *u, int *code)
         *code = usage(u->x, text("unexpected word \"%s\"", value), NULL);
     else if (u->back && (u->to_text != NULL || u->link))
         *code = usage(u->x, text("--back and %s exclude each other", u->link ? "--link" : "--to"),
-                      "--back goes to the version and the data of before the last upgrade.");
+                      "--back returns to the version and the data from before the last upgrade.");
     else if (!u->back && (*code = read_version(u)) != EXIT_OK)
         return false;
     else if (u->root.file == NULL && !u->dry)
@@ -138,7 +139,7 @@ static int find_node_conf(struct upgrade *u)
     return output_fail(&u->x->out, EXIT_REFUSED,
                        "this is not the primary's host, or its node.conf is not found",
                        text("%s is the primary.", *u->order.view.primary ? u->order.view.primary : "Nobody"),
-                       "Type the command there, as root, with --config or --node FOLDER/node.conf.");
+                       "Run the command on that host, as root, with --config or --node FOLDER/node.conf.");
 }
 
 static bool has_version(const struct view_member *m, int major)
@@ -164,8 +165,8 @@ static int check_newer(struct upgrade *u)
     return output_fail(
         &u->x->out, EXIT_REFUSED,
         text("the cluster runs PostgreSQL %d, and an upgrade goes to a newer version", now), NULL,
-        "\"pgmesh upgrade --back\" goes back to the data of before the last upgrade. To an older version "
-        "otherwise: pg_dumpall, into a new cluster.");
+        "\"pgmesh upgrade --back\" returns to the data from before the last upgrade. For any other "
+        "downgrade, use pg_dumpall and a new cluster.");
 }
 
 /* Each database will run it. */
@@ -181,7 +182,7 @@ static int check_hosts(struct upgrade *u, int major)
         return EXIT_OK;
     return output_fail(&u->x->out, EXIT_REFUSED, text("PostgreSQL %d is not on every database's host", major),
                        text("It is missing on, or not known of: %s.", lacking),
-                       "Install it beside the present version; the members see it within a minute.");
+                       "Install it alongside the current version. The members detect it within a minute.");
 }
 
 static int ask_agent(struct upgrade *u, const char *what)
@@ -272,7 +273,7 @@ static int confirm_back(struct upgrade *u)
     const char *name = u->order.cluster.name;
     if (u->confirm == NULL && !isatty(STDIN_FILENO))
         return output_fail(&u->x->out, EXIT_USAGE, "nobody is there to confirm",
-                           "Standard input is no terminal.", "Unattended: --confirm CLUSTER.");
+                           "Standard input is no terminal.", "For an unattended run, use --confirm CLUSTER.");
     if (u->confirm == NULL) {
         fprintf(stderr,
                 "  What was written since the upgrade will be lost. Type the cluster's name to go on: ");
@@ -363,10 +364,9 @@ static int await_upgrade(struct upgrade *u)
         u->x->out.quiet = false;
         silent = code == EXIT_OK ? 0 : silent + 1;
         if (silent > SILENT_TRIES)
-            return output_fail(
-                &u->x->out, code, text("%s does not answer any more", u->order.view.primary),
-                "If its host is lost, a standby takes over with the version of before.",
-                "Ask another member: \"pgmesh status\" there tells who serves, and which version.");
+            return output_fail(&u->x->out, code, text("%s does not answer any more", u->order.view.primary),
+                               "If its host is lost, a standby takes over with the old version.",
+                               "Run \"pgmesh status\" on another member to see the primary and its version.");
         if (code == EXIT_OK) {
             view_read(&v, status);
             const struct view_member *self = view_find(&v, v.self);
@@ -383,7 +383,8 @@ static int await_upgrade(struct upgrade *u)
             if (*why)
                 return output_fail(
                     &u->x->out, EXIT_REFUSED, "the cluster was not upgraded", text("%s.", why),
-                    "Nothing is lost: the version of before serves. Mend the cause, and give the command again.");
+                    "No data was lost, and the old version is still running. Fix the problem and run the "
+                    "command again.");
         }
     }
 }

@@ -73,7 +73,7 @@ bool extra_files_write(const struct beside *b, enum beside_kind kind, const char
     if (b->files[kind].bytes == NULL)
         return true;
     if (!file_path(path, folder, beside_rows[kind].file))
-        return problem_fact(err, "the path of the folder is too long");
+        return problem_fact(err, "the directory path is too long");
     const struct passwd *who = geteuid() == 0 ? getpwnam(user) : NULL;
     return file_replace(path, b->files[kind].bytes, b->files[kind].n, who != NULL ? 0640 : 0600, err) &&
            (who == NULL || chown(path, 0, who->pw_gid) == 0 ||

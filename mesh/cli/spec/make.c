@@ -32,7 +32,7 @@ bool make_target_free(const char *out, struct problem *err)
     problem_fact(err, "\"%s\" exists and is not empty", out);
     problem_detail(err, "Nothing is overwritten: a key that is lost cannot be made again.");
     return problem_hint(
-        err, "Name another folder with --out, or remove this one if no member was ever started from it.");
+        err, "Choose another directory with --out, or remove this one if no member was ever started from it.");
 }
 
 /* The register's first value: all that is agreed before anybody has voted. */
@@ -185,7 +185,7 @@ bool make_all(struct made *made, const struct plan *p, struct problem *err)
     members_make(made, p);
     first_record(&c->first, p, c);
     if (!record_valid(&c->first, &why)) {
-        problem_fact(err, "no first record can be made of this");
+        problem_fact(err, "could not build the initial cluster state");
         return problem_detail(err, "%s.", why);
     }
     cluster_sign_record(c, &made->root);

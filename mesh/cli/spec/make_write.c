@@ -77,7 +77,7 @@ static bool write_member(const char *out, const struct made *made, int i, const 
     const struct cluster_member *m = &made->cluster.members[i];
     char folder[FILE_PATH_SIZE];
     if (!file_path(folder, out, m->member.name))
-        return problem_fact(err, "the path of the folder is too long");
+        return problem_fact(err, "the directory path is too long");
     return folder_make(folder, 0755, err) && cluster_write(text("%s/cluster", folder), &made->cluster, err) &&
            keys_write(text("%s/member.key", folder), made->seeds[i], err) &&
            file_replace(text("%s/node.conf", folder), made->node_conf[i], made->node_conf_len[i], 0644,
@@ -180,7 +180,7 @@ static bool write_sealed_pass(const char *out, const uint8_t key[static KEY_SIZE
     if (from->pass == NULL)
         return true;
     if (!keys_seal_for(hex, key, from->pass, from->pass_len))
-        return problem_fact(err, "the passwords could not be closed for the new host's key");
+        return problem_fact(err, "could not encrypt the passwords for the new host's key");
     strcat(hex, "\n");
     return file_replace(text("%s/pg.pass.sealed", out), hex, strlen(hex), 0644, err);
 }
@@ -217,7 +217,7 @@ bool make_in_one_move(const char *out, make_files *write, const void *arg, struc
 {
     char partial[FILE_PATH_SIZE];
     if (snprintf(partial, sizeof partial, "%s.partial-%d", out, (int)getpid()) >= FILE_PATH_SIZE - 96) {
-        problem_fact(err, "the path of the folder is too long");
+        problem_fact(err, "the directory path is too long");
         return problem_detail(err, "\"%.60s...\" leaves no room for the files in it.", out);
     }
     if (!folder_make(partial, 0755, err))

@@ -168,7 +168,8 @@ static bool value_add(struct plan_value *values, int *n, const char *assignment,
         problem_fact(err, "%s: unknown option \"%s\"", where, v->name);
         if (near != NULL && strcmp(near, "member") != 0 && !config_is_common(v->name))
             problem_detail(err, "Perhaps \"%s\" was meant.", near);
-        return problem_hint(err, "\"pgmesh config sample\" lists the options of node.conf. One of PostgreSQL's is written pg.%s.",
+        return problem_hint(err, "\"pgmesh config sample\" lists the options of node.conf. For a "
+                                 "PostgreSQL parameter, write pg.%s.",
                             v->name);
     }
     bool repeats = strcmp(v->name, "pg_hba") == 0;
@@ -182,7 +183,7 @@ bool plan_set(struct plan *p, const char *assignment, struct problem *err)
 {
     if (strchr(assignment, '=') == NULL) {
         problem_fact(err, "--set %s: no value", assignment);
-        return problem_detail(err, "It is written --set OPTION=VALUE.");
+        return problem_detail(err, "Use --set OPTION=VALUE.");
     }
     size_t name = strcspn(assignment, "=");
     const char *value = assignment + name + 1;
@@ -220,8 +221,8 @@ static bool address_add(struct plan_member *m, const char *field, struct problem
         problem_fact(err, "%s: \"%s\" is no address", m->where, field);
         problem_detail(
             err,
-            "HOST or HOST:PORT is wanted, HOST being numeric (an IPv6 address with a port in brackets): a "
-            "failover must not wait for a name server.");
+            "Specify HOST or HOST:PORT with a numeric HOST, so that a failover never waits for DNS. Put an"
+            " IPv6 address with a port in brackets.");
         return problem_hint(err, "For example 10.0.1.1 or [fd00::1]:7401; without a port it is %d.",
                             PLAN_PORT);
     }
@@ -231,8 +232,8 @@ static bool address_add(struct plan_member *m, const char *field, struct problem
         return problem_hint(err, "To listen on every interface add listen=%s.", field);
     }
     if (m->mesh[m->n_mesh].port == 0) {
-        problem_fact(err, "%s: \"%s\" has port 0, where nobody can be reached", m->where, field);
-        return problem_hint(err, "Leave the port out for the usual one, %d.", PLAN_PORT);
+        problem_fact(err, "%s: \"%s\" has port 0, which is not valid", m->where, field);
+        return problem_hint(err, "Omit the port to use the default, %d.", PLAN_PORT);
     }
     m->n_mesh++;
     return true;
@@ -244,11 +245,11 @@ static bool pg_address_read(struct plan_member *m, struct address *a, const char
     struct address typed;
     if (!address_read(a, field, 0, false)) {
         problem_fact(err, "%s: \"%s\" is no address of PostgreSQL", m->where, field);
-        return problem_hint(err, "It is written HOST or HOST:PORT, an IPv6 address with a port in brackets.");
+        return problem_hint(err, "Specify HOST or HOST:PORT. Put an IPv6 address with a port in brackets.");
     }
     if (a->port == 0 && address_parse(&typed, field, strlen(field), false)) {
-        problem_fact(err, "%s: \"%s\" has port 0, where nobody can be reached", m->where, field);
-        return problem_hint(err, "Leave the port out for that of the server.");
+        problem_fact(err, "%s: \"%s\" has port 0, which is not valid", m->where, field);
+        return problem_hint(err, "Omit the port to use the server's own.");
     }
     return true;
 }
@@ -277,8 +278,8 @@ static bool pg_add(struct plan_member *m, const char *list, struct problem *err)
 static bool refuse_second_app(const struct plan_member *m, const char *field, struct problem *err)
 {
     problem_fact(err, "%s: \"%s\" is a second address behind app=", m->where, field);
-    problem_detail(err, "Applications are led to one address of a database.");
-    return problem_hint(err, "Leave it out; or, if it is one of the mesh, write it before pg= and app=.");
+    problem_detail(err, "A database server has only one address for applications.");
+    return problem_hint(err, "Omit it, or, if it is a mesh address, put it before pg= and app=.");
 }
 
 static bool app_add(struct plan_member *m, const char *field, struct problem *err)
@@ -318,7 +319,8 @@ static bool field_take(struct plan_member *m, int number, const char *field, str
         problem_fact(err, "%s: \"%s\" is no role for a member", m->where, field);
         problem_detail(err, "A member is a database, a witness or an observer.");
         if (text_choice("primary|standby|replica|master|leader|node", field) >= 0)
-            return problem_hint(err, "Every PostgreSQL server is a database: which one is primary changes.");
+            return problem_hint(err, "Use the role database for every PostgreSQL server, because any of "
+                                     "them can become the primary.");
         return text_nearest(field, names, 3) == NULL
                    ? false
                    : problem_hint(err, "Perhaps \"%s\" was meant.", text_nearest(field, names, 3));
@@ -354,7 +356,7 @@ static bool member_add(struct plan *p, const char *spec, bool comments, const ch
     int number = 0;
     if (p->n_members == MEMBERS_MAX - 1) { /* one is the operator */
         problem_fact(err, "%s: too many members", where);
-        return problem_detail(err, "A cluster has at most %d, the operator aside.", MEMBERS_MAX - 1);
+        return problem_detail(err, "A cluster has at most %d members, not counting the operator.", MEMBERS_MAX - 1);
     }
     struct plan_member *m = &p->members[p->n_members];
     memset(m, 0, sizeof *m);
@@ -373,7 +375,7 @@ static bool member_add(struct plan *p, const char *spec, bool comments, const ch
     }
     if (number < 4 || m->n_mesh == 0) {
         problem_fact(err, "%s: \"%.80s\" does not tell the member in full", where, spec);
-        problem_detail(err, "NAME,ROLE,SITE,ADDRESS is wanted at least.");
+        problem_detail(err, "At least NAME,ROLE,SITE,ADDRESS is required.");
         return problem_hint(err, "For example db1,database,fra,10.0.1.1.");
     }
     p->n_members++;

@@ -50,7 +50,7 @@ static bool check_reserved(const struct plan *p, struct problem *err)
     for (int i = 0; i < p->n_members; i++)
         if (strcmp(p->members[i].name, "operator") == 0) {
             problem_fact(err, "%s: no member may be named \"operator\"", p->members[i].where);
-            return problem_detail(err, "The operator's folder has that name.");
+            return problem_detail(err, "The operator's directory has that name.");
         }
     return true;
 }
@@ -141,7 +141,7 @@ static bool check_loopback(const struct plan *p, struct problem *err)
         return true;
     problem_fact(err, "%s: %s leads to nobody from another host", local->where,
                  address_print(printed, &local->mesh[0]));
-    problem_detail(err, "\"%s\" is at %s; the two would never hear each other.", other->name,
+    problem_detail(err, "\"%s\" is at %s, so the two could never connect.", other->name,
                    address_print(printed, &other->mesh[0]));
     return problem_hint(err, "Give the address at which the others reach it, or loopback addresses to all.");
 }
@@ -210,7 +210,7 @@ static bool complete_addresses(struct plan_member *m, int port, struct problem *
         return false;
     return cluster_addresses_fit(m->pg, m->n_pg, m->has_app ? &m->app : NULL) ||
            (problem_fact(err, "%s: the addresses of PostgreSQL are too long", m->where),
-            problem_hint(err, "Write numbers in place of names."));
+            problem_hint(err, "Use IP addresses instead of host names."));
 }
 
 /* What follows from the rest: of a database its addresses and port. */
@@ -286,7 +286,8 @@ static bool assign_votes(struct plan *p, struct problem *err)
         if (m == NULL || !m->votes) {
             problem_fact(err, "--no-vote: \"%s\" is no voter of this cluster", p->no_vote[i]);
             return problem_detail(err, m == NULL ? "There is no such member."
-                                                 : "Observers never vote, and nobody loses a vote twice.");
+                                                 : "It is an observer, which never votes, or it was "
+                                                   "already listed.");
         }
         m->votes = false;
     }
@@ -309,7 +310,7 @@ static bool check_commit_sites(const struct plan *p, struct problem *err)
         return true;
     if (p->durability == DURABILITY_ASYNC) {
         problem_fact(err, "--sites 2: no commit waits for a standby with --durability async");
-        return problem_hint(err, "Take sync or strict.");
+        return problem_hint(err, "Use sync or strict.");
     }
     if (two_sites_is_possible(places, n, primary))
         return true;
@@ -350,7 +351,7 @@ static bool check_restore(const struct plan *p, struct problem *err)
     bool restores = p->bootstrap == CONFIG_BOOTSTRAP_RESTORE;
     if (!restores && (p->restore_from != NULL || p->restore_to != NULL)) {
         problem_fact(err, "--%s is for a restore", p->restore_to != NULL ? "to" : "from");
-        return problem_hint(err, "Give --bootstrap restore, too.");
+        return problem_hint(err, "Add --bootstrap restore.");
     }
     const char *missing = !restores                                                                   ? NULL
                           : p->restore_from == NULL && !plan_value(p, &p->members[0], "restore_from") ? "from"
@@ -359,8 +360,10 @@ static bool check_restore(const struct plan *p, struct problem *err)
     if (missing != NULL) {
         problem_fact(err, "--bootstrap restore without --%s", missing);
         return problem_hint(err, strcmp(missing, "to") == 0
-                                     ? "Say up to when: --to '2026-11-21 18:04:00+00', or --to latest."
-                                     : "Name a base backup's folder, or the command that fetches one.");
+                                     ? "Specify the recovery target: --to '2026-11-21 18:04:00+00', or "
+                                       "--to latest."
+                                     : "Specify the directory of a base backup, or a command that fetches "
+                                       "one.");
     }
     if (p->restore_from != NULL && strlen(p->restore_from) >= CONFIG_PARAMETER_SIZE)
         return problem_fact(err, "--from: the command has more than %d characters",
@@ -374,7 +377,7 @@ static bool check_restore(const struct plan *p, struct problem *err)
     if (moment <= clock_wall_us())
         return true;
     problem_fact(err, "--to: \"%s\" is in the future", p->restore_to);
-    return problem_hint(err, "For all that is archived give --to latest.");
+    return problem_hint(err, "To replay all archived WAL, use --to latest.");
 }
 
 bool plan_check(struct plan *p, struct problem *err)

@@ -116,7 +116,8 @@ static bool notice_heirs(struct plan *p)
         if (strcmp(p->members[i].name, p->primary) != 0 && may_take_over(p, &p->members[i]))
             return true;
     add_warning(p, text("no database may take over from %s", p->primary),
-                "All others have delay, candidate = off or priority = 0. Add one that has not.");
+                "All other database servers have delay, candidate = off or priority = 0. Add one without "
+                "these settings.");
     return false;
 }
 
@@ -141,7 +142,7 @@ static void notice_confirmations(struct plan *p, const struct spread_place *plac
                     "All others have confirms = off or delay. Leave that out for one of them.");
     else if (n > 1)
         add_warning(p, text("sync_standbys is %ld, and %s", wanted, there),
-                    "Commits will wait for no more than there are.");
+                    "Commits wait only for the standbys that exist.");
 }
 
 static bool has_heir_outside(const struct plan *p, const char *site)
@@ -192,7 +193,7 @@ void plan_notices(struct plan *p)
             n_voting++;
         }
     if (n_databases == 1)
-        add_warning(p, "there is only one database", "Nobody can take over from it.");
+        add_warning(p, "there is only one database", "Failover is impossible without a standby.");
     else if (notice_heirs(p))
         notice_heirs_elsewhere(p);
     notice_confirmations(p, places, n_places, primary);

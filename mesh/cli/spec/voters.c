@@ -64,9 +64,9 @@ static void tell_price(struct output *out, const struct view *v, const struct vi
         partner != NULL
             ? text("%s has none either. Give it to both: pgmesh member vote %s on, pgmesh member vote %s on",
                    partner->name, partner->name, m->name)
-            : text(
-                  "Add another voter in a site that has fewer. To give it all the same: pgmesh member vote %s on",
-                  m->name));
+            : text("Add another voter in a site that has fewer. To give it a vote anyway: pgmesh member "
+                   "vote %s on",
+                   m->name));
 }
 
 /* As the member that is asked sees it; false: it does not answer, or does not hear that one. */
@@ -114,7 +114,7 @@ int voters_admit(struct order *o, member_id id, const char *name)
         output_tone(out, TONE_GOOD, 2, "%s is up, and votes", name);
     else if (m == NULL || !m->heard)
         return output_fail(out, EXIT_REFUSED, text("%s is not up yet, and has no vote", name),
-                           "Its host says why: journalctl -u 'pgmesh-*'",
-                           text("When \"pgmesh status\" calls it up: pgmesh member vote %s on", name));
+                           "On its host, see journalctl -u 'pgmesh-*'",
+                           text("When \"pgmesh status\" shows it as up, run pgmesh member vote %s on", name));
     return code;
 }

@@ -151,7 +151,7 @@ static void member_text(struct inspect *x, const struct view *v, const struct vi
                 m->is_primary ? " · primary" : "");
     output_field(&x->out, "state", "%s · %s%s", *m->state == '\0' ? "?" : m->state, heard,
                  m->heard_ms < 0 || *m->verdict == '\0' ? ""
-                                                        : text(" · says of the primary: %s", m->verdict));
+                                                        : text(" · sees the primary as: %s", m->verdict));
     output_field(&x->out, "votes", "%s",
                  m->votes && m->quarantine_ms > 0
                      ? text("yes; started a moment ago, so it refuses takeovers for another %s",
@@ -160,12 +160,13 @@ static void member_text(struct inspect *x, const struct view *v, const struct vi
                  : !m->voter ? "no, and is no voter"
                  : m->heard_ms < 0
                      ? "not known"
-                     : "NO, though a voter: its votes were lost; see \"pgmesh readmit --help\"");
+                     : "NO: this voter lost its vote file; see \"pgmesh readmit --help\"");
     output_field(&x->out, "address", "%s", summary_names(m->addresses, "none"));
     if (m->expires_us >= 0 || m->rotating)
         output_field(&x->out, "key", "%s%s",
-                     m->expires_us >= 0 ? expiry_text(m) : "certificate without an end",
-                     m->rotating ? " · being rotated: both keys are good until every voter has heard" : "");
+                     m->expires_us >= 0 ? expiry_text(m) : "certificate does not expire",
+                     m->rotating ? " · being rotated: both keys are valid until every voter knows the new "
+                                   "one" : "");
     if (m->is_database && (m->is_self || m->heard_ms >= 0)) {
         output_field(&x->out, "postgres", "%s · timeline %lld · %s%s", summary_postgres(v, m),
                      m->timeline < 0 ? 0 : m->timeline, m->lsn > 0 ? m->lsn_text : "no WAL known",

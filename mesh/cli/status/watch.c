@@ -287,12 +287,12 @@ int command_watch(struct inspect *x)
     while ((option = args_next(x, &value, &code)) >= 0)
         if (!read_option(&w, option, value))
             return usage(x, text("\"%s\" is no %s", value, option == WATCH_INTERVAL ? "interval" : "count"),
-                         option == WATCH_INTERVAL ? "0.1 to 3600 seconds, or a time with its unit."
-                                                  : "A number from 1 on.");
+                         option == WATCH_INTERVAL ? "Specify 0.1 to 3600 seconds, or a time with a unit."
+                                                  : "Specify a positive number.");
     if (option == ARGS_STOP)
         return code;
     if (option == ARGS_WORD)
-        return usage(x, text("unexpected word \"%s\"", value), "\"watch\" takes none.");
+        return usage(x, text("unexpected word \"%s\"", value), "\"watch\" takes no arguments.");
     if ((code = client_open(&w.client, x)) != EXIT_OK)
         return code;
     w.screen = !x->out.json && isatty(STDIN_FILENO) && isatty(fileno(x->out.to));

@@ -28,7 +28,8 @@ static bool read_format(struct inspect *x, const char *value, struct question *q
     q->format = q->json ? CONNINFO_KEYWORDS : (enum conninfo_format)format;
     if (format >= 0)
         return true;
-    *code = usage(x, text("\"%s\" is no format", value), "It is conninfo, uri, host, env or json.");
+    *code = usage(x, text("\"%s\" is no format", value), "Valid formats are conninfo, uri, host, env and "
+                                                         "json.");
     return false;
 }
 
@@ -39,14 +40,14 @@ static bool read_question(struct inspect *x, struct question *q, int *code)
         if (got == ARGS_STOP)
             return false;
         if (got == ARGS_WORD) {
-            *code = usage(x, text("unexpected word \"%s\"", value), "\"where\" takes none.");
+            *code = usage(x, text("unexpected word \"%s\"", value), "\"where\" takes no arguments.");
             return false;
         }
         if (got == WHERE_ROLE) {
             int role = text_choice("primary|master|leader|replica|standby|secondary", value);
             q->replica = role >= 3;
             if (role < 0) {
-                *code = usage(x, text("\"%s\" is no role", value), "It is primary or replica.");
+                *code = usage(x, text("\"%s\" is no role", value), "Valid roles are primary and replica.");
                 return false;
             }
         } else if (got == WHERE_FORMAT && !read_format(x, value, q, code)) {
