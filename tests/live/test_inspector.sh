@@ -93,9 +93,19 @@ expect 'another user is refused' nobody
 check 'an order without a key is refused' 5 says 5 "no operator's key" db1 pause --config "$work/mesh/db1/node.conf"
 
 # ---- a link that works one way only
-in_net db2 iptables -A INPUT -s "${ADDRESS[db3]}" -p tcp --dport 7400 -j DROP
-check 'links: a cut that goes one way' 15 says 0 'one way only: db2 does not hear db3, save by way of others' db1 links
-check 'ready: degraded, and the exit code says so' 10 says 1 'db2 does not hear db3' db1 ready
+# db3 soon answers over db2's own connection, so that state is short. One status that shows it is kept for both commands.
+shows_one_way() {
+    ask db1 status --output json >"$work/log/one-way.json" || :
+    says 0 'one way only: db2 does not hear db3, save by way of others' db1 links --from "$work/log/one-way.json"
+}
+cut_one_way() {
+    heal db2
+    await 20 says 0 'Every member hears every other' db1 links || return 1
+    in_net db2 iptables -A INPUT -s "${ADDRESS[db3]}" -p tcp --dport 7400 -j DROP
+    await 5 shows_one_way
+}
+check 'links: a cut that goes one way' 30 cut_one_way
+check 'ready: degraded, and the exit code says so' 1 says 1 'db2 does not hear db3' db1 ready --from "$work/log/one-way.json"
 heal db2
 check 'links: mended' 20 says 0 'Every member hears every other' db1 links
 
