@@ -5,7 +5,7 @@
 . "$(dirname "$0")/lib.sh"
 live_begin parameters_start
 three_databases
-live_cluster
+live_cluster --set answer_timeout=20s # A start that is merely slow must not cause a failover here.
 await 30 settled 2
 writer_start app --every-ms 20 || not_ok 'the writer writes'
 was=$(primary)
