@@ -551,7 +551,7 @@ static void turn(struct hand *h)
 void *pg_act_thread(void *hand)
 {
     struct hand *h = hand;
-    pg_datadir_begin(h);
+    pthread_t stamper = pg_datadir_begin(h);
     while (!atomic_load(&h->closing)) {
         pg_seal_note_received(h);
         if (has_news(h))
@@ -577,6 +577,6 @@ void *pg_act_thread(void *hand)
             pthread_mutex_unlock(&h->lock);
         }
     }
-    pg_datadir_end();
+    pg_datadir_end(stamper);
     return NULL;
 }

@@ -17,7 +17,6 @@
 
 enum { TICK_MS = 250, STAMP_MS = 1000, LOOK_MS = 500, WAIT_MS = 50, KILL_WAIT_MS = 2000 };
 
-static pthread_t stamper;
 static pthread_mutex_t stamping = PTHREAD_MUTEX_INITIALIZER;
 static _Atomic bool replaced; /* The directory was replaced under a server that still runs. */
 static bool resume_due;       /* Only the worker uses it. */
@@ -133,18 +132,19 @@ static void resume_swaps(struct hand *h)
     pthread_mutex_unlock(&h->lock);
 }
 
-void pg_datadir_begin(struct hand *h)
+pthread_t pg_datadir_begin(struct hand *h)
 {
+    pthread_t stamper;
     resume_due = !h->postmaster;
     report_volume(h, hand_phase_now(h) == PG_ABSENT);
     int error = pthread_create(&stamper, NULL, write_stamps, h);
     if (error == 0)
-        return;
+        return stamper;
     log_event(LOG_LEVEL_ERROR, "fatal", "could not start a thread: %s", strerror(error));
     abort(); /* Without stamps a restored directory would keep its id.  The guard starts another agent. */
 }
 
-void pg_datadir_end(void)
+void pg_datadir_end(pthread_t stamper)
 {
     pthread_join(stamper, NULL);
 }

@@ -5,13 +5,14 @@
 #ifndef PGMESH_NODE_PG_PG_DATADIR_WATCH_H
 #define PGMESH_NODE_PG_PG_DATADIR_WATCH_H
 
+#include <pthread.h>
 #include <stdbool.h>
 
 struct hand;
 
 /* For the worker, first and last.  A thread writes the stamps of a running server, so that the worker never waits for them. */
-void pg_datadir_begin(struct hand *h);
-void pg_datadir_end(void);
+pthread_t pg_datadir_begin(struct hand *h);
+void pg_datadir_end(pthread_t stamper);
 /* For the worker, before each step.  False: no step may be taken now. */
 bool pg_datadir_check(struct hand *h);
 /* For the worker, just before it starts PostgreSQL. */
