@@ -287,6 +287,25 @@ static int confirm_back(struct upgrade *u)
                        NULL);
 }
 
+/* An order that waits for a second admin is not retried, so the authorization has to arrive before it.  If it does not, the primary
+ * refuses the order and names the member. */
+static int await_authorization(struct order *o)
+{
+    for (int i = 0; i < SPREAD_TRIES; i++) {
+        json_t *answer = NULL, *member;
+        size_t k;
+        bool waiting = false;
+        int code = client_ask(&o->client, json_pack("{s:s}", "command", "roster"), &answer);
+        json_array_foreach(json_object_get(answer, "behind"), k, member) waiting =
+            waiting || json_is_true(json_object_get(member, "reachable"));
+        json_decref(answer);
+        if (code != EXIT_OK || !waiting)
+            return code;
+        poll(NULL, 0, LOOK_MS);
+    }
+    return EXIT_OK;
+}
+
 /* The root's word on the system identifier: it changes nothing by itself. */
 static int authorize_upgrade(struct upgrade *u)
 {
@@ -300,7 +319,8 @@ static int authorize_upgrade(struct upgrade *u)
         return code;
     roster_sign_data(line, &o->cluster, &r, o->roster.version + 1, &root);
     keys_wipe(&root, sizeof root);
-    return client_roster_add(&o->client, line);
+    code = client_roster_add(&o->client, line);
+    return code == EXIT_OK ? await_authorization(o) : code;
 }
 
 /* Every member must have heard that word, which takes a moment. */
