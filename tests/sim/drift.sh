@@ -20,6 +20,7 @@ grep -Eq '^  a voter .* two leases at one instant in [1-9]' "$out"
 verdict 'leases do break'
 "$sim" --drift "$ppm" --seeds 1000 >"$out" 2>&1
 verdict "and under every fault; $(sed -n 's/^  //p' "$out" | head -n 1)"
-! "$sim" --drift "$ppm" --mutant NO_SEALING --seeds 1000 --fails 1000 >"$out" 2>&1 && grep -q 'invariant I2' "$out"
+# I12 finds the missing commit as soon as the new primary is ready, and ends the seed before I2 can.
+! "$sim" --drift "$ppm" --mutant NO_SEALING --seeds 1000 --fails 1000 >"$out" 2>&1 && grep -Eq 'invariant (I2|I12)\b' "$out"
 verdict 'without sealing, commits are lost'
 exit "$failed"
