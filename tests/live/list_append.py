@@ -98,12 +98,13 @@ def run_client(conninfo, number, values, history, stop):
 
 def run(conninfo, path):
     stop, values, history = threading.Event(), itertools.count(1), []
-    signal.signal(signal.SIGTERM, lambda *_: stop.set())
+    # A handler would not do: if a client thread receives the signal, Python does not wake this one to run it.
+    signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
     clients = [threading.Thread(target=run_client, args=(conninfo, n, values, history, stop), daemon=True)
                for n in range(CLIENTS)]
     for client in clients:
         client.start()
-    stop.wait(LONGEST_RUN_S)
+    signal.sigtimedwait([signal.SIGTERM], LONGEST_RUN_S)
     stop.set()
     for client in clients:
         client.join(3)
