@@ -15,10 +15,18 @@ live_cluster "${options[@]}" --set pg.cluster_name=orders-of-all-customers-in-fr
 must 'db1 is the primary' await 30 eval 'primary_is db1 || pgmesh_as db1 switchover --to db1 >/dev/null'
 must 'there is something to hold it up with' held_prepare db1
 writer_start
+# A switch to the next WAL segment counts as 16 MB of lag until the standby's next heartbeat.
+switch_over() { # from, to
+    local said code=0
+    said=$(pgmesh_as "$1" switchover --to "$2" 2>&1) || code=$?
+    echo "$said"
+    switched=$code
+    [[ $said != *'too far behind'* ]]
+}
 moved() { # from, to
     local at
     at=$(clock)
-    pgmesh_as "$1" switchover --to "$2" && await 20 writes_flow && say "no write for $(outage "$at" "$(clock)" | cut -d' ' -f1) ms"
+    await 10 switch_over "$1" "$2" && [ "$switched" = 0 ] && await 20 writes_flow && say "no write for $(outage "$at" "$(clock)" | cut -d' ' -f1) ms"
 }
 told() { grep -q "$2" "$work/log/$1.log"; } # name, event
 
