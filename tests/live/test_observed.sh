@@ -20,6 +20,8 @@ expect 'a standby that is promoted by hand is noticed' await 5 has_logged db2 'p
 expect 'and fenced' await 5 not is_writable db2
 must 'it follows again' await 60 whole 1
 expect 'after a rewind' has_logged db2 ' rewound '
+expect 'no segment of its own timeline is left to be replayed after a failover' \
+    not compgen -G "$work/db2/data/pg_wal/00000002????????????????"
 expect 'the primary and its term have stayed' [ "$(primary) $(term)" = 'db1 1' ]
 
 # ---- a catalog is locked, as by VACUUM FULL --------------------------------------------------------------------------

@@ -1,8 +1,10 @@
 #include "node/pg/archive/pg_archive_timeline.h"
 
+#include <dirent.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "mesh/io/system/log.h"
 #include "node/pg/archive/pg_archive_duplicate.h"
@@ -11,7 +13,7 @@
 #include "node/pg/state/hand_state.h"
 #include "node/pg/state/pg_restore_filter.h"
 
-enum { ASK_MS = 1000, FETCH_MS = 10000, TIMELINES_MAX = 64 };
+enum { ASK_MS = 1000, FETCH_MS = 10000, TIMELINES_MAX = 64, SEGMENT_NAME_LENGTH = 24 };
 
 /* The highest of the timelines that follow `own` without a gap, as PostgreSQL looks for them; `own` if there is none. */
 static uint32_t find_newest(struct hand *h, const char *command, uint32_t own)
@@ -72,4 +74,27 @@ void pg_archive_timeline_set_aside(struct hand *h)
             "\"%s\"",
             timeline, aside);
     }
+}
+
+bool pg_archive_timeline_set_aside_segments(struct hand *h)
+{
+    char path[FILE_PATH_SIZE], aside[FILE_PATH_SIZE], newest[SEGMENT_NAME_LENGTH + 1];
+    if (h->goal.timeline == 0)
+        return true;
+    DIR *wal = hand_path(path, h->config->data_dir, "%s", "pg_wal") ? opendir(path) : NULL;
+    if (wal == NULL)
+        return false;
+    snprintf(newest, sizeof newest, "%08XFFFFFFFFFFFFFFFF", (unsigned)h->goal.timeline);
+    bool done = true;
+    for (const struct dirent *entry; done && (entry = readdir(wal)) != NULL;) {
+        const char *name = entry->d_name;
+        if (strspn(name, "0123456789ABCDEF") == SEGMENT_NAME_LENGTH && name[SEGMENT_NAME_LENGTH] == '\0' &&
+            strcmp(name, newest) > 0)
+            done = hand_path(path, h->config->data_dir, "pg_wal/%s", name) &&
+                   hand_path(aside, h->config->data_dir, "pg_wal/%s.foreign", name) &&
+                   rename(path, aside) == 0;
+    }
+    done = done && fsync(dirfd(wal)) == 0;
+    closedir(wal);
+    return done;
 }

@@ -7,6 +7,7 @@
 #include "mesh/io/system/log.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/archive/pg_archive_duplicate.h"
+#include "node/pg/archive/pg_archive_timeline.h"
 #include "node/pg/bootstrap/pg_clone.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/datadir/pg_diverged.h"
@@ -167,6 +168,8 @@ enum pg_outcome pg_rewind_directory(struct hand *h)
     if (!pg_local_files_restore(h, h->config->data_dir))
         return broken_off(h, "could not put this host's files back: %s", strerror(errno));
     pg_archive_duplicate_restore(h);
+    if (!pg_archive_timeline_set_aside_segments(h))
+        return pg_clone_backup(h);
     log_event(LOG_LEVEL_INFO, "rewound", "the data directory is rewound from %s", from->name);
     return pg_clone_finished(h);
 }
