@@ -507,6 +507,9 @@ bool pg_process_start(struct hand *h, bool primary, struct problem *err)
     int log_fd = pg_log_open(h); /* what its parameters do not send elsewhere */
     pid_t pid = fork_postmaster(h, fence_fd, log_fd);
     int failure = errno;
+    /* The child enters the cgroup by itself, but a kill that came before it did would find the cgroup empty and miss it. */
+    if (fence_fd >= 0 && pid > 0)
+        dprintf(fence_fd, "%d", (int)pid);
     if (fence_fd >= 0)
         close(fence_fd);
     if (log_fd >= 0)
