@@ -90,6 +90,8 @@
     X(DRIFT_IGNORED, "I2", "the sync set still counts after synchronous_standby_names was changed from outside") \
     X(CAVEAT_DROPPED, "I12", "a failover is called proven although commits were made under unsafe settings") \
     X(RECOVERY_PROVEN, "I12", "a failover after a quorum recovery is called proven") \
+    X(SLOW_STANDBY_KEPT, "L24", "a standby stays synchronous however long commits wait for it") \
+    X(JOINT_UNPROVEN, "L10", "a restarted agent takes the new set of a joint for in force without a proof") \
     X(FORMER_DATA_SERVED, "L22", "a directory of before an upgrade keeps its id and goes on")
 
 enum mutant {

@@ -526,69 +526,6 @@ void hand_agent_lost(struct world *w, int i)
     p->started_sealed = false;
 }
 
-/* ---- the order to change synchronous_standby_names ----------------------------------------------------------------------------- */
-
-void hand_sync(struct world *w, int i, const struct pg_sync_order *order)
-{
-    struct pg *p = &w->m[i].pg;
-    p->order = *order;
-    p->order_progress = PG_GOAL_RUNNING;
-    p->order_written = false;
-    p->order_active = true;
-    p->order_since = w->now;
-    TELL(w, "%s: synchronous_standby_names becomes ANY %u of %u", world_name(w, i), order->set.k,
-         order->set.n);
-    if (p->phase == PG_PRIMARY || p->phase == PG_PROMOTING)
-        wal_setting(w, i, &order->set, false);
-}
-
-static bool concerns(const struct pg_sync_order *o, member_id id, dir_id dir)
-{
-    const struct sync_member *m = sync_set_find(&o->set, id);
-    if (m && m->dir == dir)
-        return true;
-    for (int b = 0; b < o->n_before; b++)
-        if (o->before[b].id == id && o->before[b].dir == dir)
-            return true;
-    return false;
-}
-
-/* Is the setting in force?  See struct pg_sync_order. */
-void hand_poll_order(struct world *w, int i)
-{
-    struct pg *p = &w->m[i].pg;
-    if (!p->order_active || p->order_progress != PG_GOAL_RUNNING || w->m[i].paused_until)
-        return;
-    if (p->phase != PG_PRIMARY || p->frozen || p->hung)
-        return;
-    if (!p->order_written) {
-        p->order_written = true;
-        p->at.lsn += 64;
-        p->flushed = p->order_mark = p->at.lsn;
-        wal_broadcast(w, i);
-        return;
-    }
-    if (p->order.from_empty && p->order.set.n > 0 && !p->waits_known)
-        return;
-    bool late = w->now - p->order_since > MS(500);
-    for (int k = 0; k < w->n_databases; k++) {
-        struct sender *x = &p->sender[k];
-        if (!x->up || !concerns(&p->order, w->m[k].id, x->dir) || x->flush >= p->order_mark)
-            continue;
-        if (!late)
-            return;
-        TELL(w, "%s terminates its walsender for %s", world_name(w, i), world_name(w, k));
-        x->up = false;
-        if (w->m[k].pg.conn == x->conn)
-            wal_disconnect(w, k);
-    }
-    p->order_progress = PG_GOAL_REACHED;
-    p->order_lsn = p->flushed;
-    p->order_active = false;
-    lemma_setting(w, i, &p->order.set, p->order_lsn);
-    hand_changed(w, i);
-}
-
 /* ---- what it reports -------------------------------------------------------------------------------------------------------------- */
 
 void hand_sample(struct world *w, int i, struct pg_sample *s)
@@ -634,6 +571,7 @@ void hand_sample(struct world *w, int i, struct pg_sample *s)
     }
     s->flush_us = 300;
     disobey_sample(w, i, s);
+    slow_sample(w, i, s);
     if (w->now < p->forbidden) {
         s->preflight = PREFLIGHT_FORBIDDEN;
         strcpy(s->detail, "promote_program forbids it: exit status 1");

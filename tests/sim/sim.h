@@ -344,6 +344,7 @@ void hand_work(struct world *w, int i);
 void hand_op(struct world *w, int i, uint32_t op_seq);
 void hand_poll_order(struct world *w, int i);
 void hand_sample(struct world *w, int i, struct pg_sample *s);
+void slow_sample(struct world *w, int i, struct pg_sample *s);
 lsn_t seal_readable_end(const struct pg *p);
 enum pg_replay seal_replay_state(const struct pg *p);
 void seal_damage_wal(struct world *w, int i, uint32_t arg);

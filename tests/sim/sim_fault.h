@@ -84,7 +84,8 @@ struct world;
     X(ASYNC_COMMIT, "async-commit", HEALED)             \
     X(VOID_RELOAD, "void-reload", HEALED)               \
     X(PROMOTE_BY_HAND, "promote-by-hand", AT_ONCE)      \
-    X(HOST_RESTORED, "host-restored", HEALED)
+    X(HOST_RESTORED, "host-restored", HEALED)           \
+    X(SLOW_FLUSH, "slow-flush", HEALED)
 enum fault_kind {
 #define X(name, text, end) FAULT_##name,
     FAULT_LIST(X)
@@ -188,6 +189,8 @@ void plan_void_reload(struct world *w);
 void plan_lossy_recovery(struct world *w);
 void plan_promoted_by_hand(struct world *w);
 void plan_restored_host(struct world *w);
+void plan_slow_standbys(struct world *w);
+void plan_restart_in_joint(struct world *w);
 void plan_first_start(struct world *w);
 void plan_frozen_briefly(struct world *w);
 void plan_silent_briefly(struct world *w);

@@ -133,6 +133,7 @@ struct pg {
     dir_id name_dir;
     uint32_t conn; /* 0: not connected */
     ns_t last_msg, retry_at;
+    ns_t flush_ns; /* how late it confirms what it receives */
     /* primary */
     struct sync_set setting[16]; /* by number modulo 16 */
     uint32_t setting_now;        /* newest number */
@@ -140,6 +141,7 @@ struct pg {
     uint32_t waits_view;         /* the newest setting that they know */
     struct sender sender[SIM_MEMBERS];
     lsn_t wait[SIM_CLIENTS]; /* commits not yet acknowledged, 0 none */
+    ns_t wait_since[SIM_CLIENTS];
     bool altered;             /* the setting was changed from outside, and some backend may still have that */
     ns_t noticed_at;          /* when the agent will find it out; 0: it has */
     struct sync_set intended; /* what it then puts back */
@@ -147,7 +149,7 @@ struct pg {
     bool promoted_by_hand;
     bool void_reloads; /* a standby's reloads apply nothing */
     /* order */
-    bool order_active, order_written;
+    bool order_active, order_written, order_proven;
     struct pg_sync_order order;
     enum pg_progress order_progress;
     lsn_t order_mark, order_lsn;

@@ -192,6 +192,7 @@ void wal_flushed(struct world *w, int i, int client, uint32_t start, lsn_t lsn)
         return;
     }
     p->wait[client] = lsn;
+    p->wait_since[client] = w->now;
     if (lsn > p->flushed)
         p->flushed = lsn;
     wal_broadcast(w, i);
@@ -339,8 +340,10 @@ void wal_arrives(struct world *w, int standby, int from, uint32_t conn, lsn_t ls
         inv_i8_confirm(w, standby, from, wal_term(w, end));
     }
     ns_t at = net_stream(w, standby, from);
+    if (at != NEVER && s->flush_ns > 0) /* It answers at once, without progress. */
+        world_push(w, at, EV_CONFIRM, from, standby, conn, 0);
     if (at != NEVER)
-        world_push(w, at, EV_CONFIRM, from, standby, conn, s->at.lsn);
+        world_push(w, at + s->flush_ns, EV_CONFIRM, from, standby, conn, s->at.lsn);
 }
 
 void wal_confirm(struct world *w, int i, int standby, uint32_t conn, lsn_t lsn)
@@ -372,4 +375,81 @@ bool wal_drained(const struct world *w, int i)
         if (p->sender[k].up && p->sender[k].flush < p->flushed)
             return false;
     return true;
+}
+
+/* ---- the order to change synchronous_standby_names ----------------------------------------------------------------------------- */
+
+void hand_sync(struct world *w, int i, const struct pg_sync_order *order)
+{
+    struct pg *p = &w->m[i].pg;
+    p->order = *order;
+    p->order_progress = PG_GOAL_RUNNING;
+    p->order_written = false;
+    p->order_active = true;
+    p->order_since = w->now;
+    p->order_proven = order->unchanged && sync_set_equal(&order->set, setting(p, p->setting_now));
+    TELL(w, "%s: synchronous_standby_names becomes ANY %u of %u", world_name(w, i), order->set.k,
+         order->set.n);
+    if (p->phase == PG_PRIMARY || p->phase == PG_PROMOTING)
+        wal_setting(w, i, &order->set, false);
+}
+
+static bool concerns(const struct pg_sync_order *o, member_id id, dir_id dir)
+{
+    const struct sync_member *m = sync_set_find(&o->set, id);
+    if (m && m->dir == dir)
+        return true;
+    for (int b = 0; b < o->n_before; b++)
+        if (o->before[b].id == id && o->before[b].dir == dir)
+            return true;
+    return false;
+}
+
+/* Could a walsender still release a commit by another set? */
+static void check_proof_needless(struct world *w, int i)
+{
+    const struct pg *p = &w->m[i].pg;
+    for (int k = 0; k < w->n_databases && !p->altered; k++)
+        if (p->sender[k].up && p->setting_now - p->sender[k].view < 16 &&
+            !sync_set_equal(setting(p, p->sender[k].view), &p->order.set) && world_record(w)->joint)
+            violate(w, "L10", "%s takes a set for in force that its walsender for %s does not know",
+                    world_name(w, i), world_name(w, k));
+}
+
+/* Is the setting in force?  See struct pg_sync_order. */
+void hand_poll_order(struct world *w, int i)
+{
+    struct pg *p = &w->m[i].pg;
+    if (!p->order_active || p->order_progress != PG_GOAL_RUNNING || w->m[i].paused_until)
+        return;
+    if (p->phase != PG_PRIMARY || p->frozen || p->hung)
+        return;
+    if (p->order_proven) {
+        check_proof_needless(w, i);
+    } else if (!p->order_written) {
+        p->order_written = true;
+        p->at.lsn += 64;
+        p->flushed = p->order_mark = p->at.lsn;
+        wal_broadcast(w, i);
+        return;
+    }
+    if (p->order.from_empty && p->order.set.n > 0 && !p->waits_known)
+        return;
+    bool late = w->now - p->order_since > MS(500);
+    for (int k = 0; k < w->n_databases && !p->order_proven; k++) {
+        struct sender *x = &p->sender[k];
+        if (!x->up || !concerns(&p->order, w->m[k].id, x->dir) || x->flush >= p->order_mark)
+            continue;
+        if (!late)
+            return;
+        TELL(w, "%s terminates its walsender for %s", world_name(w, i), world_name(w, k));
+        x->up = false;
+        if (w->m[k].pg.conn == x->conn)
+            wal_disconnect(w, k);
+    }
+    p->order_progress = PG_GOAL_REACHED;
+    p->order_lsn = p->flushed;
+    p->order_active = false;
+    lemma_setting(w, i, &p->order.set, p->order_lsn);
+    hand_changed(w, i);
 }

@@ -74,7 +74,8 @@ static bool may_go_alone(const struct core *c)
 static bool commit_is_overdue(const struct core *c)
 {
     int64_t limit_ms = COMMIT_WAITS * (int64_t)c->set.standby_timeout_ms;
-    return may_go_alone(c) && c->sample.commit_wait_ms > limit_ms && ms_since(c, c->upkeep.began) > limit_ms;
+    return may_go_alone(c) && c->sample.commit_wait_ms > limit_ms && ms_since(c, c->upkeep.began) > limit_ms &&
+           !MUTANT(SLOW_STANDBY_KEPT);
 }
 
 /* A standby that holds up such a commit is slow until it has kept up for a while.  Otherwise it would join again at once. */
@@ -344,7 +345,7 @@ static void order(struct core *c)
     o->set = set;
     o->from_empty = set.k && (maybe_empty || c->drift.unproven_wait);
     /* A set stands alone in the record only after it was in force, and PostgreSQL is started or promoted with it. */
-    o->unchanged = set.n && !r->joint && !o->from_empty;
+    o->unchanged = set.n && (!r->joint || MUTANT(JOINT_UNPROVEN)) && !o->from_empty;
     for (int k = 0; k <= (r->joint ? 1 : 0); k++)
         for (int i = 0; i < r->sync[k].n; i++)
             o->before[o->n_before++] = r->sync[k].m[i];

@@ -356,6 +356,7 @@ static void befall(struct world *w, const struct fault *f, int via)
     case FAULT_SLOW_PROMOTE: m->pg.promote_ns = MS(f->arg); break;
     case FAULT_SLOW_REPLAY: m->pg.replay_ns = MS(f->arg); break;
     case FAULT_SLOW_DISK: m->disk.write_ns = MS(f->arg); break;
+    case FAULT_SLOW_FLUSH: m->pg.flush_ns = MS(f->arg); break;
     case FAULT_ENEMY: w->enemy_rate = 40; break;
     case FAULT_STRAY_TIMELINE:
         if (m->role == ROLE_DATABASE && m->pg.exists)
@@ -474,6 +475,7 @@ void fault_heal(struct world *w, int index)
     case FAULT_SLOW_PROMOTE: m->pg.promote_ns = MS(60); break;
     case FAULT_SLOW_REPLAY: m->pg.replay_ns = MS(2); break;
     case FAULT_SLOW_DISK: m->disk.write_ns = MS(1); break;
+    case FAULT_SLOW_FLUSH: m->pg.flush_ns = 0; break;
     case FAULT_ENEMY: w->enemy_rate = 0; break;
     case FAULT_START_FAILS: m->pg.refuses = false; break;
     case FAULT_FORBIDS: m->pg.forbids = false; break;

@@ -35,7 +35,7 @@ static const uint8_t usual[FAULT_COUNT] = {
     [FAULT_CMD_RESTART] = 4,     [FAULT_CMD_RESTART_ONE] = 4,
     [FAULT_CMD_CANCEL] = 1,      [FAULT_CMD_REST] = 4,
     [FAULT_ALTER_SYSTEM] = 4,    [FAULT_ASYNC_COMMIT] = 2,
-    [FAULT_VOID_RELOAD] = 3,
+    [FAULT_VOID_RELOAD] = 3,     [FAULT_SLOW_FLUSH] = 3,
     [FAULT_CMD_REST_END] = 1,
     [FAULT_WAL_UNREADABLE] = 4,  [FAULT_NO_SESSIONS] = 2,
 };
@@ -63,6 +63,7 @@ static enum target draw_target_kind(struct world *w, enum fault_kind k)
     case FAULT_VOID_RELOAD:
     case FAULT_SLOW_PROMOTE:
     case FAULT_SLOW_REPLAY:
+    case FAULT_SLOW_FLUSH:
     case FAULT_WAL_UNREADABLE:
     case FAULT_NO_SESSIONS:
     case FAULT_STRAY_TIMELINE:
@@ -94,6 +95,7 @@ static uint32_t draw_arg(struct world *w, enum fault_kind k)
     case FAULT_DUPLICATES: return 50 + rng_below(&w->rng, 300);
     case FAULT_SLOW_PROMOTE: return 300 + rng_below(&w->rng, 4700);
     case FAULT_SLOW_REPLAY: return 100 + rng_below(&w->rng, 2000);
+    case FAULT_SLOW_FLUSH: return 50 + rng_below(&w->rng, 3000);
     case FAULT_SLOW_DISK: return 10 + rng_below(&w->rng, rng_chance(&w->rng, 200) ? 400 : 60);
     default: return (uint32_t)rng_u64(&w->rng) & 0xffff;
     }
