@@ -372,6 +372,18 @@ bool fence_kill(const struct fence *f, int wait_ms)
     return false;
 }
 
+bool fence_kill_started(const struct fence *f, int postmaster, int wait_ms)
+{
+    struct pollfd ended = {.fd = postmaster, .events = POLLIN};
+    if (!fence_kill(f, wait_ms))
+        return false;
+    if (postmaster < 0 || poll(&ended, 1, 0) > 0)
+        return true;
+    syscall(SYS_pidfd_send_signal, postmaster, SIGKILL, NULL, 0);
+    /* It may have entered and started a child since the first look. */
+    return poll(&ended, 1, wait_ms) > 0 && fence_kill(f, wait_ms);
+}
+
 bool fence_is_empty(const struct fence *f)
 {
     if (f->cgroup[0])

@@ -43,6 +43,8 @@ bool fence_thaw(const struct fence *f);
 /* Kills every process, frozen or not, and waits at most `wait_ms` until none is left.  true: confirmed, none is left.
  * false: some stay (stuck in the kernel); what they do can no longer reach a client. */
 bool fence_kill(const struct fence *f, int wait_ms);
+/* The same, for a caller that has a pidfd of the postmaster, or -1.  One that has only just been forked is not inside yet. */
+bool fence_kill_started(const struct fence *f, int postmaster, int wait_ms);
 
 /* Is any process inside? */
 bool fence_is_empty(const struct fence *f);

@@ -569,7 +569,7 @@ bool pg_process_ended(struct hand *h)
 bool pg_process_kill(struct hand *h, int wait_ms)
 {
     bool ran = h->postmaster != 0;
-    if (!fence_kill(&h->setup.fence, wait_ms)) {
+    if (!fence_kill_started(&h->setup.fence, h->postmaster_fd, wait_ms)) {
         hand_phase(h, PG_STOPPING);
         return false;
     }
