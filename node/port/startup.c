@@ -161,7 +161,8 @@ static void copy_cancel(struct port *p, const struct connection *original, struc
  * servers with sessions get it; the others ignore a key that they do not know. */
 static void dial_cancel(struct port *p, struct connection *c)
 {
-    struct server *last = c->for_replicas ? NULL : p->primary;
+    /* A server that is still being promoted has no session of ours, and better things to do. */
+    struct server *last = c->for_replicas || p->promoting ? NULL : p->primary;
     for (struct server *s = p->servers; c->for_replicas && s < p->servers + SERVER_SLOTS; s++) {
         if (s->connections == 0)
             continue;
