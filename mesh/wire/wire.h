@@ -171,7 +171,8 @@ enum {
     ROSTER_READS_PARAMETERS,
     ROSTER_READS_DATA,
     ROSTER_READS_HOSTS,
-    ROSTER_READS = ROSTER_READS_HOSTS
+    ROSTER_READS_HOST_NAMES,
+    ROSTER_READS = ROSTER_READS_HOST_NAMES
 };
 /* Application hosts of one site that a relay beside the member serves (mesh/hosts/), for people: only whether poolers hold counts in a
  * planned switchover, within its bound of time. */
@@ -197,6 +198,7 @@ struct replayed_list {
     uint8_t n;
     struct replayed of[DATABASES_MAX];
 };
+enum { OWN_ADDRESSES_SIZE = 200 };
 struct heartbeat {
     struct ballot decided, accepted, promised, sealed_for;
     uint64_t decided_term, accepted_term;
@@ -244,6 +246,7 @@ struct heartbeat {
     struct caveats caveats;
     char long_transactions[TEXT_SIZE]; /* the primary: as in struct pg_sample; for people */
     struct replayed_list behind; /* of the directories that now report less than that */
+    char addresses[OWN_ADDRESSES_SIZE]; /* the IP addresses behind its own host names; the core does not read them */
 #if defined PGMESH_PROTOCOL_NEXT || defined PGMESH_MUTANTS
     uint32_t
         next; /* what the version to come adds: test builds alone; the simulator looks into cores of both versions */

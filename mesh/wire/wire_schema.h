@@ -132,7 +132,8 @@
     X(LATER, seal_replay) X(LATER, rewinding) \
     X(LATER, drift) X(LATER, cancelled) X(ROWS, caveat, caveats) \
     X(WORDS, long_transactions) \
-    X(ROWS, replayed, behind) HEARTBEAT_NEXT(X) X(REST, )
+    X(ROWS, replayed, behind) \
+    X(WORDS, addresses) HEARTBEAT_NEXT(X) X(REST, )
 /* What the neighbouring version to come adds: in the test build alone (docs/internals/testing.md, "Two versions"). */
 #ifdef PGMESH_PROTOCOL_NEXT
 #define HEARTBEAT_NEXT(X) X(LATER, next)

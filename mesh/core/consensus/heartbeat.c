@@ -198,6 +198,12 @@ void heartbeat_take_hosts(struct core *c, const struct host_sites *hosts)
         c->speech.beat_now = true;
 }
 
+void heartbeat_take_addresses(struct core *c, const char *addresses)
+{
+    snprintf(c->addresses, sizeof c->addresses, "%s", addresses);
+    c->speech.beat_now = true;
+}
+
 void heartbeat_fill(struct core *c, struct heartbeat *h)
 {
     memset(h, 0, sizeof *h);
@@ -225,6 +231,7 @@ void heartbeat_fill(struct core *c, struct heartbeat *h)
     h->outage_ms = notice_outage_ms(c);
     h->pooler = pooler_now(c);
     h->hosts = c->hosts;
+    snprintf(h->addresses, sizeof h->addresses, "%s", c->addresses);
     if (c->hold.asking) {
         h->request_term = decided(c)->term;
         h->request_ms = c->hold.ask_ms;

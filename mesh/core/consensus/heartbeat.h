@@ -8,6 +8,8 @@ enum reject heartbeat_hear(struct core *c, const struct frame *f, const uint8_t 
                            member_id from);
 /* What the relay beside us sums up of its hosts: for our heartbeats, and nothing else. */
 void heartbeat_take_hosts(struct core *c, const struct host_sites *hosts);
+/* The IP addresses behind our host names, which the others hear of at once. */
+void heartbeat_take_addresses(struct core *c, const char *addresses);
 /* Was this one, or a later one, heard already?  Then no signature need be checked: it changes nothing. */
 bool heartbeat_is_known(const struct core *c, const struct frame *f);
 /* What ours says now. */

@@ -374,6 +374,7 @@ struct core {
     struct pg_sample sample;
     instant sampled;
     struct host_sites hosts; /* for our heartbeats */
+    char addresses[OWN_ADDRESSES_SIZE]; /* likewise */
     struct pg_goal goal;
     instant goal_set;
     struct directory directory;

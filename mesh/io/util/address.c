@@ -23,7 +23,7 @@ static bool port_parse(uint16_t *port, const char *text, size_t n)
 /* RFC 1123, loosely: letters, digits, '-', '_' and dots, beginning with a letter or digit. */
 static bool host_name(const char *host)
 {
-    if (!isalnum((unsigned char)host[0]))
+    if (!isalnum((unsigned char)host[0]) || host[strspn(host, "0123456789.")] == '\0')
         return false;
     for (const char *p = host; *p; p++)
         if (!isalnum((unsigned char)*p) && strchr("-_.", *p) == NULL)
@@ -78,6 +78,25 @@ const char *address_print(char out[static ADDRESS_TEXT_SIZE], const struct addre
 {
     snprintf(out, ADDRESS_TEXT_SIZE, strchr(a->host, ':') ? "[%s]:%u" : "%s:%u", a->host, (unsigned)a->port);
     return out;
+}
+
+bool address_is_ip(const char *host)
+{
+    struct in6_addr any;
+    return inet_pton(AF_INET, host, &any) == 1 || inet_pton(AF_INET6, host, &any) == 1;
+}
+
+bool address_is_name(const char *host)
+{
+    return host[0] != '\0' && !address_is_ip(host);
+}
+
+bool address_any_name(const struct address *a, int n)
+{
+    bool any = false;
+    for (int i = 0; i < n; i++)
+        any = any || address_is_name(a[i].host);
+    return any;
 }
 
 bool address_is_any(const struct address *a)

@@ -1,7 +1,6 @@
 /* address.h: HOST:PORT as people write it.
  *
- * The mesh's own addresses are numeric (IPv4, or IPv6 in brackets): a failover must not wait for a name server.
- * PostgreSQL's address may be a name, since libpq and its users resolve it. */
+ * HOST is an IPv4 address, an IPv6 address in brackets, or a name (mesh/io/cluster/address_book.h). */
 #ifndef PGMESH_MESH_IO_UTIL_ADDRESS_H
 #define PGMESH_MESH_IO_UTIL_ADDRESS_H
 
@@ -11,6 +10,7 @@
 
 enum {
     ADDRESS_HOST_SIZE = 128,
+    ADDRESS_IP_SIZE = 46, /* INET6_ADDRSTRLEN */
     ADDRESS_TEXT_SIZE = ADDRESS_HOST_SIZE + 10,
     ADDRESSES_MAX = 4,    /* of the mesh */
     PG_ADDRESSES_MAX = 2, /* of PostgreSQL, for replication: two networks */
@@ -25,6 +25,10 @@ struct address {
 bool address_parse(struct address *a, const char *text, size_t n, bool numeric);
 /* A list separated by commas, blanks around them or not: the number of addresses, or -1 (malformed, empty, or more than max). */
 int address_parse_list(struct address *a, int max, const char *text, size_t n, bool numeric);
+bool address_is_ip(const char *host);
+/* Neither an IP address nor empty. */
+bool address_is_name(const char *host);
+bool address_any_name(const struct address *a, int n);
 /* Any address of the host: one to listen on, where nobody reaches it. */
 bool address_is_any(const struct address *a);
 bool address_is_loopback(const struct address *a);
