@@ -8,6 +8,7 @@
 
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/cluster/listen_check.h"
+#include "mesh/io/cluster/service_user.h"
 #include "node/pg/replication/pg_slots_named.h"
 #include "node/routing/promote_program.h"
 #include "node/routing/local_port.h"
@@ -85,7 +86,7 @@ bool agent_check_network(const struct config *c, struct problem *err)
         if (virtual_address_is_own(&v.of[i]))
             return refuse_own(virtual_address_print(text, &v.of[i]), err);
     const char *lacks = virtual_address_lacks(&v, text);
-    if (!*lacks)
+    if (!*lacks || service_user_is_assumed())
         return true;
     problem_fact(err, "virtual_address: this process may not give its host an address");
     problem_detail(err, "It lacks %s.", lacks);

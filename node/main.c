@@ -12,6 +12,7 @@
 
 #include "mesh/io/system/log.h"
 #include "mesh/io/cluster/listen_check.h"
+#include "mesh/io/cluster/service_user.h"
 #include "mesh/io/system/process.h"
 #include "mesh/io/system/reexec.h"
 #include "node/agent.h"
@@ -157,7 +158,8 @@ static int upgrade(const struct arguments *a)
 {
     struct problem why = {0};
     json_t *found = NULL;
-    struct folder *f = folder_open(a->config, 1u << ROLE_DATABASE, &why);
+    struct folder *f =
+        service_user_become(a->config, true, &why) ? folder_open(a->config, 1u << ROLE_DATABASE, &why) : NULL;
     bool ok = f && agent_upgrade(f, a->upgrade, &found, &why);
     if (!found)
         found = json_object();
@@ -206,6 +208,8 @@ int main(int argc, char **argv)
     keys_begin();
     if (a.upgrade)
         return upgrade(&a);
+    if (a.check && !service_user_become(a.config, false, &why))
+        return tell(&a, 1, NULL, &why);
     struct folder *f = folder_open(a.config, 1u << ROLE_DATABASE | 1u << ROLE_OBSERVER, &why);
     bool elsewhere = f && a.check && !listen_check_has_member(f);
     if (!f || !(a.check ? check_start(f, elsewhere, &why)

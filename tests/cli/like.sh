@@ -92,7 +92,7 @@ fi
 if [ "$(id -u)" = 0 ]; then # whoever took the file from its service would break that
     cp -r orders/wit2 etc/wit2
     chown nobody: etc/wit2/member.key
-    "$witness" --config etc/wit2/node.conf --check >hint.txt 2>&1
+    timeout 20 "$witness" --config etc/wit2/node.conf >hint.txt 2>&1
     cp -r orders/wit1 etc/wit1
     chown -R nobody: etc/wit1/state etc/wit1/member.key
     verdict 'it has a roster by now' [ -s etc/wit1/state/roster ]

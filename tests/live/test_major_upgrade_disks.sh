@@ -2,7 +2,8 @@
 # LIMIT: 600
 # A major upgrade of data as people have them: in a mount point, with WAL and a tablespace on other disks, a library, and no
 # postgresql.conf in the data directory, as Debian's clusters are adopted. The primary's agent dies while pg_upgrade runs; then the files
-# are linked; a standby has the way back.
+# are linked; a standby has the way back. db1 runs as the packages have it: without privileges, in a mount namespace of its own, while
+# root types the commands outside of it.
 . "$(dirname "$0")/lib.sh"
 live_begin major_upgrade_disks
 if ! side_by_side; then
@@ -25,9 +26,21 @@ on_host() { # as in lib.sh, and $space is another disk on each host
         sh "${cgroup:+$cgroup/$name}" "/run/netns/$prefix-$name" "$work/$name-space" "$space" "$@"
 }
 mkdir -p "$work/db1/data"
-mount -t tmpfs -o size=900m,mode=755 none "$work/db1/data"
-chown -R postgres: "$work"/db*-space
-live_cluster
+mount -t tmpfs -o size=900m,mode=700 none "$work/db1/data"
+chown -R postgres: "$work"/db*-space "$work/db1/data"
+live_network
+live_init
+conf=$work/mesh/db1/node.conf
+chmod 755 "$work/mesh"
+chgrp -R postgres "$work/mesh/db1"
+chmod g+rX "$work/mesh/db1" "$conf" "$work/mesh/db1/cluster"
+chown -R postgres: "$work/mesh/db1"/{member.key,pg.pass,state}
+for_others pgmesh-node >/dev/null && for_others pgmesh-guard >/dev/null
+PROGRAMS[db1]=$work/bin
+HOST_ENV[db1]='setpriv --reuid=postgres --regid=postgres --init-groups'
+start_all
+must 'a cluster comes up from nothing' await 90 whole 1
+must 'the application makes its table' make_ledger "$(primary)"
 begin_with_db1 1
 sql db1 "CREATE TABLESPACE fast LOCATION '$space/fast'"
 sql db1 'CREATE TABLE far TABLESPACE fast AS SELECT generate_series(1, 1000) x' app
@@ -35,7 +48,9 @@ rm "$work/db1/data/postgresql.conf" "$work/db2/data/postgresql.conf"
 must 'an application writes' writer_start
 
 upgrade() { # log, host, options: typed there
-    (on_host "$2" "$LIVE_BIN/pgmesh" upgrade --node "$work/mesh/$2/node.conf" --config "$work/mesh/operator/pgmesh.conf" \
+    local enter=on_host
+    [ "$2" != db1 ] || enter=in_net
+    ("$enter" "$2" "$LIVE_BIN/pgmesh" upgrade --node "$work/mesh/$2/node.conf" --config "$work/mesh/operator/pgmesh.conf" \
         --control "$work/mesh/$2/state/control.sock" "${@:3}") >"$work/log/upgrade-$1.txt" 2>&1
 }
 says() { grep -qF -- "$2" "$work/log/upgrade-$1.txt"; } # log, words
@@ -46,6 +61,13 @@ all_run() { # major version
     local name
     for name in db1 db2; do [ "$(sql "$name" 'SHOW server_version_num' 2>/dev/null | sed 's/....$//')" = "$1" ] || return 1; done
 }
+
+# ---- root checks a member whose key belongs to postgres ------------------------------------------------------------------
+
+expect 'pgmesh-node --check works for root' logged check.txt in_net db1 "$LIVE_BIN/pgmesh-node" --config "$conf" --check
+expect 'so does config check' logged config.txt in_net db1 "$LIVE_BIN/pgmesh" config check "$conf"
+logged doctor.txt in_net db1 "$LIVE_BIN/pgmesh" doctor --config "$conf" || :
+expect 'doctor finds that it would start again' grep -q 'would start again' "$work/log/doctor.txt"
 
 # ---- the agent dies while a server of pg_upgrade has the data ------------------------------------------------------------
 
@@ -72,6 +94,8 @@ expect '... and is told why' says other 'an upgrade is under way'
 must 'it is upgraded' wait "$asked"
 must 'the standby is copied' await 180 whole 1
 expect "all run PostgreSQL $new" all_run "$new"
+expect "root has left no file among the service's" [ -z "$(find "$work/mesh/db1/state" "$work/db1/data" -user root)" ]
+expect 'postgres cannot read the root key' not as_postgres test -r "$work/mesh/root.key"
 expect 'the tablespace is there' [ "$(sql db1 'SELECT count(*) FROM far' app)" = 1000 ]
 must 'a switchover works' pgmesh_as db2 switchover --to db2 >/dev/null
 must 'the former primary follows' await 60 whole 1

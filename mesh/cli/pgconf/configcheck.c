@@ -10,6 +10,7 @@
 #include "mesh/cli/common/client.h"
 #include "mesh/cli/pgconf/lint.h"
 #include "mesh/cli/pgconf/passfile.h"
+#include "mesh/io/cluster/service_user.h"
 #include "mesh/io/config/pgconf.h"
 #include "mesh/cli/common/problems.h"
 #include "mesh/io/cluster/cluster.h"
@@ -213,7 +214,7 @@ static bool check_one(struct inspect *x, const char *file, json_t *results)
     if (lint_foreign(file))
         return check_foreign(x, file, results);
     struct folder *f =
-        folder_open(file, 1u << ROLE_DATABASE | 1u << ROLE_OBSERVER | 1u << ROLE_WITNESS, &problem);
+        service_user_open_folder(file, 1u << ROLE_DATABASE | 1u << ROLE_OBSERVER | 1u << ROLE_WITNESS, &problem);
     json_t *notices = f == NULL ? NULL : parameter_notices(&f->config);
     if (f != NULL)
         notice_cuts(notices, file);
