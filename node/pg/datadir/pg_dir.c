@@ -16,6 +16,7 @@
 #include "mesh/io/system/log.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/datadir/pg_dir_parts.h"
+#include "node/pg/datadir/pg_owner.h"
 #include "node/pg/datadir/pg_remove.h"
 #include "node/pg/datadir/pg_stamp.h"
 
@@ -339,7 +340,7 @@ static bool make_folder(struct hand *h, const char *path)
         if (access(parent, F_OK) < 0 && !make_path(h, parent))
             return false;
     }
-    return (mkdir(path, 0700) == 0 || errno == EEXIST) && (!h->drop || chown(path, h->uid, h->gid) == 0);
+    return pg_owner_make_dir(h, path);
 }
 
 static bool is_used(const struct pg_dir_copy *c, const char *place)
@@ -395,11 +396,11 @@ static bool choose_inner(struct hand *h, struct pg_dir_copy *c, int i, uint32_t 
 }
 
 /* fsck's folder belongs to root, and neither a base backup nor a rewind reads past it: it is PostgreSQL's from now on. */
-static bool share_lost_found(struct hand *h, const char *root)
+static bool share_lost_found(struct hand *h)
 {
     char path[PG_DIR_PATH];
-    join_path(path, root, LOST_FOUND);
-    return !h->drop || lchown(path, h->uid, h->gid) == 0 || errno == ENOENT;
+    join_path(path, h->config->data_dir, LOST_FOUND);
+    return !h->drop || pg_owner_take_dir(h, path) || errno == ENOENT || errno == ENOTDIR;
 }
 
 /* Where WAL lies that is not in the directory itself.  A link that was made by hand may be relative. */
@@ -432,7 +433,7 @@ static bool make_fresh(struct hand *h, struct pg_dir_copy *c, unsigned how)
                   "\"%s\" does not bear pgmesh's mark and is left alone: \"%s\" is used instead", foreign,
                   c->fresh);
     return make_folder(h, c->fresh) && pg_dir_mark(c, c->fresh) &&
-           (!c->fixed || share_lost_found(h, c->root));
+           (!c->fixed || (pg_owner_take_dir(h, c->data_dir) && share_lost_found(h)));
 }
 
 bool pg_dir_prepare(struct hand *h, struct pg_dir_copy *c, const struct pg_dir_space *spaces, int n,
@@ -461,19 +462,10 @@ bool pg_dir_prepare(struct hand *h, struct pg_dir_copy *c, const struct pg_dir_s
     return true;
 }
 
-/* Where initdb --allow-group-access was asked for, a backup tool reads by the group: what is inside tells. */
-bool pg_dir_set_mode(const char *root)
-{
-    char path[PG_DIR_PATH];
-    struct stat s;
-    join_path(path, root, "PG_VERSION");
-    return chmod(root, stat(path, &s) == 0 && (s.st_mode & S_IRGRP) ? 0750 : 0700) == 0;
-}
-
 bool pg_dir_settle(const struct hand *h, const struct pg_dir_copy *c)
 {
     char path[PG_DIR_PATH], link[32];
-    if (!pg_dir_set_mode(c->fresh))
+    if (!pg_owner_set_mode(h, c->fresh))
         return false;
     for (int i = 0; i < c->n_spaces; i++) {
         if (!c->inner[i].location[0])

@@ -15,6 +15,5 @@ void pg_dir_unmark_old(const struct pg_dir_copy *c);
 /* Removes what an earlier swap left to be removed.  False with errno if it is still in the way. */
 bool pg_dir_remove_old(const struct pg_dir_copy *c);
 bool pg_dir_remove_unused(const struct pg_dir_copy *c, const char *path);
-bool pg_dir_set_mode(const char *root);
 
 #endif

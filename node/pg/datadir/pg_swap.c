@@ -15,6 +15,7 @@
 #include "mesh/io/system/log.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/datadir/pg_dir_parts.h"
+#include "node/pg/datadir/pg_owner.h"
 #include "node/pg/datadir/pg_remove.h"
 
 enum { NOTE_SIZE = 2 * PG_DIR_PATH + 64 };
@@ -144,7 +145,7 @@ static bool move_in(const struct hand *h, const struct pg_dir_copy *c)
         return (moved || rename(c->fresh, c->root) == 0) && pg_dir_sync_parent(c->root) &&
                pg_dir_mark(c, NULL);
     moved = moved || (move_entries(c->fresh, c->root) && pg_dir_remove_unused(c, c->fresh));
-    return moved && pg_dir_set_mode(c->root) && (!h->drop || chown(c->root, h->uid, h->gid) == 0) &&
+    return moved && pg_owner_take_dir(h, c->data_dir) && pg_owner_set_mode(h, c->root) &&
            pg_dir_sync_parent(c->fresh);
 }
 

@@ -2,7 +2,7 @@
  *
  * Notes and renames are real.  A loss of power is made by undoing the renames in the data's file system that no fsync() has covered,
  * while state_dir, as on another disk, keeps everything. */
-// LINK: tests/unit/support/hand_path.c node/pg/datadir/pg_swap.c node/pg/datadir/pg_dir.c node/pg/datadir/pg_remove.c node/pg/datadir/pg_dir_flush.c
+// LINK: tests/unit/support/hand_path.c node/pg/datadir/pg_swap.c node/pg/datadir/pg_dir.c node/pg/datadir/pg_owner.c node/pg/datadir/pg_remove.c node/pg/datadir/pg_dir_flush.c
 #define _GNU_SOURCE
 #include <fcntl.h>
 #include <sys/syscall.h>

@@ -1,0 +1,130 @@
+#define _GNU_SOURCE /* O_PATH, AT_EMPTY_PATH */
+#include "node/pg/datadir/pg_owner.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "node/pg/state/hand_state.h"
+
+enum { LINKS_MAX = 40 };
+
+static void close_quietly(int fd)
+{
+    int error = errno;
+    if (fd >= 0)
+        close(fd);
+    errno = error;
+}
+
+/* Puts the target of the link `fd` in front of what is left of a path. */
+static bool insert_target(int fd, char path[static PATH_MAX], const char *rest)
+{
+    char target[PATH_MAX];
+    ssize_t n = readlinkat(fd, "", target, sizeof target);
+    if (n < 0)
+        return false;
+    size_t room = sizeof target - (size_t)n;
+    if ((size_t)snprintf(target + n, room, "/%s", rest) >= room) {
+        errno = ENAMETOOLONG;
+        return false;
+    }
+    snprintf(path, PATH_MAX, "%s", target);
+    return true;
+}
+
+/* An O_PATH descriptor, or -1 with errno.  *trusted is false if a link on the way is not root's. */
+static int open_path(const char *whole, bool *trusted)
+{
+    char path[PATH_MAX], name[NAME_MAX + 1];
+    int at = open(".", O_PATH | O_CLOEXEC), links = 0;
+    snprintf(path, sizeof path, "%s", whole);
+    *trusted = true;
+    for (const char *p = path; *p;) {
+        struct stat st;
+        size_t n = *p == '/' ? 1 : strcspn(p, "/");
+        snprintf(name, sizeof name, "%.*s", (int)n, p);
+        p += n + strspn(p + n, "/");
+        int next = openat(at, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+        bool ok = next >= 0 && fstat(next, &st) == 0;
+        if (ok && !S_ISLNK(st.st_mode)) {
+            close_quietly(at);
+            at = next;
+            continue;
+        }
+        if (ok && ++links > LINKS_MAX) {
+            errno = ELOOP;
+            ok = false;
+        }
+        ok = ok && insert_target(next, path, p);
+        close_quietly(next);
+        if (!ok) {
+            close_quietly(at);
+            return -1;
+        }
+        *trusted = *trusted && st.st_uid == 0;
+        p = path;
+    }
+    return at;
+}
+
+/* Closes `fd`. */
+static bool take_open(const struct hand *h, int fd, bool trusted)
+{
+    struct stat st;
+    bool ok = fd >= 0 && fstat(fd, &st) == 0;
+    if (ok && (!S_ISDIR(st.st_mode) || (h->drop && !trusted && st.st_uid != h->uid))) {
+        errno = S_ISDIR(st.st_mode) ? EPERM : ENOTDIR;
+        ok = false;
+    }
+    ok = ok && (!h->drop || !trusted || fchownat(fd, "", h->uid, h->gid, AT_EMPTY_PATH) == 0);
+    close_quietly(fd);
+    return ok;
+}
+
+bool pg_owner_take_dir(const struct hand *h, const char *path)
+{
+    bool trusted;
+    int fd = open_path(path, &trusted);
+    return take_open(h, fd, trusted);
+}
+
+bool pg_owner_make_dir(const struct hand *h, const char *path)
+{
+    char parent[PATH_MAX];
+    bool trusted;
+    const char *slash = strrchr(path, '/'), *name = slash ? slash + 1 : path;
+    snprintf(parent, sizeof parent, "%.*s", (int)(name - path), path);
+    int at = open_path(parent, &trusted);
+    if (at < 0)
+        return false;
+    hand_files_as_postgres(h, !trusted);
+    bool made = mkdirat(at, name, 0700) == 0 || errno == EEXIST;
+    int error = errno;
+    hand_files_as_postgres(h, false);
+    errno = error;
+    made = made && take_open(h, openat(at, name, O_PATH | O_NOFOLLOW | O_CLOEXEC), trusted);
+    close_quietly(at);
+    return made;
+}
+
+/* Where initdb --allow-group-access was asked for, a backup tool reads by the group: what is inside tells. */
+bool pg_owner_set_mode(const struct hand *h, const char *path)
+{
+    struct stat st;
+    int fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    if (fd < 0)
+        return false;
+    hand_files_as_postgres(h, true);
+    bool shared = fstatat(fd, "PG_VERSION", &st, 0) == 0 && (st.st_mode & S_IRGRP);
+    bool ok = fchmod(fd, shared ? 0750 : 0700) == 0;
+    int error = errno;
+    hand_files_as_postgres(h, false);
+    close(fd);
+    errno = error;
+    return ok;
+}
