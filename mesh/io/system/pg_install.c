@@ -1,6 +1,9 @@
+#define _GNU_SOURCE /* memmem, strverscmp */
 #include "mesh/io/system/pg_install.h"
 
+#include <ctype.h>
 #include <fcntl.h>
+#include <glob.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -49,35 +52,92 @@ int pg_install_newest(void)
     return major >= INSTALLED_OLDEST ? major : 0;
 }
 
-/* "/usr/lib/postgresql/15/bin" for 17 is "/usr/lib/postgresql/17/bin"; false: the path names no version. */
-static bool renumber_path(char out[static FILE_PATH_SIZE], const char *bin_dir, int major)
+/* The major version of the programs in a folder, or 0.  It is read from the smallest of them, so that root need not run one. */
+static int read_version(const char *folder)
 {
-    const char *at = NULL, *end = NULL;
-    for (const char *p = bin_dir; *p; p += *p != '\0') {
-        size_t digits = strspn(p, "0123456789");
-        int number = digits == 2 ? atoi(p) : 0;
-        if (number >= INSTALLED_OLDEST && number <= INSTALLED_NEWEST)
-            at = p, end = p + digits;
-        p += digits;
-        if (*p == '\0')
-            break;
+    static const char before[] = "pg_controldata (PostgreSQL) ";
+    enum { BLOCK = 8192, OVERLAP = 64 };
+    char path[FILE_PATH_SIZE], block[BLOCK + OVERLAP + 1];
+    int fd = file_path(path, folder, "pg_controldata") ? open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK) : -1;
+    int major = 0;
+    ssize_t n;
+    for (off_t at = 0; fd >= 0 && !major && (n = pread(fd, block, BLOCK + OVERLAP, at)) > 0; at += BLOCK) {
+        const char *found = memmem(block, (size_t)n, before, strlen(before));
+        block[n] = '\0';
+        if (found && found < block + BLOCK)
+            major = (int)strtol(found + strlen(before), NULL, 10);
     }
-    return at && snprintf(out, FILE_PATH_SIZE, "%.*s%d%s", (int)(at - bin_dir), bin_dir, major, end) <
-                     FILE_PATH_SIZE;
+    if (fd >= 0)
+        close(fd);
+    return major;
+}
+
+static bool has_version(const char *folder, int major)
+{
+    if (!has_server(folder))
+        return false;
+    int version = read_version(folder);
+    return version == major || version == 0;
+}
+
+/* For "pgsql/15.19/bin" and 17, the newest of "pgsql/17.*". */
+static bool find_minor(char out[static FILE_PATH_SIZE], const char *bin_dir, const char *number, int major)
+{
+    char pattern[FILE_PATH_SIZE + 16];
+    glob_t found = {0};
+    const char *rest = number + 3 + strspn(number + 3, "0123456789");
+    snprintf(pattern, sizeof pattern, "%.*s%d.[0-9]*%s", (int)(number - bin_dir), bin_dir, major, rest);
+    glob(pattern, GLOB_NOSORT, NULL, &found);
+    out[0] = '\0';
+    for (size_t i = 0; i < found.gl_pathc; i++)
+        if (strverscmp(found.gl_pathv[i], out) > 0 && has_version(found.gl_pathv[i], major))
+            snprintf(out, FILE_PATH_SIZE, "%s", found.gl_pathv[i]);
+    globfree(&found);
+    return out[0] != '\0';
+}
+
+/* Two digits that could be a major version, and are not the minor one of "15.19". */
+static bool is_major_at(const char *path, const char *p)
+{
+    bool continues = p > path && (isdigit((unsigned char)p[-1]) ||
+                                  (p[-1] == '.' && p > path + 1 && isdigit((unsigned char)p[-2])));
+    long number = !continues && strspn(p, "0123456789") == 2 ? strtol(p, NULL, 10) : 0;
+    return number >= INSTALLED_OLDEST && number <= INSTALLED_NEWEST;
+}
+
+/* "/usr/lib/postgresql/15/bin" for 17 is "/usr/lib/postgresql/17/bin".  `written` is the version in bin_dir itself, or 0. */
+static bool find_beside(char out[static FILE_PATH_SIZE], const char *bin_dir, int written, int major)
+{
+    snprintf(out, FILE_PATH_SIZE, "%s", bin_dir);
+    if (written == major)
+        return has_server(out);
+    for (size_t i = strlen(bin_dir); i-- > 0;) {
+        const char *p = bin_dir + i;
+        if (!is_major_at(bin_dir, p))
+            continue;
+        snprintf(out, FILE_PATH_SIZE, "%.*s%d%s", (int)i, bin_dir, major, p + 2);
+        bool minor = p[2] == '.' && isdigit((unsigned char)p[3]) && strtol(p, NULL, 10) != major;
+        if (minor ? find_minor(out, bin_dir, p, major) : has_version(out, major))
+            return true;
+    }
+    return false;
 }
 
 bool pg_install_of(char out[static FILE_PATH_SIZE], const char *bin_dir, int major)
 {
     return strcmp(bin_dir, "auto") == 0 ? find_version(out, major)
-                                        : renumber_path(out, bin_dir, major) && has_server(out);
+                                        : find_beside(out, bin_dir, read_version(bin_dir), major);
 }
 
 uint32_t pg_install_all(const char *bin_dir)
 {
     char folder[FILE_PATH_SIZE];
+    bool automatic = strcmp(bin_dir, "auto") == 0;
+    int written = automatic ? 0 : read_version(bin_dir);
     uint32_t all = 0;
-    for (int i = 0; i <= INSTALLED_NEWEST - INSTALLED_OLDEST; i++)
-        all |= pg_install_of(folder, bin_dir, INSTALLED_OLDEST + i) ? 1u << i : 0;
+    for (int major = INSTALLED_OLDEST; major <= INSTALLED_NEWEST; major++)
+        if (automatic ? find_version(folder, major) : find_beside(folder, bin_dir, written, major))
+            all |= 1u << (major - INSTALLED_OLDEST);
     return all;
 }
 

@@ -19,8 +19,8 @@ int pg_install_newest(void);
  * False: none is found, and `out` is where Debian's package would have put them. */
 bool pg_install_programs(char out[static FILE_PATH_SIZE], const char *bin_dir, const char *data_dir);
 
-/* The same of that major version, whatever there is: for a `bin_dir` that names a version, as /usr/lib/postgresql/15/bin does, the folder
- * whose name differs by the number alone. */
+/* The same of that major version, whatever there is: `bin_dir` itself if its programs are of that version.  Otherwise, for a `bin_dir`
+ * that names a version, as /usr/lib/postgresql/15/bin does, the folder whose name differs by the version alone. */
 bool pg_install_of(char out[static FILE_PATH_SIZE], const char *bin_dir, int major);
 /* All that are there: bit i is the major version INSTALLED_OLDEST + i. */
 uint32_t pg_install_all(const char *bin_dir);

@@ -39,6 +39,48 @@ START_TEST(programs)
 }
 END_TEST
 
+static void install(const char *folder, const char *version)
+{
+    char command[512];
+    snprintf(command, sizeof command,
+             "cd '%s' && mkdir -p %s && cd %s && install /dev/null postgres && "
+             "printf '%%8180s pg_controldata (PostgreSQL) %s' '' >pg_controldata",
+             scratch, folder, folder, version);
+    ck_assert_int_eq(system(command), 0); /* NOLINT(cert-env33-c): the test is the only input */
+}
+
+static const struct folder_row {
+    const char *name, *bin_dir;
+    int major;
+    const char *found;
+} folder_rows[] = {
+    {"a minor version is no major one", "15.19/bin", 15, "15.19/bin"},
+    {"an older minor version stays", "15.15/bin", 15, "15.15/bin"},
+    {"the newest minor of another major", "15.19/bin", 17, "17.10/bin"},
+    {"the old programs are gone", "16.4/bin", 17, "17.10/bin"},
+    {"another number in the path", "pg15/build-24", 15, "pg15/build-24"},
+    {"... and another major", "pg15/build-24", 17, "pg17/build-24"},
+    {"a name that says nothing", "current", 17, "current"},
+    {"a name that says the wrong thing", "pg15/build-24", 24, NULL},
+    {"not installed", "15.19/bin", 18, NULL},
+};
+
+START_TEST(folder_of_a_version)
+{
+    const struct folder_row *row = &folder_rows[_i];
+    char out[FILE_PATH_SIZE];
+    static const char *const all[][2] = {{"15.19/bin", "15.19"},    {"15.15/bin", "15.15"},
+                                         {"17.9/bin", "17.9"},      {"17.10/bin", "17.10"},
+                                         {"pg15/build-24", "15.2"}, {"pg15/build-15", "15.1"},
+                                         {"pg17/build-24", "17.2"}, {"current", "17.2"}};
+    for (size_t i = 0; i < sizeof all / sizeof *all; i++)
+        install(all[i][0], all[i][1]);
+    EXPECT_INT(pg_install_of(out, scratch_path(row->bin_dir), row->major), row->found != NULL, row);
+    if (row->found)
+        ck_assert_str_eq(out, scratch_path(row->found));
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("installed");
@@ -46,5 +88,6 @@ int main(void)
     tcase_add_checked_fixture(all, scratch_open, scratch_close);
     tcase_add_loop_test(all, version_of_a_directory, 0, ROWS(version_rows));
     tcase_add_test(all, programs);
+    tcase_add_loop_test(all, folder_of_a_version, 0, ROWS(folder_rows));
     return suite_run(suite);
 }
