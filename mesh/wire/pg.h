@@ -163,6 +163,14 @@ struct pg_sync_order {
     struct sync_member before[2 * SYNC_MAX];
 };
 
+/* Whether a server offers TLS. */
+enum pg_ssl {
+    PG_SSL_UNKNOWN,
+    PG_SSL_OFF,
+    PG_SSL_ON,
+    PG_SSL_UNUSED /* it does, but a standby streams from it without */
+};
+
 enum { PG_DETAIL_SIZE = 256, PG_COLLATION_SIZE = 48, PG_SLOT_SIZE = 64, PG_RESTART_SIZE = 128, PG_SEGMENT_SIZE = 25 };
 enum pg_progress { PG_GOAL_RUNNING, PG_GOAL_REACHED, PG_GOAL_FAILED };
 
@@ -248,6 +256,8 @@ struct pg_sample {
     bool restart_here; /* a primary's: one of them went down, which only a restart as the primary brings: standbys keep what it has */
     uint32_t parameters; /* which set of the whole cluster's parameters this host has looked at (digest); 0: none */
     char parameters_apart[PG_DETAIL_SIZE]; /* where it has others: "own NAME=VALUE; altered ...; primary ...; refused NAME: REASON" */
+    uint32_t hba_own, hba_own_count; /* digest and number of this server's own pg_hba rules; digest 0: not known */
+    uint8_t ssl;                     /* enum pg_ssl */
     uint32_t archive_files;                /* that wait for the archive of a primary */
     uint32_t archive_wait_s; /* for so long the first of them; EVIDENCE_NEVER: there is no archive */
     uint64_t archive_bytes;  /* that wait */

@@ -247,6 +247,8 @@ struct heartbeat {
     char long_transactions[TEXT_SIZE]; /* the primary: as in struct pg_sample; for people */
     struct replayed_list behind; /* of the directories that now report less than that */
     char addresses[OWN_ADDRESSES_SIZE]; /* the IP addresses behind its own host names; the core does not read them */
+    uint32_t hba_own, hba_own_count; /* databases: as in struct pg_sample; for people */
+    uint8_t pg_ssl;                  /* likewise */
 #if defined PGMESH_PROTOCOL_NEXT || defined PGMESH_MUTANTS
     uint32_t
         next; /* what the version to come adds: test builds alone; the simulator looks into cores of both versions */

@@ -133,7 +133,8 @@
     X(LATER, drift) X(LATER, cancelled) X(ROWS, caveat, caveats) \
     X(WORDS, long_transactions) \
     X(ROWS, replayed, behind) \
-    X(WORDS, addresses) HEARTBEAT_NEXT(X) X(REST, )
+    X(WORDS, addresses) \
+    X(LATER, hba_own) X(LATER, hba_own_count) X(LATER, pg_ssl) HEARTBEAT_NEXT(X) X(REST, )
 /* What the neighbouring version to come adds: in the test build alone (docs/internals/testing.md, "Two versions"). */
 #ifdef PGMESH_PROTOCOL_NEXT
 #define HEARTBEAT_NEXT(X) X(LATER, next)

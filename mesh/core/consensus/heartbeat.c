@@ -159,6 +159,9 @@ static void fill_postgres(const struct core *c, struct heartbeat *h)
     h->connections_max = s->connections_max;
     if (s->phase == PG_PRIMARY && s->archive_wait_s != EVIDENCE_NEVER)
         h->archive_late = s->archive_wait_s + 1;
+    h->hba_own = s->hba_own;
+    h->hba_own_count = s->hba_own_count;
+    h->pg_ssl = s->ssl;
     h->parameters = s->parameters;
     snprintf(h->parameters_apart, sizeof h->parameters_apart, "%s", s->parameters_apart);
     h->restarted = c->directory.restarted;
