@@ -67,6 +67,7 @@ enum preflight {
     PREFLIGHT_CATALOG_LOCK = 1 << 23, /* new sessions wait for a lock on a system catalog */
     PREFLIGHT_SLOT_XMIN = 1 << 27,   /* the slot of an absent standby holds VACUUM back on the primary */
     PREFLIGHT_ARCHIVE_FOREIGN = 1 << 28, /* a primary's archive has a timeline that is not the cluster's */
+    PREFLIGHT_ARCHIVE_SETUP = 1 << 30,   /* its archive_command could not work on this host */
 };
 /* Those that bar a promotion. */
 #define PREFLIGHT_BARS \

@@ -11,6 +11,7 @@
 #ifndef PGMESH_MESH_WIRE_WIRE_H
 #define PGMESH_MESH_WIRE_WIRE_H
 
+#include "mesh/wire/backup_run.h"
 #include "mesh/wire/caveat.h"
 #include "mesh/wire/frame.h"
 #include "mesh/wire/pg.h"
@@ -249,6 +250,8 @@ struct heartbeat {
     char addresses[OWN_ADDRESSES_SIZE]; /* the IP addresses behind its own host names; the core does not read them */
     uint32_t hba_own, hba_own_count; /* databases: as in struct pg_sample; for people */
     uint8_t pg_ssl;                  /* likewise */
+    uint8_t runs_backups;       /* databases: its program runs scheduled backups */
+    struct backup_runs backups; /* databases */
 #if defined PGMESH_PROTOCOL_NEXT || defined PGMESH_MUTANTS
     uint32_t
         next; /* what the version to come adds: test builds alone; the simulator looks into cores of both versions */

@@ -116,6 +116,11 @@
     X(NUM, term) X(NUM, drift) X(NUM, cancelled) X(FLAG, measured) X(NUM, lost_bytes) X(NUM, lost_commits) X(REST, )
 #define REPLAYED(X) \
     X(NUM, dir) X(NUM, lsn)
+#define BACKUP_SUCCESS(X) \
+    X(NUM, serial) X(NUM, finished_at) X(NUM, duration_s) X(NUM, member)
+#define BACKUP_RUN(X) \
+    X(NUM, schedule) X(NUM, term) X(NUM, serial) X(NUM, assigned_at) X(NUM, member) X(FLAG, on_primary) X(NUM, state) \
+    X(NUM, attempt) X(NUM, exit_status) X(PART, backup_success, success) X(REST, )
 #define HEARTBEAT(X) \
     X(PART, ballot, decided) X(PART, ballot, accepted) X(PART, ballot, promised) X(PART, ballot, sealed_for) \
     X(NUM, decided_term) X(NUM, accepted_term) X(FLAG, votes) X(FLAG, lost) X(NUM, request_term) X(NUM, request_ms) \
@@ -134,7 +139,8 @@
     X(WORDS, long_transactions) \
     X(ROWS, replayed, behind) \
     X(WORDS, addresses) \
-    X(LATER, hba_own) X(LATER, hba_own_count) X(LATER, pg_ssl) HEARTBEAT_NEXT(X) X(REST, )
+    X(LATER, hba_own) X(LATER, hba_own_count) X(LATER, pg_ssl) \
+    X(LATER, runs_backups) X(ROWS, backup_run, backups) HEARTBEAT_NEXT(X) X(REST, )
 /* What the neighbouring version to come adds: in the test build alone (docs/internals/testing.md, "Two versions"). */
 #ifdef PGMESH_PROTOCOL_NEXT
 #define HEARTBEAT_NEXT(X) X(LATER, next)
@@ -214,6 +220,8 @@
     X(host_site, struct host_site, HOST_SITE) \
     X(caveat, struct caveat, CAVEAT) \
     X(replayed, struct replayed, REPLAYED) \
+    X(backup_success, struct backup_success, BACKUP_SUCCESS) \
+    X(backup_run, struct backup_run, BACKUP_RUN) \
     X(heartbeat, struct heartbeat, HEARTBEAT) \
     X(prepare, struct prepare, PREPARE) \
     X(promised, struct promised, PROMISED) \

@@ -170,6 +170,8 @@ static void fill_postgres(const struct core *c, struct heartbeat *h)
     h->confirms_off = !c->set.confirms;
     h->readers_off = !c->set.readers;
     h->delay_ms = c->set.delay_ms;
+    h->runs_backups = 1;
+    h->backups = c->backups;
 }
 
 /* Of those that the relay's hosts drive, all together. */

@@ -375,6 +375,7 @@ struct core {
     instant sampled;
     struct host_sites hosts; /* for our heartbeats */
     char addresses[OWN_ADDRESSES_SIZE]; /* likewise */
+    struct backup_runs backups; /* likewise */
     struct pg_goal goal;
     instant goal_set;
     struct directory directory;

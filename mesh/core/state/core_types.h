@@ -127,7 +127,7 @@ struct step_search {
     struct ballot after;
 };
 
-enum event_kind { EVENT_TICK, EVENT_PACKET, EVENT_SAMPLE, EVENT_ROSTER, EVENT_HOSTS, EVENT_ADDRESSES, EVENT_STEP };
+enum event_kind { EVENT_TICK, EVENT_PACKET, EVENT_SAMPLE, EVENT_ROSTER, EVENT_HOSTS, EVENT_ADDRESSES, EVENT_BACKUPS, EVENT_STEP };
 struct event {
     enum event_kind kind;
     instant now;
@@ -141,6 +141,7 @@ struct event {
     const struct roster_news *roster; /* ROSTER: members were added or revoked */
     const struct host_sites *hosts;   /* HOSTS: what the relay beside us sums up by now */
     const char *addresses;            /* ADDRESSES: what our heartbeats state from now on */
+    const struct backup_runs *backups; /* BACKUPS: the scheduled backups that this member knows of */
     struct step_search search;        /* STEP: what EFFECT_STEP_FIND asked for; `bytes` is what was found, NULL: nothing */
 };
 

@@ -101,6 +101,7 @@ struct hand {
     _Atomic bool archive_late; /* its archive is behind, */
     _Atomic bool archive_far;  /* nearly as much as standbys keep; */
     _Atomic bool archive_gap;  /* and lacks WAL that nobody has */
+    _Atomic bool archive_unusable;     /* archive_command could not work on this host (pg_archive_check.h) */
     _Atomic bool archive_foreign;      /* a primary's archive has a timeline above its own */
     _Atomic uint32_t archive_timeline; /* the highest that was ever found there; no promotion may take its number */
     _Atomic bool conf_refused; /* PostgreSQL runs, and would not start again with its configuration */

@@ -1,0 +1,45 @@
+/* backup_run.h: what database members tell each other about scheduled backups (mesh/io/backup/backup_ledger.h). */
+#ifndef PGMESH_MESH_WIRE_BACKUP_RUN_H
+#define PGMESH_MESH_WIRE_BACKUP_RUN_H
+
+#include "policy/base.h"
+
+enum { BACKUP_SCHEDULES_MAX = 4 };
+
+/* Within one run the state only increases. */
+enum backup_state {
+    BACKUP_NEVER,
+    BACKUP_ASSIGNED,
+    BACKUP_RUNNING,
+    BACKUP_INTERRUPTED,
+    BACKUP_FAILED,
+    BACKUP_SUCCEEDED
+};
+
+/* Times are seconds since 1970. */
+struct backup_success {
+    uint64_t serial; /* of its run; 0: there is none */
+    uint64_t finished_at;
+    uint32_t duration_s;
+    member_id member;
+};
+
+/* The latest run of one schedule, and its latest success. */
+struct backup_run {
+    uint32_t schedule; /* a hash of its name */
+    uint64_t term, serial;
+    uint64_t assigned_at;
+    member_id member;
+    bool on_primary;
+    uint8_t state; /* enum backup_state */
+    uint8_t attempt;
+    uint8_t exit_status;
+    struct backup_success success;
+};
+
+struct backup_runs {
+    uint8_t n;
+    struct backup_run of[BACKUP_SCHEDULES_MAX];
+};
+
+#endif
