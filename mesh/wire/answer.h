@@ -74,6 +74,9 @@
     X(MAINTENANCE_ENDED, "maintenance_ended", \
       "the member is not in maintenance", \
       "the member is not in maintenance mode") \
+    X(STARTED, "started", \
+      "the member has joined the new cluster", \
+      "the member has joined the new cluster") \
     /* refused temporarily */ \
     X(RECORD_CHANGED, "record_changed", \
       "the record has changed", \
@@ -220,6 +223,18 @@
     X(TOO_MANY_REST, "too_many_in_maintenance", \
       "too many members are in maintenance", \
       "too many members are in maintenance mode") \
+    X(STARTED_BEFORE, "already_started", \
+      "the cluster has already been started", \
+      "the cluster has already been started") \
+    X(START_INCOMPLETE, "members_not_ready", \
+      "not every member is ready for the first start", \
+      "not every member is ready for the first start") \
+    X(START_HAS_DATA, "unexpected_data", \
+      "the data directories are not those of a new cluster", \
+      "the data directories are not those of a new cluster") \
+    X(START_EXPIRED, "start_expired", \
+      "the command is for another process of the member", \
+      "the command is for another process of the member") \
     /* started but not completed */ \
     X(OTHER_TOOK_OVER, "other_took_over", \
       "another member took over", \

@@ -79,7 +79,8 @@ enum command_kind {
     COMMAND_CANCEL,          /* such an order */
     COMMAND_REST,            /* the target is in maintenance */
     COMMAND_REST_END,        /* it is not any more */
-    COMMAND_LAST = COMMAND_REST_END
+    COMMAND_START,           /* the target, which has no store, begins with the first record */
+    COMMAND_LAST = COMMAND_START
 };
 struct approval {
     member_id who;
@@ -173,7 +174,8 @@ enum {
     ROSTER_READS_DATA,
     ROSTER_READS_HOSTS,
     ROSTER_READS_HOST_NAMES,
-    ROSTER_READS = ROSTER_READS_HOST_NAMES
+    ROSTER_READS_REPLACEMENT, /* a member with the name of a revoked one */
+    ROSTER_READS = ROSTER_READS_REPLACEMENT
 };
 /* Application hosts of one site that a relay beside the member serves (mesh/hosts/), for people: only whether poolers hold counts in a
  * planned switchover, within its bound of time. */

@@ -8,6 +8,7 @@
 
 #include "mesh/core/consensus/acceptor.h"
 #include "mesh/core/commands/amend.h"
+#include "mesh/core/commands/first_start.h"
 #include "mesh/core/consensus/data_loss.h"
 #include "mesh/core/state/members.h"
 #include "mesh/core/state/operation.h"
@@ -267,7 +268,8 @@ static bool hears_us(const struct core *c, member_id to)
 
 static member_id executor(const struct core *c, const struct command *m)
 {
-    if ((m->kind == COMMAND_FAILOVER || m->kind == COMMAND_REINIT) && m->target != MEMBER_NONE)
+    if ((m->kind == COMMAND_FAILOVER || m->kind == COMMAND_REINIT || m->kind == COMMAND_START) &&
+        m->target != MEMBER_NONE)
         return m->target;
     bool primary = is_primary(c) ? lease_held(c) : reaches(c, decided(c)->primary);
     if (primary && m->kind != COMMAND_FAILOVER)
@@ -361,6 +363,7 @@ static void execute(struct core *c, const struct command *m, member_id from)
     case COMMAND_REST:
     case COMMAND_REST_END: amend(c, m, from); break;
     case COMMAND_UPGRADE: upgrade_begin(c, m, from); break;
+    case COMMAND_START: first_start_execute(c, m, from); break;
     }
 }
 

@@ -454,8 +454,10 @@ void primary_drive(struct core *c)
             return;
     }
     if (!own_directory(c) && c->hold.term == decided(c)->term) {
+        /* Under the first record nobody else could take over, and "pgmesh start" may still come. */
+        bool may_be_new = c->disk.lost && decided_ballot(c).round == 0;
         c->hold.asking = c->hold.ready = false;
-        if (c->sample.confirmed_dead || c->sample.phase == PG_RECOVERY)
+        if (!may_be_new && (c->sample.confirmed_dead || c->sample.phase == PG_RECOVERY))
             release_term(c, MEMBER_NONE, "the data directory is not the one that the record names");
         return;
     }

@@ -32,6 +32,7 @@ enum role right_role(const struct command *m)
     case COMMAND_MEMBER_REMOVE:
     case COMMAND_SITES_TWO:
     case COMMAND_SITES_ONE:
+    case COMMAND_START:
     case COMMAND_UPGRADE: break;
     }
     return ROLE_ADMIN;
@@ -66,6 +67,7 @@ const char *right_deed(enum command_kind kind)
     case COMMAND_SITES_TWO: return "durability sites 2";
     case COMMAND_SITES_ONE: return "durability sites 1";
     case COMMAND_UPGRADE: return "upgrade";
+    case COMMAND_START: return "start";
     case COMMAND_SWITCHOVER_AT: return "switchover --at";
     case COMMAND_RESTART: return "restart";
     case COMMAND_RESTART_PENDING: return "restart --pending";

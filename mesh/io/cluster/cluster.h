@@ -87,7 +87,7 @@ bool cluster_request_holds(const uint8_t signature[static SIGNATURE_SIZE], const
                            const char *name, const uint8_t next[static KEY_SIZE],
                            const uint8_t key[static KEY_SIZE]);
 
-/* NULL when there is none. */
+/* NULL when there is none.  A member that was replaced shares its name with its successor; this finds the newest. */
 const struct cluster_member *cluster_find(const struct cluster *c, const char *name);
 const struct cluster_member *cluster_member(const struct cluster *c, member_id id);
 /* Its name, or "?" (never NULL), for messages. */

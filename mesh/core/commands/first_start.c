@@ -1,0 +1,101 @@
+/* first_start.c: see first_start.h. */
+#include "mesh/core/commands/first_start.h"
+
+#include "mesh/core/consensus/lease_grants.h"
+#include "mesh/core/state/members.h"
+#include "mesh/core/state/operation.h"
+
+#include <stdio.h>
+#include <string.h>
+
+struct refusal {
+    char detail[TEXT_SIZE * 2];
+    const char *hint;
+};
+
+/* Only the first record has no ballot, and a primary is ready only under a later one. */
+static bool knows_only_first_record(const struct core *c, int i)
+{
+    return (i == c->self_index ? c->disk.accepted.ballot : c->peers[i].beat.accepted).round == 0;
+}
+
+bool first_start_is_awaited(const struct core *c, int i, uint64_t *nonce)
+{
+    bool self = i == c->self_index;
+    *nonce = self ? c->nonce : c->peers[i].nonce;
+    return (self ? c->disk.lost : c->peers[i].heard && c->peers[i].beat.lost) &&
+           knows_only_first_record(c, c->self_index) && knows_only_first_record(c, i);
+}
+
+static enum answer_code refuse(struct refusal *r, enum answer_code code, const char *name, const char *fact,
+                               const char *hint)
+{
+    snprintf(r->detail, sizeof r->detail, "%s %s.", name, fact);
+    r->hint = hint;
+    return code;
+}
+
+static enum answer_code check_member(const struct core *c, int i, bool adopts, struct refusal *r)
+{
+    const struct member *m = &c->members[i];
+    bool self = i == c->self_index, database = record_is_database(decided(c), m->id);
+    enum pg_phase phase = self ? c->sample.phase : c->peers[i].beat.pg.phase;
+    if (!database && record_voter(decided(c), m->id) == NULL)
+        return ANSWER_NONE;
+    if (!self && !peer_fresh(c, i, span_ms(c->set.lease_ms)))
+        return refuse(r, ANSWER_START_INCOMPLETE, m->name, "is not reachable, and may have the cluster's data",
+                      "Start every database server and voter, and repeat the command.");
+    if (!knows_only_first_record(c, i))
+        return refuse(r, ANSWER_STARTED_BEFORE, m->name, "knows of an earlier start",
+                      "Use \"pgmesh readmit\", or \"pgmesh recover\" if most voters have lost their vote files.");
+    if (database && phase == PG_NONE)
+        return refuse(r, ANSWER_START_INCOMPLETE, m->name, "has not examined its data directory yet",
+                      "Repeat the command.");
+    if (database && phase != PG_ABSENT && !adopts)
+        return refuse(r, ANSWER_START_HAS_DATA, m->name, "has a data directory",
+                      "Use --adopt only if the cluster was created to adopt this data.");
+    if (adopts && m->id == decided(c)->primary && phase == PG_ABSENT)
+        return refuse(r, ANSWER_START_HAS_DATA, m->name, "is the first primary, and has no data to adopt",
+                      "Mount its volume, or omit --adopt.");
+    return ANSWER_NONE;
+}
+
+static enum answer_code check_command(const struct core *c, const struct command *m, struct refusal *r)
+{
+    char plain[TEXT_SIZE], adopting[TEXT_SIZE];
+    const char *name = member_name(c, c->self);
+    uint64_t nonce = 0;
+    if (!first_start_is_awaited(c, c->self_index, &nonce))
+        return refuse(r, ANSWER_STARTED_BEFORE, name, "knows of an earlier start",
+                      "Use \"pgmesh readmit\", or \"pgmesh recover\" if most voters have lost their vote files.");
+    snprintf(plain, sizeof plain, "%016llx", (unsigned long long)nonce);
+    snprintf(adopting, sizeof adopting, "%016llx adopt", (unsigned long long)nonce);
+    bool adopts = strcmp(m->why, adopting) == 0;
+    if (m->target != c->self || (!adopts && strcmp(m->why, plain) != 0))
+        return refuse(r, ANSWER_START_EXPIRED, name, "has restarted since the command was signed",
+                      "Run \"pgmesh start\" again if the cluster is new.");
+    enum answer_code code = ANSWER_NONE;
+    for (int i = 0; i < c->n_members && code == ANSWER_NONE; i++)
+        code = check_member(c, i, adopts, r);
+    return code;
+}
+
+void first_start_execute(struct core *c, const struct command *m, member_id from)
+{
+    struct refusal r = {.hint = ""};
+    enum answer_code code = check_command(c, m, &r);
+    if (code != ANSWER_NONE) {
+        operation_refuse(c, from, m, code, r.detail, r.hint);
+        return;
+    }
+    const struct voter *v = record_voter(decided(c), c->self);
+    c->disk.lost = false;
+    c->disk.epoch = v != NULL ? v->epoch : 0;
+    c->disk.dir = is_primary(c) ? decided(c)->primary_dir : 0;
+    state_store(c);
+    hold_reset(c, false); /* The wait for this command does not count toward start_timeout. */
+    members_vouch(c);
+    c->speech.beat_now = true;
+    operation_begin(c, OPERATION_NONE, m, from);
+    operation_finish(c, true, ANSWER_STARTED, "", "");
+}

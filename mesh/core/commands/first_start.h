@@ -1,0 +1,16 @@
+/* first_start.h: "pgmesh start": an admin tells a member without a vote file that the cluster is new.
+ *
+ * A member cannot tell a new volume from one that was lost, so it never assumes the former.  The command names the nonce of
+ * the member's running process, and is worthless after a restart. */
+#ifndef PGMESH_MESH_CORE_COMMANDS_FIRST_START_H
+#define PGMESH_MESH_CORE_COMMANDS_FIRST_START_H
+
+#include "mesh/core/state/core_state.h"
+
+/* Whether member i has no vote file and knows only the first record.  If so, *nonce identifies its process. */
+bool first_start_is_awaited(const struct core *c, int i, uint64_t *nonce);
+/* Executes COMMAND_START and answers it.  Its `why` is the nonce as 16 hexadecimal digits, followed by " adopt" if
+ * the databases may have data already. */
+void first_start_execute(struct core *c, const struct command *m, member_id from);
+
+#endif
