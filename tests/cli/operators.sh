@@ -68,6 +68,8 @@ expect 'a number that is none' 6 'no order "zz" waits' approve zz --key anna2.ke
 expect 'no number' 2 'no order is named' approve --key anna2.key "${two[@]}"
 expect 'one'"'"'s own order' 5 'you cannot approve your own command' approve "$number" "${first[@]}"
 expect 'an operator approves' 5 'permission denied: otto is an operator' approve "$number" --key otto.key "${two[@]}"
+expect 'an unknown member is refused before the key is opened' 6 'nosuch' restart nosuch --key anna2.key --key-passphrase-file wrong "${two[@]}"
+expect 'so is a switchover without a target' 1 'no standby' switchover --key anna2.key --key-passphrase-file wrong "${two[@]}"
 expect 'a wrong passphrase' 5 'does not open' approve "$number" --key anna2.key --key-passphrase-file wrong "${two[@]}"
 expect 'another admin approves, by the other member' 4 'no member can execute' approve "$number" --key anna2.key --key-passphrase-file pass "${two[@]}"
 expect 'it waits no longer there' 6 'waits' approve "$number" --key anna2.key --key-passphrase-file pass "${two[@]}"

@@ -118,6 +118,9 @@ shows() { [ "$(sql "$1" 'SHOW work_mem')" = "$2" ]; } # name, value
 expect 'parameters of the whole cluster are set' asks PATCH /config '{"postgresql": {"parameters": {"work_mem": "8MB", "superuser_reserved_connections": 5}}}' 200
 expect 'and told' answered '.postgresql.parameters == {"superuser_reserved_connections": "5", "work_mem": "8MB"}'
 for name in db1 db2; do expect "one is in force on $name" await 20 shows "$name" 8MB; done
+expect 'a change with a misspelled parameter is refused' asks PATCH /config '{"postgresql": {"parameters": {"work_mem": "9MB", "work_men": "4MB"}}}' 400
+expect 'the answer names it' answered '.error.message | test("work_men")'
+expect 'the other value is the previous one' shows db2 8MB
 waits_for_restart() { get db1 /cluster >/dev/null && answered '[.members[].pending_restart] == [true, true]'; }
 expect 'the other one waits for a restart' await 20 waits_for_restart
 started=$(sql db1 'SELECT pg_postmaster_start_time()')

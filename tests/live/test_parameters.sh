@@ -54,14 +54,14 @@ expect 'a misspelt one is refused' exits 1 pgmesh_as wit1 set work_men=6MB
 # A server of that version beside the command is asked before anything is signed; else the hosts find out, and it is taken back.
 case $PG_BIN in
     /usr/lib/postgresql/*) expect 'the nearest one was meant' said 'Perhaps "work_mem" was meant' ;;
-    *)
-        expect 'no host takes it' said 'refuses work_men on every host'
-        must 'it is taken back' exits 0 pgmesh_as wit1 unset work_men
-        ;;
+    *) expect 'no host takes it' said 'refuses work_men on every host' ;;
 esac
 expect 'PostgreSQL refuses a value that it cannot read' exits 1 pgmesh_as wit1 set work_mem=much
 expect 'one that pgmesh sets itself is refused' exits 1 pgmesh_as wit1 set synchronous_standby_names=x
 expect 'nothing of that is in force' all_have work_mem 5MB
+expect 'a library that no host has is refused' exits 1 pgmesh_as wit1 set work_mem=8MB session_preload_libraries=nowhere
+expect 'the whole command is undone' all_have work_mem 5MB
+expect 'the library is not stored' exits 6 pgmesh_as wit1 show session_preload_libraries
 
 old=$(primary)
 standby=$(other_than "$old")

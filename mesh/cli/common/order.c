@@ -90,10 +90,18 @@ int order_look(struct order *o, struct inspect *x)
     return code;
 }
 
+int order_unlock(struct order *o)
+{
+    int code = o->who != NULL ? EXIT_OK : load_key(o);
+    if (code != EXIT_OK)
+        o->who = NULL;
+    return code;
+}
+
 int order_open(struct order *o, struct inspect *x)
 {
     int code = order_look(o, x);
-    if (code == EXIT_OK && (code = load_key(o)) != EXIT_OK)
+    if (code == EXIT_OK && (code = order_unlock(o)) != EXIT_OK)
         order_close(o);
     return code;
 }
@@ -214,7 +222,9 @@ int order_approve(struct order *o)
 
 int order_give(struct order *o)
 {
-    int code = EXIT_OK;
+    int code = order_unlock(o);
+    if (code != EXIT_OK)
+        return code;
     for (int i = 0; i < ORDER_TRIES; i++) {
         if (i > 0 && (code = look(o)) != EXIT_OK)
             return code;

@@ -32,8 +32,10 @@ struct order {
 
 /* Finds member, cluster file and key, and looks at the cluster.  Not EXIT_OK: complained, nothing to close. */
 int order_open(struct order *o, struct inspect *x);
-/* The same without a key: for what the root key signs. */
+/* The same without a key: for what the root key signs, and to check the arguments before a passphrase is asked for. */
 int order_look(struct order *o, struct inspect *x);
+/* Loads the key, unless that has been done.  order_give() calls it. */
+int order_unlock(struct order *o);
 void order_close(struct order *o);
 /* The member of that name that can be meant; NULL: *code, complained.  `database`: no other will do. */
 const struct cluster_member *order_target(struct order *o, const char *name, bool database, int *code);

@@ -102,7 +102,7 @@ static const char *propose_target(struct order *o, bool yes, int *code)
 
 static int switchover_at(struct inspect *x, const char *to, const char *at)
 {
-    int code = order_open(&order, x);
+    int code = order_look(&order, x);
     if (code != EXIT_OK)
         return code;
     const struct cluster_member *m = to == NULL ? NULL : order_target(&order, to, true, &code);
@@ -135,7 +135,7 @@ int command_switchover(struct inspect *x)
         return restart_cancel(&order, x);
     if (at != NULL)
         return switchover_at(x, to, at);
-    if ((code = order_open(&order, x)) != EXIT_OK)
+    if ((code = order_look(&order, x)) != EXIT_OK)
         return code;
     notice_long_transactions(&order);
     if (to == NULL && (to = propose_target(&order, yes, &code)) == NULL) {
@@ -209,7 +209,7 @@ int command_failover(struct inspect *x)
 {
     struct failover f = {0};
     int code = EXIT_OK;
-    if (!read_failover(x, &f, &code) || (code = order_open(&order, x)) != EXIT_OK)
+    if (!read_failover(x, &f, &code) || (code = order_look(&order, x)) != EXIT_OK)
         return code;
     const struct cluster_member *m = order_target(&order, f.to, true, &code);
     if (m == NULL || (code = check_typed(&order, &f)) != EXIT_OK ||
@@ -236,7 +236,7 @@ int command_pause(struct inspect *x)
     if (strlen(reason) >= TEXT_SIZE)
         return usage(x, "the reason is too long",
                      text("It has %zu bytes; %d are kept.", strlen(reason), TEXT_SIZE - 1));
-    if ((code = order_open(&order, x)) != EXIT_OK)
+    if ((code = order_look(&order, x)) != EXIT_OK)
         return code;
     snprintf(order.command.why, sizeof order.command.why, "%s", reason);
     return order_execute(&order, COMMAND_PAUSE, "pause", MEMBER_NONE);
@@ -245,7 +245,7 @@ int command_pause(struct inspect *x)
 int command_resume(struct inspect *x)
 {
     int code = EXIT_OK;
-    if (!args_none(x, &code) || (code = order_open(&order, x)) != EXIT_OK)
+    if (!args_none(x, &code) || (code = order_look(&order, x)) != EXIT_OK)
         return code;
     return order_execute(&order, COMMAND_RESUME, "resume", MEMBER_NONE);
 }
@@ -262,7 +262,7 @@ static int command_on_member(struct inspect *x, enum command_kind kind)
     if (option == ARGS_WORD || name == NULL)
         return usage(x, name == NULL ? "no member was specified" : text("unexpected word \"%s\"", value),
                      "Specify exactly one member.");
-    if ((code = order_open(&order, x)) != EXIT_OK)
+    if ((code = order_look(&order, x)) != EXIT_OK)
         return code;
     const struct cluster_member *m = order_target(&order, name, kind == COMMAND_REINIT, &code);
     if (m != NULL && kind == COMMAND_REINIT && strcmp(order.view.primary, name) == 0)

@@ -2,25 +2,24 @@
 #define _GNU_SOURCE
 #include "mesh/cli/operate/parameter.h"
 
-#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "mesh/cli/common/node_check.h"
+#include "mesh/cli/operate/parameter_submit.h"
 #include "mesh/cli/pgconf/lint.h"
 #include "mesh/cli/common/problems.h"
 #include "mesh/io/config/config_quote.h"
-#include "mesh/io/util/clock.h"
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/cluster/roster_parameters.h"
 #include "mesh/io/system/run.h"
 #include "mesh/wire/wire_text.h"
 
-enum { LOOK_MS = 200, WAIT_MS = 120000, KNOWN_SIZE = 256 * 1024, KNOWN_MAX = 1024 };
+enum { KNOWN_SIZE = 256 * 1024, KNOWN_MAX = 1024 };
 
 static struct order order;
-static struct parameters wanted; /* `value` of one that is to be unset is not looked at */
+static struct parameter_change change;
 
 /* ---- as typed ------------------------------------------------------------------------------------------------------------ */
 
@@ -36,9 +35,9 @@ static int check_name(struct inspect *x, const char *name)
     if (known != NULL && known->fatal)
         return output_fail(&x->out, EXIT_REFUSED, text("\"%s\" is a setting of %s", name, known->where), NULL,
                            known->instead);
-    if (parameters_find(&wanted, name) != NULL)
+    if (parameters_find(&change.wanted, name) != NULL)
         return usage(x, text("\"%s\" is named twice", name), NULL);
-    return wanted.n == PARAMETERS_MAX ? usage(x, "too many parameters at once", NULL) : EXIT_OK;
+    return change.wanted.n == PARAMETERS_MAX ? usage(x, "too many parameters at once", NULL) : EXIT_OK;
 }
 
 /* "max_connections=300"; blanks around the sign do not count. */
@@ -65,10 +64,8 @@ static int read_word(struct inspect *x, const char *word, bool set)
         return output_fail(
             &x->out, EXIT_REFUSED, text("the value of \"%s\" cannot be set", name),
             text("A value must be a single line of at most %d bytes.", CONFIG_PARAMETER_SIZE - 1), NULL);
-    struct config_parameter *p = &wanted.of[wanted.n++];
-    strcpy(p->name, name);
-    strcpy(p->value, value);
-    parameter_unquote(p->value);
+    parameter_change_add(&change, name, set ? value : NULL);
+    parameter_unquote(change.wanted.of[change.wanted.n - 1].value);
     return EXIT_OK;
 }
 
@@ -131,19 +128,23 @@ static void put_line(FILE *f, const struct config_parameter *p)
     config_quote_write(f, QUOTE_PGMESH, p->name, p->value);
 }
 
-/* A node.conf with all that will be set then. */
-static bool write_config(const char *path, const struct parameters *now)
+/* Checks a node.conf with all that will be set then. */
+static enum node_answer check_with(const char *path, const struct parameters *now,
+                                   const struct parameters *new, struct problem *p)
 {
     FILE *f = fopen(path, "we");
-    if (f == NULL)
-        return false;
-    fprintf(f, "member = any\nbin_dir = %s\n", programs);
-    for (unsigned i = 0; i < now->n; i++)
-        if (parameters_find(&wanted, now->of[i].name) == NULL)
-            put_line(f, &now->of[i]);
-    for (unsigned i = 0; i < wanted.n; i++)
-        put_line(f, &wanted.of[i]);
-    return fclose(f) == 0;
+    if (f != NULL) {
+        fprintf(f, "member = any\nbin_dir = %s\n", programs);
+        for (unsigned i = 0; i < now->n; i++)
+            if (parameters_find(new, now->of[i].name) == NULL)
+                put_line(f, &now->of[i]);
+        for (unsigned i = 0; i < new->n; i++)
+            put_line(f, &new->of[i]);
+    }
+    if (f != NULL && fclose(f) == 0)
+        return node_check_config(path, false, "what was typed", p);
+    problem_fact(p, "could not write \"%s\"", path);
+    return NODE_UNKNOWN;
 }
 
 static int report_problem(struct inspect *x, const struct problem *p)
@@ -160,22 +161,34 @@ static int report_problem(struct inspect *x, const struct problem *p)
     return output_fail(&x->out, EXIT_REFUSED, text("PostgreSQL refuses it: %s", p->fact), NULL, hint);
 }
 
+/* A bad value that is stored already must not block other changes: if the stored values fail by themselves, the new ones are
+ * checked alone. */
+static enum node_answer ask_postgres(const char *path, struct problem *p)
+{
+    static const struct parameters none;
+    static struct parameters now;
+    struct problem unused;
+    parameters_of_roster(&now, &order.roster);
+    enum node_answer is = check_with(path, &now, &change.wanted, p);
+    if (is == NODE_BAD && now.n > 0 && check_with(path, &now, &none, &unused) == NODE_BAD)
+        is = check_with(path, &none, &change.wanted, p);
+    return is;
+}
+
 /* Where this host has PostgreSQL, it is asked before anything is signed; each host asks its own in any case. */
 static int check_values(struct inspect *x)
 {
     char folder[] = "/tmp/pgmesh-set.XXXXXX", path[sizeof folder + 16];
-    static struct parameters now;
     struct problem p = {0};
     int major = version_of_databases(order.status);
     enum node_answer is = NODE_UNKNOWN;
     if (mkdtemp(folder) == NULL)
         return output_fail(&x->out, EXIT_REFUSED, "could not make a folder in /tmp", NULL, NULL);
     snprintf(path, sizeof path, "%s/node.conf", folder);
-    parameters_of_roster(&now, &order.roster);
     if (!find_programs(major))
         problem_fact(&p, "version %d, which the databases run, is not installed", major);
-    else if (write_config(path, &now))
-        is = node_check_config(path, false, "what was typed", &p);
+    else
+        is = ask_postgres(path, &p);
     unlink(path);
     rmdir(folder);
     if (is == NODE_BAD)
@@ -189,38 +202,11 @@ static int check_values(struct inspect *x)
 
 /* ---- signed, and told ---------------------------------------------------------------------------------------------------- */
 
-static int check_person(struct order *o)
-{
-    if (o->who->member.role == ROLE_ADMIN)
-        return EXIT_OK;
-    return output_fail(
-        &o->x->out, EXIT_PERMISSION, text("permission denied: %s is not an admin", o->who->member.name),
-        "Parameters of the whole cluster take an admin.", "\"pgmesh operator list\" shows who may what.");
-}
-
-/* All lines at once, so that values that need each other are tried together.  To be freed. */
-static char *sign_all(struct order *o, bool set, bool *waits)
-{
-    char *lines = NULL, line[ROSTER_LINE_SIZE];
-    size_t n = 0;
-    uint64_t version = parameters_version(&o->roster);
-    FILE *f = open_memstream(&lines, &n);
-    for (unsigned i = 0; f != NULL && i < wanted.n; i++) {
-        const struct config_parameter *p = &wanted.of[i];
-        bool two = set && parameter_takes_two(p->name) && parameters_take_two(&o->cluster);
-        parameter_sign(line, &o->cluster, o->who->member.id, p->name, set ? p->value : NULL, two, version,
-                       &o->key);
-        fprintf(f, "%s%s", i ? "\n" : "", line);
-        *waits = *waits || two;
-    }
-    return f != NULL && fclose(f) == 0 ? lines : NULL;
-}
-
 static void tell_waiting(struct inspect *x, const json_t *answer)
 {
     const json_t *waiting = json_object_get(answer, "waiting");
-    for (unsigned i = 0; i < wanted.n; i++) {
-        const json_t *one = parameter_named(waiting, wanted.of[i].name);
+    for (unsigned i = 0; i < change.wanted.n; i++) {
+        const json_t *one = parameter_named(waiting, change.wanted.of[i].name);
         if (one != NULL)
             output_refuse(&x->out, EXIT_WAITS, "second_person",
                           text("cannot set %s yet: the command needs approval by a second admin",
@@ -232,29 +218,17 @@ static void tell_waiting(struct inspect *x, const json_t *answer)
     }
 }
 
-/* Until each host that runs has looked at them; one that is slow is named, and goes on by itself. */
-static int await_hosts(struct order *o, json_t **answer)
-{
-    int code = EXIT_OK;
-    for (int waited = 0; (code = parameter_ask(&o->client, answer)) == EXIT_OK; waited += LOOK_MS) {
-        if (parameter_is_current(*answer) || waited >= WAIT_MS)
-            return EXIT_OK;
-        json_decref(*answer);
-        poll(NULL, 0, LOOK_MS);
-    }
-    return code;
-}
-
 static void report_change(struct order *o, json_t *answer, bool set)
 {
     struct inspect *x = o->x;
     bool restart = false;
-    for (unsigned i = 0; i < wanted.n; i++) {
-        const json_t *one = parameter_named(json_object_get(answer, "parameters"), wanted.of[i].name), *host;
+    for (unsigned i = 0; i < change.wanted.n; i++) {
+        const json_t *one = parameter_named(json_object_get(answer, "parameters"), change.wanted.of[i].name),
+                     *host;
         size_t k;
         if (!set)
             output_tone(&x->out, TONE_GOOD, 2, "%s is not set for the whole cluster any more",
-                        wanted.of[i].name);
+                        change.wanted.of[i].name);
         if (!set || one == NULL)
             continue;
         output_tone(&x->out, TONE_GOOD, 2, "%s = %s", json_text(one, "name"), json_text(one, "value"));
@@ -267,62 +241,24 @@ static void report_change(struct order *o, json_t *answer, bool set)
                     "\"pgmesh restart --pending\" restarts PostgreSQL there, one database after the other.");
 }
 
-/* Why, where no host that runs takes it; NULL: one does, or none runs. */
-static const char *refused_by_all(const json_t *parameter)
+/* Takes the reference to `answer`. */
+static int finish_change(struct order *o, json_t *answer, bool set)
 {
-    const char *reason = NULL;
-    size_t i;
-    json_t *host;
-    json_array_foreach(json_object_get(parameter, "hosts"), i, host)
-    {
-        const char *state = json_text(host, "state");
-        if (strcmp(state, "refused") == 0)
-            reason = json_text(host, "reason");
-        else if (strcmp(state, "away") != 0)
-            return NULL;
+    const char *reason, *refused = parameter_change_find_refused(&change, answer, &reason);
+    int code = change.waits ? EXIT_WAITS : EXIT_OK;
+    if (refused != NULL) {
+        code =
+            parameter_take_back(o, &change, text("PostgreSQL refuses %s on every host: %s", refused, reason));
+    } else {
+        report_change(o, answer, set);
+        if (change.waits)
+            tell_waiting(o->x, answer);
     }
-    return reason;
-}
-
-/* Where PostgreSQL could not be asked before. */
-static int complain_of_refused(struct inspect *x, const json_t *answer)
-{
-    for (unsigned i = 0; i < wanted.n; i++) {
-        const char *name = wanted.of[i].name,
-                   *why = refused_by_all(parameter_named(json_object_get(answer, "parameters"), name));
-        if (why != NULL)
-            return output_fail(&x->out, EXIT_REFUSED,
-                               text("PostgreSQL refuses %s on every host: %s", name, why),
-                               "Each server keeps its previous value.",
-                               text("Set another value, or remove it: pgmesh unset %s", name));
-    }
-    return EXIT_OK;
-}
-
-static int submit_change(struct order *o, bool set)
-{
-    bool waits = false;
-    json_t *answer = NULL;
-    char *lines = sign_all(o, set, &waits);
-    int code = lines != NULL ? client_roster_add(&o->client, lines)
-                             : output_fail(&o->x->out, EXIT_REFUSED, "out of memory", NULL, NULL);
-    free(lines);
-    if (code == EXIT_OK)
-        code = await_hosts(o, &answer);
-    if (code != EXIT_OK)
-        return code;
-    if (set && (code = complain_of_refused(o->x, answer)) != EXIT_OK) {
-        json_decref(answer);
-        return code;
-    }
-    report_change(o, answer, set);
-    if (waits)
-        tell_waiting(o->x, answer);
-    if (o->x->out.json && !waits)
+    if (o->x->out.json && code == EXIT_OK)
         output_json(&o->x->out, answer);
     else
         json_decref(answer);
-    return waits ? EXIT_WAITS : EXIT_OK;
+    return code;
 }
 
 static int change_parameters(struct inspect *x, bool set)
@@ -334,14 +270,15 @@ static int change_parameters(struct inspect *x, bool set)
             return code;
     if (option == ARGS_STOP)
         return code;
-    if (wanted.n == 0)
+    if (change.wanted.n == 0)
         return usage(x, "no parameter is named",
                      set ? "Use pgmesh set NAME=VALUE..." : "Use pgmesh unset NAME...");
-    if ((code = order_open(&order, x)) != EXIT_OK)
+    if ((code = order_look(&order, x)) != EXIT_OK)
         return code;
-    cluster_judge_persons(&order.cluster, clock_wall_us() / 1000000);
-    if ((code = check_person(&order)) == EXIT_OK && (!set || (code = check_values(x)) == EXIT_OK))
-        code = submit_change(&order, set);
+    json_t *answer = NULL;
+    if ((!set || (code = check_values(x)) == EXIT_OK) && (code = parameter_unlock(&order)) == EXIT_OK &&
+        (code = parameter_submit_change(&order, &change, &answer)) == EXIT_OK)
+        code = finish_change(&order, answer, set);
     order_close(&order);
     return code;
 }
@@ -371,7 +308,8 @@ bool parameter_approve_number(struct order *o, const char *number, int *code)
     }
     if (found == NULL || !parameter_line_read(&p, found->text))
         return false;
-    if ((*code = check_person(o)) != EXIT_OK)
+    struct roster_line waiting = *found; /* reading the roster again can move its lines */
+    if ((*code = parameter_unlock(o)) != EXIT_OK)
         return true;
     if (p.who == o->who->member.id) {
         *code =
@@ -381,16 +319,11 @@ bool parameter_approve_number(struct order *o, const char *number, int *code)
     }
     output_tone(&o->x->out, TONE_FAINT, 2, "%s sets %s = %s", cluster_member_name(&o->cluster, p.who),
                 p.is.name, p.is.value);
-    parameter_approve(line, &o->cluster, found, o->who->member.id, &o->key);
-    wanted = (struct parameters){.n = 1, .of = {p.is}};
-    if ((*code = client_roster_add(&o->client, line)) != EXIT_OK ||
-        (*code = await_hosts(o, &answer)) != EXIT_OK)
-        return true;
-    report_change(o, answer, true);
-    if (o->x->out.json)
-        output_json(&o->x->out, answer);
-    else
-        json_decref(answer);
+    parameter_approve(line, &o->cluster, &waiting, o->who->member.id, &o->key);
+    parameter_change_add(&change, p.is.name, p.is.value);
+    parameters_of_roster(&change.before, &o->roster);
+    if ((*code = parameter_submit(o, strdup(line), &answer)) == EXIT_OK)
+        *code = finish_change(o, answer, true);
     return true;
 }
 

@@ -8,8 +8,6 @@
 /* The member's answer to {"command":"parameters"}, and to each of its `parameters` a list `hosts` with name, state, and value or
  * reason.  Not EXIT_OK: complained. */
 int parameter_ask(struct client *c, json_t **answer);
-/* Have all databases that run looked at what is set now? */
-bool parameter_is_current(const json_t *answer);
 /* What became of one on the hosts, a line for each state. */
 void parameter_tell_hosts(struct inspect *x, const json_t *parameter);
 /* Of `list`, the one of that name; NULL: it is not set. */

@@ -74,18 +74,6 @@ int parameter_ask(struct client *c, json_t **answer)
     return EXIT_OK;
 }
 
-bool parameter_is_current(const json_t *answer)
-{
-    size_t i;
-    json_t *host;
-    json_array_foreach(json_object_get(answer, "hosts"), i, host)
-    {
-        if (json_flag(host, "heard") && json_flag(host, "runs") && !json_flag(host, "current"))
-            return false;
-    }
-    return true;
-}
-
 /* ---- for people --------------------------------------------------------------------------------------------------------- */
 
 /* The hosts in that state, separated by commas. */

@@ -84,7 +84,7 @@ int restart_plan(struct order *o, enum command_kind kind, member_id target, cons
 
 int restart_cancel(struct order *o, struct inspect *x)
 {
-    int code = order_open(o, x);
+    int code = order_look(o, x);
     if (code == EXIT_OK && (code = check_known(o)) == EXIT_OK)
         return order_execute(o, COMMAND_CANCEL, "cancel what is planned", MEMBER_NONE);
     order_close(o);
@@ -241,7 +241,7 @@ int command_restart(struct inspect *x)
                      "pgmesh restart [MEMBER | --pending] [--at TIME], or pgmesh restart --cancel");
     if (cancel)
         return restart_cancel(&order, x);
-    if ((code = order_open(&order, x)) != EXIT_OK)
+    if ((code = order_look(&order, x)) != EXIT_OK)
         return code;
     code = request_restart(x, name, pending, at, yes);
     order_close(&order);

@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum order_state { IDLE, SENT, PAUSING, LOOKING, RESTARTS, CLAIMED };
+enum order_state { IDLE, SENT, PAUSING, LOOKING, RESTARTS, CLAIMED, RESTING };
 
 enum { RESTART_CHANGES = 3 }; /* no restart is done with fewer changes of the record */
 #define YEAR_US (366 * VIEW_DAY_US)
@@ -30,6 +30,7 @@ struct order {
     bool seen;         /* a restart: the member has heard of it */
     instant late;      /* likewise: when it is no longer waited for */
     json_t *progress;
+    void (*resume)(void); /* RESTING */
     char who[160]; /* "alice (operator) from 10.0.0.5" */
     char deed[96]; /* "switch over to db2" */
 };
@@ -210,10 +211,15 @@ instant order_tend(struct http *h, instant now)
 {
     struct order *o = h->order;
     member_take *take = o->state == RESTARTS ? take_restart : take_look;
-    if (o->state != PAUSING && o->state != RESTARTS)
+    if (o->state != PAUSING && o->state != RESTARTS && o->state != RESTING)
         return instant_never();
     if (!instant_due_any(now, o->again))
         return o->again;
+    if (o->state == RESTING) {
+        o->state = CLAIMED;
+        o->resume();
+        return now; /* the caller has not seen the deadline of the new question yet */
+    }
     o->state = LOOKING;
     if (!member_ask(h->line, json_pack("{s:s}", "command", "status"), SNAPSHOT_TIMEOUT_MS, take, o, now))
         end_broken(o, "The member cannot be asked.");
@@ -326,6 +332,13 @@ bool order_claim(struct http *h, const struct request *r, const char *deed, json
     }
     h->order->state = CLAIMED;
     return member_ask(h->line, first, ORDER_TIMEOUT_MS, take, NULL, r->now) || give_back(h->order, out);
+}
+
+void order_rest(struct http *h, void (*resume)(void))
+{
+    h->order->state = RESTING;
+    h->order->resume = resume;
+    h->order->again = instant_add(clock_now(), span_ms(ORDER_LOOK_MS));
 }
 
 void order_settle(struct http *h, struct reply *reply, const char *text)

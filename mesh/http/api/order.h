@@ -6,6 +6,7 @@
  *   LOOKING   asks the member for the new record, or how far a restart is
  *   RESTARTS  the members restart a PostgreSQL; the member is asked about it at `again`
  *   CLAIMED   a change that takes more than one question is under way (patroni_config.h)
+ *   RESTING   that change goes on at `again`
  *
  * One at a time, within ORDER_TIMEOUT_MS each.  Every order is logged when it comes and when it is done, with who gave it
  * and from where.  An order goes on when the one who gave it hangs up. */
@@ -31,6 +32,8 @@ route_order order_switchover, order_failover, order_trigger, order_pause, order_
  * It begins with the question `first`, a reference that is taken; false: `out` says why not. */
 bool order_claim(struct http *h, const struct request *r, const char *deed, struct json_t *first,
                  member_take *take, struct reply *out);
+/* Calls `resume` after ORDER_LOOK_MS, for a change that must ask again. */
+void order_rest(struct http *h, void (*resume)(void));
 void order_settle(struct http *h, struct reply *reply, const char *text);
 
 #endif

@@ -2,6 +2,7 @@
 
 #include "mesh/http/api/answer.h"
 #include "mesh/http/api/order.h"
+#include "mesh/io/client/parameter_change.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/system/json.h"
 #include "mesh/io/cluster/roster_parameters.h"
@@ -12,7 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { TIMEOUT_MS = 5000 };
+enum { TIMEOUT_MS = 5000, TRIAL_MS = 20000 };
 
 /* ---- shown ---------------------------------------------------------------------------------------------------------------- */
 
@@ -41,12 +42,13 @@ void settings_answer(struct http *h, const struct request *r, const struct route
     out->json = settings_json(&h->snapshot.view, h->snapshot.parameters);
 }
 
-/* ---- changed: the roster is read, its new lines are signed and handed in, and what is set then is told -------------------- */
+/* ---- changed: new lines are signed and handed in, the servers try them, and a refused change is undone ---------------- */
 
 struct change {
     struct http *http;
-    struct parameters wanted;
-    bool unset[PARAMETERS_MAX];
+    struct parameter_change parameters;
+    instant deadline;  /* for the servers' verdict */
+    char refusal[320]; /* not empty while the change is being undone */
 };
 static struct change change; /* one at a time: order.h sees to that */
 
@@ -76,10 +78,29 @@ static void ask_member(json_t *request, member_take *take)
         refuse_all(503, "no_contact", "the member cannot be asked", NULL, "Ask again in a moment.");
 }
 
+static member_take take_changed, take_roster;
+
+static void ask_parameters(void)
+{
+    ask_member(json_pack("{s:s}", "command", "parameters"), take_changed);
+}
+
 static bool take_changed(void *arg, json_t *answer, const char *why)
 {
     (void)arg;
-    if (!is_refused(answer, why)) {
+    if (is_refused(answer, why))
+        return true;
+    const char *reason, *refused = parameter_change_find_refused(&change.parameters, answer, &reason);
+    if (!parameter_change_is_tried(answer) && !instant_due_any(clock_now(), change.deadline)) {
+        order_rest(change.http, ask_parameters);
+    } else if (change.refusal[0] != '\0') {
+        refuse_all(400, "usage", change.refusal, "The change was undone; the previous settings are in force.",
+                   NULL);
+    } else if (refused != NULL) {
+        snprintf(change.refusal, sizeof change.refusal, "PostgreSQL refuses %s on every host: %s", refused,
+                 reason);
+        ask_member(json_pack("{s:s}", "command", "roster"), take_roster);
+    } else {
         struct reply reply = {.status = 200, .json = settings_json(&change.http->snapshot.view, answer)};
         order_settle(change.http, &reply, "set");
     }
@@ -90,22 +111,8 @@ static bool take_accepted(void *arg, json_t *answer, const char *why)
 {
     (void)arg;
     if (!is_refused(answer, why))
-        ask_member(json_pack("{s:s}", "command", "parameters"), take_changed);
+        ask_parameters();
     return true;
-}
-
-static char *sign_lines(const struct http *h, const struct roster *roster)
-{
-    char *lines = NULL, line[ROSTER_LINE_SIZE];
-    size_t n = 0;
-    FILE *f = open_memstream(&lines, &n);
-    for (unsigned i = 0; f != NULL && i < change.wanted.n; i++) {
-        const struct config_parameter *p = &change.wanted.of[i];
-        parameter_sign(line, h->cluster, h->signer->member.id, p->name, change.unset[i] ? NULL : p->value,
-                       false, parameters_version(roster), &h->key);
-        fprintf(f, "%s%s", i > 0 ? "\n" : "", line);
-    }
-    return f != NULL && fclose(f) == 0 ? lines : NULL;
 }
 
 static bool take_roster(void *arg, json_t *answer, const char *why)
@@ -125,8 +132,16 @@ static bool take_roster(void *arg, json_t *answer, const char *why)
         refuse_all(409, "refused", problem.fact, problem.detail, problem.hint);
         return true;
     }
-    char *lines = sign_lines(change.http, &roster);
-    ask_member(json_pack("{s:s, s:s?}", "command", "roster", "line", lines), take_accepted);
+    const struct parameter_signer signer = {change.http->cluster, change.http->signer->member.id,
+                                            &change.http->key};
+    char *lines = change.refusal[0] == '\0' ? parameter_change_sign(&change.parameters, &roster, &signer)
+                                            : parameter_change_undo(&change.parameters, &roster, &signer);
+    change.deadline = instant_add(clock_now(), span_ms(TRIAL_MS));
+    if (lines == NULL)
+        refuse_all(503, "refused", "out of memory", NULL, NULL);
+    else
+        ask_member(json_pack("{s:s, s:s*}", "command", "roster", "line", *lines == '\0' ? NULL : lines),
+                   take_accepted);
     free(lines);
     return true;
 }
@@ -161,7 +176,7 @@ static bool read_value(char out[static CONFIG_PARAMETER_SIZE], const json_t *val
 
 static bool read_parameters(struct change *c, const json_t *parameters, struct reply *out)
 {
-    struct parameters *wanted = &c->wanted;
+    struct parameters *wanted = &c->parameters.wanted;
     const char *name;
     json_t *value;
     json_object_foreach((json_t *)parameters, name, value)
@@ -180,7 +195,7 @@ static bool read_parameters(struct change *c, const json_t *parameters, struct r
             return refuse_parameter(out, 400, name, "has no value that can be set",
                                     "It has one line, and not too much of it.", NULL);
         snprintf(wanted->of[wanted->n].name, CONFIG_PARAMETER_NAME_SIZE, "%s", name);
-        c->unset[wanted->n++] = json_is_null(value);
+        c->parameters.unset[wanted->n++] = json_is_null(value);
     }
     return true;
 }
@@ -233,7 +248,7 @@ bool settings_change(struct http *h, const struct request *r, struct reply *out)
     asked = (struct change){.http = h};
     if (!read_parameters(&asked, parameters, out))
         return false;
-    put_deed(deed, &asked.wanted);
+    put_deed(deed, &asked.parameters.wanted);
     if (!order_claim(h, r, deed, json_pack("{s:s}", "command", "roster"), take_roster, out))
         return false;
     change = asked;

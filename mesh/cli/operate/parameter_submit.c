@@ -1,0 +1,93 @@
+/* parameter_submit.c: see parameter_submit.h. */
+#include "mesh/cli/operate/parameter_submit.h"
+
+#include <poll.h>
+#include <stdlib.h>
+
+#include "mesh/cli/operate/parameter.h"
+#include "mesh/io/util/clock.h"
+
+enum { LOOK_MS = 200, WAIT_MS = 120000 };
+
+static int refresh_roster(struct order *o)
+{
+    member_id who = o->who->member.id;
+    int code = client_roster(&o->client, &o->roster, &o->cluster);
+    cluster_judge_persons(&o->cluster, clock_wall_us() / 1000000);
+    o->who = cluster_member(&o->cluster, who);
+    if (code == EXIT_OK && o->who == NULL)
+        return output_fail(&o->x->out, EXIT_PERMISSION, "your key has just been revoked", NULL, NULL);
+    return code;
+}
+
+int parameter_unlock(struct order *o)
+{
+    int code = order_unlock(o);
+    if (code != EXIT_OK)
+        return code;
+    if (o->who->member.role != ROLE_ADMIN)
+        return output_fail(
+            &o->x->out, EXIT_PERMISSION, text("permission denied: %s is not an admin", o->who->member.name),
+            "Only an admin can change cluster-wide settings.", "\"pgmesh operator list\" shows the roles.");
+    return refresh_roster(o);
+}
+
+/* A server that is too slow is named in the result, and goes on by itself. */
+static int await_servers(struct order *o, json_t **answer)
+{
+    int code;
+    for (int waited = 0; (code = parameter_ask(&o->client, answer)) == EXIT_OK; waited += LOOK_MS) {
+        if (parameter_change_is_tried(*answer) || waited >= WAIT_MS)
+            return EXIT_OK;
+        json_decref(*answer);
+        poll(NULL, 0, LOOK_MS);
+    }
+    *answer = NULL;
+    return code;
+}
+
+int parameter_submit(struct order *o, char *lines, json_t **answer)
+{
+    if (lines == NULL)
+        return output_fail(&o->x->out, EXIT_REFUSED, "out of memory", NULL, NULL);
+    int code = *lines == '\0' ? EXIT_OK : client_roster_add(&o->client, lines);
+    free(lines);
+    return code == EXIT_OK ? await_servers(o, answer) : code;
+}
+
+static struct parameter_signer signer_of(const struct order *o)
+{
+    return (struct parameter_signer){&o->cluster, o->who->member.id, &o->key};
+}
+
+int parameter_submit_change(struct order *o, struct parameter_change *c, json_t **answer)
+{
+    struct parameter_signer signer = signer_of(o);
+    return parameter_submit(o, parameter_change_sign(c, &o->roster, &signer), answer);
+}
+
+int parameter_take_back(struct order *o, struct parameter_change *c, const char *message)
+{
+    struct output *out = &o->x->out;
+    struct parameter_signer signer = signer_of(o);
+    json_t *answer = NULL;
+    char fact[512];
+    snprintf(fact, sizeof fact, "%s", message);
+    out->quiet = true;
+    int code = refresh_roster(o);
+    if (code == EXIT_OK)
+        code = parameter_submit(o, parameter_change_undo(c, &o->roster, &signer), &answer);
+    out->quiet = false;
+    json_decref(answer);
+    if (code != EXIT_OK)
+        return output_fail(out, code, fact,
+                           "The change could not be undone, but no server applies a value that it refuses.",
+                           "Set the previous value again.");
+    if (c->waits)
+        return output_fail(out, EXIT_WAITS, fact,
+                           "No server applies a value that it refuses. Restoring the previous value needs a "
+                           "second admin, too.",
+                           "Another admin must approve the change that \"pgmesh pending\" lists.");
+    return output_fail(out, EXIT_REFUSED, fact, "The change was undone; the previous settings are in force.",
+                       NULL);
+}

@@ -1,0 +1,20 @@
+/* parameter_submit.h: sends a change of cluster-wide parameters to the members, and takes it back.  Each function
+ * returns an exit code, and has reported any error. */
+#ifndef PGMESH_MESH_CLI_OPERATE_PARAMETER_SUBMIT_H
+#define PGMESH_MESH_CLI_OPERATE_PARAMETER_SUBMIT_H
+
+#include "mesh/cli/common/order.h"
+#include "mesh/io/client/parameter_change.h"
+
+/* Loads the operator's key, which must be an admin's.  The roster is read again, because typing a passphrase
+ * takes time. */
+int parameter_unlock(struct order *o);
+/* Stores and frees the lines, and waits until the running servers have tried them.  *answer is as from
+ * parameter_ask(), and is only set on success. */
+int parameter_submit(struct order *o, char *lines, json_t **answer);
+/* Signs the change and submits it. */
+int parameter_submit_change(struct order *o, struct parameter_change *c, json_t **answer);
+/* Restores the previous values, and fails with this message. */
+int parameter_take_back(struct order *o, struct parameter_change *c, const char *message);
+
+#endif
