@@ -330,7 +330,7 @@ static void on_roster(void *arg)
 {
     struct agent *a = arg;
     struct hand_member members[MEMBERS_MAX];
-    unsigned n = hand_member_databases(&a->folder->cluster, members);
+    unsigned n = hand_member_resolved(a->folder, members);
     if (a->hand) {
         struct parameters parameters;
         parameters_of_roster(&parameters, &a->folder->roster);
@@ -367,7 +367,7 @@ static bool open_hand(struct agent *a, struct loop_hand *calls, struct problem *
     }
     fence_attach(&a->fence, cgroup, a->folder->config.data_dir);
     setup.fence = a->fence;
-    setup.n_members = (uint8_t)hand_member_databases(&a->folder->cluster, setup.members);
+    setup.n_members = (uint8_t)hand_member_resolved(a->folder, setup.members);
     struct parameters parameters;
     parameters_of_roster(&parameters, &a->folder->roster);
     setup.parameters = &parameters;
@@ -387,7 +387,7 @@ static bool open_observer(struct agent *a, struct loop_hand *calls, struct probl
 {
     struct observer_setup setup = {
         .config = &a->folder->config, .folder = a->folder, .post = on_post, .confirmed = on_confirmed, .post_arg = a};
-    setup.n_members = (uint8_t)hand_member_databases(&a->folder->cluster, setup.members);
+    setup.n_members = (uint8_t)hand_member_resolved(a->folder, setup.members);
     a->observer = observer_open(&setup, err);
     *calls = (struct loop_hand){.arg = a, .roster = on_roster, .route = on_route};
     return a->observer != NULL;

@@ -15,8 +15,8 @@ build=(gcc libc6-dev make pkg-config libpq-dev libssl-dev libzmq3-dev libczmq-de
 # Debian 12's PostgreSQL, or that of a later release.
 demo=('postgresql-15|postgresql|postgresql-16|postgresql-17|postgresql-18' curl iproute2 iptables jq procps util-linux mount)
 check=(check spin prometheus)
-# What applications are routed by; arping announces a virtual address. python3 answers webhooks as PagerDuty does.
-routes=(pgbouncer haproxy iputils-arping python3 python3-psycopg python3-psycopg-pool openssl)
+# What applications are routed by; dnsmasq serves host names, and arping announces a virtual address. python3 answers webhooks as PagerDuty does.
+routes=(dnsmasq-base pgbouncer haproxy iputils-arping python3 python3-psycopg python3-psycopg-pool openssl)
 packaging=(debhelper fakeroot lintian dpkg-dev file rpm rpmlint cpio mmdebstrap man-db)
 repository=(apt-utils createrepo-c gnupg rpm)
 # What runs programs for that processor here; the compiler is in a root of its own (packaging/arm64.sh).

@@ -1,7 +1,9 @@
 /* databases.c: the databases as the hand, routes and poolers know them. */
-#include "mesh/io/cluster/cluster.h"
+#include "mesh/io/cluster/address_book.h"
+#include "mesh/io/cluster/folder.h"
 #include "node/connect/databases.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 unsigned hand_member_databases(const struct cluster *c, struct hand_member *out)
@@ -18,6 +20,55 @@ unsigned hand_member_databases(const struct cluster *c, struct hand_member *out)
         n++;
     }
     return n;
+}
+
+/* A copy that lasts as long as the process, the same one for the same address. */
+static const char *keep_ip(const char *ip)
+{
+    static struct kept {
+        struct kept *next;
+        char ip[ADDRESS_IP_SIZE];
+    } * all;
+    struct kept *k = all;
+    while (k && strcmp(k->ip, ip) != 0)
+        k = k->next;
+    if (k == NULL && (k = malloc(sizeof *k)) != NULL) {
+        snprintf(k->ip, sizeof k->ip, "%s", ip);
+        k->next = all;
+        all = k;
+    }
+    return k ? k->ip : NULL;
+}
+
+unsigned hand_member_resolved(const struct folder *f, struct hand_member *out)
+{
+    unsigned n = hand_member_databases(&f->cluster, out);
+    for (struct hand_member *m = out; m < out + n; m++)
+        for (unsigned i = 0; i < HAND_HOSTS; i++) {
+            const char *ips[2];
+            address_book_trust(f->addresses, cluster_member(&f->cluster, m->id), hand_member_host(m, i), ips);
+            for (int k = 0; k < 2; k++)
+                m->ips[i][k] = ips[k] ? keep_ip(ips[k]) : NULL;
+        }
+    return n;
+}
+
+bool hand_member_update(struct hand_member *members, unsigned n, const struct hand_member *news,
+                        unsigned n_news)
+{
+    bool changed = false;
+    for (struct hand_member *m = members; m < members + n; m++) {
+        const struct hand_member *now = hand_member_find(news, n_news, m->id);
+        for (unsigned i = 0; now && i < HAND_HOSTS; i++) {
+            /* A name that the roster has dropped keeps its address until the next reload. */
+            const char *host = hand_member_host(m, i), *first = hand_member_ip(now, host, 0);
+            for (unsigned k = 0; k < 2 && first && first != host; k++) {
+                const char *ip = hand_member_ip(now, host, k);
+                changed = __atomic_exchange_n(&m->ips[i][k], ip, __ATOMIC_ACQ_REL) != ip || changed;
+            }
+        }
+    }
+    return changed;
 }
 
 bool hand_member_add(struct hand_member *members, uint8_t *n, const struct hand_member *more, unsigned n_more)

@@ -6,6 +6,10 @@
 #include "mesh/wire/pg.h"
 #include "mesh/io/cluster/cluster.h"
 
+#include <string.h>
+
+enum { HAND_HOSTS = ADDRESSES_MAX + PG_ADDRESSES_MAX };
+
 struct hand_member {
     member_id id;
     char name[NAME_SIZE];
@@ -14,12 +18,35 @@ struct hand_member {
     struct address app;      /* the same for applications */
     uint8_t n_mesh;
     struct address mesh[ADDRESSES_MAX]; /* its own, of the cluster file */
+    /* The IP addresses of those hosts in mesh, pg and pg_other that are names; NULL: none.  Unlike the rest they
+     * change while other threads read them, so they are swapped atomically and point to text that is never freed. */
+    const char *ips[HAND_HOSTS][2];
 };
 
 /* Its PostgreSQL by way 0 or 1: over the first network or the second. */
 static inline const struct address *hand_member_at(const struct hand_member *m, unsigned way)
 {
     return way ? &m->pg_other : &m->pg;
+}
+/* Its host number i, of HAND_HOSTS; "" if there is none. */
+static inline const char *hand_member_host(const struct hand_member *m, unsigned i)
+{
+    return i < ADDRESSES_MAX ? m->mesh[i].host : hand_member_at(m, i - ADDRESSES_MAX)->host;
+}
+/* The first or second IP address of one of its host names, NULL if that is not known.  Any other host stands for itself. */
+static inline const char *hand_member_ip(const struct hand_member *m, const char *host, unsigned which)
+{
+    for (unsigned i = 0; address_is_name(host) && i < HAND_HOSTS; i++)
+        if (strcmp(hand_member_host(m, i), host) == 0)
+            return __atomic_load_n(&m->ips[i][which], __ATOMIC_ACQUIRE);
+    return which == 0 ? host : NULL;
+}
+/* Where to connect to that host of the member, without a lookup.  While its address is not known this is the broadcast
+ * address, which TCP refuses at once. */
+static inline const char *hand_member_dial(const struct hand_member *m, const char *host)
+{
+    const char *ip = hand_member_ip(m, host, 0);
+    return ip ? ip : "255.255.255.255";
 }
 /* The one with that id; NULL: it is not among them. */
 static inline const struct hand_member *hand_member_find(const struct hand_member *members, size_t n,
@@ -32,6 +59,12 @@ static inline const struct hand_member *hand_member_find(const struct hand_membe
 }
 /* The cluster's databases that are not revoked, into room for MEMBERS_MAX; how many. */
 unsigned hand_member_databases(const struct cluster *c, struct hand_member *out);
+struct folder;
+/* The same with the IP addresses that are known for their host names.  For one thread only. */
+unsigned hand_member_resolved(const struct folder *f, struct hand_member *out);
+/* Takes the IP addresses of the n `members` from `news`; true if any has changed. */
+bool hand_member_update(struct hand_member *members, unsigned n, const struct hand_member *news,
+                        unsigned n_news);
 /* Appends those of `more` that are not among the *n `members` (room for MEMBERS_MAX); false: there were none.  Other threads
  * read the list meanwhile: an entry stands before it is counted, and is never changed. */
 bool hand_member_add(struct hand_member *members, uint8_t *n, const struct hand_member *more,

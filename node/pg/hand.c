@@ -39,6 +39,11 @@ void hand_members(struct hand *h, const struct hand_member *members, unsigned n)
 {
     if (hand_member_add(h->setup.members, &h->setup.n_members, members, n))
         atomic_store(&h->members_news, true);
+    if (hand_member_update(h->setup.members, h->setup.n_members, members, n)) {
+        atomic_store(&h->members_news, true);
+        atomic_store(&h->conf_news, true); /* primary_conninfo */
+        eventfd_write(h->wake, 1);
+    }
     uint32_t removed = 0;
     for (unsigned i = 0; i < h->setup.n_members; i++)
         removed |= hand_member_find(members, n, h->setup.members[i].id) ? 0 : 1u << i;

@@ -5,6 +5,7 @@
 #include "mesh/io/config/config_port.h"
 #include "mesh/io/system/log.h"
 #include "mesh/io/util/clock.h"
+#include "mesh/io/cluster/address_book.h"
 #include "node/routing/local_port_sockets.h"
 
 #include <errno.h>
@@ -143,6 +144,17 @@ static bool resolve_address(struct port_server *out, const struct address *app, 
     return true;
 }
 
+/* Lets the port start without a name server. */
+static void recall_address(struct known_server *known, const struct address_entry *e)
+{
+    struct address last = {.port = known->app.port};
+    if (e == NULL || e->found.n == 0)
+        return;
+    snprintf(last.host, sizeof last.host, "%s", e->found.of[0]);
+    if (!address_is_loopback(&last))
+        resolve_address(&known->server, &last, AI_NUMERICHOST);
+}
+
 void local_port_update_members(struct local_port *p)
 {
     if (!p)
@@ -152,18 +164,24 @@ void local_port_update_members(struct local_port *p)
     for (int i = 0; i < f->cluster.n; i++) {
         const struct cluster_member *m = &f->cluster.members[i];
         struct known_server *known = find_server(p, m->member.id);
+        const struct address_entry *named = address_book_find(f->addresses, m->member.id, m->app.host);
+        struct address app = m->app;
+        if (named && named->stated[0])
+            snprintf(app.host, sizeof app.host, "%s", named->stated);
         if (m->member.role != ROLE_DATABASE || m->member.revoked ||
-            (known && address_equal(&known->app, &m->app)))
+            (known && address_equal(&known->app, &app)))
             continue;
         if (!known && p->n_servers < MEMBERS_MAX)
             known = &p->servers[p->n_servers++];
         if (!known)
             continue;
         *known = (struct known_server){
-            .app = m->app,
+            .app = app,
             .server = {.id = m->member.id, .is_local = strcmp(m->member.site, f->self->member.site) == 0}};
         snprintf(known->server.name, sizeof known->server.name, "%s", m->member.name);
-        known->numeric = resolve_address(&known->server, &m->app, AI_NUMERICHOST);
+        known->numeric = resolve_address(&known->server, &app, AI_NUMERICHOST);
+        if (!known->numeric)
+            recall_address(known, named);
         p->must_resolve = p->must_resolve || !known->numeric;
     }
     send_route(p);

@@ -220,6 +220,7 @@ struct observer *observer_open(const struct observer_setup *setup, struct proble
 void observer_members(struct observer *o, const struct hand_member *members, unsigned n)
 {
     hand_member_add(o->setup.members, &o->setup.n_members, members, n);
+    hand_member_update(o->setup.members, o->setup.n_members, members, n);
     local_port_update_members(o->port);
 }
 

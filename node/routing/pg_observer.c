@@ -20,7 +20,7 @@ static PGconn *dial(const struct pg_observer_question *q, const char *database)
         "disable", "pgmesh_observer", "2000"};
     struct pg_tls tls;
     snprintf(port, sizeof port, "%u", q->to->app.port);
-    pg_tls_to(&tls, q->config, q->to->name, q->to->app.host, q->to->app.host);
+    pg_tls_to(&tls, q->config, q->to->name, q->to->app.host, hand_member_dial(q->to, q->to->app.host));
     memcpy(&keys[8], tls.keys, (size_t)tls.n * sizeof *keys);
     memcpy(&values[8], tls.values, (size_t)tls.n * sizeof *values);
     PGconn *c = pg_link_begin(keys, values, false);

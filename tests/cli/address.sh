@@ -9,7 +9,8 @@ address() { expect "$1" "$2" "$3" member address "${@:4}" "${root[@]}" "${asked[
 expect 'no root key' 2 'the root key is not named' member address wit2 "$net.4" "${asked[@]}"
 expect 'no address' 2 'this is not understood' member address wit2 "${root[@]}" "${asked[@]}"
 address 'nobody of that name' 6 'has no member "db9"' db9 "$net.4"
-address 'a name' 2 '"wit2.example" is no address' wit2 wit2.example
+address 'a malformed name' 2 'is no address' wit2 wit2/example
+address 'a name, while a member might not understand it' 1 'db1 may not know host names' wit2 wit2.invalid
 address 'a number that is none' 2 '"10.1.0.300" is no address of PostgreSQL' db1 "$net.1,pg=10.1.0.300"
 address 'an option' 2 'is no address' db1 "$net.1,priority=3"
 address 'PostgreSQL of a witness' 2 'but no database' wit2 "$net.3,pg=$net.3"

@@ -26,7 +26,7 @@ verdict 'a quoted value keeps its comma' grep -q "^pg_hba = 'host all a,b 10.0.0
 expect 'without a port it is 7400' 0 '' init --cluster o --out port --open-root-key --member db1,database,a,10.0.0.1 --member db2,database,b,fd00::2 \
     --member 'wit1,witness,c,[fd00::3]' --member wit2,witness,c,10.0.0.4:7401 --output json
 holds 'for each kind of address' '[.members[].addresses[0]] == ["10.0.0.1:7400", "[fd00::2]:7400", "[fd00::3]:7400", "10.0.0.4:7401"]'
-expect 'a name is no address, with a port or without' 2 'is no address' init --cluster o --out x --member db1,database,a,db1.example.org
+expect 'a word behind an IP address is not taken for a name' 2 'is no address' init --cluster o --out x --member db1,database,a,10.0.0.1,readers
 expect 'options for everybody' 0 '' init --cluster orders --out set "${three[@]}" --set lease=800ms --set pg_port=6000 --set slots=barman --durability strict --lease-max 5s
 expect 'typed with blanks and double quotes' 0 '' init --cluster orders --out typed "${three[@]}" --set 'lease = "800ms"' --set 'pg_port= 6000'
 verdict 'they are the same' [ "$(grep -E '^(lease|pg_port) ' typed/db1/node.conf)" = "$(grep -E '^(lease|pg_port) ' set/db1/node.conf)" ]

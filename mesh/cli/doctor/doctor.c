@@ -17,6 +17,7 @@
 #include "mesh/cli/common/status_host.h"
 #include "mesh/cli/spec/voters.h"
 #include "mesh/io/util/clock.h"
+#include "mesh/io/system/lookup.h"
 
 enum { CONNECT_MS = 2000, TARGETS_MAX = 128 };
 
@@ -26,6 +27,7 @@ struct target {
     const char *member, *what, *address; /* "mesh" or "PostgreSQL" */
     int fd, error;                       /* error -1: no answer yet */
     long long ms;
+    const char *unresolved; /* why its name could not be resolved; NULL: it could */
 };
 
 static void target_dial(struct target *t)
@@ -39,7 +41,10 @@ static void target_dial(struct target *t)
         return;
     bool brackets = t->address[0] == '[' && colon[-1] == ']';
     snprintf(host, sizeof host, "%.*s", (int)(colon - t->address) - 2 * brackets, t->address + brackets);
-    if (getaddrinfo(host, colon + 1, &hints, &found) != 0)
+    struct ip_list ips;
+    bool named = address_is_name(host);
+    t->unresolved = named ? lookup_wait(host, CONNECT_MS, &ips) : NULL;
+    if (t->unresolved || getaddrinfo(named ? ips.of[0] : host, colon + 1, &hints, &found) != 0)
         return;
     t->fd = socket(found->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     t->error = t->fd < 0 || connect(t->fd, found->ai_addr, found->ai_addrlen) == 0 ? 0 : errno;
@@ -79,7 +84,11 @@ static void target_tell(struct doctor *d, const struct target *t)
 {
     if (t->fd >= 0)
         close(t->fd);
-    if (t->error == 0)
+    if (t->unresolved)
+        doctor_say(d, "network", FINDING_BAD,
+                   text("%s: could not resolve the host name in %s: %s", t->member, t->address, t->unresolved),
+                   "Members go on using the last address that worked. Check the name server.");
+    else if (t->error == 0)
         doctor_say(d, "network", FINDING_GOOD,
                    text("%s: %s at %s takes a connection", t->member, t->what, t->address), NULL);
     else

@@ -12,11 +12,12 @@
 
 #include "mesh/cli/join/join_server.h"
 #include "mesh/io/util/clock.h"
+#include "mesh/io/system/lookup.h"
 
 enum { TRY_MS = 5000, ANSWER_S = 15, PAUSE_MS = 500 };
 
 /* Where a firewall drops what is sent, each try takes its whole time. */
-static int connect_to(const struct address *at, long long until)
+static int connect_to_ip(const struct address *at, const char *ip, long long until)
 {
     long long left = until - clock_ms(), try_ms = left < 1 ? 1 : left < TRY_MS ? left : TRY_MS;
     char port[8];
@@ -25,7 +26,7 @@ static int connect_to(const struct address *at, long long until)
     struct timeval limit = {.tv_sec = try_ms / 1000, .tv_usec = try_ms % 1000 * 1000},
                    answer = {.tv_sec = ANSWER_S};
     snprintf(port, sizeof port, "%u", (unsigned)at->port);
-    if (getaddrinfo(at->host, port, &hints, &found) != 0)
+    if (getaddrinfo(ip, port, &hints, &found) != 0)
         return -1;
     int fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
     bool good = fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit) == 0 &&
@@ -39,6 +40,22 @@ static int connect_to(const struct address *at, long long until)
         close(fd);
     errno = error;
     return -1;
+}
+
+/* Tries each address of a host name.  *why is set on failure. */
+static int connect_to(const struct address *at, long long until, const char **why)
+{
+    struct ip_list found = {.n = 1};
+    int fd = -1;
+    if (address_is_name(at->host))
+        *why = lookup_wait(at->host, TRY_MS, &found);
+    else
+        snprintf(found.of[0], sizeof found.of[0], "%s", at->host);
+    for (int i = 0; i < found.n && fd < 0; i++) {
+        fd = connect_to_ip(at, found.of[i], until);
+        *why = strerror(errno);
+    }
+    return fd;
 }
 
 static bool send_line(int fd, const json_t *request)
@@ -69,13 +86,14 @@ json_t *join_client_call(const struct address *at, const json_t *request, unsign
 {
     char shown[ADDRESS_TEXT_SIZE];
     long long until = clock_ms() + timeout_ms;
-    int fd = connect_to(at, until);
+    const char *why = "";
+    int fd = connect_to(at, until, &why);
     while (fd < 0 && clock_ms() < until) {
         poll(NULL, 0, PAUSE_MS);
-        fd = connect_to(at, until);
+        fd = connect_to(at, until, &why);
     }
     if (fd < 0) {
-        problem_fact(err, "could not connect to %s: %s", address_print(shown, at), strerror(errno));
+        problem_fact(err, "could not connect to %s: %s", address_print(shown, at), why);
         problem_hint(
             err,
             "The command that printed the token must be running there, and this host must reach that port.");

@@ -16,6 +16,7 @@
 #include "mesh/cli/spec/make.h"
 #include "mesh/cli/join/parcel.h"
 #include "mesh/io/system/json.h"
+#include "mesh/io/system/lookup.h"
 
 enum { BACKLOG = 16, REQUEST_S = 3, ANSWER_S = 10 };
 
@@ -35,8 +36,12 @@ bool join_server_open(struct door *d, const struct address *at, struct problem *
                     *found = NULL;
     snprintf(port, sizeof port, "%u", (unsigned)at->port);
     int on = 1, fd = -1;
-    if (getaddrinfo(at->host, port, &hints, &found) == 0)
+    /* On its own host, a name often resolves to a loopback address. */
+    bool named = address_is_name(at->host);
+    if (getaddrinfo(named ? lookup_wildcard() : at->host, port, &hints, &found) == 0)
         fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    if (fd >= 0 && named && found->ai_family == AF_INET6)
+        setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &(int){0}, sizeof(int));
     bool good = fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) == 0 &&
                 bind(fd, found->ai_addr, found->ai_addrlen) == 0 && listen(fd, BACKLOG) == 0;
     int error = errno;

@@ -332,7 +332,7 @@ int join_by_word(struct inspect *x, const struct join *j, char *word)
     const char *bare = text_bare(word); /* a chat puts quotes around it */
     char *place = strchr(word, '@');
     g = (struct joining){.x = x, .j = j};
-    if (place == NULL || !address_parse(&at, place + 1, strlen(place + 1), true))
+    if (place == NULL || !address_parse(&at, place + 1, strlen(place + 1), false))
         return usage(x, "that is not what \"pgmesh init --start\" prints for the other hosts",
                      "Use TOKEN@ADDRESS, as printed by \"pgmesh init --start\". For a token from \"pgmesh "
                      "member invite\", use --from URL.");

@@ -213,17 +213,39 @@ static bool address_read(struct address *a, const char *field, int port, bool nu
     return address_parse(a, field, strlen(field), numeric) || address_parse(a, whole, strlen(whole), numeric);
 }
 
+/* Behind an IP address, a bare word is far more likely an option without its value than a host name. */
+static bool mesh_address_read(struct plan_member *m, const char *field)
+{
+    struct address *a = &m->mesh[m->n_mesh];
+    bool numeric = m->n_mesh > 0 && !address_is_name(m->mesh[0].host) && strpbrk(field, ".:") == NULL;
+    if (!address_read(a, field, PLAN_PORT, numeric))
+        return false;
+    if (strcmp(a->host, "localhost") == 0) /* so that the checks for loopback addresses see it */
+        snprintf(a->host, sizeof a->host, "127.0.0.1");
+    return true;
+}
+
+/* The member's line in the roster has as much room for names as the longest IP addresses take. */
+static bool mesh_hosts_fit(const struct plan_member *m, struct problem *err)
+{
+    enum { MOST = ADDRESSES_MAX * (ADDRESS_IP_SIZE - 1) };
+    size_t n = 0;
+    for (int i = 0; i < m->n_mesh; i++)
+        n += strlen(m->mesh[i].host);
+    if (n <= MOST)
+        return true;
+    problem_fact(err, "%s: the host names are too long", m->where);
+    return problem_detail(err, "The mesh addresses of a member can have %d characters in all.", MOST);
+}
+
 static bool address_add(struct plan_member *m, const char *field, struct problem *err)
 {
     if (m->n_mesh == ADDRESSES_MAX)
         return problem_fact(err, "%s: more than %d addresses", m->where, ADDRESSES_MAX);
-    if (!address_read(&m->mesh[m->n_mesh], field, PLAN_PORT, true)) {
+    if (!mesh_address_read(m, field)) {
         problem_fact(err, "%s: \"%s\" is no address", m->where, field);
-        problem_detail(
-            err,
-            "Specify HOST or HOST:PORT with a numeric HOST, so that a failover never waits for DNS. Put an"
-            " IPv6 address with a port in brackets.");
-        return problem_hint(err, "For example 10.0.1.1 or [fd00::1]:7401; without a port it is %d.",
+        problem_detail(err, "Specify HOST or HOST:PORT. Put an IPv6 address with a port in brackets.");
+        return problem_hint(err, "For example db1.example.org, 10.0.1.1 or [fd00::1]:7401; without a port it is %d.",
                             PLAN_PORT);
     }
     if (address_is_any(&m->mesh[m->n_mesh])) {
@@ -236,7 +258,7 @@ static bool address_add(struct plan_member *m, const char *field, struct problem
         return problem_hint(err, "Omit the port to use the default, %d.", PLAN_PORT);
     }
     m->n_mesh++;
-    return true;
+    return mesh_hosts_fit(m, err);
 }
 
 /* Without a port it is the server's own, which is not known yet: 0. */

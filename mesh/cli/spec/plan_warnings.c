@@ -6,6 +6,7 @@
 #include "mesh/cli/spec/plan.h"
 #include "mesh/io/cluster/listen_check.h"
 #include "mesh/io/util/text.h"
+#include "mesh/io/system/lookup.h"
 #include "policy/quorum.h"
 #include "policy/two_sites.h"
 
@@ -176,6 +177,23 @@ static void notice_adopted_elsewhere(struct plan *p)
             "If it is elsewhere, as Debian's in /etc/postgresql, type this on that host.");
 }
 
+/* A name may be created later, so this is no error.  Only the first is reported: a silent name server takes long. */
+static void notice_unresolved(struct plan *p)
+{
+    enum { LOOKUP_MS = 3000 };
+    struct ip_list found;
+    for (const struct plan_member *m = p->members; m < p->members + p->n_members; m++)
+        for (int i = 0; i < m->n_mesh; i++) {
+            const char *host = m->mesh[i].host;
+            const char *error = address_is_name(host) ? lookup_wait(host, LOOKUP_MS, &found) : NULL;
+            if (error == NULL)
+                continue;
+            add_warning(p, text("could not resolve host name \"%s\": %s", host, error),
+                        "Check the spelling. The other members must be able to resolve it.");
+            return;
+        }
+}
+
 /* What is legal and yet not what one would want. */
 void plan_notices(struct plan *p)
 {
@@ -198,6 +216,7 @@ void plan_notices(struct plan *p)
         notice_heirs_elsewhere(p);
     notice_confirmations(p, places, n_places, primary);
     notice_adopted_elsewhere(p);
+    notice_unresolved(p);
     if (v.n == 1)
         add_warning(p, "there is only one voter",
                     "When it is lost, nothing can be decided. Three voters survive the loss of one.");

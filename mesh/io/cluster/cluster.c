@@ -275,7 +275,7 @@ static bool read_addresses(struct cluster_member *m, char *word, bool later)
     if (later && strncmp(word, "was=", 4) == 0 && m->member.n_former == 0)
         return read_former(&m->member, word + 4);
     if (strncmp(word, "mesh=", 5) == 0 && m->n_mesh == 0) {
-        int n = address_parse_list(m->mesh, ADDRESSES_MAX, word + 5, strlen(word + 5), true);
+        int n = address_parse_list(m->mesh, ADDRESSES_MAX, word + 5, strlen(word + 5), false);
         m->n_mesh = (uint8_t)(n > 0 ? n : 0);
         return n > 0;
     }
@@ -368,7 +368,7 @@ static bool read_member(struct reading *r)
     for (int i = 9; i < r->n; i++)
         if (!read_addresses(m, r->word[i], r->later))
             return bad(r, "malformed address",
-                       "Write mesh=ADDRESS:PORT[,...] (numeric), pg=HOST:PORT[,HOST:PORT] and app=HOST:PORT, each "
+                       "Write mesh=HOST:PORT[,...], pg=HOST:PORT[,HOST:PORT] and app=HOST:PORT, each "
                        "once, and no address twice.");
     if (m->has_app && m->n_pg == 0)
         return bad(r, "\"app=\" stands with \"pg=\" only", "Applications reach the PostgreSQL of a database.");

@@ -1,6 +1,7 @@
 #include "mesh/io/cluster/folder.h"
 
 #include "mesh/io/util/clock.h"
+#include "mesh/io/cluster/address_book.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -92,6 +93,11 @@ struct folder *folder_open(const char *config_path, unsigned roles, struct probl
                 config_check_cluster(&f->config, &f->cluster, err);
     f->self = good ? cluster_find(&f->cluster, f->config.member) : NULL;
     good = good && check_role(f, roles, err) && read_key(f, err) && check_certificate(f, err);
+    f->addresses = good ? address_book_open(f->config.state_dir) : NULL;
+    if (f->addresses)
+        address_book_use_all(f->addresses, &f->cluster);
+    else if (good)
+        good = problem_fact(err, "out of memory");
     if (!good)
         folder_close(&f);
     return f;
@@ -101,6 +107,7 @@ void folder_close(struct folder **f)
 {
     if (*f == NULL)
         return;
+    address_book_close(&(*f)->addresses);
     keys_wipe(&(*f)->key, sizeof(*f)->key);
     free(*f);
     *f = NULL;

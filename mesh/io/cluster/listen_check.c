@@ -7,11 +7,15 @@
 #include <errno.h>
 #include <ifaddrs.h>
 #include <netdb.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "mesh/io/system/port_owner.h"
+#include "mesh/io/cluster/address_book.h"
+
+enum { COMMAND_LOOKUP_MS = 5000, START_LOOKUP_MS = 500 };
 
 /* Any port will do: that of the option may be in use by the member that runs. */
 static bool is_of_this_host(const struct addrinfo *a)
@@ -40,7 +44,7 @@ bool listen_check_address(const char *host, const char *option, struct problem *
     return problem_hint(err, "\"ip address\" lists those that it has.");
 }
 
-bool listen_check_is_assigned(const char *host)
+static bool is_assigned(const char *host)
 {
     struct ifaddrs *all = NULL;
     struct in_addr v4;
@@ -61,13 +65,58 @@ bool listen_check_is_assigned(const char *host)
     return found;
 }
 
-/* Where the member listens: what is configured, else its addresses in the cluster file. */
-static int mesh_addresses(const struct folder *f, const struct address **of, const char **option)
+static bool resolves_here(const char *name, int timeout_ms)
 {
-    bool set = f->config.n_listen > 0;
-    *of = set ? f->config.listen : f->self->mesh;
-    *option = set ? "listen" : "the member's address";
-    return set ? f->config.n_listen : f->self->n_mesh;
+    struct ip_list found;
+    bool here = false;
+    lookup_wait(name, timeout_ms, &found);
+    for (int i = 0; i < found.n && !here; i++)
+        here = is_assigned(found.of[i]);
+    return here;
+}
+
+bool listen_check_is_assigned(const char *host)
+{
+    return address_is_name(host) ? resolves_here(host, COMMAND_LOOKUP_MS) : is_assigned(host);
+}
+
+int listen_check_list(const struct folder *f, struct address out[static ADDRESSES_MAX])
+{
+    const struct cluster_member *m = f->self;
+    int n = 0;
+    if (f->config.n_listen > 0) {
+        memcpy(out, f->config.listen, sizeof f->config.listen);
+        return f->config.n_listen;
+    }
+    for (int i = 0; i < m->n_mesh; i++) {
+        bool everywhere = false, listed = false;
+        for (int k = 0; k < m->n_mesh; k++)
+            everywhere =
+                everywhere || (m->mesh[k].port == m->mesh[i].port && address_is_name(m->mesh[k].host));
+        out[n] = m->mesh[i];
+        if (everywhere)
+            snprintf(out[n].host, sizeof out[n].host, "%s", lookup_wildcard());
+        for (int k = 0; k < n && everywhere; k++)
+            listed = listed || address_equal(&out[k], &out[n]);
+        n += !listed;
+    }
+    return n;
+}
+
+static int mesh_addresses(const struct folder *f, struct address of[static ADDRESSES_MAX],
+                          const char **option)
+{
+    *option = f->config.n_listen > 0 ? "listen" : "the member's address";
+    return listen_check_list(f, of);
+}
+
+/* This is asked before every start, which must not wait for a name server. */
+static bool is_own_host(const struct folder *f, const char *host, const char *option)
+{
+    if (!address_is_name(host))
+        return listen_check_address(host, option, NULL);
+    const struct address_entry *e = address_book_find(f->addresses, f->self->member.id, host);
+    return (e && lookup_is_local(e->stated)) || resolves_here(host, START_LOOKUP_MS);
 }
 
 /* This very member, which runs: also when the file that is checked names another control socket. */
@@ -92,9 +141,9 @@ static bool check_port(const struct folder *f, const struct address *a, const ch
 
 bool listen_check_mesh(const struct folder *f, struct problem *err)
 {
-    const struct address *a;
+    struct address a[ADDRESSES_MAX];
     const char *option;
-    int n = mesh_addresses(f, &a, &option);
+    int n = mesh_addresses(f, a, &option);
     if (!control_path_check(f->config.control_socket, err))
         return false;
     for (int i = 0; i < n; i++)
@@ -105,14 +154,14 @@ bool listen_check_mesh(const struct folder *f, struct problem *err)
 
 bool listen_check_has_member(const struct folder *f)
 {
-    const struct address *a;
+    struct address a[ADDRESSES_MAX];
     const char *option;
-    int n = mesh_addresses(f, &a, &option);
+    int n = mesh_addresses(f, a, &option);
     for (int i = 0; i < n; i++)
         if (!address_is_any(&a[i]) && listen_check_address(a[i].host, option, NULL))
             return true;
     for (int i = 0; i < f->self->n_mesh; i++)
-        if (listen_check_address(f->self->mesh[i].host, option, NULL))
+        if (is_own_host(f, f->self->mesh[i].host, option))
             return true;
     return false;
 }

@@ -30,6 +30,18 @@ static bool is_plain(const struct cluster *c, const char *line)
     return before != NULL && n == n_known && memcmp(at, before, n) == 0;
 }
 
+/* Once a member has a host name in mesh=, all that run understand such names. */
+static bool brings_first_name(const struct cluster *c, const char *words)
+{
+    struct address mesh[ADDRESSES_MAX];
+    const char *at = strncmp(words, "member ", 7) == 0 ? strstr(words, " mesh=") : NULL;
+    for (int i = 0; at && i < c->n; i++)
+        if (address_any_name(c->members[i].mesh, c->members[i].n_mesh))
+            return false;
+    return at && address_any_name(
+                     mesh, address_parse_list(mesh, ADDRESSES_MAX, at + 6, strcspn(at + 6, " "), false));
+}
+
 /* A line's words, behind version and signature; "" where it has none. */
 static const char *words_of(const char *line)
 {
@@ -52,6 +64,8 @@ uint8_t roster_reads_of(const struct cluster *c, const char *lines)
                           ? ROSTER_READS_PARAMETERS
                       : is_plain(c, line) ? 0
                                           : ROSTER_READS_ADDRESSES;
+        if (own < ROSTER_READS_HOST_NAMES && brings_first_name(c, words))
+            own = ROSTER_READS_HOST_NAMES;
         reads = own > reads ? own : reads;
     }
     return reads;

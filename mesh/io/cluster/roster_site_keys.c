@@ -55,7 +55,7 @@ bool relay_line_read(struct relay_line *out, const char *text)
     size_t n = strcspn(at, " ");
     int bad;
     out->listens = true;
-    return at[n] == ' ' && address_parse(&out->at, at, n, true) &&
+    return at[n] == ' ' && address_parse(&out->at, at, n, false) &&
            address_unusable(&out->at, 1, &bad) == NULL &&
            hex_get(out->key, KEY_SIZE, at + n + 1, strlen(at + n + 1));
 }

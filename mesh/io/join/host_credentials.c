@@ -27,7 +27,7 @@ static bool take_relay(struct host_door *d, char *const word[static WORDS_MAX])
     struct host_relay *r = &d->relays[d->n_relays];
     int bad;
     if (d->n_relays == HOST_RELAYS_MAX || !take_name(r->site, word[1]) ||
-        !address_parse(&r->at, word[2], strlen(word[2]), true) || address_unusable(&r->at, 1, &bad) ||
+        !address_parse(&r->at, word[2], strlen(word[2]), false) || address_unusable(&r->at, 1, &bad) ||
         !take_hex(r->key, KEY_SIZE, word[3]))
         return false;
     d->n_relays++;

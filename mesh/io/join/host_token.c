@@ -169,7 +169,7 @@ bool host_token_get(struct host_door *d, const char *line, struct problem *err)
         get_name(&b, r->site);
         get_text(&b, at, sizeof at);
         get_bytes(&b, r->key, KEY_SIZE);
-        b.bad = b.bad || !address_parse(&r->at, at, strlen(at), true);
+        b.bad = b.bad || !address_parse(&r->at, at, strlen(at), false);
     }
     bool good = !b.bad && n > 0 && n <= HOST_RELAYS_MAX && b.used == b.n;
     keys_wipe(&b, sizeof b);

@@ -84,6 +84,9 @@ struct station {
     instant invites_at;     /* when they are looked at next */
     instant invite_told_at; /* when a token that was shown twice was last told of */
 
+    instant names_at;      /* when the host names were last looked after */
+    uint64_t names_roster; /* digest of the roster whose names the address book has */
+
     instant hosts_until;    /* the relay's sums count until then; never: there are none */
     struct step_search search; /* EFFECT_STEP_FIND, until the step that asked is over; `to` MEMBER_NONE: none did */
 
@@ -184,6 +187,11 @@ void station_tend_hosts(struct station *s, instant now);
 /* The answers to {"command":"relay"} and {"command":"hosts"}. */
 struct json_t *station_relay_answer(struct station *s, const struct json_t *request);
 struct json_t *station_hosts_answer(struct station *s, const struct json_t *request, instant now);
+
+/* ---- station_names.c ---- */
+/* Gives the links the addresses that worked last. */
+void station_names_start(struct station *s);
+void station_tend_names(struct station *s, instant now);
 
 /* ---- station_past.c ---- */
 struct status_view;

@@ -8,6 +8,7 @@
 #include "mesh/io/status/recover.h"
 #include "mesh/io/status/status.h"
 #include "mesh/io/system/status_text.h"
+#include "mesh/io/cluster/listen_check.h"
 
 #include <jansson.h>
 #include <stdlib.h>
@@ -98,8 +99,7 @@ static bool start_transport(struct station *s, struct problem *err)
         return problem_fact(err, "out of memory");
     o->key = &f->key;
     o->silence = span_ms(silence > SILENT_MIN_MS ? silence : SILENT_MIN_MS);
-    o->n_listen = f->config.n_listen ? f->config.n_listen : f->self->n_mesh;
-    memcpy(o->listen, f->config.n_listen ? f->config.listen : f->self->mesh, sizeof o->listen);
+    o->n_listen = (uint8_t)listen_check_list(f, o->listen);
     for (int i = 0; i < f->cluster.n; i++) {
         const struct cluster_member *m = &f->cluster.members[i];
         if (m == f->self || role_is_person(m->member.role) || m->member.revoked)
@@ -108,6 +108,8 @@ static bool start_transport(struct station *s, struct problem *err)
     }
     s->transport = transport_open(s->loop->hub, o, err);
     free(o);
+    if (s->transport)
+        station_names_start(s);
     return s->transport != NULL;
 }
 
@@ -272,6 +274,7 @@ void station_tick(struct station *s, instant now)
         station_tend_persons(s, now);
         station_tend_invites(s, now);
         station_tend_hosts(s, now);
+        station_tend_names(s, now);
         s->more = s->more || transport_unsure(s->transport);
         mention_refused(s, now);
         station_past_go(s, now);

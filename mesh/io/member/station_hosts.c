@@ -10,7 +10,8 @@ enum { SUMS_KEPT_MS = 15000 };
 
 /* ---- our own relay ------------------------------------------------------------------------------------------------------- */
 
-static bool read_request(const json_t *request, bool *listens, struct address *at,
+/* `named`: the member has a host name itself, so that everybody who reads the roster understands one. */
+static bool read_request(const json_t *request, bool named, bool *listens, struct address *at,
                          uint8_t key[static KEY_SIZE], struct problem *err)
 {
     const char *listen = json_text(request, "listen"), *hex = json_text(request, "key");
@@ -18,7 +19,7 @@ static bool read_request(const json_t *request, bool *listens, struct address *a
     *listens = !json_is_null(json_object_get(request, "listen"));
     if (!*listens)
         return true;
-    if (!address_parse(at, listen, strlen(listen), true))
+    if (!address_parse(at, listen, strlen(listen), !named))
         return problem_fact(err, "\"%s\" is not where a relay can be reached", listen) ||
                problem_hint(err, "It is written ADDRESS:PORT, without a name.");
     const char *why = address_unusable(at, 1, &bad);
@@ -40,7 +41,7 @@ static bool take_relay(struct station *s, const json_t *request, struct problem 
         problem_fact(err, "%s is a database, and has no relay for application hosts", f->self->member.name);
         return problem_hint(err, "A relay runs beside a witness or an observer.");
     }
-    if (!read_request(request, &listens, &at, key, err))
+    if (!read_request(request, address_any_name(f->self->mesh, f->self->n_mesh), &listens, &at, key, err))
         return false;
     if (line != NULL)
         relay_line_read(&known, line->text);

@@ -177,6 +177,7 @@ static bool everybody_reads(const struct station *s, const char *lines, struct p
         [ROSTER_READS_ADDRESSES] = {"such addresses", "Its version knows one address of PostgreSQL, and none that changes."},
         [ROSTER_READS_PARAMETERS] = {"parameters of the whole cluster", "It runs a version that has them on each host alone."},
         [ROSTER_READS_DATA] = {"major upgrades", "It runs a version of pgmesh without them."},
+        [ROSTER_READS_HOST_NAMES] = {"host names of members", "It runs a version of pgmesh that accepts only IP addresses."},
         [ROSTER_READS_HOSTS] = {"application hosts", "It runs a version of pgmesh without them."}};
     for (int i = 0; reads > 0 && !is_told(&s->folder->roster, reads) && i < c->n_members; i++) {
         const struct member *m = &c->members[i];

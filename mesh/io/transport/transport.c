@@ -275,6 +275,7 @@ void transport_drop(struct transport *t, member_id id)
             continue;
         for (int j = 0; j < ADDRESSES_MAX; j++)
             link_close(&t->peers[i].links[j], &t->identity);
+        transport_names_forget(t, &t->peers[i]);
         if (t->renewal.active && t->renewal.peer == id) {
             link_close(&t->renewal.link, &t->identity);
             t->renewal.active = false;
@@ -323,6 +324,8 @@ void transport_close(struct transport **at)
     for (int i = 0; i < t->n_peers; i++)
         for (int j = 0; j < ADDRESSES_MAX; j++)
             link_close(&t->peers[i].links[j], &t->identity);
+    for (int i = 0; i < t->n_peers; i++)
+        transport_names_forget(t, &t->peers[i]);
     link_close(&t->renewal.link, &t->identity);
     if (t->packet_open)
         zmq_msg_close(&t->packet);
@@ -497,6 +500,7 @@ static enum transport_got from_links(struct transport *t, instant now, struct pa
         }
     if (t->renewal.active)
         transport_hear(t, &t->renewal.link, now);
+    transport_trials_hear(t, now);
     return TRANSPORT_NOTHING;
 }
 

@@ -226,7 +226,8 @@ void link_open(struct link *l, void *context, const struct link_identity *id,
     /* Jitter, so that a whole mesh does not knock in step. */
     l->backoff = span_ms(ms + (int64_t)(keys_random_u64() % (uint64_t)(ms / 4)));
     watch_end(l, id);
-    l->socket = zmq_socket(context, ZMQ_DEALER);
+    /* ZeroMQ would resolve a name in its one I/O thread, and every other link would wait. */
+    l->socket = address_is_name(to->host) ? NULL : zmq_socket(context, ZMQ_DEALER);
     if (l->socket && !dial(l, id, server, to))
         discard(l, id, &l->socket);
     watch_begin(l, id, now);

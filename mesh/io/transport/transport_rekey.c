@@ -38,7 +38,8 @@ bool transport_set_keys(struct peer *p, const struct transport_peer *known, stru
 void transport_open_link(struct transport *t, struct peer *p, struct link *l, int address, instant now)
 {
     const uint8_t *server = p->curve[p->turn++ % p->n_curve];
-    link_open(l, t->hub->context, &t->identity, server, &p->known.addresses[address], now);
+    const struct address *to = p->named[address] ? &p->named[address]->at : &p->known.addresses[address];
+    link_open(l, t->hub->context, &t->identity, server, to, now);
 }
 
 bool transport_other_key(const struct peer *p, struct link *l, const struct link_identity *id, instant now)
@@ -51,8 +52,11 @@ bool transport_other_key(const struct peer *p, struct link *l, const struct link
 
 static void all_old(struct peer *p)
 {
-    for (int j = 0; j < p->known.n; j++)
+    for (int j = 0; j < p->known.n; j++) {
         p->links[j].old = !instant_is_never(p->links[j].opened);
+        if (p->named[j])
+            p->named[j]->trial.old = true;
+    }
 }
 
 bool transport_renew(struct transport *t, const struct transport_peer *news, struct problem *err)

@@ -75,6 +75,11 @@ void transport_send(struct transport *t, member_id to, const uint8_t *bytes, siz
         if (wanted && !send_on(t, l, bytes, n, mark, now) && l == first)
             first = NULL; /* the rest of the links gets it as well */
     }
+    for (int i = 0; t->has_names && i < p->known.n; i++) {
+        struct link *trial = transport_trial_open(t, p, i, now);
+        if (trial)
+            send_on(t, trial, bytes, n, MARK_NONE, now);
+    }
     if (t->renewal.active && t->renewal.peer == to)
         send_on(t, &t->renewal.link, bytes, n, MARK_NONE, now);
     if (first == NULL && send_back(t, p, bytes, n, now))

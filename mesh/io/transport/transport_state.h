@@ -25,6 +25,13 @@ struct route {
     instant echoed, heard;
 };
 
+/* An address of a peer that is a host name. */
+struct named_link {
+    struct address at;       /* where its link leads; the name itself while no IP address has worked */
+    struct address trial_at; /* host "": none is being tried */
+    struct link trial;
+};
+
 struct peer {
     struct transport_peer known;
     uint8_t n_curve, turn;
@@ -32,6 +39,7 @@ struct peer {
     double tokens;
     instant filled;
     struct link links[ADDRESSES_MAX];
+    struct named_link *named[ADDRESSES_MAX]; /* NULL: numeric, or not asked for yet */
     struct route routes[ROUTES];
     instant connected;    /* when a frame last came over a connection that was new */
     bool came, hears_us; /* since our last frame to it: one of its own came; one with MARK_HEARD did */
@@ -55,6 +63,7 @@ struct transport {
     struct address listen[ADDRESSES_MAX];
     char bound[ADDRESSES_MAX][ENDPOINT_SIZE];
     struct renewal renewal;
+    bool has_names;
     uint16_t ports[ADDRESSES_MAX];
     int n_peers;
     struct peer peers[MEMBERS_MAX];
@@ -76,6 +85,11 @@ bool transport_set_keys(struct peer *p, const struct transport_peer *known, stru
 bool transport_other_key(const struct peer *p, struct link *l, const struct link_identity *id, instant now);
 /* Takes in the echoes that wait on a link that is not polled. */
 void transport_hear(struct transport *t, struct link *l, instant now);
+/* The link that tries another IP address for that address of the peer, opened if need be; NULL: there is none. */
+struct link *transport_trial_open(struct transport *t, struct peer *p, int address, instant now);
+/* Takes in the echoes of all such links; one that works replaces the link beside it. */
+void transport_trials_hear(struct transport *t, instant now);
+void transport_names_forget(struct transport *t, struct peer *p);
 void transport_bind_again(struct transport *t);
 void transport_renewal_drive(struct transport *t, instant now);
 

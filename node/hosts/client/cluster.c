@@ -5,6 +5,7 @@
 #include "mesh/io/util/clock.h"
 #include "mesh/io/cluster/roster_site_keys.h"
 #include "mesh/io/system/log.h"
+#include "mesh/io/cluster/address_book.h"
 #include "node/hosts/client/control.h"
 
 #include <errno.h>
@@ -339,6 +340,7 @@ bool followed_start(struct followed *f, uint64_t seed, int bell, instant now, st
     if (!lock_state(f, err))
         return false;
     load_state(f);
+    f->folder.addresses = address_book_open(c->state_dir);
     relay_choice_start(&f->choice, seed, f->door.site, now);
     find_relays(f, now);
     f->routes = routes_open(&f->folder, bell, err);
@@ -373,6 +375,7 @@ void followed_close(struct followed **at)
     control_close(&f->control);
     local_port_close(&f->port);
     routes_close(&f->routes);
+    address_book_close(&f->folder.addresses);
     if (f->lock >= 0)
         close(f->lock);
     keys_wipe(&f->door, sizeof f->door);

@@ -11,6 +11,7 @@
 #include "mesh/io/system/process.h"
 #include "node/hosts/client/cluster.h"
 #include "node/hosts/client/link.h"
+#include "node/hosts/client/names.h"
 #include "node/hosts/common/signals.h"
 #include "node/hosts/client/reachability.h"
 
@@ -154,6 +155,7 @@ static void give_up(struct host *h, struct link *l, const char *why, instant now
         return;
     l->lost = true;
     h->why = why;
+    names_lost(h->of[l->door], l, now);
     for (int i = 0; i < h->n; i++) {
         int slot = slot_of(h->of[i], l);
         struct choice *c = &h->of[i]->choice;
@@ -289,6 +291,7 @@ static bool on_pong(struct host *h, struct link *l, const uint8_t *bytes, size_t
 static void on_message(struct host *h, struct link *l, const uint8_t *bytes, size_t n, instant now)
 {
     bool refused = true;
+    names_reached(h->of[l->door], l);
     for (int i = 0; i < h->n; i++) {
         int slot = slot_of(h->of[i], l);
         if (slot != CHOICE_NONE)
@@ -465,6 +468,10 @@ static void run_turn(struct host *h, bool *more)
     log_as(NULL, NULL);
     leave_silent(h, now);
     choose_relays(h, now);
+    for (int i = 0; i < h->n; i++)
+        names_tend(h->of[i], now);
+    for (int i = 0; i < h->n_links; i++)
+        names_connect(h->of[h->links[i]->door], h->links[i]);
     settle_first(h);
     drive_sessions(h, now);
 }

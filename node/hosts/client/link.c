@@ -6,7 +6,7 @@
 static void connect_to(struct link *l, const uint8_t door[static KEY_SIZE])
 {
     static unsigned number;
-    char place[40], at[ADDRESS_TEXT_SIZE], server[41];
+    char place[40], server[41];
     uint8_t public[KEY_SIZE];
     keys_curve_base(public, door);
     zmq_z85_encode(server, l->relay, KEY_SIZE);
@@ -27,7 +27,17 @@ static void connect_to(struct link *l, const uint8_t door[static KEY_SIZE])
                            ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL | ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL |
                            ZMQ_EVENT_HANDSHAKE_FAILED_AUTH);
     zsock_connect(l->events, "%s", place);
-    zsock_connect(l->socket, "tcp://%s", address_print(at, &l->at));
+    if (!address_is_name(l->at.host))
+        link_connect(l, l->at.host);
+}
+
+void link_connect(struct link *l, const char *ip)
+{
+    char text[ADDRESS_TEXT_SIZE];
+    struct address at = {.port = l->at.port};
+    snprintf(at.host, sizeof at.host, "%s", ip);
+    snprintf(l->ip, sizeof l->ip, "%s", ip);
+    zsock_connect(l->socket, "tcp://%s", address_print(text, &at));
 }
 
 struct link *link_open(const struct address *at, const uint8_t relay[static KEY_SIZE],

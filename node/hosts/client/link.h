@@ -9,8 +9,9 @@
 
 struct link {
     struct address at;
-    uint8_t relay[KEY_SIZE]; /* its CURVE key */
-    int door;                /* the cluster whose key it shows, by the caller's number */
+    char ip[ADDRESS_IP_SIZE]; /* that it connects to; "": `at` is a name, and awaits link_connect() */
+    uint8_t relay[KEY_SIZE];  /* its CURVE key */
+    int door;                 /* the cluster whose key it shows, by the caller's number */
     zsock_t *socket, *events;
     bool lost; /* given up: whoever wants that relay again needs another connection */
     struct session session;
@@ -23,6 +24,7 @@ struct link {
 /* It is made in the background.  `door`: our CURVE secret. */
 struct link *link_open(const struct address *at, const uint8_t relay[static KEY_SIZE],
                        const uint8_t door[static KEY_SIZE], instant now);
+void link_connect(struct link *l, const char *ip);
 void link_close(struct link **link);
 
 void link_send(struct link *l, const uint8_t *bytes, size_t n);

@@ -8,6 +8,7 @@
 #include "mesh/io/system/log.h"
 #include "mesh/io/cluster/listen_check.h"
 #include "mesh/io/system/process.h"
+#include "mesh/io/system/lookup.h"
 #include "node/hosts/relay/conn_limit.h"
 #include "node/hosts/relay/auth.h"
 #include "node/hosts/relay/list.h"
@@ -352,6 +353,8 @@ static bool find_place(struct config *c, const struct cluster *cluster,
     if (c->n_relay_listen == 0) {
         c->relay_listen[0] = at;
         c->relay_listen[0].port = RELAY_PORT;
+        if (address_is_name(at.host))
+            snprintf(c->relay_listen[0].host, sizeof at.host, "%s", lookup_wildcard());
         c->n_relay_listen = 1;
     }
     at.port = c->relay_listen[0].port;

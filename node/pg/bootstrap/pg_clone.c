@@ -242,7 +242,7 @@ static void put_source(struct text *t, const struct hand *h, const struct hand_m
                        const struct address *at)
 {
     struct pg_tls to;
-    pg_tls_to(&to, h->config, from->name, at->host, at->host);
+    pg_tls_to(&to, h->config, from->name, at->host, hand_member_dial(from, at->host));
     text_put(t, "user=pgmesh_replication port=%u", at->port);
     pg_tls_put(t, &to);
 }
@@ -265,7 +265,7 @@ static int run_command(struct hand *h, const struct hand_member *from, const str
     snprintf(room[0], sizeof room[0], "PGMESH_COPY_DATA=%s", c->fresh);
     snprintf(room[1], sizeof room[1], "PGMESH_COPY_WAL=%s", c->wal);
     snprintf(room[2], sizeof room[2], "PGMESH_COPY_OLD=%s", c->root);
-    snprintf(room[3], sizeof room[3], "PGMESH_COPY_HOST=%s", at->host);
+    snprintf(room[3], sizeof room[3], "PGMESH_COPY_HOST=%s", hand_member_dial(from, at->host));
     snprintf(room[4], sizeof room[4], "PGMESH_COPY_PORT=%u", at->port);
     snprintf(room[5], sizeof room[5], "PGMESH_COPY_USER=pgmesh_replication");
     snprintf(room[6], sizeof room[6], "PGMESH_MEMBER=%s", config->member);

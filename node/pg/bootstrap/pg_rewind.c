@@ -49,7 +49,7 @@ static int run_rewind(struct hand *h, const struct hand_member *from)
         return -1;
     text_put(&info, "port=%u user=pgmesh_rewind dbname=postgres application_name=pgmesh connect_timeout=5",
              at->port);
-    pg_tls_to(&to, h->config, from->name, at->host, at->host);
+    pg_tls_to(&to, h->config, from->name, at->host, hand_member_dial(from, at->host));
     pg_tls_put(&info, &to);
     run = (struct pg_run){.program = "pg_rewind",
                           .in_fence = true,

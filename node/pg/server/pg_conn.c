@@ -112,7 +112,7 @@ static PGconn *dial(struct hand *h, enum pg_conn_kind kind, const struct hand_me
     char number[8];
     snprintf(number, sizeof number, "%u", port);
     const char *named = to && strcmp(to->pg_other.host, at) != 0 ? to->pg.host : at;
-    pg_tls_to(&tls, h->config, to ? to->name : h->config->member, named, at);
+    pg_tls_to(&tls, h->config, to ? to->name : h->config->member, named, to ? hand_member_dial(to, at) : at);
     for (int k = 0; k < tls.n; k++)
         add(&i, tls.keys[k], tls.values[k]);
     add(&i, "port", number);

@@ -153,8 +153,8 @@ static void put_upstream(struct text *t, const struct config *c, const struct ha
     struct pg_tls to[PG_ADDRESSES_MAX];
     char ports[16];
     const struct address *first = hand_member_at(up, way), *second = hand_member_at(up, !way);
-    pg_tls_to(&to[0], c, up->name, first->host, first->host);
-    pg_tls_to(&to[1], c, up->name, second->host, second->host);
+    pg_tls_to(&to[0], c, up->name, first->host, hand_member_dial(up, first->host));
+    pg_tls_to(&to[1], c, up->name, second->host, hand_member_dial(up, second->host));
     if (pg_network_is_choice(up))
         put_two_servers(t, &to[0], &to[1]);
     else
@@ -445,14 +445,17 @@ static struct entry entry_of(const struct config *c, bool logical)
                           .logical = logical};
 }
 
-/* A member's lines for one of its addresses; a name where the cluster file has one for PostgreSQL. */
-static void put_member(struct text *t, const char *host, const struct entry *e)
+/* A member's lines for one of its addresses.  A host name there would make every login wait for the name server. */
+static void put_member(struct text *t, const struct hand_member *m, const char *host, const struct entry *e)
 {
-    const char *mask = strchr(host, ':') ? "/128" : strspn(host, "0123456789.") == strlen(host) ? "/32" : "";
-    text_put(t, "%s replication pgmesh_replication %s%s %s\n", e->type, host, mask, e->method);
-    text_put(t, "%s postgres,template1 pgmesh_rewind %s%s %s\n", e->type, host, mask, e->method);
-    if (e->logical)
-        text_put(t, "%s postgres pgmesh_replication %s%s %s\n", e->type, host, mask, e->method);
+    const char *ip;
+    for (unsigned which = 0; which < 2 && (ip = hand_member_ip(m, host, which)) != NULL; which++) {
+        int bits = strchr(ip, ':') ? 128 : 32;
+        text_put(t, "%s replication pgmesh_replication %s/%d %s\n", e->type, ip, bits, e->method);
+        text_put(t, "%s postgres,template1 pgmesh_rewind %s/%d %s\n", e->type, ip, bits, e->method);
+        if (e->logical)
+            text_put(t, "%s postgres pgmesh_replication %s/%d %s\n", e->type, ip, bits, e->method);
+    }
 }
 
 static void put_members(struct text *t, const struct hand_member *members, size_t n,
@@ -461,14 +464,14 @@ static void put_members(struct text *t, const struct hand_member *members, size_
     for (size_t i = 0; i < n; i++) {
         const struct hand_member *m = &members[i];
         for (unsigned k = 0; k < m->n_mesh; k++)
-            put_member(t, m->mesh[k].host, e);
+            put_member(t, m, m->mesh[k].host, e);
         for (unsigned way = 0; way < PG_ADDRESSES_MAX && hand_member_at(m, way)->host[0]; way++) {
             const char *host = hand_member_at(m, way)->host;
             bool listed = way > 0 && strcmp(m->pg.host, host) == 0;
             for (unsigned k = 0; k < m->n_mesh; k++)
                 listed = listed || strcmp(m->mesh[k].host, host) == 0;
             if (!listed)
-                put_member(t, host, e);
+                put_member(t, m, host, e);
         }
     }
 }

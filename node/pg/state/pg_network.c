@@ -18,14 +18,14 @@ struct knock {
     bool answered, failed;
 };
 
-static void knock_begin(struct knock *k, const struct address *at)
+static void knock_begin(struct knock *k, const struct hand_member *to, const struct address *at)
 {
-    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV};
+    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICHOST | AI_NUMERICSERV};
     struct addrinfo *found = NULL;
     char port[8];
     snprintf(port, sizeof port, "%u", at->port);
     *k = (struct knock){.fd = -1};
-    if (getaddrinfo(at->host, port, &hints, &found) == 0)
+    if (getaddrinfo(hand_member_dial(to, at->host), port, &hints, &found) == 0)
         k->fd = socket(found->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     k->failed = k->fd < 0 || (connect(k->fd, found->ai_addr, found->ai_addrlen) < 0 && errno != EINPROGRESS);
     if (found)
@@ -61,7 +61,7 @@ unsigned pg_network_find(struct hand *h, const struct hand_member *to, unsigned 
     if (!pg_network_is_choice(to))
         return 0;
     for (int i = 0; i < PG_ADDRESSES_MAX; i++)
-        knock_begin(&knocks[i], hand_member_at(to, (unsigned)i));
+        knock_begin(&knocks[i], to, hand_member_at(to, (unsigned)i));
     while (!knocks[preferred].answered && !atomic_load(&h->closing) && !atomic_load(&h->interrupt)) {
         int64_t ms = hand_ms_since(began);
         if (knocks[other].answered && (knocks[preferred].failed || ms >= LEAD_MS)) {
@@ -86,7 +86,8 @@ bool pg_network_is(const struct hand *h, const struct hand_member *m, unsigned w
     if (!at->host[0] || at->port != port)
         return false;
     pg_tls_name(name, h->config, m->name, at->host);
-    return strcmp(host, at->host) == 0 || (h->config->pg_tls == CONFIG_TLS_VERIFY && strcmp(host, name) == 0);
+    return strcmp(host, at->host) == 0 || strcmp(host, hand_member_dial(m, at->host)) == 0 ||
+           (h->config->pg_tls == CONFIG_TLS_VERIFY && strcmp(host, name) == 0);
 }
 
 const struct address *pg_network_address(struct hand *h, const struct hand_member *to)

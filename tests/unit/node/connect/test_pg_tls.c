@@ -9,9 +9,10 @@
 
 static struct config config;
 static char out[PG_CONFIG_TEXT];
-static const struct hand_member members[] = {{.id = 1, .name = "db1", .pg = {"10.0.0.1", 5432}},
-                                             {.id = 2, .name = "db2", .pg = {"10.0.0.2", 5432}},
-                                             {.id = 3, .name = "db3", .pg = {"pg3.example.org", 5432}}};
+static const struct hand_member members[] = {
+    {.id = 1, .name = "db1", .pg = {"10.0.0.1", 5432}},
+    {.id = 2, .name = "db2", .pg = {"10.0.0.2", 5432}},
+    {.id = 3, .name = "db3", .pg = {"pg3.example.org", 5432}, .ips = {[ADDRESSES_MAX] = {"10.0.0.3"}}}};
 
 static void set_up(void)
 {
@@ -50,6 +51,8 @@ static const struct to_row {
     {"a name that begins like ours", "db:a,db22:b", "db2", "10.0.0.2", "10.0.0.2", " host='10.0.0.2'"},
     {"an address that is a name", "%m.other", "db3", "pg3.example.org", "pg3.example.org",
      " host='pg3.example.org'"},
+    {"a name with its stated address", "", "db3", "pg3.example.org", "10.0.0.3",
+     " host='pg3.example.org' hostaddr='10.0.0.3'"},
     {"our own server, over the loopback", "", "db1", "10.0.0.1", "127.0.0.1",
      " host='10.0.0.1' hostaddr='127.0.0.1'"},
 };
@@ -110,7 +113,7 @@ START_TEST(by_password)
     strcpy(config.hba[config.n_hba++], "host all app all trust");
     ck_assert_uint_gt(pg_config_hba(out, sizeof out, &config, members, 3, NULL, true), 0);
     ck_assert(has_line("hostssl replication pgmesh_replication 10.0.0.2/32 scram-sha-256"));
-    ck_assert(has_line("hostssl postgres,template1 pgmesh_rewind pg3.example.org scram-sha-256"));
+    ck_assert(has_line("hostssl postgres,template1 pgmesh_rewind 10.0.0.3/32 scram-sha-256"));
     ck_assert(has_line("hostssl postgres,template1 pgmesh_observer all scram-sha-256"));
     ck_assert(has_line("host all app all trust"));
     for (const char *line = out; *line; line += strcspn(line, "\n"), line += *line == '\n')

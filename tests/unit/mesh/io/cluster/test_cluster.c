@@ -113,7 +113,7 @@ static const struct changed_row {
     {"another site", " database ams", " database fra", "certificate does not hold"},
     {"another beginning of validity", " 0 0 ", " 1 0 ", "certificate does not hold"},
     {"another end of validity", " 0 0 ", " 0 1 ", "certificate does not hold"},
-    {"an address by name", "mesh=10.0.0.1:7400", "mesh=host:7400", "malformed address"},
+    {"neither a number nor a name", "mesh=10.0.0.1:7400", "mesh=10.0.0.300:7400", "malformed address"},
     {"an address twice", "mesh=10.0.0.1:7400", "mesh=10.0.0.1:7400 mesh=10.0.0.1:7401", "malformed address"},
     {"an unknown word", "pg=", "pq=", "malformed address"},
     {"three addresses of PostgreSQL", "pg=db.example:5432", "pg=10.1.0.1:5432,10.2.0.1:5432,10.3.0.1:5432", "malformed address"},

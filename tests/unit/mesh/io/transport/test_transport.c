@@ -141,6 +141,43 @@ START_TEST(a_known_key_speaks_for_its_member)
 }
 END_TEST
 
+/* Opens end i with one peer, A, at a host name and at A's port. */
+static void open_named_end(int i, const char *listen, uint16_t port)
+{
+    struct transport_options o = {.key = &ends[i].key, .n_listen = 1, .n_peers = 1, .silence = span_ms(silence_ms)};
+    o.listen[0].port = port;
+    strcpy(o.listen[0].host, listen);
+    o.peers[0] = (struct transport_peer){.id = id_of(A), .n = 1, .addresses = {{"localhost", transport_port(ends[A].transport, 0)}}};
+    memcpy(o.peers[0].key, ends[A].key.public, KEY_SIZE);
+    ends[i].transport = transport_open(ends[i].hub, &o, &problem);
+    ck_assert_msg(ends[i].transport != NULL, "%s", problem.fact);
+}
+
+START_TEST(a_name_leads_only_where_the_key_answers)
+{
+    char ip[ADDRESS_IP_SIZE];
+    open_end(A, B, ends[B].key.public, -1, 0, 0);
+    open_named_end(B, "127.0.0.1", 0);
+    open_named_end(C, "127.0.0.2", transport_port(ends[A].transport, 0)); /* an impostor, with another key */
+    struct transport *t = ends[B].transport;
+    /* The name would lead to A if anybody resolved it. */
+    transport_name_try(t, id_of(A), "localhost", "127.0.0.2");
+    AWAIT(counted(B).rebuilt >= 2, B, A);
+    ck_assert_int_eq(transport_name_link(t, id_of(A), "localhost", ip), NAME_LINK_DOWN);
+    ck_assert(ip[0] == '\0' && ends[A].got == 0);
+
+    transport_name_try(t, id_of(A), "localhost", "127.0.0.1");
+    AWAIT(transport_name_link(t, id_of(A), "localhost", ip) == NAME_LINK_UP, B, A);
+    ck_assert_str_eq(ip, "127.0.0.1");
+
+    transport_name_try(t, id_of(A), "localhost", "127.0.0.2");
+    AWAIT(ends[A].got > 100, B, A);
+    transport_name_link(t, id_of(A), "localhost", ip);
+    ck_assert_str_eq(ip, "127.0.0.1");
+    ck_assert_uint_eq(ends[C].got, 0);
+}
+END_TEST
+
 START_TEST(an_unknown_key_is_refused_and_counted)
 {
     open_end(A, B, ends[B].key.public, -1, 0, 0); /* knows B only */
@@ -565,6 +602,7 @@ int main(void)
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, a_known_key_speaks_for_its_member);
     tcase_add_test(tcase, an_unknown_key_is_refused_and_counted);
+    tcase_add_test(tcase, a_name_leads_only_where_the_key_answers);
     tcase_add_test(tcase, swapped_keys_are_refused);
     tcase_add_test(tcase, a_server_with_another_key_gets_nothing);
     tcase_add_test(tcase, nobody_comes_in_without_a_key);

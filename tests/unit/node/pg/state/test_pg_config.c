@@ -15,7 +15,8 @@ static const struct hand_member members[] = {
      .pg = {"10.0.0.2", 5433},
      .n_mesh = 2,
      .mesh = {{"10.0.0.2", 7400}, {"fd00::2", 7400}}},
-    {.id = 3, .name = "db-3", .pg = {"db3.example", 5432}, .n_mesh = 1, .mesh = {{"10.9.0.3", 7400}}}};
+    {.id = 3, .name = "db-3", .pg = {"db3.example", 5432}, .n_mesh = 1, .mesh = {{"10.9.0.3", 7400}},
+     .ips = {[ADDRESSES_MAX] = {"10.8.0.3"}}}};
 
 static void set_up(void)
 {
@@ -336,7 +337,8 @@ START_TEST(members_alone_replicate)
     ck_assert_int_eq(count_of("host postgres,template1 pgmesh_rewind "), 5);
     ck_assert_int_eq(count_of(" 10.0.0.2/32 "), 2);
     ck_assert_int_eq(count_of(" fd00::2/128 "), 2);
-    ck_assert_int_eq(count_of(" db3.example "), 2);
+    ck_assert_int_eq(count_of("db3.example"), 0);
+    ck_assert_int_eq(count_of(" 10.8.0.3/32 "), 2);
     ck_assert_ptr_null(strstr(text, "pgmesh_replication all"));
     ck_assert_uint_gt(pg_config_ident(text, sizeof text, &config, members, 3, "", "mine a b"), 0);
     ck_assert_ptr_nonnull(strstr(text, "pgmesh root pgmesh_replication\n"));

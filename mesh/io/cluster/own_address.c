@@ -1,0 +1,82 @@
+/* own_address.c: see own_address.h. */
+#include "mesh/io/cluster/own_address.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+static bool is_loopback(const char *ip)
+{
+    struct address a = {.port = 0};
+    snprintf(a.host, sizeof a.host, "%s", ip);
+    return address_is_loopback(&a);
+}
+
+/* A virtual address is this host's only while it is the primary. */
+static bool is_virtual(const struct config *c, const char *ip)
+{
+    for (const char *at = c->virtual_address; *at; at += strspn(at, ",/ ")) {
+        size_t n = strcspn(at, ",/ ");
+        if (n == strlen(ip) && strncasecmp(at, ip, n) == 0)
+            return true;
+        at += n;
+    }
+    return false;
+}
+
+/* The address of this host in the name server's answer, preferably the one that is stated already. */
+static const char *find_confirmed(const struct folder *f, const struct address_entry *e)
+{
+    const char *chosen = NULL;
+    for (int i = 0; e->answered && i < e->found.n; i++) {
+        const char *ip = e->found.of[i];
+        if ((chosen == NULL || strcmp(ip, e->stated) == 0) && !is_loopback(ip) &&
+            !is_virtual(&f->config, ip) && lookup_is_local(ip))
+            chosen = ip;
+    }
+    return chosen;
+}
+
+/* Where the member was reached on that network, or "". */
+static const char *find_reached(const struct folder *f, const struct cluster_member *m, int network)
+{
+    const char *host = m->mesh[network < m->n_mesh ? network : 0].host;
+    const struct address_entry *e = address_book_find(f->addresses, m->member.id, host);
+    return e ? e->reached : host;
+}
+
+/* Loopback is an answer only if every other member is on this host, too. */
+static bool find_source(const struct folder *f, int network, char source[static ADDRESS_IP_SIZE])
+{
+    int others = 0, local = 0;
+    for (int i = 0; i < f->cluster.n; i++) {
+        const struct cluster_member *m = &f->cluster.members[i];
+        if (m == f->self || m->n_mesh == 0 || m->member.revoked)
+            continue;
+        others++;
+        if (!lookup_source(find_reached(f, m, network), source) || is_virtual(&f->config, source))
+            continue;
+        if (!is_loopback(source))
+            return true;
+        local++;
+    }
+    return others > 0 && local == others;
+}
+
+bool own_address_choose(const struct folder *f, struct address_entry *e)
+{
+    char source[ADDRESS_IP_SIZE];
+    bool held = lookup_is_local(e->stated);
+    if (held && e->settled)
+        return false;
+    const char *confirmed = find_confirmed(f, e);
+    e->settled = confirmed != NULL;
+    if (confirmed)
+        return address_book_set(f->addresses, e->stated, confirmed);
+    if (held && !is_loopback(e->stated))
+        return false;
+    for (int i = 0; i < f->self->n_mesh; i++)
+        if (strcmp(f->self->mesh[i].host, e->name) == 0 && find_source(f, i, source))
+            return address_book_set(f->addresses, e->stated, source);
+    return false;
+}
