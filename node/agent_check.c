@@ -139,7 +139,7 @@ bool agent_check_whole(const struct folder *f, int cut, struct problem *err)
     if (!agent_check_network(c, err))
         return false;
     struct hand_setup setup = {.config = c, .self = f->self->member.id};
-    setup.n_members = (uint8_t)hand_member_databases(&f->cluster, setup.members);
+    setup.n_members = (uint8_t)hand_member_resolved(f, setup.members);
     return hand_check(&setup, cut, err);
 }
 
@@ -148,7 +148,7 @@ bool agent_upgrade(const struct folder *f, const char *what, struct json_t **fou
     struct hand_setup setup = {.config = &f->config, .self = f->self->member.id};
     if (f->self->member.role != ROLE_DATABASE)
         return problem_fact(err, "\"%s\" is no database", f->config.member);
-    setup.n_members = (uint8_t)hand_member_databases(&f->cluster, setup.members);
+    setup.n_members = (uint8_t)hand_member_resolved(f, setup.members);
     return hand_upgrade(&setup, what, found, err);
 }
 
