@@ -12,6 +12,7 @@ must 'dnsmasq is installed' test -x /usr/sbin/dnsmasq
 member db1 database fra
 member db2 database ams
 member wit1 witness lux
+member app observer lux
 member dns host -
 member web host -
 live_network
@@ -66,8 +67,8 @@ logged typo.txt "${init[@]}" --out "$work/typo" --member wit2,witness,par,typo.m
 expect 'init warns of a name that does not exist' grep -q 'could not resolve host name "typo.mesh.test"' "$work/log/typo.txt"
 must 'init takes host names' logged init.txt "${init[@]}" --out "$work/mesh"
 start "${MESH[@]}"
-start_relay
 must 'the cluster comes up' await 60 whole 1
+start_relay
 must 'db1 is the primary' primary_is db1
 must 'the application makes its table' make_ledger db1
 expect 'the standby connects to an IP address' await 20 streams_from db2 db1
@@ -92,7 +93,9 @@ start_relay
 start_web
 must 'everything starts without DNS' await 60 settled 1
 first=$(primary) second=$(other_than "$(primary)") term=$(term)
-expect 'the application host, too' await 30 eval 'web_hears_relay && port_leads_to "$first"'
+# Two lookups in a row take 20 s.
+expect 'the local port does not wait for the name server' within 8 port_leads_to "$first"
+expect 'the application host finds its relay' await 30 web_hears_relay
 
 move "$second" 10.77.9.2
 expect 'a standby moves without DNS, and streams again' await 40 streams_from "$second" "$first"
@@ -124,4 +127,15 @@ move wit1 10.77.9.3
 must 'the name server tells the truth again' serve_names
 expect 'the application host finds the relay that has moved' await 60 web_reached_relay
 expect 'the cluster is whole' await 30 whole 1
+
+# ---- a new member ----
+
+change() { in_net db1 "$LIVE_BIN/pgmesh" member "$@" --root-key "$work/mesh/root.key" --config "$work/mesh/operator/pgmesh.conf" --control "$work/mesh/db1/state/control.sock"; }
+hears() { [ "$(field "$1" ".members[] | select(.name == \"$2\") | .heard_ms | numbers < 2000")" = true ]; } # who, whom
+MESH+=(app)
+must 'the name server knows one more host' serve_names
+must 'a member is added by name' logged add.txt change add app,observer,lux,app.mesh.test --like "$work/mesh/db1" --out "$work/mesh/app"
+start app
+expect 'it is heard' await 30 hears wit1 app
+expect 'and writes to the primary' await 30 grep -q "write_confirmed  $second" "$work/log/app.log"
 prove
