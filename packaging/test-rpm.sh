@@ -22,7 +22,7 @@ same_bytes() {
 
 contents() {
     local row
-    expect 'rpmlint has no errors' empty "$(rpmlint -c packaging/rpm/rpmlint.toml "$out"/*.rpm packaging/rpm/pgmesh.spec 2>&1 | grep ': E: ' || :)"
+    expect 'rpmlint has no errors' empty "$(rpmlint -c packaging/rpm/rpmlint.toml "$out"/*.rpm 2>&1 | grep ': E: ' || :)"
     expect 'a source rpm goes with them' test -s "$out/pgmesh-$version-1.el9.src.rpm"
     expect 'and knows no path of this machine' empty "$(query --xml "$out"/*.src.rpm | grep -F "$work" || :)"
     expect 'the witness wants no libpq' empty "$(query --requires "$(rpm_of pgmesh-witness)" | grep libpq || :)"
@@ -88,7 +88,7 @@ repository() {
 must 'the packages are built' quietly packaging/rpm/build.sh "$out"
 [ -e "$work/deb" ] || must 'and those of Debian to compare with' quietly packaging/deb/build.sh "$work/deb"
 expect 'a second build yields the same bytes' same_bytes
-expect 'the spec knows the version' [ "$(sed -n 's/^Version: *//p' packaging/rpm/pgmesh.spec)" = "$version" ]
+expect 'the packages have the version' [ "$(query --queryformat '%{VERSION}' "$(rpm_of pgmesh)")" = "$version" ]
 contents
 repository
 installation

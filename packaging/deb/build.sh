@@ -22,10 +22,8 @@ cp -R "$tree/packaging/deb" "$tree/debian"
 rm "$tree/debian/build.sh"
 cp "$tree/packaging/systemd/pgmesh.sysusers" "$tree/debian/pgmesh-common.sysusers"
 cp "$tree/packaging/systemd/pgmesh.tmpfiles" "$tree/debian/pgmesh-common.tmpfiles"
-if [ "$wanted" != "$version" ]; then
-    sed -i "s/^VERSION *:=.*/VERSION := $wanted/" "$tree/Makefile"
-    sed -i "1s/($version)/($wanted)/" "$tree/debian/changelog"
-fi
+sed -i "s/^VERSION *:=.*/VERSION      := $wanted/" "$tree/Makefile"
+sed -i "s/@VERSION@/$wanted/" "$tree/debian/changelog"
 
 # What the environment sets for our own builds must not reach these.
 log=$out/build.log

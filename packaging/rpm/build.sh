@@ -28,7 +28,7 @@ run() { # options of rpmbuild
 }
 
 # Apart, since a source rpm keeps the spec with all paths expanded: none of this machine's.
-cp packaging/rpm/pgmesh.spec "$out/SOURCES/"
+sed "s/@VERSION@/$version/" packaging/rpm/pgmesh.spec >"$out/SOURCES/pgmesh.spec"
 (cd "$out/SOURCES" && run --define '_topdir .' --define '_sourcedir .' --define "_srcrpmdir $out" -bs pgmesh.spec)
 run --define "_topdir $out" -bb "$out/SOURCES/pgmesh.spec"
 find "$out/RPMS" -name '*.rpm' -exec mv {} "$out/" \;

@@ -13,7 +13,7 @@
 %endif
 
 Name:           pgmesh
-Version:        0.1
+Version:        @VERSION@
 Release:        1%{?dist}
 Summary:        High-availability mesh for PostgreSQL: inspector
 License:        PostgreSQL
@@ -264,5 +264,8 @@ fi
 %{_datadir}/pgmesh/pgbouncer
 
 %changelog
+* Sat Dec 26 2026 pgmesh contributors <pgmesh@example.org> - @VERSION@-1
+- See docs/release-notes.md.
+
 * Sat Nov 21 2026 pgmesh contributors <pgmesh@example.org> - 0.1-1
 - First packages.
