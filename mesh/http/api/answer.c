@@ -3,6 +3,8 @@
 #include "mesh/http/api/patroni.h"
 #include "mesh/io/system/json.h"
 
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 void answer_error(struct reply *out, unsigned status, const char *code, const char *fact, const char *detail,
@@ -37,7 +39,14 @@ EMBED(answer_openapi_text, "openapi.json");
 void answer_openapi(struct http *h, const struct request *r, const struct route *route, struct reply *out)
 {
     (void)h, (void)r, (void)route;
-    *out = (struct reply){.status = 200, .text = answer_openapi_text};
+    static const char mark[] = "@VERSION@";
+    static char *document;
+    const char *at = strstr(answer_openapi_text, mark);
+    size_t size = strlen(answer_openapi_text) + sizeof PGMESH_VERSION;
+    if (document == NULL && at != NULL && (document = malloc(size)) != NULL)
+        snprintf(document, size, "%.*s%s%s", (int)(at - answer_openapi_text), answer_openapi_text, PGMESH_VERSION,
+                 at + strlen(mark));
+    *out = (struct reply){.status = 200, .text = document != NULL ? document : answer_openapi_text};
 }
 
 void answer_style(struct http *h, const struct request *r, const struct route *route, struct reply *out)

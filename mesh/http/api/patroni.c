@@ -157,6 +157,10 @@ static void add_database(json_t *out, const struct view *v, const struct view_me
         json_object_set_new(out, "replication", replication_of(v, m));
 }
 
+/* Patroni's clients parse this as numbers to learn which fields and states to expect. This is the first version that reports
+ * "streaming", as we do. */
+#define PATRONI_VERSION "3.0.4"
+
 static json_t *member_json(struct http *h, instant now)
 {
     const struct view *v = &h->snapshot.view;
@@ -170,7 +174,7 @@ static json_t *member_json(struct http *h, instant now)
                   leads            ? "primary"
                   : m->is_database ? "replica"
                                    : m->role,
-                  "patroni", "version", "pgmesh " PGMESH_VERSION, "scope", v->cluster, "name", v->self);
+                  "patroni", "version", PATRONI_VERSION, "scope", v->cluster, "name", v->self);
     if (m->is_database)
         add_database(out, v, m, leads);
     if (!v->serving)
@@ -180,7 +184,8 @@ static json_t *member_json(struct http *h, instant now)
     if (h->snapshot.quorum_us > 0)
         json_object_set_new(out, "dcs_last_seen", json_integer(h->snapshot.quorum_us / 1000000));
     json_object_set_new(out, "pgmesh",
-                        json_pack("{s:I, s:o, s:o, s:b, s:b, s:I}", "term", (json_int_t)v->term, "primary",
+                        json_pack("{s:s, s:I, s:o, s:o, s:b, s:b, s:I}", "version", PGMESH_VERSION, "term",
+                                  (json_int_t)v->term, "primary",
                                   json_text_or_null(v->primary), "lease_left_ms",
                                   left > 0 ? json_integer(left) : json_null(), "ready", (int)m->ready, "sync",
                                   (int)m->in_sync, "age_ms", (json_int_t)snapshot_age_ms(&h->snapshot, now)));

@@ -117,6 +117,7 @@ static const struct field_row {
      "\"state\":\"streaming\",\"sync_state\":\"quorum\",\"sync_priority\":1}]"},
     {"enough voters were heard", "db1", "dcs_last_seen", "1795265044"},
     {"tags", "db2", "tags", "{\"site\":\"ams\",\"nofailover\":true,\"failover_priority\":0}"},
+    {"a version that clients can parse", "db2", "patroni.version", "\"3.0.4\""},
     {"name", "db2", "patroni.name", "\"db2\""},
 };
 
