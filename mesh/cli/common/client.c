@@ -162,6 +162,25 @@ static int config_read(struct client *c, const char *file)
 
 /* ---- a document instead of a member ---------------------------------------------------------------------------- */
 
+enum { RECORDED_MAX_MB = 32 };
+
+struct recorded_input {
+    FILE *stream;
+    size_t left; /* bytes that may still be read */
+    bool too_large;
+};
+
+static size_t read_recorded(void *buffer, size_t size, void *arg)
+{
+    struct recorded_input *in = arg;
+    size_t n = fread(buffer, 1, size, in->stream);
+    in->too_large = in->too_large || n > in->left;
+    if (in->too_large)
+        return (size_t)-1;
+    in->left -= n;
+    return n;
+}
+
 static int recorded_open(struct client *c)
 {
     const char *file = c->x->from;
@@ -169,7 +188,17 @@ static int recorded_open(struct client *c)
     int code = c->x->config == NULL ? EXIT_OK : config_read(c, c->x->config);
     if (code != EXIT_OK)
         return code;
-    c->recorded = strcmp(file, "-") == 0 ? json_loadf(stdin, 0, &error) : json_load_file(file, 0, &error);
+    struct recorded_input in = {.stream = strcmp(file, "-") == 0 ? stdin : fopen(file, "re"),
+                                .left = (size_t)RECORDED_MAX_MB << 20};
+    if (in.stream == NULL)
+        return output_fail(&c->x->out, EXIT_REFUSED, text("could not open \"%s\": %s", file, strerror(errno)), NULL,
+                           NULL);
+    c->recorded = json_load_callback(read_recorded, &in, 0, &error);
+    if (in.stream != stdin)
+        fclose(in.stream);
+    if (in.too_large)
+        return output_fail(&c->x->out, EXIT_REFUSED, text("\"%s\" is larger than %d MB", file, RECORDED_MAX_MB), NULL,
+                           "Create such a file with \"pgmesh status --output json > FILE\".");
     if (json_is_object(c->recorded))
         return EXIT_OK;
     return output_fail(&c->x->out, EXIT_REFUSED, text("\"%s\" holds no answer of a member", file),
