@@ -33,11 +33,13 @@ static bool has_archive(const struct config *c)
     return false;
 }
 
-/* initdb makes them 64 and 5 segments, and with ours a busy primary would write four times as many checkpoints. */
+/* initdb makes them 64 and 5 segments, and with ours a busy primary would write four times as many checkpoints.
+ * PostgreSQL also limits its own choice of wal_buffers to one segment. */
 static void keep_wal_sizes(struct hand *h, const char *folder)
 {
     static const char *const sizes[][2] = {{"\nmax_wal_size = 256MB\n", "\nmax_wal_size = 1GB  \n"},
-                                           {"\nmin_wal_size = 20MB\n", "\nmin_wal_size = 80MB\n"}};
+                                           {"\nmin_wal_size = 20MB\n", "\nmin_wal_size = 80MB\n"},
+                                           {"\n#wal_buffers = -1\t", "\nwal_buffers = 16MB"}};
     char path[FILE_PATH_SIZE], text[64 * 1024];
     hand_files_as_postgres(h, true);
     FILE *f = hand_path(path, folder, "postgresql.conf") ? fopen(path, "r+e") : NULL;
@@ -83,7 +85,8 @@ int pg_initdb(struct hand *h, const char *folder, const char *wal, struct pg_run
          word = strtok_r(NULL, " \t", &rest))
         r->args[n++] = word; /* the last of two that contradict each other counts */
     int status = pg_run(h, r);
-    if (status == 0 && !strstr(h->config->initdb_options, "wal")) /* the owner's, by --wal-segsize or --set */
+    if (status == 0 && !has_archive(h->config) &&
+        !strstr(h->config->initdb_options, "wal")) /* the owner's, by --wal-segsize or --set */
         keep_wal_sizes(h, folder);
     return status;
 }

@@ -23,7 +23,8 @@ int pg_run(struct hand *h, struct pg_run *r)
     for (int i = 0; r->args[i]; i++)
         small = small || strcmp(r->args[i], "--wal-segsize=4") == 0;
     scratch_text("postgresql.conf",
-                 "#wal_level = replica\nmax_wal_size = 256MB\nmin_wal_size = 20MB\n#archive_mode = off\n");
+                 "#wal_level = replica\nmax_wal_size = 256MB\nmin_wal_size = 20MB\n#archive_mode = off\n"
+                 "#wal_buffers = -1\t\t\t# min 32kB\n");
     return 0;
 }
 /* Not called here. */
@@ -58,7 +59,8 @@ START_TEST(small_segments_bring_no_more_checkpoints)
     size_t n;
     strcpy(config.initdb_options, r->options);
     EXPECT_INT(pg_initdb(&hand, scratch, "", &run), 0, r);
-    snprintf(wanted, sizeof wanted, "#wal_level = replica\n%s#archive_mode = off\n", r->settings);
+    snprintf(wanted, sizeof wanted, "#wal_level = replica\n%s#archive_mode = off\n%s\t\t# min 32kB\n", r->settings,
+             strstr(r->options, "wal") ? "#wal_buffers = -1\t" : "wal_buffers = 16MB");
     EXPECT_TEXT(scratch_read("postgresql.conf", &n), wanted, r);
 }
 END_TEST
