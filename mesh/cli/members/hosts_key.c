@@ -189,7 +189,8 @@ static int print_key(struct order *o, const struct hosts_asked *a)
         return output_fail(
             &o->x->out, EXIT_REFUSED, "the cluster has no relay that application hosts could connect to",
             NULL,
-            "Start one beside a witness or an observer, better two in two sites: systemctl enable --now pgmesh-relay@MEMBER. Of one that runs \"journalctl -u pgmesh-relay@MEMBER\" tells what it waits for.");
+            "On the host of a witness or an observer, install the package pgmesh-hosts and run \"systemctl enable --now "
+            "pgmesh-relay@MEMBER\". If a relay is already running, see \"journalctl -u pgmesh-relay@MEMBER\".");
     int code = update_site_key(&k, a, &changed);
     if (code == EXIT_OK && changed)
         code = tell_members(&k);
