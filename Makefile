@@ -442,6 +442,7 @@ MANUAL := README.md $(wildcard docs/*.md docs/*/*.md docs/images/*)
 install: all man ## into DESTDIR, below PREFIX
 	install -d $(DESTDIR)$(BINDIR) $(DESTDIR)$(DOCDIR)
 	install -m 755 $(PROGRAMS) packaging/pgmesh-member $(DESTDIR)$(BINDIR)
+	install -D -m 644 packaging/leave.sh $(DESTDIR)$(BINDIR)/../share/pgmesh/leave.sh
 	install -m 644 LICENSE $(DESTDIR)$(DOCDIR)
 	for file in $(MANUAL); do install -D -m 644 $$file $(DESTDIR)$(DOCDIR)/$$file || exit 1; done
 	for page in $(B)/man/*.[1-8]; do install -D -m 644 "$$page" "$(DESTDIR)$(MANDIR)/man$${page##*.}/$${page##*/}"; done
@@ -497,6 +498,7 @@ packages-test: ## boots hosts with systemd: install, upgrade under writes, purge
 	+$(Q)$(MAKE) --no-print-directory live-build
 	$(Q)packaging/test-booted.sh
 	$(Q)packaging/test-adopted.sh
+	$(Q)packaging/test-upgrade.sh
 	$(Q)packaging/test-rpm.sh
 ansible-test: ## the Ansible role makes and upgrades a cluster on three hosts that boot Debian
 	$(Q)packaging/install-deps.sh ansible

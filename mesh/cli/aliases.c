@@ -64,6 +64,7 @@ static const struct {
     {.word = "start", .hint = "A member is a service of its host: systemctl start pgmesh-node@MEMBER (pgmesh-witness@, pgmesh-observer@)."},
     {.word = "stop", .hint = "A member is a service of its host: systemctl stop pgmesh-node@MEMBER. Another database takes over from a primary."},
     {.word = "reload", .hint = "A member is a service of its host: systemctl reload pgmesh-node@MEMBER."},
+    {.word = "leave", .hint = "To stop using pgmesh, run \"pgmesh-member leave MEMBER\" on the primary's host, and then on the others."},
     {.word = "logs", .hint = "On the member's host: journalctl -u 'pgmesh-*'; PostgreSQL's log is /var/lib/pgmesh/MEMBER/postgresql.log."},
     {.word = "edit-config", .hint = "It is \"set NAME=VALUE\", for all databases at once."},
     {.word = "remove", .hint = "It is \"member remove MEMBER\"."},

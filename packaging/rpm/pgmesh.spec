@@ -261,6 +261,7 @@ fi
 %{_mandir}/man8/pgmesh-member.8*
 %{_mandir}/man5/pgmesh-node.conf.5*
 %dir %{_datadir}/pgmesh
+%{_datadir}/pgmesh/leave.sh
 %{_datadir}/pgmesh/pgbouncer
 
 %changelog

@@ -29,7 +29,7 @@ hosts_make() {
     mount --bind "$work/ns" "$work/ns"
     mount --make-private "$work/ns"
     for name in pgmesh pgmesh-node pgmesh-guard pgmesh-witness; do cp "$LIVE_BIN/$name" "$work/bin/"; done
-    cp "$LIVE_ROOT/packaging/pgmesh-member" "$work/bin/"
+    cp "$LIVE_ROOT/packaging/pgmesh-member" "$LIVE_ROOT/packaging/leave.sh" "$work/bin/"
     systemctl_text >"$work/bin/systemctl"
     scp_text >"$work/bin/scp"
     chmod 755 "$work"/bin/*
@@ -119,7 +119,7 @@ for unit in "${units[@]}"; do
             case $unit in
                 patroni) run "$unit" postgres patroni /etc/patroni/config.yml ;;
                 repmgrd) run "$unit" postgres repmgrd -f /etc/repmgr.conf --daemonize=false --no-pid-file ;;
-                postgresql@15-main) pg_ctlcluster 15 main start ;;
+                postgresql@*) pg_ctlcluster "$name" start ;;
                 pgmesh-node@*)
                     install -d -o postgres -m 700 "/var/lib/pgmesh/$name"
                     pgmesh-member protect "$name" >>"$HOST_LOG-$unit.log" 2>&1

@@ -11,7 +11,7 @@ if [ "$("$PG_BIN/postgres" --version | grep -o '[0-9]*' | head -n 1)" != 15 ] ||
     echo "ok $live_name # SKIP it is about Debian's PostgreSQL 15"
     exit 0
 fi
-guide docs/start/adopt.md
+guide docs/deploy/packages.md
 host db1 database fra 10.0.1.1
 host db2 database ams 10.0.2.1
 host wit1 witness lux 10.0.3.1
@@ -35,7 +35,7 @@ reports() { # host, command of pgmesh...
 }
 doctor_is_content() { ! reports "$1" doctor && grep -q ' good, ' "$work/log/report.txt"; }
 upgrade_package() { at "$1" sh -s configure 0.1 <"$LIVE_ROOT/packaging/deb/pgmesh-node.postinst" >>"$work/log/commands.txt" 2>&1; }
-checksums() { at "$1" sh -c "cd $conf && find . ! -name start.conf ! -type d | sort | xargs cksum"; }
+checksums() { at "$1" sh -c "cd $conf && find . ! -name start.conf ! -name postgresql.conf ! -type d | sort | xargs cksum"; }
 
 must 'the hosts have file systems of their own' eval 'is_private db1 && is_private db2'
 must "Debian's cluster runs" on db1 'pg_createcluster 15 main; systemctl enable --now postgresql@15-main'
@@ -87,9 +87,28 @@ expect 'a cluster that cannot be repaired is reported' eval 'not on db2 "pgmesh-
     grep -q "could not protect the data of db2 from Debian.s cluster 14/linked" "$work/log/commands.txt"'
 expect 'also by doctor' eval '{ at db2 pgmesh doctor || :; } | grep "cluster 14/linked names" >/dev/null'
 
-step back-pause db1
-step back-others db2
-expect 'the data of a stopped member survive' survives db1
-step back db1
-expect "Debian's cluster serves the row again" await 20 eval '[ "$(sql db1 "SELECT n FROM kept" 2>/dev/null)" = 1 ]'
-expect 'with the files that it had' [ "$(checksums db1)" = "$before" ]
+value() { [ "$(sql db1 "$1" 2>/dev/null)" = "$2" ]; } # query, result
+refuses() { not on "$1" "pgmesh-member $2" && tail -n 3 "$work/log/commands.txt" | grep -qF -- "$3"; } # host, arguments, reason
+must 'a parameter is set for the cluster' on db1 "pgmesh set 'application_name=it'\\''s # ours' --key orders/operator/operator.key"
+must "a role of pgmesh owns a table, in a database with an odd name" eval 'sql db1 "CREATE DATABASE \"host=x y\"" &&
+    on db1 "cd /; PGDATABASE=\"host=x y\" runuser -u postgres -- psql -qc \"CREATE TABLE owned (); ALTER TABLE owned OWNER TO pgmesh\""'
+must 'the owner has a slot' sql db1 "SELECT FROM pg_create_physical_replication_slot('barman')"
+expect 'a standby does not leave before the primary' refuses db2 'leave db2' 'still in service'
+expect 'nor does it become a second primary' refuses db2 'leave db2 --as-primary' 'two primaries'
+expect 'the primary does not leave without a pause' refuses db1 'leave db1 --key /dev/null' 'could not pause'
+expect 'and nothing has changed' eval 'mesh_whole db1 1 && [ -z "$(at db1 pg_lsclusters -h)" ]'
+step leave db1
+expect "Debian's cluster is online" eval 'at db1 pg_lsclusters -h | grep -q "^15 *main *5432 online "'
+expect 'it serves the row, and accepts writes' value 'INSERT INTO kept VALUES (2); SELECT sum(n) FROM kept' 3
+expect "with the cluster's parameter" value "SELECT setting FROM pg_file_settings WHERE name = 'application_name' AND applied" "it's # ours"
+expect "without pgmesh's limit on slots" value 'SHOW max_slot_wal_keep_size' -1
+expect "only the owner's slot is left" value 'SELECT slot_name FROM pg_replication_slots' barman
+expect 'no role of pgmesh is left' value "SELECT count(*) FROM pg_roles WHERE rolname LIKE 'pgmesh%'" 0
+expect 'but its table is' on db1 'cd /; PGDATABASE="host=x y" runuser -u postgres -- psql -qc "TABLE owned"'
+expect 'no file of pgmesh is left in the data' [ -z "$(at db1 find "$data" -name 'pgmesh*')" ]
+expect 'the other files are those that it had' [ "$(checksums db1)" = "$before" ]
+expect 'the standby is not promoted' never 3 eval '[ "$(in_recovery db2)" = f ]'
+expect 'the member cannot start again' at db1 test ! -e /etc/pgmesh/db1/node.conf
+expect 'the command can be repeated' on db1 'pgmesh-member leave db1'
+step leave-others db2 wit1
+expect 'the standby is stopped, and its data survive' eval '[ -z "$(in_recovery db2)" ] && has_data db2'

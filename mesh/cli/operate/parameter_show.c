@@ -126,6 +126,9 @@ void parameter_tell_hosts(struct inspect *x, const json_t *parameter)
     {
         if ((why = why_apart(host)) != NULL)
             output_tone(out, TONE_WARN, 4, "    %s", why);
+        if (strcmp(json_text(host, "state"), "own") == 0)
+            output_text(out, 6, "      to remove it, run on that host: pgmesh-member unset %s %s",
+                        json_text(host, "name"), json_text(parameter, "name"));
     }
     if (*looking != '\0')
         output_text(out, 4, "    not known yet of %s", looking);
