@@ -28,6 +28,9 @@ export COLUMNS=220
 # ---- a document instead of a member
 expect 'a document that is none' 1 'holds no answer of a member' status --from "$saved/cluster"
 expect 'a document of another command' 1 'holds no answer to "events"' why-not --from "$saved/healthy.json"
+{ printf '{"a": "'; head -c 40000000 /dev/zero | tr '\0' a; } >huge.json
+expect 'a document that is too large' 1 'is larger than 32 MB' status --from huge.json
+rm huge.json
 expect 'no such document' 1 'nothing.json' status --from nothing.json
 expect 'orders need a member' 2 'takes no orders' pause --from "$saved/healthy.json"
 run members --from "$saved/healthy.json" --output json
