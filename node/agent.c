@@ -59,7 +59,7 @@ bool agent_become_guard(const struct folder *f, const char *config_path, struct 
         lease[16], stop[16];
     const struct config *c = &f->config;
     if (!reexec_find_sibling(guard, "pgmesh-guard") || !reexec_find_sibling(self, "pgmesh-node"))
-        return problem_fact(err, "could not find out where this program lies");
+        return problem_fact(err, "could not find the path of the running program");
     if (!file_path(lock, c->state_dir, "guard.lock"))
         return problem_fact(err, "the path of the state directory is too long");
     snprintf(name, sizeof name, "pgmesh-%s-%s", f->cluster.name, c->member);
@@ -88,7 +88,7 @@ bool agent_become_guard(const struct folder *f, const char *config_path, struct 
         argv[n++] = agent[i];
     execv(guard, (char *const *)argv);
     problem_fact(err, "could not execute \"%s\": %s", guard, strerror(errno));
-    return problem_hint(err, "pgmesh-guard must lie beside pgmesh-node.");
+    return problem_hint(err, "Install pgmesh-guard in the same directory as pgmesh-node.");
 }
 
 /* An observer has no guard that would start the next one. */
@@ -233,7 +233,8 @@ static void stop_in_order(struct agent *a)
 {
     struct loop *loop = atomic_load(&a->loop);
     a->again = false;
-    log_event(LOG_LEVEL_INFO, "stopping", "told to stop%s", a->hand ? ": PostgreSQL is stopped first" : "");
+    log_event(LOG_LEVEL_INFO, "stopping", "received a request to stop%s",
+              a->hand ? ": stopping PostgreSQL first" : "");
     if (a->hand) {
         hand_stop(a->hand);
         for (int ms = 0; !hand_is_down(a->hand) && ms < STOP_MS; ms += STOP_TICK_MS)
@@ -252,7 +253,7 @@ static void leave(struct agent *a)
 {
     if (route_hook_busy(a->hook))
         return;
-    log_event(LOG_LEVEL_INFO, "reload", "the agent starts anew with the changed configuration");
+    log_event(LOG_LEVEL_INFO, "reload", "restarting the agent to apply the changed configuration");
     a->leaves = false;
     a->again = true;
     if (a->hand)
@@ -272,7 +273,7 @@ static void reload(struct agent *a)
     }
     a->leaves = answer == AGENT_RELOAD_GOOD;
     if (a->leaves && route_hook_busy(a->hook))
-        log_event(LOG_LEVEL_INFO, "reload_waits", "the agent starts anew when the hook has ended");
+        log_event(LOG_LEVEL_INFO, "reload_waits", "the agent will restart when the hook has finished");
 }
 
 /* Nobody watches the deadline any more: fence, then begin again as the guard, in this very process. */
@@ -283,7 +284,7 @@ static void guard_lost(struct agent *a)
     atomic_store(&a->page->dismissed, 1);
     agent_reload_drop(&a->reload);
     log_event(LOG_LEVEL_ERROR, "guard_lost",
-              "the guard is gone: PostgreSQL is killed and everything starts anew");
+              "the guard has exited: killing PostgreSQL and restarting the member");
     close_range(3, ~0U, CLOSE_RANGE_CLOEXEC); /* page, bell and pipe of the former guard */
     if (!agent_become_guard(a->folder, a->config_path, &why))
         log_problem(LOG_LEVEL_ERROR, "guard_lost", &why);
@@ -356,14 +357,14 @@ static bool open_hand(struct agent *a, struct loop_hand *calls, struct problem *
     const char *cgroup = getenv("PGMESH_CGROUP");
     a->guard = inherited("PGMESH_GUARD_SELF");
     if (!setup.page || setup.bell < 0 || a->guard < 0 || !cgroup) {
-        problem_fact(err, "the agent of a database runs under pgmesh-guard only");
+        problem_fact(err, "the agent of a database server must be started by pgmesh-guard");
         return problem_hint(err, "Start pgmesh-node without --agent.");
     }
     if (!fence_page_known(setup.page)) {
-        problem_fact(err, "the guard that runs belongs to another version of pgmesh");
-        problem_detail(err, "Its page of memory has layout %u, this program knows %d.",
+        problem_fact(err, "the running guard belongs to a different version of pgmesh");
+        problem_detail(err, "Its shared memory has layout version %u, but this program requires %d.",
                        (unsigned)atomic_load(&setup.page->layout), FENCE_PAGE_LAYOUT);
-        return problem_hint(err, "Restart the member's service: PostgreSQL is stopped in order first.");
+        return problem_hint(err, "Restart the member's service. PostgreSQL will be shut down cleanly first.");
     }
     fence_attach(&a->fence, cgroup, a->folder->config.data_dir);
     setup.fence = a->fence;

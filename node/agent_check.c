@@ -45,10 +45,10 @@ static bool has_member(const struct cluster *c, const char *host)
 
 static bool refuse_own(const char *address, struct problem *err)
 {
-    problem_fact(err, "virtual_address: a host has %s for good", address);
+    problem_fact(err, "virtual_address: %s is permanently assigned to a host", address);
     return problem_hint(err,
-                        "Name an address that no host has, and leave it out of the network's configuration: "
-                        "pgmesh adds it where the primary is.");
+                        "Choose an unused address, and do not add it to the network configuration. pgmesh "
+                        "adds it on the primary's host.");
 }
 
 static bool check_virtual_address(const struct folder *f, struct problem *err)
@@ -67,10 +67,11 @@ static bool check_virtual_address(const struct folder *f, struct problem *err)
         if (has_member(&f->cluster, virtual_address_print(text, &v.of[i])))
             return refuse_own(text, err);
         if (!listens_there(c->pg_listen, &v.of[i])) {
-            problem_fact(err, "virtual_address: PostgreSQL does not listen at %s", text);
+            problem_fact(err, "virtual_address: PostgreSQL does not listen on %s", text);
             return problem_hint(
                 err,
-                "Leave pg_listen at \"*\": the host does not have the address yet when PostgreSQL starts.");
+                "Leave pg_listen at \"*\", because the host does not have the address yet when PostgreSQL "
+                "starts.");
         }
     }
     return true;
@@ -88,7 +89,7 @@ bool agent_check_network(const struct config *c, struct problem *err)
     const char *lacks = virtual_address_lacks(&v, text);
     if (!*lacks || service_user_is_assumed())
         return true;
-    problem_fact(err, "virtual_address: this process may not give its host an address");
+    problem_fact(err, "virtual_address: this process is not permitted to add network addresses");
     problem_detail(err, "It lacks %s.", lacks);
     return problem_hint(
         err,
@@ -107,7 +108,8 @@ bool agent_check(const struct folder *f, struct problem *err)
         return local_port_check(c, err);
     if (access(c->pg_pass_file, R_OK) < 0) {
         problem_fact(err, "could not read \"%s\": %s", c->pg_pass_file, strerror(errno));
-        return problem_hint(err, "\"pgmesh init\" makes it; option pg_pass_file says where it is.");
+        return problem_hint(err, "\"pgmesh init\" creates the password file. Its location is set by "
+                                 "pg_pass_file.");
     }
     return promote_program_check(c, err) && check_virtual_address(f, err) && pg_slots_named_check(c, err);
 }
@@ -121,7 +123,7 @@ static bool check_socket_folder(const char *path, const char *option, struct pro
         return true;
     slash[slash == folder] = '\0';
     return access(folder, W_OK | X_OK) == 0 || errno == EROFS ||
-           problem_fact(err, "%s: could not make \"%s\": %s", option, path, strerror(errno));
+           problem_fact(err, "%s: could not create \"%s\": %s", option, path, strerror(errno));
 }
 
 /* ---- whole ------------------------------------------------------------------------------------------------------------ */
@@ -147,7 +149,7 @@ bool agent_upgrade(const struct folder *f, const char *what, struct json_t **fou
 {
     struct hand_setup setup = {.config = &f->config, .self = f->self->member.id};
     if (f->self->member.role != ROLE_DATABASE)
-        return problem_fact(err, "\"%s\" is no database", f->config.member);
+        return problem_fact(err, "member \"%s\" is not a database server", f->config.member);
     setup.n_members = (uint8_t)hand_member_resolved(f, setup.members);
     return hand_upgrade(&setup, what, found, err);
 }
@@ -167,7 +169,7 @@ enum agent_opinion agent_check_settings(const struct config *c, struct problem *
     char bin[FILE_PATH_SIZE];
     static struct config apart;
     if (!pg_install_programs(bin, c->bin_dir, c->data_dir) && !pg_install_programs(bin, "auto", "")) {
-        problem_fact(err, "no PostgreSQL is installed here: its opinion of the settings is not known");
+        problem_fact(err, "could not validate the settings: PostgreSQL is not installed on this host");
         return AGENT_UNKNOWN;
     }
     if (!config_check_parameters(c, err))
@@ -198,9 +200,9 @@ bool agent_check_reload(const struct config *now, const struct config *then, str
         {"virtual_address_device", strcmp(now->virtual_address_device, then->virtual_address_device) == 0}};
     for (size_t i = 0; i < sizeof kept / sizeof *kept; i++)
         if (!kept[i].same) {
-            problem_fact(err, "%s was changed, which needs a restart of PostgreSQL", kept[i].option);
+            problem_fact(err, "changing %s requires a restart of PostgreSQL", kept[i].option);
             return problem_hint(
-                err, "Switch over first if this is the primary; then restart the member's service.");
+                err, "If this is the primary, switch over first. Then restart the member's service.");
         }
     return true;
 }

@@ -25,24 +25,20 @@ static const char program[] = "pgmesh-node";
 static void help(void)
 {
     printf(
-        "%s runs PostgreSQL as a member of a cluster, or watches one from an application's host.\n"
-        "\n"
+        "%s runs PostgreSQL as a member of a cluster, or observes a cluster from an application server.\n\n"
         "Usage:\n"
-        "  %s --config FOLDER/node.conf\n"
-        "\n"
-        "  -c, --config FILE   a member with role database or observer, made by \"pgmesh init\"\n"
-        "      --check         check all that a start needs, PostgreSQL's configuration too; start nothing\n"
-        "      --check=settings   of a member of another host: only what PostgreSQL thinks of pg.NAME and pg_hba\n"
-        "      --output FORMAT text, or json: the result of a check\n"
-        "      --upgrade WHAT  what \"pgmesh upgrade\" has done on the primary's host; it alone calls this\n"
-        "      --show OPTION   print the value in force of one option\n"
+        "  %s --config FOLDER/node.conf\n\n"
+        "  -c, --config FILE   node.conf of a database server or observer, created by \"pgmesh init\"\n"
+        "      --check         check everything needed to start, including PostgreSQL's settings, and exit\n"
+        "      --check=settings   check only pg.NAME and pg_hba; for a member that runs on another host\n"
+        "      --output FORMAT format of the result of --check: text or json\n"
+        "      --upgrade WHAT  internal; used by \"pgmesh upgrade\" on the primary's host\n"
+        "      --show OPTION   print the effective value of an option\n"
         "      --version       print the version\n"
-        "      --help          print this\n"
-        "\n"
-        "SIGTERM stops PostgreSQL in order and gives the term up; SIGHUP takes a changed configuration over.\n"
-        "Exit status: 0 stopped, or checked; 2 wrong usage; 78 the configuration cannot work; 79 another process\n"
-        "acts in this member's name (do not restart either); anything else: failed.\n"
-        "\n",
+        "      --help          show this help\n\n"
+        "SIGTERM stops PostgreSQL cleanly and gives up the term. SIGHUP reloads the configuration.\n"
+        "Exit status: 0 stopped, or checked; 2 invalid usage; 78 invalid configuration; 79 another process\n"
+        "is running as this member (do not restart after 78 or 79); anything else: failed.\n\n",
         program, program);
     config_print_help(stdout);
 }
@@ -70,14 +66,14 @@ static bool read_arguments(int argc, char **argv, struct arguments *a, int *stat
             a->check = true;
             a->settings = optarg != NULL;
             if (optarg && strcmp(optarg, "settings") != 0) {
-                *status = problem_usage(program, "--check takes \"settings\" or nothing");
+                *status = problem_usage(program, "the only valid value for --check is \"settings\"");
                 return false;
             }
             break;
         case OUTPUT:
             a->json = strcmp(optarg, "json") == 0;
             if (!a->json && strcmp(optarg, "text") != 0) {
-                *status = problem_usage(program, "--output is text or json");
+                *status = problem_usage(program, "--output must be text or json");
                 return false;
             }
             break;
@@ -86,13 +82,13 @@ static bool read_arguments(int argc, char **argv, struct arguments *a, int *stat
         case SHOW: a->show = optarg; break;
         case VERSION: printf("%s (pgmesh) %s\n", program, PGMESH_VERSION); return false;
         case HELP: help(); return false;
-        default: *status = problem_usage(program, "wrong arguments"); return false;
+        default: *status = problem_usage(program, "invalid arguments"); return false;
         }
     }
     if (optind < argc)
-        *status = problem_usage(program, "arguments without an option are not understood");
+        *status = problem_usage(program, "too many command-line arguments");
     else if (!a->config)
-        *status = problem_usage(program, "no --config");
+        *status = problem_usage(program, "--config is required");
     return *status == 0;
 }
 
@@ -150,7 +146,7 @@ static int check_settings(const struct arguments *a)
                 is == AGENT_GOOD      ? 0
                 : is == AGENT_UNKNOWN ? 1
                                       : GUARD_EXIT_CONFIG,
-                "PostgreSQL takes these settings", &why);
+                "PostgreSQL accepts these settings", &why);
 }
 
 /* The answer is one JSON object: what was found out, or why not. */
@@ -219,7 +215,7 @@ int main(int argc, char **argv)
         char good[3 * NAME_SIZE + 128];
         snprintf(good, sizeof good, "%s: member \"%s\" of cluster \"%s\" %s", program, f->config.member,
                  f->cluster.name,
-                 elsewhere ? "belongs to another host: what that host has was not tried" : "can start");
+                 elsewhere ? "belongs to another host; host-specific checks were skipped" : "can start");
         return tell(&a, 0, good, &why);
     }
     if (a.agent || f->self->member.role == ROLE_OBSERVER)

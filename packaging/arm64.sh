@@ -68,16 +68,16 @@ starters() {
 }
 
 case ${1:-} in build | run | inside | programs | root) ;; *) sed -n '2,/^set /{/^set /d;s/^# \{0,1\}//;p}' "$0" >&2; exit 2 ;; esac
-[ "$(id -u)" -eq 0 ] || fail 'it needs root' 'The compiler is installed into a root of its own, below build/arm64.' 'Run it as root.'
+[ "$(id -u)" -eq 0 ] || fail 'root privileges are required' 'The compiler is installed into a root of its own, below build/arm64.' 'Run it as root.'
 make_root "$root" bookworm --architectures=amd64,arm64 --include="$include" ||
-    fail 'no root for arm64 can be made' "$(why_no_root "$root")" "The whole log is in $root.log."
+    fail 'could not create the arm64 root file system' "$(why_no_root "$root")" "The whole log is in $root.log."
 
 case $1 in
     run)
         if registered true 2>/dev/null; then
             registered "$0" inside "${@:2}"
         else
-            echo 'arm64: this kernel has no table of program formats for a namespace: programs that start others fail' >&2
+            echo 'arm64: this kernel has no per-namespace binfmt_misc: programs that start other programs will fail' >&2
             emulated "${@:2}"
         fi
         ;;

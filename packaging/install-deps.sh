@@ -115,7 +115,7 @@ apt() { # what is being done, apt-get's arguments
     "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get -qq -o DPkg::Lock::Timeout=300 \
         -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold "$@" >"$log" 2>&1 </dev/null ||
         { tail -n 20 "$log" >&2
-          fail "$doing failed" "Missing: ${missing[*]}. apt-get's own words stand above." \
+          fail "$doing failed" "Missing: ${missing[*]}. See the output of apt-get above." \
                "Check that apt's sources are reachable and hold Debian 12 or later, then try again."; }
 }
 

@@ -21,7 +21,7 @@ judge_only=false
 url=${1%/}
 out=${2:-build/repo}
 if [[ ! $url =~ ^(https?|file):/*[^/[:space:]\'\"]+[^[:space:]\'\"]*$ ]]; then
-    fail "\"$1\" is no address of a repository" 'Hosts are to find the packages there. It begins with https://, http:// or file:///.' \
+    fail "\"$1\" is not a valid repository URL" 'Hosts download the packages from this URL. It must start with https://, http:// or file:///.' \
         'Try: make repo REPO_URL=https://packages.example.org/pgmesh'
 fi
 ! $judge_only || exit 0
@@ -35,7 +35,7 @@ for file; do
         *.deb) debs+=("$file") ;;
         *.src.rpm) ;;
         *.rpm) rpms+=("$file") ;;
-        *) fail "\"$file\" is no package" 'A repository holds .deb and .rpm files.' 'Build them first: make deb rpm' ;;
+        *) fail "\"$file\" is not a package" 'A repository holds .deb and .rpm files.' 'Build them first: make deb rpm' ;;
     esac
 done
 [ "$((${#debs[@]} + ${#rpms[@]}))" -gt 0 ] || fail 'there are no packages' 'Neither build/deb nor build/rpm has any.' 'Build them first: make deb rpm'
@@ -44,11 +44,11 @@ key=${REPO_KEY:-pgmesh packages}
 fingerprint() { { gpg --batch --with-colons --list-secret-keys "$key" 2>/dev/null || :; } | awk -F : '$1 == "fpr" && !seen++ { print $10 }'; }
 signer=$(fingerprint)
 if [ -z "$signer" ]; then
-    [ -z "${REPO_KEY:-}" ] || fail "your GnuPG has no secret key \"$REPO_KEY\"" 'REPO_KEY names the key that signs the repository.' 'Those that it has: gpg --list-secret-keys'
+    [ -z "${REPO_KEY:-}" ] || fail "your GnuPG has no secret key \"$REPO_KEY\"" 'REPO_KEY names the key that signs the repository.' 'To list the keys: gpg --list-secret-keys'
     # RSA: older versions of rpm know no Ed25519.
     gpg --batch --quiet --passphrase '' --quick-generate-key "$key" rsa3072 sign never
     signer=$(fingerprint)
-    printf 'repo: made the key "%s", %s. Keep a copy: hosts trust no other one.\n' "$key" "$signer"
+    printf 'repo: created the key "%s", %s. Keep a copy: hosts trust only this key.\n' "$key" "$signer"
 fi
 sign() { gpg --batch --yes --quiet --local-user "$signer" "$@"; }
 

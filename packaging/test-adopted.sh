@@ -92,7 +92,7 @@ adopted() {
     must 'the application works while db1 waits' works db1
     step others /root db2 wit1
     must 'db1 goes on when they have joined' wait "$first"
-    say "$(grep -o 'it was away for [0-9]* ms' "$scratch/join-db1.txt")"
+    say "$(grep -o 'it was unavailable for [0-9]* ms' "$scratch/join-db1.txt")"
     must 'the cluster is whole' await 90 whole
     must 'the application works after' works db1
     same db1
@@ -112,7 +112,7 @@ extended() {
     members+=(db3)
     must 'one more database follows and confirms commits' await 90 whole 2
     expect 'it has no vote, since ams would have half of them' not votes db3
-    expect 'which is said' grep -q 'the loss of site ams would stop the cluster' "$scratch/more-db1.txt"
+    expect 'which is said' grep -q 'the loss of site ams would then stop the cluster' "$scratch/more-db1.txt"
     step vote /root db1
     must 'it has one now' await 20 votes db3
     must 'the cluster is whole with it' await 30 whole 2

@@ -84,8 +84,8 @@ keys_left() { find "$scratch"/{db1,db2,wit1}/root/root -name member.key -o -name
 grants_limits() { (( 0x$(awk '$1 == "CapBnd:" { print $2 }' /proc/self/status) >> 24 & 1 )); }
 
 started() {
-    local name first refusals='fenced by signals|could not|cannot|not permitted|denied|no real-time|not locked|OOM killer' limits='^$'
-    grants_limits || limits='no real-time|not locked|OOM killer'
+    local name first refusals='fenced by signals|could not|cannot|not permitted|denied|could not set real-time|could not lock|OOM killer' limits='^$'
+    grants_limits || limits='could not set real-time|could not lock|OOM killer'
     expect 'without --start, init prints the commands that copy the folders' printed_by_hand
     step init /root db1 & # it waits for the others
     first=$!
@@ -353,7 +353,7 @@ purged() {
         must "$name is purged" on "$name" sh -c 'apt-get -qq purge -y "pgmesh*" >/var/log/purge.log 2>&1 || { cat /var/log/purge.log; exit 1; }'
         expect "nothing of it runs on $name" empty "$(on "$name" pgrep -l 'pgmesh|postgres' || :)"
         expect "votes and key of $name are still there" test -s "$scratch/$name/root/var/lib/pgmesh/$name/store" -a -s "$scratch/$name/root/etc/pgmesh/$name/member.key"
-        expect 'it says so' quietly on "$name" grep 'is left alone' /var/log/purge.log
+        expect 'it says so' quietly on "$name" grep 'was not removed' /var/log/purge.log
         [ "$name" != db1 ] || must 'db2 has taken over' await 30 serves db2
     done
     for name in db1 db2; do

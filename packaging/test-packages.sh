@@ -147,7 +147,7 @@ installation() {
     members
     application_host
     must 'the packages are purged' inside sh -c 'apt-get -qq purge -y "pgmesh*" >/debs/log 2>&1 || { cat /debs/log; exit 1; }'
-    expect 'purging says what it leaves' grep -q '/var/lib/pgmesh is left alone' "$clean/debs/log"
+    expect 'purging says what it leaves' grep -q '/var/lib/pgmesh was not removed' "$clean/debs/log"
     expect 'purging leaves keys and votes' test -s "$clean/etc/pgmesh/wit1/member.key" -a -s "$clean/var/lib/pgmesh/wit1/store"
     expect 'and nothing that keeps PostgreSQL from making clusters' [ ! -e "$clean/etc/postgresql-common/createcluster.d/pgmesh.conf" ]
     expect 'and no program' empty "$(find "$clean/usr/bin" "$clean/lib/systemd" -name 'pgmesh*')"
@@ -171,9 +171,9 @@ members() {
     done
     expect 'they are listed' [ "$(inside pgmesh-member list | tr -s ' ')" = 'app1 observer pgmesh-observer@app1.service
 wit1 witness pgmesh-witness@wit1.service' ]
-    expect 'the same again is refused' refused 'exists already' add /orders/wit1
+    expect 'the same again is refused' refused 'already exists' add /orders/wit1
     expect 'a database without PostgreSQL is refused' refused 'user "postgres" does not exist' add /orders/db1
-    expect 'what is no folder of a member is refused' refused 'is not the folder of a member' add /orders
+    expect 'what is no folder of a member is refused' refused 'is not a member directory' add /orders
     echo 'leese = 1s' >>"$clean/orders/db2/node.conf"
     sed -i 's/^#*user = .*/user = pgmesh/' "$clean/orders/db2/node.conf"
     expect 'a configuration that cannot work is refused' refused 'Did you mean "lease"' add /orders/db2

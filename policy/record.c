@@ -107,9 +107,9 @@ static bool terminated(const char *text, size_t size)
 static const char *wrong_voters(const struct voters *voters)
 {
     if (voters->rule != RULE_MAJORITY && voters->rule != RULE_SITES)
-        return "the rule of the voters is unknown";
+        return "the quorum rule is unknown";
     if (voters->n < 1 || voters->n > VOTERS_MAX)
-        return "there is no voter, or there are too many";
+        return "there are no voters, or too many";
     for (unsigned i = 0; i < voters->n; i++) {
         const struct voter *v = &voters->v[i];
         if (v->id == MEMBER_NONE)
@@ -142,16 +142,16 @@ static const char *wrong_databases(const struct record *r)
 static const char *wrong_set(const struct record *r, const struct sync_set *s)
 {
     if (s->n > SYNC_MAX)
-        return "a sync set is too large";
+        return "there are too many synchronous standbys";
     if (s->n == 0 ? s->k != 0 : s->k < 1 || s->k > s->n)
-        return "k of a sync set is not between 1 and its size, or not 0 for the empty set";
+        return "the required number of synchronous standbys is out of range";
     for (unsigned i = 0; i < s->n; i++) {
         if (i > 0 && s->m[i - 1].id >= s->m[i].id)
-            return "a sync set is not in ascending order";
+            return "the synchronous standbys are not in ascending order";
         if (s->m[i].dir == 0)
-            return "a member of a sync set has no data directory";
+            return "a synchronous standby has no data directory";
         if (!record_is_database(r, s->m[i].id))
-            return "a member of a sync set is not a database of the record";
+            return "a synchronous standby is not a database server of the cluster";
     }
     return NULL;
 }
@@ -165,7 +165,7 @@ static const char *wrong_sync(const struct record *r)
     if (!why)
         why = wrong_set(r, &r->sync[1]);
     if (!why && !r->joint && r->sync[1].n != 0)
-        why = "there is a second sync set without a joint";
+        why = "there is a second set of synchronous standbys outside a transition";
     return why;
 }
 
@@ -174,15 +174,15 @@ static const char *wrong_primary(const struct record *r)
     if ((r->primary == MEMBER_NONE) != (r->primary_dir == 0))
         return "the primary and its data directory must be named together";
     if (r->primary != MEMBER_NONE && !record_is_database(r, r->primary))
-        return "the primary is not a database of the record";
+        return "the primary is not a database server of the cluster";
     if ((r->switchover_from == MEMBER_NONE) != (r->switchover_to == MEMBER_NONE))
-        return "a switchover needs both its ends";
+        return "a switchover needs a source and a target";
     if (r->switchover_from == MEMBER_NONE)
         return NULL;
     if (r->switchover_from == r->switchover_to)
-        return "a switchover leads from a database to itself";
+        return "the source and target of a switchover are the same server";
     if (!record_is_database(r, r->switchover_from) || !record_is_database(r, r->switchover_to))
-        return "an end of the switchover is not a database of the record";
+        return "the source or target of the switchover is not a database server of the cluster";
     return NULL;
 }
 
@@ -191,7 +191,7 @@ static const char *wrong_care(const struct record *r)
     const struct care *care = &r->care;
     const struct work *k = &care->work;
     if (r->has_care != (care->planned || care->n_resting > 0))
-        return "what is ordered for single members is told where there is nothing";
+        return "the maintenance section is present but empty";
     if (care->n_resting > RESTING_MAX)
         return "too many members are in maintenance";
     for (unsigned i = 0; i < care->n_resting; i++)
@@ -201,9 +201,9 @@ static const char *wrong_care(const struct record *r)
     if (!care->planned)
         return NULL;
     if (k->kind < WORK_SWITCHOVER || k->kind > WORK_RESTART_PENDING || k->state < WORK_WAITS || k->state > WORK_STOPPED)
-        return "the planned work is unknown";
+        return "the scheduled operation is unknown";
     if (k->n_left > DATABASES_MAX || !terminated(k->why, TEXT_SIZE))
-        return "the planned work is too long";
+        return "the scheduled operation is too long";
     return NULL;
 }
 
@@ -244,9 +244,9 @@ static const char *wrong_record(const struct record *r)
     if (!why)
         why = wrong_care(r);
     if (!why && r->commit_sites != 0 && r->commit_sites != 2)
-        why = "commits can be on two sites, and on no other number";
+        why = "the required number of sites must be 1 or 2";
     if (!why && r->lease_ms_max == 0)
-        why = "the longest lease is 0";
+        why = "the maximum lease is 0";
     if (!why && !terminated(r->paused_why, TEXT_SIZE))
         why = "the reason of the pause is too long";
     return why;
@@ -360,16 +360,16 @@ static const char *wrong_sync_change(const struct record *from, const struct rec
     bool strict = to->durability == DURABILITY_STRICT;
     if (to->joint) {
         if (from->joint || !sync_set_equal(&from->sync[0], &to->sync[0]))
-            return "a joint must begin with the sync set as it was";
-        return strict && to->sync[1].n == 0 ? "the sync set never becomes empty under strict" : NULL;
+            return "a transition must start from the current synchronous standbys";
+        return strict && to->sync[1].n == 0 ? "strict durability requires a synchronous standby" : NULL;
     }
     if (from->joint && sync_set_equal(&to->sync[0], &from->sync[0]))
         return NULL;
     if (to->sync[0].n == 0)
-        return strict && !from->joint ? "the sync set never becomes empty under strict" : NULL;
+        return strict && !from->joint ? "strict durability requires a synchronous standby" : NULL;
     if (from->joint && sync_set_equal(&to->sync[0], &from->sync[1]))
         return NULL;
-    return from->joint ? "a joint must be left for one of its two sets"
+    return from->joint ? "a transition must end with one of its two sets of synchronous standbys"
                        : "the sync set changes without a joint";
 }
 
@@ -380,7 +380,7 @@ static const char *wrong_durability_change(const struct record *from, const stru
         return NULL;
     if (from->joint && !to->joint && sync_set_equal(&to->sync[0], &from->sync[1]))
         return NULL;
-    return "durability leaves async without leaving a joint for its new sync set";
+    return "durability cannot leave async before the synchronous standbys have caught up";
 }
 
 static const char *wrong_voters_change(const struct voters *from, const struct voters *to)
@@ -390,7 +390,7 @@ static const char *wrong_voters_change(const struct voters *from, const struct v
     for (unsigned i = 0; i < from->n; i++)
         for (unsigned j = 0; j < to->n; j++)
             if (from->v[i].id == to->v[j].id && to->v[j].epoch < from->v[i].epoch)
-                return "the epoch of a voter goes back";
+                return "the epoch of a voter decreases";
     return NULL;
 }
 
@@ -401,7 +401,7 @@ static const char *wrong_databases_change(const struct record *from, const struc
         steps += !record_is_database(to, from->databases[i]);
     for (unsigned i = 0; i < to->n_databases; i++)
         steps += !record_is_database(from, to->databases[i]);
-    return steps > 1 ? "the databases change by more than one" : NULL;
+    return steps > 1 ? "the database servers change by more than one" : NULL;
 }
 
 /* Once, the bootstrap primary reports what it found: its system id, its timeline, and so the first row. */
@@ -410,9 +410,9 @@ static const char *wrong_identity_change(const struct record *from, const struct
     if (from->system_id != 0 && to->system_id != from->system_id)
         return "the system id changes";
     if (from->timeline == to->timeline)
-        return history_equal(from, to) ? NULL : "the history changes without a takeover";
+        return history_equal(from, to) ? NULL : "the history changes without a failover";
     if (from->timeline != 0)
-        return "the timeline changes without a takeover";
+        return "the timeline changes without a failover";
     if (to->system_id == 0)
         return "the first timeline comes without a system id";
     if (to->n_history != 1 || to->history[0].switch_lsn != 0)
@@ -452,19 +452,19 @@ static bool rows_kept(const struct record *from, const struct record *to, unsign
 static const char *wrong_history_growth(const struct record *from, const struct record *to)
 {
     if (to->n_history == 0)
-        return "a takeover comes without a timeline";
+        return "a failover has no timeline";
     unsigned kept = to->n_history - 1u;
     if (from->n_history == 0) {
         if (kept == 0 || (kept == 1 && to->history[0].term == from->term && to->history[0].switch_lsn == 0))
             return NULL;
-        return "a takeover of the first record rewrites the history";
+        return "a failover from the initial state rewrites the history";
     }
     if (kept > from->n_history)
-        return "a takeover adds more than one row to the history";
+        return "a failover adds more than one row to the history";
     bool full = from->n_history == HISTORY_MAX && to->n_history == HISTORY_MAX;
     if (rows_kept(from, to, kept, 0) || (full && rows_kept(from, to, kept, 1)))
         return NULL;
-    return "a takeover rewrites the history";
+    return "a failover rewrites the history";
 }
 
 /* The first start failed, and is tried again in a term of its own: what an adopted directory holds is nowhere else, so the same
@@ -478,25 +478,25 @@ static const char *wrong_takeover(const struct record *from, const struct record
 {
     bool repeats = repeats_first_start(from, to);
     if (to->primary == MEMBER_NONE)
-        return "a takeover names no primary";
+        return "a failover names no primary";
     if (to->timeline <= from->timeline && !repeats)
-        return "the timeline of a takeover is not a new one";
+        return "a failover reuses a timeline";
     if (!sync_equal(from, to) && !MUTANT(TAKEOVER_SHRINKS_SYNC))
-        return "a takeover changes the sync set";
+        return "a failover changes the synchronous standbys";
     if (from->durability != to->durability)
-        return "a takeover changes the durability";
+        return "a failover changes the durability";
     if (from->commit_sites != to->commit_sites)
-        return "a takeover changes on how many sites commits are";
+        return "a failover changes the required number of sites";
     if (!care_equal(&from->care, &to->care))
-        return "a takeover changes what is ordered for single members";
+        return "a failover changes maintenance or scheduled operations";
     if (!voters_equal(&from->voters, &to->voters))
-        return "a takeover changes the voters";
+        return "a failover changes the voters";
     if (!record_databases_equal(from, to))
-        return "a takeover changes the databases";
+        return "a failover changes the database servers";
     if (from->lease_ms_max != to->lease_ms_max)
-        return "a takeover changes the longest lease";
+        return "a failover changes the maximum lease";
     if (from->system_id != to->system_id)
-        return "a takeover changes the system id";
+        return "a failover changes the system id";
     return repeats ? NULL : wrong_history_growth(from, to);
 }
 
@@ -509,11 +509,11 @@ static const char *wrong_upgrade(const struct record *from, const struct record 
     if (to->primary_dir == from->primary_dir)
         return "an upgrade keeps the data directory's id";
     if (to->timeline <= from->timeline)
-        return "the timeline of an upgrade is not a new one";
+        return "an upgrade reuses a timeline";
     if (to->n_history != 1 || to->history[0].switch_lsn != 0 || to->history[0].term != to->term)
-        return "an upgrade does not begin the history anew";
+        return "an upgrade does not restart the history";
     if (to->joint || to->sync[0].n != 0)
-        return "an upgrade names a standby that confirms commits";
+        return "an upgrade names a synchronous standby";
     if (from->durability != to->durability || from->commit_sites != to->commit_sites ||
         !voters_equal(&from->voters, &to->voters) || !record_databases_equal(from, to) ||
         from->lease_ms_max != to->lease_ms_max || !operation_equal(from, to) ||

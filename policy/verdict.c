@@ -82,20 +82,20 @@ static bool always(evidence *e, settings *s)
 // clang-format off
 const struct verdict_rule verdict_rules[] = {
     {"released", VERDICT_RELEASED, "the primary released its term", released},
-    {"grant-runs", VERDICT_ALIVE, "my grant to the primary runs", grant_runs_still},
-    {"returning", VERDICT_UNKNOWN, "my grant ended, but the primary's agent was started anew and asks for its lease",
+    {"grant-runs", VERDICT_ALIVE, "the lease granted to the primary has not expired", grant_runs_still},
+    {"returning", VERDICT_UNKNOWN, "the lease grant expired, but the primary's agent has restarted and requests it again",
      returning},
-    {"wal-arrives", VERDICT_UNFENCED, "my grant ended, but WAL of the primary still arrives here",
+    {"wal-arrives", VERDICT_UNFENCED, "the lease grant expired, but WAL still arrives from the primary",
      wal_arrives},
-    {"observers-served", VERDICT_UNFENCED, "my grant ended, but the primary still answers observers",
+    {"observers-served", VERDICT_UNFENCED, "the lease grant expired, but the primary still responds to observers",
      observers_served},
-    {"proof-too-long", VERDICT_GONE, "my grant ended, and signs of life have held a takeover up for too long",
+    {"proof-too-long", VERDICT_GONE, "the lease grant expired, and the primary's activity has delayed failover for too long",
      proof_too_long},
-    {"silent-after-grant", VERDICT_GONE, "my grant ended and nothing shows that the primary serves",
+    {"silent-after-grant", VERDICT_GONE, "the lease grant expired, and the primary shows no activity",
      silent_after_grant},
-    {"silent-since-start", VERDICT_GONE, "the primary has not been heard of for the boot grace",
+    {"silent-since-start", VERDICT_GONE, "the primary has not been seen within boot_grace",
      silent_since_start},
-    {"nobody-named", VERDICT_GONE, "the record names no primary", nobody_named},
+    {"nobody-named", VERDICT_GONE, "the cluster has no primary", nobody_named},
     {"unknown", VERDICT_UNKNOWN, "nothing is known about the primary yet", always},
 };
 // clang-format on

@@ -19,23 +19,20 @@ static const char program[] = "pgmesh-witness";
 static void help(void)
 {
     printf(
-        "%s votes on which database is primary, and holds no data itself.\n"
-        "It belongs on a third site, so that the loss of either of two others leaves a majority.\n"
-        "\n"
+        "%s votes in elections of the primary, and stores no data.\n"
+        "Run it in a third site, so that a majority remains if either of the other two is lost.\n\n"
         "Usage:\n"
-        "  %s --config FOLDER/node.conf [--config OTHER/node.conf ...]\n"
-        "\n"
-        "  -c, --config FILE   a member with role witness, made by \"pgmesh init\"; again for each further cluster,\n"
-        "                      at most %d. One that cannot be served is told of, and costs the others nothing.\n"
-        "      --check         check configuration, cluster file, key, addresses and ports, start nothing\n"
-        "      --show OPTION   print the value in force of one option\n"
+        "  %s --config FOLDER/node.conf [--config OTHER/node.conf ...]\n\n"
+        "  -c, --config FILE   node.conf of a witness, created by \"pgmesh init\"; repeat for each cluster,\n"
+        "                      at most %d. An error in one is logged and does not affect the others.\n"
+        "      --check         check configuration, cluster file, key, addresses and ports, and exit\n"
+        "      --show OPTION   print the effective value of an option\n"
         "      --version       print the version\n"
-        "      --help          print this\n"
-        "\n"
-        "SIGHUP reads everything anew, if it can work; SIGTERM stops.\n"
-        "Exit status: 0 stopped by a signal, or checked; 1 failed; 2 wrong usage; 3 another process votes in this\n"
-        "member's name (do not restart).\n"
-        "\n",
+        "      --help          show this help\n\n"
+        "SIGHUP reloads the configuration if it is valid. SIGTERM stops the program.\n"
+        "Exit status: 0 stopped by a signal, or checked; 1 failed; 2 invalid usage; 3 another process is "
+        "running\n"
+        "as this member (do not restart).\n\n",
         program, program, LOOP_CLUSTERS_MAX);
     config_print_help(stdout);
 }
@@ -69,13 +66,13 @@ static bool arguments(int argc, char **argv, const char **files, int *n, bool *c
         case SHOW: *show = optarg; break;
         case VERSION: printf("%s (pgmesh) %s\n", program, PGMESH_VERSION); return false;
         case HELP: help(); return false;
-        default: *status = problem_usage(program, "wrong arguments"); return false;
+        default: *status = problem_usage(program, "invalid arguments"); return false;
         }
     }
     if (optind < argc)
-        *status = problem_usage(program, "arguments without an option are not understood");
+        *status = problem_usage(program, "too many command-line arguments");
     else if (*n == 0)
-        *status = problem_usage(program, "no --config");
+        *status = problem_usage(program, "--config is required");
     return *status == 0;
 }
 

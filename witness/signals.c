@@ -57,8 +57,8 @@ static bool check_files(void)
         return true;
     for (char *end = strchr(errors, '\n'); end; end = strchr(end, '\n'))
         *end = ' ';
-    log_event(LOG_LEVEL_ERROR, "reload_refused",
-              "goes on as before: it could not start with its files as they are: %s", errors);
+    log_event(LOG_LEVEL_ERROR, "reload_refused", "reload failed: keeping the previous configuration: %s",
+              errors);
     return false;
 }
 
@@ -74,7 +74,7 @@ static void *watch_signals(void *arg)
     } while (number == SIGHUP && !check_files());
     watched.again = number == SIGHUP;
     if (number == SIGHUP)
-        log_event(LOG_LEVEL_INFO, "reload", "begins anew with its files as they are");
+        log_event(LOG_LEVEL_INFO, "reload", "restarting to reload the configuration");
     loop_stop(watched.loop);
     return NULL;
 }

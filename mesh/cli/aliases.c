@@ -13,7 +13,7 @@ static const struct habit {
     const char *program, *theirs, *ours;
 } habits[] = {
     {"patronictl", "list", "pgmesh status"},
-    {"patronictl", "topology", "pgmesh status; pgmesh links: who hears whom"},
+    {"patronictl", "topology", "pgmesh status; pgmesh links shows the connections"},
     {"patronictl", "switchover", "pgmesh switchover; --scheduled is --at"},
     {"patronictl", "failover", "pgmesh failover --to MEMBER"},
     {"patronictl", "reinit", "pgmesh reinit MEMBER"},
@@ -21,19 +21,19 @@ static const struct habit {
     {"patronictl", "flush", "pgmesh restart --cancel"},
     {"patronictl", "reload", "systemctl reload pgmesh-node@MEMBER on its host"},
     {"patronictl", "pause, resume", "pgmesh pause, pgmesh resume"},
-    {"patronictl", "edit-config", "pgmesh set NAME=VALUE, for all databases"},
-    {"patronictl", "show-config", "pgmesh show; of one host: pgmesh config show /etc/pgmesh/MEMBER/node.conf"},
-    {"patronictl", "history", "pgmesh history; pgmesh why TERM: one of them in full"},
+    {"patronictl", "edit-config", "pgmesh set NAME=VALUE, for all database servers"},
+    {"patronictl", "show-config", "pgmesh show; for one host: pgmesh config show /etc/pgmesh/MEMBER/node.conf"},
+    {"patronictl", "history", "pgmesh history; for details: pgmesh why TERM"},
     {"patronictl", "dsn", "pgmesh where"},
     {"patronictl", "query", "psql \"$(pgmesh where)\""},
     {"patronictl", "remove", "pgmesh member remove MEMBER --root-key FILE"},
 
     {"repmgr", "primary register", "pgmesh init, once for the whole cluster"},
-    {"repmgr", "standby clone, standby register", "pgmesh member add SPEC: started, the member copies its data by itself"},
+    {"repmgr", "standby clone, standby register", "pgmesh member add SPEC; the member clones the data when it starts"},
     {"repmgr", "witness register", "pgmesh member add SPEC, then pgmesh member vote MEMBER on"},
     {"repmgr", "standby switchover", "pgmesh switchover --to MEMBER"},
-    {"repmgr", "standby promote", "by itself; where it must not: pgmesh failover --to MEMBER"},
-    {"repmgr", "standby follow, node rejoin", "by itself; a fresh copy: pgmesh reinit MEMBER"},
+    {"repmgr", "standby promote", "automatic; to do it manually: pgmesh failover --to MEMBER"},
+    {"repmgr", "standby follow, node rejoin", "automatic; for a fresh clone: pgmesh reinit MEMBER"},
     {"repmgr", "standby unregister", "pgmesh member remove MEMBER --root-key FILE"},
     {"repmgr", "cluster show, node status", "pgmesh status; pgmesh members"},
     {"repmgr", "cluster matrix, cluster crosscheck", "pgmesh links"},
@@ -42,8 +42,8 @@ static const struct habit {
     {"repmgr", "service pause, service unpause", "pgmesh pause, pgmesh resume"},
     {"repmgr", "daemon start", "systemctl start pgmesh-node@MEMBER"},
 
-    {"pg_autoctl", "create monitor", "none is needed; a witness votes in a third place"},
-    {"pg_autoctl", "create postgres", "pgmesh init; for one more: pgmesh member add SPEC"},
+    {"pg_autoctl", "create monitor", "not needed; run a witness in a third site"},
+    {"pg_autoctl", "create postgres", "pgmesh init; to add a server: pgmesh member add SPEC"},
     {"pg_autoctl", "run, stop", "systemctl start (stop) pgmesh-node@MEMBER"},
     {"pg_autoctl", "drop node", "pgmesh member remove MEMBER --root-key FILE"},
     {"pg_autoctl", "show state, watch", "pgmesh status; pgmesh watch"},
@@ -61,25 +61,25 @@ static const struct habit {
 static const struct {
     const char *word, *command, *hint; /* either the command that does the same, or a hint */
 } words[] = {
-    {.word = "start", .hint = "A member is a service of its host: systemctl start pgmesh-node@MEMBER (pgmesh-witness@, pgmesh-observer@)."},
-    {.word = "stop", .hint = "A member is a service of its host: systemctl stop pgmesh-node@MEMBER. Another database takes over from a primary."},
-    {.word = "reload", .hint = "A member is a service of its host: systemctl reload pgmesh-node@MEMBER."},
+    {.word = "start", .hint = "Members run as systemd services: systemctl start pgmesh-node@MEMBER (or pgmesh-witness@, pgmesh-observer@)."},
+    {.word = "stop", .hint = "Members run as systemd services: systemctl stop pgmesh-node@MEMBER. If it is the primary, a standby takes over."},
+    {.word = "reload", .hint = "Members run as systemd services: systemctl reload pgmesh-node@MEMBER."},
     {.word = "leave", .hint = "To stop using pgmesh, run \"pgmesh-member leave MEMBER\" on the primary's host, and then on the others."},
     {.word = "logs", .hint = "On the member's host: journalctl -u 'pgmesh-*'; PostgreSQL's log is /var/lib/pgmesh/MEMBER/postgresql.log."},
-    {.word = "edit-config", .hint = "It is \"set NAME=VALUE\", for all databases at once."},
-    {.word = "remove", .hint = "It is \"member remove MEMBER\"."},
-    {.word = "add", .hint = "It is \"member add SPEC\"."},
-    {.word = "drop", .hint = "It is \"member remove MEMBER\"."},
-    {.word = "primary", .hint = "\"where\" tells where the primary is, \"status\" the whole."},
-    {.word = "master", .hint = "\"where\" tells where the primary is, \"status\" the whole."},
-    {.word = "leader", .hint = "\"where\" tells where the primary is, \"status\" the whole."},
-    {.word = "replicas", .hint = "\"where --role replica\" tells where they are, \"members\" each in detail."},
-    {.word = "standbys", .hint = "\"where --role replica\" tells where they are, \"members\" each in detail."},
-    {.word = "nodes", .hint = "Here it is called \"members\"."},
-    {.word = "backup", .hint = "pgmesh makes none: a tool such as pgBackRest or Barman does (docs/guides/backup.md)."},
-    {.word = "restore", .hint = "A cluster is made out of a backup by \"init --bootstrap restore\"."},
-    {.word = "maintenance", .hint = "It is \"member maintenance MEMBER on|off\"."},
-    {.word = "create", .hint = "A cluster is made by \"init\", one more member by \"member add SPEC\"."},
+    {.word = "edit-config", .hint = "Use \"set NAME=VALUE\", which applies to all database servers."},
+    {.word = "remove", .hint = "Use \"member remove MEMBER\"."},
+    {.word = "add", .hint = "Use \"member add SPEC\"."},
+    {.word = "drop", .hint = "Use \"member remove MEMBER\"."},
+    {.word = "primary", .hint = "Use \"where\" to find the primary, or \"status\" to see the whole cluster."},
+    {.word = "master", .hint = "Use \"where\" to find the primary, or \"status\" to see the whole cluster."},
+    {.word = "leader", .hint = "Use \"where\" to find the primary, or \"status\" to see the whole cluster."},
+    {.word = "replicas", .hint = "Use \"where --role replica\" to find the replicas, or \"members\" for details."},
+    {.word = "standbys", .hint = "Use \"where --role replica\" to find the replicas, or \"members\" for details."},
+    {.word = "nodes", .hint = "Use \"members\"."},
+    {.word = "backup", .hint = "pgmesh does not take backups. Use a tool such as pgBackRest or Barman (docs/guides/backup.md)."},
+    {.word = "restore", .hint = "Use \"init --bootstrap restore\" to create a cluster from a backup."},
+    {.word = "maintenance", .hint = "Use \"member maintenance MEMBER on|off\"."},
+    {.word = "create", .hint = "Use \"init\" to create a cluster, or \"member add SPEC\" to add a member."},
     {.word = "list", .command = "status"},
     {.word = "parameters", .command = "show"},
     {.word = "cluster", .command = "status"},
@@ -101,25 +101,25 @@ static const struct {
 static const struct {
     const char *words, *leads;
 } topics[] = {
-    {"etcd|consul|zookeeper|dcs|raft|paxos", "pgmesh needs no store beside itself: its members agree among themselves, and witnesses vote in other places (docs/deploy/planning.md)."},
-    {"quorum|vote|votes|voter|voters|witness|witnesses|arbiter|layout|layouts|sites", "\"pgmesh status\" lists the voters, \"pgmesh member vote MEMBER on|off\" changes them. Which layout survives what: docs/deploy/planning.md."},
-    {"keepalived|vip|virtual-ip|virtual_ip|virtual_address", "virtual_address = ADDRESS in node.conf: the host of the primary has it (docs/guides/applications.md)."},
+    {"etcd|consul|zookeeper|dcs|raft|paxos", "pgmesh needs no external consensus store. The members vote among themselves, with witnesses in other sites (docs/deploy/planning.md)."},
+    {"quorum|vote|votes|voter|voters|witness|witnesses|arbiter|layout|layouts|sites", "\"pgmesh status\" lists the voters, and \"pgmesh member vote MEMBER on|off\" changes them. For the failures that each layout survives, see docs/deploy/planning.md."},
+    {"keepalived|vip|virtual-ip|virtual_ip|virtual_address", "Set virtual_address = ADDRESS in node.conf. The address follows the primary (docs/guides/applications.md)."},
     {"haproxy|pgbouncer|pooler|proxy|routing|jdbc|libpq|connect|connection", "\"pgmesh where\" prints a connection string. Drivers, PgBouncer, HAProxy and hooks: docs/guides/applications.md."},
-    {"pgbackrest|barman|wal-g|archive|archiving|pitr", "Backups and the archive: docs/guides/backup.md. A cluster is made out of a backup by \"pgmesh init --bootstrap restore\"."},
-    {"prometheus|grafana|nagios|icinga|zabbix|metrics|alerts|monitoring|webhook|webhooks", "\"pgmesh ready\" tells a check by its exit code. Metrics, alerts and webhooks: docs/guides/monitoring.md."},
-    {"tls|ssl|certificate|certificates", "PostgreSQL's connections: docs/security/tls.md. Between members everything is encrypted anyway."},
-    {"key|keys|passphrase|token|tokens", "Keys of members and of people: docs/security/keys.md. \"pgmesh operator\" names who may give orders."},
+    {"pgbackrest|barman|wal-g|archive|archiving|pitr", "For backups and WAL archiving, see docs/guides/backup.md. \"pgmesh init --bootstrap restore\" creates a cluster from a backup."},
+    {"prometheus|grafana|nagios|icinga|zabbix|metrics|alerts|monitoring|webhook|webhooks", "\"pgmesh ready\" reports health in its exit code. For metrics, alerts and webhooks, see docs/guides/monitoring.md."},
+    {"tls|ssl|certificate|certificates", "For PostgreSQL connections, see docs/security/tls.md. Traffic between members is always encrypted."},
+    {"key|keys|passphrase|token|tokens", "For member and operator keys, see docs/security/keys.md. \"pgmesh operator\" manages who may run commands."},
     {"security", "See docs/security/threat-model.md."},
-    {"docker|podman|container|containers|kubernetes|k8s", "A member in a container: docs/deploy/containers.md. Databases in Kubernetes are not served."},
+    {"docker|podman|container|containers|kubernetes|k8s", "To run a member in a container, see docs/deploy/containers.md. Database servers in Kubernetes are not supported."},
     {"ansible", "See docs/deploy/ansible.md."},
-    {"api|rest|http|page|gui", "pgmesh-http serves a page, health checks and an API: docs/guides/http.md."},
-    {"fence|fencing|stonith|split-brain|splitbrain|lease|ttl", "Only a primary with a lease acknowledges commits; \"pgmesh status\" shows it. The words: docs/reference/glossary.md; the times: docs/guides/configuration.md."},
+    {"api|rest|http|page|gui", "pgmesh-http serves a dashboard, health checks and an API: docs/guides/http.md."},
+    {"fence|fencing|stonith|split-brain|splitbrain|lease|ttl", "Only a primary with a lease acknowledges commits, and \"pgmesh status\" shows the lease. See docs/reference/glossary.md for terms and docs/guides/configuration.md for timeouts."},
     {"slot|slots|logical|subscriber|subscribers|debezium", "Logical slots that follow the primary: docs/guides/logical-replication.md."},
-    {"sync|async|synchronous|asynchronous|rpo", "\"pgmesh durability\" tells what a commit waits for (docs/guides/replication.md)."},
-    {"migrate|migration|migrating|moving", "From Patroni or repmgr, and back: docs/start/migrate.md. A single PostgreSQL: \"pgmesh init --adopt\" (docs/start/adopt.md)."},
-    {"adopt|adopting|adoption", "\"pgmesh init --adopt\" makes a PostgreSQL that runs the first primary (docs/start/adopt.md)."},
+    {"sync|async|synchronous|asynchronous|rpo", "\"pgmesh durability\" sets what a commit waits for (docs/guides/replication.md)."},
+    {"migrate|migration|migrating|moving", "To migrate from or to Patroni or repmgr, see docs/start/migrate.md. For a single server, use \"pgmesh init --adopt\" (docs/start/adopt.md)."},
+    {"adopt|adopting|adoption", "\"pgmesh init --adopt\" makes a running PostgreSQL server the first primary (docs/start/adopt.md)."},
     {"install|installing|packages", "See docs/deploy/packages.md."},
-    {"tutorial|example|demo", "docs/start/tutorial.md tries a whole cluster on one machine."},
+    {"tutorial|example|demo", "docs/start/tutorial.md shows how to run a whole cluster on one machine."},
 };
 /* clang-format on */
 
@@ -165,14 +165,14 @@ bool aliases_tell(struct output *out, const char *name)
     for (size_t i = 0; i < sizeof habits / sizeof *habits; i++)
         if (strcmp(habits[i].program, program) == 0 && (int)strlen(habits[i].theirs) > width)
             width = (int)strlen(habits[i].theirs);
-    output_text(out, 0, "What you know from %s, and what does it here:", program);
+    output_text(out, 0, "Commands of %s and their equivalents:", program);
     output_blank(out);
     for (size_t i = 0; i < sizeof habits / sizeof *habits; i++)
         if (strcmp(habits[i].program, program) == 0)
             output_text(out, width + 4, "  %-*s  %s", width, habits[i].theirs, habits[i].ours);
     if (strcmp(program, "pg_autoctl") != 0) {
         output_blank(out);
-        output_text(out, 0, "How a cluster moves, with its data as they are: docs/start/migrate.md.");
+        output_text(out, 0, "To migrate a cluster with its existing data, see docs/start/migrate.md.");
     }
     return true;
 }
@@ -185,9 +185,9 @@ static const char *service_hint(const char *word, const char *member)
     if (unit == NULL || action < 0)
         return NULL;
     if (action == 4)
-        return text("It is journalctl -u %s; PostgreSQL's log is /var/lib/pgmesh/%s/postgresql.log.", unit,
+        return text("Use journalctl -u %s. PostgreSQL's log is /var/lib/pgmesh/%s/postgresql.log.", unit,
                     strchr(unit, '@') + 1);
-    return text("A member is a service: systemctl %s %s.%s", word, unit,
+    return text("Members run as systemd services: systemctl %s %s.%s", word, unit,
                 action == 1 || action == 2 ? " Switch over first if it is the primary." : "");
 }
 
@@ -199,9 +199,9 @@ const char *aliases_hint(const char *word, const char *member)
     if (hint != NULL)
         return hint;
     if (program_of(word) != NULL)
-        return text("\"pgmesh help %s\" names what does here what its commands do.", word);
+        return text("\"pgmesh help %s\" lists the equivalents of that tool's commands.", word);
     if ((hint = aliases_topic(word)) != NULL)
         return hint;
     const char *command = aliases_command(word);
-    return command != NULL ? text("Here it is called \"%s\".", command) : NULL;
+    return command != NULL ? text("The pgmesh equivalent is \"%s\".", command) : NULL;
 }

@@ -104,8 +104,11 @@ static void zsh_options(FILE *to, const struct option_row *rows)
 static void zsh(FILE *to, const struct command_row *commands, int commands_n)
 {
     fputs(
-        "#compdef pgmesh\n# zsh completion for pgmesh; to be kept as _pgmesh in a folder of $fpath\n_pgmesh() {\n"
-        "    local -a commands\n    commands=(\n",
+        "#compdef pgmesh\n"
+        "# zsh completion for pgmesh; to be kept as _pgmesh in a directory of $fpath\n"
+        "_pgmesh() {\n"
+        "    local -a commands\n"
+        "    commands=(\n",
         to);
     for (int i = 0; i < commands_n; i++) {
         fprintf(to, "        '%s:", commands[i].name);
@@ -156,8 +159,10 @@ int completion_print(struct inspect *x, const struct command_row *commands, int 
     if (word != NULL && strcmp(word, "members") == 0)
         return members(x);
     if (word == NULL || (strcmp(word, "bash") != 0 && strcmp(word, "zsh") != 0))
-        return usage(x, word == NULL ? "bash or zsh?" : text("no completion for \"%s\"", word),
-                     "It is written completion bash or completion zsh.");
+        return usage(x,
+                     word == NULL ? "a shell name is required"
+                                  : text("completion is not available for \"%s\"", word),
+                     "Use \"completion bash\" or \"completion zsh\".");
     if (strcmp(word, "bash") == 0)
         bash(x->out.to, commands, commands_n);
     else

@@ -123,10 +123,10 @@ static bool setup_right(const struct core_setup *s, int *self, const char **why)
     if (s->n_members > MEMBERS_MAX)
         return false;
     for (int i = 0; i < s->n_members; i++) {
-        *why = "a member has no number";
+        *why = "a member has no ID";
         if (s->members[i].id == MEMBER_NONE)
             return false;
-        *why = "two members have one number";
+        *why = "two members have the same ID";
         for (int k = 0; k < i; k++)
             if (s->members[k].id == s->members[i].id)
                 return false;
@@ -136,7 +136,7 @@ static bool setup_right(const struct core_setup *s, int *self, const char **why)
     *why = "this member is not in the roster";
     if (*self < 0 || role_is_person(s->members[*self].role))
         return false;
-    *why = "the lease is shorter than its own margin";
+    *why = "the lease is shorter than its safety margin";
     if (s->settings.lease_ms < 2 * s->settings.fence_ms || s->settings.lease_ms < 24)
         return false;
     return record_valid(&s->first, why);
@@ -150,7 +150,7 @@ static void start_without_store(struct core *c, const struct record *first)
     c->disk.decided.proposal.record = *first;
     c->disk.lease_ms_max = first->lease_ms_max;
     c->disk.epoch = EPOCH_UNKNOWN;
-    event_emit(c, EV_STORE_LOST, .reason = "the store is missing or damaged");
+    event_emit(c, EV_STORE_LOST, .reason = "the vote file is missing or damaged");
 }
 
 bool core_start(struct core *c, const struct core_setup *s, struct effects *out, const char **why)
@@ -180,11 +180,11 @@ bool core_start(struct core *c, const struct core_setup *s, struct effects *out,
     if (!s->stored)
         start_without_store(c, &s->first);
     else if (!wire_get_durable(&c->disk, s->stored, s->stored_len)) {
-        *why = "its store is whole, and of another version of pgmesh; it is left as it is";
+        *why = "its vote file was written by an incompatible version of pgmesh and is left unchanged";
         return false;
     }
     if (memcmp(c->disk.decided.proposal.record.nonce, s->first.nonce, sizeof s->first.nonce) != 0) {
-        *why = "the store belongs to another cluster";
+        *why = "the vote file belongs to another cluster";
         return false;
     }
     if (!c->disk.has_accepted || ballot_cmp(c->disk.accepted.ballot, decided_ballot(c)) < 0) {

@@ -33,7 +33,7 @@ static const struct token *by_certificate(struct exchange *x, const char **why)
                                  : CLIENT_CERT_NONE;
     const struct token *user = shown == CLIENT_CERT_GOOD ? token_of_certificate(&h->tokens, name) : NULL;
     if (shown == CLIENT_CERT_GOOD && user == NULL)
-        *why = "the file of tokens has no line for the certificate's name";
+        *why = "the certificate's name is not listed in http_tokens";
     h->counters.refused_token += *why != NULL;
     return user;
 }
@@ -60,10 +60,10 @@ static bool refuse_token(struct exchange *x, const char *what)
                   x->route->path, x->peer, what);
     answer_error(&x->reply, 401, "unauthorized", what,
                  x->server->http->client_certificates
-                     ? "The header \"Authorization: Bearer TOKEN\" is wanted, or a client certificate."
-                     : "The header \"Authorization: Bearer TOKEN\" is wanted.",
-                 "Tokens are made with \"pgmesh-http --make-token NAME:ROLE\" and listed in the file that "
-                 "http_tokens names.");
+                     ? "The header \"Authorization: Bearer TOKEN\" or a client certificate is required."
+                     : "The header \"Authorization: Bearer TOKEN\" is required.",
+                 "Create a token with \"pgmesh-http --make-token NAME:ROLE\", and add it to the http_tokens "
+                 "file.");
     return false;
 }
 
@@ -97,22 +97,23 @@ static bool may(struct exchange *x, const char *why)
     if (least[access] == TOKEN_NOBODY)
         return true;
     if (!h->tls && !x->local)
-        return refuse_role(x, "a token is accepted over TLS only, or from this host",
-                           "It would cross the network readable to all.",
+        return refuse_role(x, "tokens are accepted only over TLS or from this host",
+                           "The token would be sent unencrypted.",
                            "Set http_tls_cert and http_tls_key.");
     if (role == TOKEN_NOBODY)
-        return refuse_token(x, why != NULL ? why : "no valid token was shown");
+        return refuse_token(x, why != NULL ? why : "the request has no valid token");
     if (by_a_page(x))
-        return refuse_role(x, "an order by certificate is not taken from a browser",
-                           "A page of others could give it in your name.", "Use a program, or a token.");
+        return refuse_role(x, "commands from a browser cannot be authenticated with a client certificate",
+                           "Another website could send commands in your name.",
+                           "Use a token, or a client other than a browser.");
     if (role >= least[access])
         return true;
-    log_event(LOG_LEVEL_WARNING, "http-refused", "%s from %s: %s is %s only", x->route->path, x->peer,
-              x->request.user->name, token_role_name(role));
+    log_event(LOG_LEVEL_WARNING, "http-refused", "%s from %s: %s has only the role %s", x->route->path,
+              x->peer, x->request.user->name, token_role_name(role));
     return refuse_role(x,
-                       x->request.user->certificate ? "this certificate's role does not allow that"
-                                                    : "this token's role does not allow that",
-                       token_role_name(role), "The line in the file of tokens names the role.");
+                       x->request.user->certificate ? "this certificate's role does not permit the request"
+                                                    : "this token's role does not permit the request",
+                       token_role_name(role), "The role is set in the http_tokens file.");
 }
 
 /* ---- what is asked ----------------------------------------------------------------------------------------------------- */
@@ -143,8 +144,9 @@ static enum MHD_Result take_argument(void *arg, enum MHD_ValueKind kind, const c
         long long n = value == NULL ? -1 : time ? units_ms(value, 1) : units_bytes(value, 1);
         *(time ? &l->lag_ms : &l->lag_bytes) = n;
         if (n < 0)
-            bad_request(x, "the limit of the lag is not understood", value,
-                        "lag=10MB is in bytes (kB, MB, GB); lag_ms=500 or lag_ms=2s is a time.");
+            bad_request(x, "invalid lag limit", value,
+                        "Use a size such as lag=10MB (kB, MB, GB), or a time such as lag_ms=500 or "
+                        "lag_ms=2s.");
     } else if (strcmp(key, "replication_state") == 0) {
         l->replication = replication_of(value);
     } else if (strcmp(key, "mode") == 0) {
@@ -155,8 +157,8 @@ static enum MHD_Result take_argument(void *arg, enum MHD_ValueKind kind, const c
         if (json_object_get(x->request.tags, key + 4) == NULL)
             json_object_set_new(x->request.tags, key + 4, json_text_or_null(value));
     } else if (strcasestr(key, "token") != NULL || strcasecmp(key, "authorization") == 0) {
-        bad_request(x, "a token does not belong into an address",
-                    "Addresses end up in logs: it should be replaced.",
+        bad_request(x, "a token must not be sent in the URL",
+                    "URLs are often logged, so replace this token.",
                     "Send the header \"Authorization: Bearer TOKEN\".");
     }
     return x->reply.status == 0 ? MHD_YES : MHD_NO;
@@ -169,8 +171,8 @@ static bool read_body(struct exchange *x)
     size_t n = strspn(x->body, " \t\r\n");
     if (x->discarded > 0) {
         x->server->http->counters.too_large++;
-        answer_error(&x->reply, 413, "usage", "the body is too long", NULL,
-                     "No request here needs more than a few hundred bytes.");
+        answer_error(&x->reply, 413, "usage", "the request body is too long", NULL,
+                     "No request needs more than a few hundred bytes.");
         return false;
     }
     if (!(x->request.method & METHOD_CHANGE))
@@ -179,8 +181,8 @@ static bool read_body(struct exchange *x)
         n >= x->body_len ? json_object() : json_loadb(x->body, x->body_len, JSON_REJECT_DUPLICATES, &error);
     if (json_is_object(x->request.body))
         return true;
-    return bad_request(x, "the body is not a JSON object", NULL,
-                       "For example {\"candidate\": \"db2\"}; /openapi.json tells more.");
+    return bad_request(x, "the request body is not a JSON object", NULL,
+                       "An example is {\"candidate\": \"db2\"}. See /openapi.json for details.");
 }
 
 bool exchange_judge(struct exchange *x)
@@ -188,14 +190,14 @@ bool exchange_judge(struct exchange *x)
     struct http *h = x->server->http;
     if (x->route == NULL) {
         h->counters.not_found++;
-        answer_error(&x->reply, 404, "not_found", "there is nothing at this path", NULL,
-                     "/openapi.json lists what there is.");
+        answer_error(&x->reply, 404, "not_found", "unknown path", NULL,
+                     "/openapi.json lists the available paths.");
         return false;
     }
     if ((x->route->methods & x->request.method) == 0) {
         char allow[ROUTE_ALLOW_SIZE], hint[ROUTE_ALLOW_SIZE + 16];
-        snprintf(hint, sizeof hint, "It takes %s.", route_allow(allow, x->route));
-        answer_error(&x->reply, 405, "usage", "this path does not take that method", NULL, hint);
+        snprintf(hint, sizeof hint, "Allowed methods: %s.", route_allow(allow, x->route));
+        answer_error(&x->reply, 405, "usage", "this method is not allowed for this path", NULL, hint);
         return false;
     }
     const char *why = NULL;

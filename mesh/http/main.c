@@ -35,21 +35,18 @@ enum { ARGUMENTS_MAX = 8 };
 static void help(void)
 {
     printf(
-        "%s serves what a member knows over HTTP: health checks as Patroni's, metrics, a page; and takes orders\n"
-        "from whoever has a token.\n"
-        "\n"
+        "%s serves a member's state over HTTP: Patroni-compatible health checks, metrics and a dashboard.\n"
+        "It also accepts commands from authenticated clients.\n\n"
         "Usage:\n"
-        "  %s --config FOLDER/node.conf\n"
-        "\n"
-        "  -c, --config FILE            the member's own configuration: database, observer or witness\n"
-        "      --check                  check it, start nothing\n"
-        "      --make-token NAME:ROLE   print a new token (viewer, operator, admin) and its line for http_tokens\n"
+        "  %s --config FOLDER/node.conf\n\n"
+        "  -c, --config FILE            node.conf of a database server, observer or witness\n"
+        "      --check                  check the configuration and exit\n"
+        "      --make-token NAME:ROLE   print a new token (viewer, operator, admin) and its line for "
+        "http_tokens\n"
         "      --version                print the version\n"
-        "      --help                   print this\n"
-        "\n"
-        "SIGHUP reads everything anew, if it can work; SIGTERM stops. Exit status: 0 stopped, or checked; 1 failed; 2 wrong usage;\n"
-        "78 the configuration cannot work.\n"
-        "\n",
+        "      --help                   show this help\n\n"
+        "SIGHUP reloads the configuration if it is valid. SIGTERM stops the program.\n"
+        "Exit status: 0 stopped, or checked; 1 failed; 2 invalid usage; 78 invalid configuration.\n\n",
         program, program);
     config_print_help(stdout);
 }
@@ -86,13 +83,13 @@ static bool read_arguments(int argc, char **argv, struct arguments *a, int *stat
         case TOKEN: a->token = optarg; break;
         case VERSION: printf("%s (pgmesh) %s\n", program, PGMESH_VERSION); return false;
         case HELP: help(); return false;
-        default: *status = problem_usage(program, "wrong arguments"); return false;
+        default: *status = problem_usage(program, "invalid arguments"); return false;
         }
     }
     if (optind < argc)
-        *status = problem_usage(program, "arguments without an option are not understood");
+        *status = problem_usage(program, "too many command-line arguments");
     else if (a->config == NULL && a->token == NULL)
-        *status = problem_usage(program, "no --config");
+        *status = problem_usage(program, "--config is required");
     return *status == 0;
 }
 
@@ -109,21 +106,21 @@ static bool read_client_ca(const struct config *c, struct server_options *o, str
     o->http->client_certificates = true;
     if (client_cert_authorities(o->client_ca))
         return true;
-    problem_fact(err, "\"%s\" holds no certificate of an authority", c->http_client_ca);
-    return problem_hint(err, "It is PEM: -----BEGIN CERTIFICATE-----");
+    problem_fact(err, "file \"%s\" does not contain a CA certificate", c->http_client_ca);
+    return problem_hint(err, "The file must be in PEM format: -----BEGIN CERTIFICATE-----");
 }
 
 static bool read_tls(const struct config *c, struct server_options *o, struct problem *err)
 {
     size_t n;
     if (c->http_tls_cert[0] == '\0' && c->http_client_ca[0] != '\0') {
-        problem_fact(err, "%s: http_client_ca is set, and there is no TLS", c->file);
+        problem_fact(err, "%s: http_client_ca requires TLS", c->file);
         return problem_hint(err, "Set http_tls_cert and http_tls_key as well.");
     }
     if (c->http_tls_cert[0] == '\0' && c->http_tls_key[0] == '\0')
         return true;
     if (c->http_tls_cert[0] == '\0' || c->http_tls_key[0] == '\0') {
-        problem_fact(err, "%s: of http_tls_cert and http_tls_key only one is set", c->file);
+        problem_fact(err, "%s: only one of http_tls_cert and http_tls_key is set", c->file);
         return problem_hint(err, "TLS needs both.");
     }
     o->http->tls = true;
@@ -133,7 +130,7 @@ static bool read_tls(const struct config *c, struct server_options *o, struct pr
                      : NULL;
     const char *why = o->tls_key != NULL ? client_cert_pair(o->tls_cert, o->tls_key) : NULL;
     if (why != NULL) {
-        problem_fact(err, "TLS cannot be served with \"%s\" and \"%s\"", c->http_tls_cert, c->http_tls_key);
+        problem_fact(err, "could not set up TLS with \"%s\" and \"%s\"", c->http_tls_cert, c->http_tls_key);
         return problem_detail(err, "%s", why);
     }
     return o->tls_key != NULL && read_client_ca(c, o, err);
@@ -142,10 +139,11 @@ static bool read_tls(const struct config *c, struct server_options *o, struct pr
 static bool nobody_to_ask(void *arg, struct passphrase *p, struct problem *err)
 {
     (void)p;
-    problem_fact(err, "\"%s\" is under a passphrase", (const char *)arg);
-    problem_detail(err, "A service has nobody to ask for it.");
+    problem_fact(err, "key file \"%s\" is encrypted with a passphrase", (const char *)arg);
+    problem_detail(err, "A service cannot prompt for a passphrase.");
     return problem_hint(
-        err, "Give it a key of its own: pgmesh operator add http --role operator --no-passphrase.");
+        err, "Create a separate key for the service: pgmesh operator add http --role operator "
+             "--no-passphrase.");
 }
 
 static bool read_operator(const struct config *c, struct http *h, struct problem *err)
@@ -158,10 +156,10 @@ static bool read_operator(const struct config *c, struct http *h, struct problem
     h->signer = command_sign_operator(h->cluster, &h->key);
     if (h->signer != NULL)
         return true;
-    problem_fact(err, "\"%s\" is the key of no operator of cluster %s", c->http_operator_key,
-                 h->cluster->name);
+    problem_fact(err, "key file \"%s\" does not belong to an operator of cluster \"%s\"",
+                 c->http_operator_key, h->cluster->name);
     problem_detail(err, "Neither the cluster file \"%s\" nor the roster certifies it.", c->cluster_file);
-    return problem_hint(err, "\"pgmesh operator list\" shows who may give orders.");
+    return problem_hint(err, "\"pgmesh operator list\" shows who may run commands.");
 }
 
 static bool read_all(const char *file, struct server_options *o, struct problem *err)
@@ -186,7 +184,7 @@ static bool check_ports(const struct config *c, struct problem *err)
 {
     for (int i = 0; i < c->n_http_listen; i++)
         if (c->http_listen[i].port == 0) {
-            problem_fact(err, "%s: \"http_listen\" has port 0, where nobody finds it", c->file);
+            problem_fact(err, "%s: \"http_listen\" has port 0, which is not valid", c->file);
             return problem_hint(err, "The usual port is 8008.");
         }
     return true;
@@ -204,7 +202,7 @@ static bool listen_all(struct server_options *o, struct problem *err)
         o->listening[o->n_listening++] = fd;
     }
     if (c->n_http_listen == 0)
-        return problem_fact(err, "%s: \"http_listen\" names no address", c->file);
+        return problem_fact(err, "%s: \"http_listen\" has no address", c->file);
     return true;
 }
 
@@ -227,8 +225,8 @@ static bool find_user(const struct config *c, uid_t *uid, gid_t *gid, struct pro
         return true;
     const struct passwd *p = getpwnam(c->http_user);
     if (p == NULL || p->pw_uid == 0) {
-        problem_fact(err, "%s: \"http_user\" names no user that can be used: \"%s\"", c->file, c->http_user);
-        return problem_hint(err, "An ordinary system user, such as nobody; not root.");
+        problem_fact(err, "%s: invalid \"http_user\" \"%s\"", c->file, c->http_user);
+        return problem_hint(err, "Use an existing system user other than root, such as nobody.");
     }
     *uid = p->pw_uid;
     *gid = p->pw_gid;
@@ -238,7 +236,7 @@ static bool find_user(const struct config *c, uid_t *uid, gid_t *gid, struct pro
 static int serve(const struct server_options *o, uid_t uid, gid_t gid)
 {
     if (geteuid() == 0 && (setgroups(0, NULL) != 0 || setgid(gid) != 0 || setuid(uid) != 0)) {
-        fprintf(stderr, "%s: could not give up root's privileges\n", program);
+        fprintf(stderr, "%s: could not drop root privileges\n", program);
         return 1;
     }
     prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
@@ -291,7 +289,7 @@ static bool works(char **argv, struct problem *why)
     struct run r = {.program = self, .args = args, .output = {.at = said, .size = sizeof said}};
     if (reexec_find_program(self) && run_program(&r))
         return true;
-    problem_fact(why, "goes on as before: it would not start with the files as they are now");
+    problem_fact(why, "reload failed: keeping the previous configuration");
     said[strcspn(said, "\n")] = '\0';
     return problem_detail(why, "%s", said);
 }

@@ -411,7 +411,7 @@ int server_listen(const struct address *a, struct problem *err)
     }
     if (fd < 0) {
         problem_fact(err, "could not listen on %s: %s", address_print(text, a), strerror(errno));
-        problem_hint(err, "http_listen names the addresses; another program may have the port.");
+        problem_hint(err, "Check the addresses in http_listen, and whether another program uses the port.");
     }
     return fd;
 }
@@ -507,8 +507,9 @@ int server_run(const struct server_options *o)
     if (h->line == NULL || !snapshot_open(&h->snapshot, h->line, told, s) || !order_open(h, order_done, s) ||
         !join_open(h, join_done, s) || !hook_start(&h->hooks) || !peers_start(&h->others) ||
         !guest_open(&s->guests, h->config->http_max_connections) || !start(s, o)) {
-        log_event(LOG_LEVEL_ERROR, "http-failed", "the server could not start%s",
-                  o->tls_cert != NULL ? ": are certificate and key PEM, and of one another?" : "");
+        log_event(LOG_LEVEL_ERROR, "http-failed", "could not start the HTTP server%s",
+                  o->tls_cert != NULL ? ": check that the certificate and key are in PEM format and match"
+                                      : "");
         return 1;
     }
     const union MHD_DaemonInfo *info = MHD_get_daemon_info(s->daemon, MHD_DAEMON_INFO_EPOLL_FD);

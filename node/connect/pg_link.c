@@ -47,7 +47,7 @@ PGconn *pg_link_finish(PGconn *c, struct pg_link_wait wait, char *why, size_t wh
         return c;
     if (why_size)
         snprintf(why, why_size, "%s",
-                 !in_time ? "no answer in time"
+                 !in_time ? "timed out waiting for a response"
                  : c      ? PQerrorMessage(c)
                           : "out of memory");
     PQfinish(c);

@@ -32,7 +32,7 @@ static X509 *read_certificates(const char *path, STACK_OF(X509) * chain, struct 
     fclose(f);
     ERR_clear_error();
     if (!first)
-        problem_fact(err, "\"%s\" holds no certificate (PEM)", path);
+        problem_fact(err, "file \"%s\" does not contain a PEM certificate", path);
     return first;
 }
 
@@ -70,12 +70,13 @@ bool pg_tls_cert_verify(const char *path, const char *ca, enum pg_tls_use use, s
                      X509_STORE_CTX_set_default(ctx, use == PG_TLS_SERVER ? "ssl_server" : "ssl_client") == 1;
         good = ready && X509_verify_cert(ctx) == 1;
         if (!known) {
-            problem_fact(err, "\"%s\" holds no certificate of an authority (PEM), or cannot be read", ca);
-            problem_hint(err, "Name a file with the authorities that sign the databases' certificates.");
+            problem_fact(err, "file \"%s\" is unreadable or does not contain a PEM CA certificate", ca);
+            problem_hint(err, "Specify a file with the CA certificates that sign the database servers' "
+                              "certificates.");
         } else if (!good) {
-            problem_fact(err, "certificate \"%s\" would be refused: %s", path,
+            problem_fact(err, "certificate \"%s\" failed verification: %s", path,
                          X509_verify_cert_error_string(X509_STORE_CTX_get_error(ctx)));
-            problem_detail(err, "It was held against the authorities in \"%s\".", ca);
+            problem_detail(err, "It was verified against the CA certificates in \"%s\".", ca);
         }
     }
     X509_STORE_CTX_free(ctx);
@@ -131,9 +132,9 @@ bool pg_tls_cert_fits(const char *path, const char *key, struct problem *err)
     if (cert && !f)
         problem_fact(err, "could not read \"%s\": %s", key, strerror(error));
     else if (cert && !secret)
-        problem_fact(err, "\"%s\" holds no key (PEM), or wants a passphrase", key);
+        problem_fact(err, "file \"%s\" does not contain an unencrypted PEM key", key);
     else if (cert && !good)
-        problem_fact(err, "key \"%s\" does not belong to certificate \"%s\"", key, path);
+        problem_fact(err, "key \"%s\" does not match certificate \"%s\"", key, path);
     if (f)
         fclose(f);
     EVP_PKEY_free(secret);

@@ -45,14 +45,14 @@ static const char *read_one(struct virtual_address *a, const char *text, size_t 
         *bits++ = '\0';
     a->family = strchr(copy, ':') ? AF_INET6 : AF_INET;
     if (inet_pton(a->family, copy, a->ip) != 1)
-        return "it is a numeric address, such as 10.0.1.100 or fd00::100";
+        return "a numeric address is required, such as 10.0.1.100 or fd00::100";
     long most = 8 * (long)size_of(a->family), given = bits ? strtol(bits, &end, 10) : most;
     if (bits && (end == bits || *end || given < 1 || given > most))
-        return "behind the \"/\" is the number of bits of the network";
+        return "\"/\" must be followed by a valid prefix length";
     static const uint8_t none[16];
     bool multicast = a->family == AF_INET ? a->ip[0] >= 224 : a->ip[0] == 0xff;
     if (multicast || memcmp(a->ip, none, size_of(a->family)) == 0)
-        return "a host can have no such address";
+        return "the address cannot be assigned to a host";
     return NULL;
 }
 
@@ -60,7 +60,7 @@ const char *virtual_address_read(struct virtual_addresses *v, const char *text, 
 {
     *v = (struct virtual_addresses){0};
     if (strlen(device) >= sizeof v->device)
-        return "no device has so long a name";
+        return "the device name is too long";
     strcpy(v->device, device);
     for (const char *p = text;; p++) {
         p += strspn(p, " ");
@@ -68,7 +68,7 @@ const char *virtual_address_read(struct virtual_addresses *v, const char *text, 
         while (bare > 0 && p[bare - 1] == ' ')
             bare--;
         if (v->n == VIRTUAL_ADDRESSES_MAX)
-            return "there are more than four";
+            return "at most four addresses are allowed";
         const char *wrong = read_one(&v->of[v->n++], p, bare);
         if (wrong)
             return wrong;

@@ -30,21 +30,23 @@ int watchdog_open(const char *path, char *note, size_t size)
         poll(NULL, 0, BUSY_TICK_MS);
     }
     if (fd < 0) {
-        const char *hint = errno == EBUSY ? "Another process feeds it; systemd does with RuntimeWatchdogSec."
-                                          : "Load its driver, and let the user that pgmesh runs as open it.";
+        const char *hint = errno == EBUSY ? "Another process is using the watchdog, for example systemd with "
+                                            "RuntimeWatchdogSec."
+                                          : "Load the watchdog driver, and allow pgmesh's system user to "
+                                            "open the device.";
         snprintf(note, size, "could not open watchdog \"%s\": %s\nHINT:  %s", path, strerror(errno), hint);
         return -1;
     }
     if (!may_be_written(fd)) {
-        snprintf(note, size, "could not use watchdog \"%s\": it is no character device", path);
+        snprintf(note, size, "could not use watchdog \"%s\": not a character device", path);
         close(fd);
         return -1;
     }
     int s = WATCHDOG_TIMEOUT_S;
     if (ioctl(fd, WDIOC_SETTIMEOUT, &s) == 0 || ioctl(fd, WDIOC_GETTIMEOUT, &s) == 0)
-        snprintf(note, size, "watchdog \"%s\" resets this host when nothing feeds it for %d s", path, s);
+        snprintf(note, size, "watchdog \"%s\" resets this host after %d s without a keepalive", path, s);
     else
-        snprintf(note, size, "watchdog \"%s\" does not tell its timeout: %s", path, strerror(errno));
+        snprintf(note, size, "could not get the timeout of watchdog \"%s\": %s", path, strerror(errno));
     return fd;
 }
 

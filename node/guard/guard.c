@@ -105,7 +105,7 @@ static void freeze(struct guard *g)
     if (!frozen && !fence_kill(&g->fence, 0))
         fence_kill(&g->fence, 100);
     atomic_fetch_add(frozen ? &g->page->freezes : &g->page->kills, 1);
-    guard_log("lease of term %llu ended, PostgreSQL %s", (unsigned long long)g->watch.term,
+    guard_log("lease of term %llu expired, PostgreSQL %s", (unsigned long long)g->watch.term,
               frozen ? "is frozen" : "cannot be frozen and is killed");
 }
 
@@ -118,7 +118,7 @@ static void perform(struct guard *g, enum guard_order order)
         freeze(g);
         if (g->told[1] >= 0 &&
             write(g->told[1], "", 1) < 0) /* else it sees that when the deadline comes that it knows */
-            guard_log("could not tell pgmesh-address that the lease ended: %s", strerror(errno));
+            guard_log("could not notify pgmesh-address that the lease expired: %s", strerror(errno));
         return;
     case GUARD_ORDER_THAW:
         fence_thaw(&g->fence);
@@ -132,7 +132,7 @@ static void perform(struct guard *g, enum guard_order order)
             fence_kill(&g->fence, 100);
         atomic_store(&g->page->frozen, 0);
         atomic_fetch_add(&g->page->kills, 1);
-        guard_log("lease of term %llu did not come back, PostgreSQL is killed",
+        guard_log("lease of term %llu was not renewed, PostgreSQL is killed",
                   (unsigned long long)g->watch.term);
         return;
     }
@@ -209,7 +209,7 @@ static void start_agent(struct guard *g)
 static void wait_for_configuration(struct guard *g)
 {
     if (!g->unconfigured)
-        guard_log("the agent cannot start with the configuration as it is; it is tried again every %d s",
+        guard_log("the agent cannot start with the current configuration; retrying every %d s",
                   PAUSE_MAX_MS / 1000);
     g->unconfigured = true;
     g->agent_due = instant_add(fence_now(), span_ms(PAUSE_MAX_MS));
@@ -227,7 +227,7 @@ static void stop_postgres(struct guard *g)
     if (g->postmaster < 0 || syscall(SYS_pidfd_send_signal, g->postmaster, SIGINT, NULL, 0) < 0)
         g->status = 0;
     else
-        guard_log("PostgreSQL is told to stop, since no agent runs");
+        guard_log("stopping PostgreSQL because no agent is running");
 }
 
 static void agent_died(struct guard *g, int wait_status)
@@ -257,7 +257,7 @@ static void agent_died(struct guard *g, int wait_status)
     /* A primary serves under a lease that only an agent renews: a pause must not cost it. */
     if (atomic_load(&g->page->armed_term) && pause > PAUSE_ARMED_MS)
         pause = PAUSE_ARMED_MS;
-    guard_log("the agent ended with status %d; starting it again%s", code, pause ? " after a pause" : "");
+    guard_log("the agent exited with status %d; starting it again%s", code, pause ? " after a pause" : "");
     g->agent_due = instant_add(now, span_ms(pause));
 }
 
@@ -266,7 +266,7 @@ static void start_anchor(struct guard *g)
     g->anchor_started = fence_now();
     g->anchor = guard_anchor_start(&g->fence, g->page, g->self, g->life, g->watchdog, g->o->agent);
     if (g->anchor < 0)
-        guard_log("could not start the anchor: %s", strerror(errno));
+        guard_log("could not start the anchor process: %s", strerror(errno));
 }
 
 static void anchor_died(struct guard *g)
@@ -275,7 +275,8 @@ static void anchor_died(struct guard *g)
     if (span_to_ms(instant_elapsed_least(fence_now(), g->anchor_started)) >= QUICK_DEATH_MS)
         start_anchor(g);
     else
-        guard_log("the anchor does not live: nobody fences when guard and agent die together");
+        guard_log("the anchor process is not running: PostgreSQL will not be fenced if the guard and the "
+                  "agent both die");
 }
 
 static void start_address(struct guard *g)
@@ -284,7 +285,7 @@ static void start_address(struct guard *g)
     g->address = guard_address_start(&g->o->addresses, g->page, g->self, g->told[0], g->o->agent);
     if (g->address > 0)
         return;
-    guard_log("could not start pgmesh-address, which keeps the virtual address: %s", strerror(errno));
+    guard_log("could not start pgmesh-address, which manages the virtual address: %s", strerror(errno));
     g->address = 0;
     g->address_due = instant_add(fence_now(), span_ms(PAUSE_MS));
 }
@@ -312,12 +313,12 @@ static void take_priority(const struct guard_options *o)
     int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
     if (fd >= 0) {
         if (write(fd, "-1000", 5) < 0)
-            guard_log("the guard may be chosen by the OOM killer: %s", strerror(errno));
+            guard_log("could not protect the guard from the OOM killer: %s", strerror(errno));
         close(fd);
     }
     struct sched_param p = {.sched_priority = 10};
     if (o->realtime && sched_setscheduler(0, SCHED_RR | SCHED_RESET_ON_FORK, &p) < 0)
-        guard_log("no real-time priority: %s", strerror(errno));
+        guard_log("could not set real-time priority: %s", strerror(errno));
 }
 
 /* Never closed: it ends with us, and with the anchor, whose last deed must not meet the next guard's first. */
@@ -328,8 +329,9 @@ static bool lock(const char *path)
         return guard_log("could not open \"%s\": %s", path, strerror(errno)), false;
     for (int ms = 0; path && flock(fd, LOCK_EX | LOCK_NB) < 0; ms += LOCK_TICK_MS) {
         if (ms >= LOCK_WAIT_MS) {
-            guard_log("this member runs already\nDETAIL:  Another guard holds \"%s\".\n"
-                      "HINT:  Stop the other process first; \"fuser %s\" names it.",
+            guard_log("this member is already running\n"
+                      "DETAIL:  Another guard holds \"%s\".\n"
+                      "HINT:  Stop the other process first; \"fuser %s\" shows its PID.",
                       path, path);
             return false;
         }
@@ -364,7 +366,7 @@ static bool open_all(struct guard *g)
         guard_log("%s", note);
     }
     if (!g->page || g->bell < 0 || g->self < 0 || g->timer < 0 || g->signals < 0) {
-        guard_log("could not set up: %s", strerror(errno));
+        guard_log("could not initialize the guard: %s", strerror(errno));
         return false;
     }
     put_env("PGMESH_GUARD_PAGE", g->page_fd);
@@ -373,7 +375,7 @@ static bool open_all(struct guard *g)
     setenv("PGMESH_CGROUP", g->fence.cgroup, 1);
     if (g->o->addresses.n) {
         if (pipe2(g->told, O_NONBLOCK) < 0)
-            return guard_log("could not make a pipe: %s", strerror(errno)), false;
+            return guard_log("could not create a pipe: %s", strerror(errno)), false;
         fcntl(g->told[0], F_SETFD, FD_CLOEXEC);
         put_env("PGMESH_GUARD_ADDRESS", g->told[1]);
     }
@@ -416,7 +418,7 @@ static void feed(struct guard *g)
 {
     bool fed = watchdog_feed(g->watchdog);
     if (!fed && !g->unfed)
-        guard_log("could not feed watchdog \"%s\": %s", g->o->watchdog, strerror(errno));
+        guard_log("could not send a keepalive to watchdog \"%s\": %s", g->o->watchdog, strerror(errno));
     g->unfed = !fed;
 }
 
@@ -507,7 +509,7 @@ int guard_run(const struct guard_options *o)
     if (!open_all(&g))
         return GUARD_EXIT_CONFIG;
     if (!fence_is_empty(&g.fence)) {
-        guard_log("a PostgreSQL of an earlier start runs without a deadline and is killed");
+        guard_log("killing a PostgreSQL server that is left from an earlier start and has no lease");
         fence_kill(&g.fence, 5000);
     }
     guard_address_clear(&o->addresses); /* before any PostgreSQL starts: this host may come back with them */

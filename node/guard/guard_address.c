@@ -49,13 +49,13 @@ static void take_away(struct keeper *k)
         if (!virtual_address_drop(&k->v->of[i])) {
             failed = errno;
             if (k->told[1] != failed)
-                guard_log("could not remove virtual address %s: %s",
-                          virtual_address_print(text, &k->v->of[i]),
-                          failed == EADDRINUSE ? "this host has it for good" : strerror(failed));
+                guard_log(
+                    "could not remove virtual address %s: %s", virtual_address_print(text, &k->v->of[i]),
+                    failed == EADDRINUSE ? "it is permanently assigned to this host" : strerror(failed));
         }
     k->told[1] = failed;
     if (!failed && k->here)
-        guard_log("the virtual address is removed");
+        guard_log("removed the virtual address");
     k->here = failed != 0;
 }
 
@@ -72,8 +72,8 @@ static void add_addresses(struct keeper *k, instant now)
         if (k->told[0] != failed)
             guard_log("could not add virtual address %s: %s", virtual_address_print(text, a),
                       device            ? strerror(failed)
-                      : k->v->device[0] ? "its device is not there"
-                                        : "no device is in its network");
+                      : k->v->device[0] ? "its network device does not exist"
+                                        : "no network device is in its subnet");
     }
     k->told[0] = failed;
     k->renew = instant_add(now, span_ms(failed ? AGAIN_MS : RENEW_MS));
@@ -82,7 +82,7 @@ static void add_addresses(struct keeper *k, instant now)
     k->here = true; /* one of them at least may be */
     k->since = k->announce = now;
     if (!failed)
-        guard_log("the virtual address is added");
+        guard_log("added the virtual address");
 }
 
 static void announce_addresses(struct keeper *k, instant now)

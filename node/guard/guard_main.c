@@ -24,33 +24,30 @@ static const struct option OPTIONS[] = {
 static void help(void)
 {
     printf(
-        "pgmesh-guard stops PostgreSQL when the lease of its primary ends, and starts the agent again when it dies.\n"
-        "\n"
-        "pgmesh-node becomes it after it has checked its configuration; nobody starts it by hand:\n"
-        "  pgmesh-node --config FOLDER/node.conf\n"
-        "\n"
+        "pgmesh-guard stops PostgreSQL when the primary's lease expires, and restarts the agent if it "
+        "exits.\n\n"
+        "Do not start it by hand. pgmesh-node runs it after checking the configuration:\n"
+        "  pgmesh-node --config FOLDER/node.conf\n\n"
         "Usage:\n"
         "  pgmesh-guard --name NAME --data-dir FOLDER [OPTION...] -- AGENT [ARGUMENT...]\n"
-        "  pgmesh-guard --reload PID | --stop PID\n"
-        "\n"
-        "      --name NAME        of the cgroup for PostgreSQL\n"
-        "      --data-dir FOLDER  PostgreSQL's, by which its processes are known\n"
-        "      --cgroup PATH      where to make the cgroup; auto, or none: processes get signals (auto)\n"
-        "      --lease-ms N       how long after the freeze it kills (600)\n"
-        "      --stop-ms N        how long an orderly stop may take (60000)\n"
-        "      --lock FILE        held while it runs: one guard for each member\n"
-        "      --watchdog DEVICE  kept alive while it runs\n"
-        "      --log-json         writes its lines as JSON objects\n"
-        "      --address LIST     virtual addresses, which this host has while it is the primary's\n"
-        "      --address-device NAME   where (the device in whose network they are)\n"
-        "      --no-realtime      takes no real-time priority\n"
-        "\n"
+        "  pgmesh-guard --reload PID | --stop PID\n\n"
+        "      --name NAME        name of the cgroup for PostgreSQL\n"
+        "      --data-dir FOLDER  data directory, which identifies PostgreSQL's processes\n"
+        "      --cgroup PATH      where to create the cgroup: a path, auto (default), or none to use "
+        "signals\n"
+        "      --lease-ms N       delay between freezing and killing PostgreSQL (default: 600)\n"
+        "      --stop-ms N        time limit for a clean shutdown (default: 60000)\n"
+        "      --lock FILE        lock file that prevents a second guard for the same member\n"
+        "      --watchdog DEVICE  watchdog device to keep alive\n"
+        "      --log-json         write log lines as JSON objects\n"
+        "      --address LIST     virtual addresses to add while this host runs the primary\n"
+        "      --address-device NAME   network device for them (default: the one in their subnet)\n"
+        "      --no-realtime      do not use real-time priority\n\n"
         "For a service manager, which knows the guard's process id:\n"
-        "      --reload PID       has the member read its configuration anew; fails if it refuses, and says why\n"
-        "      --stop PID         stops the member in order, and waits until it has ended\n"
-        "\n"
+        "      --reload PID       reload the configuration; fails with the reason if it is rejected\n"
+        "      --stop PID         stop the member cleanly, and wait until it has exited\n\n"
         "      --version          print the version\n"
-        "      --help             print this\n");
+        "      --help             show this help\n");
 }
 
 static uint32_t milliseconds(const char *text)
@@ -59,7 +56,7 @@ static uint32_t milliseconds(const char *text)
     errno = 0;
     unsigned long v = strtoul(text, &end, 10);
     if (errno || *end || v == 0 || v > 3600000) {
-        fprintf(stderr, "pgmesh-guard: \"%s\" is not a number of milliseconds\n", text);
+        fprintf(stderr, "pgmesh-guard: invalid number of milliseconds \"%s\"\n", text);
         exit(2);
     }
     return (uint32_t)v;
@@ -89,8 +86,8 @@ int main(int argc, char **argv)
         case '?': return 2;
         }
     if (!o.name || !o.data_dir || optind >= argc) {
-        fprintf(stderr, "pgmesh-guard: started by pgmesh-node, not by hand\n"
-                        "HINT: run pgmesh-node --config FOLDER/node.conf\n");
+        fprintf(stderr, "pgmesh-guard: this program must be started by pgmesh-node\n"
+                        "HINT: Run pgmesh-node --config FOLDER/node.conf\n");
         return 2;
     }
     if (list && (wrong = virtual_address_read(&o.addresses, list, device))) {

@@ -23,7 +23,7 @@ static pid_t read_pid(const char *text)
     long pid = strtol(text, &end, 10);
     if (!errno && !*end && pid > 1 && pid == (pid_t)pid)
         return (pid_t)pid;
-    fprintf(stderr, "pgmesh-guard: \"%s\" is not the id of a process\n", text);
+    fprintf(stderr, "pgmesh-guard: invalid process ID \"%s\"\n", text);
     return -1;
 }
 
@@ -80,7 +80,7 @@ static int print_answer(const char *path)
     answer[n] = '\0';
     if (strcmp(answer, GUARD_RELOAD_TAKEN "\n") == 0)
         return 0;
-    fprintf(stderr, "pgmesh-guard: the member goes on with its former configuration: %s", answer);
+    fprintf(stderr, "pgmesh-guard: the member keeps its previous configuration: %s", answer);
     return 1;
 }
 
@@ -105,7 +105,7 @@ int guard_service_reload(const char *guard)
         status = print_answer(path);
     }
     if (status < 0)
-        fprintf(stderr, "pgmesh-guard: the member has not said whether it takes the configuration\n"
-                        "HINT: its log tells what it does\n");
+        fprintf(stderr, "pgmesh-guard: the member did not report whether it accepted the configuration\n"
+                        "HINT: See the member's log.\n");
     return status < 0 ? 1 : status;
 }

@@ -23,26 +23,23 @@ struct arguments {
 
 static void print_help(void)
 {
-    printf(
-        "%s keeps an application host informed of where the primary is: connection strings, PgBouncer and hooks.\n"
-        "The host is no member of the cluster, and needs no entry in it.\n"
-        "\n"
-        "Usage:\n"
-        "  %s --config FOLDER/host.conf [--config OTHER/host.conf ...]\n"
-        "  %s --relay --config FOLDER/node.conf [--config OTHER/node.conf ...]\n"
-        "\n"
-        "  -c, --config FILE   a cluster to follow, as \"pgmesh hosts join\" has made its folder; again for each further\n"
-        "                      cluster, at most %d; or a folder of such folders\n"
-        "      --relay         be what such hosts connect to, beside witnesses or observers: the files are theirs\n"
-        "      --check         check the files, start nothing\n"
-        "      --show OPTION   print the value in force of one option\n"
-        "      --version       print the version\n"
-        "      --help          print this\n"
-        "\n"
-        "SIGHUP reads everything anew, if it can work; SIGTERM stops.\n"
-        "Exit status: 0 stopped by a signal, or checked; 1 failed; 2 wrong usage.\n"
-        "\n",
-        program_name, program_name, program_name, HOST_CLUSTERS_MAX);
+    printf("%s keeps an application host informed of where the primary is: connection strings, PgBouncer and "
+           "hooks.\n"
+           "The host is not a member of the cluster, and does not have to be registered.\n\n"
+           "Usage:\n"
+           "  %s --config FOLDER/host.conf [--config OTHER/host.conf ...]\n"
+           "  %s --relay --config FOLDER/node.conf [--config OTHER/node.conf ...]\n\n"
+           "  -c, --config FILE   host.conf created by \"pgmesh hosts join\"; repeat for each\n"
+           "                      cluster, at most %d; or a directory with one subdirectory per cluster\n"
+           "      --relay         run as a relay for application hosts, with the node.conf of a witness or "
+           "observer\n"
+           "      --check         check the configuration and exit\n"
+           "      --show OPTION   print the effective value of an option\n"
+           "      --version       print the version\n"
+           "      --help          show this help\n\n"
+           "SIGHUP reloads the configuration if it is valid. SIGTERM stops the program.\n"
+           "Exit status: 0 stopped by a signal, or checked; 1 failed; 2 invalid usage.\n\n",
+           program_name, program_name, program_name, HOST_CLUSTERS_MAX);
     config_print_help(stdout);
 }
 
@@ -93,15 +90,16 @@ static bool read_arguments(int argc, char **argv, struct arguments *a, int *stat
         case SHOW: a->show = optarg; break;
         case VERSION: printf("%s (pgmesh) %s\n", program_name, PGMESH_VERSION); return false;
         case HELP: print_help(); return false;
-        default: *status = problem_usage(program_name, "wrong arguments"); return false;
+        default: *status = problem_usage(program_name, "invalid arguments"); return false;
         }
     }
     if (optind < argc)
-        *status = problem_usage(program_name, "arguments without an option are not understood");
+        *status = problem_usage(program_name, "too many command-line arguments");
     else if (a->n == 0)
         *status = problem_usage(program_name,
-                                a->empty ? "--config names a folder in which no folder has a host.conf"
-                                         : "no --config");
+                                a->empty ? "the directory given with --config has no subdirectory that "
+                                           "contains a host.conf"
+                                         : "--config is required");
     return *status == 0;
 }
 

@@ -185,10 +185,10 @@ static bool find_user(struct hand *h, struct problem *err)
 {
     struct found_user u;
     if (!look_up_apart(&u, h->config->user))
-        return problem_fact(err, "could not look user \"%s\" up: %s", h->config->user, strerror(errno));
+        return problem_fact(err, "could not look up user \"%s\": %s", h->config->user, strerror(errno));
     if (!u.exists) {
         problem_fact(err, "user \"%s\" does not exist", h->config->user);
-        return problem_hint(err, "Set \"user\" to the operating system's user that PostgreSQL runs as.");
+        return problem_hint(err, "Set \"user\" to the system user that runs PostgreSQL.");
     }
     h->uid = u.uid;
     h->gid = u.gid;
@@ -199,7 +199,7 @@ static bool find_user(struct hand *h, struct problem *err)
     if (h->uid == 0)
         return problem_fact(err, "PostgreSQL cannot run as user \"%s\"", h->config->user);
     if (!h->drop && geteuid() != h->uid) {
-        problem_fact(err, "pgmesh-node runs as another user than \"%s\"", h->config->user);
+        problem_fact(err, "pgmesh-node is not running as user \"%s\"", h->config->user);
         return problem_hint(err, "Run it as root, or as \"%s\".", h->config->user);
     }
     return true;

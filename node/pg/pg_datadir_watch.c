@@ -110,7 +110,7 @@ static void report_volume(struct hand *h, bool absent)
     bool missing = absent && pg_volume_is_missing(h->config->data_dir, h->config->state_dir, point);
     if (missing && !h->sample.unmounted)
         log_event(LOG_LEVEL_WARNING, "volume_missing",
-                  "nothing is mounted at \"%s\", where the data directory was: waiting for it", point);
+                  "waiting for the data directory's volume to be mounted at \"%s\"", point);
     if (!missing && !h->sample.unmounted)
         return;
     hand_edit(h);
@@ -118,7 +118,7 @@ static void report_volume(struct hand *h, bool absent)
     h->sample.detail[0] = '\0';
     if (missing)
         snprintf(h->sample.detail, sizeof h->sample.detail,
-                 "waits for the volume at \"%.120s\"; \"pgmesh reinit\" clones without it", point);
+                 "waiting for the volume at \"%.120s\"; run \"pgmesh reinit\" to clone without it", point);
     hand_post(h);
 }
 

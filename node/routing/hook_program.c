@@ -23,11 +23,11 @@ bool hook_program_user(const struct config *c, struct run_user *u, struct proble
     const struct passwd *p = getpwnam(name);
     if (!p) {
         problem_fact(err, "user \"%s\" does not exist", name);
-        return problem_hint(err, "Set \"hook_user\" to the system's user that \"hook\" is to run as.");
+        return problem_hint(err, "Set \"hook_user\" to the system user that should run the hook.");
     }
     if (!u->drop && p->pw_uid != geteuid()) {
         problem_fact(err, "the hook cannot run as \"%s\"", name);
-        return problem_hint(err, "Only root can run it as another user: leave hook_user out.");
+        return problem_hint(err, "Only root can run a hook as another user. Remove the hook_user setting.");
     }
     u->uid = p->pw_uid;
     u->gid = p->pw_gid;
@@ -43,14 +43,15 @@ bool hook_program_fit(const char *option, const char *path, const struct run_use
     if (stat(path, &st) < 0)
         return problem_fact(err, "could not find the %s \"%s\": %s", option, path, strerror(errno));
     if (!S_ISREG(st.st_mode) || !(st.st_mode & (S_IXUSR | S_IXGRP | S_IXOTH))) {
-        problem_fact(err, "the %s \"%s\" is not a program", option, path);
-        return problem_hint(err, "Name an executable file; arguments are not taken, a script may add them.");
+        problem_fact(err, "the %s \"%s\" is not an executable file", option, path);
+        return problem_hint(err, "Specify an executable file without arguments. To pass arguments, use a "
+                                 "wrapper script.");
     }
     bool trusted = st.st_uid == 0 || st.st_uid == geteuid() || (u->drop && u->uid && st.st_uid == u->uid);
     if (trusted && !(st.st_mode & (S_IWGRP | S_IWOTH)))
         return true;
-    problem_fact(err, "the %s \"%s\" could be changed by others", option, path);
-    problem_detail(err, "It belongs to uid %u and has mode %04o.", (unsigned)st.st_uid,
+    problem_fact(err, "the %s \"%s\" can be modified by other users", option, path);
+    problem_detail(err, "It is owned by uid %u and has mode %04o.", (unsigned)st.st_uid,
                    (unsigned)st.st_mode & 07777);
     return problem_hint(err, "chown root %s; chmod go-w %s", path, path);
 }
@@ -76,7 +77,7 @@ void hook_program_tell(const struct run_output *o)
         line += n + (line[n] == '\n');
     }
     if (*line || o->lost)
-        log_event(LOG_LEVEL_INFO, "hook_output", "and %zu bytes more", strlen(line) + o->lost);
+        log_event(LOG_LEVEL_INFO, "hook_output", "and %zu more bytes", strlen(line) + o->lost);
 }
 
 json_t *hook_program_event(const struct folder *f, const char *event, uint64_t term)

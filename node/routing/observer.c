@@ -102,11 +102,11 @@ static void confirm(struct observer *o, const struct hand_member *m, uint64_t te
                      : -1;
     o->confirmed = term;
     if (ms < 0)
-        log_event(LOG_LEVEL_INFO, "write_confirmed", "%s writes in term %llu", m->name,
+        log_event(LOG_LEVEL_INFO, "write_confirmed", "%s accepts writes in term %llu", m->name,
                   (unsigned long long)term);
     else
         log_event(LOG_LEVEL_INFO, "write_confirmed",
-                  "%s writes in term %llu, %lld ms after the last answer before", m->name,
+                  "%s accepts writes in term %llu, %lld ms after the last successful probe", m->name,
                   (unsigned long long)term, (long long)ms);
     o->setup.confirmed(o->setup.post_arg, term, ms < 0 ? EVIDENCE_NEVER : (uint32_t)ms);
 }
@@ -145,7 +145,7 @@ static void ask(struct observer *o, int i, const struct routing *route)
         set_doubted(o, a == PG_OBSERVER_SILENT);
     if (!primary) { /* the session is kept: a login costs both ends far more than a question */
         if (a == PG_OBSERVER_PRIMARY && route->primary != MEMBER_NONE)
-            log_event(LOG_LEVEL_WARNING, "second_primary", "%s answers as a primary too", m->name);
+            log_event(LOG_LEVEL_WARNING, "second_primary", "%s also reports that it is a primary", m->name);
     } else if (counts(o, m, a, route->term)) {
         pthread_mutex_lock(&o->lock);
         o->answered = asked;
@@ -237,7 +237,8 @@ void observer_route(struct observer *o, const struct routing *route)
     if (!stale && o->pooler)
         route_pgbouncer_route(o->pooler, route);
     if (stale)
-        log_event(LOG_LEVEL_WARNING, "route_stale", "term %llu is not routed to: term %llu was before",
+        log_event(LOG_LEVEL_WARNING, "route_stale",
+                  "ignoring the route of term %llu, because term %llu is already known",
                   (unsigned long long)route->term, (unsigned long long)o->route.term);
     eventfd_write(o->wake, 1);
 }

@@ -65,11 +65,11 @@ static PGconn *dial(const struct pg_pooler *p, struct problem *err)
     PGconn *c = pg_link_open(keys, values, soon(), why, sizeof why);
     if (c)
         return c;
-    problem_fact(err, "PgBouncer's console does not answer");
+    problem_fact(err, "could not connect to PgBouncer's admin console");
     problem_detail(err, "%s", why);
     problem_hint(err,
-                 "route_pgbouncer needs dbname=pgbouncer and a user of its admin_users, whose password is in "
-                 "pg_pass_file.");
+                 "route_pgbouncer requires dbname=pgbouncer and a user listed in admin_users, with a "
+                 "password in pg_pass_file.");
     return NULL;
 }
 
@@ -137,7 +137,7 @@ static PGresult *ask(struct pg_pooler *p, const char *command, struct problem *e
             pg_pooler_hang_up(p);
         close_console(p);
         if (fresh) {
-            problem_fact(err, "PgBouncer did not answer to %s", command);
+            problem_fact(err, "PgBouncer did not respond to %s", command);
             return NULL;
         }
     }
@@ -230,7 +230,7 @@ static enum pg_pooler_pausing pause_one(struct pg_pooler *p, const char *name, s
         PQclear(r);
         close_console(p);
         if (fresh) {
-            problem_fact(err, "PgBouncer did not answer to %s", text);
+            problem_fact(err, "PgBouncer did not respond to %s", text);
             return POOLER_UNREACHED;
         }
     }
@@ -367,11 +367,11 @@ static bool entry_follows(const PGresult *r, const char *entry, const char *file
     while (row < PQntuples(r) && strcmp(field(r, row, "name"), entry) != 0)
         row++;
     if (row == PQntuples(r))
-        return problem_detail(err, "It has no database \"%s\".", entry);
+        return problem_detail(err, "PgBouncer has no database \"%s\".", entry);
     const char *host = field(r, row, "host"), *port = field(r, row, "port");
     snprintf(line, sizeof line, "\n%s = host=%s port=%s ", entry, host, port);
     return strstr(file, line) != NULL ||
-           problem_detail(err, "\"%s\" leads to %s, port %s.", entry, host, port);
+           problem_detail(err, "Database \"%s\" points to %s, port %s.", entry, host, port);
 }
 
 bool pg_pooler_follows(struct pg_pooler *p, const char *file, struct problem *err)
@@ -381,9 +381,9 @@ bool pg_pooler_follows(struct pg_pooler *p, const char *file, struct problem *er
     PGresult *r = show(p, "SHOW DATABASES", err);
     if (!r)
         return false;
-    problem_fact(err, "PgBouncer's databases do not lead where the routes' file says");
-    problem_hint(err, "PgBouncer stops reading at a line that it does not know; its log names the line. Let "
-                      "%%include be the first one of pgbouncer.ini.");
+    problem_fact(err, "PgBouncer's databases do not match route_pgbouncer_file");
+    problem_hint(err, "PgBouncer stops reading its configuration at the first invalid line, which its log "
+                      "shows. Make %%include the first line of pgbouncer.ini.");
     bool good = !d->all || entry_follows(r, POOLER_LAST, file, err);
     for (int i = 0; good && i < d->n; i++) {
         snprintf(readers, sizeof readers, "%s" POOLER_READERS, d->entries[i].name);

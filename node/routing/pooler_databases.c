@@ -40,13 +40,13 @@ static bool is_setting(const char *text, size_t n)
 
 static bool refuse_setting(const char *text, size_t n, struct problem *err)
 {
-    problem_fact(err, "route_pgbouncer_databases: \"%.*s\" is not a setting of a database", (int)n, text);
+    problem_fact(err, "route_pgbouncer_databases: invalid database setting \"%.*s\"", (int)n, text);
     if (is_word(text, n, "password"))
-        return problem_hint(err, "PgBouncer takes it from its auth_file.");
+        return problem_hint(err, "PgBouncer reads the password from its auth_file.");
     if (is_word(text, n, "host") || is_word(text, n, "port"))
-        return problem_hint(err, "pgmesh writes host and port.");
-    return problem_hint(err, "Write NAME KEY=VALUE, with a key of PgBouncer's [databases], such as: "
-                             "orders pool_size=50. Names are separated by commas.");
+        return problem_hint(err, "pgmesh sets host and port itself.");
+    return problem_hint(err, "Use NAME KEY=VALUE, with a key of PgBouncer's [databases] section, such as: "
+                             "orders pool_size=50. Separate names with commas.");
 }
 
 static const char *skip_blanks(const char *at)
@@ -80,7 +80,7 @@ static const char *read_settings(struct pooler_entry *e, const char *at, struct 
         }
         if (!(end = skip_value(at + n + 1))) {
             problem_fact(err, "route_pgbouncer_databases: \"%.*s\" has no value", (int)n, at);
-            problem_hint(err, "Write KEY=VALUE without blanks around =, or KEY='VALUE'.");
+            problem_hint(err, "Use KEY=VALUE without spaces around =, or KEY='VALUE'.");
             return NULL;
         }
         at = skip_blanks(end);
@@ -101,10 +101,10 @@ static size_t read_name(const char **name, const char *at, const char **after)
 
 static bool refuse_name(const char *at, struct problem *err)
 {
-    problem_fact(err, "route_pgbouncer_databases cannot name \"%.100s\"", at);
+    problem_fact(err, "route_pgbouncer_databases: invalid database name \"%.100s\"", at);
     return problem_hint(err,
-                        "PgBouncer's [databases] take names of letters, digits, _, - and . of at most %zu "
-                        "characters, separated by commas. Write * for databases of any name.",
+                        "Use a comma-separated list of names, each with at most %zu letters, digits, _, - "
+                        "and . characters. Use * to match any database.",
                         POOLER_NAME_SIZE - sizeof POOLER_READERS);
 }
 

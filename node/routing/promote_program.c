@@ -35,10 +35,10 @@ bool promote_program_check(const struct config *c, struct problem *err)
     if (!c->promote_program[0])
         return true;
     if (c->promote_program_timeout_ms >= c->core.promote_timeout_ms) {
-        problem_fact(err, "promote_program_timeout is not shorter than promote_timeout");
+        problem_fact(err, "promote_program_timeout must be shorter than promote_timeout");
         return problem_hint(
-            err,
-            "The second counts from the vote until PostgreSQL takes writes, and the program is a part of that.");
+            err, "promote_timeout covers the time from the election until PostgreSQL accepts writes, which "
+                 "includes the program.");
     }
     return hook_program_user(c, &u, err) && hook_program_fit("promote_program", c->promote_program, &u, err);
 }
@@ -76,7 +76,7 @@ static void describe_refusal(const struct run *r, char why[static WHY_SIZE])
     size_t begin = end;
     while (begin > 0 && r->output.at[begin - 1] != '\n')
         begin--;
-    int n = r->timed_out ? snprintf(why, WHY_SIZE, "no answer in %lld ms", (long long)r->took_ms)
+    int n = r->timed_out ? snprintf(why, WHY_SIZE, "timed out after %lld ms", (long long)r->took_ms)
                          : snprintf(why, WHY_SIZE, "exit status %d", r->status);
     if (end > begin)
         snprintf(why + n, WHY_SIZE - (size_t)n, ": %.*s", (int)(end - begin), r->output.at + begin);
@@ -106,11 +106,11 @@ static bool run_once(struct promote_program *p, char why[static WHY_SIZE])
     bool allowed = json && hook_program_run(&r, &p->user);
     free(json);
     if (allowed)
-        log_event(LOG_LEVEL_INFO, "promote_program", "the promotion is allowed, after %lld ms",
+        log_event(LOG_LEVEL_INFO, "promote_program", "promote_program allowed the promotion after %lld ms",
                   (long long)r.took_ms);
     else if (r.stopped)
         log_event(LOG_LEVEL_WARNING, "promote_program",
-                  "killed after %lld ms: the promotion is not wanted any more", (long long)r.took_ms);
+                  "killed promote_program after %lld ms: the promotion was cancelled", (long long)r.took_ms);
     else
         describe_refusal(&r, why);
     hook_program_tell(&r.output);

@@ -68,7 +68,7 @@ bool route_file_update(struct route_file_state *s, const struct config *c, const
     }
     *s = (struct route_file_state){.written = r->term};
     const struct hand_member *m = hand_member_find(members, n, r->primary);
-    log_event(LOG_LEVEL_INFO, "route", "applications go to %s, %s:%u, in term %llu", m->name, m->app.host,
-              m->app.port, (unsigned long long)r->term);
+    log_event(LOG_LEVEL_INFO, "route", "routing applications to %s, %s:%u, in term %llu", m->name,
+              m->app.host, m->app.port, (unsigned long long)r->term);
     return true;
 }

@@ -189,7 +189,7 @@ bool route_hook_busy(struct route_hook *h)
 /* Under the lock: an event that is not run. */
 static void drop(struct route_hook *h, enum route_hook_event e, const char *why)
 {
-    log_event(LOG_LEVEL_WARNING, "hook_failed", "%s: dropped, the %u. so far: %s", event_name(e),
+    log_event(LOG_LEVEL_WARNING, "hook_failed", "%s: hook skipped (%u so far): %s", event_name(e),
               ++h->dropped, why);
 }
 
@@ -205,7 +205,8 @@ static int gate_place(struct route_hook *h)
         if (!over && (h->n < QUEUE_MAX || i < h->n - 1))
             continue;
         drop(h, h->queue[i].event,
-             over ? "it was over before its turn came" : "PostgreSQL waits for another");
+             over ? "the event became obsolete while it was queued"
+                  : "PostgreSQL is waiting for another hook");
         free(h->queue[i].json);
         remove_at(h, i--);
     }
@@ -219,7 +220,7 @@ static void enqueue(struct route_hook *h, enum route_hook_event e, json_t *json)
     int at = gating(e) ? gate_place(h) : h->n;
     if (!line || h->n == QUEUE_MAX || h->closing) {
         free(line);
-        drop(h, e, h->closing ? "the agent ends" : "too many wait");
+        drop(h, e, h->closing ? "the agent is stopping" : "too many events are queued");
         return;
     }
     memmove(&h->queue[at + 1], &h->queue[at], (size_t)(h->n++ - at) * sizeof h->queue[0]);

@@ -176,7 +176,7 @@ static bool hold(struct route_pgbouncer *p, const struct routing *r)
         return true;
     p->pause = HELD;
     log_event(LOG_LEVEL_INFO, "pooler_paused",
-              "clients wait in PgBouncer, %lld ms after the word of a switchover", (long long)held_ms(p));
+              "paused PgBouncer %lld ms after the switchover was announced", (long long)held_ms(p));
     tell(p, POOLER_HELD);
     return true;
 }
@@ -189,7 +189,7 @@ static bool release(struct route_pgbouncer *p, const char *reason)
         return complain(p, &why);
     if (marker(p, path))
         unlink(path);
-    log_event(LOG_LEVEL_INFO, "pooler_resumed", "clients go on after %lld ms: %s", (long long)held_ms(p),
+    log_event(LOG_LEVEL_INFO, "pooler_resumed", "resumed PgBouncer after %lld ms: %s", (long long)held_ms(p),
               reason);
     p->held.n = 0;
     p->pause = FREE;
@@ -209,7 +209,8 @@ static void kill_clients(struct route_pgbouncer *p, int left, const char *server
     p->hold_ms = HOLD_MS;
     if (pg_pooler_kill(&p->pooler, &p->held, &why))
         log_event(LOG_LEVEL_WARNING, "pooler_killed",
-                  "%d clients hung on %s: all of their databases' were disconnected", left, server);
+                  "%d clients were stuck on %s: disconnected all clients of the affected databases", left,
+                  server);
     else
         complain(p, &why);
 }
@@ -226,7 +227,7 @@ static void free_hanging(struct route_pgbouncer *p, const struct routing *r)
             return;
         poll(NULL, 0, GRACE_STEP_MS);
     }
-    kill_clients(p, left, "a former primary");
+    kill_clients(p, left, "the previous primary");
     release(p, "they connect to the new primary");
 }
 
@@ -292,7 +293,7 @@ static bool reload(struct route_pgbouncer *p, struct problem *why)
     if (!whole && !p->warned) {
         problem_hint(
             &refused,
-            "The routes are in force all the same. Mend pgbouncer.ini: PgBouncer's log names the line.");
+            "The routes are still in effect. Fix pgbouncer.ini; PgBouncer's log shows the invalid line.");
         log_problem(LOG_LEVEL_WARNING, "pooler_failed", &refused);
     }
     p->warned = !whole;
@@ -315,7 +316,7 @@ static bool lead(struct route_pgbouncer *p, const struct routing *r)
     p->failures = 0;
     if (!other)
         return true;
-    log_event(LOG_LEVEL_INFO, "pooler_routed", "PgBouncer's databases lead to %s, term %" PRIu64,
+    log_event(LOG_LEVEL_INFO, "pooler_routed", "PgBouncer's databases point to %s, term %" PRIu64,
               hand_member_find(p->setup.members, members_now(p), r->primary)->name, r->term);
     if (p->pause != FREE)
         return r->successor != MEMBER_NONE || release(p, "the new primary is ready");
@@ -359,14 +360,14 @@ static bool step(struct route_pgbouncer *p, const struct routing *r)
     bool known = r->primary != MEMBER_NONE && r->term >= p->term;
     if (p->pause != FREE && held_ms(p) > p->hold_ms) {
         p->given_up = true;
-        release(p, known ? "the switchover takes too long" : "no primary is known, and it took too long");
+        release(p, known ? "the switchover is taking too long" : "timed out waiting for a primary");
     }
     if (!known)
         return p->pause == FREE;
     if ((r->term > p->term || !p->loaded) && !reroute(p, r))
         return false;
     if (p->pause != FREE && r->successor == MEMBER_NONE)
-        return release(p, "no switchover is under way");
+        return release(p, "no switchover is in progress");
     if (r->successor != MEMBER_NONE)
         return p->given_up || (p->pause == HELD && !p->databases.all) || hold(p, r);
     p->given_up = false;
@@ -411,7 +412,7 @@ static void *run(void *arg)
             eventfd_read(p->wake, &count);
     }
     if (p->pause != FREE)
-        release(p, "the agent ends");
+        release(p, "the agent is stopping");
     pg_pooler_hang_up(&p->pooler);
     return NULL;
 }
@@ -424,7 +425,7 @@ static void recall(struct route_pgbouncer *p)
     free(text);
     if (!read_marker(p))
         return;
-    log_event(LOG_LEVEL_WARNING, "pooler_paused", "PgBouncer was left paused by an agent that ended");
+    log_event(LOG_LEVEL_WARNING, "pooler_paused", "PgBouncer was left paused by a previous agent process");
     p->pause = PAUSING;
     p->paused_at = clock_now();
     p->hold_ms = HOLD_MS;
@@ -436,7 +437,7 @@ bool route_pgbouncer_check(const struct config *c, struct problem *err)
     if (!c->route_pgbouncer[0])
         return true;
     if (!c->route_pgbouncer_file[0] || !c->route_pgbouncer_databases[0]) {
-        problem_fact(err, "route_pgbouncer alone routes nothing");
+        problem_fact(err, "route_pgbouncer has no effect by itself");
         return problem_hint(err, "Set route_pgbouncer_file and route_pgbouncer_databases as well.");
     }
     return pooler_databases_read(&databases, c->route_pgbouncer_databases, err);

@@ -40,7 +40,7 @@ kernel() {
         say "fetching $package $version"
         mkdir -p "$out/cache"
         (cd "$out/cache" && apt-get -qq -o APT::Sandbox::User=root download "$package") ||
-            fail 'the kernel could not be fetched' "apt-get download $package failed." 'Check that the sources of apt are reachable.'
+            fail 'could not download the kernel' "apt-get download $package failed." 'Check that the sources of apt are reachable.'
     fi
     if [ ! -e "$out/kernel/$version" ]; then
         rm -rf "$out/kernel"
@@ -64,7 +64,7 @@ install_modules() {
     local module path
     for module in "${modules[@]}"; do
         path=$(modprobe -d "$out/kernel" -S "$release" --show-depends "$module" 2>/dev/null | sed -n 's/^insmod \([^ ]*\).*/\1/p')
-        [ -n "$path" ] || fail "the kernel has no module $module" "modprobe --show-depends $module names nothing." 'Is this kernel another one?'
+        [ -n "$path" ] || fail "the kernel has no module $module" "modprobe --show-depends $module names nothing." 'Check that this is the expected kernel.'
         printf '%s\n' "$path"
     done | sort -u >"$out/modules"
     while read -r path; do install -D -m 644 "$path" "$root/${path#"$out/kernel/"}"; done <"$out/modules"
@@ -126,7 +126,7 @@ make_iso() {
     xorriso -as mkisofs -quiet -r -o "$out/pgmesh-witness.iso" -b boot/bios.img -no-emul-boot -boot-load-size 4 -boot-info-table --grub2-boot-info \
         --grub2-mbr /usr/lib/grub/i386-pc/boot_hybrid.img --protective-msdos-label --efi-boot boot/efi.img -efi-boot-part --efi-boot-image "$tree" \
         -- -volid PGMESHWITNESS -volume_date all_file_dates "=$SOURCE_DATE_EPOCH" -volume_date uuid "${id//-/}" >"$out/xorriso.log" 2>&1 ||
-        { tail -n 5 "$out/xorriso.log" >&2; fail 'the image could not be made' 'xorriso failed, see above.' 'packaging/install-deps.sh appliance'; }
+        { tail -n 5 "$out/xorriso.log" >&2; fail 'could not create the image' 'xorriso failed, see above.' 'packaging/install-deps.sh appliance'; }
 }
 
 # ---- OCI image layout (image-spec 1.0): one layer with the witness and its libraries -----------------------------------
@@ -170,7 +170,7 @@ make_oci() {
 }
 
 kernel
-say 'gathering the system'
+say 'assembling the system'
 make_root
 say 'packing it'
 make_initrd

@@ -45,7 +45,7 @@ mmdebstrap --format=tar --variant=minbase \
     --customize-hook='rm -f "$1"/etc/hostname "$1"/etc/resolv.conf "$1"/etc/ssl/private/* "$1"/etc/ssl/certs/ssl-cert-snakeoil.pem "$1"/var/cache/ldconfig/aux-cache "$1"/etc/apt/sources.list.d/*' \
     --customize-hook='printf "deb http://deb.debian.org/debian%s main\n" " bookworm" "-security bookworm-security" >"$1/etc/apt/sources.list"' \
     bookworm "$out/root.tar.new" "${sources[@]}" "deb [trusted=yes] copy:$repository ./" >"$out/build.log" 2>&1 ||
-    { tail -n 10 "$out/build.log" >&2; rm -f "$out/root.tar.new"; fail "Debian's packages could not be put together" 'mmdebstrap failed, see above.' "Check that apt's sources are reachable."; }
+    { tail -n 10 "$out/build.log" >&2; rm -f "$out/root.tar.new"; fail "could not build the root file system from Debian's packages" 'mmdebstrap failed, see above.' "Check that apt's sources are reachable."; }
 mv "$out/root.tar.new" "$out/root.tar"
 cp "$here/Containerfile" "$here/compose.yaml" "$out/"
 printf 'root.tar %d MiB. Next: podman build -t pgmesh %s\n' $(($(stat -c %s "$out/root.tar") >> 20)) "${out#"$PWD/"}"

@@ -163,7 +163,7 @@ exit 0
 if [ $1 -ge 2 ] && [ -d /run/systemd/system ]; then
     systemctl --system daemon-reload || :
     systemctl reload 'pgmesh-node@*.service' || \
-        echo 'pgmesh-node: a member could not take the new version over; see "journalctl -u pgmesh-node@*"' >&2
+        echo 'pgmesh-node: a member could not switch to the new version; see "journalctl -u pgmesh-node@*"' >&2
     systemctl try-restart 'pgmesh-observer@*.service' || :
 fi
 

@@ -13,7 +13,7 @@ expect 'one in UTF-16' 0 'pg.pass" is in UTF-16' config check orders/db1/node.co
 run doctor --config orders/db1/node.conf --output json
 holds 'doctor says so, too' '[.checks[] | select(.fact | test("pg.pass. is in UTF-16"))] | length == 1 and .[0].level == "warning"'
 sed '2s/$/ /' pass.kept >orders/db1/pg.pass
-expect 'a blank behind a password' 0 'pg.pass:2: the line ends with a blank' config check orders/db1/node.conf
+expect 'a blank behind a password' 0 'pg.pass:2: the line ends with a space' config check orders/db1/node.conf
 sed '2s/$/\\ /' pass.kept >orders/db1/pg.pass
 expect 'one that is meant' 0 '' config check orders/db1/node.conf
 verdict 'is nothing to speak of' [ -z "$err" ]
@@ -25,21 +25,21 @@ slip() { # what, piece of the complaint, sed script for db1/node.conf
 }
 slip 'an unknown option' 'changed.conf:' 's/^#lease = .*/leese = 600ms/'
 verdict 'with a guess' grep -q 'lease' <<<"$err"
-slip "PostgreSQL's parameters have a prefix" 'write "pg.wal_level"' '$a wal_level = logical'
-slip 'or are options of ours' 'here it is "pg_port"' '$a port = 5433'
+slip "PostgreSQL's parameters have a prefix" 'Write it as "pg.wal_level"' '$a wal_level = logical'
+slip 'or are options of ours' 'Use the option "pg_port"' '$a port = 5433'
 slip 'whatever their prefix' 'Set "pg_listen" instead' '$a pg.listen_addresses = *'
 slip 'one that is set twice' '"pg.work_mem" is set twice' '$a pg.work_mem = 4MB\npg.work_mem = 8MB'
 slip 'a wrong type' 'changed.conf:' 's/^#pg_port = .*/pg_port = many/'
 slip 'out of range' 'changed.conf:' 's/^#priority = .*/priority = 5000/'
 slip 'no such member' 'db9' 's/^member = .*/member = db9/'
 slip 'a lease that the record forbids' 'longer than the cluster allows' 's/^#lease = .*/lease = 20s/'
-slip 'a parameter of PostgreSQL that pgmesh owns' 'pgmesh owns it' '$a pg.fsync = off'
+slip 'a parameter of PostgreSQL that pgmesh owns' 'it is managed by pgmesh' '$a pg.fsync = off'
 slip 'wal_level = minimal' 'cannot be "minimal"' '$a pg.wal_level = minimal'
 slip 'db_user_namespace = on' 'cannot be on' '$a pg.db_user_namespace = on'
 expect 'show' 0 '' config show orders/db1/node.conf
 expect 'show: --config names a file as well' 0 '' config show --config orders/db1/node.conf
-expect "show: no other option's value is taken for it" 2 'no file is named' config show --control nobody.sock
-expect "a member's folder" 1 'Name its file: orders/db1/node.conf' config check orders/db1
+expect "show: no other option's value is taken for it" 2 'no file was specified' config show --control nobody.sock
+expect "a member's folder" 1 'Specify the file: orders/db1/node.conf' config check orders/db1
 expect 'no such file' 1 'nothing.conf' config check orders/nothing.conf
 
 # a file of secrets, named by mistake: nothing of it is told
@@ -48,7 +48,7 @@ tells_nothing() { # file, arguments
     ! grep -oE '[0-9a-f]{32,}' "$1" | cut -c1-8 | grep -qFf - <<<"$out$err"
 }
 for file in orders/root.key orders/db1/member.key orders/db1/pg.pass; do
-    expect "$file is no configuration" 1 ':1: not an option' config check "$file"
+    expect "$file is no configuration" 1 ':1: syntax error' config check "$file"
     verdict "$file: nothing of it is told" tells_nothing "$file" config check "$file"
     verdict "$file: nor by the commands that ask a member" tells_nothing "$file" status --config "$file"
 done
@@ -70,17 +70,17 @@ explains() { # what, exit code, piece, line for a good node.conf
     expect "$1" "$2" "$3" config check other/db1/node.conf
     rm -r other
 }
-explains 'wal_keep_segments has another name' 1 'it is wal_keep_size' 'pg.wal_keep_segments = 32'
-explains 'pgaf.* does nothing' 0 'does nothing' 'pg.pgaf.failover_timeout = 5'
+explains 'wal_keep_segments has another name' 1 'it with wal_keep_size' 'pg.wal_keep_segments = 32'
+explains 'pgaf.* does nothing' 0 'accepts and ignores' 'pg.pgaf.failover_timeout = 5'
 explains "Patroni's ttl is the lease" 1 'It is a setting of Patroni' 'ttl = 30'
-explains 'what pgmesh writes itself' 1 'pgmesh owns it' "pg.primary_conninfo = 'host=db1'"
+explains 'what pgmesh writes itself' 1 'it is managed by pgmesh' "pg.primary_conninfo = 'host=db1'"
 printf 'standby_mode = on\nprimary_conninfo = '\''host=db1'\''\ntrigger_file = '\''/tmp/t'\''\n' >recovery.conf
-expect 'a recovery.conf' 1 'refuses to start beside a recovery.conf' config check recovery.conf
+expect 'a recovery.conf' 1 'does not start if recovery.conf' config check recovery.conf
 verdict 'line by line' grep -q 'recovery.conf:3: "trigger_file"' <<<"$err"
 printf 'shared_buffers = 1GB\n#wal_keep_segments = 3\nwal_keep_segments = 3\n' >postgresql.conf
 expect 'a postgresql.conf' 1 'postgresql.conf:3: "wal_keep_segments"' config check postgresql.conf
 printf 'bootstrap:\n  dcs:\n    ttl: 30\n    maximum_lag_on_failover: 1048576\n' >patroni.yml
-expect 'a patroni.yml as JSON' 1 'lag alone deposes nobody' config check patroni.yml --output json
+expect 'a patroni.yml as JSON' 1 'lag alone disqualifies no standby' config check patroni.yml --output json
 holds 'with lines' '(.ok | not) and ([.files[0].notices[].name] == ["ttl", "maximum_lag_on_failover"]) and .files[0].notices[0].line == 3'
 printf 'shared_buffers = 1GB\n' >postgresql.conf
 expect 'nothing to object to' 0 '' config check postgresql.conf
@@ -100,10 +100,10 @@ line() { # line of a postgresql.conf, exit code, piece of what is said
     echo "$1" >postgresql.conf
     expect "$1" "$2" "$3" config check postgresql.conf
 }
-line 'wal_level = minimal' 1 'postgresql.conf:1: no standby could follow with wal_level = minimal'
+line 'wal_level = minimal' 1 'postgresql.conf:1: wal_level = minimal does not support standbys'
 line "wal_level = 'logical'" 0 ''
-line 'max_wal_senders = 0' 1 'max_wal_senders is 0, and 2 databases need 3'
-line 'max_replication_slots 1' 1 'max_replication_slots is 1, and 2 databases need 2'
+line 'max_wal_senders = 0' 1 'max_wal_senders is 0, but 2 database servers need 3'
+line 'max_replication_slots 1' 1 'max_replication_slots is 1, but 2 database servers need 2'
 line 'max_wal_senders = 10' 0 ''
 line 'db_user_namespace = yes' 1 "pgmesh's roles could not log in"
 printf 'wal_level = minimal\nwal_level = replica\n' >postgresql.conf
@@ -127,7 +127,7 @@ rm conf.d/pg_hba.conf
 { cat orders/db2/node.conf; echo 'pg_conf_file = postgresql.conf'; } >orders/db2/with.conf
 echo 'max_wal_senders = 1' >orders/db2/postgresql.conf
 chmod 600 orders/db2/member.key
-expect "another host's postgresql.conf is read, too" 1 'postgresql.conf:1: max_wal_senders is 1, and 2 databases need 3' config check orders/db2/with.conf
+expect "another host's postgresql.conf is read, too" 1 'postgresql.conf:1: max_wal_senders is 1, but 2 database servers need 3' config check orders/db2/with.conf
 echo 'pg.max_wal_senders = 5' >>orders/db2/with.conf
 expect 'and node.conf counts more' 0 '' config check orders/db2/with.conf
 rm orders/db2/with.conf orders/db2/postgresql.conf
@@ -153,7 +153,7 @@ if compgen -G '/usr/lib/postgresql/*/bin/postgres' >/dev/null; then
         local status=0
         { cat good.conf; printf 'virtual_address = fd00::100\npg_listen = %s\n' "$1"; } >orders/db2/node.conf
         "$build/pgmesh-node" --check --config orders/db2/node.conf >said.txt 2>&1 || status=$?
-        [ "$status" = "$2" ] && { [ "$status" = 0 ] || grep -q 'PostgreSQL does not listen at fd00::100' said.txt; }
+        [ "$status" = "$2" ] && { [ "$status" = 0 ] || grep -q 'PostgreSQL does not listen on fd00::100' said.txt; }
     }
     verdict 'a virtual address needs a server that listens at all addresses' listens_at "'127.0.0.1, ::'" 0
     verdict 'not at one that is written with ::' listens_at "'127.0.0.1, fd00::5'" 78
@@ -171,12 +171,12 @@ sed -i 's/^#lease = .*/lease = 1500ms/' orders/db1/node.conf
 echo 'pg.work_mem = 64MB' >>orders/db1/node.conf
 expect 'config show' 0 '' config show orders/db1/node.conf --output json
 holds 'what is set and what is a default' '[.options[] | {(.name): [.value, .set]}] | add | .lease == ["1500ms", true] and .fence == ["100ms", false] and .["pg.work_mem"] == ["64MB", true] and (.cluster_file[0] | endswith("orders/db1/cluster")) and .cluster_file[1] == false'
-expect 'config show of nothing' 2 'no file is named' config show
+expect 'config show of nothing' 2 'no file was specified' config show
 expect 'config show of a broken file' 1 'unknown option' config show recovery.conf
 
 # what a # cuts
 "$pgmesh" init --open-root-key --cluster orders --out hashed --member "db1,database,fra,$net.1:7400" >/dev/null 2>&1
 echo 'wal_dir = /tmp#2/wal' >>hashed/db1/node.conf
-expect 'a path that a # cuts' 0 '"wal_dir" is read as "/tmp": a # begins a comment' config check hashed/db1/node.conf
+expect 'a path that a # cuts' 0 '"wal_dir" is read as "/tmp": a # starts a comment' config check hashed/db1/node.conf
 mkdir -p conf.d && echo 'listen_addresses = *' >conf.d/10-ours.conf
 expect "a file that postgresql.conf includes" 0 '' config check conf.d/10-ours.conf

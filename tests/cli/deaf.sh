@@ -10,4 +10,4 @@ print("full", flush=True)
 signal.pause()' >deaf.log 2>&1 &
 started+=($!)
 verdict 'the queue is full' await grep -q full deaf.log
-expect 'status of a member that takes no question' 3 'It is there, and takes no question' status --control "$PWD/deaf.sock"
+expect 'status of a member that takes no question' 3 'The member is not accepting connections' status --control "$PWD/deaf.sock"

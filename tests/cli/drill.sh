@@ -35,7 +35,7 @@ while True:
     client.close()
 EOF
 jq '.planned = {id: 7, state: "goes"}' "$here/recorded/healthy.json" >busy.json
-expect 'drill: not while databases are restarted' 1 'a planned order is under way' drill --config orders/operator/pgmesh.conf --from busy.json
+expect 'drill: not while databases are restarted' 1 'a scheduled operation is in progress' drill --config orders/operator/pgmesh.conf --from busy.json
 start member python3 member.py "$here/recorded/healthy.json"
 verdict 'the member listens' await test -S member.sock
 expect 'drill: the way back is tried again when the member gives no answer' 0 '' drill --even-degraded --config orders/operator/pgmesh.conf --control member.sock --output json

@@ -17,13 +17,13 @@ done
 for word in 'start systemctl' 'stop systemctl' 'logs journalctl' 'list "status"' 'topology "links"' 'edit-config "set' 'patronictl help'; do
     expect "what people type first: ${word% *}" 2 "${word#* }" "${word% *}"
 done
-for word in 'patroni pgmesh status' 'Patroni docs/start/migrate.md' 'pg_auto_failover pgmesh where' 'etcd witnesses vote' 'pgbouncer docs/guides/applications.md' \
+for word in 'patroni pgmesh status' 'Patroni docs/start/migrate.md' 'pg_auto_failover pgmesh where' 'etcd external consensus store' 'pgbouncer docs/guides/applications.md' \
     'backup docs/guides/backup.md' 'list pgmesh status' 'switchover pgmesh switchover'; do
     expect "help ${word%% *}" 0 '' help "${word%% *}"
     verdict 'leads on' grep -qF "${word#* }" <<<"$out"
 done
 expect 'help of nothing that is known' 2 'unknown command "nonsense"' help nonsense
-expect 'such a word as a command' 2 'witnesses vote' etcd
+expect 'such a word as a command' 2 'witnesses in other sites' etcd
 named() { # pages that a program names are there, where this is a tree of the sources
     [ ! -d "$here/../../docs" ] || grep -aoE 'docs/[a-z/-]+\.md' "$pgmesh" | sort -u | (cd "$here/../.." && xargs ls) >/dev/null
 }
@@ -31,19 +31,19 @@ verdict 'the pages that are named exist' named
 expect 'an unknown command' 2 'Perhaps "status" was meant' stauts
 expect 'an unknown option' 2 'unknown option "--frobnicate"' status --frobnicate
 expect 'one dash' 2 'two dashes' status -frobnicate
-expect 'the dash that word processors make of two' 2 '"xml" is no form of output' status –output xml
-expect 'a value that is missing' 2 'lacks its value' status --config
-expect 'a form of output that is none' 2 '"xml" is no form of output' status --output xml
+expect 'the dash that word processors make of two' 2 'invalid output format "xml"' status –output xml
+expect 'a value that is missing' 2 'requires a value' status --config
+expect 'a form of output that is none' 2 'invalid output format "xml"' status --output xml
 expect 'a word too many' 2 'unexpected word "db1"' status db1
 expect 'a durability that is none' 2 'is no durability' durability safe
 expect 'a vote neither on nor off' 2 'neither on nor off' member vote db1 perhaps
 expect 'a member and nothing to do' 2 'is not understood' member db1
-expect 'no member to ask for a target' 3 'which member to ask' switchover
+expect 'no member to ask for a target' 3 'which member to connect to' switchover
 expect 'data loss needs the name and the term' 2 'must be typed' failover --to db2 --allow-data-loss
 expect 'no term at all' 2 '"x" is no term' why x
 expect 'config sample' 0 '' config sample
 verdict 'the sample names every option once' [ -z "$(grep -oE '^#?[a-z_]+ = ' <<<"$out" | tr -d '#' | sort | uniq -d)" ]
-expect 'config of nothing' 2 'check, show or sample?' config
+expect 'config of nothing' 2 'a subcommand is required' config
 
 for width in 40 60 80; do
     longest=$(COLUMNS=$width "$pgmesh" init --help | grep -v '^    ' | wc -L)
@@ -51,13 +51,13 @@ for width in 40 60 80; do
 done
 verdict 'no colour into a pipe' [ -z "$("$pgmesh" --help | grep -l $'\033')" ]
 
-expect 'no configuration' 3 'cannot find out which member to ask' status --config nothing.conf
+expect 'no configuration' 3 'could not determine which member to connect to' status --config nothing.conf
 echo 'contorl = x' >bad.conf
 expect 'a configuration with a slip' 2 'Perhaps "control" was meant' status --config bad.conf
 echo 'control = nobody.sock' >gone.conf
 expect 'nobody there' 3 'no member answers at "nobody.sock"' status --config gone.conf
 expect 'the environment names a configuration' 3 'no member answers' status --config gone.conf
-PGMESH_CONFIG=gone.conf expect 'PGMESH_CONFIG' 3 'told by gone.conf' status
+PGMESH_CONFIG=gone.conf expect 'PGMESH_CONFIG' 3 'socket taken from gone.conf' status
 expect 'a socket by hand' 3 'no member answers at "other.sock"' status --control other.sock
 expect 'complaints as JSON' 3 'no member answers' status --control other.sock --output json
 holds 'with code and hint' '.error.code == "no_contact" and (.error.hint | length > 0)'

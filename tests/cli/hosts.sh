@@ -1,13 +1,13 @@
 # shellcheck shell=bash disable=SC2154
 # Application hosts: the line of a site, printed, changed and ended; what "join" makes of it, and what it refuses.
 expect 'hosts: an unknown word' 2 'this is not understood' hosts keys
-expect 'hosts: an unknown state' 2 'no state of a host' hosts --state dead
-expect 'hosts: no number' 2 'is no number' hosts --after x
-expect 'hosts: options of others' 2 'do not belong together' hosts --new
-expect 'key: no site' 2 '--site is wanted' hosts key
-expect 'key: no name' 2 'no name of a site' hosts key --site 'Fra 1'
-expect 'join: not such a line' 1 'not a line by which application hosts join' hosts join pgmesh-join-1-abc --out app
-expect 'join: of a later version' 1 'later version' hosts join pgmh2-abcdef --out app
+expect 'hosts: an unknown state' 2 'invalid host state' hosts --state dead
+expect 'hosts: no number' 2 'invalid number' hosts --after x
+expect 'hosts: options of others' 2 'cannot be used together' hosts --new
+expect 'key: no site' 2 '--site is required' hosts key
+expect 'key: no name' 2 'invalid site name' hosts key --site 'Fra 1'
+expect 'join: not such a line' 1 'invalid join token for an application host' hosts join pgmesh-join-1-abc --out app
+expect 'join: of a later version' 1 'newer version' hosts join pgmh2-abcdef --out app
 
 expect 'status: on an application host' 0 '' status --from "$here/recorded/host.json"
 verdict 'it tells how applications there do' grep -q 'applications here are connected to the primary' <<<"$out"
@@ -24,7 +24,7 @@ verdict 'it says how to get another one' grep -q 'REFUSED.*pgmesh hosts key --si
 expect 'doctor: where relays refuse the key' 1 '' doctor --from refused.json
 jq '.members[].ready = false' "$here/recorded/host.json" >host.json
 expect 'status: where no relay says that the primary serves' 4 '' status --from host.json
-verdict 'it says so' grep -q 'no relay says that it serves' <<<"$out"
+verdict 'it says so' grep -q 'no relay reports that it accepts writes' <<<"$out"
 expect 'where: on an application host' 0 '' where --from "$here/recorded/host.json" --format host
 verdict 'it is the address for applications' [ "$out" = 10.0.0.2 ]
 
@@ -42,9 +42,9 @@ expect 'key: no relay yet' 1 'has no relay' hosts key --site fra "${admin[@]}"
 out=$(ask "{\"command\":\"relay\",\"listen\":\"$net.2:7410\",\"key\":\"$key\"}")
 holds 'relay: not while a member may not know of them' '.error | test("db1 may not know application hosts")'
 out=$(ask "{\"command\":\"relay\",\"listen\":\"relay.example:7410\",\"key\":\"$key\"}")
-holds 'relay: no name' '.error | test("not where a relay can be reached")'
+holds 'relay: no name' '.error | test("invalid relay address")'
 out=$(ask "{\"command\":\"relay\",\"listen\":\"0.0.0.0:7410\",\"key\":\"$key\"}")
-holds 'relay: no address that reaches nobody' '.error | test("leads to nobody")'
+holds 'relay: no address that reaches nobody' '.error | test("is a wildcard address")'
 
 # db1 is never started here. So the first line is written by hand, as the witness would sign it; then everybody is taken to know.
 run status "${socket[@]}" --output json
@@ -74,11 +74,11 @@ ask "{\"command\":\"relay\",\"listen\":\"$net.2:7410\",\"key\":\"$key\"}" >/dev/
 verdict 'told again, it is no news' [ "$(grep -c 'relay 2 ' orders/wit1/state/roster)" = 1 ]
 verdict 'and its line is still the first' grep -q '^1 [0-9a-f]* relay 2 ' orders/wit1/state/roster
 expect 'key: a site that may be misspelled' 1 'no member of the cluster is in site paris' hosts key --site paris "${admin[@]}"
-expect 'key: nothing to end there' 1 'no key that could be ended' hosts key --site paris --revoke-former "${admin[@]}"
+expect 'key: nothing to end there' 1 'no key to revoke' hosts key --site paris --revoke-former "${admin[@]}"
 verdict 'neither takes room' [ "$(grep -c ' door ' orders/wit1/state/roster)" = 1 ]
 expect 'key: a site of hosts alone' 0 '' hosts key --site paris --new "${admin[@]}"
 for site in s{3..8}; do run hosts key --site "$site" --new "${admin[@]}"; done
-expect 'key: of a ninth site' 1 'there is room for no other site' hosts key --site s9 --new "${admin[@]}"
+expect 'key: of a ninth site' 1 'sites already have keys' hosts key --site s9 --new "${admin[@]}"
 expect 'key: takes an admin' 5 '' hosts key --site fra "${socket[@]}"
 
 # An application host: a folder alone, since no service may be installed here.
@@ -95,10 +95,10 @@ expect 'join: the whole command was copied' 0 '' hosts join "$first" --out app -
 expect 'join: another option' 0 '' hosts join "$line" --out app --set hook=/usr/bin/false
 verdict 'takes the place of the former one' [ "$(grep -c hook app/host.conf)" = 1 ]
 expect 'join: an unknown option' 1 'unknown option "hoook"' hosts join "$line" --out app --set hoook=/usr/bin/false
-expect 'join: a cut line' 1 'the line is cut' hosts join "${line:0:100}" --out other
-expect 'join: a changed line' 1 'was changed on its way' hosts join "${line:0:100}xx${line:102}" --out other
+expect 'join: a cut line' 1 'the join token is truncated' hosts join "${line:0:100}" --out other
+expect 'join: a changed line' 1 'join token is corrupted' hosts join "${line:0:100}xx${line:102}" --out other
 verdict 'makes nothing' [ ! -e other ]
-expect 'join: not over something else' 1 'not the folder of an application host' hosts join "$line" --out orders
+expect 'join: not over something else' 1 'not the directory of an application host' hosts join "$line" --out orders
 printf '%s\n' "$line" >line
 "$pgmesh" hosts join - --out piped <line >/dev/null
 verdict 'join: from the standard input' cmp -s piped/door.key app/door.key
@@ -137,7 +137,7 @@ expect 'key: the former one is ended' 0 '' hosts key --site fra --revoke-former 
 verdict 'everywhere' await doors 2 ''
 expect 'key: a stolen one is ended by one command' 0 '' hosts key --site fra --new --revoke-former "${admin[@]}"
 verdict 'at once' await doors 3 ''
-expect 'hosts: no relay here' 3 'no relay for application hosts answers here' hosts "${socket[@]}"
+expect 'hosts: no relay here' 3 'could not reach a relay for application hosts on this host' hosts "${socket[@]}"
 
 # The relay's sums are seen by every member.
 sites='[{"site":"fra","up":3412,"connected":3398,"stalled":9,"connecting":5,"poolers":0,"holding":0}]'
@@ -155,10 +155,10 @@ expect 'the root key changes' 0 '' root rotate --root-key orders/root.key --new 
 checked() { "$hosts" --check "$@" >checked.txt 2>&1; }
 refused() { ! checked "${@:2}" && grep -q "$1" checked.txt; }
 verdict 'a relay: its files are good' checked --relay --config orders/wit1/node.conf
-verdict 'one member of a cluster is enough' refused 'another member of cluster "orders" is served already' \
+verdict 'one member of a cluster is enough' refused 'this relay already serves another member of cluster "orders"' \
     --relay --config orders/wit1/node.conf --config orders/wit2/node.conf
 verdict 'a host: its files are good' checked --config app/host.conf
-verdict 'one folder of a cluster is enough' refused 'cluster "orders" is followed already' --config app/host.conf --config piped/host.conf
+verdict 'one folder of a cluster is enough' refused 'cluster "orders" is already configured' --config app/host.conf --config piped/host.conf
 
 # A real relay beside the first witness, and a real host that follows by its line.
 echo 'relay_hosts = 16' >>orders/wit1/node.conf
@@ -180,12 +180,12 @@ named() { "$pgmesh" hosts "${socket[@]}" --site fra --output json | jq -e '(.hos
 verdict 'the relay names it' await named
 second() { ! timeout 10 "$hosts" "${@:2}" >second.txt 2>&1 && grep -q "$1" second.txt; } # complaint, arguments
 verdict 'a second relay is refused' second 'could not listen' --relay --config orders/wit1/node.conf
-verdict 'a second process for one folder, too' second 'is followed already, by another process' --config host/host.conf
+verdict 'a second process for one folder, too' second 'another process is already following' --config host/host.conf
 verdict 'and both that run still answer' eval 'named >/dev/null && follows >/dev/null'
 run hosts "${socket[@]}" --site fra
 verdict 'for people, too' grep -qE '^ *HOST +SITE +PRIMARY' <<<"$out"
 run hosts "${socket[@]}" --state stalled
-verdict 'none is stalled' grep -q 'serves no hosts in state stalled' <<<"$out"
+verdict 'none is stalled' grep -q 'has no hosts in state stalled' <<<"$out"
 counted() { told_json status --control orders/wit2/state/control.sock | jq -e '.hosts == [{"site": "fra", "up": 1, "connected": 0, "stalled": 0, "connecting": 0, "poolers": 0, "holding": 0}]'; }
 verdict 'it is counted' await counted
 
@@ -227,7 +227,7 @@ for damaged in cluster roster; do
 done
 verdict 'and named again' await named
 kill -STOP "$relay"
-verdict 'a relay that hangs is left' await grep -q "relay_lost.*$net.2:7410 is given up: it is silent" host.log
+verdict 'a relay that hangs is left' await grep -q "relay_lost.*$net.2:7410: it stopped responding" host.log
 kill -CONT "$relay"
 kill "$relay"
 wait "$relay"

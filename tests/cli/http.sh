@@ -8,10 +8,10 @@ complains() { # what, piece of the complaint, exit code, arguments...
     "$http" "${@:4}" >said.txt 2>&1 || code=$?
     if [ "$code" = "$3" ] && grep -q -- "$2" said.txt; then ok "$1"; else not_ok "$1" "exit code $code: $(tr '\n' ' ' <said.txt)"; fi
 }
-complains 'no configuration' 'no --config' 2
-complains 'an unknown option' 'wrong arguments' 2 --frobnicate
+complains 'no configuration' '--config is required' 2
+complains 'an unknown option' 'invalid arguments' 2 --frobnicate
 complains 'a configuration that is not there' 'nothing.conf' 78 --config nothing.conf
-complains 'a token for nobody' 'is no NAME:ROLE' 78 --make-token alice
+complains 'a token for nobody' 'invalid NAME:ROLE' 78 --make-token alice
 complains 'the configuration as init made it' 'can be served' 0 --config "$conf" --check
 token() { "$http" --make-token "$1" >made.txt && sed -n 2p made.txt | tr -d ' '; }
 viewer=$(token vera:viewer) && sed -n '4s/ *//p' made.txt >tokens
@@ -24,9 +24,9 @@ complains 'tokens that others can read' 'tokens' 78 --config "$conf" --check
 chmod 600 tokens
 complains 'keys and tokens' 'can be served' 0 --config "$conf" --check
 sed "s,^http_operator_key.*,http_operator_key = $PWD/orders/wit2/member.key," "$conf" >orders/wit1/foreign.conf
-complains "a key that is no operator's" 'the key of no operator' 78 --config orders/wit1/foreign.conf
+complains "a key that is no operator's" 'does not belong to an operator' 78 --config orders/wit1/foreign.conf
 sed 's,^http_listen.*,http_tls_cert = tokens,' "$conf" >orders/wit1/half.conf
-complains 'half of TLS' 'only one is set' 78 --config orders/wit1/half.conf
+complains 'half of TLS' 'only one of' 78 --config orders/wit1/half.conf
 
 status_of() { curl -s -m 10 -o answer.json -w '%{http_code}' "$@"; }
 is() { # what, status, curl's arguments...
@@ -104,7 +104,7 @@ verdict 'nobody else is asked' [ "$(curl -s "$url/clusters" | jq -c '[.clusters,
 sed '/^http_/d' orders/wit2/node.conf >orders/wit2/other.conf
 printf '%s\n' "http_listen = $net.3:8008" "control_socket = $PWD/nobody.sock" "http_clusters = $PWD/beside" >>orders/wit2/other.conf
 sed 's,/beside$,/wrong,' orders/wit2/other.conf >orders/wit2/wrong.conf
-complains 'a file of clusters that names no address' 'wrong:1: not a pgmesh-http' 78 --config orders/wit2/wrong.conf --check
+complains 'a file of clusters that names no address' 'wrong:1: invalid pgmesh-http entry' 78 --config orders/wit2/wrong.conf --check
 start other "$http" --config orders/wit2/other.conf
 asked() { curl -s "http://$net.3:8008/clusters" | jq -e --arg url "$url" '.own.from == $url and .own.overview.member == "wit1" and .own.age_ms >= 0'; }
 verdict 'while its own member is off another one is asked' await asked
@@ -174,7 +174,7 @@ is 'data loss needs name and term' 400 -d '{"candidate":"db1","allow_data_loss":
 is 'an unknown target' 400 -d '{"candidate":"db9"}' -H "$(bearer "$admin")" "$url/failover"
 is 'a witness is no target' 400 -d '{"candidate":"wit2"}' -H "$(bearer "$admin")" "$url/failover"
 is 'a target that is not heard: told at once' 409 -d '{"candidate":"db1"}' -H "$(bearer "$admin")" "$url/failover"
-verdict 'and since when' says '.error.message == "cannot fail over to db1: the target is not reachable" and .error.detail == "wit1 never heard it since its own start."'
+verdict 'and since when' says '.error.message == "cannot fail over to db1: the target is not reachable" and .error.detail == "wit1 has not reached it since starting."'
 is 'the order reaches the members' 503 -d '{"reason":"test"}' -H "$(bearer "$operator")" "$url/pause"
 verdict 'and their answer comes back' says '.error.code == "no_primary" and (.error.message | test("cannot pause"))'
 long="Umzug der Server nach Köln, angekündigt am 3. und 10., Ansprechpartnerin ist Frau Müller, Rückfragen bis 14:00 Uhr"
@@ -182,7 +182,7 @@ is 'a reason that an order has no room for' 503 -d "{\"reason\":\"$long\"}" -H "
 verdict 'is in the log whole' grep -qF "pause; $long" http.log
 verdict 'it is logged with name and place' grep -q 'http-order .*otto (operator) from 127\..*: pause' http.log
 verdict 'and its end' grep -q 'http-order-done .*otto (operator).*refused' http.log
-verdict 'what was refused is logged' grep -q 'http-refused .*vera is viewer only' http.log
+verdict 'what was refused is logged' grep -q 'http-refused .*vera has only the role viewer' http.log
 verdict 'no token is in the log' [ "$(grep -c "$operator\|$viewer\|$admin" http.log)" = 0 ]
 verdict 'no secret is in an answer' [ "$(for p in /status /cluster /metrics /events /patroni; do curl -s "$url$p"; done | grep -c "$(cat orders/operator/operator.key)\|$operator")" = 0 ]
 
@@ -331,10 +331,10 @@ certify double /CN=carl/CN=viola people clientAuth
 printf 'carl:operator:cert\nviola:viewer:cert\n' >>tokens
 sed '/^http_tls/d' orders/wit2/node.conf >orders/wit2/plain.conf
 echo "http_client_ca = $PWD/people.crt" >>orders/wit2/plain.conf
-complains 'client certificates without TLS' 'there is no TLS' 78 --config orders/wit2/plain.conf --check
+complains 'client certificates without TLS' 'requires TLS' 78 --config orders/wit2/plain.conf --check
 sed "s,^http_tls_cert.*,&\nhttp_client_ca = $PWD/tls.key," orders/wit2/node.conf >orders/wit2/noca.conf
 chmod 600 tls.key
-complains 'authorities that are none' 'no certificate of an authority' 78 --config orders/wit2/noca.conf --check
+complains 'authorities that are none' 'does not contain a CA certificate' 78 --config orders/wit2/noca.conf --check
 chmod 644 tls.key
 echo "http_client_ca = $PWD/people.crt" >>orders/wit2/node.conf
 complains 'a TLS key that others can read' 'tls.key' 78 --config orders/wit2/node.conf --check
@@ -342,7 +342,7 @@ chmod 600 tls.key
 openssl ecparam -genkey -name prime256v1 -noout -out other.key 2>/dev/null
 chmod 600 other.key
 sed "s,^http_tls_key.*,http_tls_key = $PWD/other.key," orders/wit2/node.conf >orders/wit2/pair.conf
-complains 'a certificate with the key of another one' 'TLS cannot be served' 78 --config orders/wit2/pair.conf --check
+complains 'a certificate with the key of another one' 'could not set up TLS' 78 --config orders/wit2/pair.conf --check
 sed 's,^http_listen.*,http_listen = 203.0.113.9:8443,' orders/wit2/node.conf >orders/wit2/away.conf
 complains 'an address of another host' '203.0.113.9 is not an address of this host' 78 --config orders/wit2/away.conf --check
 start https "$http" --config orders/wit2/node.conf
@@ -369,9 +369,9 @@ by() { # what, status, whose certificate, curl's arguments...
 by 'a certificate of one who is listed' 200 viola "$url/status"
 by 'and orders as its role may: not' 403 viola -d '{}' "$url/pause"
 by 'an order by certificate reaches the members' 503 carl -d '{"reason":"test"}' "$url/pause"
-by 'an operator is no admin' 403 carl -d '{}' "$url/failover/trigger"
+by 'an operator is not an admin' 403 carl -d '{}' "$url/failover/trigger"
 by 'a certificate of one who is not listed' 401 nobody -d '{}' "$url/pause"
-verdict 'and it is said why' says '.error.message | test("no line for")'
+verdict 'and it is said why' says '.error.message | test("not listed in http_tokens")'
 by "another authority's certificate" 401 forged -d '{}' "$url/pause"
 by 'health is open to it all the same' 200 forged "$url/liveness"
 by 'a certificate of a server' 401 server -d '{}' "$url/pause"
@@ -383,4 +383,4 @@ by 'a wrong token is not made good by one' 401 carl -H "$(bearer nonsense-that-i
 by 'an order that a page made a browser give' 403 carl -H 'Origin: https://elsewhere.example' -d '{}' "$url/pause"
 logged() { jq -es --arg a "$1" --arg m "$2" 'any(."event.action" == $a and (.message | test($m)) and ."@timestamp")' https.log >/dev/null; }
 verdict 'the order is logged with name, role and time' logged http-order '^carl [(]operator, by certificate[)] from 127[.].*: pause'
-verdict 'and what was refused' logged http-refused '^POST /pause from 127[.].*: no authority of http_client_ca'
+verdict 'and what was refused' logged http-refused '^POST /pause from 127[.].*: the certificate is not signed by a CA in http_client_ca'

@@ -16,7 +16,7 @@ state/db#1.sock
 state/a,b.sock
 "state/a b.sock"
 LINES
-verdict 'one that there is not is refused' grep -q 'no option "leese"' <<<"$("$witness" --config orders/wit1/node.conf --show leese 2>&1)"
+verdict 'one that there is not is refused' grep -q '"leese" is not an option' <<<"$("$witness" --config orders/wit1/node.conf --show leese 2>&1)"
 if [ "$(id -u)" = 0 ]; then
     chmod 755 . # for user pgmesh, where the packages are installed
     mkdir -p etc var
@@ -27,7 +27,7 @@ if [ "$(id -u)" = 0 ]; then
         echo 'control_socket = state/ask.sock' >>orders/db1/node.conf
         printf '%s\n' /srv/archive /tmp/archive /home/backup/wal '/srv/a b' >orders/db1/writable
         text=$(member add orders/db1 2>&1)
-        verdict 'an image is made without systemd, too' grep -qE '^Start it|cannot be used' <<<"$text"
+        verdict 'an image is made without systemd, too' grep -qE '^Start it|directory is invalid' <<<"$text"
         [ ! -d etc/db1 ] || verdict 'the service waits for the data volume' grep -q '^RequiresMountsFor=/' units/*/mounts.conf
         [ ! -d etc/db1 ] || verdict 'the service lets PostgreSQL write where it did' [ "$(grep '=' units/*/folders.conf | tr '\n' ' ')" = \
             'ReadWritePaths=-/srv/archive BindPaths=-/tmp/archive ProtectHome=read-only ReadWritePaths=-/home/backup/wal ' ]

@@ -34,22 +34,22 @@ verdict 'nothing open is left' [ -z "$(ls -d /dev/shm/pgmesh-invite-* /tmp/pgmes
 verdict 'what waits is a secret, and closed' [ "$(stat -c %a orders/wit1/state/invite.*)" = 600 ]
 run member invite --list "${conf[@]}"
 verdict 'the list shows it' grep -q 'wit3  *waiting' <<<"$out"
-expect 'the same name again' 1 'there is a member named' member invite "$(spec wit3 4)" "${root[@]}" "${operator[@]}"
+expect 'the same name again' 1 'already exists' member invite "$(spec wit3 4)" "${root[@]}" "${operator[@]}"
 
-expect 'join: no such address' 2 'no address to ask at' join --from "$net.2:8008" --token-file token3
-expect 'join: --start without --from' 2 '--from is wanted' join --start
+expect 'join: no such address' 2 'invalid URL' join --from "$net.2:8008" --token-file token3
+expect 'join: --start without --from' 2 '--from is required' join --start
 if [ "$(id -u)" = 0 ]; then
     PATH=/usr/bin:/bin expect 'join: nothing to start it with, and the token is still good' 1 'pgmesh-member is not installed' join --from "$url" --token-file token3 --start
 fi
-expect 'join: --from and --key' 2 'takes none of --key' join --from "$url" --key k --request r
-expect 'join: a token without --from' 2 'from is wanted' join --token-file token3
+expect 'join: --from and --key' 2 'cannot be used with --key' join --from "$url" --key k --request r
+expect 'join: a token without --from' 2 '--from is required' join --token-file token3
 cp token3 seen && chmod 644 seen
-expect 'join: a token that others can read' 5 'can be read by others' join --from "$url" --token-file seen
+expect 'join: a token that others can read' 5 'is readable by other users' join --from "$url" --token-file seen
 sed 's/-1-./-1-z/' token3 >slip && chmod 600 slip
-expect 'join: a slip in the token' 5 'has a slip in it' join --from "$url" --token-file slip
+expect 'join: a slip in the token' 5 'incomplete or mistyped' join --from "$url" --token-file slip
 verdict 'it is not repeated' not grep -qF "$(cut -c20-60 token3)" err.txt
-expect "join: a chat's quotes around the word" 5 'has a slip in it' join '“pgmesh-join-1-54f7@127.0.0.1:7400”'
-expect 'join: nobody there' 3 'nothing answers at' join --from "http://$net.9:8008" --token-file token3 --timeout 0.5
+expect "join: a chat's quotes around the word" 5 'incomplete or mistyped' join '“pgmesh-join-1-54f7@127.0.0.1:7400”'
+expect 'join: nobody there' 3 'could not connect to' join --from "http://$net.9:8008" --token-file token3 --timeout 0.5
 verdict 'with what curl says' grep -q 'DETAIL:.*curl' err.txt
 mkdir full && touch full/x
 expect 'join: a folder that is full' 1 'exists and is not empty' join --from "$url" --token-file token3 --out full
@@ -67,14 +67,14 @@ start wit3 "$witness" --config wit3/node.conf
 verdict 'it is heard' await hears 3
 
 # Another one comes with the same token: told, counted, and told to those who look after it.
-expect 'the token again' 1 'the token was used already' join --from "$url" --token-file token3 --out thief
-verdict 'with advice' grep -q 'HINT:.*somebody else has had it' <(tr '\n' ' ' <err.txt)
+expect 'the token again' 1 'the token has already been used' join --from "$url" --token-file token3 --out thief
+verdict 'with advice' grep -q 'HINT:.*may have been stolen' <(tr '\n' ' ' <err.txt)
 verdict 'and nothing is made' [ ! -e thief ]
 count() { curl -s "$url/metrics" | sed -n "s/^pgmesh_http_joins_total{.*result=\"$1\"} //p"; }
 verdict 'it is counted' [ "$(count given) $(count used)" = '1 1' ]
 told() { curl -s "$url/events" | jq -e --arg n "$1" --arg t "$2" 'any(.events[]; .name == $n and (.text | test($t)))'; }
-verdict 'the journal has who came' await told invite-taken "wit3 was fetched by its token, from 127[.]"
-verdict 'and who came again' await told invite-reused '127[.].* came with the token of wit3'
+verdict 'the journal has who came' await told invite-taken "wit3 was fetched with its token, from 127[.]"
+verdict 'and who came again' await told invite-reused '127[.].* presented the token of wit3'
 verdict 'the log warns' grep -q 'invite-reused' wit1.log
 expect 'the list' 0 '' member invite --list "${conf[@]}" --output json
 holds 'has it too' '.invitations[0] | .state == "taken" and .reused == 1 and (.from | test("^127"))'
@@ -108,7 +108,7 @@ wait "${started[0]}" 2>/dev/null
 lies=$(grep -l '"wit4"' orders/wit1/state/invite.*)
 sed -i 's/"closed":"..../"closed":"AAAA/' "$lies"
 start wit1 "$witness" --config orders/wit1/node.conf
-expect 'what comes is not what was closed' 7 'not closed by this token' join --from "$url" --token-file token4
+expect 'what comes is not what was closed' 7 'not decrypt the member bundle with this token' join --from "$url" --token-file token4
 verdict 'nothing is made of it' [ ! -e wit4 ]
 verdict 'nor left beside' [ -z "$(ls -d wit4* 2>/dev/null)" ]
 
@@ -117,13 +117,13 @@ expect 'a third one is invited' 0 '' member invite "$(spec wit5 6)" "${root[@]}"
 token=$(sed -n 's/^ *\(pgmesh-join-1-[0-9a-f]*\)$/\1/p' <<<"$out")
 verdict 'the token is shown' [ "${#token}" = 102 ]
 expect 'withdrawing takes the root key' 2 'the root key is not named' member invite --withdraw wit5 "${operator[@]}"
-expect 'nobody of that name' 6 'no token of "wit9" waits' member invite --withdraw wit9 "${root[@]}" "${operator[@]}"
+expect 'nobody of that name' 6 'no open invitation for "wit9"' member invite --withdraw wit9 "${root[@]}" "${operator[@]}"
 expect 'withdrawn' 0 '' member invite --withdraw wit5 "${root[@]}" "${operator[@]}"
 printf '%s\n' "$token" >token5 && chmod 600 token5
-expect 'it is good for nothing' 1 'the invitation was taken back' join --from "$url" --token-file token5
+expect 'it is good for nothing' 1 'the invitation was withdrawn' join --from "$url" --token-file token5
 expect 'a revoked one' 0 '' member invite "$(spec wit6 7)" "${root[@]}" --token-file token6 "${operator[@]}"
 expect 'is revoked' 0 '' member remove wit6 "${root[@]}" "${operator[@]}"
-expect 'and its token with it' 1 'the invitation was taken back' join --from "$url" --token-file token6
+expect 'and its token with it' 1 'the invitation was withdrawn' join --from "$url" --token-file token6
 unasked() { setsid -w "$pgmesh" join --from "$url" >out.txt 2>err.txt </dev/null; }
 unasked
 code=$?

@@ -12,20 +12,20 @@ cp good open
 chmod 600 good bad short
 chmod 644 open
 root=(--root-key orders/root.key)
-expect 'a short passphrase' 1 'is one line of 8 to 255 characters' root passphrase "${root[@]}" --new-passphrase-file short
-expect 'a passphrase that others can read' 1 'can be read by' root passphrase "${root[@]}" --new-passphrase-file open
+expect 'a short passphrase' 1 'must be one line of 8 to 255 characters' root passphrase "${root[@]}" --new-passphrase-file short
+expect 'a passphrase that others can read' 1 'is readable by' root passphrase "${root[@]}" --new-passphrase-file open
 expect 'no root key is named' 2 'not named' root passphrase
 expect 'the root key gets a passphrase' 0 '' root passphrase "${root[@]}" --new-passphrase-file good
 verdict 'its file stays a secret' [ "$(stat -c %a orders/root.key)" = 600 ]
 verdict 'the key is not in it' not grep -qE '^[0-9a-f]{64}$' orders/root.key
-expect 'another passphrase' 5 'does not open' root passphrase "${root[@]}" --passphrase-file bad --no-passphrase
+expect 'another passphrase' 5 'could not decrypt' root passphrase "${root[@]}" --passphrase-file bad --no-passphrase
 chmod 644 orders/root.key
-expect 'a root key that others can read' 5 'can be read by' root passphrase "${root[@]}" --passphrase-file good --no-passphrase
+expect 'a root key that others can read' 5 'is readable by' root passphrase "${root[@]}" --passphrase-file good --no-passphrase
 chmod 600 orders/root.key
 root+=(--passphrase-file good)
 
 # A host makes its own key; what travels is public.
-expect 'join: neither request nor folder' 2 'one of --request and --folder' join --key new.key
+expect 'join: neither request nor folder' 2 'either --request or --folder' join --key new.key
 expect 'join: a key and a request' 0 '' join --key new.key --request new.request
 verdict 'the key is a secret' [ "$(stat -c %a new.key)" = 600 ]
 verdict 'it is not in the request' not grep -qF "$(cat new.key)" new.request
@@ -33,7 +33,7 @@ expect 'join: a key is not overwritten' 1 'could not create' join --key new.key 
 sed 's/^join - 0/join - 1/; t; s/^join - ./join - 0/' new.request >bent.request
 spec="wit3,witness,fra,$net.4:7400"
 expect 'add: a bent request' 1 '' member add "$spec" --sign bent.request "${root[@]}" --out wit3 "${operator[@]}"
-expect 'add: a wrong passphrase' 5 'does not open' member add "$spec" --sign new.request --root-key orders/root.key --passphrase-file bad --out wit3 "${operator[@]}"
+expect 'add: a wrong passphrase' 5 'could not decrypt' member add "$spec" --sign new.request --root-key orders/root.key --passphrase-file bad --out wit3 "${operator[@]}"
 verdict 'nothing was made' [ ! -e wit3 ]
 expect 'add: days' 2 '--days' member add "$spec" --sign new.request "${root[@]}" --days never --out wit3 "${operator[@]}"
 fold -w 76 new.request | sed 's/$/ \r/' >mailed.request
@@ -51,22 +51,22 @@ verdict 'it is heard' await hears 3
 expect 'the end of its certificate is told' 0 '' members "${conf[@]}"
 verdict 'with a warning' grep -q 'valid for another 1[0-9] days: RENEW' <<<"$out"
 run doctor "${conf[@]}" --output json
-holds 'doctor warns' '[.checks[] | select(.fact | test("certificate of wit3 ends in 1[0-9] days"))] | length == 1 and .[0].level == "warning"'
+holds 'doctor warns' '[.checks[] | select(.fact | test("certificate of wit3 expires in 1[0-9] days"))] | length == 1 and .[0].level == "warning"'
 expect 'renew' 0 '' member renew wit3 "${root[@]}" --days 900 "${operator[@]}"
 run members "${conf[@]}" --output json
 holds 'it is renewed' '[.members[] | select(.name == "wit3")][0].valid_until > "2028"'
 
 # Rotation of a member's key begins at the member.
-expect 'rotate: another member is asked' 1 'the member that was asked is "wit1"' member rotate wit2 "${root[@]}" "${operator[@]}" --control orders/wit1/state/control.sock
+expect 'rotate: another member is asked' 1 'the member queried is "wit1"' member rotate wit2 "${root[@]}" "${operator[@]}" --control orders/wit1/state/control.sock
 expect 'rotate: a request' 0 '' member rotate wit1 --request wit1.request "${conf[@]}"
 verdict 'the new key waits in the state folder' [ "$(stat -c %a orders/wit1/state/member.key.next)" = 600 ]
 verdict 'and is not in the request' not grep -qF "$(cat orders/wit1/state/member.key.next)" wit1.request
-expect "rotate: another's request" 1 'is a request of "wit1"' member rotate wit2 --sign wit1.request "${root[@]}" "${operator[@]}"
+expect "rotate: another's request" 1 'is from "wit1"' member rotate wit2 --sign wit1.request "${root[@]}" "${operator[@]}"
 expect 'rotate: not a request' 1 'is not a request' member rotate wit1 --sign good "${root[@]}" "${operator[@]}"
 
 # The root key, without a quorum and with wit2 away.
 kill -TERM "${started[1]}"
-expect 'root: nowhere to write' 2 'no file for the new key' root rotate "${root[@]}" "${operator[@]}"
+expect 'root: nowhere to write' 2 'no file was specified for the new key' root rotate "${root[@]}" "${operator[@]}"
 expect 'root: a file that is there' 1 'exists' root rotate "${root[@]}" --new good --no-passphrase "${operator[@]}"
 expect 'root: rotated' 0 '' root rotate "${root[@]}" --new root2.key --new-passphrase-file good "${operator[@]}"
 expect 'the former one signs nothing' 5 'a former root key' member renew wit1 "${root[@]}" "${operator[@]}"

@@ -46,7 +46,7 @@ verdict 'and are named' has 'pg_tls_ca = pg_tls_ca.crt' db20
 verdict 'so are the names in certificates' has 'pg_tls_names = %m.example.org' db20
 verdict "another host's certificate is not named" not grep -qE '^pg[.]ssl_(cert|key)_file' db20/node.conf
 verdict 'and it and its key stay there' test ! -e db20/server.crt -a ! -e db20/server.key
-verdict 'what the new host needs is told' grep -q 'db20 has no certificate yet' <<<"$err"
+verdict 'what the new host needs is told' grep -q 'db20 has no TLS certificate yet' <<<"$err"
 # What a database was adopted with is in files beside its node.conf, and in its data directory.
 cp -r etc/db1 etc/old
 mkdir data
@@ -73,9 +73,9 @@ sed -i 's/in-data.key/server.key/' etc/old/node.conf
 run "${add[@]/etc\/db1/etc\/old}" "db10,database,fra,$net.15:7400,data=/srv/db10" --sign db10.request --out db10
 verdict 'a folder for a key made elsewhere has them, too' [ -s db10/pg_hba.conf -a -s db10/server.crt ]
 verdict 'but no secret' [ ! -e db10/server.key ]
-verdict 'which is told' grep -q 'the folder of db10 has no server.key' <<<"$err"
+verdict 'which is told' grep -q 'the directory of db10 does not include server.key' <<<"$err"
 verdict 'whatever runs there is not adopted' not grep -q '^bootstrap' db9/node.conf
-expect 'the same directory on the same host is refused' 1 'would use one data directory' "${add[@]}" "db4,database,fra,$net.1:7401,pg_port=5433" --out db4
+expect 'the same directory on the same host is refused' 1 'would use the same data directory' "${add[@]}" "db4,database,fra,$net.1:7401,pg_port=5433" --out db4
 expect 'an observer' 0 '' "${add[@]}" "app1,observer,fra,$net.9:7400" --out app1
 verdict 'gets its own password alone' [ "$(cut -d: -f4 app1/pg.pass)" = pgmesh_observer ]
 verdict 'what is next is a command of the packages' grep -qx '    pgmesh-member add app1 --start' <<<"$out"
@@ -97,11 +97,11 @@ if [ "$(id -u)" = 0 ]; then # whoever took the file from its service would break
     chown -R nobody: etc/wit1/state etc/wit1/member.key
     verdict 'it has a roster by now' [ -s etc/wit1/state/roster ]
     "$http" --config etc/wit1/node.conf --check >roster.txt 2>&1
-    verdict 'pgmesh-http, begun as root, reads that of the service' not grep -q 'belongs to another user' roster.txt
+    verdict 'pgmesh-http, begun as root, reads that of the service' not grep -q 'is owned by another user' roster.txt
     verdict 'no hint to take a file from its service' grep -q 'runuser -u nobody' hint.txt
 fi
 rm etc/db1/node.conf
 run "${add[@]}" "db5,database,fra,$net.10:7400" --out db5
 verdict "without settings the directory has the cluster's name" has "$data" db5
 expect 'no such folder' 1 'could not open "nowhere/pg.pass"' "${add[@]/etc\/db1/nowhere}" "db6,database,fra,$net.11:7400" --out db6
-expect 'none named' 1 'needs the passwords of the mesh' member add --root-key orders/root.key "${operator[@]}" "db6,database,fra,$net.11:7400" --out db6
+expect 'none named' 1 'needs the passwords of pgmesh'\''s roles' member add --root-key orders/root.key "${operator[@]}" "db6,database,fra,$net.11:7400" --out db6

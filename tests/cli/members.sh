@@ -13,8 +13,8 @@ state_is() { # mode, level, piece of the fact
     run doctor "${conf[@]}" --output json
     holds "doctor: state folder with mode $1" "[.checks[] | select(.area == \"files\" and (.fact | test(\"state folder\")))] | length == 1 and .[0].level == \"$2\" and (.[0].fact | test(\"$3\"))"
 }
-state_is 700 good 'alone$'
-state_is 755 good 'alone to change'
+state_is 700 good 'is protected$'
+state_is 755 good 'is protected against changes'
 state_is 775 bad 'changed by others'
 chmod 700 orders/wit1/state
 expect 'status: no primary serves' 4 '' status "${conf[@]}"
@@ -39,24 +39,24 @@ expect 'why 1 as a report' 0 '' why 1 --report "${conf[@]}"
 verdict 'the root stands for it there, too' grep -q "^| Proof | signed by the cluster's root key |" <<<"$out"
 expect 'why 1 as JSON' 0 '' why 1 "${conf[@]}" --output json
 holds 'it is valid' '.valid and .kind == "first" and .term == 1 and .primary == "db1"'
-expect 'why of a term to come' 1 'does not hold that term' why 9 "${conf[@]}"
+expect 'why of a term to come' 1 'does not contain that term' why 9 "${conf[@]}"
 expect 'history' 0 '' history "${conf[@]}" --output json
 holds 'begins with the first term' '.history[0].term == 1'
 
 expect 'pause needs a primary' 4 'cannot pause' pause "${operator[@]}"
-expect 'a command needs a key' 5 "no operator's key" pause "${conf[@]}"
+expect 'a command needs a key' 5 "no operator key" pause "${conf[@]}"
 expect 'an unknown target' 6 'has no member "db9"' switchover --to db9 "${operator[@]}"
 expect 'an ambiguous name' 6 'it could be wit1 or wit2' readmit wit "${operator[@]}"
 expect 'a voter that votes is not admitted again' 1 'it votes' readmit wit1 "${operator[@]}"
-expect 'a witness is no target' 6 '"wit1" is no database' switchover --to wit1 "${operator[@]}"
+expect 'a witness is no target' 6 '"wit1" is not a database server' switchover --to wit1 "${operator[@]}"
 expect 'another cluster is not meant' 7 'this is cluster orders, not shop' failover --to db1 --allow-data-loss --cluster shop --term 1 "${operator[@]}"
 expect 'another term is not meant' 8 'the term is 1, not 7' failover --to db1 --allow-data-loss --cluster orders --term 7 "${operator[@]}"
 
 printf 'control = %s\nkey = %s\ncluster_file = %s\n' "$PWD/orders/wit1/state/control.sock" "$PWD/other/operator/operator.key" "$PWD/other/cluster" >foreign.conf
 sed -i "s,^cluster_file.*,cluster_file = $PWD/other/operator/cluster," foreign.conf
-expect "a namesake's key" 7 'belongs to another cluster' pause --config foreign.conf
+expect "a namesake's key" 7 'different clusters' pause --config foreign.conf
 sed -i "s,^cluster_file.*,cluster_file = $PWD/orders/operator/cluster," foreign.conf
-expect 'a key that is no operator of it' 5 'is the key of no operator' pause --config foreign.conf
+expect 'a key that is no operator of it' 5 'does not belong to an operator' pause --config foreign.conf
 
 expect 'where: no primary serves' 4 'no primary serves' where "${conf[@]}"
 verdict 'nothing on standard output then' [ -z "$out" ]

@@ -72,10 +72,10 @@ for words in TERM= TERM=nonsense COLUMNS=-5 COLUMNS=0 COLUMNS=999999999999999999
     verdict "$words does no harm" quietly env "$words" "$pgmesh" status --from "$here/recorded/healthy.json"
 done
 expect 'why: a term beyond all numbers' 2 'is no term' why 99999999999999999999 --control nobody.sock
-expect 'drill: a limit beyond all numbers' 2 'is no time limit' drill --settle 99999999999 --control nobody.sock
-expect 'drill: a limit with a rest' 2 'is no time limit' drill --settle 5x --control nobody.sock
-expect 'a verb of a script' 2 'Here it is called "ready"' check
-expect 'a verb of patronictl' 2 'Here it is called "status"' list
+expect 'drill: a limit beyond all numbers' 2 'invalid timeout' drill --settle 99999999999 --control nobody.sock
+expect 'drill: a limit with a rest' 2 'invalid timeout' drill --settle 5x --control nobody.sock
+expect 'a verb of a script' 2 'The pgmesh equivalent is "ready"' check
+expect 'a verb of patronictl' 2 'The pgmesh equivalent is "status"' list
 
 # The daemons: a configuration that is none.
 for program in pgmesh-node pgmesh-witness pgmesh-http; do

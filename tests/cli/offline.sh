@@ -26,13 +26,13 @@ not_told() { ! grep -q "$1" <<<"$out"; } # word
 
 export COLUMNS=220
 # ---- a document instead of a member
-expect 'a document that is none' 1 'holds no answer of a member' status --from "$saved/cluster"
-expect 'a document of another command' 1 'holds no answer to "events"' why-not --from "$saved/healthy.json"
+expect 'a document that is none' 1 'does not contain saved pgmesh output' status --from "$saved/cluster"
+expect 'a document of another command' 1 'does not contain the output of "events"' why-not --from "$saved/healthy.json"
 { printf '{"a": "'; head -c 40000000 /dev/zero | tr '\0' a; } >huge.json
 expect 'a document that is too large' 1 'is larger than 32 MB' status --from huge.json
 rm huge.json
 expect 'no such document' 1 'nothing.json' status --from nothing.json
-expect 'orders need a member' 2 'takes no orders' pause --from "$saved/healthy.json"
+expect 'orders need a member' 2 'cannot be run against a saved file' pause --from "$saved/healthy.json"
 run members --from "$saved/healthy.json" --output json
 printf '%s\n' "$out" >"$work/members.json"
 run members --from "$work/members.json"
@@ -47,7 +47,7 @@ behind='.durability = "async" | .settings.max_loss_kb = 0 | (.members[] | select
 shows 'status: async would lose more than max_loss' 0 'nobody would take over by itself; db[23] lacks [0-9]+ kB that db1 wrote' healthy "$behind" status
 shows 'simulate: the same' 0 'Nobody is promoted by itself: db[23] lacks' healthy "$behind" simulate lose db1
 shows 'status: max_loss = any' 0 'If db1 died now: db[23] takes over' healthy "$behind | .settings.max_loss_kb = null" status
-shows 'ready: strict keeps one that is to confirm no more' 1 'db2 confirms commits though it is not to' healthy '.durability = "strict" | (.members[] | select(.name == "db2")).confirms = false' ready
+shows 'ready: strict keeps one that is to confirm no more' 1 'db2 is synchronous despite confirms = off' healthy '.durability = "strict" | (.members[] | select(.name == "db2")).confirms = false' ready
 promoting='.healthy = false | .primary = "db2" | (.members[] | select(.name == "db1")) |= (.state = "silent" | .heard_ms = 900)'
 shows 'status: a takeover that is under way' 4 'db2 is taking over' healthy "$promoting" status
 quiet='.healthy = false | .sync.members = ["db2"] | (.members[] | select(.name | IN("db1", "db2"))) |= (.state = "silent" | .heard_ms = 900)'
@@ -57,17 +57,17 @@ shows 'status: one that takes too long' 4 'nobody takes over by itself; too few'
 fresh='(.members[] | select(.name | IN("db2", "db3"))).quarantine_ms = 1200'
 shows 'status: when one that was started a moment ago may vote' 0 '^ *db2 .* in 1.2 s ' healthy "$fresh" status
 shows 'status: a takeover waits for it' 0 'takes over in about 1.3 s' healthy "$fresh" status
-shows 'members: the same in words' 0 'started a moment ago, so it refuses takeovers for another 1.2 s' healthy "$fresh" members
+shows 'members: the same in words' 0 'recently started, so it refuses failovers for another 1.2 s' healthy "$fresh" members
 
 # ---- links
-shows 'links: all is well' 0 'Every member hears every other' healthy . links
+shows 'links: all is well' 0 'Every member has a working direct link to every other' healthy . links
 shows 'links: a path by way of others' 0 '^ *db2 +[0-9.]+ +· +✗~ +✗~' cuts . links
-shows 'links: in words' 0 'db2 and wit1 do not hear each other, what they say comes by way of others' cuts . links
+shows 'links: in words' 0 'db2 and wit1 cannot reach each other, but other members relay their messages' cuts . links
 one_way='(.members[] | select(.name == "db3").hears[] | select(.name == "wit2")).direct = false'
-shows 'links: one way only' 0 'one way only: db3 does not hear wit2, save by way of others' healthy "$one_way" links
+shows 'links: one way only' 0 'one way only: db3 does not receive from wit2, except through other members' healthy "$one_way" links
 verdict 'links: and an arrow' grep -Eq '^ *wit2 .*←' <<<"$out"
 shows 'links: a lost member is one trouble' 0 '^ *db3 is not heard by db1$' healthy "$(lost db3)" links
-verdict 'links: not one with each' [ "$(grep -c 'not hear' <<<"$out")" = 1 ]
+verdict 'links: not one with each' [ "$(grep -cE 'not (heard by|receive from|reachable from)' <<<"$out")" = 1 ]
 from cuts . links --output json
 holds 'links as JSON' '(.links | length == 30) and (.troubles | length == 2) and (.links[] | select(.member == "db2" and .hears == "db3") | .state == "relayed" and .rtt_us == null)'
 from healthy 'del(.members[].hears)' links
@@ -100,10 +100,10 @@ shows 'ready: async tells what is at risk' 1 'at risk \(async\)' healthy '.durab
 shows 'ready: an observer that was never started is missed by nobody' 0 '^ready' healthy '(.members[] | select(.name == "app")) |= (.state = "never" | .heard_ms = null | .hears = [])' ready
 found() { printf '(.members[] | select(.name == "%s")).preflight = ["%s"]' "$1" "$2"; } # member, pre-flight finding
 shows 'commits that are not replayed' 2 'commits wait: .*remote_apply' healthy "$(found db1 commits_wait)" ready
-shows 'connections run out' 1 'db1: hardly any connection is left' healthy "$(found db1 connections)" ready
-shows 'status says so, too' 0 '^db1: hardly any connection' healthy "$(found db1 connections)" status
-shows 'a slot of another member keeps WAL' 1 'db2: a replication slot keeps WAL .*doctor' healthy "$(found db2 slot_wal)" ready
-shows 'one of the member asked has a name' 1 'db1: replication slot "barman" keeps 2.0 GB' healthy "$(found db1 slot_wal) | .server.slot = {name: \"barman\", wal_bytes: 2147483648}" ready
+shows 'connections run out' 1 'db1: almost all connections are in use' healthy "$(found db1 connections)" ready
+shows 'status says so, too' 0 '^db1: almost all connections are in use' healthy "$(found db1 connections)" status
+shows 'a slot of another member keeps WAL' 1 'db2: an inactive replication slot is retaining WAL .*doctor' healthy "$(found db2 slot_wal)" ready
+shows 'one of the member asked has a name' 1 'db1: inactive replication slot "barman" is retaining 2.0 GB' healthy "$(found db1 slot_wal) | .server.slot = {name: \"barman\", wal_bytes: 2147483648}" ready
 shows 'a parameter that waits for a restart is a note, and degrades nothing' 0 'for the new value of work_mem' healthy "$(found db1 restart) | .server.restart_for = \"work_mem\"" ready
 shows 'one of another member has a name, too' 0 'db3: PostgreSQL has to be restarted for the new value of work_mem' healthy "$(found db3 restart) | (.members[] | select(.name == \"db3\")).restart_for = \"work_mem\"" status
 shows 'members: the same' 0 'restart +pending, for the new value of work_mem' healthy "$(found db3 restart) | (.members[] | select(.name == \"db3\")).restart_for = \"work_mem\"" members
@@ -125,9 +125,9 @@ for state in revoked outside; do
         | (.members[] | select(.name != \"db3\")).hears |= map(select(.name != \"db3\"))"
     shows "$state: missed by nobody" 0 '^ready' healthy "$gone" ready
     verdict "$state: no candidate" not_told db3
-    shows "$state: not among the links" 0 'Every member hears every other' healthy "$gone" links
+    shows "$state: not among the links" 0 'Every member has a working direct link to every other' healthy "$gone" links
     shows "$state: shown by the status" 0 "^ *db3 .* $state " healthy "$gone" status
-    shows "$state: and by members" 0 'taken out of the cluster' healthy "$gone" members
+    shows "$state: and by members" 0 'removed from the cluster' healthy "$gone" members
 done
 from healthy "$(lost wit1)" ready --output json
 holds 'ready as JSON' '.state == "degraded" and .exit == 1 and (.findings | index("voter wit1 is not heard")) and (.candidates | length == 2) and ([.candidates[] | select(.takes_over)] | length == 1)'
@@ -159,14 +159,14 @@ expect 'an unknown member' 6 'has no member "db9"' simulate lose db9 --from "$sa
 
 # ---- why-not
 from events . why-not
-verdict 'why-not counts' grep -q '^4 takeovers were considered' <<<"$out"
+verdict 'why-not counts' grep -q '^4 failovers were considered' <<<"$out"
 verdict 'why-not: who answered what' grep -q 'db3 alive, wit1' <<<"$out"
 from events . why-not --output json
 holds 'why-not as JSON' '[.considered[].outcome] == ["refused", "refused", "held_back", "considered"]'
 holds 'evidence is kept together' '.considered[1].evidence == ["primary db1 of term 1: gone (its lease ended unrenewed)", "wit1 refuses the takeover: its grant to the primary runs; it judges the primary alive"]'
 from events '.events = []' why-not --since 30min
-verdict 'why-not: nothing' grep -q 'No takeover was considered' <<<"$out"
-expect 'why-not: since when?' 2 'no span of time' why-not --since yesterday
+verdict 'why-not: nothing' grep -q 'No failover was considered' <<<"$out"
+expect 'why-not: since when?' 2 'invalid time interval' why-not --since yesterday
 
 # ---- watch, into a pipe
 from healthy . watch --count 2 --interval 0.1
@@ -175,7 +175,7 @@ verdict 'watch: nothing for terminals in them' [ -z "$(grep -l $'\033' <<<"$out"
 from healthy . watch --count 2 --interval 0.1 --output json
 holds 'watch: a document a line' '.term == 1'
 verdict 'watch: two of them' [ "$(wc -l <<<"$out")" = 2 ]
-expect 'watch: no interval' 2 'is no interval' watch --interval 0 --from "$saved/healthy.json"
+expect 'watch: no interval' 2 'is not a valid interval' watch --interval 0 --from "$saved/healthy.json"
 
 # ---- narrow terminals
 for width in 30 50 80; do
@@ -202,7 +202,7 @@ verdict 'every command is known to it' [ -z "$(comm -13 <(complete_with pgmesh '
 run completion members --from "$saved/healthy.json"
 verdict 'names of members' [ "$(tr '\n' ' ' <<<"$out")" = 'db1 db2 db3 wit1 wit2 app ' ]
 expect 'completion for zsh' 0 '' completion zsh
-expect 'another shell' 2 'no completion for "fish"' completion fish
+expect 'another shell' 2 'completion is not available for "fish"' completion fish
 
 # ---- doctor, as far as it needs no host
 settings='{"wal_log_hints": "on", "data_checksums": "off", "wal_keep_size": "0", "max_wal_senders": "16", "max_replication_slots": "16", "synchronous_commit": "on", "restore_command": "", "max_slot_wal_keep_size": "4096", "fsync": "on", "full_page_writes": "on", "wal_level": "replica", "hot_standby": "on", "archive_mode": "on", "recovery_min_apply_delay": "0"}'
@@ -212,40 +212,40 @@ doctor() { # what, exit code, pattern, change of {status, postgres}
     if [ "$code" = "$2" ] && grep -Eq -- "$3" <<<"$out"; then ok "doctor: $1"; else not_ok "doctor: $1" "exit code $code: ${out//$'\n'/ / }"; fi
 }
 doctor 'all is well' 0 '0 warnings, 0 bad' .
-doctor 'settings without fault' 0 'nothing in its settings stands against' .
+doctor 'settings without fault' 0 'settings allow a failover' .
 doctor 'a primary that could not be rewound' 1 'neither wal_log_hints nor data checksums' '.postgres.settings.wal_log_hints = "off"'
-doctor 'too few senders' 1 'max_wal_senders is 2 for 3 databases' '.postgres.settings.max_wal_senders = "2"'
+doctor 'too few senders' 1 'max_wal_senders is 2 for 3 database servers' '.postgres.settings.max_wal_senders = "2"'
 doctor 'synchronous_commit off for a role' 1 'synchronous_commit is off for role batch' '.postgres.overrides = [{"role": "batch", "database": "", "setting": "synchronous_commit=off"}]'
 doctor 'remote_write for a role is its own choice' 0 '0 warnings' '.postgres.overrides = [{"role": "batch", "database": "", "setting": "synchronous_commit=remote_write"}]'
 doctor 'fsync off' 1 'fsync is off' '.postgres.settings.fsync = "off"'
 doctor 'slots without a limit' 0 'max_slot_wal_keep_size is -1' '.postgres.settings.max_slot_wal_keep_size = "-1"'
-doctor 'little WAL is kept' 1 'at most 64 MB of WAL are kept' '.postgres.settings.max_slot_wal_keep_size = "64"'
+doctor 'little WAL is kept' 1 'at most 64 MB of WAL is retained' '.postgres.settings.max_slot_wal_keep_size = "64"'
 doctor 'a restore command' 0 'restore_command is set' '.postgres.settings.restore_command = "cp /a/%f %p"'
 doctor 'no archive' 0 'archive_mode is off' '.postgres.settings.archive_mode = "off"'
-doctor 'an archive without a command' 1 'there is no archive_command' '.postgres.settings += {archive_command: "", archive_library: ""}'
+doctor 'an archive without a command' 1 'but archive_command is not set' '.postgres.settings += {archive_command: "", archive_library: ""}'
 doctor 'an archive that refuses' 1 'archive_command fails for 00000001000000000000000A' '.postgres.archiver = {failed_wal: "00000001000000000000000A", fails: true}'
-doctor 'an archive that hangs' 1 '7 files of WAL wait for the archive, the first for 90 s' '.status.server.archive = {files: 7, wait_s: 90}'
+doctor 'an archive that hangs' 1 '7 WAL files are waiting to be archived, the oldest for 90 s' '.status.server.archive = {files: 7, wait_s: 90}'
 doctor 'an archive at work' 0 '0 warnings, 0 bad' '.postgres.archiver = {failed_wal: null, fails: false} | .status.server.archive = {files: 1, wait_s: 2}'
 sessions='.postgres.sessions = {used: 10, most: 100, postgres: true, login: false, lame: null}'
-doctor 'sessions get in' 0 "pgmesh's own sessions get in" "$sessions"
+doctor 'sessions get in' 0 "pgmesh's own roles can connect" "$sessions"
 doctor 'a role that was locked out' 1 'role pgmesh_rewind cannot log in' "$sessions | .postgres.sessions.lame = [\"pgmesh_rewind\"]"
 doctor 'the database that everybody expects' 1 'no database "postgres"' "$sessions | .postgres.sessions.postgres = false"
 doctor 'a login trigger' 0 'an event trigger runs at each login' "$sessions | .postgres.sessions.login = true"
-doctor 'nearly all connections' 1 '95 of 100 connections are taken' "$sessions | .postgres.sessions.used = 95"
+doctor 'nearly all connections' 1 '95 of 100 connections are in use' "$sessions | .postgres.sessions.used = 95"
 doctor 'a restart that is due' 0 'restarted for the new value of work_mem' "$sessions | .postgres.pending_restart = \"work_mem\""
 doctor 'one that is due on another host' 0 'PostgreSQL of db2 has to be restarted for the new value of work_mem' '(.status.members[] | select(.name == "db2")) += {preflight: ["restart"], restart_for: "work_mem"}'
-doctor 'a certificate without the address for applications' 1 'not made for the address for applications' '.status.server.certificate_lacks_app = true'
-doctor 'a slow vote' 1 'writing a vote took db1 400 ms' '.status.counters.store_us = 400000'
-doctor 'a late agent' 1 'db1 was late by 300 ms' '.status.counters.loop_late_us = 300000'
-doctor 'foreign keys at the port' 1 '3 connections came with a key' '.status.counters.refused_key = 3'
-doctor 'two sites, one with most of the voters' 1 'without site fra there is no quorum' '(.status.members[] | select(.role == "witness")).site = "fra"'
+doctor 'a certificate without the address for applications' 1 'not valid for the address that applications use' '.status.server.certificate_lacks_app = true'
+doctor 'a slow vote' 1 'writing a vote to disk on db1 took 400 ms' '.status.counters.store_us = 400000'
+doctor 'a late agent' 1 'db1 was recently scheduled 300 ms' '.status.counters.loop_late_us = 300000'
+doctor 'foreign keys at the port' 1 '3 connections used an uncertified key' '.status.counters.refused_key = 3'
+doctor 'two sites, one with most of the voters' 1 'no quorum remains if site fra is lost' '(.status.members[] | select(.role == "witness")).site = "fra"'
 near='.status.commit_sites = {wanted: 1, now: 1} | (.status.members[] | select(.name == "db2")).site = "fra"'
 doctor 'a commit that may be in one site' 0 'a commit may be in one site only' "$near"
 doctor 'the one elsewhere confirms nothing' 0 '0 warnings' "$near | (.status.members[] | select(.name == \"db3\")).confirms = false"
 verdict 'so the rule is not recommended' [ "${out/durability sites 2/}" = "$out" ]
-doctor 'databases without their witnesses' 0 'without any witness the databases are a quorum' .
-doctor 'two voters' 1 'without db1 alone there is no quorum' '.status.voters = ["db1", "db2"]'
-doctor 'one database' 1 'nobody can take over' 'del(.status.members[] | select(.name == "db2" or .name == "db3"))'
+doctor 'databases without their witnesses' 0 'a quorum remains if all witnesses are lost' .
+doctor 'two voters' 1 'no quorum remains if db1 is lost' '.status.voters = ["db1", "db2"]'
+doctor 'one database' 1 'no failover is possible' 'del(.status.members[] | select(.name == "db2" or .name == "db3"))'
 doctor 'nobody measures' 0 'no observer' 'del(.status.members[] | select(.role == "observer"))'
 run doctor --from doctor.json --output json
 holds 'doctor as JSON' '.ok and .bad == 0 and (.checks | all(has("area") and has("level") and has("fact") and has("hint")))'

@@ -11,16 +11,16 @@ holds 'with the public part' '.key == "vera.key" and (.public | test("^[0-9a-f]{
 vera=$(jq -r .public <<<"$out")
 expect 'a key is never overwritten' 1 'never overwritten' operator key --out vera.key --no-passphrase
 expect 'a passphrase through a descriptor' 0 '' operator key --out bert.key --key-passphrase-file fd:9 9<pass
-expect 'a descriptor that is not open' 1 'gives no passphrase' operator key --out x.key --key-passphrase-file fd:77
+expect 'a descriptor that is not open' 1 'is missing or shorter' operator key --out x.key --key-passphrase-file fd:77
 chmod 644 pass
-expect 'a passphrase that others can read' 1 'can be read by others' operator key --out x.key --key-passphrase-file pass
+expect 'a passphrase that others can read' 1 'is readable by other users' operator key --out x.key --key-passphrase-file pass
 chmod 600 pass
 printf 'short\n' >short && chmod 600 short
-expect 'a short passphrase' 1 'is one line of 8' operator key --out x.key --key-passphrase-file short
+expect 'a short passphrase' 1 'must be one line of 8' operator key --out x.key --key-passphrase-file short
 setsid -w "$pgmesh" operator key --out x.key 2>no-terminal </dev/null
-verdict 'no terminal to ask on' grep -q 'there is no terminal' no-terminal
+verdict 'no terminal to ask on' grep -q 'no terminal is available' no-terminal
 verdict 'nothing was made of the refused ones' [ ! -e x.key ]
-expect 'no file is named' 2 'no file is named' operator key
+expect 'no file is named' 2 'no file was specified' operator key
 
 "$pgmesh" init --open-root-key --cluster orders --out orders --operator root1 --member "db1,database,fra,$net.1:7400" --member "wit1,witness,lux,$net.2:7400" \
     --member "wit2,witness,ams,$net.3:7400" --set realtime=off >/dev/null 2>&1
@@ -31,12 +31,12 @@ root=(--root-key orders/root.key)
 
 expect 'init made an admin' 0 '' operator list "${one[@]}" --output json
 holds 'who is alone' '.persons == [{"name": "root1", "role": "admin", "revoked": false, "valid": true, "from": 0, "until": 0}] and .two_persons == false'
-expect 'no role' 2 'no role is named' operator add vera --public "$vera" "${root[@]}" "${one[@]}"
-expect 'a role of members' 2 'is no role of a person' operator add vera --role witness --public "$vera" "${root[@]}" "${one[@]}"
-expect 'no key' 2 'one key is wanted' operator add vera --role viewer "${root[@]}" "${one[@]}"
-expect 'two keys' 2 'one key is wanted' operator add vera --role viewer --public "$vera" --out y.key "${root[@]}" "${one[@]}"
-expect 'half a key' 2 'not a public key' operator add vera --role viewer --public abcd "${root[@]}" "${one[@]}"
-expect 'a name that is taken' 1 'there is a "wit1" already' operator add wit1 --role viewer --public "$vera" "${root[@]}" "${one[@]}"
+expect 'no role' 2 'no role was specified' operator add vera --public "$vera" "${root[@]}" "${one[@]}"
+expect 'a role of members' 2 'invalid operator role' operator add vera --role witness --public "$vera" "${root[@]}" "${one[@]}"
+expect 'no key' 2 'exactly one of --out and --public is required' operator add vera --role viewer "${root[@]}" "${one[@]}"
+expect 'two keys' 2 'exactly one of --out and --public is required' operator add vera --role viewer --public "$vera" --out y.key "${root[@]}" "${one[@]}"
+expect 'half a key' 2 'invalid public key' operator add vera --role viewer --public abcd "${root[@]}" "${one[@]}"
+expect 'a name that is taken' 1 'the name "wit1" is already in use' operator add wit1 --role viewer --public "$vera" "${root[@]}" "${one[@]}"
 expect 'no root key' 2 'the root key is not named' operator add vera --role viewer --public "$vera" "${one[@]}"
 expect 'not the root key' 5 'is not the root key' operator add vera --role viewer --public "$vera" --root-key vera.key "${one[@]}"
 expect 'a viewer is added' 0 '' operator add vera --role viewer --public "$vera" "${root[@]}" "${one[@]}"
@@ -64,22 +64,22 @@ holds 'by whom, what, and for how long' '.pending | all(.by == "root1" and .left
 number=$(jq -r '.pending[] | select(.target == "wit2") | .number' <<<"$out")
 expect 'as a table' 0 '' pending "${two[@]}"
 verdict 'with the number' grep -q "^ *$number +root1 +member remove wit2" -E <<<"$out"
-expect 'a number that is none' 6 'no order "zz" waits' approve zz --key anna2.key --key-passphrase-file pass "${two[@]}"
-expect 'no number' 2 'no order is named' approve --key anna2.key "${two[@]}"
+expect 'a number that is none' 6 'no command "zz" is waiting for approval' approve zz --key anna2.key --key-passphrase-file pass "${two[@]}"
+expect 'no number' 2 'no command was specified' approve --key anna2.key "${two[@]}"
 expect 'one'"'"'s own order' 5 'you cannot approve your own command' approve "$number" "${first[@]}"
 expect 'an operator approves' 5 'permission denied: otto is an operator' approve "$number" --key otto.key "${two[@]}"
 expect 'an unknown member is refused before the key is opened' 6 'nosuch' restart nosuch --key anna2.key --key-passphrase-file wrong "${two[@]}"
 expect 'so is a switchover without a target' 1 'no standby' switchover --key anna2.key --key-passphrase-file wrong "${two[@]}"
-expect 'a wrong passphrase' 5 'does not open' approve "$number" --key anna2.key --key-passphrase-file wrong "${two[@]}"
+expect 'a wrong passphrase' 5 'could not decrypt' approve "$number" --key anna2.key --key-passphrase-file wrong "${two[@]}"
 expect 'another admin approves, by the other member' 4 'no member can execute' approve "$number" --key anna2.key --key-passphrase-file pass "${two[@]}"
-expect 'it waits no longer there' 6 'waits' approve "$number" --key anna2.key --key-passphrase-file pass "${two[@]}"
+expect 'it waits no longer there' 6 'is waiting for approval' approve "$number" --key anna2.key --key-passphrase-file pass "${two[@]}"
 export PGMESH_OPERATOR_KEY=anna2.key
-expect 'the key by the environment' 5 'does not open' durability async --key-passphrase-file wrong "${one[@]}"
+expect 'the key by the environment' 5 'could not decrypt' durability async --key-passphrase-file wrong "${one[@]}"
 unset PGMESH_OPERATOR_KEY
 mkdir -p .config/pgmesh && cp anna2.key .config/pgmesh/operator.key
 expect 'the key in its usual place' 9 'needs approval by a second admin' durability async --key-passphrase-file pass "${one[@]}"
 chmod 640 .config/pgmesh/operator.key
-expect 'a key that others can read' 5 'can be read by others' durability async --key-passphrase-file pass "${one[@]}"
+expect 'a key that others can read' 5 'is readable by other users' durability async --key-passphrase-file pass "${one[@]}"
 rm .config/pgmesh/operator.key
 
 expect 'the rule is on already' 0 '' operator two-persons on "${root[@]}" "${one[@]}"
@@ -92,8 +92,8 @@ verdict 'the other witness hears of it' await off
 expect 'one of two is enough then' 4 'no member can execute' member remove wit2 "${first[@]}"
 expect 'and back' 0 '' operator two-persons auto "${root[@]}" "${one[@]}"
 
-expect 'a revocation of nobody' 6 'is no operator' operator remove nora "${root[@]}" "${one[@]}"
-expect 'a member is no person' 6 'is no operator' operator remove wit2 "${root[@]}" "${one[@]}"
+expect 'a revocation of nobody' 6 'is not an operator' operator remove nora "${root[@]}" "${one[@]}"
+expect 'a member is no person' 6 'is not an operator' operator remove wit2 "${root[@]}" "${one[@]}"
 
 # ---- what was signed is exported, and proven without any member
 run history --orders "${two[@]}" --output json
@@ -112,25 +112,25 @@ export_one '.orders[0].signed |= sub("^...."; "9499")'
 proves 'a changed order' 1 'of' changed
 verdict 'is named' grep -q 'NOT PROVEN' <<<"$out"
 export_one '.orders[0].text |= sub("root1"; "anna")'
-proves 'a changed sentence' 1 'orders are not proven' changed
-verdict 'is named, too' grep -q 'something else than what was signed' <<<"$(tr -s ' \n' ' ' <<<"$out")"
+proves 'a changed sentence' 1 'commands are not proven' changed
+verdict 'is named, too' grep -q 'does not match the signed command' <<<"$(tr -s ' \n' ' ' <<<"$out")"
 export_one '.orders[0].signed |= .[:-2]'
 proves 'a cut order' 1 '' changed --output json
-holds 'is named by its reason' '.valid == false and .orders[0].wrong == "the signed order is cut or damaged"'
+holds 'is named by its reason' '.valid == false and .orders[0].wrong == "the signed command is truncated or damaged"'
 export_one 'del(.orders[0].signed)'
-proves 'one without its signature' 1 'orders are not proven' changed
+proves 'one without its signature' 1 'commands are not proven' changed
 export_one '.orders = []'
 proves 'no orders' 0 '' changed
 head -c 700 exported >changed
-proves 'a cut file' 1 'is cut or damaged' changed
+proves 'a cut file' 1 'is truncated or damaged' changed
 : >changed
 proves 'an empty file' 1 'is empty' changed
 "$pgmesh" status "${two[@]}" --output json >changed
-proves 'another document' 1 'holds no orders' changed
+proves 'another document' 1 'contains no commands' changed
 "$pgmesh" init --open-root-key --cluster foreign --out foreign --member "db1,database,fra,$net.8:7400" >/dev/null 2>&1
-expect 'orders of another cluster' 7 'holds orders of another cluster' history --orders --verify exported --cluster-file foreign/db1/cluster
+expect 'orders of another cluster' 7 'contains commands of another cluster' history --orders --verify exported --cluster-file foreign/db1/cluster
 export_one 'del(.cluster_id, .roster)'
-expect 'that do not say so' 1 'orders are not proven' history --orders --verify changed --cluster-file foreign/db1/cluster
+expect 'that do not say so' 1 'commands are not proven' history --orders --verify changed --cluster-file foreign/db1/cluster
 expect 'a file to prove is for orders' 2 'works only with --orders' history --verify exported
 expect 'keys without a file to prove' 2 'work only with --verify' history --orders --cluster-file orders/wit1/cluster "${two[@]}"
 
@@ -139,7 +139,7 @@ gone() { "$pgmesh" operator list "${two[@]}" --output json | jq -e '.two_persons
 verdict 'everywhere' await gone
 expect 'no order of the revoked one is taken' 5 'the key of anna is revoked' pause --key anna2.key --key-passphrase-file pass "${two[@]}"
 expect 'with one admin left, one suffices' 4 'no member can execute' member remove wit2 "${first[@]}"
-expect 'names are not used twice' 1 'names are not used twice' operator add anna --role viewer --public "$vera" "${root[@]}" "${one[@]}"
+expect 'names are not used twice' 1 'names cannot be reused' operator add anna --role viewer --public "$vera" "${root[@]}" "${one[@]}"
 verdict 'the journal names who asked, and what' grep -q 'event 1 +pending root1 (an admin) orders: member remove wit2; it waits' orders/wit2/state/journal
-expect 'a rule that could not be met' 1 'the rule could not be met' operator two-persons on "${root[@]}" "${one[@]}"
+expect 'a rule that could not be met' 1 'two-person approval requires at least two admins' operator two-persons on "${root[@]}" "${one[@]}"
 expect 'the last admin may go, and that is said' 0 'no admin is left' operator remove root1 "${root[@]}" "${one[@]}"

@@ -1,12 +1,12 @@
 # shellcheck shell=bash disable=SC2154
 # Parameters of the whole cluster: how "set" reads what is typed, and how "show" tells what a member answers.
-expect 'set: nothing is named' 2 'no parameter is named' set
+expect 'set: nothing is named' 2 'no parameter was specified' set
 expect 'set: no value' 2 'has no value' set work_mem
-expect 'set: twice' 2 'is named twice' set work_mem=1MB work_mem=2MB
-expect 'unset: a value' 2 'has a value' unset work_mem=1MB
+expect 'set: twice' 2 'is specified twice' set work_mem=1MB work_mem=2MB
+expect 'unset: a value' 2 'without a value' unset work_mem=1MB
 expect 'set: what pgmesh sets' 1 'cannot be set for the whole cluster' set port=5433
 verdict 'says so' grep -q 'It is one that pgmesh sets itself' <<<"$err"
-expect 'set: the option in its place' 1 'durability of the cluster' set synchronous_standby_names=db2
+expect 'set: the option in its place' 1 'cluster'\''s durability' set synchronous_standby_names=db2
 expect 'set: a file of one host' 1 'names a file of one host' set include=/etc/more.conf
 expect 'set: no name at all' 1 'not the name of a parameter' set 'work mem=1MB'
 expect 'set: a parameter that is gone' 1 'wal_keep_size' set wal_keep_segments=10
@@ -25,9 +25,9 @@ verdict 'show: the hosts that differ, and those that wait' grep -Eq '^ *max_conn
 verdict 'show: a value of its own' grep -Eq '^ *work_mem +64MB +db2: 7MB; db3: away +–' <<<"$out"
 verdict 'show: what waits for a second person' grep -q 'pgmesh approve 3f9c2a10' <<<"$out"
 run show work_mem --from answers.json
-verdict 'show NAME: host by host' grep -q 'db2 has its own value, 7MB, by its node.conf' <<<"$out"
+verdict 'show NAME: host by host' grep -q 'db2 overrides it with 7MB in its node.conf' <<<"$out"
 run show max_connections --from answers.json
-verdict 'show NAME: why it is refused' grep -q 'PostgreSQL refuses this one there: too few' <<<"$out"
+verdict 'show NAME: why it is refused' grep -q 'PostgreSQL rejects the new one there: too few' <<<"$out"
 expect 'show NAME: one that is not set' 6 'is not set for the whole cluster' show port --from answers.json
 run show --output json --from answers.json
 holds 'show: as JSON' '[.parameters[0].hosts[].state] == ["restart", "refused", "away"]'
@@ -55,6 +55,6 @@ start says39 python3 says39.py orders/wit1/state/control.sock
 verdict 'a member of another version is there' await test -S says39.sock
 asked=(--config orders/operator/pgmesh.conf --control)
 run set work_men=1MB "${asked[@]}" orders/wit1/state/control.sock
-verdict 'set: a name that PostgreSQL here does not know' grep -Eq 'PostgreSQL has no parameter "work_men"|was not asked here' <<<"$err"
+verdict 'set: a name that PostgreSQL here does not know' grep -Eq 'PostgreSQL has no parameter "work_men"|could not validate the setting' <<<"$err"
 expect 'set: what no PostgreSQL here can judge is left to the databases' 1 'db1 may not know parameters' set work_men=1MB \
     "${asked[@]}" says39.sock

@@ -27,7 +27,7 @@ run history --orders --since '2026-11-21 12:30+00' "${conf[@]}" --output json
 holds 'orders as JSON' '.cluster == "live" and (.orders[-1] | .name == "+order" and .fields.operator == "anna")'
 run history --orders --since 1min "${conf[@]}" --output json
 holds 'none of late' '.orders == []'
-expect 'a span without a unit' 2 'is no span of time' history --orders --since 30
+expect 'a span without a unit' 2 'invalid time interval' history --orders --since 30
 
 expect 'why-not reads the same journal' 0 '' why-not --since 10000d "${conf[@]}" --output json
 holds 'one was refused' '[.considered[].outcome] == ["refused"] and (.considered[0].text | startswith("2604 ms a takeover was considered, and refused"))'
@@ -38,9 +38,9 @@ past() { # the term now, the terms that have a row...
         --args "${@:2}" >past.json
 }
 past 4 1
-expect 'a journal that begins late' 0 'the journal of db2 holds nothing of terms 2 to 4' history --from past.json
+expect 'a journal that begins late' 0 'the journal of db2 has no entries for terms 2 to 4' history --from past.json
 past 4 1 2 4
-expect 'one with a gap' 0 'the journal of db2 holds nothing of term 3' history --from past.json
+expect 'one with a gap' 0 'the journal of db2 has no entries for term 3' history --from past.json
 past 3 1 2 3
 expect 'a whole one' 0 '' history --from past.json
 verdict 'of which nothing is said' [ -z "$err" ]
@@ -48,7 +48,7 @@ verdict 'of which nothing is said' [ -z "$err" ]
 # a target that is not heard: told at once, not after a minute of waiting
 operator=(--config live/operator/pgmesh.conf --control live/wit1/state/control.sock)
 expect 'reinit of one that is not heard' 1 'cannot clone anew db2: the target is not reachable' reinit db2 "${operator[@]}"
-verdict 'since when is told' grep -q 'wit1 never heard it since its own start' <<<"$err"
+verdict 'since when is told' grep -q 'wit1 has not reached it since starting' <<<"$err"
 expect 'failover to one that is not heard' 1 'cannot fail over to db3: the target is not reachable' failover --to db3 "${operator[@]}"
 
 # a planned switchover is told from a crash by what the primary said when it gave its term up
@@ -75,7 +75,7 @@ verdict 'why not the other' grep -q '^  not      db3' <<<"$out"
 run "${why[@]}" --output json
 holds 'measured' '.valid and .measured.outage_ms == 782 and .measured.nothing_lost_proven and .measured.phases.promote_ms == 88'
 expect 'an incident report' 0 '' "${why[@]}" --report
-verdict 'with real RTO and RPO' [ "$(grep -c '^| Real R[TP]O | .*\(0.78 s without a primary, as app saw it\|proven by the seals\)' <<<"$out")" = 2 ]
+verdict 'with real RTO and RPO' [ "$(grep -c '^| Real R[TP]O | .*\(0.78 s without a primary, measured by app\|proven by the seals\)' <<<"$out")" = 2 ]
 verdict 'every table row is whole' [ -z "$(grep '^|' <<<"$out" | sed 's/\\|//g' | grep -v '|$')" ]
 expect "another cluster's file does not verify it" 1 '' why --from "$saved/why.json" --cluster-file live/wit1/cluster
 verdict 'and that is said' grep -q 'NOT VALID' <<<"$out"

@@ -51,6 +51,6 @@ restart() { # what, the exit code wanted, a piece of the complaint, what is plan
 first='["goes", "db2", ["db2", "db1"], null]' last='["goes", "db1", ["db1"], null]'
 restart 'all are restarted' 0 '' "[$first, $last, null]"
 holds 'and named in their order' '.done and .restarted == ["db2", "db1"]'
-restart 'one that somebody calls off has not been done' 1 'called off' "[$first, null]"
+restart 'one that somebody calls off has not been done' 1 'cancelled' "[$first, null]"
 restart 'one that was stopped says why' 1 'db2 has not come back' "[$first, [\"stopped\", \"db2\", [\"db2\", \"db1\"], \"db2 has not come back\"]]"
 expect 'it is called off although somebody is not heard' 0 '' restart --cancel --config orders/operator/pgmesh.conf --control member.sock

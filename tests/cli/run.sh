@@ -66,7 +66,7 @@ typed() {
     pid=$!
     exec {keys}>keys.fifo
     while kill -0 "$pid" 2>/dev/null; do
-        asked=$(grep -aoE '(passphrase for [^:]*|Passphrase of [^:]*|Once more|Token): ' shown.txt 2>/dev/null | wc -l)
+        asked=$(grep -aoE '(passphrase for [^:]*|Passphrase of [^:]*|Enter it again|Token): ' shown.txt 2>/dev/null | wc -l)
         if [ "$asked" -gt "$answered" ]; then
             printf '%s\n' "$secret" >&"$keys"
             answered=$asked

@@ -48,7 +48,7 @@ done
 ends 'a failure keeps its own code' 6 'has no member' "'$pgmesh' simulate lose db9 --output json --from '$saved/healthy.json' >/dev/full"
 ends 'a reader that goes away ends it' 0 '' "'$pgmesh' config sample | head -1 >/dev/null"
 ends 'input closed' 0 '' "'$pgmesh' status --from '$saved/healthy.json' <&- >/dev/null"
-ends 'input closed, and wanted' 1 'holds no answer of a member' "'$pgmesh' status --from - <&-"
+ends 'input closed, and wanted' 1 'does not contain saved pgmesh output' "'$pgmesh' status --from - <&-"
 ends 'all closed' 3 '' "'$pgmesh' status --control nobody.sock <&- >&- 2>&-"
 
 # A member that is started with its descriptors closed: what it says goes nowhere, and into no file of its own.

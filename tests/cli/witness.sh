@@ -14,8 +14,8 @@ cp "$store" newer
 
 "$witness" --config c3/wit1/node.conf >alone.log 2>&1
 verdict 'a store of a later format: the member does not start' [ $? = 1 ]
-verdict 'it is said, with a hint' grep -q 'later format.*' alone.log
-verdict 'and what to do' grep -q 'Install that version again' alone.log
+verdict 'it is said, with a hint' grep -q 'newer format.*' alone.log
+verdict 'and what to do' grep -q 'Install the newer version again' alone.log
 "$witness" --check --config c1/wit1/node.conf --config c2/wit1/node.conf >check.log 2>&1
 verdict 'a check of several fails by one' [ $? = 1 ]
 verdict 'and names it' grep -q 'leese' check.log
@@ -26,12 +26,12 @@ start wit "$witness" --config c1/wit1/node.conf --config c2/wit1/node.conf --con
 wit=$!
 verdict 'the good one is served' await "$pgmesh" members --config c1/wit1/node.conf
 verdict 'the bad configuration is told of' grep -q 'unknown option "leese"' wit.log
-verdict 'and the store' await grep -q 'later format' wit.log
+verdict 'and the store' await grep -q 'newer format' wit.log
 verdict 'which is left as it was' cmp -s "$store" newer
-tries=$(grep -c 'later format' wit.log)
+tries=$(grep -c 'newer format' wit.log)
 kill "$wit"
 wait "$wit"
-verdict 'the others are not tried once more when the process ends' [ "$(grep -c 'later format' wit.log)" = "$tries" ]
+verdict 'the others are not tried once more when the process ends' [ "$(grep -c 'newer format' wit.log)" = "$tries" ]
 
 # A reload checks the files of all clusters, however many they are.
 many=()

@@ -22,7 +22,7 @@ proved_so_far() {
     nothing_lost "$(primary)" $(loss_option) --running "${EXCUSES[@]}"
 }
 no_bug() { # an assertion, a signal of its own, a sanitizer
-    ! grep -nE 'Assertion|AddressSanitizer|runtime error|ended with status (13[49]|136|139)|stack smashing' "$work"/log/*.log
+    ! grep -nE 'Assertion|AddressSanitizer|runtime error|(ended|exited) with status (13[49]|136|139)|stack smashing' "$work"/log/*.log
 }
 all_vote() {
     local name at

@@ -585,7 +585,7 @@ goal_failures() { pgmesh_as "$1" status --output json | jq '.server.goal_failure
 failed_again() { [ "$(goal_failures "$1")" -ge $(($2 + 2)) ]; } # name, failures counted before: tried twice more
 # A data directory of another major version than the programs: upgraded by hand, or mounted wrongly.
 begin_other_major() {
-    local said='data_dir is of PostgreSQL 16, bin_dir of PostgreSQL 15'
+    local said='data_dir belongs to PostgreSQL 16, but bin_dir to PostgreSQL 15'
     remember_logs "$2"
     echo 16 >"$work/$2/data/PG_VERSION"
     kill_postmaster "$2"

@@ -89,7 +89,7 @@ expect 'of several servers none is taken unasked' eval 'not choose && grep -q "s
 expect 'and they are listed' grep -qE '15/main, 15/other \(stopped\)' "$work/log/choose.txt"
 expect 'one is named' choose 15/other
 expect 'or its data directory' choose /var/lib/postgresql/15/main/
-expect 'one that is not there is refused' eval 'not choose 15/mian && grep -q "no PostgreSQL \"15/mian\"" "$work/log/choose.txt"'
+expect 'one that is not there is refused' eval 'not choose 15/mian && grep -q "could not find PostgreSQL server \"15/mian\"" "$work/log/choose.txt"'
 expect 'and another host' eval 'not at db1 pgmesh init --adopt 15/main --dry-run --cluster orders --out orders --member db2,database,fra,10.0.2.1 >"$work/log/choose.txt" 2>&1'
 at db1 touch /var/lib/postgresql/15/other/standby.signal
 expect 'a standby is refused' eval 'not choose 15/other && grep -q "15/other is a standby" "$work/log/choose.txt"'
@@ -117,8 +117,8 @@ printed() { # does init print the commands of the document?
 }
 expect 'the next commands are printed' printed
 step start db1
-say "$(grep 'was away' "$work/log/start.txt")"
-expect 'how long the restart took is told' grep -q 'it was away for [0-9]* ms' "$work/log/start.txt"
+say "$(grep 'was unavailable' "$work/log/start.txt")"
+expect 'how long the restart took is told' grep -q 'it was unavailable for [0-9]* ms' "$work/log/start.txt"
 expect "Debian's service will not start a second server" [ "$(at db1 cat $conf/start.conf)" = manual ]
 must 'the cluster is whole' await 60 mesh_whole db1 1
 expect 'the application works after' works db1

@@ -133,7 +133,7 @@ segment "$now" >/dev/null
 aged() { touch -d '2 minutes ago' "$work/$now"/data/pg_wal/archive_status/*.ready 2>/dev/null; }
 must 'a segment waits' await 10 aged
 expect 'after a minute status tells' await 20 late
-says() { { "$LIVE_BIN/pgmesh" "$1" --control "$work/mesh/$(other_than "$now")/state/control.sock" || :; } | grep 'the archive is behind' >/dev/null; }
+says() { { "$LIVE_BIN/pgmesh" "$1" --control "$work/mesh/$(other_than "$now")/state/control.sock" || :; } | grep 'WAL archiving is behind' >/dev/null; }
 expect 'so does ready, on another host, too' await 10 says ready
 expect 'and people read it' await 10 says status
 doctor_says() { { "$LIVE_BIN/pgmesh" doctor --config "$work/mesh/$now/node.conf" || :; } | grep 'archive_command fails for' >/dev/null; }

@@ -51,7 +51,7 @@ start db1
 must 'db1 is back' await 60 settled 1
 must 'the archive is far behind' stands_still db2 14
 expect 'which is told before anything is lost' await 20 found db2 archive_far
-expect 'by ready, too' await 10 said db1 ready 'more than standbys keep'
+expect 'by ready, too' await 10 said db1 ready 'unarchived WAL exceeds or approaches what standbys keep'
 must 'the primary is moved' await 30 eval 'primary_is db1 || pgmesh_as db2 switchover --to db1 >/dev/null'
 rm "$archive/down"
 expect 'the new primary fetches from the former what it lacks, and archives it' await 90 has_segments "$archive" "$first" "$last"
@@ -69,7 +69,7 @@ expect 'what is missing is told' await 60 found db2 archive_gap
 lacks() { status db2 | jq -r '.server.archive.missing // [] | @tsv'; }
 say "missing: $(lacks)"
 expect 'with its names' eval '[[ $(lacks) = "${first:0:16}"*"${first:0:16}"* ]]'
-expect 'and what to do' said db2 status 'make a base backup'
+expect 'and what to do' said db2 status 'take a base backup'
 must 'a base backup is made' as_postgres "$PG_BIN/pg_basebackup" -h "$work/db2" -U postgres -D "$archive/base" -c fast -X none
 expect 'then nothing is missing any more' await 30 not found db2 archive_gap
 exit "$failed"

@@ -49,14 +49,14 @@ id=$(stat -c %i "$data")
 chown root: "$data/global/pg_control"
 chmod 600 "$data/global/pg_control"
 start db2
-expect 'a control file that cannot be read is told' await 20 tells wit1 'PostgreSQL cannot be started: pg_controldata: could not open file' ready
+expect 'a control file that cannot be read is told' await 20 tells wit1 'could not start PostgreSQL: pg_controldata: could not open file' ready
 chown postgres: "$data/global/pg_control"
 must 'it is mended without a restart of the agent' await 40 whole 1
 expect 'the directory is the same' [ "$(stat -c %i "$data")" = "$id" ]
 must 'db2 stops' stop db2
 truncate -s 100 "$data/global/pg_control"
 start db2
-expect 'a damaged one is told' await 20 tells wit1 'PostgreSQL cannot be started: pg_controldata: ' ready
+expect 'a damaged one is told' await 20 tells wit1 'could not start PostgreSQL: pg_controldata: ' ready
 expect '"pgmesh reinit" is accepted' pgmesh_as wit1 reinit db2
 expect 'and makes a new copy' await 60 whole 1
 

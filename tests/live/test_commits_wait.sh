@@ -24,8 +24,8 @@ sql "$was" 'ALTER SYSTEM SET max_wal_size = 32'
 sql "$was" 'ALTER SYSTEM SET max_locks_per_transaction = 128'
 sql "$was" 'SELECT pg_reload_conf()' >/dev/null
 for _ in {1..10}; do sql "$was" 'SELECT pg_switch_wal()' >/dev/null; await 5 writes_flow; done
-expect 'status tells of a slot that keeps WAL' await 20 tells status "$was" 'slot "barman" keeps'
-expect 'so does another member, in ready' await 10 tells ready wit1 "$was: a replication slot keeps WAL"
+expect 'status tells of a slot that keeps WAL' await 20 tells status "$was" 'slot "barman" is retaining'
+expect 'so does another member, in ready' await 10 tells ready wit1 "$was: an inactive replication slot is retaining WAL"
 expect 'and that a parameter waits for a restart' await 10 tells ready "$was" 'restarted for the new value of max_locks_per_transaction'
 expect 'both are fields of JSON' eval 'status "$was" | jq -e ".server.slot.wal_bytes > 33554432 and .server.pending_restart and .server.restart_for == \"max_locks_per_transaction\"" >/dev/null'
 sql "$was" "SELECT pg_drop_replication_slot('barman')" >/dev/null
@@ -40,7 +40,7 @@ for _ in $(seq 45); do
     pool+=($!)
     disown
 done
-expect 'status tells that connections run out' await 20 tells status "$was" 'hardly any connection is left'
+expect 'status tells that connections run out' await 20 tells status "$was" 'almost all connections are in use'
 full() { ! sql "$was" 'SELECT 1' >/dev/null 2>&1; }
 expect 'not even a superuser is let in' await 10 full
 expect 'the primary stays' primary_is "$was"

@@ -42,7 +42,7 @@ runs() { # name, what: a process of that host whose command line has it
 }
 pgmesh_as db1 reinit db3 >/dev/null
 expect 'the copy has its limit' await 20 runs db3 '--max-rate 4M'
-expect 'status tells how far it is' await 20 says db3 'db3 is being copied: base backup [1-9][0-9]* %'
+expect 'status tells how far it is' await 20 says db3 'db3 is being cloned: base backup [1-9][0-9]* %'
 must 'db3 is copied anew' await 60 copied_since db3 "$before"
 expect 'from a standby' eval 'grep " cloned " "$work/log/db3.log" | tail -n 1 | grep -q "clone of db2"'
 expect 'which cost the primary no checkpoint' [ "$(checkpoints_requested db1)" = "$paid" ]

@@ -23,7 +23,7 @@ sql "$p" CHECKPOINT
 must 'db3 has it' await 20 eval '[ "$(sql db3 "SELECT count(*) FROM big")" = 60000 ]'
 before=$(requested) wal=$(segment)
 pgmesh_as "$p" reinit db3 >/dev/null
-expect 'the log says how much is missing' await 20 grep -q 'goal_failed.*a copy needs [0-9]* MB, and [0-9]* MB are free' "$work/log/db3.log"
+expect 'the log says how much is missing' await 20 grep -q 'goal_failed.*a clone needs [0-9]* MB, and [0-9]* MB are free' "$work/log/db3.log"
 expect 'the old data serve again' await 30 is_standby db3
 expect 'the primary has paid nothing' eval '[ "$(requested)|$(segment)" = "$before|$wal" ]'
 
@@ -39,7 +39,7 @@ while sql "$p" "SELECT pg_create_physical_replication_slot('taken' || count(*)) 
 rm -r "$work/$other/data"
 before=$(requested)
 start "$other"
-expect 'the log names the slots' await 30 grep -q 'all replication slots are in use' "$work/log/$other.log"
+expect 'the log names the slots' await 30 grep -q 'replication slots on' "$work/log/$other.log"
 looks() { status "$other" | jq -e '.server.goal_failures >= 3' >/dev/null; }
 must 'it has looked three times' await 40 looks
 expect 'the primary has paid nothing for that either' [ "$(requested)" = "$before" ]

@@ -12,7 +12,7 @@ knows() { # name: the newest timeline that its control file names
 }
 serves() { [ "$(primary)" = "$1" ] && [ "$(sql "$1" 'SELECT pg_is_in_recovery()' 2>/dev/null)" = f ]; }
 has_row() { [ "$(sql "$1" "SELECT count(*) FROM lost WHERE x = $2" app 2>/dev/null)" = 1 ]; }
-diverged() { sed -n 's/.* diverged *WAL of timeline \([0-9]*\) past \([0-9A-F/]*\) (\(.*\)) is kept in \([^ ]*\).*/\1 \2 \3 \4/p' "$work/log/$1.log" | tail -n 1; }
+diverged() { sed -n 's/.* diverged *saved the diverged WAL of timeline \([0-9]*\) past \([0-9A-F/]*\) (\(.*\)) in \([^ ]*\).*/\1 \2 \3 \4/p' "$work/log/$1.log" | tail -n 1; }
 told() { [ -n "$(diverged "$1")" ]; }
 
 begin_with_db1 2

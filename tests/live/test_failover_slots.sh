@@ -36,10 +36,10 @@ has_copy() { # standby; a copy is good once its reader has gone past where it be
 
 must 'rows arrive' goes_on
 must 'db2 takes over' switch db2
-expect 'the switchover has waited for a copy of the slot' not grep 'did not go along' "$work/log/switchover-db2.txt"
+expect 'the switchover has waited for a copy of the slot' not grep 'did not move to the new primary' "$work/log/switchover-db2.txt"
 must 'rows arrive from db2' goes_on
 must 'the way back' switch db1
-expect 'it has waited, too' not grep 'did not go along' "$work/log/switchover-db1.txt"
+expect 'it has waited, too' not grep 'did not move to the new primary' "$work/log/switchover-db1.txt"
 must 'rows arrive from db1' goes_on
 
 for name in db2 db3; do must "$name has a copy of the slot" await 90 has_copy "$name"; done
@@ -55,7 +55,7 @@ must 'rows arrive from db1 again' goes_on
 # A slot that nobody reads gets no copy.
 sql db1 "SELECT pg_create_logical_replication_slot('late', 'test_decoding', false, false, true)" app >/dev/null
 must 'db2 takes over once more' switch db2
-expect 'who ordered it hears what was left' grep -q '1 logical replication slot of db1 did not go along' "$work/log/switchover-db2.txt"
+expect 'who ordered it hears what was left' grep -q '1 logical replication slot of db1 did not move to the new primary' "$work/log/switchover-db2.txt"
 expect 'the log of db1 names it' grep -q 'slots_not_copied.*db2 has no copy of logical replication slot "late"' "$work/log/db1.log"
 expect 'rows arrive all the same' goes_on
 exit "$failed"

@@ -43,7 +43,7 @@ expect 'and raised where node.conf has them' check
 sed -i '/^max_wal_senders = 1$/d' "$data/postgresql.conf"
 expect 'WAL that no standby could follow is refused' refused 'pg.wal_level = minimal' 'wal_level'
 expect 'more memory than there is is refused' refused 'pg.shared_buffers = 4TB' 'MB of shared memory'
-expect 'a folder for the socket that is not there is refused' refused 'socket_dir = /nowhere' 'cannot make a socket in "/nowhere"'
+expect 'a folder for the socket that is not there is refused' refused 'socket_dir = /nowhere' 'cannot create a socket in "/nowhere"'
 expect 'a port of the mesh that is taken is refused' refused 'listen = 127.0.0.1:5432' 'port 5432 is used by another PostgreSQL'
 if [ "$(sql db1 'SHOW server_version_num')" -lt 170000 ]; then
     expect 'names of roles that belong to a database are refused' refused 'pg.db_user_namespace = on' 'db_user_namespace" cannot be on'
@@ -54,7 +54,7 @@ fi
 as_dba() { as_postgres "$PG_BIN/psql" -XAtq -h "$work/db1" -U dba -d postgres -c "$1"; }
 sql db1 'CREATE ROLE dba SUPERUSER LOGIN'
 as_dba 'ALTER ROLE postgres NOLOGIN'
-expect 'a server whose superuser has another name is refused' refused 'pg.work_mem = 4MB' 'the server to adopt: role "postgres" is not permitted to log in'
+expect 'a server whose superuser has another name is refused' refused 'pg.work_mem = 4MB' 'could not prepare the server for adoption: role "postgres" is not permitted to log in'
 as_dba 'ALTER ROLE postgres LOGIN'
 sql db1 "CREATE FUNCTION no_ddl() RETURNS event_trigger LANGUAGE plpgsql AS \$\$ BEGIN RAISE 'no DDL here'; END \$\$"
 sql db1 'CREATE EVENT TRIGGER no_ddl ON ddl_command_start EXECUTE FUNCTION no_ddl()'
@@ -88,7 +88,7 @@ expect 'and with each line of its pg_hba.conf' all_lines
 # ---- a member at work: what cannot work is told, and changes nothing
 cp "$conf" "$work/good.conf"
 doctor_says() { { in_net db1 "$LIVE_BIN/pgmesh" doctor --config "$conf" || :; } 2>&1 | grep -F "$1" >/dev/null; }
-expect 'doctor: it would start again' doctor_says 'it would start again'
+expect 'doctor: it would start again' doctor_says 'PostgreSQL can be restarted'
 refusal_logged() { grep "reload_refused.*$1" "$work/log/db1.log" >/dev/null; }
 reload_refused() { # line, what the log says
     { grep -v "^${1%% =*} = " "$work/good.conf" || :; printf '%s\n' "$1"; } >"$conf"
@@ -100,7 +100,7 @@ expect 'a reload with another port is refused' reload_refused 'pg_port = 5444' '
 expect 'with another folder for the socket, too' reload_refused 'socket_dir = /tmp' 'socket_dir was changed'
 expect 'with an address of another host, too' reload_refused 'listen = 10.9.9.9:7400' '10.9.9.9 is not an address'
 expect 'with a line that PostgreSQL does not take, too' reload_refused 'pg.work_men = 64MB' 'work_men'
-expect 'doctor tells that it would not start again' doctor_says 'it would not start again: unrecognized configuration parameter "work_men"'
+expect 'doctor tells that it would not start again' doctor_says 'PostgreSQL would not start again: unrecognized configuration parameter "work_men"'
 expect 'the same server goes on' [ "$(head -n 1 "$data/postmaster.pid")" = "$served" ]
 expect 'in the same term' whole 1
 
@@ -150,4 +150,4 @@ must 'it becomes the next guard' await 20 has_agent
 must 'and the cluster is whole' await 60 whole 1
 must 'a reload is tried again' reload_hangs
 must 'the member stops in order' stop db1
-expect 'neither waited for the trial to run out of time' not refusal_logged 'ended without a word'
+expect 'neither waited for the trial to run out of time' not refusal_logged 'exited without an error message'

@@ -10,7 +10,7 @@ writer_start
 primary=$(primary) master=$(postmaster_of "$(primary)")
 second_start() {
     ! timeout 10 nsenter --net="/run/netns/$prefix-$primary" -- "$LIVE_BIN/pgmesh-node" \
-        --config "$work/mesh/$primary/node.conf" >"$work/log/second.txt" 2>&1 && grep -q 'runs already' "$work/log/second.txt"
+        --config "$work/mesh/$primary/node.conf" >"$work/log/second.txt" 2>&1 && grep -q 'is already running' "$work/log/second.txt"
 }
 expect 'a second start of a member is refused' second_start
 expect 'and leaves PostgreSQL alone' [ "$(postmaster_of "$primary")" = "$master" ]

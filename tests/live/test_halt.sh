@@ -17,7 +17,7 @@ await 20 settled 2
 
 reason_is_told() {
     "$LIVE_BIN/pgmesh" history --output json --control "$work/mesh/wit1/state/control.sock" |
-        jq -e '.history[-1].reason | test("halted by a signal")' >/dev/null
+        jq -e '.history[-1].reason | test("processes were suspended by a signal")' >/dev/null
 }
 halt_postgres "$was"
 expect 'all of it is halted: another takes over' await 15 primary_is_not "$was"

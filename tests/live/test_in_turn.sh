@@ -24,7 +24,7 @@ since=$(clock)
 must 'all are restarted in turn' logged restart.txt pgmesh_as app restart --pending --yes
 expect 'that costs the application less than 10 s at a time' outage_below 10000 "$since"
 expect 'nothing is pending any more' await 30 none_pending
-expect 'the command told of each' [ "$(grep -c 'is restarted' "$work/log/restart.txt")" -eq 3 ]
+expect 'the command told of each' [ "$(grep -c 'restarting PostgreSQL' "$work/log/restart.txt")" -eq 3 ]
 has_new() { [ "$(sql "$1" 'SHOW max_locks_per_transaction')" = 128 ]; }
 for db in db1 db2 db3; do expect "$db runs with the new value" has_new "$db"; done
 must 'all is whole' await 60 whole 2

@@ -24,10 +24,10 @@ refused() { # options, what is said of them
 }
 expect 'initdb takes the options' check "$conf"
 expect 'a locale that is not on this host is refused' refused --locale=xx_YY 'invalid locale name "xx_YY"'
-expect 'an option that pgmesh sets itself is refused' refused --username=me 'cannot stand in "initdb_options"'
+expect 'an option that pgmesh sets itself is refused' refused --username=me 'is not allowed in "initdb_options"'
 no_folder() {
     sed 's|^wal_dir = .*|wal_dir = /nowhere/wal|' "$conf" >"$work/mesh/db1/wrong.conf"
-    not check "$work/mesh/db1/wrong.conf" && grep -qF 'wal_dir "/nowhere/wal" cannot be made' "$work/check"
+    not check "$work/mesh/db1/wrong.conf" && grep -qF 'cannot create wal_dir "/nowhere/wal":' "$work/check"
 }
 expect 'a folder for WAL that cannot be made is refused' no_folder
 

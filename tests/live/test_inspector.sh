@@ -38,13 +38,13 @@ check() { # what, seconds, command...
 # ---- all is well
 must 'the cluster is whole' await 30 settled 2
 check 'status' 5 says 0 'If db1 died now: db[23] takes over in about 0.7 s' db1 status
-check 'members' 5 says 0 'nothing stands against a promotion' db1 members
-check 'links: everybody hears everybody' 10 says 0 'Every member hears every other' db2 links
+check 'members' 5 says 0 'nothing prevents a promotion' db1 members
+check 'links: everybody hears everybody' 10 says 0 'Every member has a working direct link to every other' db2 links
 check 'links: round trips are measured' 10 tells '[.links[] | select(.rtt_us != null)] | length == 30' app links
 check 'ready' 20 says 0 '^ready' wit1 ready
 check 'simulate: the site of the primary' 5 says 0 'Writes stop for about' db1 simulate cut fra
 check 'simulate: a witness' 5 tells '.writes == "go_on"' db1 simulate lose wit1
-check 'why-not: nothing yet' 5 says 0 'No takeover was considered' db2 why-not
+check 'why-not: nothing yet' 5 says 0 'No failover was considered' db2 why-not
 check 'history' 5 tells '.history | length == 1' db1 history
 check 'completion knows the members' 5 says 0 '^wit2$' db1 completion members
 
@@ -64,17 +64,17 @@ doctor() { # jq expression; its exit code also tells of the machine's own disks 
 }
 check 'doctor: every address takes a connection' 5 doctor '[.checks[] | select(.area == "network")] | length == 9 and all(.level == "good")'
 check 'doctor: PostgreSQL was asked' 5 doctor '[.checks[] | select(.area == "postgres")] | length > 0 and all(.level == "good" or .level == "note")'
-check 'doctor: files and disks' 5 doctor '([.checks[] | select(.area == "files")] | length >= 3 and all(.level == "good")) and ([.checks[] | select(.area == "disk" and (.fact | test("flush take")))] | length == 2)'
+check 'doctor: files and disks' 5 doctor '([.checks[] | select(.area == "files")] | length >= 3 and all(.level == "good")) and ([.checks[] | select(.area == "disk" and (.fact | test("flushing 8 kB takes")))] | length == 2)'
 # as after an upgrade of the distribution: the indexes were built by another version
 if sql db1 "UPDATE pg_database SET datcollversion = '1.2' WHERE datname = 'words' RETURNING 1" | grep -q 1; then
-    check 'doctor: a database needs REINDEX' 5 doctor '[.checks[] | select(.fact | startswith("database \"words\" was built with version 1.2"))] | length == 1'
+    check 'doctor: a database needs REINDEX' 5 doctor '[.checks[] | select(.fact | startswith("database \"words\" was created with collation version 1.2"))] | length == 1'
     sql db1 'ALTER DATABASE words REFRESH COLLATION VERSION' 2>/dev/null
     check 'doctor: not any more' 5 doctor '[.checks[] | select(.fact | test("words"))] == []'
 fi
 sql db1 'ALTER ROLE app SET synchronous_commit = off'
 chmod 644 "$work/mesh/db1/pg.pass"
 check 'doctor: a role that does not wait is found' 5 doctor '[.checks[].fact] | index("synchronous_commit is off for role app")'
-check 'doctor: a secret that others can read is found' 5 doctor '[.checks[] | select(.level == "bad") | .fact] | any(test("pg.pass.*read by others"))'
+check 'doctor: a secret that others can read is found' 5 doctor '[.checks[] | select(.level == "bad") | .fact] | any(test("pg.pass.*readable by other users"))'
 chmod 600 "$work/mesh/db1/pg.pass"
 sql db1 "DO \$\$ BEGIN FOR i IN 10..30 LOOP EXECUTE format('CREATE ROLE many%s', i); EXECUTE format('ALTER ROLE many%s SET synchronous_commit = OFF', i); END LOOP; END \$\$"
 check 'doctor: many roles that do not wait are counted' 5 doctor '[.checks[].fact] | index("the same is true of 12 more roles and databases")'
@@ -90,24 +90,24 @@ nobody() {
     [ "$code" = 5 ]
 }
 expect 'another user is refused' nobody
-check 'an order without a key is refused' 5 says 5 "no operator's key" db1 pause --config "$work/mesh/db1/node.conf"
+check 'an order without a key is refused' 5 says 5 "no operator key" db1 pause --config "$work/mesh/db1/node.conf"
 
 # ---- a link that works one way only
 # db3 soon answers over db2's own connection, so that state is short. One status that shows it is kept for both commands.
 shows_one_way() {
     ask db1 status --output json >"$work/log/one-way.json" || :
-    says 0 'one way only: db2 does not hear db3, save by way of others' db1 links --from "$work/log/one-way.json"
+    says 0 'one way only: db2 does not receive from db3, except through other members' db1 links --from "$work/log/one-way.json"
 }
 cut_one_way() {
     heal db2
-    await 20 says 0 'Every member hears every other' db1 links || return 1
+    await 20 says 0 'Every member has a working direct link to every other' db1 links || return 1
     in_net db2 iptables -A INPUT -s "${ADDRESS[db3]}" -p tcp --dport 7400 -j DROP
     await 5 shows_one_way
 }
 check 'links: a cut that goes one way' 30 cut_one_way
-check 'ready: degraded, and the exit code says so' 1 says 1 'db2 does not hear db3' db1 ready --from "$work/log/one-way.json"
+check 'ready: degraded, and the exit code says so' 1 says 1 'db2 does not receive from db3' db1 ready --from "$work/log/one-way.json"
 heal db2
-check 'links: mended' 20 says 0 'Every member hears every other' db1 links
+check 'links: mended' 20 says 0 'Every member has a working direct link to every other' db1 links
 
 # ---- a takeover that the others refuse
 unplug db2
@@ -130,7 +130,7 @@ must 'db2 is the primary' await 10 primary_is db2
 seen='.history[-1] | .kind == "switchover" and .outage_ms > 0 and .observer == "app" and .nothing_lost_proven'
 check 'history: a switchover, with what app saw' 10 tells "$seen" wit2 history
 check 'why: valid, with phases' 5 tells '.valid and .from_proven and .kind_proven and .measured.phases.promote_ms != null and .measured.phases.first_follower_ms != null' db2 why
-check 'why: an incident report' 5 says 0 'Real RTO . [0-9.]+ s without a primary, as app saw it' db2 why --report
+check 'why: an incident report' 5 says 0 'Real RTO . [0-9.]+ s without a primary, measured by app' db2 why --report
 must 'whole for the drill' await 60 settled 2
 check 'ready for the drill' 30 says 0 '^ready' db2 ready
 drill() {

@@ -62,11 +62,11 @@ thieves() {
     ! ls -d "$work"/stolen* >/dev/null 2>&1
 }
 expect 'five more with the same token get nothing' thieves
-expect 'and are told why' [ "$(cat "$work"/log/join-wit1-*.txt | grep -c 'the token was used already')" = 5 ]
+expect 'and are told why' [ "$(cat "$work"/log/join-wit1-*.txt | grep -c 'the token has already been used')" = 5 ]
 reused() { "$LIVE_BIN/pgmesh" member invite --list --control "$work/mesh/db1/state/control.sock" --output json | jq -e --arg a "${ADDRESS[db3]}" \
     '.invitations[0] | .name == "db3" and .state == "taken" and .from == $a and .reused == 5' >/dev/null; }
 expect 'the list tells who came, and how many came after' reused
-expect 'the journal has it' grep -q "event .* invite-reused ${ADDRESS[wit1]} came with the token of db3, which ${ADDRESS[db3]} had used" "$work/mesh/db1/state/journal"
+expect 'the journal has it' grep -q "event .* invite-reused ${ADDRESS[wit1]} presented the token of db3, which ${ADDRESS[db3]} had already used" "$work/mesh/db1/state/journal"
 now=$(clock)
 expect 'writes flow' await 20 acks_after "${WRITER_LOGS[0]}" "$now"
 expect 'nobody failed over' [ "$(term)" = 1 ]

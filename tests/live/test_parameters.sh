@@ -54,7 +54,7 @@ expect 'a misspelt one is refused' exits 1 pgmesh_as wit1 set work_men=6MB
 # A server of that version beside the command is asked before anything is signed; else the hosts find out, and it is taken back.
 case $PG_BIN in
     /usr/lib/postgresql/*) expect 'the nearest one was meant' said 'Perhaps "work_mem" was meant' ;;
-    *) expect 'no host takes it' said 'refuses work_men on every host' ;;
+    *) expect 'no host takes it' said 'rejects work_men on every host' ;;
 esac
 expect 'PostgreSQL refuses a value that it cannot read' exits 1 pgmesh_as wit1 set work_mem=much
 expect 'one that pgmesh sets itself is refused' exits 1 pgmesh_as wit1 set synchronous_standby_names=x
@@ -76,14 +76,14 @@ expect 'the others have it' has "$third" work_mem 6MB
 expect 'the own one stays' has "$standby" work_mem 7MB
 expect 'every member tells so' await 20 state_is wit2 work_mem "$standby" own
 must 'a value is set that one host cannot take' exits 0 pgmesh_as wit1 set max_connections=35
-expect 'that host says why' said "$standby keeps its former value.*superuser_reserved_connections"
+expect 'that host says why' said "$standby keeps its previous value.*superuser_reserved_connections"
 expect 'the primary waits for a restart' state_is wit1 max_connections "$old" restart
 expect 'a standby waits for the primary' state_is wit1 max_connections "$third" primary
 must 'it is taken back' exits 0 pgmesh_as wit1 unset max_connections
 
 # Raised: the primary, restarted first, stays where its standbys are.
 must 'max_connections is raised' exits 0 pgmesh_as wit1 set max_connections=130
-expect 'it waits for restarts' said 'waits for a restart'
+expect 'it waits for restarts' said 'requires a restart'
 must 'the primary is restarted first' restart_primary
 expect 'it has its former value' has "$old" max_connections 100
 expect 'and still waits' await 30 state_is "$old" max_connections "$old" restart

@@ -21,7 +21,7 @@ must 'it has the new value' await 30 has logical
 must 'somebody makes a logical slot' slot
 
 must 'another value is set, with which no server starts that has such a slot' logged set.txt pgmesh_as wit1 set wal_level=replica
-expect 'the primary refuses it, and says why' said "$was keeps its former value.*logical replication slot"
+expect 'the primary refuses it, and says why' said "$was keeps its previous value.*logical replication slot"
 must 'the slot is dropped' sql "$was" "SELECT pg_drop_replication_slot('reader')"
 must 'the value is taken back' logged set.txt pgmesh_as wit1 unset wal_level
 must 'a slot is made after that' slot

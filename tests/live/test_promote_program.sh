@@ -55,7 +55,7 @@ pgmesh_as app switchover --to db1 >"$work/log/switchover.txt" 2>&1 || :
 expect 'db1 was asked, and told that it is planned' await 10 asked_last db1 '.former.name == "db3" and .planned'
 must 'its program does not answer: another database serves' await 30 primary_is_not db1
 expect 'the application writes on' await 20 writes_flow
-expect 'the log says why' await 10 grep -q 'promote_program forbids it: no answer in 1[0-9]* ms' "$work/log/db1.log"
+expect 'the log says why' await 10 grep -q 'promote_program forbids it: timed out after 1[0-9]* ms' "$work/log/db1.log"
 hanging() { pids_of db1 | xargs -r ps -o args= -p | grep -q 'sleep 1000'; }
 expect 'nothing of the program is left' await 5 not hanging
 must 'all stand again' await 60 whole 2

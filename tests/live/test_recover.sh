@@ -24,16 +24,16 @@ recover() { # log, options
 says() { grep -qF -- "$2" "$work/log/recover-$1.txt"; } # log, words
 
 expect 'with a majority there it is refused' not recover majority --confirm live --fenced ''
-expect '... with the reason' says majority 'a majority of the voters is there'
+expect '... with the reason' says majority 'a majority of the voters is reachable'
 
 crash "${lost[@]}"
 must 'nobody serves' await 20 not writes_flow 2000
-must 'it is seen that a majority is silent' await 20 eval 'recover dry --dry-run && says dry "Certainly dead must be: $dead"'
-expect 'nothing acknowledged is lost, it says' says dry 'Loss: none by this record'
+must 'it is seen that a majority is silent' await 20 eval 'recover dry --dry-run && says dry "These members must be down: $dead"'
+expect 'nothing acknowledged is lost, it says' says dry 'Loss: none, according to this cluster state'
 expect 'another name is refused' not recover name --confirm lively --fenced "$dead"
 expect '... with the reason' says name 'this is cluster live, not lively'
 expect 'a silent member that nobody calls dead is refused' not recover forgotten --confirm live --fenced "$old"
-expect '... with the reason' says forgotten 'is silent, and not said to be dead'
+expect '... with the reason' says forgotten 'is unreachable, but is not listed in --fenced'
 expect 'nobody confirms: refused' not recover nobody </dev/null
 must 'the voters are re-formed' await 20 recover done --confirm live --fenced "${dead//,/, }" --output json
 expect 'as JSON it tells who' eval 'jq -e ".done and (.voters | length == 2)" "$work/log/recover-done.txt" >/dev/null'

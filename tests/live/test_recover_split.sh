@@ -18,7 +18,7 @@ recover() { # log, options
 }
 says() { grep -qF -- "$2" "$work/log/recover-$1.txt"; }
 cut_site ams
-must 'it is seen that two are silent' await 20 eval 'recover dry --dry-run && says dry "Certainly dead must be: db1,db2"'
+must 'it is seen that two are silent' await 20 eval 'recover dry --dry-run && says dry "These members must be down: db1,db2"'
 expect 'that commits may be lost is said' says dry 'acknowledged commits may be missing'
 expect 'and refused' not recover loss --confirm live --fenced db1,db2
 sql "$old" "SET ROLE app; INSERT INTO ledger VALUES (-1, '$old', 'alone')" app || not_ok 'the others go on'

@@ -18,7 +18,7 @@ expect 'the primary stays in its term' never 5 not not_moved
 expect 'it is told once' refused 1
 expect 'nobody called PostgreSQL silent' eval '! grep -h postgres_silent "$work"/log/db?.log'
 sql "$was" 'ALTER DATABASE postgres CONNECTION LIMIT -1'
-answers() { grep -q 'does not refuse the agent any more' "$work/log/$was.log"; }
+answers() { grep -q 'accepts the agent'\''s connections again' "$work/log/$was.log"; }
 expect 'and that it is let in again' await 10 answers
 expect 'the cluster is whole' await 20 whole 2
 

@@ -46,7 +46,7 @@ expect "a reload of the primary's agent succeeds" reload "$primary"
 expect 'once another one runs' has_other_agent "$primary" "$agent"
 add_line "$primary" 'pg_port = 5439'
 expect 'one that needs a restart of PostgreSQL fails' not reload "$primary"
-expect 'and says why' grep -q 'goes on with its former configuration: pg_port was changed' "$work/answer"
+expect 'and says why' grep -q 'keeps its previous configuration: pg_port was changed' "$work/answer"
 restore "$primary"
 expect 'with the former line it succeeds again' reload "$primary"
 
@@ -54,7 +54,7 @@ standby=$(other_than "$primary")
 agent=$(agent_of "$standby") follower=$(postmaster_of "$standby")
 add_line "$standby" 'leese = 1s'
 kill_agent "$standby"
-must 'an agent that cannot start with a broken configuration is tried again' await 20 says "$standby" 'cannot start with the configuration as it is'
+must 'an agent that cannot start with a broken configuration is tried again' await 20 says "$standby" 'cannot start with the current configuration'
 expect 'and its PostgreSQL goes on' [ "$(postmaster_of "$standby")" = "$follower" ]
 restore "$standby"
 expect 'a reload with the mended one starts it' reload "$standby"
@@ -77,10 +77,10 @@ expect 'with the same PostgreSQL, in the same term' [ "$(postmaster_of "$standby
 # A service whose agent cannot start is stopped: nobody is left to end PostgreSQL in order but the guard.
 standby=$primary
 must 'the former primary is a standby' await 30 whole 1
-begun=$(grep -c 'cannot start with the configuration as it is' "$work/log/$standby.log" || :)
+begun=$(grep -c 'cannot start with the current configuration' "$work/log/$standby.log" || :)
 add_line "$standby" 'leese = 1s'
 kill_agent "$standby"
-must 'its agent cannot start' await 20 says "$standby" 'cannot start with the configuration as it is' "$begun"
+must 'its agent cannot start' await 20 says "$standby" 'cannot start with the current configuration' "$begun"
 expect 'the member can be stopped' stop "$standby"
 expect 'and PostgreSQL was shut down' eval 'tail -n 1 "$work/mesh/$standby/state/postgresql.log" | grep -q "database system is shut down"'
 restore "$standby"

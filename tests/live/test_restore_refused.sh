@@ -44,10 +44,10 @@ restores() { # options of init
 refused() { # sentence, options
     if restores "${@:2}" || ! grep -qF -- "$1" "$work/log/init.txt"; then sed 's/^/# /' "$work/log/init.txt"; return 1; fi
 }
-expect 'a time without its zone is refused at once' refused 'names no time zone' --from "$backup/base" --to '2026-11-21 18:04:00'
+expect 'a time without its zone is refused at once' refused 'has no time zone' --from "$backup/base" --to '2026-11-21 18:04:00'
 expect 'so is one to come' refused 'is in the future' --from "$backup/base" --to "$(date -u -d '+1 hour' '+%F %T+00')"
-expect 'so is a restore without a time' refused '--bootstrap restore without --to' --from "$backup/base"
-expect 'so is one without a backup' refused '--bootstrap restore without --from' --to latest
+expect 'so is a restore without a time' refused '--bootstrap restore requires --to' --from "$backup/base"
+expect 'so is one without a backup' refused '--bootstrap restore requires --from' --to latest
 
 contents() { (cd "$work/db1" && find data -type f -printf '%p %s %T@\n' | sort); }
 unchanged() { diff <(echo "$had") <(contents) | sed 's/^/# /'; [ "$(contents)" = "$had" ]; }

@@ -110,7 +110,7 @@ pooled app_ro 'SELECT pg_sleep(600)' &
 reader=$!
 must 'a reader waits on a standby' await 10 find_reader
 unplug "$standby"
-expect 'the agent frees it when that standby is lost' await 20 grep -q 'hung on a lost standby' "$work/log/app.log"
+expect 'the agent frees it when that standby is lost' await 20 grep -q 'were stuck on a lost standby' "$work/log/app.log"
 expect 'and it gets its error' await 10 not kill -0 "$reader" 2>/dev/null
 heal "$standby"
 must "$standby comes back" await 60 whole 2

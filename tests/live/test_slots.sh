@@ -50,14 +50,14 @@ expect 'the slot of the standby is kept in step' await 40 moved_on
 sql db1 "SELECT pg_create_logical_replication_slot('cdc', 'test_decoding'), pg_create_logical_replication_slot('2nd', 'test_decoding')" app >/dev/null
 sql db1 "SELECT pg_create_physical_replication_slot('mine', true)" >/dev/null
 sql db1 "CREATE TABLE t (id int, a text); INSERT INTO t VALUES (1, 'x')" app
-expect 'doctor says what would not go along' eval 'doctor db1 | grep -q "\"cdc\" does not go along"'
+expect 'doctor says what would not go along' eval 'doctor db1 | grep -q "\"cdc\" does not survive"'
 counted() { [ "$(grep -c . <(sql db1 "SELECT 1 FROM pg_replication_slots WHERE slot_type = 'logical'"))" = 2 ]; }
 must 'both are there' counted
 foretold() { status wit1 | jq -e '.members[] | select(.name == "db1") | .preflight | index("slots")' >/dev/null; }
 must 'every member knows that some would stay behind' await 40 foretold
 must 'db2 takes over' switch db2
 expect 'who orders it is told before' grep -q 'db1 has logical replication slots that do not go along' "$work/log/switchover.txt"
-expect 'who ordered it hears what was left' grep -q '^ *2 logical replication slots of db1 did not go along' "$work/log/switchover.txt"
+expect 'who ordered it hears what was left' grep -q '^ *2 logical replication slots of db1 did not move to the new primary' "$work/log/switchover.txt"
 expect 'the physical slots stay on the former primary, the logical ones go' [ "$(slots db1)" = 'barman mine' ]
 expect 'its log names them' eval '[ "$(grep -c "logical_slot_dropped.*\"\(cdc\|2nd\)\"" "$work/log/db1.log")" = 2 ]'
 expect 'doctor tells of the one that nobody reads there' eval 'doctor db1 | grep -q "\"mine\" keeps .* on this standby"'

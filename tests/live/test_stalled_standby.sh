@@ -31,10 +31,10 @@ expect 'replay that is paused is left alone' never 6 grep -q replay_stalled "$wo
 printf 'damaged!' | dd of="$work/db2/data/pg_wal/$file" bs=1 seek="$offset" conv=notrunc status=none
 sql db2 'SELECT pg_wal_replay_resume()' >/dev/null
 
-expect 'status names the damaged record' await 20 tells status 'db2: replay stands at [0-9A-F/]*: [a-z].* at '
+expect 'status names the damaged record' await 20 tells status 'db2: replay is stuck at [0-9A-F/]*: [a-z].* at '
 expect 'db2 fetches it again' await 30 has_filler db2
 expect 'after one restart, and without a copy' [ "$(grep -c replay_restarted "$work/log/db2.log") $(copies db2)" = '1 1' ]
 expect 'db3 has said that its WAL is nowhere' await 20 grep -q 'neither its primary nor the archive has that WAL' "$work/log/db3.log"
 expect 'it is copied' await 90 copied_since db3 1
 expect 'the cluster is whole' await 30 whole 2
-expect 'and nothing is left to report' not tells status 'replay stands'
+expect 'and nothing is left to report' not tells status 'replay is stuck'

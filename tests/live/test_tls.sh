@@ -64,7 +64,7 @@ for name in "${databases[@]}"; do set_options "$name" 'pg.ssl = on' "pg.ssl_cert
 cp "$work/mesh/db2/node.conf" "$work/plain.conf"
 set_options db2 "${checked[@]}" 'pg_tls_names = %m.example.org'
 expect 'it cannot be turned on while the others speak no TLS' not reload db2
-expect 'and that is said' grep -q 'could not be followed with pg_tls = verify-full.*does not support SSL' "$work/log/answer.txt"
+expect 'and that is said' grep -q 'with pg_tls = verify-full.*does not support SSL' "$work/log/answer.txt"
 expect 'the standby goes on' is_standby db2
 cat "$work/plain.conf" >"$work/mesh/db2/node.conf"
 must 'all get certificates' reload_all

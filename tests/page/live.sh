@@ -44,6 +44,6 @@ look wit1 "document.body && $(reads headline DEGRADED)" "the dead host is not gr
 kill "$(guard_of wit1)"
 unanswered() { told wit1 overview '.error.code == "no_contact"'; }
 must 'the member beside wit1 is stopped' await 30 unanswered
-look wit1 "document.body && $(reads lines 'wit1 beside this page does not answer')" \
+look wit1 "document.body && $(reads lines 'wit1 on this host does not answer')" \
     "another member was asked=/^as (db[123]|app|wit2) sees it/.test(document.getElementById('as').innerText)"
 exit "$failed"

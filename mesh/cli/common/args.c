@@ -130,14 +130,14 @@ static bool common(struct inspect *x, const struct option_row *row, const char *
         int form = text_choice("text|json", value);
         x->out.json = form == 1;
         if (form < 0) {
-            *code = usage(x, text("\"%s\" is no form of output", value), "Valid formats are text and json.");
+            *code = usage(x, text("invalid output format \"%s\"", value), "Valid formats are text and json.");
             return false;
         }
     } else if (strcmp(row->name, "timeout") == 0) {
         long long ms = units_ms(value, QUANTITY_S);
         if (ms <= 0 || ms > QUANTITY_D) {
             *code = usage(
-                x, text("\"%s\" is no time limit", value),
+                x, text("invalid timeout \"%s\"", value),
                 "Specify seconds, such as 5 or 0.5, or a time with a unit, such as 2min. The maximum is "
                 "one day.");
             return false;
@@ -167,12 +167,12 @@ static int option_read(struct inspect *x, const struct option_row **row, const c
     x->at++;
     *value = name[n] == '=' ? name + n + 1 : NULL;
     if ((*row)->value == NULL && *value != NULL) {
-        *code = usage(x, text("option \"--%s\" takes no value", (*row)->name), NULL);
+        *code = usage(x, text("option \"--%s\" does not take a value", (*row)->name), NULL);
         return ARGS_STOP;
     }
     if ((*row)->value != NULL && *value == NULL) {
         if (x->at >= x->argc) {
-            *code = usage(x, text("option \"--%s\" lacks its value", (*row)->name),
+            *code = usage(x, text("option \"--%s\" requires a value", (*row)->name),
                           text("Use --%s %s.", (*row)->name, (*row)->value));
             return ARGS_STOP;
         }
@@ -248,7 +248,8 @@ bool args_none(struct inspect *x, int *code)
     const char *value;
     int got = args_next(x, &value, code);
     if (got == ARGS_WORD)
-        *code = usage(x, text("unexpected word \"%s\"", value), text("\"%s\" takes none.", x->command->name));
+        *code = usage(x, text("unexpected word \"%s\"", value),
+                      text("\"%s\" takes no arguments.", x->command->name));
     return got == ARGS_END;
 }
 
@@ -272,7 +273,7 @@ bool args_since(struct inspect *x, const char *since, int64_t *from_us, int *cod
     if (ms > 0 ? *from_us > 0 : timestamp_parse(from_us, since, NULL))
         return true;
     *code =
-        usage(x, text("\"%s\" is no span of time", since),
+        usage(x, text("invalid time interval \"%s\"", since),
               "Specify an interval, such as 30min, 12h or 7d, or a timestamp with a time zone, such as "
               "'2026-11-21 18:04+00'.");
     return false;

@@ -73,7 +73,8 @@ static int config_cannot(struct client *c, const char *file)
     int error = errno;
     return output_fail(
         &c->x->out, error == EACCES || error == EPERM ? EXIT_PERMISSION : EXIT_NO_CONTACT,
-        text("cannot find out which member to ask: cannot read \"%s\"", file), text("%s.", strerror(error)),
+        text("could not determine which member to connect to: could not read \"%s\"", file),
+        text("%s.", strerror(error)),
         "Specify a member's socket with --control, or a configuration file with --config or $PGMESH_CONFIG.");
 }
 
@@ -122,7 +123,7 @@ static int config_unknown(const struct config_reading *r)
                            text("%s:%d: \"%s\": %s", r->file, r->unknown_at, name, r->unknown.why), NULL,
                            NULL);
     case CONFIG_LINE_OTHER:
-        return output_fail(out, EXIT_USAGE, text("%s:%d: not an option", r->file, r->unknown_at),
+        return output_fail(out, EXIT_USAGE, text("%s:%d: syntax error", r->file, r->unknown_at),
                            "The line is not shown, because it could contain a key or a password.",
                            "Each line must be \"key = value\" or start with #.");
     }
@@ -154,7 +155,8 @@ static int config_read(struct client *c, const char *file)
     if (c->n_sockets == 0 && node)
         path_beside(c->sockets[c->n_sockets++], file, "state/control.sock");
     if (c->n_sockets == 0 && c->x->control == NULL && c->x->from == NULL)
-        return output_fail(&c->x->out, EXIT_NO_CONTACT, text("\"%s\" names no member to ask", file),
+        return output_fail(&c->x->out, EXIT_NO_CONTACT,
+                           text("file \"%s\" does not specify a member to connect to", file),
                            "It lacks the line \"control = PATH\".",
                            "PATH is a member's control socket: control.sock in its state folder.");
     return EXIT_OK;
@@ -201,10 +203,10 @@ static int recorded_open(struct client *c)
                            "Create such a file with \"pgmesh status --output json > FILE\".");
     if (json_is_object(c->recorded))
         return EXIT_OK;
-    return output_fail(&c->x->out, EXIT_REFUSED, text("\"%s\" holds no answer of a member", file),
-                       c->recorded == NULL ? text("Line %d: %s.", error.line, error.text)
-                                           : "It is no JSON object.",
-                       "Create such a file with \"pgmesh status --output json > FILE\".");
+    return output_fail(
+        &c->x->out, EXIT_REFUSED, text("file \"%s\" does not contain saved pgmesh output", file),
+        c->recorded == NULL ? text("Line %d: %s.", error.line, error.text) : "It is not a JSON object.",
+        "Create such a file with \"pgmesh status --output json > FILE\".");
 }
 
 /* The answer to a request of that name; NULL: the document has none. */
@@ -228,8 +230,9 @@ static int recorded_answer(struct client *c, const json_t *request, client_take 
     json_t *answer = recorded_find(c->recorded, command);
     if (answer == NULL)
         return output_fail(&c->x->out, EXIT_REFUSED,
-                           text("\"%s\" holds no answer to \"%s\"", c->x->from, command),
-                           strcmp(command, "submit") == 0 ? "A document takes no orders." : NULL,
+                           text("file \"%s\" does not contain the output of \"%s\"", c->x->from, command),
+                           strcmp(command, "submit") == 0 ? "Commands cannot be run against a saved file."
+                                                          : NULL,
                            strcmp(command, "submit") == 0 ? "Omit --from to connect to a member." : NULL);
     take(arg, answer);
     return EXIT_OK;
@@ -293,9 +296,11 @@ static int dial(const char *path)
 static int no_contact(struct client *c)
 {
     int error = errno, last = c->n_sockets - 1;
-    const char *path = c->sockets[last], *why = error == EAGAIN ? "It is there, and takes no question" : strerror(error);
+    const char *path = c->sockets[last],
+               *why = error == EAGAIN ? "The member is not accepting connections" : strerror(error);
     if (error == EACCES || error == EPERM)
-        return output_fail(&c->x->out, EXIT_PERMISSION, text("not allowed to ask the member at \"%s\"", path),
+        return output_fail(&c->x->out, EXIT_PERMISSION,
+                           text("permission denied to connect to the member at \"%s\"", path),
                            text("%s.", why),
                            "Only root and the member's user can use its control socket. Other users can "
                            "use pgmesh-http (docs/guides/http.md).");
@@ -306,7 +311,7 @@ static int no_contact(struct client *c)
         &c->x->out, EXIT_NO_CONTACT,
         last == 0 ? text("no member answers at \"%s\"", path)
                   : text("no member answers at any of %d sockets, the last \"%s\"", last + 1, path),
-        text("%s (told by %s).", why, c->source),
+        text("%s (socket taken from %s).", why, c->source),
         unit != NULL ? text("Start it with \"systemctl start %s\". \"journalctl -u %s\" shows why it "
                             "stopped.",
                             unit, unit)
@@ -391,7 +396,7 @@ static bool read_line(int fd, struct reader *r, size_t *n, long long until, cons
         if (!ready(fd, POLLIN, until))
             return false;
         ssize_t got = recv(fd, r->bytes + r->used, r->room - r->used, 0);
-        *why = got == 0 ? "It closed the connection without an answer." : "Reading failed.";
+        *why = got == 0 ? "It closed the connection without an answer." : "Could not read its reply.";
         if (got == 0 || (got < 0 && errno != EINTR && errno != EAGAIN))
             return false;
         r->used += got > 0 ? (size_t)got : 0;
@@ -412,7 +417,7 @@ static int converse(struct client *c, int fd, const json_t *request, long long u
             r.used -= n;
             if (!json_is_object(answer)) {
                 json_decref(answer);
-                why = "Its answer is no JSON object.";
+                why = "Its reply is not a JSON object.";
                 break;
             }
             done = take(arg, answer);
@@ -422,7 +427,8 @@ static int converse(struct client *c, int fd, const json_t *request, long long u
     free(r.bytes);
     if (done)
         return EXIT_OK;
-    return output_fail(&c->x->out, EXIT_NO_CONTACT, text("the member at \"%s\" gives no answer", path), why,
+    return output_fail(&c->x->out, EXIT_NO_CONTACT,
+                       text("could not get a reply from the member at \"%s\"", path), why,
                        "See the member's log, or wait longer with --timeout SECONDS.");
 }
 

@@ -18,9 +18,9 @@ enum { ORDER_TRIES = 20, ORDER_PAUSE_MS = 100, ORDER_TIMEOUT_MS = 60000 };
 static int no_key(struct order *o)
 {
     return output_fail(
-        &o->x->out, EXIT_PERMISSION, "no operator's key is at hand",
-        text("Commands are signed; %s names no key.", o->client.source),
-        "Name yours with --key FILE, or take the operator's pgmesh.conf, made by \"pgmesh init\": "
+        &o->x->out, EXIT_PERMISSION, "no operator key was found",
+        text("Commands must be signed, but %s does not specify a key.", o->client.source),
+        "Specify your key with --key FILE, or use the operator's pgmesh.conf that \"pgmesh init\" created: "
         "--config FOLDER/operator/pgmesh.conf.");
 }
 
@@ -49,12 +49,12 @@ static int load_key(struct order *o)
     if (o->who != NULL)
         return output_fail(&o->x->out, EXIT_PERMISSION, text("the key of %s is revoked", o->who->member.name),
                            text("Members refuse commands signed with \"%s\".", path),
-                           "\"pgmesh operator list\" shows who may give orders.");
+                           "\"pgmesh operator list\" shows who may run commands.");
     return output_fail(
         &o->x->out, EXIT_PERMISSION,
-        text("\"%s\" is the key of no operator of cluster %s", path, o->cluster.name),
+        text("key file \"%s\" does not belong to an operator of cluster \"%s\"", path, o->cluster.name),
         text("Neither the cluster file \"%s\" nor the roster certifies it.", o->client.cluster_file),
-        "\"pgmesh operator list\" shows who may give orders.");
+        "\"pgmesh operator list\" shows who may run commands.");
 }
 
 static int look(struct order *o)
@@ -69,7 +69,7 @@ static int look(struct order *o)
     hex_put(id, o->cluster.id.b, sizeof o->cluster.id.b);
     if (strcmp(id, json_text(o->status, "cluster_id")) == 0)
         return o->roster.n ? EXIT_OK : client_roster(&o->client, &o->roster, &o->cluster);
-    return output_fail(&o->x->out, EXIT_OTHER_CLUSTER, "the member belongs to another cluster than the key",
+    return output_fail(&o->x->out, EXIT_OTHER_CLUSTER, "the member and the key belong to different clusters",
                        text("The member belongs to \"%s\" (%s), and the key to \"%s\" (%s).", o->view.cluster,
                             json_text(o->status, "cluster_id"), o->cluster.name, id),
                        "Clusters with the same name have different IDs.");
@@ -79,7 +79,7 @@ int order_look(struct order *o, struct inspect *x)
 {
     *o = (struct order){.x = x};
     if (x->from != NULL)
-        return usage(x, "a document takes no orders", "Omit --from to connect to a member.");
+        return usage(x, "commands cannot be run against a saved file", "Omit --from to connect to a member.");
     int code = client_open(&o->client, x);
     if (code == EXIT_OK)
         code = load_cluster(o);
@@ -126,11 +126,12 @@ const struct cluster_member *order_target(struct order *o, const char *name, boo
             names[n++] = o->cluster.members[i].member.name;
     if (m != NULL && !role_is_person(m->member.role) && (!database || m->member.role == ROLE_DATABASE))
         return m;
-    *code = output_fail(&o->x->out, EXIT_UNKNOWN,
-                        m == NULL
-                            ? text("cluster %s has no member \"%s\"", o->cluster.name, name)
-                            : text("\"%s\" is no %s", name, database ? "database" : "member with a process"),
-                        text_meant(name, names, n), "\"pgmesh status\" lists the members.");
+    *code =
+        output_fail(&o->x->out, EXIT_UNKNOWN,
+                    m == NULL ? text("cluster %s has no member \"%s\"", o->cluster.name, name)
+                              : text("\"%s\" is not a %s", name,
+                                     database ? "database server" : "database server, witness or observer"),
+                    text_meant(name, names, n), "\"pgmesh status\" lists the members.");
     return NULL;
 }
 
@@ -229,7 +230,7 @@ int order_give(struct order *o)
         if (i > 0 && (code = look(o)) != EXIT_OK)
             return code;
         if (!command_sign_base(&o->command.base, o->status))
-            return output_fail(&o->x->out, EXIT_REFUSED, "the member does not tell which record is decided",
+            return output_fail(&o->x->out, EXIT_REFUSED, "the member did not report its cluster state",
                                "Every command must refer to that state.", "Check that the member runs the same pgmesh "
                                                           "version as this command.");
         o->command.term = o->view.term;

@@ -21,7 +21,8 @@ int rootkey_read(struct inspect *x, const struct rootkey *r, struct key *root, b
     if (r->file == NULL)
         return usage(
             x, "the root key is not named",
-            "Who belongs to the cluster is signed by its root key: --root-key FILE, made by \"pgmesh init\".");
+            "Membership changes are signed with the root key that \"pgmesh init\" created. Specify it with "
+            "--root-key FILE.");
     keys_begin();
     if (secret_open(r->file, root, sealed, ask, (void *)r, &err))
         return EXIT_OK;

@@ -26,7 +26,8 @@ static bool from_descriptor(const char *name, struct passphrase *p, struct probl
     p->marked = mark > 0;
     memmove(p->text, p->text + mark, sizeof p->text - mark);
     return n >= PASSPHRASE_MIN ||
-           problem_fact(err, "\"fd:%s\" gives no passphrase of %d characters or more", name, PASSPHRASE_MIN);
+           problem_fact(err, "the passphrase from \"fd:%s\" is missing or shorter than %d characters", name,
+                        PASSPHRASE_MIN);
 }
 
 static bool from_file(const char *name, struct passphrase *p, struct problem *err)
@@ -87,10 +88,10 @@ static bool ask(void *arg, struct passphrase *p, struct problem *err)
 {
     const struct asking *a = arg;
     if (a->file == NULL && !secret_has_terminal()) {
-        problem_fact(err, "\"%s\" is under a passphrase, and there is no terminal to ask at", a->path);
+        problem_fact(err, "key file \"%s\" requires a passphrase, but no terminal is available", a->path);
         return problem_hint(
-            err, "Give a file with it, mode 0600: --key-passphrase-file FILE. A program is given a key of "
-                 "its own: pgmesh operator add NAME --role operator --no-passphrase.");
+            err, "Put the passphrase in a file with mode 0600, and use --key-passphrase-file FILE. Give a "
+                 "service its own key: pgmesh operator add NAME --role operator --no-passphrase.");
     }
     return a->file ? from_file(a->file, p, err)
                    : passphrase_read_terminal(text("Passphrase of %s: ", a->path), false, p, err);

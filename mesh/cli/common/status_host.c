@@ -18,7 +18,8 @@ static void print_primary(struct output *o, const struct view *v)
     else
         output_tone(o, v->serving ? TONE_GOOD : TONE_BAD, 2, "cluster %s · term %llu · primary %s (%s) · %s",
                     v->cluster, v->term, m->name, m->site,
-                    v->serving ? json_text(m->json, "pg_address") : "no relay says that it serves");
+                    v->serving ? json_text(m->json, "pg_address")
+                               : "no relay reports that it accepts writes");
 }
 
 const char *status_host_line(const struct view *v)
@@ -62,7 +63,7 @@ void status_host_print(struct output *o, const struct view *v)
     const json_t *host = json_object_get(v->json, "host");
     const char *contact = json_text(host, "contact"), *pooler = json_text(host, "pooler");
     print_primary(o, v);
-    output_field(o, "host", "%s, of site %s; it is no member", v->self, json_text(host, "site"));
+    output_field(o, "host", "%s, in site %s; not a member", v->self, json_text(host, "site"));
     output_field(o, "state", "applications here %s",
                  strcmp(contact, "connected") == 0    ? "are connected to the primary"
                  : strcmp(contact, "connecting") == 0 ? "are trying to connect to the primary"
@@ -71,7 +72,7 @@ void status_host_print(struct output *o, const struct view *v)
                      : "have no connection to the primary");
     if (strcmp(pooler, "none") != 0)
         output_field(o, "pooler", "%s",
-                     strcmp(pooler, "held") == 0 ? "PgBouncer is paused" : "PgBouncer serves");
+                     strcmp(pooler, "held") == 0 ? "PgBouncer is paused" : "PgBouncer is active");
     print_local_port(o, json_object_get(host, "local_port"));
     if (json_flag(host, "key_refused"))
         output_field(o, "key", "REFUSED by relays. %s", status_host_line(v));

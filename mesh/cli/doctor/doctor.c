@@ -90,7 +90,7 @@ static void target_tell(struct doctor *d, const struct target *t)
                    "Members go on using the last address that worked. Check the name server.");
     else if (t->error == 0)
         doctor_say(d, "network", FINDING_GOOD,
-                   text("%s: %s at %s takes a connection", t->member, t->what, t->address), NULL);
+                   text("%s: %s at %s accepts connections", t->member, t->what, t->address), NULL);
     else
         doctor_say(d, "network", FINDING_BAD,
                    text("%s: %s at %s: %s", t->member, t->what, t->address,
@@ -138,8 +138,8 @@ static void check_clock(struct doctor *d)
     if (state == TIME_ERROR || (t.status & STA_UNSYNC))
         doctor_say(
             d, "clock", FINDING_WARN, "this host's clock is not synchronized",
-            "Leases count spans, not dates, so no failover rests on it; but the times in journals and logs of "
-            "several hosts will not fit together. Run chrony or another NTP client.");
+            "Failover does not depend on the time of day, but timestamps in the logs and journals of "
+            "different hosts will not match. Run chrony or another NTP client.");
     else
         doctor_say(
             d, "clock", FINDING_GOOD,
@@ -163,9 +163,10 @@ static void check_certificates(struct doctor *d)
         if (m->expires_us >= 0 && days < VIEW_EXPIRY_DAYS)
             doctor_say(d, "member", m->expires_us < clock_wall_us() ? FINDING_BAD : FINDING_WARN,
                        m->expires_us < clock_wall_us() ? text("the certificate of %s has expired", m->name)
-                                                       : text("the certificate of %s ends in %lld day%s",
+                                                       : text("the certificate of %s expires in %lld day%s",
                                                               m->name, days, days == 1 ? "" : "s"),
-                       "It goes on, and does not start again: pgmesh member renew MEMBER --root-key FILE.");
+                       "With an expired certificate, a member keeps running but cannot restart. Run pgmesh "
+                       "member renew MEMBER --root-key FILE.");
         if (m->rotating)
             doctor_say(d, "member", FINDING_NOTE, text("the key of %s is being rotated", m->name),
                        "The rotation finishes when every voter knows the new key. An unreachable voter "
@@ -182,7 +183,8 @@ static void check_restarts(struct doctor *d)
             doctor_say(d, "postgres", FINDING_NOTE,
                        text("PostgreSQL of %s has to be restarted for the new value of %s", m->name,
                             *m->restart_for == '\0' ? "a parameter" : m->restart_for),
-                       "pgmesh restart --pending: one database after the other, the primary last.");
+                       "Run \"pgmesh restart --pending\", which restarts one server at a time, the primary "
+                       "last.");
     }
 }
 
@@ -206,37 +208,40 @@ static void check_member(struct doctor *d)
     if (json_number(counters, "loop_late_us", 0) > limit_us)
         doctor_say(
             d, "member", FINDING_WARN,
-            text("%s was late by %lld ms lately", v->self, json_number(counters, "loop_late_us", 0) / 1000),
+            text("%s was recently scheduled %lld ms late", v->self,
+                 json_number(counters, "loop_late_us", 0) / 1000),
             "The agent must be scheduled within a fraction of the lease. Check the host's load, steal time"
             " and memory.");
     if (json_number(counters, "store_us", 0) > limit_us)
-        doctor_say(
-            d, "member", FINDING_WARN,
-            text("writing a vote took %s %lld ms", v->self, json_number(counters, "store_us", 0) / 1000),
-            "A voter replies only when its vote is on disk. Put state_dir on a faster disk.");
+        doctor_say(d, "member", FINDING_WARN,
+                   text("writing a vote to disk on %s took %lld ms", v->self,
+                        json_number(counters, "store_us", 0) / 1000),
+                   "A voter replies only when its vote is on disk. Put state_dir on a faster disk.");
     json_object_foreach((json_t *)rejected, key,
                         one) if (strcmp(key, "replayed") != 0 &&
                                  strcmp(key, "stale") != 0) /* those are copies that came by another way */
         doctor_say(d, "member", FINDING_NOTE,
-                   text("%s has refused %lld frames: %s", v->self, (long long)json_integer_value(one), key),
+                   text("%s has refused %lld messages: %s", v->self, (long long)json_integer_value(one), key),
                    "A few are normal after restarts. Many indicate a duplicate member, a wrong key or a "
                    "faulty network.");
     if (json_number(counters, "refused_key", 0) > 0)
         doctor_say(d, "member", FINDING_WARN,
-                   text("%lld connections came with a key that no certificate names",
+                   text("%lld connections used an uncertified key",
                         json_number(counters, "refused_key", 0)),
                    "Something else is connecting to the mesh port, such as a member of another cluster or "
                    "a port scanner.");
     check_certificates(d);
     if (json_flag(json_object_get(v->json, "server"), "certificate_lacks_app"))
         doctor_say(d, "member", FINDING_WARN,
-                   text("the certificate of %s's PostgreSQL is not made for the address for applications", v->self),
-                   "Those with sslmode=verify-full are refused there: have it made for that address (app=), too.");
+                   text("the PostgreSQL certificate of %s is not valid for the address that applications use",
+                        v->self),
+                   "Applications with sslmode=verify-full cannot connect. Reissue the certificate with that "
+                   "address (app=) added.");
     check_restarts(d);
     for (int k = 0; k < v->n; k++)
         if (json_number(v->members[k].json, "flush_us", 0) > 50000)
             doctor_say(d, "disk", FINDING_WARN,
-                       text("a flush took %s %lld ms", v->members[k].name,
+                       text("a WAL flush on %s took %lld ms", v->members[k].name,
                             json_number(v->members[k].json, "flush_us", 0) / 1000),
                        "Every commit waits for a flush. Check the storage.");
 }
@@ -258,10 +263,10 @@ static void layout_sites(struct doctor *d, const struct view *all)
             continue;
         if (voters_survive(all, site))
             doctor_say(d, "layout", FINDING_GOOD,
-                       text("without site %s the others are a quorum", all->members[i].site), NULL);
+                       text("a quorum remains if site %s is lost", all->members[i].site), NULL);
         else
             doctor_say(
-                d, "layout", FINDING_WARN, text("without site %s there is no quorum", all->members[i].site),
+                d, "layout", FINDING_WARN, text("no quorum remains if site %s is lost", all->members[i].site),
                 "If that site is lost, no standby can be promoted. Add a witness in a third site, so that "
                 "no site has half of the voters.");
     }
@@ -278,22 +283,22 @@ static void layout_members(struct doctor *d, const struct view *all)
         n_databases += m->is_database;
         n_observers += strcmp(m->role, "observer") == 0;
         if (m->voter && !voters_survive(all, 1u << i))
-            doctor_say(d, "layout", FINDING_BAD, text("without %s alone there is no quorum", m->name),
+            doctor_say(d, "layout", FINDING_BAD, text("no quorum remains if %s is lost", m->name),
                        "Three voters survive the loss of one, and five survive the loss of two.");
     }
     int n = __builtin_popcount(voters);
     if (n % 2 == 0 && n > 0)
-        doctor_say(d, "layout", FINDING_NOTE, text("%d voters survive no more losses than %d do", n, n - 1),
+        doctor_say(d, "layout", FINDING_NOTE, text("%d voters tolerate no more failures than %d", n, n - 1),
                    "Use an odd number of voters, unless the site layout requires this one.");
     if (witnesses != 0)
         doctor_say(d, "layout", voters_survive(all, witnesses) ? FINDING_GOOD : FINDING_NOTE,
-                   voters_survive(all, witnesses) ? "without any witness the databases are a quorum"
-                                            : "without any witness the databases are no quorum",
+                   voters_survive(all, witnesses) ? "a quorum remains if all witnesses are lost"
+                                            : "no quorum remains if all witnesses are lost",
                    voters_survive(all, witnesses)
                        ? NULL
                        : "The witnesses are required. Keep them on separate hosts.");
     if (n_databases < 2)
-        doctor_say(d, "layout", FINDING_BAD, "there is one database: nobody can take over",
+        doctor_say(d, "layout", FINDING_BAD, "there is only one database server, so no failover is possible",
                    "Add a standby.");
     if (n_databases == 2 && strcmp(all->durability, "async") != 0)
         doctor_say(d, "layout", FINDING_NOTE,
@@ -303,7 +308,7 @@ static void layout_members(struct doctor *d, const struct view *all)
     if (view_could_spread(all) && all->sites_wanted == 1 && strcmp(all->durability, "async") != 0)
         doctor_say(d, "layout", FINDING_NOTE,
                    "a commit may be in one site only: when that is lost, nobody takes over without an operator",
-                   "\"pgmesh durability sites 2\": each commit then waits for a standby in another site.");
+                   "With \"pgmesh durability sites 2\", each commit waits for a standby in another site.");
     if (n_observers == 0)
         doctor_say(d, "layout", FINDING_NOTE, "no observer: outages are measured only while applications use a local port",
                    "Add a member with the role observer on a host where applications run.");
@@ -342,10 +347,11 @@ static void check_relays(struct doctor *d)
     int up = 0;
     json_array_foreach(json_object_get(host, "relays"), i, one) up += strcmp(json_text(one, "state"), "up") == 0;
     if (json_flag(host, "key_refused"))
-        doctor_say(d, "relays", FINDING_BAD, "no relay accepts the key of this host any more",
+        doctor_say(d, "relays", FINDING_BAD, "the relays no longer accept the key of this host",
                    status_host_line(&d->view));
     else if (up == 0)
-        doctor_say(d, "relays", FINDING_BAD, "no relay is connected: this host does not hear of a new primary",
+        doctor_say(d, "relays", FINDING_BAD,
+                   "no relay is connected: this host will not learn of a new primary",
                    "Check that the relays (pgmesh-relay@MEMBER) are running, and that no firewall blocks "
                    "their port.");
     else

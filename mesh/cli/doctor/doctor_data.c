@@ -52,7 +52,7 @@ static void tell_kept(struct doctor *d, const char *path, const char *rest, bool
         int n = count_folders(path);
         if (n > 0)
             doctor_say(d, "disk", level,
-                       text("%s: %d folder%s of WAL that diverged, %s", path, n, n == 1 ? "" : "s",
+                       text("%s: %d set%s of diverged WAL, %s", path, n, n == 1 ? "" : "s",
                             text_bytes((long long)tree_size(path))),
                        "pgmesh never deletes them. Read each summary.txt, then remove what you do not need.");
     } else if (is_kept_directory(rest)) {

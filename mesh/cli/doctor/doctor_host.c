@@ -46,7 +46,8 @@ static void secret(struct doctor *d, const char *what, const char *path, mode_t 
                                         "exposed.");
     else
         doctor_say(d, "files", FINDING_GOOD,
-                   text("%s \"%s\" is its owner's alone%s", what, path, s.st_mode & 055 ? " to change" : ""),
+                   text("%s \"%s\" is protected%s", what, path,
+                        s.st_mode & 055 ? " against changes by other users" : ""),
                    NULL);
 }
 
@@ -65,7 +66,8 @@ static void odd_paths(struct doctor *d)
         if (odd || unseen)
             doctor_say(
                 d, "files", FINDING_WARN,
-                text("%s %s %s: it is \"%s\"", o->name, odd ? "begins with" : "holds", odd ? odd : unseen, value),
+                text("%s %s %s: its value is \"%s\"", o->name, odd ? "begins with" : "holds",
+                     odd ? odd : unseen, value),
                 "This location has been in use from the start, and is kept. To change it, stop the member,"
                 " move the directory, and configure its absolute path.");
     }
@@ -143,12 +145,11 @@ static void flushes(struct doctor *d, const char *what, const char *folder)
     bool slow = ms[PROBES - 1] > limit;
     doctor_say(
         d, "disk", slow ? FINDING_WARN : FINDING_GOOD,
-        text("%s: a write of 8 kB and its flush take %.1f ms, at worst %.1f (of %d)", what, ms[PROBES / 2],
-             ms[PROBES - 1], PROBES),
-        slow
-            ? "Votes and heartbeats wait for this disk, and the limit is a quarter of the lease. Use a "
-              "faster disk."
-            : NULL);
+        text("%s: writing and flushing 8 kB takes %.1f ms, at worst %.1f ms (%d samples)", what,
+             ms[PROBES / 2], ms[PROBES - 1], PROBES),
+        slow ? "Votes and heartbeats wait for this disk, and the limit is a quarter of the lease. Use a "
+               "faster disk."
+             : NULL);
 }
 
 void doctor_disks(struct doctor *d)
@@ -247,7 +248,7 @@ static json_t *ask_postgres(const struct config *c, const char *database, char w
         1);
     bool good = run_program(&r);
     if (r.output.lost > 0)
-        snprintf(why, WHY_SIZE, "its answer is longer than %zu bytes", sizeof answer);
+        snprintf(why, WHY_SIZE, "its reply is longer than %zu bytes", sizeof answer);
     why[strcspn(why, "\n")] = '\0';
     return good ? json_loadb(answer, r.output.n, JSON_DISABLE_EOF_CHECK, NULL) : NULL;
 }
@@ -289,20 +290,21 @@ static void settings_failover(struct doctor *d, const json_t *a)
             "Standbys cannot replicate from this server. Set it to replica.");
     if (is(a, "hot_standby", "off"))
         say(d, FINDING_BAD, "hot_standby is off",
-            "A standby that answers nobody cannot be judged. Set it to on.");
+            "pgmesh must be able to query a standby to check its state. Set it to on.");
     if (atoi(setting(a, "max_wal_senders")) < databases + 1)
         say(d, FINDING_BAD,
-            text("max_wal_senders is %s for %d databases", setting(a, "max_wal_senders"), databases),
+            text("max_wal_senders is %s for %d database servers", setting(a, "max_wal_senders"), databases),
             "Each standby needs one, and a clone needs two more. Set it to at least the number of database"
             " servers plus 3.");
     if (atoi(setting(a, "max_replication_slots")) < databases)
         say(d, FINDING_BAD,
-            text("max_replication_slots is %s for %d databases", setting(a, "max_replication_slots"),
+            text("max_replication_slots is %s for %d database servers", setting(a, "max_replication_slots"),
                  databases),
             "pgmesh keeps a slot for every other database server.");
     if (*setting(a, "restore_command") != '\0')
         say(d, FINDING_NOTE, "restore_command is set",
-            "A promotion asks it for the next segment and history file first: it must answer \"no such file\" at once.");
+            "A promotion first calls it for the next segment and history file, so it must fail quickly when "
+            "a file does not exist.");
     const struct view_member *self = view_find(&d->view, d->view.self);
     bool on_purpose = self != NULL && self->delay_ms > 0;
     if (*setting(a, "recovery_min_apply_delay") != '\0' && !is(a, "recovery_min_apply_delay", "0") && !on_purpose)
@@ -318,7 +320,7 @@ static void archive(struct doctor *d, const json_t *a)
         say(d, FINDING_NOTE, "archive_mode is off",
             "Failover does not replace backups. Point-in-time recovery requires a WAL archive.");
     else if (told && is(a, "archive_command", "") && is(a, "archive_library", ""))
-        say(d, FINDING_BAD, "archive_mode is on, and there is no archive_command",
+        say(d, FINDING_BAD, "archive_mode is on, but archive_command is not set",
             "All WAL is kept until the disk is full. Set pg.archive_command, or pg.archive_mode = off.");
     else if (json_flag(archiver, "fails"))
         say(d, FINDING_BAD, text("archive_command fails for %s", json_text(archiver, "failed_wal")),
@@ -327,12 +329,14 @@ static void archive(struct doctor *d, const json_t *a)
             "file.");
     else if (json_number(waits, "wait_s", 0) >= ARCHIVE_LATE_S)
         say(d, FINDING_BAD,
-            text("%lld files of WAL wait for the archive, the first for %lld s",
+            text("%lld WAL files are waiting to be archived, the oldest for %lld s",
                  json_number(waits, "files", 0), json_number(waits, "wait_s", 0)),
             "archive_command hangs, or cannot keep up with the server. pg_wal grows meanwhile.");
     long long kept = json_number(waits, "kept_bytes", 0), bytes = json_number(waits, "bytes", 0);
     if (kept > 0 && bytes >= kept / 2)
-        say(d, FINDING_BAD, text("%s of WAL wait for the archive, and standbys keep %s", text_bytes(bytes), text_bytes(kept)),
+        say(d, FINDING_BAD,
+            text("%s of WAL is waiting to be archived, and standbys keep %s", text_bytes(bytes),
+                 text_bytes(kept)),
             "If this server is lost, older WAL will be missing in the archive. Fix archiving, or raise "
             "pg.max_slot_wal_keep_size on standbys that have enough disk space.");
     const json_t *missing = json_object_get(waits, "missing");
@@ -340,8 +344,8 @@ static void archive(struct doctor *d, const json_t *a)
         say(d, FINDING_BAD,
             text("WAL from %s to %s is missing in the archive", json_string_value(json_array_get(missing, 0)),
                  json_string_value(json_array_get(missing, 1))),
-            "The old primary had not archived it, and no server has it. A restore of an older backup stops"
-            " there, so make a base backup now.");
+            "The old primary had not archived it, and no server has it. A restore of an older backup stops "
+            "there, so take a base backup now.");
 }
 
 /* What may lose commits, or fill a disk. */
@@ -375,10 +379,11 @@ static void settings_data(struct doctor *d, const json_t *a)
     say_more(d, overrides, "roles and databases", "SELECT * FROM pg_db_role_setting lists them.");
     if (is(a, "max_slot_wal_keep_size", "-1"))
         say(d, FINDING_NOTE, "max_slot_wal_keep_size is -1",
-            "WAL is kept for a standby that stays away until the disk is full. A limit makes it clone anew instead.");
+            "WAL is retained for a disconnected standby until the disk is full. With a limit, the standby is "
+            "re-cloned instead.");
     else if (is(a, "wal_keep_size", "0") && atoi(setting(a, "max_slot_wal_keep_size")) < 1024)
         say(d, FINDING_WARN,
-            text("at most %s MB of WAL are kept for a standby that is away",
+            text("at most %s MB of WAL is retained for a disconnected standby",
                  setting(a, "max_slot_wal_keep_size")),
             "A standby must then be re-cloned after a short absence. Raise pg.max_slot_wal_keep_size or "
             "pg.wal_keep_size.");
@@ -399,7 +404,7 @@ static void settings_logical_slot(struct doctor *d, const json_t *a, const char 
 {
     if (!follows)
         say(d, FINDING_WARN,
-            text("logical replication slot \"%s\" does not go along when the primary changes", name),
+            text("logical replication slot \"%s\" does not survive a change of primary", name),
             *setting(a, "sync_replication_slots") == '\0'
                 ? "That requires PostgreSQL 17 or later. With this version, the subscriber must be set up "
                   "again (docs/guides/logical-replication.md)."
@@ -419,7 +424,8 @@ static void settings_slots(struct doctor *d, const json_t *a)
     json_t *one;
     if (*json_text(a, "xmin_slots") != '\0')
         say(d, FINDING_WARN,
-            text("replication slots of absent standbys hold VACUUM back: %s", json_text(a, "xmin_slots")),
+            text("replication slots of disconnected standbys hold VACUUM back: %s",
+                 json_text(a, "xmin_slots")),
             "Start the standby. If it is permanently lost, \"pgmesh member remove\" drops its slot.");
     json_array_foreach(json_object_get(a, "slots"), i, one)
     {
@@ -432,14 +438,15 @@ static void settings_slots(struct doctor *d, const json_t *a)
             continue;
         if (standby)
             say(d, FINDING_WARN,
-                text("replication slot \"%s\" keeps %s of WAL on this standby, where nobody reads it", name,
+                text("inactive replication slot \"%s\" is retaining %s of WAL on this standby", name,
                      kept),
                 logical ? "Drop it: SELECT pg_drop_replication_slot(...)."
-                        : "Name it in \"slots\" on every database, and it follows the primary; or drop it: "
-                          "SELECT pg_drop_replication_slot(...).");
+                        : "To make it follow the primary, list it in \"slots\" on every database server. "
+                          "Otherwise drop it: SELECT pg_drop_replication_slot(...).");
         else
             say(d, FINDING_NOTE,
-                text("replication slot \"%s\" is on this server alone, and keeps %s of WAL", name, kept),
+                text("replication slot \"%s\" exists only on this server, and is retaining %s of WAL", name,
+                     kept),
                 "To keep it after a change of primary, list it in \"slots\" on every database server.");
     }
 }
@@ -451,7 +458,7 @@ static void collations(struct doctor *d, const json_t *a)
     json_t *one;
     json_array_foreach(json_object_get(a, "collations"), i, one) say(
         d, FINDING_BAD,
-        text("database \"%s\" was built with version %s of its collation, this host sorts by %s",
+        text("database \"%s\" was created with collation version %s, but this host provides version %s",
              json_text(one, "database"), json_text(one, "built"), json_text(one, "here")),
         json_flag(a, "recovery")
             ? "Queries on this standby may miss rows. Once it is the primary, the database needs REINDEX."
@@ -471,7 +478,7 @@ void doctor_settings(struct doctor *d, const json_t *answer)
     settings_data(d, answer);
     collations(d, answer);
     if (d->counts[FINDING_WARN] + d->counts[FINDING_BAD] == before)
-        say(d, FINDING_GOOD, "nothing in its settings stands against a failover without loss", NULL);
+        say(d, FINDING_GOOD, "its settings allow a failover without data loss", NULL);
 }
 
 /* The first line of postmaster.pid; 0: none of ours runs. */
@@ -500,13 +507,13 @@ static bool is_another(struct doctor *d)
     else if (there != 0)
         port_owner_name(there, name);
     if (there == 0 && ours != 0)
-        say(d, FINDING_WARN, text("PostgreSQL runs, and its socket in %s is gone", c->socket_dir),
-            "pgmesh asks over TCP. Programs on this host cannot use the socket before PostgreSQL is started again; see "
-            "what tidies that folder.");
+        say(d, FINDING_WARN, text("PostgreSQL is running, but its socket in %s is missing", c->socket_dir),
+            "pgmesh connects over TCP instead. Local programs cannot use the socket until PostgreSQL "
+            "restarts. Find out what removes files from that directory.");
     if (there == 0 || there == ours)
         return false;
     say(d, FINDING_BAD, text("port %u is used by %s", c->pg_port, name),
-        "Stop that server, or set pg_port to a free port and pgmesh's members to it.");
+        "Stop that server, or set pg_port to a free port and update the member's address.");
     return true;
 }
 
@@ -516,15 +523,15 @@ static void next_start(struct doctor *d)
     struct problem why = {0};
     const char *file = d->config.file;
     if (access(d->config.key_file, R_OK) != 0) {
-        say(d, FINDING_NOTE, "could not check whether it would start again",
+        say(d, FINDING_NOTE, "could not check whether PostgreSQL would start again",
             "Run doctor as root, or as the member's user.");
         return;
     }
     enum node_answer answer = node_check_config(file, true, NULL, &why);
     if (answer == NODE_GOOD)
-        say(d, FINDING_GOOD, "it would start again with its configuration", NULL);
+        say(d, FINDING_GOOD, "PostgreSQL can be restarted with its configuration", NULL);
     else if (answer == NODE_BAD)
-        say(d, FINDING_BAD, text("it would not start again: %s", why.fact),
+        say(d, FINDING_BAD, text("PostgreSQL would not start again: %s", why.fact),
             text("%s%s%s", why.detail, *why.detail != '\0' && *why.hint != '\0' ? " " : "", why.hint));
 }
 

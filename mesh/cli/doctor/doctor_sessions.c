@@ -19,7 +19,7 @@ static void check_roles(struct doctor *d, const json_t *lame)
     {
         const char *name = json_is_string(one) ? json_string_value(one) : "?";
         report_finding(
-            d, FINDING_WARN, text("role %s cannot log in, or lacks rights that pgmesh gave it", name),
+            d, FINDING_WARN, text("role %s cannot log in, or lacks privileges that pgmesh granted", name),
             "The primary repairs its roles in each term, as the superuser over the socket. If it cannot, "
             "it logs roles_failed.");
     }
@@ -31,7 +31,8 @@ void doctor_sessions(struct doctor *d, const json_t *answer)
     if (*pending != '\0')
         doctor_say(d, "postgres", FINDING_NOTE,
                    text("PostgreSQL has to be restarted for the new value of %s", pending),
-                   "pgmesh restart --pending: one database after the other, the primary last.");
+                   "Run \"pgmesh restart --pending\", which restarts one server at a time, the primary "
+                   "last.");
     const json_t *s = json_object_get(answer, "sessions");
     if (!json_is_object(s))
         return;
@@ -48,8 +49,8 @@ void doctor_sessions(struct doctor *d, const json_t *answer)
                        "On a standby, a login trigger that writes locks out everyone except pgmesh.");
     if (most > 0 && used * 10 >= most * 9)
         report_finding(
-            d, FINDING_WARN, text("%lld of %lld connections are taken", used, most),
+            d, FINDING_WARN, text("%lld of %lld connections are in use", used, most),
             "After a failover, all pools reconnect at once. Their total size must be below max_connections.");
     if (d->counts[FINDING_WARN] + d->counts[FINDING_BAD] == before)
-        report_finding(d, FINDING_GOOD, "pgmesh's own sessions get in", NULL);
+        report_finding(d, FINDING_GOOD, "pgmesh's own roles can connect", NULL);
 }

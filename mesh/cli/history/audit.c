@@ -75,8 +75,7 @@ int audit_show(struct inspect *x, struct client *client, const char *since, int6
     if (x->out.json)
         code = export_orders(x, client, answer, since);
     else if (json_array_size(list) == 0)
-        output_text(&x->out, 2, "Nobody ordered anything, as the journal of %s has it.",
-                    json_text(answer, "self"));
+        output_text(&x->out, 2, "The journal of %s contains no commands.", json_text(answer, "self"));
     else
         print_orders(x, list);
     json_decref(answer);
@@ -176,15 +175,16 @@ static int prove_document(struct proving *v, const json_t *document, int line)
     const json_t *orders = json_object_get(document, "orders");
     hex_put(id, v->cluster.id.b, CLUSTER_ID_SIZE);
     if (!json_is_array(orders))
-        return output_fail(&v->x->out, EXIT_REFUSED, text("\"%s\" holds no orders", v->files->orders),
-                           text("The document that ends in line %d has no list \"orders\".", line),
-                           "\"pgmesh history --orders --output json > FILE\" makes one.");
+        return output_fail(&v->x->out, EXIT_REFUSED,
+                           text("file \"%s\" contains no commands", v->files->orders),
+                           text("The JSON document that ends on line %d has no list \"orders\".", line),
+                           "Create such a file with \"pgmesh history --orders --output json > FILE\".");
     if (*theirs != '\0' && strcmp(theirs, id) != 0)
-        return output_fail(
-            &v->x->out, EXIT_OTHER_CLUSTER, text("\"%s\" holds orders of another cluster", v->files->orders),
-            text("They were given in \"%s\" (%s), and the cluster file is that of \"%s\" (%s).",
-                 json_text(document, "cluster"), theirs, v->cluster.name, id),
-            "Name that cluster's file with --cluster-file.");
+        return output_fail(&v->x->out, EXIT_OTHER_CLUSTER,
+                           text("file \"%s\" contains commands of another cluster", v->files->orders),
+                           text("They were run in \"%s\" (%s), but the cluster file belongs to \"%s\" (%s).",
+                                json_text(document, "cluster"), theirs, v->cluster.name, id),
+                           "Specify that cluster's file with --cluster-file.");
     int code = take_roster(v, document);
     if (code == EXIT_OK)
         prove_orders(v, orders);
@@ -212,9 +212,10 @@ static int prove_text(struct proving *v, const char *json, size_t n)
         json_t *document = json_loadb(json + at, n - at, JSON_DISABLE_EOF_CHECK, &error);
         if (document == NULL)
             return output_fail(
-                &v->x->out, EXIT_REFUSED, text("\"%s\" is cut or damaged", v->files->orders),
+                &v->x->out, EXIT_REFUSED, text("file \"%s\" is truncated or damaged", v->files->orders),
                 text("Line %d: %s.", line + error.line - 1, error.text),
-                "Nothing of it was proven. Each document in it must be as \"pgmesh history --orders\" wrote it.");
+                "Nothing was verified. Each JSON document in the file must be unchanged output of \"pgmesh "
+                "history --orders\".");
         line += count_lines(json + at, (size_t)error.position);
         at += (size_t)error.position;
         code = prove_document(v, document, line);
@@ -238,7 +239,7 @@ static int load_cluster(struct proving *v)
         path = client.cluster_file;
     if (*path == '\0')
         return usage(v->x, "no cluster file is named",
-                     "Orders are verified with --cluster-file FILE, or --config FILE beside one.");
+                     "Use --cluster-file FILE, or --config FILE in a directory that has a cluster file.");
     keys_begin();
     return cluster_load(path, &v->cluster, &problem) ? EXIT_OK
                                                      : output_problem(&v->x->out, EXIT_REFUSED, &problem);
@@ -252,12 +253,14 @@ static int tell_proven(struct proving *v)
         output_json(&v->x->out, json_pack("{s:s,s:b,s:O}", "cluster", v->cluster.name, "valid",
                                           (int)(v->wrong == 0), "orders", v->list));
     else if (v->n == 0)
-        output_text(&v->x->out, 2, "The file holds no order: nobody gave one in its time.");
+        output_text(&v->x->out, 2,
+                    "The file contains no commands: none was run in the period that it "
+                    "covers.");
     json_array_foreach(v->list, i, one) print_proof(&v->x->out, one);
     if (v->wrong == 0)
         return EXIT_OK;
     if (!v->x->out.json)
-        output_fail(&v->x->out, EXIT_REFUSED, text("%d of %d orders are not proven", v->wrong, v->n), NULL,
+        output_fail(&v->x->out, EXIT_REFUSED, text("%d of %d commands are not proven", v->wrong, v->n), NULL,
                     NULL);
     return EXIT_REFUSED;
 }

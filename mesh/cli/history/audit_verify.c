@@ -31,11 +31,11 @@ static bool read_order(struct order_proof *p, const json_t *order)
     size_t n = strlen(hex) / 2;
     uint8_t bytes[STATEMENT_MAX];
     if (*hex == '\0')
-        return refuse_proof(p, "no signature was kept with it");
+        return refuse_proof(p, "no signature was stored with it");
     if (n <= sizeof bytes && hex_get(bytes, n, hex, strlen(hex)) && wire_get_command(&p->command, bytes, n))
         return true;
     memset(&p->command, 0, sizeof p->command);
-    return refuse_proof(p, "the signed order is cut or damaged");
+    return refuse_proof(p, "the signed command is truncated or damaged");
 }
 
 /* One of the two who signed. */
@@ -45,17 +45,19 @@ static bool prove_person(struct order_proof *p, const struct cluster *c, member_
     const struct command *m = &p->command;
     const struct cluster_member *who = cluster_member(c, id);
     if (who == NULL || !role_is_person(who->member.role))
-        return refuse_proof(p, "this cluster has no person with the number %u, who is said to have signed it",
-                            (unsigned)id);
+        return refuse_proof(p, "its signer, operator ID %u, is unknown in this cluster", (unsigned)id);
     if (!dossier_order_signed(c, m, id, signature))
         return refuse_proof(p, "the signature of %s does not hold", who->member.name);
     if (!right_reaches(who->member.role, right_role(m)))
-        return refuse_proof(p, "%s is %s, who may not order it", who->member.name,
+        return refuse_proof(p, "%s is %s, and may not run this command", who->member.name,
                             right_role_name(who->member.role));
     if (who->until != 0 && order_signed_us(m) / 1000000 >= who->until) /* members refuse it, too */
-        return refuse_proof(p, "the certificate of %s had ended when it was signed", who->member.name);
+        return refuse_proof(p, "the certificate of %s had expired when the command was signed",
+                            who->member.name);
     if (who->member.revoked)
-        snprintf(p->doubt, sizeof p->doubt, "%s was removed since, and the key may have signed it later",
+        snprintf(p->doubt, sizeof p->doubt,
+                 "%s has since been removed, and the key may have signed it "
+                 "afterwards",
                  who->member.name);
     return true;
 }
@@ -85,7 +87,7 @@ static bool compare_text(struct order_proof *p, const json_t *order, const struc
     right_put_sentence(early, sizeof early, m, &names);
     put_text(text, sizeof text, order, early);
     return strcmp(text, json_text(order, "text")) == 0 ||
-           refuse_proof(p, "the text beside it says something else than what was signed");
+           refuse_proof(p, "its description does not match the signed command");
 }
 
 bool audit_verify_order(struct order_proof *p, const json_t *order, const struct cluster *cluster)
@@ -95,7 +97,7 @@ bool audit_verify_order(struct order_proof *p, const json_t *order, const struct
     if (!read_order(p, order) || !prove_person(p, cluster, m->who, m->signature))
         return false;
     if (m->approved && m->approval.who == m->who)
-        return refuse_proof(p, "the second signature is of the same person");
+        return refuse_proof(p, "both signatures are from the same operator");
     if (m->approved && !prove_person(p, cluster, m->approval.who, m->approval.signature))
         return false;
     p->valid = compare_text(p, order, cluster);

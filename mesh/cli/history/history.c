@@ -48,7 +48,7 @@ static void notice_missing(struct inspect *x, const char *self, unsigned long lo
 {
     if (first <= last)
         output_notice(&x->out,
-                      text("the journal of %s holds nothing of %s %llu%s", self,
+                      text("the journal of %s has no entries for %s %llu%s", self,
                            first == last ? "term" : "terms", first,
                            first == last ? "" : text(" to %llu", last)),
                       "The journal starts later, or this member was down at the time. Query another member"

@@ -120,7 +120,7 @@ void why_phases(const struct why_measured *m, struct line *l)
     phase(l, "promote", m->decided_us, m->ready_us);
     phase(l, "first follower", m->decided_us, m->follower_us);
     if (m->outage_ms >= 0)
-        line_add(l, "%sapplications %.3f in all", l->n == 0 ? "" : " | ", (double)m->outage_ms / 1000);
+        line_add(l, "%sapplications %.3f in total", l->n == 0 ? "" : " | ", (double)m->outage_ms / 1000);
 }
 
 const char *why_lost(const struct why *w, const struct why_measured *m)
@@ -166,11 +166,11 @@ enum why_class why_classify(const struct why *w)
 
 const char *why_kind(const struct why *w)
 {
-    static const char *const texts[] = {[WHY_FIRST] = "the first record",
-                                        [WHY_REFORMED] = "new voters by the root's word",
+    static const char *const texts[] = {[WHY_FIRST] = "the initial cluster state",
+                                        [WHY_REFORMED] = "quorum recovery",
                                         [WHY_CHANGE] = "a change by the primary",
                                         [WHY_FAILOVER] = "failover",
-                                        [WHY_ORDERED_FAILOVER] = "ordered failover",
+                                        [WHY_ORDERED_FAILOVER] = "manual failover",
                                         [WHY_HANDOVER] = "handover",
                                         [WHY_SWITCHOVER] = "planned switchover",
                                         [WHY_RETURN] = "return of the same primary"};

@@ -39,7 +39,7 @@ static void summary(const struct why *w, const struct why_measured *m)
             : why_name(w, p->record.primary));
     row(to, "Real RTO",
         m->outage_ms >= 0
-            ? text("%.2f s without a primary, as %s saw it", (double)m->outage_ms / 1000, m->observer)
+            ? text("%.2f s without a primary, measured by %s", (double)m->outage_ms / 1000, m->observer)
         : m->ready_us >= 0 ? text("not measured; writable %.2f s after the decision",
                                   (double)(m->ready_us - m->decided_us) / 1e6)
                            : "not measured");
@@ -74,7 +74,7 @@ static void voters(const struct why *w)
                 j->promises[i].verdict == VERDICT_RELEASED ? "–" : text("%u ms", j->promises[i].silent_ms),
                 w->dossier.promise_holds[i] ? "valid" : "NOT VALID");
     if (j->has_command)
-        fprintf(to, "\nOrdered by %s%s%s.\n", why_name(w, j->command.who),
+        fprintf(to, "\nRequested by %s%s%s.\n", why_name(w, j->command.who),
                 *j->command.why == '\0' ? "" : ": ", j->command.why);
 }
 
@@ -99,7 +99,7 @@ static void timeline(const struct why *w, const struct why_measured *m)
     fprintf(
         to,
         "\n## Timeline\n\nFrom the journal of %s; seconds from the decision.\n\n| s | event | |\n|---:|---|---|\n",
-        *json_text(w->answer, "self") == '\0' ? "the member asked" : json_text(w->answer, "self"));
+        *json_text(w->answer, "self") == '\0' ? "the member queried" : json_text(w->answer, "self"));
     json_array_foreach((json_t *)events, i, one)
     {
         if (!why_story(w, one))

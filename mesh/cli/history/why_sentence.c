@@ -31,11 +31,11 @@ static void say_cause(const struct why *w, const struct why_measured *m, struct 
     for (int i = 0; i < j->n_promises; i++)
         released = released || j->promises[i].verdict == VERDICT_RELEASED;
     if (justification_reformed(j))
-        line_add(l, "new voters took the place of lost ones%s", when);
+        line_add(l, "a quorum recovery replaced the lost voters%s", when);
     else if (why_classify(w) == WHY_SWITCHOVER)
         line_add(l, "%s handed over as planned%s", former, when);
     else if (released)
-        line_add(l, "PostgreSQL on %s ended%s", former, when);
+        line_add(l, "PostgreSQL on %s stopped%s", former, when);
     else
         line_add(l, "%s's host fell silent%s", former, when);
 }
@@ -57,7 +57,7 @@ void why_sentence(const struct why *w, const struct why_measured *m, struct line
         return;
     say_cause(w, m, l);
     line_add(l, "; %d of %d voters agreed; %s %s", __builtin_popcount(d->promised), r->voters.n, primary,
-             d->kind == DOSSIER_RETURN ? "serves again" : "took over");
+             d->kind == DOSSIER_RETURN ? "resumed as primary" : "took over");
     if (m->outage_ms >= 0)
         line_add(l, " after %s", text_duration(m->outage_ms));
     line_add(l, "; %s.", lost_text(w, m));

@@ -107,12 +107,12 @@ static void print(struct inspect *x, const char *self, const char *since, const 
     size_t i, k, n = json_array_size(items);
     json_t *one, *evidence;
     if (n == 0) {
-        output_text(&x->out, 2, "No takeover was considered and refused %s, as the journal of %s has it.",
+        output_text(&x->out, 2, "No failover was considered and refused %s, according to the journal of %s.",
                     since, self);
         return;
     }
     output_tone(&x->out, TONE_STRONG, 2,
-                "%zu takeover%s considered and not carried out %s, by the journal of %s", n,
+                "%zu failover%s considered and not carried out %s, according to the journal of %s", n,
                 n == 1 ? " was" : "s were", since, self);
     json_array_foreach((json_t *)items, i, one)
     {
@@ -152,7 +152,7 @@ int command_why_not(struct inspect *x)
         (code = client_ask(&client, request_make(from_us), &answer)) != EXIT_OK)
         return code;
     json_t *items = stories(json_object_get(answer, "events"));
-    const char *self = *json_text(answer, "self") == '\0' ? "the member asked" : json_text(answer, "self");
+    const char *self = *json_text(answer, "self") == '\0' ? "the member queried" : json_text(answer, "self");
     if (x->out.json)
         output_json(&x->out, json_pack("{s:s,s:s,s:s,s:O}", "cluster", json_text(answer, "cluster"), "self",
                                        self, "since", since, "considered", items));

@@ -59,17 +59,17 @@ bool adopt_choose(struct adoption *a, const char *wanted, struct problem *err)
         return true;
     }
     if (n == 0) {
-        problem_fact(err, "there is no PostgreSQL on this host that could be adopted");
+        problem_fact(err, "could not find a PostgreSQL server to adopt on this host");
         problem_detail(err, "pgmesh looked for Debian's clusters in /etc/postgresql, and for running "
                             "servers.");
         return problem_hint(err, "Run this as root on the database server's host, or start the server.");
     }
     problem_fact(err,
-                 wanted ? "there is no PostgreSQL \"%s\" on this host"
+                 wanted ? "could not find PostgreSQL server \"%s\" on this host"
                         : "there are several PostgreSQL servers on this host%s",
                  wanted ? wanted : "");
-    problem_detail(err, "There is %s.", list_names(found, n));
-    return problem_hint(err, "Name one: --adopt %s", found[0].name);
+    problem_detail(err, "Found: %s.", list_names(found, n));
+    return problem_hint(err, "Specify one: --adopt %s", found[0].name);
 }
 
 static const struct plan_member *find_primary(const struct plan *p)
@@ -265,8 +265,10 @@ static bool take_certificate(struct reading *r, enum beside_kind kind, const cha
         return put_common(r, option, path, err);
     if (!extra_files_read(&r->p->beside, kind, path, err))
         return false;
-    add_note(r->a, "%s is copied for the other databases. Renew it there, too: /etc/pgmesh/MEMBER/%s.", path,
-             beside_rows[kind].file);
+    add_note(r->a,
+             "%s is copied to the other database servers. When you renew it, also update "
+             "/etc/pgmesh/MEMBER/%s there.",
+             path, beside_rows[kind].file);
     return put_own(r->primary, option, path, err) && put_common(r, option, beside_rows[kind].file, err);
 }
 
@@ -362,7 +364,8 @@ static bool take_access(struct reading *r, enum beside_kind kind, const char *pa
     if (kind == BESIDE_HBA)
         add_note(
             r->a,
-            "%s is not read any more: edit /etc/pgmesh/MEMBER/%s on each database's host, and reload the service.",
+            "%s is no longer read. Edit /etc/pgmesh/MEMBER/%s on each database server instead, and reload "
+            "the service.",
             path, beside_rows[kind].file);
     return put_common(r, beside_rows[kind].option, beside_rows[kind].file, err);
 }
@@ -377,13 +380,15 @@ static bool take_data(struct reading *r, struct problem *err)
     char signal[FILE_PATH_SIZE];
     if (data != NULL && !is_wanted(f, data)) {
         problem_fact(err, "%s: data_dir is %s", r->primary->where, data);
-        return problem_detail(err, "The data of %s are in %s.", f->name, f->data);
+        return problem_detail(err, "The data directory of %s is %s.", f->name, f->data);
     }
     if (version == 0)
         return problem_fact(err, "\"%s\" is not a data directory, or cannot be read", f->data);
     if (version < INSTALLED_OLDEST) {
         problem_fact(err, "%s is PostgreSQL %d", f->name, version);
-        return problem_hint(err, "pgmesh works with %d and newer: upgrade it first, by pg_upgrade.",
+        return problem_hint(err,
+                            "pgmesh requires version %d or later. Upgrade the server with pg_upgrade "
+                            "first.",
                             INSTALLED_OLDEST);
     }
     if (file_path(signal, f->data, "standby.signal") && access(signal, F_OK) == 0) {
@@ -464,7 +469,7 @@ static void note_files(struct reading *r)
     for (int i = 0; goes_with_data(r, r->a->from.conf) && i < r->conf.n; i++) {
         const struct pgconf_setting *s = &r->conf.settings[i];
         if (s->line > 0 && strcmp(s->file, before) != 0 && !goes_with_data(r, s->file))
-            add_note(r->a, "%s is included by %s: have it on every database's host.", s->file,
+            add_note(r->a, "%s is included by %s, so it must exist on every database server.", s->file,
                      r->a->from.conf);
         before = s->file;
     }
@@ -485,11 +490,12 @@ static void note_host(struct reading *r)
     if (collector == NULL || !pgconf_is_same_value(collector, "on"))
         add_note(a, "PostgreSQL's log will be in /var/lib/pgmesh/%s/postgresql.log.", r->primary->name);
     if (libraries != NULL && libraries[0] != '\0')
-        add_note(a, "Every database's host needs the packages of shared_preload_libraries: %s.", libraries);
+        add_note(a, "Every database server needs the packages for shared_preload_libraries: %s.", libraries);
     if (a->from.debian)
         add_note(
             a,
-            "Debian's own service will not start %s at boot any more: \"pgmesh-member add\" sees to that, and says how to undo it.",
+            "Debian's service will no longer start %s at boot. \"pgmesh-member add\" disables it, and shows "
+            "how to undo that.",
             a->from.name);
 }
 
@@ -518,16 +524,17 @@ bool adopt_take(struct adoption *a, struct plan *p, struct problem *err)
     if (r.primary == NULL)
         return true; /* the plan is refused for that */
     if (!listen_check_is_assigned(r.primary->mesh[0].host)) {
-        problem_fact(err, "%s: %s is not at an address of this host", r.primary->where, r.primary->name);
-        problem_detail(err, "%s is here, and is to be the first primary.", a->from.name);
+        problem_fact(err, "%s: %s does not have an address of this host", r.primary->where, r.primary->name);
+        problem_detail(err, "%s runs on this host and will become the first primary.", a->from.name);
         return problem_hint(
-            err, "Give this host's address to the first database, or name another one with --primary.");
+            err, "Give this host's address to the first database server, or choose another member with "
+                 "--primary.");
     }
     p->bootstrap = CONFIG_BOOTSTRAP_ADOPT;
     bool good = take_all(&r, err) && adopt_find_dirs(a, p, &r.conf, &r.automatic, err);
     pgconf_close(&r.conf);
     pgconf_close(&r.automatic);
     if (!good && geteuid() != 0 && err->hint[0] == '\0')
-        problem_hint(err, "Run this as root: the configuration of PostgreSQL is not for everybody.");
+        problem_hint(err, "Run this as root, which can read PostgreSQL's configuration.");
     return good;
 }

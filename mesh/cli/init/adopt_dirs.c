@@ -135,7 +135,8 @@ static void find_folders(struct adoption *a, struct plan *p, const struct pgconf
     if (a->n_notes < ADOPT_NOTES_MAX)
         snprintf(
             a->notes[a->n_notes++], sizeof a->notes[0],
-            "PostgreSQL writes to %s: have that on every database's host, writable for its user. The service lets it in there.",
+            "PostgreSQL writes to %s. Create it on every database server, writable for PostgreSQL's user. "
+            "The service is allowed to write there.",
             shown);
     extra_files_set(&p->beside, BESIDE_WRITABLE, lines, strlen(lines));
 }

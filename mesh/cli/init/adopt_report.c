@@ -11,10 +11,10 @@ void adopt_tell(struct output *out, const struct adoption *a)
     static const struct column columns[] = {
         {"PARAMETER", 0, false}, {"NOW", 0, false}, {"UNDER PGMESH", 0, false}};
     struct table t;
-    output_text(out, 2, "%s is taken over as it is, from %s. Parameters that go to every database: %d.",
+    output_text(out, 2, "%s is adopted in place, from %s. Parameters copied to every database server: %d.",
                 a->from.name, a->from.data, a->n_parameters);
     output_blank(out);
-    output_text(out, 2, "These will be different:");
+    output_text(out, 2, "These settings will change:");
     output_blank(out);
     table_open(&t, columns, 3);
     for (int i = 0; i < a->n_changes; i++) {

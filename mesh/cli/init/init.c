@@ -90,7 +90,7 @@ const struct option_row options_init[] = {
 static bool wrong_choice(const char *option, const char *value, const char *choices, struct problem *err)
 {
     problem_fact(err, "--%s: \"%s\" is not possible", option, value);
-    return problem_detail(err, "It is one of %s.", choices);
+    return problem_detail(err, "Valid values are %s.", choices);
 }
 
 static bool take_durability(struct plan *p, const char *value, struct problem *err)
@@ -135,7 +135,7 @@ static bool take_lease_max(struct plan *p, const char *value, struct problem *er
 static bool take_no_vote(struct plan *p, const char *value, struct problem *err)
 {
     if (p->n_no_vote == MEMBERS_MAX)
-        return problem_fact(err, "--no-vote is given too often");
+        return problem_fact(err, "too many --no-vote options");
     p->no_vote[p->n_no_vote++] = value;
     return true;
 }
@@ -251,8 +251,8 @@ static void print_text(struct inspect *x, const struct init *in, const struct ma
     struct table t;
     const struct voters *v = &made->cluster.first.voters;
     output_text(&x->out, 2, "cluster %s %s \"%s\": %d members, %d voters, rule %s, first primary %s",
-                p->cluster, in->dry_run ? "would be made in" : "made in", p->out, p->n_members, v->n, v->rule == RULE_SITES ? "sites" : "majority",
-                p->primary);
+                p->cluster, in->dry_run ? "would be created in" : "created in", p->out, p->n_members, v->n,
+                v->rule == RULE_SITES ? "sites" : "majority", p->primary);
     output_blank(&x->out);
     table_open(&t, columns, 6);
     for (int i = 0; i < p->n_members; i++) {
@@ -277,12 +277,13 @@ static void print_text(struct inspect *x, const struct init *in, const struct ma
     }
     if (!in->start)
         tell_next(&x->out, p);
-    output_text(&x->out, 2, "%s\"pgmesh status\" on any of them shows how they come up.", in->start ? "" : "Then ");
-    output_text(&x->out, 2, "Keep \"%s/root.key\" offline: whoever has it%s can be any member.", p->out,
-                made->passphrase ? " and its passphrase" : "");
+    output_text(&x->out, 2, "%s\"pgmesh status\" on any member shows their progress.",
+                in->start ? "" : "Then ");
+    output_text(&x->out, 2, "Keep \"%s/root.key\" offline: anyone who has it%s can act as any member.",
+                p->out, made->passphrase ? " and its passphrase" : "");
     output_text(&x->out, 2,
                 "Commands are signed with the key in \"%s/operator\"%s; see pgmesh.conf there.", p->out,
-                made->operator_passphrase ? ", under the same passphrase" : "");
+                made->operator_passphrase ? ", encrypted with the same passphrase" : "");
 }
 
 /* ---- the passphrase ---------------------------------------------------------------------------------- */
@@ -294,8 +295,8 @@ static int ask_passphrase(struct inspect *x, const struct init *in, struct passp
     if (in->passphrase_file == NULL && !secret_has_terminal())
         return output_fail(
             &x->out, EXIT_USAGE,
-            "a passphrase for the root key is wanted, and there is no terminal to ask at",
-            "Whoever has the root key can be any member of the cluster.",
+            "a passphrase for the root key is required, but no terminal is available",
+            "Anyone who has the root key can act as any member of the cluster.",
             "Put the passphrase in a file with mode 0600, and use --passphrase-file FILE. If file "
             "permissions are protection enough, use --open-root-key.");
     return secret_new(x,
@@ -350,11 +351,13 @@ static int start_again(struct inspect *x, struct init *in, const struct cluster 
                 !address_equal(&m->mesh[0], &p->members[i].mesh[0]);
     }
     if (other)
-        return output_fail(&x->out, EXIT_REFUSED,
-                           text("in \"%s\" is cluster %s, with other members than those named here", p->out, c->name), NULL,
-                           text("To start that cluster, run pgmesh init --start --out %s. To create a new "
-                                "one, choose another directory.",
-                                next_steps_quote(p->out)));
+        return output_fail(
+            &x->out, EXIT_REFUSED,
+            text("directory \"%s\" already contains cluster %s, with different members", p->out, c->name),
+            NULL,
+            text("To start that cluster, run pgmesh init --start --out %s. To create a new "
+                 "one, choose another directory.",
+                 next_steps_quote(p->out)));
     return init_start_again(x, c, p->out, &in->door);
 }
 
@@ -387,9 +390,9 @@ int command_init(struct inspect *x)
         return code;
     if (option == ARGS_WORD)
         return usage(x, text("unexpected word \"%s\"", value),
-                     "A member is given as --member NAME,ROLE,SITE,ADDRESS.");
+                     "Specify each member as --member NAME,ROLE,SITE,ADDRESS.");
     if (plan->out == NULL || *plan->out == '\0')
-        return usage(x, "no folder is named", "Specify one with --out FOLDER.");
+        return usage(x, "no output directory was specified", "Specify one with --out FOLDER.");
     if (in.open_root_key && in.passphrase_file != NULL)
         return usage(x, "--open-root-key and --passphrase-file exclude each other", NULL);
     if (in.start && x->out.json)

@@ -46,7 +46,7 @@ int init_start_prepare(struct inspect *x, const struct cluster *c, struct door *
     if (code != EXIT_OK)
         return code;
     if (own == NULL)
-        return output_fail(&x->out, EXIT_REFUSED, "none of the members is at an address of this host", NULL,
+        return output_fail(&x->out, EXIT_REFUSED, "none of the members has an address of this host", NULL,
                            "Run this on a member's host, or omit --start to create only the directories.");
     return join_server_open(d, &own->mesh[0], &err) ? EXIT_OK : output_problem(&x->out, EXIT_REFUSED, &err);
 }
@@ -97,7 +97,7 @@ int init_start(struct inspect *x, const struct cluster *c, const char *out, stru
         join_server_tell(&x->out, d, &find_own(c)->mesh[0]);
         output_text(
             &x->out, 0,
-            "Should this terminal be lost: pgmesh init --start --out %s goes on, and prints a new line.",
+            "If this terminal is closed, run pgmesh init --start --out %s to resume with a new token.",
             next_steps_quote(out));
         output_blank(&x->out);
     }
@@ -130,14 +130,15 @@ int init_start_again(struct inspect *x, const struct cluster *c, const char *out
     for (int i = 0; i < c->n; i++)
         left += is_left(out, &c->members[i]);
     if (left == 0)
-        return output_fail(&x->out, EXIT_REFUSED, text("cluster %s was made in \"%s\" already", c->name, out),
+        return output_fail(&x->out, EXIT_REFUSED,
+                           text("cluster %s was already created in \"%s\"", c->name, out),
                            "Every member has already fetched its directory from there.",
                            "For a new cluster, choose another directory with --out FOLDER.");
     int code = init_start_prepare(x, c, d);
     if (code != EXIT_OK)
         return code;
-    output_text(&x->out, 2, "cluster %s was made in \"%s\": %d of its %s to be started", c->name, out, left,
-                left == 1 ? "members is" : "members are");
+    output_text(&x->out, 2, "cluster %s was created in \"%s\": %d of its %s still to be started", c->name,
+                out, left, left == 1 ? "members is" : "members are");
     output_blank(&x->out);
     return init_start(x, c, out, d);
 }

@@ -23,7 +23,7 @@ static int judge(const struct run *r, const char *url, struct problem *err)
         return FETCH_IMPOSSIBLE;
     }
     if (r->status != 0 || r->output.lost > 0 || code < 100) {
-        problem_fact(err, "nothing answers at %s", url);
+        problem_fact(err, "could not connect to %s", url);
         if (r->errors.n > 0)
             problem_detail(err, "%.*s", (int)strcspn(r->errors.at, "\n"), r->errors.at);
         problem_hint(

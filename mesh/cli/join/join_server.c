@@ -50,7 +50,7 @@ bool join_server_open(struct door *d, const struct address *at, struct problem *
     d->fd = fd;
     if (good)
         return true;
-    problem_fact(err, "cannot listen at %s: %s", address_print(shown, at), strerror(error));
+    problem_fact(err, "could not listen on %s: %s", address_print(shown, at), strerror(error));
     join_server_close(d);
     return problem_hint(err,
                         error == EADDRINUSE
@@ -131,7 +131,7 @@ static json_t *send_bundle(struct door *d, struct door_guest *g, const uint8_t t
     if (answer != NULL)
         return answer;
     const char *why = err.fact[0] != '\0' ? err.fact : "out of memory";
-    output_notice(out, text("%s cannot be given its folder: %s", g->name, why),
+    output_notice(out, text("could not send %s its directory: %s", g->name, why),
                   "Press Ctrl-C to stop waiting and see how to copy the remaining directories.");
     return build_refusal(why);
 }
@@ -152,7 +152,7 @@ json_t *join_server_answer(struct door *d, const json_t *request, const char *fr
     if (known)
         invite_prove(proof, &d->token, taker, name, json_flag(request, "done"));
     if (!known || !keys_equal(proof, shown, HASH_SIZE))
-        return build_refusal("nobody is invited here by that token");
+        return build_refusal("there is no invitation for this token");
     if (name[0] == '\0')
         return list_waiting(d);
     struct door_guest *g = find_guest(d, name);
@@ -160,7 +160,7 @@ json_t *join_server_answer(struct door *d, const json_t *request, const char *fr
         return build_refusal("there is no such member");
     bool same = memcmp(g->taker, taker, HASH_SIZE) == 0, done = json_flag(request, "done");
     if (done && !g->given)
-        return build_refusal("that folder has not been asked for");
+        return build_refusal("that member directory has not been requested");
     if (done && same) {
         if (!g->gone)
             output_text(out, 2, "%s has joined, from %s", g->name, g->from);
@@ -171,9 +171,10 @@ json_t *join_server_answer(struct door *d, const json_t *request, const char *fr
     /* Hosts behind one address translation look the same: of two that have the folder, one may become the member. */
     if (g->gone || done || (g->given && !same && strcmp(g->from, from) != 0)) {
         output_notice(
-            out, text("%s asked for the folder of %s, which %s has had", from, g->name, g->from),
+            out,
+            text("%s requested the directory of %s, which %s has already fetched", from, g->name, g->from),
             "Two hosts have the token. If one of them is not yours, stop here and create the cluster again.");
-        return build_refusal("another host has had that folder");
+        return build_refusal("another host has already fetched that member directory");
     }
     return send_bundle(d, g, taker, from, out);
 }

@@ -42,7 +42,7 @@ static int get_token(struct joining *g)
     struct passphrase line;
     struct problem err = {0};
     if (g->j->token_file == NULL && !secret_has_terminal())
-        return usage(x, "the token is wanted, and there is no terminal to ask at",
+        return usage(x, "a token is required, but no terminal is available",
                      "Put the token in a file with mode 0600, and use --token-file FILE (or fd:N for an "
                      "open descriptor).");
     bool good = secret_line("Token: ", g->j->token_file, &line, &err) &&
@@ -96,7 +96,7 @@ static int refused(struct joining *g, int status, const json_t *answer)
     const char *detail = json_text(error, "detail"), *hint = json_text(error, "hint");
     if (*json_text(error, "message") == '\0')
         return output_fail(&g->x->out, EXIT_REFUSED,
-                           text("%s answers with %d, not as pgmesh-http does", g->j->from, status), NULL,
+                           text("unexpected response from %s: HTTP status %d", g->j->from, status), NULL,
                            "Check that this is the address of pgmesh-http, and that it runs the same "
                            "version as this command.");
     return output_fail(&g->x->out, status == 503 ? EXIT_NO_CONTACT : EXIT_REFUSED,
@@ -115,8 +115,9 @@ static int open_answer(struct joining *g, const json_t *answer)
     free(closed);
     snprintf(g->member, sizeof g->member, "%.31s", json_text(answer, "member"));
     return good ? EXIT_OK
-                : output_fail(&g->x->out, EXIT_OTHER_CLUSTER, "what came is not closed by this token",
-                              "It was changed on its way, or is somebody else's.",
+                : output_fail(&g->x->out, EXIT_OTHER_CLUSTER,
+                              "could not decrypt the member bundle with this token",
+                              "The bundle was modified in transit, or belongs to another token.",
                               "Ask whoever invited this host to run pgmesh member remove NAME --root-key "
                               "FILE.");
 }
@@ -148,7 +149,7 @@ static bool judge(struct joining *g, const char *partial, struct problem *err)
     snprintf(g->member, sizeof g->member, "%s", f->self->member.name);
     g->role = cluster_role_name(f->self->member.role);
     folder_close(&f);
-    return same || problem_fact(err, "the folder is of another cluster than the token");
+    return same || problem_fact(err, "the member directory and the token belong to different clusters");
 }
 
 static bool fill(const char *partial, const void *arg, struct problem *err)
@@ -183,7 +184,8 @@ static void tell(struct joining *g)
     output_tone(out, TONE_GOOD, 2, "\"%s\" is complete: %s, %s of cluster %s", g->out, g->member, g->role,
                 g->cluster);
     output_text(out, 2,
-                "Root key of the cluster: %.16s, as the token says. The token is used up: destroy it.",
+                "The cluster's root key is %.16s, which matches the token. The token cannot be used again; "
+                "delete it.",
                 g->root);
     if (!g->j->start)
         output_text(out, 2, "Next: pgmesh-member add %s --start", g->out);
@@ -197,7 +199,7 @@ static int start(struct joining *g)
     int code = start_member(g->x, g->out, g->member, false);
     if (code != EXIT_OK)
         return code;
-    output_tone(&g->x->out, TONE_GOOD, 2, "%s is started, now and at every boot", g->member);
+    output_tone(&g->x->out, TONE_GOOD, 2, "%s is started, and will start at every boot", g->member);
     return EXIT_OK;
 }
 
@@ -209,7 +211,7 @@ int join_by_token(struct inspect *x, const struct join *j)
     if ((strncmp(j->from, "http://", 7) != 0 && strncmp(j->from, "https://", 8) != 0) ||
         strlen(j->from) > URL_MAX || strcspn(j->from, " \t\r\n") != strlen(j->from))
         return usage(
-            x, text("\"%.100s\" is no address to ask at", j->from),
+            x, text("invalid URL \"%.100s\"", j->from),
             "Specify the URL of pgmesh-http on the member that holds the invitation, such as --from "
             "http://10.0.1.1:8008");
     if (j->out != NULL && !make_target_free(j->out, &err))
@@ -255,8 +257,10 @@ static int choose_member(struct joining *g, const json_t *answer)
         snprintf(g->member, sizeof g->member, "%.31s", g->j->member);
     return g->member[0] != '\0'
                ? EXIT_OK
-               : output_fail(&g->x->out, EXIT_UNKNOWN, "no member that waits has an address of this host",
-                             names[0] ? text("Those that wait are %s.", names) : "All have joined.",
+               : output_fail(&g->x->out, EXIT_UNKNOWN,
+                             "none of the members waiting to join has an address of this host",
+                             names[0] ? text("These members have not joined yet: %s.", names)
+                                      : "All members have joined.",
                              names[0] ? "If this host is one of them, specify it with --member NAME." : NULL);
 }
 
@@ -310,7 +314,7 @@ static int join_at_door(struct joining *g, const struct address *at)
         make_remove(g->out);
     else if (code != EXIT_OK)
         output_notice(
-            &g->x->out, text("the first host was not told that \"%s\" is here", g->out),
+            &g->x->out, text("could not notify the first host that \"%s\" was received", g->out),
             text(
                 "If it shows that %s has joined, run pgmesh-member add %s --start. Otherwise remove the "
                 "directory and join again.",
@@ -333,7 +337,7 @@ int join_by_word(struct inspect *x, const struct join *j, char *word)
     char *place = strchr(word, '@');
     g = (struct joining){.x = x, .j = j};
     if (place == NULL || !address_parse(&at, place + 1, strlen(place + 1), false))
-        return usage(x, "that is not what \"pgmesh init --start\" prints for the other hosts",
+        return usage(x, "invalid join argument",
                      "Use TOKEN@ADDRESS, as printed by \"pgmesh init --start\". For a token from \"pgmesh "
                      "member invite\", use --from URL.");
     *place = '\0';

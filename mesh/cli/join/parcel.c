@@ -104,7 +104,7 @@ static long take_head(const uint8_t **at, size_t *left, const struct part *p)
 
 static bool is_damaged(struct problem *err)
 {
-    problem_fact(err, "the folder that came is not one that this program reads");
+    problem_fact(err, "the received member directory has an unsupported format");
     return problem_hint(err, "Check whether the token was created by a newer version of pgmesh.");
 }
 
@@ -114,7 +114,7 @@ bool parcel_unpack(const char *folder, const uint8_t *bytes, size_t n, struct pr
     if (n < head || memcmp(bytes, heading, head) != 0)
         return is_damaged(err);
     if (mkdir(text("%s/state", folder), 0700) != 0)
-        return problem_fact(err, "cannot make the folder \"%s/state\": %s", folder, strerror(errno));
+        return problem_fact(err, "could not create directory \"%s/state\": %s", folder, strerror(errno));
     bytes += head;
     n -= head;
     for (int i = 0; i < PARTS; i++) {

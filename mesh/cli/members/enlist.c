@@ -39,9 +39,10 @@ static int check_new(struct order *o, const struct plan_member *m)
     for (int i = 0; i < o->cluster.n; i++) {
         const struct cluster_member *k = &o->cluster.members[i];
         if (strcmp(k->member.name, m->name) == 0)
-            return output_fail(
-                &o->x->out, EXIT_REFUSED, text("there is a member named \"%s\" already", m->name),
-                k->member.revoked ? "It was revoked; names are not used twice." : NULL, "Choose another name.");
+            return output_fail(&o->x->out, EXIT_REFUSED,
+                               text("a member named \"%s\" already exists", m->name),
+                               k->member.revoked ? "It was revoked, and names cannot be reused." : NULL,
+                               "Choose another name.");
     }
     snprintf(at.member.name, sizeof at.member.name, "%s", m->name);
     make_addresses(&at, m);
@@ -79,7 +80,7 @@ static int read_record(struct order *o, json_t *answer, struct certificate *cert
     if (status_read_certificate(cert, answer) &&
         memcmp(cert->proposal.record.nonce, o->cluster.first.nonce, sizeof o->cluster.first.nonce) == 0)
         return EXIT_OK;
-    return output_fail(&o->x->out, EXIT_REFUSED, "the member does not tell the record in force",
+    return output_fail(&o->x->out, EXIT_REFUSED, "the member did not report its current cluster state",
                        "A new member needs that state to start.", "Check that the member runs the same pgmesh version"
                                                        " as this command.");
 }
@@ -98,7 +99,7 @@ static void tell_next(struct order *o, const struct plan *p, bool elsewhere)
     if (elsewhere)
         output_text(
             out, 2,
-            "Nothing in \"%s\" is secret. Copy it to its host, where its key is, and there: pgmesh join "
+            "\"%s\" contains no secrets. Copy it to the host that has the key, and run there: pgmesh join "
             "--key FILE --folder FOLDER, then pgmesh-member add FOLDER --start",
             p->out);
     else
@@ -131,7 +132,7 @@ static char *read_pass(const struct enlist *e, enum role role, size_t *n, struct
 {
     if (e->like.folder != NULL)
         return inherit_read_pass(&e->like, role, n, err);
-    problem_fact(err, "a %s needs the passwords of the mesh", cluster_role_name(role));
+    problem_fact(err, "a member with role %s needs the passwords of pgmesh's roles", cluster_role_name(role));
     problem_hint(err, "Specify the directory of another database server with --like FOLDER, to copy its "
                       "pg.pass.");
     return NULL;
@@ -144,8 +145,9 @@ static void tell_hba_file(struct output *out, const struct enlist *e)
     const char *path = e->like.settings.pg_hba_file;
     if (m->role == ROLE_DATABASE && path[0] != '\0' && plan_value(&e->plan, m, "pg_hba_file") == NULL)
         output_notice(out,
-                      text("%s has no pg_hba_file; that of %s is %s", m->name, e->like.settings.member, path),
-                      "Copy it to the new host, and name it in the member's node.conf before the start.");
+                      text("%s has no pg_hba_file, but %s uses %s", m->name, e->like.settings.member, path),
+                      "Before you start the member, copy the file to the new host and set pg_hba_file in its "
+                      "node.conf.");
 }
 
 /* Certificates and keys are each host's own. */
@@ -158,9 +160,10 @@ static void tell_certificate(struct output *out, const struct enlist *e)
     if (m->role != ROLE_DATABASE || !e->like.has_settings || other->pg_tls != CONFIG_TLS_VERIFY ||
         plan_value(&e->plan, m, option) != NULL)
         return;
-    output_notice(out, text("%s has no certificate yet, and the other databases ask for one", m->name),
-                  text("Before you start it, set its own certificate and key in its node.conf: %s and %s.", option,
-                       by_certificate ? "pg_tls_key" : "pg.ssl_key_file"));
+    output_notice(out,
+                  text("%s has no TLS certificate yet, but the other database servers require one", m->name),
+                  text("Before you start it, set its own certificate and key in its node.conf: %s and %s.",
+                       option, by_certificate ? "pg_tls_key" : "pg.ssl_key_file"));
 }
 
 /* --sign: nothing secret is in the folder. */
@@ -170,10 +173,11 @@ static void tell_secrets(struct output *out, const struct enlist *e)
     for (int kind = 0; e->sign != NULL && kind < BESIDE_COUNT; kind++)
         if (plan_has_beside(&e->plan, m, (enum beside_kind)kind) &&
             extra_files_is_secret(&e->plan.beside, (enum beside_kind)kind))
-            output_notice(
-                out,
-                text("the folder of %s has no %s, which holds a secret", m->name, beside_rows[kind].file),
-                text("Create that file in the member directory on the new host; %s has one.", e->like.settings.member));
+            output_notice(out,
+                          text("the directory of %s does not include %s, because that file contains a secret",
+                               m->name, beside_rows[kind].file),
+                          text("Create that file in the member directory on the new host; %s has one.",
+                               e->like.settings.member));
 }
 
 static int enlist(struct order *o, struct enlist *e, struct made *made, const struct key *root)
@@ -271,7 +275,8 @@ static int hand_over(struct order *o, struct enlist *e)
         join_server_close(&door);
     }
     if (!open) { /* by hand, then */
-        output_text(out, 2, "To go on waiting, with a new line for that host, give the same command again. Or:");
+        output_text(out, 2, "To resume waiting, with a new token for that host, run the same command again. "
+                            "Or:");
         tell_next(o, &e->plan, false);
         return EXIT_REFUSED;
     }
@@ -321,8 +326,9 @@ int enlist_member(struct order *o, struct enlist *e)
     struct problem err = {0};
     struct inspect *x = o->x;
     if (e->plan.out == NULL)
-        return usage(x, "no folder is named", "Specify where to create the new member's directory with "
-                                              "--out FOLDER.");
+        return usage(x, "no output directory was specified",
+                     "Specify where to create the new member's directory with "
+                     "--out FOLDER.");
     e->plan.cluster = "";
     if (!inherit_take_settings(&e->like, &e->plan, &err) || !plan_check_one(&e->plan, &err))
         return output_problem(&x->out, EXIT_USAGE, &err);

@@ -72,7 +72,7 @@ static int tell_hosts(struct inspect *x, const struct hosts_asked *a, json_t *an
         return EXIT_OK;
     }
     if (json_array_size(hosts) == 0)
-        output_text(&x->out, 2, "This relay serves no %shosts%s%s%s.", a->after ? "further " : "",
+        output_text(&x->out, 2, "This relay has no %shosts%s%s%s.", a->after ? "further " : "",
                     a->site ? text(" of %s", a->site) : "", a->state ? " in state " : "",
                     a->state ? a->state : "");
     else
@@ -104,9 +104,9 @@ static int list_hosts(struct inspect *x, const struct hosts_asked *a)
     char *end;
     long after = a->after ? strtol(a->after, &end, 10) : 0;
     if (a->after && (*a->after < '0' || *a->after > '9' || *end != '\0' || strlen(a->after) > 9))
-        return usage(x, text("--after: \"%s\" is no number", a->after), NULL);
+        return usage(x, text("--after: invalid number \"%s\"", a->after), NULL);
     if (a->state && text_choice("none|connected|connecting|stalled", a->state) < 0)
-        return usage(x, text("\"%s\" is no state of a host", a->state),
+        return usage(x, text("invalid host state \"%s\"", a->state),
                      "Valid states are connected, stalled, connecting and none.");
     int code = find_relay(&client, x);
     if (code != EXIT_OK)
@@ -119,10 +119,10 @@ static int list_hosts(struct inspect *x, const struct hosts_asked *a)
     x->out.quiet = false;
     if (code == EXIT_NO_CONTACT)
         return output_fail(
-            &x->out, code, "no relay for application hosts answers here",
+            &x->out, code, "could not reach a relay for application hosts on this host",
             "Only the relay to which a host is connected knows its name.",
-            "Ask on a host where pgmesh-relay@MEMBER runs, beside a witness or an observer. \"pgmesh status\" has "
-            "the sums of all relays.");
+            "Run this on a witness or observer host where pgmesh-relay@MEMBER runs. \"pgmesh status\" shows "
+            "the totals of all relays.");
     return code == EXIT_OK ? tell_hosts(x, a, answer)
                            : client_ask(&client, json_pack("{s:s}", "command", "hosts"), &answer);
 }
@@ -138,7 +138,7 @@ static int forget_relay(struct inspect *x)
         code = client_ask(&client, json_pack("{s:s, s:n}", "command", "relay", "listen"), &answer);
     if (code != EXIT_OK)
         return code;
-    output_tone(&x->out, TONE_GOOD, 2, "Application hosts are not led to %s any more.",
+    output_tone(&x->out, TONE_GOOD, 2, "Application hosts are no longer directed to %s.",
                 json_text(answer, "relay"));
     if (x->out.json)
         output_json(&x->out, answer);
@@ -195,7 +195,7 @@ int command_hosts(struct inspect *x)
             "\"hosts join LINE\".");
     if ((!key && (a.new_key || a.revoke_former)) || (!join && (a.out || a.n_set > 0)) ||
         (n > 0 && (a.state || a.after)) || (join && a.site))
-        return usage(x, "these options do not belong together", NULL);
+        return usage(x, "these options cannot be used together", NULL);
     return forget ? forget_relay(x)
            : key  ? hosts_key(x, &a)
            : join ? hosts_join(x, &a, x->argv[line])

@@ -145,13 +145,13 @@ static char *first_conf(void)
 {
     char name[NAME_SIZE], *out = NULL;
     own_name(name);
-    return asprintf(
-               &out,
-               "# An application host of this cluster; made by \"pgmesh hosts join\". Options: pgmesh-node.conf(5), those that\n"
-               "# observers have, and hosts_delay. After a change: systemctl reload pgmesh-hosts\n"
-               "member = %s\n"
-               "cluster_file = state/cluster\n",
-               name) < 0
+    return asprintf(&out,
+                    "# An application host of this cluster; created by \"pgmesh hosts join\". Options: "
+                    "pgmesh-node.conf(5), those that\n"
+                    "# observers have, and hosts_delay. After a change: systemctl reload pgmesh-hosts\n"
+                    "member = %s\n"
+                    "cluster_file = state/cluster\n",
+                    name) < 0
                ? NULL
                : out;
 }
@@ -238,7 +238,7 @@ static bool write_state(const struct joining *j, const char *folder, struct prob
                                    symlink(var, state) == 0
                              : make_folder(state);
     return good ? set_owner(j, var, err)
-                : problem_fact(err, "cannot make the folder \"%s\": %s", state, strerror(errno));
+                : problem_fact(err, "could not create directory \"%s\": %s", state, strerror(errno));
 }
 
 static bool fill_directory(const char *partial, const void *arg, struct problem *err)
@@ -254,20 +254,22 @@ static int judge_former(struct joining *j)
     struct problem problem = {0};
     if (!host_credentials_read(text("%s/door.key", j->folder), &former, &problem))
         return output_fail(&j->x->out, EXIT_REFUSED,
-                           text("\"%s\" exists, and is not the folder of an application host", j->folder),
+                           text("\"%s\" exists and is not the directory of an application host", j->folder),
                            problem.fact,
-                           "Nothing that exists is replaced. Move it away, and give the command again.");
+                           "Existing files are never replaced. Move it elsewhere, and run the command "
+                           "again.");
     bool same = memcmp(&former.cluster, &j->door.cluster, sizeof former.cluster) == 0;
     j->changed = j->changed || memcmp(&former, &j->door, sizeof former) != 0;
     keys_wipe(&former, sizeof former);
-    return same ? EXIT_OK
-                : output_fail(&j->x->out, EXIT_OTHER_CLUSTER,
-                              text("this host follows another cluster \"%s\" already", j->door.name),
-                              "Clusters with the same name have different IDs.",
-                              text("If that cluster no longer exists, run rm -r %s%s%s, and then this "
-                                   "command again.",
-                                   j->folder, j->installed ? " " HOSTS_VAR "/" : "",
-                                   j->installed ? j->door.name : ""));
+    return same
+               ? EXIT_OK
+               : output_fail(&j->x->out, EXIT_OTHER_CLUSTER,
+                             text("this host already follows a different cluster named \"%s\"", j->door.name),
+                             "Clusters with the same name have different IDs.",
+                             text("If that cluster no longer exists, run rm -r %s%s%s, and then this "
+                                  "command again.",
+                                  j->folder, j->installed ? " " HOSTS_VAR "/" : "",
+                                  j->installed ? j->door.name : ""));
 }
 
 static int write_folder(struct joining *j)
@@ -280,7 +282,7 @@ static int write_folder(struct joining *j)
     if (code != EXIT_OK || !j->changed)
         return code;
     if (j->installed && !make_folder(HOSTS_ETC))
-        problem_fact(&problem, "cannot make the folder \"%s\": %s", HOSTS_ETC, strerror(errno));
+        problem_fact(&problem, "could not create directory \"%s\": %s", HOSTS_ETC, strerror(errno));
     else if (exists ? write_files(j, j->folder, &problem)
                     : make_in_one_move(j->folder, fill_directory, &j, &problem))
         return EXIT_OK;
@@ -313,7 +315,7 @@ static int start_service(struct joining *j)
 {
     char said[1024];
     if (access("/run/systemd/system", F_OK) != 0) {
-        output_notice(&j->x->out, "systemd does not run here, so nothing was started",
+        output_notice(&j->x->out, "systemd is not running, so nothing was started",
                       text("Start it yourself: pgmesh-hosts --config %s/host.conf", j->folder));
         return EXIT_OK;
     }
@@ -322,7 +324,7 @@ static int start_service(struct joining *j)
          call_tool("systemctl", (const char *const[]){"reload-or-restart", service, NULL}, said)))
         return EXIT_OK;
     return output_fail(
-        &j->x->out, EXIT_REFUSED, text("%s could not be started", service), *said ? said : NULL,
+        &j->x->out, EXIT_REFUSED, text("could not start %s", service), *said ? said : NULL,
         text("The directory \"%s\" is complete. See \"journalctl -u pgmesh-hosts\".", j->folder));
 }
 
@@ -361,8 +363,8 @@ static int await_relay(struct joining *j)
                  address_print(at, &j->door.relays[i].at));
     return up ? EXIT_OK
               : output_fail(
-                    &j->x->out, EXIT_NO_CONTACT, "no relay has let this host in yet",
-                    text("It goes on trying: %s.", names),
+                    &j->x->out, EXIT_NO_CONTACT, "no relay has accepted this host yet",
+                    text("The service keeps trying: %s.", names),
                     text("Check that the token is current (\"pgmesh hosts key --site %s\" prints it), and "
                          "that no firewall blocks the relay.",
                          j->door.site));
@@ -373,7 +375,9 @@ static void name_socket(const struct joining *j)
 {
     static const char path[] = "/etc/pgmesh/pgmesh.conf";
     struct problem unused;
-    const char *conf = text("# Whom the command pgmesh asks on this host.\ncontrol = %s\ncluster_file = %s\n",
+    const char *conf = text("# The member that the pgmesh command connects to on this host.\n"
+                            "control = %s\n"
+                            "cluster_file = %s\n",
                             j->control, j->cluster_file);
     if (access(path, F_OK) != 0)
         file_replace(path, conf, strlen(conf), 0644, &unused);
@@ -426,8 +430,8 @@ static void report_join(const struct joining *j)
         output_json(out, json_pack("{s:s, s:s, s:s, s:s, s:b}", "command", "hosts", "cluster", j->door.name,
                                    "site", j->door.site, "folder", j->folder, "changed", (int)j->changed));
     else if (j->changed)
-        output_tone(out, TONE_GOOD, 2, "This host follows cluster %s, as one of site %s: \"%s\"",
-                    j->door.name, j->door.site, j->folder);
+        output_tone(out, TONE_GOOD, 2, "This host follows cluster %s, in site %s: \"%s\"", j->door.name,
+                    j->door.site, j->folder);
     else
         output_text(out, 2, "Nothing has changed: this host follows cluster %s.", j->door.name);
     if (!out->json && j->local_port != 0)

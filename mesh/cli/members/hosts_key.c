@@ -109,7 +109,7 @@ static int tell_revoked(struct site_key *k)
         output_json(out,
                     json_pack("{s:s, s:s, s:s, s:I, s:b}", "command", "hosts", "cluster", k->o->cluster.name,
                               "site", k->door.site, "number", (json_int_t)k->door.number, "former_key", 0));
-    output_tone(out, TONE_GOOD, 2, "Hosts of %s are let in by one key alone, the present one.", k->door.site);
+    output_tone(out, TONE_GOOD, 2, "Only the current key is now valid for the hosts of %s.", k->door.site);
     return EXIT_OK;
 }
 
@@ -120,7 +120,7 @@ static int check_person(struct order *o)
     return output_fail(&o->x->out, EXIT_PERMISSION,
                        text("permission denied: %s is not an admin", o->who->member.name),
                        "Only an admin can manage the keys of application hosts.",
-                       "\"pgmesh operator list\" shows who may what.");
+                       "\"pgmesh operator list\" shows each operator's role.");
 }
 
 static bool has_site(const struct cluster *c, const char *site)
@@ -136,12 +136,11 @@ static int check_new_site(const struct site_key *k, const struct hosts_asked *a)
 {
     struct output *out = &k->o->x->out;
     if (a->revoke_former && !a->new_key)
-        return output_fail(out, EXIT_REFUSED, text("hosts of %s have no key that could be ended", a->site),
-                           NULL, "Check the spelling of the site in \"pgmesh status\".");
+        return output_fail(out, EXIT_REFUSED, text("the hosts of %s have no key to revoke", a->site), NULL,
+                           "Check the spelling of the site in \"pgmesh status\".");
     if (k->n_sites == HOST_SITES_MAX)
         return output_fail(
-            out, EXIT_REFUSED,
-            text("hosts of %d sites have keys, and there is room for no other site", HOST_SITES_MAX), NULL,
+            out, EXIT_REFUSED, text("the maximum of %d sites already have keys", HOST_SITES_MAX), NULL,
             "Hosts of several sites can share one site's token. \"pgmesh status\" then counts them in that"
             " site.");
     if (a->new_key || has_site(&k->o->cluster, a->site))
@@ -171,7 +170,7 @@ static int update_site_key(struct site_key *k, const struct hosts_asked *a, bool
     if (a->revoke_former || is_own(k))
         return EXIT_OK;
     return output_fail(
-        out, EXIT_PERMISSION, text("the key of the hosts of %s was made by another admin", k->door.site),
+        out, EXIT_PERMISSION, text("the key for the hosts of %s was created by another admin", k->door.site),
         "It is derived from that admin's own key, and is not stored anywhere.",
         text("Ask %s to print the token, or create a new key: pgmesh hosts key --site %s --new",
              k->door.who == MEMBER_NONE ? "them" : cluster_member_name(&k->o->cluster, k->door.who),
@@ -204,9 +203,11 @@ int hosts_key(struct inspect *x, const struct hosts_asked *a)
 {
     static struct order order;
     if (a->site == NULL)
-        return usage(x, "--site is wanted", "All hosts of a site have one key: pgmesh hosts key --site fra");
+        return usage(x, "--site is required",
+                     "All hosts of a site share one key, for example: pgmesh hosts "
+                     "key --site fra");
     if (!cluster_name_valid(a->site))
-        return usage(x, text("\"%s\" is no name of a site", a->site),
+        return usage(x, text("invalid site name \"%s\"", a->site),
                      "A site name has lower-case letters, digits, - and _, and starts with a letter.");
     int code = order_open(&order, x);
     if (code != EXIT_OK)

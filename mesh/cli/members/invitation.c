@@ -136,20 +136,23 @@ void invitation_tell(struct order *o, struct invitation *v)
                                    until, "id", hex_text(v->ticket.id, HASH_SIZE), "token",
                                    v->token_file ? NULL : token));
     } else {
-        output_text(out, 2, "%s is a member of cluster %s, and may fetch its folder from %s until %s, once",
+        output_text(out, 2, "%s is a member of cluster %s, and can fetch its directory once from %s until %s",
                     v->ticket.name, o->cluster.name, v->keeper, until);
         output_blank(out);
         if (v->token_file != NULL)
             output_text(out, 2,
-                        "The token is in \"%s\": whoever has it becomes %s. Remove it when the host has it.",
+                        "The token is in \"%s\". Anyone who has it can join as %s. Delete the file once the "
+                        "host has joined.",
                         v->token_file, v->ticket.name);
         else {
-            output_text(out, 2, "The token, shown this once; whoever has it becomes %s:", v->ticket.name);
+            output_text(out, 2,
+                        "The token is shown only once. Anyone who has it can join as %s:", v->ticket.name);
             fprintf(out->to, "\n    %s\n\n", token);
         }
         output_text(
             out, 2,
-            "On its host, as root, where %s runs pgmesh-http at an address that it reaches: pgmesh join --from %s --start",
+            "pgmesh-http must be running on %s, at an address that the new host can reach. On the new host, "
+            "run as root: pgmesh join --from %s --start",
             v->keeper, url);
     }
     keys_wipe(token, sizeof token);
@@ -179,7 +182,7 @@ static void print_list(struct inspect *x, const json_t *answer)
     if (i > 0)
         table_print(&x->out, &t);
     else
-        output_text(&x->out, 0, "Nobody is invited at %s.", json_text(answer, "member"));
+        output_text(&x->out, 0, "There are no invitations on %s.", json_text(answer, "member"));
     table_close(&t);
 }
 
@@ -214,12 +217,12 @@ static int find_waiting(struct order *o, const char *name, uint8_t id[static HAS
                       strcmp(json_text(one, "state"), "waiting") == 0 && json_hex(one, "id", id, HASH_SIZE));
     }
     if (code == EXIT_OK && !found)
-        code =
-            output_fail(&o->x->out, EXIT_UNKNOWN,
-                        text("no token of \"%s\" waits at %s", name, json_text(answer, "member")),
-                        "An invitation stands with the member that was asked when it was made.",
-                        "\"pgmesh member invite --list\" lists those on this member. If the token has been"
-                        " used, run \"pgmesh member remove NAME --root-key FILE\".");
+        code = output_fail(
+            &o->x->out, EXIT_UNKNOWN,
+            text("there is no open invitation for \"%s\" on %s", name, json_text(answer, "member")),
+            "An invitation is stored only on the member on which it was created.",
+            "\"pgmesh member invite --list\" lists those on this member. If the token has been"
+            " used, run \"pgmesh member remove NAME --root-key FILE\".");
     json_decref(answer);
     return code;
 }

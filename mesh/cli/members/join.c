@@ -69,7 +69,7 @@ static const struct cluster_member *certified(const char *folder, const struct k
     for (int i = 0; i < c->n; i++)
         if (memcmp(c->members[i].member.key, key->public, KEY_SIZE) == 0)
             return &c->members[i];
-    problem_fact(err, "nobody in \"%s\" is certified for this key", folder);
+    problem_fact(err, "no member in \"%s\" is certified for this key", folder);
     problem_hint(err, "The directory was created for another request. Run \"member add --sign\" with this "
                       "host's request.");
     return NULL;
@@ -143,25 +143,25 @@ int command_join(struct inspect *x)
     if (option == ARGS_STOP)
         return code;
     if (option == ARGS_WORD)
-        return usage(x, "there is a word too many",
+        return usage(x, "too many command-line arguments",
                      "TOKEN@ADDRESS must be a single argument."); /* it may be half a token */
     if (word != NULL && (path || request || folder || token.from || token.token_file || token.ca_file))
-        return usage(x, "with TOKEN@ADDRESS only --member and --out are possible", NULL);
+        return usage(x, "only --member and --out can be used with TOKEN@ADDRESS", NULL);
     if (word != NULL)
         return join_by_word(x, &token, word);
     if (token.member != NULL)
-        return usage(x, "--member is for TOKEN@ADDRESS",
+        return usage(x, "--member requires TOKEN@ADDRESS",
                      "\"pgmesh init --start\" prints that on the first host.");
     if (token.from != NULL && path == NULL && request == NULL && folder == NULL)
         return join_by_token(x, &token);
     if (token.from != NULL)
-        return usage(x, "--from takes none of --key, --request and --folder", NULL);
+        return usage(x, "--from cannot be used with --key, --request or --folder", NULL);
     if (token.token_file != NULL || token.ca_file != NULL || token.out != NULL || token.start)
-        return usage(x, "--from is wanted", "It specifies the URL from which the token fetches the member "
+        return usage(x, "--from is required", "It specifies the URL from which the token fetches the member "
                                             "directory.");
     if (path == NULL || (request == NULL) == (folder == NULL))
-        return usage(x, "--key and one of --request and --folder are wanted",
-                     "Or, with a token, --from URL.");
+        return usage(x, "--key and either --request or --folder are required",
+                     "To join with a token, use --from URL.");
     keys_begin();
     return request ? make_request(x, path, request) : complete(x, path, folder);
 }

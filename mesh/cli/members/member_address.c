@@ -19,7 +19,7 @@ static int addresses_read(struct inspect *x, struct cluster_member *m, const cha
         !plan_member_add(&plan, spec, text("%.60s", addresses), &err) || !plan_check_one(&plan, &err))
         return output_problem(&x->out, EXIT_USAGE, &err);
     if (plan.members[0].n_values > 0)
-        return usage(x, text("\"%s\" is no address", plan.members[0].values[0].name),
+        return usage(x, text("invalid address \"%s\"", plan.members[0].values[0].name),
                      "Set the member's options in its node.conf.");
     make_addresses(m, &plan.members[0]);
     return EXIT_OK;
@@ -31,7 +31,7 @@ static int report_address(struct order *o, const char *name)
     if (out->json)
         output_json(
             out, json_pack("{s:s,s:s,s:s}", "cluster", o->cluster.name, "command", "member", "member", name));
-    output_tone(out, TONE_GOOD, 2, "all members are told of the new addresses of %s", name);
+    output_tone(out, TONE_GOOD, 2, "the new addresses of %s are being sent to all members", name);
     output_text(out, 2, "They take effect when the services are reloaded. Reload %s first, then all others.",
                 name);
     return EXIT_OK;

@@ -78,14 +78,14 @@ static int make_key(struct inspect *x, const struct person *p)
     uint8_t public[KEY_SIZE];
     char hex[2 * KEY_SIZE + 1];
     if (p->out == NULL)
-        return usage(x, "no file is named", "Specify where to create the key with --out FILE.");
+        return usage(x, "no file was specified", "Specify where to create the key with --out FILE.");
     if (!key_make(x, p, public, &err))
         return output_problem(&x->out, EXIT_REFUSED, &err);
     hex_put(hex, public, KEY_SIZE);
     if (x->out.json)
         output_json(&x->out,
                     json_pack("{s:s,s:s,s:b}", "key", p->out, "public", hex, "passphrase", !p->plain));
-    output_text(&x->out, 2, "\"%s\" is made; its public part is", p->out);
+    output_text(&x->out, 2, "created \"%s\"; its public part is", p->out);
     output_text(&x->out, 2, "%s", hex);
     return EXIT_OK;
 }
@@ -98,7 +98,7 @@ static int change_passphrase(struct inspect *x, const struct person *p)
     struct key key;
     const char *path = secret_path(x, "");
     if (path == NULL)
-        return usage(x, "no key is named", "Specify your key file with --key FILE.");
+        return usage(x, "no key file was specified", "Specify your key file with --key FILE.");
     keys_begin();
     bool good = secret_key(path, x->key_passphrase, &key, &err) &&
                 (p->plain || secret_new(x, path, p->new_passphrase, &passphrase, &err)) &&
@@ -110,7 +110,8 @@ static int change_passphrase(struct inspect *x, const struct person *p)
     if (x->out.json)
         output_json(&x->out, json_pack("{s:s,s:b}", "key", path, "passphrase", !p->plain));
     output_tone(&x->out, TONE_GOOD, 2, "\"%s\" is %s", path,
-                p->plain ? "protected by its mode alone" : "under the new passphrase");
+                p->plain ? "unencrypted, and protected only by its file permissions"
+                         : "encrypted with the new passphrase");
     return EXIT_OK;
 }
 
@@ -177,20 +178,21 @@ static int check_person(struct order *o, const struct person *p, struct member *
     static const enum role roles[] = {ROLE_VIEWER, ROLE_OPERATOR, ROLE_ADMIN};
     int role = p->role == NULL ? -1 : text_choice("viewer|operator|admin", p->role);
     if (role < 0)
-        return usage(x, p->role == NULL ? "no role is named" : text("\"%s\" is no role of a person", p->role),
-                     "Specify --role viewer, operator or admin.");
+        return usage(
+            x, p->role == NULL ? "no role was specified" : text("invalid operator role \"%s\"", p->role),
+            "Specify --role viewer, operator or admin.");
     m->role = roles[role];
     if (!cluster_name_valid(p->name))
-        return usage(x, text("\"%s\" is no name", p->name),
+        return usage(x, text("invalid name \"%s\"", p->name),
                      "A name is a lower-case letter, then letters, digits, \"-\" and \"_\".");
     if ((p->out == NULL) == (p->public == NULL))
-        return usage(x, "one key is wanted",
+        return usage(x, "exactly one of --out and --public is required",
                      "--out FILE creates a key, and --public HEX certifies one that the operator has "
                      "created.");
     if (cluster_find(&o->cluster, p->name) != NULL)
-        return output_fail(&x->out, EXIT_REFUSED, text("there is a \"%s\" already", p->name),
+        return output_fail(&x->out, EXIT_REFUSED, text("the name \"%s\" is already in use", p->name),
                            cluster_find(&o->cluster, p->name)->member.revoked
-                               ? "It was revoked; names are not used twice."
+                               ? "It was revoked, and names cannot be reused."
                                : NULL,
                            "Choose another name.");
     if (o->cluster.n == MEMBERS_MAX)
@@ -206,7 +208,7 @@ static int fill_person(struct order *o, const struct person *p, struct cluster_m
     if (p->valid != NULL) {
         int64_t valid_s = units_ms(p->valid, QUANTITY_D) / QUANTITY_S;
         if (valid_s <= 0 || valid_s > REKEY_VALID_MAX_S)
-            return usage(o->x, text("--valid cannot be \"%s\"", p->valid),
+            return usage(o->x, text("--valid: invalid value \"%s\"", p->valid),
                          "Specify a number of days, or a time with a unit, such as 12h.");
         m->until = rekey_until(valid_s);
     }
@@ -214,7 +216,8 @@ static int fill_person(struct order *o, const struct person *p, struct cluster_m
     snprintf(m->member.name, sizeof m->member.name, "%s", p->name);
     snprintf(m->member.site, sizeof m->member.site, "%s", o->cluster.members[0].member.site);
     if (p->public != NULL && !hex_get(m->member.key, KEY_SIZE, p->public, strlen(p->public)))
-        return usage(o->x, "--public: not a public key", text("It has %d hex digits.", 2 * KEY_SIZE));
+        return usage(o->x, "--public: invalid public key",
+                     text("A public key has %d hex digits.", 2 * KEY_SIZE));
     if (p->out != NULL && !key_make(o->x, p, m->member.key, &err))
         return output_problem(&o->x->out, EXIT_REFUSED, &err);
     return EXIT_OK;
@@ -282,8 +285,9 @@ static void tell_parameters_of(struct order *o, const struct member *m)
             l.has_value && l.who == m->id)
             text_put(&t, "%s%s", t.used ? " " : "", l.is.name);
     if (t.used)
-        output_notice(&o->x->out, text("what %s has set for the whole cluster stays: %s", m->name, names),
-                      text("\"pgmesh show\" lists the values. If that key was stolen, run pgmesh unset %s", names));
+        output_notice(
+            &o->x->out, text("the cluster-wide parameters that %s set remain in effect: %s", m->name, names),
+            text("\"pgmesh show\" lists the values. If that key was stolen, run pgmesh unset %s", names));
 }
 
 static int remove_person(struct inspect *x, const struct person *p)
@@ -293,10 +297,11 @@ static int remove_person(struct inspect *x, const struct person *p)
         return code;
     const struct cluster_member *m = cluster_find(&order.cluster, p->name);
     if (m == NULL || !role_is_person(m->member.role))
-        code = output_fail(
-            &x->out, EXIT_UNKNOWN, text("\"%s\" is no operator of cluster %s", p->name, order.cluster.name),
-            m != NULL ? "It is a database server, a witness or an observer." : NULL,
-            m != NULL ? "Use \"pgmesh member remove\" instead." : "\"pgmesh operator list\" lists the operators.");
+        code = output_fail(&x->out, EXIT_UNKNOWN,
+                           text("\"%s\" is not an operator of cluster %s", p->name, order.cluster.name),
+                           m != NULL ? "It is a database server, a witness or an observer." : NULL,
+                           m != NULL ? "Use \"pgmesh member remove\" instead."
+                                     : "\"pgmesh operator list\" lists the operators.");
     json_t *pending = NULL;
     if (code == EXIT_OK)
         code = rootkey_revoke(&order, &p->root, m->member.id);
@@ -335,7 +340,7 @@ static int set_two_persons(struct inspect *x, const struct person *p)
     int admins = admins_of(&order.cluster, MEMBER_NONE);
     if (when == TWO_PERSONS_ON && admins < 2)
         code = output_fail(
-            &x->out, EXIT_REFUSED, "the rule could not be met",
+            &x->out, EXIT_REFUSED, "two-person approval requires at least two admins",
             text("There %s %d admin%s.", admins == 1 ? "is" : "are", admins, admins == 1 ? "" : "s"),
             "Add another one first: pgmesh operator add NAME --role admin.");
     if (code == EXIT_OK && (code = rootkey_of(&order, &p->root, &root)) == EXIT_OK) {
@@ -413,7 +418,7 @@ int command_pending(struct inspect *x)
         return EXIT_OK;
     }
     if (json_array_size(json_object_get(answer, "pending")) + json_array_size(parameters) == 0)
-        output_text(&x->out, 0, "No order waits for a second person.");
+        output_text(&x->out, 0, "No command is waiting for approval.");
     table_open(&t, columns, 5);
     json_array_foreach(json_object_get(answer, "pending"), i, one)
     {
@@ -470,13 +475,13 @@ static int check_order(struct order *o, const struct command *m)
     if (m->who == o->who->member.id)
         return output_fail(&o->x->out, EXIT_PERMISSION, "permission denied: you cannot approve your own command",
                            "A different admin must approve it.",
-                           "\"pgmesh operator list\" shows who may.");
+                           "\"pgmesh operator list\" shows each operator's role.");
     if (!right_reaches(o->who->member.role, right_role(m)))
         return output_fail(
             &o->x->out, EXIT_PERMISSION,
             text("permission denied: %s is %s", o->who->member.name, right_role_name(o->who->member.role)),
-            text("\"%s\" takes %s.", right_deed(m->kind), right_role_name(right_role(m))),
-            "\"pgmesh operator list\" shows who may.");
+            text("\"%s\" requires %s.", right_deed(m->kind), right_role_name(right_role(m))),
+            "\"pgmesh operator list\" shows each operator's role.");
     return EXIT_OK;
 }
 
@@ -490,7 +495,7 @@ int command_approve(struct inspect *x)
     if (option == ARGS_STOP)
         return code;
     if (option == ARGS_WORD || number == NULL || *number == '\0')
-        return usage(x, number == NULL ? "no order is named" : text("unexpected word \"%s\"", value),
+        return usage(x, number == NULL ? "no command was specified" : text("unexpected word \"%s\"", value),
                      "Specify one number, as shown by \"pgmesh pending\".");
     if ((code = order_open(&order, x)) != EXIT_OK)
         return code;
@@ -500,8 +505,8 @@ int command_approve(struct inspect *x)
     }
     struct command *m = &order.command;
     if ((code = ask_persons(&order, &answer)) == EXIT_OK && !find_order(answer, number, m))
-        code = output_fail(&x->out, EXIT_UNKNOWN, text("no order \"%s\" waits", number),
-                           "It was carried out, its time is over, or the record has changed since.",
+        code = output_fail(&x->out, EXIT_UNKNOWN, text("no command \"%s\" is waiting for approval", number),
+                           "It was already executed, it has expired, or the cluster state has changed since.",
                            "\"pgmesh pending\" lists the commands that await approval. You may have to run"
                            " the original command again.");
     json_decref(answer);
@@ -510,8 +515,9 @@ int command_approve(struct inspect *x)
     if (code == EXIT_OK) {
         const char *target = m->target == MEMBER_NONE ? "" : cluster_member_name(&order.cluster, m->target);
         snprintf(order.deed, sizeof order.deed, "%s %s", right_deed(m->kind), target);
-        output_tone(&x->out, TONE_FAINT, 2, "%s orders: %s %s%s", cluster_member_name(&order.cluster, m->who),
-                    right_deed(m->kind), target, m->allow_data_loss ? ", data may be lost" : "");
+        output_tone(&x->out, TONE_FAINT, 2, "%s requests: %s %s%s",
+                    cluster_member_name(&order.cluster, m->who), right_deed(m->kind), target,
+                    m->allow_data_loss ? ", data may be lost" : "");
         code = order_approve(&order);
     }
     order_close(&order);

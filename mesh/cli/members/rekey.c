@@ -35,14 +35,14 @@ static int ask_member(struct client *c, const char *name, struct request *q)
     const char *who = json_text(answer, "member");
     if (code == EXIT_OK && strcmp(who, name) != 0)
         code = output_fail(
-            &c->x->out, EXIT_REFUSED, text("the member that was asked is \"%s\", not \"%s\"", who, name),
+            &c->x->out, EXIT_REFUSED, text("the member queried is \"%s\", not \"%s\"", who, name),
             "A member creates its new key itself, so the command must run on its host.",
             text("On that host, with --config or --control, run pgmesh member rotate %s --request FILE. "
                  "Then sign the file here with --sign FILE.",
                  name));
     if (code == EXIT_OK &&
         (!json_hex(answer, "key", q->key, KEY_SIZE) || !json_hex(answer, "proof", q->proof, SIGNATURE_SIZE)))
-        code = output_fail(&c->x->out, EXIT_REFUSED, "the member's answer is not understood", NULL,
+        code = output_fail(&c->x->out, EXIT_REFUSED, "the member's reply is invalid", NULL,
                            "Check that the member runs the same pgmesh version as this command.");
     snprintf(q->name, sizeof q->name, "%s", name);
     json_decref(answer);
@@ -81,8 +81,9 @@ static bool read_request(const char *path, const char *wanted, struct request *q
         return true;
     problem_fact(err, "\"%s\" is not a request to %s", path, wanted);
     return problem_hint(err, strcmp(wanted, "join") == 0
-                                 ? "The new host writes one: pgmesh join --key FILE --request FILE."
-                                 : "The member's host writes one: pgmesh member rotate NAME --request FILE.");
+                                 ? "Create one on the new host: pgmesh join --key FILE --request FILE."
+                                 : "Create one on the member's host: pgmesh member rotate NAME --request "
+                                   "FILE.");
 }
 
 static bool write_request_file(const char *path, const char *kind, const struct request *q,
@@ -103,7 +104,7 @@ bool rekey_read_join(const char *path, uint8_t key[static KEY_SIZE], struct prob
         return false;
     memcpy(key, q.key, KEY_SIZE);
     return cluster_request_holds(q.proof, &(struct cluster_id){{0}}, nobody, key, key) ||
-           problem_fact(err, "\"%s\" is not signed by the key that it asks for", path);
+           problem_fact(err, "request \"%s\" is not signed by the key that it contains", path);
 }
 
 bool rekey_write_join(const char *path, const struct key *key, struct problem *err)
@@ -151,12 +152,12 @@ static int get_request(struct order *o, const struct rekey *r, struct request *q
         return output_problem(&o->x->out, EXIT_REFUSED, &err);
     if (strcmp(q->name, r->name) != 0)
         return output_fail(&o->x->out, EXIT_REFUSED,
-                           text("\"%s\" is a request of \"%s\", not of \"%s\"", r->sign, q->name, r->name),
+                           text("request \"%s\" is from \"%s\", not from \"%s\"", r->sign, q->name, r->name),
                            NULL, NULL);
     if (cluster_request_holds(q->proof, &o->cluster.id, q->name, q->key, m->member.key))
         return EXIT_OK;
     return output_fail(&o->x->out, EXIT_PERMISSION,
-                       text("the request is not signed by the present key of %s", r->name),
+                       text("the request is not signed by the current key of %s", r->name),
                        "It belongs to another cluster, has been modified, or is older than the member's "
                        "last rotation.",
                        "Write a new one on the member's host: pgmesh member rotate NAME --request FILE.");
@@ -190,11 +191,12 @@ static const struct cluster_member *target(struct order *o, const char *name, in
         *code = output_fail(&o->x->out, EXIT_REFUSED, text("%s is revoked", name), "A revocation is final.",
                             "Add the host under another name.");
     else if (m && member_rotates(&m->member))
-        *code = output_fail(&o->x->out, EXIT_REFUSED, text("a rotation of the key of %s is under way", name),
-                            "The rotation finishes when every voter knows the new key and the member is "
-                            "running.",
-                            "\"pgmesh members\" shows which members are down. Remove the vote of any that "
-                            "will stay down.");
+        *code =
+            output_fail(&o->x->out, EXIT_REFUSED, text("a rotation of the key of %s is in progress", name),
+                        "The rotation finishes when every voter knows the new key and the member is "
+                        "running.",
+                        "\"pgmesh members\" shows which members are down. Remove the vote of any that "
+                        "will stay down.");
     return *code == EXIT_OK ? m : NULL;
 }
 
@@ -218,8 +220,9 @@ static int await_turn(struct order *o, const char *name)
     struct output *out = &o->x->out;
     int code = EXIT_OK;
     bool turned = false;
-    output_text(out, 2,
-                "all members are told of the new key of %s; both are good until every voter has heard", name);
+    output_text(
+        out, 2,
+        "the new key of %s is being sent to all members; both keys are valid until every voter has it", name);
     fflush(out->to);
     for (int i = 0; i < TURN_TRIES && !turned && code == EXIT_OK; i++) {
         poll(NULL, 0, TURN_MS);
@@ -232,7 +235,7 @@ static int await_turn(struct order *o, const char *name)
         output_json(out, json_pack("{s:s,s:s,s:s,s:I,s:b}", "cluster", o->cluster.name, "command", "member",
                                    "member", name, "version", (json_int_t)o->roster.version, "done", turned));
     if (turned)
-        output_tone(out, TONE_GOOD, 2, "%s uses its new key; the former one is refused everywhere", name);
+        output_tone(out, TONE_GOOD, 2, "%s uses its new key; the previous one is refused everywhere", name);
     else
         output_notice(
             out, "the member has not switched to its new key yet",

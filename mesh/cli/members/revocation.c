@@ -39,7 +39,7 @@ static int report_behind(struct order *o, const char *name, const json_t *behind
             "then repeat the command.");
     if (*list != '\0')
         output_notice(
-            &o->x->out, text("the revocation of %s is not yet in force on %s: not reachable", name, list),
+            &o->x->out, text("the revocation of %s is not yet in effect on %s: not reachable", name, list),
             "A member accepts the key until it reaches another member. Repeat the command to check.");
     *pending = json_array();
     for (size_t i = 0; i < json_array_size(behind); i++)

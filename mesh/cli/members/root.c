@@ -58,7 +58,8 @@ static int passphrase(struct root *r)
                                           "passphrase", !r->no_passphrase, "had_passphrase", sealed));
     if (code == EXIT_OK)
         output_tone(&r->x->out, TONE_GOOD, 2, "\"%s\" is %s", r->present.file,
-                    r->no_passphrase ? "protected by its mode alone" : "under the new passphrase");
+                    r->no_passphrase ? "unencrypted, and protected only by its file permissions"
+                                     : "encrypted with the new passphrase");
     return code;
 }
 
@@ -129,8 +130,8 @@ static void tell(struct root *r, const struct order *o)
         if (parameter_takes_two(set.of[i].name))
             output_text(out, 6, "    parameter %s = %s", set.of[i].name, set.of[i].value);
     output_text(out, 2,
-                "Keep it offline. What the former one signs from now on is refused: destroy its copies when "
-                "\"pgmesh members\" shows nobody down.");
+                "Keep it offline. Anything that the previous key signs from now on is refused. Destroy its "
+                "copies once \"pgmesh members\" shows that all members are up.");
     json_decref(members);
 }
 
@@ -162,7 +163,7 @@ static int rotate(struct root *r)
 {
     struct key present;
     if (r->new == NULL)
-        return usage(r->x, "no file for the new key is named", "Specify one with --new FILE.");
+        return usage(r->x, "no file was specified for the new key", "Specify one with --new FILE.");
     int code = order_open(&order, r->x);
     if (code != EXIT_OK)
         return code;
@@ -197,6 +198,6 @@ int command_root(struct inspect *x)
         return rotate(&r);
     if (word && strcmp(word, "passphrase") == 0)
         return passphrase(&r);
-    return usage(x, word ? text("\"%s\" is not understood", word) : "a subcommand is required",
+    return usage(x, word ? text("unknown subcommand \"%s\"", word) : "a subcommand is required",
                  "Use \"root rotate\" or \"root passphrase\".");
 }

@@ -72,9 +72,9 @@ static int begin(struct drill *d)
     const json_t *planned = json_object_get(answer, "planned");
     if (json_is_object(planned) && strcmp(json_text(planned, "state"), "goes") == 0) {
         json_decref(answer);
-        return output_fail(&d->x->out, EXIT_REFUSED, "the drill does not begin: a planned order is under way",
-                           "Both would move the primary.",
-                           "\"pgmesh status\" shows its progress.");
+        return output_fail(&d->x->out, EXIT_REFUSED,
+                           "cannot start the drill: a scheduled operation is in progress",
+                           "Both would move the primary.", "\"pgmesh status\" shows its progress.");
     }
     view_estimate(&v, &e);
     json_decref(d->findings);
@@ -150,7 +150,7 @@ static bool settle(struct drill *d, const char *primary, long long *took_ms)
 static void back_first(int signal_number)
 {
     static const char words[] =
-        "\npgmesh: the primary goes back first, then the drill ends (again: ends it here)\n";
+        "\npgmesh: switching back before ending the drill (interrupt again to stop now)\n";
     static volatile sig_atomic_t asked;
     if (!asked && write(STDERR_FILENO, words, sizeof words - 1) >= 0) {
         asked = 1;
@@ -253,7 +253,7 @@ static void print_leg(struct inspect *x, const json_t *one)
                 ready_ms < 0 ? "not ready again" : "ready again after ",
                 ready_ms < 0 ? "" : text_duration(ready_ms));
     json_array_foreach((json_t *)seen, i, o)
-        output_text(&x->out, 6, "      no primary for %s, as %s saw it",
+        output_text(&x->out, 6, "      no primary for %s, measured by %s",
                     text_duration(json_number(o, "outage_ms", 0)), json_text(o, "observer"));
     if (json_array_size(seen) == 0)
         output_text(&x->out, 6, "      no observer measured it");
@@ -261,20 +261,21 @@ static void print_leg(struct inspect *x, const json_t *one)
 
 static int not_ready(struct drill *d, const char *primary)
 {
-    return output_fail(&d->x->out, EXIT_REFUSED,
-                       text("the drill is over, %s is the primary, and the mesh is not ready again", primary),
-                       text("%s.", first_finding(d)), "Run \"pgmesh ready\" for details.");
+    return output_fail(
+        &d->x->out, EXIT_REFUSED,
+        text("the drill has ended and %s is the primary, but the cluster is not ready again", primary),
+        text("%s.", first_finding(d)), "Run \"pgmesh ready\" for details.");
 }
 
 static int go_back(struct drill *d, bool *settled)
 {
     if (!*settled)
         output_notice(&d->x->out, text("the cluster is not ready again with primary %s: %s", d->away, first_finding(d)),
-                      text("The primary goes back to %s.", d->home));
+                      text("Switching back to %s.", d->home));
     int code = leg(d, d->away, d->home, settled);
     if (code != EXIT_OK)
         output_notice(&d->x->out, text("%s is still the primary", d->away),
-                      text("To bring it back: pgmesh switchover --to %s", d->home));
+                      text("To switch back: pgmesh switchover --to %s", d->home));
     else
         print_leg(d->x, json_array_get(d->legs, 1));
     return code;
@@ -320,7 +321,7 @@ int command_drill(struct inspect *x)
         else if (option == DRILL_DEGRADED)
             d.even_degraded = true;
         else if (!take_settle(&d, value))
-            return usage(x, text("\"%s\" is no time limit", value),
+            return usage(x, text("invalid timeout \"%s\"", value),
                          "Specify seconds, or a time with a unit, such as 2min. The maximum is one day.");
     }
     if (option == ARGS_STOP)

@@ -36,7 +36,7 @@ static int check_name(struct inspect *x, const char *name)
         return output_fail(&x->out, EXIT_REFUSED, text("\"%s\" is a setting of %s", name, known->where), NULL,
                            known->instead);
     if (parameters_find(&change.wanted, name) != NULL)
-        return usage(x, text("\"%s\" is named twice", name), NULL);
+        return usage(x, text("\"%s\" is specified twice", name), NULL);
     return change.wanted.n == PARAMETERS_MAX ? usage(x, "too many parameters at once", NULL) : EXIT_OK;
 }
 
@@ -47,9 +47,9 @@ static int read_word(struct inspect *x, const char *word, bool set)
     const char *sign = strchr(word, '='), *value = sign ? sign + 1 + strspn(sign + 1, " ") : "";
     size_t n = sign ? (size_t)(sign - word) : strlen(word), length = strlen(value);
     if (set != (sign != NULL))
-        return usage(x, set ? text("\"%s\" has no value", word) : text("\"%s\" has a value", word),
-                     set ? "Use NAME=VALUE, for example: pgmesh set max_connections=300"
-                         : "Use pgmesh unset NAME.");
+        return usage(
+            x, set ? text("\"%s\" has no value", word) : text("\"%s\" must be given without a value", word),
+            set ? "Use NAME=VALUE, for example: pgmesh set max_connections=300" : "Use pgmesh unset NAME.");
     if (strncmp(word, "pg.", 3) == 0) { /* as in node.conf */
         word += 3;
         n -= 3;
@@ -62,7 +62,7 @@ static int read_word(struct inspect *x, const char *word, bool set)
         return code;
     if (length >= CONFIG_PARAMETER_SIZE || !wire_text_valid(value, length))
         return output_fail(
-            &x->out, EXIT_REFUSED, text("the value of \"%s\" cannot be set", name),
+            &x->out, EXIT_REFUSED, text("invalid value for \"%s\"", name),
             text("A value must be a single line of at most %d bytes.", CONFIG_PARAMETER_SIZE - 1), NULL);
     parameter_change_add(&change, name, set ? value : NULL);
     parameter_unquote(change.wanted.of[change.wanted.n - 1].value);
@@ -142,7 +142,7 @@ static enum node_answer check_with(const char *path, const struct parameters *no
             put_line(f, &new->of[i]);
     }
     if (f != NULL && fclose(f) == 0)
-        return node_check_config(path, false, "what was typed", p);
+        return node_check_config(path, false, "the command line", p);
     problem_fact(p, "could not write \"%s\"", path);
     return NODE_UNKNOWN;
 }
@@ -158,7 +158,8 @@ static int report_problem(struct inspect *x, const struct problem *p)
         return output_fail(&x->out, EXIT_REFUSED, text("PostgreSQL has no parameter \"%s\"", name), NULL,
                            suggest_parameter(name));
     }
-    return output_fail(&x->out, EXIT_REFUSED, text("PostgreSQL refuses it: %s", p->fact), NULL, hint);
+    return output_fail(&x->out, EXIT_REFUSED, text("PostgreSQL rejects the setting: %s", p->fact), NULL,
+                       hint);
 }
 
 /* A bad value that is stored already must not block other changes: if the stored values fail by themselves, the new ones are
@@ -183,10 +184,10 @@ static int check_values(struct inspect *x)
     int major = version_of_databases(order.status);
     enum node_answer is = NODE_UNKNOWN;
     if (mkdtemp(folder) == NULL)
-        return output_fail(&x->out, EXIT_REFUSED, "could not make a folder in /tmp", NULL, NULL);
+        return output_fail(&x->out, EXIT_REFUSED, "could not create a directory in /tmp", NULL, NULL);
     snprintf(path, sizeof path, "%s/node.conf", folder);
     if (!find_programs(major))
-        problem_fact(&p, "version %d, which the databases run, is not installed", major);
+        problem_fact(&p, "version %d, which the database servers run, is not installed", major);
     else
         is = ask_postgres(path, &p);
     unlink(path);
@@ -194,7 +195,7 @@ static int check_values(struct inspect *x)
     if (is == NODE_BAD)
         return report_problem(x, &p);
     if (is == NODE_UNKNOWN)
-        output_notice(&x->out, text("PostgreSQL was not asked here: %s", p.fact),
+        output_notice(&x->out, text("could not validate the setting on this host: %s", p.fact),
                       "Each server validates the value itself, and keeps the previous value if PostgreSQL "
                       "refuses the new one.");
     return EXIT_OK;
@@ -212,9 +213,9 @@ static void tell_waiting(struct inspect *x, const json_t *answer)
                           text("cannot set %s yet: the command needs approval by a second admin",
                                json_text(one, "name")),
                           json_flag(one, "runs_program")
-                              ? "PostgreSQL can be made to run a program by it."
+                              ? "This parameter can make PostgreSQL run a program."
                               : "This parameter can cause acknowledged commits to be lost.",
-                          text("Another admin: pgmesh approve %s", json_text(one, "number")));
+                          text("Another admin must run: pgmesh approve %s", json_text(one, "number")));
     }
 }
 
@@ -227,7 +228,7 @@ static void report_change(struct order *o, json_t *answer, bool set)
                      *host;
         size_t k;
         if (!set)
-            output_tone(&x->out, TONE_GOOD, 2, "%s is not set for the whole cluster any more",
+            output_tone(&x->out, TONE_GOOD, 2, "%s is no longer set for the whole cluster",
                         change.wanted.of[i].name);
         if (!set || one == NULL)
             continue;
@@ -237,8 +238,7 @@ static void report_change(struct order *o, json_t *answer, bool set)
             restart || strcmp(json_text(host, "state"), "restart") == 0;
     }
     if (restart)
-        output_text(&x->out, 2,
-                    "\"pgmesh restart --pending\" restarts PostgreSQL there, one database after the other.");
+        output_text(&x->out, 2, "\"pgmesh restart --pending\" restarts those servers one at a time.");
 }
 
 /* Takes the reference to `answer`. */
@@ -248,7 +248,7 @@ static int finish_change(struct order *o, json_t *answer, bool set)
     int code = change.waits ? EXIT_WAITS : EXIT_OK;
     if (refused != NULL) {
         code =
-            parameter_take_back(o, &change, text("PostgreSQL refuses %s on every host: %s", refused, reason));
+            parameter_take_back(o, &change, text("PostgreSQL rejects %s on every host: %s", refused, reason));
     } else {
         report_change(o, answer, set);
         if (change.waits)
@@ -271,7 +271,7 @@ static int change_parameters(struct inspect *x, bool set)
     if (option == ARGS_STOP)
         return code;
     if (change.wanted.n == 0)
-        return usage(x, "no parameter is named",
+        return usage(x, "no parameter was specified",
                      set ? "Use pgmesh set NAME=VALUE..." : "Use pgmesh unset NAME...");
     if ((code = order_look(&order, x)) != EXIT_OK)
         return code;
@@ -312,9 +312,9 @@ bool parameter_approve_number(struct order *o, const char *number, int *code)
     if ((*code = parameter_unlock(o)) != EXIT_OK)
         return true;
     if (p.who == o->who->member.id) {
-        *code =
-            output_fail(&o->x->out, EXIT_PERMISSION, "permission denied: you cannot approve your own command",
-                        "A different admin must approve it.", "\"pgmesh operator list\" shows who may.");
+        *code = output_fail(
+            &o->x->out, EXIT_PERMISSION, "permission denied: you cannot approve your own command",
+            "A different admin must approve it.", "\"pgmesh operator list\" shows each operator's role.");
         return true;
     }
     output_tone(&o->x->out, TONE_FAINT, 2, "%s sets %s = %s", cluster_member_name(&o->cluster, p.who),

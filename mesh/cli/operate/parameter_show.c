@@ -96,14 +96,14 @@ static const char *why_apart(const json_t *host)
 {
     const char *state = json_text(host, "state"), *name = json_text(host, "name");
     if (strcmp(state, "own") == 0)
-        return text("%s has its own value, %s, by its node.conf", name, json_text(host, "value"));
+        return text("%s overrides it with %s in its node.conf", name, json_text(host, "value"));
     if (strcmp(state, "altered") == 0)
-        return text("%s has its own value, %s, by ALTER SYSTEM", name, json_text(host, "value"));
+        return text("%s overrides it with %s through ALTER SYSTEM", name, json_text(host, "value"));
     if (strcmp(state, "primary") == 0)
         return text("%s keeps %s until the primary is restarted: a standby must not have a lower value", name,
                     json_text(host, "value"));
     if (strcmp(state, "refused") == 0)
-        return text("%s keeps its former value, for PostgreSQL refuses this one there: %s", name,
+        return text("%s keeps its previous value, because PostgreSQL rejects the new one there: %s", name,
                     json_text(host, "reason"));
     return NULL;
 }
@@ -119,9 +119,9 @@ void parameter_tell_hosts(struct inspect *x, const json_t *parameter)
     size_t i;
     json_t *host;
     if (*good != '\0')
-        output_text(out, 4, "    in force on %s", good);
+        output_text(out, 4, "    in effect on %s", good);
     if (*restart != '\0')
-        output_tone(out, TONE_WARN, 4, "    waits for a restart of PostgreSQL on %s", restart);
+        output_tone(out, TONE_WARN, 4, "    requires a restart of PostgreSQL on %s", restart);
     json_array_foreach(json_object_get(parameter, "hosts"), i, host)
     {
         if ((why = why_apart(host)) != NULL)
@@ -131,9 +131,9 @@ void parameter_tell_hosts(struct inspect *x, const json_t *parameter)
                         json_text(host, "name"), json_text(parameter, "name"));
     }
     if (*looking != '\0')
-        output_text(out, 4, "    not known yet of %s", looking);
+        output_text(out, 4, "    not reported yet by %s", looking);
     if (*away != '\0')
-        output_text(out, 4, "    %s: when it runs again", away);
+        output_text(out, 4, "    %s: applied when it is running again", away);
 }
 
 /* ---- pgmesh show ---------------------------------------------------------------------------------------------------------- */
@@ -161,7 +161,7 @@ static void print_all(struct inspect *x, const json_t *answer)
 {
     static const struct column columns[] = {{"PARAMETER", 0, false},
                                             {"CLUSTER", 0, false},
-                                            {"OTHERWISE ON", 0, false},
+                                            {"OVERRIDDEN ON", 0, false},
                                             {"RESTART PENDING", 0, false}};
     struct table t;
     size_t i;
@@ -187,11 +187,10 @@ static void print_all(struct inspect *x, const json_t *answer)
                     "NAME=VALUE\".");
     table_close(&t);
     if (restart)
-        output_text(&x->out, 0,
-                    "\"pgmesh restart --pending\" restarts PostgreSQL there, one database after the other.");
+        output_text(&x->out, 0, "\"pgmesh restart --pending\" restarts those servers one at a time.");
     json_array_foreach(json_object_get(answer, "waiting"), i, one)
-        output_text(&x->out, 0, "%s = %s waits for a second admin: pgmesh approve %s", json_text(one, "name"),
-                    json_text(one, "value"), json_text(one, "number"));
+        output_text(&x->out, 0, "%s = %s is waiting for a second admin: pgmesh approve %s",
+                    json_text(one, "name"), json_text(one, "value"), json_text(one, "number"));
 }
 
 static int print_some(struct inspect *x, const json_t *answer, const char *const *names, int n)

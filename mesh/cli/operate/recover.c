@@ -81,8 +81,8 @@ static bool read_options(struct recovery *r, int *code)
     else if (r->root.file == NULL && !r->dry)
         *code = usage(
             r->x, "the root key is not named",
-            "New voters are signed by the cluster's root key: --root-key FILE, made by \"pgmesh init\". "
-            "--dry-run needs none.");
+            "Recovery must be signed with the root key that \"pgmesh init\" created. Specify it with "
+            "--root-key FILE, or use --dry-run.");
     return *code == EXIT_OK;
 }
 
@@ -90,7 +90,8 @@ static int open_all(struct recovery *r)
 {
     struct problem problem = {0};
     if (r->x->from != NULL)
-        return usage(r->x, "a document takes no orders", "Omit --from to connect to a member.");
+        return usage(r->x, "commands cannot be run against a saved file",
+                     "Omit --from to connect to a member.");
     int code = client_open(&r->client, r->x);
     if (code != EXIT_OK)
         return code;
@@ -116,16 +117,17 @@ static int check_fenced(const struct recovery *r)
     const char *silent = recover_silent(r);
     for (const char *at = silent; *at; at += strcspn(at, ","), at += *at == ',')
         if (!listed(r->fenced, at, strcspn(at, ",")))
-            return output_fail(&r->x->out, EXIT_REFUSED,
-                               text("%.*s is silent, and not said to be dead", (int)strcspn(at, ","), at),
-                               text("Silent are: %s.", silent),
-                               "Make sure that every unreachable member is down, and list them all with "
-                               "--fenced.");
+            return output_fail(
+                &r->x->out, EXIT_REFUSED,
+                text("%.*s is unreachable, but is not listed in --fenced", (int)strcspn(at, ","), at),
+                text("Unreachable members: %s.", silent),
+                "Make sure that every unreachable member is down, and list them all with "
+                "--fenced.");
     for (const char *at = r->fenced; *at; at += strcspn(at, ","), at += *at == ',')
         if (!listed(silent, at, strcspn(at, ",")))
             return output_fail(&r->x->out, EXIT_REFUSED,
-                               text("%.*s is not silent", (int)strcspn(at, ","), at),
-                               text("Silent are: %s.", *silent ? silent : "none"), NULL);
+                               text("%.*s is still reachable", (int)strcspn(at, ","), at),
+                               text("Unreachable members: %s.", *silent ? silent : "none"), NULL);
     return EXIT_OK;
 }
 
@@ -147,8 +149,10 @@ static int confirm(const struct recovery *r)
                            "For an unattended run, use --confirm CLUSTER --fenced MEMBER,...");
     output_blank(&r->x->out);
     tty_show();
-    fprintf(stderr, "  %s are dead, and \"%s\" is to go on: type the cluster's name: ", recover_silent(r),
-            r->cluster.name);
+    fprintf(
+        stderr,
+        "  To confirm that %s are down and that \"%s\" should continue without them, type the cluster name: ",
+        recover_silent(r), r->cluster.name);
     if (fgets(typed, sizeof typed, stdin) == NULL)
         typed[0] = '\0';
     typed[strcspn(typed, " \t\r\n")] = '\0';
@@ -172,7 +176,7 @@ static int sign(struct recovery *r, const struct key *root, struct certificate *
         reform_return_to(&cert->proposal.record, &r->old);
     if (f.epoch >= REFORM_EPOCH_MAX ||
         !reform_record(&cert->proposal.record, &r->left, r->primary ? &primary : NULL, &why))
-        return output_fail(&r->x->out, EXIT_REFUSED, "the voters cannot be re-formed", why, NULL);
+        return output_fail(&r->x->out, EXIT_REFUSED, "could not recover the quorum", why, NULL);
     record_hash(f.hash, &cert->proposal.record);
     cert->proposal.ballot = reform_ballot(&f);
     roster_sign_reform(line, &r->cluster, &f, r->roster.version + 1, root);
@@ -219,7 +223,8 @@ static int await_primary(struct recovery *r, uint64_t term)
             return EXIT_OK;
         poll(NULL, 0, SERVES_MS);
     }
-    return output_fail(&r->x->out, EXIT_NO_PRIMARY, "the voters are re-formed, and nobody serves yet",
+    return output_fail(&r->x->out, EXIT_NO_PRIMARY,
+                       "the quorum is recovered, but no primary accepts writes yet",
                        text("%d s have passed.", SERVES_TRIES * SERVES_MS / 1000),
                        "\"pgmesh status\" and \"pgmesh why-not\" show what the cluster is waiting for.");
 }
@@ -249,8 +254,8 @@ static int recover(struct recovery *r)
         code = submit(r, &cert, line);
     if (code != EXIT_OK)
         return code;
-    output_text(&r->x->out, 2, "%s; a takeover follows",
-                r->old.system_id ? "the cluster returns to its old data" : "the voters are re-formed");
+    output_text(&r->x->out, 2, "%s; a failover follows",
+                r->old.system_id ? "the cluster returns to its old data" : "the quorum is recovered");
     return await_primary(r, cert.proposal.record.term);
 }
 

@@ -89,10 +89,12 @@ static int read_survey(struct recovery *r)
     json_array_foreach(json_object_get(r->survey, "members"), i, member) read_member(r, member);
     for (int k = 0; k < r->n; k++)
         if (r->all[k].heard && r->all[k].knows_more)
-            return output_fail(&r->x->out, EXIT_STALE,
-                               text("%s knows a later record than %s", r->all[k].m->member.name, r->self),
-                               "Recovery must start from the newest known state.",
-                               text("Ask it: run this on its host, or with --control for its socket."));
+            return output_fail(
+                &r->x->out, EXIT_STALE,
+                text("%s has a newer cluster state than %s", r->all[k].m->member.name, r->self),
+                "Recovery must start from the newest known state.",
+                text("Run this command on that member's host, or specify its socket with "
+                     "--control."));
     return EXIT_OK;
 }
 
@@ -126,11 +128,11 @@ static int choose_voters(struct recovery *r)
             code = output_fail(&r->x->out, EXIT_UNKNOWN, text("\"%s\" cannot vote", name),
                                m ? "It is an observer."
                                  : text("Cluster %s has no such member.", r->cluster.name),
-                               "Databases and witnesses vote.");
+                               "Only database servers and witnesses can vote.");
         else if (!m->heard || !m->whole)
             code = output_fail(&r->x->out, EXIT_REFUSED, text("\"%s\" cannot vote", name),
-                               m->heard ? "Its vote file is lost." : text("%s does not hear it.", r->self),
-                               "Others get a vote later, with \"pgmesh member vote\".");
+                               m->heard ? "Its vote file is lost." : text("%s cannot reach it.", r->self),
+                               "Other members can be given a vote later with \"pgmesh member vote\".");
         else if (!m->votes && r->left.n < VOTERS_MAX)
             add_voter(r, m);
     }
@@ -140,7 +142,7 @@ static int choose_voters(struct recovery *r)
             add_voter(r, &r->all[i]);
     if (code == EXIT_OK && r->left.n == 0)
         code = output_fail(
-            &r->x->out, EXIT_REFUSED, "no voter is left", "Not one voter that is heard has its store.",
+            &r->x->out, EXIT_REFUSED, "no voter is left", "None of the reachable voters has its vote file.",
             "List reachable witnesses or database servers with --voters, or restore from a backup.");
     r->left.rule = quorum_default_rule(&r->left);
     uint32_t have = 0;
@@ -210,7 +212,7 @@ static int choose_data(struct recovery *r)
     if (r->most == NULL)
         choose_old_data(r);
     if (r->most == NULL)
-        return output_fail(&r->x->out, EXIT_REFUSED, "no database is left",
+        return output_fail(&r->x->out, EXIT_REFUSED, "no database server is left",
                            "No reachable database server has a data directory with a known WAL position.",
                            "Start one (its PostgreSQL may be down), or restore from a backup.");
     return EXIT_OK;
@@ -221,22 +223,24 @@ static int choose_primary(struct recovery *r)
     const struct remnant *m = r->to ? find(r, r->to) : r->most;
     if (r->to && (m == NULL || !usable(r, m)))
         return output_fail(&r->x->out, EXIT_UNKNOWN, text("\"%s\" cannot be primary", r->to),
-                           "It is no database that is heard and has data.", NULL);
+                           "It is not a reachable database server with data.", NULL);
     if ((!r->complete && r->old.system_id == 0) || (r->loss && r->to))
         r->primary = m;
     if (r->old.system_id != 0 && r->primary != NULL)
         memset(&r->old.holders, 0, sizeof r->old.holders);
     if (r->old.system_id != 0 && !r->loss && !r->dry)
-        return output_fail(&r->x->out, EXIT_REFUSED, "only data from before the major upgrade are left",
-                           "Whatever was written since the upgrade would be lost.",
+        return output_fail(&r->x->out, EXIT_REFUSED, "only data from before the major upgrade is left",
+                           "Everything written since the upgrade would be lost.",
                            "Use --dry-run to see what is left, and --allow-data-loss to continue. That "
                            "cannot be undone.");
     if (!r->complete && !r->loss && !r->dry)
-        return output_fail(&r->x->out, EXIT_REFUSED, "acknowledged commits may be missing in what is left",
-                           r->behind > 0 ? text("%s ends %s before the last position that %s told.",
-                                                m->m->member.name, text_bytes(r->behind),
-                                                cluster_member_name(&r->cluster, base(r)->primary))
-                                         : "The standbys left are too few to prove that they have every one.",
+        return output_fail(&r->x->out, EXIT_REFUSED, "the surviving servers may lack acknowledged commits",
+                           r->behind > 0
+                               ? text("The WAL of %s ends %s before the last position that %s reported.",
+                                      m->m->member.name, text_bytes(r->behind),
+                                      cluster_member_name(&r->cluster, base(r)->primary))
+                               : "Too few standbys are left to prove that they have every "
+                                 "acknowledged commit.",
                            "Use --dry-run for details, and --allow-data-loss to continue. That cannot be "
                            "undone.");
     return EXIT_OK;

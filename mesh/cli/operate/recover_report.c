@@ -98,31 +98,32 @@ static void tell_loss(const struct recovery *r)
     const char *primary = name_of(r, base(r)->primary);
     if (r->old.system_id != 0) {
         output_tone(o, TONE_BAD, 2,
-                    "Loss: only data from before the major upgrade are left. The cluster returns to that version, "
-                    "and whatever was written since the upgrade is lost.");
+                    "Loss: only data from before the major upgrade is left. The cluster returns to that "
+                    "version, and everything written since the upgrade is lost.");
         return;
     }
     if (r->complete && base(r)->durability == DURABILITY_ASYNC)
         output_tone(o, TONE_WARN, 2,
-                    "Loss: commits wait for nobody (async): what %s acknowledged last may be missing.",
+                    "Loss: durability is async, so the last commits that %s acknowledged may be missing.",
                     primary);
     else if (r->complete)
         output_tone(
             o, TONE_GOOD, 2,
-            "Loss: none by this record: each acknowledged commit was confirmed by a database that is left. That "
-            "holds unless the lost voters went on without those left, and changed the record alone.");
+            "Loss: none, according to this cluster state: every acknowledged commit is on a surviving "
+            "server. This assumes that the lost voters did not continue on their own and change the cluster "
+            "state.");
     else
         output_tone(
             o, TONE_BAD, 2,
-            "Loss: acknowledged commits may be missing: those confirmed only by databases that are lost.");
+            "Loss: acknowledged commits may be missing, if only the lost servers had them.");
     if (r->behind > 0)
-        output_text(o, 2, "%s ends %s before the last position that %s told.", r->most->m->member.name,
-                    text_bytes(r->behind), primary);
+        output_text(o, 2, "The WAL of %s ends %s before the last position that %s reported.",
+                    r->most->m->member.name, text_bytes(r->behind), primary);
     else if (r->behind == 0)
-        output_text(o, 2, "%s has everything up to the last position that %s told.", r->most->m->member.name,
+        output_text(o, 2, "%s has all WAL up to the last position that %s reported.", r->most->m->member.name,
                     primary);
     else
-        output_text(o, 2, "Where the WAL of %s ended is not known here.", primary);
+        output_text(o, 2, "The last WAL position of %s is unknown here.", primary);
 }
 
 static void tell_dead(const struct recovery *r)
@@ -132,9 +133,9 @@ static void tell_dead(const struct recovery *r)
         return;
     output_tone(
         &r->x->out, TONE_WARN, 2,
-        "Certainly dead must be: %s. Nobody can tell a lost member from one that is cut off and goes on: those could "
-        "acknowledge writes at this moment, and all of these would be put aside. Cut their power or their "
-        "network, and keep them off until they reach the members that are left.",
+        "These members must be down: %s. pgmesh cannot distinguish a lost member from one that is cut off "
+        "and still running. If they are still acknowledging writes, those writes will be discarded. Power "
+        "them off or disconnect them, and keep them off until they can reach the surviving members.",
         silent);
 }
 
@@ -149,25 +150,27 @@ void recover_report(const struct recovery *r)
     if (r->majority && r->old.system_id == 0)
         output_tone(
             o, TONE_BAD, 2,
-            "A majority of the voters has been heard within the last seconds: they decide by themselves, "
-            "and this would be refused.");
+            "A majority of the voters was reachable in the last few seconds, so no recovery is needed and it "
+            "would be refused.");
     output_text(o, 2,
-                "The last record known: version %llu, term %llu, primary %s, commits confirmed by %s%s.",
+                "Last known cluster state: version %llu, term %llu, primary %s, commits acknowledged by "
+                "%s%s.",
                 (unsigned long long)b->version, (unsigned long long)b->term, name_of(r, b->primary),
-                sync_text(r), r->undecided ? "; accepted, and perhaps decided" : "");
-    output_text(o, 2, "Most WAL has %s: timeline %u, %s.", r->most->m->member.name, r->most->timeline,
+                sync_text(r), r->undecided ? "; accepted, but possibly not decided" : "");
+    output_text(o, 2, "%s has the most WAL: timeline %u, %s.", r->most->m->member.name, r->most->timeline,
                 text_lsn(r->most->wal.lsn));
     tell_loss(r);
     tell_dead(r);
     if (r->old.system_id != 0 && voters_equal(&r->left, &b->voters))
-        output_text(o, 2, "The voters stay as they are.");
+        output_text(o, 2, "The voters remain unchanged.");
     else
         output_text(
         o, 2,
-        "Afterwards %s decide%s%s. Give votes to others as soon as they are there: pgmesh member vote MEMBER on.",
-        voters_text(r), r->left.n == 1 ? "s alone" : "", r->left.n == 2 ? ", both of them or nobody" : "");
+        "Afterwards %s decide%s%s. Add more voters as soon as they are available: pgmesh member vote MEMBER "
+        "on.",
+        voters_text(r), r->left.n == 1 ? "s alone" : "", r->left.n == 2 ? ", and both are required" : "");
     if (r->primary)
-        output_text(o, 2, "The data of %s counts from then on; what it lacks is given up.",
+        output_text(o, 2, "The cluster continues with the data of %s; anything that it lacks is lost.",
                     r->primary->m->member.name);
 }
 

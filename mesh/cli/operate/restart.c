@@ -46,7 +46,7 @@ static int check_known(struct order *o)
 {
     const char *older = view_older(&o->view);
     return older == NULL ? EXIT_OK
-                         : output_fail(&o->x->out, EXIT_REFUSED, "not every member knows this order",
+                         : output_fail(&o->x->out, EXIT_REFUSED, "not every member supports this command",
                                        text("%s runs an older version.", older), "Upgrade it first.");
 }
 
@@ -86,7 +86,7 @@ int restart_cancel(struct order *o, struct inspect *x)
 {
     int code = order_look(o, x);
     if (code == EXIT_OK && (code = check_known(o)) == EXIT_OK)
-        return order_execute(o, COMMAND_CANCEL, "cancel what is planned", MEMBER_NONE);
+        return order_execute(o, COMMAND_CANCEL, "cancel the scheduled operation", MEMBER_NONE);
     order_close(o);
     return code;
 }
@@ -108,7 +108,7 @@ static void tell_turn(struct order *o, struct follow *f, const char *turn)
     if (f->turn[0] != '\0')
         output_tone(&o->x->out, TONE_PLAIN, 2, "%s is back", f->turn);
     if (*turn != '\0') {
-        output_tone(&o->x->out, TONE_PLAIN, 2, "%s: PostgreSQL is restarted", turn);
+        output_tone(&o->x->out, TONE_PLAIN, 2, "%s: restarting PostgreSQL", turn);
         json_array_append_new(f->done, json_string(turn));
     }
     snprintf(f->turn, sizeof f->turn, "%s", turn);
@@ -124,7 +124,7 @@ static void keep_left(struct follow *f, json_t *left)
 static int tell_end(struct order *o, struct follow *f, const struct view *v)
 {
     if (json_array_size(f->left) > 1) /* the last one's turn ends with the work itself */
-        return output_fail(&o->x->out, EXIT_REFUSED, "the restart was called off",
+        return output_fail(&o->x->out, EXIT_REFUSED, "the restart was cancelled",
                            text("Not yet restarted at that time: %s.", summary_names(f->left, "")), NULL);
     tell_turn(o, f, "");
     if (o->x->out.json)
@@ -165,7 +165,8 @@ static int await_restart(struct order *o)
                      json_array_size(json_object_get(planned, "left")) ? "Not restarted, or not back: "
                                                                        : "Nothing was restarted",
                      summary_names(json_object_get(planned, "left"), "")),
-                "state/postgresql.log on that host tells why a server does not start; then \"pgmesh restart\" again.");
+                "If a server does not start, see state/postgresql.log on its host. Then run \"pgmesh "
+                "restart\" again.");
         else if (ours) {
             tell_turn(o, &f, json_text(planned, "turn"));
             keep_left(&f, json_object_get(planned, "left"));
@@ -199,15 +200,15 @@ static int request_restart(struct inspect *x, const char *name, bool pending, co
         target = m->member.id;
     }
     if (pending && at == NULL && !is_pending(&order.view)) {
-        output_tone(&x->out, TONE_GOOD, 2, "no changed parameter waits for a restart");
+        output_tone(&x->out, TONE_GOOD, 2, "no changed parameter requires a restart");
         if (x->out.json)
             output_json(&x->out, json_pack("{s:s,s:s,s:b,s:[]}", "cluster", order.cluster.name, "command",
                                            "restart", "done", 1, "restarted"));
         return EXIT_OK;
     }
-    const char *what = name != NULL ? text("PostgreSQL of %s", name)
-                       : pending    ? "PostgreSQL wherever a changed parameter waits for it"
-                                    : "PostgreSQL of all databases, one after the other";
+    const char *what = name != NULL ? text("PostgreSQL on %s", name)
+                       : pending    ? "PostgreSQL wherever a changed parameter requires it"
+                                    : "PostgreSQL on all database servers, one at a time";
     if (!yes && isatty(STDIN_FILENO) && !x->out.json && !restart_agreed(x, text("Restart %s?", what)))
         return output_fail(&x->out, EXIT_REFUSED, "nothing was restarted", NULL, NULL);
     snprintf(order.deed, sizeof order.deed, "restart%s%s", name == NULL ? "" : " ", name == NULL ? "" : name);

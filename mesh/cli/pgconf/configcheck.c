@@ -51,10 +51,11 @@ static void notice_cuts(json_t *list, const char *file)
             config_line_read(&whole, lines.line, lines.line_end, CONFIG_LINE_OPERATOR) == CONFIG_LINE_SET &&
             strcmp(cut.value, whole.value) != 0)
             json_array_append_new(
-                list, json_pack("{s:i,s:s,s:o,s:s,s:b}", "line", lines.number, "name", cut.name, "message",
-                                json_sprintf("\"%s\" is read as \"%.200s\": a # begins a comment", cut.name,
-                                             cut.value),
-                                "hint", "If the # belongs to the value, put it into '...'.", "fatal", 0));
+                list,
+                json_pack(
+                    "{s:i,s:s,s:o,s:s,s:b}", "line", lines.number, "name", cut.name, "message",
+                    json_sprintf("\"%s\" is read as \"%.200s\": a # starts a comment", cut.name, cut.value),
+                    "hint", "If the # is part of the value, put the value in single quotes.", "fatal", 0));
     free(text_of);
 }
 
@@ -109,7 +110,7 @@ static void explain_folder(const char *file, struct problem *p)
 {
     char path[FILE_PATH_SIZE];
     if (file_path(path, file, "node.conf") && access(path, F_OK) == 0)
-        problem_hint(p, "It is a folder. Name its file: %s", path);
+        problem_hint(p, "This is a directory. Specify the file: %s", path);
 }
 
 /* An option that is not ours, but known from elsewhere: the guess gives way to the explanation. */
@@ -146,7 +147,7 @@ static bool check_foreign(struct inspect *x, const char *file, json_t *results)
     bool good = !any_objection(notices);
     tell_notices(x, file, notices);
     if (good)
-        output_text(&x->out, 2, "%s: nothing in it that pgmesh would object to", file);
+        output_text(&x->out, 2, "%s: no problems found", file);
     json_array_append_new(
         results, json_pack("{s:o,s:b,s:o}", "file", output_string(file), "ok", good, "notices", notices));
     return good;
@@ -204,7 +205,7 @@ static bool check_start(struct inspect *x, const char *file, const struct folder
         return true;
     enum node_answer answer = node_check_config(file, here, NULL, p);
     if (answer == NODE_UNKNOWN)
-        output_notice(&x->out, text("%s: PostgreSQL was not asked: %s", file, p->fact), p->hint);
+        output_notice(&x->out, text("%s: not validated by PostgreSQL: %s", file, p->fact), p->hint);
     return answer != NODE_BAD;
 }
 
@@ -237,7 +238,8 @@ static bool check_one(struct inspect *x, const char *file, json_t *results)
         output_text(&x->out, 2, "%s: good (%s, %s in site %s of cluster %s)", file, f->self->member.name,
                     cluster_role_name(f->self->member.role), f->self->member.site, f->cluster.name);
     else if (f != NULL && !x->out.json)
-        output_fail(&x->out, EXIT_REFUSED, text("%s: a database would not start with it", file), NULL, NULL);
+        output_fail(&x->out, EXIT_REFUSED, text("%s: a database server would not start with this file", file),
+                    NULL, NULL);
     else if (!x->out.json)
         output_problem(&x->out, EXIT_REFUSED, &problem);
     folder_close(&f);
@@ -252,7 +254,7 @@ static int check(struct inspect *x)
         files[n++] = file;
     if (files == NULL || got == ARGS_STOP || n == 0) {
         free(files);
-        return got == ARGS_STOP ? code : usage(x, "no file is named", "It is written config check FILE...");
+        return got == ARGS_STOP ? code : usage(x, "no file was specified", "Use \"config check FILE...\".");
     }
     json_t *results = json_array();
     keys_begin();
@@ -333,8 +335,8 @@ static int show(struct inspect *x)
     if (file == NULL)
         file = x->config;
     if (file == NULL || got == ARGS_WORD)
-        return usage(x, file == NULL ? "no file is named" : "one file is shown at a time",
-                     "It is written config show FILE.");
+        return usage(x, file == NULL ? "no file was specified" : "\"config show\" takes exactly one file",
+                     "Use \"config show FILE\".");
     if (!config_load(file, &config, &problem)) {
         explain(&problem);
         explain_folder(file, &problem);
@@ -358,7 +360,7 @@ static int sample(struct inspect *x)
     if (got == ARGS_STOP)
         return code;
     if (got == ARGS_WORD)
-        return usage(x, text("unexpected word \"%s\"", value), "\"config sample\" takes none.");
+        return usage(x, text("unexpected word \"%s\"", value), "\"config sample\" takes no arguments.");
     config_print_sample(x->out.to, NULL, 0);
     return EXIT_OK;
 }
@@ -371,8 +373,8 @@ int command_config(struct inspect *x)
     if (got == ARGS_STOP)
         return code;
     if (got == ARGS_END)
-        return usage(x, "check, show or sample?",
-                     "It is written config check FILE..., config show FILE or config sample.");
+        return usage(x, "a subcommand is required",
+                     "Use \"config check FILE...\", \"config show FILE\" or \"config sample\".");
     if (strcmp(verb, "check") == 0)
         return check(x);
     if (strcmp(verb, "show") == 0)
@@ -380,6 +382,6 @@ int command_config(struct inspect *x)
     if (strcmp(verb, "sample") == 0)
         return sample(x);
     const char *near = text_nearest(verb, verbs, 3);
-    return usage(x, text("config cannot \"%s\"", verb),
+    return usage(x, text("unknown subcommand \"%s\"", verb),
                  near == NULL ? NULL : text("Perhaps \"%s\" was meant.", near));
 }

@@ -77,7 +77,7 @@ bool extra_files_write(const struct beside *b, enum beside_kind kind, const char
     const struct passwd *who = geteuid() == 0 ? getpwnam(user) : NULL;
     return file_replace(path, b->files[kind].bytes, b->files[kind].n, who != NULL ? 0640 : 0600, err) &&
            (who == NULL || chown(path, 0, who->pw_gid) == 0 ||
-            problem_fact(err, "could not give \"%s\" to the group of %s", path, user));
+            problem_fact(err, "could not change the group of \"%s\" to that of %s", path, user));
 }
 
 void extra_files_close(struct beside *b)

@@ -19,7 +19,7 @@ static char *read_whole(const char *path, size_t *n, int depth, struct problem *
 {
     if (depth <= DEPTH_MAX)
         return file_read(path, FILE_TEXT | FILE_ANYBODYS, LONGEST, n, err);
-    problem_fact(err, "\"%s\" is included too deeply", path);
+    problem_fact(err, "could not include \"%s\": maximum nesting depth exceeded", path);
     return NULL;
 }
 

@@ -16,59 +16,59 @@
 // clang-format off
 static const struct lint lints[] = {
     /* PostgreSQL: removed or renamed */
-    {"wal_keep_segments", "PostgreSQL up to 12", "Since PostgreSQL 13 it is wal_keep_size, in megabytes (16 for each segment). pgmesh keeps slots as well.", true},
-    {"checkpoint_segments", "PostgreSQL up to 9.4", "Since PostgreSQL 9.5 it is max_wal_size.", true},
-    {"standby_mode", "recovery.conf of PostgreSQL up to 11", "There is no recovery.conf any more: a standby has the file standby.signal, and pgmesh makes and removes it.", true},
-    {"trigger_file", "recovery.conf of PostgreSQL up to 11", "pgmesh promotes, and nothing else may: a promotion by a file is one that the others did not agree to.", true},
-    {"promote_trigger_file", "PostgreSQL 12 to 15", "pgmesh promotes, and nothing else may: leave it out.", true},
-    {"recovery_target_timeline", "PostgreSQL", "pgmesh follows the timeline that the record names: leave it out (latest).", true},
-    {"recovery.conf", "PostgreSQL up to 11", "PostgreSQL 12 and later refuses to start beside a recovery.conf. Its settings belong into postgresql.conf, those of a standby to pgmesh.", true},
-    {"vacuum_defer_cleanup_age", "PostgreSQL up to 15", "Gone in PostgreSQL 16: hot_standby_feedback = on serves the purpose.", false},
-    {"old_snapshot_threshold", "PostgreSQL up to 16", "Gone in PostgreSQL 17.", false},
-    {"max_wal_senders_per_standby", "nobody", "There is no such setting: max_wal_senders is meant.", true},
+    {"wal_keep_segments", "PostgreSQL up to 12", "PostgreSQL 13 replaced it with wal_keep_size, in megabytes (16 per segment). pgmesh also uses replication slots.", true},
+    {"checkpoint_segments", "PostgreSQL up to 9.4", "PostgreSQL 9.5 replaced it with max_wal_size.", true},
+    {"standby_mode", "recovery.conf of PostgreSQL up to 11", "recovery.conf no longer exists. A standby has the file standby.signal, which pgmesh creates and removes.", true},
+    {"trigger_file", "recovery.conf of PostgreSQL up to 11", "Only pgmesh may promote a standby. A trigger file would bypass the election.", true},
+    {"promote_trigger_file", "PostgreSQL 12 to 15", "Only pgmesh may promote a standby. Remove the setting.", true},
+    {"recovery_target_timeline", "PostgreSQL", "pgmesh follows the cluster's current timeline. Remove the setting (it defaults to latest).", true},
+    {"recovery.conf", "PostgreSQL up to 11", "PostgreSQL 12 and later does not start if recovery.conf exists. Move its settings to postgresql.conf; pgmesh manages those for a standby.", true},
+    {"vacuum_defer_cleanup_age", "PostgreSQL up to 15", "Removed in PostgreSQL 16. Use hot_standby_feedback = on instead.", false},
+    {"old_snapshot_threshold", "PostgreSQL up to 16", "Removed in PostgreSQL 17.", false},
+    {"max_wal_senders_per_standby", "nobody", "There is no such setting. Perhaps max_wal_senders was meant.", true},
     /* PostgreSQL: pgmesh sets these itself */
-    {"primary_conninfo", "PostgreSQL", "pgmesh writes it for whoever is the primary: leave it out.", true},
-    {"primary_slot_name", "PostgreSQL", "pgmesh writes it: leave it out.", true},
-    {"synchronous_standby_names", "PostgreSQL", "pgmesh writes it, by the durability of the cluster and sync_standbys: leave it out.", true},
-    {"recovery_min_apply_delay", "PostgreSQL", "delay = 1h: this member is a delayed standby, and never promoted.", true},
+    {"primary_conninfo", "PostgreSQL", "pgmesh sets it to the current primary. Remove the setting.", true},
+    {"primary_slot_name", "PostgreSQL", "pgmesh manages it. Remove the setting.", true},
+    {"synchronous_standby_names", "PostgreSQL", "pgmesh derives it from the cluster's durability and sync_standbys. Remove the setting.", true},
+    {"recovery_min_apply_delay", "PostgreSQL", "Use delay = 1h for a delayed standby, which is never promoted.", true},
     /* pg_auto_failover, Patroni, repmgr, keepalived and home-made managers */
-    {"pgaf.", "no program", "There are no settings of that name; PostgreSQL takes any with a dot in it and does nothing. pgmesh decides: see \"pgmesh config sample\".", false},
-    {"pg_auto_failover.", "pg_auto_failover", "pgmesh has no monitor: every voter decides. lease takes the place of its health check timeouts.", false},
-    {"pgautofailover.", "pg_auto_failover", "pgmesh has no monitor: every voter decides. lease takes the place of its health check timeouts.", false},
-    {"ttl", "Patroni", "The lease: lease = 600ms (Patroni's 30 s is its time to live in etcd, which pgmesh does not need).", false},
-    {"loop_wait", "Patroni", "Nothing: heartbeats follow from the lease.", false},
-    {"retry_timeout", "Patroni", "Nothing: there is no other store to wait for. answer_timeout is about PostgreSQL itself.", false},
-    {"maximum_lag_on_failover", "Patroni", "Nothing: seals prove that no acknowledged commit is missing, and lag alone deposes nobody.", false},
-    {"maximum_lag_on_syncnode", "Patroni", "standby_timeout: a standby that does not keep up leaves the sync set.", false},
+    {"pgaf.", "no program", "No such setting exists; PostgreSQL accepts and ignores any name that contains a dot. See \"pgmesh config sample\" for pgmesh's options.", false},
+    {"pg_auto_failover.", "pg_auto_failover", "pgmesh has no monitor; the voters decide. The option lease replaces the health check timeouts.", false},
+    {"pgautofailover.", "pg_auto_failover", "pgmesh has no monitor; the voters decide. The option lease replaces the health check timeouts.", false},
+    {"ttl", "Patroni", "Use lease = 600ms. Patroni's 30 s is a time to live in etcd, which pgmesh does not need.", false},
+    {"loop_wait", "Patroni", "Not needed: the heartbeat interval is derived from the lease.", false},
+    {"retry_timeout", "Patroni", "Not needed: there is no external store to wait for. answer_timeout applies to PostgreSQL itself.", false},
+    {"maximum_lag_on_failover", "Patroni", "Nothing: seals prove that no acknowledged commit is missing, so lag alone disqualifies no standby.", false},
+    {"maximum_lag_on_syncnode", "Patroni", "Use standby_timeout, after which a standby that does not keep up stops being synchronous.", false},
     {"master_start_timeout", "Patroni", "start_timeout.", false},
     {"primary_start_timeout", "Patroni", "start_timeout.", false},
-    {"synchronous_mode", "Patroni", "The cluster's durability: pgmesh init --durability sync.", false},
-    {"synchronous_mode_strict", "Patroni", "The cluster's durability: pgmesh init --durability strict.", false},
+    {"synchronous_mode", "Patroni", "Set the cluster's durability: pgmesh init --durability sync.", false},
+    {"synchronous_mode_strict", "Patroni", "Set the cluster's durability: pgmesh init --durability strict.", false},
     {"synchronous_node_count", "Patroni", "sync_standbys.", false},
     {"nofailover", "Patroni", "candidate = off.", false},
     {"failover_priority", "Patroni", "priority.", false},
     {"noloadbalance", "Patroni", "readers = off.", false},
     {"nosync", "Patroni", "confirms = off.", false},
-    {"use_pg_rewind", "Patroni", "Nothing: a former primary is rewound where it can be, else cloned.", false},
-    {"pre_promote", "Patroni", "promote_program: it forbids the promotion with any exit status but 0.", false},
-    {"vip", "scripts", "virtual_address = ADDRESS: the host of the primary has it.", false},
-    {"virtual_ip", "scripts", "virtual_address = ADDRESS: the host of the primary has it.", false},
-    {"virtual_ipaddress", "keepalived", "virtual_address = ADDRESS: the host of the primary has it.", false},
-    {"node_id", "repmgr", "member = NAME: the cluster file gives the number.", false},
-    {"node_name", "repmgr", "member = NAME.", false},
-    {"conninfo", "repmgr", "Nothing: addresses stand in the cluster file, passwords in pg.pass.", false},
-    {"promote_command", "repmgr", "Nothing: pgmesh promotes by itself.", false},
-    {"follow_command", "repmgr", "Nothing: pgmesh lets the others follow by itself.", false},
-    {"failover", "repmgr and scripts", "observe_only = on says what would be done and does nothing; otherwise failover is automatic.", false},
-    {"auto_failover", "scripts", "observe_only = on says what would be done and does nothing; otherwise failover is automatic.", false},
-    {"monitoring_history", "repmgr", "\"pgmesh history\" and state/journal keep it.", false},
-    {"reconnect_attempts", "repmgr", "lease: a primary that is not heard for a lease is judged by a quorum.", false},
-    {"reconnect_interval", "repmgr", "lease: a primary that is not heard for a lease is judged by a quorum.", false},
-    {"check_interval", "scripts", "lease: heartbeats go out each sixth of it.", false},
-    {"max_lag", "scripts", "Nothing: lag deposes nobody. \"pgmesh ready\" and the metrics tell it.", false},
-    {"etcd", "Patroni", "pgmesh needs no store beside itself: witnesses vote.", false},
-    {"zookeeper", "Patroni", "pgmesh needs no store beside itself: witnesses vote.", false},
-    {"consul", "Patroni", "pgmesh needs no store beside itself: witnesses vote.", false},
+    {"use_pg_rewind", "Patroni", "Not needed: an old primary is rewound if possible, and otherwise re-cloned.", false},
+    {"pre_promote", "Patroni", "Use promote_program, which vetoes the promotion with a nonzero exit status.", false},
+    {"vip", "scripts", "Use virtual_address = ADDRESS, which follows the primary.", false},
+    {"virtual_ip", "scripts", "Use virtual_address = ADDRESS, which follows the primary.", false},
+    {"virtual_ipaddress", "keepalived", "Use virtual_address = ADDRESS, which follows the primary.", false},
+    {"node_id", "repmgr", "Use member = NAME. The member ID comes from the cluster file.", false},
+    {"node_name", "repmgr", "Use member = NAME.", false},
+    {"conninfo", "repmgr", "Not needed: addresses are in the cluster file, and passwords in pg.pass.", false},
+    {"promote_command", "repmgr", "Not needed: pgmesh promotes a standby automatically.", false},
+    {"follow_command", "repmgr", "Not needed: standbys follow the new primary automatically.", false},
+    {"failover", "repmgr and scripts", "Failover is automatic. With observe_only = on, pgmesh only logs what it would do.", false},
+    {"auto_failover", "scripts", "Failover is automatic. With observe_only = on, pgmesh only logs what it would do.", false},
+    {"monitoring_history", "repmgr", "The history is kept in state/journal, and shown by \"pgmesh history\".", false},
+    {"reconnect_attempts", "repmgr", "Use lease. A quorum replaces a primary that is unreachable for that long.", false},
+    {"reconnect_interval", "repmgr", "Use lease. A quorum replaces a primary that is unreachable for that long.", false},
+    {"check_interval", "scripts", "Use lease. Six heartbeats are sent per lease.", false},
+    {"max_lag", "scripts", "Not needed: lag disqualifies no standby. \"pgmesh ready\" and the metrics report it.", false},
+    {"etcd", "Patroni", "pgmesh needs no external consensus store; it uses witnesses instead.", false},
+    {"zookeeper", "Patroni", "pgmesh needs no external consensus store; it uses witnesses instead.", false},
+    {"consul", "Patroni", "pgmesh needs no external consensus store; it uses witnesses instead.", false},
 };
 // clang-format on
 
@@ -141,15 +141,15 @@ const char *lint_value(const char *name, const char *value, const char *slots, u
                                                                       : 0;
     bool is_number = value[0] != '\0' && value[strspn(value, "0123456789")] == '\0';
     if (strcasecmp(name, "wal_level") == 0 && strcasecmp(value, "minimal") == 0) {
-        *hint = "Leave the line out: pgmesh sets replica. For logical replication set logical.";
-        return "no standby could follow with wal_level = minimal";
+        *hint = "Remove the line, and pgmesh sets it to replica. For logical replication, set it to logical.";
+        return "wal_level = minimal does not support standbys";
     }
     if (is_number && strtoul(value, NULL, 10) < least) {
-        *hint = "Leave the line out: pgmesh sets 16.";
-        return text("%s is %s, and %u databases need %u", name, value, databases, least);
+        *hint = "Remove the line, and pgmesh sets it to 16.";
+        return text("%s is %s, but %u database servers need %u", name, value, databases, least);
     }
     if (strcasecmp(name, "db_user_namespace") == 0 && pgconf_is_same_value(value, "on")) {
-        *hint = "Leave the line out. PostgreSQL has no such parameter from version 17 on.";
+        *hint = "Remove the line. The parameter was removed in PostgreSQL 17.";
         return "pgmesh's roles could not log in with db_user_namespace = on";
     }
     return NULL;

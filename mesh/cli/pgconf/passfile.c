@@ -30,8 +30,8 @@ bool passfile_is_misread(const char *path, struct problem *p)
         blank = ends_blank(lines.line, lines.line_end);
     if (blank) {
         problem_fact_at(p, path, lines.number,
-                        "the line ends with a blank, which counts as a part of the password");
-        problem_hint(p, "Remove the blank. If it is meant, write \\ before it.");
+                        "the line ends with a space, which becomes part of the password");
+        problem_hint(p, "Remove the space. If it is intended, put \\ before it.");
     }
     keys_wipe(text, n);
     free(text);

@@ -64,13 +64,14 @@ bool address_check_peers(const struct cluster *c, const struct cluster_member *m
         const struct cluster_member *k = &c->members[i];
         if (k->member.revoked || strcmp(k->member.name, m->member.name) == 0 || !share_address(m, k))
             continue;
-        problem_fact(err, "%s is at that address already", k->member.name);
+        problem_fact(err, "%s already uses that address", k->member.name);
         return problem_hint(err, "Members on one host need different ports.");
     }
     const struct address *at = find_loopback(m);
     const struct cluster_member *misled = at != NULL ? find_misled(c, m) : NULL;
     if (misled == NULL)
         return true;
-    problem_fact(err, "%s leads to nobody from another host", address_print(printed, at));
-    return problem_hint(err, "Give the address at which %s reaches %s.", misled->member.name, m->member.name);
+    problem_fact(err, "address %s is not reachable from other hosts", address_print(printed, at));
+    return problem_hint(err, "Specify the address at which %s reaches %s.", misled->member.name,
+                        m->member.name);
 }

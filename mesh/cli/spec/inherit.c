@@ -53,7 +53,7 @@ static bool put_setting(struct plan *p, const char *name, const char *value, str
     }
     if (p->n_common == PLAN_COMMON_MAX) {
         problem_fact(err, "--like: too many options");
-        return problem_detail(err, "%d are taken.", PLAN_COMMON_MAX);
+        return problem_detail(err, "The maximum is %d.", PLAN_COMMON_MAX);
     }
     struct plan_value *v = &p->common[p->n_common++];
     snprintf(v->name, sizeof v->name, "%s", name);
@@ -187,10 +187,10 @@ bool inherit_check_data(const struct like *l, const struct plan *p, const struct
         strcmp(other->mesh[0].host, m->mesh[0].host) != 0 ||
         strcmp(plan_value(p, m, "data_dir"), l->settings.data_dir) != 0)
         return true;
-    problem_fact(err, "%s: \"%s\" and \"%s\" would use one data directory", m->where, other->member.name,
+    problem_fact(err, "%s: \"%s\" and \"%s\" would use the same data directory", m->where, other->member.name,
                  m->name);
     problem_detail(err, "Both are on host %s with data_dir %s.", m->mesh[0].host, l->settings.data_dir);
-    return problem_hint(err, "Give it its own with data=FOLDER.");
+    return problem_hint(err, "Specify a separate directory with data=FOLDER.");
 }
 
 char *inherit_read_pass(const struct like *l, enum role role, size_t *n, struct problem *err)
@@ -198,7 +198,7 @@ char *inherit_read_pass(const struct like *l, enum role role, size_t *n, struct 
     char *pass = file_read(l->has_settings ? l->settings.pg_pass_file : text("%s/pg.pass", l->folder),
                            FILE_TEXT | FILE_SECRET | FILE_SERVICES, PASS_MAX, n, err);
     if (pass == NULL && errno == EACCES)
-        problem_hint(err, "On a database's host it is for root and PostgreSQL's user: run this as root.");
+        problem_hint(err, "Only root and PostgreSQL's user can read this file. Run this as root.");
     if (pass == NULL || role == ROLE_DATABASE)
         return pass;
     char *line =

@@ -21,7 +21,7 @@ bool make_target_free(const char *out, struct problem *err)
     if (folder == NULL && errno == ENOENT)
         return true;
     if (folder == NULL) {
-        problem_fact(err, "cannot make the folder \"%s\"", out);
+        problem_fact(err, "could not create directory \"%s\"", out);
         return problem_detail(err, "%s.", strerror(errno));
     }
     for (struct dirent *e = readdir(folder); e != NULL; e = readdir(folder))
@@ -30,7 +30,7 @@ bool make_target_free(const char *out, struct problem *err)
     if (entries == 0)
         return true;
     problem_fact(err, "\"%s\" exists and is not empty", out);
-    problem_detail(err, "Nothing is overwritten: a key that is lost cannot be made again.");
+    problem_detail(err, "Existing files are never overwritten, because a lost key cannot be re-created.");
     return problem_hint(
         err, "Choose another directory with --out, or remove this one if no member was ever started from it.");
 }

@@ -27,7 +27,7 @@ static bool folder_make(const char *path, mode_t mode, struct problem *err)
 {
     if (mkdir(path, mode) == 0)
         return true;
-    problem_fact(err, "cannot make the folder \"%s\"", path);
+    problem_fact(err, "could not create directory \"%s\"", path);
     return problem_detail(err, "%s.", strerror(errno));
 }
 
@@ -106,9 +106,12 @@ static bool write_operator(const char *out, const struct made *made, struct prob
         return problem_fact(err, "out of memory");
     fprintf(
         f,
-        "# For pgmesh: copy this folder to the hosts that you operate the cluster from (/etc/pgmesh is looked at by\n"
-        "# itself), and keep operator.key to yourself: whoever has it may command the cluster.\n\n"
-        "# Control sockets of members on the same host, the first that answers is asked.\ncontrol = ");
+        "# For pgmesh: copy this directory to the hosts that you operate the cluster from (/etc/pgmesh is "
+        "the\n"
+        "# default location). Keep operator.key private: anyone who has it can run commands on the "
+        "cluster.\n\n"
+        "# Control sockets of members on the same host; the first that answers is used.\n"
+        "control = ");
     for (int i = 0; i + 1 < c->n; i++)
         fprintf(f, "%s../%s/state/control.sock", i == 0 ? "" : ", ", c->members[i].member.name);
     for (int i = 0; i + 1 < c->n; i++) /* where pgmesh-member puts them */
@@ -218,13 +221,13 @@ bool make_in_one_move(const char *out, make_files *write, const void *arg, struc
     char partial[FILE_PATH_SIZE];
     if (snprintf(partial, sizeof partial, "%s.partial-%d", out, (int)getpid()) >= FILE_PATH_SIZE - 96) {
         problem_fact(err, "the directory path is too long");
-        return problem_detail(err, "\"%.60s...\" leaves no room for the files in it.", out);
+        return problem_detail(err, "\"%.60s...\" is too long to add file names to it.", out);
     }
     if (!folder_make(partial, 0755, err))
         return false;
     bool good = write(partial, arg, err);
     if (good && rename(partial, out) != 0) {
-        problem_fact(err, "cannot give the folder its name \"%s\"", out);
+        problem_fact(err, "could not rename the directory to \"%s\"", out);
         good = problem_detail(err, "%s.", strerror(errno));
     }
     if (good)

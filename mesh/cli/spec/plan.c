@@ -156,7 +156,8 @@ static bool value_add(struct plan_value *values, int *n, const char *assignment,
     struct plan_value *v = &values[*n];
     if (*n == PLAN_VALUES_MAX || length >= sizeof v->name || strlen(assignment + length) > sizeof v->value) {
         problem_fact(err, "%s: too many options, or one that is too long", where);
-        return problem_detail(err, "At \"%.60s\"; %d options are taken.", assignment, PLAN_VALUES_MAX);
+        return problem_detail(err, "The problem is at \"%.60s\". The maximum is %d options.", assignment,
+                              PLAN_VALUES_MAX);
     }
     memcpy(v->name, assignment, length);
     v->name[length] = '\0';
@@ -243,14 +244,14 @@ static bool address_add(struct plan_member *m, const char *field, struct problem
     if (m->n_mesh == ADDRESSES_MAX)
         return problem_fact(err, "%s: more than %d addresses", m->where, ADDRESSES_MAX);
     if (!mesh_address_read(m, field)) {
-        problem_fact(err, "%s: \"%s\" is no address", m->where, field);
+        problem_fact(err, "%s: invalid address \"%s\"", m->where, field);
         problem_detail(err, "Specify HOST or HOST:PORT. Put an IPv6 address with a port in brackets.");
         return problem_hint(err, "For example db1.example.org, 10.0.1.1 or [fd00::1]:7401; without a port it is %d.",
                             PLAN_PORT);
     }
     if (address_is_any(&m->mesh[m->n_mesh])) {
-        problem_fact(err, "%s: \"%s\" leads to nobody", m->where, field);
-        problem_detail(err, "It is the address at which the other members reach this one.");
+        problem_fact(err, "%s: \"%s\" is a wildcard address, which cannot be connected to", m->where, field);
+        problem_detail(err, "This must be the address at which the other members reach this one.");
         return problem_hint(err, "To listen on every interface add listen=%s.", field);
     }
     if (m->mesh[m->n_mesh].port == 0) {
@@ -266,7 +267,7 @@ static bool pg_address_read(struct plan_member *m, struct address *a, const char
 {
     struct address typed;
     if (!address_read(a, field, 0, false)) {
-        problem_fact(err, "%s: \"%s\" is no address of PostgreSQL", m->where, field);
+        problem_fact(err, "%s: invalid PostgreSQL address \"%s\"", m->where, field);
         return problem_hint(err, "Specify HOST or HOST:PORT. Put an IPv6 address with a port in brackets.");
     }
     if (a->port == 0 && address_parse(&typed, field, strlen(field), false)) {
@@ -283,9 +284,9 @@ static bool pg_add(struct plan_member *m, const char *list, struct problem *err)
         at = text_skip_blanks(at);
         size_t n = strcspn(at, ",");
         if (m->n_pg == PG_ADDRESSES_MAX) {
-            problem_fact(err, "%s: more than %d addresses of PostgreSQL for replication", m->where,
+            problem_fact(err, "%s: more than %d PostgreSQL addresses for replication", m->where,
                          PG_ADDRESSES_MAX);
-            return problem_hint(err, "The address for applications is written app=ADDRESS.");
+            return problem_hint(err, "Specify the address for applications as app=ADDRESS.");
         }
         if (!pg_address_read(m, &m->pg[m->n_pg], text("%.*s", (int)without_blanks(at, n), at), err))
             return false;
@@ -299,7 +300,7 @@ static bool pg_add(struct plan_member *m, const char *list, struct problem *err)
 /* Behind app= it would be an address of the mesh, and was hardly meant as one. */
 static bool refuse_second_app(const struct plan_member *m, const char *field, struct problem *err)
 {
-    problem_fact(err, "%s: \"%s\" is a second address behind app=", m->where, field);
+    problem_fact(err, "%s: unexpected second address \"%s\" after app=", m->where, field);
     problem_detail(err, "A database server has only one address for applications.");
     return problem_hint(err, "Omit it, or, if it is a mesh address, put it before pg= and app=.");
 }
@@ -331,15 +332,15 @@ static bool field_take(struct plan_member *m, int number, const char *field, str
         snprintf(m->name, sizeof m->name, "%.*s", NAME_SIZE - 1, field);
         if (cluster_name_valid(field))
             return true;
-        problem_fact(err, "%s: \"%s\" is no name for a member", m->where, field);
+        problem_fact(err, "%s: invalid member name \"%s\"", m->where, field);
         return plan_name_rule(field, err);
     case 1:
         if ((role = text_choice("database|witness|observer", field)) >= 0) {
             m->role = roles[role];
             return true;
         }
-        problem_fact(err, "%s: \"%s\" is no role for a member", m->where, field);
-        problem_detail(err, "A member is a database, a witness or an observer.");
+        problem_fact(err, "%s: invalid member role \"%s\"", m->where, field);
+        problem_detail(err, "Valid roles are database, witness and observer.");
         if (text_choice("primary|standby|replica|master|leader|node", field) >= 0)
             return problem_hint(err, "Use the role database for every PostgreSQL server, because any of "
                                      "them can become the primary.");
@@ -350,7 +351,7 @@ static bool field_take(struct plan_member *m, int number, const char *field, str
         snprintf(m->site, sizeof m->site, "%.*s", NAME_SIZE - 1, field);
         if (cluster_name_valid(field))
             return true;
-        problem_fact(err, "%s: \"%s\" is no name for a site", m->where, field);
+        problem_fact(err, "%s: invalid site name \"%s\"", m->where, field);
         return plan_name_rule(field, err);
     }
     if (field[0] == '\0') /* a cell that is empty in this row */
@@ -386,8 +387,8 @@ static bool member_add(struct plan *p, const char *spec, bool comments, const ch
     for (const char *s = spec;; s++) {
         s = field_next(&row, s, field, sizeof field, &bad);
         if (bad) {
-            problem_fact(err, "%s: a quote that is not closed, or a value that is too long", where);
-            return problem_detail(err, "At \"%.60s\".", field);
+            problem_fact(err, "%s: unterminated quote, or value too long", where);
+            return problem_detail(err, "The problem is at \"%.60s\".", field);
         }
         unquote_typeset(field);
         if (!field_take(m, number++, field, err))
@@ -396,7 +397,7 @@ static bool member_add(struct plan *p, const char *spec, bool comments, const ch
             break;
     }
     if (number < 4 || m->n_mesh == 0) {
-        problem_fact(err, "%s: \"%.80s\" does not tell the member in full", where, spec);
+        problem_fact(err, "%s: incomplete member specification \"%.80s\"", where, spec);
         problem_detail(err, "At least NAME,ROLE,SITE,ADDRESS is required.");
         return problem_hint(err, "For example db1,database,fra,10.0.1.1.");
     }

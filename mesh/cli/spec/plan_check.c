@@ -21,13 +21,13 @@ static bool check_names(const struct plan *p, struct problem *err)
 {
     if (p->cluster == NULL || !cluster_name_valid(p->cluster)) {
         problem_fact(err,
-                     p->cluster == NULL ? "the cluster has no name%s" : "\"%s\" is no name for a cluster",
+                     p->cluster == NULL ? "the cluster has no name%s" : "invalid cluster name \"%s\"",
                      p->cluster == NULL ? "" : p->cluster);
         plan_name_rule(p->cluster == NULL ? "" : p->cluster, err);
-        return p->cluster == NULL ? problem_hint(err, "Give one with --cluster NAME.") : false;
+        return p->cluster == NULL ? problem_hint(err, "Specify one with --cluster NAME.") : false;
     }
     if (!cluster_name_valid(p->operator_name)) {
-        problem_fact(err, "\"%s\" is no name for an operator", p->operator_name);
+        problem_fact(err, "invalid operator name \"%s\"", p->operator_name);
         return plan_name_rule(p->operator_name, err);
     }
     for (int i = 0; i < p->n_members; i++) {
@@ -37,8 +37,8 @@ static bool check_names(const struct plan *p, struct problem *err)
             return problem_detail(err, "The other is at %s.", plan_find(p, m->name)->where);
         }
         if (strcmp(m->name, p->operator_name) == 0) {
-            problem_fact(err, "%s: \"%s\" is the operator's name too", m->where, m->name);
-            return problem_hint(err, "Give the operator another with --operator NAME.");
+            problem_fact(err, "%s: \"%s\" is also the operator's name", m->where, m->name);
+            return problem_hint(err, "Choose another operator name with --operator NAME.");
         }
     }
     return true;
@@ -121,9 +121,9 @@ static bool check_pg_loopback(const struct plan *p, struct problem *err)
         if (other->role != ROLE_DATABASE || strcmp(other->mesh[0].host, local->mesh[0].host) == 0 ||
             !reachable(other))
             continue;
-        problem_fact(err, "%s: PostgreSQL's address %s leads to nobody from another host", local->where,
+        problem_fact(err, "%s: PostgreSQL address %s is not reachable from other hosts", local->where,
                      address_print(printed, at));
-        return problem_hint(err, "Give the address at which \"%s\" reaches it.", other->name);
+        return problem_hint(err, "Specify the address at which \"%s\" can reach it.", other->name);
     }
     return true;
 }
@@ -139,11 +139,12 @@ static bool check_loopback(const struct plan *p, struct problem *err)
             local = &p->members[i];
     if (local == NULL || other == NULL)
         return true;
-    problem_fact(err, "%s: %s leads to nobody from another host", local->where,
+    problem_fact(err, "%s: address %s is not reachable from other hosts", local->where,
                  address_print(printed, &local->mesh[0]));
     problem_detail(err, "\"%s\" is at %s, so the two could never connect.", other->name,
                    address_print(printed, &other->mesh[0]));
-    return problem_hint(err, "Give the address at which the others reach it, or loopback addresses to all.");
+    return problem_hint(err, "Specify an address that the other members can reach, or use loopback addresses "
+                             "for all members.");
 }
 
 /* ---- databases ------------------------------------------------------------------------------------------------- */
@@ -187,8 +188,8 @@ static bool check_usable(const struct plan_member *m, const struct address *a, i
     const char *why = address_unusable(a, n, &bad);
     if (why == NULL)
         return true;
-    problem_fact(err, "%s: PostgreSQL's address %s %s", m->where, address_print(printed, &a[bad]), why);
-    return problem_hint(err, "Give the address at which others reach it.");
+    problem_fact(err, "%s: PostgreSQL address %s %s", m->where, address_print(printed, &a[bad]), why);
+    return problem_hint(err, "Specify an address that other hosts can reach.");
 }
 
 /* Where the server is reached: at the mesh's first address that leads to another host, if nothing else was said, and at its own port. */
@@ -209,7 +210,7 @@ static bool complete_addresses(struct plan_member *m, int port, struct problem *
     if (!check_usable(m, m->pg, m->n_pg, err) || (m->has_app && !check_usable(m, &m->app, 1, err)))
         return false;
     return cluster_addresses_fit(m->pg, m->n_pg, m->has_app ? &m->app : NULL) ||
-           (problem_fact(err, "%s: the addresses of PostgreSQL are too long", m->where),
+           (problem_fact(err, "%s: the PostgreSQL addresses are too long", m->where),
             problem_hint(err, "Use IP addresses instead of host names."));
 }
 
@@ -218,8 +219,9 @@ static bool complete(struct plan *p, struct plan_member *m, struct problem *err)
 {
     const char *port = plan_value(p, m, "pg_port");
     if (m->role != ROLE_DATABASE && (m->n_pg > 0 || m->has_app)) {
-        problem_fact(err, "%s: \"%s\" has an address of PostgreSQL but no database", m->where, m->name);
-        return problem_hint(err, "Leave out %s, or make it a database.", m->n_pg > 0 ? "pg=" : "app=");
+        problem_fact(err, "%s: \"%s\" has a PostgreSQL address, but is not a database server", m->where,
+                     m->name);
+        return problem_hint(err, "Remove %s, or change the role to database.", m->n_pg > 0 ? "pg=" : "app=");
     }
     if (m->role != ROLE_DATABASE)
         return true;
@@ -239,11 +241,11 @@ static bool check_folders(const struct plan *p, struct problem *err)
                 strcmp(a->mesh[0].host, b->mesh[0].host) != 0 ||
                 strcmp(plan_value(p, a, "data_dir"), plan_value(p, b, "data_dir")) != 0)
                 continue;
-            problem_fact(err, "%s: \"%s\" and \"%s\" would use one data directory", a->where, b->name,
+            problem_fact(err, "%s: \"%s\" and \"%s\" would use the same data directory", a->where, b->name,
                          a->name);
             problem_detail(err, "Both are on host %s with data_dir %s.", a->mesh[0].host,
                            plan_value(p, a, "data_dir"));
-            return problem_hint(err, "Give each its own with data=FOLDER.");
+            return problem_hint(err, "Specify a separate directory for each with data=FOLDER.");
         }
     return true;
 }
@@ -262,14 +264,15 @@ static bool check_databases(struct plan *p, struct problem *err)
             p->primary = m->name;
     }
     if (n == 0 || n > DATABASES_MAX) {
-        problem_fact(err, n == 0 ? "the cluster has no database" : "the cluster has too many databases");
-        problem_detail(err, "It has %d; between 1 and %d are possible.", n, DATABASES_MAX);
-        return problem_hint(err, "A member is given as --member NAME,database,SITE,HOST:PORT.");
+        problem_fact(err, n == 0 ? "the cluster has no database server"
+                                 : "the cluster has too many database servers");
+        problem_detail(err, "It has %d, and must have between 1 and %d.", n, DATABASES_MAX);
+        return problem_hint(err, "Specify a database server as --member NAME,database,SITE,HOST:PORT.");
     }
     const struct plan_member *primary = plan_find(p, p->primary);
     if (primary == NULL || primary->role != ROLE_DATABASE) {
-        problem_fact(err, "--primary: \"%s\" is no database of this cluster", p->primary);
-        return problem_hint(err, "Name one of the members with role database.");
+        problem_fact(err, "--primary: \"%s\" is not a database server of this cluster", p->primary);
+        return problem_hint(err, "Specify a member with role database.");
     }
     return check_folders(p, err);
 }
@@ -284,7 +287,7 @@ static bool assign_votes(struct plan *p, struct problem *err)
     for (int i = 0; i < p->n_no_vote; i++) {
         struct plan_member *m = (struct plan_member *)plan_find(p, p->no_vote[i]);
         if (m == NULL || !m->votes) {
-            problem_fact(err, "--no-vote: \"%s\" is no voter of this cluster", p->no_vote[i]);
+            problem_fact(err, "--no-vote: \"%s\" is not a voter of this cluster", p->no_vote[i]);
             return problem_detail(err, m == NULL ? "There is no such member."
                                                  : "It is an observer, which never votes, or it was "
                                                    "already listed.");
@@ -296,10 +299,10 @@ static bool assign_votes(struct plan *p, struct problem *err)
     if (n >= 1 && n <= VOTERS_MAX)
         return true;
     problem_fact(err, n == 0 ? "the cluster has no voter" : "the cluster has too many voters");
-    problem_detail(err, "It has %d; between 1 and %d are possible.", n, VOTERS_MAX);
+    problem_detail(err, "It has %d, and must have between 1 and %d.", n, VOTERS_MAX);
     return problem_hint(
-        err, n == 0 ? "Leave out a --no-vote."
-                    : "Databases and witnesses vote unless --no-vote NAME takes the vote from them.");
+        err, n == 0 ? "Remove one of the --no-vote options."
+                    : "Database servers and witnesses vote unless they are excluded with --no-vote NAME.");
 }
 
 static bool check_commit_sites(const struct plan *p, struct problem *err)
@@ -309,7 +312,7 @@ static bool check_commit_sites(const struct plan *p, struct problem *err)
     if (p->commit_sites != 2)
         return true;
     if (p->durability == DURABILITY_ASYNC) {
-        problem_fact(err, "--sites 2: no commit waits for a standby with --durability async");
+        problem_fact(err, "--sites 2 cannot be used with --durability async");
         return problem_hint(err, "Use sync or strict.");
     }
     if (two_sites_is_possible(places, n, primary))
@@ -318,12 +321,14 @@ static bool check_commit_sites(const struct plan *p, struct problem *err)
     while (elsewhere < n && strcmp(places[elsewhere].site, places[primary].site) == 0)
         elsewhere++;
     if (elsewhere == n) {
-        problem_fact(err, "--sites 2: all databases are in one site");
-        return problem_hint(err, "Put a database into another site, or leave the option out.");
+        problem_fact(err, "--sites 2: all database servers are in one site");
+        return problem_hint(err, "Put a database server in another site, or omit the option.");
     }
-    problem_fact(err, "--sites 2: no standby in another site than \"%s\" confirms commits", places[primary].site);
-    problem_detail(err, "Those that are elsewhere have confirms = off, or a delay.");
-    return problem_hint(err, "Let one of them confirm, add another database there, or leave the option out.");
+    problem_fact(err, "--sites 2: no standby outside site \"%s\" may acknowledge commits",
+                 places[primary].site);
+    problem_detail(err, "All standbys in other sites have confirms = off or a delay.");
+    return problem_hint(err, "Remove that setting from one of them, add a database server in another site, "
+                             "or omit the option.");
 }
 
 static bool check_rule(const struct plan *p, struct problem *err)
@@ -334,7 +339,8 @@ static bool check_rule(const struct plan *p, struct problem *err)
         return true;
     problem_fact(err, "--rule sites: the voters are in only %d site%s", plan_count_sites(&v),
                  plan_count_sites(&v) == 1 ? "" : "s");
-    problem_detail(err, "A majority of the sites must agree; with fewer than three none may be lost.");
+    problem_detail(err, "A majority of the sites must agree, so with fewer than three sites none can be "
+                        "lost.");
     return problem_hint(err, "Use --rule majority, or add a witness in a third site.");
 }
 
@@ -350,7 +356,7 @@ static bool check_restore(const struct plan *p, struct problem *err)
     int64_t moment;
     bool restores = p->bootstrap == CONFIG_BOOTSTRAP_RESTORE;
     if (!restores && (p->restore_from != NULL || p->restore_to != NULL)) {
-        problem_fact(err, "--%s is for a restore", p->restore_to != NULL ? "to" : "from");
+        problem_fact(err, "--%s works only with a restore", p->restore_to != NULL ? "to" : "from");
         return problem_hint(err, "Add --bootstrap restore.");
     }
     const char *missing = !restores                                                                   ? NULL
@@ -358,7 +364,7 @@ static bool check_restore(const struct plan *p, struct problem *err)
                           : p->restore_to == NULL && !plan_value(p, &p->members[0], "restore_to")     ? "to"
                                                                                                       : NULL;
     if (missing != NULL) {
-        problem_fact(err, "--bootstrap restore without --%s", missing);
+        problem_fact(err, "--bootstrap restore requires --%s", missing);
         return problem_hint(err, strcmp(missing, "to") == 0
                                      ? "Specify the recovery target: --to '2026-11-21 18:04:00+00', or "
                                        "--to latest."

@@ -58,14 +58,15 @@ static void notice_sites(struct plan *p, const struct voters *v)
         if (j == i && v->rule == RULE_SITES && there % 2 == 0)
             add_warning(
                 p,
-                text("site \"%s\" has an even number of voters (%d): its say is lost with half of them",
+                text("site \"%s\" has an even number of voters (%d): it loses its majority if half of them "
+                     "fail",
                      v->v[i].site, there),
                 "Add a voter there, or take the vote from one member with --no-vote NAME.");
         if (j == i && !survives_site(v, v->v[i].site))
-            add_warning(p,
-                        text("without site \"%s\" nothing can be decided: too many of the voters are there",
-                             v->v[i].site),
-                        "Put a witness into a third site.");
+            add_warning(
+                p,
+                text("no quorum remains if site \"%s\" is lost: it has too many of the voters", v->v[i].site),
+                "Add a witness in a third site.");
     }
 }
 
@@ -116,7 +117,7 @@ static bool notice_heirs(struct plan *p)
     for (int i = 0; i < p->n_members; i++)
         if (strcmp(p->members[i].name, p->primary) != 0 && may_take_over(p, &p->members[i]))
             return true;
-    add_warning(p, text("no database may take over from %s", p->primary),
+    add_warning(p, text("no standby is allowed to take over from %s", p->primary),
                 "All other database servers have delay, candidate = off or priority = 0. Add one without "
                 "these settings.");
     return false;
@@ -130,17 +131,19 @@ static void notice_confirmations(struct plan *p, const struct spread_place *plac
     long wanted = set != NULL ? strtol(set, NULL, 10) : 1, may = 0;
     for (unsigned i = 0; i < n; i++)
         may += i != primary && places[i].confirms;
-    const char *there = text("%ld standby%s may confirm commits", may, may == 1 ? "" : "s");
+    const char *there = text("%ld standby%s may acknowledge commits", may, may == 1 ? "" : "s");
     if (p->durability == DURABILITY_ASYNC || may >= wanted)
         return;
     if (p->durability == DURABILITY_STRICT)
-        add_warning(p,
-                    text("with strict every commit would wait: sync_standbys is %ld, and %s", wanted, there),
-                    "Add a database that confirms, lower sync_standbys, or take --durability sync.");
+        add_warning(
+            p,
+            text("with strict durability, every commit would be blocked: sync_standbys is %ld, and %s",
+                 wanted, there),
+            "Add a standby that may be synchronous, lower sync_standbys, or use --durability sync.");
     else if (n > 1 && may == 0)
         add_warning(p,
                     "no standby may confirm commits: when the primary is lost, nobody takes over by itself",
-                    "All others have confirms = off or delay. Leave that out for one of them.");
+                    "All standbys have confirms = off or a delay. Remove that setting from one of them.");
     else if (n > 1)
         add_warning(p, text("sync_standbys is %ld, and %s", wanted, there),
                     "Commits wait only for the standbys that exist.");
@@ -161,7 +164,8 @@ static void notice_heirs_elsewhere(struct plan *p)
     if (p->commit_sites == 2 && !has_heir_outside(p, site))
         add_warning(
             p, text("when site \"%s\" is lost, nobody takes over without an operator", site),
-            "All databases elsewhere have delay, candidate = off or priority = 0. Leave that out for one of them.");
+            "All database servers in other sites have delay, candidate = off or priority = 0. Remove that "
+            "setting from one of them.");
 }
 
 /* Only there it can be seen whether the server has a configuration outside of its data directory. */
@@ -171,10 +175,10 @@ static void notice_adopted_elsewhere(struct plan *p)
         !listen_check_is_assigned(plan_find(p, p->primary)->mesh[0].host))
         add_warning(
             p,
-            text(
-                "%s is on another host: of its configuration only what is in the data directory is taken over",
-                p->primary),
-            "If it is elsewhere, as Debian's in /etc/postgresql, type this on that host.");
+            text("%s is on another host, so only the configuration files in its data directory are adopted",
+                 p->primary),
+            "If its configuration is elsewhere, such as in /etc/postgresql on Debian, run this command on "
+            "that host.");
 }
 
 /* A name may be created later, so this is no error.  Only the first is reported: a silent name server takes long. */
@@ -211,7 +215,7 @@ void plan_notices(struct plan *p)
             n_voting++;
         }
     if (n_databases == 1)
-        add_warning(p, "there is only one database", "Failover is impossible without a standby.");
+        add_warning(p, "there is only one database server", "Failover is impossible without a standby.");
     else if (notice_heirs(p))
         notice_heirs_elsewhere(p);
     notice_confirmations(p, places, n_places, primary);
@@ -219,20 +223,20 @@ void plan_notices(struct plan *p)
     notice_unresolved(p);
     if (v.n == 1)
         add_warning(p, "there is only one voter",
-                    "When it is lost, nothing can be decided. Three voters survive the loss of one.");
+                    "If it is lost, the cluster stops. Three voters survive the loss of one.");
     else if (v.n % 2 == 0 && v.rule == RULE_MAJORITY)
-        add_warning(p,
-                    text("an even number of voters (%d) survives no more losses than %d would", v.n, v.n - 1),
-                    v.n == 2 ? "Add a witness: of three voters any one may be lost."
-                             : "Add a witness, or take the vote from one member with --no-vote NAME.");
+        add_warning(
+            p, text("an even number of voters (%d) tolerates no more failures than %d would", v.n, v.n - 1),
+            v.n == 2 ? "Add a witness. Three voters survive the loss of one."
+                     : "Add a witness, or take the vote from one member with --no-vote NAME.");
     if (v.n > 1)
         notice_sites(p, &v);
     if (p->commit_sites != 2 && p->durability != DURABILITY_ASYNC &&
         two_sites_would_help(places, n_places, primary))
         add_warning(
             p, "a commit may be in one site only: when that is lost, nobody takes over without an operator",
-            "With --sites 2 each commit is in another site, too, and waits for the way there and back.");
+            "With --sites 2, each commit is also stored in another site, and waits for that round trip.");
     if (n_voting > 1 && v.n > n_voting && !quorum_reached(&v, databases))
         add_warning(p, "the databases alone are no quorum: with every witness lost, writes stop",
-                    "More databases than witnesses among the voters would avoid that.");
+                    "To avoid that, have more database servers than witnesses among the voters.");
 }

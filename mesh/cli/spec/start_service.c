@@ -30,7 +30,7 @@ int start_member(struct inspect *x, const char *folder, const char *name, bool t
     fflush(x->out.to);
     if (!run_program(&r))
         return output_fail(
-            &x->out, EXIT_REFUSED, text("%s could not be started", name), r.output.n == 0 ? NULL : said,
+            &x->out, EXIT_REFUSED, text("could not start %s", name), r.output.n == 0 ? NULL : said,
             text("Its directory is here. Fix the problem, then run pgmesh-member add %s --start", folder));
     make_remove(folder);
     return EXIT_OK;

@@ -60,9 +60,11 @@ static void tell_price(struct output *out, const struct view *v, const struct vi
     const struct view_member *partner = find_partner(v, m);
     output_notice(
         out,
-        text("%s has no vote: with it %s would stop the cluster, which survives that now", m->name, price),
+        text("%s was not given a vote: %s would then stop the cluster, which currently survives it", m->name,
+             price),
         partner != NULL
-            ? text("%s has none either. Give it to both: pgmesh member vote %s on, pgmesh member vote %s on",
+            ? text("%s has no vote either. Give both a vote: pgmesh member vote %s on, pgmesh member vote %s "
+                   "on",
                    partner->name, partner->name, m->name)
             : text("Add another voter in a site that has fewer. To give it a vote anyway: pgmesh member "
                    "vote %s on",
@@ -89,7 +91,7 @@ int voters_admit(struct order *o, member_id id, const char *name)
     int code = EXIT_REFUSED;
     output_text(
         out, 2,
-        "Waiting until %s is up, to give it its vote. (Ctrl-C does no harm: the same command goes on.)",
+        "Waiting until %s is up, to give it a vote. (Ctrl-C is safe: run the same command again to resume.)",
         name);
     fflush(out->to);
     for (; code != EXIT_OK && waited < most; waited += LOOK_MS) {

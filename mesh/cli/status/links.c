@@ -83,22 +83,23 @@ static const char *trouble(const struct view_member *a, const struct view_member
                            struct link ba)
 {
     const char *ways = ab.state == LINK_SILENT || ba.state == LINK_SILENT
-                           ? "and nothing comes by way of others"
-                           : "what they say comes by way of others";
+                           ? "and no other member relays their messages"
+                           : "but other members relay their messages";
     if (ab.state == LINK_DIRECT && ba.one_way)
         return NULL;
     if (ab.one_way || ba.one_way) {
         const struct view_member *deaf = ab.one_way ? b : a, *other = ab.one_way ? a : b;
         bool relayed = (ab.one_way ? ba : ab).state == LINK_RELAYED;
-        return text("one way only: %s does not hear %s%s", deaf->name, other->name,
-                    relayed ? ", save by way of others" : ", and nothing comes by way of others");
+        return text("one way only: %s does not receive from %s%s", deaf->name, other->name,
+                    relayed ? ", except through other members" : ", not even through other members");
     }
     bool silent_a = ab.state == LINK_SILENT || ab.state == LINK_RELAYED;
     bool silent_b = ba.state == LINK_SILENT || ba.state == LINK_RELAYED;
     if (silent_a && silent_b)
-        return text("%s and %s do not hear each other, %s", a->name, b->name, ways);
+        return text("%s and %s cannot reach each other, %s", a->name, b->name, ways);
     if (silent_a || silent_b)
-        return text("%s does not hear %s", silent_a ? a->name : b->name, silent_a ? b->name : a->name);
+        return text("%s does not receive from %s", silent_a ? a->name : b->name,
+                    silent_a ? b->name : a->name);
     return NULL;
 }
 
@@ -123,7 +124,7 @@ json_t *links_troubles(const struct view *v, bool all)
             continue;
         if (lost(v, a)) {
             json_array_append_new(
-                list, json_sprintf(a->heard_ms < 0 ? "%s was never heard by %s" : "%s is not heard by %s",
+                list, json_sprintf(a->heard_ms < 0 ? "%s was never seen by %s" : "%s is not heard by %s",
                                    a->name, v->self));
             continue;
         }
@@ -194,7 +195,7 @@ int links_print(struct output *o, const struct view *v)
     matrix(o, v);
     output_blank(o);
     if (n == 0)
-        output_tone(o, TONE_GOOD, 2, "  Every member hears every other over its own link.");
+        output_tone(o, TONE_GOOD, 2, "  Every member has a working direct link to every other.");
     json_array_foreach(troubles, i, one) output_tone(o, TONE_WARN, 4, "  %s", json_string_value(one));
     json_decref(troubles);
     return n;
@@ -231,8 +232,7 @@ int command_links(struct inspect *x)
     } else {
         output_text(
             &x->out, 2,
-            "cluster %s · round trip in ms · ✗ silent, ✗~ by way of others, ← one way only, ? not known "
-            "to %s",
+            "cluster %s · round trip in ms · ✗ down, ✗~ relayed by others, ← one way only, ? not known to %s",
             v.cluster, v.self);
         output_blank(&x->out);
         links_print(&x->out, &v);

@@ -33,8 +33,8 @@ static void judge_voter(const struct view_member *m, json_t *list)
     if (!m->heard)
         find(list, text("voter %s is not heard", m->name));
     else if (!m->votes)
-        find(list,
-             text("voter %s does not vote: its store was lost (\"pgmesh readmit %s\")", m->name, m->name));
+        find(list, text("voter %s does not vote: its vote file was lost (\"pgmesh readmit %s\")", m->name,
+                        m->name));
 }
 
 static void judge_database(const struct view *v, const struct view_member *m, json_t *list)
@@ -70,7 +70,7 @@ enum readiness readiness_judge(const struct view *v, const struct view_estimate 
     json_t *list = *findings = json_array();
     long long wanted = json_number(json_object_get(v->json, "settings"), "sync_standbys", v->sync_k);
     if (!e->known)
-        find(list, "the record names no primary");
+        find(list, "the cluster has no primary");
     else if (!v->serving)
         find(list, text("primary %s does not serve", v->primary));
     else if (e->who == NULL)
@@ -90,9 +90,9 @@ enum readiness readiness_judge(const struct view *v, const struct view_estimate 
         judge_database(v, &v->members[i], list);
     }
     if (strcmp(v->durability, "async") != 0 && v->sync_k < wanted)
-        find(list, text("only %lld of %lld standbys confirm commits", v->sync_k, wanted));
+        find(list, text("only %lld of %lld standbys acknowledge commits", v->sync_k, wanted));
     if (v->joint)
-        find(list, "the sync set is changing");
+        find(list, "the synchronous standbys are changing");
     json_t *versions = versions_findings(v);
     json_array_extend(list, versions);
     json_decref(versions);

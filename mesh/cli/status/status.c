@@ -19,7 +19,7 @@ static const char *lease_text(const struct view *v)
         return text(" · lease %lld ms of %lld", v->lease_left_ms, v->lease_ms);
     long long granted = json_number(v->json, "grant_left_ms", -1); /* we are a voter: what we promised */
     if (granted >= 0 && v->lease_ms > 0)
-        return text(" · our grant %lld ms of %lld", granted, v->lease_ms);
+        return text(" · lease grant %lld ms of %lld", granted, v->lease_ms);
     return v->lease_ms > 0 ? text(" · lease of %lld ms", v->lease_ms) : "";
 }
 
@@ -93,7 +93,7 @@ void status_print(struct output *o, const struct view *v)
     }
     if (strcmp(json_text(v->json, "goal"), "clone") == 0 && *json_text(v->json, "detail") != '\0') {
         output_blank(o);
-        output_tone(o, TONE_PLAIN, 2, "%s is being copied: %s", v->self, json_text(v->json, "detail"));
+        output_tone(o, TONE_PLAIN, 2, "%s is being cloned: %s", v->self, json_text(v->json, "detail"));
     }
     if (!e.known)
         return;
@@ -137,16 +137,16 @@ int command_status(struct inspect *x)
 static const char *expiry_text(const struct view_member *m)
 {
     long long days = (m->expires_us - clock_wall_us()) / VIEW_DAY_US;
-    return days < 0 ? text("certificate EXPIRED: the member does not start again")
+    return days < 0 ? text("certificate EXPIRED: the member cannot restart")
                     : text("certificate valid for another %lld day%s%s", days, days == 1 ? "" : "s",
                            days < VIEW_EXPIRY_DAYS ? ": RENEW it (pgmesh member renew)" : "");
 }
 
 static void member_text(struct inspect *x, const struct view *v, const struct view_member *m)
 {
-    const char *heard = m->is_self        ? "the member asked"
-                        : m->heard_ms < 0 ? "never heard"
-                                          : text("heard %s ago", text_duration(m->heard_ms));
+    const char *heard = m->is_self        ? "the member queried"
+                        : m->heard_ms < 0 ? "never seen"
+                                          : text("seen %s ago", text_duration(m->heard_ms));
     output_tone(&x->out, TONE_STRONG, 2, "%s · %s · site %s · member %u%s", m->name, m->role, m->site, m->id,
                 m->is_primary ? " · primary" : "");
     output_field(&x->out, "state", "%s · %s%s", *m->state == '\0' ? "?" : m->state, heard,
@@ -154,10 +154,10 @@ static void member_text(struct inspect *x, const struct view *v, const struct vi
                                                         : text(" · sees the primary as: %s", m->verdict));
     output_field(&x->out, "votes", "%s",
                  m->votes && m->quarantine_ms > 0
-                     ? text("yes; started a moment ago, so it refuses takeovers for another %s",
+                     ? text("yes; recently started, so it refuses failovers for another %s",
                             text_duration(m->quarantine_ms))
                  : m->votes  ? "yes"
-                 : !m->voter ? "no, and is no voter"
+                 : !m->voter ? "no, not a voter"
                  : m->heard_ms < 0
                      ? "not known"
                      : "NO: this voter lost its vote file; see \"pgmesh readmit --help\"");
@@ -175,10 +175,10 @@ static void member_text(struct inspect *x, const struct view *v, const struct vi
             output_field(&x->out, "", "%s", m->trouble);
         const char *found = summary_names(m->preflight, "");
         output_field(&x->out, "checks", "%s%s",
-                     m - v->members >= v->n ? "taken out of the cluster: never promoted"
-                     : *found == '\0'       ? "nothing stands against a promotion"
+                     m - v->members >= v->n ? "removed from the cluster: never promoted"
+                     : *found == '\0'       ? "nothing prevents a promotion"
                                             : found,
-                     *view_barred(m) == '\0' ? "" : text(" · %s bars a promotion", view_barred(m)));
+                     *view_barred(m) == '\0' ? "" : text(" · %s prevents a promotion", view_barred(m)));
         if (m->pending_restart)
             output_field(&x->out, "restart", "pending%s%s", *m->restart_for == '\0' ? "" : ", for the new value of ",
                          m->restart_for);

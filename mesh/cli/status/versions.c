@@ -16,8 +16,9 @@ static const struct {
 };
 
 const char versions_reindex[] =
-    "Indexes on text may be wrong there, and queries miss rows: once it is the primary, run REINDEX DATABASE and "
-    "ALTER DATABASE ... REFRESH COLLATION VERSION in each database that sorts so, before applications are let in.";
+    "Indexes on text may be corrupt there, and queries may miss rows. Once it is the primary, run REINDEX "
+    "DATABASE and ALTER DATABASE ... REFRESH COLLATION VERSION in each affected database before applications "
+    "connect.";
 
 static void judge_release(const struct view_member *m, const struct view_member *primary, json_t *list)
 {
@@ -40,7 +41,7 @@ const char *versions_sort_differently(const struct view *v, const struct view_me
     if (primary == NULL || m == primary || *m->collation == '\0' || *primary->collation == '\0' ||
         strcmp(m->collation, primary->collation) == 0)
         return NULL;
-    return text("%s sorts text by %s, the primary by %s", m->name, m->collation, primary->collation);
+    return text("%s sorts text with %s, but the primary with %s", m->name, m->collation, primary->collation);
 }
 
 json_t *versions_findings(const struct view *v)
@@ -54,7 +55,7 @@ json_t *versions_findings(const struct view *v)
         const char *sorts = versions_sort_differently(v, m);
         if (sorts != NULL)
             json_array_append_new(list,
-                                  json_string(text("%s: after a switchover there it needs REINDEX", sorts)));
+                                  json_string(text("%s: it needs REINDEX if it becomes the primary", sorts)));
     }
     return list;
 }

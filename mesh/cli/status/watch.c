@@ -286,9 +286,10 @@ int command_watch(struct inspect *x)
     w = (struct watch){.x = x, .interval_ms = 1000, .links = true, .events = true};
     while ((option = args_next(x, &value, &code)) >= 0)
         if (!read_option(&w, option, value))
-            return usage(x, text("\"%s\" is no %s", value, option == WATCH_INTERVAL ? "interval" : "count"),
-                         option == WATCH_INTERVAL ? "Specify 0.1 to 3600 seconds, or a time with a unit."
-                                                  : "Specify a positive number.");
+            return usage(
+                x, text("\"%s\" is not a valid %s", value, option == WATCH_INTERVAL ? "interval" : "count"),
+                option == WATCH_INTERVAL ? "Specify 0.1 to 3600 seconds, or a time with a unit."
+                                         : "Specify a positive number.");
     if (option == ARGS_STOP)
         return code;
     if (option == ARGS_WORD)

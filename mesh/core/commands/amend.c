@@ -165,7 +165,7 @@ static bool voters_barred(const struct core *c, const struct voters *want, struc
     snprintf(b->detail, sizeof b->detail, "Of the %d voters that would be left %d answer: no quorum.",
              want->n, n);
     return bars(b, want->n ? ANSWER_TOO_FEW_VOTERS : ANSWER_LAST_VOTER,
-                "Bring voters back first, or give the vote to others that are alive.");
+                "Start the unreachable voters first, or give a vote to other running members.");
 }
 
 static bool vote_barred(const struct core *c, const struct command *m, struct bar *b)
@@ -174,17 +174,18 @@ static bool vote_barred(const struct core *c, const struct command *m, struct ba
     if (who->role != ROLE_DATABASE && who->role != ROLE_WITNESS)
         return bars(b, ANSWER_NEVER_VOTES, "");
     if (decided(c)->voters.n == VOTERS_MAX) {
-        snprintf(b->detail, sizeof b->detail, "There are %d, the most that there may be.", VOTERS_MAX);
-        return bars(b, ANSWER_TOO_MANY_VOTERS, "Take the vote from another first.");
+        snprintf(b->detail, sizeof b->detail, "The maximum is %d.", VOTERS_MAX);
+        return bars(b, ANSWER_TOO_MANY_VOTERS, "Remove the vote of another member first.");
     }
     int i = member_index(c, m->target);
     if (level(c, i))
         return false; /* one that lost its store needs a vote before it can be admitted to it */
     snprintf(b->detail, sizeof b->detail, "%s",
-             peer_fresh(c, i, span_ms(c->set.lease_ms)) ? "It does not know the newest record yet."
-                                                        : "It is not heard by the primary.");
+             peer_fresh(c, i, span_ms(c->set.lease_ms))
+                 ? "The member does not have the latest cluster state yet."
+                 : "The primary cannot reach the member.");
     return bars(b, ANSWER_MEMBER_UNFIT,
-                "Start it, and wait until \"pgmesh status\" calls it up.");
+                "Start the member, and wait until \"pgmesh status\" shows it as up.");
 }
 
 static bool durability_barred(const struct core *c, const struct command *m, struct bar *b)
@@ -196,12 +197,14 @@ static bool durability_barred(const struct core *c, const struct command *m, str
         return false; /* weaker */
     if (m->kind == COMMAND_STRICT && r->commit_sites == 2 && !syncset_streaming_elsewhere(c, MEMBER_NONE))
         return bars(b, ANSWER_NO_STANDBY_ELSEWHERE,
-                    "Each commit would wait for one; \"pgmesh durability sites 1\" lifts that rule.");
+                    "Every commit would be blocked. \"pgmesh durability sites 1\" removes the two-site "
+                    "requirement.");
     if (streaming >= needed)
         return false;
-    snprintf(b->detail, sizeof b->detail, "%d stream%s from the primary, and %d %s to confirm each commit.",
+    snprintf(b->detail, sizeof b->detail, "%d stream%s from the primary, but %d %s required to acknowledge "
+                                          "each commit.",
              streaming, streaming == 1 ? "s" : "", needed, needed == 1 ? "is" : "are");
-    return bars(b, ANSWER_TOO_FEW_STANDBYS, "\"pgmesh status\" shows what each of them does.");
+    return bars(b, ANSWER_TOO_FEW_STANDBYS, "\"pgmesh status\" shows the state of each standby.");
 }
 
 static bool sites_barred(const struct core *c, const struct command *m, struct bar *b)
@@ -212,16 +215,17 @@ static bool sites_barred(const struct core *c, const struct command *m, struct b
         return false;
     if (decided(c)->durability == DURABILITY_ASYNC)
         return bars(b, ANSWER_SITES_ASYNC,
-                    "\"pgmesh durability sync\" first.");
+                    "Run \"pgmesh durability sync\" first.");
     if (unread != NULL) {
         snprintf(b->detail, sizeof b->detail, "%s %s.", unread->name,
-                 heard ? "runs a version that does not know it"
-                       : "has not been heard since the primary's agent was started, and may not know it");
+                 heard ? "runs an older pgmesh version that does not support this"
+                       : "has been unreachable since the primary's agent started, so its version is unknown");
         return bars(b, ANSWER_SITES_UNKNOWN,
-                    "Upgrade or start it first; one that is gone for good: \"pgmesh member remove\".");
+                    "Upgrade or start that member first. If it is permanently lost, use \"pgmesh member "
+                    "remove\".");
     }
     return !syncset_streaming_elsewhere(c, MEMBER_NONE) && bars(b, ANSWER_NO_STANDBY_ELSEWHERE,
-                                                   "\"pgmesh status\" shows what each of them does.");
+                                                   "\"pgmesh status\" shows the state of each standby.");
 }
 
 static bool listed(const struct record *r, member_id id)
@@ -243,21 +247,22 @@ static bool removal_barred(const struct core *c, const struct command *m, struct
         return true;
     if (r->durability == DURABILITY_STRICT && record_is_database(r, m->target) &&
         !record_is_database(&want, m->target) && want.n_databases <= c->set.sync_standbys) {
-        snprintf(b->detail, sizeof b->detail, "Durability is strict, and each commit waits for %u of them.",
+        snprintf(b->detail, sizeof b->detail,
+                 "Durability is strict, and each commit waits for %u of the standbys.",
                  (unsigned)c->set.sync_standbys);
         return bars(b, ANSWER_TOO_FEW_STANDBYS_LEFT,
-                    "Add another database first, or \"pgmesh durability sync\".");
+                    "Add another database server first, or run \"pgmesh durability sync\".");
     }
     if (m->kind == COMMAND_VOTE_TAKE || !listed(r, m->target) || r->durability == DURABILITY_ASYNC)
         return false;
     if (r->durability == DURABILITY_STRICT && r->commit_sites == 2 && !syncset_streaming_elsewhere(c, m->target))
         return bars(b, ANSWER_NO_STANDBY_ELSEWHERE_LEFT,
-                    "Add another database there first, or \"pgmesh durability sites 1\".");
+                    "Add a database server in another site first, or run \"pgmesh durability sites 1\".");
     int needed = r->durability == DURABILITY_STRICT ? c->set.sync_standbys : 1;
     if (syncset_streaming(c, m->target) >= needed)
         return false;
     return bars(b, ANSWER_NO_STANDBY_LEFT,
-                "Add another database first, or \"pgmesh durability async\".");
+                "Add another database server first, or run \"pgmesh durability async\".");
 }
 
 /* What stands in the way now, and would not go away by itself. */
@@ -278,7 +283,7 @@ static bool barred(const struct core *c, const struct command *m, struct bar *b)
         return removal_barred(c, m, b);
     if (who == NULL)
         return bars(b, ANSWER_MEMBER_UNKNOWN,
-                    "Its certificate reaches all members within a second; try again.");
+                    "A new certificate takes up to a second to reach all members. Try again.");
     if (m->kind == COMMAND_DATABASE_ADD) {
         if (who->role != ROLE_DATABASE)
             return bars(b, ANSWER_MEMBER_NOT_DATABASE, "");
@@ -302,21 +307,21 @@ static const char *awaited(const struct core *c, const struct command *m)
     bool durability = durability_ordered(m->kind, &d);
     bool of_voters = m->kind == COMMAND_VOTE_GIVE || record_voter(r, m->target) != NULL;
     if (schedule_is_ordered_by(m->kind))
-        return c->disk.has_own || c->proposer.phase != PROPOSER_IDLE ? "another change is under way" : NULL;
+        return c->disk.has_own || c->proposer.phase != PROPOSER_IDLE ? "another change is in progress" : NULL;
     if (!durability && m->kind != COMMAND_DATABASE_ADD && of_voters && !instant_due_all(c->now, passed))
-        return "the voters have changed a moment ago";
+        return "the voters were changed too recently";
     if (m->kind == COMMAND_MEMBER_REMOVE && listed(r, m->target))
-        return "the sync set still lists it";
+        return "the member is still a synchronous standby";
     if (durability && m->kind != COMMAND_ASYNC && r->joint)
-        return "the sync set is changing";
+        return "the synchronous standbys are changing";
     if (durability && m->kind != COMMAND_ASYNC && r->durability == DURABILITY_ASYNC)
-        return "the sync set is not formed"; /* syncset.c proposes it, durability and all */
+        return "the synchronous standbys are not chosen yet"; /* syncset.c proposes it, durability and all */
     bool two = m->kind == COMMAND_SITES_TWO || (m->kind == COMMAND_STRICT && r->commit_sites == 2);
     if (two && (r->joint || !two_sites_in_force(c)))
-        return "no standby in another site had to confirm commits"; /* syncset.c forms that set first */
+        return "no standby in another site is synchronous yet"; /* syncset.c forms that set first */
     if (m->kind == COMMAND_STRICT && r->sync[0].k < c->set.sync_standbys)
-        return "the sync set is too small";
-    return c->disk.has_own || c->proposer.phase != PROPOSER_IDLE ? "another change is under way" : NULL;
+        return "there are too few synchronous standbys";
+    return c->disk.has_own || c->proposer.phase != PROPOSER_IDLE ? "another change is in progress" : NULL;
 }
 
 static enum answer_code done_answer(enum command_kind kind)
@@ -363,7 +368,7 @@ void amend(struct core *c, const struct command *m, member_id from)
     struct bar b;
     operation_begin(c, OPERATION_AMEND, m, from);
     if (fulfilled(c, m))
-        amend_done(c, m, "It was so already.");
+        amend_done(c, m, "No change was needed.");
     else if (barred(c, m, &b))
         operation_finish(c, false, b.code, b.detail, b.hint);
 }
@@ -374,8 +379,8 @@ void amend_drive(struct core *c)
     struct bar b;
     if (decided(c)->term != m.term || !is_primary(c)) {
         operation_finish(c, false, ANSWER_OTHER_TOOK_OVER,
-                         "The change was not made, or is yet to be seen.",
-                         "\"pgmesh status\" shows the record; give the command again.");
+                         "The change was not made, or is not visible yet.",
+                         "Check \"pgmesh status\", and run the command again if necessary.");
         return;
     }
     if (fulfilled(c, &m)) {
@@ -384,9 +389,10 @@ void amend_drive(struct core *c)
     }
     const char *first = awaited(c, &m);
     if (instant_elapsed_most(c->now, c->operation.started).ns > span_ms(c->set.switchover_timeout_ms).ns) {
-        snprintf(b.detail, sizeof b.detail, "Until now %s.", first ? first : "too few voters answer");
+        snprintf(b.detail, sizeof b.detail, "The change is delayed because %s.",
+                 first ? first : "too few voters respond");
         operation_finish(c, false, ANSWER_CHANGE_NOT_MADE_IN_TIME, b.detail,
-                         "Should it be decided yet, \"pgmesh status\" shows it.");
+                         "The change may still take effect. Check \"pgmesh status\".");
         return;
     }
     if (first || !lease_held(c))

@@ -63,7 +63,7 @@ static void readmit_begin(struct core *c, const struct command *m, member_id fro
     if (record_voter(decided(c), m->target))
         operation_begin(c, OPERATION_WAIT_RECORD, m, from);
     else
-        operation_refuse(c, from, m, ANSWER_NOT_VOTER, "Only a voter of the record can be admitted again.", "");
+        operation_refuse(c, from, m, ANSWER_NOT_VOTER, "Only a current voter can be readmitted.", "");
 }
 
 /* An admission is proposed only for one that says, knowing the record decided here, that its store is lost: then all that it
@@ -88,7 +88,8 @@ static void drive_readmit(struct core *c)
     if (!level)
         return;
     if (!lost) {
-        operation_finish(c, true, ANSWER_ADMITTED, o->version ? "" : "It had lost nothing.", "");
+        operation_finish(c, true, ANSWER_ADMITTED, o->version ? "" : "The member had not lost its vote file.",
+                         "");
         return;
     }
     if (o->version && decided(c)->version >= o->version &&
@@ -105,14 +106,14 @@ static void record_late(struct core *c)
     const struct operation *o = &c->operation;
     if (o->version == 0)
         operation_finish(c, false, ANSWER_NOT_ADMITTED,
-                         "It is not heard by the primary, or does not know the newest record.",
-                         "\"pgmesh status\" shows it; admit it again when it is up.");
+                         "The primary cannot reach the member, or the member lacks the latest cluster state.",
+                         "Readmit the member when \"pgmesh status\" shows it as up.");
     else if (decided(c)->version >= o->version && decided(c)->term == o->command.term)
         operation_finish(c, false, ANSWER_NOT_HEARD_TO_VOTE, "",
-                         "\"pgmesh status\" shows it; admit it again when it is up.");
+                         "Readmit the member when \"pgmesh status\" shows it as up.");
     else
-        operation_finish(c, false, ANSWER_CHANGE_NOT_DECIDED_IN_TIME, "Too few voters answer.",
-                         "\"pgmesh status\" shows them.");
+        operation_finish(c, false, ANSWER_CHANGE_NOT_DECIDED_IN_TIME, "Too few voters respond.",
+                         "\"pgmesh status\" shows which voters are reachable.");
 }
 
 /* A ballot that lost to a higher one before anything was accepted under it left nothing behind: once more. */
@@ -154,9 +155,10 @@ static void failover(struct core *c, const struct command *m, member_id from)
     verdict_update(c);
     if (!verdict_promises(c->judged.verdict, decided(c)->durability)) {
         operation_refuse(c, from, m, ANSWER_PRIMARY_NOT_GONE,
-                         c->judged.verdict == VERDICT_ALIVE ? "This member granted it a lease that still runs."
-                                                     : "Its state is not known here.",
-                         "Use \"pgmesh switchover\" to move a primary that is alive.");
+                         c->judged.verdict == VERDICT_ALIVE
+                             ? "The lease that this member granted to the primary has not expired."
+                             : "This member does not know the state of the primary.",
+                         "Use \"pgmesh switchover\" to replace a running primary.");
         return;
     }
     const struct sealed self = {.id = c->self, .dir = c->disk.dir, .lsn = c->sample.lsn};
@@ -165,7 +167,7 @@ static void failover(struct core *c, const struct command *m, member_id from)
         data_loss_describe(c, missing, sizeof missing);
         snprintf(detail, sizeof detail, "%s.", missing);
         operation_refuse(c, from, m, ANSWER_LOSS_TOO_LARGE, detail,
-                         "\"pgmesh failover --allow-data-loss\" accepts that.");
+                         "To accept the loss, run \"pgmesh failover --allow-data-loss\".");
         return;
     }
     if (c->proposer.phase == PROPOSER_PREPARE && c->proposer.takeover)
@@ -189,17 +191,17 @@ static void drive_taken_over(struct core *c, bool late)
     char detail[TEXT_SIZE * 2];
     if (m->target != MEMBER_NONE && primary != m->target) {
         operation_answer(c, c->failover.reply_to, m, false, ANSWER_OTHER_TOOK_OVER,
-                         "It was better placed, or faster.",
-                         "\"pgmesh why\" tells the reason; \"pgmesh switchover\" moves the primary.");
+                         "That member was a better candidate, or was elected first.",
+                         "\"pgmesh why\" shows the reason. Use \"pgmesh switchover\" to change the primary.");
     } else if (ready) {
         operation_answer(c, c->failover.reply_to, m, true, ANSWER_FAILED_OVER, "", "");
     } else if (late) {
         enum pg_phase phase = self ? c->sample.phase : h->pg.phase;
-        snprintf(detail, sizeof detail, "%s has taken over; its PostgreSQL is \"%s\"%s.",
+        snprintf(detail, sizeof detail, "%s was elected, and its PostgreSQL is in state \"%s\"%s.",
                  member_name(c, primary), pg_phase_name(phase),
-                 phase == PG_PRIMARY ? ", and waits for its lease or for a standby" : "");
+                 phase == PG_PRIMARY ? ", waiting for its lease or for a standby" : "");
         operation_answer(c, c->failover.reply_to, m, false, ANSWER_NOT_READY_IN_TIME,
-                         detail, "\"pgmesh status\" shows when it is; no second order is needed.");
+                         detail, "\"pgmesh status\" shows when it is ready. Do not repeat the command.");
     } else {
         return;
     }
@@ -210,16 +212,16 @@ static void drive_taken_over(struct core *c, bool late)
 static void answer_forced_failover(struct core *c, const struct command *m)
 {
     const struct pg_sample *s = &c->sample;
-    const char *detail = "Its PostgreSQL could not be sealed, or another database is ahead of it.";
-    const char *hint = "\"pgmesh status\" and its log tell why; give the order again afterwards.";
+    const char *detail = "The target could not be sealed, or another database server has more WAL.";
+    const char *hint = "See \"pgmesh status\" and the target's log, then run the command again.";
     if (renewals_allow(&c->renewals, s->system_id, decided(c)->system_id)) {
-        detail = "That database has only the data from before the major upgrade.";
-        hint = "If no database has the new data, \"pgmesh recover\" returns to the old.";
+        detail = "That server has only the data from before the major upgrade.";
+        hint = "If no server has the new data, \"pgmesh recover\" returns to the old data.";
     } else if (s->phase == PG_ABSENT || s->system_id != decided(c)->system_id) {
-        detail = "That database has no data of this cluster.";
-        hint = "Mount its volume, name another database with --to, or restore from a backup.";
+        detail = "That server has no data of this cluster.";
+        hint = "Mount its volume, choose another server with --to, or restore from a backup.";
     } else if (!c->set.candidate || c->set.delay_ms != 0) {
-        detail = "That database is configured never to be promoted.";
+        detail = "That server is configured never to be promoted.";
         hint = "Remove \"candidate = off\" and \"delay\" from its node.conf, and reload it.";
     }
     operation_answer(c, c->failover.reply_to, m, false, ANSWER_NOT_DECIDED_IN_TIME, detail, hint);
@@ -244,10 +246,12 @@ static void drive_failover(struct core *c)
         return;
     }
     operation_answer(c, c->failover.reply_to, m, false, ANSWER_NOT_DECIDED_IN_TIME,
-                     alone ? "No quorum of voters agrees that the primary is gone."
-                           : "The voters agree, but too few databases of the sync set could be sealed.",
-                     alone ? "\"pgmesh status\" shows who is alive; no order replaces the votes."
-                           : "Bring the others back, or accept the loss with --allow-data-loss.");
+                     alone ? "No quorum of voters agrees that the primary is down."
+                           : "The voters agree, but too few synchronous standbys could be sealed.",
+                     alone ? "\"pgmesh status\" shows which members are up. A manual failover also requires "
+                             "a quorum."
+                           : "Start the other standbys, or accept possible data loss with "
+                             "--allow-data-loss.");
 }
 
 /* ---- dispatch ------------------------------------------------------------------------------------------------------------ */
@@ -311,8 +315,8 @@ static bool seen(struct core *c, uint64_t id)
 static void stale(struct core *c, const struct command *m, member_id from)
 {
     operation_refuse(c, from, m, ANSWER_RECORD_CHANGED,
-                     "The command was signed for another version of the record.",
-                     "Look at the status and try again.");
+                     "The cluster state changed after the command was signed.",
+                     "Check \"pgmesh status\" and try again.");
 }
 
 static void execute(struct core *c, const struct command *m, member_id from)
@@ -330,8 +334,8 @@ static void execute(struct core *c, const struct command *m, member_id from)
         return;
     }
     if (seen(c, m->id)) {
-        operation_refuse(c, from, m, ANSWER_ORDER_REPEATED, "Its number was seen before.",
-                         "Give the command again.");
+        operation_refuse(c, from, m, ANSWER_ORDER_REPEATED,
+                         "The member has already seen a command with this ID.", "Run the command again.");
         return;
     }
     right_emit(c, m, EV_ORDER);
@@ -378,11 +382,11 @@ static void not_allowed(struct core *c, const struct command *m, member_id from,
     else
         snprintf(text, sizeof text, "%s is %s", who->name, right_role_name(who->role));
     snprintf(detail, sizeof detail,
-             right == RIGHT_EXPIRED ? "It has expired, or begins later, by the clock of %s."
-                                    : "\"%s\" takes %s.",
+             right == RIGHT_EXPIRED ? "The key is outside its validity period, according to the clock of %s."
+                                    : "\"%s\" requires %s.",
              right == RIGHT_EXPIRED ? member_name(c, c->self) : right_deed(m->kind),
              right_role_name(right_role(m)));
-    operation_deny(c, from, m, text, detail, "\"pgmesh operator list\" shows who may what.");
+    operation_deny(c, from, m, text, detail, "\"pgmesh operator list\" shows each operator's role.");
 }
 
 static void await_second(struct core *c, const struct command *m, member_id from)
@@ -394,8 +398,8 @@ static void await_second(struct core *c, const struct command *m, member_id from
     }
     pending_begin(c, m);
     right_describe(c, m, detail, sizeof detail);
-    snprintf(hint, sizeof hint, "Another admin, within %d minutes: pgmesh approve %08x", PENDING_MS / 60000,
-             (unsigned)m->id);
+    snprintf(hint, sizeof hint, "Within %d minutes, another admin must run: pgmesh approve %08x",
+             PENDING_MS / 60000, (unsigned)m->id);
     operation_answer(c, from, m, false, ANSWER_SECOND_PERSON, detail, hint);
 }
 
@@ -406,14 +410,16 @@ static void not_heard(struct core *c, const struct command *m, member_id to)
     const char *self = member_name(c, c->self);
     char detail[TEXT_SIZE * 2];
     if (reaches(c, to))
-        snprintf(detail, sizeof detail, "%s has not heard %s since the start of %s.", member_name(c, to), self, self);
+        snprintf(detail, sizeof detail, "%s has received nothing from %s since %s started.",
+                 member_name(c, to), self, self);
     else if (i >= 0 && c->peers[i].heard)
-        snprintf(detail, sizeof detail, "%s heard it last %lld ms ago.", self,
+        snprintf(detail, sizeof detail, "%s last reached it %lld ms ago.", self,
                  (long long)(instant_elapsed_least(c->now, c->peers[i].at).ns / 1000000));
     else
-        snprintf(detail, sizeof detail, "%s never heard it since its own start.", self);
+        snprintf(detail, sizeof detail, "%s has not reached it since starting.", self);
     operation_refuse(c, c->self, m, ANSWER_TARGET_NOT_HEARD, detail,
-                     "Start it, or ask a member that hears it; \"pgmesh links\" shows who does.");
+                     "Start that member, or run the command on a member that can reach it (see \"pgmesh "
+                     "links\").");
 }
 
 enum reject on_command(struct core *c, const struct command *m, const uint8_t *bytes, size_t n,
@@ -434,8 +440,8 @@ enum reject on_command(struct core *c, const struct command *m, const uint8_t *b
         execute(c, m, from);
     else if (to == MEMBER_NONE || from != c->self)
         operation_refuse(c, from, m, ANSWER_NO_EXECUTOR,
-                         "There is no primary that is heard from here.",
-                         "\"pgmesh status\" shows who is alive.");
+                         "This member cannot reach a primary.",
+                         "\"pgmesh status\" shows which members are up.");
     else if (!reaches(c, to) || !hears_us(c, to))
         not_heard(c, m, to);
     else

@@ -36,7 +36,7 @@ const char *schedule_lacks(const struct core *c, char *out, size_t size)
         if (!h || !peer_fresh(c, m, span_ms(2 * (int64_t)c->set.lease_ms)))
             return format_reason(out, size, member_name(c, r->databases[i]), "is not heard");
         if (!h->pg.streaming && !h->delay_ms)
-            return format_reason(out, size, member_name(c, r->databases[i]), "does not stream");
+            return format_reason(out, size, member_name(c, r->databases[i]), "is not streaming");
     }
     return NULL;
 }
@@ -152,8 +152,8 @@ static enum answer_code plan_barred(const struct core *c, const struct command *
     const struct record *r = decided(c);
     char lacks[TEXT_SIZE];
     if (r->care.planned && r->care.work.state != WORK_STOPPED) {
-        snprintf(detail, size, "%s ordered it.", member_name(c, r->care.work.by));
-        *hint = "\"pgmesh status\" shows it; \"pgmesh restart --cancel\" calls it off.";
+        snprintf(detail, size, "It was requested by %s.", member_name(c, r->care.work.by));
+        *hint = "\"pgmesh status\" shows the operation, and \"pgmesh restart --cancel\" cancels it.";
         return ANSWER_ALREADY_PLANNED;
     }
     if (m->target != MEMBER_NONE && !record_is_database(r, m->target))
@@ -164,17 +164,18 @@ static enum answer_code plan_barred(const struct core *c, const struct command *
         return ANSWER_NONE;
     int i = member_index(c, m->target);
     if (i >= 0 && i != c->self_index && !peer_fresh(c, i, span_ms(2 * (int64_t)c->set.lease_ms))) {
-        *hint = "Its PostgreSQL is restarted by its own agent: start that first.";
+        *hint = "Start the member's agent first, because the agent restarts PostgreSQL.";
         return ANSWER_TARGET_NOT_HEARD;
     }
     const char *why = m->target == MEMBER_NONE ? schedule_lacks(c, lacks, sizeof lacks) : NULL;
     if (why) {
-        snprintf(detail, size, "Now %s.", why);
-        *hint = "Name one member to restart it alone; \"pgmesh ready\" tells what is missing.";
+        snprintf(detail, size, "Currently, %s.", why);
+        *hint = "\"pgmesh ready\" shows what is missing. To restart a single server, specify its name.";
         return ANSWER_NOT_WHOLE;
     }
     if (m->target != MEMBER_NONE && m->target != r->primary && !schedule_can_spare(c, m->target)) {
-        *hint = "Wait until \"pgmesh status\" shows others in sync, or take \"pgmesh durability sync\".";
+        *hint = "Wait until \"pgmesh status\" shows other synchronous standbys, or run \"pgmesh durability "
+                "sync\".";
         return ANSWER_COMMITS_WOULD_WAIT;
     }
     return ANSWER_NONE;
@@ -186,14 +187,14 @@ static enum answer_code rest_barred(const struct core *c, const struct command *
     if (member_of(c, m->target) == NULL)
         return ANSWER_MEMBER_UNKNOWN;
     if (m->target == r->primary) {
-        *hint = "Switch over to another database first: pgmesh switchover.";
+        *hint = "Run \"pgmesh switchover\" first.";
         return ANSWER_IS_PRIMARY_REST;
     }
     if (r->care.n_resting == RESTING_MAX)
         return ANSWER_TOO_MANY_REST;
     if (record_is_database(r, m->target) && r->durability == DURABILITY_STRICT &&
         !schedule_can_spare(c, m->target)) {
-        *hint = "Add another database first, or take \"pgmesh durability sync\".";
+        *hint = "Add another database server first, or run \"pgmesh durability sync\".";
         return ANSWER_COMMITS_WOULD_WAIT;
     }
     return ANSWER_NONE;
@@ -210,9 +211,10 @@ enum answer_code schedule_barred(const struct core *c, const struct command *m, 
         return ANSWER_NONE; /* who does not read the next record does not read this one either */
     if (unread != NULL) {
         snprintf(detail, size, "%s %s.", unread->name,
-                 heard ? "runs a version that does not know it"
-                       : "has not been heard since the primary's agent was started, and may not know it");
-        *hint = "Upgrade or start it first; one that is gone for good: \"pgmesh member remove\".";
+                 heard ? "runs an older pgmesh version that does not support this"
+                       : "has been unreachable since the primary's agent started, so its version is unknown");
+        *hint = "Upgrade or start that member first. If it is permanently lost, use \"pgmesh member "
+                "remove\".";
         return ANSWER_ORDER_NOT_KNOWN;
     }
     return is_scheduled(m->kind) ? plan_barred(c, m, detail, size, hint) : rest_barred(c, m, hint);
@@ -239,7 +241,8 @@ const char *schedule_warning(const struct core *c, enum command_kind kind)
     for (int i = 0; i < c->n_members; i++)
         heir = heir || (i != c->self_index && database_eligible(c, i));
     return !quorum_reached(&r->voters, voters)
-               ? "Without those in maintenance too few voters are left: if all of them are off, nobody serves."
+               ? "If all members in maintenance mode are shut down, the cluster loses its quorum and stops "
+                 "accepting writes."
            : heir ? ""
-                  : "Until it ends nobody can take over from the primary.";
+                  : "No automatic failover is possible until the maintenance ends.";
 }

@@ -132,7 +132,7 @@ static void begin_switchover(struct core *c, const struct work *k)
         to == MEMBER_NONE ? ANSWER_NONE : switchover_barred(c, to, detail, sizeof detail);
     if (to == MEMBER_NONE || barred != ANSWER_NONE) { /* the sentence may end up in the record */
         snprintf(c->tending.why, sizeof c->tending.why, "%s",
-                 barred != ANSWER_NONE ? answer_sentence(barred) : "no standby qualifies");
+                 barred != ANSWER_NONE ? answer_sentence(barred) : "no standby is eligible for promotion");
         return;
     }
     struct command m = as_command(c, k, COMMAND_SWITCHOVER, to);
@@ -159,11 +159,11 @@ static void await_time(struct core *c, const struct work *k)
         return;
     }
     if (c->tending.tries) { /* it was given up before anything was changed */
-        stop_work(c, "it was given up; the events before tell why");
+        stop_work(c, "it was abandoned; see the preceding events");
         return;
     }
     if (c->wall_s >= k->at + WORK_LATE_S) {
-        stop_work(c, c->tending.why[0] ? c->tending.why : "there was no primary at that time");
+        stop_work(c, c->tending.why[0] ? c->tending.why : "there was no primary at the scheduled time");
         return;
     }
     bool alone = k->target != MEMBER_NONE && k->kind != WORK_SWITCHOVER;
@@ -225,7 +225,7 @@ static void take_turn(struct core *c, const struct work *k)
     next.turn = k->left[0];
     if (next.turn != c->self && !schedule_can_spare(c, next.turn)) {
         if (took_too_long(c) || !schedule_could_spare(c, next.turn))
-            stop_work(c, "too few other standbys confirm commits");
+            stop_work(c, "too few other standbys acknowledge commits");
         return;
     }
     propose_work(c, &next);
@@ -255,12 +255,12 @@ static void restart_primary(struct core *c, const struct work *k)
                  instant_elapsed_least(c->now, c->tending.since).ns < span_ms(SUCCESSOR_MS).ns;
     if (decided(c)->joint || !c->hold.ready || (waits && c->tending.tries == 0)) { /* in a moment */
         if (took_too_long(c))
-            stop_work(c, decided(c)->joint ? "the sync set was changing all the time"
+            stop_work(c, decided(c)->joint ? "the synchronous standbys kept changing"
                                            : "the primary was not ready");
         return;
     }
     if (c->tending.tries == TRIES) {
-        stop_work(c, "PostgreSQL of the primary was not restarted; the events before tell why");
+        stop_work(c, "the primary was not restarted; see the preceding events");
         return;
     }
     bool in_place = to == MEMBER_NONE || c->tending.tries > 0;
@@ -280,7 +280,7 @@ static void restart_on(struct core *c, const struct work *k)
         if (k->n_left == 0)
             finish_work(c);
         else if (is_overdue(c, k))
-            stop_work(c, "it was interrupted, and its time is over");
+            stop_work(c, "it was interrupted, and its time window has passed");
         else
             take_turn(c, k);
         return;
@@ -289,7 +289,7 @@ static void restart_on(struct core *c, const struct work *k)
         end_turn(c, k);
     } else if (k->turn == c->self && c->directory.restarted != k->id) {
         if (is_overdue(c, k))
-            stop_work(c, "it was interrupted, and its time is over");
+            stop_work(c, "it was interrupted, and its time window has passed");
         else
             restart_primary(c, k);
     } else if (find_failure(c, k, why, sizeof why)) {
@@ -350,9 +350,9 @@ void schedule_run(struct core *c)
     } else if (k.kind != WORK_SWITCHOVER) {
         restart_on(c, &k);
     } else if (k.turn == c->self) {
-        stop_work(c, "it was undone; the events before tell why");
+        stop_work(c, "it was rolled back; see the preceding events");
     } else if (k.target != MEMBER_NONE && k.target != c->self) {
-        stop_work(c, "another member took over");
+        stop_work(c, "another member became the primary");
     } else {
         finish_work(c);
     }

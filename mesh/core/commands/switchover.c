@@ -39,18 +39,18 @@ static enum answer_code unfit(const struct core *c, member_id target, char *deta
     const struct pg_report *g = &c->peers[i].beat.pg;
     const char *barred = database_barred(c, i);
     if (!barred && !g->streaming)
-        barred = "It does not stream from the primary yet: a new standby needs a moment.";
+        barred = "The target is not streaming from the primary yet.";
     if (barred) {
         snprintf(detail, size, "%s", barred);
         return ANSWER_TARGET_UNFIT;
     }
     if (g->lsn + FAR_BYTES < c->sample.lsn) {
-        snprintf(detail, size, "It lacks %llu MB of WAL; %d may be missing at most.",
+        snprintf(detail, size, "The target is %llu MB of WAL behind, and the limit is %d MB.",
                  (unsigned long long)((c->sample.lsn - g->lsn) >> 20), FAR_BYTES >> 20);
         return ANSWER_TARGET_BEHIND;
     }
     if (!takeover_possible(c)) {
-        snprintf(detail, size, "Without them nobody can prove that no acknowledged commit is missing.");
+        snprintf(detail, size, "They are needed to prove that no acknowledged commit is missing.");
         return ANSWER_TOO_FEW_SYNC;
     }
     return ANSWER_NONE;
@@ -61,7 +61,7 @@ static enum answer_code busy(const struct core *c, const char **detail)
 {
     *detail = "";
     if (decided(c)->joint || c->sample.phase != PG_PRIMARY || !c->hold.ready) {
-        *detail = "The sync set is changing, or the primary is not ready yet.";
+        *detail = "The synchronous standbys are changing, or the primary is not ready yet.";
         return ANSWER_PRIMARY_BUSY;
     }
     if (c->disk.has_own || c->proposer.phase != PROPOSER_IDLE)
@@ -159,7 +159,8 @@ static void give_up_waiting(struct core *c, enum switchover_wait wait)
     switchover_wait_describe(c, wait, why, sizeof why);
     snprintf(detail, sizeof detail, "%s. Nothing was changed.", why);
     if (wait == SWITCHOVER_REPLAY)
-        give_up(c, ANSWER_TARGET_BEHIND, detail, "Try again when it has caught up, or name another standby.");
+        give_up(c, ANSWER_TARGET_BEHIND, detail,
+                "Try again when the target has caught up, or choose another standby.");
     else
         give_up(c, ANSWER_OTHER_OPERATION, detail, "Try again when \"pgmesh status\" shows it streaming.");
 }
@@ -207,11 +208,11 @@ static void drive_checkpoint(struct core *c)
         else if (written && waits)
             give_up(
                 c, waits,
-                "A member that was started a moment ago refuses takeovers for the longest lease. Nothing was changed.",
-                "\"pgmesh status\" shows for how much longer; try again then.");
+                "After starting, a member refuses elections for the maximum lease time. Nothing was changed.",
+                "Try again after the time that \"pgmesh status\" shows in the VOTE column.");
         else
             give_up(c, ANSWER_CHECKPOINT_LATE, "Nothing was changed.",
-                    "Raise switchover_timeout, or run CHECKPOINT before.");
+                    "Raise switchover_timeout, or run CHECKPOINT first.");
     } else if (written) {
         announce(c);
     }
@@ -223,7 +224,7 @@ static void undo(struct core *c, enum answer_code code, const char *detail)
 {
     struct operation o = c->operation;
     event_emit(c, EV_SWITCHOVER_UNDONE, .code = code);
-    operation_answer(c, o.reply_to, &o.command, false, code, detail, "The old primary goes on.");
+    operation_answer(c, o.reply_to, &o.command, false, code, detail, "The primary has not changed.");
     c->operation.phase = OPERATION_UNDO;
     c->hold.restarted = true;
     c->hold.fine = c->now;
@@ -271,7 +272,8 @@ static enum answer_code missing(const struct core *c, char *detail, size_t size)
     if (waits)
         return waits;
     if (o->phase == OPERATION_HANDOVER && has < o->stop_lsn) {
-        snprintf(detail, size, "It lacks %llu bytes. ", (unsigned long long)(o->stop_lsn - has));
+        snprintf(detail, size, "The target lacks %llu bytes of WAL. ",
+                 (unsigned long long)(o->stop_lsn - has));
         return ANSWER_WAL_LATE;
     }
     return ANSWER_SWITCHOVER_LATE;
@@ -281,7 +283,7 @@ static void undo_late(struct core *c)
 {
     char why[TEXT_SIZE * 2], detail[TEXT_SIZE * 2];
     enum answer_code code = missing(c, why, sizeof why);
-    snprintf(detail, sizeof detail, "%.130sIt was undone before the primary gave its term up.", why);
+    snprintf(detail, sizeof detail, "%.130sThe switchover was rolled back; the primary is unchanged.", why);
     undo(c, code, detail);
 }
 
@@ -306,10 +308,13 @@ static void finish_well(struct core *c)
     char detail[TEXT_SIZE * 2] = "";
     uint32_t n = c->sample.slots_left;
     if (n > 0)
-        snprintf(detail, sizeof detail, "%u logical replication slot%s of %s did not go along.", (unsigned)n,
+        snprintf(detail, sizeof detail,
+                 "%u logical replication slot%s of %s did not move to the new primary.", (unsigned)n,
                  n == 1 ? "" : "s", member_name(c, c->self));
-    operation_finish(c, true, ANSWER_SWITCHED_OVER, detail,
-                   n > 0 ? "Their readers are to be set up anew on the new primary (docs/routing.md)." : "");
+    operation_finish(
+        c, true, ANSWER_SWITCHED_OVER, detail,
+        n > 0 ? "Set up their subscribers again on the new primary (docs/guides/logical-replication.md)."
+              : "");
 }
 
 static bool is_stopped(const struct core *c)
@@ -336,7 +341,7 @@ static void drive_restart(struct core *c)
         o->phase = OPERATION_STOP;
     if (o->phase != OPERATION_STOP || !is_stopped(c))
         return;
-    event_emit(c, EV_RESTART, .reason = "PostgreSQL was stopped as ordered", .term = decided(c)->term);
+    event_emit(c, EV_RESTART, .reason = "PostgreSQL was stopped on request", .term = decided(c)->term);
     o->phase = OPERATION_UNDO;
     c->hold.restarted = true;
     c->hold.fine = c->now;
@@ -352,7 +357,7 @@ static void drive_announced(struct core *c)
             c->peers[i].beat.decided_term == decided(c)->term)
             finish_well(c);
         else if (decided(c)->term > o->command.term && decided(c)->primary != o->command.target)
-            operation_finish(c, false, ANSWER_OTHER_TOOK_OVER, "", "\"pgmesh why\" tells the reason.");
+            operation_finish(c, false, ANSWER_OTHER_TOOK_OVER, "", "\"pgmesh why\" shows the reason.");
         else if (instant_elapsed_most(c->now, o->started).ns >
                  span_ms(2 * (int64_t)c->set.switchover_timeout_ms).ns)
             operation_finish(c, false, ANSWER_TARGET_NOT_READY_IN_TIME, "",
@@ -360,13 +365,13 @@ static void drive_announced(struct core *c)
         return;
     }
     if (!is_primary(c) || !lease_held(c)) {
-        undo(c, ANSWER_LEASE_LOST, "It was undone.");
+        undo(c, ANSWER_LEASE_LOST, "The operation was rolled back.");
         return;
     }
     int target = member_index(c, o->command.target);
     if (target < 0 || !peer_fresh(c, target, span_ms(c->set.lease_ms))) {
         undo(c, ANSWER_TARGET_LOST,
-             "The switchover was undone before the primary gave its term up.");
+             "The switchover was rolled back; the primary is unchanged.");
         return;
     }
     if (late) {

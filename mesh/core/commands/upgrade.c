@@ -37,11 +37,11 @@ static const struct member *left_behind(const struct core *c, enum answer_code *
         *why = "It is not heard.";
         if (!peer_fresh(c, i, span_ms(4 * (int64_t)c->set.lease_ms)))
             return m;
-        *why = "Its version of pgmesh knows no major upgrades.";
+        *why = "Its pgmesh version does not support major upgrades.";
         if (p->beat.roster_reads < ROSTER_READS_DATA)
             return m;
         *code = ANSWER_UPGRADE_UNHEARD;
-        *why = "It has not heard it yet.";
+        *why = "It has not received the authorization yet.";
         if (p->beat.roster != c->roster.digest)
             return m;
     }
@@ -55,14 +55,13 @@ void upgrade_begin(struct core *c, const struct command *m, member_id from)
     const struct member *behind = left_behind(c, &code, &why);
     char detail[TEXT_SIZE * 2];
     if (m->target != c->self || !c->hold.ready) {
-        operation_refuse(c, from, m, ANSWER_UPGRADE_ELSEWHERE, "", "\"pgmesh status\" shows it.");
+        operation_refuse(c, from, m, ANSWER_UPGRADE_ELSEWHERE, "", "See \"pgmesh status\".");
     } else if (allowed_next(c) == 0) {
-        operation_refuse(c, from, m, ANSWER_UPGRADE_UNSIGNED, "",
-                         "\"pgmesh upgrade\" signs them with --root-key.");
+        operation_refuse(c, from, m, ANSWER_UPGRADE_UNSIGNED, "", "Run \"pgmesh upgrade\" with --root-key.");
     } else if (behind) {
         snprintf(detail, sizeof detail, "%s: %s", behind->name, why);
         operation_refuse(c, from, m, code, detail,
-                         "Start or upgrade it first, or take it out; or try again in a moment.");
+                         "Start, upgrade or remove that member first, or try again in a moment.");
     } else {
         operation_begin(c, OPERATION_UPGRADE, m, from);
         c->operation.system_id = allowed_next(c);
@@ -121,7 +120,7 @@ void upgrade_drive(struct core *c)
     } else if (told && s->progress == PG_GOAL_FAILED) {
         give_up(c, s->detail);
     } else if (s->phase == PG_ABSENT) {
-        give_up(c, "the data directory is gone");
+        give_up(c, "the data directory is missing");
     } else if (instant_elapsed_most(c->now, o->started).ns > span_ms(c->set.switchover_timeout_ms).ns) {
         give_up(c, "PostgreSQL did not stop in time");
     } else if (told && s->progress == PG_GOAL_REACHED && s->renewed == o->system_id && lease_held(c)) {

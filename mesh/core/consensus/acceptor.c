@@ -198,7 +198,7 @@ static bool rolled_back(struct core *c, uint64_t known)
 {
     if (known <= c->disk.counter || MUTANT(NO_INCARNATION_CHECK))
         return false;
-    lost_store(c, known, "a proposer knows a newer generation of this member's store");
+    lost_store(c, known, "a candidate has seen a newer version of this member's vote file");
     return true;
 }
 

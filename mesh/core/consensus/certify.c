@@ -48,7 +48,7 @@ static bool seals_justify(const struct core *c, const struct proposal *p, const 
             return false;
         if (!sealed_holds(c, s, false))
             return false;
-        *why = "a seal shows no WAL, and a primary was ready before";
+        *why = "a seal has no WAL position, although a primary has accepted writes";
         if (!seal_counts(&p->record, &s->sealed))
             return false;
         seals[i] = s->sealed;
@@ -58,7 +58,7 @@ static bool seals_justify(const struct core *c, const struct proposal *p, const 
     *why = "the proposed primary is not sealed";
     if (!best && !MUTANT(PROPOSED_NOT_SEALED) && !MUTANT(NO_SEALING))
         return false;
-    *why = "a sealed database is ahead of the proposed primary";
+    *why = "a sealed server has more WAL than the proposed primary";
     for (int i = 0; best && i < p->why.n_seals; i++)
         if (sealed_cmp(&seals[i], best) > 0 && !MUTANT(NOT_BEST_SEALED))
             return false;
@@ -87,38 +87,38 @@ static const struct record *base_known(const struct core *c, const struct propos
 /* The seals are counted by the proposed record's own sets, so these must be those of the record before. */
 static bool takes_over(const struct record *base, const struct proposal *p, const char **why)
 {
-    *why = "it is no takeover of the record that its promises tell of";
+    *why = "the failover does not follow from the cluster state in its promises";
     if (record_classify(base, &p->record, why) != CHANGE_TAKEOVER)
         return false;
-    *why = "the former primary is not that of the record before";
+    *why = "the previous primary does not match the previous cluster state";
     if (p->why.former != base->primary || p->why.former_dir != base->primary_dir)
         return false;
-    *why = "the record before is paused, and no operator asked";
+    *why = "automatic failover was paused, and no operator requested one";
     return !p->record.paused && (!base->paused || p->why.has_command);
 }
 
 bool takeover_justified(const struct core *c, const struct proposal *p, const char **why)
 {
     const struct record *now = decided(c);
-    *why = "not a takeover";
+    *why = "the proposal is not a failover";
     if (!p->why.takeover || !record_is_database(&p->record, p->record.primary))
         return false;
-    *why = "the former primary is not the one that was decided";
+    *why = "the previous primary is not the one that was elected";
     if (p->record.term == now->term + 1 &&
         (p->why.former != now->primary || p->why.former_dir != now->primary_dir))
         return false;
     *why =
-        "it was built below a record that has been decided since"; /* its seals are of a time before that one */
+        "the proposal is based on an outdated cluster state"; /* its seals are of a time before that one */
     if (ballot_cmp(p->why.built, decided_ballot(c)) <= 0)
         return false;
     *why =
-        "its voters are more than one step from those that are decided"; /* the steps between come from who knows them */
+        "the proposed voters differ from the current ones by more than one change"; /* the steps between come from who knows them */
     if (!voters_one_step(&now->voters, &p->record.voters))
         return false;
     *why = "the operator's command is not valid";
     if (p->why.has_command && !command_covers(c, &p->why.command))
         return false;
-    *why = "the promises are not those of a quorum";
+    *why = "the promises do not form a quorum";
     if (!promises_suffice(c, p))
         return false;
     const struct record *base = base_known(c, p);

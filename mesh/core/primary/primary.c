@@ -115,7 +115,7 @@ static const char *why_down(const struct core *c)
         return SESSION_CRASHED;
     return c->sample.clean ? "PostgreSQL was stopped"
            : lease_held(c) ? "PostgreSQL crashed"
-                           : "the lease ended, and PostgreSQL with it";
+                           : "the lease expired and PostgreSQL was fenced";
 }
 
 /* A session took the former primary down, and now this one: the client sends its statement again, and would take down the next one
@@ -236,14 +236,14 @@ static void health(struct core *c)
     if (forbidden && !h->failing) /* what the operator's program said goes to everybody, with the release */
         snprintf(h->forbidden, sizeof h->forbidden, "%s", s->detail);
     if (goal_failed)
-        fail(c, forbidden ? h->forbidden : "PostgreSQL did not reach its goal");
+        fail(c, forbidden ? h->forbidden : "PostgreSQL did not reach its target state");
     else if (s->phase == PG_BROKEN)
-        fail(c, "PostgreSQL cannot be run");
+        fail(c, "PostgreSQL could not be started");
     else if (s->system_id != 0 && decided(c)->system_id != 0 && s->system_id != decided(c)->system_id &&
              s->renewed != decided(c)->system_id) /* else they are about to change places */
-        fail(c, "the data directory is of another cluster");
+        fail(c, "the data directory belongs to another cluster");
     else if (halted(c))
-        fail(c, "every process of PostgreSQL was halted by a signal");
+        fail(c, "all PostgreSQL processes were suspended by a signal");
     else if (silent_ms(c) > patience_ms(c))
         fail(c, "PostgreSQL does not answer");
     if (h->failing && (s->phase == PG_DOWN || s->phase == PG_ABSENT || s->phase == PG_BROKEN) &&
@@ -458,7 +458,7 @@ void primary_drive(struct core *c)
         bool may_be_new = c->disk.lost && decided_ballot(c).round == 0;
         c->hold.asking = c->hold.ready = false;
         if (!may_be_new && (c->sample.confirmed_dead || c->sample.phase == PG_RECOVERY))
-            release_term(c, MEMBER_NONE, "the data directory is not the one that the record names");
+            release_term(c, MEMBER_NONE, "the data directory is not the one in the cluster state");
         return;
     }
     health(c);

@@ -179,18 +179,20 @@ struct nack_words {
 static struct nack_words nack_words(enum nack_reason r)
 {
     switch (r) {
-    case NACK_BALLOT: return (struct nack_words){"newer_ballot", "it promised a newer ballot"};
-    case NACK_GRANT: return (struct nack_words){"grant_runs", "its grant to the primary runs"};
-    case NACK_VERDICT: return (struct nack_words){"verdict", "its verdict does not allow it"};
-    case NACK_QUARANTINE: return (struct nack_words){"quarantine", "it was started a moment ago"};
+    case NACK_BALLOT:
+        return (struct nack_words){"newer_ballot", "it has promised its vote in a newer election"};
+    case NACK_GRANT:
+        return (struct nack_words){"grant_runs", "its lease grant to the primary has not expired"};
+    case NACK_VERDICT: return (struct nack_words){"verdict", "it does not consider the primary lost"};
+    case NACK_QUARANTINE: return (struct nack_words){"quarantine", "it started too recently"};
     case NACK_NOT_VOTING: return (struct nack_words){"not_voting", "it does not vote"};
     case NACK_ILLEGAL:
-        return (struct nack_words){"illegal_record", "the record would not be a legal successor"};
+        return (struct nack_words){"illegal_record", "the proposed cluster state is not a valid successor"};
     case NACK_CANNOT_SEAL:
         return (struct nack_words){"cannot_seal", "it has no data directory that it could seal"};
     case NACK_SEALS:
-        return (struct nack_words){"not_sealed", "the takeover is not justified by seals and promises"};
-    case NACK_NO_RECORD: return (struct nack_words){"no_record", "it lacks the record before"};
+        return (struct nack_words){"not_sealed", "the seals and promises do not justify the failover"};
+    case NACK_NO_RECORD: return (struct nack_words){"no_record", "it lacks the previous cluster state"};
     case NACK_END: break;
     }
     return (struct nack_words){"?", "?"};

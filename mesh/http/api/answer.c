@@ -13,14 +13,14 @@ void answer_error(struct reply *out, unsigned status, const char *code, const ch
     json_t *message = json_string(fact);
     out->status = status;
     out->json = json_pack("{s:{s:s, s:o, s:o, s:o}}", "error", "code", code, "message",
-                          message != NULL ? message : json_string("the request is not understood"), "detail",
+                          message != NULL ? message : json_string("invalid request"), "detail",
                           json_text_or_null(detail), "hint", json_text_or_null(hint));
 }
 
 void answer_stale(struct http *h, struct reply *out)
 {
     answer_error(out, 503, "no_contact", "the member does not answer", h->snapshot.why,
-                 "Is the member of this configuration running on this host? Its log tells why not.");
+                 "Check that the member is running on this host, and see its log.");
 }
 
 /* ---- fixed texts ---------------------------------------------------------------------------------------------------- */

@@ -42,15 +42,16 @@ static const struct refusal {
     const char *reason, *code, *fact, *hint;
     unsigned status;
 } refusals[] = {
-    {"unknown", "not_found", "nobody is invited here by that token",
-     "A token is good at the member with which it was left, and for as long as \"member invite\" said.", 404},
-    {"ended", "ended", "the invitation has ended", "Invite the host anew, under another name.", 410},
-    {"used", "used", "the token was used already",
-     "If it was not by you, somebody else has had it: tell your administrator at once, who revokes that member.",
+    {"unknown", "not_found", "there is no invitation for this token",
+     "A token is valid only on the member that created the invitation, and only until it expires.", 404},
+    {"ended", "ended", "the invitation has expired", "Invite the host again, under another name.", 410},
+    {"used", "used", "the token has already been used",
+     "If you did not use it, it may have been stolen. Ask your administrator to revoke that member at once.",
      410},
-    {"recalled", "recalled", "the invitation was taken back", "Ask whoever invited this host.", 410},
-    {"malformed", "usage", "\"claim\" and \"taker\" are 64 hex digits each",
-     "\"pgmesh join\" asks as it should.", 400},
+    {"recalled", "recalled", "the invitation was withdrawn",
+     "Contact the administrator who invited this host.", 410},
+    {"malformed", "usage", "\"claim\" and \"taker\" must each be 64 hex digits",
+     "Use \"pgmesh join\" to send this request.", 400},
 };
 
 static unsigned answer_refused(struct http *h, const json_t *answer, struct reply *out)
@@ -66,8 +67,8 @@ static unsigned answer_refused(struct http *h, const json_t *answer, struct repl
         answer_error(out, r->status, r->code, r->fact, NULL, r->hint);
         return r->status;
     }
-    answer_error(out, 503, "no_contact", "the member could not answer", json_text(answer, "error"),
-                 "Ask again in a moment; the member's log tells why.");
+    answer_error(out, 503, "no_contact", "the member could not process the request",
+                 json_text(answer, "error"), "Try again in a moment, and see the member's log.");
     return 503;
 }
 
@@ -79,14 +80,14 @@ static bool take(void *arg, json_t *answer, const char *why)
     const char *closed = json_text(answer, "closed"), *name = json_text(answer, "name");
     j->asking = false;
     if (answer == NULL) {
-        answer_error(&reply, 503, "no_contact", "the member does not answer", why, "Ask again in a moment.");
+        answer_error(&reply, 503, "no_contact", "the member does not answer", why, "Try again in a moment.");
     } else if (*closed == '\0') {
         unsigned status = answer_refused(h, answer, &reply);
         if (status == 410)
             log_event(LOG_LEVEL_WARNING, "http-join", "%s: refused: %s", j->peer, json_text(answer, "error"));
     } else {
         h->counters.joins++;
-        log_event(LOG_LEVEL_INFO, "http-join", "%s: given the closed folder of %s", j->peer, name);
+        log_event(LOG_LEVEL_INFO, "http-join", "%s: sent the encrypted directory of %s", j->peer, name);
         reply.json = json_pack("{s:s, s:s, s:s}", "cluster", json_text(answer, "cluster"), "member", name,
                                "closed", closed);
     }
@@ -107,14 +108,14 @@ bool join_ask(struct http *h, const struct request *r, struct reply *out)
     struct join *j = h->join;
     if (!is_hex(r->body, "claim") || !is_hex(r->body, "taker")) {
         h->counters.malformed++;
-        answer_error(out, 400, "usage", "\"claim\" and \"taker\" are 64 hex digits each", NULL,
-                     "\"pgmesh join\" asks as it should.");
+        answer_error(out, 400, "usage", "\"claim\" and \"taker\" must each be 64 hex digits", NULL,
+                     "Use \"pgmesh join\" to send this request.");
         return false;
     }
     if (!gate_admit(&j->gate, r->peer, r->now)) {
         h->counters.joins_limited++;
-        answer_error(out, 429, "too_many", "too many questions from there", NULL,
-                     "Ask again in some seconds.");
+        answer_error(out, 429, "too_many", "too many requests from this address", NULL,
+                     "Try again in a few seconds.");
         return false;
     }
     json_t *request =
@@ -127,7 +128,7 @@ bool join_ask(struct http *h, const struct request *r, struct reply *out)
         snprintf(j->peer, sizeof j->peer, "%s", r->peer);
         return true;
     }
-    answer_error(out, 503, "no_contact", "the member cannot be asked now", "Another host is joining.",
-                 "Ask again in a moment.");
+    answer_error(out, 503, "no_contact", "the member is busy", "Another host is joining.",
+                 "Try again in a moment.");
     return false;
 }

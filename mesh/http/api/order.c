@@ -68,8 +68,8 @@ static void finish(struct order *o, struct reply *reply, bool done, const char *
 static void end_broken(struct order *o, const char *why)
 {
     struct reply reply = {0};
-    answer_error(&reply, 504, "no_contact", "the member did not say how the order ended", why,
-                 "It may have been carried out: look at /failover/status before you give it again.");
+    answer_error(&reply, 504, "no_contact", "the member did not report the result of the command", why,
+                 "The command may have been executed. Check /failover/status before you repeat it.");
     finish(o, &reply, false, why);
 }
 
@@ -104,8 +104,8 @@ static void end_done(struct order *o, json_t *final, unsigned status)
     struct reply reply = {.status = status};
     if (o->shortened)
         json_array_insert_new(o->progress, 0,
-                              json_string("the reason was shortened, for an order has no room for all of it; "
-                                          "the log of pgmesh-http does"));
+                              json_string("the reason was truncated to fit in the command; the log of "
+                                          "pgmesh-http has the full text"));
     reply.json = json_pack("{s:b, s:s, s:s?, s:s, s:I, s:O, s:s?}", "done", 1, "command", o->deed, "code",
                            answer_code_name(answer_code_read(final)), "text", text, "term",
                            (json_int_t)o->command.term, "progress", o->progress, "detail",
@@ -168,7 +168,7 @@ static bool take_look(void *arg, json_t *answer, const char *why)
 {
     struct order *o = arg;
     if (answer == NULL || !sign_and_send(o, answer, clock_now()))
-        end_broken(o, why != NULL ? why : "The member does not tell which record is decided.");
+        end_broken(o, why != NULL ? why : "The member did not report its cluster state.");
     return true;
 }
 
@@ -176,7 +176,7 @@ static void end_stopped(struct order *o, const char *why)
 {
     struct reply reply = {0};
     answer_error(&reply, 503, "refused", "the restart was stopped", why,
-                 "state/postgresql.log on that host tells why a server does not start.");
+                 "If a server does not start, see state/postgresql.log on its host.");
     finish(o, &reply, false, why);
 }
 
@@ -222,7 +222,7 @@ instant order_tend(struct http *h, instant now)
     }
     o->state = LOOKING;
     if (!member_ask(h->line, json_pack("{s:s}", "command", "status"), SNAPSHOT_TIMEOUT_MS, take, o, now))
-        end_broken(o, "The member cannot be asked.");
+        end_broken(o, "Could not query the member.");
     return instant_never();
 }
 
@@ -267,8 +267,8 @@ static bool check_fields(const struct request *r, struct reply *out, const char 
         if (good)
             continue;
         snprintf(fact, sizeof fact,
-                 types[i] == '\0' ? "unknown field \"%.60s\"" : "\"%.60s\" is of another type", key);
-        return refuse(out, 400, fact, NULL, "/openapi.json tells the fields and their types.");
+                 types[i] == '\0' ? "unknown field \"%.60s\"" : "field \"%.60s\" has the wrong type", key);
+        return refuse(out, 400, fact, NULL, "/openapi.json lists the fields and their types.");
     }
     return true;
 }
@@ -294,10 +294,10 @@ static bool claim(struct http *h, const struct request *r, struct reply *out, co
 {
     struct order *o = h->order;
     if (h->signer == NULL)
-        return refuse(out, 403, "nothing can be ordered here", "This program has no operator's key.",
-                      "Set http_operator_key, or use the command pgmesh.");
+        return refuse(out, 403, "commands are disabled on this server", "pgmesh-http has no operator key.",
+                      "Set http_operator_key, or use the pgmesh command.");
     if (o->state != IDLE)
-        return refuse(out, 409, "another order is under way", o->deed, "Wait for its end.");
+        return refuse(out, 409, "another command is in progress", o->deed, "Wait for it to finish.");
     o->command = *c;
     o->tries = 0;
     o->progress = json_array();
@@ -319,8 +319,8 @@ static bool give_back(struct order *o, struct reply *out)
     o->state = IDLE;
     json_decref(o->progress);
     o->progress = NULL;
-    return refuse(out, 503, "the order could not be sent",
-                  "The member takes no more requests, or belongs to another cluster.", NULL);
+    return refuse(out, 503, "could not send the command",
+                  "The member is not accepting requests, or belongs to another cluster.", NULL);
 }
 
 bool order_claim(struct http *h, const struct request *r, const char *deed, json_t *first, member_take *take,
@@ -365,22 +365,25 @@ static member_id find_target(struct http *h, const char *name, struct reply *out
         view_estimate(v, &e);
         if (e.who != NULL)
             return e.who->id;
-        refuse(out, 409, "no standby is fit to be promoted", e.blocked, "Name one with \"candidate\".");
+        refuse(out, 409, "no standby is eligible for promotion", e.blocked,
+               "Specify one with \"candidate\".");
         return MEMBER_NONE;
     }
     const struct cluster_member *m = cluster_find(h->cluster, name);
     const struct view_member *seen = view_find(v, name);
     if (m == NULL || m->member.role != ROLE_DATABASE) {
         snprintf(fact, sizeof fact,
-                 m == NULL ? "the cluster has no member \"%.40s\"" : "\"%.40s\" is no database", name);
+                 m == NULL ? "the cluster has no member \"%.40s\""
+                           : "member \"%.40s\" is not a database server",
+                 name);
         refuse(out, 400, fact, NULL, "/cluster lists the members.");
     } else if (strcmp(v->primary, name) == 0 && v->serving) {
-        snprintf(fact, sizeof fact, "%.40s is the primary already", name);
+        snprintf(fact, sizeof fact, "%.40s is already the primary", name);
         refuse(out, 409, fact, NULL, NULL);
     } else if (seen != NULL && *view_barred(seen) != '\0') {
-        snprintf(fact, sizeof fact, "%.40s is not fit to be promoted", name);
+        snprintf(fact, sizeof fact, "%.40s is not eligible for promotion", name);
         refuse(out, 409, fact, view_barred(seen),
-               "Its pre-flight check bars it; mend that, or name another.");
+               "It has failed a pre-flight check. Fix the problem, or choose another member.");
     } else {
         return m->member.id;
     }
@@ -402,7 +405,7 @@ static bool check_planned(const struct http *h, struct reply *out)
     if (older == NULL)
         return true;
     snprintf(detail, sizeof detail, "%s runs an older version.", older);
-    return refuse(out, 409, "not every member knows this order", detail, "Upgrade it first.");
+    return refuse(out, 409, "not every member supports this command", detail, "Upgrade it first.");
 }
 
 /* When it is to be done, with a time zone, as Patroni wants it, too; without the field at once. */
@@ -415,7 +418,9 @@ static bool read_when(const struct request *r, const char *field, struct command
     if (!timestamp_parse(&when, json_text(r->body, field), &problem))
         return refuse(out, 400, problem.fact, NULL, problem.hint);
     if (when <= now || when > now + YEAR_US)
-        return refuse(out, 422, when <= now ? "that time is over" : "that time is more than a year away",
+        return refuse(out, 422,
+                      when <= now ? "the scheduled time is in the past"
+                                  : "the scheduled time is more than a year away",
                       NULL, NULL);
     c->when = (uint64_t)(when / 1000000);
     return true;
@@ -427,7 +432,7 @@ static bool call_off(struct http *h, const struct request *r, const char *what, 
     char fact[64];
     if (strcmp(json_text(planned, "what"), what) == 0)
         return begin(h, r, out, &(struct command){.kind = COMMAND_CANCEL}, "cancel what is planned");
-    snprintf(fact, sizeof fact, "no %s is planned", what);
+    snprintf(fact, sizeof fact, "no %s is scheduled", what);
     return refuse(out, 404, fact, NULL, NULL);
 }
 
@@ -442,10 +447,10 @@ bool order_switchover(struct http *h, const struct request *r, struct reply *out
         return false;
     if (!h->snapshot.view.serving)
         return refuse(out, 503, "there is no primary to switch from", NULL,
-                      "/failover/status tells the state.");
+                      "/failover/status shows the current state.");
     if (*leader != '\0' && strcmp(leader, h->snapshot.view.primary) != 0)
-        return refuse(out, 409, "the primary is another than the order says", h->snapshot.view.primary,
-                      "Look again before you decide.");
+        return refuse(out, 409, "the member named in the request is not the current primary",
+                      h->snapshot.view.primary, "Check the current state before you try again.");
     if (c.when != 0) {
         c.kind = COMMAND_SWITCHOVER_AT;
         if (!check_planned(h, out))
@@ -466,7 +471,8 @@ static bool check_loss(struct http *h, const struct request *r, struct reply *ou
     if (strcmp(json_text(r->body, "cluster"), v->cluster) == 0 &&
         json_number(r->body, "term", -1) == (long long)v->term)
         return true;
-    return refuse(out, 400, "to allow data loss, \"cluster\" and \"term\" must be given as they are now",
+    return refuse(out, 400, "to allow data loss, \"cluster\" and \"term\" must be set to their current "
+                            "values",
                   "Nothing was done.", "/failover/status shows both.");
 }
 
@@ -480,7 +486,7 @@ bool order_failover(struct http *h, const struct request *r, struct reply *out)
     if (!check_fields(r, out, names, "sssbsns") || (c.allow_data_loss && !check_loss(h, r, out)))
         return false;
     if (*candidate_of(r) == '\0')
-        return refuse(out, 400, "no candidate is named", NULL, "{\"candidate\": \"db2\"}");
+        return refuse(out, 400, "no candidate was specified", NULL, "{\"candidate\": \"db2\"}");
     c.target = find_target(h, candidate_of(r), out);
     return c.target != MEMBER_NONE && begin(h, r, out, &c, "fail over to");
 }
@@ -508,10 +514,10 @@ bool order_reinitialize(struct http *h, const struct request *r, struct reply *o
     if (!check_fields(r, out, names, "bbs"))
         return false;
     if (self == NULL || !self->is_database)
-        return refuse(out, 409, "this member has no database", NULL,
-                      "Ask the pgmesh-http beside the standby that is meant.");
+        return refuse(out, 409, "this member is not a database server", NULL,
+                      "Send the request to pgmesh-http on the standby's host.");
     if (self->is_primary)
-        return refuse(out, 409, "the primary cannot be cloned anew", "Its data are the cluster's.",
+        return refuse(out, 409, "the primary cannot be re-cloned", "It holds the cluster's current data.",
                       "Switch over to another database first.");
     return begin(h, r, out, &c, "clone anew");
 }
@@ -520,9 +526,10 @@ static bool check_conditions(const struct request *r, struct reply *out)
 {
     const char *role = json_text(r->body, "role"), *below = json_text(r->body, "postgres_version");
     if (*role != '\0' && strcmp(role, "primary") != 0 && strcmp(role, "master") != 0 && strcmp(role, "replica") != 0)
-        return refuse(out, 400, "\"role\" is neither primary nor replica", NULL, NULL);
+        return refuse(out, 400, "\"role\" must be primary or replica", NULL, NULL);
     if (below[strspn(below, "0123456789.")] != '\0')
-        return refuse(out, 400, "\"postgres_version\" is no version", NULL, "For example 15.4.");
+        return refuse(out, 400, "\"postgres_version\" is not a valid version", NULL,
+                      "Use a version such as 15.4.");
     return true;
 }
 
@@ -552,11 +559,12 @@ bool order_restart(struct http *h, const struct request *r, struct reply *out)
     if (!check_fields(r, out, names, "bssass") || !check_conditions(r, out) || !read_when(r, "schedule", &c, out))
         return false;
     if (self == NULL || !self->is_database)
-        return refuse(out, 409, "this member has no database", NULL,
-                      "Ask the pgmesh-http beside the database that is meant.");
+        return refuse(out, 409, "this member is not a database server", NULL,
+                      "Send the request to pgmesh-http on the database server's host.");
     if (!restart_is_meant(h, r, self)) {
         answer_error(out, 503, "refused", "the conditions of the restart are not met", NULL,
-                     "Without \"restart_pending\", \"role\" and \"postgres_version\" it is restarted in any case.");
+                     "To restart unconditionally, omit \"restart_pending\", \"role\" and "
+                     "\"postgres_version\".");
         return false;
     }
     return check_planned(h, out) && begin(h, r, out, &c, "restart");

@@ -34,8 +34,8 @@ void settings_answer(struct http *h, const struct request *r, const struct route
 {
     (void)r, (void)route;
     if (h->snapshot.parameters == NULL) {
-        answer_error(out, 503, "no_contact", "the member does not tell the parameters of the whole cluster",
-                     "It runs an older version.", NULL);
+        answer_error(out, 503, "no_contact", "the member does not support cluster-wide parameters",
+                     "It runs an older pgmesh version.", NULL);
         return;
     }
     out->status = 200;
@@ -65,8 +65,8 @@ static bool is_refused(const json_t *answer, const char *why)
 {
     const char *error = json_text(answer, "error");
     if (answer == NULL)
-        refuse_all(504, "no_contact", "the member did not say what became of the change", why,
-                   "Look at /config before you ask again.");
+        refuse_all(504, "no_contact", "the member did not report the result of the change", why,
+                   "Check /config before you try again.");
     else if (*error != '\0')
         refuse_all(409, "refused", error, json_text(answer, "detail"), json_text(answer, "hint"));
     return answer == NULL || *error != '\0';
@@ -75,7 +75,7 @@ static bool is_refused(const json_t *answer, const char *why)
 static void ask_member(json_t *request, member_take *take)
 {
     if (!member_ask(change.http->line, request, TIMEOUT_MS, take, NULL, clock_now()))
-        refuse_all(503, "no_contact", "the member cannot be asked", NULL, "Ask again in a moment.");
+        refuse_all(503, "no_contact", "could not query the member", NULL, "Try again in a moment.");
 }
 
 static member_take take_changed, take_roster;
@@ -97,7 +97,7 @@ static bool take_changed(void *arg, json_t *answer, const char *why)
         refuse_all(400, "usage", change.refusal, "The change was undone; the previous settings are in force.",
                    NULL);
     } else if (refused != NULL) {
-        snprintf(change.refusal, sizeof change.refusal, "PostgreSQL refuses %s on every host: %s", refused,
+        snprintf(change.refusal, sizeof change.refusal, "PostgreSQL rejects %s on every host: %s", refused,
                  reason);
         ask_member(json_pack("{s:s}", "command", "roster"), take_roster);
     } else {
@@ -185,15 +185,14 @@ static bool read_parameters(struct change *c, const json_t *parameters, struct r
         if (barred != NULL)
             return refuse_parameter(out, 400, name, "cannot be set for the whole cluster", barred, NULL);
         if (parameter_takes_two(name))
-            return refuse_parameter(
-                out, 403, name, "is not set over HTTP",
-                "PostgreSQL can be made to run a program by it, or commits can be lost with it.",
-                "Use the command: pgmesh set");
+            return refuse_parameter(out, 403, name, "cannot be set over HTTP",
+                                    "This parameter can run a program or cause commits to be lost.",
+                                    "Use \"pgmesh set\" instead.");
         if (parameters_find(wanted, name) != NULL)
-            return refuse_parameter(out, 400, name, "is named twice", NULL, NULL);
+            return refuse_parameter(out, 400, name, "is specified twice", NULL, NULL);
         if (wanted->n == PARAMETERS_MAX || !read_value(wanted->of[wanted->n].value, value))
-            return refuse_parameter(out, 400, name, "has no value that can be set",
-                                    "It has one line, and not too much of it.", NULL);
+            return refuse_parameter(out, 400, name, "has an invalid value",
+                                    "The value must be a single line within the length limit.", NULL);
         snprintf(wanted->of[wanted->n].name, CONFIG_PARAMETER_NAME_SIZE, "%s", name);
         c->parameters.unset[wanted->n++] = json_is_null(value);
     }
@@ -210,7 +209,7 @@ static bool change_pause(struct http *h, const struct request *r, const json_t *
     if (json_is_boolean(pause) || json_is_null(pause))
         begun = json_is_true(pause) ? order_pause(h, &without, out) : order_resume(h, &without, out);
     else
-        refuse_parameter(out, 400, "pause", "is of another type", NULL, "It is true, or null.");
+        refuse_parameter(out, 400, "pause", "has the wrong type", NULL, "Use true or null.");
     json_decref(without.body);
     return begun;
 }
@@ -234,17 +233,17 @@ bool settings_change(struct http *h, const struct request *r, struct reply *out)
         return change_pause(h, r, pause, out);
     if (json_object_size(r->body) != 1 || json_object_size(postgresql) != 1 ||
         json_object_size(parameters) == 0) {
-        answer_error(out, 400, "usage", "nothing that can be changed here is named", NULL,
+        answer_error(out, 400, "usage", "the request contains no supported setting", NULL,
                      "{\"postgresql\": {\"parameters\": {\"work_mem\": \"64MB\"}}}, or {\"pause\": true}");
         return false;
     }
     if (r->user->role != TOKEN_ADMIN)
-        return refuse_parameter(out, 403, r->user->name, "is no admin",
-                                "Parameters of the whole cluster take an admin.", NULL);
+        return refuse_parameter(out, 403, r->user->name, "is not an admin",
+                                "Setting cluster-wide parameters requires the admin role.", NULL);
     if (h->signer != NULL && h->signer->member.role != ROLE_ADMIN)
-        return refuse_parameter(out, 403, h->signer->member.name, "is no admin",
-                                "Parameters of the whole cluster take an admin's key.",
-                                "http_operator_key names the key that signs here.");
+        return refuse_parameter(out, 403, h->signer->member.name, "is not an admin",
+                                "Setting cluster-wide parameters requires an admin's key.",
+                                "Set http_operator_key to an admin's key.");
     asked = (struct change){.http = h};
     if (!read_parameters(&asked, parameters, out))
         return false;

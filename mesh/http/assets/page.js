@@ -46,7 +46,7 @@ function banner(tone, name, as, headline, sentence) {
 function member(m) {
   const vote = m.vote == null ? '' : m.vote === 'yes' ? 'votes' : m.vote === 'no' ? 'does not vote' : 'votes ' + m.vote;
   const lines = [make('b', signs[m.tone] + ' ' + m.name), ' ', make('span', m.postgres || m.role, 'what')];
-  const rest = [m.heard ? '' : m.last_heard === 'never' ? 'never heard' : m.state + ', heard ' + m.last_heard,
+  const rest = [m.heard ? '' : m.last_heard === 'never' ? 'never seen' : m.state + ', heard ' + m.last_heard,
     m.lag && m.lag !== '–' ? m.lag + ' behind' : '', m.heard ? vote : ''].filter(w => w).join(' · ');
   if (rest) lines.push(make('p', rest, m.heard ? '' : 'bad'));
   if (m.trouble) lines.push(make('p', m.trouble, 'bad'));
@@ -62,8 +62,8 @@ function sites(members) {
 /* Of a member only what is shown: ages change each second. */
 const steady = m => ({ ...m, hears: 0, last_heard: m.heard ? '' : m.last_heard });
 
-const facts = o => [['primary', o.primary ? o.primary + ' (' + o.site + ')' : 'none serves'], ['votes', o.votes + ' of ' + o.voters],
-  ['confirm commits', o.confirms], ['connections', o.connections == null ? '' : o.connections + ' of ' + o.connections_max],
+const facts = o => [['primary', o.primary ? o.primary + ' (' + o.site + ')' : 'no primary'], ['votes', o.votes + ' of ' + o.voters],
+  ['synchronous standbys', o.confirms], ['connections', o.connections == null ? '' : o.connections + ' of ' + o.connections_max],
   ['archive', o.archive || ''], ['term', o.term], ['failover', o.paused ? 'PAUSED' : 'automatic'],
   ...(o.hosts || []).map(h => ['hosts in ' + h.site, (h.tone === 'warn' ? '! ' : '') + h.text])].filter(f => f[1] !== '');
 
@@ -125,7 +125,7 @@ function course(c) {
     chart('Behind the primary', (lag.length ? lag : all).map(d => [d.name, d.lag_bytes, d.k]), c.unserved_s, bytes),
     chart('Connections', used.map(d => [d.name, d.connections, d.k]), c.unserved_s, String),
     chart('WAL written', [['', rate, 0]], c.unserved_s, v => bytes(v) + '/s')];
-  if (out) charts[0].append(make('p', 'Shaded: no primary served.', 'faint'));
+  if (out) charts[0].append(make('p', 'Shaded: no primary accepted writes.', 'faint'));
   return charts;
 }
 
@@ -151,7 +151,7 @@ async function read(path) {
 function show(o, others) {
   const asked = others.own;
   banner(o.tone, o.cluster, 'as ' + o.member + ' sees it' + (asked ? ', ' + age(asked.age_ms) : ''), o.headline, o.sentence);
-  const lines = asked ? [{ tone: 'warn', text: `${others.member} beside this page does not answer: ${o.member} was asked instead` }] : [];
+  const lines = asked ? [{ tone: 'warn', text: `${others.member} on this host does not answer: showing the view of ${o.member}` }] : [];
   put('lines', [...lines, ...o.lines], all => all.map(l => make('li', l.text, l.tone)));
   put('facts', facts(o), all => all.map(([what, value]) => make('div', [make('dt', what), make('dd', String(value))])));
   put('sites', o.members.map(steady), sites);
@@ -177,7 +177,7 @@ async function turn() {
     document.body.dataset.read = o.level;
   } catch (e) {
     document.body.classList.add('old');
-    banner('faint', known ? known.cluster : 'pgmesh', '', 'no answer', e.message + (known ? '. What is below is old.' : '.'));
+    banner('faint', known ? known.cluster : 'pgmesh', '', 'no answer', e.message + (known ? '. The data below is out of date.' : '.'));
     document.body.dataset.read = 'no';
   }
   setTimeout(turn, document.hidden ? 5000 : 1000);

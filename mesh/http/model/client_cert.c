@@ -33,17 +33,17 @@ enum client_cert client_cert_look(void *session, char name[static NAME_SIZE], co
         return CLIENT_CERT_NONE;
     *why = NULL;
     if (gnutls_certificate_verify_peers(session, &client, 1, &wrong) < 0)
-        *why = "the certificate cannot be verified";
+        *why = "could not verify the certificate";
     else if (wrong & GNUTLS_CERT_EXPIRED)
         *why = "the certificate has expired";
     else if (wrong & GNUTLS_CERT_NOT_ACTIVATED)
         *why = "the certificate is not valid yet";
     else if (wrong & GNUTLS_CERT_PURPOSE_MISMATCH)
-        *why = "the certificate is not made for a client";
+        *why = "the certificate is not valid for client authentication";
     else if (wrong != 0)
-        *why = "no authority of http_client_ca stands for the certificate";
+        *why = "the certificate is not signed by a CA in http_client_ca";
     else if (!read_name(&chain[0], name))
-        *why = "the certificate has not one common name that is a name here";
+        *why = "the certificate must have exactly one common name, which must be a valid user name";
     return *why == NULL ? CLIENT_CERT_GOOD : CLIENT_CERT_REFUSED;
 }
 

@@ -84,9 +84,10 @@ bool hook_parse(const char *text, const char *path, struct hooks *hooks, struct 
         number++;
         if (line[strspn(line, " \t")] == '\0' || parse_line(hooks, line))
             continue;
-        problem_fact(err, "%s:%d: not a webhook", path, number);
+        problem_fact(err, "%s:%d: invalid webhook entry", path, number);
         problem_detail(
-            err, "A line is FORMAT URL [KEY], at most %d of them; the format is json, slack or pagerduty.",
+            err, "Each line must be FORMAT URL [KEY], with at most %d lines. FORMAT is json, slack or "
+                 "pagerduty.",
             HOOKS_MAX);
         return problem_hint(
             err, "pagerduty needs its routing key: pagerduty https://events.pagerduty.com/v2/enqueue KEY");
@@ -298,7 +299,8 @@ static void judge(const struct hook *h, CURL *c, CURLcode code, const char *erro
         out->maybe = out->status >= 500 && out->status != 503;
         snprintf(out->reason, sizeof out->reason, "status %ld%s%.*s", out->status,
                  a->said[0] != '\0' ? ": " : "", SAID_MAX,
-                 tells_secrets(h, a->said) ? "(its text repeats our address or key)" : a->said);
+                 tells_secrets(h, a->said) ? "(response not shown, because it contains the URL or key)"
+                                           : a->said);
     }
 }
 
@@ -389,12 +391,12 @@ static void settle(struct hooks *hooks, struct post *p, const struct outcome *o)
         clear(p);
     } else if (again && now_s() - p->since < HOOK_KEEP_S) {
         if (p->tries == 1)
-            log_event(LOG_LEVEL_INFO, "webhook-late", "webhook %d (%s): it is tried again: %s", p->hook + 1,
+            log_event(LOG_LEVEL_INFO, "webhook-late", "webhook %d (%s): retrying: %s", p->hook + 1,
                       format, o->reason);
         put_off(q, p, o);
     } else {
         atomic_fetch_add(&hooks->failed, 1);
-        log_event(LOG_LEVEL_WARNING, "webhook-failed", "webhook %d (%s): given up after %d %s: %s",
+        log_event(LOG_LEVEL_WARNING, "webhook-failed", "webhook %d (%s): giving up after %d %s: %s",
                   p->hook + 1, format, p->tries, p->tries == 1 ? "try" : "tries", o->reason);
         note_lost(q, p, !p->over && !p->maybe && !o->maybe);
         clear(p);

@@ -116,7 +116,7 @@ static struct talk *first_dialling(struct member_line *line)
 static void refused(struct member_line *line, struct talk *t, int error)
 {
     char why[160];
-    snprintf(why, sizeof why, "the member's control socket cannot be reached: %s", strerror(error));
+    snprintf(why, sizeof why, "could not connect to the member's control socket: %s", strerror(error));
     t->state = ASKING; /* its connection was answered: nothing is on its way any more */
     break_off(line, t, why);
 }
@@ -144,7 +144,7 @@ static void write_out(struct member_line *line, struct talk *t)
 {
     ssize_t done = send(t->link.fd, t->out + t->out_done, t->out_len - t->out_done, MSG_NOSIGNAL | MSG_DONTWAIT);
     if (done < 0 && errno != EAGAIN && errno != EINTR) {
-        break_off(line, t, "the member hung up");
+        break_off(line, t, "the member closed the connection");
         return;
     }
     t->out_done += done > 0 ? (size_t)done : 0;
@@ -191,7 +191,7 @@ bool member_serve(struct member_line *line, instant now)
         if (t->state == HEARING)
             take_in(line, t);
         if (t->state != FREE && instant_due_any(now, t->deadline))
-            break_off(line, t, "the member does not answer in time");
+            break_off(line, t, "the member did not answer in time");
     }
     return !line->gone;
 }

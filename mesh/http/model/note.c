@@ -101,8 +101,9 @@ static struct conditions conditions_of(const struct view *v)
                                .blocked = e.blocked};
 }
 
-static const char serves_again[] = "a primary serves again", quorum_again[] = "enough voters are heard again",
-                  takeover_again[] = "somebody would take over again",
+static const char serves_again[] = "a primary accepts writes again",
+                  quorum_again[] = "a quorum of voters is reachable again",
+                  takeover_again[] = "automatic failover is possible again",
                   resumed[] = "automatic failover is no longer paused";
 
 /* A planned switchover calls nobody, though the old primary may take a while to stop, and to come back as a standby. */
@@ -123,9 +124,10 @@ int note_look(struct note_watch *w, const struct view *v, int64_t wall_us, struc
     w->recent -= w->recent > 0;
     lasting(&l, NOTE_PRIMARY_DOWN, c.down, c.switching ? PATIENT_LOOKS : NOTE_LOOKS, "no primary serves",
             serves_again);
-    lasting(&l, NOTE_QUORUM_LOST, c.no_quorum, NOTE_LOOKS, "too few voters are heard to decide anything",
+    lasting(&l, NOTE_QUORUM_LOST, c.no_quorum, NOTE_LOOKS, "no quorum: too few voters are reachable",
             quorum_again);
-    snprintf(text, sizeof text, "if %s died now, nobody would take over: %s", v->primary, c.blocked);
+    snprintf(text, sizeof text, "if %s died now, there would be no automatic failover: %s", v->primary,
+             c.blocked);
     lasting(&l, NOTE_NO_TAKEOVER, c.no_takeover, w->recent > 0 ? PATIENT_LOOKS : 3 * NOTE_LOOKS, text,
             takeover_again);
     snprintf(text, sizeof text, "automatic failover is paused: %s", v->paused_why);
@@ -208,7 +210,7 @@ bool note_lasts(struct note_watch *w, const struct view *v, int64_t wall_us, str
     if (news == ENDS) {
         out->over = true;
         out->at_us = wall_us;
-        snprintf(out->text, sizeof out->text, "%sstandbys confirm commits again", sync_empty);
+        snprintf(out->text, sizeof out->text, "%sstandbys acknowledge commits again", sync_empty);
     }
     return news != NOTHING;
 }
@@ -262,7 +264,7 @@ static json_t *slack(const struct note *n, const char *cluster, const char *memb
                        : strcmp(n->severity, "warning") == 0  ? ":warning:"
                                                               : ":information_source:";
     put_escaped(escaped, sizeof escaped, n->text);
-    snprintf(text, sizeof text, "%s *%s*: %s (term %llu, told by %s)", sign, cluster, escaped,
+    snprintf(text, sizeof text, "%s *%s*: %s (term %llu, reported by %s)", sign, cluster, escaped,
              (unsigned long long)n->term, member);
     return json_pack("{s:s}", "text", text);
 }

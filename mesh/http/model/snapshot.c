@@ -14,7 +14,7 @@ bool snapshot_open(struct snapshot *s, struct member_line *line, snapshot_told *
     s->arg = arg;
     s->history = json_array();
     s->events = json_array();
-    snprintf(s->why, sizeof s->why, "the member was not asked yet");
+    snprintf(s->why, sizeof s->why, "the member has not been queried yet");
     return s->history != NULL && s->events != NULL;
 }
 
@@ -113,7 +113,7 @@ void snapshot_want(struct snapshot *s, instant now)
     s->asking_since = now;
     s->asking = member_ask(s->line, request_of("status"), SNAPSHOT_TIMEOUT_MS, take_status, s, now);
     if (!s->asking)
-        forget(s, "the member cannot be asked", now);
+        forget(s, "could not query the member", now);
 }
 
 /* ---- parameters --------------------------------------------------------------------------------------------------- */

@@ -78,13 +78,14 @@ bool token_parse(const char *text, const char *path, struct tokens *tokens, stru
         const char *bare = text_bare(line);
         number++;
         if (*bare != '\0' && !parse_line(tokens, bare, strlen(bare))) {
-            problem_fact(err, "%s:%d: not a token", path, number);
+            problem_fact(err, "%s:%d: invalid token entry", path, number);
             problem_detail(
                 err,
-                "A line is NAME:ROLE:HASH, or NAME:ROLE:cert for a client certificate, with each name once, at "
-                "most %d of them; the role is viewer, operator or admin, the hash is SHA-256 in 64 hex digits.",
+                "Each line must be NAME:ROLE:HASH, or NAME:ROLE:cert for a client certificate, with unique "
+                "names and at most %d lines. ROLE is viewer, operator or admin, and HASH is a SHA-256 in 64 "
+                "hex digits.",
                 TOKENS_MAX);
-            return problem_hint(err, "\"pgmesh-http --make-token NAME:ROLE\" makes one.");
+            return problem_hint(err, "\"pgmesh-http --make-token NAME:ROLE\" creates such a line.");
         }
     }
     return true;
@@ -138,7 +139,7 @@ bool token_make(const char *who, struct problem *err)
     uint8_t random[32];
     char text[2 * sizeof random + 1], hash[2 * HASH_SIZE + 1];
     if (!parse_who(&t, who, strlen(who))) {
-        problem_fact(err, "\"%.60s\" is no NAME:ROLE", who);
+        problem_fact(err, "invalid NAME:ROLE \"%.60s\"", who);
         return problem_hint(err, "The role is viewer, operator or admin; for example alice:operator.");
     }
     keys_random(random, sizeof random);
@@ -146,8 +147,7 @@ bool token_make(const char *who, struct problem *err)
     keys_sha256(t.hash, text, strlen(text));
     hex_put(hash, t.hash, sizeof t.hash);
     printf(
-        "token, to be given to %s and kept nowhere else:\n    %s\nline for the file that http_tokens names:\n    "
-        "%s:%s:%s\n",
+        "token for %s (do not keep a copy):\n    %s\nline for the http_tokens file:\n    %s:%s:%s\n",
         t.name, text, t.name, token_role_name(t.role), hash);
     return true;
 }

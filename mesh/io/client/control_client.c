@@ -80,16 +80,16 @@ enum control_got control_client_receive(struct control_client *c, json_t **answe
     while (c->in == NULL || (end = memchr(c->in + c->searched, '\n', c->n - c->searched)) == NULL) {
         c->searched = c->n;
         if (!make_room(c))
-            return break_off(c, why, "the member's answer is longer than any that this program knows");
+            return break_off(c, why, "the member's reply is too long");
         ssize_t got = recv(c->fd, c->in + c->n, c->room - c->n, MSG_DONTWAIT);
         if (got < 0 && errno == EAGAIN)
             return CONTROL_NOTHING;
         if (got == 0 || (got < 0 && errno != EINTR))
-            return break_off(c, why, "the member hung up");
+            return break_off(c, why, "the member closed the connection");
         c->n += got > 0 ? (size_t)got : 0;
     }
     *answer = take_line(c, end);
-    return *answer != NULL ? CONTROL_ANSWER : break_off(c, why, "the member's answer is no JSON object");
+    return *answer != NULL ? CONTROL_ANSWER : break_off(c, why, "the member's reply is not a JSON object");
 }
 
 /* A member that listens takes a connection at once, or has too many that wait. */

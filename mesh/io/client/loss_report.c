@@ -73,14 +73,14 @@ const char *loss_report_clause(const json_t *failover)
     const char *causes = describe_causes(failover);
     const char *because = *causes ? text(" (%s)", causes) : "";
     if (bytes == 0)
-        return text("the former primary had no WAL that the new one lacks%s", because);
+        return text("the previous primary had no WAL that the new one lacks%s", because);
     if (bytes > 0)
-        return text("the former primary had %s (%s of WAL) that the new one lacks%s",
+        return text("the previous primary had %s (%s of WAL) that the new one lacks%s",
                     format_count(json_number(failover, "lost_commits", 0), "commit"), text_bytes(bytes),
                     because);
     if (*causes)
-        return text("the loss is unknown until the former primary returns%s", because);
-    return text("the loss is unknown until the former primary returns (%swhatever it acknowledged %s)",
+        return text("the loss is unknown until the previous primary returns%s", because);
+    return text("the loss is unknown until the previous primary returns (%swhatever it acknowledged %s)",
                 gap > 0 ? text("%s of WAL, and ", text_bytes(gap)) : "",
                 "between its last heartbeat and the end of its lease");
 }

@@ -29,32 +29,34 @@ static const struct {
     bool of_primary, note;
     const char *words;
 } table[CONCERNS] = {
-    [DISK] = {"disk_full", true, false, "hardly any room is left for WAL: writes fail, or will soon"},
+    [DISK] = {"disk_full", true, false, "the WAL disk is almost full: writes are failing, or soon will"},
     [PAGES] = {"checksum", true, false,
                "PostgreSQL has found damaged pages (checksum_failures in pg_stat_database)"},
-    [ARCHIVE] = {"archive_late", true, false, "the archive is behind: archive_command fails or hangs"},
+    [ARCHIVE] = {"archive_late", true, false, "WAL archiving is behind: archive_command fails or hangs"},
     [ARCHIVE_FAR] =
         {"archive_far", true, false,
-         "more than standbys keep waits for the archive, or soon will (max_slot_wal_keep_size): if this "
-         "server is lost, WAL will be missing in the archive"},
+         "unarchived WAL exceeds or approaches what standbys keep (max_slot_wal_keep_size): if this server "
+         "is lost, WAL will be missing in the archive"},
     [ARCHIVE_GAP] = {"archive_gap", true, false,
-                     "WAL is missing in the archive, and no server has it: make a base backup now"},
+                     "WAL is missing in the archive, and no server has it: take a base backup now"},
     [ARCHIVE_FOREIGN] = {"archive_foreign", true, false,
-                         "the archive has a timeline that is not this cluster's, and a restore would follow "
-                         "it: remove its files, or switch over"},
+                         "the archive contains a foreign timeline that a restore would follow: remove its "
+                         "files, or switch over"},
     [CONNECTIONS] = {"connections", true, false,
-                     "hardly any connection is left: pools are larger than max_connections, or leak"},
-    [SLOTS] = {"slot_wal", false, false, "a replication slot keeps WAL that nobody fetches"},
+                     "almost all connections are in use: the pools exceed max_connections, or leak "
+                     "connections"},
+    [SLOTS] = {"slot_wal", false, false, "an inactive replication slot is retaining WAL"},
     [VACUUM] = {"slot_xmin", true, false,
-                "the replication slot of an absent standby holds VACUUM back (hot_standby_feedback): start "
-                "that standby, or remove it"},
+                "the replication slot of a disconnected standby holds VACUUM back (hot_standby_feedback): "
+                "start that standby, or remove it"},
     [CONFIGURATION] = {"configuration", false, false,
                        "PostgreSQL would not start again with its configuration"},
     [RELOAD] = {"reload", false, false, "PostgreSQL does not apply the settings that pgmesh writes"},
-    [CATALOG_LOCK] = {"catalog_lock", false, false, "new sessions wait for a lock on a system catalog"},
+    [CATALOG_LOCK] = {"catalog_lock", false, false,
+                      "new sessions are waiting for a lock on a system catalog"},
     [CERTIFICATE] = {"certificate", false, false,
-                     "a certificate by which databases know each other ends soon, or has ended"},
-    [RESTART] = {"restart", false, true, "a changed parameter waits for a restart of PostgreSQL"},
+                     "a TLS certificate used between database servers has expired or expires soon"},
+    [RESTART] = {"restart", false, true, "a changed parameter requires a restart of PostgreSQL"},
 };
 
 /* The member that was asked knows more of its own server. */
@@ -66,18 +68,19 @@ static const char *words_of(const struct view *v, const struct view_member *m, e
                  *missing = json_object_get(archive, "missing");
     if (which == ARCHIVE_GAP && json_array_size(missing) == 2)
         return text(
-            "WAL from %s to %s is missing in the archive, and no server has it: make a base backup now",
+            "WAL from %s to %s is missing in the archive, and no server has it: take a base backup now",
             json_string_value(json_array_get(missing, 0)), json_string_value(json_array_get(missing, 1)));
     if (which == SLOTS && json_is_object(slot))
-        return text("replication slot \"%s\" keeps %s of WAL that nobody fetches", json_text(slot, "name"),
+        return text("inactive replication slot \"%s\" is retaining %s of WAL", json_text(slot, "name"),
                     text_bytes(json_number(slot, "wal_bytes", 0)));
     if (which == RESTART && *m->restart_for != '\0')
         return text("PostgreSQL has to be restarted for the new value of %s", m->restart_for);
     if (which == CERTIFICATE && *json_text(server, "certificate_until") != '\0')
-        return text("a certificate of PostgreSQL's ends on %.10s: renew it, and it is picked up by itself",
+        return text("a PostgreSQL TLS certificate expires on %.10s: renew it, and it is reloaded "
+                    "automatically",
                     json_text(server, "certificate_until"));
     return m->is_self ? table[which].words
-                      : text("%s (\"pgmesh doctor\" on its host tells more)", table[which].words);
+                      : text("%s (run \"pgmesh doctor\" on its host for details)", table[which].words);
 }
 
 static void add_drift(json_t *list, const struct view_member *m)
@@ -111,10 +114,9 @@ json_t *status_warnings_list(const struct view *v, bool notes)
     }
     for (int i = 0; i < v->n && !notes && strcmp(v->durability, "strict") == 0 && !v->joint; i++)
         if (v->members[i].in_sync && !v->members[i].confirms)
-            json_array_append_new(list,
-                                  json_string(text("%s confirms commits though it is not to: under strict "
-                                                   "too few others could",
-                                                   v->members[i].name)));
+            json_array_append_new(list, json_string(text("%s is synchronous despite confirms = off, because "
+                                                         "strict durability has too few other standbys",
+                                                         v->members[i].name)));
     return list;
 }
 

@@ -108,7 +108,7 @@ bool takeover_counts_save(const struct takeover_counts *c, const char *state_dir
     json_decref(object);
     bool good = text != NULL && file_path(path, state_dir, "counts")
                     ? file_replace(path, text, strlen(text), 0600, err)
-                    : problem_fact(err, "could not keep the counts of takeovers");
+                    : problem_fact(err, "could not save the failover counters");
     free(text);
     return good;
 }

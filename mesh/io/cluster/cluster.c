@@ -211,7 +211,7 @@ static bool bad(const struct reading *r, const char *what, const char *detail)
     if (detail)
         problem_detail(r->err, "%s", detail);
     return problem_hint(
-        r->err, "Copy the file \"cluster\" that \"pgmesh init\" made; it is the same for every member.");
+        r->err, "Copy the file \"cluster\" that \"pgmesh init\" created. It is the same for every member.");
 }
 
 static bool read_record(struct reading *r)
@@ -220,10 +220,10 @@ static bool read_record(struct reading *r)
     const char *why = NULL;
     size_t digits = r->n == 3 ? strlen(r->word[1]) : 0;
     if (r->record || !r->root || r->n != 3)
-        return bad(r, "\"record\" stands once, after \"root\", with two values", NULL);
+        return bad(r, "\"record\" must appear once, after \"root\", with two values", NULL);
     if (digits / 2 > sizeof packed || !hex_get(packed, digits / 2, r->word[1], digits) ||
         !hex_get(r->c->record_signature, SIGNATURE_SIZE, r->word[2], strlen(r->word[2])))
-        return bad(r, "the first record is not hexadecimal", NULL);
+        return bad(r, "the initial cluster state is not hexadecimal", NULL);
     /* The signature first: nothing unsigned reaches the reader of records. */
     size_t prefix = strlen(record_prefix) + 1;
     memcpy(bytes, record_prefix, prefix);
@@ -231,10 +231,10 @@ static bool read_record(struct reading *r)
     if (!sign_holds(r->c->record_signature, r->c->root, bytes, prefix + digits / 2))
         return bad(r, "the root key's signature over the first record does not hold", NULL);
     if (!wire_get_record(&r->c->first, packed, digits / 2) || !record_valid(&r->c->first, &why))
-        return bad(r, "the first record is malformed", why);
+        return bad(r, "the initial cluster state is malformed", why);
     if (record_bytes(bytes, &r->c->first) != prefix + digits / 2 ||
         memcmp(bytes + prefix, packed, digits / 2) != 0)
-        return bad(r, "the first record is not packed as this version packs it", NULL);
+        return bad(r, "the initial cluster state has an unsupported encoding", NULL);
     record_cluster_id(&r->c->id, &r->c->first);
     r->record = true;
     return true;
@@ -318,11 +318,11 @@ static bool renew_member(struct reading *r, struct cluster_member *known, struct
 {
     bool same_key = memcmp(known->member.key, m->member.key, KEY_SIZE) == 0;
     if (!same_member(&known->member, &m->member))
-        return bad(r, "the number of the member is taken", known->member.name);
+        return bad(r, "the member ID is taken", known->member.name);
     if (known->member.revoked && !same_key)
-        return bad(r, "a revoked member gets no new key", known->member.name);
+        return bad(r, "a revoked member cannot get a new key", known->member.name);
     if (!same_key && key_known(&known->member, m->member.key))
-        return bad(r, "the key was the member's before", known->member.name);
+        return bad(r, "the member has used this key before", known->member.name);
     m->member.revoked = known->member.revoked;
     *known = *m;
     return true;
@@ -338,7 +338,7 @@ static bool add_member(struct reading *r, struct cluster_member *m)
             known = other;
         else if (same || strcmp(other->member.name, m->member.name) == 0 ||
                  key_known(&other->member, m->member.key))
-            return bad(r, "a member's id, name or key stands twice", NULL);
+            return bad(r, "duplicate member ID, name or key", NULL);
     }
     if (known)
         return renew_member(r, known, m);
@@ -352,7 +352,7 @@ static bool read_member(struct reading *r)
 {
     int64_t id;
     if (!r->record)
-        return bad(r, "\"member\" stands after \"record\"", NULL);
+        return bad(r, "\"member\" must come after \"record\"", NULL);
     struct cluster_member read = {0}, *m = &read;
     if (r->n < 9 || !read_seconds(r->word[1], &id) || id < 1 || id > UINT16_MAX ||
         !cluster_name_valid(r->word[2]) || !cluster_role_parse(&m->member.role, r->word[3]) ||
@@ -361,7 +361,8 @@ static bool read_member(struct reading *r)
         !read_seconds(r->word[6], &m->from) || !read_seconds(r->word[7], &m->until) ||
         !hex_get(m->signature, SIGNATURE_SIZE, r->word[8], strlen(r->word[8])))
         return bad(r, "malformed member",
-                   "A member is: member ID NAME ROLE SITE KEY FROM UNTIL SIGNATURE [mesh=...] [pg=...] [app=...].");
+                   "The format is: member ID NAME ROLE SITE KEY FROM UNTIL SIGNATURE [mesh=...] [pg=...] "
+                   "[app=...].");
     m->member.id = (member_id)id;
     strcpy(m->member.name, r->word[2]);
     strcpy(m->member.site, r->word[4]);
@@ -371,9 +372,9 @@ static bool read_member(struct reading *r)
                        "Write mesh=HOST:PORT[,...], pg=HOST:PORT[,HOST:PORT] and app=HOST:PORT, each "
                        "once, and no address twice.");
     if (m->has_app && m->n_pg == 0)
-        return bad(r, "\"app=\" stands with \"pg=\" only", "Applications reach the PostgreSQL of a database.");
+        return bad(r, "\"app=\" requires \"pg=\"", "Only a database server has an address for applications.");
     if (!cluster_addresses_fit(m->pg, m->n_pg, m->has_app ? &m->app : NULL))
-        return bad(r, "the addresses of PostgreSQL are too long", "Write shorter names, or numbers.");
+        return bad(r, "the PostgreSQL addresses are too long", "Use shorter host names, or IP addresses.");
     if (!m->has_app)
         m->app = m->pg[0];
     if (!cluster_certificate_holds(r->c, m))
@@ -400,7 +401,7 @@ static bool read_words(struct reading *r)
             return bad(r, "malformed root key", NULL);
         return r->root = true;
     }
-    return bad(r, "unknown line", "Known are: name, root, record, member.");
+    return bad(r, "unrecognized line", "A line must start with name, root, record or member.");
 }
 
 static bool read_line(struct reading *r, char *line)
@@ -409,7 +410,7 @@ static bool read_line(struct reading *r, char *line)
     r->n = 0;
     for (char *word = strtok_r(line, " \t\r", &rest); word; word = strtok_r(NULL, " \t\r", &rest)) {
         if (r->n == WORDS_MAX)
-            return bad(r, "too many words", NULL);
+            return bad(r, "too many fields", NULL);
         r->word[r->n++] = word;
     }
     if (r->n == 0 || r->word[0][0] == '#')
@@ -427,7 +428,8 @@ bool cluster_take_member(struct cluster *c, char *line, const char *path, int nu
                         .record = true,
                         .later = true,
                         .err = err};
-    return strncmp(line, "member ", 7) == 0 ? read_line(&r, line) : bad(&r, "not the line of a member", NULL);
+    return strncmp(line, "member ", 7) == 0 ? read_line(&r, line)
+                                            : bad(&r, "the line does not describe a member", NULL);
 }
 
 /* The voters and databases of the first record are members, with these keys, sites and roles. */
@@ -439,13 +441,13 @@ static bool check_record(const struct reading *r)
         const struct cluster_member *m = cluster_member(r->c, v->id);
         if (m == NULL || (m->member.role != ROLE_DATABASE && m->member.role != ROLE_WITNESS) ||
             memcmp(m->member.key, v->key, KEY_SIZE) != 0 || strcmp(m->member.site, v->site) != 0)
-            return bad(r, "a voter of the first record is not a member as certified",
+            return bad(r, "a voter in the initial cluster state has no matching certificate",
                        m ? m->member.name : NULL);
     }
     for (int i = 0; i < first->n_databases; i++) {
         const struct cluster_member *m = cluster_member(r->c, first->databases[i]);
         if (m == NULL || m->member.role != ROLE_DATABASE)
-            return bad(r, "a database of the first record is not a member as certified",
+            return bad(r, "a database server in the initial cluster state has no matching certificate",
                        m ? m->member.name : NULL);
     }
     return true;
@@ -465,7 +467,8 @@ bool cluster_parse(const char *text, size_t n, const char *path, struct cluster 
     bool good = strlen(copy) == n || bad(&r, "the file contains a NUL byte", NULL);
     if (good &&
         (strncmp(copy, heading, strlen(heading)) != 0 || !isspace((unsigned char)copy[strlen(heading)])))
-        good = bad(&r, "not a cluster file of this version", "It begins with \"pgmesh-cluster 1\".");
+        good = bad(&r, "not a cluster file, or an unsupported version",
+                   "A cluster file starts with \"pgmesh-cluster 1\".");
     while (good && (line = strchr(line, '\n')) != NULL && *++line) {
         char *end = strchrnul(line, '\n');
         bool last = *end == '\0';
@@ -478,9 +481,10 @@ bool cluster_parse(const char *text, size_t n, const char *path, struct cluster 
             break;
     }
     if (good && text[n - 1] != '\n')
-        good = bad(&r, "the last line is cut off", NULL);
+        good = bad(&r, "the last line is truncated", NULL);
     if (good && (!r.name || !r.root || !r.record || c->n == 0))
-        good = bad(&r, "the file is incomplete", "It needs name, root, record and at least one member.");
+        good = bad(&r, "the file is incomplete",
+                   "A cluster file needs the lines name, root and record, and at least one member.");
     good = good && check_record(&r);
     c->n_first = c->n;
     free(copy);

@@ -11,13 +11,13 @@ static bool check_role(const struct folder *f, unsigned roles, struct problem *e
     enum role role = f->self->member.role;
     if (roles & 1u << role)
         return true;
-    problem_fact(err, "\"%s\" is %s %s", f->config.member,
+    problem_fact(err, "member \"%s\" is %s %s", f->config.member,
                  role == ROLE_OBSERVER || role == ROLE_OPERATOR || role == ROLE_ADMIN ? "an" : "a",
                  cluster_role_name(role));
-    problem_detail(err, "This program does not serve that role.");
+    problem_detail(err, "This program cannot run a member with that role.");
     return problem_hint(err, role == ROLE_WITNESS ? "Start it with pgmesh-witness."
                              : role_is_person(role)
-                                 ? "An operator has a key and no process; use the command pgmesh."
+                                 ? "An operator has only a key and runs no daemon. Use the pgmesh command."
                                  : "Start it with pgmesh-node.");
 }
 
@@ -46,7 +46,7 @@ static bool check_certificate(const struct folder *f, struct problem *err)
     int64_t now = clock_wall_us() / 1000000;
     const struct cluster_member *m = f->self;
     if (m->member.revoked) {
-        problem_fact(err, "\"%s\" is no member of cluster \"%s\" any more", f->config.member,
+        problem_fact(err, "\"%s\" is no longer a member of cluster \"%s\"", f->config.member,
                      f->cluster.name);
         problem_detail(err, "Its certificate was revoked; the other members refuse its key.");
         return problem_hint(err, "Add the host under another name: \"pgmesh member add\".");
@@ -54,28 +54,29 @@ static bool check_certificate(const struct folder *f, struct problem *err)
     for (int i = 0; i < m->member.n_former; i++)
         if (m->member.former[i].round != KEY_OPEN &&
             memcmp(m->member.former[i].key, f->key.public, KEY_SIZE) == 0) {
-            problem_fact(err, "\"%s\" is a former key of \"%s\"", f->config.key_file, f->config.member);
+            problem_fact(err, "\"%s\" is an old key of member \"%s\"", f->config.key_file, f->config.member);
             problem_detail(err, "It was rotated; the one in use is \"member.key\" in the state folder.");
             return problem_hint(err, "If the state folder is lost, remove the member and add the host anew.");
         }
     if (!certified(m, &f->key)) {
-        problem_fact(err, "\"%s\" is not the key of \"%s\"", f->config.key_file, f->config.member);
-        problem_detail(err, "The certificate of \"%s\" in \"%s\" names another key.", f->config.member,
+        problem_fact(err, "\"%s\" is not the key of member \"%s\"", f->config.key_file, f->config.member);
+        problem_detail(err, "The certificate of \"%s\" in \"%s\" is for a different key.", f->config.member,
                        f->config.cluster_file);
         return problem_hint(
-            err, "Each member has a key of its own: use the folder that \"pgmesh init\" made for it.");
+            err, "Each member has its own key. Use the directory that \"pgmesh init\" created for this "
+                 "member.");
     }
     if (m->from && now < m->from) {
         problem_fact(err, "the certificate of \"%s\" is not valid yet", f->config.member);
-        problem_detail(err, "It begins at %s; this host's clock says %s.",
+        problem_detail(err, "It is valid from %s, but this host's clock shows %s.",
                        clock_print(when, m->from * 1000000),
                        clock_print((char[CLOCK_TEXT_SIZE]){0}, now * 1000000));
-        return problem_hint(err, "Set the clock.");
+        return problem_hint(err, "Correct the system clock.");
     }
     if (m->until && now >= m->until) {
         problem_fact(err, "the certificate of \"%s\" has expired", f->config.member);
-        problem_detail(err, "It ended at %s.", clock_print(when, m->until * 1000000));
-        return problem_hint(err, "Have the holder of the root key certify the member again.");
+        problem_detail(err, "It expired at %s.", clock_print(when, m->until * 1000000));
+        return problem_hint(err, "Renew it with the root key: pgmesh member renew MEMBER --root-key FILE.");
     }
     return true;
 }
@@ -121,20 +122,21 @@ bool config_check_cluster(const struct config *c, const struct cluster *cluster,
                         cluster->name);
         problem_detail(err, "The members are listed in \"%s\".", c->cluster_file);
         return problem_hint(
-            err, "Name one of them in \"member\", or use the cluster file that names this member.");
+            err, "Set \"member\" to one of them, or use a cluster file that lists this member.");
     }
     if (m->member.role == ROLE_DATABASE && c->data_dir[0] == '\0') {
         problem_fact_at(err, c->file, 0, "\"data_dir\" is not set");
-        problem_detail(err, "\"%s\" is a database.", c->member);
+        problem_detail(err, "Member \"%s\" is a database server.", c->member);
         return problem_hint(err, "data_dir = /var/lib/postgresql/15/main");
     }
     if (m->member.role == ROLE_DATABASE && m->n_pg == 0) {
-        problem_fact_at(err, c->cluster_file, 0, "database \"%s\" has no pg= address", c->member);
-        return problem_hint(err, "The others replicate from that address: add pg=HOST:PORT to its line.");
+        problem_fact_at(err, c->cluster_file, 0, "database server \"%s\" has no pg= address", c->member);
+        return problem_hint(err, "Standbys replicate from that address. Add pg=HOST:PORT to the member's "
+                                 "line.");
     }
     if (c->core.lease_ms > cluster->first.lease_ms_max) {
         problem_fact_at(err, c->file, 0, "\"lease\" is longer than the cluster allows");
-        return problem_detail(err, "It is %u ms; the longest agreed on is %u ms.", c->core.lease_ms,
+        return problem_detail(err, "It is %u ms, and the cluster's maximum is %u ms.", c->core.lease_ms,
                               cluster->first.lease_ms_max);
     }
     if (c->n_listen == 0 && m->n_mesh == 0) {

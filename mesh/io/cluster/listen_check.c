@@ -33,7 +33,8 @@ bool listen_check_address(const char *host, const char *option, struct problem *
     struct addrinfo wanted = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_PASSIVE}, *found = NULL;
     int error = getaddrinfo(host, NULL, &wanted, &found);
     if (error != 0)
-        return problem_fact(err, "%s: could not look \"%s\" up: %s", option, host, gai_strerror(error));
+        return problem_fact(err, "%s: could not resolve host name \"%s\": %s", option, host,
+                            gai_strerror(error));
     bool here = false;
     for (const struct addrinfo *a = found; a && !here; a = a->ai_next)
         here = is_of_this_host(a);
@@ -41,7 +42,7 @@ bool listen_check_address(const char *host, const char *option, struct problem *
     if (here)
         return true;
     problem_fact(err, "%s: %s is not an address of this host", option, host);
-    return problem_hint(err, "\"ip address\" lists those that it has.");
+    return problem_hint(err, "\"ip address\" lists the addresses of this host.");
 }
 
 static bool is_assigned(const char *host)

@@ -142,7 +142,7 @@ bool door_line_holds(const struct cluster *c, const struct roster_line *line, bo
 {
     struct door_line door;
     if (!door_line_read(&door, line->text))
-        return refuse_line(why, detail, "malformed door", NULL);
+        return refuse_line(why, detail, "malformed site key", NULL);
     const struct cluster_member *m = cluster_member(c, door.who);
     if (door.who != MEMBER_NONE && (!m || m->member.role != ROLE_ADMIN || (judges && m->member.revoked)))
         return refuse_line(why, detail, "the key of a site's hosts was set by somebody who may not",

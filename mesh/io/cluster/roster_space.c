@@ -110,14 +110,14 @@ bool roster_space_explain(enum roster_limit limit, struct problem *err)
         return problem_hint(err, "Keys can still be revoked and certificates renewed. To add more, "
                                  "move the database to a new cluster.");
     case ROSTER_LIMIT_PARAMETERS:
-        problem_fact(err, "there is no room for another parameter of the whole cluster");
+        problem_fact(err, "the roster has no space for another cluster-wide parameter");
         problem_detail(err, "The roster holds %d parameter names in %d kB, including those that were unset.",
                        ROSTER_PARAMETERS_MAX, ROSTER_PARAMETERS_TEXT / 1024);
         return problem_hint(err, "Set it in node.conf on each database host instead: pg.NAME = VALUE.");
     case ROSTER_LIMIT_SITES:
-        problem_fact(err, "there is no room for application hosts of another site");
+        problem_fact(err, "the roster has no space for another site key");
         problem_detail(err, "The roster holds keys for %d sites.", HOST_SITES_MAX);
-        return problem_hint(err, "Use the key of a site that has one already.");
+        return problem_hint(err, "Use the key of an existing site.");
     case ROSTER_LIMIT_ROOTS:
         problem_fact(err, "the root key was changed too often");
         problem_detail(err, "The root key of a cluster can be replaced %d times.", ROSTER_ROOTS_MAX);

@@ -25,38 +25,40 @@ static const char *option_hint(const struct config_option *o, char *text, size_t
 {
     switch (o->type) {
     case CONFIG_NAME:
-        snprintf(text, size, "Write a name: a small letter, then letters, digits, - and _.");
+        snprintf(text, size, "Use a name that starts with a lower-case letter, followed by letters, digits, "
+                             "- and _.");
         break;
-    case CONFIG_TEXT: snprintf(text, size, "Write a text of less than %zu characters.", o->size); break;
-    case CONFIG_PATH: snprintf(text, size, "Write a path of less than %d characters.", FILE_PATH_SIZE); break;
+    case CONFIG_TEXT: snprintf(text, size, "Use fewer than %zu characters.", o->size); break;
+    case CONFIG_PATH: snprintf(text, size, "Use a path of fewer than %d characters.", FILE_PATH_SIZE); break;
     case CONFIG_INTEGER:
-        snprintf(text, size, "Write a number from %lld to %lld.", (long long)o->min, (long long)o->max);
+        snprintf(text, size, "Use a number from %lld to %lld.", (long long)o->min, (long long)o->max);
         break;
     case CONFIG_SIZE:
-        snprintf(text, size, "Write a size from %lld to %lld%.2s%s.", (long long)o->min, (long long)o->max,
+        snprintf(text, size, "Use a size from %lld to %lld%.2s%s.", (long long)o->min, (long long)o->max,
                  o->choices, config_takes_any(o) ? ", or any" : "");
         break;
     case CONFIG_TIME: {
         char min[24], max[24];
-        snprintf(text, size, "Write a time with its unit (ms, s, min, h, d) from %s to %s.",
+        snprintf(text, size, "Use a time with a unit (ms, s, min, h, d) from %s to %s.",
                  config_print_time(min, o->min), config_print_time(max, o->max));
         break;
     }
-    case CONFIG_BOOL: snprintf(text, size, "Write on or off."); break;
-    case CONFIG_CHOICE: snprintf(text, size, "Write one of: %s.", o->choices); break;
+    case CONFIG_BOOL: snprintf(text, size, "Use on or off."); break;
+    case CONFIG_CHOICE: snprintf(text, size, "Use one of: %s.", o->choices); break;
     case CONFIG_ADDRESSES:
-        snprintf(text, size, "Write ADDRESS:PORT, numeric, up to %d of them separated by commas.",
+        snprintf(text, size, "Use up to %d numeric ADDRESS:PORT values, separated by commas.",
                  ADDRESSES_MAX);
         break;
     case CONFIG_HBA:
         snprintf(
             text, size,
-            "At most %d lines, each shorter than %d; a file for more and longer ones is named by pg_hba_file.",
+            "At most %d lines are allowed, each shorter than %d characters. For more, use pg_hba_file.",
             CONFIG_HBA_MAX, CONFIG_HBA_SIZE);
         break;
     case CONFIG_PARAMETERS:
         snprintf(text, size,
-                 "At most %d parameters, shorter than %d; a longer command belongs in a script.",
+                 "At most %d parameters are allowed, each shorter than %d characters. Put a longer command "
+                 "in a script.",
                  CONFIG_PARAMETERS_MAX, CONFIG_PARAMETER_SIZE);
         break;
     }
@@ -212,9 +214,10 @@ static bool unknown(const struct place *at, const char *name)
     if (at->err)
         snprintf(at->err->unknown_name, sizeof at->err->unknown_name, "%s", name);
     if (option)
-        return problem_hint(at->err, "It is a parameter of PostgreSQL; here it is \"%s\".", option);
+        return problem_hint(at->err, "This is a PostgreSQL parameter. Use the option \"%s\" instead.",
+                            option);
     if (config_is_common(name))
-        return problem_hint(at->err, "It is a parameter of PostgreSQL: write \"pg.%s\".", name);
+        return problem_hint(at->err, "This is a PostgreSQL parameter. Write it as \"pg.%s\".", name);
     if (near)
         return problem_hint(at->err, "Did you mean \"%s\"?", near);
     return problem_hint(at->err, "\"--help\" lists the options.");
@@ -236,15 +239,17 @@ static const char *value_in_force(const struct config *c, const struct config_op
 /* Many a page has them behind each / of a long path, or at its end. */
 static bool refuse_unseen(const struct place *at, const char *name, const char *unseen)
 {
-    problem_fact_at(at->err, at->path, at->line, "\"%s\" holds %s", name, unseen);
-    return problem_detail(at->err, "It would be a part of the file's name.");
+    problem_fact_at(at->err, at->path, at->line, "the value of \"%s\" contains %s", name, unseen);
+    return problem_detail(at->err, "The character would become part of the file name.");
 }
 
 static bool refuse_path(const struct place *at, const struct config *c, const char *name, const char *odd)
 {
     problem_fact_at(at->err, at->path, at->line, "\"%s\" cannot begin with %s", name, odd);
-    problem_detail(at->err, "No shell reads it: it would be a file of that very name in \"%s\".", c->folder);
-    return problem_hint(at->err, "Write the whole path, beginning with /.");
+    problem_detail(at->err,
+                   "The value is not expanded by a shell, so it would be a literal file name in \"%s\".",
+                   c->folder);
+    return problem_hint(at->err, "Use an absolute path.");
 }
 
 static bool read_line(struct config *c, struct place *at, const char *p, const char *end, int *seen)
@@ -255,10 +260,10 @@ static bool read_line(struct config *c, struct place *at, const char *p, const c
     case CONFIG_LINE_SET: break;
     case CONFIG_LINE_WRONG: return problem_fact_at(at->err, at->path, at->line, "\"%s\": %s", l.name, l.why);
     case CONFIG_LINE_OTHER:
-        problem_fact_at(at->err, at->path, at->line, "not an option");
+        problem_fact_at(at->err, at->path, at->line, "syntax error");
         problem_detail(at->err,
-                       "The line is not repeated here: in a file of keys or passwords it is a secret.");
-        return problem_hint(at->err, "A line is \"key = value\", or begins with #.");
+                       "The line is not shown, because it could contain a key or a password.");
+        return problem_hint(at->err, "Each line must be \"key = value\" or start with #.");
     }
     const struct config_option *o = config_find_option(l.name);
     if (o == NULL)
@@ -266,7 +271,7 @@ static bool read_line(struct config *c, struct place *at, const char *p, const c
     bool repeats = o->type == CONFIG_HBA || o->type == CONFIG_PARAMETERS;
     if (seen[o - config_options] && !repeats) {
         problem_fact_at(at->err, at->path, at->line, "\"%s\" is set twice", l.name);
-        return problem_detail(at->err, "It is set in line %d already.", seen[o - config_options]);
+        return problem_detail(at->err, "It is already set on line %d.", seen[o - config_options]);
     }
     if (o->type == CONFIG_PARAMETERS && has_parameter(c, l.name + strlen(o->name)))
         return problem_fact_at(at->err, at->path, at->line, "\"%s\" is set twice", l.name);
@@ -323,11 +328,12 @@ static bool check_restore(const struct config *c, struct problem *err)
     if (c->bootstrap != CONFIG_BOOTSTRAP_RESTORE)
         return true;
     if (!c->restore_from[0] || !c->restore_to[0]) {
-        problem_fact_at(err, c->file, 0, "\"bootstrap = restore\" without \"%s\"",
+        problem_fact_at(err, c->file, 0, "\"bootstrap = restore\" requires \"%s\"",
                         c->restore_from[0] ? "restore_to" : "restore_from");
         return problem_hint(err, c->restore_from[0]
-                                     ? "Say up to when: a time with its time zone, or latest."
-                                     : "Name the folder of a base backup, or a command that fetches one.");
+                                     ? "Specify the recovery target: a time with a time zone, or latest."
+                                     : "Specify the directory of a base backup, or a command that fetches "
+                                       "one.");
     }
     if (text_choice("latest", c->restore_to) == 0 || timestamp_parse(&moment, c->restore_to, &why))
         return true;
@@ -340,21 +346,22 @@ static bool check_tls(const struct config *c, struct problem *err)
 {
     bool checks = c->pg_tls == CONFIG_TLS_VERIFY, cert = c->pg_tls_cert[0], key = c->pg_tls_key[0];
     if (checks && !c->pg_tls_ca[0]) {
-        problem_fact_at(err, c->file, 0, "\"pg_tls = verify-full\" without \"pg_tls_ca\"");
-        return problem_hint(err, "Name a file with the authorities that sign the databases' certificates.");
+        problem_fact_at(err, c->file, 0, "\"pg_tls = verify-full\" requires \"pg_tls_ca\"");
+        return problem_hint(err, "Specify a file with the CA certificates that sign the database servers' "
+                                 "certificates.");
     }
     if (cert != key) {
-        problem_fact_at(err, c->file, 0, "\"%s\" without \"%s\"", cert ? "pg_tls_cert" : "pg_tls_key",
+        problem_fact_at(err, c->file, 0, "\"%s\" requires \"%s\"", cert ? "pg_tls_cert" : "pg_tls_key",
                         cert ? "pg_tls_key" : "pg_tls_cert");
-        return problem_hint(err, "A certificate and its key belong together.");
+        return problem_hint(err, "A certificate and its key must be set together.");
     }
     if (checks || !(c->pg_tls_ca[0] || cert || c->pg_tls_names[0]))
         return true;
-    problem_fact_at(err, c->file, 0, "\"%s\" without \"pg_tls = verify-full\"",
+    problem_fact_at(err, c->file, 0, "\"%s\" requires \"pg_tls = verify-full\"",
                     c->pg_tls_ca[0] ? "pg_tls_ca"
                     : cert          ? "pg_tls_cert"
                                     : "pg_tls_names");
-    return problem_hint(err, "No certificate would be checked.");
+    return problem_hint(err, "Otherwise no certificate is verified.");
 }
 
 /* What no single option can say. */
@@ -366,7 +373,8 @@ static bool check_together(const struct config *c, struct problem *err)
         problem_fact_at(err, c->file, 0, "\"lease\" is too short for \"fence\"");
         problem_detail(
             err,
-            "Of %u ms, %u ms are the margin for fencing and clock error, and three heartbeats take %u ms.",
+            "Of the lease of %u ms, %u ms is reserved for fencing and clock error, and three heartbeats need "
+            "%u ms.",
             lease, margin, beats);
         return problem_hint(err, "Raise lease to %u ms or more, or lower fence.",
                             (margin * 6 / 5 + 10) * 6 / 5);
@@ -396,7 +404,8 @@ bool config_parse(const char *text, size_t n, const char *path, struct config *c
             continue;
         const char *unseen = text_unseen_in(lines.line, (size_t)(lines.line_end - lines.line));
         if (unseen)
-            problem_hint(err, "The line holds %s, as web pages and word processors write it: type it anew.",
+            problem_hint(err, "The line contains %s, probably pasted from a web page or word processor. "
+                              "Retype the line.",
                          unseen);
         return false;
     }
@@ -431,7 +440,7 @@ bool config_print_option(const char *path, const char *name, struct problem *err
     char value[CONFIG_SHOWN_SIZE];
     const struct config_option *o = config_find_option(name);
     if (o == NULL || o->type == CONFIG_HBA || o->type == CONFIG_PARAMETERS) {
-        problem_fact(err, "no option \"%s\" has one value", name);
+        problem_fact(err, "\"%s\" is not an option with a single value", name);
         return problem_hint(err, "\"--help\" lists the options.");
     }
     if (!load(path, FILE_ANYBODYS, &c, err))

@@ -45,7 +45,7 @@ static const char *read_single(char out[static CONFIG_LINE_VALUE_SIZE], const ch
     out[n] = '\0';
     if (p == end)
         return "the closing quote is missing";
-    return is_line_end(p + 1, end) ? NULL : "something follows the closing quote";
+    return is_line_end(p + 1, end) ? NULL : "unexpected text after the closing quote";
 }
 
 static const char *read_plain(char out[static CONFIG_LINE_VALUE_SIZE], const char *p, const char *end,
@@ -141,7 +141,7 @@ const char *config_path_beginning(const char *path)
             return odd[i].name;
     if ((unseen = text_unseen(path, &bytes)))
         return unseen;
-    return text_typeset_quotes(&quoted, &n) ? "a quote of a word processor" : NULL;
+    return text_typeset_quotes(&quoted, &n) ? "a typographic quote" : NULL;
 }
 
 const char *config_path_odd(const char *folder, const char *path)

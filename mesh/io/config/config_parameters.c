@@ -120,10 +120,11 @@ bool config_check_parameters(const struct config *c, struct problem *err)
     for (unsigned i = 0; i < c->n_parameters; i++) {
         const char *name = c->parameters[i].name;
         if (config_owns(name)) {
-            problem_fact(err, "parameter \"pg.%s\" cannot be set: pgmesh owns it", name);
+            problem_fact(err, "parameter \"pg.%s\" cannot be set: it is managed by pgmesh", name);
             problem_detail(err, "%s", c->file);
             if (strcasecmp(name, "recovery_min_apply_delay") == 0)
-                problem_hint(err, "Write \"delay = 1h\" for a delayed standby: pgmesh never promotes it.");
+                problem_hint(err, "For a delayed standby, set \"delay = 1h\" instead. pgmesh never promotes "
+                                  "such a standby.");
             else if (config_instead(name) != NULL)
                 problem_hint(err, "Set \"%s\" instead.", config_instead(name));
             else
@@ -142,9 +143,9 @@ bool config_check_parameters(const struct config *c, struct problem *err)
             return false;
         }
         if (strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.") != strlen(name))
-            return problem_fact(err, "\"pg.%s\" is not the name of a parameter", name);
+            return problem_fact(err, "invalid parameter name \"pg.%s\"", name);
         if (strpbrk(c->parameters[i].value, "\n\r"))
-            return problem_fact(err, "the value of \"pg.%s\" holds a line break", name);
+            return problem_fact(err, "the value of \"pg.%s\" contains a line break", name);
     }
     return true;
 }
@@ -173,12 +174,13 @@ bool config_check_initdb(const struct config *c, struct problem *err)
     for (const char *p = c->initdb_options + strspn(c->initdb_options, " \t"); *p; p += strspn(p, " \t")) {
         size_t n = strcspn(p, " \t");
         if (!initdb_takes(p, n)) {
-            problem_fact_at(err, c->file, 0, "\"%.*s\" cannot stand in \"initdb_options\"", (int)n, p);
-            problem_detail(err, "Options are separated by blanks and written whole: --locale=de_DE.UTF-8 --wal-segsize=64.");
+            problem_fact_at(err, c->file, 0, "\"%.*s\" is not allowed in \"initdb_options\"", (int)n, p);
+            problem_detail(err, "Use long options, separated by spaces: --locale=de_DE.UTF-8 "
+                                "--wal-segsize=64.");
             return problem_hint(err, strncmp(p, "--waldir", 8) == 0 || strncmp(p, "-X", 2) == 0
                                          ? "Set \"wal_dir\" instead."
-                                         : "Locale, ICU, encoding, text search, segment size and checksums can be set; "
-                                           "parameters by pg.NAME.");
+                                         : "Only locale, ICU, encoding, text search, segment size and "
+                                           "checksum options are allowed. Set parameters with pg.NAME.");
         }
         p += n;
     }

@@ -10,8 +10,8 @@
 
 #define AT(field) offsetof(struct config, field), sizeof(((struct config *)0)->field)
 #define MEMBER    "The member"
-#define PG        "PostgreSQL (databases; observers: pg_pass_file)"
-#define FENCE     "Fencing (databases)"
+#define PG        "PostgreSQL (database servers; observers: pg_pass_file)"
+#define FENCE     "Fencing (database servers)"
 #define ROUTE     "Routes and hooks (docs/guides/applications.md)"
 #define DECIDE    "Decisions"
 #define HTTP      "HTTP (pgmesh-http)"
@@ -182,7 +182,8 @@ void config_print_help(FILE *out)
     char type[64];
     fprintf(
         out,
-        "Options of node.conf (key = value; times take ms, s, min, h, d; relative paths start at its folder):\n");
+        "Options of node.conf (key = value; times take ms, s, min, h, d; relative paths start at its "
+        "directory):\n");
     for (const struct config_option *o = config_options; o < config_options + config_options_n; o++) {
         if (strcmp(group, o->group) != 0)
             fprintf(out, "\n%s\n", group = o->group);
@@ -224,7 +225,7 @@ void config_print_sample(FILE *out, const struct config_value *set, size_t n)
 {
     const char *group = "";
     char type[64];
-    fprintf(out, "# Configuration of one pgmesh member.  What stands behind a # is the default.\n");
+    fprintf(out, "# Configuration of one pgmesh member.  Commented-out values are the defaults.\n");
     for (const struct config_option *o = config_options; o < config_options + config_options_n; o++) {
         bool given = false;
         if (strcmp(group, o->group) != 0)

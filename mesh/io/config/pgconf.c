@@ -242,7 +242,7 @@ static bool read_file(const struct reading *r, const char *file, int depth)
     size_t n;
     bool good = true;
     if (depth > DEPTH_MAX)
-        return problem_fact(r->err, "\"%s\" is included too deeply", file);
+        return problem_fact(r->err, "could not include \"%s\": maximum nesting depth exceeded", file);
     char *text = read_text(r, file, &n);
     if (text == NULL)
         return false;
@@ -257,7 +257,7 @@ static bool read_file(const struct reading *r, const char *file, int depth)
         } else if (r->flat != NULL)
             fprintf(r->flat, "%.*s\n", (int)(lines.line_end - lines.line), lines.line);
         else if (!valid)
-            good = problem_fact_at(r->err, file, lines.number, "PostgreSQL does not take this line");
+            good = problem_fact_at(r->err, file, lines.number, "PostgreSQL rejects this line");
         else if (name[0] != '\0')
             good = pgconf_set(r->settings, name, value, file, lines.number, r->err);
     }

@@ -15,7 +15,7 @@ enum { SEED_SIZE = 32, KEY_FILE_MAX = 4096 };
 void keys_begin(void)
 {
     if (sodium_init() < 0) {
-        fputs("pgmesh: libsodium could not start\n", stderr);
+        fputs("pgmesh: could not initialize libsodium\n", stderr);
         abort();
     }
 }
@@ -62,9 +62,10 @@ bool keys_read(const char *path, struct key *k, struct problem *err)
     if (good)
         sign_keypair(k->public, &k->secret, seed);
     else {
-        problem_fact(err, "\"%s\" is not a key", path);
-        problem_detail(err, "A key file is one line of %d hex digits%s.", 2 * SEED_SIZE,
-                       strncmp(text, "pgmesh-sealed-key", 17) == 0 ? "; this one is under a passphrase" : "");
+        problem_fact(err, "\"%s\" is not a key file", path);
+        problem_detail(
+            err, "A key file is one line of %d hex digits%s.", 2 * SEED_SIZE,
+            strncmp(text, "pgmesh-sealed-key", 17) == 0 ? "; this file is encrypted with a passphrase" : "");
     }
     keys_wipe(seed, sizeof seed);
     keys_wipe(text, n);
@@ -81,7 +82,7 @@ bool keys_write(const char *path, const uint8_t seed[static 32], struct problem 
     if (fd < 0) {
         problem_fact(err, "could not create \"%s\": %s", path, strerror(errno));
         if (errno == EEXIST)
-            problem_hint(err, "A key is never overwritten; remove it by hand if it is not needed any more.");
+            problem_hint(err, "Keys are never overwritten. Remove the file if it is no longer needed.");
         return false;
     }
     bool good = write(fd, line, (size_t)(end - line)) == end - line && fsync(fd) == 0;

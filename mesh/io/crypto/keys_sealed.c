@@ -58,8 +58,8 @@ static bool derive(uint8_t key[static crypto_secretbox_KEYBYTES], const struct s
     if (crypto_pwhash(key, crypto_secretbox_KEYBYTES, p->text, strlen(p->text), s->salt, s->operations,
                       (size_t)s->memory, crypto_pwhash_ALG_ARGON2ID13) == 0)
         return true;
-    problem_fact(err, "a key could not be made of the passphrase: %s", strerror(errno));
-    return problem_detail(err, "It takes %llu MB of memory.", s->memory >> 20);
+    problem_fact(err, "could not derive a key from the passphrase: %s", strerror(errno));
+    return problem_detail(err, "This requires %llu MB of memory.", s->memory >> 20);
 }
 
 static bool open_box(const struct sealed *s, const struct passphrase *p, const char *path, struct key *k,
@@ -68,8 +68,8 @@ static bool open_box(const struct sealed *s, const struct passphrase *p, const c
     uint8_t key[crypto_secretbox_KEYBYTES], seed[SEED_SIZE];
     bool good = derive(key, s, p, err);
     if (good && crypto_secretbox_open_easy(seed, s->box, BOX_SIZE, s->nonce, key) != 0) {
-        problem_fact(err, "the passphrase does not open \"%s\"", path);
-        good = problem_detail(err, "It is another one, or the file was damaged.");
+        problem_fact(err, "could not decrypt \"%s\" with this passphrase", path);
+        good = problem_detail(err, "The passphrase is wrong, or the file is damaged.");
     }
     if (good)
         sign_keypair(k->public, &k->secret, seed);
@@ -115,7 +115,7 @@ bool keys_sealed_read(const char *path, struct key *k, bool *sealed, passphrase_
     if (!is)
         return keys_read(path, k, err);
     if (!good)
-        return problem_fact(err, "\"%s\" is not a key under a passphrase of this version", path);
+        return problem_fact(err, "\"%s\" is not an encrypted key file, or has an unsupported version", path);
     good = ask(arg, &p, err) && open_any(&s, &p, path, k, err);
     keys_wipe(&p, sizeof p);
     return good;
@@ -154,7 +154,7 @@ bool keys_sealed_write(const char *path, const struct key *k, const struct passp
     if (!replace && (access(path, F_OK) == 0 || errno != ENOENT)) {
         problem_fact(err, "\"%s\" exists", path);
         return problem_hint(err,
-                            "A key is never overwritten; remove it by hand if it is not needed any more.");
+                            "Keys are never overwritten. Remove the file if it is no longer needed.");
     }
     bool good = seal(line, k, p, err);
     if (good) {
@@ -221,19 +221,19 @@ const char *passphrase_odd(const struct passphrase *p)
 {
     size_t n = strlen(p->text);
     if (p->cut)
-        return "was too long and has been cut";
+        return "was too long and has been truncated";
     for (size_t i = 0; i < n; i++)
         if ((unsigned char)p->text[i] < ' ' || p->text[i] == 0x7f)
-            return "holds a control character";
+            return "contains a control character";
     if (!wire_text_valid(p->text, n))
-        return "is not in UTF-8";
+        return "is not valid UTF-8";
     for (const char *c = p->text; *c != '\0'; c++) {
         if (*c == '\xcc' || (*c == '\xcd' && (unsigned char)c[1] < 0xb0)) /* U+0300 to U+036F */
-            return "holds an accent that stands apart from its letter";
+            return "contains a combining accent";
         if (strncmp(c, "\xe2\x80", 2) == 0 && (unsigned char)c[2] < 0xa7) /* U+2000 to U+2026 */
-            return "holds a quote, dash or blank as word processors write it";
+            return "contains a typographic quote, dash or space";
     }
-    return text_unseen_in(p->text, n) ? "holds a blank or a character that nobody can see" : NULL;
+    return text_unseen_in(p->text, n) ? "contains an unusual space or an invisible character" : NULL;
 }
 
 static bool take(struct passphrase *p, const char *line, size_t n, struct problem *err)
@@ -246,8 +246,8 @@ static bool take(struct passphrase *p, const char *line, size_t n, struct proble
     while (n > 0 && line[n - 1] == '\r')
         n--;
     if (n < PASSPHRASE_MIN || n >= PASSPHRASE_SIZE || memchr(line, '\n', n) != NULL)
-        return problem_fact(err, "a passphrase (or token) is one line of %d to %d characters", PASSPHRASE_MIN,
-                            PASSPHRASE_SIZE - 1);
+        return problem_fact(err, "a passphrase or token must be one line of %d to %d characters",
+                            PASSPHRASE_MIN, PASSPHRASE_SIZE - 1);
     memset(p, 0, sizeof *p);
     memcpy(p->text, line, n);
     return true;
@@ -271,7 +271,7 @@ static bool ask_once(int fd, const char *prompt, struct passphrase *p, struct pr
 {
     char line[PASSPHRASE_SIZE + 2];
     ssize_t n = tty_ask_secret(fd, prompt, line, sizeof line);
-    bool good = n > 0 ? take(p, line, (size_t)n, err) : problem_fact(err, "no passphrase was typed");
+    bool good = n > 0 ? take(p, line, (size_t)n, err) : problem_fact(err, "no passphrase was entered");
     keys_wipe(line, sizeof line);
     return good;
 }
@@ -281,12 +281,13 @@ bool passphrase_read_terminal(const char *prompt, bool twice, struct passphrase 
     struct passphrase again;
     int fd = open("/dev/tty", O_RDWR | O_CLOEXEC | O_NOCTTY);
     if (fd < 0) {
-        problem_fact(err, "a passphrase is wanted, and there is no terminal to ask at");
-        return problem_hint(err, "Give a file with it, mode 0600: --passphrase-file FILE.");
+        problem_fact(err, "a passphrase is required, but no terminal is available");
+        return problem_hint(err, "Put the passphrase in a file with mode 0600, and use --passphrase-file "
+                                 "FILE.");
     }
     bool good = ask_once(fd, prompt, p, err);
-    if (good && twice && (good = ask_once(fd, "Once more: ", &again, err))) {
-        good = strcmp(p->text, again.text) == 0 || problem_fact(err, "the two are not the same");
+    if (good && twice && (good = ask_once(fd, "Enter it again: ", &again, err))) {
+        good = strcmp(p->text, again.text) == 0 || problem_fact(err, "the passphrases do not match");
         keys_wipe(&again, sizeof again);
     }
     close(fd);

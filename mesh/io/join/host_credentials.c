@@ -86,7 +86,8 @@ bool host_credentials_read(const char *path, struct host_door *d, struct problem
     int number = 1;
     memset(d, 0, sizeof *d);
     if (!text)
-        return err->hint[0] ? false : problem_hint(err, "Join with the line of \"pgmesh hosts key\".");
+        return err->hint[0] ? false
+                            : problem_hint(err, "Join with the token that \"pgmesh hosts key\" prints.");
     bool good = strcmp(next_line(&rest), heading) == 0;
     for (char *line; good && (line = next_line(&rest));) {
         number++;
@@ -95,8 +96,8 @@ bool host_credentials_read(const char *path, struct host_door *d, struct problem
     keys_wipe(text, n);
     free(text);
     if (!good) {
-        problem_fact_at(err, path, number, "this is not what \"pgmesh hosts join\" writes");
-        return problem_hint(err, "Join again with the line of \"pgmesh hosts key\".");
+        problem_fact_at(err, path, number, "the file was not written by \"pgmesh hosts join\"");
+        return problem_hint(err, "Join again with the token that \"pgmesh hosts key\" prints.");
     }
     return seen == 0x1f ||
            problem_fact_at(err, path, 0, "a line is missing: cluster, root, site, secret or relay");

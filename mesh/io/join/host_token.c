@@ -113,7 +113,7 @@ static bool open_line(struct bytes *b, const char *line, struct problem *err)
     size_t n = strlen(line);
     uint8_t check[4];
     if (n >= HOST_LINE_SIZE)
-        return refuse_token(err, "the line is longer than any that pgmesh makes", NULL);
+        return refuse_token(err, "the join token is too long", NULL);
     memcpy(text, line, n + 1);
     for (char *p = text; *p; p++)
         *p = (char)(*p == '-' ? '+' : *p == '_' ? '/' : *p);
@@ -131,12 +131,11 @@ static bool open_line(struct bytes *b, const char *line, struct problem *err)
     keys_wipe(text, sizeof text);
     size_t length = b->n >= 2 ? (size_t)b->at[0] << 8 | b->at[1] : 0;
     if (b->n < HEAD || b->n < length)
-        return refuse_token(err, "the line is cut",
-                            length > HEAD ? "Its end is missing." : "Only its beginning is there.");
+        return refuse_token(err, "the join token is truncated",
+                            length > HEAD ? "Its end is missing." : "Only its beginning is present.");
     check_of(check, b);
     return (good && b->n == length && memcmp(check, b->at + 2, sizeof check) == 0) ||
-           refuse_token(err, "the line was changed on its way",
-                        "A character is wrong, or something was added.");
+           refuse_token(err, "the join token is corrupted", "A character was changed or added.");
 }
 
 bool host_token_get(struct host_door *d, const char *line, struct problem *err)
@@ -146,14 +145,14 @@ bool host_token_get(struct host_door *d, const char *line, struct problem *err)
     uint8_t n = 0;
     memset(d, 0, sizeof *d);
     if (strncmp(line, prefix, 4) != 0)
-        return refuse_token(err, "that is not a line by which application hosts join",
-                            "Such a line begins with \"pgmh1-\".");
+        return refuse_token(err, "invalid join token for an application host",
+                            "A join token starts with \"pgmh1-\".");
     if (strncmp(line, prefix, sizeof prefix - 1) != 0 && line[4] >= '2' && line[4] <= '9') {
-        problem_fact(err, "the line is of a later version of pgmesh than this program");
-        return problem_hint(err, "Upgrade the packages of this host.");
+        problem_fact(err, "the join token was created by a newer version of pgmesh");
+        return problem_hint(err, "Upgrade the pgmesh packages on this host.");
     }
     if (strncmp(line, prefix, sizeof prefix - 1) != 0)
-        return refuse_token(err, "the line was changed on its way", "Its beginning is not \"pgmh1-\".");
+        return refuse_token(err, "the join token is corrupted", "It does not start with \"pgmh1-\".");
     if (!open_line(&b, line + sizeof prefix - 1, err)) {
         keys_wipe(&b, sizeof b);
         return false;
@@ -175,5 +174,5 @@ bool host_token_get(struct host_door *d, const char *line, struct problem *err)
     keys_wipe(&b, sizeof b);
     if (!good)
         keys_wipe(d, sizeof *d);
-    return good || refuse_token(err, "the line says nothing that can be used", NULL);
+    return good || refuse_token(err, "the join token has invalid contents", NULL);
 }

@@ -64,8 +64,9 @@ bool invite_token_read(struct invite_token *t, const char *text, struct problem 
     char digits[DIGITS + 1];
     const char *at = strstr(text, heading); /* "Token: ", quotes and the like may be before it */
     if (at == NULL) {
-        problem_fact(err, "this is no token to join a cluster by");
-        return problem_hint(err, "It begins with \"%s\"; \"pgmesh member invite\" makes one.", heading);
+        problem_fact(err, "invalid join token");
+        return problem_hint(err, "A token starts with \"%s\". \"pgmesh member invite\" creates one.",
+                            heading);
     }
     size_t n = gather(digits, DIGITS, at + sizeof heading - 1);
     bool good = hex_get(bytes, sizeof bytes, digits, n);
@@ -77,8 +78,8 @@ bool invite_token_read(struct invite_token *t, const char *text, struct problem 
         memcpy(t->root, bytes, INVITE_ROOT_SIZE);
         memcpy(t->secret, bytes + INVITE_ROOT_SIZE, INVITE_SECRET_SIZE);
     } else {
-        problem_fact(err, "the token was not copied whole, or has a slip in it");
-        problem_detail(err, "It has %zu digits, of %d.", n, DIGITS);
+        problem_fact(err, "the token is incomplete or mistyped");
+        problem_detail(err, "It has %zu digits, and %d are required.", n, DIGITS);
     }
     keys_wipe(bytes, sizeof bytes);
     keys_wipe(digits, sizeof digits);

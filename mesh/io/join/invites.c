@@ -75,7 +75,7 @@ static json_t *read_file(const char *path, struct problem *err)
     char *text = file_read(path, FILE_SECRET | FILE_TEXT, FILE_MAX, &n, err);
     json_t *json = text != NULL ? json_loadb(text, n, JSON_REJECT_DUPLICATES, NULL) : NULL;
     if (text != NULL && json == NULL)
-        problem_fact(err, "\"%s\" was damaged", path);
+        problem_fact(err, "file \"%s\" is damaged", path);
     free(text);
     return json;
 }
@@ -122,7 +122,7 @@ void invites_load(struct invites *v, const char *state_dir, struct problem *err)
             continue;
         json_t *json = read_file(path, err);
         if (json != NULL && (v->n == INVITES_MAX || !parse(&v->of[v->n], json)))
-            problem_fact(err, "\"%s\" is no invitation, or one too many", path);
+            problem_fact(err, "\"%s\" is not a valid invitation, or there are too many", path);
         else if (json != NULL)
             v->n++;
         json_decref(json);
@@ -159,15 +159,16 @@ bool invites_keep(struct invites *v, const struct invite_ticket *t, const char *
     struct invite new = {.state = INVITE_WAITING, .ticket = *t, .closed = true};
     char path[FILE_PATH_SIZE];
     if (t->until <= now || t->until > now + INVITE_VALID_MAX_S) {
-        problem_fact(err,
-                     t->until <= now ? "the invitation has ended already" : "the invitation lasts too long");
-        return problem_hint(err, "It lasts a week at most, by this member's clock: do the clocks agree?");
+        problem_fact(err, t->until <= now ? "the invitation has already expired"
+                                          : "the invitation is valid for too long");
+        return problem_hint(err, "The maximum is one week, by this member's clock. Check that the clocks "
+                                 "agree.");
     }
     if (find(v, t->id) != NULL || (path_of(path, v, &new) && access(path, F_OK) == 0))
-        return problem_fact(err, "there is an invitation of that number");
+        return problem_fact(err, "an invitation with this ID already exists");
     if (v->n == INVITES_MAX && !make_room(v)) {
-        problem_fact(err, "%d hosts are invited already", INVITES_MAX);
-        return problem_hint(err, "Wait, or take one back: \"pgmesh member invite --withdraw NAME\".");
+        problem_fact(err, "%d invitations are already open", INVITES_MAX);
+        return problem_hint(err, "Wait, or cancel one with \"pgmesh member invite --withdraw NAME\".");
     }
     if (!write_file(v, &new, base64, err))
         return false;
@@ -183,7 +184,7 @@ static char *closed_of(const struct invites *v, const struct invite *i, struct p
     char *out = *base64 != '\0' ? strdup(base64) : NULL;
     json_decref(json);
     if (out == NULL && err->fact[0] == '\0')
-        problem_fact(err, "the folder of \"%s\" is not there any more", i->ticket.name);
+        problem_fact(err, "the stored directory of member \"%s\" is missing", i->ticket.name);
     return out;
 }
 
@@ -241,7 +242,7 @@ struct invite *invites_recall(struct invites *v, const uint8_t id[static HASH_SI
     struct invite *i = find(v, id), recalled;
     if (i == NULL || i->state != INVITE_WAITING) {
         problem_fact(err, i == NULL ? "there is no such invitation"
-                                    : "the invitation is used or recalled already");
+                                    : "the invitation has already been used or withdrawn");
         return NULL;
     }
     recalled = *i;

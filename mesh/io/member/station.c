@@ -157,14 +157,14 @@ static bool start_core(struct station *s, struct problem *err)
         return false;
     }
     if (!good) {
-        problem_fact(err, "\"%s\" of cluster \"%s\" cannot start: %s", s->folder->config.member,
+        problem_fact(err, "member \"%s\" of cluster \"%s\" cannot start: %s", s->folder->config.member,
                      s->folder->cluster.name, why);
         return false;
     }
     s->running = true;
     station_perform(s, false);
     return s->running ||
-           problem_fact(err, "could not write the store in \"%s\"", s->folder->config.state_dir);
+           problem_fact(err, "could not write the vote file in \"%s\"", s->folder->config.state_dir);
 }
 
 static bool steps_start(struct station *s, const char *state_dir)
@@ -260,7 +260,7 @@ static void mention_refused(struct station *s, instant now)
     if (c.refused_key == s->refused_logged || !station_may_tell(&s->refused_at, now))
         return;
     log_event(LOG_LEVEL_WARNING, "refused-key",
-              "%llu connections with a key that is in no certificate were refused",
+              "refused %llu connections with an uncertified key",
               (unsigned long long)(c.refused_key - s->refused_logged));
     s->refused_logged = c.refused_key;
 }
@@ -333,23 +333,23 @@ static void submit(struct station *s, control_client client, const char *hex, in
     struct frame f;
     size_t digits = hex ? strlen(hex) : 0, n = digits / 2;
     if (n == 0 || n > sizeof bytes || !hex_get(bytes, n, hex, digits)) {
-        refuse(s, client, "\"frame\" is not the hexadecimal of a frame", NULL, now);
+        refuse(s, client, "\"frame\" is not a valid hexadecimal frame", NULL, now);
         return;
     }
     enum reject r = frame_open(&f, bytes, n, &s->folder->cluster.id);
     if (r != REJECT_NONE || f.kind != FRAME_COMMAND || !wire_get_command(&command, f.body, f.body_len)) {
-        refuse(s, client, "the frame is not a command to this cluster", r ? reject_name(r) : NULL, now);
+        refuse(s, client, "the frame is not a command for this cluster", r ? reject_name(r) : NULL, now);
         return;
     }
     int64_t age_s = clock_wall_us() / 1000000 - (int64_t)(command.id >> 32); /* command_sign.h */
     if (command.approved && (age_s > APPROVAL_S || age_s < -APPROVAL_S)) {
-        refuse(s, client, "the order is too old to be approved",
-               "A second person signs within minutes. Give the order again.", now);
+        refuse(s, client, "the command is too old to be approved",
+               "The second admin must approve within minutes. Run the original command again.", now);
         return;
     }
     struct awaited *a = await(s, command.id, client);
     if (a == NULL) {
-        refuse(s, client, "too many commands are under way", NULL, now);
+        refuse(s, client, "too many commands are in progress", NULL, now);
         return;
     }
     memcpy(before, s->core->rejected, sizeof before);
@@ -381,7 +381,7 @@ static void reform_take(struct station *s, const struct status_view *view, const
                     problem); /* to be told to who comes back */
     if (problem->fact[0] == '\0' &&
         ballot_cmp(s->core->disk.decided.proposal.ballot, cert->proposal.ballot) != 0)
-        problem_fact(problem, "the record is not the one that the root has signed");
+        problem_fact(problem, "the cluster state does not match the one that the root key signed");
     free(cert);
 }
 
@@ -401,7 +401,7 @@ static json_t *keep_answer(struct station *s, const json_t *request)
     bool small = text != NULL && strlen(text) <= KEPT_MAX;
     free(text);
     if (kept != NULL && !small)
-        return json_pack("{s:s}", "error", "what is to be kept is no object, or too long");
+        return json_pack("{s:s}", "error", "the value to store is not a JSON object, or is too long");
     if (kept != NULL) {
         json_decref(s->kept);
         s->kept = json_incref(kept);
@@ -416,8 +416,8 @@ static void on_request(void *arg, control_client client, struct json_t *request,
     const struct status_view view = station_view(s, now);
     json_t *answer = NULL;
     if (command == NULL || !s->running)
-        answer =
-            json_pack("{s:s}", "error", command ? "the member has stopped" : "the request names no command");
+        answer = json_pack("{s:s}", "error",
+                           command ? "the member has stopped" : "the request does not contain a command");
     else if (strcmp(command, "status") == 0)
         answer = status_json(&view);
     else if (strcmp(command, "history") == 0 || strcmp(command, "why") == 0 || strcmp(command, "events") == 0)
@@ -447,7 +447,8 @@ static void on_request(void *arg, control_client client, struct json_t *request,
     else
         answer = json_pack(
             "{s:s, s:s}", "error", "unknown command", "hint",
-            "Known are status, history, why, events, persons, parameters, roster, recover, key, invite, relay, follow, hosts, keep, submit.");
+            "Valid commands are status, history, why, events, persons, parameters, roster, recover, key, "
+            "invite, relay, follow, hosts, keep, submit.");
     if (answer)
         control_answer(s->control, client, answer, true, now);
 }

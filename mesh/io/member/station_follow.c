@@ -105,7 +105,7 @@ static json_t *answer_now(const struct station *s, const struct follower *w)
         if (out && (!w->has_roster || w->roster != s->folder->roster.digest) &&
             !add_members(out, s->folder)) {
             json_decref(out);
-            out = json_pack("{s:s}", "error", "the cluster file cannot be read");
+            out = json_pack("{s:s}", "error", "could not read the cluster file");
         }
     }
     free(news);
@@ -155,8 +155,8 @@ void station_follow_ask(struct station *s, control_client client, const json_t *
            control_waits(s->control, s->followers[at].client))
         at++;
     if (at == FOLLOWERS_MAX) {
-        control_answer(s->control, client, json_pack("{s:s}", "error", "too many follow this member"), true,
-                       now);
+        control_answer(s->control, client,
+                       json_pack("{s:s}", "error", "too many clients are following this member"), true, now);
         return;
     }
     s->followers[at] = w;

@@ -20,13 +20,13 @@ static bool read_request(const json_t *request, bool named, bool *listens, struc
     if (!*listens)
         return true;
     if (!address_parse(at, listen, strlen(listen), !named))
-        return problem_fact(err, "\"%s\" is not where a relay can be reached", listen) ||
-               problem_hint(err, "It is written ADDRESS:PORT, without a name.");
+        return problem_fact(err, "invalid relay address \"%s\"", listen) ||
+               problem_hint(err, "The format is ADDRESS:PORT, with a numeric address.");
     const char *why = address_unusable(at, 1, &bad);
     if (why != NULL)
         return problem_fact(err, "%s %s", listen, why) ||
-               problem_hint(err, "Name the address at which application hosts reach this host.");
-    return hex_get(key, KEY_SIZE, hex, strlen(hex)) || problem_fact(err, "the relay's key is not one");
+               problem_hint(err, "Specify the address at which application hosts reach this host.");
+    return hex_get(key, KEY_SIZE, hex, strlen(hex)) || problem_fact(err, "the relay's key is invalid");
 }
 
 static bool take_relay(struct station *s, const json_t *request, struct problem *err)
@@ -38,8 +38,9 @@ static bool take_relay(struct station *s, const json_t *request, struct problem 
     uint8_t key[KEY_SIZE] = {0};
     bool listens;
     if (f->self->member.role != ROLE_WITNESS && f->self->member.role != ROLE_OBSERVER) {
-        problem_fact(err, "%s is a database, and has no relay for application hosts", f->self->member.name);
-        return problem_hint(err, "A relay runs beside a witness or an observer.");
+        problem_fact(err, "%s is a database server and cannot run a relay for application hosts",
+                     f->self->member.name);
+        return problem_hint(err, "A relay runs next to a witness or an observer.");
     }
     if (!read_request(request, address_any_name(f->self->mesh, f->self->n_mesh), &listens, &at, key, err))
         return false;
@@ -99,11 +100,11 @@ json_t *station_hosts_answer(struct station *s, const json_t *request, instant n
     size_t i;
     json_t *one;
     if (!json_is_array(sites) || json_array_size(sites) > HOST_SITES_MAX)
-        return json_pack("{s:s}", "error", "\"sites\" is not a list of at most 8 sites");
+        return json_pack("{s:s}", "error", "\"sites\" must be a list of at most 8 sites");
     json_array_foreach((json_t *)sites, i, one)
     {
         if (!read_site(&hosts.of[hosts.n++], one))
-            return json_pack("{s:s}", "error", "a site has a name and counts");
+            return json_pack("{s:s}", "error", "each site must have a name and counts");
     }
     if (read_count(request, "outage_ms", &hosts.outage_ms) && hosts.outage_ms != EVIDENCE_NEVER)
         hosts.outage_term = (uint64_t)json_number(request, "outage_term", 0);

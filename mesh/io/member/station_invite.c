@@ -53,7 +53,7 @@ void station_tend_invites(struct station *s, instant now)
         return;
     s->invites_at = instant_add(now, span_ms(TEND_MS));
     while ((name = invites_tend(&s->invites, wall_s())) != NULL)
-        journal_and_log_event(s, LOG_LEVEL_INFO, "invite-ended", "nobody came with the token of %s in time",
+        journal_and_log_event(s, LOG_LEVEL_INFO, "invite-ended", "the token of %s expired without being used",
                               name);
 }
 
@@ -81,7 +81,7 @@ static bool read_ticket(struct invite_ticket *t, const json_t *deposit, struct p
         snprintf(t->name, sizeof t->name, "%s", name);
         sign_hash(t->hash, closed, n);
     } else {
-        problem_fact(err, "the invitation is malformed, or its folder is too large");
+        problem_fact(err, "the invitation is malformed, or its member directory is too large");
     }
     free(closed);
     return good;
@@ -101,7 +101,8 @@ static json_t *deposit(struct station *s, const json_t *what)
     }
     if (!invites_keep(&s->invites, &t, json_text(what, "closed"), wall_s(), &problem))
         return refusal("refused", &problem);
-    journal_and_log_event(s, LOG_LEVEL_INFO, "invited", "%s may be fetched by its token until %s", t.name,
+    journal_and_log_event(s, LOG_LEVEL_INFO, "invited",
+                          "the directory of %s can be fetched with its token until %s", t.name,
                           clock_print(when, t.until * 1000000));
     return json_pack("{s:b, s:s}", "done", 1, "member", s->folder->config.member);
 }
@@ -114,13 +115,13 @@ static json_t *recall(struct station *s, const json_t *what)
     struct invite *i = NULL;
     if (!json_hex(what, "id", id, HASH_SIZE) || !json_hex(what, "word", word, SIGNATURE_SIZE) ||
         !invite_recall_holds(word, &c->id, id, c->root))
-        problem_fact(&problem, "the recall is not signed by the root key of cluster %s", c->name);
+        problem_fact(&problem, "the withdrawal is not signed by the root key of cluster %s", c->name);
     else
         i = invites_recall(&s->invites, id, &problem);
     if (i == NULL)
         return refusal("refused", &problem);
     journal_and_log_event(s, LOG_LEVEL_INFO, "invite-recalled",
-                          "the token of %s is good for nothing any more", i->ticket.name);
+                          "the token of %s is no longer valid", i->ticket.name);
     return json_pack("{s:b, s:s}", "done", 1, "name", i->ticket.name);
 }
 
@@ -134,8 +135,8 @@ static bool is_revoked(const struct station *s, const struct invite *i)
 
 static json_t *given(struct station *s, const struct invite *i, const char *base64)
 {
-    journal_and_log_event(s, LOG_LEVEL_INFO, "invite-taken", "%s was fetched by its token, from %s",
-                          i->ticket.name, i->from);
+    journal_and_log_event(s, LOG_LEVEL_INFO, "invite-taken",
+                          "the directory of %s was fetched with its token, from %s", i->ticket.name, i->from);
     return json_pack("{s:s, s:s, s:s}", "cluster", s->folder->cluster.name, "name", i->ticket.name, "closed",
                      base64);
 }
@@ -159,7 +160,7 @@ static json_t *claim(struct station *s, const json_t *request, instant now)
     json_t *out = NULL;
     get_from(from, request);
     if (!json_hex(request, "claim", shown, HASH_SIZE) || !json_hex(request, "taker", number, HASH_SIZE)) {
-        problem_fact(&problem, "a claim is 64 hex digits, and so is the taker's number");
+        problem_fact(&problem, "\"claim\" and \"taker\" must each be 64 hex digits");
         return refusal("malformed", &problem);
     }
     invite_id(id, shown);
@@ -172,24 +173,27 @@ static json_t *claim(struct station *s, const json_t *request, instant now)
         free(base64);
         return out;
     case INVITE_UNKNOWN:
-        problem_fact(&problem, "nobody is invited here by that token");
+        problem_fact(&problem, "there is no invitation for this token");
         return refusal("unknown", &problem);
-    case INVITE_ENDED: problem_fact(&problem, "the invitation has ended"); return refusal("ended", &problem);
+    case INVITE_ENDED:
+        problem_fact(&problem, "the invitation has expired");
+        return refusal("ended", &problem);
     case INVITE_USED:
         if (station_may_tell(&s->invite_told_at, now))
-            journal_and_log_event(s, LOG_LEVEL_WARNING, "invite-reused",
-                                  "%s came with the token of %s, which %s had used: two have had it", from,
-                                  i->ticket.name, i->from);
-        problem_fact(&problem, "the token was used already");
+            journal_and_log_event(
+                s, LOG_LEVEL_WARNING, "invite-reused",
+                "%s presented the token of %s, which %s had already used: the token may have been stolen",
+                from, i->ticket.name, i->from);
+        problem_fact(&problem, "the token has already been used");
         return refusal("used", &problem);
     case INVITE_GONE: break;
     case INVITE_FAILED:
         log_problem(LOG_LEVEL_ERROR, "invite-failed", &problem);
-        problem_fact(&problem, "the member could not write down that the token is used");
+        problem_fact(&problem, "the member could not record that the token was used");
         return refusal("failed", &problem);
     }
     free(base64);
-    problem_fact(&problem, "the invitation was taken back");
+    problem_fact(&problem, "the invitation was withdrawn");
     return refusal("recalled", &problem);
 }
 

@@ -22,7 +22,7 @@ static void tell_relay(struct station *s, const struct roster_line *line)
         snprintf(text, sizeof text, "application hosts can connect to %s at %s", name,
                  address_print(at, &relay.at));
     else
-        snprintf(text, sizeof text, "%s has no relay for application hosts any more", name);
+        snprintf(text, sizeof text, "%s no longer has a relay for application hosts", name);
     report_event(s, relay.listens ? "+relay" : "-relay", text);
 }
 
@@ -34,10 +34,10 @@ static void tell_door(struct station *s, const struct roster_line *line)
         return;
     const char *who =
         door.who == MEMBER_NONE ? "the root key" : cluster_member_name(&s->folder->cluster, door.who);
-    snprintf(text, sizeof text, "%s lets the application hosts of %s in by %s", who, door.site,
-             door.n_keys == 0   ? "no key any more"
-             : door.n_keys == 1 ? "one key alone"
-                                : "a new key, and for now by the former one");
+    snprintf(text, sizeof text, "%s changed the key for the application hosts of %s: %s", who, door.site,
+             door.n_keys == 0   ? "no key is valid now"
+             : door.n_keys == 1 ? "only the current key is valid"
+                                : "the new key and the previous one are both valid");
     report_event(s, "+door", text);
 }
 

@@ -148,7 +148,7 @@ struct certificate *recover_read(const json_t *request, struct problem *why)
     if (cert && status_read_certificate(cert, request))
         return cert;
     free(cert);
-    problem_fact(why, "the request brings no record");
+    problem_fact(why, "the recovery request does not include the cluster state");
     return NULL;
 }
 
@@ -159,15 +159,17 @@ static bool return_is_barred(const struct status_view *v, const struct record *r
 {
     const struct core *c = v->core;
     if (!renewals_allow(&c->renewals, r->system_id, decided(c)->system_id))
-        return !problem_fact(why, "those data are not the cluster's from before an upgrade");
+        return !problem_fact(why, "that data is not the cluster's data from before an upgrade");
     for (int i = 0; i < c->n_members; i++) {
         uint64_t found = i == c->self_index ? c->sample.system_id : c->peers[i].beat.pg.system_id;
         bool leads = i == c->self_index ? lease_held(c) : c->peers[i].beat.request_term == decided(c)->term;
         if (!heard(v, i) || (found != decided(c)->system_id && !leads))
             continue;
-        problem_fact(why, "%s has the cluster's present data", c->members[i].name);
-        problem_detail(why, "%s has heard it within %d s.", name_of(v, c->self), RECOVER_HEARD_MS / 1000);
-        problem_hint(why, "\"pgmesh status\" shows whether it serves; otherwise use \"pgmesh failover\".");
+        problem_fact(why, "%s has the cluster's current data", c->members[i].name);
+        problem_detail(why, "%s has reached it within the last %d s.", name_of(v, c->self),
+                       RECOVER_HEARD_MS / 1000);
+        problem_hint(why, "\"pgmesh status\" shows whether it accepts writes. If not, use \"pgmesh "
+                          "failover\".");
         return true;
     }
     return false;
@@ -188,20 +190,21 @@ bool recover_barred(const struct status_view *v, const struct record *r, struct 
     if (returns && voters_equal(now, &r->voters) && quorum_reached(now, have))
         return false;
     if (!returns && quorum_reached(now, have)) {
-        problem_fact(why, "a majority of the voters is there");
-        problem_detail(why, "%s has heard enough of them within %d s.", name_of(v, v->core->self),
+        problem_fact(why, "a majority of the voters is reachable");
+        problem_detail(why, "%s has reached a quorum within the last %d s.", name_of(v, v->core->self),
                        RECOVER_HEARD_MS / 1000);
         problem_hint(
-            why, "They decide by themselves; \"pgmesh status\" and \"pgmesh why-not\" tell what holds them "
-                 "up.");
+            why, "No recovery is needed. \"pgmesh status\" and \"pgmesh why-not\" show what the cluster is "
+                 "waiting for.");
         return true;
     }
     for (int k = 0; k < now->n; k++) {
         if (!(have >> k & 1) || record_voter(r, now->v[k].id))
             continue;
-        problem_fact(why, "%s is not lost", name_of(v, now->v[k].id));
-        problem_detail(why, "%s heard it within %d s.", name_of(v, v->core->self), RECOVER_HEARD_MS / 1000);
-        problem_hint(why, "Let it vote, or stop it first.");
+        problem_fact(why, "%s is still reachable", name_of(v, now->v[k].id));
+        problem_detail(why, "%s has reached it within the last %d s.", name_of(v, v->core->self),
+                       RECOVER_HEARD_MS / 1000);
+        problem_hint(why, "Include it in the voters, or stop it first.");
         return true;
     }
     for (int k = 0; k < r->voters.n; k++) {
@@ -209,8 +212,9 @@ bool recover_barred(const struct status_view *v, const struct record *r, struct 
         if (heard(v, i) && whole(v, i))
             continue;
         problem_fact(why, "%s cannot vote", name_of(v, r->voters.v[k].id));
-        problem_detail(why, "%s", heard(v, i) ? "Its store is lost." : "It is not heard.");
-        problem_hint(why, "Name voters that are there; others get a vote later (\"pgmesh member vote\").");
+        problem_detail(why, "%s", heard(v, i) ? "Its vote file is lost." : "It is not heard.");
+        problem_hint(why, "Specify only reachable voters. Others can be given a vote later with \"pgmesh "
+                          "member vote\".");
         return true;
     }
     return false;

@@ -513,9 +513,9 @@ static json_t *begin_story(struct past *p, const struct status_view *v)
     const struct search *s = &p->search;
     if (!s->found)
         return s->term
-                   ? json_pack("{s:s, s:I}", "error", "the journal of this member does not hold that term",
+                   ? json_pack("{s:s, s:I}", "error", "the journal of this member does not contain that term",
                                "term", (json_int_t)s->term)
-                   : json_pack("{s:s}", "error", "the journal of this member holds no failover");
+                   : json_pack("{s:s}", "error", "the journal of this member contains no failover");
     p->phase = PAST_STORY;
     p->found = found_json(v, s);
     p->events.term = s->cert.proposal.record.term;

@@ -69,17 +69,17 @@ enum store_found store_check(const uint8_t *file, size_t size, const uint8_t **p
     *why = "it is shorter than its header";
     if (size < HEAD)
         return STORE_DAMAGED;
-    *why = "it does not begin like a store";
+    *why = "its header is invalid";
     int format = get_format(file);
     if (format == 0)
         return STORE_DAMAGED;
-    *why = "its length is not the one that its header states";
+    *why = "its length does not match its header";
     if (get_be64(file + AT_LENGTH) != size - HEAD)
         return STORE_DAMAGED;
     *why = "its checksum does not match";
     if (!checksum(hash, file, file + HEAD, size - HEAD) || memcmp(hash, file + AT_HASH, HASH_SIZE) != 0)
         return STORE_DAMAGED;
-    *why = "a newer version of pgmesh has written it";
+    *why = "it was written by a newer version of pgmesh";
     if (format > STORE_FORMAT)
         return STORE_NEWER;
     *payload = file + HEAD;
@@ -103,10 +103,11 @@ static bool open_folder(struct store *s, const char *dir, struct problem *err)
     if (s->dir_fd < 0 || fstat(s->dir_fd, &st) != 0)
         return problem_fact(err, "could not open \"%s\": %s", dir, strerror(errno));
     if ((st.st_uid != 0 && st.st_uid != geteuid()) || (st.st_mode & (S_IWGRP | S_IWOTH))) {
-        problem_fact(err, "\"%s\" can be changed by other users", dir);
-        problem_detail(err, "Its owner is uid %u and its mode %04o.", (unsigned)st.st_uid,
+        problem_fact(err, "\"%s\" can be modified by other users", dir);
+        problem_detail(err, "It is owned by uid %u and has mode %04o.", (unsigned)st.st_uid,
                        (unsigned)st.st_mode & 07777);
-        return problem_hint(err, "Votes lie there: give it to the user that runs pgmesh, with mode 0700.");
+        return problem_hint(err, "The directory holds the member's votes. Make pgmesh's system user its "
+                                 "owner, with mode 0700.");
     }
     return true;
 }
@@ -125,7 +126,8 @@ bool store_open(struct store *s, const char *dir, struct problem *err)
         problem_detail(
             err, errno == EWOULDBLOCK ? "Another process holds \"%s/lock\"." : "Locking \"%s/lock\" failed.",
             dir);
-        problem_hint(err, "A member runs once. Stop the other process first; \"fuser %s/lock\" names it.",
+        problem_hint(err, "A member can run only once. Stop the other process first; \"fuser %s/lock\" shows "
+                          "its PID.",
                      dir);
     } else
         return true;
@@ -147,17 +149,19 @@ void store_close(struct store *s)
 static enum store_found damaged(const struct store *s, const char *why, struct problem *err)
 {
     problem_fact(err, "\"%s/%s\" is damaged", s->dir, file_name);
-    problem_detail(err, "%s. This member does not vote until it is admitted again.", why);
-    problem_hint(err, "Do not put an older copy in its place: a voter that forgets a promise breaks it. "
-                      "\"pgmesh status\" shows when it is admitted.");
+    problem_detail(err, "%s. This member does not vote until it is readmitted.", why);
+    problem_hint(err, "Run \"pgmesh readmit MEMBER\". Do not restore an older copy of the file, because the "
+                      "member could then vote twice.");
     return STORE_DAMAGED;
 }
 
 static enum store_found newer(const struct store *s, const char *why, struct problem *err)
 {
-    problem_fact(err, "\"%s/%s\" is of a later format than this program reads", s->dir, file_name);
-    problem_detail(err, "It is whole: %s. It is left as it is, and this member does not start.", why);
-    problem_hint(err, "Install that version again: the votes are in this file. Do not remove it.");
+    problem_fact(err, "\"%s/%s\" has a newer format than this program supports", s->dir, file_name);
+    problem_detail(err, "The file is intact, but %s. It is left unchanged, and this member does not start.",
+                   why);
+    problem_hint(err, "Install the newer version again. Do not remove the file, which contains the member's "
+                      "votes.");
     return STORE_NEWER;
 }
 
@@ -171,9 +175,9 @@ enum store_found store_load(struct store *s, uint8_t *bytes, size_t max, size_t 
 
     if (faccessat(s->dir_fd, file_name, F_OK, AT_SYMLINK_NOFOLLOW) != 0 && errno == ENOENT) {
         problem_fact(err, "\"%s/%s\" is missing", s->dir, file_name);
-        problem_detail(err, "This member does not vote until it is admitted again.");
+        problem_detail(err, "This member does not vote until it is readmitted.");
         problem_hint(
-            err, "An operator lets it vote again: pgmesh readmit MEMBER. Never copy a store from elsewhere.");
+            err, "Run \"pgmesh readmit MEMBER\". Never copy a vote file from elsewhere.");
         return STORE_MISSING;
     }
     snprintf(path, sizeof path, "%s/%s", s->dir, file_name);
@@ -183,7 +187,7 @@ enum store_found store_load(struct store *s, uint8_t *bytes, size_t max, size_t 
     enum store_found found = store_check(file, size, &payload, n, &s->generation, &why);
     if (found == STORE_GOOD && *n > max) {
         found = STORE_DAMAGED;
-        why = "it is larger than any store of this version";
+        why = "it is too large for a vote file of this version";
     }
     if (found == STORE_GOOD)
         memcpy(bytes, payload, *n);
@@ -238,9 +242,9 @@ bool store_save(struct store *s, const uint8_t *bytes, size_t n, struct problem 
         if (!renamed)
             unlinkat(s->dir_fd, temporary_name, 0);
         problem_fact(err, "could not write \"%s/%s\": %s", s->dir, file_name, strerror(why));
-        problem_detail(err, "A vote that is not on disk is not given.");
+        problem_detail(err, "The member cannot vote unless it can write its votes to disk.");
         return problem_hint(
-            err, "Look at the disk (df, df -i, dmesg); the member goes on once it is started again.");
+            err, "Check the disk (df, df -i, dmesg), then start the member again.");
     }
     s->generation++;
     uint64_t took_us = (uint64_t)span_to_us(instant_elapsed_most(clock_now(), began));
@@ -256,8 +260,8 @@ bool store_create(const char *dir, const uint8_t *bytes, size_t n, struct proble
         return false;
     bool good = faccessat(s.dir_fd, file_name, F_OK, AT_SYMLINK_NOFOLLOW) != 0 && errno == ENOENT;
     if (!good) {
-        problem_fact(err, "\"%s/%s\" exists already", dir, file_name);
-        problem_hint(err, "A member's votes are never made anew over old ones.");
+        problem_fact(err, "\"%s/%s\" already exists", dir, file_name);
+        problem_hint(err, "An existing vote file is never overwritten.");
     }
     good = good && store_save(&s, bytes, n, err);
     store_close(&s);

@@ -81,7 +81,7 @@ bool control_path_check(const char *path, struct problem *err)
     if (strlen(path) < room)
         return true;
     problem_fact(err, "the control socket's path is too long");
-    problem_detail(err, "\"%s\" has %zu characters; a socket's path has at most %zu.", path, strlen(path),
+    problem_detail(err, "\"%s\" has %zu characters, and the maximum is %zu.", path, strlen(path),
                    room - 1);
     return problem_hint(err, "Set \"control_socket\" to a shorter path.");
 }
@@ -100,8 +100,8 @@ static bool listen_on(struct control *c, const char *path, struct problem *err)
      * anything else is somebody's file. */
     struct stat st;
     if (lstat(path, &st) == 0 && !S_ISSOCK(st.st_mode)) {
-        problem_fact(err, "\"%s\" exists, and is no socket", path);
-        return problem_hint(err, "Set \"control_socket\" to another path, or remove what lies there.");
+        problem_fact(err, "\"%s\" exists and is not a socket", path);
+        return problem_hint(err, "Set \"control_socket\" to another path, or remove that file.");
     }
     unlink(path);
     mode_t mask = umask(0177);
@@ -109,7 +109,8 @@ static bool listen_on(struct control *c, const char *path, struct problem *err)
     umask(mask);
     if (rc != 0 || listen(c->fd, CONTROL_CLIENTS_MAX) != 0) {
         problem_fact(err, "could not listen on \"%s\": %s", path, strerror(errno));
-        return problem_hint(err, "Its folder must exist and belong to the user that runs this program.");
+        return problem_hint(err, "The socket's directory must exist and be owned by the user that runs this "
+                                 "program.");
     }
     return true;
 }

@@ -228,7 +228,8 @@ void port_owner_describe(pid_t pid, const char *program, const char *directory, 
     if (!data[0])
         directory_argument(arguments, data, sizeof data);
     if (strstr(arguments, "/pgmesh.conf"))
-        snprintf(out, LISTENER_NAME_SIZE, "another pgmesh member, in %s", data[0] ? data : "another folder");
+        snprintf(out, LISTENER_NAME_SIZE, "another pgmesh member, in %s",
+                 data[0] ? data : "another directory");
     else if (debian_cluster(data, "/var/lib/postgresql/", cluster) ||
              debian_cluster(arguments, "/etc/postgresql/", cluster))
         snprintf(out, LISTENER_NAME_SIZE, "Debian's cluster %s", cluster);
@@ -264,7 +265,7 @@ void port_owner_name(pid_t pid, char out[static LISTENER_NAME_SIZE])
 {
     char program[64], arguments[1024], directory[256];
     if (pid <= 0) {
-        snprintf(out, LISTENER_NAME_SIZE, "a program that cannot be seen from here");
+        snprintf(out, LISTENER_NAME_SIZE, "an unidentified program");
         return;
     }
     read_line(pid, "comm", program, sizeof program);

@@ -110,10 +110,10 @@ static void lock_memory(void)
 {
     if (!may_lock())
         log_event(LOG_LEVEL_INFO, "realtime",
-                  "memory is not locked: LimitMEMLOCK (ulimit -l) is below 1 GB; infinity is best");
+                  "could not lock memory: LimitMEMLOCK (ulimit -l) is below 1 GB; set it to infinity");
     /* ONFAULT: locks what is used, so the price is what the process needs and not what the libraries reserve. */
     else if (mlockall(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT) != 0)
-        log_event(LOG_LEVEL_INFO, "realtime", "memory is not locked: %s", strerror(errno));
+        log_event(LOG_LEVEL_INFO, "realtime", "could not lock memory: %s", strerror(errno));
 }
 
 bool process_harden(bool realtime)
@@ -127,7 +127,7 @@ bool process_harden(bool realtime)
     struct sched_param priority = {.sched_priority = 1};
     bool granted = sched_setscheduler(0, SCHED_RR | SCHED_RESET_ON_FORK, &priority) == 0;
     if (!granted)
-        log_event(LOG_LEVEL_INFO, "realtime", "no real-time priority: %s", strerror(errno));
+        log_event(LOG_LEVEL_INFO, "realtime", "could not set real-time priority: %s", strerror(errno));
     lock_memory();
     write_oom_score("-900", 4);
     return granted;

@@ -61,7 +61,7 @@ struct transport_hub *transport_hub_open(int clusters, bool realtime, struct pro
     hub->zap = zmq_socket(hub->context, ZMQ_REP);
     if (hub->zap == NULL || zmq_setsockopt(hub->zap, ZMQ_LINGER, &zero, sizeof zero) != 0 ||
         zmq_bind(hub->zap, "inproc://zeromq.zap.01") != 0) {
-        problem_fact(err, "could not start the check of keys: %s", zmq_strerror(errno));
+        problem_fact(err, "could not start key authentication: %s", zmq_strerror(errno));
         transport_hub_close(&hub);
         return NULL;
     }
@@ -231,8 +231,8 @@ static bool router_bind(struct transport *t, const struct transport_options *o, 
         if (zmq_bind(t->router, endpoint) != 0) {
             problem_fact(err, "could not listen on %s: %s", text, zmq_strerror(errno));
             return problem_hint(
-                err, "Set \"listen\" when the address in the cluster file is not one of this host, "
-                     "or stop whoever uses the port.");
+                err, "If the address in the cluster file is not an address of this host, set \"listen\". "
+                     "Otherwise stop the program that uses the port.");
         }
         size_t n = ENDPOINT_SIZE;
         if (zmq_getsockopt(t->router, ZMQ_LAST_ENDPOINT, t->bound[i], &n) == 0)
@@ -306,7 +306,7 @@ struct transport *transport_open(struct transport_hub *hub, const struct transpo
     bool good = keys_curve_secret(t->identity.secret, &o->key->secret) &&
                 keys_curve_public(t->identity.public, o->key->public);
     if (!good)
-        problem_fact(err, "the member's key is not a usable one");
+        problem_fact(err, "the member's key is invalid");
     for (int i = 0; good && i < o->n_peers; i++)
         good = add_peer(t, &o->peers[i], err);
     hub->clusters[number] = t;

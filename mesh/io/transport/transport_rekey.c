@@ -29,7 +29,7 @@ bool transport_set_keys(struct peer *p, const struct transport_peer *known, stru
 {
     if (!keys_curve_public(p->curve[0], known->key) ||
         (known->rotates && !keys_curve_public(p->curve[1], known->former)))
-        return problem_fact(err, "the key of member %u is not a usable one", (unsigned)known->id);
+        return problem_fact(err, "the key of member %u is invalid", (unsigned)known->id);
     p->n_curve = known->rotates ? 2 : 1;
     p->known = *known;
     return true;
@@ -63,7 +63,7 @@ bool transport_renew(struct transport *t, const struct transport_peer *news, str
 {
     struct peer *p = transport_peer_of(t, news->id);
     if (p == NULL)
-        return problem_fact(err, "member %u is not linked", (unsigned)news->id);
+        return problem_fact(err, "there is no link to member %u", (unsigned)news->id);
     struct transport_peer renewed = *news, *peer = &renewed;
     renewed.n = p->known.n; /* other addresses are for the next start: each has its link */
     memcpy(renewed.addresses, p->known.addresses, sizeof renewed.addresses);
@@ -80,7 +80,7 @@ bool transport_rekey(struct transport *t, const struct key *key, struct problem 
 {
     struct link_identity id = {.silence = t->identity.silence, .poll = t->identity.poll};
     if (!keys_curve_secret(id.secret, &key->secret) || !keys_curve_public(id.public, key->public))
-        return problem_fact(err, "the member's new key is not a usable one");
+        return problem_fact(err, "the member's new key is invalid");
     t->identity = id;
     keys_wipe(&id, sizeof id);
     t->listens_old = true;

@@ -113,9 +113,9 @@ const char *address_unusable(const struct address *a, int n, int *bad)
 {
     for (*bad = 0; *bad < n; ++*bad) {
         if (address_is_any(&a[*bad]))
-            return "leads to nobody";
+            return "is a wildcard address, which cannot be connected to";
         if (a[*bad].port == 0)
-            return "has port 0, where nobody can be reached";
+            return "has port 0, which is not valid";
         for (int i = 0; i < *bad; i++)
             if (address_equal(&a[i], &a[*bad]))
                 return "is given twice";

@@ -12,23 +12,23 @@
 static bool is_link(const char *path, int rules, struct problem *err)
 {
     problem_fact(err, "could not open \"%s\": it is a symbolic link", path);
-    return problem_hint(err, "%s is not followed through one: name the file itself.",
-                        rules & FILE_SECRET ? "A secret" : "What a member rests on");
+    return problem_hint(err, "%s must not be a symbolic link. Specify the file itself.",
+                        rules & FILE_SECRET ? "A file with a secret" : "A file that a member depends on");
 }
 
 /* Root meets the files of services, which could not start any more if their files changed hands. */
 static bool is_anothers(const char *path, const struct stat *st, struct problem *err)
 {
     const struct passwd *owner = getpwuid(st->st_uid);
-    problem_fact(err, "\"%s\" belongs to another user", path);
-    problem_detail(err, "Its owner is uid %u; it must be root or uid %u.", (unsigned)st->st_uid,
-                   (unsigned)geteuid());
+    problem_fact(err, "\"%s\" is owned by another user", path);
+    problem_detail(err, "It is owned by uid %u, but must be owned by root or by the current user (uid %u).",
+                   (unsigned)st->st_uid, (unsigned)geteuid());
     if (geteuid() == 0 && owner != NULL)
         return problem_hint(err,
-                            "Leave it to its service, and run this as that user: runuser -u %s -- COMMAND",
+                            "Do not change its owner. Run this as that user: runuser -u %s -- COMMAND",
                             owner->pw_name);
     return problem_hint(err,
-                        "Whoever owns it can change it: take a copy of your own, or run this as its owner.");
+                        "Its owner could modify it. Use your own copy, or run this as the file's owner.");
 }
 
 static bool judge(const char *path, int rules, size_t max, const struct stat *st, struct problem *err)
@@ -38,17 +38,17 @@ static bool judge(const char *path, int rules, size_t max, const struct stat *st
     if (st->st_uid != 0 && st->st_uid != geteuid() && !((rules & FILE_SERVICES) && geteuid() == 0))
         return is_anothers(path, st, err);
     if (st->st_mode & S_IWOTH) {
-        problem_fact(err, "\"%s\" can be written by everybody", path);
+        problem_fact(err, "\"%s\" is writable by all users", path);
         return problem_hint(err, "chmod o-w %s", path);
     }
     if ((rules & FILE_SECRET) && (st->st_mode & (S_IRWXG | S_IRWXO))) {
-        problem_fact(err, "\"%s\" can be read by others", path);
-        problem_detail(err, "Its mode is %04o; it holds a secret.", (unsigned)st->st_mode & 07777);
+        problem_fact(err, "\"%s\" is readable by other users", path);
+        problem_detail(err, "It has mode %04o, but contains a secret.", (unsigned)st->st_mode & 07777);
         return problem_hint(err, "chmod 0600 %s", path);
     }
     if ((uint64_t)st->st_size > max) {
         problem_fact(err, "\"%s\" is too large", path);
-        return problem_detail(err, "It has %lld bytes; at most %zu are read.", (long long)st->st_size, max);
+        return problem_detail(err, "It has %lld bytes, and the maximum is %zu.", (long long)st->st_size, max);
     }
     return true;
 }
@@ -227,7 +227,7 @@ static bool replace(const char *path, const void *bytes, size_t n, mode_t mode, 
         return problem_fact(err, "could not write \"%s\": %s", path, strerror(why));
     }
     if (sync && !sync_folder_of(path))
-        return problem_fact(err, "could not sync the folder of \"%s\": %s", path, strerror(errno));
+        return problem_fact(err, "could not sync the directory of \"%s\": %s", path, strerror(errno));
     return true;
 }
 
@@ -246,5 +246,5 @@ bool file_rename(const char *from, const char *to, struct problem *err)
     if (rename(from, to) != 0)
         return problem_fact(err, "could not rename \"%s\" to \"%s\": %s", from, to, strerror(errno));
     return sync_folder_of(to) ||
-           problem_fact(err, "could not sync the folder of \"%s\": %s", to, strerror(errno));
+           problem_fact(err, "could not sync the directory of \"%s\": %s", to, strerror(errno));
 }

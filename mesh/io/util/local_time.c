@@ -13,8 +13,8 @@ static bool refuse_time(struct problem *err, const char *typed, const char *why)
     problem_fact(err, "\"%.60s\" %s", typed, why);
     return problem_hint(
         err,
-        "Write 02:00 for the next one, or '2026-12-24 02:00'; by the clock of this terminal, unless you name a "
-        "zone, as in '2026-12-24 02:00Z'.");
+        "Use 02:00 for its next occurrence, or '2026-12-24 02:00'. The time is local unless you add a zone, "
+        "as in '2026-12-24 02:00Z'.");
 }
 
 /* Hours and minutes behind a date, or today's; false: it is written in another way. */
@@ -56,16 +56,16 @@ bool local_time_parse(uint64_t *at, const char *typed, uint64_t now, struct prob
         }
         if (when < 0 || asked.tm_hour != t.tm_hour || asked.tm_min != t.tm_min ||
             (day && asked.tm_mday != t.tm_mday))
-            return refuse_time(err, typed, "is not a time");
+            return refuse_time(err, typed, "is not a valid time");
         *at = (uint64_t)when;
     } else {
         struct problem ignored = {0};
         if (!timestamp_parse(&wall_us, typed, &ignored))
-            return refuse_time(err, typed, "is not a time");
+            return refuse_time(err, typed, "is not a valid time");
         *at = (uint64_t)(wall_us / 1000000);
     }
     if (*at <= now)
-        return refuse_time(err, typed, "is over");
+        return refuse_time(err, typed, "is in the past");
     return *at <= now + YEAR_S || refuse_time(err, typed, "is more than a year away");
 }
 

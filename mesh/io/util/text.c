@@ -63,9 +63,9 @@ static const struct {
     const char *name;
 } unseen[] = {
     {0x00a0, 0x00a0, "a no-break space"},        {0x00ad, 0x00ad, "a soft hyphen"},
-    {0x2000, 0x200a, "a typesetter's blank"},    {0x200b, 0x200b, "a blank without a width"},
+    {0x2000, 0x200a, "a typographic space"},    {0x200b, 0x200b, "a zero-width space"},
     {0x200e, 0x200f, "an invisible character"},  {0x2028, 0x202e, "an invisible character"},
-    {0x202f, 0x202f, "a narrow no-break space"}, {0x205f, 0x205f, "a typesetter's blank"},
+    {0x202f, 0x202f, "a narrow no-break space"}, {0x205f, 0x205f, "a typographic space"},
     {0x2060, 0x2064, "an invisible character"},  {0x3000, 0x3000, "an ideographic space"},
     {0xfeff, 0xfeff, "a byte-order mark"}};
 

@@ -54,7 +54,7 @@ static bool read_zone(int *minutes, const char *text)
 static bool refuse_timestamp(struct problem *err, const char *text, const char *why)
 {
     problem_fact(err, "\"%.60s\" %s", text, why);
-    return problem_hint(err, "Write date, time and time zone, such as 2026-11-21 18:04:00+00.");
+    return problem_hint(err, "Specify a date, time and time zone, such as 2026-11-21 18:04:00+00.");
 }
 
 bool timestamp_parse(int64_t *wall_us, const char *text, struct problem *err)
@@ -63,7 +63,7 @@ bool timestamp_parse(int64_t *wall_us, const char *text, struct problem *err)
     int minutes;
     size_t n = copy_shaped(whole, text, "0000-00-00 00:00");
     if (n == 0)
-        return refuse_timestamp(err, text, "is not a time");
+        return refuse_timestamp(err, text, "is not a valid time");
     size_t seconds = copy_shaped(whole + n, text + n, ":00");
     n += seconds;
     if (seconds && text[n] == '.') {
@@ -72,12 +72,12 @@ bool timestamp_parse(int64_t *wall_us, const char *text, struct problem *err)
         n += 1 + digits;
     }
     if (text[n + strspn(text + n, " ")] == '\0')
-        return refuse_timestamp(err, text, "names no time zone");
+        return refuse_timestamp(err, text, "has no time zone");
     *wall_us = clock_parse(whole);
     bool exists =
         *wall_us >= 0 && strcmp(clock_print(again, *wall_us), whole) == 0; /* February has no 30th */
     if (!exists || !read_zone(&minutes, text + n))
-        return refuse_timestamp(err, text, "is not a time");
+        return refuse_timestamp(err, text, "is not a valid time");
     *wall_us -= (int64_t)minutes * MINUTE_US;
     return true;
 }

@@ -86,7 +86,7 @@ static bool take_members(struct followed *f, const struct hosts_members *m, stru
                       "a relay's roster", &news, err))
         return false;
     if (!host_credentials_opens(&f->door, &to->cluster, &to->roster))
-        return problem_fact(err, "a relay told of another cluster than \"%s\"", f->door.name);
+        return problem_fact(err, "a relay sent the state of a cluster other than \"%s\"", f->door.name);
     return path_of(f, "cluster", path, err) &&
            file_replace(path, m->cluster_file, m->cluster_file_len, 0644, err) &&
            roster_save(&to->roster, to->config.state_dir, err);
@@ -166,7 +166,7 @@ bool followed_news(struct followed *f, int slot, const struct hosts_news *news, 
     if (out.decided || out.routed)
         save_state(f, f->follow.record.term > term);
     if (out.refusal != FOLLOW_REFUSAL_NONE && f->refused_told != (uint64_t)out.refusal)
-        log_event(LOG_LEVEL_WARNING, "news_refused", "what a relay told was not believed: %s",
+        log_event(LOG_LEVEL_WARNING, "news_refused", "rejected an update from a relay: %s",
                   follow_refusal_name(out.refusal));
     f->refused_told = (uint64_t)out.refusal;
     return out.refusal != FOLLOW_REFUSAL_NONE && out.refusal != FOLLOW_REFUSAL_REPLAYED;
@@ -261,9 +261,8 @@ static bool read_members(struct followed *f, struct problem *err)
         return true;
     }
     if (!host_credentials_opens(&f->door, &to->cluster, &to->roster)) {
-        problem_fact(err, "\"%s\" is of another cluster than door.key", path);
-        return problem_hint(err,
-                            "Remove what is in \"%s\" if this host is to follow the cluster of door.key.",
+        problem_fact(err, "file \"%s\" and door.key belong to different clusters", path);
+        return problem_hint(err, "To follow the cluster that door.key names, remove the contents of \"%s\".",
                             to->config.state_dir);
     }
     take_over(f);
@@ -277,13 +276,13 @@ static void load_state(struct followed *f)
     size_t n = 0;
     if (f->damaged)
         log_event(LOG_LEVEL_WARNING, "followed_lost",
-                  "\"cluster\" or \"roster\" in \"%s\" cannot be read: relays will tell them again",
+                  "could not read \"cluster\" or \"roster\" in \"%s\"; fetching them from a relay again",
                   f->folder.config.state_dir);
     if (!f->known || !path_of(f, "followed", path, &problem) || access(path, F_OK) != 0)
         return;
     char *bytes = file_read(path, FILE_PUBLIC, FOLLOW_KEPT_MAX, &n, &problem);
     if (!bytes || !follow_recall(&f->follow, (const uint8_t *)bytes, n))
-        log_event(LOG_LEVEL_WARNING, "followed_lost", "\"%s\" cannot be read: relays will tell it again",
+        log_event(LOG_LEVEL_WARNING, "followed_lost", "could not read \"%s\"; fetching it from a relay again",
                   path);
     free(bytes);
 }
@@ -300,7 +299,7 @@ struct followed *followed_read(const char *config_path, struct problem *err)
     struct config *c = &f->folder.config;
     bool good =
         config_load(config_path, c, err) &&
-        (file_path(path, c->folder, "door.key") || problem_fact(err, "the path of the folder is too long")) &&
+        (file_path(path, c->folder, "door.key") || problem_fact(err, "the directory path is too long")) &&
         host_credentials_read(path, &f->door, err) && routes_check(c, err) && local_port_check(c, err) &&
         control_path_check(c->control_socket, err) && read_members(f, err);
     if (!good) {
@@ -322,9 +321,11 @@ static bool lock_state(struct followed *f, struct problem *err)
         return problem_fact(err, "could not open \"%s\": %s", dir, strerror(errno));
     if (flock(f->lock, LOCK_EX | LOCK_NB) == 0)
         return true;
-    problem_fact(err, "cluster \"%s\" is followed already, by another process with the same folder",
+    problem_fact(err, "another process is already following cluster \"%s\" with the same directory",
                  f->door.name);
-    return problem_hint(err, "Stop that one first: systemctl stop pgmesh-hosts, or \"fuser %s\" names it.",
+    return problem_hint(err,
+                        "Stop it first with \"systemctl stop pgmesh-hosts\". \"fuser %s\" shows its "
+                        "PID.",
                         dir);
 }
 

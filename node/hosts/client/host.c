@@ -37,7 +37,7 @@ struct host {
 };
 
 static const char key_refused[] =
-    "it does not take the key in door.key. Join again with the present line of \"pgmesh hosts key\"";
+    "it rejected the key in door.key. Join again with the current token from \"pgmesh hosts key\"";
 
 /* ---- links --------------------------------------------------------------------------------------------------------------- */
 
@@ -69,8 +69,7 @@ static void tell_too_many(struct host *h)
 {
     if (!h->told_too_many)
         log_event(LOG_LEVEL_WARNING, "links_full",
-                  "the clusters that this host follows have more relays than the %d that it connects to: "
-                  "some are not followed",
+                  "this host's clusters have more than the maximum of %d relays; some relays are not used",
                   LINKS_MAX);
     h->told_too_many = true;
 }
@@ -170,7 +169,7 @@ static void give_up(struct host *h, struct link *l, const char *why, instant now
     log_event(again                ? LOG_LEVEL_DEBUG
               : why == key_refused ? LOG_LEVEL_WARNING
                                    : LOG_LEVEL_INFO,
-              "relay_lost", "the relay at %s is given up: %s", address_print(at, &l->at), why);
+              "relay_lost", "disconnected from the relay at %s: %s", address_print(at, &l->at), why);
 }
 
 /* For all clusters at once: while one tries the relay again another one may still hold on to the connection, and that must not keep a dead one. */
@@ -178,7 +177,7 @@ static void leave_silent(struct host *h, instant now)
 {
     for (int i = 0; i < h->n_links; i++)
         if (session_is_silent(&h->links[i]->session, now))
-            give_up(h, h->links[i], "it is silent", now);
+            give_up(h, h->links[i], "it stopped responding", now);
 }
 
 /* ---- from relays ----------------------------------------------------------------------------------------------------------- */
@@ -308,7 +307,7 @@ static void on_message(struct host *h, struct link *l, const uint8_t *bytes, siz
     }
     log_as(NULL, NULL);
     if (!session_message(&l->session, refused, now))
-        give_up(h, l, "it floods us, or tells what is not true", now);
+        give_up(h, l, "it sent too many messages, or invalid ones", now);
 }
 
 static bool take_messages(struct host *h)
@@ -483,9 +482,9 @@ static bool is_new(const struct host *h, const struct followed *f, struct proble
 {
     for (int i = 0; i < h->n; i++)
         if (memcmp(&h->of[i]->door.cluster, &f->door.cluster, sizeof f->door.cluster) == 0) {
-            problem_fact(err, "cluster \"%s\" is followed already, by \"%s\"", f->door.name,
+            problem_fact(err, "cluster \"%s\" is already configured in \"%s\"", f->door.name,
                          h->of[i]->folder.config.folder);
-            return problem_hint(err, "Keep one of the two folders.");
+            return problem_hint(err, "Remove one of the two directories.");
         }
     for (int i = 0; i < h->n; i++)
         if (!config_check_ports_differ(&f->folder.config, &h->of[i]->folder.config, err))
@@ -544,7 +543,7 @@ static bool check_files(void *arg, struct problem *err)
     struct host *h = new_host(running->files, running->n_files);
     bool good = read_all(h, true);
     close_all(h);
-    return good || problem_fact(err, "goes on as before: it could not start with its files as they are");
+    return good || problem_fact(err, "reload failed: keeping the previous configuration");
 }
 
 static bool watch_descriptor(const struct host *h, int fd, void *mark)

@@ -71,7 +71,7 @@ void signals_reexec(char *const *argv)
     sigset_t none;
     if (!again)
         return;
-    log_event(LOG_LEVEL_INFO, "reload", "begins anew with its files as they are");
+    log_event(LOG_LEVEL_INFO, "reload", "restarting to reload the configuration");
     sigemptyset(&none);
     sigprocmask(SIG_SETMASK, &none, NULL);
     reexec_reload(argv);

@@ -57,7 +57,7 @@ void served_drive(struct served *s, int epoll, instant now)
 {
     if (!s->follow.asked && (instant_is_never(s->again) || instant_due_any(now, s->again)) &&
         !control_client_ask(&s->follow, s->control, build_question(s), epoll, s))
-        note_failure(s, "it does not listen", now);
+        note_failure(s, "it is not listening", now);
 }
 
 bool served_judge(struct served *s, instant now)
@@ -150,8 +150,8 @@ static bool take_members(struct served *s, const json_t *answer)
     if (strlen(file) > HOSTS_TEXT_MAX || strlen(text) > HOSTS_TEXT_MAX) {
         if (s->answers || instant_is_never(s->again)) /* once */
             log_event(LOG_LEVEL_WARNING, "roster-refused",
-                      "the cluster file of \"%s\" is longer than %d kB: no host can be told", s->name,
-                      HOSTS_TEXT_MAX / 1024);
+                      "the cluster file of \"%s\" exceeds %d kB and cannot be sent to application hosts",
+                      s->name, HOSTS_TEXT_MAX / 1024);
         return false;
     }
     char *copy = strdup(file), *roster = strdup(text);
@@ -174,11 +174,11 @@ static enum served_news take_answer(struct served *s, const json_t *answer, inst
     bool members = json_object_get(answer, "roster") != NULL;
     const char *error = json_text(answer, "error");
     if (error[0] || (members && !take_members(s, answer)) || !take_news(s, answer)) {
-        note_failure(s, error[0] ? error : "what it says is not understood", now);
+        note_failure(s, error[0] ? error : "its reply is invalid", now);
         return SERVED_NOTHING;
     }
     if (!s->answers)
-        log_event(LOG_LEVEL_INFO, "member_followed", "follows cluster \"%s\" by the member at \"%s\"",
+        log_event(LOG_LEVEL_INFO, "member_followed", "following cluster \"%s\" through the member at \"%s\"",
                   s->name, s->control);
     s->answers = true;
     s->heard = now;
@@ -197,9 +197,8 @@ static void read_word(struct served *s, instant now)
     enum control_got got = control_client_read(&s->word, &answer);
     bool refused = got == CONTROL_BROKEN || (got == CONTROL_ANSWER && json_text(answer, "error")[0]);
     if (got == CONTROL_ANSWER && refused && !s->refused)
-        log_event(LOG_LEVEL_WARNING, "relay_refused",
-                  "the member at \"%s\" does not take what the relay tells: %s", s->control,
-                  json_text(answer, "error"));
+        log_event(LOG_LEVEL_WARNING, "relay_refused", "the member at \"%s\" rejected the relay's report: %s",
+                  s->control, json_text(answer, "error"));
     if (got == CONTROL_ANSWER) {
         s->refused = refused;
         s->heard = now;
@@ -225,7 +224,7 @@ enum served_news served_read(struct served *s, instant now)
         if (got == CONTROL_ANSWER)
             news = take_answer(s, answer, now);
         else if (got == CONTROL_BROKEN)
-            note_failure(s, "it has closed the connection", now);
+            note_failure(s, "it closed the connection", now);
         json_decref(answer);
     } else if (s->follow.fd >= 0) {
         control_client_read(&s->follow, &answer);

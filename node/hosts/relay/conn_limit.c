@@ -24,7 +24,7 @@ static bool listen_at_all(const struct crowd *c, const struct address *at, int n
     char text[ADDRESS_TEXT_SIZE];
     for (int i = 0; i < n; i++)
         if (zsock_bind(c->router, "tcp://%s", address_print(text, &at[i])) < 0)
-            return problem_fact(err, "could not listen at %s: %s", text, zmq_strerror(zmq_errno()));
+            return problem_fact(err, "could not listen on %s: %s", text, zmq_strerror(zmq_errno()));
     return true;
 }
 
@@ -111,11 +111,11 @@ void conn_limit_serve(struct crowd *c)
     }
     if (!c->full && c->size >= c->most) {
         block_listener(c, true);
-        log_event(LOG_LEVEL_WARNING, "relay_full", "%d connections are open: newcomers are not answered",
+        log_event(LOG_LEVEL_WARNING, "relay_full", "%d connections are open: not accepting new connections",
                   c->size);
     } else if (c->full && c->size < c->most - c->most / 32) {
         block_listener(c, false);
-        log_event(LOG_LEVEL_INFO, "relay_open", "%d connections are open: newcomers are taken again",
+        log_event(LOG_LEVEL_INFO, "relay_open", "%d connections are open: accepting new connections again",
                   c->size);
     }
 }

@@ -33,9 +33,10 @@ json_t *list_answer(const struct relay *r, int cluster, const json_t *request, i
     long long after = json_number(request, "after", 0);
     uint32_t at = (uint32_t)(after < 0 ? 0 : after);
     if (strcmp(json_text(request, "command"), "hosts") != 0)
-        return json_pack("{s:s, s:s}", "error", "unknown command", "hint", "A relay knows hosts.");
+        return json_pack("{s:s, s:s}", "error", "unknown command", "hint",
+                         "A relay supports only the request \"hosts\".");
     if (state[0] && contact_of(state) == CONTACT_END)
-        return json_pack("{s:s}", "error", "that is no state of a host");
+        return json_pack("{s:s}", "error", "invalid host state");
     int n =
         relay_list(r, cluster, json_text(request, "site"), contact_of(state), &at, seen, HOSTS_AT_ONCE, now);
     json_t *hosts = json_array();

@@ -310,7 +310,7 @@ static void tell_refused(struct serve *s, instant now)
     if (refused == s->refused || (!instant_is_never(s->refused_told) &&
                                   instant_elapsed_least(now, s->refused_told).ns < span_ms(REFUSED_MS).ns))
         return;
-    log_event(LOG_LEVEL_WARNING, "refused-key", "%llu connections with a key of no site were refused",
+    log_event(LOG_LEVEL_WARNING, "refused-key", "refused %llu connections with an unknown site key",
               (unsigned long long)(refused - s->refused));
     s->refused = refused;
     s->refused_told = now;
@@ -332,9 +332,9 @@ static bool read_member(const char *path, struct config *c, struct served *of, s
         return false;
     const struct cluster_member *self = cluster_find(cluster, c->member);
     if (self->member.role != ROLE_WITNESS && self->member.role != ROLE_OBSERVER) {
-        problem_fact(err, "\"%s\" is a %s, and has no relay for application hosts", c->member,
+        problem_fact(err, "member \"%s\" is a %s and cannot run a relay for application hosts", c->member,
                      cluster_role_name(self->member.role));
-        return problem_hint(err, "A relay runs beside a witness or an observer.");
+        return problem_hint(err, "A relay runs next to a witness or an observer.");
     }
     memset(of, 0, sizeof *of);
     of->follow.fd = of->word.fd = -1;
@@ -371,8 +371,8 @@ static bool is_new(const struct serve *s, struct problem *err)
 {
     for (int i = 0; i < s->n; i++)
         if (memcmp(&s->of[i].id, &s->of[s->n].id, sizeof s->of[i].id) == 0) {
-            problem_fact(err, "another member of cluster \"%s\" is served already", s->of[i].name);
-            return problem_hint(err, "Name one member of each cluster.");
+            problem_fact(err, "this relay already serves another member of cluster \"%s\"", s->of[i].name);
+            return problem_hint(err, "Specify only one member of each cluster.");
         }
     return true;
 }
@@ -396,7 +396,7 @@ static bool read_members(struct serve *s, const struct files *f, bool check, str
         if (s->n++ == 0)
             s->first = *c;
         if (check) {
-            snprintf(good, sizeof good, "%s: a relay beside \"%s\" of cluster \"%s\": ok", f->path[i],
+            snprintf(good, sizeof good, "%s: relay for member \"%s\" of cluster \"%s\": ok", f->path[i],
                      c->member, cluster.name);
             log_checked(program_name, f->path[i], good);
         }

@@ -181,15 +181,15 @@ void pg_archive_duplicate_look(struct hand *h, const struct wal_folder *wal, con
     int has = known ? HAS_IT : ask_archive(h, command, file.name, FETCH_MS);
     if (has == HAS_ANOTHER && strcmp(asked, file.name) != 0)
         log_event(LOG_LEVEL_WARNING, "archive_differs",
-                  "the archive has another %s than this server, and archive_command refuses this one: a copy "
-                  "that was cut short must be taken out of the archive",
+                  "archive_command fails for %s, because the archive has a different file of that name: if "
+                  "that is an incomplete copy, remove it from the archive",
                   file.name);
     memcpy(asked, file.name, sizeof asked);
     asked_at = fence_now();
     if (has != HAS_IT || !wal_status_set(wal, file.name, WAL_STATUS_DONE))
         return;
     log_event(LOG_LEVEL_INFO, "archive_has_it",
-              "archive_command refuses %s, which is in the archive already: it counts as archived",
+              "archive_command fails for %s, but the archive already has that file: marking it as archived",
               file.name);
     atomic_store(&h->reload, true); /* wakes the archiver */
 }

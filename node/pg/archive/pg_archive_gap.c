@@ -113,8 +113,8 @@ static void report_gap(struct hand *h, const struct gap *g, uint32_t segment_byt
         return;
     log_event(
         LOG_LEVEL_WARNING, "archive_gap",
-        "WAL from %s to %s is missing in the archive, and no other server has it: make a base backup now, "
-        "for a restore of an older one ends there",
+        "WAL from %s to %s is missing in the archive, and no other server has it: take a base backup now, "
+        "because older backups cannot be restored past the gap",
         first, last);
 }
 
@@ -175,7 +175,7 @@ void pg_archive_gap_close(struct hand *h, const struct wal_folder *wal, uint32_t
     int64_t age_s = (int64_t)time(NULL) - g.since;
     bool closed = g.to <= g.from, backed_up = wal_last_backup(wal) >= before.to;
     if (closed && atomic_load(&h->archive_gap))
-        log_event(LOG_LEVEL_INFO, "archive_gap_closed", "no WAL is missing in the archive any more");
+        log_event(LOG_LEVEL_INFO, "archive_gap_closed", "the WAL archive no longer has a gap");
     if (g.to != before.to)
         atomic_store(&h->reload, true); /* wakes the archiver */
     if (closed || backed_up || age_s >= TOLD_S) {

@@ -48,7 +48,8 @@ void pg_archive_timeline_look(struct hand *h, bool primary)
     bool foreign = primary && newest > own;
     if (!atomic_exchange(&h->archive_foreign, foreign) && foreign)
         log_event(LOG_LEVEL_WARNING, "archive_foreign_timeline",
-                  "the archive has timeline %u, which is not this cluster's: another server writes to it",
+                  "the archive contains timeline %u, which does not belong to this cluster: another server "
+                  "is writing to the archive",
                   newest);
 }
 
@@ -70,8 +71,8 @@ void pg_archive_timeline_set_aside(struct hand *h)
             atomic_store(&h->archive_timeline, timeline);
         log_event(
             LOG_LEVEL_WARNING, "history_set_aside",
-            "timeline %u is not this cluster's, and kept PostgreSQL from starting: its history file is now "
-            "\"%s\"",
+            "timeline %u does not belong to this cluster and prevented PostgreSQL from starting: renamed its "
+            "history file to \"%s\"",
             timeline, aside);
     }
 }

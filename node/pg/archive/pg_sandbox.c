@@ -102,8 +102,8 @@ void pg_sandbox_watch(struct hand *h)
                  folder);
     problem_hint(
         &why,
-        "Run \"systemctl edit %s\" and add ReadWritePaths=%s below [Service]. It holds from the next start: switch over "
-        "first, then \"systemctl restart %s\".",
+        "Run \"systemctl edit %s\" and add ReadWritePaths=%s below [Service]. This requires a restart: "
+        "switch over first, then \"systemctl restart %s\".",
         service, folder, service);
     log_problem(LOG_LEVEL_ERROR, "archive_read_only", &why);
 }

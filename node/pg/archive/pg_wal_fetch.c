@@ -135,7 +135,7 @@ uint64_t pg_wal_fetch(struct hand *h, const struct wal_folder *wal, const struct
     PQclear(r);
     PQfinish(f.c);
     if (n > 0)
-        log_event(LOG_LEVEL_INFO, "archive_fetched",
-                  "%d files of WAL that wait for the archive were fetched from %s", n, source->name);
+        log_event(LOG_LEVEL_INFO, "archive_fetched", "fetched %d unarchived WAL files from %s", n,
+                  source->name);
     return whole_from;
 }

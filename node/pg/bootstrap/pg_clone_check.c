@@ -81,7 +81,8 @@ static bool ask_spaces(struct hand *h, PGconn *c, struct pg_source *out, char *w
     if (!ok)
         snprintf(why, why_size, "%.*s", (int)strcspn(PQerrorMessage(c), "\n"), PQerrorMessage(c));
     if (n > PG_DIR_SPACES) {
-        snprintf(why, why_size, "it has %d tablespaces, and no more than %d can be copied", n, PG_DIR_SPACES);
+        snprintf(why, why_size, "the source has %d tablespaces, but at most %d can be cloned", n,
+                 PG_DIR_SPACES);
         ok = false;
     }
     for (int i = 0; ok && i < n; i++) {
@@ -164,11 +165,11 @@ bool pg_clone_check_serves(const struct hand_member *from, const struct pg_sourc
 {
     /* A copy can do without a slot of its own.  What it becomes cannot. */
     if (!s->has_our_slot && s->free_slots < 1)
-        snprintf(why, why_size, "all replication slots are in use at %s: raise max_replication_slots",
+        snprintf(why, why_size, "all replication slots on %s are in use: raise max_replication_slots",
                  from->name);
     else if (s->free_senders < 2)
         snprintf(why, why_size,
-                 "%s has %d connections for replication free, and a copy needs 2: raise max_wal_senders",
+                 "%s has %d free replication connections, but a clone needs 2: raise max_wal_senders",
                  from->name, s->free_senders);
     else
         return true;
@@ -196,7 +197,8 @@ bool pg_clone_check_reads(struct hand *h, const struct hand_member *from, char *
     /* Without the right to look nothing is known, and the copy will tell. */
     bool refused = code && strcmp(code, "42501") == 0 && where && !strstr(where, "aclcheck");
     if (refused)
-        snprintf(why, why_size, "%s: %s", from->name, what ? what : "it cannot read all of its files");
+        snprintf(why, why_size, "%s: %s", from->name,
+                 what ? what : "the server cannot read all of its files");
     PQclear(r);
     PQfinish(c);
     return !refused;
@@ -255,8 +257,10 @@ bool pg_clone_check_fits(const struct pg_source *s, const struct pg_dir_copy *to
             char needed[24], left[24];
             put_size(needed, disks[i].needed);
             put_size(left, disks[i].free);
-            snprintf(why, why_size, "a copy needs %s, and %s are free beside the data of now (%s)", needed,
-                     left, to->root);
+            snprintf(
+                why, why_size,
+                "a clone needs %s of disk space, but only %s is free in addition to the current data (%s)",
+                needed, left, to->root);
             return false;
         }
     return true;

@@ -33,7 +33,7 @@ static bool checkpoint_source(struct hand *h, const struct hand_member *from, ch
     PQclear(r);
     bool ok = primary && pg_conn_command(h, c, "CHECKPOINT", CHECKPOINT_MS, true);
     if (!ok)
-        snprintf(why, size, "%s", primary ? "CHECKPOINT failed" : "it is no primary");
+        snprintf(why, size, "%s", primary ? "CHECKPOINT failed" : "it is not a primary");
     PQfinish(c);
     return ok;
 }
@@ -108,7 +108,7 @@ static enum pg_outcome await_source(struct hand *h, const struct hand_member *fr
         return OUTCOME_AGAIN;
     if (tries > TRIES)
         return hand_fail(h, "%s: %s", from->name, why);
-    hand_progress(h, PG_GOAL_RUNNING, "waits to rewind from %s: %s", from->name, why);
+    hand_progress(h, PG_GOAL_RUNNING, "waiting to rewind from %s: %s", from->name, why);
     for (instant began = fence_now(); hand_ms_since(began) < AGAIN_MS && hand_wait(h, -1, 0, AGAIN_MS / 10);)
         continue;
     return OUTCOME_AGAIN;
@@ -122,7 +122,7 @@ enum pg_outcome pg_rewind_directory(struct hand *h)
     char text[PG_DETAIL_SIZE / 2] = "";
     const struct hand_member *from = pg_clone_source(h);
     if (!from)
-        return hand_fail(h, "there is no member to rewind from");
+        return hand_fail(h, "no member is available to rewind from");
     if (pg_clone_waits(h, &o))
         return o;
     if (!pg_process_control(h, &control, &why) || !control.rewindable || control.segment_bytes == 0)
@@ -156,20 +156,20 @@ enum pg_outcome pg_rewind_directory(struct hand *h)
         return await_source(h, from, pg_run_first_error(&run));
     }
     if (status != 0) {
-        log_event(LOG_LEVEL_WARNING, "rewind_failed", "pg_rewind: %s; a base backup takes its place",
+        log_event(LOG_LEVEL_WARNING, "rewind_failed", "pg_rewind: %s; taking a base backup instead",
                   pg_run_first_error(&run));
         return pg_clone_backup(h);
     }
     if (strstr(run.output, "no rewind required") && lost != 0) {
         log_event(LOG_LEVEL_WARNING, "rewind_refused",
-                  "pg_rewind sees no divergence where there is one; a base backup takes its place");
+                  "pg_rewind did not detect that the WAL has diverged; taking a base backup instead");
         return pg_clone_backup(h);
     }
     if (!pg_local_files_restore(h, h->config->data_dir))
-        return broken_off(h, "could not put this host's files back: %s", strerror(errno));
+        return broken_off(h, "could not restore this host's configuration files: %s", strerror(errno));
     pg_archive_duplicate_restore(h);
     if (!pg_archive_timeline_set_aside_segments(h))
         return pg_clone_backup(h);
-    log_event(LOG_LEVEL_INFO, "rewound", "the data directory is rewound from %s", from->name);
+    log_event(LOG_LEVEL_INFO, "rewound", "rewound the data directory from %s", from->name);
     return pg_clone_finished(h);
 }

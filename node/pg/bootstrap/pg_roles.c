@@ -30,7 +30,8 @@ enum pg_outcome pg_roles_initdb(struct hand *h)
     hand_progress(h, PG_GOAL_RUNNING, "initdb");
     if (!pg_dir_is_empty(h)) { /* data of somebody else stay */
         pg_process_look(h);
-        return hand_fail(h, "the data directory holds files that are no PostgreSQL's: move them away");
+        return hand_fail(h, "the data directory contains files that do not belong to PostgreSQL: move them "
+                            "elsewhere");
     }
     if (!pg_dir_prepare(h, &copy, NULL, 0, 0, 0)) {
         int error = errno;
@@ -48,7 +49,7 @@ enum pg_outcome pg_roles_initdb(struct hand *h)
         !pg_process_note(h, "swap", NULL)) {
         int error = errno;
         pg_process_look(h);
-        return hand_fail(h, "the new data could not be put in their place, \"%s\": %s", copy.root, strerror(error));
+        return hand_fail(h, "could not move the new data to \"%s\": %s", copy.root, strerror(error));
     }
     pg_process_look(h);
     return OUTCOME_AGAIN;
@@ -74,9 +75,9 @@ enum pg_outcome pg_roles_adopt(struct hand *h)
     if (pg_process_noted(h, "initialised", text, sizeof text))
         return try_start(h);
     if (h->config->bootstrap != CONFIG_BOOTSTRAP_ADOPT)
-        return hand_fail(h, "the data directory is not empty (bootstrap=adopt takes it over)");
+        return hand_fail(h, "the data directory is not empty (use bootstrap=adopt to adopt it)");
     if (pg_process_control(h, &control, NULL) && control.standby)
-        return hand_fail(h, "the directory to adopt is a standby's");
+        return hand_fail(h, "the data directory to adopt belongs to a standby");
     pid_t foreign = pg_process_foreign(h);
     /* Tried before the former server is stopped, and not once more while applications wait. */
     enum pg_outcome may = foreign || instant_is_never(h->adopted_at) ? try_start(h) : OUTCOME_REACHED;
@@ -88,7 +89,8 @@ enum pg_outcome pg_roles_adopt(struct hand *h)
     if (!pg_process_stop_foreign(h, foreign))
         return atomic_load(&h->interrupt)
                    ? OUTCOME_AGAIN
-                   : hand_fail(h, "could not stop process %d, which runs on the directory", (int)foreign);
+                   : hand_fail(h, "could not stop process %d, which is using the data directory",
+                               (int)foreign);
     pg_process_look(h);
     return OUTCOME_AGAIN;
 }
@@ -226,7 +228,7 @@ static bool write_sql(struct hand *h, PGconn *c, const char *end, struct text *s
         ok = password_of(pass, roles[i].role, password) || pg_tls_by_certificate(h->config) ||
              problem_fact(err, "pg.pass has no line for %s", roles[i].role);
         ok = ok && (put_role(sql, c, roles[i].role, roles[i].attributes, password) ||
-                    problem_fact(err, "the password of %s in pg.pass cannot be used", roles[i].role));
+                    problem_fact(err, "the password of %s in pg.pass is invalid", roles[i].role));
     }
     text_put(sql, "%s%s%s%s;\n", SETTINGS, GRANTS, lacks ? "DROP EXTENSION plpgsql;\n" : "", end);
     explicit_bzero(password, sizeof password);
@@ -238,13 +240,13 @@ static bool write_sql(struct hand *h, PGconn *c, const char *end, struct text *s
 /* `end`: COMMIT or ROLLBACK. */
 static bool make_by(struct hand *h, PGconn *c, const char *end, struct problem *err)
 {
-    char why[200] = "no answer in time", room[SQL_SIZE];
+    char why[200] = "timed out waiting for a response", room[SQL_SIZE];
     struct text sql = {room, sizeof room, 0};
     if (!write_sql(h, c, end, &sql, err))
         return false;
     PGresult *r = pg_conn_query(h, c, room, MAKE_MS, true);
     bool ok = pg_conn_result(h, r, why, sizeof why) == PG_CONN_OK ||
-              problem_fact(err, "could not make roles: %s", why);
+              problem_fact(err, "could not create roles: %s", why);
     PQclear(r);
     return ok;
 }
@@ -255,7 +257,7 @@ static bool make(struct hand *h, struct problem *err)
     enum pg_conn_trouble trouble;
     PGconn *c = pg_conn_open(h, PG_CONN_SUPERUSER, NULL, LOGIN_MS, true, &trouble, why, sizeof why);
     if (!c)
-        return problem_fact(err, "could not make roles: %s", why);
+        return problem_fact(err, "could not create roles: %s", why);
     bool ok = make_by(h, c, "COMMIT", err);
     PQfinish(c);
     return ok;
@@ -272,8 +274,8 @@ bool pg_roles_try(struct hand *h, struct problem *err)
     PQfinish(c);
     if (!why.fact[0])
         return true;
-    problem_fact(err, "the server to adopt: %s", why.fact);
-    return problem_hint(err, "pgmesh makes its roles there as superuser \"%s\", over the local socket.",
+    problem_fact(err, "could not prepare the server for adoption: %s", why.fact);
+    return problem_hint(err, "pgmesh connects over the local socket as superuser \"%s\" to create its roles.",
                         h->config->user);
 }
 
@@ -283,7 +285,8 @@ static bool note_adopted(struct hand *h)
     char took[24] = "1\n";
     if (!instant_is_never(h->adopted_at)) {
         snprintf(took, sizeof took, "%lld ms\n", (long long)hand_ms_since(h->adopted_at));
-        log_event(LOG_LEVEL_INFO, "adopted", "PostgreSQL is the primary under pgmesh: it was away for %.*s",
+        log_event(LOG_LEVEL_INFO, "adopted",
+                  "PostgreSQL is now the primary under pgmesh; it was unavailable for %.*s",
                   (int)strcspn(took, "\n"), took);
     }
     return pg_process_note(h, "adopted", took);

@@ -284,7 +284,7 @@ static bool remove_marked(const struct pg_dir_copy *c, const char *mark, const c
     int error = errno;
     pg_used_free(used);
     if (!ok)
-        log_event(LOG_LEVEL_WARNING, "old_data_kept", "\"%s\" is not removed: %s", path,
+        log_event(LOG_LEVEL_WARNING, "old_data_kept", "did not remove \"%s\": %s", path,
                   error == EBUSY ? "it is in use by the data directory, or contains a mount"
                                  : strerror(error));
     if (!c->fixed && pg_dir_sync_parent(path))
@@ -430,8 +430,8 @@ static bool make_fresh(struct hand *h, struct pg_dir_copy *c, unsigned how)
     }
     if (access(c->fresh, F_OK) < 0 && pg_dir_find_foreign(h, foreign))
         log_event(LOG_LEVEL_WARNING, "old_data_kept",
-                  "\"%s\" does not bear pgmesh's mark and is left alone: \"%s\" is used instead", foreign,
-                  c->fresh);
+                  "\"%s\" is not marked as created by pgmesh and is left unchanged; using \"%s\" instead",
+                  foreign, c->fresh);
     return make_folder(h, c->fresh) && pg_dir_mark(c, c->fresh) &&
            (!c->fixed || (pg_owner_take_dir(h, c->data_dir) && share_lost_found(h)));
 }
@@ -536,8 +536,10 @@ static void report_unmarked(const struct pg_dir_copy *c)
     if (told || atomic_load(&refused) >= 0 || is_vacant(old))
         return;
     told = true;
-    log_event(LOG_LEVEL_WARNING, "old_data_kept",
-              "\"%s\" does not bear pgmesh's mark and is left alone: remove it if it is not needed", old);
+    log_event(
+        LOG_LEVEL_WARNING, "old_data_kept",
+        "\"%s\" is not marked as created by pgmesh and is left unchanged: remove it if it is not needed",
+        old);
 }
 
 void pg_dir_tidy(struct hand *h)

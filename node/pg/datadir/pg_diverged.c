@@ -110,7 +110,7 @@ bool pg_diverged_fork(struct hand *h, const struct hand_member *source, const st
     out->same_timeline = known && theirs == out->timeline;
     PQclear(id);
     if (!known)
-        snprintf(why, why_size, "it does not say who it is");
+        snprintf(why, why_size, "it did not identify itself");
     else if (out->same_cluster && !out->same_timeline)
         compare_histories(h, c, theirs, out);
     PQfinish(c);
@@ -300,7 +300,7 @@ bool pg_diverged_keep(struct hand *h, const struct pg_control *control, const st
                       uint64_t *bytes)
 {
     char folder[FILE_PATH_SIZE + 48] = "", base[FILE_PATH_SIZE + 16], head[HEAD_SIZE];
-    char first[SEGMENT_NAME + 1], last[SEGMENT_NAME + 1] = "", size[48] = "its end is not to be seen";
+    char first[SEGMENT_NAME + 1], last[SEGMENT_NAME + 1] = "", size[48] = "size unknown";
     snprintf(base, sizeof base, "%s.diverged", h->config->data_dir);
     if (!fork->at || control->segment_bytes == 0)
         return false;
@@ -319,14 +319,15 @@ bool pg_diverged_keep(struct hand *h, const struct pg_control *control, const st
         int copied = make_folder(base, folder, sizeof folder) ? copy_segments(h, folder, first, last) : -1;
         if (copied < 0 || !write_summary(folder, head, copied)) {
             log_event(LOG_LEVEL_WARNING, "diverged_not_kept",
-                      "WAL of timeline %u past %X/%X (%s) could not be put aside in %s: %s", fork->timeline,
-                      (unsigned)(fork->at >> 32), (unsigned)fork->at, size, base, strerror(errno));
+                      "could not save the diverged WAL of timeline %u past %X/%X (%s) in %s: %s",
+                      fork->timeline, (unsigned)(fork->at >> 32), (unsigned)fork->at, size, base,
+                      strerror(errno));
             if (folder[0])
                 pg_process_remove_tree(folder);
             return false;
         }
     }
-    log_event(LOG_LEVEL_WARNING, "diverged", "WAL of timeline %u past %X/%X (%s) is kept in %s",
+    log_event(LOG_LEVEL_WARNING, "diverged", "saved the diverged WAL of timeline %u past %X/%X (%s) in %s",
               fork->timeline, (unsigned)(fork->at >> 32), (unsigned)fork->at, size, folder);
     return true;
 }

@@ -65,6 +65,7 @@ bool pg_old_data_find(struct hand *h, char path[static PG_DIR_PATH], uint64_t *s
     }
     if (newest >= 0)
         return true;
-    problem_fact(err, "no data of before the last upgrade are left on this host");
-    return problem_hint(err, "Another database may have them: switch over to it, and try there.");
+    problem_fact(err, "this host no longer has the data from before the last upgrade");
+    return problem_hint(err, "If another database server still has the old data, switch over to it and try "
+                             "there.");
 }

@@ -133,7 +133,7 @@ static bool move_out(const struct pg_dir_copy *c, bool keep)
         return false;
     if (keep)
         log_event(LOG_LEVEL_WARNING, "old_data_kept",
-                  "the directory before this copy holds what the cluster has not: it is kept as %s", old);
+                  "the previous data directory contains data that the cluster lacks, and is kept as %s", old);
     return pg_dir_sync_parent(c->root);
 }
 
@@ -203,8 +203,8 @@ bool pg_dir_resume(struct hand *h, dir_id *id)
     }
     int error = errno;
     if (error != told)
-        log_event(LOG_LEVEL_ERROR, "swap_failed", "a copy could not take the old directory's place: %s",
-                  strerror(error));
+        log_event(LOG_LEVEL_ERROR, "swap_failed",
+                  "could not replace the old data directory with the clone: %s", strerror(error));
     errno = told = error;
     return false;
 }

@@ -54,9 +54,9 @@ static void refusal_tell(struct hand *h, unsigned probe, bool refused, const cha
     pthread_mutex_unlock(&h->lock);
     if (!before && now)
         log_event(LOG_LEVEL_WARNING, "postgres_refuses",
-                  "PostgreSQL refuses the agent, so its health is not known: %s", why);
+                  "PostgreSQL refuses the agent's connections, so its health is unknown: %s", why);
     else if (before && !now)
-        log_event(LOG_LEVEL_INFO, "postgres_answers", "PostgreSQL does not refuse the agent any more");
+        log_event(LOG_LEVEL_INFO, "postgres_answers", "PostgreSQL accepts the agent's connections again");
 }
 
 void pg_liveness_note(struct hand *h, bool *ok, enum pg_conn_trouble trouble, uint32_t epoch,
@@ -118,7 +118,7 @@ static PGconn *probe_once(struct hand *h, PGconn *c, enum pg_phase phase)
                                           : "SELECT pg_last_wal_replay_lsn()";
     uint32_t epoch = atomic_load(&h->setup.page->freezes);
     enum pg_conn_trouble trouble = PG_CONN_FAILED;
-    char why[160] = "no answer in time";
+    char why[160] = "timed out waiting for a response";
     if (c)
         trouble = ask_once(h, &c, sql, why, sizeof why);
     if (!c) { /* none yet; or one that was ended, which is no silence: a new one tells */
@@ -163,14 +163,15 @@ static enum pg_conn_trouble come_in(struct hand *h, int *knocks, char *why, size
     }
     *knocks = 0;
     if (said == PG_KNOCK_SILENT) {
-        snprintf(why, why_size, "no answer in time");
+        snprintf(why, why_size, "timed out waiting for a response");
         return PG_CONN_FAILED;
     }
     PQfinish(pg_conn_open(h, PG_CONN_LOCAL, NULL, pg_liveness_within_ms(h), false, &trouble, why, why_size));
     if (trouble == PG_CONN_OK)
         *knocks = FRESH_KNOCKS;
     if (trouble == PG_CONN_LOCKED && pg_conn_knock(h, pg_liveness_within_ms(h)) == PG_KNOCK_SILENT) {
-        snprintf(why, why_size, "no answer in time"); /* a lock does not explain a silent postmaster */
+        snprintf(why, why_size,
+                 "timed out waiting for a response"); /* a lock does not explain a silent postmaster */
         return PG_CONN_FAILED;
     }
     return trouble;
@@ -183,9 +184,10 @@ static void tell_locked(struct hand *h, bool locked)
         return;
     if (locked)
         log_event(LOG_LEVEL_WARNING, "catalog_locked",
-                  "new sessions wait for a lock on a system catalog; PostgreSQL is alive, and is left alone");
+                  "new sessions are waiting for a lock on a system catalog; PostgreSQL is still running, so "
+                  "no action is taken");
     else
-        log_event(LOG_LEVEL_INFO, "catalog_unlocked", "new sessions do not wait for a lock any more");
+        log_event(LOG_LEVEL_INFO, "catalog_unlocked", "new sessions are no longer waiting for a lock");
 }
 
 void *pg_probe_fresh(void *hand)

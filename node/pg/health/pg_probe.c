@@ -145,7 +145,7 @@ static PGresult *ask(struct status *s, PGconn **c, enum pg_conn_kind kind, const
         if (*c && kind == PG_CONN_PROBE && !pg_conn_command(s->h, *c, PREPARE_SQL, pg_liveness_within_ms(s->h), false)) {
             bool late = PQtransactionStatus(*c) == PQTRANS_ACTIVE;
             s->trouble = late ? PG_CONN_FAILED : PG_CONN_STARTING;
-            snprintf(s->why, sizeof s->why, "no answer in time");
+            snprintf(s->why, sizeof s->why, "timed out waiting for a response");
             PQfinish(*c);
             *c = NULL;
         }
@@ -158,7 +158,7 @@ static PGresult *ask(struct status *s, PGconn **c, enum pg_conn_kind kind, const
     if (may && PQresultStatus(r) == PGRES_TUPLES_OK)
         return r;
     if (!r && PQstatus(*c) == CONNECTION_OK)
-        snprintf(s->why, sizeof s->why, "no answer in time");
+        snprintf(s->why, sizeof s->why, "timed out waiting for a response");
     else if (!r)
         s->trouble = PG_CONN_STARTING; /* the session was ended, which is no silence: the next one tells */
     if (!may || !r || PQstatus(*c) != CONNECTION_OK) {
@@ -235,9 +235,9 @@ static void judge_commits(struct status *s, const PGresult *r)
     bool wait = s->commits.waited_ms > most_ms;
     if (wait && !s->commits_wait)
         log_event(LOG_LEVEL_WARNING, "commits_wait",
-                  "commits wait: no standby has confirmed one for more than %u ms", most_ms);
+                  "commits are waiting: no standby has acknowledged a commit for more than %u ms", most_ms);
     else if (!wait && s->commits_wait)
-        log_event(LOG_LEVEL_INFO, "commits_return", "commits are confirmed again");
+        log_event(LOG_LEVEL_INFO, "commits_return", "commits are acknowledged again");
     s->commits_wait = wait;
 }
 
@@ -458,8 +458,8 @@ static void look_at_defaults(struct status *s)
     PQclear(r);
     if (s->cancels_logged && !defaults.cancels_logged)
         log_event(LOG_LEVEL_WARNING, "commit_waits_unknown",
-                  "cancelled waits for a standby cannot be counted: that takes a log file, English lc_messages, and "
-                  "log_min_messages at warning or lower");
+                  "cannot count cancelled waits for a standby: this requires a log file, English "
+                  "lc_messages, and log_min_messages at warning or lower");
     s->cancels_logged = defaults.cancels_logged;
     pg_drift_observe_commits(s->h, defaults.weak_commits);
 }
@@ -482,7 +482,7 @@ static void count_cancels(struct status *s)
     if (!s->cancels_untold || hand_ms_since(s->cancels_told) < CANCELS_TOLD_EVERY_MS)
         return;
     log_event(LOG_LEVEL_WARNING, "commit_wait_cancelled",
-              "commits that stopped waiting for a standby, by a cancel or the end of their session: %u",
+              "commits whose wait for a standby was cancelled, or whose session was terminated: %u",
               (unsigned)s->cancels_untold);
     s->cancels_untold = 0;
     s->cancels_told = fence_now();

@@ -170,14 +170,13 @@ static void finish_drop(struct hand *h, const struct pg_fork *fork, uint32_t seg
 {
     unsigned high = (unsigned)(fork->at >> 32), low = (unsigned)fork->at;
     if (!drop_past(h, fork, segment_bytes)) {
-        log_event(LOG_LEVEL_WARNING, "unreplayed_left", "WAL past the fork at %X/%X could not be removed: %s",
-                  high, low, strerror(errno));
+        log_event(LOG_LEVEL_WARNING, "unreplayed_left",
+                  "could not remove the WAL past the timeline fork at %X/%X: %s", high, low, strerror(errno));
         return;
     }
-    log_event(
-        LOG_LEVEL_INFO, "unreplayed_dropped",
-        "WAL past the fork at %X/%X, which was not replayed yet, is removed: the standby stays as late as it was",
-        high, low);
+    log_event(LOG_LEVEL_INFO, "unreplayed_dropped",
+              "removed unreplayed WAL past the timeline fork at %X/%X; the standby keeps its replay delay",
+              high, low);
     h->joined_term = h->goal.term;
 }
 
@@ -235,7 +234,8 @@ static void restart_without(struct hand *h, struct pg_control *control, const st
         return;
     log_event(
         LOG_LEVEL_INFO, "unreplayed",
-        "the cluster went on from %X/%X, and WAL past it is here, not replayed yet: PostgreSQL is restarted without it",
+        "the cluster switched timelines at %X/%X: restarting PostgreSQL to discard unreplayed WAL past that "
+        "position",
         (unsigned)(fork->at >> 32), (unsigned)fork->at);
     h->pause_again = paused;
     if (pg_process_kill(h, KILL_WAIT_MS) && pg_process_control(h, control, NULL) && control->lsn <= fork->at)

@@ -102,7 +102,7 @@ static enum pg_outcome check_replay(struct hand *h, const struct pg_seal_proof *
 {
     uint32_t top = pg_process_timeline_max(h);
     if (timeline >= h->goal.timeline || top >= h->goal.timeline)
-        return hand_fail(h, "timeline %u is used already, %u was to be opened",
+        return hand_fail(h, "timeline %u is already in use, so the promotion cannot start timeline %u",
                          timeline > top ? timeline : top, h->goal.timeline);
     if (proof->replay == PG_REPLAY_STUCK && proof->replayed < h->goal.certified)
         return hand_fail(h, "replay ends at %X/%X, before the certified position %X/%X",
@@ -240,7 +240,7 @@ enum pg_outcome pg_promote_finish(struct hand *h)
         bool promoted = h->promote_asked == h->goal.term;
         pg_process_kill(h, ASK_MS);
         if (promoted)
-            return hand_fail(h, "PostgreSQL opened timeline %u instead of %u", timeline, h->goal.timeline);
+            return hand_fail(h, "PostgreSQL started timeline %u instead of %u", timeline, h->goal.timeline);
         return OUTCOME_AGAIN; /* It was the primary of a former term, and comes back as a standby. */
     }
     if (!pg_fork_check_primary(h, timeline))

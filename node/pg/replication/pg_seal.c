@@ -84,7 +84,7 @@ static bool find_end_from_control(struct hand *h, bool walk, struct pg_seal_proo
 
 static enum pg_outcome fail_reading(struct hand *h)
 {
-    return hand_fail(h, "could not read the files in pg_wal, so the end of the WAL is not known");
+    return hand_fail(h, "could not read the files in pg_wal, so the end of the WAL is unknown");
 }
 
 static void report_seal(struct hand *h, const struct pg_seal_proof *proof)
@@ -122,11 +122,12 @@ static enum pg_outcome prove_without_session(struct hand *h, struct pg_seal_proo
     if (atomic_load(&h->interrupt) || pg_process_server(h) != h->postmaster)
         return OUTCOME_LATER;
     if (!s->started_sealed)
-        return hand_ms_since(s->silent_since) < NO_SESSION_MS ? OUTCOME_LATER
-                                                              : restart_sealed(h, "it answers no query");
+        return hand_ms_since(s->silent_since) < NO_SESSION_MS
+                   ? OUTCOME_LATER
+                   : restart_sealed(h, "it does not respond to queries");
     if (!s->sessionless)
         log_event(LOG_LEVEL_WARNING, "seal_from_files",
-                  "PostgreSQL answers no query, so the end of its WAL is read from pg_wal");
+                  "PostgreSQL does not respond to queries; reading the end of its WAL from pg_wal");
     s->sessionless = true;
     bool delayed = pg_delayed_is(h);
     if (!find_end_from_control(h, !delayed, proof))
@@ -359,7 +360,7 @@ enum pg_outcome pg_seal_standby(struct hand *h)
         proof.end.timeline = shortfall.parent;
         proof.end.lsn = shortfall.end;
         report_seal(h, &proof);
-        return hand_fail(h, "timeline %u began at %X/%X, but the WAL before it went on to %X/%X",
+        return hand_fail(h, "timeline %u began at %X/%X, but the previous timeline continued to %X/%X",
                          shortfall.opened, LSN_ARGS(shortfall.fork), LSN_ARGS(shortfall.end));
     }
     if (catch_up(h, &proof))
@@ -372,7 +373,7 @@ enum pg_outcome pg_seal_standby(struct hand *h)
     if (!stuck)
         return OUTCOME_REACHED;
     pg_seal_calm(h);
-    return hand_fail(h, "its WAL is unreadable at %X/%X, and was received up to %X/%X",
+    return hand_fail(h, "WAL is unreadable at %X/%X, although it was received up to %X/%X",
                      LSN_ARGS(proof.replayed), LSN_ARGS(proof.end.lsn));
 }
 

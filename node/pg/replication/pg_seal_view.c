@@ -68,7 +68,7 @@ static void terminate_sessions(struct hand *h, const char *condition, const char
     for (int i = 0; i < n; i++)
         pg_seal_view_signal(h, (pid_t)pg_conn_number(r, i, "pid"), SIGTERM);
     if (n)
-        log_event(LOG_LEVEL_WARNING, "sessions_terminated", "%d sessions that %s were terminated", n, why);
+        log_event(LOG_LEVEL_WARNING, "sessions_terminated", "terminated %d sessions that %s", n, why);
     PQclear(r);
 }
 
@@ -84,7 +84,7 @@ bool pg_seal_view_identify(struct hand *h, uint32_t *timeline)
         terminate_sessions(h,
                            "backend_type = 'walsender' AND current_setting('max_wal_senders')::int"
                            " <= (SELECT count(*) FROM a WHERE backend_type = 'walsender')",
-                           "took the last connection for replication");
+                           "used the last free replication connection");
     /* A new connection may be refused, or wait for a lock.  The control file can lag behind replay, and the
      * files in pg_wal then show the later timeline. */
     PGresult *id = pg_conn_query(h, h->walsender, "IDENTIFY_SYSTEM", ASK_MS, true);
@@ -112,8 +112,9 @@ static void press_receiver(struct hand *h, const struct pg_seal_view *v, int64_t
     pg_seal_view_signal(h, v->startup, SIGCONT);
     if (!v->receiver)
         return;
-    log_event(LOG_LEVEL_WARNING, "receiver_ended", "the WAL receiver did not go in %d ms: it is %s",
-              (int)waited_ms, hard ? "killed" : "told to");
+    log_event(LOG_LEVEL_WARNING, "receiver_ended",
+              "the WAL receiver did not exit within %d ms and is being %s", (int)waited_ms,
+              hard ? "killed" : "terminated");
     pg_seal_view_signal(h, v->receiver, hard ? SIGKILL : SIGTERM);
     pg_seal_view_signal(h, v->receiver, SIGCONT);
 }
@@ -125,14 +126,14 @@ void pg_seal_view_push(struct hand *h, const struct pg_seal_view *v, struct pg_s
         pg_conn_command(h, pg_conn_cache_control(h), "SELECT pg_wal_replay_resume()", ASK_MS, true);
     if (v->conflict && !push->terminated_sessions && waited_ms > BLOCKED_MS) {
         terminate_sessions(h, "backend_type = 'client backend' AND application_name <> 'pgmesh'",
-                           "could hold up replay");
+                           "could block WAL replay");
         push->terminated_sessions = true;
     }
     /* A command that was started before the seal could deliver WAL after it.  Without its command PostgreSQL
      * stops, and is started sealed. */
     if (v->restoring && waited_ms >= RESTORE_MS && pg_stop_commands(h, v->startup) > 0)
-        log_event(LOG_LEVEL_WARNING, "restore_ended", "restore_command did not end in %d ms: it is killed",
-                  (int)waited_ms);
+        log_event(LOG_LEVEL_WARNING, "restore_ended",
+                  "restore_command did not finish within %d ms and is being killed", (int)waited_ms);
     if (waited_ms >= PRESS_MS + (int64_t)push->presses * PRESS_AGAIN_MS) {
         press_receiver(h, v, waited_ms);
         push->presses++;

@@ -47,15 +47,16 @@ static bool abandon_slot(struct hand *h, int slots, const char *name, bool copie
 {
     bool dropped = drop_slot(h, slots, name);
     if (!dropped)
-        log_event(LOG_LEVEL_ERROR, "logical_slot_left",
-                  "logical replication slot \"%s\" could not be dropped yet", name);
+        log_event(LOG_LEVEL_ERROR, "logical_slot_left", "could not drop logical replication slot \"%s\" yet",
+                  name);
     else if (copied)
-        log_event(LOG_LEVEL_INFO, "slot_follows", "logical replication slot \"%s\" makes room for the %s",
-                  name, "copy of the new primary's");
+        log_event(LOG_LEVEL_INFO, "slot_follows",
+                  "dropping logical replication slot \"%s\" to replace it with a %s", name,
+                  "copy of the new primary's slot");
     else
         log_event(LOG_LEVEL_WARNING, "logical_slot_dropped",
-                  "logical replication slot \"%s\" is dropped: its server follows another one now, %s", name,
-                  "which does not keep the catalog rows that the slot needs");
+                  "dropping logical replication slot \"%s\": this server now follows another primary, %s",
+                  name, "which does not keep the catalog rows that the slot needs");
     return dropped;
 }
 
@@ -128,8 +129,8 @@ static void watch_vacuum(struct hand *h, uint32_t holding)
         if ((long_held & ~before) >> i & 1)
             log_event(
                 LOG_LEVEL_WARNING, "slot_holds_vacuum",
-                "the replication slot of %s keeps VACUUM from removing dead rows until %s streams again or "
-                "is removed",
+                "the replication slot of %s prevents VACUUM from removing dead rows until %s streams again "
+                "or is removed",
                 h->setup.members[i].name, h->setup.members[i].name);
 }
 
@@ -156,7 +157,7 @@ void pg_slots_keep(struct hand *h)
             if (!pg_conn_bool(have, row, "active") &&
                 pg_conn_command(h, pg_conn_cache_walsender(h), sql, ASK_MS, true))
                 log_event(LOG_LEVEL_INFO, "slot_removed",
-                          "replication slot \"%s\" is dropped: its standby is no member any more", name);
+                          "dropping replication slot \"%s\": its standby is no longer a member", name);
         } else if (pg_conn_bool(have, row, "stale")) {
             pg_conn_command(h, pg_conn_cache_walsender(h), sql, ASK_MS, true);
         } else {

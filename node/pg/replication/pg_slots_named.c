@@ -37,9 +37,10 @@ bool pg_slots_named_check(const struct config *c, struct problem *err)
         next_name(&at, name);
         bool good = n < NAME_BYTES && strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789_") == n;
         if (!good || strncmp(name, "pgmesh_", 7) == 0) {
-            problem_fact(err, "\"%s\" cannot be the name of a slot in \"slots\"", name);
-            return problem_hint(err, good ? "Names that begin with pgmesh_ are the mesh's own."
-                                          : "Names are made of a to z, 0 to 9 and _, separated by commas.");
+            problem_fact(err, "invalid replication slot name \"%s\" in \"slots\"", name);
+            return problem_hint(err, good ? "Names that start with pgmesh_ are reserved."
+                                          : "Use a comma-separated list of names that contain only a to z, 0 "
+                                            "to 9 and _.");
         }
     }
     return true;
@@ -69,7 +70,7 @@ static void create_slot(struct hand *h, const char *name, bool anew)
         return;
     snprintf(sql, sizeof sql, "CREATE_REPLICATION_SLOT \"%s\" PHYSICAL RESERVE_WAL", name);
     if (pg_conn_command(h, pg_conn_cache_walsender(h), sql, ASK_MS, true) && !anew)
-        log_event(LOG_LEVEL_INFO, "slot_made", "replication slot \"%s\" is made", name);
+        log_event(LOG_LEVEL_INFO, "slot_made", "created replication slot \"%s\"", name);
 }
 
 /* To where the primary's reader is, as far as we have replayed: only a role with more rights than our own may do that. */
@@ -156,7 +157,8 @@ static void drop_own(struct hand *h, const PGresult *ours, const PGresult *their
         if (pg_conn_command(h, pg_conn_cache_walsender(h), sql, ASK_MS, true))
             log_event(
                 LOG_LEVEL_INFO, "slot_follows",
-                "logical replication slot \"%s\" of the time as primary makes room for the new primary's",
+                "dropping logical replication slot \"%s\", left from this server's time as primary, to copy "
+                "the new primary's slot",
                 name);
     }
 }
@@ -218,7 +220,7 @@ void pg_slots_named_wait(struct hand *h, instant began)
         PQclear(copies);
         PQclear(slots);
         if (lacking > 0)
-            hand_progress(h, PG_GOAL_RUNNING, "waits until %s has a copy of replication slot %s",
+            hand_progress(h, PG_GOAL_RUNNING, "waiting until %s has a copy of replication slot %s",
                           m ? m->name : "the next primary", names);
     } while (lacking > 0 && hand_ms_since(began) < until_ms && hand_wait(h, -1, 0, WAIT_MS));
     PQfinish(to);

@@ -20,7 +20,7 @@ enum {
     CAUSE_SIZE = 160
 };
 
-#define STANDS "replay stands at "
+#define STANDS "replay is stuck at "
 
 /* Replay that is paused, delayed, held up by a query or waiting for restore_command is none of our business. */
 static bool waits_for_wal(struct hand *h)
@@ -80,7 +80,7 @@ static void explain(struct hand *h, const struct pg_stall_facts *f, const char *
                       : f->restores ? "neither its primary nor the archive has that WAL"
                                     : "its primary no longer has that WAL";
     snprintf(detail, sizeof detail, STANDS "%X/%X: %s", (unsigned)(at >> 32), (unsigned)at,
-             why[0] ? why : "PostgreSQL's log says why");
+             why[0] ? why : "see the PostgreSQL log");
     if (!h->stall.told)
         log_event(LOG_LEVEL_WARNING, "replay_stalled", "%s", detail);
     h->stall.told = true;
@@ -105,16 +105,16 @@ static void repair(struct hand *h, const struct pg_stall_facts *f, const char *c
     switch (pg_stall_judge(f)) {
     case STALL_WAIT: break;
     case STALL_RESTART:
-        log_event(LOG_LEVEL_WARNING, "replay_restarted", "PostgreSQL is restarted to fetch its WAL again");
+        log_event(LOG_LEVEL_WARNING, "replay_restarted", "restarting PostgreSQL to fetch its WAL again");
         h->stall.restarted = h->stall.replayed;
         start_over(h, 0);
         pg_process_kill(h, KILL_MS);
         break;
     case STALL_COPY:
         if (f->gone)
-            hand_fail(h, "the WAL that it needs is gone from its primary");
+            hand_fail(h, "the primary no longer has the WAL that this standby needs");
         else
-            hand_fail(h, "its WAL cannot be replayed: %s", cause);
+            hand_fail(h, "could not replay WAL: %s", cause);
         break;
     }
 }

@@ -76,7 +76,7 @@ static bool fresh_session_sees(struct change *c)
 {
     char names[PG_NAMES_SIZE];
     if (!pg_config_names(names, &c->h->conf, c->h->setup.members, c->h->setup.n_members))
-        return give_up(c, "the set names an unknown member");
+        return give_up(c, "a synchronous standby is not a known member");
     while (in_time(c)) {
         if (fresh_session_shows(c, names))
             return true;
@@ -120,7 +120,7 @@ static bool commit_waits(struct change *c)
         }
     }
     PQfinish(own);
-    return seen || give_up(c, "no commit was seen to wait");
+    return seen || give_up(c, "a test commit did not wait for a standby");
 }
 
 static lsn_t write_record(struct change *c)
@@ -217,7 +217,7 @@ static bool everyone_confirmed(struct change *c, lsn_t at)
         if (!hand_wait(c->h, -1, 0, POLL_MS))
             break;
     }
-    return give_up(c, "a walsender neither confirms nor goes away");
+    return give_up(c, "a walsender neither acknowledges WAL nor exits");
 }
 
 /* The whole order; *lsn is where it had come into force. */
@@ -268,8 +268,8 @@ bool pg_sync_work(struct hand *h)
     }
     if (c.superseded)
         return true;
-    log_event(LOG_LEVEL_WARNING, "sync_failed", "synchronous_standby_names is not known to be in force: %s",
-              c.why);
+    log_event(LOG_LEVEL_WARNING, "sync_failed",
+              "synchronous_standby_names is not yet known to be in effect: %s", c.why);
     atomic_store(&h->refused_news, true); /* perhaps a right of our roles is missing */
     say(h, &c.order, PG_GOAL_FAILED, 0);
     return true;

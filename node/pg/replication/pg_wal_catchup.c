@@ -44,7 +44,7 @@ static bool fetch_piece(struct catchup *c, PGconn *source, lsn_t at, size_t n)
     if (complete)
         memcpy(c->bytes + (at - c->from), bytes, n);
     else
-        snprintf(c->why, sizeof c->why, "could not read segment %s there", name);
+        snprintf(c->why, sizeof c->why, "could not read segment %s on that server", name);
     PQfreemem(bytes);
     PQclear(r);
     return complete;
@@ -120,7 +120,7 @@ enum pg_catchup pg_wal_catchup(struct hand *h, uint32_t timeline, lsn_t from)
                         .from = from,
                         .to = h->goal.fetch_to,
                         .bytes = malloc(h->goal.fetch_to - from),
-                        .why = "could not prepare to read it"};
+                        .why = "could not prepare to read the WAL"};
     enum pg_catchup result = PG_CATCHUP_NOTHING;
     if (c.reader && c.bytes && fetch_wal(&c, source) && check_wal(&c) && !atomic_load(&h->interrupt)) {
         hand_edit(h);

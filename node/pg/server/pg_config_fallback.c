@@ -153,7 +153,7 @@ static bool comment_out_auto(struct hand *h, int line)
     free(text);
     if (ok)
         log_event(LOG_LEVEL_WARNING, "setting_removed",
-                  "line %d of postgresql.auto.conf was commented out: with it PostgreSQL applies no reload",
+                  "commented out line %d of postgresql.auto.conf, which prevented PostgreSQL from reloading",
                   line);
     return ok;
 }
@@ -166,8 +166,8 @@ char *pg_config_fallback_choose(struct hand *h, const struct pg_config_state *s)
     bool replaces = refused && (!starts || s->sealed); /* an ordinary start fails, and says why */
     if (replaces && !h->files.replaced)
         log_event(LOG_LEVEL_WARNING, "configuration_fallback",
-                  "PostgreSQL refuses its configuration files: until they are corrected it is given the last "
-                  "settings that it accepted");
+                  "PostgreSQL rejects its configuration files: using the last accepted settings until the "
+                  "files are corrected");
     h->files.replaced = replaces;
     if (!replaces)
         return NULL;

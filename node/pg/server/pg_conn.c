@@ -163,7 +163,8 @@ static PGconn *dial_around(struct hand *h, enum pg_conn_kind kind, const char *d
         return NULL;
     if (!atomic_exchange(&h->socket_gone, true))
         log_event(LOG_LEVEL_WARNING, "socket_gone",
-                  "the socket of PostgreSQL in \"%s\" is gone; the agent asks at %s", h->config->socket_dir, host);
+                  "PostgreSQL's socket in \"%s\" is missing; the agent connects to %s instead",
+                  h->config->socket_dir, host);
     return dial(h, kind, hand_member(h, h->setup.self), host, h->config->pg_port, database);
 }
 
@@ -316,7 +317,8 @@ static bool is_of_our_cluster(struct hand *h, PGconn *c, enum pg_conn_kind kind,
     if (!ours || theirs == ours || (copies && theirs))
         return true;
     *a = (struct attempt){.trouble = PG_CONN_FAILED};
-    snprintf(a->why, sizeof a->why, "%s", theirs ? "the server there is of another cluster" : "no answer in time");
+    snprintf(a->why, sizeof a->why, "%s",
+             theirs ? "the server belongs to a different cluster" : "timed out waiting for a response");
     return false;
 }
 
@@ -375,7 +377,8 @@ PGconn *pg_conn_open(struct hand *h, enum pg_conn_kind kind, const struct hand_m
     if (c && duty && !pg_conn_may(h, c, timeout_ms, worker)) {
         bool answered = PQstatus(c) == CONNECTION_OK && PQtransactionStatus(c) != PQTRANS_ACTIVE;
         a.trouble = answered ? PG_CONN_REFUSED : PG_CONN_FAILED;
-        snprintf(a.why, sizeof a.why, "%s", answered ? "role pgmesh lacks rights" : "no answer in time");
+        snprintf(a.why, sizeof a.why, "%s",
+                 answered ? "role pgmesh lacks required privileges" : "timed out waiting for a response");
         if (answered)
             atomic_store(&h->refused_news, true);
         PQfinish(c);
@@ -429,7 +432,7 @@ PGconn *pg_conn_open_former(struct hand *h, pid_t server, int timeout_ms, struct
     pg_sqlstate_read(text, sqlstate, why, sizeof why);
     /* A superuser may set all that our sessions set.  Of the rest the place in PostgreSQL's source tells: its words may be translated. */
     if (strcmp(sqlstate, "42501") == 0)
-        problem_fact(err, "role \"%s\" is no superuser", h->config->user);
+        problem_fact(err, "role \"%s\" is not a superuser", h->config->user);
     else if (strstr(text, "InitializeSessionUserId"))
         problem_fact(err, "%s", why);
     return NULL;

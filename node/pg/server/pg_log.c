@@ -46,7 +46,7 @@ void pg_log_trim(struct hand *h)
     while (from >= 0 && to >= 0 && sendfile(to, from, &at, LOG_MAX_BYTES) > 0)
         continue;
     if (from >= 0 && ftruncate(from, 0) == 0) /* also when there was no room for a copy */
-        log_event(LOG_LEVEL_INFO, "log_trimmed", "state/postgresql.log was %lld MB and begins anew",
+        log_event(LOG_LEVEL_INFO, "log_trimmed", "rotated state/postgresql.log at %lld MB",
                   (long long)st.st_size >> 20);
     if (from >= 0)
         close(from);

@@ -280,7 +280,7 @@ bool pg_process_stop_foreign(struct hand *h, pid_t pid)
     if (fd < 0 || pg_process_server(h) != pid)
         return false;
     log_event(LOG_LEVEL_WARNING, "adopt",
-              "stopping the PostgreSQL (process %d) that runs on the directory to adopt", (int)pid);
+              "stopping the PostgreSQL server (process %d) that is to be adopted", (int)pid);
     h->adopted_at = fence_now();
     kill(pid, SIGINT); /* fast shutdown */
     bool gone = false;
@@ -308,11 +308,13 @@ bool pg_process_check(struct hand *h, struct problem *err)
         char path[FILE_PATH_SIZE];
         if (!hand_path(path, bin, "%s", *p) || access(path, X_OK) < 0) {
             int major = pg_install_version_of(h->config->data_dir);
-            problem_fact(err, "could not find PostgreSQL's program \"%s\": %s", *p, strerror(errno));
+            problem_fact(err, "could not find PostgreSQL program \"%s\": %s", *p, strerror(errno));
             if (major)
-                problem_detail(err, "It should be in \"%s\": data_dir is of PostgreSQL %d.", bin, major);
+                problem_detail(
+                    err, "It was expected in \"%s\", because data_dir was initialized by PostgreSQL %d.", bin,
+                    major);
             else
-                problem_detail(err, "It should be in \"%s\".", bin);
+                problem_detail(err, "It was expected in \"%s\".", bin);
             return problem_hint(err,
                                 "Install it, or set \"bin_dir\" to the directory of PostgreSQL's programs.");
         }
@@ -328,7 +330,8 @@ static void take_over(struct hand *h, pid_t pid)
     h->postmaster = pid;
     h->postmaster_fd = (int)syscall(SYS_pidfd_open, pid, 0);
     h->started_primary = !pg_process_has_signal_file(h);
-    log_event(LOG_LEVEL_INFO, "postgres", "PostgreSQL (process %d) runs from an earlier start of the agent",
+    log_event(LOG_LEVEL_INFO, "postgres", "PostgreSQL (process %d) is still running from an earlier start of "
+                                          "the agent",
               (int)pid);
     hand_phase(h, PG_STARTING);
 }
@@ -382,9 +385,10 @@ void pg_process_look(struct hand *h)
     hand_edit(h);
     s->confirmed_dead = !foreign || pg_process_adopts(h); /* of ours */
     if (torn)
-        snprintf(s->detail, sizeof s->detail, "a rewind was cut short: the directory must be cloned");
+        snprintf(s->detail, sizeof s->detail,
+                 "a rewind was interrupted: the data directory must be re-cloned");
     else if (present && !known)
-        snprintf(s->detail, sizeof s->detail, "PostgreSQL cannot be started: %s", why.fact);
+        snprintf(s->detail, sizeof s->detail, "could not start PostgreSQL: %s", why.fact);
     s->clean = known && control.clean;
     if (foreign)
         snprintf(s->detail, sizeof s->detail, "process %d, not started by pgmesh, runs on the data directory",
@@ -502,7 +506,7 @@ bool pg_process_start(struct hand *h, bool primary, struct problem *err)
     stale_socket(h);
     /* A primary has adopted its directory once its roles are made: until then a start that failed is repeated. */
     if (!primary && pg_process_adopts(h) && !pg_process_note(h, "adopted", "1\n"))
-        return problem_fact(err, "could not write into \"%s\"", h->config->state_dir);
+        return problem_fact(err, "could not write to \"%s\"", h->config->state_dir);
     fence_thaw(&h->setup.fence);
     int log_fd = pg_log_open(h); /* what its parameters do not send elsewhere */
     pid_t pid = fork_postmaster(h, fence_fd, log_fd);

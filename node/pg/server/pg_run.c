@@ -40,7 +40,7 @@ const char *pg_run_last_line(struct pg_run *r)
     size_t i = strlen(r->output);
     while (i > 0 && strchr("\r\n ", r->output[i - 1]))
         i--;
-    return i == 0 ? "it said nothing" : line_around(r, r->output + i);
+    return i == 0 ? "no error message" : line_around(r, r->output + i);
 }
 
 void pg_run_data_directory(char out[static PG_RUN_OPTION], const char *folder)

@@ -40,7 +40,8 @@ bool pg_version_is_served(int major, struct problem *err)
 {
     if (!major || major >= INSTALLED_OLDEST)
         return true;
-    problem_fact(err, "PostgreSQL %d is too old: pgmesh works with %d and newer", major, INSTALLED_OLDEST);
+    problem_fact(err, "PostgreSQL %d is too old: pgmesh requires version %d or later", major,
+                 INSTALLED_OLDEST);
     return problem_hint(err, "Upgrade the data directory with pg_upgrade first.");
 }
 
@@ -52,8 +53,9 @@ bool pg_version_fits(struct hand *h, struct problem *err)
     if (!data || !server || data == server)
         return true;
     return problem_fact(
-        err, "data_dir is of PostgreSQL %d, bin_dir of PostgreSQL %d: upgrade the one or set the other", data,
-        server);
+        err,
+        "data_dir belongs to PostgreSQL %d, but bin_dir to PostgreSQL %d: upgrade the data or change bin_dir",
+        data, server);
 }
 
 bool pg_version_fits_backup(struct hand *h, const char *folder, struct problem *err)
@@ -62,10 +64,11 @@ bool pg_version_fits_backup(struct hand *h, const char *folder, struct problem *
     int backup = pg_install_version_of(folder);
     bool found = strcmp(h->config->bin_dir, "auto") == 0;
     if (backup < INSTALLED_OLDEST)
-        return problem_fact(err, "the base backup is of PostgreSQL %d: pgmesh works with %d and newer", backup,
-                            INSTALLED_OLDEST);
+        return problem_fact(err,
+                            "the base backup is from PostgreSQL %d, but pgmesh requires version %d or later",
+                            backup, INSTALLED_OLDEST);
     if (found ? pg_install_programs(bin, "auto", folder) : pg_version_of_programs(h) == backup)
         return true;
-    return problem_fact(err, "the base backup is of PostgreSQL %d, which is not %s", backup,
-                        found ? "installed here" : "that of bin_dir");
+    return problem_fact(err, "the base backup is from PostgreSQL %d, which is not %s", backup,
+                        found ? "installed here" : "the version in bin_dir");
 }

@@ -47,7 +47,7 @@ void pg_admission_resume(struct hand *h)
     pthread_mutex_unlock(&h->lock);
     if (h->closed)
         log_event(LOG_LEVEL_INFO, "admission_closed",
-                  "applications are refused until the standbys have all WAL of this primary");
+                  "refusing application connections until the standbys have all WAL of this primary");
 }
 
 /* With the hand's lock held. */
@@ -99,5 +99,5 @@ void pg_admission_open(struct hand *h)
     hand_edit(h);
     h->sample.closed = false;
     hand_post(h);
-    log_event(LOG_LEVEL_INFO, "admission_open", "applications are admitted");
+    log_event(LOG_LEVEL_INFO, "admission_open", "accepting application connections");
 }

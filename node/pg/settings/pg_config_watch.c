@@ -64,8 +64,7 @@ static void judge_config(struct hand *h)
     if (hand_ends(h) || good != atomic_exchange(&h->conf_refused, !good))
         return; /* cut short, or as before */
     if (good)
-        log_event(LOG_LEVEL_INFO, "configuration_good",
-                  "PostgreSQL would start again with its configuration");
+        log_event(LOG_LEVEL_INFO, "configuration_good", "PostgreSQL's configuration is valid again");
     else
         log_problem(LOG_LEVEL_ERROR, "configuration_refused", &why);
 }

@@ -62,7 +62,7 @@ static void publish(struct hand *h, unsigned found, bool primary)
         pthread_mutex_unlock(&h->lock);
     if (is & ~was & DRIFT_RELOAD)
         log_event(LOG_LEVEL_ERROR, "reload_void",
-                  "PostgreSQL does not apply the settings that pgmesh writes; its log may say why");
+                  "PostgreSQL does not apply the settings that pgmesh writes; see the PostgreSQL log");
 }
 
 static bool runs_as_primary(const struct hand *h)
@@ -140,8 +140,7 @@ void pg_drift_observe_commits(struct hand *h, bool weak)
             "synchronous_commit is off, local or remote_write for the server, a role or a database: such "
             "commits can be lost in a failover, and pgmesh does not change it");
     else if (was && !weak)
-        log_event(LOG_LEVEL_INFO, "setting_restored",
-                  "every default of synchronous_commit waits for a flush");
+        log_event(LOG_LEVEL_INFO, "setting_restored", "all defaults of synchronous_commit are safe again");
 }
 
 void pg_drift_forget(struct hand *h)
@@ -264,7 +263,7 @@ void pg_drift_repair(struct hand *h)
     if (edited && !w->failure_told) {
         report_found(h, STANDBY_NAMES | FSYNC | FULL_PAGE_WRITES); /* any of them may have been changed */
         log_event(LOG_LEVEL_WARNING, "setting_removed",
-                  "pgmesh.conf was changed outside pgmesh, and is written again");
+                  "pgmesh.conf was changed outside pgmesh; rewriting it");
     }
     unsigned removed = 0;
     bool ok = strip_overrides(h, &removed, &why);

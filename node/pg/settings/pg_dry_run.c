@@ -132,7 +132,7 @@ static bool tell_parameter(const struct config *c, const char *fact, struct prob
             continue;
         problem_detail(err, "It is set by pg.%s = %s in %s.", p->name, p->value, c->file);
         if (p->value[0] == '"')
-            problem_hint(err, "Write it without the double quotes.");
+            problem_hint(err, "Remove the double quotes.");
         return true;
     }
     return false;
@@ -198,14 +198,13 @@ bool pg_dry_run_judge(const struct config *c, const char *folder, const char *ou
             problem_hint(err, "User \"%s\" must belong to the group that unix_socket_group names.", c->user);
         if (c->pg_tls == CONFIG_TLS_VERIFY && strstr(cause, "server certificate file \"server.crt\"") &&
             !err->hint[0])
-            problem_hint(err,
-                         "pg_tls = verify-full takes a certificate of the server: set pg.ssl_cert_file and "
-                         "pg.ssl_key_file.");
+            problem_hint(err, "pg_tls = verify-full requires a server certificate. Set pg.ssl_cert_file and "
+                              "pg.ssl_key_file.");
         return false;
     }
     char last[LINE_SIZE];
     copy_line(last, output);
-    return problem_fact(err, "%s", last[0] ? last : "PostgreSQL ended without a word");
+    return problem_fact(err, "%s", last[0] ? last : "PostgreSQL exited without an error message");
 }
 
 /* ---- its folder ------------------------------------------------------------------------------------------------------- */
@@ -283,7 +282,8 @@ static bool make_control(struct hand *h, const char *folder, struct pg_run *run,
     *run = (struct pg_run){
         .program = "pg_resetwal", .args = {"-f", "-D", folder, segment, NULL}, .lasting = true};
     if (pg_run(h, run) != 0)
-        return problem_fact(err, "could not prepare a trial: pg_resetwal: %s", pg_run_last_line(run));
+        return problem_fact(err, "could not prepare to validate the configuration: pg_resetwal: %s",
+                            pg_run_last_line(run));
     return hand_path(wal, folder, "pg_wal") && pg_process_remove_tree(wal);
 }
 
@@ -369,7 +369,7 @@ static bool try_session_libraries(struct hand *h, const char *folder, const char
     if (!missing || strncmp(missing, "could not access file", 21) != 0)
         return true;
     refuse_config(h->config, folder, missing, err);
-    return problem_detail(err, "%s names it: nobody could log in.", parameter);
+    return problem_detail(err, "The library is listed in %s, so all logins would fail.", parameter);
 }
 
 bool pg_dry_run(struct hand *h, const struct pg_config_state *s, enum pg_trial_place where,
@@ -384,7 +384,7 @@ bool pg_dry_run(struct hand *h, const struct pg_config_state *s, enum pg_trial_p
     }
     bool ok = make_skeleton(h, folder);
     if (!ok)
-        problem_fact(err, "could not write into \"%s\": %s", folder, strerror(errno));
+        problem_fact(err, "could not write to \"%s\": %s", folder, strerror(errno));
     ok = ok && make_control(h, folder, run, err) && write_configuration(h, folder, s, err) &&
          (pg_requirements_ask(h, folder, "port", run) ||
           pg_dry_run_judge(h->config, folder, run->output, err)) &&

@@ -84,12 +84,12 @@ static bool check_reach_at(struct hand *h, const struct address *at, const char 
         (port_owner_takes(at->host, at->port, &who) && who != pg_process_server(h)))
         return true;
     if (port)
-        problem_fact(err, "pg_listen is \"%s\", and %s look for this one at %s", c->pg_listen, who_looks,
+        problem_fact(err, "pg_listen is \"%s\", but %s connect to this server at %s", c->pg_listen, who_looks,
                      at->host);
     else
-        problem_fact(err, "pg_port is %u, and %s look for this one at port %u", c->pg_port, who_looks,
+        problem_fact(err, "pg_port is %u, but %s connect to this server on port %u", c->pg_port, who_looks,
                      at->port);
-    return problem_hint(err, "Set %s to what the cluster file says (\"pgmesh members\").",
+    return problem_hint(err, "Set %s to match the cluster file (see \"pgmesh members\").",
                         port ? "pg_listen" : "pg_port");
 }
 
@@ -100,7 +100,7 @@ static bool check_reach(struct hand *h, struct problem *err)
     if (!self || h->setup.n_members < 2)
         return true;
     for (unsigned way = 0; way < PG_ADDRESSES_MAX && hand_member_at(self, way)->host[0]; way++)
-        if (!check_reach_at(h, hand_member_at(self, way), "the other databases", err))
+        if (!check_reach_at(h, hand_member_at(self, way), "the other database servers", err))
             return false;
     return check_reach_at(h, &self->app, "applications", err);
 }
@@ -124,9 +124,9 @@ static bool check_socket_folder(struct hand *h, struct problem *err)
     const char *folder = h->config->socket_dir;
     if (pg_host_check_may_write(h, folder))
         return true;
-    problem_fact(err, "user \"%s\" cannot make a socket in \"%s\": %s", h->config->user, folder,
+    problem_fact(err, "user \"%s\" cannot create a socket in \"%s\": %s", h->config->user, folder,
                  strerror(errno));
-    return problem_hint(err, "socket_dir names that folder.");
+    return problem_hint(err, "Correct the directory's permissions, or change socket_dir.");
 }
 
 /* What is missing of the path is made with the rights of PostgreSQL's user; the last folder by the agent, which gives it to that user. */
@@ -154,8 +154,10 @@ static bool check_parent(struct hand *h, const char *folder, struct problem *err
         error = errno;
     if (!error)
         return true;
-    problem_fact(err, "data directory \"%s\" cannot be made: \"%s\": %s", folder, parent, strerror(error));
-    return problem_hint(err, "Make the folder that it lies in, open to user \"%s\", or set \"data_dir\".",
+    problem_fact(err, "cannot create data directory \"%s\": \"%s\": %s", folder, parent, strerror(error));
+    return problem_hint(err,
+                        "Create its parent directory and make it writable for user \"%s\", or change "
+                        "\"data_dir\".",
                         h->config->user);
 }
 
@@ -194,14 +196,14 @@ static bool check_wal_folder(struct hand *h, struct problem *err)
     if (!c->wal_dir[0])
         return true;
     if (strncmp(c->wal_dir, c->data_dir, n) == 0 && (c->wal_dir[n] == '/' || !c->wal_dir[n])) {
-        problem_fact(err, "wal_dir \"%s\" is inside of data_dir", c->wal_dir);
-        return problem_hint(err, "Name a folder outside of it, or leave wal_dir out.");
+        problem_fact(err, "wal_dir \"%s\" is inside data_dir", c->wal_dir);
+        return problem_hint(err, "Choose a directory outside data_dir, or remove the wal_dir setting.");
     }
     /* Data that are there have their WAL somewhere. */
     if (pg_install_version_of(c->data_dir) || may_make(h, c->wal_dir))
         return true;
-    problem_fact(err, "wal_dir \"%s\" cannot be made: %s", c->wal_dir, strerror(errno));
-    return problem_hint(err, "Make it, and give it to user \"%s\".", c->user);
+    problem_fact(err, "cannot create wal_dir \"%s\": %s", c->wal_dir, strerror(errno));
+    return problem_hint(err, "Create the directory, and make user \"%s\" its owner.", c->user);
 }
 
 /* PostgreSQL refuses a directory that is another user's, or open to others. */
@@ -215,22 +217,22 @@ static bool check_data_directory(struct hand *h, struct problem *err)
         if (!pg_install_version_of(folder)) { /* it is made anew */
             if (!is_foreign(h, folder))
                 return true;
-            problem_fact(err, "data directory \"%s\" holds files that are no PostgreSQL's", folder);
-            return problem_hint(err, "Set data_dir to a folder of its own, or move them away.");
+            problem_fact(err, "data directory \"%s\" contains files that do not belong to PostgreSQL",
+                         folder);
+            return problem_hint(err, "Set data_dir to a dedicated directory, or move the files elsewhere.");
         }
         if (s.st_uid != h->uid) {
-            problem_fact(err, "data directory \"%s\" does not belong to user \"%s\"", folder,
-                         h->config->user);
-            return problem_hint(err, "Set \"user\" to its owner, or give it to that user.");
+            problem_fact(err, "data directory \"%s\" is not owned by user \"%s\"", folder, h->config->user);
+            return problem_hint(err, "Set \"user\" to the directory's owner, or change the owner.");
         }
         if (s.st_mode & 027) {
-            problem_fact(err, "data directory \"%s\" is open to other users", folder);
-            return problem_hint(err, "PostgreSQL wants it to be: chmod 0700 %s", folder);
+            problem_fact(err, "data directory \"%s\" is accessible to other users", folder);
+            return problem_hint(err, "PostgreSQL requires stricter permissions. Run: chmod 0700 %s", folder);
         }
         return true;
     }
     if (errno != ENOENT)
-        return problem_fact(err, "could not look at data directory \"%s\": %s", folder, strerror(errno));
+        return problem_fact(err, "could not access data directory \"%s\": %s", folder, strerror(errno));
     return check_parent(h, folder, err);
 }
 

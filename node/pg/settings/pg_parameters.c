@@ -175,10 +175,9 @@ static void try_each(struct trial *t, const struct parameters *names, bool gone)
         t->refused = true;
         parameter_results_add(&t->apart, PARAMETER_REFUSED, name, why.fact);
         if (!hand_ends(t->h) && !parameter_results_find(&t->before, PARAMETER_REFUSED, name))
-            log_event(
-                LOG_LEVEL_ERROR, "parameter_refused",
-                "PostgreSQL does not take %s as it is set for the whole cluster, and keeps what it has: %s",
-                name, why.fact);
+            log_event(LOG_LEVEL_ERROR, "parameter_refused",
+                      "PostgreSQL rejects the cluster-wide value of %s, and keeps the previous value: %s",
+                      name, why.fact);
     }
 }
 
@@ -269,8 +268,8 @@ void pg_parameters_start(struct hand *h, struct pg_config_state *s)
     if (p->goes_back)
         log_event(
             LOG_LEVEL_ERROR, "parameters_put_back",
-            "PostgreSQL did not start with the whole cluster's parameters as they are set now: it is started "
-            "with those of its last start");
+            "PostgreSQL did not start with the current cluster-wide parameters; using those of its last "
+            "successful start");
 }
 
 void pg_parameters_started(struct hand *h)

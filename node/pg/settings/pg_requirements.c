@@ -62,7 +62,7 @@ static bool check_memory(struct hand *h, const char *folder, struct pg_run *r, s
     wanted = strtoull(pg_run_last_line(r), NULL, 10);
     if (there == 0 || wanted <= there)
         return true;
-    problem_fact(err, "PostgreSQL would need %llu MB of shared memory, and this host gives %llu MB", wanted,
+    problem_fact(err, "PostgreSQL would need %llu MB of shared memory, but this host allows %llu MB", wanted,
                  there);
     return problem_hint(err, "Lower shared_buffers or max_connections.");
 }
@@ -81,7 +81,8 @@ bool pg_requirements_check_trial(struct hand *h, const char *folder, struct pg_r
     if (wanted <= buffers + bears)
         return true;
     problem_fact(err,
-                 "PostgreSQL would need %llu MB besides shared_buffers, more than half of what is free here",
+                 "PostgreSQL would need %llu MB in addition to shared_buffers, which is more than half of "
+                 "the free memory",
                  wanted - buffers);
     return problem_hint(err, "Lower max_connections or max_locks_per_transaction.");
 }
@@ -102,9 +103,9 @@ static bool check_huge_pages(struct hand *h, const char *folder, struct pg_run *
         fclose(f);
     if (wanted <= there + more)
         return true;
-    problem_fact(err, "huge_pages is on: PostgreSQL would need %llu huge pages, and this host has %llu",
+    problem_fact(err, "huge_pages is on and PostgreSQL would need %llu huge pages, but this host has %llu",
                  wanted, there + more);
-    return problem_hint(err, "Set vm.nr_hugepages = %llu by sysctl, or pg.huge_pages = try.", wanted);
+    return problem_hint(err, "Set vm.nr_hugepages = %llu with sysctl, or set pg.huge_pages = try.", wanted);
 }
 
 /* PostgreSQL makes the last folder of it; one below the data directory is its own affair. */
@@ -123,10 +124,11 @@ static bool check_log_folder(struct hand *h, const char *folder, struct pg_run *
     slash[slash == parent] = '\0';
     if (error == ENOENT && pg_host_check_may_write(h, parent))
         return true;
-    problem_fact(err, "user \"%s\" cannot write a log into \"%s\": %s", h->config->user, log,
+    problem_fact(err, "user \"%s\" cannot write log files in \"%s\": %s", h->config->user, log,
                  strerror(error));
     return problem_hint(
-        err, "log_directory names that folder; with logging_collector off the log is in state_dir.");
+        err, "Correct log_directory or its permissions. With logging_collector off, the log is written to "
+             "state_dir.");
 }
 
 /* Transactions that were prepared and neither committed nor rolled back, but for the newest, which are not on disk yet. */
@@ -149,7 +151,7 @@ static bool has_room(struct hand *h, const char *folder, const char *parameter, 
     if (there == 0 || !pg_requirements_ask(h, folder, parameter, r) ||
         strtoul(pg_run_last_line(r), NULL, 10) >= there)
         return true;
-    problem_fact(err, "%s would be %s, and there are %u %s: PostgreSQL would not start again", parameter,
+    problem_fact(err, "%s would be %s, but there are %u %s: PostgreSQL would not start again", parameter,
                  pg_run_last_line(r), there, what);
     return false;
 }
@@ -162,9 +164,9 @@ bool pg_requirements_check_data(struct hand *h, const char *folder, struct pg_ru
         strcmp(pg_run_last_line(r), "logical") != 0) {
         problem_fact(
             err,
-            "wal_level would be %s, and there is a logical replication slot: PostgreSQL would not start again",
+            "wal_level would be %s, but a logical replication slot exists: PostgreSQL would not start again",
             pg_run_last_line(r));
-        return problem_hint(err, "Drop the slot first, or leave wal_level = logical.");
+        return problem_hint(err, "Drop the slot first, or keep wal_level = logical.");
     }
     return has_room(h, folder, "max_replication_slots", slots.all, "replication slots", r, err) &&
            has_room(h, folder, "max_prepared_transactions", count_prepared(data), "prepared transactions", r,
@@ -179,27 +181,24 @@ bool pg_requirements_check(struct hand *h, const char *folder, struct pg_run *r,
         unsigned least;
     } needs[] = {{"max_wal_senders", least.senders}, {"max_replication_slots", least.slots}};
     if (pg_requirements_ask(h, folder, "wal_level", r) && strcmp(pg_run_last_line(r), "minimal") == 0) {
-        problem_fact(err, "wal_level is minimal: no standby could follow");
+        problem_fact(err, "wal_level is minimal, which does not support standbys");
         return problem_hint(
             err,
-            "Set pg.wal_level = replica in node.conf: it counts more than postgresql.conf, and less than "
-            "what ALTER SYSTEM has set.");
+            "Set pg.wal_level = replica in node.conf. That overrides postgresql.conf, but not ALTER SYSTEM.");
     }
     if (pg_requirements_ask(h, folder, "db_user_namespace", r) && strcmp(pg_run_last_line(r), "on") == 0) {
         problem_fact(
             err, "db_user_namespace is on: PostgreSQL would look for pgmesh's roles as \"pgmesh@postgres\"");
-        return problem_hint(err, "Turn it off. PostgreSQL has no such parameter from version 17 on.");
+        return problem_hint(err, "Turn it off. The parameter was removed in PostgreSQL 17.");
     }
     for (size_t i = 0; i < sizeof needs / sizeof *needs; i++) {
         if (!needs[i].least || !pg_requirements_ask(h, folder, needs[i].name, r) ||
             strtoul(pg_run_last_line(r), NULL, 10) >= needs[i].least)
             continue;
-        problem_fact(err, "%s is %s, and this cluster needs %u", needs[i].name, pg_run_last_line(r),
+        problem_fact(err, "%s is %s, but this cluster needs %u", needs[i].name, pg_run_last_line(r),
                      needs[i].least);
         return problem_hint(
-            err,
-            "Set pg.%s = %u in node.conf: it counts more than postgresql.conf, and less than what ALTER "
-            "SYSTEM has set.",
+            err, "Set pg.%s = %u in node.conf. That overrides postgresql.conf, but not ALTER SYSTEM.",
             needs[i].name, needs[i].least > 16 ? needs[i].least : 16);
     }
     return check_memory(h, folder, r, err) && check_huge_pages(h, folder, r, err) &&

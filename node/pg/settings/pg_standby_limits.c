@@ -82,7 +82,8 @@ void pg_standby_limits_of_standby(struct hand *h, struct pg_config_state *s)
     if (raise_to_primary(h, s))
         log_event(
             LOG_LEVEL_INFO, "settings_of_primary",
-            "PostgreSQL starts with the primary's max_connections and its kind, since a standby must not have less");
+            "starting PostgreSQL with the primary's max_connections and related limits, because a standby "
+            "must not have lower values");
 }
 
 /* ---- a primary, and those who follow it -------------------------------------------------------------------------------- */
@@ -139,8 +140,8 @@ void pg_standby_limits_of_primary(struct hand *h, struct pg_config_state *s)
     if (held)
         log_event(
             LOG_LEVEL_WARNING, "settings_of_standbys",
-            "PostgreSQL starts with its former max_connections and its kind: a standby that runs has less than is "
-            "configured here, and is to be restarted first");
+            "starting PostgreSQL with its previous max_connections and related limits, because a running "
+            "standby has lower values and must be restarted first");
 }
 
 /* ---- while it runs -------------------------------------------------------------------------------------------------------- */
@@ -153,7 +154,8 @@ static void catch_up(struct hand *h)
         return;
     log_event(
         LOG_LEVEL_WARNING, "settings_too_low",
-        "the primary has more max_connections or its kind than PostgreSQL here, which replays no more: it is restarted");
+        "restarting PostgreSQL: replay has stopped because max_connections or a related limit is lower than "
+        "on the primary");
     PQclear(pg_conn_query(h, h->control, "SELECT pg_wal_replay_resume()", RESUME_MS, true));
 }
 

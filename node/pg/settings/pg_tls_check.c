@@ -36,11 +36,11 @@ static void propose_name(const char *member, const char *names, struct problem *
 {
     size_t own = strlen(member), first = strcspn(names, " ");
     if (strncmp(names, member, own) == 0 && names[own] == '.')
-        problem_hint(err, "Set pg_tls_names = %%m%.*s on all databases, if all are named like that.",
+        problem_hint(err, "If all servers are named this way, set pg_tls_names = %%m%.*s on all of them.",
                      (int)(first - own), names + own);
     else
-        problem_hint(err, "Set pg_tls_names = %s:%.*s (and so on for the others) on all databases.", member,
-                     (int)first, names);
+        problem_hint(err, "Set pg_tls_names = %s:%.*s (and likewise for the others) on all database servers.",
+                     member, (int)first, names);
 }
 
 /* At one of its addresses. */
@@ -51,10 +51,10 @@ static bool check_name(struct hand *h, const char *cert, const char *host, struc
     pg_tls_name(name, h->config, member, host);
     if (pg_tls_cert_is_for(cert, name, names, sizeof names))
         return true;
-    problem_fact(err, "certificate \"%s\" is not made for %s, where the other databases look for this one",
+    problem_fact(err, "certificate \"%s\" is not valid for %s, which the other database servers connect to",
                  cert, name);
     if (names[0]) {
-        problem_detail(err, "It is made for %s.", names);
+        problem_detail(err, "It was issued for %s.", names);
         propose_name(member, names, err);
     }
     return false;
@@ -67,7 +67,8 @@ bool pg_tls_check_server(struct hand *h, const char *cert, struct problem *err)
         return err->hint[0] == '\0'
                    ? problem_hint(
                          err,
-                         "It is PostgreSQL's own (pg.ssl_cert_file): no other database could follow this one.")
+                         "This is PostgreSQL's server certificate (pg.ssl_cert_file), so no standby could "
+                         "replicate from this server.")
                    : false;
     for (unsigned way = 0; self && way < PG_ADDRESSES_MAX && hand_member_at(self, way)->host[0]; way++)
         if (!check_name(h, cert, hand_member_at(self, way)->host, err))
@@ -84,12 +85,12 @@ bool pg_tls_check_applications(struct hand *h, const char *cert, struct problem 
     pg_tls_name(name, h->config, h->config->member, self->app.host);
     if (pg_tls_cert_is_for(cert, name, names, sizeof names))
         return true;
-    problem_fact(err, "certificate \"%s\" is not made for %s, where applications look for this database",
-                 cert, name);
+    problem_fact(err, "certificate \"%s\" is not valid for %s, which applications connect to", cert, name);
     if (names[0])
-        problem_detail(err, "It is made for %s.", names);
+        problem_detail(err, "It was issued for %s.", names);
     return problem_hint(
-        err, "Applications with sslmode=verify-full are refused there: have it made for that address, too.");
+        err, "Applications with sslmode=verify-full cannot connect. Reissue the certificate with that "
+             "address added.");
 }
 
 /* libpq's own rule. */
@@ -105,18 +106,19 @@ static bool check_client(const struct config *c, const struct files *f, struct p
     if (!pg_tls_by_certificate(c))
         return true;
     if (!pg_tls_cert_fits(c->pg_tls_cert, c->pg_tls_key, err))
-        return problem_hint(err, "User \"%s\" reads the files that pg_tls_cert and pg_tls_key name.",
+        return problem_hint(err, "User \"%s\" must be able to read the files in pg_tls_cert and pg_tls_key.",
                             c->user);
     if (is_open_to_others(c->pg_tls_key)) {
-        problem_fact(err, "key \"%s\" can be read by others", c->pg_tls_key);
+        problem_fact(err, "key file \"%s\" is readable by other users", c->pg_tls_key);
         return problem_hint(err, "chmod 0600 %s", c->pg_tls_key);
     }
     if (!f->ca[0]) {
-        problem_fact(err, "ssl_ca_file is empty, and pgmesh's roles are to log in by certificate");
-        return problem_hint(err, "Leave pg.ssl_ca_file out: it is pg_tls_ca then.");
+        problem_fact(err, "ssl_ca_file is empty, but pgmesh's roles log in with a certificate");
+        return problem_hint(err, "Remove pg.ssl_ca_file, which then defaults to pg_tls_ca.");
     }
     return pg_tls_cert_verify(c->pg_tls_cert, f->ca, PG_TLS_CLIENT, err) ||
-           problem_hint(err, "By it pgmesh's roles would log in at the other databases (pg_tls_cert).");
+           problem_hint(err, "pgmesh's roles use this certificate (pg_tls_cert) to log in to the other "
+                             "database servers.");
 }
 
 static bool check_length(struct hand *h, struct problem *err)
@@ -128,11 +130,8 @@ static bool check_length(struct hand *h, struct problem *err)
         pg_config_conninfo(&t, h->config, &s);
         if (t.used <= CONNINFO_MAX)
             continue;
-        problem_fact(err, "primary_conninfo would be longer than the %d characters that PostgreSQL takes",
-                     CONNINFO_MAX);
-        return problem_hint(
-            err,
-            "Put the files that pg_tls_ca, pg_tls_cert and pg_tls_key name where their paths are short.");
+        problem_fact(err, "primary_conninfo would exceed PostgreSQL's limit of %d characters", CONNINFO_MAX);
+        return problem_hint(err, "Use shorter paths for pg_tls_ca, pg_tls_cert and pg_tls_key.");
     }
     return true;
 }
@@ -180,10 +179,10 @@ static bool check_peers(struct hand *h, struct problem *err)
         PQfinish(c);
         if (c || !good || !is_of_tls(why))
             continue;
-        problem_fact(err, "%s could not be followed with pg_tls = verify-full: %s", m->name, why);
+        problem_fact(err, "could not connect to %s with pg_tls = verify-full: %s", m->name, why);
         good = problem_hint(
-            err, "Give all databases their certificates first (pg.ssl and so on), and reload them; then set "
-                 "pg_tls, on one after the other.");
+            err, "First configure certificates (pg.ssl and related settings) on all database servers, and "
+                 "reload them. Then set pg_tls on one server at a time.");
     }
     return good;
 }
@@ -194,8 +193,8 @@ bool pg_tls_check(struct hand *h, const char *folder, struct pg_run *r, struct p
     if (h->config->pg_tls != CONFIG_TLS_VERIFY)
         return true;
     if (pg_requirements_ask(h, folder, "ssl", r) && strcmp(pg_run_last_line(r), "on") != 0) {
-        problem_fact(err, "ssl is off, and with pg_tls = verify-full databases speak TLS alone");
-        return problem_hint(err, "Set pg.ssl = on in node.conf: it counts more than postgresql.conf.");
+        problem_fact(err, "ssl is off, but pg_tls = verify-full requires TLS between database servers");
+        return problem_hint(err, "Set pg.ssl = on in node.conf. That overrides postgresql.conf.");
     }
     ask_path(f.cert, h, folder, "ssl_cert_file", r);
     ask_path(f.ca, h, folder, "ssl_ca_file", r);

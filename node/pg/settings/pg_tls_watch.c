@@ -37,8 +37,7 @@ static void take_renewed(struct hand *h, struct pg_tls_watch *w, const char *cer
     if (w->seen && !pg_tls_check_server(h, cert, &why)) {
         log_problem(LOG_LEVEL_ERROR, "certificate_refused", &why);
     } else if (w->seen) {
-        log_event(LOG_LEVEL_INFO, "certificate_renewed", "PostgreSQL reads its certificate anew, \"%s\"",
-                  cert);
+        log_event(LOG_LEVEL_INFO, "certificate_renewed", "reloading PostgreSQL's certificate \"%s\"", cert);
         atomic_store(&h->reload, true);
     }
     w->seen = now;
@@ -72,8 +71,9 @@ int64_t pg_tls_watch(struct hand *h, struct pg_tls_watch *w, const char *cert, c
         until = find_earlier_expiry(until, c->pg_tls_cert, &which);
     hand_files_as_postgres(h, false);
     if (pg_tls_ends_soon(until) && w->told_until != until) {
-        log_event(LOG_LEVEL_WARNING, "certificate_ends", "certificate \"%s\" ends on %.10s: renew it before",
-                  which, clock_print(when, until * 1000000));
+        log_event(LOG_LEVEL_WARNING, "certificate_ends",
+                  "certificate \"%s\" expires on %.10s and must be renewed", which,
+                  clock_print(when, until * 1000000));
         w->told_until = until;
     }
     return until;

@@ -88,11 +88,10 @@ static void judge_guard(struct hand *h)
     uint32_t late = (uint32_t)(atomic_load(&h->setup.page->late_ns) / 1000000);
     uint32_t fence = h->config->core.fence_ms;
     if (late >= fence / 2 && h->sample.guard_late_ms < fence / 2)
-        log_event(
-            LOG_LEVEL_WARNING, "guard_late",
-            "the guard was %u ms late, and fence = %u ms must be longer than that with a freeze: raise it, "
-            "or give this host more processor time",
-            (unsigned)late, (unsigned)fence);
+        log_event(LOG_LEVEL_WARNING, "guard_late",
+                  "the guard was scheduled %u ms late, which leaves too little of fence = %u ms to stop "
+                  "PostgreSQL: raise fence, or reduce the load on this host",
+                  (unsigned)late, (unsigned)fence);
     h->sample.guard_late_ms = late;
 }
 
@@ -159,7 +158,7 @@ static void tell_failure(struct hand *h)
     if (!hand_told_failed(&h->told, h->goal.kind, h->sample.detail, fence_now(), &times))
         return;
     if (times)
-        snprintf(again, sizeof again, " (and %u times since it was told last)", (unsigned)times);
+        snprintf(again, sizeof again, " (repeated %u times since it was last logged)", (unsigned)times);
     log_event(LOG_LEVEL_ERROR, "goal_failed", "%s: %s%s", pg_goal_name(h->goal.kind), h->sample.detail,
               again);
 }
@@ -215,6 +214,6 @@ enum pg_outcome hand_in_time(struct hand *h)
         return OUTCOME_AGAIN;
     bool late = !instant_is_never(h->goal.not_after) && instant_due_any(fence_now(), h->goal.not_after);
     if (late && hand_ms_since(h->goal.not_after) > LATE_MS)
-        return hand_fail(h, "no lease is held, and the order came too late");
+        return hand_fail(h, "this member no longer holds the lease");
     return OUTCOME_LATER;
 }

@@ -61,7 +61,7 @@ bool pg_config_replace_auto(struct hand *h, const char *text, const struct stat 
     int fd = open(next, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     bool ok = fd >= 0 && fsync(fd) == 0 && stat(path, &now) == 0;
     if (ok && read && !pg_config_same_file(read, &now))
-        ok = problem_fact(err, "could not write \"%s\": it keeps changing", path);
+        ok = problem_fact(err, "could not write \"%s\": another process keeps changing it", path);
     else if (!ok || rename(next, path) < 0)
         ok = problem_fact(err, "could not write \"%s\": %s", path, strerror(errno));
     if (fd >= 0)

@@ -24,13 +24,13 @@
     X("as many sync standbys as possible", "", \
       { many_databases(r); many_standbys(&r->sync[0]); }) \
     X("commits on two sites", "", { r->commit_sites = 2; }) \
-    X("commits on three sites", "commits can be on two sites, and on no other number", \
+    X("commits on three sites", "the required number of sites must be 1 or 2", \
       { r->commit_sites = 3; }) \
-    X("commits on one site, said twice", "commits can be on two sites, and on no other number", \
+    X("commits on one site, said twice", "the required number of sites must be 1 or 2", \
       { r->commit_sites = 1; }) \
-    X("an unknown rule", "the rule of the voters is unknown", { r->voters.rule = 9; }) \
-    X("no voter", "there is no voter, or there are too many", { r->voters.n = 0; }) \
-    X("too many voters", "there is no voter, or there are too many", { r->voters.n = VOTERS_MAX + 1; }) \
+    X("an unknown rule", "the quorum rule is unknown", { r->voters.rule = 9; }) \
+    X("no voter", "there are no voters, or too many", { r->voters.n = 0; }) \
+    X("too many voters", "there are no voters, or too many", { r->voters.n = VOTERS_MAX + 1; }) \
     X("a voter without id", "a voter has no id", { r->voters.v[2].id = 0; }) \
     X("a first voter without id", "a voter has no id", { r->voters.v[0].id = 0; }) \
     X("a first database without id", "a database has no id", { r->databases[0] = 0; }) \
@@ -43,41 +43,41 @@
     X("a database without id", "a database has no id", { r->databases[3] = 0; }) \
     X("a database twice", "a database is listed twice", { r->databases[3] = 1; }) \
     X("an unknown durability", "the durability is unknown", { r->durability = 9; }) \
-    X("a set too large", "a sync set is too large", { r->sync[0].n = SYNC_MAX + 1; }) \
-    X("k of 0", "k of a sync set is not between 1 and its size, or not 0 for the empty set", \
+    X("a set too large", "there are too many synchronous standbys", { r->sync[0].n = SYNC_MAX + 1; }) \
+    X("k of 0", "the required number of synchronous standbys is out of range", \
       { r->sync[0].k = 0; }) \
-    X("k above n", "k of a sync set is not between 1 and its size, or not 0 for the empty set", \
+    X("k above n", "the required number of synchronous standbys is out of range", \
       { r->sync[0].k = 3; }) \
-    X("k of the empty set", "k of a sync set is not between 1 and its size, or not 0 for the empty set", \
+    X("k of the empty set", "the required number of synchronous standbys is out of range", \
       { r->sync[0].n = 0; }) \
     X("k of the second set without a joint", \
-      "k of a sync set is not between 1 and its size, or not 0 for the empty set", \
+      "the required number of synchronous standbys is out of range", \
       { r->sync[1].k = 1; }) \
     X("k of the second set above n", \
-      "k of a sync set is not between 1 and its size, or not 0 for the empty set", \
+      "the required number of synchronous standbys is out of range", \
       { joint(r, other); r->sync[1].k = 2; }) \
-    X("a set in descending order", "a sync set is not in ascending order", { r->sync[0].m[0].id = 4; }) \
-    X("a set with a member twice", "a sync set is not in ascending order", { r->sync[0].m[0].id = 3; }) \
-    X("a set member without directory", "a member of a sync set has no data directory", \
+    X("a set in descending order", "the synchronous standbys are not in ascending order", { r->sync[0].m[0].id = 4; }) \
+    X("a set with a member twice", "the synchronous standbys are not in ascending order", { r->sync[0].m[0].id = 3; }) \
+    X("a set member without directory", "a synchronous standby has no data directory", \
       { r->sync[0].m[1].dir = 0; }) \
-    X("a set member that is no database", "a member of a sync set is not a database of the record", \
+    X("a set member that is no database", "a synchronous standby is not a database server of the cluster", \
       { r->sync[0].m[1].id = 9; }) \
     X("a member of the second set that is no database", \
-      "a member of a sync set is not a database of the record", \
+      "a synchronous standby is not a database server of the cluster", \
       { joint(r, other); r->sync[1].m[0].id = 9; }) \
-    X("a second set without a joint", "there is a second sync set without a joint", { r->sync[1] = other; }) \
+    X("a second set without a joint", "there is a second set of synchronous standbys outside a transition", { r->sync[1] = other; }) \
     X("a primary without directory", "the primary and its data directory must be named together", \
       { r->primary_dir = 0; }) \
     X("a directory without primary", "the primary and its data directory must be named together", \
       { r->primary = 0; }) \
-    X("a primary that is no database", "the primary is not a database of the record", { r->primary = 9; }) \
-    X("a switchover from nowhere", "a switchover needs both its ends", { r->switchover_to = 2; }) \
-    X("a switchover to nowhere", "a switchover needs both its ends", { r->switchover_from = 1; }) \
-    X("a switchover to itself", "a switchover leads from a database to itself", \
+    X("a primary that is no database", "the primary is not a database server of the cluster", { r->primary = 9; }) \
+    X("a switchover from nowhere", "a switchover needs a source and a target", { r->switchover_to = 2; }) \
+    X("a switchover to nowhere", "a switchover needs a source and a target", { r->switchover_from = 1; }) \
+    X("a switchover to itself", "the source and target of a switchover are the same server", \
       { r->switchover_from = r->switchover_to = 1; }) \
-    X("a switchover from no database", "an end of the switchover is not a database of the record", \
+    X("a switchover from no database", "the source or target of the switchover is not a database server of the cluster", \
       { r->switchover_from = 9; r->switchover_to = 1; }) \
-    X("a switchover to no database", "an end of the switchover is not a database of the record", \
+    X("a switchover to no database", "the source or target of the switchover is not a database server of the cluster", \
       { r->switchover_from = 1; r->switchover_to = 9; }) \
     X("too many rows", "the history is too long", { r->n_history = HISTORY_MAX + 1; }) \
     X("a timeline without history", "the timeline and the history must begin together", \
@@ -93,7 +93,7 @@
       { r->history[2].timeline = 6; }) \
     X("a last row of another term", "the last row of the history is not the record's own timeline and term", \
       { r->history[2].term = 4; }) \
-    X("no lease", "the longest lease is 0", { r->lease_ms_max = 0; }) \
+    X("no lease", "the maximum lease is 0", { r->lease_ms_max = 0; }) \
     X("a reason without end", "the reason of the pause is too long", \
       { memset(r->paused_why, 'x', TEXT_SIZE); })
 // clang-format on

@@ -19,7 +19,7 @@
       { *t = *f; t->paused = true; }) \
     X("the version skips one", CHANGE_ILLEGAL, "the version is not the next one", { NEXT; t->version++; }) \
     X("the version goes back", CHANGE_ILLEGAL, "the version is not the next one", { NEXT; t->version = 6; }) \
-    X("not well formed", CHANGE_ILLEGAL, "the longest lease is 0", { NEXT; t->lease_ms_max = 0; }) \
+    X("not well formed", CHANGE_ILLEGAL, "the maximum lease is 0", { NEXT; t->lease_ms_max = 0; }) \
     \
     X("paused", CHANGE_KEEP, "", { NEXT; t->paused = true; strcpy(t->paused_why, "maintenance"); }) \
     X("resumed", CHANGE_KEEP, "", { f->paused = true; NEXT; t->paused = false; }) \
@@ -31,7 +31,7 @@
     X("commits on two sites no more", CHANGE_KEEP, "", { f->commit_sites = 2; NEXT; t->commit_sites = 0; }) \
     X("a takeover keeps commits on two sites", CHANGE_TAKEOVER, "", \
       { f->commit_sites = 2; NEXT; takeover(t, 5); }) \
-    X("a takeover and commits on one site", CHANGE_ILLEGAL, "a takeover changes on how many sites commits are", \
+    X("a takeover and commits on one site", CHANGE_ILLEGAL, "a failover changes the required number of sites", \
       { f->commit_sites = 2; NEXT; takeover(t, 5); t->commit_sites = 0; }) \
     X("a longer lease", CHANGE_KEEP, "", { NEXT; t->lease_ms_max = 900; }) \
     X("a shorter lease", CHANGE_KEEP, "", { NEXT; t->lease_ms_max = 300; }) \
@@ -44,15 +44,15 @@
     X("nobody in the same term", CHANGE_ILLEGAL, \
       "the primary or its data directory changes without a new term", \
       { NEXT; t->primary = 0; t->primary_dir = 0; }) \
-    X("a new timeline in the same term", CHANGE_ILLEGAL, "the timeline changes without a takeover", \
+    X("a new timeline in the same term", CHANGE_ILLEGAL, "the timeline changes without a failover", \
       { NEXT; t->timeline = t->history[2].timeline = 6; }) \
-    X("the history is rewritten", CHANGE_ILLEGAL, "the history changes without a takeover", \
+    X("the history is rewritten", CHANGE_ILLEGAL, "the history changes without a failover", \
       { NEXT; t->history[1].switch_lsn++; }) \
-    X("the history is shortened", CHANGE_ILLEGAL, "the history changes without a takeover", \
+    X("the history is shortened", CHANGE_ILLEGAL, "the history changes without a failover", \
       { NEXT; t->history[0] = t->history[2]; t->n_history = 1; }) \
-    X("a term of the history is rewritten", CHANGE_ILLEGAL, "the history changes without a takeover", \
+    X("a term of the history is rewritten", CHANGE_ILLEGAL, "the history changes without a failover", \
       { f->history[0].term = 0; NEXT; t->history[0].term = 1; }) \
-    X("a timeline of the history is rewritten", CHANGE_ILLEGAL, "the history changes without a takeover", \
+    X("a timeline of the history is rewritten", CHANGE_ILLEGAL, "the history changes without a failover", \
       { NEXT; t->history[0].timeline = 2; }) \
     \
     X("the bootstrap primary reports", CHANGE_KEEP, "", \
@@ -91,7 +91,7 @@
     X("a joint is left for the old set", CHANGE_KEEP, "", { joint(f, small); NEXT; plain(t, f->sync[0]); }) \
     X("a joint from the empty set is left backwards", CHANGE_KEEP, "", \
       { plain(f, empty); joint(f, small); NEXT; plain(t, empty); }) \
-    X("a joint is left for a third set", CHANGE_ILLEGAL, "a joint must be left for one of its two sets", \
+    X("a joint is left for a third set", CHANGE_ILLEGAL, "a transition must end with one of its two sets of synchronous standbys", \
       { joint(f, small); NEXT; plain(t, other); }) \
     X("the set changes without a joint", CHANGE_ILLEGAL, "the sync set changes without a joint", \
       { NEXT; plain(t, small); }) \
@@ -103,25 +103,25 @@
       { plain(f, empty); NEXT; plain(t, small); }) \
     X("under async too", CHANGE_ILLEGAL, "the sync set changes without a joint", \
       { f->durability = DURABILITY_ASYNC; NEXT; plain(t, small); }) \
-    X("a joint from another set", CHANGE_ILLEGAL, "a joint must begin with the sync set as it was", \
+    X("a joint from another set", CHANGE_ILLEGAL, "a transition must start from the current synchronous standbys", \
       { NEXT; plain(t, small); joint(t, other); }) \
-    X("a joint turns into another", CHANGE_ILLEGAL, "a joint must begin with the sync set as it was", \
+    X("a joint turns into another", CHANGE_ILLEGAL, "a transition must start from the current synchronous standbys", \
       { joint(f, small); NEXT; joint(t, other); }) \
     X("straight to the empty set", CHANGE_KEEP, "", { NEXT; plain(t, empty); }) \
     X("from a joint straight to the empty set", CHANGE_KEEP, "", \
       { joint(f, small); NEXT; plain(t, empty); }) \
     X("async to the empty set", CHANGE_KEEP, "", \
       { f->durability = DURABILITY_ASYNC; NEXT; plain(t, empty); }) \
-    X("strict never to the empty set", CHANGE_ILLEGAL, "the sync set never becomes empty under strict", \
+    X("strict never to the empty set", CHANGE_ILLEGAL, "strict durability requires a synchronous standby", \
       { f->durability = DURABILITY_STRICT; NEXT; plain(t, empty); }) \
     X("strict from a joint to the empty set: commits wait, nobody else takes over", CHANGE_KEEP, "", \
       { f->durability = DURABILITY_STRICT; joint(f, small); NEXT; plain(t, empty); }) \
     X("strict never by a joint to the empty set", CHANGE_ILLEGAL, \
-      "the sync set never becomes empty under strict", \
+      "strict durability requires a synchronous standby", \
       { f->durability = DURABILITY_STRICT; NEXT; joint(t, empty); }) \
     X("strict was empty and goes back to it", CHANGE_KEEP, "", \
       { f->durability = DURABILITY_STRICT; plain(f, empty); joint(f, small); NEXT; plain(t, empty); }) \
-    X("never strict and empty in one step", CHANGE_ILLEGAL, "the sync set never becomes empty under strict", \
+    X("never strict and empty in one step", CHANGE_ILLEGAL, "strict durability requires a synchronous standby", \
       { NEXT; t->durability = DURABILITY_STRICT; plain(t, empty); }) \
     X("from strict to sync and empty in one step", CHANGE_KEEP, "", \
       { f->durability = DURABILITY_STRICT; NEXT; t->durability = DURABILITY_SYNC; plain(t, empty); }) \
@@ -139,20 +139,20 @@
       { f->durability = DURABILITY_ASYNC; joint(f, small); NEXT; plain(t, small); \
         t->durability = DURABILITY_STRICT; }) \
     X("async to sync alone", CHANGE_ILLEGAL, \
-      "durability leaves async without leaving a joint for its new sync set", \
+      "durability cannot leave async before the synchronous standbys have caught up", \
       { f->durability = DURABILITY_ASYNC; NEXT; t->durability = DURABILITY_SYNC; }) \
     X("async to sync in a joint", CHANGE_ILLEGAL, \
-      "durability leaves async without leaving a joint for its new sync set", \
+      "durability cannot leave async before the synchronous standbys have caught up", \
       { f->durability = DURABILITY_ASYNC; joint(f, small); NEXT; t->durability = DURABILITY_SYNC; }) \
     X("async to sync with the old set", CHANGE_ILLEGAL, \
-      "durability leaves async without leaving a joint for its new sync set", \
+      "durability cannot leave async before the synchronous standbys have caught up", \
       { f->durability = DURABILITY_ASYNC; joint(f, small); NEXT; plain(t, f->sync[0]); \
         t->durability = DURABILITY_SYNC; }) \
     X("async to sync with the empty set", CHANGE_ILLEGAL, \
-      "durability leaves async without leaving a joint for its new sync set", \
+      "durability cannot leave async before the synchronous standbys have caught up", \
       { f->durability = DURABILITY_ASYNC; NEXT; plain(t, empty); t->durability = DURABILITY_SYNC; }) \
     X("async to strict alone", CHANGE_ILLEGAL, \
-      "durability leaves async without leaving a joint for its new sync set", \
+      "durability cannot leave async before the synchronous standbys have caught up", \
       { f->durability = DURABILITY_ASYNC; NEXT; t->durability = DURABILITY_STRICT; }) \
     \
     X("a voter added", CHANGE_KEEP, "", { NEXT; t->voters = property_voters(RULE_MAJORITY, "AABC"); }) \
@@ -166,23 +166,23 @@
     X("another rule", CHANGE_ILLEGAL, "the voters change by more than one", \
       { NEXT; t->voters.rule = RULE_SITES; }) \
     X("a voter behind another's epoch", CHANGE_KEEP, "", { f->voters.v[0].epoch = 5; NEXT; }) \
-    X("the first voter's old epoch comes back", CHANGE_ILLEGAL, "the epoch of a voter goes back", \
+    X("the first voter's old epoch comes back", CHANGE_ILLEGAL, "the epoch of a voter decreases", \
       { NEXT; t->voters.v[0].epoch--; }) \
-    X("a voter's old epoch comes back", CHANGE_ILLEGAL, "the epoch of a voter goes back", \
+    X("a voter's old epoch comes back", CHANGE_ILLEGAL, "the epoch of a voter decreases", \
       { NEXT; t->voters.v[1].epoch--; }) \
     \
     X("a database added", CHANGE_KEEP, "", { NEXT; t->databases[t->n_databases++] = 5; }) \
     X("a database removed", CHANGE_KEEP, "", { NEXT; t->n_databases--; }) \
-    X("a database replaced", CHANGE_ILLEGAL, "the databases change by more than one", \
+    X("a database replaced", CHANGE_ILLEGAL, "the database servers change by more than one", \
       { NEXT; t->databases[3] = 5; }) \
-    X("the first database replaced", CHANGE_ILLEGAL, "the databases change by more than one", \
+    X("the first database replaced", CHANGE_ILLEGAL, "the database servers change by more than one", \
       { f->databases[0] = 4; f->databases[3] = 1; NEXT; t->databases[0] = 5; }) \
-    X("two databases added", CHANGE_ILLEGAL, "the databases change by more than one", \
+    X("two databases added", CHANGE_ILLEGAL, "the database servers change by more than one", \
       { NEXT; t->databases[t->n_databases++] = 5; t->databases[t->n_databases++] = 6; }) \
-    X("the primary leaves the databases", CHANGE_ILLEGAL, "the primary is not a database of the record", \
+    X("the primary leaves the databases", CHANGE_ILLEGAL, "the primary is not a database server of the cluster", \
       { NEXT; t->databases[0] = t->databases[--t->n_databases]; }) \
     X("a sync standby leaves the databases", CHANGE_ILLEGAL, \
-      "a member of a sync set is not a database of the record", \
+      "a synchronous standby is not a database server of the cluster", \
       { NEXT; t->databases[1] = t->databases[--t->n_databases]; }) \
     \
     X("a takeover", CHANGE_TAKEOVER, "", { NEXT; takeover(t, 5); }) \
@@ -213,12 +213,12 @@
       { rows(f, HISTORY_MAX - 1); NEXT; takeover(t, HISTORY_MAX - 1); }) \
     X("the first start is repeated", CHANGE_TAKEOVER, "", { unborn(f); NEXT; t->term++; }) \
     X("the first start is repeated by another database", CHANGE_ILLEGAL, \
-      "the timeline of a takeover is not a new one", \
+      "a failover reuses a timeline", \
       { unborn(f); NEXT; t->term++; t->primary = 2; t->primary_dir = 102; }) \
     X("the first start is repeated in another directory", CHANGE_ILLEGAL, \
-      "the timeline of a takeover is not a new one", { unborn(f); NEXT; t->term++; t->primary_dir = 999; }) \
+      "a failover reuses a timeline", { unborn(f); NEXT; t->term++; t->primary_dir = 999; }) \
     X("a start is repeated after a primary was ready", CHANGE_ILLEGAL, \
-      "the timeline of a takeover is not a new one", { unborn(f); f->system_id = 77; NEXT; t->term++; }) \
+      "a failover reuses a timeline", { unborn(f); f->system_id = 77; NEXT; t->term++; }) \
     X("a takeover of the first record", CHANGE_TAKEOVER, "", { unborn(f); NEXT; takeover(t, 0); }) \
     X("a takeover of the first record, with its timeline", CHANGE_TAKEOVER, "", \
       { unborn(f); NEXT; t->timeline = 1; takeover(t, 1); }) \
@@ -226,45 +226,45 @@
       { NEXT; takeover(t, 5); t->term = t->history[3].term = 5; }) \
     X("a former term", CHANGE_ILLEGAL, "the term is neither the same nor the next one", \
       { NEXT; t->term = 2; t->n_history = 2; t->timeline = 4; }) \
-    X("a takeover by nobody", CHANGE_ILLEGAL, "a takeover names no primary", \
+    X("a takeover by nobody", CHANGE_ILLEGAL, "a failover names no primary", \
       { NEXT; takeover(t, 5); t->primary = 0; t->primary_dir = 0; }) \
-    X("a takeover by no database", CHANGE_ILLEGAL, "the primary is not a database of the record", \
+    X("a takeover by no database", CHANGE_ILLEGAL, "the primary is not a database server of the cluster", \
       { NEXT; takeover(t, 5); t->primary = 9; }) \
-    X("a takeover on the same timeline", CHANGE_ILLEGAL, "the timeline of a takeover is not a new one", \
+    X("a takeover on the same timeline", CHANGE_ILLEGAL, "a failover reuses a timeline", \
       { NEXT; takeover(t, 4); t->timeline = t->history[2].timeline = 5; }) \
-    X("a takeover on a used timeline", CHANGE_ILLEGAL, "the timeline of a takeover is not a new one", \
+    X("a takeover on a used timeline", CHANGE_ILLEGAL, "a failover reuses a timeline", \
       { NEXT; takeover(t, 3); t->timeline = t->history[1].timeline = 4; }) \
-    X("a takeover shrinks the set", CHANGE_ILLEGAL, "a takeover changes the sync set", \
+    X("a takeover shrinks the set", CHANGE_ILLEGAL, "a failover changes the synchronous standbys", \
       { NEXT; takeover(t, 5); plain(t, small); }) \
-    X("a takeover empties the set", CHANGE_ILLEGAL, "a takeover changes the sync set", \
+    X("a takeover empties the set", CHANGE_ILLEGAL, "a failover changes the synchronous standbys", \
       { NEXT; takeover(t, 5); plain(t, empty); }) \
-    X("a takeover begins a joint", CHANGE_ILLEGAL, "a takeover changes the sync set", \
+    X("a takeover begins a joint", CHANGE_ILLEGAL, "a failover changes the synchronous standbys", \
       { NEXT; takeover(t, 5); joint(t, small); }) \
-    X("a takeover leaves a joint", CHANGE_ILLEGAL, "a takeover changes the sync set", \
+    X("a takeover leaves a joint", CHANGE_ILLEGAL, "a failover changes the synchronous standbys", \
       { joint(f, small); NEXT; takeover(t, 5); plain(t, small); }) \
-    X("a takeover changes the second set", CHANGE_ILLEGAL, "a takeover changes the sync set", \
+    X("a takeover changes the second set", CHANGE_ILLEGAL, "a failover changes the synchronous standbys", \
       { joint(f, small); NEXT; takeover(t, 5); t->sync[1] = other; }) \
-    X("a takeover weakens durability", CHANGE_ILLEGAL, "a takeover changes the durability", \
+    X("a takeover weakens durability", CHANGE_ILLEGAL, "a failover changes the durability", \
       { NEXT; takeover(t, 5); t->durability = DURABILITY_ASYNC; }) \
-    X("a takeover removes a voter", CHANGE_ILLEGAL, "a takeover changes the voters", \
+    X("a takeover removes a voter", CHANGE_ILLEGAL, "a failover changes the voters", \
       { NEXT; takeover(t, 5); t->voters.n--; }) \
-    X("a takeover admits a voter again", CHANGE_ILLEGAL, "a takeover changes the voters", \
+    X("a takeover admits a voter again", CHANGE_ILLEGAL, "a failover changes the voters", \
       { NEXT; takeover(t, 5); t->voters.v[1].epoch++; }) \
-    X("a takeover changes a key", CHANGE_ILLEGAL, "a takeover changes the voters", \
+    X("a takeover changes a key", CHANGE_ILLEGAL, "a failover changes the voters", \
       { NEXT; takeover(t, 5); t->voters.v[1].key[0]++; }) \
-    X("a takeover moves a voter", CHANGE_ILLEGAL, "a takeover changes the voters", \
+    X("a takeover moves a voter", CHANGE_ILLEGAL, "a failover changes the voters", \
       { NEXT; takeover(t, 5); t->voters.v[1].site[0]++; }) \
-    X("a takeover replaces a voter", CHANGE_ILLEGAL, "a takeover changes the voters", \
+    X("a takeover replaces a voter", CHANGE_ILLEGAL, "a failover changes the voters", \
       { NEXT; takeover(t, 5); t->voters.v[1].id = 9; }) \
-    X("a takeover replaces the first voter", CHANGE_ILLEGAL, "a takeover changes the voters", \
+    X("a takeover replaces the first voter", CHANGE_ILLEGAL, "a failover changes the voters", \
       { NEXT; takeover(t, 5); t->voters.v[0].id = 9; }) \
-    X("a takeover changes the rule", CHANGE_ILLEGAL, "a takeover changes the voters", \
+    X("a takeover changes the rule", CHANGE_ILLEGAL, "a failover changes the voters", \
       { NEXT; takeover(t, 5); t->voters.rule = RULE_SITES; }) \
-    X("a takeover adds a database", CHANGE_ILLEGAL, "a takeover changes the databases", \
+    X("a takeover adds a database", CHANGE_ILLEGAL, "a failover changes the database servers", \
       { NEXT; takeover(t, 5); t->databases[t->n_databases++] = 5; }) \
-    X("a takeover replaces a database", CHANGE_ILLEGAL, "a takeover changes the databases", \
+    X("a takeover replaces a database", CHANGE_ILLEGAL, "a failover changes the database servers", \
       { NEXT; takeover(t, 5); t->databases[3] = 5; }) \
-    X("a takeover changes the longest lease", CHANGE_ILLEGAL, "a takeover changes the longest lease", \
+    X("a takeover changes the longest lease", CHANGE_ILLEGAL, "a failover changes the maximum lease", \
       { NEXT; takeover(t, 5); t->lease_ms_max++; }) \
     X("an upgrade", CHANGE_UPGRADE, "", { NEXT; upgrade(t); }) \
     X("an upgrade of a joint", CHANGE_UPGRADE, "", { joint(f, small); NEXT; upgrade(t); }) \
@@ -273,11 +273,11 @@
       { NEXT; upgrade(t); t->primary = 2; }) \
     X("an upgrade in the old directory", CHANGE_ILLEGAL, "an upgrade keeps the data directory's id", \
       { NEXT; upgrade(t); t->primary_dir = f->primary_dir; }) \
-    X("an upgrade on a used timeline", CHANGE_ILLEGAL, "the timeline of an upgrade is not a new one", \
+    X("an upgrade on a used timeline", CHANGE_ILLEGAL, "an upgrade reuses a timeline", \
       { NEXT; upgrade(t); t->timeline = t->history[0].timeline = f->timeline; }) \
-    X("an upgrade keeps a row", CHANGE_ILLEGAL, "an upgrade does not begin the history anew", \
+    X("an upgrade keeps a row", CHANGE_ILLEGAL, "an upgrade does not restart the history", \
       { NEXT; upgrade(t); t->history[1] = t->history[0]; t->history[0].timeline--; t->history[0].term--; t->n_history = 2; }) \
-    X("an upgrade keeps the sync set", CHANGE_ILLEGAL, "an upgrade names a standby that confirms commits", \
+    X("an upgrade keeps the sync set", CHANGE_ILLEGAL, "an upgrade names a synchronous standby", \
       { NEXT; upgrade(t); t->sync[0] = f->sync[0]; }) \
     X("an upgrade weakens durability", CHANGE_ILLEGAL, "an upgrade changes more than the data", \
       { NEXT; upgrade(t); t->durability = DURABILITY_ASYNC; }) \
@@ -287,32 +287,32 @@
       { f->paused = true; NEXT; upgrade(t); t->paused = false; }) \
     X("a takeover changes the system id", CHANGE_ILLEGAL, "an upgrade changes the primary, or names no data", \
       { NEXT; takeover(t, 5); t->system_id = 78; }) \
-    X("a takeover sets the system id", CHANGE_ILLEGAL, "a takeover changes the system id", \
+    X("a takeover sets the system id", CHANGE_ILLEGAL, "a failover changes the system id", \
       { f->system_id = 0; NEXT; takeover(t, 5); t->system_id = 78; }) \
-    X("a takeover rewrites a row", CHANGE_ILLEGAL, "a takeover rewrites the history", \
+    X("a takeover rewrites a row", CHANGE_ILLEGAL, "a failover rewrites the history", \
       { NEXT; takeover(t, 5); t->history[1].switch_lsn++; }) \
-    X("a takeover rewrites the first row", CHANGE_ILLEGAL, "a takeover rewrites the history", \
+    X("a takeover rewrites the first row", CHANGE_ILLEGAL, "a failover rewrites the history", \
       { NEXT; takeover(t, 5); t->history[0].switch_lsn++; }) \
-    X("a takeover drops the oldest without need", CHANGE_ILLEGAL, "a takeover rewrites the history", \
+    X("a takeover drops the oldest without need", CHANGE_ILLEGAL, "a failover rewrites the history", \
       { NEXT; takeover(t, 5); drop_oldest(t); }) \
-    X("a takeover adds two rows", CHANGE_ILLEGAL, "a takeover adds more than one row to the history", \
+    X("a takeover adds two rows", CHANGE_ILLEGAL, "a failover adds more than one row to the history", \
       { f->term = f->history[2].term = 9; NEXT; takeover(t, 5); t->history[2].term = 8; \
         t->history[3].term = 9; t->timeline = 7; t->term = 10; \
         t->history[t->n_history++] = (struct history_row){7, 9, 10}; }) \
-    X("a takeover drops two of a full history", CHANGE_ILLEGAL, "a takeover rewrites the history", \
+    X("a takeover drops two of a full history", CHANGE_ILLEGAL, "a failover rewrites the history", \
       { rows(f, HISTORY_MAX); NEXT; takeover(t, HISTORY_MAX); drop_oldest(t); }) \
     X("a takeover drops the oldest of one that is not full", CHANGE_ILLEGAL, \
-      "a takeover rewrites the history", \
+      "a failover rewrites the history", \
       { rows(f, HISTORY_MAX - 1); NEXT; takeover(t, HISTORY_MAX - 1); drop_oldest(t); }) \
     X("a first takeover invents two rows", CHANGE_ILLEGAL, \
-      "a takeover of the first record rewrites the history", \
+      "a failover from the initial state rewrites the history", \
       { unborn(f); NEXT; t->term = 2; rows(t, 3); t->term = 2; t->history[0].term = 0; \
         t->history[1].term = 1; t->history[2].term = 2; }) \
     X("a first takeover with the parent's row of another term", CHANGE_ILLEGAL, \
-      "a takeover of the first record rewrites the history", \
+      "a failover from the initial state rewrites the history", \
       { unborn(f); NEXT; t->timeline = 1; takeover(t, 1); t->history[0].term = 0; }) \
     X("a first takeover with a parent that has a switch LSN", CHANGE_ILLEGAL, \
-      "a takeover of the first record rewrites the history", \
+      "a failover from the initial state rewrites the history", \
       { unborn(f); NEXT; t->timeline = 1; takeover(t, 1); t->history[0].switch_lsn = 9; })
 // clang-format on
 

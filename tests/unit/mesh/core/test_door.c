@@ -408,7 +408,7 @@ START_TEST(a_store_of_another_cluster_does_not_start)
     r->setup.stored = bytes;
     r->setup.now = (instant){1, 1};
     ck_assert(!core_start(r->core, &r->setup, r->fx, &why));
-    ck_assert_str_eq(why, "the store belongs to another cluster");
+    ck_assert_str_eq(why, "the vote file belongs to another cluster");
 }
 END_TEST
 
@@ -422,7 +422,7 @@ START_TEST(a_store_that_it_cannot_read)
     r->setup.stored = bytes;
     r->setup.now = (instant){1, 1};
     ck_assert(!core_start(r->core, &r->setup, r->fx, &why));
-    ck_assert_ptr_nonnull(strstr(why, "of another version"));
+    ck_assert_ptr_nonnull(strstr(why, "an incompatible version"));
 }
 END_TEST
 

@@ -89,8 +89,8 @@ static const struct verify_row {
     {"ended", "", -1, "ca.crt", PG_TLS_SERVER, "expired"},
     {"for servers alone", "extendedKeyUsage=serverAuth", 10, "ca.crt", PG_TLS_CLIENT, "purpose"},
     {"for clients alone", "extendedKeyUsage=clientAuth", 10, "ca.crt", PG_TLS_SERVER, "purpose"},
-    {"no authorities", "", 10, "a.key", PG_TLS_SERVER, "no certificate of an authority"},
-    {"no file of them", "", 10, "missing", PG_TLS_SERVER, "no certificate of an authority"},
+    {"no authorities", "", 10, "a.key", PG_TLS_SERVER, "does not contain a PEM CA certificate"},
+    {"no file of them", "", 10, "missing", PG_TLS_SERVER, "does not contain a PEM CA certificate"},
 };
 
 START_TEST(verify)
@@ -134,7 +134,7 @@ START_TEST(read_one)
     make("/O=Example", "", 10);
     ck_assert(pg_tls_cert_read(&c, path, &problem) && c.name[0] == '\0');
     ck_assert(!pg_tls_cert_read(&c, scratch_path("a.key"), &problem) &&
-              strstr(problem.fact, "no certificate"));
+              strstr(problem.fact, "not contain a PEM certificate"));
     ck_assert(!pg_tls_cert_read(&c, scratch_path("missing"), &problem) &&
               strstr(problem.fact, "could not read"));
 }
@@ -144,9 +144,9 @@ static const struct fits_row {
     const char *name, *key, *refused;
 } fits_rows[] = {
     {"its own", "a.key", NULL},
-    {"another one's", "ca.key", "does not belong"},
-    {"no key", "ca.crt", "holds no key"},
-    {"one under a passphrase", "locked.key", "wants a passphrase"},
+    {"another one's", "ca.key", "does not match"},
+    {"no key", "ca.crt", "does not contain an unencrypted"},
+    {"one under a passphrase", "locked.key", "unencrypted PEM key"},
     {"none", "missing", "could not read"},
 };
 

@@ -550,7 +550,7 @@ START_TEST(no_watchdog_no_harm)
     char note[640];
     ck_assert_int_eq(watchdog_open("/nowhere/watchdog", note, sizeof note), -1);
     ck_assert_ptr_nonnull(strstr(note, "could not open watchdog \"/nowhere/watchdog\": No such file"));
-    ck_assert_ptr_nonnull(strstr(note, "HINT:  Load its driver"));
+    ck_assert_ptr_nonnull(strstr(note, "HINT:  Load the watchdog driver"));
 }
 END_TEST
 
@@ -561,7 +561,7 @@ START_TEST(a_file_is_no_watchdog)
     int fd = mkstemp(path);
     ck_assert_int_ge(fd, 0);
     ck_assert_int_eq(watchdog_open(path, note, sizeof note), -1);
-    ck_assert_ptr_nonnull(strstr(note, "it is no character device"));
+    ck_assert_ptr_nonnull(strstr(note, "not a character device"));
     ck_assert_int_eq(fstat(fd, &st), 0);
     ck_assert_int_eq(st.st_size, 0);
     close(fd);

@@ -118,7 +118,7 @@ START_TEST(hears_why_it_was_refused)
     pid_t pid = start_guard(
         "trap 'echo \"pg_port was changed\" >\"$1/new\"; mv \"$1/new\" \"$1/reload\"' HUP; echo taken >\"$1/reload\"");
     ck_assert_ptr_nonnull(strstr(errors_of(guard_service_reload, guard, &status),
-                                 "former configuration: pg_port was changed\n"));
+                                 "previous configuration: pg_port was changed\n"));
     ck_assert_int_eq(status, 1);
     end_guard(pid);
 }
@@ -129,7 +129,7 @@ START_TEST(fails_when_the_guard_ends_instead)
     int status;
     pid_t pid = start_guard("trap 'exit 1' HUP");
     signal(SIGCHLD, SIG_IGN); /* systemd reaps it */
-    ck_assert_ptr_nonnull(strstr(errors_of(guard_service_reload, guard, &status), "has not said"));
+    ck_assert_ptr_nonnull(strstr(errors_of(guard_service_reload, guard, &status), "did not report"));
     ck_assert_int_eq(status, 1);
     end_guard(pid);
 }

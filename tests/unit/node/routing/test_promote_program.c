@@ -74,7 +74,7 @@ static const struct end_row {
      "exit status 1: no power switch"},
     {"not ASCII", "printf 'zu sp\\303\\244t'; exit 1", 20000, HAND_PERMIT_REFUSED, "exit status 1: zu sp??t"},
     {"killed", "kill -9 $$", 20000, HAND_PERMIT_REFUSED, "exit status 137"},
-    {"no answer in time", "echo waiting; sleep 1000", 300, HAND_PERMIT_REFUSED, "no answer in 3"},
+    {"no answer in time", "echo waiting; sleep 1000", 300, HAND_PERMIT_REFUSED, "timed out after 3"},
 };
 
 START_TEST(ends)
@@ -119,7 +119,7 @@ START_TEST(unfit)
     ck_assert_int_eq(chmod(scratch_path("program"), 0777), 0);
     ck_assert(!promote_program_check(&folder.config, &problem));
     ck_assert_int_eq(answer(p, 7, why, sizeof why), HAND_PERMIT_REFUSED);
-    ck_assert_ptr_nonnull(strstr(why, "could be changed by others"));
+    ck_assert_ptr_nonnull(strstr(why, "can be modified by other users"));
     promote_program_close(&p);
     ck_assert_int_eq(chmod(scratch_path("program"), 0755), 0);
     folder.config.promote_program_timeout_ms = 60000;

@@ -93,7 +93,7 @@ START_TEST(of_a_person_who_was_removed)
 {
     cluster.members[BERT - 1].member.revoked = true;
     ck_assert(holds("+order", wanted_text));
-    ck_assert_ptr_nonnull(strstr(proof.doubt, "bert was removed since"));
+    ck_assert_ptr_nonnull(strstr(proof.doubt, "bert has since been removed"));
 }
 END_TEST
 
@@ -112,7 +112,7 @@ START_TEST(each_byte_counts)
         json_object_set_new(one, "signed", json_stringn(hex, i));
         ck_assert(!audit_verify_order(&proof, one, &cluster));
         ck_assert_str_eq(proof.wrong,
-                         i == 0 ? "no signature was kept with it" : "the signed order is cut or damaged");
+                         i == 0 ? "no signature was stored with it" : "the signed command is truncated or damaged");
     }
     free(hex);
     json_decref(one);
@@ -143,14 +143,14 @@ static const struct {
     {"time", another_time, "the signature of anna does not hold"},
     {"cluster", foreign_cluster, "the signature of anna does not hold"},
     {"approval of another", approval_of_another, "the signature of otto does not hold"},
-    {"approval dropped", approval_dropped, "the text beside it says something else than what was signed"},
-    {"approved by oneself", approved_by_oneself, "the second signature is of the same person"},
-    {"approved without the right", approved_without_right, "otto is an operator, who may not order it"},
-    {"ordered without the right", ordered_without_right, "otto is an operator, who may not order it"},
-    {"certificate ended", certificate_ended, "the certificate of anna had ended when it was signed"},
+    {"approval dropped", approval_dropped, "its description does not match the signed command"},
+    {"approved by oneself", approved_by_oneself, "both signatures are from the same operator"},
+    {"approved without the right", approved_without_right, "otto is an operator, and may not run this command"},
+    {"ordered without the right", ordered_without_right, "otto is an operator, and may not run this command"},
+    {"certificate ended", certificate_ended, "the certificate of anna had expired when the command was signed"},
     {"stranger", of_a_stranger,
-     "this cluster has no person with the number 99, who is said to have signed it"},
-    {"member", of_a_member, "this cluster has no person with the number 1, who is said to have signed it"},
+     "its signer, operator ID 99, is unknown in this cluster"},
+    {"member", of_a_member, "its signer, operator ID 1, is unknown in this cluster"},
 };
 
 START_TEST(a_damage_is_named)
@@ -164,7 +164,7 @@ END_TEST
 START_TEST(another_text_is_named)
 {
     ck_assert(!holds("+order", "bert (an admin) orders: member remove db3; approved by anna"));
-    ck_assert_str_eq(proof.wrong, "the text beside it says something else than what was signed");
+    ck_assert_str_eq(proof.wrong, "its description does not match the signed command");
     ck_assert_str_eq(proof.sentence, wanted_text); /* what was signed is told */
 }
 END_TEST

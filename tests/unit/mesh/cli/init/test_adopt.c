@@ -77,11 +77,11 @@ START_TEST(a_file_that_includes_itself_ends)
 {
     scratch_text("postgresql.conf", "include 'postgresql.conf'\n");
     ck_assert(!pgconf_read(&conf, scratch_path("postgresql.conf"), &problem));
-    ck_assert_ptr_nonnull(strstr(problem.fact, "too deeply"));
+    ck_assert_ptr_nonnull(strstr(problem.fact, "nesting depth"));
     scratch_text("pg_hba.conf", "host all @pg_hba.conf all md5\n");
     size_t n;
     ck_assert_ptr_null(hba_read(scratch_path("pg_hba.conf"), &n, &problem));
-    ck_assert_ptr_nonnull(strstr(problem.fact, "too deeply"));
+    ck_assert_ptr_nonnull(strstr(problem.fact, "nesting depth"));
 }
 END_TEST
 

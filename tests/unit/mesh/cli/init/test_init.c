@@ -65,53 +65,53 @@ static const struct bad_row {
     const char *cluster, *primary, *no_vote;
     bool sites;
 } bad[] = {
-    {.name = "a name with a capital", .members = "Db1,database,fra,10.0.0.1:7400", .fact = "\"Db1\" is no name for a member"},
-    {.name = "a name with a slash", .members = "../x,database,fra,10.0.0.1:7400", .fact = "\"../x\" is no name for a member"},
-    {.name = "a name of 32 characters", .members = "abcdefghijklmnopqrstuvwxyzabcdef,database,fra,10.0.0.1:7400", .fact = "is no name for a member"},
-    {.name = "no name", .members = ",database,fra,10.0.0.1:7400", .fact = "\"\" is no name for a member"},
-    {.name = "an unknown role", .members = "db1,databse,fra,10.0.0.1:7400", .fact = "\"databse\" is no role"},
-    {.name = "an operator as member", .members = "db1,operator,fra,10.0.0.1:7400", .fact = "\"operator\" is no role"},
-    {.name = "a site with a space in it", .members = "db1,database,f_ra!,10.0.0.1:7400", .fact = "\"f_ra!\" is no name for a site"},
-    {.name = "no address", .members = "db1,database,fra", .fact = "does not tell the member in full"},
-    {.name = "an option, but no address", .members = "db1,database,fra,priority=3", .fact = "does not tell the member in full"},
-    {.name = "a malformed host name", .members = "db1,database,fra,db/1:7400", .fact = "\"db/1:7400\" is no address"},
-    {.name = "any address", .members = "db1,database,fra,0.0.0.0:7400", .fact = "\"0.0.0.0:7400\" leads to nobody"},
+    {.name = "a name with a capital", .members = "Db1,database,fra,10.0.0.1:7400", .fact = ": invalid member name \"Db1\""},
+    {.name = "a name with a slash", .members = "../x,database,fra,10.0.0.1:7400", .fact = ": invalid member name \"../x\""},
+    {.name = "a name of 32 characters", .members = "abcdefghijklmnopqrstuvwxyzabcdef,database,fra,10.0.0.1:7400", .fact = "invalid member name"},
+    {.name = "no name", .members = ",database,fra,10.0.0.1:7400", .fact = ": invalid member name \"\""},
+    {.name = "an unknown role", .members = "db1,databse,fra,10.0.0.1:7400", .fact = "invalid member role \"databse\""},
+    {.name = "an operator as member", .members = "db1,operator,fra,10.0.0.1:7400", .fact = "invalid member role \"operator\""},
+    {.name = "a site with a space in it", .members = "db1,database,f_ra!,10.0.0.1:7400", .fact = ": invalid site name \"f_ra!\""},
+    {.name = "no address", .members = "db1,database,fra", .fact = "incomplete member specification"},
+    {.name = "an option, but no address", .members = "db1,database,fra,priority=3", .fact = "incomplete member specification"},
+    {.name = "a malformed host name", .members = "db1,database,fra,db/1:7400", .fact = "invalid address \"db/1:7400\""},
+    {.name = "any address", .members = "db1,database,fra,0.0.0.0:7400", .fact = ": \"0.0.0.0:7400\" is a wildcard address, which cannot be connected to"},
     {.name = "port 0", .members = "db1,database,fra,10.0.0.1:0", .fact = "has port 0"},
-    {.name = "any address of IPv6", .members = "db1,database,fra,[::]:7400", .fact = "\"[::]:7400\" leads to nobody"},
-    {.name = "loopback among others", .members = THREE " db4,database,fra,127.0.0.1:7400", .fact = "127.0.0.1:7400 leads to nobody from another host"},
-    {.name = "loopback of IPv6 among others", .members = THREE " wit2,witness,fra,[::1]:7400", .fact = "[::1]:7400 leads to nobody from another host"},
+    {.name = "any address of IPv6", .members = "db1,database,fra,[::]:7400", .fact = "\"[::]:7400\" is a wildcard address"},
+    {.name = "loopback among others", .members = THREE " db4,database,fra,127.0.0.1:7400", .fact = "127.0.0.1:7400 is not reachable from other hosts"},
+    {.name = "loopback of IPv6 among others", .members = THREE " wit2,witness,fra,[::1]:7400", .fact = "[::1]:7400 is not reachable from other hosts"},
     {.name = "host names that are too long", .members = "db1,database,fra," NAME_120 ".a," NAME_120 ".b", .fact = "the host names are too long"},
     {.name = "too many addresses", .members = "db1,database,fra,10.0.0.1:1,10.0.0.1:2,10.0.0.1:3,10.0.0.1:4,10.0.0.1:5", .fact = "more than 4 addresses"},
     {.name = "an unknown option", .members = "db1,database,fra,10.0.0.1:7400,leese=3", .fact = "unknown option \"leese\""},
     {.name = "the member's name again", .members = "db1,database,fra,10.0.0.1:7400,member=x", .fact = "unknown option \"member\""},
     {.name = "an option twice", .members = "db1,database,fra,10.0.0.1:7400,priority=3,priority=4", .fact = "option \"priority\" is given twice"},
-    {.name = "an open quote", .members = "db1,database,fra,10.0.0.1:7400,pg_hba='host", .fact = "a quote that is not closed"},
+    {.name = "an open quote", .members = "db1,database,fra,10.0.0.1:7400,pg_hba='host", .fact = "unterminated quote"},
     {.name = "one name twice", .members = THREE " db1,database,fra,10.0.0.4:7400", .fact = "two members named \"db1\""},
-    {.name = "the operator's name", .members = THREE " operator,observer,fra,10.0.0.4:7400", .fact = "is the operator's name too"},
+    {.name = "the operator's name", .members = THREE " operator,observer,fra,10.0.0.4:7400", .fact = "is also the operator's name"},
     {.name = "one address twice", .members = THREE " db4,database,fra,10.0.0.1:7400,data=/d4,pg=10.0.0.1:5433", .fact = "10.0.0.1:7400 is used twice"},
     {.name = "one PostgreSQL twice", .members = THREE " db4,database,fra,10.0.0.1:7401,data=/d4", .fact = "10.0.0.1:5432 is used twice"},
-    {.name = "one data directory twice", .members = THREE " db4,database,fra,10.0.0.1:7401,pg=10.0.0.1:5433", .fact = "would use one data directory"},
-    {.name = "a witness with PostgreSQL", .members = THREE " wit2,witness,fra,10.0.0.4:7400,pg=10.0.0.4:5432", .fact = "but no database"},
-    {.name = "a witness with applications", .members = THREE " wit2,witness,fra,10.0.0.4:7400,app=10.0.0.4", .fact = "but no database"},
-    {.name = "three replication networks", .members = "db1,database,fra,10.0.0.1,pg=10.1.0.1,10.2.0.1,10.3.0.1", .fact = "more than 2 addresses of PostgreSQL"},
+    {.name = "one data directory twice", .members = THREE " db4,database,fra,10.0.0.1:7401,pg=10.0.0.1:5433", .fact = "would use the same data directory"},
+    {.name = "a witness with PostgreSQL", .members = THREE " wit2,witness,fra,10.0.0.4:7400,pg=10.0.0.4:5432", .fact = "but is not a database server"},
+    {.name = "a witness with applications", .members = THREE " wit2,witness,fra,10.0.0.4:7400,app=10.0.0.4", .fact = "but is not a database server"},
+    {.name = "three replication networks", .members = "db1,database,fra,10.0.0.1,pg=10.1.0.1,10.2.0.1,10.3.0.1", .fact = "more than 2 PostgreSQL addresses"},
     {.name = "one network twice", .members = "db1,database,fra,10.0.0.1,pg=10.1.0.1,10.1.0.1:5432", .fact = "10.1.0.1:5432 is given twice"},
-    {.name = "a wildcard for PostgreSQL", .members = "db1,database,fra,10.0.0.1,pg=0.0.0.0", .fact = "0.0.0.0:5432 leads to nobody"},
-    {.name = "PostgreSQL at loopback, others elsewhere", .members = THREE " db4,database,fra,10.0.0.4,pg=127.0.0.1", .fact = "127.0.0.1:5432 leads to nobody from another host"},
-    {.name = "applications at loopback", .members = THREE " db4,database,fra,10.0.0.4,app=[::1]:5432", .fact = "[::1]:5432 leads to nobody from another host"},
-    {.name = "a number of PostgreSQL that is none", .members = "db1,database,fra,10.0.0.1,pg=10.1.0.300", .fact = "\"10.1.0.300\" is no address of PostgreSQL"},
-    {.name = "a name that is too long", .members = "db1,database,fra,10.0.0.1,pg=" NAME_120 ".example", .fact = "is no address of PostgreSQL"},
+    {.name = "a wildcard for PostgreSQL", .members = "db1,database,fra,10.0.0.1,pg=0.0.0.0", .fact = "0.0.0.0:5432 is a wildcard address, which cannot be connected to"},
+    {.name = "PostgreSQL at loopback, others elsewhere", .members = THREE " db4,database,fra,10.0.0.4,pg=127.0.0.1", .fact = "127.0.0.1:5432 is not reachable from other hosts"},
+    {.name = "applications at loopback", .members = THREE " db4,database,fra,10.0.0.4,app=[::1]:5432", .fact = "[::1]:5432 is not reachable from other hosts"},
+    {.name = "a number of PostgreSQL that is none", .members = "db1,database,fra,10.0.0.1,pg=10.1.0.300", .fact = ": invalid PostgreSQL address \"10.1.0.300\""},
+    {.name = "a name that is too long", .members = "db1,database,fra,10.0.0.1,pg=" NAME_120 ".example", .fact = "invalid PostgreSQL address"},
     {.name = "port 0 of PostgreSQL", .members = "db1,database,fra,10.0.0.1,pg=10.1.0.1:0", .fact = "\"10.1.0.1:0\" has port 0"},
-    {.name = "port 70000 of PostgreSQL", .members = "db1,database,fra,10.0.0.1,pg=10.1.0.1:70000", .fact = "\"10.1.0.1:70000\" is no address of PostgreSQL"},
-    {.name = "half a bracket", .members = "db1,database,fra,10.0.0.1,pg=[fd00::1:5432", .fact = "\"[fd00::1:5432\" is no address of PostgreSQL"},
+    {.name = "port 70000 of PostgreSQL", .members = "db1,database,fra,10.0.0.1,pg=10.1.0.1:70000", .fact = ": invalid PostgreSQL address \"10.1.0.1:70000\""},
+    {.name = "half a bracket", .members = "db1,database,fra,10.0.0.1,pg=[fd00::1:5432", .fact = ": invalid PostgreSQL address \"[fd00::1:5432\""},
     {.name = "applications twice", .members = "db1,database,fra,10.0.0.1,app=10.1.0.1,app=10.1.0.2", .fact = "app= is given twice"},
-    {.name = "applications at any address", .members = "db1,database,fra,10.0.0.1,app=[::]:5432", .fact = "[::]:5432 leads to nobody"},
+    {.name = "applications at any address", .members = "db1,database,fra,10.0.0.1,app=[::]:5432", .fact = "[::]:5432 is a wildcard address, which cannot be connected to"},
     {.name = "applications led to another member", .members = THREE " db4,database,fra,10.0.0.4,app=10.0.0.1", .fact = "10.0.0.1:5432 is used twice"},
-    {.name = "names without end", .members = "db1,database,fra,10.0.0.1,app=" NAME_120 ",pg=" NAME_120 ".a," NAME_120 ".b", .fact = "the addresses of PostgreSQL are too long"},
-    {.name = "no database", .members = "wit1,witness,fra,10.0.0.1:7400", .fact = "the cluster has no database"},
-    {.name = "a primary that is none", .members = THREE, .primary = "wit1", .fact = "\"wit1\" is no database"},
-    {.name = "a primary that is not there", .members = THREE, .primary = "db9", .fact = "\"db9\" is no database"},
-    {.name = "a bad cluster name", .members = THREE, .cluster = "or ders", .fact = "\"or ders\" is no name for a cluster"},
-    {.name = "no vote for a stranger", .members = THREE, .no_vote = "db9", .fact = "\"db9\" is no voter"},
+    {.name = "names without end", .members = "db1,database,fra,10.0.0.1,app=" NAME_120 ",pg=" NAME_120 ".a," NAME_120 ".b", .fact = "the PostgreSQL addresses are too long"},
+    {.name = "no database", .members = "wit1,witness,fra,10.0.0.1:7400", .fact = "the cluster has no database server"},
+    {.name = "a primary that is none", .members = THREE, .primary = "wit1", .fact = "\"wit1\" is not a database server"},
+    {.name = "a primary that is not there", .members = THREE, .primary = "db9", .fact = "\"db9\" is not a database server"},
+    {.name = "a bad cluster name", .members = THREE, .cluster = "or ders", .fact = "invalid cluster name \"or ders\""},
+    {.name = "no vote for a stranger", .members = THREE, .no_vote = "db9", .fact = "\"db9\" is not a voter"},
     {.name = "rule sites in two sites", .members = "db1,database,fra,10.0.0.1:7400 db2,database,ams,10.0.0.2:7400", .sites = true, .fact = "the voters are in only 2 sites"},
     {.name = "ten voters", .members = THREE " a,witness,fra,1.1.1.1:1 b,witness,fra,1.1.1.1:2 c,witness,fra,1.1.1.1:3 d,witness,fra,1.1.1.1:4"
                                             " e,witness,fra,1.1.1.1:5 f,witness,fra,1.1.1.1:6 g,witness,fra,1.1.1.1:7", .fact = "the cluster has too many voters"},
@@ -167,10 +167,10 @@ static const struct notice_row {
     {"one site", "db1,database,fra,10.0.0.1:7400 db2,database,fra,10.0.0.2:7400 db3,database,fra,10.0.0.3:7400", "all voters are in one site"},
     {"one database", "db1,database,fra,10.0.0.1:7400 w1,witness,ams,10.0.0.2:7400 w2,witness,lux,10.0.0.3:7400", "only one database"},
     {"one voter", "db1,database,fra,10.0.0.1:7400", "only one voter"},
-    {"a delayed standby alone", "db1,database,fra,10.0.0.1 db2,database,ams,10.0.0.2,delay=1h w1,witness,lux,10.0.0.3", "no database may take over from db1"},
-    {"no candidate", "db1,database,fra,10.0.0.1 db2,database,ams,10.0.0.2,candidate=off w1,witness,lux,10.0.0.3", "no database may take over from db1"},
+    {"a delayed standby alone", "db1,database,fra,10.0.0.1 db2,database,ams,10.0.0.2,delay=1h w1,witness,lux,10.0.0.3", "no standby is allowed to take over from db1"},
+    {"no candidate", "db1,database,fra,10.0.0.1 db2,database,ams,10.0.0.2,candidate=off w1,witness,lux,10.0.0.3", "no standby is allowed to take over from db1"},
     {"no delay", "db1,database,fra,10.0.0.1 db2,database,ams,10.0.0.2,delay=0ms,priority=5 w1,witness,lux,10.0.0.3", NULL},
-    {"a site that holds too many", "db1,database,fra,10.0.0.1:7400 db2,database,fra,10.0.0.2:7400 w1,witness,lux,10.0.0.3:7400", "without site \"fra\""},
+    {"a site that holds too many", "db1,database,fra,10.0.0.1:7400 db2,database,fra,10.0.0.2:7400 w1,witness,lux,10.0.0.3:7400", "no quorum remains if site \"fra\""},
     {"witnesses outvote", "db1,database,a,10.0.0.1:7400 db2,database,b,10.0.0.2:7400 w1,witness,c,10.0.0.3:7400 w2,witness,d,10.0.0.4:7400 w3,witness,e,10.0.0.5:7400", "the databases alone are no quorum"},
     {"even within a site", "db1,database,fra,10.0.0.1:7400 db2,database,fra,10.0.0.2:7400 db3,database,ams,10.0.0.3:7400 w1,witness,lux,10.0.0.4:7400", "site \"fra\" has an even number"},
 };
@@ -293,11 +293,11 @@ static const struct neighbour_row {
     {"a host of its own", "db4,database,fra,10.0.0.9", NULL},
     {"another port on a host", "wit4,witness,fra,10.0.0.1:7401", NULL},
     {"its own addresses in another order", "db1,database,fra,10.0.0.9,10.0.0.1", NULL},
-    {"the mesh of another", "db4,database,fra,10.0.0.9,10.0.0.2:7400", "db2 is at that address already"},
-    {"the PostgreSQL of another", "db4,database,fra,10.0.0.9,pg=10.0.0.2", "db2 is at that address already"},
-    {"applications led to another", "db4,database,fra,10.0.0.9,app=10.0.0.2", "db2 is at that address already"},
-    {"loopback", "db1,database,fra,127.0.0.1", "127.0.0.1:7400 leads to nobody from another host"},
-    {"loopback of PostgreSQL", "db1,database,fra,10.0.0.1,pg=127.0.0.1", "127.0.0.1:5432 leads to nobody from another host"},
+    {"the mesh of another", "db4,database,fra,10.0.0.9,10.0.0.2:7400", "db2 already uses that address"},
+    {"the PostgreSQL of another", "db4,database,fra,10.0.0.9,pg=10.0.0.2", "db2 already uses that address"},
+    {"applications led to another", "db4,database,fra,10.0.0.9,app=10.0.0.2", "db2 already uses that address"},
+    {"loopback", "db1,database,fra,127.0.0.1", "address 127.0.0.1:7400 is not reachable from other hosts"},
+    {"loopback of PostgreSQL", "db1,database,fra,10.0.0.1,pg=127.0.0.1", "address 127.0.0.1:5432 is not reachable from other hosts"},
 };
 // clang-format on
 
@@ -411,7 +411,7 @@ START_TEST(a_failed_write_leaves_nothing)
     char blocked[128];
     make_cluster();
     ck_assert(!make_write(&made, &plan, &problem)); /* OUT is there by now */
-    ck_assert_ptr_nonnull(strstr(problem.fact, "cannot give the folder its name"));
+    ck_assert_ptr_nonnull(strstr(problem.fact, "could not rename the directory"));
     snprintf(blocked, sizeof blocked, "%s.partial-%d", plan.out, (int)getpid());
     ck_assert_int_ne(access(blocked, F_OK), 0);
     make_close(&made);
@@ -428,7 +428,7 @@ START_TEST(members_from_a_file)
     ck_assert(!plan_members_file(&plan, path, &problem));
     ck_assert_int_eq(plan.n_members, 1);
     ck_assert_str_eq(plan.members[0].name, "db1");
-    ck_assert_msg(strstr(problem.fact, "members:4: \"witnes\" is no role") != NULL, "%s", problem.fact);
+    ck_assert_msg(strstr(problem.fact, "members:4: invalid member role \"witnes\"") != NULL, "%s", problem.fact);
 }
 END_TEST
 

@@ -25,7 +25,7 @@ static const struct row {
     {"nor behind one whose version is not known", 0, 150018, "", "", NULL},
     {"one order of text", 170010, 170010, "libc 2.36", "libc 2.36", NULL},
     {"two", 170010, 170010, "libc 2.36", "libc 2.41",
-     "db2 sorts text by libc 2.41, the primary by libc 2.36"},
+     "db2 sorts text with libc 2.41, but the primary with libc 2.36"},
     {"the standby's is not known", 170010, 170010, "libc 2.36", "", NULL},
 };
 

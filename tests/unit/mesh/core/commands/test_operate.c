@@ -306,7 +306,7 @@ START_TEST(a_voter_that_lost_nothing_is_not_admitted_again)
     rig_wait(r, 200);
     ck_assert_int_eq(decided(r->core)->voters.v[W2 - 1].epoch, 0);
     ck_assert(r->answers == 1 && r->answer.done);
-    ck_assert_str_eq(r->answer.detail, "It had lost nothing.");
+    ck_assert_str_eq(r->answer.detail, "The member had not lost its vote file.");
 }
 END_TEST
 
@@ -440,7 +440,7 @@ START_TEST(a_failover_is_done_when_the_new_primary_is_ready)
         ck_assert_str_eq(r->answer.text,
                          ready ? "failed over" : "the new primary has not become ready in time");
         ck_assert_str_eq(r->answer.detail,
-                         ready ? "" : "db3 has taken over; its PostgreSQL is \"promoting\".");
+                         ready ? "" : "db3 was elected, and its PostgreSQL is in state \"promoting\".");
     }
 }
 END_TEST

@@ -175,7 +175,7 @@ START_TEST(strict_commits_would_wait_and_so_nobody_restarts)
     ck_assert(r->answer.done);
     wait(r, 1000);
     ck_assert_int_eq(work(r)->state, WORK_STOPPED);
-    ck_assert_str_eq(work(r)->why, "too few other standbys confirm commits");
+    ck_assert_str_eq(work(r)->why, "too few other standbys acknowledge commits");
 }
 END_TEST
 
@@ -307,7 +307,7 @@ START_TEST(another_one_than_was_meant)
     struct rig *r = rig_running_with(DB1, meant_for_db2);
     wait(r, 500);
     ck_assert_int_eq(work(r)->state, WORK_STOPPED);
-    ck_assert_str_eq(work(r)->why, "another member took over");
+    ck_assert_str_eq(work(r)->why, "another member became the primary");
 }
 END_TEST
 
@@ -439,9 +439,9 @@ START_TEST(what_is_lacking_meanwhile_is_told)
     struct rig *r = order(running(), COMMAND_REST, DB3, 0);
     ck_assert_str_eq(r->answer.detail, "");
     order(r, COMMAND_REST, DB2, 0);
-    ck_assert_str_eq(r->answer.detail, "Until it ends nobody can take over from the primary.");
+    ck_assert_str_eq(r->answer.detail, "No automatic failover is possible until the maintenance ends.");
     order(r, COMMAND_REST, W1, 0);
-    ck_assert(r->answer.done && strstr(r->answer.detail, "too few voters are left") != NULL);
+    ck_assert(r->answer.done && strstr(r->answer.detail, "the cluster loses its quorum") != NULL);
 }
 END_TEST
 

@@ -85,7 +85,7 @@ static const struct barred_row {
 } barred_rows[] = {
     {"it was the primary a moment ago", just_stopped, "Its PostgreSQL does not run as a standby yet."},
     {"it has just become a standby", not_streaming,
-     "It does not stream from the primary yet: a new standby needs a moment."},
+     "The target is not streaming from the primary yet."},
     {"its agent was started a moment ago", agent_started,
      "Its agent has not looked into its PostgreSQL yet: it needs a moment."},
     {"it is to be rewound", past_a_fork, "Its WAL is not on the primary's history yet."},
@@ -93,7 +93,7 @@ static const struct barred_row {
     {"of two findings, the one that bars", delayed,
      "It applies WAL with a delay (recovery_min_apply_delay)."},
     {"its disk is full", disk_full, "Its disk is full."},
-    {"it lacks WAL", far_behind, "It lacks 64 MB of WAL; 16 may be missing at most."},
+    {"it lacks WAL", far_behind, "The target is 64 MB of WAL behind, and the limit is 16 MB."},
 };
 
 START_TEST(what_bars_the_target_is_said)
@@ -157,7 +157,7 @@ START_TEST(a_checkpoint_that_takes_too_long_changes_nothing)
     struct rig *r = ordered();
     rig_wait(r, 10500);
     ck_assert(r->answers == 1 && r->answer.final && !r->answer.done);
-    ck_assert_str_eq(r->answer.hint, "Raise switchover_timeout, or run CHECKPOINT before.");
+    ck_assert_str_eq(r->answer.hint, "Raise switchover_timeout, or run CHECKPOINT first.");
     ck_assert_int_eq(decided(r->core)->switchover_to, MEMBER_NONE);
     ck_assert_int_eq(r->core->goal.kind, GOAL_PRIMARY);
     ck_assert(!r->core->goal.checkpoint);
@@ -384,13 +384,13 @@ static const struct undo_row {
 } undo_rows[] = {
     {"it did not stop cleanly", not_clean, "PostgreSQL did not stop cleanly", ""},
     {"where its WAL ends is not known", no_end, "PostgreSQL did not stop cleanly", ""},
-    {"it stops too slowly", slow_stop, "PostgreSQL did not stop in time", "It was undone before"},
+    {"it stops too slowly", slow_stop, "PostgreSQL did not stop in time", "The switchover was rolled back"},
     {"a session holds up the stop", stop_held_up, "PostgreSQL did not stop in time",
-     "PostgreSQL waits for process 7 (app app [local] idle), stopped. It was undone before"},
+     "PostgreSQL waits for process 7 (app app [local] idle), stopped. The switchover was rolled back"},
     {"the target never has all WAL", target_never_catches_up, "the target did not receive all WAL in time",
-     "It lacks 100 bytes. It was undone before"},
+     "The target lacks 100 bytes of WAL. The switchover was rolled back"},
     {"the target is not heard any more", target_dies, "the target is not heard any more",
-     "The switchover was undone"},
+     "The switchover was rolled back"},
     {"the lease is lost", voters_fall_silent, "the primary lost its lease during the switchover", ""},
 };
 

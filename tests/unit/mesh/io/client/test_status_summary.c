@@ -89,8 +89,8 @@ START_TEST(lines_worst_first)
     ck_assert_str_eq(
         said, "[[5,\"commits wait: fewer standbys stream than must confirm them\"],"
               "[5,\"db2: port 5432 is in use\"],"
-              "[4,\"db1: the archive is behind: archive_command fails or hangs (\\\"pgmesh doctor\\\" on its "
-              "host tells more)\"],"
+              "[4,\"db1: WAL archiving is behind: archive_command fails or hangs (run \\\"pgmesh doctor\\\" on its "
+              "host for details)\"],"
               "[4,\"no automatic failover: paused, racks are moved\"]]");
     free(said);
     json_decref(list);

@@ -9,14 +9,14 @@ static const struct row {
     const char *said;                           /* the only concern's words; NULL: there is none */
 } rows[] = {
     {"nothing", "", "", NULL},
-    {"the primary's disk is full", "disk_full", "", "db1: hardly any room is left for WAL"},
+    {"the primary's disk is full", "disk_full", "", "db1: the WAL disk is almost full"},
     {"a standby's bars its promotion, and is told as that", "", "disk_full", NULL},
     {"damaged pages", "checksum", "", "db1: PostgreSQL has found damaged pages"},
     {"a standby's archive", "", "archive_late", NULL},
-    {"an archive that may lose WAL", "archive_far", "", "db1: more than standbys keep waits for the archive"},
+    {"an archive that may lose WAL", "archive_far", "", "db1: unarchived WAL exceeds or approaches what standbys keep"},
     {"an archive that has lost some", "archive_gap", "", "db1: WAL is missing in the archive"},
-    {"slots, of anybody", "", "slot_wal", "db2: a replication slot keeps WAL"},
-    {"a certificate", "", "certificate", "db2: a certificate by which databases know each other ends soon"},
+    {"slots, of anybody", "", "slot_wal", "db2: an inactive replication slot is retaining WAL"},
+    {"a certificate", "", "certificate", "db2: a TLS certificate used between database servers has expired or expires soon"},
     {"what can wait is no concern", "restart", "", NULL},
 };
 

@@ -125,12 +125,12 @@ static const struct changed_row {
     {"a wildcard for applications", "pg=db.example:5432", "pg=db.example:5432 app=[::]:5432", "malformed address"},
     {"applications at port 70000", "pg=db.example:5432", "pg=db.example:5432 app=10.3.0.1:70000", "malformed address"},
     {"applications twice", "pg=db.example:5432", "pg=db.example:5432 app=a:5432 app=b:5432", "malformed address"},
-    {"applications at a witness", "mesh=10.0.0.1:7402", "mesh=10.0.0.1:7402 app=a:5432", "stands with \"pg=\" only"},
-    {"an unknown line", "name orders", "game orders", "unknown line"},
+    {"applications at a witness", "mesh=10.0.0.1:7402", "mesh=10.0.0.1:7402 app=a:5432", "requires \"pg=\""},
+    {"an unknown line", "name orders", "game orders", "unrecognized line"},
     {"no name", "name orders\n", "", "incomplete"},
     {"a cluster name that is none", "name orders", "name Orders", "malformed cluster name"},
     {"two names", "name orders", "name orders\nname orders", "malformed cluster name"},
-    {"a member before the record", "name orders", "member 1\nname orders", "stands after \"record\""},
+    {"a member before the record", "name orders", "member 1\nname orders", "must come after \"record\""},
 };
 
 START_TEST(changed)
@@ -221,7 +221,7 @@ START_TEST(the_same_twice)
     char *line = strstr(text, "member 4 ");
     strcat(text, memcpy(again, line, strlen(line) + 1));
     ck_assert(!parse());
-    ck_assert_ptr_nonnull(strstr(problem.fact, "stands twice"));
+    ck_assert_ptr_nonnull(strstr(problem.fact, "duplicate member"));
 }
 END_TEST
 
@@ -232,7 +232,7 @@ START_TEST(a_voter_who_is_no_member)
     other.cluster.n = WIT1; /* db1 and db2 only */
     ck_assert(cluster_write(scratch_path("cluster"), &other.cluster, &problem));
     ck_assert(!cluster_load(scratch_path("cluster"), &loaded, &problem));
-    ck_assert_ptr_nonnull(strstr(problem.fact, "a voter of the first record"));
+    ck_assert_ptr_nonnull(strstr(problem.fact, "a voter in the initial cluster state"));
 }
 END_TEST
 
@@ -252,7 +252,7 @@ START_TEST(keys_are_kept_secret)
     ck_assert_ptr_nonnull(strstr(problem.fact, "symbolic link"));
     ck_assert_int_eq(chmod(scratch_path("member.key"), 0640), 0);
     ck_assert(!keys_read(scratch_path("member.key"), &read, &problem));
-    ck_assert_ptr_nonnull(strstr(problem.fact, "can be read by others"));
+    ck_assert_ptr_nonnull(strstr(problem.fact, "is readable by other users"));
     scratch_write("short.key", "00ff\n", 5, 0600);
     ck_assert(!keys_read(scratch_path("short.key"), &read, &problem));
     ck_assert_ptr_nonnull(strstr(problem.fact, "is not a key"));
@@ -294,7 +294,7 @@ END_TEST
 START_TEST(a_folder_with_the_key_of_another)
 {
     ck_assert_ptr_null(folder_open(folder_of(WIT1, DB1), 1u << ROLE_WITNESS, &problem));
-    ck_assert_ptr_nonnull(strstr(problem.fact, "is not the key of \"wit1\""));
+    ck_assert_ptr_nonnull(strstr(problem.fact, "is not the key of member \"wit1\""));
 }
 END_TEST
 

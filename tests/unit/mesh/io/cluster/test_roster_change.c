@@ -91,7 +91,7 @@ static void fill_parameters(void)
         if (!apply(line, true))
             break;
     }
-    ck_assert(strstr(problem.fact, "no room for another parameter") && strstr(problem.hint, "node.conf"));
+    ck_assert(strstr(problem.fact, "no space for another cluster-wide parameter") && strstr(problem.hint, "node.conf"));
 }
 
 /* Run 0 fills the roster with commands.  Run 1 fills it without a reserve, as a released member does. */

@@ -338,7 +338,7 @@ START_TEST(there_is_a_limit)
         if (!take(line_of(OPS + 1, name, value, (uint64_t)set + 1, &base.keys[OPS])))
             break;
     }
-    ck_assert(set > 10 && set < 100 && strstr(problem.fact, "no room") != NULL);
+    ck_assert(set > 10 && set < 100 && strstr(problem.fact, "no space") != NULL);
     ck_assert(now.n == set && roster_text(&roster, text) > 0);
     ck_assert(take(line_of(OPS + 1, "app.p0", "1", 200, &base.keys[OPS])));
     roster_sign_revocation(text, &cluster, WIT1 + 1, 1, &base.root);

@@ -301,7 +301,7 @@ START_TEST(sites_are_limited)
         snprintf(site, sizeof site, "s%d", i);
         ck_assert(take(door_line(site, 1, 1, (uint64_t)i + 1)));
     }
-    ck_assert(!take(door_line("more", 1, 1, 20)) && strstr(problem.fact, "no room"));
+    ck_assert(!take(door_line("more", 1, 1, 20)) && strstr(problem.fact, "no space"));
     ck_assert(take(door_line("s0", 2, 2, 21)));
 }
 END_TEST

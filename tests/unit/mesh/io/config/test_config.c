@@ -26,8 +26,8 @@ static const struct refused_row {
     {"an unknown option, nothing like it", "member = a\nfrobnicate = 1\n", "unknown option", "--help"},
     {"capitals are another name", "Member = a\n", "unknown option \"Member\"", "\"member\""},
     {"an option twice", "member = a\nlease = 1s\n\nlease = 2s\n", ":4: \"lease\" is set twice", ""},
-    {"no equals sign", "member a\n", "not an option", "key = value"},
-    {"no name", "= a\n", "not an option", ""},
+    {"no equals sign", "member a\n", "syntax error", "key = value"},
+    {"no name", "= a\n", "syntax error", ""},
     {"a number that is a word", "member = a\npg_port = many\n", "\"pg_port\" cannot be \"many\"",
      "from 1 to 65535"},
     {"a number out of range", "member = a\npg_port = 65536\n", "\"pg_port\" cannot be", "from 1 to 65535"},
@@ -44,10 +44,10 @@ static const struct refused_row {
     {"a beginning of a choice", "member = a\non_crash = fail\n", "\"on_crash\" cannot be", ""},
     {"an empty choice", "member = a\non_crash =\n", "\"on_crash\" cannot be", ""},
     {"two choices", "member = a\non_crash = failover|restart\n", "\"on_crash\" cannot be", ""},
-    {"a name with a capital", "member = DB1\n", "\"member\" cannot be \"DB1\"", "small letter"},
+    {"a name with a capital", "member = DB1\n", "\"member\" cannot be \"DB1\"", "lower-case letter"},
     {"an empty name", "member =\n", "\"member\" cannot be", ""},
     {"a quote that stays open", "member = 'a\n", "closing quote is missing", ""},
-    {"a tail after a quote", "member = 'a' b\n", "follows the closing quote", ""},
+    {"a tail after a quote", "member = 'a' b\n", "unexpected text after the closing quote", ""},
     {"an address by name", "member = a\nlisten = localhost:1\n", "\"listen\" cannot be", "numeric"},
     {"an address without a port", "member = a\nlisten = 127.0.0.1\n", "\"listen\" cannot be", ""},
     {"a delay of hosts for ever", "member = a\nhosts_delay = 1h\n", "\"hosts_delay\" cannot be", "to 1min"},
@@ -56,20 +56,20 @@ static const struct refused_row {
      "\"listen\" cannot be", ""},
     {"an empty pg_hba line", "member = a\npg_hba =\n", "\"pg_hba\" cannot be", ""},
     {"a restore out of nothing", "member = a\nbootstrap = restore\nrestore_to = latest\n",
-     "\"bootstrap = restore\" without \"restore_from\"", "base backup"},
+     "\"bootstrap = restore\" requires \"restore_from\"", "base backup"},
     {"a restore to no time", "member = a\nbootstrap = restore\nrestore_from = /backup\n",
-     "without \"restore_to\"", "latest"},
+     "requires \"restore_to\"", "latest"},
     {"a restore to a time anywhere",
      "member = a\nbootstrap = restore\nrestore_from = /backup\nrestore_to = '2026-11-21 18:04:00'\n",
-     "restore_to: \"2026-11-21 18:04:00\" names no time zone", "+00"},
+     "restore_to: \"2026-11-21 18:04:00\" has no time zone", "+00"},
     {"certificates checked by nobody's word", "member = a\npg_tls = verify-full\n",
-     "\"pg_tls = verify-full\" without \"pg_tls_ca\"", "authorities"},
+     "\"pg_tls = verify-full\" requires \"pg_tls_ca\"", "CA certificates"},
     {"authorities, and nothing is checked", "member = a\npg_tls_ca = ca.crt\n",
-     "\"pg_tls_ca\" without \"pg_tls = verify-full\"", "No certificate"},
+     "\"pg_tls_ca\" requires \"pg_tls = verify-full\"", "Otherwise no certificate"},
     {"a certificate without its key", "member = a\npg_tls = verify-full\npg_tls_ca = ca.crt\npg_tls_cert = a.crt\n",
-     "\"pg_tls_cert\" without \"pg_tls_key\"", "belong together"},
+     "\"pg_tls_cert\" requires \"pg_tls_key\"", "set together"},
     {"a key without its certificate", "member = a\npg_tls = verify-full\npg_tls_ca = ca.crt\npg_tls_key = a.key\n",
-     "\"pg_tls_key\" without \"pg_tls_cert\"", ""},
+     "\"pg_tls_key\" requires \"pg_tls_cert\"", ""},
     {"half a way to check", "member = a\npg_tls = verify-ca\npg_tls_ca = ca.crt\n", "\"pg_tls\" cannot be", "prefer|verify-full"},
     {"a parameter twice", "member = a\npg.work_mem = 1MB\npg.Work_Mem = 2MB\n",
      ":3: \"pg.Work_Mem\" is set twice", ""},
@@ -213,11 +213,11 @@ START_TEST(a_data_directory_never_moves)
         {"home, and in use", "data_dir = ~/pg\n", "~", "%s/~/pg", NULL},
         {"a variable", "data_dir = \"$HOME/pg\"\n", NULL, NULL, "cannot begin with $"},
         {"a no-break space", "data_dir = \u00a0/srv/pg\n", NULL, NULL, "cannot begin with a no-break space"},
-        {"one at the end", "data_dir = /srv/pg\u00a0\n", NULL, NULL, "holds a no-break space"},
+        {"one at the end", "data_dir = /srv/pg\u00a0\n", NULL, NULL, "contains a no-break space"},
         {"the same, and in use", "data_dir = pg\u00a0\n", "pg\u00a0", "%s/pg\u00a0", NULL},
         {"in the name of a folder that is there", "data_dir = 東\u3000京/pg\n", "東\u3000京", "%s/東\u3000京/pg", NULL},
-        {"of one that is not", "data_dir = 東\u3000京/pg\n", NULL, NULL, "holds an ideographic space"},
-        {"what a page puts behind a slash", "data_dir = /srv/\u200bpg\n", NULL, NULL, "holds a blank without a width"},
+        {"of one that is not", "data_dir = 東\u3000京/pg\n", NULL, NULL, "contains an ideographic space"},
+        {"what a page puts behind a slash", "data_dir = /srv/\u200bpg\n", NULL, NULL, "contains a zero-width space"},
         {"what Windows puts before a path", "data_dir = \u202a/srv/pg\n", NULL, NULL, "cannot begin with an invisible"},
         {"a word processor's quotes", "data_dir = “/srv/pg”\n", NULL, "/srv/pg", NULL},
         {"the same, and in use", "data_dir = “/srv/pg”\n", "“", "%s/“/srv/pg”", NULL},
@@ -396,7 +396,7 @@ START_TEST(suspicious_files_are_refused)
     ck_assert_ptr_nonnull(strstr(problem.fact, "No such file"));
     scratch_write("open", "member = a\n", 11, 0666);
     ck_assert(!load("open"));
-    ck_assert_ptr_nonnull(strstr(problem.fact, "written by everybody"));
+    ck_assert_ptr_nonnull(strstr(problem.fact, "writable by all users"));
     scratch_write("nul", "member = a\0\n", 12, 0644);
     ck_assert(!load("nul"));
     ck_assert_ptr_nonnull(strstr(problem.fact, "NUL"));
@@ -418,7 +418,7 @@ START_TEST(suspicious_files_are_refused)
         scratch_text("foreign", "member = a\n");
         ck_assert_int_eq(chown(scratch_path("foreign"), 12345, 12345), 0);
         ck_assert(!load("foreign"));
-        ck_assert_ptr_nonnull(strstr(problem.fact, "belongs to another user"));
+        ck_assert_ptr_nonnull(strstr(problem.fact, "is owned by another user"));
     }
 }
 END_TEST

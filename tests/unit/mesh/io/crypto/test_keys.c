@@ -99,7 +99,7 @@ START_TEST(a_daemon_says_that_it_is_under_a_passphrase)
 {
     put("correct horse battery");
     ck_assert(!keys_read(scratch_path("key"), &got, &problem));
-    ck_assert_ptr_nonnull(strstr(problem.detail, "under a passphrase"));
+    ck_assert_ptr_nonnull(strstr(problem.detail, "encrypted with a passphrase"));
 }
 END_TEST
 
@@ -147,13 +147,13 @@ static const struct refused_row {
     const char *name;
     void (*make)(void);
     const char *says;
-} refused_rows[] = {{"another passphrase", wrong_passphrase, "does not open"},
+} refused_rows[] = {{"another passphrase", wrong_passphrase, "could not decrypt"},
                     {"no passphrase", nobody, "nobody answers"},
-                    {"a group may read it", readable, "can be read by"},
+                    {"a group may read it", readable, "is readable by"},
                     {"a symbolic link", link_to_it, "symbolic link"},
                     {"nonsense", nonsense, "is not a key"},
-                    {"cut off", cut, "is not a key under a passphrase"},
-                    {"costs beyond bounds", greedy, "is not a key under a passphrase"}};
+                    {"cut off", cut, "is not an encrypted key file"},
+                    {"costs beyond bounds", greedy, "is not an encrypted key file"}};
 
 START_TEST(refused)
 {
@@ -226,7 +226,7 @@ START_TEST(a_passphrase_that_can_hardly_be_typed)
     static const struct {
         const char *text, *why;
     } rows[] = {
-        {"gr\xfcne Wiese", "not in UTF-8"}, {"gru\u0308ne Wiese", "an accent"}, {"green\tmeadow", "control"}};
+        {"gr\xfcne Wiese", "not valid UTF-8"}, {"gru\u0308ne Wiese", "contains a combining accent"}, {"green\tmeadow", "control"}};
     for (int i = 0; i < ROWS(rows); i++) {
         struct passphrase p = {.text = ""};
         strcpy(p.text, rows[i].text);

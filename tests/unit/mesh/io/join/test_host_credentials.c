@@ -56,16 +56,16 @@ END_TEST
 static const struct refused_row {
     const char *name, *from, *to, *fact;
 } refused_rows[] = {
-    {"another format", "pgmesh-door 1", "pgmesh-door 2", ":1: this is not what"},
-    {"an id that is cut", "cluster 11", "cluster 1", ":2: this is not what"},
-    {"a root that is none", "root 22", "root zz", ":3: this is not what"},
-    {"a site that is none", "site fra", "site Fra", ":4: this is not what"},
-    {"no secret", "secret 33", "relay 33", ":5: this is not what"},
-    {"a relay by name", "10.0.0.1:7410", "relay.example.org:7410", ":6: this is not what"},
-    {"a relay nobody reaches", "10.0.0.1:7410", "0.0.0.0:7410", ":6: this is not what"},
+    {"another format", "pgmesh-door 1", "pgmesh-door 2", ":1: the file was not written by"},
+    {"an id that is cut", "cluster 11", "cluster 1", ":2: the file was not written by"},
+    {"a root that is none", "root 22", "root zz", ":3: the file was not written by"},
+    {"a site that is none", "site fra", "site Fra", ":4: the file was not written by"},
+    {"no secret", "secret 33", "relay 33", ":5: the file was not written by"},
+    {"a relay by name", "10.0.0.1:7410", "relay.example.org:7410", ":6: the file was not written by"},
+    {"a relay nobody reaches", "10.0.0.1:7410", "0.0.0.0:7410", ":6: the file was not written by"},
     {"two roots", "site fra", "root 2222222222222222222222222222222222222222222222222222222222222222",
-     "is not what"},
-    {"one word more", "site fra", "site fra x y z", ":4: this is not what"},
+     "the file was not written by"},
+    {"one word more", "site fra", "site fra x y z", ":4: the file was not written by"},
 };
 
 START_TEST(what_is_no_door_is_refused)

@@ -67,7 +67,7 @@ START_TEST(a_cut_line_is_told_as_such)
         memcpy(bent, line, n);
         bent[n] = '\0';
         problem = (struct problem){0};
-        ck_assert_msg(!host_token_get(&got, bent, &problem) && strstr(problem.fact, "the line is cut"),
+        ck_assert_msg(!host_token_get(&got, bent, &problem) && strstr(problem.fact, "the join token is truncated"),
                       "%zu: %s", n, problem.fact);
         ck_assert(problem.hint[0] != '\0');
     }
@@ -92,12 +92,12 @@ END_TEST
 static const struct odd_row {
     const char *line, *fact;
 } odd_rows[] = {
-    {"", "not a line by which"},
-    {"pgmesh-join-1-abcdef", "not a line by which"},
-    {"pgmh2-AAAA", "later version"},
-    {"pgmh1-", "the line is cut"},
-    {"pgmh1-????????????", "the line is cut"},
-    {"pgmhx-AAAA", "changed on its way"},
+    {"", "invalid join token for an"},
+    {"pgmesh-join-1-abcdef", "invalid join token for an"},
+    {"pgmh2-AAAA", "newer version"},
+    {"pgmh1-", "the join token is truncated"},
+    {"pgmh1-????????????", "the join token is truncated"},
+    {"pgmhx-AAAA", "is corrupted"},
 };
 
 START_TEST(other_words_are_refused)
@@ -108,7 +108,7 @@ START_TEST(other_words_are_refused)
                   "%s: %s", odd_rows[_i].line, problem.fact);
     make(1, 3);
     memcpy(bent, line, strlen(line) + 1);
-    ck_assert(!host_token_get(&got, strcat(bent, "AAAA"), &problem) && strstr(problem.fact, "changed"));
+    ck_assert(!host_token_get(&got, strcat(bent, "AAAA"), &problem) && strstr(problem.fact, "corrupted"));
 }
 END_TEST
 

@@ -45,14 +45,14 @@ static const struct text_row {
 } text_rows[] = {
     {"as it is", "", "", -1, 0, 0, false, NULL},
     {"with blanks around", " \t", " \r\n", -1, 0, 0, false, NULL},
-    {"nothing", "", "", -1, 0, 1, false, "no token"},
+    {"nothing", "", "", -1, 0, 1, false, "invalid join token"},
     {"in quotes, behind a word", "Token: \"", "\"", -1, 0, 0, false, NULL},
     {"with a greeting", "> Here it is:\n> ", "\n> Anna", -1, 0, 0, false, NULL},
-    {"of a later version", "", "", 12, 1, 0, false, "no token"},
-    {"cut short", "", "", -1, 0, 60, false, "not copied whole"},
-    {"a digit more", "", "0", -1, 0, 0, false, "not copied whole"},
-    {"a letter that is no digit", "", "", 30, 40, 0, false, "not copied whole"},
-    {"all in capitals", "", "", -1, 0, 0, true, "no token"},
+    {"of a later version", "", "", 12, 1, 0, false, "invalid join token"},
+    {"cut short", "", "", -1, 0, 60, false, "is incomplete"},
+    {"a digit more", "", "0", -1, 0, 0, false, "is incomplete"},
+    {"a letter that is no digit", "", "", 30, 40, 0, false, "is incomplete"},
+    {"all in capitals", "", "", -1, 0, 0, true, "invalid join token"},
 };
 
 START_TEST(token_text)
@@ -440,7 +440,7 @@ START_TEST(so_many_and_no_more)
         keep(&others[i], NOW + 600 + i);
     t = ticket_of(&others[INVITES_MAX], NOW + 600);
     ck_assert(!invites_keep(&invites, &t, "Y2xvc2Vk", NOW, &problem));
-    ck_assert_msg(strstr(problem.fact, "invited already") != NULL, "%s", problem.fact);
+    ck_assert_msg(strstr(problem.fact, "already open") != NULL, "%s", problem.fact);
     restart();
     ck_assert_int_eq(invites.n, INVITES_MAX);
     ck_assert_int_eq(take_as(&others[3], alice, NOW), INVITE_GIVEN);

@@ -114,9 +114,9 @@ START_TEST(a_newer_one_is_left_alone)
     memcpy(file + AT_HASH, hash, HASH_SIZE);
     put_back(file, size);
     ck_assert_int_eq(load(), STORE_NEWER);
-    ck_assert_ptr_nonnull(strstr(problem.fact, "later format"));
-    ck_assert_ptr_nonnull(strstr(problem.detail, "left as it is"));
-    ck_assert_ptr_nonnull(strstr(problem.hint, "Install that version"));
+    ck_assert_ptr_nonnull(strstr(problem.fact, "newer format"));
+    ck_assert_ptr_nonnull(strstr(problem.detail, "left unchanged"));
+    ck_assert_ptr_nonnull(strstr(problem.hint, "Install the newer version"));
     char *left = scratch_read("state/store", &again);
     ck_assert_uint_eq(again, size);
     ck_assert_mem_eq(left, file, size);
@@ -193,7 +193,7 @@ START_TEST(a_folder_that_others_can_change)
     ck_assert_int_eq(mkdir(scratch_path("open"), 0700), 0);
     ck_assert_int_eq(chmod(scratch_path("open"), 0770), 0);
     ck_assert(!store_open(&other, scratch_path("open"), &problem));
-    ck_assert_ptr_nonnull(strstr(problem.fact, "can be changed by other users"));
+    ck_assert_ptr_nonnull(strstr(problem.fact, "can be modified by other users"));
 }
 END_TEST
 
@@ -201,7 +201,7 @@ START_TEST(a_first_store_is_made_once)
 {
     ck_assert(store_create(scratch_path("new"), bytes, SIZE, &problem));
     ck_assert(!store_create(scratch_path("new"), bytes, SIZE, &problem));
-    ck_assert_ptr_nonnull(strstr(problem.fact, "exists already"));
+    ck_assert_ptr_nonnull(strstr(problem.fact, "already exists"));
 }
 END_TEST
 

@@ -214,10 +214,10 @@ START_TEST(a_file_in_its_place_is_left_alone)
 {
     scratch_text("cluster", "who belongs to it\n");
     ck_assert_ptr_null(control_open(scratch_path("cluster"), handle, NULL, &problem));
-    ck_assert_ptr_nonnull(strstr(problem.fact, "is no socket"));
+    ck_assert_ptr_nonnull(strstr(problem.fact, "is not a socket"));
     ck_assert_int_eq(access(scratch_path("cluster"), F_OK), 0);
     ck_assert_ptr_null(control_open(scratch, handle, NULL, &problem));
-    ck_assert_ptr_nonnull(strstr(problem.fact, "is no socket"));
+    ck_assert_ptr_nonnull(strstr(problem.fact, "is not a socket"));
 }
 END_TEST
 

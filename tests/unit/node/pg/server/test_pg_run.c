@@ -40,7 +40,7 @@ static const struct {
      "P00   INFO: restore command begin\nP00  ERROR: [075]: no backup set\nP00   INFO: restore aborted\n",
      "[075]: no backup set", "P00   INFO: restore aborted"},
     {"no error", "Done.\n", "Done.", "Done."},
-    {"nothing", "\n", "it said nothing", "it said nothing"},
+    {"nothing", "\n", "no error message", "no error message"},
 };
 
 START_TEST(the_first_error_is_told)

@@ -92,7 +92,7 @@ static const struct word_row {
      "User \"postgres\" must belong to the group that unix_socket_group names."},
     {"it could not run", "could not execute \"/nowhere/postgres\": No such file or directory\n", false,
      "could not execute \"/nowhere/postgres\": No such file or directory", "", ""},
-    {"silence", "", false, "PostgreSQL ended without a word", "", ""},
+    {"silence", "", false, "PostgreSQL exited without an error message", "", ""},
 };
 
 START_TEST(words)
@@ -138,7 +138,7 @@ static const struct asked_row {
      "invalid value for parameter \"shared_buffers\""},
     {"more memory than there is", "shared_buffers", "4TB", NULL, "PostgreSQL would need "},
     {"more locks than memory bears, beside the server that runs", "max_locks_per_transaction", "10000000",
-     NULL, "besides shared_buffers"},
+     NULL, "in addition to shared_buffers"},
     {"fewer connections than are kept back", "max_connections", "2", NULL, "must be less than"},
     {"a library of each session", "session_preload_libraries", "nowhere", NULL,
      "could not access file \"nowhere\""},
@@ -270,9 +270,9 @@ static const struct folder_row {
     const char *name, *data, *file, *wal, *fact;
 } folder_rows[] = {
     {"nothing is there", "data", NULL, "", ""},
-    {"somebody's files", "data", "letter.txt", "", "holds files that are no PostgreSQL's"},
+    {"somebody's files", "data", "letter.txt", "", "contains files that do not belong to PostgreSQL"},
     {"a server's that lost a file", "data", "global", "", ""},
-    {"WAL inside of the data", "data", NULL, "/wal", "is inside of data_dir"},
+    {"WAL inside of the data", "data", NULL, "/wal", "is inside data_dir"},
     {"WAL beside them", "data", NULL, "-wal", ""},
 };
 
@@ -340,7 +340,7 @@ START_TEST(an_old_data_directory)
     snprintf(config.data_dir, sizeof config.data_dir, "%s", scratch);
     scratch_text("PG_VERSION", "14\n");
     ck_assert(!pg_process_check(&hand, &problem));
-    ck_assert_str_eq(problem.fact, "PostgreSQL 14 is too old: pgmesh works with 15 and newer");
+    ck_assert_str_eq(problem.fact, "PostgreSQL 14 is too old: pgmesh requires version 15 or later");
 }
 END_TEST
 
