@@ -88,7 +88,7 @@ expect 'and with each line of its pg_hba.conf' all_lines
 # ---- a member at work: what cannot work is told, and changes nothing
 cp "$conf" "$work/good.conf"
 doctor_says() { { in_net db1 "$LIVE_BIN/pgmesh" doctor --config "$conf" || :; } 2>&1 | grep -F "$1" >/dev/null; }
-expect 'doctor: it would start again' doctor_says 'PostgreSQL can be restarted'
+expect 'doctor: it would start again' doctor_says 'PostgreSQL would start again'
 refusal_logged() { grep "reload_refused.*$1" "$work/log/db1.log" >/dev/null; }
 reload_refused() { # line, what the log says
     { grep -v "^${1%% =*} = " "$work/good.conf" || :; printf '%s\n' "$1"; } >"$conf"

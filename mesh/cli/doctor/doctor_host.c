@@ -529,7 +529,7 @@ static void next_start(struct doctor *d)
     }
     enum node_answer answer = node_check_config(file, true, NULL, &why);
     if (answer == NODE_GOOD)
-        say(d, FINDING_GOOD, "PostgreSQL can be restarted with its configuration", NULL);
+        say(d, FINDING_GOOD, "PostgreSQL would start again with its configuration", NULL);
     else if (answer == NODE_BAD)
         say(d, FINDING_BAD, text("PostgreSQL would not start again: %s", why.fact),
             text("%s%s%s", why.detail, *why.detail != '\0' && *why.hint != '\0' ? " " : "", why.hint));
