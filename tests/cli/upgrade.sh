@@ -7,6 +7,7 @@ expect 'a number of another kind' 2 '"170002" is no major version of PostgreSQL'
 expect 'a version that pgmesh does not know any more' 2 'PostgreSQL 14 is older than any that pgmesh works with' upgrade --to 14 --dry-run
 verdict 'and what goes back' grep -q '^HINT: "pgmesh upgrade --back"' <<<"$err"
 expect 'a way back that names a version' 2 '--back and --to exclude each other' upgrade --back --to 17 --dry-run
+expect 'a root key that is not there, before any work' 5 'could not open "absent.key"' upgrade --to 17 --root-key absent.key
 
 command -v python3 >/dev/null || { echo "ok cli/$name: the present version # SKIP there is no python3"; return; }
 "$pgmesh" init --open-root-key --cluster orders --out orders --member db1,database,fra,10.0.0.1 --member db2,database,ams,10.0.0.2 \

@@ -36,7 +36,9 @@ all_run() { # major version
 
 # ---- looked at, and refused -------------------------------------------------------------------------------------------
 
+sql db1 "CREATE SUBSCRIPTION prices CONNECTION 'host=/nonexistent' PUBLICATION p WITH (connect = false)" app 2>/dev/null
 expect 'a dry run finds that it would work' upgrade dry --to "$new" --dry-run
+[ "$old" -ge 17 ] || expect '... and names the subscription that will need attention' says dry 'prices in database app'
 expect '... and tells the size' says dry 'data: '
 expect '... and has left nothing' eval '[ ! -e "$work/db1/data.new" ] && [ ! -e "$work/mesh/db1/state/hand.upgrade" ]'
 install -D /dev/null "$work/db1/data.new/precious"

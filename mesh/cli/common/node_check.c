@@ -9,7 +9,7 @@
 #include "mesh/io/system/reexec.h"
 #include "mesh/io/system/run.h"
 
-enum { ANSWER_SIZE = 4096, WAIT_MS = 120000, NOT_JUDGED = 1 };
+enum { ANSWER_SIZE = 4096, UPGRADE_ANSWER_SIZE = 65536, WAIT_MS = 120000, NOT_JUDGED = 1 };
 
 /* Beside this program, where a build and the packages have it; else by PATH. */
 static void find_node(char path[static FILE_PATH_SIZE])
@@ -58,7 +58,7 @@ enum node_answer node_check_config(const char *file, bool here, const char *show
 
 bool node_check_upgrade(const char *file, const char *what, struct json_t **found, struct problem *p)
 {
-    char path[FILE_PATH_SIZE], answer[ANSWER_SIZE] = "";
+    char path[FILE_PATH_SIZE], answer[UPGRADE_ANSWER_SIZE] = "";
     const char *args[] = {"--config", file, "--upgrade", what, "--output", "json", NULL};
     struct run r = {.program = path,
                     .args = args,

@@ -4,6 +4,7 @@
  * the root key allows data of that system identifier; then one order is given, and the members do the rest by themselves: whoever ends
  * this program ends no upgrade. */
 #define _GNU_SOURCE
+#include <errno.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
@@ -112,6 +113,9 @@ static bool read_options(struct upgrade *u, int *code)
             u->x, "the root key is not named",
             "The new data are signed by the cluster's root key: --root-key FILE, made by \"pgmesh init\". "
             "--dry-run needs none.");
+    else if (!u->dry && access(u->root.file, R_OK) != 0)
+        *code = output_fail(&u->x->out, EXIT_PERMISSION,
+                            text("could not open \"%s\": %s", u->root.file, strerror(errno)), NULL, NULL);
     return *code == EXIT_OK;
 }
 
@@ -238,6 +242,19 @@ static int inspect_data(struct upgrade *u)
     return code;
 }
 
+/* With `after`, only those that need the operator once the upgrade is done. */
+static void report_notices(const struct upgrade *u, bool after)
+{
+    size_t i;
+    json_t *notice;
+    fflush(u->x->out.to);
+    json_array_foreach(json_object_get(u->found, "notices"), i, notice)
+    {
+        if (!after || json_flag(notice, "after"))
+            output_notice(&u->x->out, json_text(notice, "message"), json_text(notice, "hint"));
+    }
+}
+
 static void report_plan(const struct upgrade *u)
 {
     struct output *out = &u->x->out;
@@ -256,6 +273,9 @@ static void report_plan(const struct upgrade *u)
     }
     output_text(out, 2, "  data: %s; %s free here", text_bytes(bytes),
                 text_bytes(json_number(u->found, "room", 0)));
+    if (json_object_get(u->found, "schema_ms"))
+        output_text(out, 2, "  schema: restored on the new version in %s",
+                    text_duration(json_number(u->found, "schema_ms", 0)));
     if (u->link)
         output_text(out, 2, "  writes stop for the schema alone, as files are linked, not copied");
     else
@@ -403,8 +423,9 @@ static int await_upgrade(struct upgrade *u)
             if (*why)
                 return output_fail(
                     &u->x->out, EXIT_REFUSED, "the cluster was not upgraded", text("%s.", why),
-                    "No data was lost, and the old version is still running. Fix the problem and run the "
-                    "command again.");
+                    text("No data was lost, and the old version is still running. Fix the problem and run "
+                         "the command again.%s",
+                         u->back ? "" : text(" The logs are in \"%s\".", json_text(u->found, "logs"))));
         }
     }
 }
@@ -416,13 +437,14 @@ static int finish_upgrade(struct upgrade *u)
     json_t *unused = NULL;
     int to = (int)json_number(u->found, "to", 0);
     output_tone(out, TONE_GOOD, 2, "%s serves PostgreSQL %d", u->order.view.primary, to);
+    report_notices(u, true);
     if (!u->back) {
-        output_tone(out, TONE_FAINT, 2, "statistics for the planner are made (vacuumdb --analyze-in-stages)");
+        output_tone(out, TONE_FAINT, 2, "collecting statistics for the planner");
         fflush(out->to);
         if (!node_check_upgrade(u->file, "analyze", &unused, &p))
             output_notice(
                 out, text("the statistics are not complete: %s", p.fact),
-                "Until then queries may be slow. As PostgreSQL's user: vacuumdb --all --analyze-in-stages");
+                "Until then queries may be slow. As PostgreSQL's user: vacuumdb --all --analyze-only");
         json_decref(unused);
     }
     if (out->json)
@@ -449,6 +471,7 @@ static int run_upgrade(struct upgrade *u)
     if (code != EXIT_OK)
         return code;
     report_plan(u);
+    report_notices(u, false);
     if (u->dry) {
         if (u->x->out.json)
             output_json(&u->x->out, json_incref(u->found));

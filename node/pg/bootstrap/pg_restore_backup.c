@@ -17,6 +17,7 @@
 #include "mesh/io/util/text.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/state/pg_config.h"
+#include "node/pg/bootstrap/pg_restore_timeline.h"
 #include "node/pg/datadir/pg_dir.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/server/pg_run.h"
@@ -252,6 +253,7 @@ static bool replay_wal(struct restore *r)
     snprintf(conf, sizeof conf, "--config_file=%s/pgmesh.restore.conf", r->copy.fresh);
     snprintf(hba, sizeof hba, "--hba_file=%s/pgmesh.restore.hba", r->copy.fresh);
     snprintf(to, sizeof to, "--recovery_target_time=%s", r->to);
+    const char *timeline = pg_restore_timeline_choose(r->h, r->copy.fresh, conf, &run);
     run = (struct pg_run){.program = "postgres",
                           .progress = watch_replay,
                           .args = {"-D",
@@ -276,6 +278,7 @@ static bool replay_wal(struct restore *r)
                                    "--recovery_target_xid=",
                                    "--recovery_target_action=promote",
                                    to,
+                                   timeline,
                                    NULL}};
     hand_progress(r->h, PG_GOAL_RUNNING, "replays the archive");
     replays_in = r->copy.fresh;

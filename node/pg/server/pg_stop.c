@@ -319,12 +319,14 @@ static void go_on(struct hand *h)
     if (ms < LOOK_MS)
         return;
     bool done = is_shut_down(h);
-    if (done && hand_ms_since(stop.done_at) >= REST_MS && successor_has_all(h, ms) &&
+    /* After a major upgrade nobody can send or archive the old WAL, so subscribers and the archiver get more time. */
+    int64_t grace_ms = h->goal.kind == GOAL_UPGRADE ? h->config->core.switchover_timeout_ms / 3 : 0;
+    if (done && hand_ms_since(stop.done_at) >= REST_MS + grace_ms && successor_has_all(h, ms) &&
         !archives_last_file(h)) {
         cut_short(h);
         return;
     }
-    if (!done && ms >= SENDER_MS)
+    if (!done && ms >= SENDER_MS + grace_ms)
         send_away(h);
     if (ms >= SLOW_MS && hand_ms_since(h->stop_slow) >= SLOW_AGAIN_MS)
         slow(h);

@@ -15,18 +15,21 @@
 #include "mesh/io/system/log.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/archive/pg_archive.h"
+#include "node/pg/bootstrap/pg_restore_timeline.h"
 #include "node/pg/datadir/pg_dir.h"
-#include "node/pg/datadir/pg_local_files.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/server/pg_run.h"
-#include "node/pg/settings/pg_dry_run.h"
 #include "node/pg/settings/pg_dry_run_dir.h"
 #include "node/pg/datadir/pg_old_data.h"
 #include "node/pg/upgrade/pg_upgrade_end.h"
+#include "node/pg/upgrade/pg_upgrade_logs.h"
 #include "node/pg/upgrade/pg_upgrade_program.h"
+#include "node/pg/upgrade/pg_upgrade_server.h"
+#include "node/pg/upgrade/pg_upgrade_settings.h"
 #include "node/pg/upgrade/pg_upgrade_space.h"
+#include "node/pg/upgrade/pg_upgrade_survey.h"
 
-enum { CHECKSUMS_DEFAULT = 18, KILL_WAIT_MS = 5000 };
+enum { CHECKSUMS_DEFAULT = 18, FIRST_WITH_STATISTICS = 18, KILL_WAIT_MS = 5000 };
 
 static const char *const how_names[] = {"copy", "link", "back"};
 
@@ -44,13 +47,15 @@ struct note {
     uint64_t system_id;     /* of the new data */
     dir_id id;              /* names folders elsewhere that belong to them */
     char kept[PG_DIR_PATH]; /* BACK: where the data lay */
+    unsigned tables;        /* otherwise, in its place: how many pg_upgrade will lock */
 };
 
 static bool note_write(struct hand *h, const struct note *n)
 {
-    char text[PG_DIR_PATH + 96];
+    char text[PG_DIR_PATH + 96], tables[16];
+    snprintf(tables, sizeof tables, "%u", n->tables);
     snprintf(text, sizeof text, "%s %d %" PRIu64 " %016" PRIx64 " %s\n", how_names[n->how], n->step,
-             n->system_id, n->id, n->kept);
+             n->system_id, n->id, n->how == PG_UPGRADE_BACK ? n->kept : tables);
     return pg_process_note(h, "upgrade", text);
 }
 
@@ -68,6 +73,7 @@ static bool note_read(struct hand *h, struct note *n)
                                         : PG_UPGRADE_COPY;
     snprintf(n->kept, sizeof n->kept, "%s", text + end);
     n->kept[strcspn(n->kept, "\n")] = '\0';
+    n->tables = (unsigned)strtoul(n->kept, NULL, 10);
     return true;
 }
 
@@ -204,21 +210,22 @@ static bool make_empty(struct hand *h, const struct pg_upgrade_program *t, const
     return pg_run(h, run) == 0 || problem_fact(err, "initdb: %s", pg_run_first_error(run));
 }
 
-/* Would the new version start with this host's configuration? */
-static bool try_settings(struct hand *h, const char *fresh, struct problem *err)
+static bool rehearse_schema(struct hand *h, const struct pg_upgrade_program *t, const char *fresh,
+                            const struct pg_upgrade_survey *survey, json_t *found, struct pg_run *run,
+                            struct problem *err)
 {
-    struct pg_config_state s = {.nobody = true};
-    struct problem why = {0};
-    h->version_dir = fresh;
-    bool ok = pg_dry_run(h, &s, TRIAL_RUNNING, &why);
-    h->version_dir = NULL;
-    if (ok)
-        return true;
-    problem_fact(err, "the new version refuses the configuration: %s", why.fact);
-    if (why.detail[0])
-        problem_detail(err, "%s", why.detail);
-    return problem_hint(
-        err, "Change or remove it in node.conf or postgresql.conf, as the old version takes it, too.");
+    static const char hint[] = "If the new version rejects the schema, the upgrade fails after writes have "
+                               "stopped, and the old version resumes.";
+    instant began = fence_now();
+    enum pg_rehearsal result =
+        survey->may_dump ? pg_upgrade_server_rehearse(h, t, fresh, run, err) : PG_REHEARSAL_LOCKED;
+    if (result == PG_REHEARSAL_PASSED)
+        json_object_set_new(found, "schema_ms", json_integer(hand_ms_since(began)));
+    else if (result == PG_REHEARSAL_LOCKED)
+        pg_upgrade_survey_add(found, false, hint, "the schema was not tried on the new version, because %s",
+                              survey->may_dump ? "a table is locked"
+                                               : "a dump would exhaust max_locks_per_transaction");
+    return result != PG_REHEARSAL_FAILED;
 }
 
 static bool make_ready(struct hand *h, const struct pg_upgrade_wish *w, struct pg_upgrade_program *t,
@@ -227,6 +234,7 @@ static bool make_ready(struct hand *h, const struct pg_upgrade_wish *w, struct p
     struct pg_dir_copy c;
     struct pg_control control;
     struct pg_trial_folder work;
+    struct pg_upgrade_survey survey;
     if (!pg_process_server(h)) /* pg_upgrade would start it */
         return problem_fact(err, "PostgreSQL does not run here");
     if (!pg_upgrade_find(h, t, w->major, err))
@@ -238,17 +246,26 @@ static bool make_ready(struct hand *h, const struct pg_upgrade_wish *w, struct p
         return problem_hint(err,
                             "The upgrade needs that name. Move it away, or remove it if it is not needed.");
     }
+    if (!pg_upgrade_survey_run(h, &survey, found, err))
+        return false;
+    n->tables = survey.tables;
     if (!pg_dir_prepare(h, &c, NULL, 0, 0, n->id))
         return problem_fact(err, "could not make \"%s\": %s", c.fresh, strerror(errno));
     if (!note_write(h, n) || !pg_upgrade_open_work(h, t, &work))
         return problem_fact(err, "could not write to the disk: %s", strerror(errno));
     bool ok = pg_upgrade_check_space(&c, t->from, w->how == PG_UPGRADE_LINK, found, err) &&
-              make_empty(h, t, &c, run, err) && try_settings(h, c.fresh, err) &&
-              (pg_upgrade_ask_options(h, t, run) ||
+              make_empty(h, t, &c, run, err) && pg_upgrade_settings_try(h, c.fresh, err) &&
+              (pg_upgrade_ask_options(h, t, n->tables, run) ||
                problem_fact(err, "could not read the settings: %s", pg_run_first_error(run)));
-    if (ok && pg_upgrade_call(h, t, c.fresh, w->how == PG_UPGRADE_LINK, true, run) != 0) {
-        pg_upgrade_explain(run, err);
-        ok = false;
+    if (ok) {
+        char logs[FILE_PATH_SIZE];
+        hand_path(logs, h->config->state_dir, PG_UPGRADE_LOGS);
+        json_object_set_new(found, "logs", json_string(logs));
+        ok = (pg_upgrade_call(h, t, c.fresh, w->how == PG_UPGRADE_LINK, true, run, err) &&
+              rehearse_schema(h, t, c.fresh, &survey, found, run, err)) ||
+             problem_hint(err, "The logs are in \"%s\".", logs);
+        if (!ok || !w->forget) /* A dry run that passes leaves the logs of an earlier failure. */
+            pg_upgrade_logs_keep(h, c.fresh, t->work, t->output);
     }
     pg_dry_run_dir_remove(&work);
     if (!ok || !pg_process_control_of(h, c.fresh, &control, err))
@@ -264,6 +281,7 @@ static bool find_kept(struct hand *h, struct note *n, json_t *found, struct prob
         !pg_upgrade_end_check(h, n->kept, &verified, err))
         return false;
     json_object_set_new(found, "verified", json_boolean(verified));
+    pg_upgrade_survey_back(h, n->kept, found);
     return note_write(h, n) || problem_fact(err, "could not write to the disk: %s", strerror(errno));
 }
 
@@ -293,22 +311,33 @@ bool pg_upgrade_prepare(struct hand *h, const struct pg_upgrade_wish *w, struct 
     return ok;
 }
 
-bool pg_upgrade_analyze(struct hand *h, struct problem *err)
+static bool run_vacuumdb(struct hand *h, const char *mode, const char *filter, struct problem *err)
 {
     char port[8];
-    static const char *const patient[] = {"PGOPTIONS=-c synchronous_commit=local",
-                                          NULL}; /* there may be no standby yet */
+    /* There may be no standby yet. */
+    static const char *const patient[] = {"PGOPTIONS=-c synchronous_commit=local -c statement_timeout=0",
+                                          NULL};
     struct pg_run *run = calloc(1, sizeof *run);
     if (!run)
         return problem_fact(err, "out of memory");
     snprintf(port, sizeof port, "%u", (unsigned)h->config->pg_port);
     *run = (struct pg_run){.program = "vacuumdb",
                            .environment = patient,
-                           .args = {"--all", "--analyze-in-stages", "-h", h->config->socket_dir, "-p", port,
-                                    "-U", h->config->user, "--no-password", NULL}};
+                           .args = {"--all", "-h", h->config->socket_dir, "-p", port, "-U", h->config->user,
+                                    "--no-password", mode, filter, NULL}};
     bool ok = pg_run(h, run) == 0 || problem_fact(err, "vacuumdb: %s", pg_run_first_error(run));
     free(run);
     return ok;
+}
+
+/* The first stages would replace the statistics that pg_upgrade has carried by coarse ones.  Autovacuum's counters are not carried, and
+ * the second pass restores them. */
+bool pg_upgrade_analyze(struct hand *h, struct problem *err)
+{
+    if (pg_install_version_of(h->config->data_dir) < FIRST_WITH_STATISTICS)
+        return run_vacuumdb(h, "--analyze-in-stages", NULL, err);
+    return run_vacuumdb(h, "--analyze-in-stages", "--missing-stats-only", err) &&
+           run_vacuumdb(h, "--analyze-only", NULL, err);
 }
 
 /* ---- upgraded ------------------------------------------------------------------------------------------------------- */
@@ -316,11 +345,11 @@ bool pg_upgrade_analyze(struct hand *h, struct problem *err)
 /* The new data begin on a timeline of their own, above every one of before, and where WAL has not been: so no file in an archive is
  * ever written twice.  A standby asks for the timeline's history, which is empty. */
 static bool begin_timeline(struct hand *h, const struct pg_dir_copy *c, const struct pg_control *stopped,
-                           struct pg_run *run)
+                           struct pg_run *run, struct problem *err)
 {
     char segment[32], path[PG_DIR_PATH + 32];
     struct pg_control old, fresh;
-    if (!pg_process_control(h, &old, NULL) || !pg_process_control_of(h, c->fresh, &fresh, NULL) ||
+    if (!pg_process_control(h, &old, err) || !pg_process_control_of(h, c->fresh, &fresh, err) ||
         !old.segment_bytes)
         return false;
     uint64_t last = (old.lsn > fresh.lsn ? old.lsn : fresh.lsn) / old.segment_bytes + 2;
@@ -332,35 +361,14 @@ static bool begin_timeline(struct hand *h, const struct pg_dir_copy *c, const st
                            .in_fence = true,
                            .args = {"-l", segment, "-D", c->fresh, NULL}};
     if (pg_run(h, run) != 0)
-        return false;
+        return problem_fact(err, "pg_resetwal: %s", pg_run_first_error(run));
     snprintf(path, sizeof path, "%s/pg_wal/%08X.history", c->fresh, (unsigned)h->goal.timeline);
     hand_files_as_postgres(h, true);
     FILE *f = fopen(path, "we");
-    bool ok = f && fputs("# the data of an upgrade begin here\n", f) >= 0 && pg_upgrade_end_write(f, stopped);
+    bool ok = f && fputs(PG_RESTORE_UPGRADE_MARK "\n", f) >= 0 && pg_upgrade_end_write(f, stopped);
     ok = f && fclose(f) == 0 && ok;
     hand_files_as_postgres(h, false);
-    return ok;
-}
-
-/* What ALTER SYSTEM has set goes along; postgresql.conf and its like are this host's (node/pg/datadir/pg_local_files.h). */
-static bool carry_settings(struct hand *h, const char *fresh)
-{
-    char from[FILE_PATH_SIZE], to[PG_DIR_PATH + 32], *text = NULL;
-    size_t n = 0;
-    bool ok = pg_local_files_save(h) && pg_local_files_restore(h, fresh) &&
-              hand_path(from, h->config->data_dir, "postgresql.auto.conf");
-    pg_local_files_forget(h);
-    snprintf(to, sizeof to, "%s/postgresql.auto.conf", fresh);
-    hand_files_as_postgres(h, true);
-    if (ok && access(from, F_OK) == 0) {
-        text = file_read(from, FILE_TEXT | FILE_ANYBODYS, 1 << 20, &n, NULL);
-        FILE *f = text ? fopen(to, "we") : NULL;
-        ok = f && fwrite(text, 1, n, f) == n;
-        ok = f && fclose(f) == 0 && ok;
-    }
-    hand_files_as_postgres(h, false);
-    free(text);
-    return ok;
+    return ok || problem_fact(err, "could not write \"%s\": %s", path, strerror(errno));
 }
 
 /* The data of before were stopped in order, or killed as a standby: a server that serves nobody brings them to the end of their WAL. */
@@ -403,7 +411,7 @@ static bool wake_kept(struct hand *h, const struct note *n, const struct pg_dir_
 }
 
 static bool upgrade_data(struct hand *h, const struct note *n, const struct pg_dir_copy *c,
-                         struct pg_run *run, struct problem *err)
+                         const struct pg_control *stopped, struct pg_run *run, struct problem *err)
 {
     struct pg_upgrade_program *t = calloc(1, sizeof *t);
     struct pg_trial_folder work;
@@ -411,11 +419,15 @@ static bool upgrade_data(struct hand *h, const struct note *n, const struct pg_d
               (pg_upgrade_open_work(h, t, &work) ||
                problem_fact(err, "could not make a folder in /tmp: %s", strerror(errno)));
     if (ok) {
-        ok = pg_upgrade_ask_options(h, t, run);
-        if (ok && pg_upgrade_call(h, t, c->fresh, n->how == PG_UPGRADE_LINK, false, run) != 0) {
-            pg_upgrade_explain(run, err);
-            ok = false;
-        }
+        ok = pg_upgrade_ask_options(h, t, n->tables, run) &&
+             pg_upgrade_call(h, t, c->fresh, n->how == PG_UPGRADE_LINK, false, run, err);
+        if (ok && n->how == PG_UPGRADE_LINK)
+            give_control_back(h); /* until it is decided they may be wanted */
+        ok = ok && begin_timeline(h, c, stopped, run, err) &&
+             pg_upgrade_server_renew_slots(h, t, c->fresh, run, err) &&
+             (pg_upgrade_settings_carry(h, c->fresh) ||
+              problem_fact(err, "could not copy the settings: %s", strerror(errno)));
+        pg_upgrade_logs_keep(h, c->fresh, t->work, t->output);
         pg_dry_run_dir_remove(&work);
     }
     free(t);
@@ -451,19 +463,13 @@ enum pg_outcome pg_upgrade_run(struct hand *h)
     hand_progress(h, PG_GOAL_RUNNING, "%s", back ? "the data of before are made ready" : "pg_upgrade begins");
     n.step = NOTE_UNDER_WAY;
     bool ok = find_made(h, &c, &n) && note_write(h, &n);
-    ok = ok && (back ? wake_kept(h, &n, &c, &run, &why) : upgrade_data(h, &n, &c, &run, &why));
+    ok = ok && (back ? wake_kept(h, &n, &c, &run, &why) && begin_timeline(h, &c, &control, &run, &why)
+                     : upgrade_data(h, &n, &c, &control, &run, &why));
     if (!ok && !why.fact[0])
         problem_fact(&why, "%s", run.n_output ? pg_run_first_error(&run) : strerror(errno));
     if (ok) {
-        if (n.how == PG_UPGRADE_LINK)
-            give_control_back(h); /* until it is decided they may be wanted */
         hand_progress(h, PG_GOAL_RUNNING, "the new data are written to the disk");
-        ok = begin_timeline(h, &c, &control, &run) ||
-             problem_fact(&why, "pg_resetwal: %s", pg_run_first_error(&run));
-        ok = ok && (back || carry_settings(h, c.fresh) ||
-                    problem_fact(&why, "could not copy the settings: %s", strerror(errno)));
-        ok = ok && (is_wanted(h, &n, &c) ||
-                    problem_fact(&why, "%s holds other data than were made ready", c.fresh));
+        ok = is_wanted(h, &n, &c) || problem_fact(&why, "%s holds other data than were made ready", c.fresh);
         struct note made = n;
         made.step = NOTE_MADE;
         ok = ok && ((pg_dir_sync(&c) && note_write(h, &made)) ||

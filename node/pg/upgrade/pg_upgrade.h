@@ -1,6 +1,7 @@
 /* pg_upgrade.h: the primary's data in another major version, made beside the present ones.
  *
- *   made ready   while the server runs, by `pgmesh-node --upgrade`: an empty cluster of the new version, asked of pg_upgrade --check
+ *   made ready   while the server runs, by `pgmesh-node --upgrade`: an empty cluster of the new version, asked of pg_upgrade --check,
+ *                and the schema is tried on a copy of it
  *   upgraded     GOAL_UPGRADE: after a clean stop, by pg_upgrade.  The present data stay as they are, or can be put right again
  *   in place     at the next start as a primary that wants data of that system id, which is one decided by all
  *

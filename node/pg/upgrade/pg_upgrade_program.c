@@ -1,7 +1,6 @@
 #include "node/pg/upgrade/pg_upgrade_program.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,8 +12,9 @@
 #include "node/pg/settings/pg_requirements.h"
 #include "node/pg/server/pg_run.h"
 #include "node/pg/settings/pg_dry_run_dir.h"
+#include "node/pg/upgrade/pg_upgrade_logs.h"
 
-enum { JOBS_MAX = 16 };
+enum { JOBS_MAX = 16, SLOTS_MAX = 1000 };
 
 bool pg_upgrade_find(struct hand *h, struct pg_upgrade_program *t, int major, struct problem *err)
 {
@@ -45,21 +45,57 @@ static void put_option(struct text *t, const char *name, const char *value)
     text_put(t, "'");
 }
 
-/* What both servers must load or have room for while the schema is carried over.  Commits wait for nobody meanwhile. */
-bool pg_upgrade_ask_options(struct hand *h, struct pg_upgrade_program *t, struct pg_run *run)
+/* Which server gets the member's value of a parameter.  The old data go on if the upgrade fails.  So the old server keeps the WAL that
+ * standbys and the archive still need, and all that PostgreSQL records in the control file and sends to standbys. */
+static const struct {
+    const char *name;
+    bool new_too;
+} carried[] = {{"shared_preload_libraries", true}, {"wal_level", true},
+               {"max_connections", true},          {"max_locks_per_transaction", true},
+               {"max_replication_slots", false},   {"max_worker_processes", false},
+               {"max_wal_senders", false},         {"max_prepared_transactions", false},
+               {"track_commit_timestamp", false},  {"wal_log_hints", false},
+               {"wal_keep_size", false},           {"archive_mode", false}};
+
+/* The dumps run side by side, and each locks all tables of its database. */
+static void put_locks(struct text *t, unsigned tables, unsigned long connections, unsigned long locks)
 {
-    static const char *const carried[] = {"shared_preload_libraries", "max_locks_per_transaction",
-                                          "wal_level", "max_replication_slots"};
-    struct text options = {t->options, sizeof t->options, 0};
-    text_put(&options, "-c " PG_UPGRADE_NO_CONF " -c hba_file=%s/hba", t->work);
+    unsigned long needed = (tables + tables / 4UL) / (connections ? connections : 1) + 1;
+    if (needed > locks)
+        text_put(t, " -c max_locks_per_transaction=%lu", needed);
+}
+
+/* No subscription may apply changes while pg_upgrade works.  Commits wait for nobody. */
+bool pg_upgrade_ask_options(struct hand *h, struct pg_upgrade_program *t, unsigned tables, struct pg_run *run)
+{
+    struct text old = {t->old_options, sizeof t->old_options, 0};
+    struct text new = {t->new_options, sizeof t->new_options, 0};
+    unsigned long connections = 0, locks = 0;
+    text_put(&old, "-c " PG_UPGRADE_NO_CONF " -c hba_file=%s/hba -c max_logical_replication_workers=0",
+             t->work);
+    text_put(&new, "%s -c archive_mode=off -c max_replication_slots=%d", t->old_options, SLOTS_MAX);
+    text_put(&old, " -c archive_command= -c archive_library=");
+    if (t->to >= PG_UPGRADE_FIRST_WITH_ORIGINS)
+        text_put(&new, " -c max_active_replication_origins=%d", SLOTS_MAX);
     for (size_t i = 0; i < sizeof carried / sizeof *carried; i++) {
-        if (!pg_requirements_ask(h, h->config->data_dir, carried[i], run))
+        const char *name = carried[i].name;
+        if (!pg_requirements_ask(h, h->config->data_dir, name, run))
             return false;
         const char *value = pg_run_ends_empty(run) ? "" : pg_run_last_line(run);
-        if (strpbrk(value, "'\"\\") == NULL)
-            put_option(&options, carried[i], value);
+        if (strpbrk(value, "'\"\\") != NULL)
+            continue;
+        put_option(&old, name, value);
+        if (carried[i].new_too)
+            put_option(&new, name, value);
+        if (strcmp(name, "max_connections") == 0)
+            connections = strtoul(value, NULL, 10);
+        if (strcmp(name, "max_locks_per_transaction") == 0)
+            locks = strtoul(value, NULL, 10);
     }
-    return text_length(&options) > 0;
+    put_locks(&old, tables, connections, locks);
+    put_locks(&new, tables, connections, locks);
+    t->jobs_max = connections / 2;
+    return text_length(&old) > 0 && text_length(&new) > 0;
 }
 
 /* A folder of its own, where PostgreSQL's user alone gets in. */
@@ -81,96 +117,37 @@ bool pg_upgrade_open_work(struct hand *h, struct pg_upgrade_program *t, struct p
 /* "Copying user relation files" and its like */
 static int show_line(struct hand *h, const char *line)
 {
-    hand_progress(h, PG_GOAL_RUNNING, "pg_upgrade: %.*s", (int)strcspn(line, "\r\n"), line);
+    if (line[0] >= 'A' && line[0] <= 'Z')
+        hand_progress(h, PG_GOAL_RUNNING, "pg_upgrade: %.*s", (int)strcspn(line, "\r\n"), line);
     return 0;
 }
 
-int pg_upgrade_call(struct hand *h, const struct pg_upgrade_program *t, const char *fresh, bool link,
-                    bool check, struct pg_run *run)
+bool pg_upgrade_call(struct hand *h, struct pg_upgrade_program *t, const char *fresh, bool link, bool check,
+                     struct pg_run *run, struct problem *err)
 {
     static char program[FILE_PATH_SIZE + 16], jobs[8];
     long cores = sysconf(_SC_NPROCESSORS_ONLN);
     int n = 0;
+    cores = cores > (long)t->jobs_max ? (long)t->jobs_max : cores;
     snprintf(program, sizeof program, "%s/pg_upgrade", t->new_bin);
     snprintf(jobs, sizeof jobs, "%ld", cores < 1 ? 1 : cores > JOBS_MAX ? JOBS_MAX : cores);
     *run = (struct pg_run){
         .program = program, .folder = t->work, .in_fence = !check, .progress = check ? NULL : show_line};
-    const char *const fixed[] = {"-b", t->old_bin, "-B", t->new_bin,      "-d", h->config->data_dir,
-                                 "-D", fresh,      "-U", h->config->user, "-s", t->work,
-                                 "-o", t->options, "-O", t->options,      "-j", jobs};
+    const char *const fixed[] = {"-b",      t->old_bin,     "-B", t->new_bin,      "-d", h->config->data_dir,
+                                 "-D",      fresh,          "-U", h->config->user, "-s", t->work,
+                                 "-o",      t->old_options, "-O", t->new_options,  "-j", jobs,
+                                 "--retain"};
     for (size_t i = 0; i < sizeof fixed / sizeof *fixed; i++)
         run->args[n++] = fixed[i];
     if (check)
         run->args[n++] = "--check";
     if (link)
         run->args[n++] = "--link";
-    return pg_run(h, run);
-}
-
-static void make_one_line(char *text)
-{
-    for (char *p = text; *p; p++)
-        if ((unsigned char)*p < ' ')
-            *p = ' ';
-}
-
-/* The end of a file that pg_upgrade names: lines from where one says that something is wrong, else all. */
-static void quote_log(const char *path, char *out, size_t size)
-{
-    char end[4096] = "";
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
-    off_t length = fd >= 0 ? lseek(fd, 0, SEEK_END) : 0;
-    off_t from = length > (off_t)sizeof end - 1 ? length - (off_t)sizeof end + 1 : 0;
-    ssize_t n = fd >= 0 ? pread(fd, end, sizeof end - 1, from) : 0;
-    if (fd >= 0)
-        close(fd);
-    end[n < 0 ? 0 : n] = '\0';
-    const char *from_here =
-        end; /* the last one: before that it has tried whether the present server runs, which is a failure, too */
-    for (const char *p = end; *p; p++)
-        if (strncmp(p, "FATAL:", 6) == 0 || strncmp(p, "error:", 6) == 0)
-            from_here = p;
-    snprintf(out, size, "%s", from_here);
-    make_one_line(out);
-}
-
-/* Where it begins to say what is wrong: behind the first of these, or on the next line.  NULL: it says nothing of the kind. */
-static char *find_reason(char *output)
-{
-    static const char checks[] = "checks failed: "; /* from 17 on */
-    char *at = strstr(output, checks);
-    if (at)
-        return at + strlen(checks);
-    at = strstr(output, "fatal\n");
-    if (!at)
-        at = strstr(output, "*failure*");
-    if (at)
-        at += strcspn(at, "\n");
-    return at ? at + strspn(at, "\n ") : NULL;
-}
-
-/* It says what is wrong in its last paragraph, and names a file for the rest. */
-void pg_upgrade_explain(struct pg_run *run, struct problem *err)
-{
-    char words[256], list[256] = "";
-    char *at = find_reason(run->output);
-    if (!at) {
-        problem_fact(err, "pg_upgrade: %s", pg_run_first_error(run));
-        return;
-    }
-    char *file = strchr(at, '/');
-    snprintf(words, sizeof words, "%.*s", (int)strcspn(at, "."), at);
-    make_one_line(words);
-    if (file) {
-        file[strcspn(file, " \r\n\t\"")] = '\0';
-        quote_log(file, list, sizeof list);
-    }
-    if (strncmp(words, "Consult", 7) == 0 &&
-        list[0]) { /* a server or a dump failed: only the file says why */
-        problem_fact(err, "pg_upgrade refuses: %s", list);
-        return;
-    }
-    problem_fact(err, "pg_upgrade refuses: %s", words);
-    if (list[0])
-        problem_detail(err, "%s", list);
+    bool ok = pg_run(h, run) == 0;
+    snprintf(t->output, sizeof t->output, "%s", run->output);
+    hand_files_as_postgres(h, true);
+    if (!ok)
+        pg_upgrade_logs_explain(run->output, err);
+    hand_files_as_postgres(h, false);
+    return ok;
 }

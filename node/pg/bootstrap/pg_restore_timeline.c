@@ -1,0 +1,100 @@
+#include "node/pg/bootstrap/pg_restore_timeline.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "mesh/io/system/log.h"
+#include "mesh/io/util/text.h"
+#include "node/pg/server/pg_process.h"
+#include "node/pg/server/pg_run.h"
+#include "node/pg/state/hand_state.h"
+
+enum { TIMELINES_MAX = 10000, COMMAND_SIZE = 4096, FETCH_MS = 120000 };
+enum history { HISTORY_ABSENT, HISTORY_OF_UPGRADE, HISTORY_ORDINARY };
+#define FETCHED "pgmesh.restore.history"
+
+/* Leaves the value in run->output. */
+static bool ask_setting(struct hand *h, const char *folder, const char *conf, const char *name,
+                        struct pg_run *run)
+{
+    char data[PG_RUN_OPTION];
+    pg_run_data_directory(data, folder);
+    *run = (struct pg_run){.program = "postgres",
+                           .lasting = true,
+                           .args = {"-D", folder, data, conf, "--log_min_messages=fatal", "-C", name, NULL}};
+    bool ok = pg_run(h, run) == 0 && !pg_run_ends_empty(run);
+    run->output[strcspn(run->output, "\n")] = '\0';
+    return ok;
+}
+
+static bool expand_command(char out[static COMMAND_SIZE], const char *command, uint32_t timeline)
+{
+    struct text t = {out, COMMAND_SIZE, 0};
+    for (const char *p = command; *p; p++) {
+        int next = *p == '%' ? p[1] : '\0';
+        if (next == 'f')
+            text_put(&t, "%08X.history", timeline);
+        else if (next == 'p')
+            text_put(&t, FETCHED);
+        else if (next == 'r')
+            text_put(&t, "%024d", 0);
+        else
+            text_put(&t, "%c", *p);
+        p += next == 'f' || next == 'p' || next == 'r' || next == '%';
+    }
+    return text_length(&t) > 0;
+}
+
+/* A history file has a line for each ancestor, which begins with its number. */
+static enum history fetch_history(struct hand *h, const char *folder, const char *command, uint32_t timeline,
+                                  uint32_t own, struct pg_run *run)
+{
+    static const char script[] =
+        "rm -f " FETCHED " && sh -c \"$1\" && [ -f " FETCHED " ] || exit 1\n"
+        "grep -qxF \"$2\" " FETCHED " && ! grep -q \"^$3[[:space:]]\" " FETCHED " || exit 0\nexit 2\n";
+    static const char *const environment[] = {NULL};
+    char expanded[COMMAND_SIZE], ancestor[16];
+    snprintf(ancestor, sizeof ancestor, "%u", own);
+    if (!expand_command(expanded, command, timeline))
+        return HISTORY_ABSENT;
+    *run = (struct pg_run){.program = "/bin/sh",
+                           .folder = folder,
+                           .environment = environment,
+                           .lasting = true,
+                           .in_fence = true,
+                           .limit_ms = FETCH_MS,
+                           .args = {"-c", script, "sh", expanded, PG_RESTORE_UPGRADE_MARK, ancestor, NULL}};
+    int status = pg_run(h, run);
+    return status == 0 ? HISTORY_ORDINARY : status == 2 ? HISTORY_OF_UPGRADE : HISTORY_ABSENT;
+}
+
+const char *pg_restore_timeline_choose(struct hand *h, const char *folder, const char *conf,
+                                       struct pg_run *run)
+{
+    static char option[64];
+    char command[COMMAND_SIZE];
+    struct pg_control backup;
+    if (!pg_process_control_of(h, folder, &backup, NULL) ||
+        !ask_setting(h, folder, conf, "recovery_target_timeline", run) ||
+        strcmp(run->output, "latest") != 0 || !ask_setting(h, folder, conf, "restore_command", run))
+        return NULL;
+    snprintf(command, sizeof command, "%s", run->output);
+    uint32_t target = backup.timeline, newest = backup.timeline;
+    for (; newest - backup.timeline < TIMELINES_MAX; newest++) {
+        enum history history = fetch_history(h, folder, command, newest + 1, backup.timeline, run);
+        if (history == HISTORY_ABSENT)
+            break;
+        if (history == HISTORY_ORDINARY)
+            target = newest + 1;
+    }
+    if (target == newest)
+        return NULL;
+    log_event(
+        LOG_LEVEL_WARNING, "restore_before_upgrade",
+        "the base backup is from before a major upgrade: replay ends on timeline %u, at that upgrade or "
+        "earlier",
+        target);
+    /* A timeline that is named by its number must have a history file in the archive. */
+    snprintf(option, sizeof option, "--recovery_target_timeline=%u", target);
+    return target == backup.timeline ? "--recovery_target_timeline=current" : option;
+}

@@ -1,0 +1,123 @@
+#include "node/pg/upgrade/pg_upgrade_server.h"
+
+#include <string.h>
+
+#include "node/pg/datadir/pg_slot_file.h"
+#include "node/pg/server/pg_run.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/upgrade/pg_upgrade_logs.h"
+#include "node/pg/upgrade/pg_upgrade_program.h"
+
+enum { EXIT_DUMP = 10, EXIT_RESTORE = 11 };
+
+/* The options are quoted for two shells, as pg_upgrade needs them.  The server has a session of its own, so only the trap ends it. */
+#define SERVER_FUNCTIONS \
+    "bin=$1 work=$2 options=$3 fresh=$4\n" \
+    "export PGUSER=\"$5\" PGHOST=\"$work\" PGPORT=50432\n" \
+    "exec 3>&1 >\"$work/$0.log\" 2>&1\n" \
+    "psql() { \"$bin/psql\" -XAtqw -v ON_ERROR_STOP=1 \"$@\"; }\n" \
+    "stop() { \"$bin/pg_ctl\" -s -t 3600 -D \"$data\" -m \"$1\" stop; }\n" \
+    "start() {\n" \
+    "    eval \"options=\\\"$options\\\"\"\n" \
+    "    \"$bin/pg_ctl\" -s -t 3600 -D \"$data\" -l \"$work/$0-server.log\" start 3>&- \\\n" \
+    "        -o \"-b $options -k $work -c listen_addresses= -c max_worker_processes=0 -c fsync=off\" ||\n" \
+    "        { cat \"$work/$0-server.log\"; exit 1; }\n" \
+    "}\n" \
+    "trap 'exit 1' HUP INT PIPE TERM\n"
+
+/* The same commands as pg_upgrade's, but no tablespace is touched.  template1 comes first, and is restored from another database. */
+static const char REHEARSAL[] = SERVER_FUNCTIONS
+    "data=$fresh/pgmesh.rehearsal socket=$6 port=$7\n"
+    "dump() {\n"
+    "    program=$1 && shift\n"
+    "    \"$bin/$program\" -w -h \"$socket\" -p \"$port\" --binary-upgrade --quote-all-identifiers --no-sync \\\n"
+    "        --no-tablespaces --lock-wait-timeout=10s -f \"$data/dump\" \"$@\" || exit 10\n"
+    "}\n"
+    "trap 'stop immediate 2>/dev/null; rm -rf \"$data\"' EXIT\n"
+    "cd \"$fresh\" && set -- * && mkdir \"$data\" && cp -RL -- \"$@\" \"$data\" && start || exit 1\n"
+    "dump pg_dumpall --globals-only --no-role-passwords -l template1\n"
+    "psql -d template1 -f \"$data/dump\" -o /dev/null || exit 11\n"
+    "psql -h \"$socket\" -p \"$port\" -d template1 -o \"$data/databases\" \\\n"
+    "    -c \"SELECT datname FROM pg_catalog.pg_database WHERE datallowconn ORDER BY datname <> 'template1'\" ||\n"
+    "    exit 10\n"
+    "while IFS= read -r name; do\n"
+    "    printf 'database \"%s\"\\n' \"$name\" >&3\n"
+    "    export PGDATABASE=\"$name\"\n"
+    "    dump pg_dump --schema-only --format=custom\n"
+    "    case $name in\n"
+    "        template1) set -- --clean -d postgres ;;\n"
+    "        postgres) set -- --clean -d template1 ;;\n"
+    "        *) set -- -d template1 ;;\n"
+    "    esac\n"
+    "    \"$bin/pg_restore\" -w -v --create --exit-on-error --no-tablespaces \"$@\" \"$data/dump\" >/dev/null || exit 11\n"
+    "done <\"$data/databases\"\n";
+
+static const char SLOTS[] = SERVER_FUNCTIONS
+    "data=$fresh\n"
+    "export PGOPTIONS='-c search_path=pg_catalog -c role=none -c statement_timeout=0 -c event_triggers=off'\n"
+    "trap 'stop immediate 2>/dev/null' EXIT\n"
+    "start\n"
+    "psql -d template1 -o \"$work/databases\" -c 'SELECT DISTINCT database FROM pg_replication_slots' || exit\n"
+    "while IFS= read -r name; do\n"
+    "    export PGDATABASE=\"$name\"\n"
+    "    psql <<'END' || exit\n"
+    "SELECT format('SELECT pg_drop_replication_slot(%L)', slot_name),\n"
+    "       format('SELECT pg_create_logical_replication_slot(%L, %L, false, %L, %L)',\n"
+    "              slot_name, plugin, two_phase, failover)\n"
+    "FROM pg_replication_slots WHERE database = current_database() \\gexec\n"
+    "END\n"
+    "done <\"$work/databases\"\n"
+    "stop fast\n";
+
+/* `name` is also the name of its log.  `why` is set if the exit status, which is returned, is not 0. */
+static int run_script(struct hand *h, const struct pg_upgrade_program *t, const char *fresh,
+                      const char *script, const char *name, struct pg_run *run, struct problem *why)
+{
+    char port[8], log[FILE_PATH_SIZE];
+    snprintf(port, sizeof port, "%u", (unsigned)h->config->pg_port);
+    /* A rehearsal stays in the command's process group, so that an interrupt from the terminal reaches it. */
+    *run = (struct pg_run){.program = "/bin/sh",
+                           .steady = script == REHEARSAL,
+                           .in_fence = script != REHEARSAL,
+                           .args = {"-c", script, name, t->new_bin, t->work, t->new_options, fresh,
+                                    h->config->user, h->config->socket_dir, port, NULL}};
+    int status = pg_run(h, run);
+    snprintf(log, sizeof log, "%s/%s.log", t->work, name);
+    hand_files_as_postgres(h, true);
+    if (status != 0 && !pg_upgrade_logs_find_error(log, why->fact, sizeof why->fact))
+        problem_fact(why, "see %s.log", name);
+    hand_files_as_postgres(h, false);
+    return status;
+}
+
+enum pg_rehearsal pg_upgrade_server_rehearse(struct hand *h, const struct pg_upgrade_program *t,
+                                             const char *fresh, struct pg_run *run, struct problem *err)
+{
+    struct problem why = {0};
+    char part[128];
+    int status = run_script(h, t, fresh, REHEARSAL, "rehearsal", run, &why);
+    if (status == 0)
+        return PG_REHEARSAL_PASSED;
+    if (status == EXIT_DUMP && strstr(why.fact, "canceling statement"))
+        return PG_REHEARSAL_LOCKED;
+    snprintf(part, sizeof part, "%s", run->n_output ? pg_run_last_line(run) : "the roles");
+    pg_upgrade_logs_clean(part);
+    if (status == EXIT_DUMP || status == EXIT_RESTORE)
+        problem_fact(err, "PostgreSQL %d could not %s %s", t->to, status == EXIT_DUMP ? "dump" : "restore",
+                     part);
+    else
+        problem_fact(err, "could not try the schema on PostgreSQL %d", t->to);
+    problem_detail(err, "%s", why.fact);
+    return PG_REHEARSAL_FAILED;
+}
+
+bool pg_upgrade_server_renew_slots(struct hand *h, const struct pg_upgrade_program *t, const char *fresh,
+                                   struct pg_run *run, struct problem *err)
+{
+    struct problem why = {.fact = "some are missing"};
+    unsigned slots = pg_slot_files_count(fresh).logical;
+    if (slots == 0 || (run_script(h, t, fresh, SLOTS, "slots", run, &why) == 0 &&
+                       pg_slot_files_count(fresh).logical == slots))
+        return true;
+    return problem_fact(err, "could not create the logical replication slots: %s", why.fact);
+}

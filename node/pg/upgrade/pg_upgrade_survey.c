@@ -1,0 +1,219 @@
+#include "node/pg/upgrade/pg_upgrade_survey.h"
+
+#include <jansson.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "mesh/io/system/pg_install.h"
+#include "node/pg/datadir/pg_slot_file.h"
+#include "node/pg/server/pg_run.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/upgrade/pg_upgrade_logs.h"
+
+/* From this version on, pg_upgrade carries logical slots and the state of subscriptions. */
+enum { FIRST_WITH_REPLICATION = 17, DATABASE_SIZE = 64, MESSAGE_SIZE = 2304 };
+
+#define NAMES(column) "SELECT left(string_agg(" column ", ', ' ORDER BY " column "), 2000) "
+#define SLOTS         NAMES("slot_name") "FROM pg_replication_slots WHERE NOT temporary AND "
+#define SUBSCRIPTIONS \
+    NAMES("format('%I in database %I', subname, datname)") \
+    "FROM pg_subscription JOIN pg_database d ON d.oid = subdbid"
+
+struct survey {
+    struct hand *h;
+    json_t *found;
+    struct problem *err;
+    bool failed;
+    struct pg_run run;
+};
+
+void pg_upgrade_survey_add(struct json_t *found, bool after, const char *hint, const char *format, ...)
+{
+    char message[MESSAGE_SIZE];
+    va_list args;
+    va_start(args, format);
+    vsnprintf(message, sizeof message, format, args);
+    va_end(args);
+    pg_upgrade_logs_clean(message);
+    if (!json_object_get(found, "notices"))
+        json_object_set_new(found, "notices", json_array());
+    json_array_append_new(json_object_get(found, "notices"),
+                          json_pack("{s:s,s:s,s:b}", "message", message, "hint", hint, "after", after));
+}
+
+/* The one value that the query returns, valid until the next one; NULL if it fails. */
+static const char *try_query(struct survey *s, const char *database, const char *sql)
+{
+    const struct config *c = s->h->config;
+    char port[8], name[DATABASE_SIZE + 16], slots[sizeof c->slots + 8];
+    const char *const environment[] = {name, "PGCLIENTENCODING=SQL_ASCII",
+                                       "PGOPTIONS=-c search_path=pg_catalog -c role=none"
+                                       " -c statement_timeout=60s -c client_min_messages=error",
+                                       NULL};
+    snprintf(port, sizeof port, "%u", (unsigned)c->pg_port);
+    snprintf(name, sizeof name, "PGDATABASE=%s", database);
+    snprintf(slots, sizeof slots, "slots=%s", c->slots);
+    s->run = (struct pg_run){.program = "psql",
+                             .environment = environment,
+                             .input = sql,
+                             .args = {"-XAtqw", "-v", "ON_ERROR_STOP=1", "-v", slots, "-h", c->socket_dir,
+                                      "-p", port, "-U", c->user, NULL}};
+    if (pg_run(s->h, &s->run) != 0)
+        return NULL;
+    /* Warnings about the connection come first. */
+    char *output = s->run.output;
+    if (s->run.n_output > 0)
+        output[s->run.n_output - 1] = '\0';
+    return strrchr(output, '\n') ? strrchr(output, '\n') + 1 : output;
+}
+
+/* After a failure, which is reported once, every answer is empty. */
+static const char *query(struct survey *s, const char *database, const char *sql)
+{
+    const char *answer = s->failed ? "" : try_query(s, database, sql);
+    if (answer)
+        return answer;
+    s->failed = true;
+    problem_fact(s->err, "could not query database \"%s\": %s", database, pg_run_first_error(&s->run));
+    return "";
+}
+
+static void report_names(struct survey *s, const char *sql, bool after, const char *message, const char *hint)
+{
+    const char *names = query(s, "template1", sql);
+    if (names[0])
+        pg_upgrade_survey_add(s->found, after, hint, "%s: %s", message, names);
+}
+
+/* ---- replication ----------------------------------------------------------------------------------------------------- */
+
+static void report_replication(struct survey *s, int major)
+{
+    report_names(s,
+                 SLOTS "slot_type = 'physical' AND slot_name !~ '^pgmesh_'"
+                       " AND slot_name <> ALL (regexp_split_to_array(:'slots', '[, \\t]+'))",
+                 true, "the upgrade drops these physical replication slots",
+                 "Create them again afterwards. Standbys outside the cluster need a new base backup.");
+    if (major >= FIRST_WITH_REPLICATION) {
+        report_names(s, SLOTS "slot_type = 'logical' AND NOT active", false,
+                     "no consumer is connected to these logical replication slots",
+                     "The upgrade fails if a slot has unconsumed changes when writes stop. Start the "
+                     "consumers, or drop the slots.");
+        return;
+    }
+    report_names(s, SLOTS "slot_type = 'logical'", true, "the upgrade drops these logical replication slots",
+                 "To lose no change, stop the application and let the consumers catch up. After the upgrade, "
+                 "create the slots again before the application resumes. Otherwise the consumers need a new "
+                 "copy of the data.");
+    report_names(s, SUBSCRIPTIONS, true, "the upgrade disables these subscriptions and forgets their tables",
+                 "Stop writes on the publisher and let the subscriptions catch up. After the upgrade, run "
+                 "ALTER SUBSCRIPTION ... ENABLE and ALTER SUBSCRIPTION ... REFRESH PUBLICATION WITH "
+                 "(copy_data = false) before writes resume there. Until then the publisher retains WAL.");
+}
+
+/* pg_upgrade looks for unconsumed changes only when the server is stopped.  Peeking does not advance a slot.  A plugin that needs options
+ * makes the query fail, which leaves the notice about idle slots. */
+static bool check_slots(struct survey *s, const char *database)
+{
+    static const char sql[] =
+        "WITH idle AS MATERIALIZED (SELECT slot_name, CASE plugin WHEN 'pgoutput' THEN ARRAY['proto_version',"
+        " '1', 'publication_names', (SELECT string_agg(quote_ident(pubname), ',') FROM pg_publication)]"
+        " ELSE '{}' END AS options FROM pg_replication_slots"
+        " WHERE database = current_database() AND NOT active AND NOT temporary) " NAMES(
+            "slot_name") "FROM idle"
+                         " WHERE EXISTS (SELECT FROM pg_logical_slot_peek_binary_changes(slot_name, NULL, 1,"
+                         " VARIADIC options))";
+    const char *names = try_query(s, database, sql);
+    if (!names || !names[0])
+        return true;
+    problem_fact(s->err, "these logical replication slots have unconsumed changes and no consumer: %s",
+                 names);
+    problem_detail(s->err, "pg_upgrade would refuse them after writes have stopped.");
+    return problem_hint(s->err, "Start the consumers, or drop the slots.");
+}
+
+/* ---- backups --------------------------------------------------------------------------------------------------------- */
+
+static void report_stanza(struct survey *s)
+{
+    char hint[256];
+    const char *stanza =
+        query(s, "template1",
+              "SELECT coalesce(substring(c FROM '--stanza[= ]+[\"'']?([A-Za-z0-9_.-]+)'), 'NAME')"
+              " FROM current_setting('archive_command') c WHERE c ~* 'pgbackrest'");
+    snprintf(
+        hint, sizeof hint,
+        "When the primary is back, run \"pgbackrest --stanza=%.64s stanza-upgrade\" as %s. Until then WAL "
+        "accumulates, and no backup can be taken.",
+        stanza, s->h->config->user);
+    if (stanza[0])
+        pg_upgrade_survey_add(s->found, true, hint, "pgBackRest rejects WAL after a change of major version");
+}
+
+static void report_backups(struct survey *s)
+{
+    report_names(s,
+                 "SELECT last_failed_wal FROM pg_stat_archiver WHERE current_setting('archive_mode') <> 'off'"
+                 " AND last_failed_time >= coalesce(last_archived_time, '-infinity')",
+                 false, "archiving is failing at this WAL file",
+                 "Fix that first. WAL that is not archived before the upgrade never will be.");
+    report_stanza(s);
+    if (query(s, "template1", "SELECT 1 WHERE current_setting('archive_mode') <> 'off'")[0])
+        pg_upgrade_survey_add(
+            s->found, true,
+            "Take a new base backup afterwards. To restore an older one without pgmesh, set "
+            "recovery_target_timeline to a timeline from before the upgrade.",
+            "existing base backups can be restored only up to the time of the upgrade");
+}
+
+/* ---- each database --------------------------------------------------------------------------------------------------- */
+
+static bool visit_databases(struct survey *s, int major, struct pg_upgrade_survey *out)
+{
+    char sql[256], name[DATABASE_SIZE], *rest;
+    unsigned long locks = strtoul(query(s, "template1",
+                                        "SELECT current_setting('max_locks_per_transaction')::bigint"
+                                        " * current_setting('max_connections')::int"),
+                                  NULL, 10);
+    bool has_slots = major >= FIRST_WITH_REPLICATION && pg_slot_files_count(s->h->config->data_dir).logical;
+    *out = (struct pg_upgrade_survey){.may_dump = true};
+    for (unsigned long oid = 0;;) {
+        snprintf(sql, sizeof sql,
+                 "SELECT oid || ' ' || datname FROM pg_database WHERE datallowconn AND datconnlimit <> -2"
+                 " AND datname !~ '[\\n\\r]' AND oid > %lu ORDER BY oid LIMIT 1",
+                 oid);
+        oid = strtoul(query(s, "template1", sql), &rest, 10);
+        if (oid == 0)
+            return !s->failed;
+        snprintf(name, sizeof name, "%s", rest + 1);
+        unsigned long tables =
+            strtoul(query(s, name, "SELECT count(*) FROM pg_class WHERE relkind IN ('r', 'p')"), NULL, 10);
+        out->tables += (unsigned)tables;
+        out->may_dump = out->may_dump && tables < locks / 4 * 3;
+        if (has_slots && !check_slots(s, name))
+            return false;
+    }
+}
+
+bool pg_upgrade_survey_run(struct hand *h, struct pg_upgrade_survey *out, struct json_t *found,
+                           struct problem *err)
+{
+    struct survey s = {.h = h, .found = found, .err = err};
+    int major = pg_install_version_of(h->config->data_dir);
+    report_replication(&s, major);
+    report_backups(&s);
+    return visit_databases(&s, major, out);
+}
+
+void pg_upgrade_survey_back(struct hand *h, const char *kept, struct json_t *found)
+{
+    struct survey s = {.h = h, .found = found};
+    if (pg_slot_files_count(kept).logical || pg_slot_files_count(h->config->data_dir).logical)
+        pg_upgrade_survey_add(found, true,
+                              "Drop them afterwards, and give their consumers a new copy of the data.",
+                              "logical replication slots cannot be used after the rollback");
+    report_names(&s, SUBSCRIPTIONS, true, "these subscriptions lose the rows received since the upgrade",
+                 "The publisher does not send them again. Copy the subscribed tables again afterwards.");
+    report_stanza(&s);
+}
