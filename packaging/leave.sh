@@ -315,7 +315,7 @@ leave_as_primary() { # node.conf, options of "pgmesh pause"
 leave_as_other() {
     stop_member 'done'
     [ "$role" = database ] || return 0
-    printf 'PostgreSQL is stopped. Its data remain in %s.\n' "$(setting "$etc/$member/node.conf.left" data_dir)"
+    printf 'PostgreSQL is stopped. Its data remains in %s.\n' "$(setting "$etc/$member/node.conf.left" data_dir)"
 }
 
 leave() { # member, options

@@ -6,7 +6,7 @@ asked=(--config orders/operator/pgmesh.conf --control orders/wit1/state/control.
 root=(--root-key orders/root.key)
 address() { expect "$1" "$2" "$3" member address "${@:4}" "${root[@]}" "${asked[@]}"; }
 
-expect 'no root key' 2 'the root key is not named' member address wit2 "$net.4" "${asked[@]}"
+expect 'no root key' 2 'the root key is required' member address wit2 "$net.4" "${asked[@]}"
 expect 'no address' 2 'this is not understood' member address wit2 "${root[@]}" "${asked[@]}"
 address 'nobody of that name' 6 'has no member "db9"' db9 "$net.4"
 address 'a malformed name' 2 'invalid address' wit2 wit2/example

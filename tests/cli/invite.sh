@@ -14,7 +14,7 @@ verdict 'pgmesh-http answers' await ready
 spec() { echo "$1,witness,fra,$net.$2:7400,realtime=off"; }
 
 # What the command refuses.
-expect 'no root key' 2 'the root key is not named' member invite "$(spec wit3 4)" "${operator[@]}"
+expect 'no root key' 2 'the root key is required' member invite "$(spec wit3 4)" "${operator[@]}"
 expect 'nobody named' 2 'one of SPEC, --list and --withdraw' member invite "${root[@]}" "${operator[@]}"
 expect 'a folder as well' 2 'takes no --out' member invite "$(spec wit3 4)" "${root[@]}" --out wit3 "${operator[@]}"
 expect 'for no time' 2 '--valid: "5s" is not possible' member invite "$(spec wit3 4)" "${root[@]}" --valid 5s "${operator[@]}"
@@ -116,7 +116,7 @@ verdict 'nor left beside' [ -z "$(ls -d wit4* 2>/dev/null)" ]
 expect 'a third one is invited' 0 '' member invite "$(spec wit5 6)" "${root[@]}" "${operator[@]}"
 token=$(sed -n 's/^ *\(pgmesh-join-1-[0-9a-f]*\)$/\1/p' <<<"$out")
 verdict 'the token is shown' [ "${#token}" = 102 ]
-expect 'withdrawing takes the root key' 2 'the root key is not named' member invite --withdraw wit5 "${operator[@]}"
+expect 'withdrawing takes the root key' 2 'the root key is required' member invite --withdraw wit5 "${operator[@]}"
 expect 'nobody of that name' 6 'no open invitation for "wit9"' member invite --withdraw wit9 "${root[@]}" "${operator[@]}"
 expect 'withdrawn' 0 '' member invite --withdraw wit5 "${root[@]}" "${operator[@]}"
 printf '%s\n' "$token" >token5 && chmod 600 token5

@@ -14,7 +14,7 @@ chmod 644 open
 root=(--root-key orders/root.key)
 expect 'a short passphrase' 1 'must be one line of 8 to 255 characters' root passphrase "${root[@]}" --new-passphrase-file short
 expect 'a passphrase that others can read' 1 'is readable by' root passphrase "${root[@]}" --new-passphrase-file open
-expect 'no root key is named' 2 'not named' root passphrase
+expect 'no root key is named' 2 'is required' root passphrase
 expect 'the root key gets a passphrase' 0 '' root passphrase "${root[@]}" --new-passphrase-file good
 verdict 'its file stays a secret' [ "$(stat -c %a orders/root.key)" = 600 ]
 verdict 'the key is not in it' not grep -qE '^[0-9a-f]{64}$' orders/root.key

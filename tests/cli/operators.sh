@@ -37,7 +37,7 @@ expect 'no key' 2 'exactly one of --out and --public is required' operator add v
 expect 'two keys' 2 'exactly one of --out and --public is required' operator add vera --role viewer --public "$vera" --out y.key "${root[@]}" "${one[@]}"
 expect 'half a key' 2 'invalid public key' operator add vera --role viewer --public abcd "${root[@]}" "${one[@]}"
 expect 'a name that is taken' 1 'the name "wit1" is already in use' operator add wit1 --role viewer --public "$vera" "${root[@]}" "${one[@]}"
-expect 'no root key' 2 'the root key is not named' operator add vera --role viewer --public "$vera" "${one[@]}"
+expect 'no root key' 2 'the root key is required' operator add vera --role viewer --public "$vera" "${one[@]}"
 expect 'not the root key' 5 'is not the root key' operator add vera --role viewer --public "$vera" --root-key vera.key "${one[@]}"
 expect 'a viewer is added' 0 '' operator add vera --role viewer --public "$vera" "${root[@]}" "${one[@]}"
 expect 'an operator is added' 0 '' operator add otto --role operator --out otto.key --no-passphrase --valid 30 "${root[@]}" "${one[@]}" --output json

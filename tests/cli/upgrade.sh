@@ -1,10 +1,10 @@
 # shellcheck shell=bash disable=SC2154 # its helpers are in run.sh
 # pgmesh upgrade: what it says of a version that cannot be the next one.  The member that answers is a recorded one; an upgrade of real
 # databases is in tests/live/test_major_upgrade.sh.
-expect 'no version' 2 'which version is not said' upgrade --dry-run
-expect 'no number' 2 '"seventeen" is no major version of PostgreSQL' upgrade --to seventeen --dry-run
-expect 'a number of another kind' 2 '"170002" is no major version of PostgreSQL' upgrade --to 170002 --dry-run
-expect 'a version that pgmesh does not know any more' 2 'PostgreSQL 14 is older than any that pgmesh works with' upgrade --to 14 --dry-run
+expect 'no version' 2 'no target version was specified' upgrade --dry-run
+expect 'no number' 2 'invalid PostgreSQL major version "seventeen"' upgrade --to seventeen --dry-run
+expect 'a number of another kind' 2 'invalid PostgreSQL major version "170002"' upgrade --to 170002 --dry-run
+expect 'a version that pgmesh does not know any more' 2 'PostgreSQL 14 is not supported' upgrade --to 14 --dry-run
 verdict 'and what goes back' grep -q '^HINT: "pgmesh upgrade --back"' <<<"$err"
 expect 'a way back that names a version' 2 '--back and --to exclude each other' upgrade --back --to 17 --dry-run
 expect 'a root key that is not there, before any work' 5 'could not open "absent.key"' upgrade --to 17 --root-key absent.key
@@ -33,6 +33,6 @@ verdict 'the member listens' await test -S member.sock
 to() { # version, a piece of the complaint
     expect "from 16 to $1" 1 "$2" upgrade --to "$1" --dry-run --config orders/operator/pgmesh.conf --control member.sock
 }
-to 15 'the cluster runs PostgreSQL 16, and an upgrade goes to a newer version'
-to 16.9 'the cluster runs PostgreSQL 16 already'
+to 15 'the cluster runs PostgreSQL 16, and the target version must be newer'
+to 16.9 'the cluster already runs PostgreSQL 16'
 to 17 "this is not the primary's host"

@@ -31,7 +31,7 @@ survives() { # host
 }
 reports() { # host, command of pgmesh...
     at "$1" pgmesh "${@:2}" >"$work/log/report.txt" 2>&1 || :
-    tr -s ' \n' ' ' <"$work/log/report.txt" | grep -q "Debian's cluster 15/main names $data"
+    tr -s ' \n' ' ' <"$work/log/report.txt" | grep -q "Debian's cluster 15/main still points to $data"
 }
 doctor_is_content() { ! reports "$1" doctor && grep -q ' good, ' "$work/log/report.txt"; }
 upgrade_package() { at "$1" sh -s configure 0.1 <"$LIVE_ROOT/packaging/deb/pgmesh-node.postinst" >>"$work/log/commands.txt" 2>&1; }

@@ -47,11 +47,11 @@ expect '... by name' says foreign 'data.new" exists'
 expect '... and left alone' rm "$work/db1/data.new/precious"
 rmdir "$work/db1/data.new"
 expect 'a version that no host has is refused' not upgrade none --to 39 --dry-run
-expect '... with the reason' says none "not on every database's host"
+expect '... with the reason' says none "not installed on every database server"
 # pg_upgrade carries no column of such a type.
 sql db1 'CREATE TABLE odd (r regproc)' app
 expect 'data that pg_upgrade refuses are refused' not upgrade odd --to "$new" --root-key "$root"
-expect '... with the reason' says odd 'pg_upgrade refuses'
+expect '... with the reason' says odd 'pg_upgrade reports a problem'
 sql db1 'DROP TABLE odd' app
 expect 'writes flow all the while' writes_flow 3000
 

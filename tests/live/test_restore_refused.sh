@@ -71,7 +71,7 @@ spaced_before=$(spaced)
 expect 'a tablespace that the replay would make again, where the old data have it' tried 'is newer than the backup' "${from[@]}" --to "$moment"
 mv "$work/space" "$work/space.before"
 install -d -o postgres "$work/space"
-expect 'a time before the backup' tried 'the base backup is younger than' "${from[@]}" --to "$before"
+expect 'a time before the backup' tried 'the base backup is newer than' "${from[@]}" --to "$before"
 expect 'a time that the archive does not reach' tried 'the archive does not reach' "${from[@]}" --to "$(now)"
 mv "$work/db1/data" "$work/away"
 install -d -o postgres "$work/space/PG_older" # another server's
@@ -81,14 +81,14 @@ rmdir "$work/space/PG_older"
 mv "$work/away" "$work/db1/data"
 expect 'no way to the archive' tried 'set pg.restore_command' --from "$backup/base" --to "$moment"
 must 'there is another database system' logged initdb.txt as_postgres "$PG_BIN/initdb" -N -D "$backup/other"
-expect 'an archive of another system' tried "the archive is another database system's" --from "$backup/base" --to "$moment" \
+expect 'an archive of another system' tried "belong to different database systems" --from "$backup/base" --to "$moment" \
     --set "pg.restore_command=case %f in *.history) false ;; *) cp $backup/other/pg_wal/000000010000000000000001 %p ;; esac"
-expect 'a folder that is no backup' tried 'has put no base backup into' --from "$work/log" --to latest
+expect 'a folder that is no backup' tried 'did not put a base backup into' --from "$work/log" --to latest
 backed_up() { (cd "$backup" && find . -type f -exec md5sum {} + | sort | md5sum); }
 kept=$(backed_up)
 expect 'a tablespace that would be written over' tried 'which is in use' --from "$backup/spaced" --set "pg.restore_command=cp $archive/%f %p" --to latest
 expect 'the backup is as it was' [ "$(backed_up)" = "$kept" ]
-expect 'a command that fails' tried 'restore_from ended with status 3: there is no such backup' --from 'echo there is no such backup; exit 3' --to latest
+expect 'a command that fails' tried 'restore_from exited with status 3: there is no such backup' --from 'echo there is no such backup; exit 3' --to latest
 expect 'nothing has changed for the data' unchanged
 running() { as_postgres "$PG_BIN/pg_ctl" -s -w -D "$work/db1/data" -l "$work/db1/other.log" -o "-c listen_addresses= -c unix_socket_directories=$work/db1" "$1"; }
 must 'another service runs PostgreSQL on the directory' running start

@@ -54,7 +54,7 @@ must 'the standbys are cloned' await 180 settled 2
 must 'the one that lagged becomes the primary' logged switchover.txt pgmesh_as db1 switchover --to db3
 must 'all follow it' await 60 settled 2
 expect 'going back is refused there' not upgrade db3 --back --confirm live
-expect '... with the reason' grep -q 'lack commits from before the upgrade' "$work/log/upgrade-db3.txt"
+expect '... with the reason' grep -q 'lacks commits from before the upgrade' "$work/log/upgrade-db3.txt"
 must 'the other standby becomes the primary' logged switchover.txt pgmesh_as db3 switchover --to db2
 must 'all follow that one' await 60 settled 2
 upgrade db2 --back --confirm live &

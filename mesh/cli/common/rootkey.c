@@ -20,7 +20,7 @@ int rootkey_read(struct inspect *x, const struct rootkey *r, struct key *root, b
     struct problem err = {0};
     if (r->file == NULL)
         return usage(
-            x, "the root key is not named",
+            x, "the root key is required",
             "Membership changes are signed with the root key that \"pgmesh init\" created. Specify it with "
             "--root-key FILE.");
     keys_begin();

@@ -87,7 +87,7 @@ static void target_tell(struct doctor *d, const struct target *t)
     if (t->unresolved)
         doctor_say(d, "network", FINDING_BAD,
                    text("%s: could not resolve the host name in %s: %s", t->member, t->address, t->unresolved),
-                   "Members go on using the last address that worked. Check the name server.");
+                   "Members keep using the last address that worked. Check the name server.");
     else if (t->error == 0)
         doctor_say(d, "network", FINDING_GOOD,
                    text("%s: %s at %s accepts connections", t->member, t->what, t->address), NULL);

@@ -68,8 +68,8 @@ void doctor_debian(struct doctor *d)
     char cluster[FILE_PATH_SIZE];
     if (adopt_find_debian_owner(d->config.data_dir, cluster))
         doctor_say(d, "disk", FINDING_BAD,
-                   text("Debian's cluster %s names %s: pg_dropcluster and a purge of its package would "
-                        "delete these data",
+                   text("Debian's cluster %s still points to %s: pg_dropcluster or purging its package would "
+                        "delete this data",
                         cluster, d->config.data_dir),
                    text("As root: pgmesh-member protect %s", d->config.member));
 }

@@ -88,6 +88,6 @@ int parameter_take_back(struct order *o, struct parameter_change *c, const char 
                            "No server applies a value that it refuses. Restoring the previous value needs a "
                            "second admin, too.",
                            "Another admin must approve the change that \"pgmesh pending\" lists.");
-    return output_fail(out, EXIT_REFUSED, fact, "The change was undone; the previous settings are in force.",
+    return output_fail(out, EXIT_REFUSED, fact, "The change was undone; the previous settings are in effect.",
                        NULL);
 }

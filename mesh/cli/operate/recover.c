@@ -80,7 +80,7 @@ static bool read_options(struct recovery *r, int *code)
                       "For an unattended run, name the cluster and every member that is down for certain.");
     else if (r->root.file == NULL && !r->dry)
         *code = usage(
-            r->x, "the root key is not named",
+            r->x, "the root key is required",
             "Recovery must be signed with the root key that \"pgmesh init\" created. Specify it with "
             "--root-key FILE, or use --dry-run.");
     return *code == EXIT_OK;
@@ -144,8 +144,8 @@ static int confirm(const struct recovery *r)
     if (r->confirm != NULL)
         return strcmp(r->confirm, r->cluster.name) == 0 ? check_fenced(r) : wrong_name(r, r->confirm);
     if (!isatty(STDIN_FILENO))
-        return output_fail(&r->x->out, EXIT_USAGE, "nobody is there to confirm",
-                           "Standard input is no terminal.",
+        return output_fail(&r->x->out, EXIT_USAGE, "confirmation is required, but no terminal is available",
+                           "Standard input is not a terminal.",
                            "For an unattended run, use --confirm CLUSTER --fenced MEMBER,...");
     output_blank(&r->x->out);
     tty_show();

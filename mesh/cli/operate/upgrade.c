@@ -68,14 +68,15 @@ static int read_version(struct upgrade *u)
         "Use --to 17 to upgrade to PostgreSQL 17, or --back alone to return to the data from before the "
         "last upgrade.";
     if (u->to_text == NULL)
-        return usage(u->x, "which version is not said", example);
+        return usage(u->x, "no target version was specified", example);
     long to = strtol(u->to_text, &end, 10);
     if (to < 1 || to > INSTALLED_NEWEST || (*end != '\0' && *end != '.'))
-        return usage(u->x, text("\"%s\" is no major version of PostgreSQL", u->to_text), example);
+        return usage(u->x, text("invalid PostgreSQL major version \"%s\"", u->to_text), example);
     if (to < INSTALLED_OLDEST)
         return output_fail(
-            &u->x->out, EXIT_USAGE, text("PostgreSQL %ld is older than any that pgmesh works with", to),
-            text("It works with %d and newer, and an upgrade goes to a newer version than the present one.",
+            &u->x->out, EXIT_USAGE, text("PostgreSQL %ld is not supported", to),
+            text("pgmesh requires version %d or later, and the target must be newer than the current "
+                 "version.",
                  INSTALLED_OLDEST),
             "\"pgmesh upgrade --back\" returns to the data from before the last upgrade.");
     u->to = (int)to;
@@ -110,9 +111,9 @@ static bool read_options(struct upgrade *u, int *code)
         return false;
     else if (u->root.file == NULL && !u->dry)
         *code = usage(
-            u->x, "the root key is not named",
-            "The new data are signed by the cluster's root key: --root-key FILE, made by \"pgmesh init\". "
-            "--dry-run needs none.");
+            u->x, "the root key is required",
+            "The upgraded data must be signed with the root key that \"pgmesh init\" created. Specify it "
+            "with --root-key FILE, or use --dry-run.");
     else if (!u->dry && access(u->root.file, R_OK) != 0)
         *code = output_fail(&u->x->out, EXIT_PERMISSION,
                             text("could not open \"%s\": %s", u->root.file, strerror(errno)), NULL, NULL);
@@ -141,7 +142,7 @@ static int find_node_conf(struct upgrade *u)
             return EXIT_OK;
         }
     return output_fail(&u->x->out, EXIT_REFUSED,
-                       "this is not the primary's host, or its node.conf is not found",
+                       "this is not the primary's host, or its node.conf could not be found",
                        text("%s is the primary.", *u->order.view.primary ? u->order.view.primary : "Nobody"),
                        "Run the command on that host, as root, with --config or --node FOLDER/node.conf.");
 }
@@ -164,11 +165,11 @@ static int check_newer(struct upgrade *u)
         return EXIT_OK;
     if (u->to == now)
         return output_fail(
-            &u->x->out, EXIT_REFUSED, text("the cluster runs PostgreSQL %d already", now), NULL,
-            "For another minor version install its packages and restart the members, the primary last.");
+            &u->x->out, EXIT_REFUSED, text("the cluster already runs PostgreSQL %d", now), NULL,
+            "For a minor upgrade, install the new packages and restart the members, the primary last.");
     return output_fail(
         &u->x->out, EXIT_REFUSED,
-        text("the cluster runs PostgreSQL %d, and an upgrade goes to a newer version", now), NULL,
+        text("the cluster runs PostgreSQL %d, and the target version must be newer", now), NULL,
         "\"pgmesh upgrade --back\" returns to the data from before the last upgrade. For any other "
         "downgrade, use pg_dumpall and a new cluster.");
 }
@@ -184,8 +185,9 @@ static int check_hosts(struct upgrade *u, int major)
             n += (size_t)snprintf(lacking + n, sizeof lacking - n, "%s%s", n ? ", " : "", v->members[i].name);
     if (n == 0)
         return EXIT_OK;
-    return output_fail(&u->x->out, EXIT_REFUSED, text("PostgreSQL %d is not on every database's host", major),
-                       text("It is missing on, or not known of: %s.", lacking),
+    return output_fail(&u->x->out, EXIT_REFUSED,
+                       text("PostgreSQL %d is not installed on every database server", major),
+                       text("It is missing, or was not reported, on: %s.", lacking),
                        "Install it alongside the current version. The members detect it within a minute.");
 }
 
@@ -208,8 +210,8 @@ static void warn_of_debian(const struct upgrade *u)
     if (config_load(u->file, &c, &unused) && adopt_find_debian_owner(c.data_dir, cluster))
         output_notice(
             &u->x->out,
-            text("Debian's cluster %s names %s: pg_dropcluster and a purge of its package would "
-                 "delete these data",
+            text("Debian's cluster %s still points to %s: pg_dropcluster or purging its package would delete "
+                 "this data",
                  cluster, c.data_dir),
             text("As root: pgmesh-member protect %s. Run \"pgmesh doctor\" on the other hosts.", c.member));
 }
@@ -219,7 +221,8 @@ static int inspect_data(struct upgrade *u)
     char what[32];
     if (u->back && !u->order.view.serving)
         return output_fail(
-            &u->x->out, EXIT_REFUSED, "no primary is serving", "Only a primary can go back.",
+            &u->x->out, EXIT_REFUSED, "no primary accepts writes",
+            "Rolling back an upgrade requires a running primary.",
             "If it was lost before a standby had been cloned, \"pgmesh recover\" returns to the "
             "standbys' old data.");
     int code = u->back ? EXIT_OK : check_newer(u);
@@ -232,7 +235,8 @@ static int inspect_data(struct upgrade *u)
     if (code != EXIT_OK)
         return code;
     if (!u->back)
-        output_tone(&u->x->out, TONE_FAINT, 2, "pg_upgrade looks at the data, while PostgreSQL serves");
+        output_tone(&u->x->out, TONE_FAINT, 2,
+                    "checking the data with pg_upgrade while PostgreSQL keeps running");
     fflush(u->x->out.to);
     snprintf(what, sizeof what, "%s%s%s", u->back ? "back" : text("%d", u->to), u->link ? "-link" : "",
              u->dry ? "-check" : "");
@@ -263,11 +267,10 @@ static void report_plan(const struct upgrade *u)
     output_text(out, 2, "%s: PostgreSQL %d to %d, on %s first", u->order.cluster.name, from, to,
                 u->order.view.primary);
     if (u->back) {
-        output_text(out, 2, "  its data are those in %s: everything written since the upgrade is lost",
+        output_text(out, 2, "  using the data in %s: everything written since the upgrade is lost",
                     json_text(u->found, "kept"));
         if (json_is_false(json_object_get(u->found, "verified")))
-            output_notice(out,
-                          "these are a standby's data, and the upgrade did not record where the WAL ended",
+            output_notice(out, "this is a standby's data, and the upgrade did not record where the WAL ended",
                           "If this standby lagged then, commits from before the upgrade are lost too.");
         return;
     }
@@ -277,12 +280,16 @@ static void report_plan(const struct upgrade *u)
         output_text(out, 2, "  schema: restored on the new version in %s",
                     text_duration(json_number(u->found, "schema_ms", 0)));
     if (u->link)
-        output_text(out, 2, "  writes stop for the schema alone, as files are linked, not copied");
+        output_text(out, 2,
+                    "  writes stop only while the schema is upgraded, because files are linked "
+                    "instead of copied");
     else
-        output_text(out, 2, "  writes stop while they are copied: about %s at %d MB/s, besides the schema",
+        output_text(out, 2,
+                    "  writes stop while the files are copied: about %s at %d MB/s, plus the time "
+                    "for the schema",
                     text_duration(seconds < 1 ? 1000 : seconds * 1000), COPY_MB_S);
     output_text(out, 2,
-                "  then each standby is copied anew; until the first one streams, no commit is on two hosts");
+                "  then each standby is re-cloned; until the first one streams, commits are not replicated");
 }
 
 /* ---- the deed ---------------------------------------------------------------------------------------------------------- */
@@ -292,19 +299,20 @@ static int confirm_back(struct upgrade *u)
     char typed[NAME_SIZE + 2] = "";
     const char *name = u->order.cluster.name;
     if (u->confirm == NULL && !isatty(STDIN_FILENO))
-        return output_fail(&u->x->out, EXIT_USAGE, "nobody is there to confirm",
-                           "Standard input is no terminal.", "For an unattended run, use --confirm CLUSTER.");
+        return output_fail(&u->x->out, EXIT_USAGE, "confirmation is required, but no terminal is available",
+                           "Standard input is not a terminal.",
+                           "For an unattended run, use --confirm CLUSTER.");
     if (u->confirm == NULL) {
         fprintf(stderr,
-                "  What was written since the upgrade will be lost. Type the cluster's name to go on: ");
+                "  Everything written since the upgrade will be lost. Type the cluster name to continue: ");
         if (fgets(typed, sizeof typed, stdin) == NULL)
             typed[0] = '\0';
         typed[strcspn(typed, " \t\r\n")] = '\0';
     }
     if (strcmp(u->confirm ? u->confirm : typed, name) == 0)
         return EXIT_OK;
-    return output_fail(&u->x->out, EXIT_OTHER_CLUSTER, text("this is cluster %s", name), "Nothing was done.",
-                       NULL);
+    return output_fail(&u->x->out, EXIT_OTHER_CLUSTER,
+                       text("the name does not match: this is cluster %s", name), "Nothing was done.", NULL);
 }
 
 /* An order that waits for a second admin is not retried, so the authorization has to arrive before it.  If it does not, the primary
@@ -350,7 +358,7 @@ static int submit_upgrade(struct upgrade *u)
     const struct cluster_member *primary = cluster_find(&o->cluster, o->view.primary);
     int code = EXIT_REFUSED;
     if (primary == NULL)
-        return output_fail(&u->x->out, EXIT_NO_PRIMARY, "nobody is primary", NULL, NULL);
+        return output_fail(&u->x->out, EXIT_NO_PRIMARY, "the cluster has no primary", NULL, NULL);
     o->command.kind = COMMAND_UPGRADE;
     o->command.target = primary->member.id;
     o->command.allow_data_loss = u->back;
@@ -404,7 +412,7 @@ static int await_upgrade(struct upgrade *u)
         u->x->out.quiet = false;
         silent = code == EXIT_OK ? 0 : silent + 1;
         if (silent > SILENT_TRIES)
-            return output_fail(&u->x->out, code, text("%s does not answer any more", u->order.view.primary),
+            return output_fail(&u->x->out, code, text("%s no longer answers", u->order.view.primary),
                                "If its host is lost, a standby takes over with the old version.",
                                "Run \"pgmesh status\" on another member to see the primary and its version.");
         if (code == EXIT_OK) {
@@ -443,8 +451,8 @@ static int finish_upgrade(struct upgrade *u)
         fflush(out->to);
         if (!node_check_upgrade(u->file, "analyze", &unused, &p))
             output_notice(
-                out, text("the statistics are not complete: %s", p.fact),
-                "Until then queries may be slow. As PostgreSQL's user: vacuumdb --all --analyze-only");
+                out, text("the planner statistics are incomplete: %s", p.fact),
+                "Queries may be slow until you run, as PostgreSQL's user: vacuumdb --all --analyze-only");
         json_decref(unused);
     }
     if (out->json)
@@ -452,16 +460,16 @@ static int finish_upgrade(struct upgrade *u)
                                    "upgrade", "done", 1, "found", u->found));
     output_blank(out);
     output_text(out, 2, "Next:");
-    output_text(out, 4, "  pgmesh status            the standbys are being copied");
+    output_text(out, 4, "  pgmesh status            shows the standbys being cloned");
     output_text(out, 4, "  ALTER EXTENSION ... UPDATE, where an extension has a newer version");
-    output_text(out, 4, "  a base backup: older ones belong to the version of before");
+    output_text(out, 4, "  take a base backup: existing backups belong to the old version");
     if (!u->back)
         output_text(out, 4, "  pgmesh doctor            on every host, before you purge the old packages");
     if (!u->back && !u->link)
         output_text(
             out, 4,
-            "  the data of before are in DATA.old on each database's host: delete them when you are sure; until then "
-            "\"pgmesh upgrade --back\" goes back");
+            "  the old data is in DATA.old on each database server: delete it when you no longer need "
+            "\"pgmesh upgrade --back\"");
     return EXIT_OK;
 }
 

@@ -236,7 +236,8 @@ static bool mesh_hosts_fit(const struct plan_member *m, struct problem *err)
     if (n <= MOST)
         return true;
     problem_fact(err, "%s: the host names are too long", m->where);
-    return problem_detail(err, "The mesh addresses of a member can have %d characters in all.", MOST);
+    return problem_detail(err, "The mesh addresses of a member can have at most %d characters in total.",
+                          MOST);
 }
 
 static bool address_add(struct plan_member *m, const char *field, struct problem *err)
@@ -246,7 +247,8 @@ static bool address_add(struct plan_member *m, const char *field, struct problem
     if (!mesh_address_read(m, field)) {
         problem_fact(err, "%s: invalid address \"%s\"", m->where, field);
         problem_detail(err, "Specify HOST or HOST:PORT. Put an IPv6 address with a port in brackets.");
-        return problem_hint(err, "For example db1.example.org, 10.0.1.1 or [fd00::1]:7401; without a port it is %d.",
+        return problem_hint(err, "For example db1.example.org, 10.0.1.1 or [fd00::1]:7401. The default port "
+                                 "is %d.",
                             PLAN_PORT);
     }
     if (address_is_any(&m->mesh[m->n_mesh])) {

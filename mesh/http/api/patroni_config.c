@@ -94,8 +94,8 @@ static bool take_changed(void *arg, json_t *answer, const char *why)
     if (!parameter_change_is_tried(answer) && !instant_due_any(clock_now(), change.deadline)) {
         order_rest(change.http, ask_parameters);
     } else if (change.refusal[0] != '\0') {
-        refuse_all(400, "usage", change.refusal, "The change was undone; the previous settings are in force.",
-                   NULL);
+        refuse_all(400, "usage", change.refusal,
+                   "The change was undone; the previous settings are in effect.", NULL);
     } else if (refused != NULL) {
         snprintf(change.refusal, sizeof change.refusal, "PostgreSQL rejects %s on every host: %s", refused,
                  reason);

@@ -369,8 +369,8 @@ static bool read_member(struct reading *r)
     for (int i = 9; i < r->n; i++)
         if (!read_addresses(m, r->word[i], r->later))
             return bad(r, "malformed address",
-                       "Write mesh=HOST:PORT[,...], pg=HOST:PORT[,HOST:PORT] and app=HOST:PORT, each "
-                       "once, and no address twice.");
+                       "Use mesh=HOST:PORT[,...], pg=HOST:PORT[,HOST:PORT] and app=HOST:PORT, each at most "
+                       "once, without duplicate addresses.");
     if (m->has_app && m->n_pg == 0)
         return bad(r, "\"app=\" requires \"pg=\"", "Only a database server has an address for applications.");
     if (!cluster_addresses_fit(m->pg, m->n_pg, m->has_app ? &m->app : NULL))

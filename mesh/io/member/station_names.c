@@ -59,7 +59,8 @@ static void warn_unstated(const struct cluster_member *self, struct address_entr
     e->warned = true;
     problem_fact(&p, "host name \"%s\" resolves to %s, which is not a network address of this host", e->name,
                  e->found.of[0]);
-    problem_detail(&p, "Other members cannot replicate from %s until it is.", self->member.name);
+    problem_detail(&p, "Other members cannot replicate from %s until the name resolves to this host.",
+                   self->member.name);
     problem_hint(&p, "Correct the name, or specify an IP address in pg= with \"pgmesh member address\".");
     log_problem(LOG_LEVEL_WARNING, "address_foreign", &p);
 }

@@ -99,7 +99,7 @@ bool pg_initdb_check(struct hand *h, struct problem *err)
     struct pg_run *run = calloc(1, sizeof *run);
     if (!run || !mkdtemp(folder)) {
         free(run);
-        return problem_fact(err, "could not make a folder in /tmp: %s", strerror(errno));
+        return problem_fact(err, "could not create a directory in /tmp: %s", strerror(errno));
     }
     snprintf(data, sizeof data, "%s/data", folder);
     bool ok = (!h->drop || chown(folder, h->uid, h->gid) == 0) && pg_initdb(h, data, "", run) == 0;

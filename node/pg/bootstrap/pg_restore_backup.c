@@ -79,7 +79,7 @@ static int run_long(struct hand *h)
 static int show_tool(struct hand *h, const char *line)
 {
     if (tells_again())
-        hand_progress(h, PG_GOAL_RUNNING, "restores the base backup: %.200s", line);
+        hand_progress(h, PG_GOAL_RUNNING, "restoring the base backup: %.200s", line);
     return 0;
 }
 
@@ -108,7 +108,7 @@ static bool fetch_backup(struct restore *r)
     bool folder = from[0] == '/' && stat(from, &st) == 0 && S_ISDIR(st.st_mode);
     if (!folder && !expand_command(command, r))
         return fail_restore(r, "restore_from is too long");
-    hand_progress(r->h, PG_GOAL_RUNNING, "restores the base backup");
+    hand_progress(r->h, PG_GOAL_RUNNING, "restoring the base backup");
     run = (struct pg_run){.program = "/bin/sh", .args = {"-c", command, NULL}, .progress = show_tool};
     if (folder)
         run = (struct pg_run){.program = "/bin/sh",
@@ -116,7 +116,7 @@ static bool fetch_backup(struct restore *r)
     int status = run_long(r->h);
     pg_dir_mark(&r->copy, r->copy.fresh); /* The command may have made the directory anew. */
     return status == 0 ||
-           fail_restore(r, "restore_from ended with status %d: %s", status, pg_run_first_error(&run));
+           fail_restore(r, "restore_from exited with status %d: %s", status, pg_run_first_error(&run));
 }
 
 /* Is it one, of this version and of before that time?  PostgreSQL itself would take one that is too young for good when nothing was
@@ -128,13 +128,13 @@ static bool check_backup(struct restore *r)
     struct problem why = {0};
     int major = pg_install_version_of(r->copy.fresh);
     if (!major)
-        return fail_restore(r, "restore_from has put no base backup into %s", r->copy.fresh);
+        return fail_restore(r, "restore_from did not put a base backup into %s", r->copy.fresh);
     if (!pg_version_fits_backup(r->h, r->copy.fresh, &why) ||
         !pg_process_control_of(r->h, r->copy.fresh, &control, &why))
         return fail_restore(r, "%s", why.fact);
     if (r->to_us == 0 || control.checkpoint_s < r->to_us / 1000000)
         return true;
-    return fail_restore(r, "the base backup is younger than %s: it was begun at %s", r->to,
+    return fail_restore(r, "the base backup is newer than the recovery target %s: it started at %s", r->to,
                         timestamp_print(began, control.checkpoint_s * 1000000));
 }
 
@@ -154,7 +154,7 @@ static char *write_text(struct restore *r)
                        h->setup.n_members))
         return text;
     free(text);
-    fail_restore(r, "the configuration of PostgreSQL is too long");
+    fail_restore(r, "the PostgreSQL configuration is too long");
     return NULL;
 }
 
@@ -168,14 +168,16 @@ static bool prepare_replay(struct restore *r)
         "    [ -L \"$part\" ] || continue\n"
         "    for other in \"$2/pg_wal\" \"$2\"/pg_tblspc/* \"$3/pg_wal\" \"$3\"/pg_tblspc/*; do\n"
         "        [ \"$part\" -ef \"$other\" ] || continue\n"
-        "        echo \"error: $part leads to $(readlink \"$part\"), which is in use: restore it to another folder\"\n"
+        "        echo \"error: $part points to $(readlink \"$part\"), which is in use: restore it to another "
+        "directory\"\n"
         "        exit 1\n"
         "    done\n"
         "done\n"
         "for other in \"$2\"/pg_tblspc/*/PG_*; do\n"
         "    space=${other%/*}\n"
         "    [ -e \"$other\" ] && [ ! -L \"pg_tblspc/${space##*/}\" ] || continue\n"
-        "    echo \"error: tablespace $(readlink \"$space\") is newer than the backup: move what it holds to another folder\"\n"
+        "    echo \"error: tablespace $(readlink \"$space\") is newer than the backup: move its contents to "
+        "another directory\"\n"
         "    exit 1\n"
         "done\n"
         "rm -f standby.signal postmaster.pid && ls pg_tblspc >" SPACES " && : >recovery.signal &&\n"
@@ -222,7 +224,7 @@ static int watch_replay(struct hand *h, const char *line)
         if (pid > 1 && kill(pid, SIGINT) == 0)
             replays_in = NULL;
     } else if (tells_again() && last_named(file, RESTORED_FILE)[0]) {
-        hand_progress(h, PG_GOAL_RUNNING, "replays the archive: %s", file);
+        hand_progress(h, PG_GOAL_RUNNING, "replaying the WAL archive: %s", file);
     }
     return 0;
 }
@@ -231,19 +233,20 @@ static bool explain_replay(struct restore *r)
 {
     char file[64], commit[64];
     if (strstr(run.output, "WAL file is from different database system"))
-        return fail_restore(r, "the archive is another database system's than the base backup");
+        return fail_restore(r, "the WAL archive and the base backup belong to different database systems");
     if (strstr(run.output, "must specify restore_command"))
-        return fail_restore(r, "nothing says how WAL comes out of the archive: set pg.restore_command");
+        return fail_restore(r, "no command is configured to fetch WAL from the archive: set "
+                               "pg.restore_command");
     if (strstr(run.output, "before consistent recovery point"))
-        return fail_restore(r, "the base backup had not ended at %s", r->to);
+        return fail_restore(r, "the base backup had not finished at %s", r->to);
     if (strstr(run.output, "could not locate required checkpoint record"))
-        return fail_restore(r, "the archive lacks the WAL that the base backup begins with");
+        return fail_restore(r, "the archive lacks the first WAL segment of the base backup");
     if (!strstr(run.output, "recovery ended before configured recovery target was reached"))
-        return fail_restore(r, "the replay failed: %s", pg_run_first_error(&run));
+        return fail_restore(r, "WAL replay failed: %s", pg_run_first_error(&run));
     last_named(file, RESTORED_FILE);
     last_named(commit, LAST_COMMIT);
     return fail_restore(r, "the archive does not reach %s: it ends%s%s%s%s", r->to, file[0] ? " after " : "",
-                        file, commit[0] ? ", with a transaction of " : "", commit);
+                        file, commit[0] ? ", and its last transaction was at " : "", commit);
 }
 
 static bool replay_wal(struct restore *r)
@@ -280,7 +283,7 @@ static bool replay_wal(struct restore *r)
                                    to,
                                    timeline,
                                    NULL}};
-    hand_progress(r->h, PG_GOAL_RUNNING, "replays the archive");
+    hand_progress(r->h, PG_GOAL_RUNNING, "replaying the WAL archive");
     replays_in = r->copy.fresh;
     int status = run_long(r->h);
     bool done = status == 0 && !replays_in;
@@ -303,7 +306,7 @@ static bool finish_restore(struct restore *r, struct pg_control *control)
     if (!pg_process_control_of(r->h, r->copy.fresh, control, &why))
         return fail_restore(r, "%s", why.fact);
     if (!control->clean || control->standby)
-        return fail_restore(r, "the restored server was not shut down in order");
+        return fail_restore(r, "the restored server was not shut down cleanly");
     snprintf(timeline, sizeof timeline, "%08X", control->timeline);
     run = (struct pg_run){.program = "/bin/sh",
                           .args = {"-c", script, "sh", r->copy.fresh, timeline, r->copy.wal, NULL}};
@@ -315,8 +318,7 @@ static bool put_in_place(struct restore *r)
     bool keep = !pg_dir_is_empty(r->h);
     return (pg_dir_sync(&r->copy) && pg_dir_replace(r->h, &r->copy, keep, 0) &&
             pg_process_note(r->h, "swap", NULL)) ||
-           fail_restore(r, "the restored data could not be put in their place, \"%s\": %s", r->copy.root,
-                        strerror(errno));
+           fail_restore(r, "could not move the restored data to \"%s\": %s", r->copy.root, strerror(errno));
 }
 
 /* Where the links lead that a tool has put there is not ours to remove: it may be the backup.  What a replay that failed has put into
@@ -362,7 +364,7 @@ static bool make_room(struct restore *r)
     bool found = pg_dir_prepare(r->h, &r->copy, NULL, 0, PG_DIR_AGAIN, id);
     cut_links(r);
     return (found && pg_dir_prepare(r->h, &r->copy, NULL, 0, 0, id)) ||
-           fail_restore(r, "could not make \"%s\": %s", r->copy.fresh, strerror(errno));
+           fail_restore(r, "could not create \"%s\": %s", r->copy.fresh, strerror(errno));
 }
 
 static bool run_restore(struct restore *r)
@@ -375,8 +377,8 @@ static bool run_restore(struct restore *r)
     if (!finish_restore(r, &control) || !put_in_place(r))
         return false;
     log_event(LOG_LEVEL_INFO, "restored",
-              "the data are out of the backup, on timeline %u; the last transaction is of %s",
-              control.timeline, commit[0] ? commit : "before the backup");
+              "restored the backup on timeline %u; time of the last transaction: %s", control.timeline,
+              commit[0] ? commit : "before the backup");
     return true;
 }
 
@@ -392,7 +394,7 @@ bool pg_restore_backup_is_due(struct hand *h)
 static enum pg_outcome take_restored(struct hand *h, const char *mark)
 {
     bool good = pg_process_note(h, "owes_roles", "1\n") && pg_process_note(h, "initialised", "1\n");
-    return good && unlink(mark) == 0 ? OUTCOME_REACHED : hand_fail(h, "could not write into state_dir");
+    return good && unlink(mark) == 0 ? OUTCOME_REACHED : hand_fail(h, "could not write to state_dir");
 }
 
 /* A restore may have taken hours: after one that failed there is a pause as long, in which somebody may mend the cause. */
@@ -420,7 +422,7 @@ enum pg_outcome pg_restore_backup(struct hand *h)
     struct problem why = {0};
     dir_id id;
     if (pg_dir_is_between(h) && (!pg_dir_resume(h, &id) || !pg_process_note(h, "swap", NULL)))
-        return hand_fail(h, "the restored data could not be put in their place: %s", strerror(errno));
+        return hand_fail(h, "could not move the restored data into place: %s", strerror(errno));
     if (hand_path(mark, h->config->data_dir, MARK) && access(mark, F_OK) == 0)
         return take_restored(h, mark);
     pid_t foreign = pg_process_foreign(h);
@@ -428,7 +430,7 @@ enum pg_outcome pg_restore_backup(struct hand *h)
         return hand_fail(h, "process %d runs on the data directory: stop it, and this member again",
                          (int)foreign);
     if (pg_dir_is_fixed(h) && !pg_dir_is_empty(h))
-        return hand_fail(h, "the data directory is a mount point and holds files: move them away");
+        return hand_fail(h, "the data directory is a mount point and is not empty: move its files elsewhere");
     if (last.failed && hand_ms_since(last.at) < last.took_ms)
         return hand_fail(h, "%s", last.why);
     r = (struct restore){.h = h};

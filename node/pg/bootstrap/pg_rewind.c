@@ -139,7 +139,7 @@ enum pg_outcome pg_rewind_directory(struct hand *h)
     uint64_t lost = UINT64_MAX;
     if (!fork.same_timeline && !pg_diverged_keep(h, &control, &fork, &lost))
         return pg_clone_note_precious(h, true) ? pg_clone_backup(h)
-                                               : broken_off(h, "%s", "could not write into state_dir");
+                                               : broken_off(h, "%s", "could not write to state_dir");
     if (!pg_clone_note_precious(h, false) || !pg_local_files_save(h))
         return broken_off(h, "could not put this host's files aside: %s", strerror(errno));
     if (!pg_clone_lend_passwords(h) || !pg_config_write_all(h, &s, &why) ||

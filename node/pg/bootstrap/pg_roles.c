@@ -36,7 +36,7 @@ enum pg_outcome pg_roles_initdb(struct hand *h)
     if (!pg_dir_prepare(h, &copy, NULL, 0, 0, 0)) {
         int error = errno;
         pg_process_look(h);
-        return hand_fail(h, "could not make \"%s\": %s", copy.fresh, strerror(error));
+        return hand_fail(h, "could not create \"%s\": %s", copy.fresh, strerror(error));
     }
     int status = pg_initdb(h, copy.fresh, copy.wal, &run);
     if (status != 0) {
@@ -85,7 +85,7 @@ enum pg_outcome pg_roles_adopt(struct hand *h)
         return may;
     if (!foreign)
         return pg_process_note(h, "owes_roles", "1\n") ? OUTCOME_REACHED
-                                                       : hand_fail(h, "could not write into state_dir");
+                                                       : hand_fail(h, "could not write to state_dir");
     if (!pg_process_stop_foreign(h, foreign))
         return atomic_load(&h->interrupt)
                    ? OUTCOME_AGAIN

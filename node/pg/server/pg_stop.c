@@ -116,7 +116,7 @@ static int64_t command_ms(const pid_t *pids, int n, pid_t parent)
 
 static const char *state_words(char state)
 {
-    return state == 'T' || state == 't' ? ", stopped" : state == 'D' ? ", held by the kernel" : "";
+    return state == 'T' || state == 't' ? ", stopped" : state == 'D' ? ", blocked in the kernel" : "";
 }
 
 static void slow(struct hand *h)
@@ -124,11 +124,11 @@ static void slow(struct hand *h)
     struct left l = press(h);
     if (!l.pid)
         return;
-    hand_progress(h, PG_GOAL_RUNNING, "waits for process %d (%s)%s", (int)l.pid, l.title,
+    hand_progress(h, PG_GOAL_RUNNING, "is waiting for process %d (%s)%s", (int)l.pid, l.title,
                   state_words(l.state));
     if (instant_is_never(h->stop_slow))
         log_event(LOG_LEVEL_WARNING, "stop_slow",
-                  "PostgreSQL has not stopped in %d ms: it waits for process %d (%s)%s",
+                  "PostgreSQL has not stopped within %d ms and is waiting for process %d (%s)%s",
                   (int)hand_ms_since(h->phase_since), (int)l.pid, l.title, state_words(l.state));
     h->stop_slow = fence_now();
 }
@@ -208,8 +208,8 @@ static void send_away(struct hand *h)
             n += kill(stop.senders[i].pid, SIGTERM) == 0;
     if (n > 0 && !stop.sent_away)
         log_event(LOG_LEVEL_WARNING, "stop_sent_away",
-                  "%d receivers of WAL that held up the stop were disconnected: subscribers, backup tools or "
-                  "standbys that are not to take over",
+                  "disconnected %d replication clients that delayed the shutdown (subscribers, backup tools, "
+                  "or standbys other than the next primary)",
                   n);
     stop.sent_away = stop.sent_away || n > 0;
 }
@@ -297,8 +297,7 @@ static void cut_short(struct hand *h)
     if (!stop.cut_short)
         log_event(
             LOG_LEVEL_WARNING, "stop_cut_short",
-            "PostgreSQL is shut down, and its successor has all WAL: what it still waits for is killed, "
-            "process %d (%s)",
+            "PostgreSQL has shut down and the next primary has all WAL: killing remaining process %d (%s)",
             (int)l.pid, l.title);
     stop.cut_short = true;
     pg_process_kill(h, KILL_WAIT_MS);

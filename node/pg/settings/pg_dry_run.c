@@ -380,7 +380,7 @@ bool pg_dry_run(struct hand *h, const struct pg_config_state *s, enum pg_trial_p
     struct pg_run *run = calloc(1, sizeof *run);
     if (!run || !pg_dry_run_dir_make(h, &own)) {
         free(run);
-        return problem_fact(err, "could not make a folder in /tmp: %s", strerror(errno));
+        return problem_fact(err, "could not create a directory in /tmp: %s", strerror(errno));
     }
     bool ok = make_skeleton(h, folder);
     if (!ok)

@@ -124,7 +124,7 @@ static void forget_upgrade(struct hand *h, const struct note *n)
     /* The only data of that version go back to where they were. */
     bool stays = n->how == PG_UPGRADE_BACK && pg_dir_is_begun(&c) && rename(c.fresh, n->kept) < 0;
     if (stays)
-        log_event(LOG_LEVEL_ERROR, "upgrade_kept", "the data of before stay in %s: %s", c.fresh,
+        log_event(LOG_LEVEL_ERROR, "upgrade_kept", "the old data remains in %s: %s", c.fresh,
                   strerror(errno));
     pg_dir_sync_parent(c.fresh); /* before the mark and the note go */
     if (n->how == PG_UPGRADE_BACK && (stays || access(c.fresh, F_OK) < 0))
@@ -222,7 +222,7 @@ static bool rehearse_schema(struct hand *h, const struct pg_upgrade_program *t, 
     if (result == PG_REHEARSAL_PASSED)
         json_object_set_new(found, "schema_ms", json_integer(hand_ms_since(began)));
     else if (result == PG_REHEARSAL_LOCKED)
-        pg_upgrade_survey_add(found, false, hint, "the schema was not tried on the new version, because %s",
+        pg_upgrade_survey_add(found, false, hint, "could not test the schema on the new version, because %s",
                               survey->may_dump ? "a table is locked"
                                                : "a dump would exhaust max_locks_per_transaction");
     return result != PG_REHEARSAL_FAILED;
@@ -236,23 +236,24 @@ static bool make_ready(struct hand *h, const struct pg_upgrade_wish *w, struct p
     struct pg_trial_folder work;
     struct pg_upgrade_survey survey;
     if (!pg_process_server(h)) /* pg_upgrade would start it */
-        return problem_fact(err, "PostgreSQL does not run here");
+        return problem_fact(err, "PostgreSQL is not running on this host");
     if (!pg_upgrade_find(h, t, w->major, err))
         return false;
     json_object_set_new(found, "from", json_integer(t->from));
     json_object_set_new(found, "to", json_integer(t->to));
     if (pg_dir_find_foreign(h, c.fresh)) {
-        problem_fact(err, "\"%s\" exists, and does not bear pgmesh's mark", c.fresh);
+        problem_fact(err, "\"%s\" exists and is not marked as created by pgmesh", c.fresh);
         return problem_hint(err,
-                            "The upgrade needs that name. Move it away, or remove it if it is not needed.");
+                            "The upgrade needs this path. Move the directory elsewhere, or remove it if it "
+                            "is not needed.");
     }
     if (!pg_upgrade_survey_run(h, &survey, found, err))
         return false;
     n->tables = survey.tables;
     if (!pg_dir_prepare(h, &c, NULL, 0, 0, n->id))
-        return problem_fact(err, "could not make \"%s\": %s", c.fresh, strerror(errno));
+        return problem_fact(err, "could not create \"%s\": %s", c.fresh, strerror(errno));
     if (!note_write(h, n) || !pg_upgrade_open_work(h, t, &work))
-        return problem_fact(err, "could not write to the disk: %s", strerror(errno));
+        return problem_fact(err, "could not write to disk: %s", strerror(errno));
     bool ok = pg_upgrade_check_space(&c, t->from, w->how == PG_UPGRADE_LINK, found, err) &&
               make_empty(h, t, &c, run, err) && pg_upgrade_settings_try(h, c.fresh, err) &&
               (pg_upgrade_ask_options(h, t, n->tables, run) ||
@@ -271,7 +272,7 @@ static bool make_ready(struct hand *h, const struct pg_upgrade_wish *w, struct p
     if (!ok || !pg_process_control_of(h, c.fresh, &control, err))
         return false;
     n->system_id = control.system_id;
-    return note_write(h, n) || problem_fact(err, "could not write to the disk: %s", strerror(errno));
+    return note_write(h, n) || problem_fact(err, "could not write to disk: %s", strerror(errno));
 }
 
 static bool find_kept(struct hand *h, struct note *n, json_t *found, struct problem *err)
@@ -282,7 +283,7 @@ static bool find_kept(struct hand *h, struct note *n, json_t *found, struct prob
         return false;
     json_object_set_new(found, "verified", json_boolean(verified));
     pg_upgrade_survey_back(h, n->kept, found);
-    return note_write(h, n) || problem_fact(err, "could not write to the disk: %s", strerror(errno));
+    return note_write(h, n) || problem_fact(err, "could not write to disk: %s", strerror(errno));
 }
 
 bool pg_upgrade_prepare(struct hand *h, const struct pg_upgrade_wish *w, struct json_t **found,
@@ -295,7 +296,7 @@ bool pg_upgrade_prepare(struct hand *h, const struct pg_upgrade_wish *w, struct 
     pg_upgrade_forget(h);
     bool ok = run && t && !note_read(h, &other);
     if (!ok)
-        problem_fact(err, "an upgrade is under way");
+        problem_fact(err, "an upgrade is in progress");
     else
         ok = w->how == PG_UPGRADE_BACK ? find_kept(h, &n, *found, err)
                                        : make_ready(h, w, t, &n, *found, run, err);
@@ -417,7 +418,7 @@ static bool upgrade_data(struct hand *h, const struct note *n, const struct pg_d
     struct pg_trial_folder work;
     bool ok = t && pg_upgrade_find(h, t, pg_install_version_of(c->fresh), err) &&
               (pg_upgrade_open_work(h, t, &work) ||
-               problem_fact(err, "could not make a folder in /tmp: %s", strerror(errno)));
+               problem_fact(err, "could not create a directory in /tmp: %s", strerror(errno)));
     if (ok) {
         ok = pg_upgrade_ask_options(h, t, n->tables, run) &&
              pg_upgrade_call(h, t, c->fresh, n->how == PG_UPGRADE_LINK, false, run, err);
@@ -458,9 +459,10 @@ enum pg_outcome pg_upgrade_run(struct hand *h)
         return OUTCOME_REACHED;
     }
     if (!pg_process_control(h, &control, &why) || !control.clean)
-        return hand_fail(h, "PostgreSQL was not stopped in order");
+        return hand_fail(h, "PostgreSQL was not shut down cleanly");
     hand_phase(h, PG_BUSY);
-    hand_progress(h, PG_GOAL_RUNNING, "%s", back ? "the data of before are made ready" : "pg_upgrade begins");
+    hand_progress(h, PG_GOAL_RUNNING, "%s",
+                  back ? "preparing the data from before the upgrade" : "running pg_upgrade");
     n.step = NOTE_UNDER_WAY;
     bool ok = find_made(h, &c, &n) && note_write(h, &n);
     ok = ok && (back ? wake_kept(h, &n, &c, &run, &why) && begin_timeline(h, &c, &control, &run, &why)
@@ -468,12 +470,13 @@ enum pg_outcome pg_upgrade_run(struct hand *h)
     if (!ok && !why.fact[0])
         problem_fact(&why, "%s", run.n_output ? pg_run_first_error(&run) : strerror(errno));
     if (ok) {
-        hand_progress(h, PG_GOAL_RUNNING, "the new data are written to the disk");
-        ok = is_wanted(h, &n, &c) || problem_fact(&why, "%s holds other data than were made ready", c.fresh);
+        hand_progress(h, PG_GOAL_RUNNING, "syncing the new data to disk");
+        ok = is_wanted(h, &n, &c) ||
+             problem_fact(&why, "%s does not contain the data that was prepared for the upgrade", c.fresh);
         struct note made = n;
         made.step = NOTE_MADE;
         ok = ok && ((pg_dir_sync(&c) && note_write(h, &made)) ||
-                    problem_fact(&why, "could not write to the disk: %s", strerror(errno)));
+                    problem_fact(&why, "could not write to disk: %s", strerror(errno)));
     }
     if (!ok)
         forget_upgrade(h, &n);
@@ -497,12 +500,12 @@ static enum pg_outcome take_place(struct hand *h, const struct note *n)
     dir_id id;
     if (pg_dir_is_between(h))
         return pg_dir_resume(h, &id) ? OUTCOME_REACHED
-                                     : hand_fail(h, "the new data could not take their place");
+                                     : hand_fail(h, "could not move the new data into place");
     if (!find_made(h, &c, n) || !is_wanted(h, n, &c))
-        return hand_fail(h, "the new data are not in \"%s\"", c.fresh);
+        return hand_fail(h, "the new data is not in \"%s\"", c.fresh);
     whole = whole && !c.fixed;
     if ((whole && !pg_old_data_mark(h, n->system_id)) || !pg_dir_replace(h, &c, whole, 0))
-        return hand_fail(h, "the new data could not take their place: %s", strerror(errno));
+        return hand_fail(h, "could not move the new data into place: %s", strerror(errno));
     return OUTCOME_REACHED;
 }
 
@@ -519,14 +522,14 @@ enum pg_outcome pg_upgrade_settle(struct hand *h)
         if (o != OUTCOME_REACHED)
             return o;
         h->conf_known = false;
-        log_event(LOG_LEVEL_INFO, "upgraded", "the data directory is of PostgreSQL %d now",
+        log_event(LOG_LEVEL_INFO, "upgraded", "the data directory now belongs to PostgreSQL %d",
                   pg_install_version_of(h->config->data_dir));
         pg_archive_forget(h);
         pg_process_note(h, "swap", NULL);
         pg_process_note(h, "upgrade", NULL);
     } else {
         log_event(LOG_LEVEL_WARNING, "upgrade_dropped",
-                  "the present data go on: what was made for an upgrade is removed");
+                  "keeping the current data, and removing the files prepared for the upgrade");
         forget_upgrade(h, &n);
     }
     pg_process_look(h);

@@ -32,7 +32,7 @@ void pg_upgrade_forget(struct hand *h);
 bool pg_upgrade_analyze(struct hand *h, struct problem *err);
 
 /* Was that made ready which GOAL_UPGRADE wants?  Else nothing need be stopped for it. */
-#define PG_UPGRADE_NOT_READY "nothing was made ready for it on this host"
+#define PG_UPGRADE_NOT_READY "the upgrade was not prepared on this host"
 bool pg_upgrade_is_ready(struct hand *h);
 /* The worker's, for GOAL_UPGRADE on a stopped server. */
 enum pg_outcome pg_upgrade_run(struct hand *h);

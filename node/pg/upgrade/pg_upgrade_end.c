@@ -76,10 +76,12 @@ bool pg_upgrade_end_check(struct hand *h, const char *kept, bool *verified, stru
     if (end.lsn == 0 || (control.timeline >= end.timeline && control.lsn >= end.lsn) ||
         has_record(h, kept, end))
         return true;
-    problem_fact(err, "the old data on this host lack commits from before the upgrade");
+    problem_fact(err, "the old data on this host lacks commits from before the upgrade");
     problem_detail(err,
-                   "The WAL in \"%s\" ends before %X/%X, where the primary stopped: this standby lagged.",
+                   "The WAL in \"%s\" ends before %X/%X, where the primary stopped, because this standby was "
+                   "lagging.",
                    kept, (unsigned)(end.lsn >> 32), (unsigned)end.lsn);
     return problem_hint(err,
-                        "Switch over to another database that has kept its old data, and go back there.");
+                        "Switch over to another database server that still has its old data, and go back "
+                        "from there.");
 }

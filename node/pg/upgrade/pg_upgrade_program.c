@@ -22,18 +22,19 @@ bool pg_upgrade_find(struct hand *h, struct pg_upgrade_program *t, int major, st
     t->from = pg_install_version_of(h->config->data_dir);
     t->to = major;
     if (t->to <= t->from) {
-        problem_fact(err, "the data are of PostgreSQL %d already", t->from);
-        return problem_hint(err, "Name a newer version, or \"--back\" for the data of before an upgrade.");
+        problem_fact(err, "the data directory already belongs to PostgreSQL %d", t->from);
+        return problem_hint(err, "Specify a newer version, or use \"--back\" to return to the data from "
+                                 "before the last upgrade.");
     }
     if (!pg_install_of(t->old_bin, h->config->bin_dir, t->from) ||
         !pg_install_of(t->new_bin, h->config->bin_dir, t->to)) {
         problem_fact(err, "PostgreSQL %d is not installed here", t->to);
-        return problem_hint(err, "Install it on every database's host, beside PostgreSQL %d.", t->from);
+        return problem_hint(err, "Install it on every database server, alongside PostgreSQL %d.", t->from);
     }
     snprintf(path, sizeof path, "%s/pg_upgrade", t->new_bin);
     if (access(path, X_OK) == 0)
         return true;
-    return problem_fact(err, "\"%s\" is not there: %s", path, strerror(errno));
+    return problem_fact(err, "could not find \"%s\": %s", path, strerror(errno));
 }
 
 /* NAME='VALUE' for two shells: pg_upgrade's has it in double quotes, and would read "$libdir" as a variable of its own. */

@@ -106,7 +106,7 @@ enum pg_rehearsal pg_upgrade_server_rehearse(struct hand *h, const struct pg_upg
         problem_fact(err, "PostgreSQL %d could not %s %s", t->to, status == EXIT_DUMP ? "dump" : "restore",
                      part);
     else
-        problem_fact(err, "could not try the schema on PostgreSQL %d", t->to);
+        problem_fact(err, "could not test the schema on PostgreSQL %d", t->to);
     problem_detail(err, "%s", why.fact);
     return PG_REHEARSAL_FAILED;
 }

@@ -22,7 +22,7 @@ bool pg_upgrade_settings_try(struct hand *h, const char *fresh, struct problem *
     h->version_dir = NULL;
     if (ok)
         return true;
-    problem_fact(err, "the new version refuses the configuration: %s", why.fact);
+    problem_fact(err, "the new PostgreSQL version rejects the configuration: %s", why.fact);
     if (why.detail[0])
         problem_detail(err, "%s", why.detail);
     return problem_hint(err, "Change or remove it in node.conf or postgresql.conf, in a way that the old "

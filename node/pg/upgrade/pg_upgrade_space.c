@@ -82,13 +82,14 @@ static bool add_spaces(struct disks *d, const char *root, int major, struct prob
             continue;
         snprintf(link, sizeof link, "%s/%s", path, e->d_name);
         if (!realpath(link, place) || strlen(place) >= PG_DIR_PATH) {
-            ok = problem_fact(err, "the tablespace behind \"%s\" cannot be read", link);
+            ok = problem_fact(err, "could not read the tablespace that \"%s\" points to", link);
         } else if (strncmp(place, root, n) == 0 && place[n] == '/') {
-            problem_fact(err, "a tablespace lies in the data directory: \"%s\"", place);
+            problem_fact(err, "tablespace \"%s\" is inside the data directory", place);
             ok = problem_hint(
-                err, "Move what is in it to another one (ALTER TABLE ... SET TABLESPACE), and drop it.");
+                err, "Move its contents to another tablespace (ALTER TABLE ... SET TABLESPACE), and drop "
+                     "it.");
         } else if (!add_space(d, place, major)) {
-            ok = problem_fact(err, "the tablespace in \"%s\" cannot be read", place);
+            ok = problem_fact(err, "could not read the tablespace in \"%s\"", place);
         }
     }
     if (dir)
@@ -103,7 +104,7 @@ bool pg_upgrade_check_space(const struct pg_dir_copy *c, int major, bool link, s
     char base[PG_DIR_PATH + 8];
     uint64_t size = 0;
     snprintf(base, sizeof base, "%s/base", c->root); /* pg_wal is not taken over */
-    bool ok = d && (add_folder(d, c->fresh, base) || problem_fact(err, "\"%s\" cannot be read", c->fresh)) &&
+    bool ok = d && (add_folder(d, c->fresh, base) || problem_fact(err, "could not read \"%s\"", c->fresh)) &&
               add_spaces(d, c->root, major, err);
     for (int i = 0; ok && i < d->n; i++) {
         const struct disk *at = &d->of[i];
@@ -114,11 +115,14 @@ bool pg_upgrade_check_space(const struct pg_dir_copy *c, int major, bool link, s
             json_object_set_new(found, "room", json_integer((json_int_t)room));
         if (link || room > at->need + at->need / 20)
             continue;
-        problem_fact(err, "there is no room for a second copy of the data");
-        problem_detail(err, "On the disk of \"%s\" they take %" PRIu64 " MB, and %" PRIu64 " MB are free.",
+        problem_fact(err, "not enough disk space for a second copy of the data");
+        problem_detail(err,
+                       "On the file system of \"%s\", the data takes %" PRIu64 " MB and %" PRIu64 " MB "
+                       "is free.",
                        at->path, at->need >> 20, room >> 20);
         ok = problem_hint(
-            err, "Make room, or use --link, which copies nothing and leaves no way back on this host.");
+            err, "Free some disk space, or use --link, which copies nothing but cannot be rolled back on "
+                 "this host.");
     }
     json_object_set_new(found, "bytes", json_integer((json_int_t)size));
     free(d);

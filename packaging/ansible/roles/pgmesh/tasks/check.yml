@@ -4,7 +4,7 @@
   ansible.builtin.assert:
     that: groups[pgmesh_group] | difference(ansible_play_hosts) | length == 0
     fail_msg: >-
-      The cluster is made on all hosts of "{{ pgmesh_group }}" at once, and these are missing:
+      The cluster is created on all hosts of "{{ pgmesh_group }}" at once, and these are missing:
       {{ groups[pgmesh_group] | difference(ansible_play_hosts) | join(', ') }}. Play without --limit, when all can be reached.
     quiet: true
 

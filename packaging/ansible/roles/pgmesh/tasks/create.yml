@@ -1,7 +1,7 @@
 ---
 # "pgmesh init --start" prints the token by which the others join, waits for them, and then starts the member of its own host. So it goes on
 # in the background; what it says is in a file that only root can read.
-- name: Begin the cluster on the first host
+- name: Create the cluster on the first host
   ansible.builtin.shell:
     cmd: |
       umask 077
@@ -21,7 +21,7 @@
   no_log: true
   when: pgmesh_is_first
 
-- name: Read the token by which the others join
+- name: Read the join token
   ansible.builtin.command: cat /run/pgmesh-init
   register: pgmesh_word
   until: pgmesh_word.stdout is search('pgmesh join |ended with ')

@@ -1,7 +1,7 @@
 ---
 # pgmesh-node comes before PostgreSQL, or with it: it keeps Debian from making a cluster of its own on port 5432. An upgrade leaves
 # PostgreSQL as it is.
-- name: Name the packages
+- name: Select the packages
   ansible.builtin.set_fact:
     pgmesh_own: "{{ ['pgmesh-common', 'pgmesh-witness' if pgmesh_role == 'witness' else 'pgmesh-node', 'pgmesh']
       + (['pgmesh-hosts'] if pgmesh_relay | bool else []) }}"
@@ -13,16 +13,16 @@
     - name: Find the files
       ansible.builtin.assert:
         that: query('ansible.builtin.fileglob', pgmesh_packages ~ '/' ~ item ~ '_*.deb') | length == 1
-        fail_msg: pgmesh_packages, "{{ pgmesh_packages }}", must be a folder with one version of {{ item }}.
+        fail_msg: pgmesh_packages, "{{ pgmesh_packages }}", must be a directory with one version of {{ item }}.
         quiet: true
       loop: "{{ pgmesh_own }}"
 
-    - name: Know what Debian offers
+    - name: Update the package lists
       ansible.builtin.apt:
         update_cache: true
         cache_valid_time: 86400
 
-    - name: Make a folder for the files
+    - name: Create a directory for the files
       ansible.builtin.file:
         path: /var/cache/pgmesh
         state: directory
@@ -49,7 +49,7 @@
 - name: Install from a repository
   when: pgmesh_repository | length > 0
   block:
-    - name: Let apt know the repository
+    - name: Add the repository to apt
       ansible.builtin.get_url:
         url: "{{ pgmesh_repository }}/pgmesh.sources"
         dest: /etc/apt/sources.list.d/pgmesh.sources

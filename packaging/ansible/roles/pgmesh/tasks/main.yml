@@ -1,5 +1,5 @@
 ---
-- name: Check what describes this host
+- name: Check the variables of this host
   ansible.builtin.assert:
     that:
       - pgmesh_role in ['database', 'witness', 'observer']
@@ -23,7 +23,7 @@
     pgmesh_is_first: "{{ inventory_hostname == groups[pgmesh_group] | first }}"
     pgmesh_spec: "{{ [pgmesh_name, pgmesh_role, pgmesh_site, pgmesh_address, pgmesh_member_options] | select | join(',') }}"
 
-- name: Make the cluster
+- name: Create the cluster
   when: not (ansible_play_hosts | map('extract', hostvars, 'pgmesh_exists') | map('bool') is all)
   block:
     - name: Check that all hosts are here, and new

@@ -2,5 +2,5 @@
 - name: Install what is newer
   ansible.builtin.include_tasks: install.yml
 
-- name: Wait until the cluster is whole again
+- name: Wait until the cluster is healthy again
   ansible.builtin.include_tasks: ready.yml

@@ -361,7 +361,7 @@ static void slow_stop(struct rig *r)
 /* Seen live: a session that somebody had stopped held up the stop, and nothing said so. */
 static void stop_held_up(struct rig *r)
 {
-    snprintf(r->pg.detail, sizeof r->pg.detail, "waits for process 7 (app app [local] idle), stopped");
+    snprintf(r->pg.detail, sizeof r->pg.detail, "is waiting for process 7 (app app [local] idle), stopped");
     slow_stop(r);
 }
 static void voters_fall_silent(struct rig *r)
@@ -386,7 +386,7 @@ static const struct undo_row {
     {"where its WAL ends is not known", no_end, "PostgreSQL did not stop cleanly", ""},
     {"it stops too slowly", slow_stop, "PostgreSQL did not stop in time", "The switchover was rolled back"},
     {"a session holds up the stop", stop_held_up, "PostgreSQL did not stop in time",
-     "PostgreSQL waits for process 7 (app app [local] idle), stopped. The switchover was rolled back"},
+     "PostgreSQL is waiting for process 7 (app app [local] idle), stopped. The switchover was rolled back"},
     {"the target never has all WAL", target_never_catches_up, "the target did not receive all WAL in time",
      "The target lacks 100 bytes of WAL. The switchover was rolled back"},
     {"the target is not heard any more", target_dies, "the target is not heard any more",
