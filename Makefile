@@ -15,8 +15,8 @@
 # repository's root. A test in tests/unit/ or tests/fuzz/ that needs more than the core says so in a line of
 # its own, for example:   // LINK: node/pg/state/pg_config.c
 
-# The version, here and in packaging/deb/changelog and packaging/rpm/pgmesh.spec; packaging/test-packages.sh compares.
-VERSION      := 0.1
+# The programs, the manual pages and the packages all take their version from here.
+VERSION      := 0.2
 
 BUILDDIR     ?= build
 SAN          ?=
@@ -118,7 +118,8 @@ TELLS_VERSION := -DPGMESH_VERSION='"$(VERSION)"'
 
 # What a directory's sources may see beyond the root and the system: the core has no threads and no libpq.
 FLAGS_mesh/wire    := $(MESH_CFLAGS)
-FLAGS_mesh/io      := -pthread $(IO_CFLAGS)
+FLAGS_mesh/core    := $(TELLS_VERSION)
+FLAGS_mesh/io      := -pthread $(IO_CFLAGS) $(TELLS_VERSION)
 FLAGS_mesh/cli     := -pthread $(IO_CFLAGS) $(TELLS_VERSION)
 FLAGS_mesh/http    := -pthread $(IO_CFLAGS) $(HTTP_CFLAGS) $(TELLS_VERSION)
 FLAGS_node         := -pthread $(IO_CFLAGS) $(PQ_CFLAGS) $(TELLS_VERSION)

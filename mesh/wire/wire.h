@@ -202,6 +202,7 @@ struct replayed_list {
     struct replayed of[DATABASES_MAX];
 };
 enum { OWN_ADDRESSES_SIZE = 200 };
+enum { PROGRAM_VERSION_SIZE = 24 };
 struct heartbeat {
     struct ballot decided, accepted, promised, sealed_for;
     uint64_t decided_term, accepted_term;
@@ -254,6 +255,7 @@ struct heartbeat {
     uint8_t pg_ssl;                  /* likewise */
     uint8_t runs_backups;       /* databases: its program runs scheduled backups */
     struct backup_runs backups; /* databases */
+    char program_version[PROGRAM_VERSION_SIZE]; /* for people; "": 0.1, which did not send it */
 #if defined PGMESH_PROTOCOL_NEXT || defined PGMESH_MUTANTS
     uint32_t
         next; /* what the version to come adds: test builds alone; the simulator looks into cores of both versions */

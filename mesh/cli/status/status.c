@@ -161,6 +161,8 @@ static void member_text(struct inspect *x, const struct view *v, const struct vi
                  : m->heard_ms < 0
                      ? "not known"
                      : "NO: this voter lost its vote file; see \"pgmesh readmit --help\"");
+    if (*json_text(m->json, "pgmesh_version") != '\0')
+        output_field(&x->out, "version", "pgmesh %s", json_text(m->json, "pgmesh_version"));
     output_field(&x->out, "address", "%s", summary_names(m->addresses, "none"));
     if (m->expires_us >= 0 || m->rotating)
         output_field(&x->out, "key", "%s%s",

@@ -222,6 +222,9 @@ void heartbeat_fill(struct core *c, struct heartbeat *h)
     h->roster = c->roster.digest;
     h->reads = FRAME_VERSION;
     h->roster_reads = ROSTER_READS;
+#ifdef PGMESH_VERSION /* The simulator has none, so that a release does not change its runs. */
+    snprintf(h->program_version, sizeof h->program_version, "%s", PGMESH_VERSION);
+#endif
     h->pg_installed = c->sample.installed;
 #ifdef PGMESH_PROTOCOL_NEXT
     h->next = FRAME_VERSION; /* something that the version before does not know */

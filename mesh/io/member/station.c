@@ -418,9 +418,10 @@ static void on_request(void *arg, control_client client, struct json_t *request,
     if (command == NULL || !s->running)
         answer = json_pack("{s:s}", "error",
                            command ? "the member has stopped" : "the request does not contain a command");
-    else if (strcmp(command, "status") == 0)
+    else if (strcmp(command, "status") == 0) {
         answer = status_json(&view);
-    else if (strcmp(command, "history") == 0 || strcmp(command, "why") == 0 || strcmp(command, "events") == 0)
+        status_add_versions(answer, &view);
+    } else if (strcmp(command, "history") == 0 || strcmp(command, "why") == 0 || strcmp(command, "events") == 0)
         station_past_ask(s, client, request, now);
     else if (strcmp(command, "persons") == 0)
         answer = status_persons(&view);

@@ -19,6 +19,7 @@ struct status_view {
 };
 
 struct json_t *status_json(const struct status_view *v); /* {"command":"status"} */
+void status_add_versions(struct json_t *status, const struct status_view *v); /* to its members */
 /* {"command":"persons"}: who may order what, and the orders that wait for a second person. */
 struct json_t *status_persons(const struct status_view *v);
 /* {"command":"parameters"}: those of PostgreSQL that are set for the whole cluster. */
