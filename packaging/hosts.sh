@@ -28,7 +28,7 @@ possible() {
     grep -qw overlay /proc/filesystems || modprobe overlay 2>/dev/null || { echo 'the kernel has no overlayfs'; return 1; }
 }
 
-prepare() {
+prepare() { # [folder of the packages in /debs, folder of those in /next]
     local base name
     base=$(root host systemd,systemd-sysv,dbus,iproute2,procps,jq,curl,openssh-server,openssh-client,libcurl3-gnutls,libczmq4,libjansson4,libmicrohttpd12,libpq5,libsodium23,libzmq5 postgresql needrestart unattended-upgrades pgbackrest) ||
         { skip booted "no Debian 12 root can be made: apt's sources cannot be reached"; exit 0; }
@@ -39,8 +39,8 @@ prepare() {
     mkdir "$cgroup" "$scratch/base"
     tar -C "$scratch/base" -xf "$base"
     mkdir "$scratch/base/debs" "$scratch/base/next"
-    cp "$work"/deb/pgmesh*.deb "$scratch/base/debs/"
-    cp "$work"/next/pgmesh*.deb "$scratch/base/next/" # a later version
+    cp "${1:-$work/deb}"/pgmesh*.deb "$scratch/base/debs/"
+    cp "${2:-$work/next}"/pgmesh*.deb "$scratch/base/next/" # a later version
     (cd "$scratch/base/next" && dpkg-scanpackages -m . 2>/dev/null >Packages)
     echo 'APT::Get::Assume-Yes "true"; APT::Install-Recommends "false";' >"$scratch/base/etc/apt/apt.conf.d/99yes"
     mkdir -p "$scratch/base/root/.ssh" # root of each host may log in on the others
@@ -64,6 +64,11 @@ prepare() {
         ip -n "$prefix-$name" addr add "${ADDRESS[$name]}/16" dev eth0
         ip -n "$prefix-$name" link set eth0 up
     done
+}
+
+share() { # name, folder of this machine: the host can read it, from its next boot on
+    mkdir -p "$scratch/$1/root$2"
+    mount --bind -o ro "$2" "$scratch/$1/root$2"
 }
 
 # The shell that is to become the host's first process is moved into the host's cgroup before that becomes its whole tree.
@@ -130,7 +135,7 @@ finish() {
     [ "$failed$status" = 00 ] || keep_logs
     for name in "${hosts[@]}"; do
         [ ! -e "$cgroup/$name/cgroup.kill" ] || power_off "$name"
-        umount "$scratch/$name/root" 2>/dev/null
+        umount --recursive "$scratch/$name/root" 2>/dev/null
         ip netns del "$prefix-$name" 2>/dev/null
     done
     ip netns del "$prefix-net" 2>/dev/null
@@ -165,3 +170,41 @@ primary() { status "${1:-db1}" | jq -r .primary; }
 serves() { status "$1" | jq -e --arg n "$1" '.primary == $n and ([.members[] | select(.name == $n and .ready)] != [])' >/dev/null 2>&1; }
 as_postgres() { on "$1" setpriv --reuid=postgres --regid=postgres --init-groups "${@:2}"; }
 sql() { as_postgres "$1" psql -XAtqc "$2" "${@:3}"; }
+prints() { [ "$("${@:2}" 2>/dev/null)" = "$1" ]; } # text, command...
+succeeds() { # name, command line: typed in /root
+    typed "$1" "cd /root && $2" >"$scratch/last.txt" 2>&1 || { tail -n 25 "$scratch/last.txt" | sed 's/^/# /'; return 1; }
+}
+is_plain() { # name: Debian's tools see its server, which accepts writes and has no slot or role of pgmesh
+    on "$1" pg_lsclusters -h | grep ' 5432 *online ' >/dev/null &&
+        prints 'f|0|0' sql "$1" "SELECT pg_is_in_recovery(), (SELECT count(*) FROM pg_replication_slots),
+            (SELECT count(*) FROM pg_roles WHERE rolname LIKE 'pgmesh%')"
+}
+term() { status db1 | jq .term; }
+postmaster() { on "$1" head -n 1 /var/lib/postgresql/15/orders/postmaster.pid; }
+acks() { [ ! -e "$scratch/writer.acks" ] || grep -c '^ack' "$scratch/writer.acks" || :; }
+more_acks() { local now; now=$(acks); [ "${now:-0}" -gt "$1" ]; }
+writer_start() {
+    PGPASSWORD='change me' nsenter --net="/run/netns/$prefix-app1" -- "${PGMESH_BUILD:-$builddir/default}/live/writer" --log "$scratch/writer.acks" \
+        db1="${ADDRESS[db1]}:5432" db2="${ADDRESS[db2]}:5432" </dev/null >"$scratch/writer.txt" 2>&1 &
+    writer=$!
+    await 20 more_acks 20
+}
+
+answers() { # name, path, code
+    on "$1" bash -c 'exec 3<>/dev/tcp/127.0.0.1/8008 && printf "GET %s HTTP/1.0\r\n\r\n" "$1" >&3 && head -n 1 <&3' sh "$2" 2>/dev/null | grep -q " $3 "
+}
+make_ledger() {
+    sql db1 'SET ROLE app; CREATE TABLE ledger (id bigint, server text, timeline text)' -d app
+}
+
+longest_silence() { awk '$1 == "ack" { if (last && $5 - last > most) most = $5 - last; last = $5 } END { printf "%d", most / 1000 }' "$scratch/writer.acks"; }
+# Through the host's socket, from within its namespaces; the checker is ours, so it goes there for the while.
+nothing_lost() { # [name]
+    local name=${1:-db1}
+    cp "${PGMESH_BUILD:-$builddir/default}/live/checker" "$scratch/writer.acks" "$scratch/$name/root/root/"
+    chmod 755 "$scratch/$name/root/root" "$scratch/$name/root/root/checker"
+    chmod 644 "$scratch/$name/root/root/writer.acks"
+    as_postgres "$name" \
+        /root/checker check --conninfo 'user=postgres dbname=app' /root/writer.acks | sed 's/^/# /'
+    [ "${PIPESTATUS[0]}" = 0 ]
+}

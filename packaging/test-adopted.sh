@@ -9,7 +9,7 @@
 . "$(dirname "$0")/lib.sh"
 . tests/blocks.sh
 
-pages=(docs/start/adopt.md docs/start/quickstart.md)
+pages=(docs/start/adopt.md docs/start/quickstart.md docs/deploy/packages.md)
 hosts=(db1 db2 db3 wit1 app1)
 members=(db1 db2 wit1)
 declare -A ADDRESS=([db1]=10.0.1.1 [db2]=10.0.2.1 [db3]=10.0.2.2 [wit1]=10.0.3.1 [app1]=10.0.9.1) # of those pages
@@ -133,6 +133,28 @@ failed_over() {
 }
 works_elsewhere() { works db2 || works db3; }
 
+# The primary is a host that never had a Debian cluster. Afterwards it needs nothing of pgmesh.
+left() {
+    local name last
+    last=$(primary)
+    cp -a "$scratch/db1/root/root/orders" "$scratch/$last/root/root/"
+    must "$last leaves" succeeds "$last" "pgmesh-member leave $last --key orders/operator/operator.key"
+    expect 'it is a plain Debian cluster' is_plain "$last"
+    must 'the application works there' works "$last"
+    for name in "${members[@]}"; do
+        [ "$name" != "$last" ] || continue
+        step leave-others /root "$name"
+        expect "nothing runs on $name" empty "$(on "$name" pgrep -l 'pgmesh|postgres' || :)"
+    done
+    must 'pgmesh is removed' succeeds "$last" 'apt-get purge "pgmesh*" && rm -r /etc/pgmesh /var/lib/pgmesh'
+    power_off "$last"
+    must "$last boots" boot "$last"
+    expect 'Debian starts the server' await 60 is_plain "$last"
+    expect 'the application still works' works "$last"
+    same "$last"
+    expect "with Debian's environment" on "$last" grep -qx "FLAVOUR = 'a b'" -r /etc/postgresql/15
+}
+
 if ! why=$(possible); then
     skip adopted "$why"
     exit 0
@@ -142,4 +164,5 @@ prepare
 adopted
 extended
 failed_over
+left
 exit "$failed"

@@ -10,10 +10,9 @@
 . "$(dirname "$0")/lib.sh"
 . tests/blocks.sh
 
-bin=$(cd "${PGMESH_BUILD:-$builddir/default}" && pwd)
 version=$(sed -n 's/^VERSION *:= *//p' Makefile)
 next=$version.1
-pages=(docs/start/quickstart.md docs/security/keys.md docs/guides/application-hosts.md)
+pages=(docs/start/quickstart.md docs/security/keys.md docs/guides/application-hosts.md docs/guides/upgrades.md)
 hosts=(db1 db2 wit1 app1 db4 web1)
 members=(db1 db2 wit1) # those that are in the cluster by now
 declare -A ADDRESS=([db1]=10.0.1.1 [db2]=10.0.2.1 [wit1]=10.0.3.1 [app1]=10.0.3.9 [db4]=10.0.1.4 [web1]=10.0.3.21) # of those pages
@@ -24,30 +23,13 @@ declare -A UNIT=([db1]=pgmesh-node@db1 [db2]=pgmesh-node@db2 [wit1]=pgmesh-witne
 
 # ---- what is asked of them ------------------------------------------------------------------------------------------------
 
-install() { # name, folder: with the packages of that host
-    local name=$1
-    on "$name" sh -c "apt-get -qq install -y --no-install-recommends $2/pgmesh-common_* $2/${PACKAGE[$name]}_* $2/pgmesh_* \
-        ${MORE[$name]:+$2/${MORE[$name]}_*} >/var/log/install.log 2>&1" ||
-        { on "$name" cat /var/log/install.log; return 1; }
-}
-term() { status db1 | jq .term; }
-postmaster() { on "$1" head -n 1 /var/lib/postgresql/15/orders/postmaster.pid; }
 agent() { on "$1" pgrep -xf '/usr/bin/pgmesh-node --agent .*'; }
 runs_installed() { # name, program: is it the file that is installed?
     on "$1" sh -c 'for p in $(pgrep -x "$1"); do [ "$(readlink /proc/$p/exe)" = "/usr/bin/$1" ] || exit 1; done' sh "$2"
 }
 has_other_agent() { local now; now=$(agent "$1") && [ "$now" != "$2" ]; }
 restarted() { [ "$(shows "$1" NRestarts)" -gt "$2" ]; }
-acks() { [ ! -e "$scratch/writer.acks" ] || grep -c '^ack' "$scratch/writer.acks" || :; }
-more_acks() { local now; now=$(acks); [ "${now:-0}" -gt "$1" ]; }
 is_active() { [ "$(shows "$1" ActiveState)" = active ]; }
-
-writer_start() {
-    PGPASSWORD='change me' nsenter --net="/run/netns/$prefix-app1" -- "$bin/live/writer" --log "$scratch/writer.acks" \
-        db1="${ADDRESS[db1]}:5432" db2="${ADDRESS[db2]}:5432" </dev/null >"$scratch/writer.txt" 2>&1 &
-    writer=$!
-    await 20 more_acks 20
-}
 
 # ---- the tests ---------------------------------------------------------------------------------------------------------
 
@@ -189,12 +171,51 @@ confirm() { status db1 | jq -e --argjson n "$1" '.healthy and (.sync.members | l
 through() { # name, query: as the application, over the network
     PGPASSWORD='change me' nsenter --net="/run/netns/$prefix-app1" -- psql -XAtqc "$2" "host=${ADDRESS[$1]} user=app dbname=app"
 }
-answers() { # name, path, code
-    on "$1" bash -c 'exec 3<>/dev/tcp/127.0.0.1/8008 && printf "GET %s HTTP/1.0\r\n\r\n" "$1" >&3 && head -n 1 <&3' sh "$2" 2>/dev/null | grep -q " $3 "
+# The manual tells root to type these, although the member's key belongs to postgres.
+as_root() {
+    local name command new
+    for name in db1 db2; do
+        for command in "pgmesh config check /etc/pgmesh/$name/node.conf" "pgmesh-node --config /etc/pgmesh/$name/node.conf --check"; do
+            expect "$command" succeeds "$name" "$command"
+        done
+    done
+    expect 'the check of the witness' succeeds wit1 'pgmesh-witness --config /etc/pgmesh/wit1/node.conf --check'
+    expect 'the check of the observer' succeeds app1 'pgmesh config check /etc/pgmesh/app1/node.conf'
+    for name in "${members[@]}"; do
+        expect "doctor finds nothing bad on $name" doctor_is_content "$name"
+    done
+    expect 'members shows the version of each' [ "$(on db1 pgmesh members | grep -c "version *pgmesh $version$")" -ge "${#members[@]}" ]
+    on db1 sh -c 'echo "pg.work_mem = 5MB" >>/etc/pgmesh/db1/node.conf; systemctl reload pgmesh-node@db1'
+    must 'the cluster is whole after a reload' await 30 whole
+    expect "set names the command that removes a host's own value" \
+        succeeds db1 'pgmesh set work_mem=6MB >set.txt; cat set.txt; grep -q "pgmesh-member unset db1 work_mem" set.txt'
+    expect 'that command works' succeeds db1 'pgmesh-member unset db1 work_mem'
+    expect "and the cluster's value applies" await 20 prints 6MB sql db1 'SHOW work_mem'
+    must 'the cluster is whole again' await 30 whole
+    if [ -z "$newer_postgresql" ]; then
+        skip 'a major upgrade' 'PostgreSQL 18 is not at hand'
+        return
+    fi
+    new="--root-key /root/orders/root.key --key /root/operator/operator.key"
+    for name in db1 db2; do on "$name" ln -s "$newer_postgresql" /usr/pgsql-18; done
+    # The newer version comes from another packager, and may lack a table option that Debian's latest minor version stores.
+    sql db1 'DROP TABLE ledger' -d app
+    must 'the members notice PostgreSQL 18' await 90 have_postgresql 18
+    expect 'the dry run of a major upgrade' succeeds db1 'pgmesh upgrade --to 18 --dry-run'
+    must 'the major upgrade' succeeds db1 "pgmesh upgrade --to 18 $new"
+    must 'the standby follows it' await 180 whole
+    expect 'with the new version' await 20 prints t sql db2 "SELECT current_setting('server_version') LIKE '18.%'"
+    must 'the way back' succeeds db1 "pgmesh upgrade --back $new --confirm orders"
+    must 'the standby follows that, too' await 180 whole
+    must 'the application makes its table again' make_ledger
+    expect 'user postgres can read no key but that of its member' \
+        empty "$(as_postgres db1 find /root /etc/pgmesh /var/lib /tmp \( -name root.key -o -name operator.key \) -readable 2>/dev/null || :)"
 }
-make_ledger() {
-    sql db1 'SET ROLE app; CREATE TABLE ledger (id bigint, server text, timeline text)' -d app
+doctor_is_content() { # name
+    on "$1" pgmesh doctor >"$scratch/doctor-$1.txt" 2>&1 || :
+    grep -q ' 0 bad' "$scratch/doctor-$1.txt" || { grep -A 2 '✗' "$scratch/doctor-$1.txt" | sed 's/^/# /'; return 1; }
 }
+have_postgresql() { status db1 | jq -e --argjson v "$1" '[.members[] | select(.pg_installed // [] | index($v))] | length >= 2' >/dev/null; }
 
 upgraded() {
     local name program before agents count
@@ -205,7 +226,7 @@ upgraded() {
         if [ "$name" = db1 ]; then # the primary
             must 'db1 is upgraded at night' upgrade_unattended "$name"
         else
-            must "$name is upgraded" install "$name" /next
+            step upgrade /next "$name"
         fi
         [ "$name" = wit1 ] || [ "$name" = app1 ] || expect "$name has a new agent" await 20 has_other_agent "$name" "$agents"
         for program in "${PACKAGE[$name]}" ${MORE[$name]}; do
@@ -240,7 +261,6 @@ upgrade_unattended() { # name
     expect 'needrestart leaves its member alone' deferred "$scratch/unattended-$1.txt" "$(unit_of "$1")"
 }
 deferred() { sed -n '/restarts being deferred/,/^$/p' "$1" | grep -qF "$2"; } # log, service
-longest_silence() { awk '$1 == "ack" { if (last && $5 - last > most) most = $5 - last; last = $5 } END { printf "%d", most / 1000 }' "$scratch/writer.acks"; }
 
 # A reload tries first what it would take over, and tells how it went.
 refused() {
@@ -368,16 +388,6 @@ ordinary() {
         /usr/lib/postgresql/15/bin/pg_ctl -s -w -D /var/lib/postgresql/15/orders -l /tmp/ordinary.log start </dev/null >/dev/null &&
         [ "$(sql db2 'SELECT count(*) > 0 FROM ledger' -d app)" = t ]
 }
-# Through the host's socket, from within its namespaces; the checker is ours, so it goes there for the while.
-nothing_lost() {
-    cp "$bin/live/checker" "$scratch/writer.acks" "$scratch/db1/root/root/"
-    chmod 755 "$scratch/db1/root/root" "$scratch/db1/root/root/checker"
-    chmod 644 "$scratch/db1/root/root/writer.acks"
-    as_postgres db1 \
-        /root/checker check --conninfo 'user=postgres dbname=app' /root/writer.acks | sed 's/^/# /'
-    [ "${PIPESTATUS[0]}" = 0 ]
-}
-
 for page in "${pages[@]}"; do
     expect "every block of $page is run" blocks_run "$page" "$0"
 done
@@ -390,10 +400,16 @@ if [ "${PACKAGES_BUILT:-0}" != 1 ]; then
     must 'and those of a later version' quietly env PACKAGE_VERSION="$next" packaging/deb/build.sh "$work/next"
 fi
 prepare
+newer_postgresql=$(tests/postgresql.sh 18) || newer_postgresql=
+newer_postgresql=${newer_postgresql%/bin}
+for name in db1 db2; do # Each host gets it where it is on this machine, because it finds its libraries there.
+    [ -z "$newer_postgresql" ] || share "$name" "$newer_postgresql"
+done
 installed
 started
 grown
 followed
+as_root
 upgraded
 refused
 guardless

@@ -33,7 +33,8 @@ contents() {
     done
     expect 'rules and dashboards are there, as they are here' shared
     expect 'so is the manual' diff -r --exclude='*.jsonl' docs "$unpacked/usr/share/doc/pgmesh/docs"
-    expect 'the changelog knows the version' [ "$(dpkg-parsechangelog -l packaging/deb/changelog -S Version)" = "$version" ]
+    expect 'the packages have the version' [ "$(dpkg-deb -f "$(deb "$out" pgmesh)" Version)" = "$version" ]
+    expect 'the release notes begin with it' [ "$(grep -m 1 '^## ' docs/release-notes.md)" = "## Version $version" ]
 }
 
 # What others read: each file of ours in one package, byte for byte; the rules as Prometheus takes them.
@@ -43,7 +44,8 @@ shared() {
         pgbouncer/pgbouncer.ini; do
         cmp "packaging/$file" "$dir/$file" || return 1
     done
-    [ "$(find "$dir" -type f | wc -l)" = 7 ] || return 1
+    cmp packaging/leave.sh "$dir/leave.sh" || return 1
+    [ "$(find "$dir" -type f | wc -l)" = 8 ] || return 1
     jq -es 'length == 3 and all(.title)' "$dir"/grafana/*.json >/dev/null || return 1
     ! command -v promtool >/dev/null || promtool check rules "$dir/prometheus/pgmesh.rules.yml" >/dev/null
 }
