@@ -185,10 +185,10 @@ static json_t *member_json(struct http *h, instant now)
         json_object_set_new(out, "dcs_last_seen", json_integer(h->snapshot.quorum_us / 1000000));
     json_object_set_new(out, "pgmesh",
                         json_pack("{s:s, s:I, s:o, s:o, s:b, s:b, s:I}", "version", PGMESH_VERSION, "term",
-                                  (json_int_t)v->term, "primary",
-                                  json_text_or_null(v->primary), "lease_left_ms",
-                                  left > 0 ? json_integer(left) : json_null(), "ready", (int)m->ready, "sync",
-                                  (int)m->in_sync, "age_ms", (json_int_t)snapshot_age_ms(&h->snapshot, now)));
+                                  (json_int_t)v->term, "primary", json_text_or_null(v->primary),
+                                  "lease_left_ms", left > 0 ? json_integer(left) : json_null(), "ready",
+                                  (int)m->ready, "sync", (int)m->in_sync, "age_ms",
+                                  (json_int_t)snapshot_age_ms(&h->snapshot, now)));
     return out;
 }
 

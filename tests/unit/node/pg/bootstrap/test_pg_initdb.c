@@ -59,8 +59,8 @@ START_TEST(small_segments_bring_no_more_checkpoints)
     size_t n;
     strcpy(config.initdb_options, r->options);
     EXPECT_INT(pg_initdb(&hand, scratch, "", &run), 0, r);
-    snprintf(wanted, sizeof wanted, "#wal_level = replica\n%s#archive_mode = off\n%s\t\t# min 32kB\n", r->settings,
-             strstr(r->options, "wal") ? "#wal_buffers = -1\t" : "wal_buffers = 16MB");
+    snprintf(wanted, sizeof wanted, "#wal_level = replica\n%s#archive_mode = off\n%s\t\t# min 32kB\n",
+             r->settings, strstr(r->options, "wal") ? "#wal_buffers = -1\t" : "wal_buffers = 16MB");
     EXPECT_TEXT(scratch_read("postgresql.conf", &n), wanted, r);
 }
 END_TEST
