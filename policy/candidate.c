@@ -21,6 +21,9 @@ int candidate_cmp(const struct candidate *a, const struct candidate *b, const ch
     if ((c = larger_first(a->eligible, b->eligible)) != 0)
         return c;
 
+    if (MUTANT(REGION_BEATS_SEAL) && (c = larger_first(b->remote, a->remote)) != 0)
+        return c;
+
     /* 2. The end of the WAL: the best of the sealed has every acknowledged commit. */
     *step = "wal";
     if (!MUTANT(NOT_BEST_SEALED) && (c = sealed_cmp(&b->sealed, &a->sealed)) != 0)
@@ -31,22 +34,27 @@ int candidate_cmp(const struct candidate *a, const struct candidate *b, const ch
     if ((c = larger_first(a->named, b->named)) != 0)
         return c;
 
-    /* 4. The less there is to replay, the sooner it writes. */
+    /* 4. From another region, every query would be slower for as long as it is the primary. */
+    *step = "region";
+    if ((c = larger_first(b->remote, a->remote)) != 0)
+        return c;
+
+    /* 5. The less there is to replay, the sooner it writes. */
     *step = "backlog";
     if ((c = larger_first(b->backlog_bytes, a->backlog_bytes)) != 0)
         return c;
 
-    /* 5. Applications sit near the former primary. */
+    /* 6. Applications sit near the former primary. */
     *step = "site";
     if ((c = larger_first(a->same_site, b->same_site)) != 0)
         return c;
 
-    /* 6. What the operator configured. */
+    /* 7. What the operator configured. */
     *step = "priority";
     if ((c = larger_first(a->priority, b->priority)) != 0)
         return c;
 
-    /* 7. The same choice everywhere: the lowest id. */
+    /* 8. The same choice everywhere: the lowest id. */
     *step = "id";
     return larger_first(b->sealed.id, a->sealed.id);
 }

@@ -10,11 +10,12 @@ struct candidate {
     bool named;             /* an operator or a RELEASE named it */
     bool eligible;          /* pre-flight found nothing that breaks a promotion */
     uint64_t backlog_bytes; /* WAL received but not replayed */
+    bool remote;            /* in another region than the former primary */
     bool same_site;         /* as the former primary */
     uint16_t priority;      /* configured; higher first */
 };
 /* Which is better: <0 a, >0 b, never 0 for different ids.  `step` (may be NULL) gets the name of the deciding step:
- * "eligible", "wal", "named", "backlog", "site", "priority", "id". */
+ * "eligible", "wal", "named", "region", "backlog", "site", "priority", "id". */
 int candidate_cmp(const struct candidate *a, const struct candidate *b, const char **step);
 
 #endif

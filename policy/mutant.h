@@ -92,6 +92,9 @@
     X(RECOVERY_PROVEN, "I12", "a failover after a quorum recovery is called proven") \
     X(SLOW_STANDBY_KEPT, "L24", "a standby stays synchronous however long commits wait for it") \
     X(JOINT_UNPROVEN, "L10", "a restarted agent takes the new set of a joint for in force without a proof") \
+    X(NEAR_IGNORED, "I6", "under near, standbys in other regions are synchronous although near ones stream") \
+    X(REGION_BEATS_SEAL, "L7", "a standby in the old primary's region is preferred to a better seal") \
+    X(SEALS_BY_REGION, "I2", "the seals of all standbys in one region are enough") \
     X(FORMER_DATA_SERVED, "L22", "a directory of before an upgrade keeps its id and goes on")
 
 enum mutant {

@@ -56,7 +56,7 @@ static const struct command_row commands[] = {
      "    psql \"$(pgmesh where) dbname=orders user=app\"\n"
      "    export $(pgmesh where --format env); pg_dump orders",
      options_where, command_where},
-    {"switchover", "[--to MEMBER] [--at TIME]", "make a standby the primary, without data loss",
+    {"switchover", "[--to MEMBER | --region NAME] [--at TIME]", "make a standby the primary, without data loss",
      "The primary stops cleanly once the standby has all its WAL, and the standby is promoted. Writes\n"
      "wait for a fraction of a second. If the standby does not qualify, the command is refused with the\n"
      "reason. Without --to, it proposes the best standby and asks for confirmation. Requires an operator\n"
@@ -137,13 +137,16 @@ static const struct command_row commands[] = {
      "Example:\n"
      "    pgmesh unset work_mem",
      options_none, command_unset},
-    {"durability", "async|sync|strict | sites 1|2", "set whether commits wait for a standby",
+    {"durability", "async|sync|strict | near|any | sites 1|2", "set whether commits wait for a standby",
      "With sync, each commit waits for a standby as long as one is available. With strict, commits wait\n"
      "even if none is available. With async, commits do not wait.\n"
      "\n"
      "With \"sites 2\", a standby outside the primary's site must also acknowledge each commit, so that\n"
      "any one site can be lost. Each commit then waits for that round trip. If no such standby is\n"
      "available, sync continues in one site and strict waits. \"sites 1\" removes the requirement.\n"
+     "\n"
+     "With \"near\", the synchronous standbys are those in the primary's region, wherever the primary\n"
+     "moves. Others are used only while it has too few. \"any\" restores the default.\n"
      "\n"
      "When you raise the durability, the command returns once the change is in effect: PostgreSQL is\n"
      "waiting for standbys that have caught up.\n"
@@ -152,6 +155,15 @@ static const struct command_row commands[] = {
      "    pgmesh durability strict\n"
      "    pgmesh durability sites 2",
      options_none, command_durability},
+    {"region", "list | set NAME SITE... | remove NAME", "group sites into regions",
+     "A site that is in no region is a region by itself. Readers, clones and failovers prefer their own\n"
+     "region, and \"pgmesh durability near\" keeps the synchronous standbys in it. Changes require an\n"
+     "admin key.\n"
+     "\n"
+     "Example:\n"
+     "    pgmesh region set eu fra ams\n"
+     "    pgmesh region list",
+     options_none, command_region},
     {"config", "check FILE... | show FILE | sample", "check or show configuration files, or print a sample",
      "\"check\" validates node.conf files as the daemons would, including the cluster file and keys, and\n"
      "reports errors with file and line. It also explains settings of other programs and of older\n"
@@ -220,14 +232,14 @@ static const struct command_row commands[] = {
      options_none, command_links},
     {"simulate", "cut SITE... | lose MEMBER...", "predict the effect of losing a site or members",
      "Applies the members' own rules for quorum, synchronous standbys and candidates to the current\n"
-     "state, as one member sees it. Nothing is changed. \"cut\" also accepts members: their hosts keep\n"
-     "running without a network.\n"
+     "state, as one member sees it. Nothing is changed. \"cut\" also accepts regions and members: their\n"
+     "hosts keep running without a network.\n"
      "\n"
      "Example:\n"
      "    pgmesh simulate cut fra\n"
      "    pgmesh simulate lose db1 wit1 --output json | jq -r .writes",
      options_none, command_simulate},
-    {"failover", "--to MEMBER", "promote a standby when there is no primary",
+    {"failover", "--to MEMBER | --region NAME", "promote a standby when there is no primary",
      "Use this command when there is no automatic failover, because it is paused or data is at risk. A\n"
      "quorum must still agree. With --allow-data-loss, the standby is promoted without proof that it has\n"
      "every acknowledged commit. You must then give the cluster name and the current term, as \"pgmesh\n"

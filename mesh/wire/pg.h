@@ -143,6 +143,7 @@ struct pg_goal {
     bool delayed;    /* a standby's: replay stays behind by the configured delay, for nobody waits for it */
     uint32_t copy_orders; /* CLONE: how many copies operators have ordered in this start; with one more nothing is waited for */
     instant copy_turn;    /* CLONE: an idle primary is copied no sooner; never: at once */
+    member_id remote[DATABASES_MAX]; /* CLONE: the databases in other regions, which are copied last */
     lsn_t certified;      /* PROMOTE, and SEAL of the same directory: where the record has `timeline` begin */
     member_id fetch_from; /* SEAL: another sealed standby, whose WAL is copied up to fetch_to */
     lsn_t fetch_to;

@@ -45,7 +45,7 @@ union port_address {
 
 struct port_server {
     uint32_t id;
-    uint8_t is_primary, is_local; /* is_local: in this host's site */
+    uint8_t is_primary, is_local; /* is_local: 2 in this host's site, 1 in its region */
     uint8_t n_addresses, unused;
     char name[PORT_NAME_SIZE];
     union port_address addresses[PORT_ADDRESSES_MAX];

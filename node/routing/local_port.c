@@ -168,6 +168,10 @@ void local_port_update_members(struct local_port *p)
         struct address app = m->app;
         if (named && named->stated[0])
             snprintf(app.host, sizeof app.host, "%s", named->stated);
+        const char *site = m->member.site, *own = f->self->member.site;
+        uint8_t is_local = strcmp(site, own) == 0 ? 2 : regions_join(&f->cluster.regions, site, own);
+        if (known)
+            known->server.is_local = is_local;
         if (m->member.role != ROLE_DATABASE || m->member.revoked ||
             (known && address_equal(&known->app, &app)))
             continue;
@@ -175,9 +179,7 @@ void local_port_update_members(struct local_port *p)
             known = &p->servers[p->n_servers++];
         if (!known)
             continue;
-        *known = (struct known_server){
-            .app = app,
-            .server = {.id = m->member.id, .is_local = strcmp(m->member.site, f->self->member.site) == 0}};
+        *known = (struct known_server){.app = app, .server = {.id = m->member.id, .is_local = is_local}};
         snprintf(known->server.name, sizeof known->server.name, "%s", m->member.name);
         known->numeric = resolve_address(&known->server, &app, AI_NUMERICHOST);
         if (!known->numeric)

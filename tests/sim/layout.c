@@ -97,6 +97,8 @@ static void store_make(struct world *w, int i, dir_id dir)
 static void links(struct world *w, const struct layout *l)
 {
     uint32_t far_us = l->quiet ? 500 : 200 + rng_below(&w->rng, rng_chance(&w->rng, 200) ? 12000 : 2500);
+    if (l->distant)
+        far_us = 30000;
     uint32_t rto = l->quiet || rng_chance(&w->rng, 700) ? 20 : 200;
     uint16_t reorder = !l->quiet && rng_chance(&w->rng, 200) ? 300 : 0;
     for (int a = 0; a < w->n; a++)
@@ -184,6 +186,7 @@ void layout_make(struct world *w, const struct layout *l)
     roster.cluster = w->cluster;
     roster.first = w->first;
     roster.roster.renewals = w->renewals;
+    roster.roster.regions = l->regions;
     wal_branch(w, 1, (struct content){BRANCH_NONE, 0}, 1, 1);
     for (int i = 0; i < w->n; i++) {
         struct sim_member *m = &w->m[i];
@@ -260,6 +263,25 @@ static void sites_layout(struct world *w, struct layout *l)
         l->durability = DURABILITY_SYNC;
 }
 
+/* Every fourth seed has regions: mostly with "durability near", and now and then with two sites in one region, or far apart. */
+static void draw_regions(struct world *w, struct layout *l)
+{
+    if (w->bias && w->bias->regions) {
+        static const int site_of[] = {0, 0, 1, 1, 2};
+        memcpy(l->site_of, site_of, sizeof site_of);
+        l->sites = 3;
+        l->observers = 0;
+        l->rule = RULE_MAJORITY;
+        l->quiet = l->distant = true;
+        l->regions.near = w->bias->regions == 2;
+        regions_parse(&l->regions, "a=eu b=us");
+    } else if (!w->bias && w->seed % 4 == 1) {
+        l->regions.near = rng_chance(&w->rng, 800);
+        l->distant = rng_chance(&w->rng, 200);
+        regions_parse(&l->regions, rng_chance(&w->rng, 300) ? "a=eu c=eu" : "a=eu b=us");
+    }
+}
+
 /* 2-4 databases, 1-3 witnesses, sometimes an observer, over two or three sites. */
 void layout_draw(struct world *w)
 {
@@ -304,6 +326,7 @@ void layout_draw(struct world *w)
         l.observers = 0;
         memset(l.site_of, 0, sizeof l.site_of);
     }
+    draw_regions(w, &l);
     layout_make(w, &l);
     program_draw(w);
 }

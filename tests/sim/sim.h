@@ -274,6 +274,8 @@ _Noreturn void violate(struct world *w, const char *invariant, const char *fmt, 
 /* layout.c */
 void layout_draw(struct world *w);
 struct layout {
+    struct regions regions;
+    bool distant; /* a round trip between sites takes about 80 ms */
     int databases, witnesses, observers, sites;
     int site_of[SIM_MEMBERS];
     enum durability durability;

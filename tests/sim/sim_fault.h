@@ -141,6 +141,7 @@ struct bias {
     uint8_t mixed;                    /* members run different programs from the start */
     uint8_t roles;                    /* every standby may have a role of its own, and one is delayed */
     uint8_t two_sites;                /* commits are on two sites, over layouts where that matters */
+    uint8_t regions;                  /* three regions, 80 ms apart; 2: with "durability near" */
     uint8_t quiet;                    /* one site, a network and clocks that do as they should */
     uint8_t short_grace;              /* a boot grace below the lease: it is no safety rule */
     uint8_t moment;                   /* enum when: most of what waits, waits for this */
@@ -189,6 +190,10 @@ void plan_void_reload(struct world *w);
 void plan_lossy_recovery(struct world *w);
 void plan_promoted_by_hand(struct world *w);
 void plan_restored_host(struct world *w);
+void plan_region_lost(struct world *w);
+void plan_near_standby_behind(struct world *w);
+void plan_region_switchover(struct world *w);
+bool plan_region_keeps_remote(const struct world *w);
 void plan_slow_standbys(struct world *w);
 void plan_restart_in_joint(struct world *w);
 void plan_first_start(struct world *w);

@@ -73,6 +73,7 @@ int command_resume(struct inspect *x);
 int command_readmit(struct inspect *x);
 int command_reinit(struct inspect *x);
 int command_durability(struct inspect *x);
+int command_region(struct inspect *x);
 int command_member(struct inspect *x);
 int command_recover(struct inspect *x);
 int command_upgrade(struct inspect *x);

@@ -486,6 +486,8 @@ static struct candidate candidate_of(const struct dossier *d, int i, const struc
                               .eligible = true,
                               .backlog_bytes = s->backlog_bytes,
                               .named = p->why.has_command && p->why.command.target == s->sealed.id,
+                              .remote = m != NULL && former != NULL &&
+                                        regions_separate(&c->regions, m->member.site, former->member.site),
                               .same_site = m != NULL && former != NULL &&
                                            strcmp(m->member.site, former->member.site) == 0};
 }
@@ -496,5 +498,7 @@ const char *dossier_because(const struct dossier *d, int i, const struct cluster
     if (d->chosen < 0 || i == d->chosen)
         return step;
     struct candidate chosen = candidate_of(d, d->chosen, cluster), other = candidate_of(d, i, cluster);
+    if (chosen.remote) /* The regions may have been defined since. */
+        other.remote = true;
     return candidate_cmp(&chosen, &other, &step) < 0 ? step : "named";
 }

@@ -158,6 +158,8 @@ static const char *because_text(const struct why *w, int i)
     if (strcmp(step, "backlog") == 0)
         return text("more WAL to replay than %s (%s against %s)", chosen, text_bytes(seals[i].backlog_bytes),
                     text_bytes(seals[d->chosen].backlog_bytes));
+    if (strcmp(step, "region") == 0)
+        return "in another region than the former primary";
     if (strcmp(step, "site") == 0)
         return text("in another site than the former primary%s",
                     dossier_former_proven(d) ? "" : " (not proven)");

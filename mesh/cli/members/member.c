@@ -10,6 +10,7 @@
 #include "mesh/cli/common/problems.h"
 #include "mesh/cli/members/member_address.h"
 #include "mesh/cli/members/rekey.h"
+#include "mesh/cli/operate/region.h"
 #include "mesh/cli/common/show.h"
 #include "mesh/io/system/status_text.h"
 
@@ -85,6 +86,8 @@ int command_durability(struct inspect *x)
         return order_execute(&order, two ? COMMAND_SITES_TWO : COMMAND_SITES_ONE,
                              two ? "have commits on two sites" : "let commits be in one site", MEMBER_NONE);
     }
+    if (n == 1 && text_choice("near|any", word[0]) >= 0)
+        return region_keep_near(x, text_choice("near", word[0]) == 0);
     for (size_t i = 0; n == 1 && i < sizeof levels / sizeof *levels; i++) {
         if (text_choice(levels[i].word, word[0]) != 0)
             continue;
@@ -95,7 +98,7 @@ int command_durability(struct inspect *x)
     if (n > 0 && strcmp(word[0], "sites") == 0)
         return usage(x, "the number of sites must be 1 or 2", "pgmesh durability sites 1|2");
     return usage(x, n == 1 ? text("\"%s\" is no durability", word[0]) : "exactly one durability mode is required",
-                 "Specify async, sync, strict or \"sites 1|2\".");
+                 "Specify async, sync, strict, near, any or \"sites 1|2\".");
 }
 
 static int on_member(struct inspect *x, const char *name, enum command_kind kind, const char *deed)

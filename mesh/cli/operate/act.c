@@ -5,20 +5,23 @@
 #include <unistd.h>
 
 #include "mesh/cli/common/order.h"
+#include "mesh/cli/operate/region.h"
 #include "mesh/cli/operate/restart.h"
 #include "mesh/cli/status/versions.h"
 
-enum { TO_TO, TO_AT, TO_CANCEL, TO_YES };
+enum { TO_TO, TO_REGION, TO_AT, TO_CANCEL, TO_YES };
 const struct option_row options_to[] = {
     [TO_TO] = {"to", "MEMBER", "standby to promote (default: the best one, after confirmation)"},
+    [TO_REGION] = {"region", "NAME", "promote the best standby in this region"},
     [TO_AT] = {"at", "TIME", "schedule for this local time, such as 02:00 or '2026-12-24 02:00'"},
     [TO_CANCEL] = {"cancel", NULL, "cancel the scheduled switchover"},
     [TO_YES] = {"yes", NULL, "without --to: do not ask for confirmation"},
     {NULL, NULL, NULL},
 };
-enum { FAILOVER_TO, FAILOVER_LOSS, FAILOVER_CLUSTER, FAILOVER_TERM };
+enum { FAILOVER_TO, FAILOVER_REGION, FAILOVER_LOSS, FAILOVER_CLUSTER, FAILOVER_TERM };
 const struct option_row options_failover[] = {
     [FAILOVER_TO] = {"to", "MEMBER", "database server to promote"},
+    [FAILOVER_REGION] = {"region", "NAME", "promote the standby in this region that has the most WAL"},
     [FAILOVER_LOSS] = {"allow-data-loss", NULL, "promote it even if it may lack acknowledged commits"},
     [FAILOVER_CLUSTER] = {"cluster", "NAME", "with --allow-data-loss: the cluster name, as confirmation"},
     [FAILOVER_TERM] = {"term", "N", "with --allow-data-loss: the current term, as confirmation"},
@@ -115,12 +118,13 @@ static int switchover_at(struct inspect *x, const char *to, const char *at)
 
 int command_switchover(struct inspect *x)
 {
-    const char *value, *to = NULL, *at = NULL;
+    const char *value, *to = NULL, *region = NULL, *at = NULL;
     bool cancel = false, yes = false;
     int code = EXIT_OK, option;
     while ((option = args_next(x, &value, &code)) >= 0)
         switch (option) {
         case TO_TO: to = value; break;
+        case TO_REGION: region = value; break;
         case TO_AT: at = value; break;
         case TO_CANCEL: cancel = true; break;
         case TO_YES: yes = true; break;
@@ -129,6 +133,8 @@ int command_switchover(struct inspect *x)
         return code;
     if (option == ARGS_WORD)
         return usage(x, text("unexpected word \"%s\"", value), "Specify the standby with --to MEMBER.");
+    if (region != NULL && (to != NULL || at != NULL || cancel))
+        return usage(x, "--region cannot be used with --to, --at or --cancel", NULL);
     if (cancel && (to != NULL || at != NULL))
         return usage(x, "--cancel cannot be used with other arguments", "pgmesh switchover --cancel");
     if (cancel)
@@ -138,7 +144,9 @@ int command_switchover(struct inspect *x)
     if ((code = order_look(&order, x)) != EXIT_OK)
         return code;
     notice_long_transactions(&order);
-    if (to == NULL && (to = propose_target(&order, yes, &code)) == NULL) {
+    if (to == NULL)
+        to = region != NULL ? region_choose_target(&order, region, &code) : propose_target(&order, yes, &code);
+    if (to == NULL) {
         order_close(&order);
         return code;
     }
@@ -162,7 +170,7 @@ int command_switchover(struct inspect *x)
 /* ---- failover ----------------------------------------------------------------------------------------------------- */
 
 struct failover {
-    const char *to, *cluster, *term;
+    const char *to, *region, *cluster, *term;
     bool loss;
 };
 
@@ -174,13 +182,16 @@ static bool read_failover(struct inspect *x, struct failover *f, int *code)
     while ((option = args_next(x, &value, code)) >= 0)
         switch (option) {
         case FAILOVER_TO: f->to = value; break;
+        case FAILOVER_REGION: f->region = value; break;
         case FAILOVER_LOSS: f->loss = true; break;
         case FAILOVER_CLUSTER: f->cluster = value; break;
         case FAILOVER_TERM: f->term = value; break;
         }
     if (option == ARGS_STOP)
         return false;
-    if (option == ARGS_WORD || f->to == NULL)
+    if (f->to != NULL && f->region != NULL)
+        *code = usage(x, "--region cannot be used with --to", NULL);
+    else if (option == ARGS_WORD || (f->to == NULL && f->region == NULL))
         *code = usage(x, option == ARGS_WORD ? text("unexpected word \"%s\"", value) : "no target was specified",
                       "Specify the database server with --to MEMBER.");
     else if (f->loss && (f->cluster == NULL || f->term == NULL))
@@ -211,7 +222,9 @@ int command_failover(struct inspect *x)
     int code = EXIT_OK;
     if (!read_failover(x, &f, &code) || (code = order_look(&order, x)) != EXIT_OK)
         return code;
-    const struct cluster_member *m = order_target(&order, f.to, true, &code);
+    if (f.region != NULL)
+        f.to = region_choose_target(&order, f.region, &code);
+    const struct cluster_member *m = f.to == NULL ? NULL : order_target(&order, f.to, true, &code);
     if (m == NULL || (code = check_typed(&order, &f)) != EXIT_OK ||
         (code = check_takeover(&order, m, "fail over")) != EXIT_OK) {
         order_close(&order);

@@ -91,6 +91,8 @@ static void stays(const struct simulation *m, const struct view_side *s, json_t 
              strcmp(v->durability, "async") == 0 ? "async" : "the sync set is empty");
     else if (s->confirming >= s->wanted)
         step(steps, "Commits go on: %d of the sync set are here, %d must confirm.", s->confirming, s->wanted);
+    else if (v->near && view_best(v, s->there) != NULL)
+        step(steps, "Commits wait for about a second, then standbys in other regions become synchronous.");
     else if (strcmp(v->durability, "strict") == 0)
         step(steps,
              "Commits wait: %d of the sync set are here, %d must confirm, and strict never does with less.",
@@ -107,7 +109,8 @@ static void stays(const struct simulation *m, const struct view_side *s, json_t 
 static bool writes_wait(const struct simulation *m, const struct view_side *s)
 {
     return strcmp(m->view.durability, "strict") == 0 &&
-           (s->confirming < s->wanted || in_one_site(m, s, view_find(&m->view, m->view.primary)));
+           ((s->confirming < s->wanted && !(m->view.near && view_best(&m->view, s->there) != NULL)) ||
+            in_one_site(m, s, view_find(&m->view, m->view.primary)));
 }
 
 static void is_fenced(const struct simulation *m, json_t *steps)
@@ -125,7 +128,7 @@ static void is_fenced(const struct simulation *m, json_t *steps)
 static void takes_over(struct simulation *m, const struct view_side *s, json_t *steps)
 {
     const struct view *v = &m->view;
-    long long ms = lease_of(v) + VIEW_DECIDE_AND_PROMOTE_MS;
+    long long ms = lease_of(v) + VIEW_DECIDE_AND_PROMOTE_MS + (s->who ? view_distance_ms(v, s->who, s->there) : 0);
     step(steps, "The grants to %s end unrenewed, at the latest %lld ms from now; %d of %d voters then agree.",
          v->primary, lease_of(v), s->votes, s->voters);
     if (s->who == NULL) {
@@ -256,7 +259,7 @@ static int mean(struct simulation *m, const char *word)
             again = again || strcmp(known[k], name) == 0;
         if (!again)
             known[n++] = name;
-        if (strcmp(name, word) == 0)
+        if (strcmp(name, word) == 0 || (m->cut && strcmp(one->region, word) == 0))
             found |= 1u << i;
     }
     for (int i = 0; i < m->view.n && found == 0 && m->cut; i++) /* a member can be cut off as well */

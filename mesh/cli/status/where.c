@@ -75,6 +75,13 @@ static void add(struct answer_list *l, const struct view_member *m)
     l->names[l->n++] = m->name;
 }
 
+static bool is_in_own_region(const struct view *v, const struct view_member *m)
+{
+    const struct view_member *self = view_find(v, v->self);
+    const char *region = self != NULL ? self->region : json_text(json_object_get(v->json, "host"), "region");
+    return v->has_regions && strcmp(region, m->region) == 0;
+}
+
 static void gather(struct answer_list *l, const struct view *v, const struct question *q)
 {
     const json_t *replicas = json_object_get(json_object_get(v->json, "route"), "replicas");
@@ -84,8 +91,13 @@ static void gather(struct answer_list *l, const struct view *v, const struct que
         return;
     if (!q->replica)
         add(l, view_find(v, v->primary));
-    json_array_foreach((json_t *)replicas, i, one) if (q->replica && json_is_string(one))
-        add(l, view_find(v, json_string_value(one)));
+    for (int anywhere = 0; q->replica && l->n == 0 && anywhere <= 1; anywhere++)
+        json_array_foreach((json_t *)replicas, i, one)
+        {
+            const struct view_member *m = json_is_string(one) ? view_find(v, json_string_value(one)) : NULL;
+            if (m != NULL && (anywhere || is_in_own_region(v, m)))
+                add(l, m);
+        }
     for (int k = 0; k < v->n && q->all; k++)
         if (v->members[k].is_database && !v->members[k].is_primary)
             add(l, &v->members[k]);

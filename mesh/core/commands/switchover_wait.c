@@ -2,6 +2,8 @@
 
 #include <stdio.h>
 
+#include "mesh/core/primary/near.h"
+#include "mesh/core/primary/syncset.h"
 #include "mesh/core/state/members.h"
 
 enum {
@@ -45,6 +47,8 @@ enum switchover_wait switchover_wait_check(struct core *c)
     int target = member_index(c, c->operation.command.target);
     if (target >= 0 && replay_is_behind(c, &c->peers[target].beat.pg))
         return SWITCHOVER_REPLAY;
+    if (near_moves(c) && !syncset_is_settled(c))
+        return SWITCHOVER_REGION;
     return find_rewinding(c) >= 0 ? SWITCHOVER_REWIND : SWITCHOVER_GOES;
 }
 
@@ -53,6 +57,8 @@ void switchover_wait_describe(const struct core *c, enum switchover_wait wait, c
     int i = wait == SWITCHOVER_REWIND ? find_rewinding(c) : member_index(c, c->operation.command.target);
     if (i < 0 || wait == SWITCHOVER_GOES)
         snprintf(out, size, "%s", "");
+    else if (wait == SWITCHOVER_REGION)
+        snprintf(out, size, "the standbys near %s are becoming synchronous", c->members[i].name);
     else if (wait == SWITCHOVER_REWIND)
         snprintf(out, size, "%s is being rewound from the primary", c->members[i].name);
     else

@@ -7,7 +7,8 @@
 enum switchover_wait {
     SWITCHOVER_GOES,
     SWITCHOVER_REPLAY, /* Writes would stop until the target has replayed its backlog. */
-    SWITCHOVER_REWIND  /* Stopping the primary would break a rewind off, and force a full clone. */
+    SWITCHOVER_REWIND, /* Stopping the primary would break a rewind off, and force a full clone. */
+    SWITCHOVER_REGION  /* The new primary's first commits would wait for a standby in the old region. */
 };
 
 /* To be called at each step before the switchover is announced, since it times the target's replay. */

@@ -52,6 +52,7 @@ void roster_set(struct core *c, const struct roster_news *news)
             c->members[i].expired = m->expired;
     }
     c->roster.two_persons = news->two_persons;
+    c->roster.regions = news->regions;
     c->renewals = news->renewals;
     if (news->secret)
         c->secret = *news->secret;

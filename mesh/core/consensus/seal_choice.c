@@ -80,6 +80,7 @@ static struct candidate as_candidate(const struct core *c, const struct record *
                                       : c->disk.has_release && c->disk.release.term == base->term &&
                                             c->disk.release.successor == s->sealed.id;
     k.priority = s->sealed.id == c->self ? c->set.priority : c->peers[i].beat.pg.priority;
+    k.remote = member_is_remote(c, s->sealed.id, base->primary);
     k.same_site = primary >= 0 && strcmp(c->members[i].site, c->members[primary].site) == 0;
     return k;
 }
@@ -118,7 +119,8 @@ static int choose_seals(const struct core *c, const struct record *base, struct 
         struct sealed shown[DATABASES_MAX];
         int n = 0;
         for (const struct sealed_statement *s = p->seals; s < p->seals + p->n_seals; s++) {
-            bool ahead = sealed_cmp(&s->sealed, &chosen->sealed) > 0 && !MUTANT(NOT_BEST_SEALED);
+            bool ahead = sealed_cmp(&s->sealed, &chosen->sealed) > 0 && !MUTANT(NOT_BEST_SEALED) &&
+                         !MUTANT(REGION_BEATS_SEAL);
             if (!seal_is_usable(base, s) || ahead || (pass == 0 && !seal_eligible(c, s)))
                 continue;
             if (s == chosen)
@@ -230,7 +232,9 @@ static bool successor_awaited(const struct core *c)
 static bool is_awaited(const struct core *c, int i)
 {
     const struct record *r = decided(c);
-    return r->durability == DURABILITY_ASYNC || database_confirms(c, i) || seal_needed(r, c->members[i].id);
+    member_id id = c->members[i].id;
+    bool left_out = c->roster.regions.near && member_is_remote(c, id, r->primary);
+    return r->durability == DURABILITY_ASYNC || (database_confirms(c, i) && !left_out) || seal_needed(r, id);
 }
 
 bool seals_are_complete(const struct core *c)

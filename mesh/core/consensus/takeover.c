@@ -72,6 +72,7 @@ static struct candidate candidate_of(const struct core *c, int i)
     }
     k.named = c->disk.has_release && c->disk.release.term == decided(c)->term &&
               c->disk.release.successor == c->members[i].id;
+    k.remote = member_is_remote(c, c->members[i].id, decided(c)->primary);
     k.same_site = primary >= 0 && strcmp(c->members[i].site, c->members[primary].site) == 0;
     return k;
 }

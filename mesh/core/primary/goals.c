@@ -369,6 +369,8 @@ static void goal_update(struct core *c)
         g.replaced = of_before(c, r);
         g.copy_orders = c->directory.orders;
         g.copy_turn = copy_turn(c);
+        for (int i = 0; i < r->n_databases; i++)
+            g.remote[i] = member_is_remote(c, r->databases[i], c->self) ? r->databases[i] : MEMBER_NONE;
     }
     bool failed =
         c->sample.goal_seq == c->goal.seq && c->sample.progress == PG_GOAL_FAILED && c->goal.seq != 0;

@@ -12,6 +12,7 @@
 #include "mesh/core/state/members.h"
 #include "mesh/core/state/operation.h"
 #include "mesh/core/consensus/proposer.h"
+#include "mesh/core/primary/near.h"
 #include "mesh/core/primary/two_sites.h"
 
 #include <string.h>
@@ -288,7 +289,7 @@ static bool form_of_heirs(const struct core *c, const struct sync_member *could,
     for (unsigned i = 0; i < n; i++)
         if (!is_barred(c, could[i].id))
             heirs[n_heirs++] = could[i];
-    return n_heirs < n && two_sites_form(c, heirs, n_heirs, want) && !MUTANT(BARRED_CONFIRMS);
+    return n_heirs < n && two_sites_form(c, heirs, near_keep(c, heirs, n_heirs), want) && !MUTANT(BARRED_CONFIRMS);
 }
 
 /* The set that the standbys seen now deserve; false when it should stay as it is. */
@@ -307,11 +308,18 @@ static bool desired(const struct core *c, struct sync_set *want)
             return false; /* gone for a moment: it comes back or goes, but no joint names what is not streaming */
         could[n++] = (struct sync_member){.id = r->databases[i], .dir = row->dir};
     }
-    if (!form_of_heirs(c, could, n, want) && !two_sites_form(c, could, n, want) && durability == DURABILITY_STRICT)
+    if (!form_of_heirs(c, could, n, want) && !two_sites_form(c, could, near_keep(c, could, n), want) &&
+        durability == DURABILITY_STRICT)
         return false;
     if (want->n == 0 && may_go_alone(c) && any_is_arriving(c) && !commit_is_overdue(c))
         return false;
     return !sync_set_equal(want, now);
+}
+
+bool syncset_is_settled(const struct core *c)
+{
+    struct sync_set want;
+    return !decided(c)->joint && !desired(c, &want);
 }
 
 static const struct sync_set *target(const struct core *c)

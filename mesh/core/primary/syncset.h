@@ -16,5 +16,7 @@ bool syncset_streaming_elsewhere(const struct core *c, member_id but);
 void syncset_sampled(struct core *c);
 /* What synchronous_standby_names should say now: under strict an empty set means that every commit waits. */
 struct sync_set syncset_setting(const struct core *c, const struct record *r);
+/* Is no change of the set under way or due? */
+bool syncset_is_settled(const struct core *c);
 
 #endif

@@ -92,6 +92,7 @@ struct roster_state {
     size_t len;
     uint8_t text[ROSTER_MAX];
     enum two_persons two_persons;
+    struct regions regions;
     bool key_turning;
     instant key_told; /* when EFFECT_KEY was last given */
 };

@@ -2,6 +2,7 @@
 #ifndef PGMESH_MESH_CORE_STATE_CORE_TYPES_H
 #define PGMESH_MESH_CORE_STATE_CORE_TYPES_H
 
+#include "policy/regions.h"
 #include "mesh/core/state/event.h"
 #include "mesh/wire/frame.h"
 #include "mesh/wire/pg.h"
@@ -62,6 +63,7 @@ struct roster_news {
     uint8_t n;
     struct member members[MEMBERS_MAX];
     enum two_persons two_persons;
+    struct regions regions;
     uint64_t digest; /* of the text, whatever the order of its lines; 0: there is none */
     const uint8_t *text;
     size_t len;

@@ -221,6 +221,9 @@ bool seals_prove(const struct core *c, const struct record *base, const struct s
         forget_those_off(c, &r.sync[0]);
         forget_those_off(c, &r.sync[1]);
     }
+    for (int i = r.sync[0].n; MUTANT(SEALS_BY_REGION) && n > 0 && i-- > 0;)
+        if (member_is_remote(c, r.sync[0].m[i].id, seals[0].id))
+            r.sync[0].m[i] = r.sync[0].m[--r.sync[0].n];
     return seals_suffice(&r, seals, n);
 }
 
@@ -267,4 +270,10 @@ const char *database_barred(const struct core *c, int i)
 bool database_eligible(const struct core *c, int i)
 {
     return database_barred(c, i) == NULL;
+}
+
+bool member_is_remote(const struct core *c, member_id id, member_id other)
+{
+    const struct member *a = member_of(c, id), *b = member_of(c, other);
+    return a != NULL && b != NULL && regions_separate(&c->roster.regions, a->site, b->site);
 }

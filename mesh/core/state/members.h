@@ -35,4 +35,7 @@ bool seals_prove(const struct core *c, const struct record *base, const struct s
 bool database_eligible(const struct core *c, int index);
 const char *database_barred(const struct core *c, int index);
 
+/* Is that member in another region than the other?  Never, in a cluster that does not use regions. */
+bool member_is_remote(const struct core *c, member_id id, member_id other);
+
 #endif

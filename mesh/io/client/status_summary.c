@@ -55,7 +55,7 @@ const char *summary_sync(const struct view *v)
         return "async";
     if (json_array_size(json_object_get(sync, "members")) == 0 && !v->joint)
         return text("%s, nobody confirms", v->durability);
-    const char *first = text("%s ANY %lld (%s)", v->durability, v->sync_k,
+    const char *first = text("%s%s ANY %lld (%s)", v->durability, v->near ? " near," : "", v->sync_k,
                              summary_names(json_object_get(sync, "members"), "nobody"));
     if (!json_is_object(joint))
         return first;
@@ -165,6 +165,8 @@ const char *view_second(const struct view *v, const struct view_member *m, const
         return text("it has %s to replay", text_bytes(view_backlog(m)));
     if (strcmp(step, "confirms") == 0)
         return "it confirms no commits, so nobody waits for it";
+    if (strcmp(step, "region") == 0)
+        return text("it is in another region than %s", v->primary);
     if (strcmp(step, "site") == 0)
         return text("it is in another site than %s", v->primary);
     return strcmp(step, "priority") == 0 ? "its priority is lower" : "equally good; its number is higher";

@@ -50,6 +50,7 @@ static void member_read(struct view_member *m, const json_t *j, const struct vie
     m->name = json_text(j, "name");
     m->role = json_text(j, "role");
     m->site = json_text(j, "site");
+    m->region = *json_text(j, "region") != '\0' ? json_text(j, "region") : m->site;
     m->state = json_text(j, "state");
     m->postgres = json_text(j, "postgres");
     m->verdict = json_text(j, "verdict");
@@ -150,6 +151,9 @@ void view_read(struct view *v, const json_t *answer)
     members_read(v, members, false);
     v->n = v->n_all;
     members_read(v, members, true);
+    v->near = v->has_regions = json_flag(answer, "near");
+    for (int i = 0; i < v->n; i++)
+        v->has_regions = v->has_regions || strcmp(v->members[i].region, v->members[i].site) != 0;
     hosts_read(v, json_object_get(answer, "hosts"));
     const struct view_member *primary = view_find(v, v->primary);
     v->serving = primary != NULL && primary->heard && primary->ready;
@@ -286,6 +290,7 @@ static struct candidate candidate_of(const struct view *v, const struct view_mem
     return (struct candidate){
         .sealed = {.id = m->id, .wal_term = v->term, .lsn = m->lsn < 0 ? 0 : (lsn_t)m->lsn},
         .eligible = *view_barred(m) == '\0',
+        .remote = v->has_regions && primary != NULL && strcmp(primary->region, m->region) != 0,
         .same_site = primary != NULL && strcmp(primary->site, m->site) == 0,
         .priority = (uint16_t)json_number(m->json, "priority", 0)};
 }
@@ -343,16 +348,23 @@ const char *view_behind(const struct view *v, const struct view_member *m, const
     return step;
 }
 
-static void choose(const struct view *v, struct view_side *s)
+const struct view_member *view_best(const struct view *v, uint32_t there)
 {
+    const struct view_member *best = NULL;
     for (int i = 0; i < v->n; i++) {
         const struct view_member *m = &v->members[i];
-        if (!m->is_database || m->is_primary || view_unfit(v, m, s->there) != NULL)
+        if (!m->is_database || m->is_primary || view_unfit(v, m, there) != NULL)
             continue;
         const char *step;
-        if (s->who == NULL || compare(v, m, s->who, &step) < 0)
-            s->who = m;
+        if (best == NULL || compare(v, m, best, &step) < 0)
+            best = m;
     }
+    return best;
+}
+
+static void choose(const struct view *v, struct view_side *s)
+{
+    s->who = view_best(v, s->there);
     const struct view_member *rests = NULL;
     for (int i = 0; i < v->n; i++)
         if (s->there >> i & 1 && json_flag(v->members[i].json, "maintenance") &&
@@ -462,6 +474,7 @@ void view_estimate(const struct view *v, struct view_estimate *e)
         return;
     long long lease_ms = v->lease_ms > 0 ? v->lease_ms : 600, quarantine_ms = e->who->quarantine_ms;
     e->ms = (quarantine_ms > lease_ms ? quarantine_ms : lease_ms) + VIEW_DECIDE_AND_PROMOTE_MS;
+    e->ms += view_distance_ms(v, e->who, others.there);
     e->replay_bytes = view_backlog(e->who);
     e->ms += e->replay_bytes / REPLAY_BYTES_PER_MS;
     if (durability_of(v) == DURABILITY_ASYNC)

@@ -12,7 +12,7 @@
 enum { VIEW_EXPIRY_DAYS = 30 }; /* a certificate that ends sooner is warned of */
 struct view_member {
     member_id id;
-    const char *name, *role, *site, *state, *postgres, *verdict, *lsn_text;
+    const char *name, *role, *site, *region, *state, *postgres, *verdict, *lsn_text;
     bool votes, voter, streaming, ready, in_sync, is_primary, is_self, is_database;
     bool heard; /* lately: "up" or "late", or the very member that was asked */
     long long lsn, lag_bytes, lag_ms, heard_ms, timeline; /* -1 unknown */
@@ -39,6 +39,7 @@ struct view {
     const char *cluster, *durability, *rule, *primary, *self, *verdict;
     unsigned long long term;
     bool paused, joint, healthy, serving; /* serving: the primary is heard, and ready */
+    bool near, has_regions; /* "durability near"; that, or some site belongs to a region */
     const char *paused_why;
     long long lease_ms, lease_left_ms, sync_k;
     long long sites_wanted, sites_now; /* on how many sites commits are to be, and are; -1: not known */
@@ -79,6 +80,11 @@ const char *view_unfit(const struct view *v, const struct view_member *m, uint32
 /* Why `best` and not `m`, both fit: the policy's deciding step (policy/candidate.h), and by how much `m` is behind. */
 const char *view_behind(const struct view *v, const struct view_member *m, const struct view_member *best,
                         long long *bytes);
+
+/* The standby among these members that would be promoted first; NULL: none can be. */
+const struct view_member *view_best(const struct view *v, uint32_t there);
+/* What the round trips to distant voters and synchronous standbys add to a failover to that standby. */
+long long view_distance_ms(const struct view *v, const struct view_member *who, uint32_t there);
 
 /* What a failover takes besides the rest of the lease: verdict, votes, seals, promotion (docs/timings.md). */
 enum { VIEW_DECIDE_AND_PROMOTE_MS = 120 };

@@ -50,6 +50,7 @@ struct cluster {
     uint8_t n_reforms;            /* that the roster tells of: the last ones, in the order of their epochs */
     struct reform reforms[REFORMS_MAX];
     struct renewals renewals; /* as the roster tells them */
+    struct regions regions;   /* the same */
 };
 /* That of the highest epoch; epoch 0: there was none. */
 static inline struct reform cluster_reform(const struct cluster *c)

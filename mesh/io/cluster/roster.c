@@ -444,6 +444,7 @@ bool roster_merge(struct roster *r, struct cluster *c, const char *text, size_t 
         drop_unsigned(&in);
     if (*news > 0)
         drop_former_relays(r, c);
+    parameters_read_regions(&c->regions, r);
     return good;
 }
 

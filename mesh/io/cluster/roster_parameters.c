@@ -226,6 +226,20 @@ bool parameter_line_holds(const struct cluster *c, const struct roster_line *lin
     return true;
 }
 
+void parameters_read_regions(struct regions *out, const struct roster *r)
+{
+    struct parameter_line line;
+    *out = (struct regions){0};
+    for (int i = 0; i < r->n; i++) {
+        if (r->line[i].kind != ROSTER_PARAMETER || !parameter_line_read(&line, r->line[i].text) || !line.has_value)
+            continue;
+        if (strcmp(line.is.name, PARAMETER_REGIONS) == 0)
+            regions_parse(out, line.is.value);
+        if (strcmp(line.is.name, PARAMETER_NEAR) == 0)
+            out->near = strcmp(line.is.value, "on") == 0;
+    }
+}
+
 uint64_t parameters_version(const struct roster *r)
 {
     uint64_t highest = 0;

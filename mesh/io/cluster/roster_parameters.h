@@ -59,6 +59,10 @@ bool parameter_line_same(const struct roster_line *a, const struct roster_line *
 
 /* Those in force. */
 void parameters_of_roster(struct parameters *out, const struct roster *r);
+/* Regions are stored as parameters, because released members and application hosts accept those and would refuse a new kind of line. */
+#define PARAMETER_REGIONS "pgmesh.regions"
+#define PARAMETER_NEAR    "pgmesh.durability_near"
+void parameters_read_regions(struct regions *out, const struct roster *r);
 /* The version of the next line. */
 uint64_t parameters_version(const struct roster *r);
 /* Are there two persons who could sign such a parameter, and must they? */

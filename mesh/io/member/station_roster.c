@@ -40,6 +40,7 @@ void station_news(const struct station *s, struct roster_news *news, char text[s
     news->reformed = s->reformed;
     news->renewals = f->cluster.renewals;
     news->two_persons = f->cluster.two_persons;
+    news->regions = f->cluster.regions;
     news->digest = f->roster.digest;
     news->len = roster_text(&f->roster, text);
     news->text = (const uint8_t *)text;

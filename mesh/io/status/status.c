@@ -263,6 +263,7 @@ static json_t *member_json(const struct status_view *v, const struct cluster_mem
         "role", cluster_role_name(m->member.role), "site", m->member.site, "state", state_text(c, m, &s),
         "vote", s.votes && record_voter(decided(c), m->member.id) != NULL, "heard_ms",
         json_number_or_null(s.heard_ms), "verdict", verdict_name(s.verdict), "addresses", addresses_json(m));
+    json_object_set_new(out, "region", json_string(regions_find(&v->cluster->regions, m->member.site)));
     json_object_set_new(out, "hears", status_hears(v, m->member.id));
     json_object_set_new(out, "flush_us", json_integer(s.flush_us));
     json_object_set_new(out, "maintenance", json_boolean(record_rests(decided(c), m->member.id)));
@@ -405,6 +406,7 @@ static void add_record(json_t *out, const struct status_view *v)
     json_object_set_new(out, "commit_sites",
                         json_pack("{s:i, s:i}", "wanted", r->commit_sites == 2 ? 2 : 1, "now",
                                   two_sites_in_force(v->core) ? 2 : 1));
+    json_object_set_new(out, "near", json_boolean(v->cluster->regions.near));
     json_object_set_new(out, "paused", json_boolean(r->paused));
     json_object_set_new(out, "paused_why", r->paused ? status_text(r->paused_why) : json_null());
     json_object_set_new(out, "voters", voters);

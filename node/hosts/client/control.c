@@ -40,6 +40,7 @@ static json_t *member_json(const struct followed *f, const struct cluster_member
                   : heard           ? "up"
                                     : "unknown",
                   "ready", (int)(primary && serves), "streaming", (int)(!primary && heard));
+    json_object_set_new(out, "region", json_string(regions_find(&f->folder.cluster.regions, m->member.site)));
     if (m->n_pg)
         json_object_set_new(out, "pg_address",
                             json_string(address_print(at, m->has_app ? &m->app : &m->pg[0])));
@@ -99,6 +100,9 @@ static json_t *describe_cluster(const struct followed *f)
                                   contacts[f->contact], "pooler", poolers[routes_pooler(f->routes)],
                                   "key_refused", (int)f->key_refused, "relays", relays_json(f), "refused",
                                   refused_json(f)));
+    json_object_set_new(json_object_get(out, "host"), "region",
+                        json_string(regions_find(&f->folder.cluster.regions, f->door.site)));
+    json_object_set_new(out, "near", json_boolean(f->folder.cluster.regions.near));
     json_object_set_new(json_object_get(out, "host"), "local_port", local_port_status(f->port));
     return out;
 }

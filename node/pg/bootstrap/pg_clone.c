@@ -374,7 +374,16 @@ static bool look_ahead(struct hand *h, const struct hand_member *from, struct pg
     return pg_clone_check_serves(from, s, why, size);
 }
 
-/* A standby that is near the primary takes the load of a copy from it: the first one that is.  The primary's answer stays otherwise. */
+static bool is_remote(const struct hand *h, const struct hand_member *m)
+{
+    for (int i = 0; i < DATABASES_MAX; i++)
+        if (h->goal.remote[i] == m->id)
+            return true;
+    return false;
+}
+
+/* A standby that is near the primary takes the load of a copy from it: the first one that is.  The primary's answer stays otherwise.
+ * Standbys in other regions are tried in a second round, unless the primary is in ours. */
 static const struct hand_member *choose_source(struct hand *h, const struct hand_member *primary,
                                                struct pg_source *s)
 {
@@ -383,9 +392,10 @@ static const struct hand_member *choose_source(struct hand *h, const struct hand
     bool other_way = h->patience.term == h->goal.term && h->patience.asides > h->patience.copies; /* the last standby's came to nothing */
     if (!s->system_id || h->config->copy_from == CONFIG_COPY_PRIMARY || h->config->copy_command[0] || other_way)
         return primary;
-    for (unsigned i = 0; i < h->setup.n_members; i++) {
-        const struct hand_member *m = &h->setup.members[i];
-        if (m == primary || m->id == h->setup.self || !m->pg.host[0] ||
+    unsigned n = h->setup.n_members;
+    for (unsigned i = 0; i < (is_remote(h, primary) ? 2 * n : n); i++) {
+        const struct hand_member *m = &h->setup.members[i % n];
+        if (m == primary || m->id == h->setup.self || !m->pg.host[0] || is_remote(h, m) != (i >= n) ||
             !pg_clone_check_ask(h, m, s, &other, why, sizeof why))
             continue;
         *s = other;

@@ -96,6 +96,9 @@ static const struct bias biases[] = {
     {.mutant = MUTANT_RECOVERY_PROVEN, SYNC, .databases = 3, .witnesses = 2, .k = 1, .directed = plan_lossy_recovery},
     {.mutant = MUTANT_SLOW_STANDBY_KEPT, SYNC, .databases = 3, .witnesses = 2, .k = 1, .quiet = 1, .directed = plan_slow_standbys},
     {.mutant = MUTANT_JOINT_UNPROVEN, SYNC, .databases = 3, .witnesses = 2, .k = 1, .slow_learn = 1, .directed = plan_restart_in_joint},
+    {.mutant = MUTANT_NEAR_IGNORED, SYNC, .databases = 4, .witnesses = 1, .k = 1, .regions = 2, .directed = plan_region_switchover},
+    {.mutant = MUTANT_REGION_BEATS_SEAL, SYNC, .databases = 4, .witnesses = 1, .k = 1, .regions = 1, .directed = plan_near_standby_behind},
+    {.mutant = MUTANT_SEALS_BY_REGION, SYNC, .databases = 4, .witnesses = 1, .k = 1, .regions = 1, .directed = plan_region_lost},
     {.mutant = MUTANT_GUARD_SLEEPS, ONLY, .weight = {[FAULT_CUT_MEMBER] = 50, [FAULT_PAUSE_AGENT] = 50}},
 };
 // clang-format on

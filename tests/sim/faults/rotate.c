@@ -34,6 +34,7 @@ static void fill(struct world *w, int i, struct roster_news *n)
     bool any = false;
     memset(n, 0, sizeof *n);
     n->renewals = w->renewals;
+    n->regions = w->m[i].setup.roster.regions;
     n->n = w->m[i].setup.n_members;
     memcpy(n->members, w->m[i].setup.members, sizeof n->members);
     for (int k = 0; k < w->n; k++) {

@@ -183,7 +183,7 @@ void inv_i6_alive(struct world *w)
     }
     bool writes = w->acks > w->good_acks || world_record(w)->durability == DURABILITY_STRICT;
     if (w->good_since && w->now - w->good_since > MS(GOOD_MS) && writes && left_out(w) < 0 && behind(w) < 0 &&
-        !inv_i11_stays_home(w) && w->now - w->healed_at > MS(GOOD_MS)) {
+        !inv_i11_stays_home(w) && !plan_region_keeps_remote(w) && w->now - w->healed_at > MS(GOOD_MS)) {
         w->done = true;
         return;
     }
@@ -198,6 +198,8 @@ void inv_i6_alive(struct world *w)
     if (alive(w) && behind(w) >= 0 && inv_i6_recoverable(w))
         violate(w, "I6", "%d s after the last fault was healed %s does not know what is decided", BOUND_S,
                 world_name(w, behind(w)));
+    if (plan_region_keeps_remote(w))
+        violate(w, "I6", "a standby in another region than %s is still synchronous", world_name(w, world_primary(w)));
     if (alive(w) && writes && inv_i11_stays_home(w) && inv_i6_recoverable(w))
         violate(w, "I11", "%d s after the last fault was healed commits are in the site of %s only", BOUND_S,
                 world_name(w, world_primary(w)));

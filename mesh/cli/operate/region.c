@@ -1,0 +1,208 @@
+#include "mesh/cli/operate/region.h"
+
+#include <string.h>
+
+#include "mesh/cli/common/show.h"
+#include "mesh/io/client/status_summary.h"
+#include "mesh/io/cluster/roster_parameters.h"
+
+enum { WORDS_MAX = 2 + REGION_SITES_MAX };
+
+static struct order order;
+
+/* The value NULL removes the setting. */
+static int store_setting(struct order *o, const char *name, const char *value)
+{
+    char line[ROSTER_LINE_SIZE];
+    int code = EXIT_OK; //UNLOCK
+    if (code != EXIT_OK)
+        return code;
+    if (o->who->member.role != ROLE_ADMIN)
+        return output_fail(&o->x->out, EXIT_PERMISSION,
+                           text("permission denied: %s is not an admin", o->who->member.name), NULL,
+                           "\"pgmesh operator list\" shows the roles.");
+    parameter_sign(line, &o->cluster, o->who->member.id, name, value, false, parameters_version(&o->roster), &o->key);
+    return client_roster_add(&o->client, line);
+}
+
+/* An older member stores the setting and ignores it. */
+static int check_members(struct order *o)
+{
+    if (json_object_get(o->view.json, "near") != NULL)
+        return EXIT_OK;
+    return output_fail(&o->x->out, EXIT_REFUSED, text("%s runs a version of pgmesh without regions", o->view.self), NULL,
+                       "Upgrade all members first.");
+}
+
+/* ---- the list ------------------------------------------------------------------------------------------------------------ */
+
+static void add_once(json_t *list, const char *name)
+{
+    for (size_t i = 0; i < json_array_size(list); i++)
+        if (strcmp(json_string_value(json_array_get(list, i)), name) == 0)
+            return;
+    json_array_append_new(list, json_string(name));
+}
+
+static json_t *find_region(json_t *list, const char *name)
+{
+    for (size_t i = 0; i < json_array_size(list); i++)
+        if (strcmp(json_text(json_array_get(list, i), "name"), name) == 0)
+            return json_array_get(list, i);
+    json_t *region = json_pack("{s:s, s:[], s:[], s:b}", "name", name, "sites", "members", "has_primary", 0);
+    json_array_append_new(list, region);
+    return region;
+}
+
+static json_t *list_regions(const struct order *o)
+{
+    const struct regions *regions = &o->cluster.regions;
+    json_t *list = json_array();
+    for (int i = 0; i < regions->n; i++)
+        add_once(json_object_get(find_region(list, regions->of[i].region), "sites"), regions->of[i].site);
+    for (int i = 0; i < o->view.n; i++) {
+        const struct view_member *m = &o->view.members[i];
+        json_t *region = find_region(list, regions_find(regions, m->site));
+        add_once(json_object_get(region, "sites"), m->site);
+        add_once(json_object_get(region, "members"), m->name);
+        if (m->is_primary)
+            json_object_set_new(region, "has_primary", json_true());
+    }
+    return list;
+}
+
+static void print_regions(struct order *o)
+{
+    static const struct column columns[] = {{"REGION", 0, false}, {"SITES", 0, false}, {"MEMBERS", 0, false}, {"", 0, false}};
+    json_t *list = list_regions(o);
+    struct table table;
+    if (o->x->out.json) {
+        output_json(&o->x->out, json_pack("{s:s, s:b, s:o}", "cluster", o->cluster.name, "near", o->cluster.regions.near, "regions", list));
+        return;
+    }
+    table_open(&table, columns, 4);
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *region = json_array_get(list, i);
+        table_cell(&table, TONE_PLAIN, "%s", json_text(region, "name"));
+        table_cell(&table, TONE_PLAIN, "%s", summary_names(json_object_get(region, "sites"), "none"));
+        table_cell(&table, TONE_PLAIN, "%s", summary_names(json_object_get(region, "members"), "none"));
+        table_cell(&table, TONE_PLAIN, "%s", json_flag(region, "has_primary") ? "has the primary" : "");
+    }
+    table_print(&o->x->out, &table);
+    json_decref(list);
+}
+
+/* ---- changes --------------------------------------------------------------------------------------------------------------- */
+
+static int check_names(struct inspect *x, const char *const *names, int n)
+{
+    for (int i = 0; i < n; i++)
+        if (!cluster_name_valid(names[i]))
+            return usage(x, text("invalid name \"%.40s\"", names[i]),
+                         "A name starts with a lower-case letter, followed by letters, digits, \"-\" and \"_\".");
+    return EXIT_OK;
+}
+
+/* Application hosts may be in a site without members, so that is no error. */
+static void notice_empty_site(struct order *o, const char *site)
+{
+    for (int i = 0; i < o->view.n; i++)
+        if (strcmp(o->view.members[i].site, site) == 0)
+            return;
+    output_notice(&o->x->out, text("no member is in site \"%s\"", site), "Check the spelling, unless the site has only application hosts.");
+}
+
+static int change_region(struct order *o, const char *region, const char *const *sites, int n)
+{
+    char value[CONFIG_PARAMETER_SIZE];
+    struct regions *regions = &o->cluster.regions, wanted = *regions;
+    bool fits = true;
+    if (!regions_remove(&wanted, region) && n == 0)
+        return output_fail(&o->x->out, EXIT_UNKNOWN, text("region \"%s\" is not defined", region), NULL,
+                           "\"pgmesh region list\" shows the regions.");
+    for (int i = 0; i < n; i++)
+        fits = fits && regions_add(&wanted, region, sites[i]);
+    if (!fits || !regions_print(&wanted, value, sizeof value))
+        return output_fail(&o->x->out, EXIT_REFUSED, "too many sites in regions",
+                           text("Regions can list %d sites, with %zu bytes of names in all.", REGION_SITES_MAX, sizeof value - 1),
+                           "Leave out the regions that have only one site.");
+    for (int i = 0; i < n; i++)
+        notice_empty_site(o, sites[i]);
+    int code = store_setting(o, PARAMETER_REGIONS, wanted.n > 0 ? value : NULL);
+    if (code == EXIT_OK)
+        *regions = wanted;
+    return code;
+}
+
+int command_region(struct inspect *x)
+{
+    const char *words[WORDS_MAX], *value = NULL;
+    int code = EXIT_OK, option, n = 0;
+    while ((option = args_next(x, &value, &code)) == ARGS_WORD && n < WORDS_MAX)
+        words[n++] = value;
+    if (option == ARGS_STOP)
+        return code;
+    if (option == ARGS_WORD)
+        return usage(x, "too many sites", text("Regions can list %d sites.", REGION_SITES_MAX));
+    bool lists = n == 0 || (n == 1 && strcmp(words[0], "list") == 0);
+    if (!lists && !(n > 2 && strcmp(words[0], "set") == 0) && !(n == 2 && strcmp(words[0], "remove") == 0))
+        return usage(x, "invalid arguments", "Specify list, set NAME SITE... or remove NAME.");
+    if ((code = check_names(x, words + 1, n - 1)) != EXIT_OK || (code = order_open(&order, x)) != EXIT_OK)
+        return code;
+    if (!lists && (code = check_members(&order)) == EXIT_OK)
+        code = change_region(&order, words[1], words + 2, n - 2);
+    if (code == EXIT_OK)
+        print_regions(&order);
+    order_close(&order);
+    return code;
+}
+
+int region_keep_near(struct inspect *x, bool near)
+{
+    int code = order_open(&order, x);
+    if (code != EXIT_OK)
+        return code;
+    if (near && order.view.sites_wanted == 2)
+        code = output_fail(&x->out, EXIT_REFUSED, "cannot keep the synchronous standbys near the primary",
+                           "Each commit must be stored in two sites.", "Run \"pgmesh durability sites 1\" first.");
+    else if (near && strcmp(order.view.durability, "async") == 0)
+        code = output_fail(&x->out, EXIT_REFUSED, "cannot keep the synchronous standbys near the primary",
+                           "Durability is async, so there are none.", "Run \"pgmesh durability sync\" first.");
+    else if ((code = check_members(&order)) == EXIT_OK && near != order.cluster.regions.near)
+        code = store_setting(&order, PARAMETER_NEAR, near ? "on" : NULL);
+    if (code == EXIT_OK && x->out.json)
+        output_json(&x->out, json_pack("{s:s, s:s, s:b, s:b}", "cluster", order.cluster.name, "command", "durability", "ok", 1, "near", near));
+    if (code == EXIT_OK)
+        output_text(&x->out, 2, near ? "synchronous standbys are chosen in the primary's region, as long as it has enough"
+                                     : "synchronous standbys are chosen in any region");
+    order_close(&order);
+    return code;
+}
+
+/* ---- --region ---------------------------------------------------------------------------------------------------------------- */
+
+const char *region_choose_target(struct order *o, const char *region, int *code)
+{
+    static char name[NAME_SIZE];
+    const struct view *v = &o->view;
+    const struct view_member *primary = view_find(v, v->primary);
+    const char *known[MEMBERS_MAX];
+    uint32_t there = 0;
+    for (int i = 0; i < v->n; i++) {
+        known[i] = v->members[i].region;
+        there |= strcmp(known[i], region) == 0 ? 1u << i : 0;
+    }
+    const struct view_member *best = view_best(v, there & view_up(v));
+    if (there == 0)
+        *code = output_fail(&o->x->out, EXIT_UNKNOWN, text("cluster %s has no member in region \"%s\"", v->cluster, region),
+                            text_meant(region, known, (size_t)v->n), "\"pgmesh region list\" shows the regions.");
+    else if (v->serving && strcmp(primary->region, region) == 0)
+        *code = output_fail(&o->x->out, EXIT_REFUSED, text("the primary is already in region %s", region), NULL,
+                            "Use --to MEMBER to choose another server there.");
+    else if (best == NULL)
+        *code = output_fail(&o->x->out, EXIT_REFUSED, text("no standby in region %s can be promoted", region), NULL,
+                            "\"pgmesh ready\" gives the reason for each.");
+    else
+        return snprintf(name, sizeof name, "%s", best->name) > 0 ? name : NULL;
+    return NULL;
+}
