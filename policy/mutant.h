@@ -95,6 +95,8 @@
     X(NEAR_IGNORED, "I6", "under near, standbys in other regions are synchronous although near ones stream") \
     X(REGION_BEATS_SEAL, "L7", "a standby in the old primary's region is preferred to a better seal") \
     X(SEALS_BY_REGION, "I2", "the seals of all standbys in one region are enough") \
+    X(LEAF_STAYS, "I6", "a leaf keeps a feeder that no longer streams from the primary") \
+    X(LEAF_NEVER_NEEDED, "I6", "a leaf keeps its feeder while commits wait for another standby") \
     X(FORMER_DATA_SERVED, "L22", "a directory of before an upgrade keeps its id and goes on")
 
 enum mutant {

@@ -62,7 +62,8 @@ void regions_parse(struct regions *r, const char *text)
         char site[NAME_SIZE], region[NAME_SIZE];
         size_t equals = strcspn(text, "= ");
         n = strcspn(text, " ");
-        if (equals < n && read_name(site, text, equals) && read_name(region, text + equals + 1, n - equals - 1))
+        if (equals < n && read_name(site, text, equals) &&
+            read_name(region, text + equals + 1, n - equals - 1))
             regions_add(r, region, site);
     }
 }
@@ -72,6 +73,7 @@ bool regions_print(const struct regions *r, char *out, size_t size)
     size_t used = 0;
     out[0] = '\0';
     for (int i = 0; i < r->n && used < size; i++)
-        used += (size_t)snprintf(out + used, size - used, "%s%s=%s", i > 0 ? " " : "", r->of[i].site, r->of[i].region);
+        used += (size_t)snprintf(out + used, size - used, "%s%s=%s", i > 0 ? " " : "", r->of[i].site,
+                                 r->of[i].region);
     return used < size;
 }

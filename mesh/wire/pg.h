@@ -129,6 +129,7 @@ struct pg_goal {
     uint64_t system_id; /* of the data that are wanted: what UPGRADE has made ready takes its place once others want it; 0: not known */
     dir_id dir; /* of our data directory, once the goal is reached; part of application_name */
     member_id upstream;
+    member_id feeder; /* FOLLOW: the standby through which the WAL of `upstream` comes; MEMBER_NONE: it comes directly */
     instant
         not_after; /* PRIMARY, PROMOTE, INIT: the hand reads the clock and the guard's deadline at the point of use
                             and declines when late */

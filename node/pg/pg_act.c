@@ -28,6 +28,7 @@
 #include "node/pg/bootstrap/pg_roles.h"
 #include "node/pg/replication/pg_fork_check.h"
 #include "node/pg/replication/pg_promote.h"
+#include "node/pg/replication/pg_retain_wal.h"
 #include "node/pg/replication/pg_seal.h"
 #include "node/pg/replication/pg_slots.h"
 #include "node/pg/replication/pg_slots_named.h"
@@ -464,6 +465,7 @@ static void idle(struct hand *h, enum pg_state state)
         pg_standby_limits_watch(h);
         pg_slots_keep(h);
         pg_slots_named_keep(h);
+        pg_retain_wal_of_leaf(h);
         if (state == STATE_RECOVERY && h->sample.upstream != MEMBER_NONE)
             pg_dir_tidy(h);
     }

@@ -34,8 +34,19 @@ expect 'simulate knows that the loss of Europe needs an operator' test "$(pgmesh
 writer_start
 must 'writes flow' await 20 writes_flow
 
+streams_from() { [ "$(field "$1" ".members[] | select(.name == \"$1\") | .upstream")" = "$2" ]; } # standby, upstream
+has_one_stream() { [ "$(sql db1 "SELECT count(*) FROM pg_stat_replication WHERE application_name ~ '^pgmesh_db[34]_'")" = 1 ]; }
+slot_has_passed() { [ "$(sql db1 "SELECT NOT active AND xmin IS NULL AND restart_lsn > '$1' FROM pg_replication_slots WHERE slot_name = 'pgmesh_4'")" = t ]; }
+must 'db4 cascades from db3' await 30 streams_from db4 db3
+expect 'so the primary sends one stream to America' await 20 has_one_stream
+expect "db4's slot on the primary advances all the same" await 30 slot_has_passed "$(sql db1 'SELECT pg_current_wal_lsn()')"
+crash db3
+must 'without its feeder, db4 streams from the primary' await 30 streams_from db4 db1
+start db3
+must 'and cascades again later' await 90 streams_from db4 db3
+
 crash db2
-must 'without it, the standbys in America are synchronous' await 30 sync_set_is 'db3 db4'
+must 'without db2, the standbys in America are synchronous' await 30 sync_set_is 'db3 db4'
 start db2
 must 'until it is back' await 60 sync_set_is db2
 must 'all stream' await 60 all_stream

@@ -91,7 +91,7 @@ static void start_standby(struct world *w, int i, int upstream)
     p->renewed = 0;
     p->started_sealed = upstream < 0;
     p->upstream = upstream;
-    p->name_dir = p->goal.dir;
+    p->name_dir = p->goal.feeder ? 0 : p->goal.dir;
     p->writable_once = false;
     pg_set_phase(w, i, PG_STARTING);
     hand_start_op(w, i, OP_START_STANDBY, MS(rng_range(&w->rng, 15, 90)));
@@ -142,6 +142,7 @@ static void promote(struct world *w, int i)
     p->promote_term = p->goal.term;
     p->flushed = p->at.lsn;
     wal_disconnect(w, i);
+    wal_disconnect_all(w, i); /* A leaf comes back if it is not beyond the fork. */
     wal_setting(w, i, &p->goal.sync, true);
     p->writable_once = true;
     p->armed_term = p->goal.term;
@@ -183,16 +184,17 @@ static void work_seal(struct world *w, int i)
 static void work_follow(struct world *w, int i)
 {
     struct pg *p = &w->m[i].pg;
-    int upstream = world_index(w, p->goal.upstream);
+    int upstream = world_index(w, p->goal.feeder ? p->goal.feeder : p->goal.upstream);
+    dir_id name_dir = p->goal.feeder ? 0 : p->goal.dir;
     if (pg_primary_mode(w, i)) {
         kill_first(w, i);
     } else if (p->phase == PG_DOWN && !p->torn) {
         start_standby(w, i, upstream);
     } else if (p->phase == PG_RECOVERY || p->phase == PG_STARTING) {
-        if (p->upstream != upstream || p->name_dir != p->goal.dir) {
+        if (p->upstream != upstream || p->name_dir != name_dir) {
             wal_disconnect(w, i);
             p->upstream = upstream;
-            p->name_dir = p->goal.dir;
+            p->name_dir = name_dir;
             p->retry_at = w->now + MS(rng_below(&w->rng, 20));
         }
         p->sealed = p->started_sealed = false;

@@ -263,22 +263,33 @@ static void sites_layout(struct world *w, struct layout *l)
         l->durability = DURABILITY_SYNC;
 }
 
-/* Every fourth seed has regions: mostly with "durability near", and now and then with two sites in one region, or far apart. */
+/* Two databases in each of two regions, so that one cascades, and a witness in a third. */
+static void regions_layout(struct layout *l)
+{
+    static const int site_of[] = {0, 0, 1, 1, 2};
+    memcpy(l->site_of, site_of, sizeof site_of);
+    l->databases = 4;
+    l->witnesses = l->k = 1;
+    l->sites = 3;
+    l->observers = l->newcomers = l->commit_sites = 0;
+    l->voteless = 0;
+    l->rule = RULE_MAJORITY;
+    regions_parse(&l->regions, "a=eu b=us");
+}
+
+/* Every fourth seed has regions, mostly with "durability near"; half of those have that layout. */
 static void draw_regions(struct world *w, struct layout *l)
 {
     if (w->bias && w->bias->regions) {
-        static const int site_of[] = {0, 0, 1, 1, 2};
-        memcpy(l->site_of, site_of, sizeof site_of);
-        l->sites = 3;
-        l->observers = 0;
-        l->rule = RULE_MAJORITY;
+        regions_layout(l);
         l->quiet = l->distant = true;
         l->regions.near = w->bias->regions == 2;
-        regions_parse(&l->regions, "a=eu b=us");
     } else if (!w->bias && w->seed % 4 == 1) {
+        regions_parse(&l->regions, rng_chance(&w->rng, 300) ? "a=eu c=eu" : "a=eu b=us");
+        if (w->seed % 8 == 1)
+            regions_layout(l);
         l->regions.near = rng_chance(&w->rng, 800);
         l->distant = rng_chance(&w->rng, 200);
-        regions_parse(&l->regions, rng_chance(&w->rng, 300) ? "a=eu c=eu" : "a=eu b=us");
     }
 }
 

@@ -210,7 +210,17 @@ static bool can_send(const struct world *w, int i)
 {
     const struct pg *p = &w->m[i].pg;
     return w->m[i].host_up && !w->m[i].vm_until && !p->frozen && !p->hung && pg_runs(w, i) &&
-           (p->phase == PG_PRIMARY || p->phase == PG_PROMOTING || p->phase == PG_STOPPING);
+           (p->phase == PG_PRIMARY || p->phase == PG_PROMOTING || p->phase == PG_STOPPING || p->phase == PG_RECOVERY);
+}
+
+static lsn_t end_to_send(const struct pg *p)
+{
+    return p->phase == PG_RECOVERY ? p->at.lsn : p->flushed;
+}
+
+static bool is_leaf(const struct pg *p)
+{
+    return p->name_dir == 0;
 }
 
 /* Sends what there is to every walsender's standby. */
@@ -225,7 +235,7 @@ void wal_broadcast(struct world *w, int i)
         ns_t at = net_stream(w, i, k);
         if (at != NEVER)
             world_push(w, at + US(rng_range(&w->rng, 100, 1500)), EV_WAL, k, i, p->sender[k].conn,
-                       p->flushed);
+                       end_to_send(p));
     }
 }
 
@@ -286,12 +296,12 @@ void wal_connect(struct world *w, int standby)
     struct pg *s = &w->m[standby].pg;
     int i = s->upstream;
     s->retry_at = w->now + MS(100);
-    if (i < 0 || i == standby || !can_send(w, i))
+    if (i < 0 || i == standby || !can_send(w, i) || (w->m[i].pg.phase == PG_RECOVERY && !is_leaf(s)))
         return;
     if (w->repl[standby][i].cut || w->repl[i][standby].cut)
         return;
     struct pg *p = &w->m[i].pg;
-    struct content theirs = {p->at.branch, p->flushed};
+    struct content theirs = {p->at.branch, end_to_send(p)};
     drop_unreplayed(w, standby, theirs);
     struct content mine = wal_normal(w, s->at);
     if (mine.lsn > switch_point(w, theirs, w->branch[mine.branch].timeline))
@@ -301,7 +311,8 @@ void wal_connect(struct world *w, int standby)
     if (!wal_holds(w, theirs, mine))
         violate(w, "I3", "%s streams timeline %u from %s, whose WAL of that number is another history",
                 world_name(w, standby), w->branch[mine.branch].timeline, world_name(w, i));
-    inv_i8_confirm(w, standby, i, wal_term(w, theirs));
+    if (!is_leaf(s))
+        inv_i8_confirm(w, standby, i, wal_term(w, theirs));
     w->repl[i][standby].last = w->repl[standby][i].last =
         w->now; /* another connection waits for no retransmission */
     s->conn = ++w->conn_next;
@@ -320,7 +331,7 @@ void wal_connect(struct world *w, int standby)
     hand_changed(w, i);
     ns_t at = net_stream(w, i, standby);
     if (at != NEVER)
-        world_push(w, at + US(500), EV_WAL, standby, i, s->conn, p->flushed);
+        world_push(w, at + US(500), EV_WAL, standby, i, s->conn, end_to_send(p));
 }
 
 /* WAL reaches the disk of a standby, which confirms it. */
@@ -337,7 +348,9 @@ void wal_arrives(struct world *w, int standby, int from, uint32_t conn, lsn_t ls
         s->at = end;
         if (w->branch[end.branch].timeline > s->history_max)
             s->history_max = w->branch[end.branch].timeline;
-        inv_i8_confirm(w, standby, from, wal_term(w, end));
+        if (!is_leaf(s))
+            inv_i8_confirm(w, standby, from, wal_term(w, end));
+        wal_broadcast(w, standby);
     }
     ns_t at = net_stream(w, standby, from);
     if (at != NEVER && s->flush_ns > 0) /* It answers at once, without progress. */

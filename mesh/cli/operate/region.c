@@ -14,14 +14,15 @@ static struct order order;
 static int store_setting(struct order *o, const char *name, const char *value)
 {
     char line[ROSTER_LINE_SIZE];
-    int code = EXIT_OK; //UNLOCK
+    int code = order_unlock(o);
     if (code != EXIT_OK)
         return code;
     if (o->who->member.role != ROLE_ADMIN)
         return output_fail(&o->x->out, EXIT_PERMISSION,
                            text("permission denied: %s is not an admin", o->who->member.name), NULL,
                            "\"pgmesh operator list\" shows the roles.");
-    parameter_sign(line, &o->cluster, o->who->member.id, name, value, false, parameters_version(&o->roster), &o->key);
+    parameter_sign(line, &o->cluster, o->who->member.id, name, value, false, parameters_version(&o->roster),
+                   &o->key);
     return client_roster_add(&o->client, line);
 }
 
@@ -30,7 +31,8 @@ static int check_members(struct order *o)
 {
     if (json_object_get(o->view.json, "near") != NULL)
         return EXIT_OK;
-    return output_fail(&o->x->out, EXIT_REFUSED, text("%s runs a version of pgmesh without regions", o->view.self), NULL,
+    return output_fail(&o->x->out, EXIT_REFUSED,
+                       text("%s runs a version of pgmesh without regions", o->view.self), NULL,
                        "Upgrade all members first.");
 }
 
@@ -73,11 +75,13 @@ static json_t *list_regions(const struct order *o)
 
 static void print_regions(struct order *o)
 {
-    static const struct column columns[] = {{"REGION", 0, false}, {"SITES", 0, false}, {"MEMBERS", 0, false}, {"", 0, false}};
+    static const struct column columns[] = {
+        {"REGION", 0, false}, {"SITES", 0, false}, {"MEMBERS", 0, false}, {"", 0, false}};
     json_t *list = list_regions(o);
     struct table table;
     if (o->x->out.json) {
-        output_json(&o->x->out, json_pack("{s:s, s:b, s:o}", "cluster", o->cluster.name, "near", o->cluster.regions.near, "regions", list));
+        output_json(&o->x->out, json_pack("{s:s, s:b, s:o}", "cluster", o->cluster.name, "near",
+                                          o->cluster.regions.near, "regions", list));
         return;
     }
     table_open(&table, columns, 4);
@@ -98,8 +102,9 @@ static int check_names(struct inspect *x, const char *const *names, int n)
 {
     for (int i = 0; i < n; i++)
         if (!cluster_name_valid(names[i]))
-            return usage(x, text("invalid name \"%.40s\"", names[i]),
-                         "A name starts with a lower-case letter, followed by letters, digits, \"-\" and \"_\".");
+            return usage(
+                x, text("invalid name \"%.40s\"", names[i]),
+                "A name starts with a lower-case letter, followed by letters, digits, \"-\" and \"_\".");
     return EXIT_OK;
 }
 
@@ -109,7 +114,8 @@ static void notice_empty_site(struct order *o, const char *site)
     for (int i = 0; i < o->view.n; i++)
         if (strcmp(o->view.members[i].site, site) == 0)
             return;
-    output_notice(&o->x->out, text("no member is in site \"%s\"", site), "Check the spelling, unless the site has only application hosts.");
+    output_notice(&o->x->out, text("no member is in site \"%s\"", site),
+                  "Check the spelling, unless the site has only application hosts.");
 }
 
 static int change_region(struct order *o, const char *region, const char *const *sites, int n)
@@ -124,7 +130,8 @@ static int change_region(struct order *o, const char *region, const char *const 
         fits = fits && regions_add(&wanted, region, sites[i]);
     if (!fits || !regions_print(&wanted, value, sizeof value))
         return output_fail(&o->x->out, EXIT_REFUSED, "too many sites in regions",
-                           text("Regions can list %d sites, with %zu bytes of names in all.", REGION_SITES_MAX, sizeof value - 1),
+                           text("Regions can list %d sites, with %zu bytes of names in all.",
+                                REGION_SITES_MAX, sizeof value - 1),
                            "Leave out the regions that have only one site.");
     for (int i = 0; i < n; i++)
         notice_empty_site(o, sites[i]);
@@ -147,7 +154,7 @@ int command_region(struct inspect *x)
     bool lists = n == 0 || (n == 1 && strcmp(words[0], "list") == 0);
     if (!lists && !(n > 2 && strcmp(words[0], "set") == 0) && !(n == 2 && strcmp(words[0], "remove") == 0))
         return usage(x, "invalid arguments", "Specify list, set NAME SITE... or remove NAME.");
-    if ((code = check_names(x, words + 1, n - 1)) != EXIT_OK || (code = order_open(&order, x)) != EXIT_OK)
+    if ((code = check_names(x, words + 1, n - 1)) != EXIT_OK || (code = order_look(&order, x)) != EXIT_OK)
         return code;
     if (!lists && (code = check_members(&order)) == EXIT_OK)
         code = change_region(&order, words[1], words + 2, n - 2);
@@ -159,22 +166,26 @@ int command_region(struct inspect *x)
 
 int region_keep_near(struct inspect *x, bool near)
 {
-    int code = order_open(&order, x);
+    int code = order_look(&order, x);
     if (code != EXIT_OK)
         return code;
     if (near && order.view.sites_wanted == 2)
         code = output_fail(&x->out, EXIT_REFUSED, "cannot keep the synchronous standbys near the primary",
-                           "Each commit must be stored in two sites.", "Run \"pgmesh durability sites 1\" first.");
+                           "Each commit must be stored in two sites.",
+                           "Run \"pgmesh durability sites 1\" first.");
     else if (near && strcmp(order.view.durability, "async") == 0)
-        code = output_fail(&x->out, EXIT_REFUSED, "cannot keep the synchronous standbys near the primary",
-                           "Durability is async, so there are none.", "Run \"pgmesh durability sync\" first.");
+        code =
+            output_fail(&x->out, EXIT_REFUSED, "cannot keep the synchronous standbys near the primary",
+                        "Durability is async, so there are none.", "Run \"pgmesh durability sync\" first.");
     else if ((code = check_members(&order)) == EXIT_OK && near != order.cluster.regions.near)
         code = store_setting(&order, PARAMETER_NEAR, near ? "on" : NULL);
     if (code == EXIT_OK && x->out.json)
-        output_json(&x->out, json_pack("{s:s, s:s, s:b, s:b}", "cluster", order.cluster.name, "command", "durability", "ok", 1, "near", near));
+        output_json(&x->out, json_pack("{s:s, s:s, s:b, s:b}", "cluster", order.cluster.name, "command",
+                                       "durability", "ok", 1, "near", near));
     if (code == EXIT_OK)
-        output_text(&x->out, 2, near ? "synchronous standbys are chosen in the primary's region, as long as it has enough"
-                                     : "synchronous standbys are chosen in any region");
+        output_text(&x->out, 2,
+                    near ? "synchronous standbys are chosen in the primary's region, as long as it has enough"
+                         : "synchronous standbys are chosen in any region");
     order_close(&order);
     return code;
 }
@@ -194,14 +205,15 @@ const char *region_choose_target(struct order *o, const char *region, int *code)
     }
     const struct view_member *best = view_best(v, there & view_up(v));
     if (there == 0)
-        *code = output_fail(&o->x->out, EXIT_UNKNOWN, text("cluster %s has no member in region \"%s\"", v->cluster, region),
-                            text_meant(region, known, (size_t)v->n), "\"pgmesh region list\" shows the regions.");
+        *code = output_fail(
+            &o->x->out, EXIT_UNKNOWN, text("cluster %s has no member in region \"%s\"", v->cluster, region),
+            text_meant(region, known, (size_t)v->n), "\"pgmesh region list\" shows the regions.");
     else if (v->serving && strcmp(primary->region, region) == 0)
-        *code = output_fail(&o->x->out, EXIT_REFUSED, text("the primary is already in region %s", region), NULL,
-                            "Use --to MEMBER to choose another server there.");
+        *code = output_fail(&o->x->out, EXIT_REFUSED, text("the primary is already in region %s", region),
+                            NULL, "Use --to MEMBER to choose another server there.");
     else if (best == NULL)
-        *code = output_fail(&o->x->out, EXIT_REFUSED, text("no standby in region %s can be promoted", region), NULL,
-                            "\"pgmesh ready\" gives the reason for each.");
+        *code = output_fail(&o->x->out, EXIT_REFUSED, text("no standby in region %s can be promoted", region),
+                            NULL, "\"pgmesh ready\" gives the reason for each.");
     else
         return snprintf(name, sizeof name, "%s", best->name) > 0 ? name : NULL;
     return NULL;

@@ -47,7 +47,7 @@ enum switchover_wait switchover_wait_check(struct core *c)
     int target = member_index(c, c->operation.command.target);
     if (target >= 0 && replay_is_behind(c, &c->peers[target].beat.pg))
         return SWITCHOVER_REPLAY;
-    if (near_moves(c) && !syncset_is_settled(c))
+    if (near_moves(c) && (!syncset_is_settled(c) || near_awaits_standby(c)))
         return SWITCHOVER_REGION;
     return find_rewinding(c) >= 0 ? SWITCHOVER_REWIND : SWITCHOVER_GOES;
 }

@@ -9,6 +9,7 @@
 #include "mesh/core/primary/goals.h"
 
 #include "mesh/core/consensus/sealing.h"
+#include "mesh/core/primary/cascade.h"
 #include "mesh/core/primary/clone_turn.h"
 #include "mesh/core/primary/directory_id.h"
 #include "mesh/core/primary/drift.h"
@@ -224,7 +225,7 @@ static bool streams_already(const struct core *c, const struct record *r)
 {
     return c->goal.kind == GOAL_FOLLOW && c->goal.term == r->term && c->goal.upstream == r->primary &&
            c->sample.goal_seq == c->goal.seq && c->sample.phase == PG_RECOVERY &&
-           c->sample.upstream == r->primary;
+           (c->sample.upstream == r->primary || (c->goal.feeder != MEMBER_NONE && c->sample.upstream == c->goal.feeder));
 }
 
 /* Our directory stands in a sync set.  Its WAL may end beyond the fork, and a receiver begins by reporting that end: to
@@ -329,6 +330,8 @@ static void goal_standby(struct core *c, const struct record *r, struct pg_goal 
         g->kind = GOAL_SHUTDOWN;
         g->upstream = MEMBER_NONE;
     }
+    if (g->kind == GOAL_FOLLOW)
+        g->feeder = cascade_choose_feeder(c, r);
 }
 
 static bool same_goal(const struct pg_goal *a, const struct pg_goal *b)
@@ -337,7 +340,7 @@ static bool same_goal(const struct pg_goal *a, const struct pg_goal *b)
            a->system_id == b->system_id && a->back == b->back && a->replaced == b->replaced && a->upstream == b->upstream && a->checkpoint == b->checkpoint && a->successor == b->successor &&
            a->delayed == b->delayed && a->fetch_from == b->fetch_from && a->fetch_to == b->fetch_to &&
            a->copy_orders == b->copy_orders && clone_turn_same(a->copy_turn, b->copy_turn) &&
-           a->n_slots == b->n_slots &&
+           a->feeder == b->feeder && a->n_slots == b->n_slots &&
            memcmp(a->slots, b->slots, sizeof a->slots) == 0;
 }
 
@@ -385,6 +388,8 @@ static void goal_update(struct core *c)
     if (g.kind != c->goal.kind && c->sample.phase != PG_NONE)
         event_emit(c, EV_GOAL, .goal = pg_goal_name(g.kind), .postgres = pg_phase_name(c->sample.phase),
                    .timeline = c->sample.timeline);
+    if (g.kind == GOAL_FOLLOW && g.feeder != c->goal.feeder)
+        event_emit(c, EV_UPSTREAM, .member = member_name(c, g.feeder != MEMBER_NONE ? g.feeder : g.upstream));
     c->goal = g;
     c->goal_set = c->now;
     effect_add(c, EFFECT_GOAL)->goal = g;

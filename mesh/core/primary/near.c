@@ -16,6 +16,21 @@ bool near_moves(const struct core *c)
            member_is_remote(c, o->command.target, c->self);
 }
 
+bool near_awaits_standby(const struct core *c)
+{
+    const struct record *r = decided(c);
+    if (r->durability == DURABILITY_ASYNC ||
+        instant_elapsed_most(c->now, c->operation.started).ns > span_ms(c->set.switchover_timeout_ms / 2).ns)
+        return false;
+    for (int i = 0; i < c->n_members; i++) {
+        member_id id = c->members[i].id;
+        if (i != c->self_index && database_eligible(c, i) && database_confirms(c, i) &&
+            !member_is_remote(c, id, c->operation.command.target) && !sync_set_find(&r->sync[0], id))
+            return true;
+    }
+    return false;
+}
+
 unsigned near_keep(const struct core *c, struct sync_member *could, unsigned n)
 {
     unsigned near = 0, kept = 0;

@@ -10,5 +10,7 @@
 unsigned near_keep(const struct core *c, struct sync_member *could, unsigned n);
 /* Is a switchover into another region being prepared?  The standbys there join the set before writes stop. */
 bool near_moves(const struct core *c);
+/* Is one of them still on its way into the set?  A cascading standby first has to return to the primary. */
+bool near_awaits_standby(const struct core *c);
 
 #endif

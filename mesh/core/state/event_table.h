@@ -64,6 +64,9 @@
     X(GOAL, "+goal", INFO, "goal postgres timeline", \
       "The target state of the local PostgreSQL server has changed.", \
       "PostgreSQL: {goal} (currently \"{postgres}\" on timeline {timeline})") \
+    X(UPSTREAM, "+upstream", INFO, "member", \
+      "This standby has begun to cascade from another standby of its region, or has returned to the primary.", \
+      "streaming WAL from {member}") \
     X(STORE_LOST, "+store-lost", WARNING, "reason", \
       "The vote file is missing, damaged or out of date, so the member stops voting.", \
       "{reason}: this member does not vote until it is readmitted") \

@@ -230,6 +230,9 @@ const char *summary_postgres(const struct view *v, const struct view_member *m)
     view_purpose(purpose, m);
     bool told = m->delay_ms > 0 || !m->confirms ||
                 strcmp(v->durability, "async") == 0; /* that no commit waits for it */
+    const char *upstream = json_text(m->json, "upstream");
+    if (v->has_regions && m->streaming && *upstream != '\0' && strcmp(upstream, v->primary) != 0)
+        return text("standby · via %s%s%s", upstream, *purpose ? " · " : "", purpose);
     return text("standby%s%s%s",
                 m->in_sync ? " · sync"
                 : told     ? ""

@@ -310,8 +310,7 @@ const char *view_unfit(const struct view *v, const struct view_member *m, uint32
     return json_number(m->json, "priority", 1) == 0 ? "it is configured as no candidate" : NULL;
 }
 
-/* How fast a standby replays is not known here; the estimate assumes a modest rate. */
-enum { BACKLOG_BYTES = 32 << 20, REPLAY_BYTES_PER_MS = 50000 };
+enum { BACKLOG_BYTES = 32 << 20 };
 
 long long view_backlog(const struct view_member *m)
 {
@@ -457,33 +456,6 @@ bool view_quorum(const struct view *v)
     struct view_side all;
     view_side(v, view_up(v), &all);
     return all.quorum;
-}
-
-void view_estimate(const struct view *v, struct view_estimate *e)
-{
-    const struct view_member *primary = view_find(v, v->primary);
-    struct view_side others;
-    memset(e, 0, sizeof *e);
-    if (primary == NULL)
-        return;
-    e->known = true;
-    view_side(v, view_up(v) & ~(1u << (primary - v->members)), &others);
-    e->who = others.who;
-    snprintf(e->blocked, sizeof e->blocked, "%s", others.blocked);
-    if (e->who == NULL)
-        return;
-    long long lease_ms = v->lease_ms > 0 ? v->lease_ms : 600, quarantine_ms = e->who->quarantine_ms;
-    e->ms = (quarantine_ms > lease_ms ? quarantine_ms : lease_ms) + VIEW_DECIDE_AND_PROMOTE_MS;
-    e->ms += view_distance_ms(v, e->who, others.there);
-    e->replay_bytes = view_backlog(e->who);
-    e->ms += e->replay_bytes / REPLAY_BYTES_PER_MS;
-    if (durability_of(v) == DURABILITY_ASYNC)
-        e->bytes_at_risk = primary->lsn < 0 || e->who->lsn < 0 ? -1
-                           : primary->lsn > e->who->lsn        ? primary->lsn - e->who->lsn
-                                                               : 0;
-    for (int i = 0; i < v->n; i++)
-        if ((&v->members[i] == primary || v->members[i].in_sync) && json_flag(v->members[i].json, "commits_at_risk"))
-            e->bytes_at_risk = -1;
 }
 
 static bool set_waits(const struct view *v, const char *key)

@@ -241,7 +241,8 @@ static void follow_archiver(struct archive *a)
     struct hand *h = a->h;
     struct archived before = load_archived(h), now;
     pthread_mutex_lock(&h->lock);
-    const struct hand_member *up = hand_member(h, h->sample.upstream);
+    bool cascades = h->sample.upstream != MEMBER_NONE && h->sample.upstream == h->goal.feeder; /* A feeder does not archive. */
+    const struct hand_member *up = hand_member(h, cascades ? h->goal.upstream : h->sample.upstream);
     lsn_t lsn = h->sample.lsn;
     pthread_mutex_unlock(&h->lock);
     bool same = up && before.of == up->id && !instant_is_never(a->asked);

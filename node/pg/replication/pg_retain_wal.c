@@ -7,7 +7,7 @@
 #include "node/pg/state/hand_state.h"
 #include "node/pg/server/pg_conn.h"
 
-enum { ASK_MS = 2000, REPLY_BYTES = 34 };
+enum { ASK_MS = 2000, REPLY_BYTES = 34, FEEDBACK_BYTES = 25 };
 
 /* Until the server has said something, for as long as it may take. */
 static bool wait_for(struct hand *h, PGconn *c, instant since)
@@ -15,13 +15,15 @@ static bool wait_for(struct hand *h, PGconn *c, instant since)
     return hand_ms_since(since) < ASK_MS && hand_wait(h, PQsocket(c), POLLIN, ASK_MS) && PQconsumeInput(c);
 }
 
-/* What a receiver says of itself (PostgreSQL's documentation, "Standby status update"): written and flushed up to there. */
+/* What a receiver says of itself (PostgreSQL's documentation, "Standby status update"): written and flushed up to there.
+ * The empty "Hot standby feedback message" clears the slot's xmin, which would hold VACUUM back while we do not stream through it. */
 static bool send_position(PGconn *c, lsn_t at)
 {
-    char reply[REPLY_BYTES] = {'r'};
+    char reply[REPLY_BYTES] = {'r'}, feedback[FEEDBACK_BYTES] = {'h'};
     for (int i = 0; i < 8; i++)
         reply[1 + i] = reply[9 + i] = (char)(at >> (56 - 8 * i));
-    return PQputCopyData(c, reply, sizeof reply) == 1 && PQputCopyEnd(c, NULL) == 1 && PQflush(c) >= 0;
+    return PQputCopyData(c, reply, sizeof reply) == 1 && PQputCopyData(c, feedback, sizeof feedback) == 1 &&
+           PQputCopyEnd(c, NULL) == 1 && PQflush(c) >= 0;
 }
 
 /* The server reads in order: once it ends the stream it has taken the position. */
@@ -56,7 +58,7 @@ static bool stream_once(struct hand *h, PGconn *c, const char *slot, lsn_t from)
     return begun && send_position(c, from) && end_stream(h, c, since);
 }
 
-bool pg_retain_wal(struct hand *h, lsn_t from)
+static bool set_slot(struct hand *h, lsn_t from, bool again)
 {
     enum pg_conn_trouble trouble;
     char slot[PG_APPLICATION_SIZE], sql[PG_APPLICATION_SIZE + 32];
@@ -69,9 +71,24 @@ bool pg_retain_wal(struct hand *h, lsn_t from)
     snprintf(sql, sizeof sql, "READ_REPLICATION_SLOT %s", slot);
     PGresult *r = pg_conn_query(h, c, sql, ASK_MS, true);
     bool there = PQresultStatus(r) == PGRES_TUPLES_OK && pg_conn_text(r, 0, "slot_type")[0];
-    bool keeps = there && pg_conn_text(r, 0, "restart_lsn")[0];
+    bool keeps = there && !again && pg_conn_text(r, 0, "restart_lsn")[0];
     PQclear(r);
     bool held = keeps || (there && stream_once(h, c, slot, from));
     PQfinish(c);
     return held;
+}
+
+bool pg_retain_wal(struct hand *h, lsn_t from)
+{
+    return set_slot(h, from, false);
+}
+
+void pg_retain_wal_of_leaf(struct hand *h)
+{
+    pthread_mutex_lock(&h->lock);
+    bool cascades = h->goal.feeder != MEMBER_NONE && h->sample.upstream == h->goal.feeder;
+    lsn_t received = h->sample.lsn;
+    pthread_mutex_unlock(&h->lock);
+    if (cascades)
+        set_slot(h, received, true);
 }

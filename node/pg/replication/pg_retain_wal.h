@@ -14,5 +14,7 @@ struct hand;
 /* From `from` on, unless the slot at the goal's upstream keeps something already.  False: it could not be had, or asked.  For the
  * worker. */
 bool pg_retain_wal(struct hand *h, lsn_t from);
+/* While we cascade, moves our slot on the primary along with us: we return there when the feeder fails. */
+void pg_retain_wal_of_leaf(struct hand *h);
 
 #endif

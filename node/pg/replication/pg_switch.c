@@ -41,12 +41,13 @@ enum pg_outcome pg_switch_follow(struct hand *h)
                                 .delay_ms = pg_delayed_wanted_ms(h),
                                 .keeps_wal = must_keep_wal(h),
                                 .dir = h->goal.dir,
+                                .feeder = hand_member(h, h->goal.feeder),
                                 .upstream = hand_member(h, h->goal.upstream)};
     if (!s.upstream)
         return hand_fail(h, "member %u, to be followed, is not known", h->goal.upstream);
     s.way = pg_upstream_way(h, s.upstream);
     bool same = h->conf_known && !h->conf.sealed && h->conf.nobody && h->conf.dir == s.dir &&
-                h->conf.upstream == s.upstream && h->conf.delay_ms == s.delay_ms;
+                h->conf.upstream == s.upstream && h->conf.feeder == s.feeder && h->conf.delay_ms == s.delay_ms;
     if (same)
         return OUTCOME_REACHED;
     if (!pg_seal_leave(h))

@@ -175,10 +175,12 @@ static const char WALSENDER_OPTIONS[] = SENDER_OPTION " -c tcp_user_timeout=1500
 void pg_config_conninfo(struct text *t, const struct config *c, const struct pg_config_state *s)
 {
     char application[PG_APPLICATION_SIZE], pass[FILE_PATH_SIZE + 16];
-    pg_config_application(application, c->member, s->dir);
+    /* PostgreSQL synchronizes failover slots only from a primary.  No sync set has directory 0, so a leaf acknowledges nothing. */
+    bool cascades = s->feeder && !copies_slots(c, s);
+    pg_config_application(application, c->member, cascades ? 0 : s->dir);
     snprintf(pass, sizeof pass, "%s/pgmesh.pass", c->data_dir);
     text_put(t, "user=pgmesh_replication dbname=%s", copies_slots(c, s) ? "postgres" : "replication");
-    put_upstream(t, c, s->upstream, s->way);
+    put_upstream(t, c, cascades ? s->feeder : s->upstream, s->way);
     pg_tls_put_word(t, "application_name", application);
     pg_tls_put_word(t, "passfile", pass);
     text_put(t,

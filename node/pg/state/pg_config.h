@@ -55,6 +55,7 @@ struct pg_config_state {
     bool keeps_wal;       /* a standby that has WAL which no archive has: it removes less */
     struct sync_set sync; /* unless nobody */
     const struct hand_member *upstream; /* NULL: none */
+    const struct hand_member *feeder;   /* the standby through which its WAL comes; NULL: it comes directly */
     unsigned way;                       /* the first of its addresses to be tried */
     struct pg_lineage lineage;          /* the timelines whose history files may come from the archive */
     dir_id dir;                         /* own, part of application_name */

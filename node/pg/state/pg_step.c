@@ -102,6 +102,6 @@ bool pg_step_same(const struct pg_goal *a, const struct pg_goal *b)
            a->system_id == b->system_id && a->back == b->back && a->replaced == b->replaced &&
            a->upstream == b->upstream && a->checkpoint == b->checkpoint && a->successor == b->successor &&
            a->delayed == b->delayed && a->fetch_from == b->fetch_from && a->fetch_to == b->fetch_to &&
-           a->copy_orders == b->copy_orders && a->n_slots == b->n_slots &&
+           a->feeder == b->feeder && a->copy_orders == b->copy_orders && a->n_slots == b->n_slots &&
            memcmp(a->slots, b->slots, a->n_slots * sizeof a->slots[0]) == 0;
 }

@@ -99,6 +99,8 @@ static const struct bias biases[] = {
     {.mutant = MUTANT_NEAR_IGNORED, SYNC, .databases = 4, .witnesses = 1, .k = 1, .regions = 2, .directed = plan_region_switchover},
     {.mutant = MUTANT_REGION_BEATS_SEAL, SYNC, .databases = 4, .witnesses = 1, .k = 1, .regions = 1, .directed = plan_near_standby_behind},
     {.mutant = MUTANT_SEALS_BY_REGION, SYNC, .databases = 4, .witnesses = 1, .k = 1, .regions = 1, .directed = plan_region_lost},
+    {.mutant = MUTANT_LEAF_STAYS, SYNC, .databases = 4, .witnesses = 1, .k = 1, .regions = 2, .directed = plan_feeder_lost},
+    {.mutant = MUTANT_LEAF_NEVER_NEEDED, .durability = DURABILITY_STRICT + 1, .databases = 4, .witnesses = 1, .k = 1, .regions = 2, .directed = plan_leaf_needed},
     {.mutant = MUTANT_GUARD_SLEEPS, ONLY, .weight = {[FAULT_CUT_MEMBER] = 50, [FAULT_PAUSE_AGENT] = 50}},
 };
 // clang-format on

@@ -124,13 +124,22 @@ static bool alive(const struct world *w)
            !m->pg.frozen && guard_holds(w, p);
 }
 
+static bool streams_from(const struct world *w, int i, int upstream)
+{
+    return w->m[i].pg.conn && w->m[i].pg.upstream == upstream;
+}
+
+static bool gets_wal_of(const struct world *w, int i, int primary)
+{
+    return streams_from(w, i, primary) || (w->m[i].pg.conn && streams_from(w, w->m[i].pg.upstream, primary));
+}
+
 /* The first database that runs, could stream, and does not; -1: none. */
 static int left_out(const struct world *w)
 {
     int p = world_primary(w);
     for (int i = 0; i < w->n_databases && p >= 0; i++)
-        if (i != p && w->m[i].up && record_is_database(world_record(w), w->m[i].id) &&
-            !(w->m[i].pg.conn && w->m[i].pg.upstream == p))
+        if (i != p && w->m[i].up && record_is_database(world_record(w), w->m[i].id) && !gets_wal_of(w, i, p))
             return i;
     return -1;
 }
@@ -183,7 +192,7 @@ void inv_i6_alive(struct world *w)
     }
     bool writes = w->acks > w->good_acks || world_record(w)->durability == DURABILITY_STRICT;
     if (w->good_since && w->now - w->good_since > MS(GOOD_MS) && writes && left_out(w) < 0 && behind(w) < 0 &&
-        !inv_i11_stays_home(w) && !plan_region_keeps_remote(w) && w->now - w->healed_at > MS(GOOD_MS)) {
+        !inv_i11_stays_home(w) && !plan_region_has_wrong_set(w) && w->now - w->healed_at > MS(GOOD_MS)) {
         w->done = true;
         return;
     }
@@ -198,8 +207,8 @@ void inv_i6_alive(struct world *w)
     if (alive(w) && behind(w) >= 0 && inv_i6_recoverable(w))
         violate(w, "I6", "%d s after the last fault was healed %s does not know what is decided", BOUND_S,
                 world_name(w, behind(w)));
-    if (plan_region_keeps_remote(w))
-        violate(w, "I6", "a standby in another region than %s is still synchronous", world_name(w, world_primary(w)));
+    if (plan_region_has_wrong_set(w))
+        violate(w, "I6", "%s has not chosen the synchronous standbys that its regions call for", world_name(w, world_primary(w)));
     if (alive(w) && writes && inv_i11_stays_home(w) && inv_i6_recoverable(w))
         violate(w, "I11", "%d s after the last fault was healed commits are in the site of %s only", BOUND_S,
                 world_name(w, world_primary(w)));

@@ -31,7 +31,9 @@ START_TEST(malformed_words_are_skipped)
 {
     struct regions r = {0};
     char text[64];
-    regions_parse(&r, " =eu fra= ams a=b=c x=\"y\" \xff=eu  nyc=us a=0123456789012345678901234567890123456789012345678901234567890123456789");
+    regions_parse(
+        &r,
+        " =eu fra= ams a=b=c x=\"y\" \xff=eu  nyc=us a=0123456789012345678901234567890123456789012345678901234567890123456789");
     ck_assert(regions_print(&r, text, sizeof text));
     ck_assert_str_eq(text, "nyc=us");
 }

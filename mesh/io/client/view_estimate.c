@@ -1,0 +1,64 @@
+/* view_estimate.c: how long a failover would take now, and what it would put at risk. */
+#include <string.h>
+
+#include "mesh/io/client/view.h"
+#include "mesh/io/system/json.h"
+
+/* Promises, seals, the decision and the first lease take a round trip each.  Short ones are part of every estimate. */
+enum { ROUND_TRIPS = 4, NEGLIGIBLE_MS = 10 };
+/* How fast a standby replays is not known here; the estimate assumes a modest rate. */
+enum { REPLAY_BYTES_PER_MS = 50000 };
+
+static long long find_round_trip_ms(const struct view_member *from, const struct view_member *to)
+{
+    const json_t *hears = json_object_get(from->json, "hears");
+    for (size_t i = 0; i < json_array_size(hears); i++)
+        if (strcmp(json_text(json_array_get(hears, i), "name"), to->name) == 0)
+            return json_number(json_array_get(hears, i), "rtt_us", 0) / 1000;
+    return 0;
+}
+
+/* The members within the result are a quorum, and enough to be sealed. */
+long long view_distance_ms(const struct view *v, const struct view_member *who, uint32_t there)
+{
+    long long nearest = -1;
+    for (int i = 0; i < v->n; i++) {
+        long long radius = find_round_trip_ms(who, &v->members[i]);
+        uint32_t within = 0;
+        struct view_side side;
+        for (int k = 0; k < v->n; k++)
+            within |= find_round_trip_ms(who, &v->members[k]) <= radius ? 1u << k : 0;
+        view_side(v, there & within, &side);
+        if (side.quorum && side.seals && (nearest < 0 || radius < nearest))
+            nearest = radius;
+    }
+    return nearest < NEGLIGIBLE_MS ? 0 : ROUND_TRIPS * nearest;
+}
+
+void view_estimate(const struct view *v, struct view_estimate *e)
+{
+    const struct view_member *primary = view_find(v, v->primary);
+    struct view_side others;
+    memset(e, 0, sizeof *e);
+    if (primary == NULL)
+        return;
+    e->known = true;
+    view_side(v, view_up(v) & ~(1u << (primary - v->members)), &others);
+    e->who = others.who;
+    snprintf(e->blocked, sizeof e->blocked, "%s", others.blocked);
+    if (e->who == NULL)
+        return;
+    long long lease_ms = v->lease_ms > 0 ? v->lease_ms : 600, quarantine_ms = e->who->quarantine_ms;
+    e->ms = (quarantine_ms > lease_ms ? quarantine_ms : lease_ms) + VIEW_DECIDE_AND_PROMOTE_MS;
+    e->ms += view_distance_ms(v, e->who, others.there);
+    e->replay_bytes = view_backlog(e->who);
+    e->ms += e->replay_bytes / REPLAY_BYTES_PER_MS;
+    if (strcmp(v->durability, "async") == 0)
+        e->bytes_at_risk = primary->lsn < 0 || e->who->lsn < 0 ? -1
+                           : primary->lsn > e->who->lsn        ? primary->lsn - e->who->lsn
+                                                               : 0;
+    for (int i = 0; i < v->n; i++)
+        if ((&v->members[i] == primary || v->members[i].in_sync) &&
+            json_flag(v->members[i].json, "commits_at_risk"))
+            e->bytes_at_risk = -1;
+}
