@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # LIMIT: 400
-# What depends on the old data survives an upgrade from 17 to 18: logical slots, subscriptions, statistics and older backups.
+# What depends on the old data survives an upgrade from 17 to 18: logical slots, subscriptions, statistics, copy_command and older backups.
 # The dry run refuses what would fail after writes have stopped.
 PG_BIN=/opt/pg17/bin
 if [ ! -x "$PG_BIN/postgres" ] && ! PG_BIN=$("$(dirname "$0")/../postgresql.sh" 17); then
@@ -24,6 +24,9 @@ live_cluster --durability strict --set pg.wal_level=logical --set pg.autovacuum=
 begin_with_db1 1
 sql db1 'CREATE TABLE t AS SELECT generate_series(1, 1000) n; ANALYZE t; CREATE PUBLICATION everything FOR TABLE t' app
 must 'a base backup is taken' as_postgres "$PG_BIN/pg_basebackup" -h "$work/db1" -U postgres -D "$backup" -c fast -N
+echo "copy_command = 'cp -a $backup/. \"\$PGMESH_COPY_DATA\"'" >>"$work/mesh/db2/node.conf"
+stop db2 && start db2
+begin_with_db1 1
 for i in $(seq 11); do
     sql db1 "CREATE SUBSCRIPTION s$i CONNECTION 'host=/nonexistent' PUBLICATION p WITH (connect = false)" 2>/dev/null
 done
@@ -55,7 +58,7 @@ must 'the cluster is upgraded' upgrade made --root-key "$work/mesh/root.key"
 expect "pgBackRest's stanza is named" says made 'pgbackrest --stanza=orders stanza-upgrade'
 expect 'so is the physical slot that is lost' says made 'physical replication slots: tape'
 expect "pg_upgrade's logs are kept" test -s "$work/mesh/db1/state/upgrade-logs/pg_upgrade_internal.log"
-must 'the standby is cloned' await 120 settled 1
+must 'the standby is cloned in spite of copy_command' await 120 settled 1
 sql db1 'INSERT INTO t VALUES (1002)' app
 expect 'the slot delivers what is written after the upgrade' [ "$(consume)" = 1 ]
 expect 'the subscriptions have their positions' [ "$(sql db1 'SELECT count(*) FROM pg_replication_origin_status')" = 11 ]

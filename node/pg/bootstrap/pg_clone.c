@@ -29,6 +29,7 @@ enum { WAIT_MS = 500, SOURCE_SIZE = 4 * FILE_PATH_SIZE };
 #define OLD_KEPT "DATA.old is the operator's\n"
 
 static struct pg_run run; /* the worker's alone */
+static bool backup_outdated; /* The worker's alone.  copy_command has restored another major version, and no clone has succeeded since. */
 
 /* ---- common ---------------------------------------------------------------------------------------------------------- */
 
@@ -292,6 +293,12 @@ static int run_command(struct hand *h, const struct hand_member *from, const str
     return status;
 }
 
+/* After a major upgrade, every backup holds the data from before it. */
+static bool uses_command(const struct hand *h)
+{
+    return h->config->copy_command[0] != '\0' && !h->goal.replaced && !backup_outdated;
+}
+
 /* A command may restore anything. */
 static bool is_of_cluster(struct hand *h, const struct pg_dir_copy *c, uint64_t system_id)
 {
@@ -390,7 +397,7 @@ static const struct hand_member *choose_source(struct hand *h, const struct hand
     static struct pg_source other; /* the worker's alone */
     char why[PG_SOURCE_WHY];
     bool other_way = h->patience.term == h->goal.term && h->patience.asides > h->patience.copies; /* the last standby's came to nothing */
-    if (!s->system_id || h->config->copy_from == CONFIG_COPY_PRIMARY || h->config->copy_command[0] || other_way)
+    if (!s->system_id || h->config->copy_from == CONFIG_COPY_PRIMARY || uses_command(h) || other_way)
         return primary;
     unsigned n = h->setup.n_members;
     for (unsigned i = 0; i < (is_remote(h, primary) ? 2 * n : n); i++) {
@@ -432,7 +439,7 @@ static bool may_ask_primary(struct hand *h, const struct hand_member *from, cons
 static bool make_copy(struct hand *h, const struct hand_member *from, const struct pg_source *s,
                       const struct pg_dir_copy *c, enum pg_failure *what, char *why, size_t size)
 {
-    bool own = h->config->copy_command[0] != '\0';
+    bool own = uses_command(h);
     hand_phase(h, PG_BUSY);
     hand_progress(h, PG_GOAL_RUNNING, "%s %s", own ? "copy_command, for a copy of" : "base backup from",
                   from->name);
@@ -451,6 +458,13 @@ static bool make_copy(struct hand *h, const struct hand_member *from, const stru
     if (status != 0) {
         *what = own || s->standby ? PG_FAILED_ASIDE : kind_of_failure(run.output);
         snprintf(why, size, "%s: %s", own ? "copy_command" : "pg_basebackup", pg_run_first_error(&run));
+        return false;
+    }
+    int major = own ? pg_install_version_of(c->fresh) : 0;
+    backup_outdated = major && s->major && major != s->major;
+    if (backup_outdated) {
+        *what = PG_FAILED_ASIDE;
+        snprintf(why, size, "copy_command: the backup is of PostgreSQL %d, so the next try uses pg_basebackup", major);
         return false;
     }
     if (own && s->system_id && !is_of_cluster(h, c, s->system_id)) {
@@ -493,7 +507,7 @@ enum pg_outcome pg_clone_backup(struct hand *h)
     if (!look_ahead(h, from, &source, &old, why, sizeof why))
         return not_copied(h, &old, source.answers ? PG_FAILED_LOOK : PG_FAILED_REACH, "", why);
     from = choose_source(h, from, &source);
-    bool resumes = h->config->copy_command[0] != '\0';
+    bool resumes = uses_command(h);
     if (!resumes && !source.standby && !may_ask_primary(h, from, &source, why, sizeof why))
         return not_copied(h, &old, PG_FAILED_LOOK, "", why);
     if (!pg_dir_prepare(h, &copy, source.spaces, source.n_spaces,

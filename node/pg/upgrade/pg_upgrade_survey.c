@@ -165,6 +165,11 @@ static void report_backups(struct survey *s)
             "Take a new base backup afterwards. To restore an older one without pgmesh, set "
             "recovery_target_timeline to a timeline from before the upgrade.",
             "existing base backups can be restored only up to the time of the upgrade");
+    if (s->h->config->copy_command[0])
+        pg_upgrade_survey_add(
+            s->found, false, "Each standby reads all data from the primary once.",
+            "the standbys are cloned with pg_basebackup, because copy_command would restore "
+            "the old version");
 }
 
 /* ---- each database --------------------------------------------------------------------------------------------------- */
