@@ -164,7 +164,7 @@ static void drop_locales(struct config *c)
     c->n_parameters = (typeof(c->n_parameters))n;
 }
 
-enum agent_opinion agent_check_settings(const struct config *c, struct problem *err)
+enum agent_opinion agent_check_settings(const struct config *c, bool with_hba_file, struct problem *err)
 {
     char bin[FILE_PATH_SIZE];
     static struct config apart;
@@ -178,7 +178,9 @@ enum agent_opinion agent_check_settings(const struct config *c, struct problem *
     snprintf(apart.bin_dir, sizeof apart.bin_dir, "%s", bin);
     snprintf(apart.data_dir, sizeof apart.data_dir,
              "/nonexistent/pgmesh"); /* whatever lies at its own place here */
-    apart.pg_hba_file[0] = apart.pg_ident_file[0] = apart.pg_conf_file[0] =
+    if (!with_hba_file)
+        apart.pg_hba_file[0] = '\0';
+    apart.pg_ident_file[0] = apart.pg_conf_file[0] =
         '\0'; /* are those of the member's own host */
     drop_locales(&apart);
     return hand_check_settings(&apart, err) ? AGENT_GOOD : AGENT_BAD;

@@ -45,7 +45,7 @@ static void help(void)
 
 struct arguments {
     const char *config, *show, *upgrade;
-    bool check, settings, json, agent;
+    bool check, settings, hba, json, agent;
 };
 
 /* false: the exit status stands in *status. */
@@ -65,7 +65,8 @@ static bool read_arguments(int argc, char **argv, struct arguments *a, int *stat
         case CHECK:
             a->check = true;
             a->settings = optarg != NULL;
-            if (optarg && strcmp(optarg, "settings") != 0) {
+            a->hba = optarg && strcmp(optarg, "hba") == 0; /* for pgmesh: the settings, and pg_hba_file */
+            if (optarg && !a->hba && strcmp(optarg, "settings") != 0) {
                 *status = problem_usage(program, "the only valid value for --check is \"settings\"");
                 return false;
             }
@@ -141,7 +142,7 @@ static int check_settings(const struct arguments *a)
 {
     static struct config c;
     struct problem why = {0};
-    enum agent_opinion is = config_load(a->config, &c, &why) ? agent_check_settings(&c, &why) : AGENT_BAD;
+    enum agent_opinion is = config_load(a->config, &c, &why) ? agent_check_settings(&c, a->hba, &why) : AGENT_BAD;
     return tell(a,
                 is == AGENT_GOOD      ? 0
                 : is == AGENT_UNKNOWN ? 1
@@ -177,7 +178,7 @@ static bool check_start(const struct folder *f, bool elsewhere, struct problem *
     bool good = agent_check(f, why);
     if (!good || f->self->member.role != ROLE_DATABASE)
         return good;
-    enum agent_opinion is = agent_check_settings(&f->config, why);
+    enum agent_opinion is = agent_check_settings(&f->config, false, why);
     if (is == AGENT_UNKNOWN)
         problem_print(stderr, program, why);
     return is != AGENT_BAD;

@@ -137,6 +137,17 @@ static const struct command_row commands[] = {
      "Example:\n"
      "    pgmesh unset work_mem",
      options_none, command_unset},
+    {"hba", "[show] | add RULE... | remove RULE|NUMBER... | set FILE", "show or change the pg_hba rules of all database servers",
+     "The cluster-wide rules come after pgmesh's rules for its own roles, and before each server's own\n"
+     "rules. \"set\" replaces them with the rules in a file. PostgreSQL checks the rules first, and if any\n"
+     "server refuses them, the change is undone. A server that is down applies them when it returns. If\n"
+     "there are two admins, a change requires approval by the second.\n"
+     "\n"
+     "Example:\n"
+     "    pgmesh hba add 'hostssl app app 10.1.0.0/16 scram-sha-256'\n"
+     "    pgmesh hba remove 2\n"
+     "    pgmesh hba",
+     options_hba, command_hba},
     {"durability", "async|sync|strict | near|any | sites 1|2", "set whether commits wait for a standby",
      "With sync, each commit waits for a standby as long as one is available. With strict, commits wait\n"
      "even if none is available. With async, commits do not wait.\n"

@@ -88,6 +88,8 @@ int command_config(struct inspect *x);
 int command_set(struct inspect *x);
 int command_unset(struct inspect *x);
 int command_show(struct inspect *x);
+int command_hba(struct inspect *x);
+extern const struct option_row options_hba[];
 
 extern const struct option_row options_recover[], options_upgrade[], options_member[], options_common[], options_none[],
     options_failover[], options_to[], options_reason[], options_init[], options_why[], options_why_not[],

@@ -31,10 +31,10 @@ static void copy_renamed(char *to, size_t size, const char *from, const char *fi
     }
 }
 
-enum node_answer node_check_config(const char *file, bool here, const char *shown, struct problem *p)
+static enum node_answer run_check(const char *file, const char *option, const char *shown, struct problem *p)
 {
     char path[FILE_PATH_SIZE], answer[ANSWER_SIZE] = "";
-    const char *args[] = {"--config", file, here ? "--check" : "--check=settings", "--output", "json", NULL};
+    const char *args[] = {"--config", file, option, "--output", "json", NULL};
     struct run r = {.program = path,
                     .args = args,
                     .timeout_ms = WAIT_MS,
@@ -54,6 +54,16 @@ enum node_answer node_check_config(const char *file, bool here, const char *show
     copy_renamed(p->hint, sizeof p->hint, json_text(said, "hint"), file, shown);
     json_decref(said);
     return good ? NODE_GOOD : r.status == NOT_JUDGED ? NODE_UNKNOWN : NODE_BAD;
+}
+
+enum node_answer node_check_config(const char *file, bool here, const char *shown, struct problem *p)
+{
+    return run_check(file, here ? "--check" : "--check=settings", shown, p);
+}
+
+enum node_answer node_check_rules(const char *file, struct problem *p)
+{
+    return run_check(file, "--check=hba", NULL, p);
 }
 
 bool node_check_upgrade(const char *file, const char *what, struct json_t **found, struct problem *p)

@@ -15,6 +15,8 @@ enum node_answer {
 /* Whether the member can start.  `here`: on this host, so its addresses, ports, folders and files count; else PostgreSQL's opinion
  * of its settings alone.  `shown`: what messages call the file; NULL: as it is. */
 enum node_answer node_check_config(const char *file, bool here, const char *shown, struct problem *p);
+/* As without `here`, but the file that pg_hba_file names is checked too. */
+enum node_answer node_check_rules(const char *file, struct problem *p);
 
 /* The primary's data in another major version: "17", "17-link", "back", with "-check" only looked at; "forget", "analyze".  As long as
  * that takes.  *found: a new object, or NULL; false: the problem says why it would not work. */

@@ -7,12 +7,13 @@
 #include <unistd.h>
 
 #include "mesh/cli/common/node_check.h"
+#include "mesh/cli/operate/hba_rules.h"
 #include "mesh/cli/operate/parameter_submit.h"
 #include "mesh/cli/pgconf/lint.h"
 #include "mesh/cli/common/problems.h"
 #include "mesh/io/config/config_quote.h"
 #include "mesh/io/system/pg_install.h"
-#include "mesh/io/cluster/roster_parameters.h"
+#include "mesh/io/cluster/roster_hba.h"
 #include "mesh/io/system/run.h"
 #include "mesh/wire/wire_text.h"
 
@@ -27,6 +28,9 @@ static int check_name(struct inspect *x, const char *name)
 {
     const char *why = parameter_barred(name);
     const struct lint *known = lint_find(name);
+    if (strcasecmp(name, HBA_RESULT_NAME) == 0 || roster_hba_is_part(name))
+        return output_fail(&x->out, EXIT_REFUSED, text("\"%s\" is not a parameter", name), NULL,
+                           "Use \"pgmesh hba\" to change the pg_hba rules of the whole cluster.");
     if (why != NULL)
         return output_fail(&x->out, EXIT_REFUSED, text("\"%s\" cannot be set for the whole cluster", name),
                            text("%c%s.", why[0] - 32, why + 1),
@@ -72,20 +76,6 @@ static int read_word(struct inspect *x, const char *word, bool set)
 /* ---- PostgreSQL's opinion --------------------------------------------------------------------------------------------------- */
 
 static char programs[FILE_PATH_SIZE]; /* the folder of those that are asked */
-
-/* The major version of the databases, the oldest of them; 0: not known. */
-static int version_of_databases(const json_t *status)
-{
-    json_t *one;
-    size_t i;
-    int major = 0;
-    json_array_foreach(json_object_get(status, "members"), i, one)
-    {
-        int runs = (int)(json_number(one, "server_version_num", 0) / 10000);
-        major = runs > 0 && (major == 0 || runs < major) ? runs : major;
-    }
-    return major;
-}
 
 /* Each version has parameters of its own.  false: theirs is not installed here, but others are. */
 static bool find_programs(int major)
@@ -181,7 +171,7 @@ static int check_values(struct inspect *x)
 {
     char folder[] = "/tmp/pgmesh-set.XXXXXX", path[sizeof folder + 16];
     struct problem p = {0};
-    int major = version_of_databases(order.status);
+    int major = parameter_server_version(order.status);
     enum node_answer is = NODE_UNKNOWN;
     if (mkdtemp(folder) == NULL)
         return output_fail(&x->out, EXIT_REFUSED, "could not create a directory in /tmp", NULL, NULL);
@@ -315,6 +305,10 @@ bool parameter_approve_number(struct order *o, const char *number, int *code)
         *code = output_fail(
             &o->x->out, EXIT_PERMISSION, "permission denied: you cannot approve your own command",
             "A different admin must approve it.", "\"pgmesh operator list\" shows each operator's role.");
+        return true;
+    }
+    if (roster_hba_is_part(p.is.name)) {
+        *code = hba_approve(o, waiting.version);
         return true;
     }
     output_tone(&o->x->out, TONE_FAINT, 2, "%s sets %s = %s", cluster_member_name(&o->cluster, p.who),

@@ -10,6 +10,8 @@
 int parameter_ask(struct client *c, json_t **answer);
 /* What became of one on the hosts, a line for each state. */
 void parameter_tell_hosts(struct inspect *x, const json_t *parameter);
+/* The oldest major version that a database server runs; 0 if that is not known. */
+int parameter_server_version(const json_t *status);
 /* Of `list`, the one of that name; NULL: it is not set. */
 json_t *parameter_named(const json_t *list, const char *name);
 

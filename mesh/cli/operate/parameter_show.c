@@ -18,6 +18,19 @@ json_t *parameter_named(const json_t *list, const char *name)
     return NULL;
 }
 
+int parameter_server_version(const json_t *status)
+{
+    json_t *one;
+    size_t i;
+    int major = 0;
+    json_array_foreach(json_object_get(status, "members"), i, one)
+    {
+        int runs = (int)(json_number(one, "server_version_num", 0) / 10000);
+        major = runs > 0 && (major == 0 || runs < major) ? runs : major;
+    }
+    return major;
+}
+
 /* Is the name in a list like "max_connections, port"? */
 static bool lists_name(const char *list, const char *name)
 {

@@ -5,6 +5,7 @@
 #include "mesh/io/system/json.h"
 #include "mesh/io/system/log.h"
 #include "mesh/io/member/loop_state.h"
+#include "mesh/io/status/status_hba.h"
 #include "mesh/io/status/recover.h"
 #include "mesh/io/status/status.h"
 #include "mesh/io/system/status_text.h"
@@ -426,7 +427,7 @@ static void on_request(void *arg, control_client client, struct json_t *request,
     else if (strcmp(command, "persons") == 0)
         answer = status_persons(&view);
     else if (strcmp(command, "parameters") == 0)
-        answer = status_parameters(&view, &s->folder->roster);
+        answer = status_hba_with_file(status_parameters(&view, &s->folder->roster), s->folder->config.data_dir);
     else if (strcmp(command, "roster") == 0)
         answer = station_roster_answer(s, request);
     else if (strcmp(command, "recover") == 0)

@@ -2,7 +2,8 @@
 #include "mesh/io/status/status.h"
 
 #include "mesh/core/state/core_state.h"
-#include "mesh/io/cluster/roster_parameters.h"
+#include "mesh/io/cluster/roster_hba.h"
+#include "mesh/io/status/status_hba.h"
 #include "mesh/io/system/status_text.h"
 #include "mesh/core/state/members.h"
 #include "mesh/wire/parameter_result.h"
@@ -21,6 +22,8 @@ static void add_line(json_t *set, json_t *waiting, const struct cluster *c, cons
     struct parameter_line p;
     char number[PARAMETER_NUMBER_SIZE];
     if (!roster_is_parameter(line->kind) || !parameter_line_read(&p, line->text) || !p.has_value)
+        return;
+    if (roster_hba_is_part(p.is.name))
         return;
     json_t *one =
         json_pack("{s:s, s:o, s:b, s:o}", "name", p.is.name, "value", status_text(p.is.value), "runs_program",
@@ -60,10 +63,12 @@ static json_t *host_json(const struct status_view *v, const struct cluster_membe
     const struct heartbeat *h = i < 0 ? &(struct heartbeat){0} : &c->peers[i].beat;
     enum pg_phase phase = self ? c->sample.phase : h->pg.phase;
     uint32_t seen = self ? c->sample.parameters : h->parameters;
-    return json_pack("{s:s, s:b, s:b, s:b, s:o}", "name", m->member.name, "heard", (int)up, "runs",
-                     (int)(up && (phase == PG_PRIMARY || phase == PG_RECOVERY)), "current",
-                     (int)(up && seen == digest), "apart",
-                     apart_json(self ? c->sample.parameters_apart : h->parameters_apart));
+    json_t *out = json_pack("{s:s, s:b, s:b, s:b, s:o}", "name", m->member.name, "heard", (int)up, "runs",
+                            (int)(up && (phase == PG_PRIMARY || phase == PG_RECOVERY)), "current",
+                            (int)(up && seen == digest), "apart",
+                            apart_json(self ? c->sample.parameters_apart : h->parameters_apart));
+    status_hba_add_own(out, self ? c->sample.hba_own : h->hba_own, self ? c->sample.hba_own_count : h->hba_own_count);
+    return out;
 }
 
 json_t *status_parameters(const struct status_view *v, const struct roster *r)
@@ -88,8 +93,10 @@ json_t *status_parameters(const struct status_view *v, const struct roster *r)
             record_is_database(&v->core->disk.decided.proposal.record, m->member.id))
             json_array_append_new(hosts, host_json(v, m, parameters_digest(now)));
     }
+    json_t *hba = status_hba_rules(now);
+    status_hba_add_waiting(waiting, v->cluster, r);
     free(now);
-    return json_pack("{s:s, s:s, s:o, s:o, s:o}", "cluster", v->cluster->name, "self",
+    return json_pack("{s:s, s:s, s:o, s:o, s:o, s:o}", "cluster", v->cluster->name, "self",
                      cluster_member_name(v->cluster, v->core->self), "parameters", set, "waiting", waiting,
-                     "hosts", hosts);
+                     "hosts", hosts, "hba", hba);
 }

@@ -8,6 +8,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "mesh/io/cluster/roster_hba.h"
+#include "mesh/io/config/hba_rule.h"
 #include "mesh/io/system/pg_install.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/state/pg_config_file.h"
@@ -194,16 +196,28 @@ static bool read_lines(struct hand *h, const char *path, const char *own, char *
     return ok;
 }
 
-static bool write_hba(struct hand *h, const char *folder, struct problem *err)
+/* Lets "pgmesh hba" on any host tell whether the servers' own rules differ. */
+static void report_own_rules(struct hand *h, const char *text)
 {
-    char *adopted;
+    uint32_t count, digest = hba_rules_digest(strstr(text, HBA_OWN_HEADING), &count);
+    pthread_mutex_lock(&h->lock);
+    h->sample.hba_own = digest;
+    h->sample.hba_own_count = count;
+    pthread_mutex_unlock(&h->lock);
+}
+
+/* `cluster` is as in struct pg_config_state. */
+static bool write_hba(struct hand *h, const char *folder, const struct parameters *cluster, struct problem *err)
+{
+    char *adopted, rules[HBA_TEXT_SIZE];
     size_t size;
     if (!read_lines(h, h->config->pg_hba_file,
                     h->config->bootstrap == CONFIG_BOOTSTRAP_INITDB ? NULL : "pg_hba.conf", &adopted, err))
         return false;
     char *room = make_room(adopted, &size, err);
-    struct pg_config_state s = {.nobody = true};
+    struct pg_config_state s = {.nobody = true, .cluster = cluster};
     pg_config_read_own(h, &s);
+    roster_hba_read(rules, s.cluster);
     bool decodes = pg_config_decodes(h->config, &s);
     pg_config_forget_own(&s);
     size_t n =
@@ -211,9 +225,13 @@ static bool write_hba(struct hand *h, const char *folder, struct problem *err)
              : 0;
     if (n > 0 && h->closed)
         n = pg_hba_close(room, size);
+    if (n > 0)
+        n = pg_hba_add_rules(room, size, rules);
     free(adopted);
     bool ok = room && (n > 0 ? pg_config_file_write(h, folder, "pgmesh_hba.conf", room, n, err)
                              : problem_fact(err, "the pg_hba lines are too long"));
+    if (ok && folder == h->config->data_dir)
+        report_own_rules(h, room);
     free(room);
     return ok;
 }
@@ -238,13 +256,13 @@ static bool write_ident(struct hand *h, const char *folder, struct problem *err)
 
 bool pg_config_write_hba(struct hand *h, struct problem *err)
 {
-    return write_hba(h, h->config->data_dir, err) && write_ident(h, h->config->data_dir, err);
+    return write_hba(h, h->config->data_dir, NULL, err) && write_ident(h, h->config->data_dir, err);
 }
 
 bool pg_config_write_apart(struct hand *h, const char *folder, const struct pg_config_state *s,
                            struct problem *err)
 {
-    return write_hba(h, folder, err) && write_ident(h, folder, err) && strip_auto(h, folder, err) &&
+    return write_hba(h, folder, s->cluster, err) && write_ident(h, folder, err) && strip_auto(h, folder, err) &&
            write_conf(h, folder, s, err);
 }
 
@@ -255,8 +273,8 @@ bool pg_config_write_all(struct hand *h, const struct pg_config_state *s, struct
     bool ok =
         pass || problem_fact(err, "could not read \"%s\": %s", h->config->pg_pass_file, strerror(errno));
     size_t mark = pass ? file_mark(pass, strlen(pass)) : 0; /* libpq reads it */
-    ok = ok && pg_config_file_write(h, data, "pgmesh.pass", pass + mark, strlen(pass + mark), err) && write_hba(h, data, err) &&
-         write_ident(h, data, err) && strip_auto(h, data, err);
+    ok = ok && pg_config_file_write(h, data, "pgmesh.pass", pass + mark, strlen(pass + mark), err) &&
+         write_hba(h, data, s->cluster, err) && write_ident(h, data, err) && strip_auto(h, data, err);
     free(pass);
     return ok && pg_config_write(h, s, err);
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/eventfd.h>
 
+#include "mesh/io/cluster/roster_hba.h"
 #include "mesh/io/config/config_quote.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/config/config_line.h"
@@ -13,6 +14,7 @@
 #include "node/pg/settings/pg_standby_limits.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/settings/pg_dry_run.h"
+#include "node/pg/settings/pg_hba_reload.h"
 
 enum { AGAIN_MS = 60000, UNDECIDED_MS = 30000 };
 
@@ -112,6 +114,7 @@ struct trial {
     struct pg_config_state state;
     struct parameters asked, taken, next;
     struct parameter_results apart, before; /* of this trial, and of the previous one */
+    uint32_t digest;                        /* of all that was asked */
     bool refused;
 };
 
@@ -155,6 +158,15 @@ static void copy_parameter(struct parameters *to, const struct parameters *from,
         to->of[at] = *new;
 }
 
+static void note_refusal(struct trial *t, const char *name, const char *reason)
+{
+    t->refused = true;
+    parameter_results_add(&t->apart, PARAMETER_REFUSED, name, reason);
+    if (!hand_ends(t->h) && !parameter_results_find(&t->before, PARAMETER_REFUSED, name))
+        log_event(LOG_LEVEL_ERROR, "parameter_refused",
+                  "PostgreSQL rejects the cluster-wide value of %s, and keeps the previous value: %s", name, reason);
+}
+
 /* Those that PostgreSQL takes, one after the other on top of what it has; it names one fault at a time.  `gone`: of these names
  * alone those that are not set any more. */
 static void try_each(struct trial *t, const struct parameters *names, bool gone)
@@ -164,7 +176,8 @@ static void try_each(struct trial *t, const struct parameters *names, bool gone)
         const struct config_parameter *was = parameters_find(&t->taken, name),
                                       *is = parameters_find(&t->asked, name);
         struct problem why = {0};
-        if (gone == (is != NULL) || (was && is && strcmp(was->value, is->value) == 0))
+        if (roster_hba_is_part(name) || gone == (is != NULL) ||
+            (was && is && strcmp(was->value, is->value) == 0))
             continue;
         t->next = t->taken;
         copy_parameter(&t->next, &t->asked, name);
@@ -172,13 +185,41 @@ static void try_each(struct trial *t, const struct parameters *names, bool gone)
             t->taken = t->next;
             continue;
         }
-        t->refused = true;
-        parameter_results_add(&t->apart, PARAMETER_REFUSED, name, why.fact);
-        if (!hand_ends(t->h) && !parameter_results_find(&t->before, PARAMETER_REFUSED, name))
-            log_event(LOG_LEVEL_ERROR, "parameter_refused",
-                      "PostgreSQL rejects the cluster-wide value of %s, and keeps the previous value: %s",
-                      name, why.fact);
+        note_refusal(t, name, why.fact);
     }
+}
+
+static void copy_rules(struct parameters *to, const struct parameters *from)
+{
+    char name[CONFIG_PARAMETER_NAME_SIZE];
+    for (unsigned i = 0; i < HBA_PARTS_MAX; i++) {
+        roster_hba_name(name, i);
+        copy_parameter(to, from, name);
+    }
+}
+
+/* Half a list of pg_hba rules could admit somebody whom the other half rejects. */
+static void drop_incomplete_rules(struct trial *t)
+{
+    char rules[HBA_TEXT_SIZE];
+    if (roster_hba_read(rules, &t->asked))
+        return;
+    copy_rules(&t->asked, &t->taken);
+    note_refusal(t, HBA_RESULT_NAME, "the stored rules are incomplete");
+}
+
+/* The parts of the pg_hba rules are accepted together or not at all. */
+static void try_rules(struct trial *t)
+{
+    struct problem why = {0};
+    t->next = t->taken;
+    copy_rules(&t->next, &t->asked);
+    if (parameters_digest(&t->next) == parameters_digest(&t->taken))
+        return;
+    if (try_parameters(t, &t->next, &why))
+        t->taken = t->next;
+    else
+        note_refusal(t, HBA_RESULT_NAME, why.fact);
 }
 
 static void tell_own(struct trial *t)
@@ -204,15 +245,15 @@ static void keep_result(struct trial *t)
     pthread_mutex_lock(&h->lock);
     bool other = parameters_digest(&p->taken) != parameters_digest(&t->taken);
     p->taken = t->taken;
-    p->tried = parameters_digest(&t->asked);
+    p->tried = t->digest;
     p->told_us = INT64_MAX; /* it is not in force before the worker has written it */
     p->tried_at = fence_now();
     p->refused = t->refused;
     p->apart = t->apart;
+    atomic_store(&h->conf_news, true);
     pthread_mutex_unlock(&h->lock);
     if (other)
         save_parameters(h, TAKEN, &t->taken);
-    atomic_store(&h->conf_news, true);
     atomic_store(&p->late, true);
     eventfd_write(h->wake, 1);
     eventfd_write(h->nudge[HAND_NUDGE_STATUS], 1);
@@ -235,11 +276,14 @@ void pg_parameters_try(struct hand *h)
     pthread_mutex_unlock(&h->lock);
     t->state.upstream = NULL;
     t->state.nobody = true;
+    t->digest = parameters_digest(&t->asked);
+    drop_incomplete_rules(t);
     if (parameters_digest(&t->asked) != parameters_digest(&t->taken)) {
         if (try_parameters(t, &t->asked, &why))
             t->taken = t->asked;
         else {
             const struct parameters before = t->taken;
+            try_rules(t);
             try_each(t, &before, true);
             try_each(t, &t->asked, false);
         }
@@ -295,10 +339,20 @@ void pg_parameters_write(struct hand *h)
         log_problem(LOG_LEVEL_ERROR, "configuration_failed", &why);
         return;
     }
-    pthread_mutex_lock(&h->lock);
-    h->parameters.told_us = clock_wall_us();
-    pthread_mutex_unlock(&h->lock);
+    bool has_rules = false, written = pg_hba_reload_write(h, &has_rules, &why);
+    int64_t told_us = clock_wall_us();
     pg_process_reload(h);
+    bool applied = written && (!has_rules || pg_hba_reload_verify(h, &why));
+    if (!applied)
+        log_problem(LOG_LEVEL_ERROR, "pg_hba-failed", &why);
+    pthread_mutex_lock(&h->lock);
+    if (!applied && !parameter_results_find(&h->parameters.apart, PARAMETER_REFUSED, HBA_RESULT_NAME)) {
+        parameter_results_add(&h->parameters.apart, PARAMETER_REFUSED, HBA_RESULT_NAME, why.fact);
+        h->parameters.refused = true;
+    }
+    if (!atomic_load(&h->conf_news)) /* otherwise a newer result has not been written yet */
+        h->parameters.told_us = told_us;
+    pthread_mutex_unlock(&h->lock);
 }
 
 void pg_parameters_tell(struct hand *h, int64_t loaded_us)

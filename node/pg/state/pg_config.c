@@ -7,6 +7,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "mesh/io/cluster/roster_hba.h"
 #include "mesh/io/config/config_quote.h"
 #include "mesh/io/util/text.h"
 #include "node/pg/state/hand_setup.h"
@@ -383,7 +384,8 @@ size_t pg_config_text(char *out, size_t size, const struct config *c, member_id 
     for (unsigned i = 0; s->cluster && i < s->cluster->n; i++) {
         if (i == 0)
             text_put(&t, "\n# set for the whole cluster\n");
-        put_parameter(&t, c, &s->cluster->of[i]);
+        if (!roster_hba_is_part(s->cluster->of[i].name))
+            put_parameter(&t, c, &s->cluster->of[i]);
     }
     text_put(&t, "\n# from node.conf\n");
     for (unsigned i = 0; i < c->n_parameters; i++)

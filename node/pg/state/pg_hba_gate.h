@@ -13,4 +13,10 @@ size_t pg_hba_close(char *text, size_t size);
 /* Takes them out again; false: the text has none. */
 bool pg_hba_open(char *text);
 
+/* Adds the cluster's rules behind pgmesh's own lines, which they therefore cannot override, and before the owner's.
+ * Call it after pg_hba_close().  Returns the new length, or 0 when they do not fit. */
+size_t pg_hba_add_rules(char *text, size_t size, const char *rules);
+/* Does the text have exactly these rules of the cluster? */
+bool pg_hba_has_rules(const char *text, const char *rules);
+
 #endif

@@ -1,0 +1,421 @@
+/* hba_rules.c: see hba_rules.h. */
+#define _GNU_SOURCE
+#include "mesh/cli/operate/hba_rules.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "mesh/cli/common/problems.h"
+#include "mesh/cli/operate/parameter.h"
+#include "mesh/cli/operate/parameter_submit.h"
+#include "mesh/cli/pgconf/hba.h"
+#include "mesh/cli/pgconf/server_check.h"
+#include "mesh/io/cluster/roster_hba.h"
+
+enum { OPTION_BEFORE, OPTION_DRY_RUN };
+const struct option_row options_hba[] = {
+    [OPTION_BEFORE] = {"before", "NUMBER", "with add: insert before this rule, instead of at the end"},
+    [OPTION_DRY_RUN] = {"dry-run", NULL, "check and show the new rules, but change nothing"},
+    {NULL, NULL, NULL},
+};
+
+enum verb { VERB_SHOW, VERB_ADD, VERB_REMOVE, VERB_SET, VERBS };
+enum { WORDS_MAX = 128 };
+
+struct request {
+    enum verb verb;
+    const char *words[WORDS_MAX], *before;
+    int n_words;
+    bool dry_run;
+};
+
+static struct order order;
+static struct parameters parts;
+static struct parameter_change change;
+
+/* ---- the new list ------------------------------------------------------------------------------------------ */
+
+static int count_rules(const char *rules)
+{
+    uint32_t count;
+    hba_rules_digest(rules, &count);
+    return (int)count;
+}
+
+/* Returns the rule's number, or 0. */
+static int find_rule(const char *rules, const char *rule)
+{
+    char one[HBA_RULE_SIZE];
+    struct text_lines lines = {.next = rules, .end = rules + strlen(rules)};
+    while (hba_rule_next(&lines, one))
+        if (strcmp(one, rule) == 0)
+            return lines.number;
+    return 0;
+}
+
+/* Returns the number in `word` if a rule has it, or 0. */
+static int read_number(const char *rules, const char *word)
+{
+    char *end;
+    long number = strtol(word, &end, 10);
+    return *end == '\0' && number >= 1 && number <= count_rules(rules) ? (int)number : 0;
+}
+
+static int refuse_unknown(struct inspect *x, const char *word)
+{
+    return output_fail(&x->out, EXIT_UNKNOWN, text("there is no cluster-wide rule \"%s\"", word), NULL,
+                       "\"pgmesh hba\" lists the rules with their numbers.");
+}
+
+/* Appends the rules of `source` that are neither in `present` nor in the list already. */
+static int append_rules(struct inspect *x, struct text *list, const char *source, const char *present)
+{
+    char rule[HBA_RULE_SIZE];
+    struct problem p = {0};
+    struct text_lines lines = {.next = source, .end = source + strlen(source)};
+    while (hba_rule_next(&lines, rule)) {
+        if (!hba_rule_check_shared(rule, &p))
+            return output_problem(&x->out, EXIT_REFUSED, &p);
+        int number = find_rule(present, rule);
+        if (number > 0)
+            output_notice(&x->out, text("rule %d is \"%s\" already", number, rule), NULL);
+        else if (find_rule(list->at, rule) == 0)
+            text_put(list, "%s\n", rule);
+    }
+    return EXIT_OK;
+}
+
+static int add_rules(struct inspect *x, const struct request *r, const char *old, struct text *list)
+{
+    int before = r->before != NULL ? read_number(old, r->before) : count_rules(old) + 1, code = EXIT_OK;
+    const char *rest = old;
+    if (before == 0)
+        return refuse_unknown(x, r->before);
+    for (int i = 1; i < before; i++)
+        rest += strcspn(rest, "\n") + 1;
+    text_put(list, "%.*s", (int)(rest - old), old);
+    for (int i = 0; code == EXIT_OK && i < r->n_words; i++)
+        code = count_rules(r->words[i]) == 0 || strpbrk(r->words[i], " \t") == NULL
+                   ? usage(x, text("\"%s\" is not a rule", r->words[i]),
+                           "Put each rule in quotes: pgmesh hba add 'host all all 10.0.0.0/8 scram-sha-256'")
+                   : append_rules(x, list, r->words[i], old);
+    text_put(list, "%s", rest);
+    return code;
+}
+
+static int remove_rules(struct inspect *x, const struct request *r, const char *old, struct text *list)
+{
+    char rule[HBA_RULE_SIZE];
+    int numbers[WORDS_MAX];
+    for (int i = 0; i < r->n_words; i++) {
+        struct text_lines word = {.next = r->words[i], .end = r->words[i] + strlen(r->words[i])};
+        hba_rule_next(&word, rule);
+        numbers[i] = read_number(old, rule);
+        if (numbers[i] == 0 && (numbers[i] = find_rule(old, rule)) == 0)
+            return refuse_unknown(x, r->words[i]);
+    }
+    struct text_lines lines = {.next = old, .end = old + strlen(old)};
+    while (hba_rule_next(&lines, rule)) {
+        bool removed = false;
+        for (int i = 0; i < r->n_words; i++)
+            removed = removed || numbers[i] == lines.number;
+        if (!removed)
+            text_put(list, "%s\n", rule);
+    }
+    return EXIT_OK;
+}
+
+static int load_rules(struct inspect *x, const char *path, struct text *list)
+{
+    struct problem p = {0};
+    size_t n;
+    char *source = hba_read(strcmp(path, "-") == 0 ? "/dev/stdin" : path, &n, &p);
+    if (source == NULL)
+        return output_problem(&x->out, EXIT_REFUSED, &p);
+    /* An empty file is more often the result of a failed command than a wish to shut everybody out. */
+    int code = count_rules(source) > 0
+                   ? append_rules(x, list, source, "")
+                   : output_fail(&x->out, EXIT_REFUSED, text("\"%s\" contains no rules", path), NULL,
+                                 "Use \"pgmesh hba remove\" to remove rules.");
+    free(source);
+    return code;
+}
+
+static int build_list(struct inspect *x, const struct request *r, const char *old, struct text *list)
+{
+    int code = r->verb == VERB_ADD      ? add_rules(x, r, old, list)
+               : r->verb == VERB_REMOVE ? remove_rules(x, r, old, list)
+                                        : load_rules(x, r->words[0], list);
+    if (code == EXIT_OK && (list->used == list->size || !roster_hba_split(&parts, list->at)))
+        return output_fail(&x->out, EXIT_REFUSED, "there are too many cluster-wide rules",
+                           text("Together they can have about %d kB.", HBA_TEXT_SIZE / 1024),
+                           "Put the others into the file that pg_hba_file names on each server.");
+    return code;
+}
+
+/* ---- checks before the key is needed ------------------------------------------------------------------------- */
+
+static int check_versions(struct order *o)
+{
+    json_t *answer = NULL;
+    int code = parameter_ask(&o->client, &answer);
+    if (code != EXIT_OK)
+        return code;
+    const char *older =
+        json_object_get(answer, "hba") == NULL ? json_text(answer, "self") : hba_find_older(answer);
+    if (older != NULL)
+        code = output_fail(&o->x->out, EXIT_REFUSED,
+                           text("%s runs an older pgmesh that does not support \"hba\"", older), NULL,
+                           "Upgrade it first.");
+    json_decref(answer);
+    return code;
+}
+
+static int check_with_server(struct order *o, const char *rules)
+{
+    char bad_rule[HBA_RULE_SIZE];
+    struct problem p = {0};
+    enum node_answer is = *rules == '\0'
+                              ? NODE_GOOD
+                              : server_check_rules(rules, parameter_server_version(o->status), bad_rule, &p);
+    if (is == NODE_UNKNOWN)
+        output_notice(&o->x->out, text("PostgreSQL was not asked here: %s", p.fact),
+                      "Each server checks the rules before it applies them.");
+    return is == NODE_BAD ? output_problem(&o->x->out, EXIT_REFUSED, &p) : EXIT_OK;
+}
+
+static void print_difference(struct output *out, const char *rules, const char *other, char sign)
+{
+    char rule[HBA_RULE_SIZE];
+    struct text_lines lines = {.next = rules, .end = rules + strlen(rules)};
+    while (!out->json && hba_rule_next(&lines, rule))
+        if (find_rule(other, rule) == 0)
+            fprintf(out->to, "%c %s\n", sign, rule);
+}
+
+static void print_changes(struct output *out, const char *old, const char *new)
+{
+    print_difference(out, old, new, '-');
+    print_difference(out, new, old, '+');
+    output_blank(out);
+    fflush(out->to);
+}
+
+static void report_dry_run(struct order *o, const char *rules)
+{
+    char rule[HBA_RULE_SIZE];
+    struct text_lines lines = {.next = rules, .end = rules + strlen(rules)};
+    output_text(&o->x->out, 0, "Nothing was changed (dry run).");
+    if (!o->x->out.json)
+        return;
+    json_t *list = json_array();
+    while (hba_rule_next(&lines, rule))
+        json_array_append_new(list, output_string(rule));
+    output_json(&o->x->out,
+                json_pack("{s:s, s:b, s:o}", "cluster", o->cluster.name, "dry_run", 1, "rules", list));
+}
+
+/* ---- the change ---------------------------------------------------------------------------------------------- */
+
+static bool read_stored(char rules[static HBA_TEXT_SIZE], const struct order *o)
+{
+    static struct parameters now;
+    parameters_of_roster(&now, &o->roster);
+    return roster_hba_read(rules, &now);
+}
+
+/* Unsetting takes effect at once, so parts that are no longer needed stay while the others wait for approval. */
+static void prepare_change(const struct order *o, const char *rules)
+{
+    char name[CONFIG_PARAMETER_NAME_SIZE];
+    bool waits = parameters_take_two(&o->cluster);
+    unsigned used = *rules == '\0' && !waits ? 0 : parts.n;
+    parameters_of_roster(&change.before, &o->roster);
+    for (unsigned i = 0; i < HBA_PARTS_MAX; i++) {
+        roster_hba_name(name, i);
+        if (i < used || (!waits && parameters_find(&change.before, name) != NULL))
+            parameter_change_add(&change, name, i < used ? parts.of[i].value : NULL);
+    }
+}
+
+static int refuse_concurrent(struct order *o)
+{
+    return output_fail(&o->x->out, EXIT_STALE, "the rules were changed by another command in the meantime",
+                       NULL, "Check \"pgmesh hba\", and run the command again.");
+}
+
+/* Servers with different rules would admit different clients after a failover, so one refusal undoes the change. */
+static int judge_change(struct order *o, const json_t *answer, const char *rules)
+{
+    char stored[HBA_TEXT_SIZE];
+    const json_t *hosts = json_object_get(answer, "hosts");
+    for (size_t i = 0; i < json_array_size(hosts); i++) {
+        const json_t *host = json_array_get(hosts, i);
+        const char *reason = parameter_host_refusal(host, HBA_RESULT_NAME);
+        if (reason != NULL)
+            return parameter_take_back(
+                o, &change, text("PostgreSQL on %s refuses the rules: %s", json_text(host, "name"), reason));
+    }
+    int code = client_roster(&o->client, &o->roster, &o->cluster);
+    if (code == EXIT_OK && (!read_stored(stored, o) || strcmp(stored, rules) != 0))
+        return refuse_concurrent(o);
+    if (code == EXIT_OK)
+        hba_show(o->x, answer);
+    return code;
+}
+
+static int report_waiting(struct order *o, const json_t *answer)
+{
+    const json_t *waiting = parameter_named(json_object_get(answer, "waiting"), HBA_RESULT_NAME);
+    return output_refuse(&o->x->out, EXIT_WAITS, "second_person",
+                         "cannot change the rules yet: the command needs approval by a second admin",
+                         "A rule can admit a superuser.",
+                         text("Another admin: pgmesh approve %s", json_text(waiting, "number")));
+}
+
+static int submit_rules(struct order *o, const char *old, const char *rules)
+{
+    char stored[HBA_TEXT_SIZE];
+    json_t *answer = NULL;
+    int code = parameter_unlock(o);
+    if (code != EXIT_OK)
+        return code;
+    read_stored(stored, o);
+    if (strcmp(stored, old) != 0)
+        return refuse_concurrent(o);
+    prepare_change(o, rules);
+    if ((code = parameter_submit_change(o, &change, &answer)) == EXIT_OK)
+        code = change.waits ? report_waiting(o, answer) : judge_change(o, answer, rules);
+    json_decref(answer);
+    return code;
+}
+
+static int show_rules(struct client *c)
+{
+    json_t *answer = NULL;
+    int code = parameter_ask(c, &answer);
+    if (code != EXIT_OK)
+        return code;
+    if (json_object_get(answer, "hba") != NULL)
+        hba_show(c->x, answer);
+    else
+        code = output_fail(
+            &c->x->out, EXIT_REFUSED,
+            text("%s runs an older pgmesh that does not support \"hba\"", json_text(answer, "self")), NULL,
+            "Upgrade it first.");
+    json_decref(answer);
+    return code;
+}
+
+static int change_rules(struct order *o, const struct request *r)
+{
+    char old[HBA_TEXT_SIZE], rules[HBA_TEXT_SIZE] = "";
+    struct text list = {rules, sizeof rules, 0};
+    bool whole = read_stored(old, o);
+    if (!whole && r->verb != VERB_SET)
+        return output_fail(&o->x->out, EXIT_REFUSED, "the stored rules are incomplete",
+                           "Two commands changed them at once. Each server keeps its previous rules.",
+                           "Replace them with \"pgmesh hba set FILE\".");
+    int code = build_list(o->x, r, old, &list);
+    if (code != EXIT_OK || (code = check_versions(o)) != EXIT_OK)
+        return code;
+    if (whole && strcmp(old, rules) == 0 && !r->dry_run)
+        return show_rules(&o->client);
+    if ((code = check_with_server(o, rules)) != EXIT_OK)
+        return code;
+    print_changes(&o->x->out, old, rules);
+    if (!r->dry_run)
+        return submit_rules(o, old, rules);
+    report_dry_run(o, rules);
+    return EXIT_OK;
+}
+
+static char *sign_approval(const struct order *o, uint64_t version)
+{
+    char *lines = NULL, line[ROSTER_LINE_SIZE];
+    size_t n = 0;
+    struct parameter_line part;
+    FILE *f = open_memstream(&lines, &n);
+    for (int i = 0; f != NULL && i < o->roster.n; i++) {
+        const struct roster_line *l = &o->roster.line[i];
+        if (l->kind != ROSTER_WAITING || l->version != version || !parameter_line_read(&part, l->text) ||
+            !roster_hba_is_part(part.is.name))
+            continue;
+        parameter_approve(line, &o->cluster, l, o->who->member.id, &o->key);
+        fprintf(f, "%s%s", change.wanted.n > 0 ? "\n" : "", line);
+        parameter_change_add(&change, part.is.name, part.is.value);
+    }
+    return f != NULL && fclose(f) == 0 ? lines : NULL;
+}
+
+int hba_approve(struct order *o, uint64_t version)
+{
+    char old[HBA_TEXT_SIZE], rules[HBA_TEXT_SIZE];
+    json_t *answer = NULL;
+    roster_hba_waiting(&parts, &o->roster, version);
+    if (parts.n == 0 || !roster_hba_read(rules, &parts))
+        return refuse_concurrent(o);
+    read_stored(old, o);
+    print_changes(&o->x->out, old, rules);
+    parameters_of_roster(&change.before, &o->roster);
+    int code = parameter_submit(o, sign_approval(o, version), &answer);
+    if (code == EXIT_OK)
+        code = judge_change(o, answer, rules);
+    json_decref(answer);
+    return code;
+}
+
+/* ---- the command --------------------------------------------------------------------------------------------- */
+
+static int read_verb(struct inspect *x, struct request *r, const char *word)
+{
+    static const char *const verbs[VERBS] = {"show", "add", "remove", "set"};
+    for (r->verb = VERB_SHOW; r->verb < VERBS; r->verb++)
+        if (strcmp(word, verbs[r->verb]) == 0)
+            return EXIT_OK;
+    return usage(x, text("unknown subcommand \"%s\"", word), "Use show, add, remove or set.");
+}
+
+static int check_request(struct inspect *x, const struct request *r)
+{
+    if (r->before != NULL && r->verb != VERB_ADD)
+        return usage(x, "--before can only be used with add", NULL);
+    if (r->verb == VERB_SHOW)
+        return r->n_words == 0 ? EXIT_OK : usage(x, text("unexpected word \"%s\"", r->words[0]), NULL);
+    if (r->verb == VERB_SET)
+        return r->n_words == 1 ? EXIT_OK
+                               : usage(x, "exactly one file is required", "Use pgmesh hba set FILE.");
+    return r->n_words > 0 ? EXIT_OK : usage(x, "no rule was specified", NULL);
+}
+
+int command_hba(struct inspect *x)
+{
+    struct request r = {.verb = VERB_SHOW};
+    const char *value;
+    bool has_verb = false;
+    int code = EXIT_OK, option;
+    while (code == EXIT_OK && (option = args_next(x, &value, &code)) != ARGS_END) {
+        if (option == ARGS_STOP)
+            return code;
+        if (option == OPTION_BEFORE)
+            r.before = value;
+        else if (option == OPTION_DRY_RUN)
+            r.dry_run = true;
+        else if (!has_verb)
+            code = read_verb(x, &r, value);
+        else if (r.n_words < WORDS_MAX)
+            r.words[r.n_words++] = value;
+        else
+            code = usage(x, "too many arguments", NULL);
+        has_verb = has_verb || option == ARGS_WORD;
+    }
+    if (code != EXIT_OK || (code = check_request(x, &r)) != EXIT_OK)
+        return code;
+    if (r.verb == VERB_SHOW)
+        return (code = client_open(&order.client, x)) == EXIT_OK ? show_rules(&order.client) : code;
+    if ((code = order_look(&order, x)) != EXIT_OK)
+        return code;
+    code = change_rules(&order, &r);
+    order_close(&order);
+    return code;
+}

@@ -1,0 +1,148 @@
+/* hba_show.c: see hba_rules.h. */
+#include "mesh/cli/operate/hba_rules.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "mesh/io/client/parameter_change.h"
+#include "mesh/io/cluster/roster_hba.h"
+#include "mesh/io/config/hba_rule.h"
+
+static bool is_older(const json_t *host)
+{
+    return json_flag(host, "runs") && *json_text(host, "own_hba_digest") == '\0';
+}
+
+const char *hba_find_older(const json_t *answer)
+{
+    const json_t *hosts = json_object_get(answer, "hosts");
+    for (size_t i = 0; i < json_array_size(hosts); i++)
+        if (is_older(json_array_get(hosts, i)))
+            return json_text(json_array_get(hosts, i), "name");
+    return NULL;
+}
+
+static json_t *describe_host(const json_t *host)
+{
+    const char *reason = parameter_host_refusal(host, HBA_RESULT_NAME),
+               *digest = json_text(host, "own_hba_digest");
+    const char *state = !json_flag(host, "runs")      ? "away"
+                        : is_older(host)              ? "unsupported"
+                        : !json_flag(host, "current") ? "looking"
+                        : reason != NULL              ? "refused"
+                                                      : "in force";
+    return json_pack("{s:s, s:s, s:s?, s:o, s:o}", "name", json_text(host, "name"), "state", state, "reason",
+                     reason, "own_rules", json_number_or_null(json_number(host, "own_hba_rules", -1)),
+                     "own_digest", json_text_or_null(digest));
+}
+
+/* Own rules can contain passwords, so members never send them.  They are read from the server's file, by a user
+ * who may do that. */
+static json_t *read_own_rules(const char *path)
+{
+    char rule[HBA_RULE_SIZE];
+    size_t n;
+    char *file =
+        *path != '\0' ? file_read(path, FILE_TEXT | FILE_ANYBODYS | FILE_ITSELF, SIZE_MAX, &n, NULL) : NULL;
+    const char *own = file != NULL ? strstr(file, HBA_OWN_HEADING) : NULL;
+    json_t *rules = own != NULL ? json_array() : json_null();
+    struct text_lines lines = {.next = own, .end = own != NULL ? file + n : NULL};
+    while (own != NULL && hba_rule_next(&lines, rule))
+        json_array_append_new(rules, output_string(rule));
+    free(file);
+    return rules;
+}
+
+static json_t *describe_all(const json_t *answer)
+{
+    const json_t *hba = json_object_get(answer, "hba"), *from = json_object_get(answer, "hosts");
+    json_t *hosts = json_array();
+    const char *first = "";
+    bool differ = false;
+    for (size_t i = 0; i < json_array_size(from); i++) {
+        const char *digest = json_text(json_array_get(from, i), "own_hba_digest");
+        first = *first == '\0' ? digest : first;
+        differ = differ || (*digest != '\0' && strcmp(digest, first) != 0);
+        json_array_append_new(hosts, describe_host(json_array_get(from, i)));
+    }
+    return json_pack("{s:s, s:s, s:O?, s:o, s:b, s:o}", "cluster", json_text(answer, "cluster"), "self",
+                     json_text(answer, "self"), "rules", json_object_get(hba, "rules"), "hosts", hosts,
+                     "own_rules_differ", differ, "own_rules", read_own_rules(json_text(hba, "file")));
+}
+
+static void print_rules(struct output *out, const json_t *rules)
+{
+    if (json_is_null(rules))
+        output_tone(out, TONE_WARN, 0,
+                    "The cluster-wide rules were changed by two commands at once, and each server keeps its "
+                    "previous rules. Replace them with \"pgmesh hba set FILE\".");
+    else if (json_array_size(rules) == 0)
+        output_text(out, 0, "There are no cluster-wide rules. Add one with \"pgmesh hba add RULE\".");
+    for (size_t i = 0; i < json_array_size(rules); i++)
+        fprintf(out->to, "%3zu  %s\n", i + 1, json_string_value(json_array_get(rules, i)));
+}
+
+static const char *explain_state(const json_t *host)
+{
+    const char *state = json_text(host, "state");
+    return strcmp(state, "away") == 0          ? "when it runs again"
+           : strcmp(state, "looking") == 0     ? "not known yet"
+           : strcmp(state, "unsupported") == 0 ? "needs a newer pgmesh"
+           : strcmp(state, "refused") == 0     ? text("refused: %s", json_text(host, "reason"))
+                                               : state;
+}
+
+static void print_hosts(struct output *out, const json_t *all)
+{
+    static const struct column columns[] = {
+        {"SERVER", 0, false}, {"CLUSTER RULES", 0, false}, {"OWN RULES", 0, false}};
+    const json_t *hosts = json_object_get(all, "hosts");
+    enum tone own_tone = json_flag(all, "own_rules_differ") ? TONE_WARN : TONE_PLAIN;
+    struct table t;
+    table_open(&t, columns, 3);
+    for (size_t i = 0; i < json_array_size(hosts); i++) {
+        const json_t *host = json_array_get(hosts, i);
+        long long own = json_number(host, "own_rules", -1);
+        table_cell(&t, TONE_STRONG, "%s", json_text(host, "name"));
+        table_cell(&t, strcmp(json_text(host, "state"), "in force") == 0 ? TONE_GOOD : TONE_WARN, "%s",
+                   explain_state(host));
+        if (own > 0)
+            table_cell(&t, own_tone, "%lld (digest %s)", own, json_text(host, "own_digest"));
+        else
+            table_cell(&t, TONE_FAINT, "%s", own == 0 ? "none" : "?");
+    }
+    table_print(out, &t);
+    table_close(&t);
+}
+
+static void print_own_rules(struct output *out, const json_t *all)
+{
+    const json_t *own = json_object_get(all, "own_rules");
+    if (json_array_size(own) > 0) {
+        output_blank(out);
+        output_text(out, 0, "Own rules of %s, which come after the cluster's:", json_text(all, "self"));
+    }
+    for (size_t i = 0; i < json_array_size(own); i++)
+        fprintf(out->to, "     %s\n", json_string_value(json_array_get(own, i)));
+    if (!json_flag(all, "own_rules_differ"))
+        return;
+    output_blank(out);
+    output_tone(
+        out, TONE_WARN, 0,
+        "The servers' own rules differ, so a failover can change who may connect. Run \"pgmesh hba\" as "
+        "root on a server to list its own rules.");
+}
+
+void hba_show(struct inspect *x, const json_t *answer)
+{
+    json_t *all = describe_all(answer);
+    if (x->out.json) {
+        output_json(&x->out, all);
+        return;
+    }
+    print_rules(&x->out, json_object_get(all, "rules"));
+    output_blank(&x->out);
+    print_hosts(&x->out, all);
+    print_own_rules(&x->out, all);
+    json_decref(all);
+}

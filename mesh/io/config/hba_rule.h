@@ -1,0 +1,29 @@
+/* hba_rule.h: the rules in a text like pg_hba.conf.  Only their outline is checked here; PostgreSQL judges the
+ * rest. */
+#ifndef PGMESH_MESH_IO_CONFIG_HBA_RULE_H
+#define PGMESH_MESH_IO_CONFIG_HBA_RULE_H
+
+#include <stdint.h>
+
+#include "mesh/io/util/problem.h"
+#include "mesh/io/util/text.h"
+
+enum { HBA_RULE_SIZE = 4096, HBA_SHARED_RULE_MAX = 400 };
+
+/* In pgmesh_hba.conf, the cluster's rules follow the first of these, and the server's own rules the second. */
+#define HBA_CLUSTER_HEADING "\n# set for the whole cluster\n"
+#define HBA_OWN_HEADING     "\n# from node.conf\n"
+
+/* Reads the next rule, without its comment, with continued lines joined and with single spaces between its
+ * fields.  A rule that is too long is cut off.  Returns false at the end. */
+bool hba_rule_next(struct text_lines *lines, char rule[static HBA_RULE_SIZE]);
+
+/* Does it have a connection type and enough fields? */
+bool hba_rule_check(const char *rule, struct problem *err);
+/* The same, and can it be stored for the whole cluster and mean the same on every server? */
+bool hba_rule_check_shared(const char *rule, struct problem *err);
+
+/* A digest of all rules and their order, which is never 0.  Comments and spacing do not affect it. */
+uint32_t hba_rules_digest(const char *text, uint32_t *count);
+
+#endif

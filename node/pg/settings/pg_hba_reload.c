@@ -1,0 +1,47 @@
+/* pg_hba_reload.c: see pg_hba_reload.h. */
+#include "node/pg/settings/pg_hba_reload.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "mesh/io/cluster/roster_hba.h"
+#include "node/pg/server/pg_conn.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/state/pg_hba_gate.h"
+
+enum { ANSWER_MS = 2000 };
+
+/* The file is not rewritten without need, because that also applies any edit of pg_hba_file. */
+bool pg_hba_reload_write(struct hand *h, bool *relevant, struct problem *err)
+{
+    char rules[HBA_TEXT_SIZE], path[FILE_PATH_SIZE];
+    size_t n;
+    pthread_mutex_lock(&h->lock);
+    roster_hba_read(rules, &h->parameters.taken);
+    pthread_mutex_unlock(&h->lock);
+    hand_files_as_postgres(h, true);
+    char *file = hand_path(path, h->config->data_dir, "pgmesh_hba.conf")
+                     ? file_read(path, FILE_TEXT | FILE_ANYBODYS, SIZE_MAX, &n, NULL)
+                     : NULL;
+    hand_files_as_postgres(h, false);
+    bool current = pg_hba_has_rules(file != NULL ? file : "", rules);
+    free(file);
+    *relevant = !current || rules[0] != '\0';
+    return current || pg_config_write_hba(h, err);
+}
+
+/* A rule that is valid but can never match, such as hostssl without TLS, has an error too, but keeps its type. */
+bool pg_hba_reload_verify(struct hand *h, struct problem *err)
+{
+    static const char sql[] =
+        "SELECT coalesce(error, 'invalid rule') AS error FROM pg_catalog.pg_hba_file_rules"
+        " WHERE type IS NULL LIMIT 1";
+    enum pg_conn_trouble trouble;
+    char why[160];
+    PGconn *c = pg_conn_open(h, PG_CONN_SUPERUSER, NULL, ANSWER_MS, true, &trouble, why, sizeof why);
+    PGresult *r = c != NULL ? pg_conn_query(h, c, sql, ANSWER_MS, true) : NULL;
+    bool good = PQntuples(r) == 0 || problem_fact(err, "%s", pg_conn_text(r, 0, "error"));
+    PQclear(r);
+    PQfinish(c);
+    return good;
+}
