@@ -178,7 +178,8 @@ static const struct command_row commands[] = {
     {"config", "check FILE... | show FILE | sample", "check or show configuration files, or print a sample",
      "\"check\" validates node.conf files as the daemons would, including the cluster file and keys, and\n"
      "reports errors with file and line. It also explains settings of other programs and of older\n"
-     "PostgreSQL versions, and accepts postgresql.conf, recovery.conf, repmgr.conf and patroni.yml.\n"
+     "PostgreSQL versions, and accepts recovery.conf, repmgr.conf and patroni.yml. A postgresql.conf or\n"
+     "pg_hba.conf is also parsed by the newest PostgreSQL that is installed.\n"
      "\"show\" prints the effective value of every option. \"sample\" prints every option with its default.\n"
      "\n"
      "Example:\n"

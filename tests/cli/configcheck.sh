@@ -80,8 +80,16 @@ verdict 'line by line' grep -q 'recovery.conf:3: "trigger_file"' <<<"$err"
 printf 'shared_buffers = 1GB\n#wal_keep_segments = 3\nwal_keep_segments = 3\n' >postgresql.conf
 expect 'a postgresql.conf' 1 'postgresql.conf:3: "wal_keep_segments"' config check postgresql.conf
 printf 'bootstrap:\n  dcs:\n    ttl: 30\n    maximum_lag_on_failover: 1048576\n' >patroni.yml
-expect 'a patroni.yml as JSON' 1 'lag alone disqualifies no standby' config check patroni.yml --output json
+expect 'a patroni.yml as JSON' 1 'max_loss' config check patroni.yml --output json
 holds 'with lines' '(.ok | not) and ([.files[0].notices[].name] == ["ttl", "maximum_lag_on_failover"]) and .files[0].notices[0].line == 3'
+printf '%s\n' 'synchronous_mode: off' 'synchronous_mode_strict: False' 'tags:' '  nofailover: "false" # no' '  nosync:' '  noloadbalance: true' >patroni.yml
+run config check patroni.yml --output json
+holds 'the advice follows the values' '.files[0].notices | map(.name) == ["synchronous_mode", "noloadbalance"] and (.[0].hint | test("durability async"))'
+printf '# rules\nhost all all 10.0.0.0/8 md5\n' >pg_hba.conf
+expect 'a good pg_hba.conf' 0 '' config check pg_hba.conf
+mkdir postgresql
+printf '# rules\nhst all all 10.0.0.0/8 md5\n' >postgresql/pg_hba.conf
+expect 'a bad one' 1 'pg_hba.conf:2: invalid connection type "hst"' config check postgresql/pg_hba.conf
 printf 'shared_buffers = 1GB\n' >postgresql.conf
 expect 'nothing to object to' 0 '' config check postgresql.conf
 echo "include_dir = 'conf.d'" >>postgresql.conf
@@ -134,6 +142,9 @@ rm orders/db2/with.conf orders/db2/postgresql.conf
 
 # ---- what PostgreSQL itself thinks of it
 if compgen -G '/usr/lib/postgresql/*/bin/postgres' >/dev/null; then
+    line 'max_connections = lots' 1 'postgresql.conf:1: invalid value for parameter "max_connections"'
+    echo 'host all all 10.0.0.0/8 scram' >>pg_hba.conf
+    expect 'an unknown authentication method' 1 'pg_hba.conf:3: invalid authentication method "scram"' config check pg_hba.conf
     cp orders/db2/node.conf good.conf
     judged() { # what, exit code, piece of the complaint, line
         chmod 600 orders/db2/member.key
@@ -178,5 +189,7 @@ expect 'config show of a broken file' 1 'unknown option' config show recovery.co
 "$pgmesh" init --open-root-key --cluster orders --out hashed --member "db1,database,fra,$net.1:7400" >/dev/null 2>&1
 echo 'wal_dir = /tmp#2/wal' >>hashed/db1/node.conf
 expect 'a path that a # cuts' 0 '"wal_dir" is read as "/tmp": a # starts a comment' config check hashed/db1/node.conf
-mkdir -p conf.d && echo 'listen_addresses = *' >conf.d/10-ours.conf
+mkdir -p conf.d && echo "listen_addresses = '*'" >conf.d/10-ours.conf
 expect "a file that postgresql.conf includes" 0 '' config check conf.d/10-ours.conf
+echo 'listen_addresses = *' >conf.d/10-ours.conf
+expect 'a syntax error in it' 1 'conf.d/10-ours.conf:1: ' config check conf.d/10-ours.conf

@@ -9,6 +9,7 @@
 #include "mesh/cli/common/node_check.h"
 #include "mesh/cli/common/client.h"
 #include "mesh/cli/pgconf/lint.h"
+#include "mesh/cli/pgconf/parse_check.h"
 #include "mesh/cli/pgconf/passfile.h"
 #include "mesh/io/cluster/service_user.h"
 #include "mesh/io/config/pgconf.h"
@@ -137,8 +138,14 @@ static json_t *result_json(const char *file, const struct folder *f, const struc
 static bool check_foreign(struct inspect *x, const char *file, json_t *results)
 {
     struct problem problem = {0};
-    json_t *notices = lint_file(file, &problem);
-    if (notices == NULL) {
+    json_t *notices = parse_check_is_hba(file) ? json_array() : lint_file(file, &problem);
+    enum node_answer answer = notices == NULL          ? NODE_BAD
+                              : any_objection(notices) ? NODE_GOOD
+                                                       : parse_check_file(file, &problem);
+    if (answer == NODE_UNKNOWN)
+        output_notice(&x->out, text("%s: PostgreSQL was not asked: %s", file, problem.fact), NULL);
+    if (answer == NODE_BAD) {
+        json_decref(notices);
         json_array_append_new(results, result_json(file, NULL, &problem, NULL));
         if (!x->out.json)
             output_problem(&x->out, EXIT_REFUSED, &problem);
@@ -212,7 +219,7 @@ static bool check_start(struct inspect *x, const char *file, const struct folder
 static bool check_one(struct inspect *x, const char *file, json_t *results)
 {
     struct problem problem = {0};
-    if (lint_foreign(file))
+    if (lint_foreign(file) || parse_check_is_hba(file))
         return check_foreign(x, file, results);
     struct folder *f =
         service_user_open_folder(file, 1u << ROLE_DATABASE | 1u << ROLE_OBSERVER | 1u << ROLE_WITNESS, &problem);

@@ -38,7 +38,7 @@ static const struct lint lints[] = {
     {"ttl", "Patroni", "Use lease = 600ms. Patroni's 30 s is a time to live in etcd, which pgmesh does not need.", false},
     {"loop_wait", "Patroni", "Not needed: the heartbeat interval is derived from the lease.", false},
     {"retry_timeout", "Patroni", "Not needed: there is no external store to wait for. answer_timeout applies to PostgreSQL itself.", false},
-    {"maximum_lag_on_failover", "Patroni", "Nothing: seals prove that no acknowledged commit is missing, so lag alone disqualifies no standby.", false},
+    {"maximum_lag_on_failover", "Patroni", "In async mode, max_loss is the same limit, in kB instead of bytes. The sync and strict modes do not need it.", false},
     {"maximum_lag_on_syncnode", "Patroni", "Use standby_timeout, after which a standby that does not keep up stops being synchronous.", false},
     {"master_start_timeout", "Patroni", "start_timeout.", false},
     {"primary_start_timeout", "Patroni", "start_timeout.", false},
@@ -106,6 +106,30 @@ static void add(json_t *list, int line, const char *name, const struct lint *l)
                                           l->instead, "fatal", l->fatal));
 }
 
+/* The value behind a YAML key; an empty one is null, which Patroni takes for false. */
+static bool is_false(const char *at, const char *end)
+{
+    char word[8];
+    size_t n = 0;
+    while (at < end && strchr(":= \t'\"", *at) != NULL)
+        at++;
+    while (at + n < end && n + 1 < sizeof word && isalnum((unsigned char)at[n]))
+        n++;
+    snprintf(word, sizeof word, "%.*s", (int)n, at);
+    return n == 0 || text_choice("false|no|off|0|null", word) >= 0;
+}
+
+/* The advice for a switch is about its being on.  Returns that for its being off, or NULL if nothing needs doing. */
+static const struct lint *find_lint_for_false(const struct lint *l)
+{
+    static const struct lint asynchronous = {
+        "synchronous_mode", "Patroni",
+        "pgmesh replicates synchronously by default. To stay asynchronous, use pgmesh init --durability async.", false};
+    if (strcmp(l->name, asynchronous.name) == 0)
+        return &asynchronous;
+    return text_choice("nofailover|noloadbalance|nosync|synchronous_mode_strict", l->name) >= 0 ? NULL : l;
+}
+
 static void look_at(json_t *list, int number, const char *line, const char *end)
 {
     char name[64];
@@ -120,6 +144,8 @@ static void look_at(json_t *list, int number, const char *line, const char *end)
         s++;
     bool set = n > 0 && s < end && strchr("=:' \t", *s) != NULL;
     const struct lint *l = set ? lint_find(name) : NULL;
+    if (l != NULL && is_false(s, end))
+        l = find_lint_for_false(l);
     if (l != NULL)
         add(list, number, name, l);
 }
