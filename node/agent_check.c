@@ -180,8 +180,7 @@ enum agent_opinion agent_check_settings(const struct config *c, bool with_hba_fi
              "/nonexistent/pgmesh"); /* whatever lies at its own place here */
     if (!with_hba_file)
         apart.pg_hba_file[0] = '\0';
-    apart.pg_ident_file[0] = apart.pg_conf_file[0] =
-        '\0'; /* are those of the member's own host */
+    apart.pg_ident_file[0] = apart.pg_conf_file[0] = '\0'; /* are those of the member's own host */
     drop_locales(&apart);
     return hand_check_settings(&apart, err) ? AGENT_GOOD : AGENT_BAD;
 }

@@ -3,8 +3,10 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <openssl/ec.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
+#include <openssl/rand.h>
 #include <openssl/x509_vfy.h>
 #include <openssl/x509v3.h>
 #include <string.h>
@@ -141,4 +143,46 @@ bool pg_tls_cert_fits(const char *path, const char *key, struct problem *err)
     X509_free(cert);
     ERR_clear_error();
     return good;
+}
+
+/* P-256 takes a millisecond, and unlike Ed25519 it works with SCRAM's channel binding. */
+static EVP_PKEY *generate_key(void)
+{
+    EVP_PKEY *key = NULL;
+    EVP_PKEY_CTX *ctx = EVP_PKEY_CTX_new_id(EVP_PKEY_EC, NULL);
+    if (ctx && EVP_PKEY_keygen_init(ctx) > 0 &&
+        EVP_PKEY_CTX_set_ec_paramgen_curve_nid(ctx, NID_X9_62_prime256v1) > 0)
+        EVP_PKEY_keygen(ctx, &key);
+    EVP_PKEY_CTX_free(ctx);
+    return key;
+}
+
+static bool sign_certificate(X509 *cert, EVP_PKEY *key, const char *name)
+{
+    enum { X509_V3 = 2, DAY = 86400, VALID_DAYS = 3650 };
+    uint64_t serial;
+    X509_NAME *subject = X509_get_subject_name(cert);
+    return RAND_bytes((unsigned char *)&serial, sizeof serial) == 1 && X509_set_version(cert, X509_V3) &&
+           ASN1_INTEGER_set_uint64(X509_get_serialNumber(cert), serial | 1) &&
+           X509_NAME_add_entry_by_txt(subject, "CN", MBSTRING_UTF8, (const unsigned char *)name, -1, -1, 0) &&
+           X509_set_issuer_name(cert, subject) && X509_gmtime_adj(X509_getm_notBefore(cert), -DAY) &&
+           X509_time_adj_ex(X509_getm_notAfter(cert), VALID_DAYS, 0, NULL) && X509_set_pubkey(cert, key) &&
+           X509_sign(cert, key, EVP_sha256()) > 0;
+}
+
+bool pg_tls_cert_generate(char pem[static PG_TLS_PEM_SIZE], const char *name, struct problem *err)
+{
+    EVP_PKEY *key = generate_key();
+    X509 *cert = X509_new();
+    BIO *out = BIO_new(BIO_s_secmem());
+    bool made = key && cert && out && sign_certificate(cert, key, name) && PEM_write_bio_X509(out, cert) &&
+                PEM_write_bio_PrivateKey(out, key, NULL, NULL, 0, NULL, NULL);
+    int n = made ? BIO_read(out, pem, PG_TLS_PEM_SIZE) : 0;
+    made = n > 0 && n < PG_TLS_PEM_SIZE;
+    pem[made ? n : 0] = '\0';
+    BIO_free(out);
+    X509_free(cert);
+    EVP_PKEY_free(key);
+    ERR_clear_error();
+    return made || problem_fact(err, "could not create a self-signed certificate");
 }

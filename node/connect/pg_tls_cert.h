@@ -25,4 +25,8 @@ bool pg_tls_cert_is_for(const char *path, const char *host, char *names, unsigne
 /* Is `key` a key without a passphrase, and the certificate's own? */
 bool pg_tls_cert_fits(const char *path, const char *key, struct problem *err);
 
+/* Makes a new key and a self-signed certificate for that name, both in one text. */
+enum { PG_TLS_PEM_SIZE = 2048 };
+bool pg_tls_cert_generate(char pem[static PG_TLS_PEM_SIZE], const char *name, struct problem *err);
+
 #endif

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # pgmesh hba changes who may connect on every server, cannot lock pgmesh out, and changes nothing when it is refused. A
-# server that was down catches up.
+# server that was down catches up. Replication is encrypted by default, and doctor says when it is not.
 . "$(dirname "$0")/lib.sh"
 live_begin hba
 member db1 database fra
@@ -23,6 +23,20 @@ rejects() { # server
 }
 guest='host all guest 10.77.0.0/16 trust'
 
+encrypted() { [ "$(sql "$1" 'SELECT bool_and(ssl) FROM pg_stat_replication JOIN pg_stat_ssl USING (pid) WHERE client_addr IS NOT NULL')" = t ]; }
+doctor_says() { { pgmesh_as wit1 doctor --output json || :; } | jq -e --arg s "$1" 'any(.checks[]; .fact == $s)' >/dev/null; }
+expect 'the replication of a new cluster is encrypted' encrypted db1
+expect 'doctor confirms it' await 20 doctor_says 'replication is encrypted'
+expect 'the standby has a key of its own' not cmp -s "$work/db1/data/pgmesh_tls.pem" "$work/db2/data/pgmesh_tls.pem"
+must 'TLS can be turned off' exits 0 pgmesh_as wit1 set ssl=off
+expect 'doctor names the servers' await 20 doctor_says 'replication from db1, db2 is not encrypted: ssl is off'
+sql db1 'SELECT pg_terminate_backend(pid) FROM pg_stat_replication' >/dev/null
+is_plain() { [ "$(sql db1 "SELECT ssl FROM pg_stat_replication JOIN pg_stat_ssl USING (pid) WHERE state = 'streaming'")" = f ]; }
+must 'the standby connects again, without TLS' await 20 is_plain
+rm "$work"/db[12]/data/pgmesh_tls.pem
+must 'a running server without a certificate can turn TLS on' exits 0 pgmesh_as wit1 set ssl=on
+expect 'doctor still sees the old connection' await 20 doctor_says 'replication from db1 is not encrypted: a standby is connected without TLS'
+
 expect 'a new role is not admitted' rejects db1
 must 'a rule is added' exits 0 pgmesh_as wit1 hba add "$guest"
 expect 'the primary applies it before the command returns' admits db1
@@ -37,7 +51,7 @@ expect "with PostgreSQL's message" said 'invalid CIDR mask'
 cp "$LIVE_BIN/pgmesh" "$work/pgmesh"
 alone() { PATH=/nonexistent LIVE_BIN=$work pgmesh_as wit1 "$@"; }
 expect 'without a local PostgreSQL the servers refuse it' exits 1 alone hba add 'host all all 10.0.0.0/33 md5'
-expect 'and it is undone' said 'refuses the rules: invalid CIDR mask.*undone'
+expect 'and it is undone' said 'rejects the rules: invalid CIDR mask.*undone'
 expect 'the previous rules are stored and in force' shows wit1 ".rules == [\"$guest\"] and all(.hosts[]; .state == \"in force\")"
 
 stop db2
@@ -47,6 +61,7 @@ expect 'that server is named' said 'db2 when it runs again'
 expect 'the primary rejects the role' rejects db1
 start db2
 must 'pgmesh is not locked out: the standby streams again' await 60 whole 1
+expect 'with TLS' encrypted db1
 expect 'it has caught up' await 30 shows wit1 '.hosts[1].state == "in force"'
 expect 'and rejects the role' rejects db2
 must 'a switchover works' await 30 exits 0 pgmesh_as wit1 switchover --to db2

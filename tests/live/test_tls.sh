@@ -63,8 +63,8 @@ checked=("pg_tls = verify-full" "pg_tls_ca = $tls/ours.crt")
 for name in "${databases[@]}"; do set_options "$name" 'pg.ssl = on' "pg.ssl_cert_file = $tls/$name.crt" "pg.ssl_key_file = $tls/$name.key"; done
 cp "$work/mesh/db2/node.conf" "$work/plain.conf"
 set_options db2 "${checked[@]}" 'pg_tls_names = %m.example.org'
-expect 'it cannot be turned on while the others speak no TLS' not reload db2
-expect 'and that is said' grep -q 'with pg_tls = verify-full.*does not support SSL' "$work/log/answer.txt"
+expect 'it cannot be turned on while the others have self-signed certificates' not reload db2
+expect 'and that is said' grep -q 'with pg_tls = verify-full.*certificate verify failed' "$work/log/answer.txt"
 expect 'the standby goes on' is_standby db2
 cat "$work/plain.conf" >"$work/mesh/db2/node.conf"
 must 'all get certificates' reload_all
@@ -82,7 +82,7 @@ expect 'our roles are refused without TLS' not login pgmesh_rewind disable
 expect 'and that by pg_hba' grep -q 'no encryption' "$work/log/login.txt"
 expect 'with TLS they log in' login pgmesh_rewind require
 expect 'applications go on as before' writes_flow 2000
-expect 'the application host sees the primary' await 20 eval 'grep -q "db1 writes" "$work/log/app.log"'
+expect 'the application host sees the primary' await 20 eval 'grep -q "db1 accepts writes" "$work/log/app.log"'
 expect 'in the same term, with the same PostgreSQL' [ "$(term) $(postmaster_of db1)" = "$term $master" ]
 
 # ---- certificates instead of passwords ---------------------------------------------------------------------------------------
@@ -106,6 +106,7 @@ expect 'nobody else does' not login pgmesh_rewind require
 copied=$(copies db3)
 must 'a copy is ordered' pgmesh_as app reinit db3
 must 'and made over TLS' await 90 copied_since db3 "$copied"
+must 'the copy is a synchronous standby' await 30 whole 2
 
 unplug db1
 sql db1 "BEGIN; CREATE TABLE diverged AS SELECT repeat('x', 1000) FROM generate_series(1, 2000); SET LOCAL synchronous_commit = local; COMMIT" >/dev/null 2>&1 || :
@@ -123,7 +124,7 @@ certificate db1 ours 10
 expect 'a renewed certificate is in use by itself' await 30 shows_its_new_one db1
 warned() {
     "$LIVE_BIN/pgmesh" ready --control "$work/mesh/app/state/control.sock" >"$work/log/ready.txt" 2>&1 || : # degraded, for that
-    grep -q 'db1: a certificate' "$work/log/ready.txt"
+    grep -q 'db1: a TLS certificate' "$work/log/ready.txt"
 }
 expect 'one that ends soon is told' await 30 warned
 certificate db1 ours 365

@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include "mesh/cli/doctor/doctor.h"
 #include "mesh/cli/doctor/doctor_roster.h"
+#include "mesh/cli/doctor/doctor_tls.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -452,6 +453,8 @@ int command_doctor(struct inspect *x)
         check_persons(&d);
         doctor_roster(&d);
     }
+    if (d.status != NULL)
+        doctor_tls(&d);
     if (x->from == NULL)
         check_clock(&d);
     if (d.host) {

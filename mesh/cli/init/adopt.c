@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "mesh/cli/init/adopt_dirs.h"
+#include "mesh/cli/init/adopt_tls.h"
 #include "mesh/cli/pgconf/hba.h"
 #include "mesh/io/config/pgconf.h"
 #include "mesh/io/system/pg_install.h"
@@ -515,6 +516,10 @@ static bool take_all(struct reading *r, struct problem *err)
         return false;
     note_files(r);
     note_host(r);
+    const char *tls =
+        adopt_tls_note(r->p, r->primary, f->data, in_force(r, "ssl"), in_force(r, "ssl_cert_file"));
+    if (tls != NULL)
+        add_note(r->a, "%s", tls);
     return true;
 }
 

@@ -254,7 +254,7 @@ static int judge_change(struct order *o, const json_t *answer, const char *rules
         const char *reason = parameter_host_refusal(host, HBA_RESULT_NAME);
         if (reason != NULL)
             return parameter_take_back(
-                o, &change, text("PostgreSQL on %s refuses the rules: %s", json_text(host, "name"), reason));
+                o, &change, text("PostgreSQL on %s rejects the rules: %s", json_text(host, "name"), reason));
     }
     int code = client_roster(&o->client, &o->roster, &o->cluster);
     if (code == EXIT_OK && (!read_stored(stored, o) || strcmp(stored, rules) != 0))
@@ -390,7 +390,7 @@ static int check_request(struct inspect *x, const struct request *r)
 
 int command_hba(struct inspect *x)
 {
-    struct request r = {.verb = VERB_SHOW};
+    struct request r = {.verb = VERB_SHOW, .words = {""}};
     const char *value;
     bool has_verb = false;
     int code = EXIT_OK, option;

@@ -109,11 +109,13 @@ static bool concerns(const struct plan_member *m, const char *name)
            (group != config_find_option("data_dir")->group && group != config_find_option("cgroup")->group);
 }
 
-static void node_conf_print(FILE *out, const struct plan *p, const struct plan_member *m)
+static void node_conf_print(FILE *out, const struct plan *p, const struct plan_member *m, bool encrypts)
 {
-    struct config_value set[1 + PLAN_COMMON_MAX + PLAN_VALUES_MAX];
+    struct config_value set[2 + PLAN_COMMON_MAX + PLAN_VALUES_MAX];
     size_t n = 0;
     set[n++] = (struct config_value){"member", m->name};
+    if (encrypts && m->role == ROLE_DATABASE && plan_value(p, m, "pg_tls_self_signed") == NULL)
+        set[n++] = (struct config_value){"pg_tls_self_signed", "on"};
     for (int i = 0; i < p->n_common; i++)
         if (!overridden(m, p->common[i].name) && concerns(m, p->common[i].name))
             set[n++] = (struct config_value){p->common[i].name, p->common[i].value};
@@ -163,15 +165,21 @@ static bool node_conf_check(const struct made *made, const struct plan *p, int i
     return false;
 }
 
-bool make_node_conf(struct made *made, const struct plan *p, int i, struct problem *err)
+static bool make_conf(struct made *made, const struct plan *p, int i, bool encrypts, struct problem *err)
 {
     made->plan = p;
     FILE *out = open_memstream(&made->node_conf[i], &made->node_conf_len[i]);
     if (out == NULL)
         return problem_fact(err, "out of memory");
-    node_conf_print(out, p, &p->members[i]);
+    node_conf_print(out, p, &p->members[i], encrypts);
     fclose(out);
     return node_conf_check(made, p, i, err);
+}
+
+/* A member that joins later has the TLS settings of the one that it is made like. */
+bool make_node_conf(struct made *made, const struct plan *p, int i, struct problem *err)
+{
+    return make_conf(made, p, i, false, err);
 }
 
 bool make_all(struct made *made, const struct plan *p, struct problem *err)
@@ -191,8 +199,9 @@ bool make_all(struct made *made, const struct plan *p, struct problem *err)
     cluster_sign_record(c, &made->root);
     for (int i = 0; i < c->n; i++)
         cluster_certify(c, &c->members[i], &made->root);
+    /* On an adopted server, TLS would change which of its pg_hba rules match. */
     for (int i = 0; i < p->n_members; i++)
-        if (!make_node_conf(made, p, i, err))
+        if (!make_conf(made, p, i, p->bootstrap != CONFIG_BOOTSTRAP_ADOPT, err))
             return false;
     return true;
 }

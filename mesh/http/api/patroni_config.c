@@ -232,8 +232,8 @@ bool settings_change(struct http *h, const struct request *r, struct reply *out)
     if (pause != NULL)
         return change_pause(h, r, pause, out);
     if (json_object_get(postgresql, "pg_hba") != NULL)
-        return refuse_parameter(out, 400, "pg_hba", "cannot be set over HTTP", "A rule can admit a superuser.",
-                                "Use the command: pgmesh hba");
+        return refuse_parameter(out, 400, "pg_hba", "cannot be set over HTTP",
+                                "A rule can admit a superuser.", "Use the command: pgmesh hba");
     if (json_object_size(r->body) != 1 || json_object_size(postgresql) != 1 ||
         json_object_size(parameters) == 0) {
         answer_error(out, 400, "usage", "the request contains no supported setting", NULL,

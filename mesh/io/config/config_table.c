@@ -37,6 +37,7 @@ const struct config_option config_options[] = {
     {"user", CONFIG_NAME, AT(user), "postgres", 0, 0, NULL, PG, "the system user that runs PostgreSQL if the agent is started as root"},
     {"pg_pass_file", CONFIG_PATH, AT(pg_pass_file), "pg.pass", 0, 0, NULL, PG, "a libpq password file for pgmesh's roles; mode 0600"},
     {"pg_tls", CONFIG_CHOICE, AT(pg_tls), "prefer", 0, 0, "prefer|verify-full", PG, "with verify-full, connections between database servers require TLS and verify certificates (docs/security/tls.md)"},
+    {"pg_tls_self_signed", CONFIG_BOOL, AT(pg_tls_self_signed), "off", 0, 0, NULL, PG, "makes ssl = on the default, with a self-signed certificate unless you configure one; \"pgmesh init\" turns it on"},
     {"pg_tls_ca", CONFIG_PATH, AT(pg_tls_ca), "", 0, 0, NULL, PG, "the authorities (PEM) that sign the servers' certificates; required for verify-full"},
     {"pg_tls_cert", CONFIG_PATH, AT(pg_tls_cert), "", 0, 0, NULL, PG, "a client certificate (PEM) with which pgmesh's roles log in, instead of a password"},
     {"pg_tls_key", CONFIG_PATH, AT(pg_tls_key), "", 0, 0, NULL, PG, "the key (PEM) of pg_tls_cert; mode 0600"},

@@ -77,6 +77,7 @@ struct sight {
     const char *trouble, *collation, *restart_for, *long_transactions; /* "": none */
     uint32_t pg_version;             /* 0: not known */
     uint32_t pg_installed;           /* as in struct heartbeat */
+    uint8_t pg_ssl;                  /* likewise */
     uint32_t sql_seen_ms, outage_ms;
     struct commit_risk risk;
     uint32_t flush_us;
@@ -116,6 +117,7 @@ static void see_self(const struct core *c, struct sight *s)
     s->long_transactions = p->phase == PG_PRIMARY ? p->long_transactions : "";
     s->pg_version = p->version;
     s->pg_installed = p->installed;
+    s->pg_ssl = p->ssl;
     s->outage_ms = notice_outage_ms(c);
     s->flush_us = p->flush_us;
     s->risk = commits_at_risk(c);
@@ -157,6 +159,7 @@ static void see_peer(const struct core *c, int index, instant now, struct sight 
     s->long_transactions = p->beat.long_transactions;
     s->pg_version = p->beat.pg_version;
     s->pg_installed = p->beat.pg_installed;
+    s->pg_ssl = p->beat.pg_ssl;
 }
 
 static struct sight see(const struct core *c, member_id id, instant now)
@@ -235,6 +238,9 @@ static void add_database(json_t *out, const struct core *c, const struct sight *
     json_object_set_new(out, "collation_version", s->collation[0] ? status_text(s->collation) : json_null());
     json_object_set_new(out, "pending_restart", json_boolean(s->pg.preflight & PREFLIGHT_RESTART));
     json_object_set_new(out, "restart_for", s->restart_for[0] ? status_text(s->restart_for) : json_null());
+    if (s->pg_ssl >= PG_SSL_OFF && s->pg_ssl <= PG_SSL_UNUSED)
+        json_object_set_new(out, "tls",
+                            json_string(s->pg_ssl == PG_SSL_OFF ? "off" : s->pg_ssl == PG_SSL_ON ? "on" : "unused"));
     if (s->long_transactions[0])
         json_object_set_new(out, "long_transactions", status_text(s->long_transactions));
     bool counted = s->connections_max > 0 && (primary || s->pg.phase == PG_RECOVERY);

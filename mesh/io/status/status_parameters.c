@@ -67,7 +67,8 @@ static json_t *host_json(const struct status_view *v, const struct cluster_membe
                             (int)(up && (phase == PG_PRIMARY || phase == PG_RECOVERY)), "current",
                             (int)(up && seen == digest), "apart",
                             apart_json(self ? c->sample.parameters_apart : h->parameters_apart));
-    status_hba_add_own(out, self ? c->sample.hba_own : h->hba_own, self ? c->sample.hba_own_count : h->hba_own_count);
+    status_hba_add_own(out, self ? c->sample.hba_own : h->hba_own,
+                       self ? c->sample.hba_own_count : h->hba_own_count);
     return out;
 }
 

@@ -132,6 +132,8 @@ static const char PREPARE_SQL[] =
     " (SELECT string_agg(name, ', ' ORDER BY name) FROM pg_settings WHERE pending_restart) AS restart_for,"
     " CASE current_setting('ssl') WHEN 'on' THEN current_setting('ssl_cert_file') END AS cert,"
     " current_setting('ssl_key_file') AS key,"
+    " EXISTS (SELECT FROM pg_stat_get_wal_senders() w JOIN pg_stat_get_activity(NULL) a USING (pid) WHERE NOT a.ssl"
+    "  AND a.client_addr IS NOT NULL AND starts_with(a.application_name, 'pgmesh_')) AS unencrypted,"
     " slot, kept FROM (SELECT 1) one LEFT JOIN (SELECT slot_name AS slot, pg_wal_lsn_diff(CASE WHEN pg_is_in_recovery()"
     " THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END, restart_lsn)::int8 AS kept FROM pg_replication_slots"
     " WHERE restart_lsn IS NOT NULL AND NOT (active AND slot_name LIKE 'pgmesh%') AND slot_name <> 'pgmesh_archive'"
@@ -429,6 +431,9 @@ static void preflight(struct status *s, enum pg_phase phase)
     bits |= pg_tls_ends_soon(until) ? PREFLIGHT_CERTIFICATE : 0;
     s->preflight = bits;
     hand_edit(h);
+    h->sample.ssl = !pg_conn_text(r, 0, "cert")[0]     ? PG_SSL_OFF
+                    : pg_conn_bool(r, 0, "unencrypted") ? PG_SSL_UNUSED
+                                                        : PG_SSL_ON;
     h->sample.certificate_until = until;
     h->sample.certificate_lacks_app = s->tls.lacks_app;
     snprintf(h->sample.slot, sizeof h->sample.slot, "%s", pg_conn_text(r, 0, "slot"));

@@ -96,6 +96,26 @@ static bool strip_auto(struct hand *h, const char *folder, struct problem *err)
     return ok;
 }
 
+static bool has_file(const char *folder, const char *name)
+{
+    char path[FILE_PATH_SIZE];
+    struct stat st;
+    return hand_path(path, folder, "%s", name) && lstat(path, &st) == 0;
+}
+
+/* Each start gets a new key, so that none stays in use after it was copied to a standby or into a backup. */
+static bool provide_certificate(struct hand *h, const char *folder, struct pg_config_state *s, struct problem *err)
+{
+    char pem[PG_TLS_PEM_SIZE];
+    s->self_signed = pg_config_lacks_certificate(h->config, s, has_file(h->config->data_dir, "server.crt"));
+    if (!s->self_signed || (h->postmaster && has_file(folder, PG_CONFIG_PEM)))
+        return true;
+    bool ok = pg_tls_cert_generate(pem, h->config->member, err) &&
+              pg_config_file_write(h, folder, PG_CONFIG_PEM, pem, strlen(pem), err);
+    explicit_bzero(pem, sizeof pem);
+    return ok;
+}
+
 static bool write_conf(struct hand *h, const char *folder, const struct pg_config_state *s,
                        struct problem *err)
 {
@@ -108,7 +128,7 @@ static bool write_conf(struct hand *h, const char *folder, const struct pg_confi
         with_own.included = instead;
         with_own.inlined = true;
     }
-    char *room = make_room(instead, &size, err);
+    char *room = provide_certificate(h, folder, &with_own, err) ? make_room(instead, &size, err) : NULL;
     size_t n = room ? pg_config_text(room, size, h->config, h->setup.self, &with_own, h->setup.members,
                                      h->setup.n_members)
                     : 0;

@@ -196,6 +196,9 @@ bool pg_dry_run_judge(const struct config *c, const char *folder, const char *ou
         refuse_config(c, folder, cause, err);
         if (fatal && strstr(fatal, "Unix-domain sockets") && !err->hint[0])
             problem_hint(err, "User \"%s\" must belong to the group that unix_socket_group names.", c->user);
+        if (c->pg_tls_self_signed && strstr(cause, "SSL is not supported by this build"))
+            problem_hint(
+                err, "Set pg_tls_self_signed = off, or install a PostgreSQL that was built with OpenSSL.");
         if (c->pg_tls == CONFIG_TLS_VERIFY && strstr(cause, "server certificate file \"server.crt\"") &&
             !err->hint[0])
             problem_hint(err, "pg_tls = verify-full requires a server certificate. Set pg.ssl_cert_file and "

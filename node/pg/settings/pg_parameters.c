@@ -164,7 +164,8 @@ static void note_refusal(struct trial *t, const char *name, const char *reason)
     parameter_results_add(&t->apart, PARAMETER_REFUSED, name, reason);
     if (!hand_ends(t->h) && !parameter_results_find(&t->before, PARAMETER_REFUSED, name))
         log_event(LOG_LEVEL_ERROR, "parameter_refused",
-                  "PostgreSQL rejects the cluster-wide value of %s, and keeps the previous value: %s", name, reason);
+                  "PostgreSQL rejects the cluster-wide value of %s, and keeps the previous value: %s", name,
+                  reason);
 }
 
 /* Those that PostgreSQL takes, one after the other on top of what it has; it names one fault at a time.  `gone`: of these names

@@ -104,6 +104,18 @@ bool pg_config_archives(const struct config *c, const struct pg_config_state *s)
     return !strcasecmp(value, "on") || !strcasecmp(value, "true") || !strcasecmp(value, "yes") || !strcmp(value, "1");
 }
 
+bool pg_config_lacks_certificate(const struct config *c, const struct pg_config_state *s, bool has_server_crt)
+{
+    char ssl[CONFIG_PARAMETER_SIZE], cert[CONFIG_PARAMETER_SIZE], key[CONFIG_PARAMETER_SIZE];
+    bool on = c->pg_tls_self_signed;
+    find_setting(ssl, c, s, "ssl");
+    find_setting(cert, c, s, "ssl_cert_file");
+    find_setting(key, c, s, "ssl_key_file");
+    if (ssl[0] && !text_on_off(&on, ssl))
+        on = true; /* PostgreSQL knows more spellings, and an unused certificate does no harm */
+    return on && c->pg_tls != CONFIG_TLS_VERIFY && !cert[0] && !key[0] && !(ssl[0] && has_server_crt);
+}
+
 static bool copies_slots(const struct config *c, const struct pg_config_state *s)
 {
     return pg_config_decodes(c, s) && s->major >= FIRST_WITH_FAILOVER_SLOTS;
@@ -368,7 +380,11 @@ size_t pg_config_text(char *out, size_t size, const struct config *c, member_id 
         put_setting(&t, "hot_standby_feedback", "on");
         put_setting(&t, "sync_replication_slots", "on");
     }
-    if (c->pg_tls == CONFIG_TLS_VERIFY) /* the server's own certificate is the user's, but may be the same one */
+    if (s->self_signed) {
+        put_setting(&t, "ssl_cert_file", PG_CONFIG_PEM);
+        put_setting(&t, "ssl_key_file", PG_CONFIG_PEM);
+    }
+    if (c->pg_tls_self_signed || c->pg_tls == CONFIG_TLS_VERIFY) /* the server's own certificate is the user's, but may be the same one */
         put_setting(&t, "ssl", "on");
     if (pg_tls_by_certificate(c)) {
         put_setting(&t, "ssl_cert_file", c->pg_tls_cert);

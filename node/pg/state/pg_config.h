@@ -32,6 +32,7 @@ struct hand_member;
 enum { PG_CONFIG_TEXT = 96 * 1024, PG_NAMES_SIZE = 1024, PG_APPLICATION_SIZE = 64 };
 enum { PG_CONNINFO_SIZE = 5 * FILE_PATH_SIZE };
 #define PG_NOBODY     "pgmesh_nobody"
+#define PG_CONFIG_PEM "pgmesh_tls.pem" /* in the data directory: a self-signed certificate and its key */
 #define PG_CONFIG_MAP "pgmesh_tls" /* which certificates are our roles' */
 
 /* Parameters that a standby must not have below its primary's: it would not start, or stop replaying. */
@@ -52,6 +53,7 @@ struct pg_config_state {
     uint32_t delay_ms;    /* a standby replays so late */
     bool nobody;          /* synchronous_standby_names = a name that nobody bears */
     bool plain;           /* the last start failed: what this one says is for us, in words that we know */
+    bool self_signed;     /* while the text is made: the server uses PG_CONFIG_PEM */
     bool keeps_wal;       /* a standby that has WAL which no archive has: it removes less */
     struct sync_set sync; /* unless nobody */
     const struct hand_member *upstream; /* NULL: none */
@@ -97,6 +99,9 @@ enum pg_config_own pg_config_own(char out[static CONFIG_PARAMETER_SIZE], const s
                                  const struct pg_config_state *s, const char *name);
 /* Will the server have wal_level = logical? */
 bool pg_config_decodes(const struct config *c, const struct pg_config_state *s);
+/* Will it have ssl = on, although no certificate is configured?  PostgreSQL's default, server.crt in the data directory,
+ * counts as one only where the owner has set ssl. */
+bool pg_config_lacks_certificate(const struct config *c, const struct pg_config_state *s, bool has_server_crt);
 /* Will it have archive_mode = on? */
 bool pg_config_archives(const struct config *c, const struct pg_config_state *s);
 /* The text of pgmesh_hba.conf; `adopted`: the lines of the directory's own pg_hba.conf, or NULL; `decodes`: members copy logical slots. */

@@ -163,6 +163,18 @@ START_TEST(fits)
 }
 END_TEST
 
+START_TEST(a_generated_certificate_is_usable)
+{
+    char pem[PG_TLS_PEM_SIZE], other[PG_TLS_PEM_SIZE], path[256], names[64];
+    ck_assert(pg_tls_cert_generate(pem, "db1", &problem) && pg_tls_cert_generate(other, "db1", &problem));
+    ck_assert_str_ne(strstr(pem, "PRIVATE KEY"), strstr(other, "PRIVATE KEY"));
+    scratch_text("own.pem", pem);
+    snprintf(path, sizeof path, "%s", scratch_path("own.pem"));
+    ck_assert(pg_tls_cert_fits(path, path, &problem) && pg_tls_cert_is_for(path, "db1", names, sizeof names));
+    shell("openssl verify -check_ss_sig -CAfile own.pem own.pem");
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("pg_tls_cert");
@@ -174,5 +186,6 @@ int main(void)
     tcase_add_test(tcase, signed_by_itself);
     tcase_add_test(tcase, read_one);
     tcase_add_loop_test(tcase, fits, 0, ROWS(fits_rows));
+    tcase_add_test(tcase, a_generated_certificate_is_usable);
     return suite_run(suite);
 }

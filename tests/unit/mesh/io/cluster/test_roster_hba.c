@@ -1,5 +1,6 @@
 /* The cluster's pg_hba rules: how they are read, which are refused, and that only a whole list is ever applied. */
 // LINK: node/pg/state/pg_hba_gate.c
+#define _GNU_SOURCE
 #include "mesh/io/cluster/roster_hba.h"
 #include "mesh/io/config/hba_rule.h"
 #include "node/pg/state/pg_hba_gate.h"

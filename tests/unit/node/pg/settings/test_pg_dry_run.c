@@ -132,7 +132,8 @@ static const struct asked_row {
     {"an extension's name", "auto_explain.log_min_duration", "3s", NULL, ""},
     {"data that are elsewhere: the trial stays in its folder", "data_directory", "/nowhere", NULL, ""},
     {"a library", "shared_preload_libraries", "nowhere", NULL, "could not access file \"nowhere\""},
-    {"a certificate", "ssl", "on", NULL, "could not load server certificate file"},
+    {"TLS without a certificate: it gets a self-signed one", "ssl", "on", NULL, ""},
+    {"a missing certificate is not replaced", "ssl_cert_file", "none.crt", NULL, "\"none.crt\""},
     {"settings that exclude each other", "wal_level", "minimal", NULL, "WAL streaming"},
     {"a value that the trial itself sets", "shared_buffers", "much", NULL,
      "invalid value for parameter \"shared_buffers\""},
@@ -172,6 +173,7 @@ START_TEST(a_real_one)
         snprintf(config.data_dir, sizeof config.data_dir, "%s/none", scratch); /* of a cluster to be */
         strcpy(config.parameters[0].name, row->parameter);
         strcpy(config.parameters[0].value, row->value);
+        config.pg_tls_self_signed = strcmp(row->parameter, "ssl_cert_file") == 0;
         config.n_hba = row->hba != NULL;
         if (row->hba)
             strcpy(config.hba[0], row->hba);

@@ -1,0 +1,39 @@
+/* doctor_tls.c: see doctor_tls.h. */
+#include "mesh/cli/doctor/doctor_tls.h"
+
+#include <string.h>
+
+#include "mesh/io/util/text.h"
+
+/* Any server can become the primary, so each of them must offer TLS. */
+void doctor_tls(struct doctor *d)
+{
+    char off[512] = "";
+    struct text names = {off, sizeof off, 0};
+    const char *unused = NULL;
+    int databases = 0, on = 0;
+    for (int i = 0; i < d->view.n; i++) {
+        const struct view_member *m = &d->view.members[i];
+        const char *tls = json_text(m->json, "tls");
+        if (!m->is_database || strcmp(json_text(m->json, "state"), "revoked") == 0)
+            continue;
+        databases++;
+        on += strcmp(tls, "on") == 0;
+        if (strcmp(tls, "off") == 0)
+            text_put(&names, "%s%s", names.used > 0 ? ", " : "", m->name);
+        if (strcmp(tls, "unused") == 0)
+            unused = m->name;
+    }
+    if (databases < 2)
+        return;
+    if (names.used > 0)
+        doctor_say(d, "member", FINDING_NOTE, text("replication from %s is not encrypted: ssl is off", off),
+                   "Run \"pgmesh set ssl=on\", and then restart each standby. A server without a certificate "
+                   "creates a self-signed one (docs/security/tls.md).");
+    else if (unused != NULL)
+        doctor_say(d, "member", FINDING_NOTE,
+                   text("replication from %s is not encrypted: a standby is connected without TLS", unused),
+                   "A standby uses TLS from its next connection on. Run \"pgmesh restart MEMBER\" for each.");
+    else if (on == databases)
+        doctor_say(d, "member", FINDING_GOOD, "replication is encrypted", NULL);
+}
