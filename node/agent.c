@@ -20,6 +20,7 @@
 #include "node/agent_check.h"
 #include "node/agent_reload.h"
 #include "node/guard/guard.h"
+#include "node/pg/archive/pg_backup_runner.h"
 #include "node/pg/hand.h"
 #include "node/routing/observer.h"
 #include "node/pg/state/pg_config.h"
@@ -47,6 +48,7 @@ struct agent {
     int address; /* pipe to the guard's keeper of the virtual address; -1: none */
     int signals; /* signalfd */
     struct agent_reload reload;
+    struct pg_backup_runner backup;
     bool leaves;        /* the watcher's: as soon as no hook runs */
     _Atomic bool again; /* it ends so that another one begins */
 };
@@ -185,6 +187,12 @@ static void on_sync(void *arg, const struct pg_sync_order *order)
 {
     struct agent *a = arg;
     hand_sync(a->hand, order);
+}
+
+static void on_backup(void *arg, const struct backup_order *order, struct backup_result *result)
+{
+    struct agent *a = arg;
+    pg_backup_runner_drive(&a->backup, a->hand, order, result);
 }
 
 static void on_route(void *arg, const struct routing *route)
@@ -377,6 +385,7 @@ static bool open_hand(struct agent *a, struct loop_hand *calls, struct problem *
                                 .lease = on_lease,
                                 .goal = on_goal,
                                 .sync = on_sync,
+                                .backup = on_backup,
                                 .roster = on_roster,
                                 .route = on_route};
     if (a->hand && !hand_runs(a->hand))
@@ -445,6 +454,8 @@ int agent_run(struct folder *f, const char *config_path)
     /* Whatever ended it: PostgreSQL lives on under the guard's deadline, unless it was stopped on the way. */
     if (a.leads && hand_is_down(a.hand))
         route_hook_self(a.hook, HOOK_DEMOTE, 0);
+    if (database && hand_is_down(a.hand))
+        on_backup(&a, NULL, &(struct backup_result){0});
     /* The observer before the hooks, which it feeds; and a PgBouncer that it holds paused must wait for none of them. */
     observer_close(&a.observer);
     route_hook_close(&a.hook);

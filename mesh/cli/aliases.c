@@ -76,7 +76,6 @@ static const struct {
     {.word = "replicas", .hint = "Use \"where --role replica\" to find the replicas, or \"members\" for details."},
     {.word = "standbys", .hint = "Use \"where --role replica\" to find the replicas, or \"members\" for details."},
     {.word = "nodes", .hint = "Use \"members\"."},
-    {.word = "backup", .hint = "pgmesh does not take backups. Use a tool such as pgBackRest or Barman (docs/guides/backup.md)."},
     {.word = "restore", .hint = "Use \"init --bootstrap restore\" to create a cluster from a backup."},
     {.word = "maintenance", .hint = "Use \"member maintenance MEMBER on|off\"."},
     {.word = "create", .hint = "Use \"init\" to create a cluster, or \"member add SPEC\" to add a member."},

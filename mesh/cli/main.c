@@ -112,6 +112,16 @@ static const struct command_row commands[] = {
      "    pgmesh drill\n"
      "    pgmesh drill --to db3 --output json >> /var/log/pgmesh-drills.json",
      options_drill, command_drill},
+    {"backup", "[list | schedule NAME OPTION... | unschedule NAME]", "schedule backups, and show the last ones",
+     "A schedule runs your backup command once for the whole cluster, on the current primary or on a\n"
+     "standby. A run that a failover interrupts is repeated. Changing a schedule requires an admin key,\n"
+     "and approval by a second admin if there is one. \"unschedule\" also stops a running backup. See\n"
+     "docs/guides/backup.md.\n"
+     "\n"
+     "Example:\n"
+     "    pgmesh backup schedule full --cron '0 2 * * sun' --command 'pgbackrest --stanza=orders backup'\n"
+     "    pgmesh backup",
+     options_backup, command_backup},
     {"show", "[NAME...]", "show cluster-wide PostgreSQL parameters",
      "Lists each cluster-wide parameter with its value, the servers that override it, and those on which\n"
      "it requires a restart. If you name parameters, shows their state on each server.\n"

@@ -188,6 +188,7 @@ LIMITS: list[tuple[str, str, str, Callable[[int], str]]] = [
     ("Name of a cluster, member, site or operator", "policy/base.h", "NAME_SIZE", text_size),
     ("Addresses of a member, or in `listen` or `http_listen`", "mesh/io/util/address.h", "ADDRESSES_MAX", count),
     ("Replication addresses of a server", "mesh/io/util/address.h", "PG_ADDRESSES_MAX", count),
+    ("Backup schedules", "mesh/wire/backup_run.h", "BACKUP_SCHEDULES_MAX", count),
     ("Virtual addresses", "node/fence/virtual_address.h", "VIRTUAL_ADDRESSES_MAX", count),
     ("Size of the roster", "mesh/core/state/core_types.h", "ROSTER_FRAME_MAX", kilobytes),
     ("Rotations of the root key", "mesh/io/cluster/roster.h", "ROSTER_ROOTS_MAX", count),

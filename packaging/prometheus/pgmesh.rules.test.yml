@@ -563,6 +563,57 @@ tests:
       - expr: 'count(ALERTS{alertname="PgmeshArchiveLate", alertstate="firing"}) or vector(0)'
         eval_time: 7m
         exp_samples: [{labels: '{}', value: 0}]
+  - name: "PgmeshBackupOverdue fires"
+    interval: 1m
+    input_series:
+      - {series: 'pgmesh_backup_age_seconds{cluster="orders",member="db1",schedule="diff"}', values: '90000+0x20'}
+      - {series: 'pgmesh_backup_overdue{cluster="orders",member="db1",schedule="diff"}', values: '1+0x20'}
+      - {series: 'pgmesh_backup_overdue{cluster="orders",member="db1",schedule="full"}', values: '1+0x20'}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="PgmeshBackupOverdue", alertstate="firing"}) or vector(0)'
+        eval_time: 7m
+        exp_samples: [{labels: '{}', value: 2}]
+    alert_rule_test:
+      - eval_time: 7m
+        alertname: PgmeshBackupOverdue
+        exp_alerts:
+          - exp_labels: {severity: critical, cluster: orders, schedule: diff}
+            exp_annotations:
+              summary: "The last good backup diff of orders is 1d 1h 0m 0s old"
+              description: "A scheduled backup has failed, did not start, or has run for more than a day. Run pgmesh backup."
+              runbook: "docs/guides/backup.md"
+          - exp_labels: {severity: critical, cluster: orders, schedule: full}
+            exp_annotations:
+              summary: "The last good backup full of orders is missing"
+              description: "A scheduled backup has failed, did not start, or has run for more than a day. Run pgmesh backup."
+              runbook: "docs/guides/backup.md"
+  - name: "PgmeshBackupOverdue stays quiet"
+    interval: 1m
+    input_series:
+      - {series: 'pgmesh_backup_age_seconds{cluster="orders",member="db1",schedule="diff"}', values: '60+60x20'}
+      - {series: 'pgmesh_backup_overdue{cluster="orders",member="db1",schedule="diff"}', values: '0+0x20'}
+      - {series: 'pgmesh_backup_age_seconds{cluster="orders",member="wit1",schedule="diff"}', values: '90000+60x20'}
+      - {series: 'pgmesh_backup_overdue{cluster="orders",member="wit1",schedule="diff"}', values: '1+0x20'}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="PgmeshBackupOverdue", alertstate="firing"}) or vector(0)'
+        eval_time: 7m
+        exp_samples: [{labels: '{}', value: 0}]
+  - name: "PgmeshBackupFailed fires"
+    interval: 1m
+    input_series:
+      - {series: 'pgmesh_backup_failed{cluster="orders",member="db1",schedule="diff"}', values: '0 1+0x20'}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="PgmeshBackupFailed", alertstate="firing"}) or vector(0)'
+        eval_time: 7m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: "PgmeshBackupFailed stays quiet"
+    interval: 1m
+    input_series:
+      - {series: 'pgmesh_backup_failed{cluster="orders",member="db1",schedule="diff"}', values: '0 0 0 0 0 0 1 1 0'}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="PgmeshBackupFailed", alertstate="firing"}) or vector(0)'
+        eval_time: 7m
+        exp_samples: [{labels: '{}', value: 0}]
   - name: "PgmeshArchiveFar fires"
     interval: 1m
     input_series:

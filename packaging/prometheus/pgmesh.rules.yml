@@ -297,6 +297,27 @@ groups:
           description: "archive_command on {{ $labels.member }} is failing, hanging or too slow. Recent WAL cannot be restored, and pg_wal keeps growing."
           runbook: "docs/guides/backup.md"
 
+      # The value is the age of the last good backup, or -1 if there has never been one.
+      - alert: PgmeshBackupOverdue
+        expr: >
+          (min by (cluster, schedule) (pgmesh_backup_age_seconds) or -min by (cluster, schedule) (pgmesh_backup_overdue))
+          and min by (cluster, schedule) (pgmesh_backup_overdue) == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The last good backup {{ $labels.schedule }} of {{ $labels.cluster }} is {{ if lt $value 0.0 }}missing{{ else }}{{ $value | humanizeDuration }} old{{ end }}"
+          description: "A scheduled backup has failed, did not start, or has run for more than a day. Run pgmesh backup."
+          runbook: "docs/guides/backup.md"
+
+      - alert: PgmeshBackupFailed
+        expr: min by (cluster, schedule) (pgmesh_backup_failed) == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "Backup {{ $labels.schedule }} of {{ $labels.cluster }} failed"
+          description: "Run pgmesh backup to see where it ran, and read state/backup.log on that host."
+          runbook: "docs/guides/backup.md"
+
       - alert: PgmeshArchiveFar
         expr: pgmesh_archive_waiting_bytes > pgmesh_archive_kept_bytes / 2
         labels: {severity: critical}

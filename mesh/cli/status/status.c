@@ -6,6 +6,7 @@
 #include "mesh/cli/common/client.h"
 #include "mesh/cli/common/show.h"
 #include "mesh/cli/common/status_host.h"
+#include "mesh/io/client/backup_summary.h"
 #include "mesh/io/util/clock.h"
 
 /* ---- the headline ------------------------------------------------------------------------------------------------- */
@@ -90,6 +91,10 @@ void status_print(struct output *o, const struct view *v)
     if (v->n_hosts > 0) {
         output_blank(o);
         print_hosts(o, v);
+    }
+    if (*backup_summary_describe_last(v) != '\0') {
+        output_blank(o);
+        output_text(o, 2, "Last good backup: %s", backup_summary_describe_last(v));
     }
     if (strcmp(json_text(v->json, "goal"), "clone") == 0 && *json_text(v->json, "detail") != '\0') {
         output_blank(o);

@@ -3,6 +3,7 @@
 
 #include "mesh/http/api/failover.h"
 #include "mesh/http/api/patroni.h"
+#include "mesh/io/client/backup_summary.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/system/json.h"
 
@@ -222,6 +223,24 @@ static void put_databases(struct text *t, const struct view *v)
     standbys(t, v, "failover_standby_healthy", "Whether a standby is streaming.", is_healthy);
 }
 
+static void put_backups(struct text *t, const struct view *v)
+{
+    const json_t *schedules = json_object_get(json_object_get(v->json, "backup"), "schedules");
+    size_t i;
+    json_t *one;
+    family(t, "pgmesh_backup_age_seconds", "gauge",
+           "Time since a schedule's last successful backup finished; absent until there is one.");
+    json_array_foreach(schedules, i, one) if (json_is_object(json_object_get(one, "last_success")))
+        value(t, (double)json_number(json_object_get(one, "last_success"), "age_s", 0), "", "schedule=\"%s\"",
+              json_text(one, "name"));
+    family(t, "pgmesh_backup_failed", "gauge", "Whether a schedule's last run failed or was interrupted.");
+    json_array_foreach(schedules, i, one)
+        value(t, backup_summary_has_failed(one), "", "schedule=\"%s\"", json_text(one, "name"));
+    family(t, "pgmesh_backup_overdue", "gauge", "Whether a schedule should have a newer successful backup.");
+    json_array_foreach(schedules, i, one)
+        value(t, json_flag(one, "overdue"), "", "schedule=\"%s\"", json_text(one, "name"));
+}
+
 /* ---- the mesh -------------------------------------------------------------------------------------------------------------- */
 
 static void put_set(struct text *t, const char *name, const char *help, const char *label,
@@ -427,6 +446,7 @@ static char *metrics_text(struct http *h, instant now, int64_t wall_us)
         put_takeovers(&t, &h->snapshot.counts);
     if (h->snapshot.status != NULL) {
         put_databases(&t, v);
+        put_backups(&t, v);
         put_lease(&t, h, now);
         put_cluster(&t, v);
         put_peers(&t, v);

@@ -1,6 +1,7 @@
 #define _GNU_SOURCE
 #include "mesh/io/client/status_summary.h"
 
+#include "mesh/io/client/backup_summary.h"
 #include "mesh/io/client/loss_report.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/client/status_warnings.h"
@@ -138,6 +139,7 @@ void summary_lines(const struct view *v, summary_line *line, void *arg)
         if (v->members[i].heard && *v->members[i].trouble != '\0')
             line(arg, TONE_BAD, text("%s: %s", v->members[i].name, v->members[i].trouble));
     tell_concerns(v, false, line, arg);
+    backup_summary_list_warnings(v, line, arg);
     tell_concerns(v, true, line, arg);
     tell_planned(v, line, arg);
     if (v->paused)

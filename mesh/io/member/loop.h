@@ -16,6 +16,7 @@
 #ifndef PGMESH_MESH_IO_MEMBER_LOOP_H
 #define PGMESH_MESH_IO_MEMBER_LOOP_H
 
+#include "mesh/io/backup/backup_order.h"
 #include "mesh/io/cluster/folder.h"
 #include "mesh/io/transport/transport.h"
 
@@ -29,6 +30,7 @@ struct loop_hand {
     void (*roster)(void *arg); /* the folder's cluster has more members, or revoked ones */
     void (*sync)(void *arg, const struct pg_sync_order *order);
     void (*route)(void *arg, const struct routing *route);
+    backup_drive *backup;
 };
 
 enum { LOOP_CLUSTERS_MAX = HUB_CLUSTERS_MAX };

@@ -2,6 +2,7 @@
 #ifndef PGMESH_MESH_IO_MEMBER_LOOP_STATE_H
 #define PGMESH_MESH_IO_MEMBER_LOOP_STATE_H
 
+#include "mesh/io/member/station_backup.h"
 #include "mesh/io/member/timer_heap.h"
 #include "mesh/io/system/control.h"
 #include "mesh/io/storage/store_flush.h"
@@ -79,6 +80,8 @@ struct station {
         *reformed;             /* while a line "reform" is taken: the record that belongs to it; else NULL */
     instant roster_refused_at; /* when a wrong line was last told of */
     instant persons_at;        /* when the validity of persons' keys is looked at next */
+
+    struct station_backups backups;
 
     struct invites invites;
     instant invites_at;     /* when they are looked at next */

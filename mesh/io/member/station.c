@@ -189,6 +189,7 @@ bool station_start(struct station *s, struct problem *err)
     memset(s->followers, 0, sizeof s->followers);
     s->more = true;
     s->search.to = MEMBER_NONE;
+    station_start_backups(s);
     bool good = store_open(&s->store, c->state_dir, err) && journal_open(&s->journal, c->state_dir, err) &&
                 steps_start(s, c->state_dir) && (s->control = control_open(c->control_socket, on_request, s, err)) != NULL &&
                 start_transport(s, err) && start_core(s, err);
@@ -276,6 +277,7 @@ void station_tick(struct station *s, instant now)
         station_tend_invites(s, now);
         station_tend_hosts(s, now);
         station_tend_names(s, now);
+        station_tend_backups(s, now);
         s->more = s->more || transport_unsure(s->transport);
         mention_refused(s, now);
         station_past_go(s, now);
@@ -410,6 +412,14 @@ static json_t *keep_answer(struct station *s, const json_t *request)
     return json_pack("{s:O?}", "kept", s->kept);
 }
 
+static json_t *answer_status(struct station *s, const struct status_view *view)
+{
+    json_t *status = status_json(view);
+    status_add_versions(status, view);
+    json_object_set_new(status, "backup", station_describe_backups(s));
+    return status;
+}
+
 static void on_request(void *arg, control_client client, struct json_t *request, instant now)
 {
     struct station *s = arg;
@@ -419,10 +429,9 @@ static void on_request(void *arg, control_client client, struct json_t *request,
     if (command == NULL || !s->running)
         answer = json_pack("{s:s}", "error",
                            command ? "the member has stopped" : "the request does not contain a command");
-    else if (strcmp(command, "status") == 0) {
-        answer = status_json(&view);
-        status_add_versions(answer, &view);
-    } else if (strcmp(command, "history") == 0 || strcmp(command, "why") == 0 || strcmp(command, "events") == 0)
+    else if (strcmp(command, "status") == 0)
+        answer = answer_status(s, &view);
+    else if (strcmp(command, "history") == 0 || strcmp(command, "why") == 0 || strcmp(command, "events") == 0)
         station_past_ask(s, client, request, now);
     else if (strcmp(command, "persons") == 0)
         answer = status_persons(&view);

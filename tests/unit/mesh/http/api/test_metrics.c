@@ -141,6 +141,21 @@ START_TEST(failovers_are_left_out_until_they_are_known)
 }
 END_TEST
 
+START_TEST(backups_are_reported_by_schedule)
+{
+    char *page = page_with("backup", "{\"schedules\": [{\"name\": \"diff\", \"last_success\": {\"age_s\": 90}},"
+                                     " {\"name\": \"full\", \"overdue\": true, \"last_success\": null,"
+                                     " \"last_run\": {\"state\": \"failed\"}}]}");
+#define OF_SCHEDULE(name, schedule) "\n" name "{cluster=\"orders\",member=\"db2\",schedule=\"" schedule "\"} "
+    ck_assert_ptr_nonnull(strstr(page, OF_SCHEDULE("pgmesh_backup_age_seconds", "diff") "90\n"));
+    ck_assert_ptr_null(strstr(page, OF_SCHEDULE("pgmesh_backup_age_seconds", "full")));
+    ck_assert_ptr_nonnull(strstr(page, OF_SCHEDULE("pgmesh_backup_failed", "diff") "0\n"));
+    ck_assert_ptr_nonnull(strstr(page, OF_SCHEDULE("pgmesh_backup_failed", "full") "1\n"));
+    ck_assert_ptr_nonnull(strstr(page, OF_SCHEDULE("pgmesh_backup_overdue", "full") "1\n"));
+    free(page);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("metrics");
@@ -151,5 +166,6 @@ int main(void)
     tcase_add_test(t, what_waits_for_the_archive_is_told_where_there_is_one);
     tcase_add_test(t, a_late_guard_is_told);
     tcase_add_test(t, application_hosts_are_told_by_site);
+    tcase_add_test(suite_case(s, "backups"), backups_are_reported_by_schedule);
     return suite_run(s);
 }

@@ -1,0 +1,210 @@
+/* backup.c: pgmesh backup: lists, sets and removes backup schedules. */
+#include <string.h>
+
+#include "mesh/cli/common/order.h"
+#include "mesh/cli/common/problems.h"
+#include "mesh/cli/common/show.h"
+#include "mesh/io/backup/backup_schedule.h"
+#include "mesh/io/client/backup_summary.h"
+#include "mesh/io/util/clock.h"
+#include "mesh/io/util/local_time.h"
+
+enum { OPTION_COMMAND, OPTION_CRON, OPTION_EVERY, OPTION_ON, OPTION_NOW, OPTIONS };
+const struct option_row options_backup[] = {
+    [OPTION_COMMAND] = {"command", "COMMAND", "shell command that takes the backup, as PostgreSQL's user"},
+    [OPTION_CRON] = {"cron", "EXPRESSION", "when to run it: five fields as in crontab, in UTC"},
+    [OPTION_EVERY] = {"every", "TIME", "run it at this interval instead, such as 6h"},
+    [OPTION_ON] = {"on", "primary|standby", "where to run it (default: primary)"},
+    [OPTION_NOW] = {"now", NULL, "also run it once now"},
+    {NULL, NULL, NULL},
+};
+
+static struct order order;
+
+/* ---- listing ------------------------------------------------------------------------------------------------------- */
+
+static const char *format_time(const json_t *object, const char *key)
+{
+    char local[LOCAL_TIME_SIZE];
+    int64_t at_us = clock_parse(json_text(object, key));
+    return at_us > 0 ? text("%s", local_time_print(local, (uint64_t)(at_us / 1000000))) : "–";
+}
+
+static void add_row(struct table *t, const json_t *schedule)
+{
+    const json_t *run = json_object_get(schedule, "last_run");
+    const char *every = json_text(schedule, "every");
+    table_cell(t, TONE_STRONG, "%s", json_text(schedule, "name"));
+    table_cell(t, TONE_PLAIN, "%s", *every != '\0' ? text("every %s", every) : json_text(schedule, "cron"));
+    table_cell(t, TONE_PLAIN, "%s", json_text(schedule, "on"));
+    table_cell(t, backup_summary_has_failed(schedule) ? TONE_WARN : TONE_PLAIN, "%s",
+               json_is_object(run) ? text("%s on %s", json_text(run, "state"), json_text(run, "member"))
+                                   : "–");
+    table_cell(t, json_flag(schedule, "overdue") ? TONE_WARN : TONE_PLAIN, "%s",
+               format_time(json_object_get(schedule, "last_success"), "finished_at"));
+    table_cell(t, TONE_PLAIN, "%s", format_time(schedule, "next_at"));
+}
+
+static void print_warning(void *output, enum tone tone, const char *line)
+{
+    output_tone(output, tone, 2, "%s", line);
+}
+
+static void print_schedules(struct output *out, const struct view *v, const json_t *schedules)
+{
+    static const struct column columns[] = {{"SCHEDULE", 0, false},     {"WHEN", 2, false},
+                                            {"ON", 3, false},           {"LAST RUN", 0, false},
+                                            {"LAST SUCCESS", 0, false}, {"NEXT", 1, false}};
+    struct table t;
+    table_open(&t, columns, 6);
+    for (size_t i = 0; i < json_array_size(schedules); i++)
+        add_row(&t, json_array_get(schedules, i));
+    table_print(out, &t);
+    table_close(&t);
+    backup_summary_list_warnings(v, print_warning, out);
+}
+
+static int check_member_version(struct inspect *x, const struct view *v)
+{
+    if (json_object_get(v->json, "backup") != NULL)
+        return EXIT_OK;
+    return output_fail(&x->out, EXIT_REFUSED,
+                       text("%s runs an older pgmesh that does not support backup schedules", v->self), NULL,
+                       "Upgrade it, or run the command on another member's host.");
+}
+
+static int list_schedules(struct inspect *x)
+{
+    static struct view v;
+    json_t *status = NULL;
+    int code = view_ask(x, &v, &status);
+    if (code != EXIT_OK)
+        return code;
+    json_t *backup = json_object_get(status, "backup");
+    code = check_member_version(x, &v);
+    if (code == EXIT_OK && x->out.json)
+        output_json(&x->out, json_is_object(backup) ? json_incref(backup)
+                                                    : json_pack("{s:n, s:[], s:[]}", "last_success",
+                                                                "schedules", "unsupported"));
+    else if (code == EXIT_OK && json_is_object(backup))
+        print_schedules(&x->out, &v, json_object_get(backup, "schedules"));
+    else if (code == EXIT_OK)
+        output_text(&x->out, 0, "No backup is scheduled. See \"pgmesh backup --help\".");
+    json_decref(status);
+    return code;
+}
+
+/* ---- changing ------------------------------------------------------------------------------------------------------ */
+
+static bool read_options(struct backup_schedule *s, const char *const given[static OPTIONS],
+                         struct problem *err)
+{
+    const char *every = given[OPTION_EVERY], *cron = given[OPTION_CRON];
+    int on = given[OPTION_ON] != NULL ? text_choice("primary|standby", given[OPTION_ON]) : 0;
+    if (given[OPTION_COMMAND] == NULL)
+        return problem_fact(err, "--command is required");
+    if ((every == NULL) == (cron == NULL))
+        return problem_fact(err, "exactly one of --cron and --every is required");
+    if (on < 0)
+        return problem_fact(err, "--on must be \"primary\" or \"standby\"");
+    s->on_standby = on == 1;
+    s->now = given[OPTION_NOW] != NULL;
+    s->since = (uint64_t)(clock_wall_us() / 1000000);
+    return backup_schedule_set_times(s, every != NULL, every != NULL ? every : cron, err) &&
+           backup_schedule_set_command(s, given[OPTION_COMMAND], err);
+}
+
+/* This needs no key, so that a mistake is reported before the passphrase is asked for. */
+static int check_change(struct inspect *x, const char *name, bool set)
+{
+    static struct view v;
+    json_t *status = NULL;
+    int code = view_ask(x, &v, &status);
+    if (code != EXIT_OK)
+        return code;
+    const json_t *schedules = json_object_get(json_object_get(status, "backup"), "schedules");
+    bool exists = false;
+    for (size_t i = 0; i < json_array_size(schedules); i++)
+        exists = exists || strcmp(json_text(json_array_get(schedules, i), "name"), name) == 0;
+    code = check_member_version(x, &v);
+    if (code == EXIT_OK && !exists && !set)
+        code = output_fail(&x->out, EXIT_UNKNOWN, text("backup schedule \"%s\" does not exist", name), NULL,
+                           "\"pgmesh backup\" lists the schedules.");
+    else if (code == EXIT_OK && !exists && json_array_size(schedules) >= BACKUP_SCHEDULES_MAX)
+        code = output_fail(&x->out, EXIT_REFUSED,
+                           text("a cluster can have at most %d backup schedules", BACKUP_SCHEDULES_MAX), NULL,
+                           "Remove one with \"pgmesh backup unschedule NAME\".");
+    json_decref(status);
+    return code;
+}
+
+static int sign_change(struct order *o, const struct config_parameter *p, bool set)
+{
+    struct roster_line line = {.kind = ROSTER_WAITING};
+    char number[PARAMETER_NUMBER_SIZE];
+    if (o->who->member.role != ROLE_ADMIN)
+        return output_fail(&o->x->out, EXIT_PERMISSION,
+                           text("permission denied: %s is not an admin", o->who->member.name),
+                           "A backup schedule runs a program on the database servers.",
+                           "\"pgmesh operator list\" shows the roles.");
+    cluster_judge_persons(&o->cluster, clock_wall_us() / 1000000);
+    bool waits = set && parameters_take_two(&o->cluster);
+    parameter_sign(line.text, &o->cluster, o->who->member.id, p->name, set ? p->value : NULL, waits,
+                   parameters_version(&o->roster), &o->key);
+    int code = client_roster_add(&o->client, line.text);
+    if (code != EXIT_OK || !waits)
+        return code;
+    parameter_number(number, &line);
+    return output_refuse(&o->x->out, EXIT_WAITS, "second_person",
+                         "the backup schedule needs approval by a second admin",
+                         "A backup schedule runs a program on the database servers.",
+                         text("Another admin: pgmesh approve %s", number));
+}
+
+static int change_schedule(struct inspect *x, const char *name, const char *const *given)
+{
+    struct backup_schedule s = {.valid = true};
+    struct config_parameter parameter;
+    struct problem problem = {0};
+    bool set = given != NULL;
+    if (!backup_schedule_set_name(&s, name, &problem) || (set && !read_options(&s, given, &problem)) ||
+        !backup_schedule_write(&s, &parameter, &problem))
+        return output_problem(&x->out, EXIT_USAGE, &problem);
+    int code = check_change(x, name, set);
+    if (code == EXIT_OK)
+        code = order_open(&order, x);
+    if (code != EXIT_OK)
+        return code;
+    code = sign_change(&order, &parameter, set);
+    order_close(&order);
+    return code == EXIT_OK ? list_schedules(x) : code;
+}
+
+int command_backup(struct inspect *x)
+{
+    const char *given[OPTIONS] = {NULL}, *words[2] = {"list", NULL}, *value = NULL;
+    int code = EXIT_OK, n = 0;
+    bool has_options = false;
+    for (int option = args_next(x, &value, &code); option != ARGS_END; option = args_next(x, &value, &code)) {
+        if (option == ARGS_STOP)
+            return code;
+        if (option == ARGS_WORD && n == 2)
+            return usage(x, text("unexpected argument \"%s\"", value),
+                         "Put the command and the cron expression in quotes.");
+        if (option == ARGS_WORD)
+            words[n++] = value;
+        else
+            given[option] = option == OPTION_NOW ? "" : value;
+        has_options = has_options || option != ARGS_WORD;
+    }
+    bool lists = strcmp(words[0], "list") == 0, sets = strcmp(words[0], "schedule") == 0;
+    if (!lists && !sets && strcmp(words[0], "unschedule") != 0)
+        return usage(x, text("unknown action \"%s\"", words[0]), "Use list, schedule or unschedule.");
+    if (!sets && has_options)
+        return usage(x, "these options are only for \"pgmesh backup schedule\"", NULL);
+    if (lists)
+        return n == 2 ? usage(x, text("unexpected argument \"%s\"", words[1]), NULL) : list_schedules(x);
+    if (n < 2)
+        return usage(x, "no schedule name is given", "Choose a name such as \"full\" or \"daily\".");
+    return change_schedule(x, words[1], sets ? given : NULL);
+}

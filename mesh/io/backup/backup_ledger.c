@@ -1,0 +1,182 @@
+#include "mesh/io/backup/backup_ledger.h"
+
+#include <stdlib.h>
+
+#include "mesh/io/util/text.h"
+
+enum {
+    START_GRACE_S = 600,
+    RUN_GRACE_S = 86400,
+    CLOCK_SKEW_S = 3600, /* a run that seems to be further in the future was timed by a wrong clock */
+    COLUMNS = 13
+};
+
+void backup_ledger_align(struct backup_runs *runs, const struct backup_schedules *schedules)
+{
+    struct backup_runs before = *runs;
+    runs->n = (uint8_t)schedules->n;
+    for (int i = 0; i < schedules->n; i++) {
+        runs->of[i] = (struct backup_run){.schedule = schedules->of[i].id};
+        for (int k = 0; k < before.n; k++)
+            if (before.of[k].schedule == schedules->of[i].id)
+                runs->of[i] = before.of[k];
+    }
+}
+
+static bool is_newer_run(const struct backup_run *a, const struct backup_run *b)
+{
+    if (a->term != b->term)
+        return a->term > b->term;
+    return a->serial != b->serial ? a->serial > b->serial : a->state > b->state;
+}
+
+static bool is_newer_success(const struct backup_success *a, const struct backup_success *b)
+{
+    return a->serial != b->serial ? a->serial > b->serial : a->finished_at > b->finished_at;
+}
+
+/* Times beyond the year 2106 are refused, so that arithmetic on them cannot overflow. */
+static bool is_plausible(const struct backup_run *run)
+{
+    return run->state <= BACKUP_SUCCEEDED && run->assigned_at <= UINT32_MAX &&
+           run->success.finished_at <= UINT32_MAX;
+}
+
+void backup_ledger_merge(struct backup_runs *runs, const struct backup_runs *heard, bool from_primary,
+                         uint64_t term)
+{
+    for (int i = 0; i < runs->n; i++)
+        for (int k = 0; k < heard->n; k++) {
+            struct backup_run *own = &runs->of[i];
+            const struct backup_run *other = &heard->of[k];
+            if (other->schedule != own->schedule || other->term > term || !is_plausible(other))
+                continue;
+            struct backup_success success =
+                is_newer_success(&other->success, &own->success) ? other->success : own->success;
+            bool starts = other->state == BACKUP_ASSIGNED && other->term == term;
+            if (is_newer_run(other, own) && (from_primary || !starts))
+                *own = *other;
+            own->success = success;
+        }
+}
+
+int backup_ledger_find_active(const struct backup_runs *runs)
+{
+    for (int i = 0; i < runs->n; i++)
+        if (runs->of[i].state == BACKUP_ASSIGNED || runs->of[i].state == BACKUP_RUNNING)
+            return i;
+    return -1;
+}
+
+/* A command that failed by itself would fail again.  One that failed before a change of primary may have failed because of it. */
+static bool needs_retry(const struct backup_run *run, uint64_t term)
+{
+    return run->attempt < BACKUP_ATTEMPTS_MAX &&
+           (run->state == BACKUP_INTERRUPTED || (run->state == BACKUP_FAILED && run->term != term));
+}
+
+static uint64_t find_next_regular(const struct backup_schedule *s, uint64_t last, uint64_t now)
+{
+    return backup_schedule_find_next(s, last > now + CLOCK_SKEW_S ? 0 : last);
+}
+
+uint64_t backup_ledger_find_next(const struct backup_schedule *s, const struct backup_run *run, uint64_t term,
+                                 uint64_t now)
+{
+    if (s->valid && needs_retry(run, term))
+        return run->assigned_at < now ? run->assigned_at : now;
+    return find_next_regular(s, run->assigned_at, now);
+}
+
+int backup_ledger_find_due(const struct backup_runs *runs, const struct backup_schedules *schedules,
+                           uint64_t term, uint64_t now)
+{
+    int first = -1;
+    uint64_t first_at = now + 1;
+    if (backup_ledger_find_active(runs) >= 0)
+        return -1;
+    for (int i = 0; i < runs->n; i++) {
+        uint64_t at = backup_ledger_find_next(&schedules->of[i], &runs->of[i], term, now);
+        if (at != 0 && at < first_at) {
+            first = i;
+            first_at = at;
+        }
+    }
+    return first;
+}
+
+void backup_ledger_assign(const struct backup_schedule *s, struct backup_run *run, uint64_t term,
+                          uint64_t now)
+{
+    bool repeats = needs_retry(run, term) && find_next_regular(s, run->assigned_at, now) > now;
+    *run = (struct backup_run){
+        .schedule = run->schedule,
+        .term = term,
+        .serial = 1 + (run->serial > run->success.serial ? run->serial : run->success.serial),
+        .assigned_at = now,
+        .state = BACKUP_ASSIGNED,
+        .attempt = repeats ? (uint8_t)(run->attempt + 1) : 1,
+        .success = run->success};
+}
+
+void backup_ledger_finish(struct backup_run *run, uint8_t exit_status, uint64_t now)
+{
+    run->state = exit_status == 0 ? BACKUP_SUCCEEDED : BACKUP_FAILED;
+    run->exit_status = exit_status;
+    if (exit_status == 0)
+        run->success = (struct backup_success){
+            .serial = run->serial,
+            .finished_at = now,
+            .duration_s = now > run->assigned_at ? (uint32_t)(now - run->assigned_at) : 0,
+            .member = run->member};
+}
+
+/* A run that is in progress, of any schedule, is a reason to be late, but not for ever: it may hang. */
+bool backup_ledger_is_overdue(const struct backup_runs *runs, const struct backup_schedules *schedules,
+                              int index, uint64_t now)
+{
+    uint64_t due = find_next_regular(&schedules->of[index], runs->of[index].success.finished_at, now);
+    return due == 0 || now > due + (backup_ledger_find_active(runs) >= 0 ? RUN_GRACE_S : START_GRACE_S);
+}
+
+void backup_ledger_print(char out[static BACKUP_LEDGER_TEXT], const struct backup_runs *runs)
+{
+    struct text t = {out, BACKUP_LEDGER_TEXT, 0};
+    out[0] = '\0';
+    for (int i = 0; i < runs->n; i++) {
+        const struct backup_run *r = &runs->of[i];
+        const struct backup_success *s = &r->success;
+        const uint64_t row[COLUMNS] = {r->schedule,    r->term,       r->serial,  r->assigned_at, r->member,
+                                       r->on_primary,  r->state,      r->attempt, r->exit_status, s->serial,
+                                       s->finished_at, s->duration_s, s->member};
+        for (int k = 0; k < COLUMNS; k++)
+            text_put(&t, "%llu%c", (unsigned long long)row[k], k + 1 < COLUMNS ? ' ' : '\n');
+    }
+}
+
+void backup_ledger_parse(struct backup_runs *runs, const char *text)
+{
+    for (runs->n = 0; runs->n < BACKUP_SCHEDULES_MAX; runs->n++) {
+        uint64_t row[COLUMNS];
+        for (int k = 0; k < COLUMNS; k++) {
+            char *end;
+            row[k] = strtoull(text, &end, 10);
+            if (end == text || *end != (k + 1 < COLUMNS ? ' ' : '\n'))
+                return;
+            text = end + 1;
+        }
+        runs->of[runs->n] =
+            (struct backup_run){.schedule = (uint32_t)row[0],
+                                .term = row[1],
+                                .serial = row[2],
+                                .assigned_at = row[3],
+                                .member = (member_id)row[4],
+                                .on_primary = row[5] != 0,
+                                .state = (uint8_t)row[6],
+                                .attempt = (uint8_t)row[7],
+                                .exit_status = (uint8_t)row[8],
+                                .success = {row[9], row[10], (uint32_t)row[11], (member_id)row[12]}};
+        if (!is_plausible(&runs->of[runs->n]))
+            return;
+    }
+}

@@ -1,0 +1,40 @@
+/* backup_ledger.h: which backup ran last, and which one is due.  No I/O and no clock.
+ *
+ * Only the primary assigns a run, and one at a time.  Every database member repeats the newest run that it knows of in its
+ * heartbeats, so a new primary continues where the old one stopped.  Runs are ordered by term and serial number, never by
+ * time, because the clocks of two primaries may differ.  `runs->of[i]` belongs to `schedules->of[i]`. */
+#ifndef PGMESH_MESH_IO_BACKUP_BACKUP_LEDGER_H
+#define PGMESH_MESH_IO_BACKUP_BACKUP_LEDGER_H
+
+#include "mesh/io/backup/backup_schedule.h"
+
+enum { BACKUP_ATTEMPTS_MAX = 3, BACKUP_LEDGER_TEXT = 1024 };
+
+/* Keeps the runs of these schedules, in their order. */
+void backup_ledger_align(struct backup_runs *runs, const struct backup_schedules *schedules);
+/* Takes what is newer in another database member's heartbeat.  An assignment in the current term counts only if that member
+ * is the primary. */
+void backup_ledger_merge(struct backup_runs *runs, const struct backup_runs *heard, bool from_primary,
+                         uint64_t term);
+
+/* The index of the run that is assigned or running; -1: none. */
+int backup_ledger_find_active(const struct backup_runs *runs);
+/* When the schedule's next run is due, which may be in the past; 0: never. */
+uint64_t backup_ledger_find_next(const struct backup_schedule *s, const struct backup_run *run, uint64_t term,
+                                 uint64_t now);
+/* The index of the schedule that has been due for the longest time; -1: none is, or a run is active. */
+int backup_ledger_find_due(const struct backup_runs *runs, const struct backup_schedules *schedules,
+                           uint64_t term, uint64_t now);
+/* Begins the next run.  The caller chooses its member. */
+void backup_ledger_assign(const struct backup_schedule *s, struct backup_run *run, uint64_t term,
+                          uint64_t now);
+void backup_ledger_finish(struct backup_run *run, uint8_t exit_status, uint64_t now);
+/* Should there be a newer successful backup by now? */
+bool backup_ledger_is_overdue(const struct backup_runs *runs, const struct backup_schedules *schedules,
+                              int index, uint64_t now);
+
+/* The contents of state/backups.  A line that cannot be read ends the list. */
+void backup_ledger_print(char out[static BACKUP_LEDGER_TEXT], const struct backup_runs *runs);
+void backup_ledger_parse(struct backup_runs *runs, const char *text);
+
+#endif

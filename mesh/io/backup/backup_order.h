@@ -1,0 +1,24 @@
+/* backup_order.h: how the event loop asks the agent to run a backup command. */
+#ifndef PGMESH_MESH_IO_BACKUP_BACKUP_ORDER_H
+#define PGMESH_MESH_IO_BACKUP_BACKUP_ORDER_H
+
+#include "mesh/io/backup/backup_schedule.h"
+
+struct backup_order {
+    const struct backup_schedule *schedule;
+    const struct backup_run *run;
+    bool may_start; /* otherwise it only asks what became of the command */
+};
+
+struct backup_result {
+    enum { BACKUP_COMMAND_ABSENT, BACKUP_COMMAND_RUNS, BACKUP_COMMAND_EXITED } state;
+    uint8_t exit_status;
+    uint64_t finished_at;
+    char error[200]; /* the line of its output that best explains a failure */
+};
+
+/* Starts the command of a run at most once, and stops the command of any other run; with `order` NULL, of every run.  It is
+ * called repeatedly, and never waits for a command. */
+typedef void backup_drive(void *arg, const struct backup_order *order, struct backup_result *result);
+
+#endif

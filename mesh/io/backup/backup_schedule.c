@@ -1,0 +1,131 @@
+#include "mesh/io/backup/backup_schedule.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "mesh/io/util/units.h"
+#include "mesh/wire/wire_text.h"
+
+#define PREFIX "pgmesh.backup_"
+#define SUFFIX "_command"
+
+enum { EVERY_MAX_DAYS = 366 };
+
+bool backup_schedule_set_name(struct backup_schedule *s, const char *name, struct problem *err)
+{
+    size_t n = strlen(name);
+    if (n == 0 || n >= sizeof s->name || strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789_") != n) {
+        problem_fact(err, "invalid schedule name \"%s\"", name);
+        return problem_detail(err, "A name has at most %d lowercase letters, digits and underscores.",
+                              NAME_SIZE - 1);
+    }
+    memcpy(s->name, name, n + 1);
+    s->id = 2166136261u;
+    for (size_t i = 0; i < n; i++)
+        s->id = (s->id ^ (uint8_t)name[i]) * 16777619u;
+    return true;
+}
+
+bool backup_schedule_set_times(struct backup_schedule *s, bool every, const char *when, struct problem *err)
+{
+    long long ms = every ? units_ms(when, 0) : 0;
+    if (strlen(when) >= sizeof s->when)
+        return problem_fact(err, "\"%s\" is longer than %d bytes", when, BACKUP_WHEN_SIZE - 1);
+    if (every && (ms < QUANTITY_S || ms > (long long)EVERY_MAX_DAYS * QUANTITY_D)) {
+        problem_fact(err, "invalid interval \"%s\"", when);
+        return problem_hint(err, "Specify a time from 1s to %dd, such as 6h.", EVERY_MAX_DAYS);
+    }
+    snprintf(s->when, sizeof s->when, "%s", when);
+    s->every_s = (uint32_t)(ms / QUANTITY_S);
+    return every || cron_parse(&s->cron, when, err);
+}
+
+bool backup_schedule_set_command(struct backup_schedule *s, const char *command, struct problem *err)
+{
+    size_t n = strlen(command);
+    if (strspn(command, " ") == n)
+        return problem_fact(err, "the backup command is empty");
+    if (n >= sizeof s->command || !wire_text_valid(command, n)) {
+        problem_fact(err, "the backup command is too long, or is not a single line of text");
+        return problem_hint(err, "Put it into a script on every database server.");
+    }
+    memcpy(s->command, command, n + 1);
+    return true;
+}
+
+bool backup_schedule_write(const struct backup_schedule *s, struct config_parameter *out, struct problem *err)
+{
+    snprintf(out->name, sizeof out->name, PREFIX "%s" SUFFIX, s->name);
+    int n = snprintf(out->value, sizeof out->value, "%s=%s;on=%s;since=%llu;now=%d;run=%s",
+                     s->every_s ? "every" : "cron", s->when, s->on_standby ? "standby" : "primary",
+                     (unsigned long long)s->since, s->now, s->command);
+    if (n < (int)sizeof out->value)
+        return true;
+    problem_fact(err, "the backup command is %d bytes too long", n - (int)sizeof out->value + 1);
+    return problem_hint(err, "Put it into a script on every database server.");
+}
+
+/* Reads "KEY=VALUE;" and moves past it. */
+static bool read_field(const char **at, const char *key, char value[static BACKUP_WHEN_SIZE])
+{
+    size_t skip = strlen(key), n = strcspn(*at, ";");
+    if (strncmp(*at, key, skip) != 0 || (*at)[n] != ';' || n - skip >= BACKUP_WHEN_SIZE)
+        return false;
+    snprintf(value, BACKUP_WHEN_SIZE, "%.*s", (int)(n - skip), *at + skip);
+    *at += n + 1;
+    return true;
+}
+
+static bool read_value(struct backup_schedule *s, const char *at)
+{
+    char when[BACKUP_WHEN_SIZE], on[BACKUP_WHEN_SIZE], since[BACKUP_WHEN_SIZE], now[BACKUP_WHEN_SIZE], *end;
+    bool every = read_field(&at, "every=", when);
+    if ((!every && !read_field(&at, "cron=", when)) || !read_field(&at, "on=", on) ||
+        !read_field(&at, "since=", since) || !read_field(&at, "now=", now) || strncmp(at, "run=", 4) != 0)
+        return false;
+    s->on_standby = strcmp(on, "standby") == 0;
+    s->now = strcmp(now, "1") == 0;
+    s->since = strtoull(since, &end, 10);
+    return *end == '\0' && s->since > 0 && s->since <= UINT32_MAX &&
+           (s->on_standby || strcmp(on, "primary") == 0) && backup_schedule_set_times(s, every, when, NULL) &&
+           backup_schedule_set_command(s, at + 4, NULL);
+}
+
+bool backup_schedule_read(struct backup_schedule *s, const struct config_parameter *p)
+{
+    char name[CONFIG_PARAMETER_NAME_SIZE];
+    size_t n = strlen(p->name), frame = strlen(PREFIX SUFFIX);
+    *s = (struct backup_schedule){.valid = false};
+    if (n <= frame || strncmp(p->name, PREFIX, strlen(PREFIX)) != 0 ||
+        strcmp(p->name + n - strlen(SUFFIX), SUFFIX) != 0)
+        return false;
+    snprintf(name, sizeof name, "%.*s", (int)(n - frame), p->name + strlen(PREFIX));
+    if (!backup_schedule_set_name(s, name, NULL))
+        return false;
+    s->valid = read_value(s, p->value);
+    return true;
+}
+
+bool backup_schedules_read(struct backup_schedules *out, const struct roster *r)
+{
+    struct parameters *all = malloc(sizeof *all);
+    if (all == NULL)
+        return false;
+    parameters_of_roster(all, r);
+    out->n = 0;
+    for (unsigned i = 0; i < all->n && out->n < BACKUP_SCHEDULES_MAX; i++)
+        out->n += backup_schedule_read(&out->of[out->n], &all->of[i]);
+    free(all);
+    return true;
+}
+
+uint64_t backup_schedule_find_next(const struct backup_schedule *s, uint64_t after)
+{
+    if (!s->valid)
+        return 0;
+    if (after < s->since && s->now)
+        return s->since;
+    after = after > s->since ? after : s->since;
+    return s->every_s ? after - (after - s->since) % s->every_s + s->every_s
+                      : cron_find_next(&s->cron, after);
+}

@@ -1,0 +1,49 @@
+/* backup_schedule.h: backup schedules, which are stored as cluster-wide parameters:
+ *
+ *     pgmesh.backup_NAME_command = cron=30 2 * * sun;on=primary;since=1798250000;now=0;run=COMMAND
+ *
+ * "every=6h" can take the place of "cron=".  Every released version treats a parameter whose name ends in "_command" as one
+ * that runs a program: it takes an admin, or two, and HTTP can neither set nor read it.  The times are part of the same value,
+ * because whoever can run a backup more often can also make the older ones expire. */
+#ifndef PGMESH_MESH_IO_BACKUP_BACKUP_SCHEDULE_H
+#define PGMESH_MESH_IO_BACKUP_BACKUP_SCHEDULE_H
+
+#include "mesh/io/backup/cron.h"
+#include "mesh/io/cluster/roster_parameters.h"
+#include "mesh/wire/backup_run.h"
+
+enum { BACKUP_WHEN_SIZE = 64 };
+
+struct backup_schedule {
+    char name[NAME_SIZE];
+    uint32_t id;
+    bool valid; /* otherwise it is only shown */
+    char when[BACKUP_WHEN_SIZE];
+    uint32_t every_s; /* 0: `cron` applies */
+    struct cron cron;
+    bool on_standby;
+    bool now; /* the first run is due at `since` */
+    uint64_t since;
+    char command[CONFIG_PARAMETER_SIZE];
+};
+struct backup_schedules {
+    int n;
+    struct backup_schedule of[BACKUP_SCHEDULES_MAX];
+};
+
+bool backup_schedule_set_name(struct backup_schedule *s, const char *name, struct problem *err);
+/* `when` is a time span if `every`, and otherwise a cron expression. */
+bool backup_schedule_set_times(struct backup_schedule *s, bool every, const char *when, struct problem *err);
+bool backup_schedule_set_command(struct backup_schedule *s, const char *command, struct problem *err);
+/* The parameter that stores it. */
+bool backup_schedule_write(const struct backup_schedule *s, struct config_parameter *out,
+                           struct problem *err);
+/* false: the parameter is not a schedule. */
+bool backup_schedule_read(struct backup_schedule *s, const struct config_parameter *p);
+/* Those in force, by name.  false: out of memory. */
+bool backup_schedules_read(struct backup_schedules *out, const struct roster *r);
+
+/* When it is next due, if it last ran at `after`; 0: never. */
+uint64_t backup_schedule_find_next(const struct backup_schedule *s, uint64_t after);
+
+#endif

@@ -1,0 +1,256 @@
+#include "mesh/io/member/station_backup.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "mesh/core/state/members.h"
+#include "mesh/io/member/loop_state.h"
+#include "mesh/io/status/status_backup.h"
+#include "mesh/io/system/log.h"
+#include "mesh/io/util/clock.h"
+
+/* A member stops its command well before the primary gives up on it, so that two do not run at once.  A standby gets more
+ * time, because its backup survives a short loss of the network, while a primary's does not survive its fencing. */
+enum {
+    TEND_MS = 250,
+    LISTEN_MS = 2000, /* a new primary first learns what the others know */
+    PRIMARY_STOPS_MS = 3000,
+    PRIMARY_LOST_MS = 12000,
+    STANDBY_STOPS_MS = 60000,
+    STANDBY_LOST_MS = 90000,
+    STANDBY_LAG_BYTES = 64 << 20
+};
+
+static bool has_lasted(instant since, instant now, int64_t ms)
+{
+    return !instant_is_never(since) && span_to_ms(instant_elapsed_least(now, since)) >= ms;
+}
+
+/* Keeps `since` at the time when the condition became true. */
+static void track_condition(instant *since, bool holds, instant now)
+{
+    if (!holds)
+        *since = instant_never();
+    else if (instant_is_never(*since))
+        *since = now;
+}
+
+static bool is_heard(const struct core *c, int index)
+{
+    return index >= 0 && peer_fresh(c, index, span_ms(2 * (int64_t)c->set.lease_ms));
+}
+
+static bool is_leading(const struct core *c)
+{
+    return is_primary(c) && lease_held(c) && c->sample.phase == PG_PRIMARY;
+}
+
+/* ---- the ledger ---------------------------------------------------------------------------------------------------- */
+
+void station_start_backups(struct station *s)
+{
+    struct station_backups *b = &s->backups;
+    char path[FILE_PATH_SIZE];
+    size_t n;
+    *b = (struct station_backups){.active = -1};
+    b->tended = b->leads_since = b->active_since = b->unfit_since = instant_never();
+    char *text = file_path(path, s->folder->config.state_dir, "backups")
+                     ? file_read(path, FILE_TEXT | FILE_ITSELF, BACKUP_LEDGER_TEXT, &n, NULL)
+                     : NULL;
+    if (text != NULL)
+        backup_ledger_parse(&b->runs, text);
+    free(text);
+    if (backup_schedules_read(&b->schedules, &s->folder->roster))
+        b->roster = s->folder->roster.digest;
+    backup_ledger_align(&b->runs, &b->schedules);
+}
+
+static void update_ledger(struct station *s)
+{
+    struct station_backups *b = &s->backups;
+    const struct core *c = s->core;
+    if (b->roster != s->folder->roster.digest && backup_schedules_read(&b->schedules, &s->folder->roster)) {
+        b->roster = s->folder->roster.digest;
+        backup_ledger_align(&b->runs, &b->schedules);
+    }
+    for (int i = 0; b->runs.n > 0 && i < c->n_members; i++) {
+        const struct member *m = &c->members[i];
+        if (i != c->self_index && m->role == ROLE_DATABASE && !m->revoked && is_heard(c, i))
+            backup_ledger_merge(&b->runs, &c->peers[i].beat.backups, m->id == decided(c)->primary,
+                                decided(c)->term);
+    }
+}
+
+/* The file is not flushed, since that could delay a lease.  After a crash the other members still know its contents. */
+static void publish_ledger(struct station *s, instant now)
+{
+    struct station_backups *b = &s->backups;
+    char text[BACKUP_LEDGER_TEXT], path[FILE_PATH_SIZE];
+    backup_ledger_print(text, &b->runs);
+    if (strcmp(text, b->saved) == 0)
+        return;
+    memcpy(b->saved, text, sizeof text);
+    if (file_path(path, s->folder->config.state_dir, "backups"))
+        file_replace_at_once(path, text, strlen(text), 0600, NULL);
+    station_take_event(s, &(struct event){.kind = EVENT_BACKUPS, .now = now, .backups = &b->runs}, false);
+}
+
+static void interrupt_run(struct station *s, int index, const char *reason)
+{
+    struct backup_run *run = &s->backups.runs.of[index];
+    run->state = BACKUP_INTERRUPTED;
+    log_event(LOG_LEVEL_WARNING, "backup_interrupted", "backup \"%s\" on %s was interrupted: %s",
+              s->backups.schedules.of[index].name, member_name(s->core, run->member), reason);
+}
+
+/* ---- on the primary ------------------------------------------------------------------------------------------------ */
+
+static bool is_suitable_standby(const struct core *c, int index)
+{
+    const struct member *m = &c->members[index];
+    const struct heartbeat *h = &c->peers[index].beat;
+    return index != c->self_index && !m->revoked && record_is_database(decided(c), m->id) &&
+           !record_rests(decided(c), m->id) && is_heard(c, index) && h->runs_backups &&
+           h->roster == c->roster.digest && h->pg.streaming && h->delay_ms == 0 &&
+           h->pg.replay_lsn + STANDBY_LAG_BYTES >= c->sample.lsn;
+}
+
+/* Each attempt goes to another standby, and to the primary when there is no other. */
+static member_id choose_standby(const struct core *c, int attempt)
+{
+    for (int i = 0; i < c->n_members; i++)
+        if (is_suitable_standby(c, i) && --attempt == 0)
+            return c->members[i].id;
+    return c->self;
+}
+
+static void assign_due_run(struct station *s)
+{
+    struct station_backups *b = &s->backups;
+    const struct core *c = s->core;
+    uint64_t wall_s = (uint64_t)(clock_wall_us() / 1000000);
+    int due = backup_ledger_find_due(&b->runs, &b->schedules, b->term, wall_s);
+    if (due < 0)
+        return;
+    struct backup_run *run = &b->runs.of[due];
+    backup_ledger_assign(&b->schedules.of[due], run, b->term, wall_s);
+    run->member = b->schedules.of[due].on_standby ? choose_standby(c, run->attempt) : c->self;
+    run->on_primary = run->member == c->self;
+}
+
+static void watch_other_member(struct station *s, instant now)
+{
+    const struct station_backups *b = &s->backups;
+    const struct core *c = s->core;
+    const struct backup_run *run = &b->runs.of[b->active];
+    int index = member_index(c, run->member);
+    int64_t limit_ms = run->on_primary ? PRIMARY_LOST_MS : STANDBY_LOST_MS;
+    if (run->member == c->self || !has_lasted(b->active_since, now, limit_ms))
+        return;
+    if (index < 0 || !peer_fresh(c, index, span_ms(limit_ms)))
+        interrupt_run(s, b->active, "the member is not reachable");
+    else if (run->state == BACKUP_ASSIGNED || !c->peers[index].beat.runs_backups)
+        interrupt_run(s, b->active, "the member does not run it");
+}
+
+/* ---- on the assigned member ---------------------------------------------------------------------------------------- */
+
+static bool is_fit(const struct core *c, const struct backup_run *run)
+{
+    if (is_leading(c))
+        return !run->on_primary || run->term == decided(c)->term;
+    return !run->on_primary && c->sample.phase == PG_RECOVERY &&
+           is_heard(c, member_index(c, decided(c)->primary));
+}
+
+static void finish_run(struct station *s, const struct backup_result *result)
+{
+    struct station_backups *b = &s->backups;
+    struct backup_run *run = &b->runs.of[b->active];
+    const char *name = b->schedules.of[b->active].name;
+    struct problem why = {0};
+    backup_ledger_finish(run, result->exit_status, result->finished_at);
+    if (result->exit_status == 0) {
+        log_event(LOG_LEVEL_INFO, "backup_succeeded", "backup \"%s\" succeeded after %u s", name,
+                  (unsigned)run->success.duration_s);
+        return;
+    }
+    problem_fact(&why, "backup \"%s\" failed with exit status %d", name, result->exit_status);
+    problem_detail(&why, "%s", result->error);
+    problem_hint(&why, "The command's output is in \"%s/backup.log\".", s->folder->config.state_dir);
+    log_problem(LOG_LEVEL_ERROR, "backup_failed", &why);
+}
+
+/* The primary waits for one lease before it starts.  If it still holds the lease then, a quorum has heard a heartbeat with the
+ * assignment, and passes it on to the standbys. */
+static void drive_own_run(struct station *s, instant now)
+{
+    struct station_backups *b = &s->backups;
+    const struct core *c = s->core;
+    struct backup_run *run = &b->runs.of[b->active];
+    bool fit = is_fit(c, run), assigned = run->state == BACKUP_ASSIGNED;
+    bool announced = !run->on_primary || has_lasted(b->active_since, now, c->hold.ask_ms + TEND_MS);
+    struct backup_order order = {&b->schedules.of[b->active], run,
+                                 assigned && fit && announced && run->term == b->term};
+    struct backup_result result;
+    track_condition(&b->unfit_since, !fit, now);
+    s->hand.backup(s->hand.arg, &order, &result);
+    if (result.state == BACKUP_COMMAND_EXITED && (fit || result.exit_status == 0)) {
+        finish_run(s, &result);
+    } else if (result.state == BACKUP_COMMAND_EXITED ||
+               has_lasted(b->unfit_since, now, run->on_primary ? PRIMARY_STOPS_MS : STANDBY_STOPS_MS)) {
+        interrupt_run(s, b->active, "the server stopped, changed its role or lost contact with the cluster");
+    } else if (result.state == BACKUP_COMMAND_ABSENT && (!assigned || run->term != b->term)) {
+        interrupt_run(s, b->active, assigned ? "the primary changed" : "its process is gone");
+    } else if (result.state == BACKUP_COMMAND_RUNS && assigned) {
+        run->state = BACKUP_RUNNING;
+        log_event(LOG_LEVEL_INFO, "backup_started", "backup \"%s\" started", order.schedule->name);
+    }
+}
+
+/* ---- each turn ----------------------------------------------------------------------------------------------------- */
+
+static void track_active_run(struct station_backups *b, instant now)
+{
+    int active = backup_ledger_find_active(&b->runs);
+    uint64_t serial = active < 0 ? 0 : b->runs.of[active].serial;
+    if (active == b->active && serial == b->active_serial)
+        return;
+    b->active = active;
+    b->active_serial = serial;
+    b->active_since = now;
+    b->unfit_since = instant_never();
+}
+
+void station_tend_backups(struct station *s, instant now)
+{
+    struct station_backups *b = &s->backups;
+    const struct core *c = s->core;
+    struct backup_result ignored;
+    if (!instant_is_never(b->tended) && !has_lasted(b->tended, now, TEND_MS))
+        return;
+    b->tended = now;
+    update_ledger(s);
+    if (s->hand.backup == NULL)
+        return;
+    track_condition(&b->leads_since, is_leading(c) && c->hold.ready && b->term == decided(c)->term, now);
+    b->term = decided(c)->term;
+    bool assigns = has_lasted(b->leads_since, now, LISTEN_MS);
+    if (assigns && decided(c)->switchover_to == MEMBER_NONE)
+        assign_due_run(s);
+    track_active_run(b, now);
+    if (assigns && b->active >= 0)
+        watch_other_member(s, now);
+    if (b->active >= 0 && b->runs.of[b->active].member == c->self)
+        drive_own_run(s, now);
+    else
+        s->hand.backup(s->hand.arg, NULL, &ignored);
+    publish_ledger(s, now);
+}
+
+struct json_t *station_describe_backups(struct station *s)
+{
+    update_ledger(s);
+    return status_backup_describe(s->core, &s->backups.schedules, &s->backups.runs,
+                                  (uint64_t)(clock_wall_us() / 1000000));
+}

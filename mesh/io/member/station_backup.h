@@ -1,0 +1,31 @@
+/* station_backup.h: a member's part in scheduled backups.  Every member keeps the ledger for its status, the primary assigns
+ * runs, and the assigned member runs the command. */
+#ifndef PGMESH_MESH_IO_MEMBER_STATION_BACKUP_H
+#define PGMESH_MESH_IO_MEMBER_STATION_BACKUP_H
+
+#include "mesh/io/backup/backup_ledger.h"
+#include "policy/instant.h"
+
+struct station;
+struct json_t;
+
+struct station_backups {
+    uint64_t roster; /* digest of the roster from which the schedules were read */
+    struct backup_schedules schedules;
+    struct backup_runs runs;
+    char saved[BACKUP_LEDGER_TEXT]; /* the runs as the core and the disk have them */
+    instant tended;
+    uint64_t term;
+    instant leads_since;  /* as the ready primary of `term`; never: it is not */
+    instant active_since; /* when the active run was first seen */
+    uint64_t active_serial;
+    int active;
+    instant unfit_since; /* this member cannot run its backup; never: it can */
+};
+
+void station_start_backups(struct station *s);
+void station_tend_backups(struct station *s, instant now);
+/* The field "backup" of the status. */
+struct json_t *station_describe_backups(struct station *s);
+
+#endif

@@ -1,0 +1,79 @@
+#include "mesh/io/status/status_backup.h"
+
+#include "mesh/core/state/core_state.h"
+#include "mesh/io/system/json.h"
+#include "mesh/io/util/clock.h"
+
+static json_t *describe_time(uint64_t at)
+{
+    char text[CLOCK_TEXT_SIZE];
+    return at == 0 ? json_null() : json_string(clock_print(text, (int64_t)at * 1000000));
+}
+
+static json_t *describe_member(const struct core *c, member_id id)
+{
+    return id == MEMBER_NONE ? json_null() : json_string(member_name(c, id));
+}
+
+static json_t *describe_success(const struct core *c, const struct backup_schedule *s,
+                                const struct backup_success *success, uint64_t now)
+{
+    if (success->serial == 0)
+        return json_null();
+    uint64_t age = now > success->finished_at ? now - success->finished_at : 0;
+    return json_pack("{s:s, s:o, s:o, s:I, s:I}", "schedule", s->name, "member",
+                     describe_member(c, success->member), "finished_at", describe_time(success->finished_at),
+                     "age_s", (json_int_t)age, "duration_s", (json_int_t)success->duration_s);
+}
+
+static json_t *describe_run(const struct core *c, const struct backup_run *run)
+{
+    static const char *const states[] = {[BACKUP_ASSIGNED] = "starting",
+                                         [BACKUP_RUNNING] = "running",
+                                         [BACKUP_INTERRUPTED] = "interrupted",
+                                         [BACKUP_FAILED] = "failed",
+                                         [BACKUP_SUCCEEDED] = "succeeded"};
+    if (run->state == BACKUP_NEVER)
+        return json_null();
+    return json_pack("{s:s, s:o, s:o, s:i, s:o}", "state", states[run->state], "member",
+                     describe_member(c, run->member), "started_at", describe_time(run->assigned_at),
+                     "attempt", (int)run->attempt, "exit_status",
+                     json_number_or_null(run->state >= BACKUP_FAILED ? run->exit_status : -1));
+}
+
+static json_t *list_unsupported(const struct core *c)
+{
+    json_t *list = json_array();
+    for (int i = 0; i < c->n_members; i++)
+        if (i != c->self_index && record_is_database(decided(c), c->members[i].id) && c->peers[i].heard &&
+            !c->peers[i].beat.runs_backups)
+            json_array_append_new(list, json_string(c->members[i].name));
+    return list;
+}
+
+json_t *status_backup_describe(const struct core *c, const struct backup_schedules *schedules,
+                               const struct backup_runs *runs, uint64_t now)
+{
+    if (schedules->n == 0)
+        return json_null();
+    json_t *list = json_array();
+    int newest = 0;
+    for (int i = 0; i < schedules->n; i++) {
+        const struct backup_schedule *s = &schedules->of[i];
+        const struct backup_run *run = &runs->of[i];
+        if (run->success.finished_at > runs->of[newest].success.finished_at)
+            newest = i;
+        json_array_append_new(
+            list,
+            json_pack("{s:s, s:b, s:o, s:o, s:s, s:o, s:b, s:o, s:o}", "name", s->name, "valid",
+                      (int)s->valid, "cron", json_text_or_null(s->valid && !s->every_s ? s->when : ""),
+                      "every", json_text_or_null(s->valid && s->every_s ? s->when : ""), "on",
+                      s->on_standby ? "standby" : "primary", "next_at",
+                      describe_time(backup_ledger_find_next(s, run, decided(c)->term, now)), "overdue",
+                      (int)backup_ledger_is_overdue(runs, schedules, i, now), "last_run",
+                      describe_run(c, run), "last_success", describe_success(c, s, &run->success, now)));
+    }
+    return json_pack("{s:o, s:o, s:o}", "last_success",
+                     describe_success(c, &schedules->of[newest], &runs->of[newest].success, now), "schedules",
+                     list, "unsupported", list_unsupported(c));
+}

@@ -1,0 +1,210 @@
+#define _GNU_SOURCE
+#include "node/pg/archive/pg_backup_runner.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "mesh/io/util/clock.h"
+#include "node/pg/server/pg_environment.h"
+#include "node/pg/server/pg_run.h"
+#include "node/pg/state/hand_state.h"
+
+enum { STATUS_FD = 3, KILL_AFTER_MS = 5000, OUTPUT_WAIT_S = 3, LOG_END = 4096, VARIABLES = 5 };
+
+/* The wrapper ignores SIGTERM, so that it holds the lock until the command is gone.  Only the end of the output is kept,
+ * because the votes are on the same disk. */
+static const char WRAPPER[] = "trap : TERM; { trap : TERM; /bin/sh -c \"$1\" 2>&1 3>&-; echo $? >&3; } |"
+                              " { trap '' TERM; exec tail -c 65536 3>&-; }";
+
+static int open_state_file(const struct hand *h, const char *name, int flags)
+{
+    char path[FILE_PATH_SIZE];
+    if (!hand_path(path, h->config->state_dir, "%s", name))
+        return -1;
+    if (flags & O_CREAT) /* What an earlier command left behind may still have the old file open. */
+        unlink(path);
+    return open(path, flags | O_CLOEXEC | O_NOFOLLOW, 0600);
+}
+
+static void close_file(int fd)
+{
+    if (fd >= 0)
+        close(fd);
+}
+
+static void save_run(const struct pg_backup_runner *r, const struct hand *h)
+{
+    char path[FILE_PATH_SIZE], text[sizeof r->run + 16];
+    int n = snprintf(text, sizeof text, "%d %s\n", (int)r->group, r->run);
+    if (hand_path(path, h->config->state_dir, "backup.run"))
+        file_replace_at_once(path, text, (size_t)n, 0600, NULL);
+}
+
+static void load_run(struct pg_backup_runner *r, const struct hand *h)
+{
+    char text[sizeof r->run + 16] = "", *end;
+    int fd = open_state_file(h, "backup.run", O_RDONLY);
+    r->loaded = true;
+    if (fd >= 0 && read(fd, text, sizeof text - 1) > 0) {
+        long group = strtol(text, &end, 10);
+        r->group = group > 1 && *end == ' ' ? (pid_t)group : 0;
+        if (r->group != 0)
+            snprintf(r->run, sizeof r->run, "%.*s", (int)strcspn(end + 1, "\n"), end + 1);
+    }
+    close_file(fd);
+}
+
+static void read_error(const struct hand *h, struct backup_result *result)
+{
+    char text[LOG_END + 1];
+    int fd = open_state_file(h, "backup.log", O_RDONLY);
+    off_t size = fd >= 0 ? lseek(fd, 0, SEEK_END) : 0;
+    ssize_t n = size > 0 ? pread(fd, text, LOG_END, size > LOG_END ? size - LOG_END : 0) : 0;
+    close_file(fd);
+    while (n > 0 && text[n - 1] == '\n')
+        n--;
+    text[n > 0 ? n : 0] = '\0';
+    const char *line = strcasestr(text, "error:"), *last = strrchr(text, '\n');
+    if (line == NULL)
+        line = last != NULL ? last + 1 : text;
+    snprintf(result->error, sizeof result->error, "%.*s", (int)strcspn(line, "\n"), line);
+}
+
+/* The process group is ours only while the lock is held: after a reboot its number may be somebody else's. */
+static void read_status(struct pg_backup_runner *r, const struct hand *h, struct backup_result *result)
+{
+    char text[8] = "";
+    struct stat st;
+    int fd = open_state_file(h, "backup.status", O_RDONLY);
+    bool alive = fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) < 0;
+    bool exited = fd >= 0 && read(fd, text, sizeof text - 1) > 0 && strchr(text, '\n') && fstat(fd, &st) == 0;
+    close_file(fd);
+    if (!alive)
+        r->group = 0;
+    result->state = alive ? BACKUP_COMMAND_RUNS : BACKUP_COMMAND_ABSENT;
+    /* A daemon that the command started can keep its output open for ever. */
+    if (!exited || (alive && llabs(time(NULL) - st.st_mtime) < OUTPUT_WAIT_S))
+        return;
+    result->state = BACKUP_COMMAND_EXITED;
+    result->exit_status = (uint8_t)strtoul(text, NULL, 10);
+    result->finished_at = (uint64_t)st.st_mtime;
+    if (result->exit_status != 0)
+        read_error(h, result);
+}
+
+static void stop_command(struct pg_backup_runner *r, const struct hand *h)
+{
+    struct backup_result ignored;
+    if (r->group != 0)
+        read_status(r, h, &ignored);
+    if (r->group == 0)
+        return;
+    if (r->stopping_ms == 0) {
+        r->stopping_ms = clock_ms();
+        r->run[0] = '\0';
+        save_run(r, h);
+        kill(-r->group, SIGTERM);
+    } else if (clock_ms() - r->stopping_ms >= KILL_AFTER_MS) {
+        kill(-r->group, SIGKILL);
+    }
+}
+
+struct command_environment {
+    struct pg_environment all;
+    char own[VARIABLES][FILE_PATH_SIZE + 16];
+};
+
+static void make_environment(struct command_environment *e, const struct hand *h, const char *schedule)
+{
+    const struct config *c = h->config;
+    size_t n = 0;
+    snprintf(e->own[0], sizeof e->own[0], "PGHOST=%s", c->socket_dir);
+    snprintf(e->own[1], sizeof e->own[1], "PGPORT=%u", (unsigned)c->pg_port);
+    snprintf(e->own[2], sizeof e->own[2], "PGDATA=%s", c->data_dir);
+    snprintf(e->own[3], sizeof e->own[3], "PGMESH_MEMBER=%s", c->member);
+    snprintf(e->own[4], sizeof e->own[4], "PGMESH_BACKUP=%s", schedule);
+    pg_environment_make(&e->all, environ, c->user, h->home);
+    while (e->all.of[n] != NULL && n < PG_ENVIRONMENT_MAX - VARIABLES)
+        n++;
+    for (int i = 0; i < VARIABLES; i++)
+        e->all.of[n++] = e->own[i];
+    e->all.of[n] = NULL;
+}
+
+static void execute_command(const struct hand *h, const char *command, const char *const *environment,
+                            int log, int status)
+{
+    const char *const argv[] = {"sh", "-c", WRAPPER, "pgmesh-backup", command, NULL};
+    int input = open("/dev/null", O_RDONLY | O_CLOEXEC);
+    setpgid(0, 0);
+    pg_run_become(h, -1, 0);
+    if (input < 0 || dup2(input, STDIN_FILENO) < 0 || dup2(log, STDOUT_FILENO) < 0 ||
+        dup2(log, STDERR_FILENO) < 0 || dup2(status, STATUS_FD) < 0 || fcntl(STATUS_FD, F_SETFD, 0) < 0 ||
+        chdir("/") < 0)
+        _exit(126);
+    close_range(STATUS_FD + 1, ~0U, 0);
+    execve("/bin/sh", (char *const *)argv, (char *const *)environment);
+    _exit(127);
+}
+
+static bool start_command(struct pg_backup_runner *r, const struct hand *h, const struct backup_schedule *s)
+{
+    static struct command_environment environment;
+    int log = open_state_file(h, "backup.log", O_WRONLY | O_CREAT | O_EXCL);
+    int status = log < 0 ? -1 : open_state_file(h, "backup.status", O_WRONLY | O_CREAT | O_EXCL);
+    make_environment(&environment, h, s->name);
+    pid_t pid = status >= 0 && flock(status, LOCK_EX | LOCK_NB) == 0 ? fork() : -1;
+    if (pid == 0)
+        execute_command(h, s->command, environment.all.of, log, status);
+    int error = errno;
+    if (pid > 0) {
+        setpgid(pid, pid);
+        r->group = r->child = pid;
+        r->stopping_ms = 0;
+    }
+    close_file(log);
+    close_file(status);
+    errno = error;
+    return pid > 0;
+}
+
+void pg_backup_runner_drive(struct pg_backup_runner *r, struct hand *h, const struct backup_order *order,
+                            struct backup_result *result)
+{
+    char run[sizeof r->run] = "";
+    *result = (struct backup_result){.state = BACKUP_COMMAND_ABSENT};
+    if (!r->loaded)
+        load_run(r, h);
+    if (r->child != 0 && waitpid(r->child, NULL, WNOHANG) != 0)
+        r->child = 0;
+    if (order != NULL)
+        snprintf(run, sizeof run, "%u-%llu-%llu", (unsigned)order->run->schedule,
+                 (unsigned long long)order->run->term, (unsigned long long)order->run->serial);
+    if (order != NULL && strcmp(run, r->run) == 0) {
+        read_status(r, h, result);
+        return;
+    }
+    stop_command(r, h);
+    /* A schedule that is removed and set again counts its runs from 1 again. */
+    if (order == NULL && r->run[0] != '\0') {
+        r->run[0] = '\0';
+        save_run(r, h);
+    }
+    if (order == NULL || !order->may_start || r->group != 0 || r->child != 0)
+        return;
+    if (start_command(r, h, order->schedule)) {
+        memcpy(r->run, run, sizeof run);
+        save_run(r, h);
+        result->state = BACKUP_COMMAND_RUNS;
+        return;
+    }
+    *result = (struct backup_result){.state = BACKUP_COMMAND_EXITED, .exit_status = 126};
+    snprintf(result->error, sizeof result->error, "could not start the command: %s", strerror(errno));
+}

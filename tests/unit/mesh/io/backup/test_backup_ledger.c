@@ -1,0 +1,155 @@
+/* Each scheduled time gets one backup, whichever member is the primary. */
+#include "mesh/io/backup/backup_ledger.h"
+#include "tests/unit/support/suite.h"
+
+enum { SINCE = 1000000, HOUR = 3600, FIRST = SINCE + HOUR };
+
+static struct backup_schedules schedules;
+static struct backup_runs db1, db2;
+
+static void set_up(void)
+{
+    schedules.n = 2;
+    schedules.of[0] = (struct backup_schedule){.id = 1, .valid = true, .every_s = HOUR, .since = SINCE};
+    schedules.of[1] = (struct backup_schedule){.id = 2, .valid = true, .every_s = 100 * HOUR, .since = SINCE};
+    db1.n = db2.n = 0;
+    backup_ledger_align(&db1, &schedules);
+    backup_ledger_align(&db2, &schedules);
+}
+
+static bool assign_due(struct backup_runs *runs, uint64_t term, uint64_t now)
+{
+    int due = backup_ledger_find_due(runs, &schedules, term, now);
+    if (due >= 0)
+        backup_ledger_assign(&schedules.of[due], &runs->of[due], term, now);
+    return due >= 0;
+}
+
+START_TEST(a_new_primary_does_not_repeat_a_backup)
+{
+    ck_assert(!assign_due(&db1, 1, FIRST - 1));
+    ck_assert(assign_due(&db1, 1, FIRST));
+    backup_ledger_merge(&db2, &db1, true, 1);
+    ck_assert(!assign_due(&db2, 2, FIRST + 5));
+    backup_ledger_finish(&db1.of[0], 0, FIRST + 10);
+    backup_ledger_merge(&db2, &db1, false, 2);
+    ck_assert(!assign_due(&db2, 2, FIRST + 20));
+    ck_assert(!assign_due(&db2, 2, FIRST - 20)); /* its clock is behind */
+    ck_assert(assign_due(&db2, 2, FIRST + HOUR));
+    ck_assert_uint_eq(db2.of[0].success.finished_at, FIRST + 10);
+}
+END_TEST
+
+START_TEST(missed_times_are_made_up_for_once_and_in_turn)
+{
+    uint64_t now = SINCE + 250 * HOUR;
+    for (int i = 0; i < 2; i++) {
+        ck_assert(assign_due(&db1, 1, now));
+        ck_assert_int_eq(backup_ledger_find_active(&db1), i);
+        ck_assert(!assign_due(&db1, 1, now));
+        backup_ledger_finish(&db1.of[i], 0, now);
+    }
+    ck_assert(!assign_due(&db1, 1, now + 1));
+}
+END_TEST
+
+START_TEST(an_interrupted_backup_is_tried_three_times)
+{
+    for (int i = 0; i < BACKUP_ATTEMPTS_MAX; i++) {
+        ck_assert(assign_due(&db1, 1, FIRST + 1));
+        db1.of[0].state = BACKUP_INTERRUPTED;
+    }
+    ck_assert(!assign_due(&db1, 1, FIRST + 2));
+    ck_assert(assign_due(&db1, 1, FIRST + HOUR));
+    ck_assert_int_eq(db1.of[0].attempt, 1);
+}
+END_TEST
+
+START_TEST(a_failure_is_repeated_only_by_a_new_primary)
+{
+    ck_assert(assign_due(&db1, 1, FIRST));
+    backup_ledger_finish(&db1.of[0], 56, FIRST + 1);
+    ck_assert_uint_eq(db1.of[0].success.serial, 0);
+    ck_assert(!assign_due(&db1, 1, FIRST + 2));
+    ck_assert(assign_due(&db1, 2, FIRST + 2));
+}
+END_TEST
+
+START_TEST(only_the_primary_assigns)
+{
+    ck_assert(assign_due(&db1, 2, FIRST));
+    backup_ledger_merge(&db2, &db1, false, 2);
+    backup_ledger_merge(&db2, &db1, true, 1);
+    ck_assert_int_eq(backup_ledger_find_active(&db2), -1);
+    backup_ledger_merge(&db2, &db1, true, 2);
+    ck_assert_int_eq(backup_ledger_find_active(&db2), 0);
+}
+END_TEST
+
+START_TEST(an_old_primary_adds_only_its_success)
+{
+    ck_assert(assign_due(&db1, 1, FIRST));
+    ck_assert(assign_due(&db2, 2, FIRST + 5));
+    backup_ledger_finish(&db1.of[0], 0, FIRST + 6);
+    backup_ledger_merge(&db2, &db1, false, 2);
+    ck_assert_int_eq(db2.of[0].state, BACKUP_ASSIGNED);
+    ck_assert_uint_eq(db2.of[0].success.finished_at, FIRST + 6);
+}
+END_TEST
+
+START_TEST(a_wrong_clock_does_not_stop_later_backups)
+{
+    schedules.n = db1.n = 1;
+    ck_assert(assign_due(&db1, 1, FIRST + 9000 * HOUR));
+    backup_ledger_finish(&db1.of[0], 0, FIRST + 9000 * HOUR);
+    ck_assert(assign_due(&db1, 2, FIRST));
+    backup_ledger_finish(&db1.of[0], 0, FIRST + 1);
+    ck_assert_uint_eq(db1.of[0].success.finished_at, FIRST + 1);
+}
+END_TEST
+
+START_TEST(is_overdue_unless_it_runs_or_succeeds)
+{
+    ck_assert(!backup_ledger_is_overdue(&db1, &schedules, 0, FIRST + 600));
+    ck_assert(backup_ledger_is_overdue(&db1, &schedules, 0, FIRST + 601));
+    ck_assert(assign_due(&db1, 1, FIRST + 601));
+    ck_assert(!backup_ledger_is_overdue(&db1, &schedules, 0, FIRST + 2 * HOUR));
+    ck_assert(backup_ledger_is_overdue(&db1, &schedules, 0, FIRST + 25 * HOUR));
+    backup_ledger_finish(&db1.of[0], 0, FIRST + 700);
+    ck_assert(!backup_ledger_is_overdue(&db1, &schedules, 0, FIRST + HOUR));
+}
+END_TEST
+
+START_TEST(survives_a_restart_and_a_removed_schedule)
+{
+    char text[BACKUP_LEDGER_TEXT], again[BACKUP_LEDGER_TEXT];
+    backup_ledger_assign(&schedules.of[1], &db1.of[1], 7, FIRST);
+    backup_ledger_finish(&db1.of[1], 0, FIRST + 9);
+    backup_ledger_print(text, &db1);
+    backup_ledger_parse(&db2, text);
+    backup_ledger_print(again, &db2);
+    ck_assert_str_eq(again, text);
+    schedules.of[0] = schedules.of[--schedules.n];
+    backup_ledger_align(&db2, &schedules);
+    ck_assert_uint_eq(db2.of[0].success.duration_s, 9);
+    backup_ledger_parse(&db2, "1 2 3");
+    ck_assert_int_eq(db2.n, 0);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("backup_ledger");
+    TCase *all = suite_case(suite, "all");
+    tcase_add_checked_fixture(all, set_up, NULL);
+    tcase_add_test(all, a_new_primary_does_not_repeat_a_backup);
+    tcase_add_test(all, missed_times_are_made_up_for_once_and_in_turn);
+    tcase_add_test(all, an_interrupted_backup_is_tried_three_times);
+    tcase_add_test(all, a_failure_is_repeated_only_by_a_new_primary);
+    tcase_add_test(all, only_the_primary_assigns);
+    tcase_add_test(all, an_old_primary_adds_only_its_success);
+    tcase_add_test(all, a_wrong_clock_does_not_stop_later_backups);
+    tcase_add_test(all, is_overdue_unless_it_runs_or_succeeds);
+    tcase_add_test(all, survives_a_restart_and_a_removed_schedule);
+    return suite_run(suite);
+}
