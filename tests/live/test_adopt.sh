@@ -8,8 +8,9 @@
 live_begin adopt
 guide docs/start/adopt.md
 expect 'a test runs every block of the document' blocks_run "$GUIDE" "$LIVE_ROOT/tests/live/test_adopt.sh" "$LIVE_ROOT/packaging/test-adopted.sh"
-if [ "$("$PG_BIN/postgres" --version | grep -o '[0-9]*' | head -n 1)" != 15 ] || ! command -v pg_createcluster >/dev/null; then
-    echo "ok $live_name # SKIP it is about Debian's PostgreSQL 15"
+if [ "$("$PG_BIN/postgres" --version | grep -o '[0-9]*' | head -n 1)" != 15 ] || ! command -v pg_createcluster >/dev/null ||
+    ! command -v pgbackrest >/dev/null; then
+    echo "ok $live_name # SKIP it is about Debian's PostgreSQL 15 and pgBackRest"
     exit 0
 fi
 host db1 database fra 10.0.1.1
@@ -21,8 +22,12 @@ hosts_make
 hosts_linked
 
 conf=/etc/postgresql/15/main
-mkdir "$work/archive" "$work/ca"
-chown postgres: "$work/archive"
+mkdir "$work/archive" "$work/repository" "$work/ca"
+chown postgres: "$work/archive" "$work/repository"
+for name in db1 db2 db3; do
+    printf '%s\n' '[global]' "repo1-path=$work/repository" lock-path=/var/lib/pgbackrest/lock compress-level=1 '[main]' pg1-path=/var/lib/postgresql/15/main |
+        at "$name" tee /etc/pgbackrest.conf >/dev/null
+done
 openssl req -new -x509 -days 2 -nodes -subj /CN=orders -keyout "$work/ca/key" -out "$work/ca/crt" 2>/dev/null
 server_make() {
     at db1 bash -eu -s "$work" "$conf" <<'SH'
@@ -34,7 +39,7 @@ max_connections = 300
 shared_preload_libraries = 'pg_stat_statements'
 log_min_duration_statement = 1s
 archive_mode on
-archive_command = 'test ! -f "$1/archive/%f" && cp %p "$1/archive/%f"'
+archive_command = 'pgbackrest --stanza=main archive-push %p && test ! -f "$1/archive/%f" && cp %p "$1/archive/%f"'
 ssl_cert_file = '/etc/ssl/orders.crt'
 ssl_key_file = '/etc/ssl/private/orders.key'
 fsync = 'on'
@@ -54,6 +59,7 @@ cd /
 runuser -u postgres -- psql -qc "CREATE ROLE app LOGIN PASSWORD 'change me'" -c 'CREATE DATABASE app OWNER app' \
     -c "ALTER SYSTEM SET work_mem = '7MB'"
 pg_ctlcluster 15 main reload
+runuser -u postgres -- pgbackrest --stanza=main stanza-create
 SH
 }
 must "Debian's cluster runs, with an application's settings" logged make.txt server_make
@@ -105,6 +111,7 @@ said() { tr -s ' ' <"$work/log/$1.txt" | grep -qF -- "$2"; } # block, text
 expect 'it prints what will be different' said look 'wal_log_hints off on'
 expect 'and not what stays' not said look 'fsync on'
 expect 'it names the folder that others need' said look "writes to $work/archive"
+expect "and pgBackRest, with its repository" eval 'said look "The archive is pgBackRest" && said look "$work/repository"'
 expect 'and writes nothing' [ ! -e "$work/root/db1/orders" ]
 step make db1
 expect 'the key is in the folder of db2 alone' eval '[ -s "$work/root/db1/orders/db2/server.key" ] && [ ! -e "$work/root/db1/orders/db1/server.key" ]'
@@ -116,7 +123,13 @@ printed() { # does init print the commands of the document?
     done < <(block "$GUIDE" start | grep .)
 }
 expect 'the next commands are printed' printed
-step start db1
+at db1 mount -o bind,ro "$work/repository" "$work/repository" # as in a sandbox that was not opened
+step start db1 &
+starts=$!
+must 'a repository that the service cannot write to is found' await 60 grep -qsF "ReadWritePaths=$work/repository " "$work/log/db1-pgmesh-node@db1.log"
+expect 'before the server is stopped' [ "$(at db1 head -n 1 /var/lib/postgresql/15/main/postmaster.pid)" = "$postmaster" ]
+at db1 umount "$work/repository"
+must 'the adoption goes on when it is writable' wait "$starts"
 say "$(grep 'was unavailable' "$work/log/start.txt")"
 expect 'how long the restart took is told' grep -q 'it was unavailable for [0-9]* ms' "$work/log/start.txt"
 expect "Debian's service will not start a second server" [ "$(at db1 cat $conf/start.conf)" = manual ]

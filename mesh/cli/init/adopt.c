@@ -398,12 +398,21 @@ static bool take_data(struct reading *r, struct problem *err)
     }
     if (!put_own(r->primary, "data_dir", f->data, err))
         return false;
+    bool shared = false;
     for (int i = 0; r->p->cluster != NULL && i < r->p->n_members; i++) {
         struct plan_member *m = &r->p->members[i];
-        if (m->role == ROLE_DATABASE && plan_value(r->p, m, "data_dir") == NULL &&
-            !put_own(m, "data_dir", text("/var/lib/postgresql/%d/%s", version, r->p->cluster), err))
+        if (m->role != ROLE_DATABASE || plan_value(r->p, m, "data_dir") != NULL)
+            continue;
+        /* Backup tools and scripts expect one path on all hosts.  On this host it is taken. */
+        bool here = listen_check_is_assigned(m->mesh[0].host);
+        if (!put_own(m, "data_dir", here ? text("/var/lib/postgresql/%d/%s", version, r->p->cluster) : f->data,
+                     err))
             return false;
+        shared = shared || !here;
     }
+    if (shared)
+        add_note(r->a, "The other databases use %s, too. It must be empty or absent on their hosts%s.", f->data,
+                 f->debian ? ": remove a cluster that Debian has created there with pg_dropcluster" : "");
     return true;
 }
 

@@ -9,7 +9,10 @@
 #include <unistd.h>
 
 #include "mesh/io/config/config_line.h"
+#include "mesh/io/config/pgbackrest.h"
 #include "mesh/io/util/text.h"
+
+enum { TOOL_VARIABLES_MAX = 32 };
 
 /* What the unit pgmesh-node@ lets in, and where nobody archives. */
 static bool is_open_anyway(const char *path)
@@ -89,6 +92,61 @@ static void put_data(FILE *out, const char *data)
         closedir(spaces);
 }
 
+/* pgBackRest's variables in the server's environment file, whose lines are NAME="VALUE". */
+struct tool_environment {
+    const char *list[TOOL_VARIABLES_MAX + 1];
+    char text[TOOL_VARIABLES_MAX][FILE_PATH_SIZE];
+};
+
+static void read_tool_environment(struct tool_environment *out, const struct plan *p)
+{
+    const char *bytes = p->beside.files[BESIDE_ENVIRONMENT].bytes;
+    struct text_lines each = {.next = bytes,
+                              .end = bytes ? bytes + p->beside.files[BESIDE_ENVIRONMENT].n : NULL};
+    int n = 0;
+    while (bytes != NULL && n < TOOL_VARIABLES_MAX && text_lines_next(&each)) {
+        int name = (int)strcspn(each.line, "="), value = (int)(each.line_end - each.line) - name - 3;
+        if (strncmp(each.line, "PGBACKREST_", 11) != 0 || value < 0)
+            continue;
+        snprintf(out->text[n], FILE_PATH_SIZE, "%.*s=%.*s", name, each.line, value, each.line + name + 2);
+        out->list[n] = out->text[n];
+        n++;
+    }
+    out->list[n] = NULL;
+}
+
+static void note_pgbackrest(struct adoption *a, const struct plan *p, const struct pgbackrest *tool)
+{
+    if (a->n_notes < ADOPT_NOTES_MAX)
+        snprintf(a->notes[a->n_notes++], sizeof a->notes[0],
+                 "The archive is pgBackRest's. Before the other databases join, install it on their hosts, "
+                 "copy %.100s, and give them the same repository. Backups from cron fail after a failover: "
+                 "use \"pgmesh backup schedule\" (docs/guides/backup.md).",
+                 tool->config);
+    for (int i = 0; tool->pg_path[0] != '\0' && i < p->n_members && a->n_notes < ADOPT_NOTES_MAX; i++) {
+        const struct plan_member *m = &p->members[i];
+        const char *data = m->role == ROLE_DATABASE ? plan_value(p, m, "data_dir") : NULL;
+        if (data != NULL && strcmp(data, a->from.data) != 0 && strcmp(data, tool->pg_path) != 0)
+            snprintf(
+                a->notes[a->n_notes++], sizeof a->notes[0],
+                "%s has another data directory: set pg1-path=%.200s in pgBackRest's configuration there.",
+                m->name, data);
+    }
+}
+
+/* Its directories are in its own configuration, not in the command. */
+static void put_pgbackrest(FILE *out, struct adoption *a, const struct plan *p, const char *command)
+{
+    static struct pgbackrest tool;
+    static struct tool_environment environment;
+    read_tool_environment(&environment, p);
+    if (!pgbackrest_inspect(&tool, command, environment.list))
+        return;
+    for (int i = 0; i < tool.n_dirs; i++)
+        put_folder(out, tool.dirs[i]);
+    note_pgbackrest(a, p, &tool);
+}
+
 /* Each line once. */
 static void drop_repeated(char *lines)
 {
@@ -121,6 +179,8 @@ static void find_folders(struct adoption *a, struct plan *p, const struct pgconf
     for (size_t i = 0; i < sizeof commands / sizeof *commands; i++)
         adopt_find_command_dirs(out,
                                 pgconf_value(automatic, commands[i], pgconf_value(conf, commands[i], "")));
+    put_pgbackrest(out, a, p,
+                   pgconf_value(automatic, "archive_command", pgconf_value(conf, "archive_command", "")));
     put_folder(out, a->from.socket);
     put_data(out, a->from.data);
     fclose(out);
@@ -177,6 +237,8 @@ static bool find_environment(struct adoption *a, struct plan *p, struct problem 
 bool adopt_find_dirs(struct adoption *a, struct plan *p, const struct pgconf *conf,
                      const struct pgconf *automatic, struct problem *err)
 {
+    if (!find_environment(a, p, err))
+        return false;
     find_folders(a, p, conf, automatic);
-    return find_environment(a, p, err);
+    return true;
 }

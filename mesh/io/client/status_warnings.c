@@ -13,6 +13,7 @@ enum concern {
     ARCHIVE_FAR,
     ARCHIVE_GAP,
     ARCHIVE_FOREIGN,
+    ARCHIVE_SETUP,
     CONNECTIONS,
     SLOTS,
     VACUUM,
@@ -42,6 +43,8 @@ static const struct {
     [ARCHIVE_FOREIGN] = {"archive_foreign", true, false,
                          "the archive contains a foreign timeline that a restore would follow: remove its "
                          "files, or switch over"},
+    [ARCHIVE_SETUP] = {"archive_setup", false, false,
+                       "pgBackRest cannot archive on this server: see \"archive_unusable\" in its log"},
     [CONNECTIONS] = {"connections", true, false,
                      "almost all connections are in use: the pools exceed max_connections, or leak "
                      "connections"},
@@ -70,6 +73,8 @@ static const char *words_of(const struct view *v, const struct view_member *m, e
         return text(
             "WAL from %s to %s is missing in the archive, and no server has it: take a base backup now",
             json_string_value(json_array_get(missing, 0)), json_string_value(json_array_get(missing, 1)));
+    if (which == ARCHIVE_SETUP)
+        return table[which].words;
     if (which == SLOTS && json_is_object(slot))
         return text("inactive replication slot \"%s\" is retaining %s of WAL", json_text(slot, "name"),
                     text_bytes(json_number(slot, "wal_bytes", 0)));

@@ -35,7 +35,8 @@ static json_t *preflight_json(uint32_t bits)
                  {PREFLIGHT_ARCHIVE_FAR, "archive_far"},   {PREFLIGHT_ARCHIVE_GAP, "archive_gap"},
                  {PREFLIGHT_RELOAD, "reload"},             {PREFLIGHT_CATALOG_LOCK, "catalog_lock"},
                  {PREFLIGHT_SLOT_XMIN, "slot_xmin"},       {PREFLIGHT_ARCHIVE_FOREIGN, "archive_foreign"},
-                 {PREFLIGHT_FORBIDDEN, "forbidden"},       {PREFLIGHT_CERTIFICATE, "certificate"}};
+                 {PREFLIGHT_FORBIDDEN, "forbidden"},       {PREFLIGHT_CERTIFICATE, "certificate"},
+                 {PREFLIGHT_ARCHIVE_SETUP, "archive_setup"}};
     json_t *list = json_array();
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
         if (bits & names[i].bit)

@@ -8,6 +8,7 @@
 #include <time.h>
 
 #include "mesh/io/system/log.h"
+#include "node/pg/archive/pg_archive_check.h"
 #include "node/pg/archive/pg_archive_timeline.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/archive/pg_archive_gap.h"
@@ -497,6 +498,7 @@ static void run_turn(struct archive *a)
         watch_backlog(a, asked && phase == PG_PRIMARY);
     if (!asked)
         return;
+    pg_archive_check_watch(a->h, a->any);
     if (instant_due_any(fence_now(), a->timelines_at)) {
         pg_archive_timeline_look(a->h, phase == PG_PRIMARY);
         a->timelines_at = instant_add(fence_now(), span_ms(TIMELINES_MS));

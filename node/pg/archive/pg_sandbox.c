@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -25,6 +26,21 @@ static bool is_read_only(const char *folder)
     return faccessat(AT_FDCWD, folder, W_OK, AT_EACCESS) < 0 && errno == EROFS;
 }
 
+/* A tool creates directories below the one that it was given, and they all belong to its user. */
+static void climb_to_top(char folder[static FILE_PATH_SIZE], bool (*read_only)(const char *))
+{
+    struct stat below, above;
+    if (stat(folder, &below) < 0 || below.st_uid == 0)
+        return;
+    for (char *slash; (slash = strrchr(folder, '/')) && slash != folder;) {
+        *slash = '\0';
+        if (stat(folder, &above) < 0 || above.st_uid != below.st_uid || !read_only(folder)) {
+            *slash = '/';
+            return;
+        }
+    }
+}
+
 /* Of a file that could not be made, or of a folder in which others are missing: the nearest one that there is. */
 static bool find_folder(const char *path, size_t n, bool (*read_only)(const char *),
                         char folder[static FILE_PATH_SIZE])
@@ -35,8 +51,10 @@ static bool find_folder(const char *path, size_t n, bool (*read_only)(const char
     folder[n] = '\0';
     for (char *slash; (slash = strrchr(folder, '/')) && slash != folder;) {
         *slash = '\0';
-        if (read_only(folder))
+        if (read_only(folder)) {
+            climb_to_top(folder, read_only);
             return true;
+        }
         if (access(folder, F_OK) == 0)
             return false;
     }

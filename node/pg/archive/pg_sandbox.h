@@ -13,7 +13,7 @@ struct hand;
 /* For the archive's thread, while WAL waits: tells each folder once. */
 void pg_sandbox_watch(struct hand *h);
 
-/* The folder of the last path in quotes that is read-only; false: there is none. */
+/* The folder of the last path in quotes that is read-only, or the highest one above it with the same owner; false: there is none. */
 bool pg_sandbox_find(const char *log, bool (*is_read_only)(const char *folder),
                      char folder[static FILE_PATH_SIZE]);
 

@@ -9,6 +9,7 @@
 
 #include "mesh/io/system/log.h"
 #include "mesh/io/util/text.h"
+#include "node/pg/archive/pg_archive_check.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/datadir/pg_dir.h"
@@ -56,11 +57,12 @@ enum pg_outcome pg_roles_initdb(struct hand *h)
 }
 
 /* Before anything is stopped or started: a server that runs must not go down for a slip in a parameter. */
-static enum pg_outcome try_start(struct hand *h)
+static enum pg_outcome try_start(struct hand *h, bool running)
 {
     struct problem why = {0};
     struct pg_config_state s = {.sync = h->goal.sync, .dir = h->goal.dir};
-    if (pg_dry_run_start(h, &s, &why) && pg_roles_try(h, &why))
+    if (pg_dry_run_start(h, &s, &why) && pg_roles_try(h, &why) &&
+        (!running || pg_archive_check_adoption(h, &why)))
         return OUTCOME_REACHED;
     if (hand_ends(h) || atomic_load(&h->interrupt)) /* it was cut short */
         return OUTCOME_AGAIN;
@@ -73,14 +75,15 @@ enum pg_outcome pg_roles_adopt(struct hand *h)
     char text[16];
     struct pg_control control;
     if (pg_process_noted(h, "initialised", text, sizeof text))
-        return try_start(h);
+        return try_start(h, false);
     if (h->config->bootstrap != CONFIG_BOOTSTRAP_ADOPT)
         return hand_fail(h, "the data directory is not empty (use bootstrap=adopt to adopt it)");
     if (pg_process_control(h, &control, NULL) && control.standby)
         return hand_fail(h, "the data directory to adopt belongs to a standby");
     pid_t foreign = pg_process_foreign(h);
     /* Tried before the former server is stopped, and not once more while applications wait. */
-    enum pg_outcome may = foreign || instant_is_never(h->adopted_at) ? try_start(h) : OUTCOME_REACHED;
+    enum pg_outcome may =
+        foreign || instant_is_never(h->adopted_at) ? try_start(h, foreign != 0) : OUTCOME_REACHED;
     if (may != OUTCOME_REACHED)
         return may;
     if (!foreign)

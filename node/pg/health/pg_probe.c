@@ -418,6 +418,7 @@ static void preflight(struct status *s, enum pg_phase phase)
     bits |= phase == PG_PRIMARY && h->sample.flush_us > SLOW_FLUSH_US ? PREFLIGHT_SLOW_DISK : 0;
     bits |= atomic_load(&h->archive_late) ? PREFLIGHT_ARCHIVE_LATE : 0;
     bits |= atomic_load(&h->archive_far) ? PREFLIGHT_ARCHIVE_FAR : 0;
+    bits |= atomic_load(&h->archive_unusable) ? PREFLIGHT_ARCHIVE_SETUP : 0;
     bits |= atomic_load(&h->archive_foreign) ? PREFLIGHT_ARCHIVE_FOREIGN : 0;
     bits |= atomic_load(&h->archive_gap) ? PREFLIGHT_ARCHIVE_GAP : 0;
     bits |= atomic_load(&h->conf_refused) ? PREFLIGHT_CONFIGURATION : 0;

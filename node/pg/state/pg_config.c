@@ -97,6 +97,15 @@ bool pg_config_decodes(const struct config *c, const struct pg_config_state *s)
     return strcasecmp(value, "logical") == 0;
 }
 
+bool pg_config_find_archive_command(char out[static CONFIG_PARAMETER_SIZE], const struct config *c,
+                                    const struct pg_config_state *s)
+{
+    find_setting(out, c, s, "archive_mode");
+    bool archives = pg_config_archives(c, s) || strcasecmp(out, "always") == 0;
+    find_setting(out, c, s, "archive_command");
+    return archives;
+}
+
 bool pg_config_archives(const struct config *c, const struct pg_config_state *s)
 {
     char value[CONFIG_PARAMETER_SIZE];

@@ -102,6 +102,9 @@ bool pg_config_decodes(const struct config *c, const struct pg_config_state *s);
 /* Will it have ssl = on, although no certificate is configured?  PostgreSQL's default, server.crt in the data directory,
  * counts as one only where the owner has set ssl. */
 bool pg_config_lacks_certificate(const struct config *c, const struct pg_config_state *s, bool has_server_crt);
+/* Its archive_command, up to the first quote in it; false: archiving is off. */
+bool pg_config_find_archive_command(char out[static CONFIG_PARAMETER_SIZE], const struct config *c,
+                                    const struct pg_config_state *s);
 /* Will it have archive_mode = on? */
 bool pg_config_archives(const struct config *c, const struct pg_config_state *s);
 /* The text of pgmesh_hba.conf; `adopted`: the lines of the directory's own pg_hba.conf, or NULL; `decodes`: members copy logical slots. */

@@ -274,6 +274,29 @@ START_TEST(a_server_that_runs_is_found)
 }
 END_TEST
 
+START_TEST(other_hosts_get_the_same_data_directory)
+{
+    ck_assert(plan_member_add(&plan, "db3,database,fra,127.0.0.2", "db3", &problem));
+    ck_assert(plan_member_add(&plan, "db4,database,ams,192.0.2.2,data=/srv/own", "db4", &problem));
+    scratch_text("etc/postgresql.conf", "");
+    take("etc/postgresql.conf");
+    ck_assert_str_eq(value_of(1, "data_dir"), scratch_path("data"));
+    ck_assert_str_eq(value_of(2, "data_dir"), "/var/lib/postgresql/15/orders");
+    ck_assert_str_eq(value_of(3, "data_dir"), "/srv/own");
+}
+END_TEST
+
+START_TEST(the_repository_of_pgbackrest_is_writable)
+{
+    mkdir(scratch_path("repository"), 0750);
+    write_file("etc/pgbackrest.conf", "[global]\nrepo1-path=%s/repository\n");
+    write_file("etc/postgresql.conf",
+               "archive_command = 'pgbackrest --config=%s/etc/pgbackrest.conf --stanza=main archive-push %%p'\n");
+    take("etc/postgresql.conf");
+    ck_assert_ptr_nonnull(strstr(bytes_of(BESIDE_WRITABLE), text("%s\n", scratch_path("repository"))));
+}
+END_TEST
+
 int main(int argc, char **argv)
 {
     const char *name = strrchr(argv[0], '/');
@@ -290,5 +313,7 @@ int main(int argc, char **argv)
     tcase_add_test(all, files_that_other_hosts_need_are_told);
     tcase_add_test(all, a_directory_has_many_names);
     tcase_add_test(all, a_server_that_runs_is_found);
+    tcase_add_test(all, other_hosts_get_the_same_data_directory);
+    tcase_add_test(all, the_repository_of_pgbackrest_is_writable);
     return suite_run(suite);
 }

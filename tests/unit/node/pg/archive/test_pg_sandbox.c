@@ -1,7 +1,9 @@
 /* Which folder an archive_command could not write to, out of what it really says. */
 // LINK: node/pg/archive/pg_sandbox.c
+#define _GNU_SOURCE
 #include "node/pg/archive/pg_sandbox.h"
 #include "node/pg/server/pg_log.h"
+#include "tests/unit/support/scratch.h"
 #include "tests/unit/support/suite.h"
 
 #include <string.h>
@@ -60,11 +62,34 @@ START_TEST(takes_no_path_that_is_too_long)
 }
 END_TEST
 
+static bool is_below_scratch(const char *folder)
+{
+    return strncmp(folder, scratch, strlen(scratch)) == 0 && folder[strlen(scratch)] == '/';
+}
+
+START_TEST(names_the_top_of_a_repository)
+{
+    static const char *const levels[] = {"repo", "repo/archive", "repo/archive/main"};
+    char log[FILE_PATH_SIZE], folder[FILE_PATH_SIZE];
+    scratch_open();
+    for (int i = 0; i < ROWS(levels); i++) {
+        ck_assert_int_eq(mkdir(scratch_path(levels[i]), 0750), 0);
+        ck_assert(geteuid() != 0 || chown(scratch_path(levels[i]), 1, 1) == 0);
+    }
+    snprintf(log, sizeof log, "unable to open '%s': Read-only file system",
+             scratch_path("repo/archive/main/1"));
+    ck_assert(pg_sandbox_find(log, is_below_scratch, folder));
+    ck_assert_str_eq(folder, scratch_path("repo"));
+    scratch_close();
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("pg_sandbox");
     TCase *find = suite_case(suite, "find");
     tcase_add_loop_test(find, finds_the_folder, 0, ROWS(rows));
     tcase_add_test(find, takes_no_path_that_is_too_long);
+    tcase_add_test(find, names_the_top_of_a_repository);
     return suite_run(suite);
 }

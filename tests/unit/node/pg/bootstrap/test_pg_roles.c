@@ -2,6 +2,7 @@
 // LINK: node/fence/fence_page.c node/pg/bootstrap/pg_roles.c
 #include "node/pg/bootstrap/pg_roles.h"
 
+#include "node/pg/archive/pg_archive_check.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/datadir/pg_dir.h"
@@ -25,6 +26,11 @@ static const struct try_row {
 };
 static const struct try_row *row;
 
+bool pg_archive_check_adoption(struct hand *h, struct problem *err)
+{
+    (void)h, (void)err;
+    return true;
+}
 bool pg_process_adopts(struct hand *h)
 {
     (void)h;

@@ -1,0 +1,252 @@
+#define _GNU_SOURCE
+#include "mesh/io/config/pgbackrest.h"
+
+#include <ctype.h>
+#include <glob.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "mesh/io/util/text.h"
+
+enum { OPTIONS_MAX = 64, OPTION_SIZE = 32, REPOSITORIES_MAX = 4, SCRIPT_MAX = 64 * 1024 };
+
+/* From the lowest precedence to the highest. */
+enum source { GLOBAL, GLOBAL_COMMAND, STANZA, STANZA_COMMAND, ENVIRONMENT, COMMAND_LINE };
+
+struct options {
+    int n;
+    struct option {
+        char name[OPTION_SIZE], value[FILE_PATH_SIZE];
+        enum source source;
+    } of[OPTIONS_MAX];
+};
+
+static const char *get_option(const struct options *o, const char *name, const char *otherwise)
+{
+    for (int i = 0; i < o->n; i++)
+        if (strcmp(o->of[i].name, name) == 0)
+            return o->of[i].value;
+    return otherwise;
+}
+
+/* Other options are not kept: some of them are secrets. */
+static bool is_wanted(const char *name)
+{
+    const char *last = strrchr(name, '-');
+    return last != NULL ? text_choice("-path|-host|-type", last) >= 0
+                        : text_choice("stanza|config", name) >= 0;
+}
+
+/* Takes "NAME=VALUE".  The names "repo-path", "pg-path" and "db-path" are older forms of those with index 1. */
+static void put_option(struct options *o, const char *setting, size_t n, enum source source)
+{
+    struct option new = {.source = source};
+    const char *sign = memchr(setting, '=', n), *end = setting + n;
+    size_t used = 0;
+    if (sign == NULL || sign - setting >= OPTION_SIZE - 1)
+        return;
+    for (const char *c = setting; c < sign && !isspace((unsigned char)*c); c++) {
+        bool dash = *c == '_' || *c == '-';
+        if (used == 2 && strcmp(new.name, "db") == 0)
+            memcpy(new.name, "pg", 3);
+        if (dash && text_choice("repo|pg", new.name) >= 0)
+            new.name[used++] = '1';
+        new.name[used++] = (char)(dash ? '-' : tolower((unsigned char)*c));
+    }
+    for (sign++; sign < end && isspace((unsigned char)*sign);)
+        sign++;
+    while (end > sign && (isspace((unsigned char)end[-1]) || (end[-1] == '/' && end > sign + 1)))
+        end--;
+    snprintf(new.value, sizeof new.value, "%.*s", (int)(end - sign), sign);
+    int at = 0;
+    while (at < o->n && strcmp(o->of[at].name, new.name) != 0)
+        at++;
+    if (!is_wanted(new.name) || at == OPTIONS_MAX || (at < o->n && o->of[at].source > source))
+        return;
+    o->of[at] = new;
+    o->n += at == o->n;
+}
+
+static void put_variable(struct options *o, const char *entry)
+{
+    static const char prefix[] = "PGBACKREST_";
+    if (strncmp(entry, prefix, strlen(prefix)) == 0)
+        put_option(o, entry + strlen(prefix), strlen(entry) - strlen(prefix), ENVIRONMENT);
+}
+
+/* Copies the next word of a shell command without its quotes.  Returns false at the end of the line. */
+static bool read_word(const char **at, char word[static FILE_PATH_SIZE])
+{
+    const char *c = *at + strspn(*at, " \t");
+    size_t n = 0;
+    char quote = '\0';
+    if (*c == '\0' || *c == '\n' || *c == '#')
+        return false;
+    for (; *c != '\0' && *c != '\n' && (quote != '\0' || !isblank((unsigned char)*c)); c++)
+        if (*c == quote)
+            quote = '\0';
+        else if (quote == '\0' && (*c == '"' || *c == '\''))
+            quote = *c;
+        else if (n + 1 < FILE_PATH_SIZE)
+            word[n++] = *c;
+    word[n] = '\0';
+    *at = c;
+    return true;
+}
+
+static bool read_command(struct options *o, const char *at, struct pgbackrest *out)
+{
+    char word[FILE_PATH_SIZE] = "", value[FILE_PATH_SIZE] = "", setting[2 * FILE_PATH_SIZE] = "",
+         *program = out->program;
+    out->n_arguments = 0;
+    program[0] = '\0';
+    while (program[0] == '\0' && read_word(&at, word)) {
+        if (text_choice("ssh|sudo|docker|podman", basename(word)) >= 0)
+            return false;
+        put_variable(o, word);
+        if (strcmp(basename(word), "pgbackrest") == 0 && strchr(word, '=') == NULL)
+            memcpy(program, word, sizeof word);
+    }
+    while (program[0] != '\0' && read_word(&at, word) && strchr(";&|", word[0]) == NULL) {
+        if (strncmp(word, "--", 2) != 0)
+            continue;
+        bool separate = strchr(word, '=') == NULL && is_wanted(word + 2) && read_word(&at, value);
+        snprintf(setting, sizeof setting, "%s%s%s", word + 2, separate ? "=" : "", separate ? value : "");
+        put_option(o, setting, strlen(setting), COMMAND_LINE);
+        bool selects = strncmp(setting, "config", 6) == 0 || strncmp(setting, "repo", 4) == 0 ||
+                       strcmp(setting, "no-config") == 0;
+        if (selects && out->n_arguments < PGBACKREST_ARGUMENTS_MAX)
+            snprintf(out->arguments[out->n_arguments++], FILE_PATH_SIZE, "--%.*s", FILE_PATH_SIZE - 3,
+                     setting);
+    }
+    return program[0] != '\0';
+}
+
+static char *read_regular_file(const char *path, size_t max, size_t *n)
+{
+    struct stat st;
+    return stat(path, &st) == 0 && S_ISREG(st.st_mode) ? file_read(path, FILE_ANYBODYS, max, n, NULL) : NULL;
+}
+
+static bool read_script(struct options *o, const char *command, struct pgbackrest *out)
+{
+    char path[FILE_PATH_SIZE];
+    size_t n = 0;
+    char *script =
+        read_word(&command, path) && path[0] == '/' ? read_regular_file(path, SCRIPT_MAX, &n) : NULL;
+    bool found = false;
+    if (script == NULL)
+        return false;
+    struct text_lines lines = {.next = script, .end = script + n};
+    while (!found && strncmp(script, "#!", 2) == 0 && text_lines_next(&lines))
+        found = read_command(o, lines.line, out) &&
+                memmem(lines.line, (size_t)(lines.line_end - lines.line), "archive-", 8) != NULL;
+    free(script);
+    return found;
+}
+
+/* Returns false for a section that does not apply to archive-push of this stanza. */
+static bool rank_section(const char *line, const char *stanza, enum source *source)
+{
+    size_t n = strcspn(line + 1, ":]\n");
+    bool global = n == 6 && strncmp(line + 1, "global", n) == 0, plain = line[1 + n] == ']';
+    if (global)
+        *source = plain ? GLOBAL : GLOBAL_COMMAND;
+    else
+        *source = plain ? STANZA : STANZA_COMMAND;
+    return (global || (n == strlen(stanza) && strncmp(line + 1, stanza, n) == 0)) &&
+           (plain || strncmp(line + 1 + n, ":archive-push]", 14) == 0);
+}
+
+static bool read_config(struct options *o, const char *path, const char *stanza)
+{
+    size_t n = 0;
+    char *text = read_regular_file(path, FILE_TEXT_MAX, &n);
+    enum source source = GLOBAL;
+    bool applies = false;
+    if (text == NULL)
+        return false;
+    struct text_lines lines = {.next = text, .end = text + n};
+    while (text_lines_next(&lines)) {
+        const char *line = lines.line + strspn(lines.line, " \t");
+        if (*line == '[')
+            applies = rank_section(line, stanza, &source);
+        else if (applies && *line != '#')
+            put_option(o, line, (size_t)(lines.line_end - line), source);
+    }
+    free(text);
+    return true;
+}
+
+static void read_configs(struct options *o, struct pgbackrest *out)
+{
+    char pattern[FILE_PATH_SIZE];
+    glob_t found;
+    const char *named = get_option(o, "config", NULL), *base = get_option(o, "config-path", NULL),
+               *include = get_option(o, "config-include-path", NULL);
+    file_path(out->config, base ? base : "/etc/pgbackrest", named ? named : "pgbackrest.conf");
+    out->configured = read_config(o, out->config, out->stanza);
+    if (!out->configured && named == NULL && base == NULL) {
+        snprintf(out->config, sizeof out->config, "/etc/pgbackrest.conf");
+        out->configured = read_config(o, out->config, out->stanza);
+    }
+    if ((named != NULL && base == NULL && include == NULL) ||
+        !(include ? file_path(pattern, include, "*.conf")
+                  : file_path(pattern, base ? base : "/etc/pgbackrest", "conf.d/*.conf")))
+        return;
+    if (glob(pattern, 0, NULL, &found) == 0)
+        for (size_t i = 0; i < found.gl_pathc; i++)
+            out->configured = read_config(o, found.gl_pathv[i], out->stanza) || out->configured;
+    globfree(&found);
+}
+
+static void add_dir(struct pgbackrest *out, const char *path)
+{
+    if (path != NULL && path[0] == '/' && out->n_dirs < PGBACKREST_DIRS_MAX)
+        snprintf(out->dirs[out->n_dirs++], FILE_PATH_SIZE, "%s", path);
+}
+
+static const char *get_repository_option(const struct options *o, int index, const char *name)
+{
+    char option[OPTION_SIZE];
+    snprintf(option, sizeof option, "repo%d-%s", index, name);
+    return get_option(o, option, NULL);
+}
+
+static void collect_dirs(const struct options *o, struct pgbackrest *out)
+{
+    for (int i = 1; i <= REPOSITORIES_MAX; i++) {
+        const char *type = get_repository_option(o, i, "type");
+        if (get_repository_option(o, i, "host") == NULL && (!type || text_choice("posix|cifs", type) >= 0))
+            add_dir(out, get_repository_option(o, i, "path"));
+    }
+    out->n_repositories = out->n_dirs;
+    add_dir(out, get_option(o, "spool-path", NULL));
+    add_dir(out, get_option(o, "log-path", NULL));
+    add_dir(out, get_option(o, "lock-path", NULL));
+    if (get_option(o, "pg1-host", NULL) == NULL)
+        snprintf(out->pg_path, sizeof out->pg_path, "%s", get_option(o, "pg1-path", ""));
+}
+
+bool pgbackrest_inspect(struct pgbackrest *out, const char *command, const char *const *environment)
+{
+    struct options *o = calloc(1, sizeof *o);
+    memset(out, 0, sizeof *out);
+    if (o == NULL)
+        return false;
+    for (; *environment != NULL; environment++)
+        put_variable(o, *environment);
+    bool direct = read_command(o, command, out);
+    out->in_script = !direct && read_script(o, command, out);
+    bool found = (direct || out->in_script) && strpbrk(out->program, "$`(") == NULL;
+    for (int i = 0; i < o->n; i++)
+        found = found && strpbrk(o->of[i].value, "$`") == NULL;
+    if (found) {
+        snprintf(out->stanza, sizeof out->stanza, "%s", get_option(o, "stanza", ""));
+        read_configs(o, out);
+        collect_dirs(o, out);
+    }
+    free(o);
+    return found;
+}

@@ -1,0 +1,29 @@
+/* pgbackrest.h: which directories pgBackRest uses when it is run by a given command.
+ *
+ * Options come from the command line, the environment and the configuration files, in pgBackRest's own order. */
+#ifndef PGMESH_MESH_IO_CONFIG_PGBACKREST_H
+#define PGMESH_MESH_IO_CONFIG_PGBACKREST_H
+
+#include "mesh/io/util/file.h"
+
+enum { PGBACKREST_DIRS_MAX = 8, PGBACKREST_ARGUMENTS_MAX = 16, PGBACKREST_STANZA_SIZE = 128 };
+
+struct pgbackrest {
+    char program[FILE_PATH_SIZE];
+    bool in_script;  /* the command runs a script, which runs pgBackRest */
+    int n_arguments; /* its options that select the configuration and the repository */
+    char arguments[PGBACKREST_ARGUMENTS_MAX][FILE_PATH_SIZE];
+    char stanza[PGBACKREST_STANZA_SIZE];
+    char config[FILE_PATH_SIZE];  /* the main configuration file */
+    bool configured;              /* some configuration file was read */
+    char pg_path[FILE_PATH_SIZE]; /* pg1-path; "": it is not set, or is on another host */
+    int n_repositories;           /* the first of `dirs` are local repositories, */
+    int n_dirs;                   /* and the others its spool, log and lock directories, where they are set */
+    char dirs[PGBACKREST_DIRS_MAX][FILE_PATH_SIZE];
+};
+
+/* `environment` is a list of NAME=VALUE that ends with NULL.  Returns false if the command does not run pgBackRest, or if only
+ * the shell can tell with which options.  A script that the command begins with is searched too. */
+bool pgbackrest_inspect(struct pgbackrest *out, const char *command, const char *const *environment);
+
+#endif

@@ -1,0 +1,141 @@
+#define _GNU_SOURCE
+#include "node/pg/archive/pg_archive_check.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "mesh/io/config/pgbackrest.h"
+#include "mesh/io/system/log.h"
+#include "node/pg/server/pg_conn.h"
+#include "node/pg/server/pg_run.h"
+#include "node/pg/state/hand_state.h"
+
+enum { ASK_MS = 1000, TEST_MS = 3000, LIST_MS = 30000, WATCH_MS = 60000, WATCH_FAILED_MS = 10000 };
+
+struct archive_check {
+    struct hand *h;
+    struct pgbackrest tool;
+    struct pg_run run;
+};
+
+/* A child process can be given up on when a network file system hangs.  Returns false if the script exits with an error. */
+static bool run_script(struct archive_check *c, const char *script, const char *first, const char *second)
+{
+    static const char *const inherited[] = {NULL};
+    c->run = (struct pg_run){.program = "/bin/sh",
+                             .args = {"-c", script, "sh", first, second},
+                             .environment = inherited,
+                             .limit_ms = TEST_MS,
+                             .lasting = true};
+    return pg_run(c->h, &c->run) == 0 || c->run.interrupted;
+}
+
+static bool check_repository(struct archive_check *c, const char *path, struct problem *err)
+{
+    if (run_script(c, "test -d \"$1\" && test -w \"$1\"", path, NULL))
+        return true;
+    if (!run_script(c, "test -d \"$1\"", path, NULL)) {
+        problem_fact(err, "pgBackRest's repository \"%s\" does not exist, or is hidden from the service",
+                     path);
+        return problem_hint(err, "Mount it on this host, and restart the service.");
+    }
+    problem_fact(err, "pgBackRest's repository \"%s\" is not writable", path);
+    return problem_hint(err,
+                        "If user %s can write to it, run \"systemctl edit pgmesh-node@%s\", add "
+                        "ReadWritePaths=%s below [Service], and restart the service.",
+                        c->h->config->user, c->h->config->member, path);
+}
+
+static bool check_setup(struct archive_check *c, struct problem *err)
+{
+    const struct pgbackrest *tool = &c->tool;
+    const char *data = c->h->config->data_dir;
+    if (!run_script(c, "command -v \"$1\"", tool->program, NULL)) {
+        problem_fact(err, "archive_command runs \"%s\", which is not installed", tool->program);
+        return problem_hint(err, "Install pgBackRest on every database server.");
+    }
+    if (tool->pg_path[0] != '\0' && !run_script(c, "test \"$1\" -ef \"$2\"", tool->pg_path, data)) {
+        problem_fact(err, "pgBackRest's pg1-path \"%s\" is not the data directory", tool->pg_path);
+        return problem_hint(err, "Set pg1-path=%s in \"%s\".", data, tool->config);
+    }
+    for (int i = 0; i < tool->n_repositories; i++)
+        if (!check_repository(c, tool->dirs[i], err))
+            return false;
+    return true;
+}
+
+/* Only a repository that has the stanza can take WAL.  One that does not answer in time counts as failed. */
+static bool check_stanza(struct archive_check *c, struct problem *err)
+{
+    static const char *const inherited[] = {NULL};
+    static const char script[] =
+        "\"$@\" --stanza=\"$0\" --log-level-stderr=error --log-level-console=off repo-ls \"archive/$0\" |"
+        " grep -q '^archive.info' || { echo 'ERROR: the repository does not have it'; exit 1; }";
+    const struct pgbackrest *tool = &c->tool;
+    c->run = (struct pg_run){.program = "/bin/sh",
+                             .args = {"-c", script, tool->stanza, tool->program},
+                             .environment = inherited,
+                             .limit_ms = LIST_MS,
+                             .lasting = true};
+    for (int i = 0; i < tool->n_arguments; i++)
+        c->run.args[4 + i] = tool->arguments[i];
+    if (pg_run(c->h, &c->run) == 0)
+        return true;
+    problem_fact(err, "pgBackRest cannot read stanza \"%s\" from within the service: %s", tool->stanza,
+                 c->run.interrupted ? "it did not answer in time" : pg_run_first_error(&c->run));
+    return problem_hint(err, "See \"Environment of archive and restore commands\" in docs/guides/backup.md.");
+}
+
+static bool check_command(struct hand *h, const char *command, bool adopting, struct problem *err)
+{
+    struct archive_check *c = malloc(sizeof *c);
+    if (c == NULL)
+        return true;
+    c->h = h;
+    /* A script, or a variable in the command, may give pgBackRest an environment that is not known here. */
+    bool uses = pgbackrest_inspect(&c->tool, command, (const char *const *)environ) && !c->tool.in_script;
+    bool good = !uses || check_setup(c, err);
+    if (good && uses && !c->tool.configured && c->tool.pg_path[0] == '\0') {
+        problem_fact(err, "pgBackRest has no configuration file");
+        good = problem_hint(err, "Copy it from the primary, and let user %s read it.", h->config->user);
+    }
+    if (good && uses && adopting && c->tool.stanza[0] != '\0' && strstr(command, "PGBACKREST_") == NULL)
+        good = check_stanza(c, err);
+    free(c);
+    return good;
+}
+
+bool pg_archive_check_adoption(struct hand *h, struct problem *err)
+{
+    char command[CONFIG_PARAMETER_SIZE];
+    struct pg_config_state s = {.nobody = true};
+    pg_config_read_own(h, &s);
+    bool archives = pg_config_find_archive_command(command, h->config, &s);
+    pg_config_forget_own(&s);
+    return !archives || check_command(h, command, true, err);
+}
+
+void pg_archive_check_watch(struct hand *h, bool archives)
+{
+    static instant checked; /* the archive's thread's alone */
+    static struct problem told;
+    struct problem why = {0};
+    enum pg_conn_trouble trouble;
+    if (!archives)
+        atomic_store(&h->archive_unusable, false);
+    if (!archives || hand_ms_since(checked) < (told.fact[0] != '\0' ? WATCH_FAILED_MS : WATCH_MS))
+        return;
+    PGconn *c = pg_conn_open(h, PG_CONN_LOCAL, NULL, ASK_MS, false, &trouble, NULL, 0);
+    PGresult *r = c ? pg_conn_query(h, c, "SHOW archive_command", ASK_MS, false) : NULL;
+    PQfinish(c);
+    checked = fence_now();
+    if (PQresultStatus(r) == PGRES_TUPLES_OK) {
+        bool good = check_command(h, pg_conn_text(r, 0, "archive_command"), false, &why);
+        atomic_store(&h->archive_unusable, !good);
+        if (!good && strcmp(why.fact, told.fact) != 0)
+            log_problem(LOG_LEVEL_ERROR, "archive_unusable", &why);
+        told = why;
+    }
+    PQclear(r);
+}

@@ -1,0 +1,77 @@
+/* Which directories an archive_command makes pgBackRest use. */
+#define _GNU_SOURCE
+#include "mesh/io/config/pgbackrest.h"
+#include "mesh/io/util/text.h"
+#include "tests/unit/support/scratch.h"
+#include "tests/unit/support/suite.h"
+
+#define PUSH "pgbackrest --stanza=main archive-push %p"
+
+static const struct row {
+    const char *name, *command, *config, *included;
+    const char *found; /* pg1-path and the directories; NULL: nothing is known */
+} rows[] = {
+    {"the usual one", PUSH, "[global]\nrepo1-path=/srv/a/\n[main]\npg1-path = /data \r\n", "",
+     "/data /srv/a"},
+    {"the stanza overrides", PUSH, "[main]\nrepo1-path=/b\n[global]\nrepo1-path=/a\n[mainly]\nrepo1-path=/c",
+     "", " /b"},
+    {"a command's section", PUSH, "[global:archive-push]\nspool-path=/s\n[global:backup]\nlog-path=/l\n", "",
+     " /s"},
+    {"old names", PUSH, "[global]\nrepo-path=/a\n#repo-path=/b\n[main]\ndb-path=/data\n", "", "/data /a"},
+    {"an included file", PUSH, "[global]\nrepo1-path=/a\n", "[global]\nrepo2-path=/b\n", " /a /b"},
+    {"not local", PUSH, "[global]\nrepo1-type=s3\nrepo1-path=/a\nrepo2-host=h\nrepo2-path=/b\n", "", ""},
+    {"the command line overrides",
+     "nice /usr/bin/pgbackrest --stanza main --repo1-path \"/x y\" archive-push %p",
+     "[main]\nrepo1-path=/a\npg1-path=/data\n", "", "/data /x y"},
+    {"a variable overrides", "PGBACKREST_REPO1_PATH=/e " PUSH, "[main]\nrepo1-path=/a\n", "", " /e"},
+    {"a second command", PUSH " && other --log-path=/l", "", "", ""},
+    {"another tool", "cp %p /srv/pgbackrest/%f", "", "", NULL},
+    {"on another host", "ssh backup " PUSH, "", "", NULL},
+    {"the shell decides", "pgbackrest --stanza=$NAME archive-push %p", "", "", NULL},
+};
+
+static bool inspect_command(struct pgbackrest *tool, const char *command, const char *config,
+                            const char *included)
+{
+    char variable[FILE_PATH_SIZE];
+    mkdir(scratch_path("conf.d"), 0755);
+    scratch_text("pgbackrest.conf", config);
+    scratch_text("conf.d/more.conf", included);
+    snprintf(variable, sizeof variable, "PGBACKREST_CONFIG_PATH=%s", scratch);
+    return pgbackrest_inspect(tool, command, (const char *const[]){variable, NULL});
+}
+
+START_TEST(finds_the_directories)
+{
+    static struct pgbackrest tool;
+    const struct row *row = &rows[_i];
+    char found[FILE_PATH_SIZE] = "";
+    struct text t = {found, sizeof found, 0};
+    EXPECT_INT(inspect_command(&tool, row->command, row->config, row->included), row->found != NULL, row);
+    text_put(&t, "%s", tool.pg_path);
+    for (int i = 0; i < tool.n_dirs; i++)
+        text_put(&t, " %s", tool.dirs[i]);
+    EXPECT_TEXT(found, row->found != NULL ? row->found : "", row);
+}
+END_TEST
+
+START_TEST(looks_into_a_script)
+{
+    static struct pgbackrest tool;
+    scratch_text("push", "#!/bin/sh\n# pgbackrest archive-push\ncommand -v pgbackrest\n"
+                         "exec pgbackrest --stanza=main archive-push \"$1\"\n");
+    ck_assert(inspect_command(&tool, scratch_path("push"), "[main]\nrepo1-path=/a\n", ""));
+    ck_assert(tool.in_script);
+    ck_assert_str_eq(tool.dirs[0], "/a");
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("pgbackrest");
+    TCase *all = suite_case(suite, "all");
+    tcase_add_checked_fixture(all, scratch_open, scratch_close);
+    tcase_add_loop_test(all, finds_the_directories, 0, ROWS(rows));
+    tcase_add_test(all, looks_into_a_script);
+    return suite_run(suite);
+}
