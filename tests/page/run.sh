@@ -74,15 +74,17 @@ look healthy 11 healthy "green, and says so in a word=document.getElementById('b
     "who would take over=$(says sentence 'If db1 died now: ') && $(says sentence '0 bytes at risk')" \
     "each outage=$(says changes 'outage ') && $(says changes 'none (proven)')" \
     "the last hour=$(says course 'Behind the primary') && $(says course 'Connections') && $(says course 'WAL written') && document.querySelectorAll('#course polyline').length > 5" \
+    "each chart has values from 0 and four times=[...document.querySelectorAll('.chart')].every(c => /^0( B|\$)/.test(c.querySelector('.values').lastChild.textContent) && /^(\\d\\d:(00|15|30|45)){4}\$/.test(c.querySelector('.times').textContent))" \
     "connections and the archive=$(says facts 'up to date') && $(says facts ' of 100')" \
     "nobody is silent=!$(says links '✕')" \
     "a change is announced to those who do not see it=document.getElementById('headline').getAttribute('aria-live') === 'polite'"
 look degraded 12 degraded "not green while a host is dead=document.getElementById('banner').className === 'warn' && $(says headline DEGRADED)" \
+    "the headline is the fault=/DEGRADED: db\\d is not reachable/.test(document.getElementById('headline').innerText)" \
     "the dead one is told as that=$(says sites 'was standby') && $(says sites 'silent, heard ')" "and in the links=$(says links '✕')" \
     "application hosts by site=$(says facts '3,412 up, 2,398 connected, 1,009 stalled, 5 connecting')"
 look failover 13 not_serving "a takeover is under way=document.getElementById('banner').className === 'bad' && !$(says sentence 'nobody takes over')" \
     "the dead primary is no standby=$(says sites 'was primary')"
-look lost 14 not_serving "that nobody takes over, and why=$(says headline 'NOT SERVING') && $(says sentence 'nobody takes over by itself; ')" \
+look lost 14 not_serving "that nobody takes over, and why=$(says headline 'NOT SERVING: no quorum') && $(says sentence 'nobody takes over by itself; ')" \
     "no word of a failover in progress=!document.body.innerText.includes('in progress')"
 
 told() { curl -s -m 5 "http://$net.$1:8008/clusters" | jq -e "$2"; }

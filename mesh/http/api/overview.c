@@ -1,6 +1,8 @@
 #include "mesh/http/api/overview.h"
 
 #include "mesh/http/model/last_hour.h"
+#include "mesh/io/client/backup_summary.h"
+#include "mesh/io/client/status_fault.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/system/json.h"
 #include "mesh/io/client/status_summary.h"
@@ -60,6 +62,8 @@ static void add_facts(json_t *out, const struct view *v)
     json_object_set_new(out, "connections_max",
                         json_number_or_null(primary != NULL ? primary->connections_max : -1));
     json_object_set_new(out, "archive", archive_json(primary));
+    json_object_set_new(out, "backup", json_text_or_null(backup_summary_describe_last(v)));
+    json_object_set_new(out, "fault", json_text_or_null(status_fault_describe(v)));
     json_object_set_new(out, "lease_ms", json_number_or_null(v->lease_ms));
 }
 

@@ -27,6 +27,8 @@ const when = text => make('time', text ? text.slice(0, 19).replace('T', ' ') + '
 
 /* ---- the headline ---- */
 
+const headline = o => o.headline + (o.fault ? ': ' + o.fault : '');
+
 function banner(tone, name, as, headline, sentence) {
   if (at('banner').className !== tone) at('banner').className = tone;
   put('name', name, name => name);
@@ -64,7 +66,8 @@ const steady = m => ({ ...m, hears: 0, last_heard: m.heard ? '' : m.last_heard }
 
 const facts = o => [['primary', o.primary ? o.primary + ' (' + o.site + ')' : 'no primary'], ['votes', o.votes + ' of ' + o.voters],
   ['synchronous standbys', o.confirms], ['connections', o.connections == null ? '' : o.connections + ' of ' + o.connections_max],
-  ['archive', o.archive || ''], ['term', o.term], ['failover', o.paused ? 'PAUSED' : 'automatic'],
+  ['archive', o.archive || ''], ['last good backup', o.backup || ''],
+  ['term', o.term], ['failover', o.paused ? 'PAUSED' : 'automatic'],
   ...(o.hosts || []).map(h => ['hosts in ' + h.site, (h.tone === 'warn' ? '! ' : '') + h.text])].filter(f => f[1] !== '');
 
 /* Each row is what that member says of whom it hears; older than a lease is silence. */
@@ -93,14 +96,30 @@ function svg(tag, set, of = []) {
   return e;
 }
 
+/* The top of an axis: twice a round number, so that the middle is round too. `unit` is 1024 for bytes. */
+function ceiling(most, unit) {
+  const scale = unit ** Math.max(0, Math.floor(Math.log(most / 2) / Math.log(unit)));
+  return 2 * scale * [1, 2, 3, 5, 10, 15, 20, 30, 50, 100, 150, 200, 300, 500, unit].find(half => 2 * scale * half >= most);
+}
+
+/* The quarter hours within the chart, as [step, label], in UTC like every other time on the page. */
+function quarters(c) {
+  const all = [];
+  for (let s = Math.ceil(c.from_s / 900) * 900; s < c.from_s + c.unserved_s.length * c.step_s; s += 900)
+    all.push([(s - c.from_s) / c.step_s, new Date(s * 1000).toISOString().slice(11, 16)]);
+  return all;
+}
+
 /* `series`: [name, a value for each step or null, number of its colour]. A gap is a gap. */
-function chart(title, series, unserved, print) {
-  const n = unserved.length, known = series.flatMap(s => s[1]).filter(v => v != null), most = Math.max(1, ...known);
+function chart(title, series, c, print, unit) {
+  const unserved = c.unserved_s, n = unserved.length, times = quarters(c);
+  const most = ceiling(Math.max(1, ...series.flatMap(s => s[1]).filter(v => v != null)), unit);
   const parts = unserved.flatMap((s, i) => s ? [svg('rect', { x: i - .5, y: 0, width: 1, height: 40 })] : []);
+  parts.push(...[0, 20].map(y => svg('line', { x1: 0, x2: n - 1, y1: y, y2: y })), ...times.map(([x]) => svg('line', { x1: x, x2: x, y1: 0, y2: 40 })));
   series.forEach(([, values, k]) => {
     let run = [];
     for (let i = 0; i <= n; i++) {
-      if (i < n && values[i] != null) { run.push(i + ',' + (39 - 37 * values[i] / most).toFixed(1)); continue; }
+      if (i < n && values[i] != null) { run.push(i + ',' + (40 - 40 * values[i] / most).toFixed(1)); continue; }
       if (run.length === 1) run.push(run[0]);
       if (run.length) parts.push(svg('polyline', { class: 'c' + k % 4, points: run.join(' '), 'stroke-linecap': 'round' }));
       run = [];
@@ -111,8 +130,15 @@ function chart(title, series, unserved, print) {
     return [name, seen.length ? print(seen[seen.length - 1]) + ', at most ' + print(Math.max(...seen)) : 'not known'];
   });
   const key = k => svg('svg', { class: 'key', viewBox: '0 0 30 4', 'aria-hidden': 'true' }, [svg('polyline', { class: 'c' + k % 4, points: '0,2 30,2' })]);
-  return make('figure', [make('h3', title),
-    svg('svg', { viewBox: `0 0 ${n - 1} 40`, preserveAspectRatio: 'none', role: 'img', 'aria-label': title + ' over the last hour' }, parts),
+  const tick = ([x, text]) => {
+    const label = make('span', text);
+    label.style.left = 100 * x / (n - 1) + '%';
+    return label;
+  };
+  return make('figure', [make('h3', [title, make('small', ' last hour, UTC')]),
+    make('div', [make('div', [most, most / 2, 0].map(v => make('span', print(v))), 'values'),
+      svg('svg', { viewBox: `0 0 ${n - 1} 40`, preserveAspectRatio: 'none', role: 'img', 'aria-label': title + ' over the last hour' }, parts),
+      make('div', times.map(tick), 'times')], 'plot'),
     make('figcaption', said.map(([name, text], i) => make('span', [name ? key(series[i][2]) : '', make('b', name), ' ' + text])))], 'chart');
 }
 
@@ -122,9 +148,9 @@ function course(c) {
   const rate = c.wal_bytes.map((v, i, of) => v == null || i === of.length - 1 ? null : v / c.step_s); /* the last step is not over */
   const out = c.unserved_s.reduce((sum, s) => sum + (s || 0), 0);
   const charts = [
-    chart('Behind the primary', (lag.length ? lag : all).map(d => [d.name, d.lag_bytes, d.k]), c.unserved_s, bytes),
-    chart('Connections', used.map(d => [d.name, d.connections, d.k]), c.unserved_s, String),
-    chart('WAL written', [['', rate, 0]], c.unserved_s, v => bytes(v) + '/s')];
+    chart('Behind the primary', (lag.length ? lag : all).map(d => [d.name, d.lag_bytes, d.k]), c, bytes, 1024),
+    chart('Connections', used.map(d => [d.name, d.connections, d.k]), c, String, 1000),
+    chart('WAL written', [['', rate, 0]], c, v => bytes(v) + '/s', 1024)];
   if (out) charts[0].append(make('p', 'Shaded: no primary accepted writes.', 'faint'));
   return charts;
 }
@@ -135,7 +161,7 @@ function cluster(c) {
   const o = c.overview, tone = o && !c.why ? o.tone : 'faint';
   const link = make('a', o ? o.cluster : c.from);
   link.href = c.from + '/';
-  return make('li', [make('b', [signs[tone] + ' ', link, ' ' + (c.why ? 'no answer' : o.headline)]), make('p', c.why || o.sentence),
+  return make('li', [make('b', [signs[tone] + ' ', link, ' ' + (c.why ? 'no answer' : headline(o))]), make('p', c.why || o.sentence),
     make('span', o ? 'as ' + o.member + ' sees it, ' + age(c.age_ms) : '', 'faint')], tone);
 }
 
@@ -150,7 +176,7 @@ async function read(path) {
 
 function show(o, others) {
   const asked = others.own;
-  banner(o.tone, o.cluster, 'as ' + o.member + ' sees it' + (asked ? ', ' + age(asked.age_ms) : ''), o.headline, o.sentence);
+  banner(o.tone, o.cluster, 'as ' + o.member + ' sees it' + (asked ? ', ' + age(asked.age_ms) : ''), headline(o), o.sentence);
   const lines = asked ? [{ tone: 'warn', text: `${others.member} on this host does not answer: showing the view of ${o.member}` }] : [];
   put('lines', [...lines, ...o.lines], all => all.map(l => make('li', l.text, l.tone)));
   put('facts', facts(o), all => all.map(([what, value]) => make('div', [make('dt', what), make('dd', String(value))])));

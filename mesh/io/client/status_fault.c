@@ -1,0 +1,73 @@
+#include "mesh/io/client/status_fault.h"
+
+#include <string.h>
+
+#include "mesh/io/client/status_summary.h"
+#include "mesh/io/system/json.h"
+
+/* A member in maintenance is expected to be away, and so is an observer's host. */
+static bool is_needed(const struct view_member *m)
+{
+    return (m->is_database || m->voter) && !json_flag(m->json, "maintenance");
+}
+
+static const char *describe_unreachable(const struct view *v)
+{
+    const char *names[2] = {NULL, NULL};
+    int n = 0;
+    for (int i = 0; i < v->n; i++)
+        if (is_needed(&v->members[i]) && !v->members[i].heard) {
+            if (n < 2)
+                names[n] = v->members[i].name;
+            n++;
+        }
+    if (n > 2)
+        return text("%d members are not reachable", n);
+    if (n == 2)
+        return text("%s and %s are not reachable", names[0], names[1]);
+    return n == 1 ? text("%s is not reachable", names[0]) : NULL;
+}
+
+static const char *describe_member(const struct view_member *m)
+{
+    if (m->is_database && !m->is_primary && !view_follows(m))
+        return text(strcmp(m->postgres, "recovery") == 0 ? "%s is not streaming"
+                    : strcmp(m->postgres, "busy") == 0   ? "%s is being rebuilt"
+                                                         : "%s is not running as a standby",
+                    m->name);
+    if (m->voter && !m->votes)
+        return text("%s does not vote", m->name);
+    if (*json_text(m->json, "unsafe_settings") != '\0')
+        return text("%s has unsafe settings", m->name);
+    return strcmp(m->state, "late") == 0 ? text("%s responds late", m->name) : NULL;
+}
+
+static const char *describe_outage(const struct view *v)
+{
+    const struct view_member *primary = view_find(v, v->primary);
+    if (!view_quorum(v))
+        return "no quorum";
+    if (primary == NULL)
+        return "no primary";
+    return text(primary->heard ? "%s does not accept writes" : "%s is not reachable", primary->name);
+}
+
+const char *status_fault_describe(const struct view *v)
+{
+    struct view_estimate e;
+    view_estimate(v, &e);
+    enum telling_state state = summary_state(v, &e);
+    if (state != TELLING_DEGRADED)
+        return state == TELLING_HEALTHY ? "" : describe_outage(v);
+    if (view_commits_wait(v) != NULL)
+        return "commits wait for a standby";
+    const char *fault = describe_unreachable(v);
+    for (int i = 0; fault == NULL && i < v->n; i++)
+        if (is_needed(&v->members[i]))
+            fault = describe_member(&v->members[i]);
+    if (fault != NULL)
+        return fault;
+    if (v->paused)
+        return "failover is paused";
+    return e.who == NULL ? "no standby can take over" : "";
+}
