@@ -123,6 +123,7 @@ for unit in "${units[@]}"; do
                 pgmesh-node@*)
                     install -d -o postgres -m 700 "/var/lib/pgmesh/$name"
                     pgmesh-member protect "$name" >>"$HOST_LOG-$unit.log" 2>&1
+                    pgmesh-member link-log "$name" >>"$HOST_LOG-$unit.log" 2>&1
                     run "$unit" postgres pgmesh-node --config "/etc/pgmesh/$name/node.conf" ;;
                 pgmesh-witness@*) run "$unit" pgmesh pgmesh-witness --config "/etc/pgmesh/$name/node.conf" ;;
                 *) echo "systemctl: no unit $unit here" >&2; exit 5 ;;

@@ -137,6 +137,11 @@ must 'the cluster is whole' await 60 mesh_whole db1 1
 expect 'the application works after' works db1
 expect 'with the same settings and lines' [ "$(seen db1)" = "$before" ]
 expect 'and the archive goes on' archives db1
+for name in db1 db2; do
+    sql "$name" "DO \$\$ BEGIN RAISE LOG 'logged by %', '$name'; END \$\$"
+    expect "group adm reads the log of $name where Debian has it" \
+        at "$name" setpriv --reuid=nobody --regid=adm --clear-groups grep -q "logged by $name" /var/log/postgresql/postgresql-15-main.log
+done
 change() { # set or unset, what
     logged change.txt at db1 pgmesh "$1" "$2" --key /root/orders/operator/operator.key
 }

@@ -405,13 +405,14 @@ static bool take_data(struct reading *r, struct problem *err)
             continue;
         /* Backup tools and scripts expect one path on all hosts.  On this host it is taken. */
         bool here = listen_check_is_assigned(m->mesh[0].host);
-        if (!put_own(m, "data_dir", here ? text("/var/lib/postgresql/%d/%s", version, r->p->cluster) : f->data,
-                     err))
+        if (!put_own(m, "data_dir",
+                     here ? text("/var/lib/postgresql/%d/%s", version, r->p->cluster) : f->data, err))
             return false;
         shared = shared || !here;
     }
     if (shared)
-        add_note(r->a, "The other databases use %s, too. It must be empty or absent on their hosts%s.", f->data,
+        add_note(r->a, "The other databases use %s, too. It must be empty or absent on their hosts%s.",
+                 f->data,
                  f->debian ? ": remove a cluster that Debian has created there with pg_dropcluster" : "");
     return true;
 }
@@ -498,7 +499,8 @@ static void note_host(struct reading *r)
     const char *collector = in_force(r, "logging_collector"),
                *libraries = in_force(r, "shared_preload_libraries");
     if (collector == NULL || !pgconf_is_same_value(collector, "on"))
-        add_note(a, "PostgreSQL's log will be in /var/lib/pgmesh/%s/postgresql.log.", r->primary->name);
+        add_note(a, "PostgreSQL's log will be /var/lib/pgmesh/%s/postgresql.log%s.", r->primary->name,
+                 a->from.debian ? ", which is a link to its present log in /var/log/postgresql" : "");
     if (libraries != NULL && libraries[0] != '\0')
         add_note(a, "Every database server needs the packages for shared_preload_libraries: %s.", libraries);
     if (a->from.debian)

@@ -12,20 +12,46 @@
 #include "node/pg/state/hand_state.h"
 #include "node/pg/server/pg_log_level.h"
 
-enum { LOG_MAX_BYTES = 16 << 20 };
+/* A linked log is rotated by the system, and is cut only if it grows faster than that. */
+enum { LOG_MAX_BYTES = 16 << 20, LINKED_MAX_BYTES = 256 << 20 };
 
 /* ---- the file ------------------------------------------------------------------------------------------------------- */
+
+/* state/postgresql.log may be a link into /var/log/postgresql.  An agent that is root does not follow it, because PostgreSQL's
+ * user can replace the files there. */
+static bool read_link(const struct hand *h, char target[static FILE_PATH_SIZE])
+{
+    char link[FILE_PATH_SIZE];
+    ssize_t n = !h->drop && hand_path(link, h->config->state_dir, "postgresql.log")
+                    ? readlink(link, target, FILE_PATH_SIZE - 1)
+                    : -1;
+    target[n > 0 ? n : 0] = '\0';
+    return target[0] == '/';
+}
+
+static bool find_log(const struct hand *h, char path[static FILE_PATH_SIZE])
+{
+    return read_link(h, path) || hand_path(path, h->config->state_dir, "postgresql.log");
+}
 
 int pg_log_open(struct hand *h)
 {
     char path[FILE_PATH_SIZE], old[FILE_PATH_SIZE + 4];
+    int fd =
+        read_link(h, path) ? open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0640) : -1;
+    if (fd >= 0) {
+        h->log_from = lseek(fd, 0, SEEK_END);
+        return fd;
+    }
     if (!hand_path(path, h->config->state_dir, "postgresql.log"))
         return -1;
     struct stat st;
+    if (lstat(path, &st) == 0 && S_ISLNK(st.st_mode)) /* a log in the state directory is better than none */
+        unlink(path);
     snprintf(old, sizeof old, "%s.1", path);
     if (stat(path, &st) == 0 && st.st_size > LOG_MAX_BYTES)
         (void)rename(path, old); /* else it grows */
-    int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0600);
+    fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0600);
     h->log_from = fd >= 0 ? lseek(fd, 0, SEEK_END) : 0;
     return fd;
 }
@@ -36,10 +62,10 @@ void pg_log_trim(struct hand *h)
 {
     char path[FILE_PATH_SIZE], old[FILE_PATH_SIZE + 4];
     struct stat st;
-    if (!hand_path(path, h->config->state_dir, "postgresql.log") || stat(path, &st) < 0 ||
-        st.st_size <= LOG_MAX_BYTES)
+    off_t max = read_link(h, path) ? LINKED_MAX_BYTES : LOG_MAX_BYTES;
+    if (!find_log(h, path) || stat(path, &st) < 0 || st.st_size <= max ||
+        !hand_path(old, h->config->state_dir, "postgresql.log.1"))
         return;
-    snprintf(old, sizeof old, "%s.1", path);
     int from = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW);
     int to = open(old, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
     off_t at = st.st_size - LOG_MAX_BYTES; /* the newest of it */
@@ -127,7 +153,7 @@ void pg_log_read_newest(struct hand *h, bool collected, char text[static PG_LOG_
     text[0] = '\0';
     if (collected)
         hand_files_as_postgres(h, true); /* the file is where that user says */
-    if (collected ? find_collected(h, path) : hand_path(path, h->config->state_dir, "postgresql.log"))
+    if (collected ? find_collected(h, path) : find_log(h, path))
         read_end(path, 0, text);
     if (collected)
         hand_files_as_postgres(h, false);
@@ -148,7 +174,7 @@ void pg_log_read_cause(struct hand *h, char *out, size_t size)
     static char text[PG_LOG_NEWEST]; /* the worker's alone */
     char path[FILE_PATH_SIZE];
     text[0] = '\0';
-    if (hand_path(path, h->config->state_dir, "postgresql.log"))
+    if (find_log(h, path))
         read_end(path, h->log_from, text);
     bool collected = strstr(text, "LOG:  redirecting log output to logging collector");
     pg_log_find_cause(text, out, size);
