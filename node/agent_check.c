@@ -201,7 +201,7 @@ bool agent_check_reload(const struct config *now, const struct config *then, str
         {"virtual_address_device", strcmp(now->virtual_address_device, then->virtual_address_device) == 0}};
     for (size_t i = 0; i < sizeof kept / sizeof *kept; i++)
         if (!kept[i].same) {
-            problem_fact(err, "changing %s requires a restart of PostgreSQL", kept[i].option);
+            problem_fact(err, "%s was changed, which requires a restart of PostgreSQL", kept[i].option);
             return problem_hint(
                 err, "If this is the primary, switch over first. Then restart the member's service.");
         }

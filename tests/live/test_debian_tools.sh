@@ -85,7 +85,7 @@ expect 'once it includes the file no more, the purge succeeds' \
 on db2 "mkdir /etc/postgresql/14; ln -s $data /etc/postgresql/14/linked"
 expect 'a cluster that cannot be repaired is reported' eval 'not on db2 "pgmesh-member protect" &&
     grep -q "could not protect the data of db2 from Debian.s cluster 14/linked" "$work/log/commands.txt"'
-expect 'also by doctor' eval '{ at db2 pgmesh doctor || :; } | grep "cluster 14/linked names" >/dev/null'
+expect 'also by doctor' eval '{ at db2 pgmesh doctor || :; } | grep "cluster 14/linked still points to" >/dev/null'
 
 value() { [ "$(sql db1 "$1" 2>/dev/null)" = "$2" ]; } # query, result
 refuses() { not on "$1" "pgmesh-member $2" && tail -n 3 "$work/log/commands.txt" | grep -qF -- "$3"; } # host, arguments, reason
