@@ -440,11 +440,12 @@ static const struct command_row commands[] = {
      "    pgmesh upgrade --to 17 --root-key root.key\n"
      "    pgmesh upgrade --back --root-key root.key",
      options_upgrade, command_upgrade},
-    {"operator", "list | key --out FILE | passphrase | add NAME | remove NAME | two-persons auto|on|off",
+    {"operator", "list | key --out FILE | passphrase | add NAME | renew NAME | remove NAME | two-persons auto|on|off",
      "manage operators, their keys and their roles",
      "Each operator has a personal key. \"key\" creates one, encrypted with a passphrase, and prints its\n"
      "public part. \"passphrase\" changes the passphrase of a key file. \"add\" certifies a key with the\n"
      "root key and informs all members. \"remove\" revokes a key permanently.\n"
+     "\"renew\" extends a key with --valid, or replaces it with --out or --public.\n"
      "\n"
      "A viewer cannot change anything. An operator can run switchover, drill, pause, resume, reinit,\n"
      "restart, member maintenance, and failover without data loss. An admin can run every command.\n"
@@ -460,6 +461,7 @@ static const struct command_row commands[] = {
      "    pgmesh operator passphrase --key orders/operator/operator.key\n"
      "    pgmesh operator add anna --role admin --public HEX --root-key root.key\n"
      "    pgmesh operator add bert --role operator --out bert.key --root-key root.key --valid 365\n"
+     "    pgmesh operator renew bert --valid 365 --root-key root.key\n"
      "    pgmesh operator remove bert --root-key root.key",
      options_operator, command_operator},
     {"pending", "", "list commands that await approval",
@@ -476,7 +478,7 @@ static const struct command_row commands[] = {
      "Example:\n"
      "    pgmesh approve 5f3a --key ~/.config/pgmesh/operator.key",
      options_none, command_approve},
-    {"root", "rotate | passphrase", "rotate the root key, or change its passphrase",
+    {"root", "rotate | compact | passphrase", "rotate the root key, change its passphrase, or compact the roster",
      "The root key certifies the members and operators of the cluster. Keep it offline, encrypted with a\n"
      "passphrase. \"passphrase\" changes or adds the passphrase, without contacting a member.\n"
      "\n"
@@ -484,8 +486,12 @@ static const struct command_row commands[] = {
      "re-signs everything that is still valid. Members switch to it at once, or when they return. From\n"
      "then on, anything that the old key signs is refused. Requires an operator key.\n"
      "\n"
+     "\"compact\" frees the places of revoked members and operators, unset parameters and removed sites.\n"
+     "Upgrade all members and application hosts first: earlier versions cannot read the result.\n"
+     "\n"
      "Example:\n"
      "    pgmesh root passphrase --root-key root.key\n"
+     "    pgmesh root compact --root-key root.key\n"
      "    pgmesh root rotate --root-key root.key --new root-2027.key",
      options_root, command_root},
     {"completion", "bash | zsh", "print a completion script for bash or zsh",

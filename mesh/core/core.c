@@ -169,6 +169,8 @@ bool core_start(struct core *c, const struct core_setup *s, struct effects *out,
     c->secret = s->secret;
     c->n_members = s->n_members;
     memcpy(c->members, s->members, sizeof c->members);
+    c->roster.n_operators = s->roster.n_operators; /* so that they are not announced as new */
+    memcpy(c->roster.operators, s->roster.operators, sizeof c->roster.operators);
     c->set = s->settings;
     if (c->set.delay_ms) {
         c->set.candidate &= MUTANT(DELAYED_PROMOTED);

@@ -95,6 +95,7 @@ static enum follow_refusal step_take(struct follow *f, const struct step *s, boo
                              .members = f->members.member,
                              .n_members = f->members.n,
                              .reform = &f->members.reform,
+                             .attested = &f->members.attested,
                              .ballot = f->ballot,
                              .record = &f->record};
     refusal = refusal_of(quorum_proof_judge(&b, s->ballot, &s->record, s->accepted, s->n_accepted));

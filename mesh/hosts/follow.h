@@ -22,6 +22,7 @@ struct follow_members {
     uint8_t n;
     struct member member[MEMBERS_MAX]; /* revoked ones too: what they signed before holds */
     uint64_t roster;                   /* digest of the roster, 0: there is none */
+    struct attestation attested;       /* by the roster's snapshot */
     struct reform reform;              /* the newest that the root has signed; epoch 0: none */
 };
 

@@ -175,7 +175,8 @@ enum {
     ROSTER_READS_HOSTS,
     ROSTER_READS_HOST_NAMES,
     ROSTER_READS_REPLACEMENT, /* a member with the name of a revoked one */
-    ROSTER_READS = ROSTER_READS_REPLACEMENT
+    ROSTER_READS_SNAPSHOT, /* mesh/io/cluster/roster_snapshot.h */
+    ROSTER_READS = ROSTER_READS_SNAPSHOT
 };
 /* Application hosts of one site that a relay beside the member serves (mesh/hosts/), for people: only whether poolers hold counts in a
  * planned switchover, within its bound of time. */

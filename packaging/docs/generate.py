@@ -180,7 +180,8 @@ def kilobytes(n: int) -> str:
 
 # What is limited, the file and the constant that limit it, and how to show the value.
 LIMITS: list[tuple[str, str, str, Callable[[int], str]]] = [
-    ("Members and operators, including revoked ones", "policy/base.h", "MEMBERS_MAX", count),
+    ("Members", "policy/base.h", "MEMBERS_MAX", count),
+    ("Operators", "policy/base.h", "OPERATORS_MAX", count),
     ("Database servers", "policy/base.h", "DATABASES_MAX", count),
     ("Voters", "policy/base.h", "VOTERS_MAX", count),
     ("Synchronous standbys", "policy/base.h", "SYNC_MAX", count),
@@ -192,7 +193,7 @@ LIMITS: list[tuple[str, str, str, Callable[[int], str]]] = [
     ("Virtual addresses", "node/fence/virtual_address.h", "VIRTUAL_ADDRESSES_MAX", count),
     ("Size of the roster", "mesh/core/state/core_types.h", "ROSTER_FRAME_MAX", kilobytes),
     ("Rotations of the root key", "mesh/io/cluster/roster.h", "ROSTER_ROOTS_MAX", count),
-    ("Cluster-wide parameters, including unset ones", "mesh/io/cluster/roster.h", "ROSTER_PARAMETERS_MAX", count),
+    ("Cluster-wide parameters", "mesh/io/cluster/roster.h", "ROSTER_PARAMETERS_MAX", count),
     ("Total size of cluster-wide parameters", "mesh/io/cluster/roster.h", "ROSTER_PARAMETERS_TEXT", kilobytes),
     ("Commands waiting for approval", "mesh/core/state/core_state.h", "PENDING_MAX", count),
     ("Invitations stored on one member", "mesh/io/join/invites.h", "INVITES_MAX", count),

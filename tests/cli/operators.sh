@@ -20,7 +20,7 @@ expect 'a short passphrase' 1 'must be one line of 8' operator key --out x.key -
 setsid -w "$pgmesh" operator key --out x.key 2>no-terminal </dev/null
 verdict 'no terminal to ask on' grep -q 'no terminal is available' no-terminal
 verdict 'nothing was made of the refused ones' [ ! -e x.key ]
-expect 'no file is named' 2 'no file was specified' operator key
+expect 'no file was specified' 2 'no file was specified' operator key
 
 "$pgmesh" init --open-root-key --cluster orders --out orders --operator root1 --member "db1,database,fra,$net.1:7400" --member "wit1,witness,lux,$net.2:7400" \
     --member "wit2,witness,ams,$net.3:7400" --set realtime=off >/dev/null 2>&1
@@ -139,7 +139,7 @@ gone() { "$pgmesh" operator list "${two[@]}" --output json | jq -e '.two_persons
 verdict 'everywhere' await gone
 expect 'no order of the revoked one is taken' 5 'the key of anna is revoked' pause --key anna2.key --key-passphrase-file pass "${two[@]}"
 expect 'with one admin left, one suffices' 4 'no member can execute' member remove wit2 "${first[@]}"
-expect 'names are not used twice' 1 'names cannot be reused' operator add anna --role viewer --public "$vera" "${root[@]}" "${one[@]}"
+expect 'a revoked name stays taken' 1 'until the roster is compacted' operator add anna --role viewer --public "$vera" "${root[@]}" "${one[@]}"
 verdict 'the journal names who asked, and what' grep -q 'event 1 +pending root1 (an admin) orders: member remove wit2; it waits' orders/wit2/state/journal
 expect 'a rule that could not be met' 1 'two-person approval requires at least two admins' operator two-persons on "${root[@]}" "${one[@]}"
 expect 'the last admin may go, and that is said' 0 'no admin is left' operator remove root1 "${root[@]}" "${one[@]}"

@@ -43,8 +43,11 @@ static int load_key(struct order *o)
     if (!secret_key(path, o->x->key_passphrase, &o->key, &problem))
         return output_problem(&o->x->out, EXIT_PERMISSION, &problem);
     o->who = command_sign_operator(&o->cluster, &o->key);
-    if (o->who != NULL && !o->who->member.revoked)
+    if (o->who != NULL && !o->who->member.revoked) {
+        o->person = *o->who;
+        o->who = &o->person;
         return EXIT_OK;
+    }
     keys_wipe(&o->key, sizeof o->key);
     if (o->who != NULL)
         return output_fail(&o->x->out, EXIT_PERMISSION, text("the key of %s is revoked", o->who->member.name),

@@ -18,6 +18,7 @@ struct order {
     struct roster roster;
     struct key key;
     const struct cluster_member *who; /* the operator */
+    struct cluster_member person;     /* what `who` points to, because entries of `cluster` can move */
     char deed[96];                    /* "switch over to db2": for complaints; filled by the caller */
     struct command command;           /* kind, target, allow_data_loss, why: filled by the caller */
     bool approves;                    /* the command stands, and is signed by a second person */

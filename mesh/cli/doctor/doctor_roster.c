@@ -2,18 +2,65 @@
 #include "mesh/cli/doctor/doctor_roster.h"
 
 #include "mesh/cli/common/problems.h"
+#include "mesh/io/cluster/roster.h"
 
-enum { LOW_BYTES = 3 * 1024 }; /* about five more members */
+#include <string.h>
+
+enum {
+    LOW_BYTES = 3 * 1024, /* about five more members */
+    WARN_PERCENT = 80
+};
+
+static const char compact_hint[] = "Run \"pgmesh root compact\" to free the places of removed entries.";
+
+static void check_limit(struct doctor *d, const json_t *gauge)
+{
+    const char *name = json_text(gauge, "name"), *hint = compact_hint;
+    long long used = json_number(gauge, "used", 0), limit = json_number(gauge, "limit", 0);
+    if (used * 100 < limit * WARN_PERCENT)
+        return;
+    if (strcmp(name, "root key rotations") == 0)
+        hint = "Keep the remaining rotations for the case that the root key is stolen.";
+    else if (json_number(gauge, "removed", 0) == 0)
+        hint = "Remove those that are no longer needed, and run \"pgmesh root compact\".";
+    doctor_say(d, "member", FINDING_WARN, text("the roster holds %lld of at most %lld %s", used, limit, name),
+               hint);
+}
+
+static long long find_usage(const json_t *limits, const char *name)
+{
+    for (size_t i = 0; i < json_array_size(limits); i++)
+        if (strcmp(json_text(json_array_get(limits, i), "name"), name) == 0)
+            return json_number(json_array_get(limits, i), "used", 0);
+    return 0;
+}
+
+/* Commands compact the roster when they need to, but the first time every member must be running and upgraded. */
+static void check_first_compaction(struct doctor *d, const json_t *answer)
+{
+    const json_t *limits = json_object_get(answer, "limits");
+    long long entries = find_usage(limits, "members") + find_usage(limits, "operators");
+    if (!json_flag(answer, "compacted") &&
+        (entries * 100 >= (long long)MEMBERS_MAX * WARN_PERCENT ||
+         find_usage(limits, "root key rotations") * 100 >= (long long)ROSTER_ROOTS_RELEASED * WARN_PERCENT))
+        doctor_say(d, "member", FINDING_WARN,
+                   text("the roster is near its limit of %d members and operators, or %d root key rotations",
+                        MEMBERS_MAX, ROSTER_ROOTS_RELEASED),
+                   "Upgrade all members and application hosts, and run \"pgmesh root compact\" to raise it.");
+}
 
 void doctor_roster(struct doctor *d)
 {
     json_t *answer = NULL;
     if (client_ask_any(&d->client, json_pack("{s:s}", "command", "roster"), &answer) != EXIT_OK)
         return;
+    const json_t *limits = json_object_get(answer, "limits");
     long long free_bytes = json_number(answer, "free_bytes", LOW_BYTES); /* older members do not tell */
     if (free_bytes < LOW_BYTES)
         doctor_say(d, "member", FINDING_WARN, text("the roster has only %lld bytes left", free_bytes),
-                   "A new member or operator takes about 550 bytes, and a parameter 170. Keys can always be "
-                   "revoked.");
+                   compact_hint);
+    for (size_t i = 0; i < json_array_size(limits); i++)
+        check_limit(d, json_array_get(limits, i));
+    check_first_compaction(d, answer);
     json_decref(answer);
 }

@@ -1,6 +1,8 @@
 /* audit.c: see audit.h. */
 #define _GNU_SOURCE
 #include "mesh/cli/history/audit.h"
+#include "mesh/cli/history/past_keys.h"
+#include "mesh/io/cluster/key_history.h"
 
 #include "mesh/cli/history/audit_verify.h"
 #include "mesh/cli/common/problems.h"
@@ -34,10 +36,11 @@ static int export_orders(struct inspect *x, struct client *client, const json_t 
     int code = ask_roster(client, &roster);
     if (code == EXIT_OK)
         output_json(&x->out,
-                    json_pack("{s:s,s:s?,s:s,s:s?,s:O,s:O?}", "cluster", json_text(answer, "cluster"),
+                    json_pack("{s:s,s:s?,s:s,s:s?,s:O,s:O?,s:o*}", "cluster", json_text(answer, "cluster"),
                               "cluster_id", json_string_value(json_object_get(answer, "cluster_id")), "self",
                               json_text(answer, "self"), "since", since, "orders",
-                              json_object_get(answer, "events"), "roster", roster));
+                              json_object_get(answer, "events"), "roster", roster, "key_history",
+                              past_keys_fetch(client)));
     json_decref(roster);
     return code;
 }
@@ -158,6 +161,7 @@ static int take_roster(struct proving *v, const json_t *document)
     size_t n = strlen(lines);
     char *read = file != NULL ? file_read(file, FILE_TEXT, ROSTER_MAX, &n, &problem) : NULL;
     int news;
+    key_history_free(&v->now);
     v->now = v->cluster;
     roster_clear(&v->roster);
     bool good = file != NULL && read == NULL ? false
@@ -165,6 +169,9 @@ static int take_roster(struct proving *v, const json_t *document)
                          : roster_merge(&v->roster, &v->now, read != NULL ? read : lines, n,
                                         file != NULL ? file : "the roster in the document", &news, &problem);
     free(read);
+    json_t *history = past_keys_find(file, document);
+    key_history_load(&v->now, &v->cluster, &v->roster, json_string_value(history));
+    json_decref(history);
     return good ? EXIT_OK : output_problem(&v->x->out, EXIT_REFUSED, &problem);
 }
 
@@ -282,6 +289,7 @@ int audit_verify(struct inspect *x, const struct orders_files *files)
     if (code == EXIT_OK)
         code = tell_proven(&v);
     json_decref(v.list);
+    key_history_free(&v.now);
     free(json);
     return code;
 }

@@ -43,7 +43,7 @@ static bool prove_person(struct order_proof *p, const struct cluster *c, member_
                          const uint8_t signature[static SIGNATURE_SIZE])
 {
     const struct command *m = &p->command;
-    const struct cluster_member *who = cluster_member(c, id);
+    const struct cluster_member *who = cluster_member_ever(c, id);
     if (who == NULL || !role_is_person(who->member.role))
         return refuse_proof(p, "its signer, operator ID %u, is unknown in this cluster", (unsigned)id);
     if (!dossier_order_signed(c, m, id, signature))
@@ -72,7 +72,8 @@ static void put_text(char *out, size_t size, const json_t *order, const char *se
 static bool compare_text(struct order_proof *p, const json_t *order, const struct cluster *c)
 {
     const struct command *m = &p->command;
-    const struct cluster_member *who = cluster_member(c, m->who), *target = cluster_member(c, m->target);
+    const struct cluster_member *who = cluster_member_ever(c, m->who),
+                                *target = cluster_member_ever(c, m->target);
     struct right_names names = {.who = who->member.name,
                                 .role = who->member.role,
                                 .target = target == NULL ? "nobody" : target->member.name,

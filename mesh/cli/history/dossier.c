@@ -1,5 +1,6 @@
 /* dossier.c: see dossier.h. */
 #include "mesh/cli/history/dossier.h"
+#include "mesh/io/cluster/key_history.h"
 
 #include "mesh/core/state/right.h"
 
@@ -40,12 +41,12 @@ static bool vouched(const struct cluster *c, member_id who, uint64_t round, cons
 {
     const struct cluster_member *m = cluster_member(c, who);
     if (m == NULL)
-        return false;
+        return key_history_verify(c, who, round, bytes, n, signature);
     bool holds = sign_holds(signature, m->member.key, bytes, n);
     for (int i = 0; !holds && i < m->member.n_former; i++)
         holds =
             round <= m->member.former[i].round && sign_holds(signature, m->member.former[i].key, bytes, n);
-    return holds;
+    return holds || key_history_verify(c, who, round, bytes, n, signature);
 }
 
 /* As far back as is known. */
@@ -66,7 +67,7 @@ static void verify_record(struct dossier *d, const struct cluster *c)
     if (memcmp(r->nonce, c->first.nonce, sizeof r->nonce) != 0)
         wrong(d, "the record belongs to another cluster");
     for (int i = 0; i < r->voters.n && i < VOTERS_MAX; i++) {
-        const struct cluster_member *m = cluster_member(c, r->voters.v[i].id);
+        const struct cluster_member *m = cluster_member_ever(c, r->voters.v[i].id);
         if (m == NULL || !had_key(m, r->voters.v[i].key))
             wrong(d, "voter %u has no certificate in the cluster file, or another key", r->voters.v[i].id);
     }
@@ -75,7 +76,7 @@ static void verify_record(struct dossier *d, const struct cluster *c)
 /* One who was a voter of the record before is shown, and not counted. */
 static bool could_vote(const struct cluster *c, member_id who)
 {
-    const struct cluster_member *m = cluster_member(c, who);
+    const struct cluster_member *m = cluster_member_ever(c, who);
     return m != NULL && (m->member.role == ROLE_DATABASE || m->member.role == ROLE_WITNESS);
 }
 
@@ -201,7 +202,7 @@ bool dossier_order_signed(const struct cluster *c, const struct command *m, memb
 static bool ordered(const struct cluster *c, const struct command *m, member_id id, const uint8_t *bytes,
                     size_t n, const uint8_t *signature)
 {
-    const struct cluster_member *who = cluster_member(c, id);
+    const struct cluster_member *who = cluster_member_ever(c, id);
     return who != NULL && right_reaches(who->member.role, right_role(m)) &&
            vouched(c, id, m->base.round, bytes, n, signature);
 }
@@ -480,8 +481,8 @@ static struct candidate candidate_of(const struct dossier *d, int i, const struc
 {
     const struct proposal *p = &d->certificate.proposal;
     const struct sealed_statement *s = &p->why.seals[i];
-    const struct cluster_member *m = cluster_member(c, s->sealed.id),
-                                *former = cluster_member(c, p->why.former);
+    const struct cluster_member *m = cluster_member_ever(c, s->sealed.id),
+                                *former = cluster_member_ever(c, p->why.former);
     return (struct candidate){.sealed = s->sealed,
                               .eligible = true,
                               .backlog_bytes = s->backlog_bytes,

@@ -6,6 +6,8 @@
 #include <string.h>
 
 #include "mesh/cli/history/why.h"
+#include "mesh/cli/history/past_keys.h"
+#include "mesh/io/cluster/key_history.h"
 
 #include "mesh/cli/common/client.h"
 #include "mesh/cli/common/problems.h"
@@ -349,7 +351,7 @@ static int read_roster(struct why *w)
 
 /* Members and keys that came later are in the roster, each line of it the root's: in a file, in the answer that was saved, or
  * with the member that is asked. */
-static int load_roster(struct why *w, struct client *client)
+static int merge_roster(struct why *w, struct client *client)
 {
     const char *saved = json_text(w->answer, "roster");
     if (w->roster_file != NULL)
@@ -357,6 +359,19 @@ static int load_roster(struct why *w, struct client *client)
     if (client == NULL || client->recorded != NULL)
         return *saved == '\0' ? EXIT_OK : take_roster(w, saved, strlen(saved), "the roster in the document");
     return client_roster(client, &w->roster, &w->cluster);
+}
+
+static int load_roster(struct why *w, struct client *client)
+{
+    static struct cluster file;
+    file = w->cluster;
+    int code = merge_roster(w, client);
+    if (code != EXIT_OK)
+        return code;
+    bool asks = w->roster_file == NULL && client != NULL && client->recorded == NULL;
+    w->key_history = asks ? past_keys_fetch(client) : past_keys_find(w->roster_file, w->answer);
+    key_history_load(&w->cluster, &file, &w->roster, json_string_value(w->key_history));
+    return EXIT_OK;
 }
 
 static int from_file(struct why *w)
@@ -457,5 +472,7 @@ int command_why(struct inspect *x)
             print_text(&w);
     }
     json_decref(w.answer);
+    json_decref(w.key_history);
+    key_history_free(&w.cluster);
     return code;
 }

@@ -14,6 +14,7 @@ struct why {
     bool report;
     struct cluster cluster; /* as its file has it, and the roster's lines in it */
     struct roster roster;
+    json_t *key_history; /* NULL: there is none */
     struct dossier dossier;
     const char *
         before; /* in hex, what proves who was the primary and who the voters were before, one after the other */

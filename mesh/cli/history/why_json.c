@@ -139,6 +139,8 @@ void why_json(const struct why *w)
     json_object_set_new(j, "measured", measured_json(w));
     json_object_set_new(j, "events", events == NULL ? json_array() : json_deep_copy(events));
     json_object_set_new(j, "roster", roster_json(w));
+    if (w->key_history != NULL)
+        json_object_set(j, "key_history", w->key_history);
     json_object_set_new(j, "certificate", json_string(json_text(w->answer, "certificate")));
     json_object_set_new(j, "certificate_before",
                         w->before == NULL || *w->before == '\0' ? json_null() : json_string(w->before));

@@ -1,6 +1,7 @@
 /* enlist.c: pgmesh member add: one more member: key, certificate, a ready folder; then the roster line that makes all others
  * take it in; then, for a database, its place in the record.  And the revocation of one that was removed. */
 #include "mesh/cli/members/enlist.h"
+#include "mesh/cli/members/compaction.h"
 
 #include <poll.h>
 #include <stdlib.h>
@@ -33,16 +34,16 @@ static int check_new(struct order *o, const struct plan_member *m)
 {
     struct cluster_member at = {0};
     struct problem err = {0};
-    if (o->cluster.n == MEMBERS_MAX)
-        return output_fail(&o->x->out, EXIT_REFUSED, "the cluster has reached the maximum number of members",
-                           text("It has had %d members, including revoked ones.", o->cluster.n), NULL);
+    int code = compaction_check_place(o, COMPACTION_FOR_SERVER);
+    if (code != EXIT_OK)
+        return code;
     for (int i = 0; i < o->cluster.n; i++) {
         const struct cluster_member *k = &o->cluster.members[i];
         if (strcmp(k->member.name, m->name) == 0)
-            return output_fail(&o->x->out, EXIT_REFUSED,
-                               text("a member named \"%s\" already exists", m->name),
-                               k->member.revoked ? "It was revoked, and names cannot be reused." : NULL,
-                               "Choose another name.");
+            return output_fail(
+                &o->x->out, EXIT_REFUSED, text("a member named \"%s\" already exists", m->name),
+                k->member.revoked ? "It was revoked, and its name stays taken until the roster is compacted." : NULL,
+                k->member.revoked ? "Choose another name, or run \"pgmesh root compact\"." : "Choose another name.");
     }
     snprintf(at.member.name, sizeof at.member.name, "%s", m->name);
     make_addresses(&at, m);
@@ -351,7 +352,8 @@ int enlist_member(struct order *o, struct enlist *e)
         code = rootkey_of(o, &e->root_key, &root);
     if (code == EXIT_OK) {
         memset(&made, 0, sizeof made);
-        code = enlist(o, e, &made, &root);
+        if ((code = compaction_make_room(o, &root, COMPACTION_FOR_SERVER)) == EXIT_OK)
+            code = enlist(o, e, &made, &root);
         make_close(&made);
         keys_wipe(&root, sizeof root);
     }

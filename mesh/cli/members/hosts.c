@@ -14,6 +14,7 @@ enum {
     HOSTS_AFTER,
     HOSTS_NEW,
     HOSTS_REVOKE_FORMER,
+    HOSTS_REMOVE,
     HOSTS_SET,
     HOSTS_OUT,
     HOSTS_LOCAL_PORT
@@ -27,6 +28,7 @@ const struct option_row options_hosts[] = {
     {"new", NULL, "with \"key\": create a new key; the previous one remains valid until the next --new"},
     {"revoke-former", NULL,
      "with \"key\": revoke the previous key; with --new, only the new key remains valid"},
+    {"remove", NULL, "with \"key\": revoke all keys of the site"},
     {"set", "OPTION=VALUE", "with \"join\": set an option in host.conf, as for an observer; can be repeated"},
     {"out", "FOLDER", "with \"join\": only write the directory, and start nothing"},
     {"local-port", "PORT",
@@ -158,6 +160,7 @@ static bool take_option(struct hosts_asked *a, int option, const char *value)
     case HOSTS_AFTER: a->after = value; return true;
     case HOSTS_NEW: a->new_key = true; return true;
     case HOSTS_REVOKE_FORMER: a->revoke_former = true; return true;
+    case HOSTS_REMOVE: a->remove = true; return true;
     case HOSTS_OUT: a->out = value; return true;
     case HOSTS_LOCAL_PORT:
         snprintf(local_port, sizeof local_port, "local_port=%s", value);
@@ -193,8 +196,8 @@ int command_hosts(struct inspect *x)
             x, "this is not understood",
             "Use \"hosts\", \"hosts key --site SITE\", \"hosts relay off\" or, on an application host, "
             "\"hosts join LINE\".");
-    if ((!key && (a.new_key || a.revoke_former)) || (!join && (a.out || a.n_set > 0)) ||
-        (n > 0 && (a.state || a.after)) || (join && a.site))
+    if ((a.remove && (!key || a.new_key || a.revoke_former)) || (!key && (a.new_key || a.revoke_former)) ||
+        (!join && (a.out || a.n_set > 0)) || (n > 0 && (a.state || a.after)) || (join && a.site))
         return usage(x, "these options cannot be used together", NULL);
     return forget ? forget_relay(x)
            : key  ? hosts_key(x, &a)

@@ -9,7 +9,7 @@ enum { HOSTS_SET_MAX = 32 };
 /* What the options said; NULL and false: not given. */
 struct hosts_asked {
     const char *site, *state, *after, *out;
-    bool new_key, revoke_former;
+    bool new_key, revoke_former, remove;
     int n_set;
     const char *set[HOSTS_SET_MAX]; /* OPTION=VALUE */
 };

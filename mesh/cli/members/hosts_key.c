@@ -3,6 +3,7 @@
  * The key is derived from the admin's own (roster_site_keys.h), so the line can be printed again, and is kept nowhere. */
 #define _GNU_SOURCE
 #include "mesh/cli/members/hosts.h"
+#include "mesh/cli/members/revocation.h"
 
 #include <string.h>
 
@@ -23,6 +24,8 @@ static void find_door(struct site_key *k, const char *site)
 {
     struct door_line doors[HOST_SITES_MAX];
     k->n_sites = doors_of_roster(doors, &k->o->roster);
+    /* A key is derived from its number.  No forgotten site has reached this one, so a revoked key is not derived again. */
+    k->door.number = (uint32_t)k->o->roster.sites_floor;
     for (int i = 0; i < k->n_sites; i++)
         if (strcmp(doors[i].site, site) == 0) {
             k->door = doors[i];
@@ -141,13 +144,13 @@ static int check_new_site(const struct site_key *k, const struct hosts_asked *a)
     if (k->n_sites == HOST_SITES_MAX)
         return output_fail(
             out, EXIT_REFUSED, text("the maximum of %d sites already have keys", HOST_SITES_MAX), NULL,
-            "Hosts of several sites can share one site's token. \"pgmesh status\" then counts them in that"
-            " site.");
+            "Hosts of several sites can share a token. To free a place, run \"pgmesh hosts key --site SITE --remove\" "
+            "and \"pgmesh root compact\".");
     if (a->new_key || has_site(&k->o->cluster, a->site))
         return EXIT_OK;
     return output_fail(
         out, EXIT_REFUSED, text("no member of the cluster is in site %s", a->site),
-        text("The maximum is %d sites, and a site cannot be removed.", HOST_SITES_MAX),
+        text("The maximum is %d sites.", HOST_SITES_MAX),
         text("Check the spelling in \"pgmesh members\". For a site with only application hosts, run pgmesh "
              "hosts key --site %s --new",
              a->site));
@@ -199,6 +202,28 @@ static int print_key(struct order *o, const struct hosts_asked *a)
     return code;
 }
 
+static int remove_site(struct order *o, const char *site)
+{
+    struct site_key k = {.o = o};
+    json_t *pending = NULL;
+    find_door(&k, site);
+    if (!k.known)
+        return output_fail(&o->x->out, EXIT_UNKNOWN, text("site %s has no key", site), NULL,
+                           "Check the spelling of the site in \"pgmesh status\".");
+    k.door.n_keys = 0;
+    int code = tell_members(&k);
+    if (code == EXIT_OK)
+        code = revocation_confirm(o, text("site %s", site), &pending);
+    if (code == EXIT_OK && o->x->out.json)
+        output_json(&o->x->out,
+                    json_pack("{s:s, s:s, s:s, s:b, s:O}", "command", "hosts", "cluster", o->cluster.name,
+                              "site", site, "revoked", 1, "pending_on", pending));
+    if (code == EXIT_OK)
+        output_tone(&o->x->out, TONE_GOOD, 2, "The keys of site %s are revoked.", site);
+    json_decref(pending);
+    return code;
+}
+
 int hosts_key(struct inspect *x, const struct hosts_asked *a)
 {
     static struct order order;
@@ -215,7 +240,7 @@ int hosts_key(struct inspect *x, const struct hosts_asked *a)
     cluster_judge_persons(&order.cluster, clock_wall_us() / 1000000);
     code = check_person(&order);
     if (code == EXIT_OK)
-        code = print_key(&order, a);
+        code = a->remove ? remove_site(&order, a->site) : print_key(&order, a);
     order_close(&order);
     return code;
 }

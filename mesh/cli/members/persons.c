@@ -18,6 +18,8 @@
 #include "mesh/io/cluster/roster_parameters.h"
 #include "mesh/io/util/text.h"
 #include "mesh/core/state/right.h"
+#include "mesh/cli/members/compaction.h"
+#include "mesh/cli/members/person_key.h"
 
 enum { WORDS_MAX = 3, LIST_SIZE = 2048 };
 static struct order order;
@@ -34,13 +36,13 @@ enum {
 };
 const struct option_row options_operator[] = {
     [PERSON_ROLE] = {"role", "viewer|operator|admin", "add: the operator's role"},
-    [PERSON_ROOT_KEY] = {"root-key", "FILE", "add, remove: the cluster's root key"},
+    [PERSON_ROOT_KEY] = {"root-key", "FILE", "add, renew, remove: the cluster's root key"},
     [PERSON_PASSPHRASE] = {"passphrase-file", "FILE",
-                           "add, remove: file (mode 0600) with the root key's passphrase (default: prompt)"},
-    [PERSON_OUT] = {"out", "FILE", "key, add: where to create the operator key, encrypted with a passphrase"},
-    [PERSON_PUBLIC] = {"public", "HEX", "add: public part of a key created with \"operator key\""},
-    [PERSON_VALID] = {"valid", "DAYS", "add: how long the key is valid (default: no expiry)"},
-    [PERSON_PLAIN] = {"no-passphrase", NULL, "key, add, passphrase: leave the key unencrypted, for use by "
+                           "add, renew, remove: file (mode 0600) with the root key's passphrase (default: prompt)"},
+    [PERSON_OUT] = {"out", "FILE", "key, add, renew: where to create the operator key, encrypted with a passphrase"},
+    [PERSON_PUBLIC] = {"public", "HEX", "add, renew: public part of a key created with \"operator key\""},
+    [PERSON_VALID] = {"valid", "DAYS", "add, renew: how long the key is valid (default: no expiry)"},
+    [PERSON_PLAIN] = {"no-passphrase", NULL, "key, add, renew, passphrase: leave the key unencrypted, for use by "
                                              "a service"},
     [PERSON_NEW_PASSPHRASE] = {"new-passphrase-file", "FILE",
                                "passphrase: file (mode 0600) or fd:N with the new passphrase (default: "
@@ -48,29 +50,7 @@ const struct option_row options_operator[] = {
     {NULL, NULL, NULL},
 };
 
-struct person {
-    struct rootkey root;
-    const char *name, *role, *out, *public, *valid, *new_passphrase;
-    bool plain;
-};
-
 /* ---- keys ------------------------------------------------------------------------------------------------------------- */
-
-static bool key_make(struct inspect *x, const struct person *p, uint8_t public[static KEY_SIZE],
-                     struct problem *err)
-{
-    struct passphrase passphrase = {.text = ""};
-    struct key key;
-    keys_begin();
-    if (!p->plain && !secret_new(x, p->out, x->key_passphrase, &passphrase, err))
-        return false;
-    keys_generate(&key, NULL);
-    bool good = keys_sealed_write(p->out, &key, p->plain ? NULL : &passphrase, false, err);
-    memcpy(public, key.public, KEY_SIZE);
-    keys_wipe(&key, sizeof key);
-    keys_wipe(&passphrase, sizeof passphrase);
-    return good;
-}
 
 static int make_key(struct inspect *x, const struct person *p)
 {
@@ -79,7 +59,7 @@ static int make_key(struct inspect *x, const struct person *p)
     char hex[2 * KEY_SIZE + 1];
     if (p->out == NULL)
         return usage(x, "no file was specified", "Specify where to create the key with --out FILE.");
-    if (!key_make(x, p, public, &err))
+    if (!person_make_key(x, p, public, &err))
         return output_problem(&x->out, EXIT_REFUSED, &err);
     hex_put(hex, public, KEY_SIZE);
     if (x->out.json)
@@ -189,38 +169,17 @@ static int check_person(struct order *o, const struct person *p, struct member *
         return usage(x, "exactly one of --out and --public is required",
                      "--out FILE creates a key, and --public HEX certifies one that the operator has "
                      "created.");
-    if (cluster_find(&o->cluster, p->name) != NULL)
+    const struct cluster_member *known = cluster_find(&o->cluster, p->name);
+    if (known != NULL && known->member.revoked)
         return output_fail(&x->out, EXIT_REFUSED, text("the name \"%s\" is already in use", p->name),
-                           cluster_find(&o->cluster, p->name)->member.revoked
-                               ? "It was revoked, and names cannot be reused."
-                               : NULL,
-                           "Choose another name.");
-    if (o->cluster.n == MEMBERS_MAX)
-        return output_fail(&x->out, EXIT_REFUSED, "the cluster has reached the maximum number of members",
-                           text("It has had %d members, including operators and revoked ones.", o->cluster.n),
-                           NULL);
-    return EXIT_OK;
-}
-
-static int fill_person(struct order *o, const struct person *p, struct cluster_member *m)
-{
-    struct problem err = {0};
-    if (p->valid != NULL) {
-        int64_t valid_s = units_ms(p->valid, QUANTITY_D) / QUANTITY_S;
-        if (valid_s <= 0 || valid_s > REKEY_VALID_MAX_S)
-            return usage(o->x, text("--valid: invalid value \"%s\"", p->valid),
-                         "Specify a number of days, or a time with a unit, such as 12h.");
-        m->until = rekey_until(valid_s);
-    }
-    m->member.id = cluster_next_id(&o->cluster);
-    snprintf(m->member.name, sizeof m->member.name, "%s", p->name);
-    snprintf(m->member.site, sizeof m->member.site, "%s", o->cluster.members[0].member.site);
-    if (p->public != NULL && !hex_get(m->member.key, KEY_SIZE, p->public, strlen(p->public)))
-        return usage(o->x, "--public: invalid public key",
-                     text("A public key has %d hex digits.", 2 * KEY_SIZE));
-    if (p->out != NULL && !key_make(o->x, p, m->member.key, &err))
-        return output_problem(&o->x->out, EXIT_REFUSED, &err);
-    return EXIT_OK;
+                           "It was revoked, and its name stays taken until the roster is compacted.",
+                           "Choose another name, or run \"pgmesh root compact\".");
+    if (known != NULL)
+        return output_fail(&x->out, EXIT_REFUSED, text("the name \"%s\" is already in use", p->name), NULL,
+                           role_is_person(known->member.role)
+                               ? text("To extend or replace the key, run \"pgmesh operator renew %s\".", p->name)
+                               : "Choose another name.");
+    return compaction_check_place(o, COMPACTION_FOR_OPERATOR);
 }
 
 static void tell_added(struct order *o, const struct person *p, const struct cluster_member *m)
@@ -250,9 +209,11 @@ static int add(struct inspect *x, const struct person *p)
     int code = order_look(&order, x);
     if (code != EXIT_OK)
         return code;
-    if ((code = check_person(&order, p, &m.member)) == EXIT_OK)
+    if ((code = check_person(&order, p, &m.member)) == EXIT_OK && (code = person_read_options(&order, p, &m)) == EXIT_OK)
         code = rootkey_of(&order, &p->root, &root);
-    if (code == EXIT_OK && (code = fill_person(&order, p, &m)) == EXIT_OK) {
+    if (code == EXIT_OK)
+        code = compaction_make_room(&order, &root, COMPACTION_FOR_OPERATOR);
+    if (code == EXIT_OK && (code = person_fill(&order, p, &m)) == EXIT_OK) {
         cluster_certify(&order.cluster, &m, &root);
         roster_sign_member(line, &order.cluster, &m, order.roster.version + 1, &root);
         if ((code = rootkey_tell_of_person(&order, line, &root)) == EXIT_OK)
@@ -388,6 +349,8 @@ int command_operator(struct inspect *x)
         return list(x);
     if (n == 2 && strcmp(word[0], "add") == 0)
         return add(x, &p);
+    if (n == 2 && strcmp(word[0], "renew") == 0)
+        return person_renew(x, &p);
     if (n == 2 && strcmp(word[0], "remove") == 0)
         return remove_person(x, &p);
     if (n == 2 && strcmp(word[0], "two-persons") == 0)
@@ -395,7 +358,7 @@ int command_operator(struct inspect *x)
     return usage(
         x, n == 0 ? "a subcommand is required" : "this is not understood",
         "Use \"operator list\", \"operator key\", \"operator passphrase\", \"operator add NAME\", "
-        "\"operator remove NAME\" or \"operator two-persons auto|on|off\".");
+        "\"operator renew NAME\", \"operator remove NAME\" or \"operator two-persons auto|on|off\".");
 }
 
 /* ---- what waits ------------------------------------------------------------------------------------------------------------ */

@@ -11,6 +11,7 @@
 #include "mesh/cli/common/problems.h"
 #include "mesh/cli/members/rekey.h"
 #include "mesh/io/util/file.h"
+#include "mesh/cli/members/compaction.h"
 
 enum { TURN_TRIES = 120, TURN_MS = 500, REQUEST_MAX = 4096 };
 static const char heading[] = "pgmesh-request 1", nobody[] = "-", blanks[] = " \t\r\n";
@@ -208,6 +209,12 @@ static int submit_renewal(struct order *o, const struct rekey *r, const uint8_t 
     if (code != EXIT_OK)
         return code;
     struct cluster_member m = *cluster_find(&o->cluster, r->name);
+    bool displaces = key != NULL && m.member.n_former == KEYS_FORMER_MAX;
+    code = compaction_make_room(o, &root, displaces ? COMPACTION_FOR_KEY : COMPACTION_FOR_LINE);
+    if (code != EXIT_OK) {
+        keys_wipe(&root, sizeof root);
+        return code;
+    }
     renewed(&m, o, key, r->valid_s, &root);
     roster_sign_member(line, &o->cluster, &m, o->roster.version + 1, &root);
     keys_wipe(&root, sizeof root);
@@ -227,7 +234,8 @@ static int await_turn(struct order *o, const char *name)
     for (int i = 0; i < TURN_TRIES && !turned && code == EXIT_OK; i++) {
         poll(NULL, 0, TURN_MS);
         code = client_roster(&o->client, &o->roster, &o->cluster);
-        turned = !member_rotates(&cluster_find(&o->cluster, name)->member);
+        const struct cluster_member *m = cluster_find(&o->cluster, name);
+        turned = m != NULL && !member_rotates(&m->member);
     }
     if (code != EXIT_OK)
         return code;
@@ -266,7 +274,8 @@ int rekey_renew(struct order *o, struct inspect *x, const struct rekey *r)
     int code = order_open(o, x);
     if (code != EXIT_OK)
         return code;
-    if (target(o, r->name, &code) != NULL)
+    const struct cluster_member *m = cluster_find(&o->cluster, r->name);
+    if ((m != NULL && role_is_person(m->member.role) && !m->member.revoked) || target(o, r->name, &code) != NULL)
         code = submit_renewal(o, r, NULL);
     if (code == EXIT_OK && x->out.json)
         output_json(&x->out, json_pack("{s:s,s:s,s:s}", "cluster", o->cluster.name, "command", "member",

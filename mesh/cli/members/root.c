@@ -8,8 +8,9 @@
 #include "mesh/cli/common/rootkey.h"
 #include "mesh/cli/common/secret.h"
 #include "mesh/io/cluster/roster_parameters.h"
+#include "mesh/cli/members/compaction.h"
 
-enum { ROOT_KEY, ROOT_PASSPHRASE_FILE, ROOT_NEW, ROOT_NEW_PASSPHRASE_FILE, ROOT_NO_PASSPHRASE };
+enum { ROOT_KEY, ROOT_PASSPHRASE_FILE, ROOT_NEW, ROOT_NEW_PASSPHRASE_FILE, ROOT_NO_PASSPHRASE, ROOT_VOTERS };
 // clang-format off
 const struct option_row options_root[] = {
     [ROOT_KEY] = {"root-key", "FILE", "the current root key"},
@@ -19,6 +20,7 @@ const struct option_row options_root[] = {
     [ROOT_NEW_PASSPHRASE_FILE] = {"new-passphrase-file", "FILE", "file with the new passphrase (default: prompt)"},
     [ROOT_NO_PASSPHRASE] = {"no-passphrase", NULL, "do not encrypt the new file; only its permissions "
                                                    "protect it"},
+    [ROOT_VOTERS] = {"voters", "NAME,...", "compact: confirm the current voters, if their history cannot be verified"},
     {NULL, NULL, NULL},
 };
 // clang-format on
@@ -26,7 +28,7 @@ const struct option_row options_root[] = {
 struct root {
     struct inspect *x;
     struct rootkey present;
-    const char *new, *new_passphrase_file;
+    const char *new, *new_passphrase_file, *voters;
     bool no_passphrase;
 };
 static struct order order;
@@ -89,7 +91,8 @@ static char *lines_of(const struct order *o, const struct key *present, const st
         if (l->kind == ROSTER_ROOT || l->kind == ROSTER_MEMBER || l->kind == ROSTER_RETIRE ||
             l->kind == ROSTER_RELAY || roster_is_by_admin(l->kind))
             continue;
-        roster_sign_again(line, &anew, l, version + 2, next);
+        /* Distinct versions keep the order of major upgrades, of which a snapshot keeps the latest. */
+        roster_sign_again(line, &anew, l, version + 2 + (l->kind == ROSTER_DATA ? (uint64_t)i : 0), next);
         fprintf(f, "\n%s", line);
     }
     char *parameters = parameters_endorse(&o->roster, &anew, next);
@@ -169,7 +172,8 @@ static int rotate(struct root *r)
         return code;
     code = rootkey_of(&order, &r->present, &present);
     if (code == EXIT_OK) {
-        code = hand_over(r, &order, &present);
+        if ((code = compaction_make_room(&order, &present, COMPACTION_FOR_ROOT)) == EXIT_OK)
+            code = hand_over(r, &order, &present);
         keys_wipe(&present, sizeof present);
     }
     order_close(&order);
@@ -189,6 +193,7 @@ int command_root(struct inspect *x)
         case ROOT_NEW: r.new = value; break;
         case ROOT_NEW_PASSPHRASE_FILE: r.new_passphrase_file = value; break;
         case ROOT_NO_PASSPHRASE: r.no_passphrase = true; break;
+        case ROOT_VOTERS: r.voters = value; break;
         }
     if (option == ARGS_STOP)
         return code;
@@ -196,8 +201,10 @@ int command_root(struct inspect *x)
         return usage(x, text("unexpected word \"%s\"", value), NULL);
     if (word && strcmp(word, "rotate") == 0)
         return rotate(&r);
+    if (word && strcmp(word, "compact") == 0)
+        return compaction_run(x, &r.present, r.voters);
     if (word && strcmp(word, "passphrase") == 0)
         return passphrase(&r);
     return usage(x, word ? text("unknown subcommand \"%s\"", word) : "a subcommand is required",
-                 "Use \"root rotate\" or \"root passphrase\".");
+                 "Use \"root rotate\", \"root compact\" or \"root passphrase\".");
 }

@@ -15,7 +15,7 @@ struct made {
     struct key root;
     const struct passphrase *passphrase;          /* that closes the root key's file; NULL: it stays open */
     const struct passphrase *operator_passphrase; /* the operator's, likewise */
-    uint8_t seeds[MEMBERS_MAX][32]; /* by position in cluster.members; the operator's is the last */
+    uint8_t seeds[CLUSTER_ENTRIES_MAX][32]; /* by position in cluster.members; the operator's is the last */
     char *node_conf[MEMBERS_MAX];   /* by position; NULL for the operator */
     size_t node_conf_len[MEMBERS_MAX];
 };

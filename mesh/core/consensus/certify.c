@@ -134,6 +134,7 @@ static bool decided_holds(const struct core *c, const struct certificate *cert)
                              .members = c->members,
                              .n_members = c->n_members,
                              .reform = &c->reform,
+                             .attested = &c->roster.attested,
                              .ballot = decided_ballot(c),
                              .record = decided(c)};
     if (MUTANT(REFORM_IGNORED) && ballot_reforms(p->ballot) && !record_voter(&p->record, c->self))

@@ -75,9 +75,10 @@ static void take_lease(struct core *c, const struct frame *f, const struct heart
 
 bool heartbeat_is_known(const struct core *c, const struct frame *f)
 {
+    if (f->kind != FRAME_HEARTBEAT)
+        return false; /* it may be from an operator, who is no peer */
     const struct peer *p = &c->peers[member_index(c, f->origin)];
-    return f->kind == FRAME_HEARTBEAT && f->origin != c->self && f->nonce == p->nonce &&
-           f->counter <= p->counter && f->seq <= p->seq;
+    return f->origin != c->self && f->nonce == p->nonce && f->counter <= p->counter && f->seq <= p->seq;
 }
 
 enum reject heartbeat_hear(struct core *c, const struct frame *f, const uint8_t *bytes, size_t n,

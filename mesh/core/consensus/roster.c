@@ -1,7 +1,7 @@
 /* roster.c: who is a member is told by the root's signatures, which only the edge reads (mesh/io/cluster/roster.h): here the roster is a
  * text with a digest, told to whoever says another digest in its heartbeat, and the list of members that comes of it.
  *
- * Members are only ever added; a revoked one keeps its place and its key, so that what it signed as a voter still proves what
+ * Until a snapshot forgets it, a revoked member keeps its place and its key, so that what it signed as a voter still proves what
  * it proved, and nothing of it is taken any more.
  *
  * A member's key is rotated in three steps.  The roster tells the new one (all take both: +key); when every voter has told that
@@ -11,6 +11,7 @@
 
 #include "mesh/core/state/members.h"
 #include "mesh/core/consensus/reform.h"
+#include "mesh/core/consensus/roster_forget.h"
 #include "mesh/core/state/right.h"
 #include "mesh/core/state/send.h"
 
@@ -31,10 +32,27 @@ static void rekey(struct core *c, struct member *of, const struct member *m)
     of->n_former = m->n_former;
 }
 
+static void set_operators(struct core *c, const struct roster_news *news)
+{
+    for (int k = 0; k < news->n_operators; k++) {
+        const struct member *m = &news->operators[k], *known = member_of(c, m->id);
+        if (known == NULL)
+            event_emit(c, EV_MEMBER_ADDED, .member = m->name, .role = right_role_name(m->role));
+        else if (m->revoked && !known->revoked)
+            event_emit(c, EV_MEMBER_REVOKED, .member = m->name);
+    }
+    c->roster.n_operators = news->n_operators;
+    memcpy(c->roster.operators, news->operators, sizeof c->roster.operators);
+}
+
 void roster_set(struct core *c, const struct roster_news *news)
 {
     if (news->len > sizeof c->roster.text)
         return;
+    if (news->compacted)
+        roster_forget_members(c, news);
+    set_operators(c, news);
+    c->roster.attested = news->attested;
     for (int k = 0; k < news->n; k++) {
         const struct member *m = &news->members[k];
         int i = member_index(c, m->id);

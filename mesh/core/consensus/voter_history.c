@@ -99,5 +99,6 @@ void push_decided(struct core *c, int i)
     p->pushed_step = !again || !p->pushed_step;
     p->pushed = c->now;
     p->pushed_at = p->beat.decided;
-    push_next(c, c->members[i].id, p->beat.decided, p->pushed_step);
+    push_next(c, c->members[i].id, attestation_skip_steps(&c->roster.attested, p->beat.decided),
+              p->pushed_step);
 }

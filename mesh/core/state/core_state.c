@@ -21,6 +21,9 @@ int member_index(const struct core *c, member_id id)
 const struct member *member_of(const struct core *c, member_id id)
 {
     int i = member_index(c, id);
+    for (int k = 0; i < 0 && k < c->roster.n_operators; k++)
+        if (c->roster.operators[k].id == id)
+            return &c->roster.operators[k];
     return i < 0 ? NULL : &c->members[i];
 }
 

@@ -91,6 +91,9 @@ struct roster_state {
     uint64_t digest;
     size_t len;
     uint8_t text[ROSTER_MAX];
+    int n_operators; /* member_of() finds them, but they have no position among the members */
+    struct member operators[OPERATORS_MAX];
+    struct attestation attested;
     enum two_persons two_persons;
     struct regions regions;
     bool key_turning;
@@ -333,7 +336,7 @@ struct core {
     int self_index;
     enum role role;
     struct secret_key secret;
-    int n_members; /* grows, and no member changes its place */
+    int n_members; /* only a snapshot of the roster changes their positions (roster_forget.c) */
     struct member members[MEMBERS_MAX];
     struct roster_state roster;
     struct reform reform; /* the newest that the root has signed */

@@ -3,6 +3,7 @@
 #define PGMESH_MESH_CORE_STATE_CORE_TYPES_H
 
 #include "policy/regions.h"
+#include "mesh/core/state/attestation.h"
 #include "mesh/core/state/event.h"
 #include "mesh/wire/frame.h"
 #include "mesh/wire/pg.h"
@@ -57,11 +58,15 @@ static inline bool member_rotates(const struct member *m)
 /* The members and the text that proves them, as the edge has verified it (mesh/io/cluster/roster.h); the text in the sender's memory. */
 enum {
     ROSTER_FRAME_MAX = 23 * 1024, /* in one frame; revocations can make the whole longer (mesh/io/cluster/roster_space.h) */
-    ROSTER_MAX = 37 * 1024
+    ROSTER_MAX = 48 * 1024
 };
 struct roster_news {
     uint8_t n;
     struct member members[MEMBERS_MAX];
+    uint8_t n_operators;
+    struct member operators[OPERATORS_MAX];
+    bool compacted; /* the roster has a snapshot: whoever is not listed here is forgotten */
+    struct attestation attested;
     enum two_persons two_persons;
     struct regions regions;
     uint64_t digest; /* of the text, whatever the order of its lines; 0: there is none */
@@ -152,7 +157,7 @@ enum effect_kind {
     EFFECT_STEP_KEEP, /* `bytes`: a change of who votes (wire "step").  Append it to those that were kept before, unless it is there; one of
                          a re-formation takes the place of all */
     EFFECT_STEP_FIND, /* `search` among them, and come back with EVENT_STEP */
-    EFFECT_SEND,  /* `bytes` to every member of `to` (bit i: members[i] of the setup); loss is expected */
+    EFFECT_SEND,  /* `bytes` to every member of `to` (bit i: members[i] of the core); loss is expected */
     EFFECT_LEASE, /* the guard's deadline is now `until` (instant_never(): none is held); may only rise within a term */
     EFFECT_GOAL,    /* `goal` for the hand on PostgreSQL */
     EFFECT_SYNC,    /* `sync` for the hand */

@@ -39,6 +39,30 @@ static enum doubt accepted_judge(const struct belief *b, struct ballot ballot,
     return member_signed(m, a->ballot.round, bytes, n, a->signature) ? DOUBT_NONE : DOUBT_SIGNATURE;
 }
 
+/* After two recoveries of the same epoch, the attestation of one side means nothing to the other. */
+static bool attestation_applies(const struct belief *b, struct ballot ballot)
+{
+    const struct attestation *a = b->attested;
+    return a && attestation_is_ahead(a, b->ballot) && ballot_cmp(ballot, a->ballot) >= 0 &&
+           ballot_epoch(a->ballot) == b->reform->epoch && a->reform_nonce == b->reform->nonce;
+}
+
+/* The acceptances have been verified. */
+static bool attested_voters_accept(const struct belief *b, const struct accepted *accepted, int n)
+{
+    struct voters voters = {.rule = b->attested->rule, .n = b->attested->n_voters};
+    uint32_t have = 0;
+    for (int v = 0; v < voters.n; v++) {
+        const struct member *m = member_find(b, b->attested->voters[v]);
+        if (!m)
+            return false;
+        memcpy(voters.v[v].site, m->site, NAME_SIZE);
+        for (int i = 0; i < n; i++)
+            have |= accepted[i].who == m->id ? 1u << v : 0;
+    }
+    return quorum_reached(&voters, have);
+}
+
 enum doubt quorum_proof_judge(const struct belief *b, struct ballot ballot, const struct record *r,
                               const struct accepted *accepted, int n)
 {
@@ -54,6 +78,9 @@ enum doubt quorum_proof_judge(const struct belief *b, struct ballot ballot, cons
     record_hash(hash, r);
     if (reforms)
         return memcmp(hash, b->reform->hash, sizeof hash) == 0 ? DOUBT_NONE : DOUBT_REFORM;
+    bool attested = attestation_applies(b, ballot);
+    if (attested && ballot_cmp(ballot, b->attested->ballot) == 0)
+        return memcmp(hash, b->attested->hash, sizeof hash) == 0 ? DOUBT_NONE : DOUBT_SIGNATURE;
     uint32_t have = 0, before = 0;
     for (int i = 0; i < n; i++) {
         enum doubt doubt = accepted_judge(b, ballot, hash, &accepted[i]);
@@ -65,6 +92,8 @@ enum doubt quorum_proof_judge(const struct belief *b, struct ballot ballot, cons
     }
     if (!quorum_reached(&r->voters, have))
         return DOUBT_QUORUM;
+    if (attested && attested_voters_accept(b, accepted, n))
+        return DOUBT_NONE;
     return quorum_reached(&b->record->voters, before) || MUTANT(CERTIFICATE_ANY_VOTERS) ? DOUBT_NONE
                                                                                         : DOUBT_VOTERS;
 }

@@ -12,9 +12,10 @@ struct belief {
     const struct cluster_id *cluster;
     const struct member *members; /* as the root has certified them */
     int n_members;
-    const struct reform *reform; /* the newest that the root has signed */
-    struct ballot ballot;        /* of `record`, */
-    const struct record *record; /* which is believed so far */
+    const struct reform *reform;        /* the newest that the root has signed */
+    const struct attestation *attested; /* by the roster's snapshot; may be NULL */
+    struct ballot ballot;               /* of `record`, */
+    const struct record *record;        /* which is believed so far */
 };
 
 enum doubt {

@@ -93,11 +93,18 @@ const char *right_role_name(enum role r)
 
 /* ---- judging one order -------------------------------------------------------------------------------------------------- */
 
-bool right_two_persons(const struct core *c)
+static int count_admins(const struct member *list, int n)
 {
     int admins = 0;
-    for (int i = 0; i < c->n_members; i++)
-        admins += c->members[i].role == ROLE_ADMIN && !c->members[i].revoked && !c->members[i].expired;
+    for (int i = 0; i < n; i++)
+        admins += list[i].role == ROLE_ADMIN && !list[i].revoked && !list[i].expired;
+    return admins;
+}
+
+bool right_two_persons(const struct core *c)
+{
+    int admins =
+        count_admins(c->members, c->n_members) + count_admins(c->roster.operators, c->roster.n_operators);
     switch (c->roster.two_persons) {
     case TWO_PERSONS_ON: return true;
     case TWO_PERSONS_OFF: return false;

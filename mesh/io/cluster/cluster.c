@@ -75,13 +75,13 @@ const struct cluster_member *cluster_member(const struct cluster *c, member_id i
 
 const char *cluster_member_name(const struct cluster *c, member_id id)
 {
-    const struct cluster_member *m = cluster_member(c, id);
+    const struct cluster_member *m = cluster_member_ever(c, id);
     return m ? m->member.name : "?";
 }
 
 member_id cluster_next_id(const struct cluster *c)
 {
-    member_id top = 0;
+    member_id top = c->last_forgotten;
     for (int i = 0; i < c->n; i++)
         top = c->members[i].member.id > top ? c->members[i].member.id : top;
     return (member_id)(top + 1);
@@ -342,7 +342,8 @@ static bool add_member(struct reading *r, struct cluster_member *m)
     }
     if (known)
         return renew_member(r, known, m);
-    if (r->c->n == MEMBERS_MAX)
+    bool person = role_is_person(m->member.role);
+    if (cluster_count(r->c, person, true) == (person ? OPERATORS_MAX : MEMBERS_MAX))
         return bad(r, "too many members", NULL);
     r->c->members[r->c->n++] = *m;
     return true;

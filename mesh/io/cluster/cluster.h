@@ -36,7 +36,7 @@ struct cluster_member {
     struct address app; /* where has_app is false: the first of pg */
 };
 
-enum { REFORMS_MAX = 4, CLUSTER_ADDRESSES_TEXT = 240 };
+enum { CLUSTER_ENTRIES_MAX = MEMBERS_MAX + OPERATORS_MAX, REFORMS_MAX = 4, CLUSTER_ADDRESSES_TEXT = 240 };
 
 struct cluster {
     char name[NAME_SIZE];
@@ -45,7 +45,12 @@ struct cluster {
     struct record first;
     uint8_t record_signature[SIGNATURE_SIZE];
     uint8_t n, n_first; /* n_first: of the file; the others came by the roster */
-    struct cluster_member members[MEMBERS_MAX];
+    struct cluster_member members[CLUSTER_ENTRIES_MAX]; /* a snapshot (roster_snapshot.h) removes some and moves the rest */
+    member_id self;           /* a running member: a snapshot only marks it as revoked */
+    member_id last_forgotten; /* the highest number that a snapshot has removed */
+    struct attestation attested;
+    size_t n_past; /* earlier lines of members, if key_history.h has loaded them; the newest last */
+    struct cluster_member *past;
     enum two_persons two_persons; /* as the roster says */
     uint8_t n_reforms;            /* that the roster tells of: the last ones, in the order of their epochs */
     struct reform reforms[REFORMS_MAX];
@@ -91,6 +96,23 @@ bool cluster_request_holds(const uint8_t signature[static SIGNATURE_SIZE], const
 /* NULL when there is none.  A member that was replaced shares its name with its successor; this finds the newest. */
 const struct cluster_member *cluster_find(const struct cluster *c, const char *name);
 const struct cluster_member *cluster_member(const struct cluster *c, member_id id);
+/* The same, or else the last known line of a forgotten member.  For history only. */
+static inline const struct cluster_member *cluster_member_ever(const struct cluster *c, member_id id)
+{
+    const struct cluster_member *m = cluster_member(c, id);
+    for (size_t i = c->n_past; m == NULL && i-- > 0;)
+        if (c->past[i].member.id == id)
+            m = &c->past[i];
+    return m;
+}
+/* Counts the operators, or the other members. */
+static inline int cluster_count(const struct cluster *c, bool operators, bool with_revoked)
+{
+    int n = 0;
+    for (int i = 0; i < c->n; i++)
+        n += role_is_person(c->members[i].member.role) == operators && (with_revoked || !c->members[i].member.revoked);
+    return n;
+}
 /* Its name, or "?" (never NULL), for messages. */
 const char *cluster_member_name(const struct cluster *c, member_id id);
 /* The number of whoever comes next: higher than any that was ever given, those of revoked members included. */

@@ -1,4 +1,5 @@
 #include "mesh/io/cluster/folder.h"
+#include "mesh/io/cluster/key_history.h"
 
 #include "mesh/io/util/clock.h"
 #include "mesh/io/cluster/address_book.h"
@@ -99,6 +100,10 @@ struct folder *folder_open(const char *config_path, unsigned roles, struct probl
         address_book_use_all(f->addresses, &f->cluster);
     else if (good)
         good = problem_fact(err, "out of memory");
+    if (good) {
+        f->cluster.self = f->self->member.id;
+        key_history_load_names(&f->cluster, f->config.state_dir);
+    }
     if (!good)
         folder_close(&f);
     return f;
@@ -110,6 +115,7 @@ void folder_close(struct folder **f)
         return;
     address_book_close(&(*f)->addresses);
     keys_wipe(&(*f)->key, sizeof(*f)->key);
+    key_history_free(&(*f)->cluster);
     free(*f);
     *f = NULL;
 }

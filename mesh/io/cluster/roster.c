@@ -1,5 +1,6 @@
 #define _GNU_SOURCE
 #include "mesh/io/cluster/roster.h"
+#include "mesh/io/cluster/roster_snapshot.h"
 
 #include "mesh/io/cluster/roster_site_keys.h"
 #include "mesh/io/util/file.h"
@@ -12,7 +13,7 @@
 #include <unistd.h>
 
 static const char heading[] = ROSTER_HEADING;
-static const char *const kinds[] = {"root",      "member",  "retire", "revoke", "reform", "two-persons",
+static const char *const kinds[] = {"root", "snapshot", "member",  "retire", "revoke", "reform", "two-persons",
                                     "parameter", "waiting", "data",   "relay",  "door"};
 /* What is about no member, and of which the newest line alone counts, goes by a number of no member. */
 enum { TWO_PERSONS_ID = UINT16_MAX };
@@ -49,7 +50,7 @@ static void drop(struct roster *r, int i)
 /* Does the new line take its place?  A member's ends its former retirement too, a parameter's the order that waited before. */
 static bool replaces(const struct roster_line *new, const struct roster_line *old)
 {
-    if (same_subject(new, old))
+    if (same_subject(new, old) || snapshot_supersedes(new, old))
         return true;
     if (new->kind == ROSTER_PARAMETER && old->kind == ROSTER_WAITING)
         return old->version <= new->version &&parameter_line_same(new, old);
@@ -119,7 +120,7 @@ static bool subject(struct roster_line *line, const char *words, const char **re
     if (line->kind == ROSTER_TWO_PERSONS)
         line->id = TWO_PERSONS_ID;
     if (line->kind == ROSTER_ROOT || line->kind == ROSTER_REFORM || line->kind == ROSTER_TWO_PERSONS ||
-        line->kind == ROSTER_DATA || roster_is_by_admin(line->kind))
+        line->kind == ROSTER_DATA || line->kind == ROSTER_SNAPSHOT || roster_is_by_admin(line->kind))
         return true;
     if (**rest < '1' || **rest > '9' || sscanf(*rest, "%5u%n", &id, &end) != 1 || id > UINT16_MAX)
         return false;
@@ -229,14 +230,40 @@ static bool take_data(const struct reading *in, const struct roster_line *line, 
     return true;
 }
 
+static void drop_void(struct roster *r)
+{
+    for (int i = r->n; i-- > 0;)
+        if (snapshot_voids(r, &r->line[i]))
+            drop(r, i);
+}
+
+static bool take_snapshot(const struct reading *in, const struct roster_line *line)
+{
+    struct snapshot s;
+    if (!snapshot_read(&s, line->text))
+        return bad(in, "malformed snapshot", NULL);
+    keep(in->r, line);
+    snapshot_apply(in->r, in->c);
+    drop_void(in->r);
+    return true;
+}
+
+static void drop_unsigned(struct reading *in, bool all);
+
 static bool take(struct reading *in, const struct roster_line *line, const char *words, const char *rest)
 {
     struct cluster_member *m = member(in->c, line->id);
     enum roster_limit limit = limit_reached(in->r, line);
+    if (limit == ROSTER_LIMIT_SIZE && in->new_root) {
+        /* Lines of the former root key must not crowd out a member's new line, or the member would count as revoked. */
+        drop_unsigned(in, false);
+        limit = limit_reached(in->r, line);
+    }
     if (limit != ROSTER_FITS)
         return roster_space_explain(limit, in->err);
     switch (line->kind) {
     case ROSTER_ROOT: return take_root(in, line, rest);
+    case ROSTER_SNAPSHOT: return take_snapshot(in, line);
     case ROSTER_MEMBER: return take_member(in, line, words);
     case ROSTER_RETIRE: return take_retirement(in, line, m, rest);
     case ROSTER_REFORM: return take_reform(in, line, rest);
@@ -259,15 +286,22 @@ static bool take(struct reading *in, const struct roster_line *line, const char 
     return false;
 }
 
+/* A snapshot's copy gives way to what an admin has changed meanwhile, so that it cannot undo the revocation of a site key. */
+static bool wins_tie(const struct roster *r, const struct roster_line *held, const struct roster_line *line)
+{
+    bool copy = snapshot_has_copied(r, line);
+    return copy != snapshot_has_copied(r, held) ? copy : strcmp(held->text, line->text) >= 0;
+}
+
 /* Held already, or older than what is held of it.  Of two of one version all members keep the same. */
 static bool is_old(const struct roster *r, const struct roster_line *line)
 {
     for (int i = 0; i < r->n; i++) {
         const struct roster_line *l = &r->line[i];
-        if (strcmp(l->text, line->text) == 0)
+        if (strcmp(l->text, line->text) == 0 || snapshot_supersedes(l, line))
             return true;
         if (same_subject(l, line) &&
-            (l->version > line->version || (l->version == line->version && strcmp(l->text, line->text) >= 0)))
+            (l->version > line->version || (l->version == line->version && wins_tie(r, l, line))))
             return true;
         if (line->kind == ROSTER_RETIRE && l->kind == ROSTER_MEMBER && l->id == line->id &&
             l->version > line->version)
@@ -276,7 +310,7 @@ static bool is_old(const struct roster *r, const struct roster_line *line)
             parameter_line_same(l, line))
             return true;
     }
-    return false;
+    return snapshot_voids(r, line);
 }
 
 static bool of_former_root(const struct reading *in, const uint8_t signature[static SIGNATURE_SIZE],
@@ -382,8 +416,9 @@ static bool read_line(struct reading *in, const char *text, int *news)
 
 /* ---- the whole -------------------------------------------------------------------------------------------------------- */
 
-/* After a change of the root key: what the new one has not signed falls, and with it whoever came by it. */
-static void drop_unsigned(struct reading *in)
+/* After a change of the root key: what the new one has not signed falls, and with it whoever came by it.  Without `all`,
+ * members, revocations and snapshots stay, because their new lines may be yet to come. */
+static void drop_unsigned(struct reading *in, bool all)
 {
     struct roster *r = in->r;
     uint8_t bytes[ROSTER_SIGNED_MAX], signature[SIGNATURE_SIZE];
@@ -393,6 +428,8 @@ static void drop_unsigned(struct reading *in)
         const char *words = split(l->text, &version, signature);
         struct cluster_member *m = member(in->c, l->id);
         const char *why, *detail;
+        if (!all && (l->kind == ROSTER_MEMBER || l->kind == ROSTER_REVOKE || l->kind == ROSTER_SNAPSHOT))
+            continue;
         if (roster_is_by_admin(l->kind)) { /* those of persons stay */
             if (!admins_line_holds(in->c, l, false, &why, &detail))
                 drop(r, i);
@@ -440,10 +477,14 @@ bool roster_merge(struct roster *r, struct cluster *c, const char *text, size_t 
         good = read_line(&in, line, news) && good;
         at += length + 1;
     }
-    if (in.new_root)
-        drop_unsigned(&in);
-    if (*news > 0)
+    if (in.new_root) {
+        drop_unsigned(&in, true);
+        snapshot_apply(r, c);
+    }
+    if (*news > 0) {
         drop_former_relays(r, c);
+        drop_void(r);
+    }
     parameters_read_regions(&c->regions, r);
     return good;
 }
@@ -482,7 +523,7 @@ static bool path_of(char path[static FILE_PATH_SIZE], const char *state_dir, str
 void roster_clear(struct roster *r)
 {
     r->n = r->n_roots = 0; /* the rest is not looked at, and stays untouched memory */
-    r->version = r->digest = 0;
+    r->version = r->digest = r->parameters_floor = r->sites_floor = 0;
     r->forked = r->judges = false;
 }
 

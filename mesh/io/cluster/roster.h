@@ -3,6 +3,7 @@
  *
  *   pgmesh-roster 1
  *   VERSION HEX64SIGNATURE root KEY
+ *   VERSION HEX64SIGNATURE snapshot ...                 frees places: roster_snapshot.h
  *   VERSION HEX64SIGNATURE member ID NAME ROLE SITE KEY FROM UNTIL CERTIFICATE [mesh=...] [pg=...] [app=...] [was=KEY:ROUND,...]
  *   VERSION HEX64SIGNATURE retire ID ROUND
  *   VERSION HEX64SIGNATURE revoke ID
@@ -35,16 +36,19 @@
 
 enum {
     ROSTER_LINE_SIZE = 1024,
-    ROSTER_ROOTS_MAX = 8,
+    ROSTER_ROOTS_MAX = 32,
+    ROSTER_ROOTS_RELEASED = 8, /* all that the versions without snapshots can store */
+    ROSTER_SNAPSHOTS_MAX = 3,  /* more than one only if they were signed at the same time */
     ROSTER_PARAMETERS_MAX = 64,        /* lines about parameters, */
     ROSTER_PARAMETERS_TEXT = 9 * 1024, /* and bytes in them: members need the rest */
-    ROSTER_LINES_MAX = 4 * MEMBERS_MAX + ROSTER_ROOTS_MAX + ROSTER_PARAMETERS_MAX + HOST_SITES_MAX,
+    ROSTER_LINES_MAX = 4 * MEMBERS_MAX + 2 * OPERATORS_MAX + ROSTER_ROOTS_MAX + ROSTER_PARAMETERS_MAX + HOST_SITES_MAX,
     ROSTER_SIGNED_MAX = 64 + ROSTER_LINE_SIZE
 };
 
 /* In the order in which they are told. */
 enum roster_kind {
     ROSTER_ROOT,
+    ROSTER_SNAPSHOT, /* before the lines that need the places it frees */
     ROSTER_MEMBER,
     ROSTER_RETIRE,
     ROSTER_REVOKE,
@@ -80,6 +84,7 @@ struct roster {
         forked; /* another re-formation of the highest epoch was told: the root has named voters on two sides */
     bool
         judges; /* a member's own: who may set a new parameter is looked at.  What it has on disk was judged before */
+    uint64_t parameters_floor, sites_floor; /* a snapshot has voided such lines below these versions */
     int n;
     struct roster_line line[ROSTER_LINES_MAX];
     int n_roots; /* former root keys, oldest first; the present one is cluster.root */

@@ -1,6 +1,7 @@
 /* roster_change.c: see roster_change.h. */
 #include "mesh/io/cluster/roster_change.h"
 
+#include "mesh/io/cluster/key_history.h"
 #include "mesh/io/cluster/roster_space.h"
 
 #include <stdlib.h>
@@ -46,6 +47,11 @@ bool roster_change_apply(struct roster *r, struct cluster *c, const struct roste
         roster_merge(&next->roster, &next->cluster, change->text, change->len, change->source, &count, err);
     if (change->command)
         good = good && roster_space_admit(r, c, &next->roster, &next->cluster, err);
+    if (change->command && change->state_dir != NULL)
+        good = good && key_history_check_new(c, &next->cluster, change->state_dir, err) &&
+               key_history_store(r, c, &next->cluster, change->state_dir, err);
+    else if (change->state_dir != NULL) /* A failure here must not keep a revocation out. */
+        key_history_store(r, c, &next->cluster, change->state_dir, &(struct problem){0});
     if (count > 0 && change->state_dir != NULL && (good || !change->command)) {
         if (store_roster(&next->roster, r, change->state_dir, err)) {
             copy_roster(r, &next->roster);

@@ -66,6 +66,8 @@ uint8_t roster_reads_of(const struct cluster *c, const char *lines)
                                           : ROSTER_READS_ADDRESSES;
         if (own < ROSTER_READS_HOST_NAMES && brings_first_name(c, words))
             own = ROSTER_READS_HOST_NAMES;
+        if (strncmp(words, "snapshot ", 9) == 0)
+            own = ROSTER_READS_SNAPSHOT;
         reads = own > reads ? own : reads;
     }
     return reads;

@@ -242,7 +242,7 @@ void parameters_read_regions(struct regions *out, const struct roster *r)
 
 uint64_t parameters_version(const struct roster *r)
 {
-    uint64_t highest = 0;
+    uint64_t highest = r->parameters_floor;
     for (int i = 0; i < r->n; i++)
         if (roster_is_parameter(r->line[i].kind) && r->line[i].version > highest)
             highest = r->line[i].version;

@@ -154,7 +154,7 @@ bool door_line_holds(const struct cluster *c, const struct roster_line *line, bo
 
 uint64_t doors_version(const struct roster *r)
 {
-    uint64_t highest = 0;
+    uint64_t highest = r->sites_floor;
     for (int i = 0; i < r->n; i++)
         if (r->line[i].kind == ROSTER_DOOR && r->line[i].version > highest)
             highest = r->line[i].version;

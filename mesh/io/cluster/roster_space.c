@@ -1,6 +1,10 @@
 /* roster_space.c: see roster_space.h. */
 #include "mesh/io/cluster/roster_space.h"
 
+#include "mesh/io/cluster/roster_parameters.h"
+#include "mesh/io/cluster/roster_site_keys.h"
+#include "mesh/io/cluster/roster_snapshot.h"
+
 #include <string.h>
 
 enum {
@@ -9,16 +13,19 @@ enum {
     REVOCATION_MAX = VERSION_DIGITS_MAX + SIGNATURE_TEXT + sizeof "revoke 65535",
     RETIREMENT_MAX = VERSION_DIGITS_MAX + SIGNATURE_TEXT + sizeof "retire 65535 " + 18,
     /* The margin takes changes that two members admitted at the same time, and the line of "pgmesh recover". */
-    ORDINARY_MAX = ROSTER_FRAME_MAX + 1024
+    ORDINARY_MAX = ROSTER_FRAME_MAX + 1024,
+    /* Operators and parameters leave this much, so that a lost server can always be replaced. */
+    SERVER_RESERVE = 1024
 };
 _Static_assert(sizeof ROSTER_HEADING + ORDINARY_MAX + (size_t)ROSTER_LINES_MAX * VERSION_DIGITS_MAX +
-                       (size_t)MEMBERS_MAX * (REVOCATION_MAX + RETIREMENT_MAX) <=
+                       (size_t)CLUSTER_ENTRIES_MAX * REVOCATION_MAX + (size_t)MEMBERS_MAX * RETIREMENT_MAX +
+                       (size_t)ROSTER_SNAPSHOTS_MAX * ROSTER_LINE_SIZE <=
                    ROSTER_MAX,
                "every member can be revoked in a full roster");
 
 static bool is_reserved(enum roster_kind kind)
 {
-    return kind == ROSTER_REVOKE || kind == ROSTER_RETIRE;
+    return kind == ROSTER_REVOKE || kind == ROSTER_RETIRE || kind == ROSTER_SNAPSHOT;
 }
 
 /* The size of a line without its version.  A revocation signs all parameters again under a higher version, and one more digit
@@ -32,13 +39,14 @@ enum roster_limit roster_space_check(const struct roster *r, const struct roster
                                      const bool replaced[static ROSTER_LINES_MAX])
 {
     size_t ordinary = 0, parameter_bytes = 0;
-    int lines = 0, parameters = 0, sites = 0;
+    int lines = 0, parameters = 0, sites = 0, snapshots = 0;
     for (int i = 0; i <= r->n; i++) {
         if (i < r->n && replaced[i])
             continue;
         const struct roster_line *l = i < r->n ? &r->line[i] : line;
         lines++;
         sites += l->kind == ROSTER_DOOR;
+        snapshots += l->kind == ROSTER_SNAPSHOT;
         parameters += roster_is_parameter(l->kind);
         parameter_bytes += roster_is_parameter(l->kind) ? line_weight(l) : 0;
         ordinary += is_reserved(l->kind) ? 0 : line_weight(l);
@@ -47,6 +55,8 @@ enum roster_limit roster_space_check(const struct roster *r, const struct roster
         return ROSTER_LIMIT_SITES;
     if (parameters > ROSTER_PARAMETERS_MAX || parameter_bytes > ROSTER_PARAMETERS_TEXT)
         return ROSTER_LIMIT_PARAMETERS;
+    if (snapshots > ROSTER_SNAPSHOTS_MAX)
+        return ROSTER_LIMIT_SIZE;
     return lines > ROSTER_LINES_MAX || ordinary > ORDINARY_MAX ? ROSTER_LIMIT_SIZE : ROSTER_FITS;
 }
 
@@ -69,7 +79,7 @@ static struct usage measure_usage(const struct roster *r, const struct cluster *
     for (int i = 0; i < r->n; i++) {
         const struct roster_line *l = &r->line[i];
         u.bytes += strlen(l->text) + 1;
-        u.weight += line_weight(l);
+        u.weight += l->kind == ROSTER_SNAPSHOT ? 0 : line_weight(l);
         if (roster_is_parameter(l->kind)) {
             u.parameter_bytes += strlen(l->text) + 1;
             u.parameter_weight += line_weight(l);
@@ -86,15 +96,71 @@ bool roster_space_admit(const struct roster *before, const struct cluster *clust
         return roster_space_explain(ROSTER_LIMIT_PARAMETERS, err);
     /* A cluster that has lost its quorum must be able to recover, however full its roster is. */
     bool recovers = cluster_reform(cluster_after).epoch > cluster_reform(cluster_before).epoch;
-    if (new.bytes > ROSTER_FRAME_MAX &&new.weight > old.weight && !recovers)
+    bool leaves_reserve =
+        new.parameter_weight > old.parameter_weight ||
+        cluster_count(cluster_after, true, true) > cluster_count(cluster_before, true, true);
+    size_t limit = ROSTER_FRAME_MAX - (leaves_reserve ? SERVER_RESERVE : 0);
+    if (new.bytes > limit &&new.weight > old.weight && !recovers)
         return roster_space_explain(ROSTER_LIMIT_SIZE, err);
+    if (!snapshot_exists(after) && (cluster_after->n > MEMBERS_MAX || after->n_roots > ROSTER_ROOTS_RELEASED))
+        return roster_space_explain(ROSTER_LIMIT_RELEASED, err);
     return true;
 }
 
 size_t roster_space_free(const struct roster *r, const struct cluster *c)
 {
-    size_t used = measure_usage(r, c).bytes;
+    size_t used = measure_usage(r, c).bytes + SERVER_RESERVE;
     return used < ROSTER_FRAME_MAX ? ROSTER_FRAME_MAX - used : 0;
+}
+
+static struct roster_gauge measure_entries(const char *name, const struct cluster *c, bool operators)
+{
+    size_t used = (size_t)cluster_count(c, operators, true);
+    return (struct roster_gauge){name, used, operators ? OPERATORS_MAX : MEMBERS_MAX,
+                                 used - (size_t)cluster_count(c, operators, false)};
+}
+
+static void add_usage(struct roster_gauge *gauge, size_t amount, bool removed)
+{
+    gauge->used += amount;
+    gauge->removed += removed ? amount : 0;
+}
+
+void roster_space_measure(struct roster_gauge gauges[static ROSTER_GAUGES], const struct roster *r,
+                          const struct cluster *c)
+{
+    struct roster_gauge names = {.name = "parameters", .limit = ROSTER_PARAMETERS_MAX},
+                        bytes = {.name = "bytes of parameters", .limit = ROSTER_PARAMETERS_TEXT},
+                        sites = {.name = "site keys", .limit = HOST_SITES_MAX};
+    struct parameter_line p;
+    struct door_line door;
+    for (int i = 0; i < r->n; i++) {
+        const struct roster_line *l = &r->line[i];
+        if (roster_is_parameter(l->kind) && parameter_line_read(&p, l->text)) {
+            add_usage(&names, 1, !p.has_value);
+            add_usage(&bytes, strlen(l->text) + 1, !p.has_value);
+        } else if (l->kind == ROSTER_DOOR && door_line_read(&door, l->text)) {
+            add_usage(&sites, 1, door.n_keys == 0);
+        }
+    }
+    gauges[0] = measure_entries("members", c, false);
+    gauges[1] = measure_entries("operators", c, true);
+    gauges[2] = names;
+    gauges[3] = bytes;
+    gauges[4] = sites;
+    gauges[5] = (struct roster_gauge){"root key rotations", (size_t)r->n_roots, ROSTER_ROOTS_MAX, 0};
+}
+
+bool roster_space_can_shrink(const struct roster *r, const struct cluster *c)
+{
+    struct roster_gauge gauges[ROSTER_GAUGES];
+    size_t removed = 0, upgrades = 0;
+    roster_space_measure(gauges, r, c);
+    for (int i = 0; i < ROSTER_GAUGES; i++)
+        removed += gauges[i].removed;
+    for (int i = 0; i < r->n; i++)
+        upgrades += r->line[i].kind == ROSTER_DATA;
+    return removed > 0 || (upgrades > RENEWALS_MAX && !snapshot_exists(r));
 }
 
 bool roster_space_explain(enum roster_limit limit, struct problem *err)
@@ -103,26 +169,33 @@ bool roster_space_explain(enum roster_limit limit, struct problem *err)
     case ROSTER_FITS: break;
     case ROSTER_LIMIT_SIZE:
         problem_fact(err, "the roster is full");
-        problem_detail(err,
-                       "It holds %d kB of members, keys and parameters, including the space reserved for "
-                       "revocations. Removing a member or a parameter does not free its entry.",
+        problem_detail(err, "It holds %d kB of members, operators and parameters. Keys can still be revoked.",
                        ROSTER_FRAME_MAX / 1024);
-        return problem_hint(err, "Keys can still be revoked and certificates renewed. To add more, "
-                                 "move the database to a new cluster.");
+        return problem_hint(err, "Remove operators or unset parameters that are no longer needed, and run "
+                                 "\"pgmesh root compact\".");
     case ROSTER_LIMIT_PARAMETERS:
         problem_fact(err, "the roster has no space for another cluster-wide parameter");
         problem_detail(err, "The roster holds %d parameter names in %d kB, including those that were unset.",
                        ROSTER_PARAMETERS_MAX, ROSTER_PARAMETERS_TEXT / 1024);
-        return problem_hint(err, "Set it in node.conf on each database host instead: pg.NAME = VALUE.");
+        return problem_hint(err,
+                            "Run \"pgmesh root compact\" to free the unset ones, or set it in node.conf on "
+                            "each database host: pg.NAME = VALUE.");
     case ROSTER_LIMIT_SITES:
         problem_fact(err, "the roster has no space for another site key");
         problem_detail(err, "The roster holds keys for %d sites.", HOST_SITES_MAX);
-        return problem_hint(err, "Use the key of an existing site.");
+        return problem_hint(err, "Remove one with \"pgmesh hosts key --site SITE --remove\", and run "
+                                 "\"pgmesh root compact\".");
     case ROSTER_LIMIT_ROOTS:
         problem_fact(err, "the root key was changed too often");
         problem_detail(err, "The root key of a cluster can be replaced %d times.", ROSTER_ROOTS_MAX);
         return problem_hint(err, "The current root key stays valid. If it was stolen, move the database to a "
                                  "new cluster.");
+    case ROSTER_LIMIT_RELEASED:
+        problem_fact(err, "the roster must be compacted first");
+        problem_detail(err, "Until then it holds %d members and operators, and %d rotations of the root key.",
+                       MEMBERS_MAX, ROSTER_ROOTS_RELEASED);
+        return problem_hint(err,
+                            "Upgrade all members and application hosts, and run \"pgmesh root compact\".");
     }
     return false;
 }

@@ -3,7 +3,8 @@
  * A change is admitted only if the roster, together with a revocation for every member and the last step of every key rotation
  * in progress, still fits into ROSTER_FRAME_MAX bytes, which is all that the released versions can store.  Those versions
  * reserved nothing, so a roster may be full already.  Revocations and retirements therefore have space of their own beyond that
- * size, up to ROSTER_MAX, and never fail for lack of space. */
+ * size, up to ROSTER_MAX, and never fail for lack of space.  The same holds for a snapshot (roster_snapshot.h), which frees
+ * space again. */
 #ifndef PGMESH_MESH_IO_CLUSTER_ROSTER_SPACE_H
 #define PGMESH_MESH_IO_CLUSTER_ROSTER_SPACE_H
 
@@ -14,7 +15,8 @@ enum roster_limit {
     ROSTER_LIMIT_SIZE,
     ROSTER_LIMIT_PARAMETERS,
     ROSTER_LIMIT_SITES,
-    ROSTER_LIMIT_ROOTS
+    ROSTER_LIMIT_ROOTS,
+    ROSTER_LIMIT_RELEASED /* more than the versions without snapshots can store */
 };
 
 /* Checks whether `line` can be stored next to the lines that it does not replace.  The result does not depend on the order in
@@ -28,6 +30,19 @@ bool roster_space_admit(const struct roster *before, const struct cluster *clust
 
 /* Returns the bytes left for new lines, not counting the reserve. */
 size_t roster_space_free(const struct roster *r, const struct cluster *c);
+
+/* Tells whether the roster has revoked members, unset parameters, removed sites or outdated lines. */
+bool roster_space_can_shrink(const struct roster *r, const struct cluster *c);
+
+struct roster_gauge {
+    const char *name;
+    size_t used, limit;
+    size_t removed; /* the part of `used` that compaction can free */
+};
+enum { ROSTER_GAUGES = 6 };
+/* Measures every limit except the total size. */
+void roster_space_measure(struct roster_gauge gauges[static ROSTER_GAUGES], const struct roster *r,
+                          const struct cluster *c);
 
 /* Explains a limit that was reached, and returns false. */
 bool roster_space_explain(enum roster_limit limit, struct problem *err);

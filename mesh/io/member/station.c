@@ -120,9 +120,9 @@ static void set_up(const struct station *s, struct core_setup *setup)
     setup->cluster = f->cluster.id;
     setup->self = f->self->member.id;
     setup->secret = f->key.secret;
-    setup->n_members = f->cluster.n;
     for (int i = 0; i < f->cluster.n; i++)
-        setup->members[i] = f->cluster.members[i].member;
+        if (!role_is_person(f->cluster.members[i].member.role))
+            setup->members[setup->n_members++] = f->cluster.members[i].member;
     setup->settings = f->config.core;
     setup->first = f->cluster.first;
     setup->nonce = keys_random_u64();

@@ -21,9 +21,9 @@ static void halt_station(struct station *s, enum loop_end end)
 
 static void send_effect(struct station *s, const struct effect *e, instant now)
 {
-    for (int i = 0; i < s->folder->cluster.n; i++)
+    for (int i = 0; i < s->core->n_members; i++)
         if (e->to & 1u << i)
-            transport_send(s->transport, s->folder->cluster.members[i].member.id, e->bytes, e->len, now);
+            transport_send(s->transport, s->core->members[i].id, e->bytes, e->len, now);
 }
 
 static void decided_effect(struct station *s, const struct effect *e)

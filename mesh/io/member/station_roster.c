@@ -10,6 +10,8 @@
 #include "mesh/io/cluster/roster_space.h"
 #include "mesh/io/system/status_text.h"
 #include "mesh/core/state/members.h"
+#include "mesh/io/cluster/key_history.h"
+#include "mesh/io/cluster/roster_snapshot.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -33,9 +35,16 @@ void station_peer(struct transport_peer *p, const struct cluster_member *m)
 void station_news(const struct station *s, struct roster_news *news, char text[static ROSTER_MAX])
 {
     const struct folder *f = s->folder;
-    news->n = f->cluster.n;
-    for (int i = 0; i < f->cluster.n; i++)
-        news->members[i] = f->cluster.members[i].member;
+    news->n = news->n_operators = 0;
+    for (int i = 0; i < f->cluster.n; i++) {
+        const struct member *m = &f->cluster.members[i].member;
+        if (role_is_person(m->role))
+            news->operators[news->n_operators++] = *m;
+        else
+            news->members[news->n++] = *m;
+    }
+    news->compacted = snapshot_exists(&f->roster);
+    news->attested = f->cluster.attested;
     news->reform = cluster_reform(&f->cluster);
     news->reformed = s->reformed;
     news->renewals = f->cluster.renewals;
@@ -75,9 +84,12 @@ void station_tend_persons(struct station *s, instant now)
 }
 
 /* What changed, to the links: a key that is revoked is refused from now on. */
-static void tell_transport(struct station *s, int members_before)
+static void tell_transport(struct station *s)
 {
     struct problem problem;
+    for (int i = 0; i < s->core->n_members; i++) /* the core still has the list from before the change */
+        if (cluster_member(&s->folder->cluster, s->core->members[i].id) == NULL)
+            transport_drop(s->transport, s->core->members[i].id);
     for (int i = 0; i < s->folder->cluster.n; i++) {
         const struct cluster_member *m = &s->folder->cluster.members[i];
         struct transport_peer peer = {0};
@@ -85,7 +97,7 @@ static void tell_transport(struct station *s, int members_before)
         if (m->member.revoked)
             transport_drop(s->transport, m->member.id);
         else if (!role_is_person(m->member.role) && m != s->folder->self &&
-                 !(i >= members_before ? transport_add(s->transport, &peer, &problem)
+                 !(member_index(s->core, m->member.id) < 0 ? transport_add(s->transport, &peer, &problem)
                                        : transport_renew(s->transport, &peer, &problem)))
             log_problem(LOG_LEVEL_ERROR, "member-unreachable", &problem);
     }
@@ -128,13 +140,16 @@ static bool take_change(struct station *s, const char *text, size_t n, const cha
     struct roster_news *news = calloc(1, sizeof *news);
     struct roster *former = malloc(sizeof *former);
     char *room = malloc(ROSTER_MAX);
-    int before = f->cluster.n, count = 0;
+    int count = 0;
     bool good = news && room && former;
     if (good) {
         *former = f->roster;
         good = roster_change_apply(&f->roster, &f->cluster, &change, &count, err);
         if (count > 0) {
-            tell_transport(s, before);
+            f->self = cluster_member(&f->cluster, f->cluster.self);
+            if (snapshot_exists(&f->roster))
+                key_history_load_names(&f->cluster, f->config.state_dir);
+            tell_transport(s);
             cluster_judge_persons(&s->folder->cluster, clock_wall_us() / 1000000);
             tell_lines(s, former);
             news_step(s, news, room);
@@ -159,7 +174,7 @@ bool station_take_roster(struct station *s, const char *text, size_t n, const ch
  * though the root key then signs all parameters anew. */
 static bool is_told(const struct roster *r, uint8_t format)
 {
-    bool told = false;
+    bool told = format <= ROSTER_READS_SNAPSHOT && snapshot_exists(r);
     for (int i = 0; i < r->n; i++)
         told = told || (format == ROSTER_READS_DATA && r->line[i].kind == ROSTER_DATA) ||
                (format == ROSTER_READS_PARAMETERS && roster_is_parameter(r->line[i].kind)) ||
@@ -177,6 +192,7 @@ static bool everybody_reads(const struct station *s, const char *lines, struct p
     } formats[] = {
         [ROSTER_READS_ADDRESSES] = {"such addresses", "Its version knows one address of PostgreSQL, and none that changes."},
         [ROSTER_READS_PARAMETERS] = {"parameters of the whole cluster", "It runs a version that has them on each host alone."},
+        [ROSTER_READS_SNAPSHOT] = {"compacted rosters", "It runs a version of pgmesh that cannot read them."},
         [ROSTER_READS_DATA] = {"major upgrades", "It runs a version of pgmesh without them."},
         [ROSTER_READS_HOST_NAMES] = {"host names of members", "It runs a version of pgmesh that accepts only IP addresses."},
         [ROSTER_READS_HOSTS] = {"application hosts", "It runs a version of pgmesh without them."}};
@@ -329,6 +345,22 @@ static json_t *members_behind(const struct core *c)
     return behind;
 }
 
+static void add_space(json_t *out, const struct station *s)
+{
+    struct roster_gauge gauges[ROSTER_GAUGES];
+    struct problem problem = {0};
+    json_t *limits = json_array();
+    roster_space_measure(gauges, &s->folder->roster, &s->folder->cluster);
+    for (int i = 0; i < ROSTER_GAUGES; i++)
+        json_array_append_new(limits, json_pack("{s:s, s:I, s:I, s:I}", "name", gauges[i].name, "used",
+                                                (json_int_t)gauges[i].used, "limit", (json_int_t)gauges[i].limit,
+                                                "removed", (json_int_t)gauges[i].removed));
+    json_object_set_new(out, "limits", limits);
+    json_object_set_new(out, "compacted", json_boolean(snapshot_exists(&s->folder->roster)));
+    json_object_set_new(out, "compaction_barred",
+                        everybody_reads(s, "0 0 snapshot ", &problem) ? json_null() : status_refusal(&problem));
+}
+
 /* The roster as it is, after a line that the request may bring; and, where asked for, the decided record with its proof, from
  * which a new member begins. */
 json_t *station_roster_answer(struct station *s, const json_t *request)
@@ -346,6 +378,13 @@ json_t *station_roster_answer(struct station *s, const json_t *request)
                         "version", (json_int_t)s->folder->roster.version, "free_bytes",
                         (json_int_t)roster_space_free(&s->folder->roster, &s->folder->cluster), "behind",
                         members_behind(s->core));
+    if (out != NULL)
+        add_space(out, s);
+    if (out != NULL && json_flag(request, "key_history")) {
+        char *history = key_history_read(s->folder->config.state_dir);
+        json_object_set_new(out, "key_history", history ? json_string(history) : json_null());
+        free(history);
+    }
     if (out != NULL && json_flag(request, "record"))
         json_object_set_new(out, "record", status_certificate(&s->core->disk.decided));
     free(text);

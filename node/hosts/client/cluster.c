@@ -49,11 +49,12 @@ static void find_relays(struct followed *f, instant now)
 /* After each change of the folder's cluster and roster. */
 static void take_over(struct followed *f)
 {
-    struct follow_members m = {.n = f->folder.cluster.n,
+    struct follow_members m = {.attested = f->folder.cluster.attested,
                                .roster = f->folder.roster.digest,
                                .reform = cluster_reform(&f->folder.cluster)};
-    for (int i = 0; i < m.n; i++)
-        m.member[i] = f->folder.cluster.members[i].member;
+    for (int i = 0; i < f->folder.cluster.n; i++)
+        if (!role_is_person(f->folder.cluster.members[i].member.role))
+            m.member[m.n++] = f->folder.cluster.members[i].member;
     if (f->known)
         follow_members_set(&f->follow, &m);
     else

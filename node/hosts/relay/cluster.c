@@ -133,6 +133,8 @@ static bool read_doors(struct served *s, const char *file, const char *text, str
             memcpy(d->key, lines[i].keys[k], KEY_SIZE);
             memcpy(d->site, lines[i].site, sizeof d->site);
         }
+    if (good)
+        s->attested = c->attested;
     if (good && !same_doors(s, doors, n_doors)) {
         s->doors_changed = true;
         memcpy(s->doors, doors, sizeof doors);
@@ -241,6 +243,8 @@ void served_fill(const struct served *s, struct ballot above, struct hosts_news 
     news->cluster = s->id;
     news->n_steps = 0;
     news->more = false;
+    if (ballot_cmp(served_ballot(s), s->attested.ballot) >= 0)
+        above = attestation_skip_steps(&s->attested, above);
     for (int i = 0; i < s->n_steps && !news->more; i++) {
         if (ballot_cmp(s->steps[i].ballot, above) <= 0)
             continue;

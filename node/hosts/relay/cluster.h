@@ -32,6 +32,7 @@ struct served {
     struct hosts_service service;
     int n_steps; /* changes of voters, and the newest decided record as the last one; oldest first */
     struct step *steps;
+    struct attestation attested; /* hosts cannot verify the steps before it */
     uint64_t roster;
     char *cluster_file, *roster_text; /* NULL: none yet */
     bool doors_changed;               /* since SERVED_DOORS */

@@ -91,7 +91,8 @@ static void fill_parameters(void)
         if (!apply(line, true))
             break;
     }
-    ck_assert(strstr(problem.fact, "no space for another cluster-wide parameter") && strstr(problem.hint, "node.conf"));
+    ck_assert(strstr(problem.fact, "no space for another cluster-wide parameter") &&
+              strstr(problem.hint, "node.conf"));
 }
 
 /* Run 0 fills the roster with commands.  Run 1 fills it without a reserve, as a released member does. */
@@ -148,16 +149,16 @@ START_TEST(what_cannot_be_stored_is_refused)
 }
 END_TEST
 
-START_TEST(the_root_key_has_a_limit)
+START_TEST(more_root_keys_need_a_snapshot)
 {
     struct key root = base.root;
-    for (int i = 0; i <= ROSTER_ROOTS_MAX; i++) {
+    for (int i = 0; i <= ROSTER_ROOTS_RELEASED; i++) {
         keys_generate(&next_key, NULL);
         roster_sign_root(line, &cluster, next_key.public, roster.version + 1, &root);
-        ck_assert_int_eq(apply(line, true), i < ROSTER_ROOTS_MAX);
+        ck_assert_int_eq(apply(line, true), i < ROSTER_ROOTS_RELEASED);
         root = next_key;
     }
-    ck_assert(strstr(problem.hint, "stays valid") != NULL);
+    ck_assert(strstr(problem.hint, "pgmesh root compact") != NULL);
 }
 END_TEST
 
@@ -169,6 +170,6 @@ int main(void)
     tcase_add_loop_test(tcase, everybody_can_be_revoked_in_a_full_roster, 0, 2);
     tcase_add_test(tcase, a_command_is_taken_whole_or_not_at_all);
     tcase_add_loop_test(tcase, what_cannot_be_stored_is_refused, 0, 2);
-    tcase_add_test(tcase, the_root_key_has_a_limit);
+    tcase_add_test(tcase, more_root_keys_need_a_snapshot);
     return suite_run(suite);
 }

@@ -1,0 +1,296 @@
+/* compaction.c: see compaction.h. */
+#include "mesh/cli/members/compaction.h"
+
+#include "mesh/cli/common/problems.h"
+#include "mesh/core/state/quorum_proof.h"
+#include "mesh/io/cluster/roster_snapshot.h"
+#include "mesh/io/cluster/roster_space.h"
+#include "mesh/io/util/text.h"
+#include "mesh/wire/wire_hosts.h"
+
+#include <string.h>
+
+enum {
+    REQUESTS_MAX = 1000,
+    LOW_BYTES = 1536, /* more than any one line needs */
+    LIST_SIZE = VOTERS_MAX * (NAME_SIZE + 1)
+};
+
+/* ---- the record that the root key vouches for ---- */
+
+struct proof {
+    struct step proven; /* the newest record that follows from the cluster file and the roster */
+    struct step shown;  /* the newest one that the member has shown */
+};
+
+static int fetch_steps(struct order *o, struct ballot above, struct hosts_news *news)
+{
+    static uint8_t bytes[HOSTS_MESSAGE_MAX];
+    json_t *answer = NULL;
+    json_t *request =
+        json_pack("{s:s, s:{s:I, s:s, s:i}}", "command", "follow", "ballot", "round", (json_int_t)above.round,
+                  "nonce", text("%016llx", (unsigned long long)above.nonce), "member", above.member);
+    int code = client_ask(&o->client, request, &answer);
+    const char *hex = json_text(answer, "news");
+    size_t n = strlen(hex) / 2;
+    if (code == EXIT_OK &&
+        (n > sizeof bytes || !hex_get(bytes, n, hex, strlen(hex)) || !wire_get_hosts_news(news, bytes, n)))
+        code = output_fail(&o->x->out, EXIT_REFUSED, "could not read the member's history of voters", NULL,
+                           "Check that the member runs the same pgmesh version as this command.");
+    json_decref(answer);
+    return code;
+}
+
+static bool is_proven(const struct cluster *c, const struct step *known, const struct step *next)
+{
+    static struct member members[CLUSTER_ENTRIES_MAX];
+    struct reform reform = cluster_reform(c);
+    for (int i = 0; i < c->n; i++)
+        members[i] = c->members[i].member;
+    const struct belief belief = {.cluster = &c->id,
+                                  .members = members,
+                                  .n_members = c->n,
+                                  .reform = &reform,
+                                  .attested = &c->attested,
+                                  .ballot = known->ballot,
+                                  .record = &known->record};
+    return ballot_cmp(next->ballot, known->ballot) > 0 &&
+           quorum_proof_judge(&belief, next->ballot, &next->record, next->accepted, next->n_accepted) ==
+               DOUBT_NONE;
+}
+
+/* One member's word is not enough, because every member and host that is behind will believe the snapshot. */
+static int follow_voters(struct order *o, struct proof *p)
+{
+    static struct hosts_news news;
+    p->shown = p->proven = (struct step){.record = o->cluster.first};
+    for (int i = 0; i < REQUESTS_MAX; i++) {
+        int code = fetch_steps(o, p->shown.ballot, &news);
+        if (code != EXIT_OK)
+            return code;
+        for (int k = 0; k < news.n_steps; k++) {
+            p->shown = news.steps[k];
+            if (is_proven(&o->cluster, &p->proven, &p->shown))
+                p->proven = p->shown;
+        }
+        if (!news.more && news.n_steps < NEWS_STEPS_MAX)
+            break;
+    }
+    return EXIT_OK;
+}
+
+static void list_voters(char list[static LIST_SIZE], const struct cluster *c, const struct voters *voters)
+{
+    struct text t = {list, LIST_SIZE, 0};
+    list[0] = '\0';
+    for (int i = 0; i < voters->n; i++)
+        text_put(&t, "%s%s", i ? "," : "", cluster_member_name(c, voters->v[i].id));
+}
+
+/* `vouched` stands in for changes of the voters that earlier versions left unverifiable. */
+static int find_record(struct order *o, struct proof *p, const char *vouched)
+{
+    char voters[LIST_SIZE];
+    const char *why;
+    int code = follow_voters(o, p);
+    if (code != EXIT_OK)
+        return code;
+    if (ballot_epoch(p->shown.ballot) != cluster_reform(&o->cluster).epoch ||
+        ballot_cmp(p->shown.ballot, o->cluster.attested.ballot) < 0)
+        return output_fail(&o->x->out, EXIT_REFUSED, "the member does not know the current cluster state",
+                           NULL, "Run the command on the primary's host.");
+    list_voters(voters, &o->cluster, &p->shown.record.voters);
+    if (vouched != NULL && strcmp(vouched, voters) != 0)
+        return output_fail(&o->x->out, EXIT_REFUSED, "--voters does not match the member's list of voters",
+                           text("The member lists %s.", voters), NULL);
+    if (ballot_cmp(p->shown.ballot, p->proven.ballot) == 0 ||
+        (vouched != NULL && record_valid(&p->shown.record, &why)))
+        return EXIT_OK;
+    return output_fail(
+        &o->x->out, EXIT_REFUSED, "could not verify the current voters, so the roster was not compacted",
+        "This member lacks an earlier change of the voters, or the keys that signed it are no longer known.",
+        text("If \"pgmesh members\" shows the same voters on the other hosts, run \"pgmesh root compact "
+             "--voters %s\".",
+             voters));
+}
+
+/* ---- the snapshot ---- */
+
+static struct compaction compaction;
+
+static int sign_snapshot(struct order *o, const struct key *root, const struct proof *p, member_id replaced)
+{
+    compaction.ballot = p->shown.ballot;
+    compaction.record = &p->shown.record;
+    compaction.replaced = replaced;
+    if (roster_compact(&compaction, &o->roster, &o->cluster, root))
+        return EXIT_OK;
+    return output_fail(&o->x->out, EXIT_REFUSED, "the snapshot does not fit into the roster", NULL,
+                       "Remove operators who are no longer needed, and repeat the command.");
+}
+
+static int submit_snapshot(struct order *o)
+{
+    int code = client_roster_add(&o->client, compaction.lines);
+    if (code == EXIT_OK && compaction.waiting > 0)
+        output_notice(&o->x->out, "compaction has canceled parameter changes that were waiting for approval",
+                      "Repeat \"pgmesh set\" for those that \"pgmesh pending\" no longer lists.");
+    return code == EXIT_OK ? client_roster(&o->client, &o->roster, &o->cluster) : code;
+}
+
+/* Asks the member whether all members can read a snapshot.  If not, *obstacle says why. */
+static int check_versions(struct order *o, struct problem *obstacle)
+{
+    json_t *answer = NULL;
+    int code = client_ask(&o->client, json_pack("{s:s}", "command", "roster"), &answer);
+    const json_t *barred = json_object_get(answer, "compaction_barred");
+    if (code == EXIT_OK && barred == NULL) {
+        problem_fact(obstacle, "this member runs a version of pgmesh that cannot compact the roster");
+        problem_hint(obstacle, "Upgrade all members and application hosts, and repeat the command.");
+    } else if (json_is_object(barred)) {
+        problem_fact(obstacle, "%s", json_text(barred, "error"));
+        problem_detail(obstacle, "%s", json_text(barred, "detail"));
+        problem_hint(obstacle, "%s", json_text(barred, "hint"));
+    }
+    json_decref(answer);
+    return code;
+}
+
+static int require_versions(struct order *o)
+{
+    struct problem obstacle = {0};
+    int code = check_versions(o, &obstacle);
+    return code == EXIT_OK && obstacle.fact[0] ? output_problem(&o->x->out, EXIT_REFUSED, &obstacle) : code;
+}
+
+static void report_compaction(struct order *o)
+{
+    const struct compaction *k = &compaction;
+    struct output *out = &o->x->out;
+    size_t free_bytes = roster_space_free(&o->roster, &o->cluster);
+    if (out->json)
+        output_json(out, json_pack("{s:s, s:s, s:{s:i, s:i, s:i, s:i}, s:I}", "cluster", o->cluster.name,
+                                   "command", "root", "freed", "members", k->members, "operators",
+                                   k->operators, "parameters", k->parameters, "sites", k->sites, "free_bytes",
+                                   (json_int_t)free_bytes));
+    output_tone(out, TONE_GOOD, 2, "the roster is compacted, and has %zu bytes free", free_bytes);
+    output_text(out, 2, "places freed: members %d, operators %d, parameters %d, sites %d", k->members,
+                k->operators, k->parameters, k->sites);
+}
+
+int compaction_run(struct inspect *x, const struct rootkey *file, const char *voters)
+{
+    static struct order order;
+    static struct proof proof;
+    struct key root = {0};
+    int code = order_look(&order, x);
+    if (code != EXIT_OK)
+        return code;
+    code = require_versions(&order);
+    if (code == EXIT_OK)
+        code = find_record(&order, &proof, voters);
+    if (code == EXIT_OK)
+        code = rootkey_of(&order, file, &root);
+    /* The roster may have changed while the passphrase was typed. */
+    if (code == EXIT_OK)
+        code = client_roster(&order.client, &order.roster, &order.cluster);
+    if (code == EXIT_OK)
+        code = find_record(&order, &proof, voters);
+    if (code == EXIT_OK)
+        code = sign_snapshot(&order, &root, &proof, MEMBER_NONE);
+    if (code == EXIT_OK)
+        code = submit_snapshot(&order);
+    if (code == EXIT_OK)
+        report_compaction(&order);
+    keys_wipe(&root, sizeof root);
+    order_close(&order);
+    return code;
+}
+
+/* ---- for other commands ---- */
+
+static bool is_full(const struct cluster *c, enum compaction_need need, bool count_revoked)
+{
+    bool persons = need == COMPACTION_FOR_OPERATOR;
+    return cluster_count(c, persons, count_revoked) >= (persons ? OPERATORS_MAX : MEMBERS_MAX);
+}
+
+static int refuse_full(struct order *o, enum compaction_need need)
+{
+    bool persons = need == COMPACTION_FOR_OPERATOR;
+    return output_fail(
+        &o->x->out, EXIT_REFUSED,
+        text("the cluster has reached the maximum of %d %s", persons ? OPERATORS_MAX : MEMBERS_MAX,
+             persons ? "operators" : "members"),
+        NULL,
+        text("Remove one with \"pgmesh %s remove NAME --root-key FILE\".", persons ? "operator" : "member"));
+}
+
+static bool requires_snapshot(const struct order *o, enum compaction_need need)
+{
+    bool first = !snapshot_exists(&o->roster);
+    if (need == COMPACTION_FOR_SERVER || need == COMPACTION_FOR_OPERATOR)
+        return is_full(&o->cluster, need, true) || (first && o->cluster.n >= MEMBERS_MAX);
+    return need == COMPACTION_FOR_ROOT && first && o->roster.n_roots >= ROSTER_ROOTS_RELEASED;
+}
+
+int compaction_check_place(struct order *o, enum compaction_need need)
+{
+    if (is_full(&o->cluster, need, false))
+        return refuse_full(o, need);
+    return requires_snapshot(o, need) ? require_versions(o) : EXIT_OK;
+}
+
+/* A new root key adds a line for each member that only the cluster file names so far. */
+static bool is_short_of_space(const struct order *o, enum compaction_need need)
+{
+    size_t wanted = LOW_BYTES;
+    for (int i = 0; need == COMPACTION_FOR_ROOT && i < o->cluster.n; i++)
+        if (roster_version(&o->roster, ROSTER_MEMBER, o->cluster.members[i].member.id) == 0)
+            wanted += ROSTER_LINE_SIZE / 2;
+    return roster_space_free(&o->roster, &o->cluster) < wanted;
+}
+
+int compaction_make_room(struct order *o, const struct key *root, enum compaction_need need)
+{
+    static struct proof proof;
+    struct problem obstacle = {0};
+    bool required = requires_snapshot(o, need), attests = need == COMPACTION_FOR_KEY;
+    if (!required && !attests &&
+        !(is_short_of_space(o, need) && roster_space_can_shrink(&o->roster, &o->cluster)))
+        return EXIT_OK;
+    int code = check_versions(o, &obstacle);
+    if (code != EXIT_OK)
+        return code;
+    if (obstacle.fact[0] != '\0') /* The member refuses the change itself if it does not fit. */
+        return required ? output_problem(&o->x->out, EXIT_REFUSED, &obstacle) : EXIT_OK;
+    code = client_roster(&o->client, &o->roster, &o->cluster);
+    if (code == EXIT_OK)
+        code = find_record(o, &proof, NULL);
+    if (code == EXIT_OK)
+        code = sign_snapshot(o, root, &proof, MEMBER_NONE);
+    if (code == EXIT_OK)
+        code = submit_snapshot(o);
+    if (code != EXIT_OK)
+        return code;
+    output_tone(&o->x->out, TONE_FAINT, 2, "the roster was compacted to make room");
+    return need != COMPACTION_FOR_ROOT && requires_snapshot(o, need) ? refuse_full(o, need) : EXIT_OK;
+}
+
+int compaction_replace_operator(struct order *o, const struct key *root, member_id replaced,
+                                const struct cluster_member *successor)
+{
+    static struct proof proof;
+    char line[ROSTER_LINE_SIZE];
+    int code = require_versions(o);
+    if (code == EXIT_OK)
+        code = find_record(o, &proof, NULL);
+    if (code == EXIT_OK)
+        code = sign_snapshot(o, root, &proof, replaced);
+    if (code != EXIT_OK)
+        return code;
+    struct text t = {compaction.lines, sizeof compaction.lines, strlen(compaction.lines)};
+    roster_sign_member(line, &o->cluster, successor, o->roster.version + 2, root);
+    text_put(&t, "\n%s", line);
+    return submit_snapshot(o);
+}

@@ -1,0 +1,35 @@
+/* attestation.h: a decided record that the root key vouches for in a snapshot of the roster.
+ *
+ * A snapshot forgets keys that signed earlier changes of the voters, so a member or host that is behind can no longer verify
+ * those.  It continues from the attested record instead (docs/internals/protocol.md, "Snapshots of the roster"). */
+#ifndef PGMESH_MESH_CORE_STATE_ATTESTATION_H
+#define PGMESH_MESH_CORE_STATE_ATTESTATION_H
+
+#include "policy/reform.h"
+
+struct attestation {
+    struct ballot ballot;    /* zero: nothing is attested beyond the first record */
+    uint64_t reform_nonce;   /* of the quorum recovery that began the ballot's epoch; 0 in the first epoch */
+    uint8_t hash[HASH_SIZE]; /* record_hash() of the record */
+    enum voter_rule rule;
+    uint8_t n_voters;
+    member_id voters[VOTERS_MAX];
+};
+
+/* An attestation never leads into another epoch, because a member must adopt the record of a recovery itself. */
+static inline bool attestation_is_ahead(const struct attestation *a, struct ballot known)
+{
+    return ballot_epoch(known) == ballot_epoch(a->ballot) && ballot_cmp(known, a->ballot) < 0;
+}
+
+/* Returns the ballot above which records are useful to someone who knows `known`.  The attested record is included. */
+static inline struct ballot attestation_skip_steps(const struct attestation *a, struct ballot known)
+{
+    struct ballot below = a->ballot;
+    if (!attestation_is_ahead(a, known) || below.member == MEMBER_NONE)
+        return known;
+    below.member--;
+    return below;
+}
+
+#endif
