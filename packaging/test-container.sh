@@ -165,7 +165,9 @@ composed() {
     for name in "${members[@]}"; do
         up "$name"
     done
-    must 'the second starts the cluster' await 90 whole
+    must 'the members wait for the first start' await 30 grep -q store-lost "$scratch/db1.txt"
+    must 'which is one more command' contain_start
+    must 'that starts the cluster' await 90 whole
     expect 'PostgreSQL lives in the cgroup of the fence' on db1 sh -c 'grep -q "/pgmesh-orders-db1$" "/proc/$(head -n 1 /var/lib/postgresql/15/orders/postmaster.pid)/cgroup"'
     sql db1 "CREATE ROLE app LOGIN PASSWORD 'change me'" && sql db1 'CREATE DATABASE app OWNER app' &&
         sql db1 'SET ROLE app; CREATE TABLE ledger (id bigint, server text, timeline text)' -d app
@@ -178,6 +180,12 @@ contain_init() {
     . "$scratch/project/init.sh"
     unset -f pgmesh
     workdir=/work contain once "$scratch/project" /work rw -- "${words[@]}" && [ -s "$scratch/project/orders/db1/member.key" ]
+}
+contain_start() {
+    local words mounts
+    read -ra words < <(block docs/deploy/containers.md start | sed 's/^docker-compose run --rm admin //')
+    mapfile -t mounts < <(volumes admin)
+    contain once "${mounts[@]}" -- "${words[@]}"
 }
 
 refused() {

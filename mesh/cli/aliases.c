@@ -61,12 +61,12 @@ static const struct habit {
 static const struct {
     const char *word, *command, *hint; /* either the command that does the same, or a hint */
 } words[] = {
-    {.word = "start", .hint = "Members run as systemd services: systemctl start pgmesh-node@MEMBER (or pgmesh-witness@, pgmesh-observer@)."},
     {.word = "stop", .hint = "Members run as systemd services: systemctl stop pgmesh-node@MEMBER. If it is the primary, a standby takes over."},
     {.word = "reload", .hint = "Members run as systemd services: systemctl reload pgmesh-node@MEMBER."},
     {.word = "leave", .hint = "To stop using pgmesh, run \"pgmesh-member leave MEMBER\" on the primary's host, and then on the others."},
     {.word = "logs", .hint = "On the member's host: journalctl -u 'pgmesh-*'; PostgreSQL's log is /var/lib/pgmesh/MEMBER/postgresql.log."},
     {.word = "edit-config", .hint = "Use \"set NAME=VALUE\", which applies to all database servers."},
+    {.word = "replace", .hint = "Use \"member replace MEMBER\" to give the place of a lost host to a new one (docs/runbooks/replace-host.md)."},
     {.word = "remove", .hint = "Use \"member remove MEMBER\"."},
     {.word = "add", .hint = "Use \"member add SPEC\"."},
     {.word = "drop", .hint = "Use \"member remove MEMBER\"."},

@@ -1,6 +1,7 @@
 /* main.c: pgmesh, the mesh inspector and the operator's hand: a table of commands. */
 #include "mesh/cli/aliases.h"
 #include "mesh/cli/common/inspect.h"
+#include "mesh/cli/operate/first_start.h"
 #include "mesh/io/system/process.h"
 
 #include <string.h>
@@ -333,6 +334,15 @@ static const struct command_row commands[] = {
      "        --member db1,database,fra,10.0.1.1 --member db2,database,ams,10.0.2.1 \\\n"
      "        --member wit1,witness,lux,10.0.3.1",
      options_init, command_init},
+    {"start", "[--adopt]", "start a new cluster whose members have no vote files",
+     "A member without a vote file, such as a container with an empty volume, never assumes that its\n"
+     "cluster is new. This command tells the running members so, once. It is refused unless every database\n"
+     "server and voter is reachable, and none has data or knows of an earlier start. Never run it from a\n"
+     "startup script. To start a member's service, use systemctl.\n"
+     "\n"
+     "Example:\n"
+     "    pgmesh start --key orders/operator/operator.key",
+     options_start, command_start},
     {"join", "TOKEN@ADDRESS | --from URL | --key FILE --request FILE | --key FILE --folder FOLDER",
      "join this host to a cluster as a member",
      "With TOKEN@ADDRESS, as printed by \"pgmesh init --start\", this host becomes the member that has one\n"
@@ -358,8 +368,8 @@ static const struct command_row commands[] = {
      "    pgmesh join --key db4.key --request db4.request\n"
      "    pgmesh join --key db4.key --folder db4",
      options_join, command_join},
-    {"member", "add SPEC | invite SPEC | vote MEMBER on|off | rotate MEMBER | renew MEMBER | address MEMBER ADDRESSES | maintenance MEMBER on|off | remove MEMBER",
-     "add, change or remove a member",
+    {"member", "add SPEC | invite SPEC | vote MEMBER on|off | rotate MEMBER | renew MEMBER | address MEMBER ADDRESSES | maintenance MEMBER on|off | replace MEMBER [ADDRESSES] | remove MEMBER",
+     "add, change, replace or remove a member",
      "\"add\" creates a key, a certificate and a member directory as \"init\" does, and informs all members.\n"
      "SPEC is as for \"init\": NAME,ROLE,SITE,ADDRESS[,...]. A database server is added to the cluster\n"
      "state at once; when started, it clones the data and becomes a standby. With --start, the command\n"
@@ -372,6 +382,10 @@ static const struct command_row commands[] = {
      "\n"
      "\"vote\" gives a vote to a database server or witness, or takes it away. Decisions still require a\n"
      "majority of the voters (or of the sites).\n"
+     "\n"
+     "\"replace\" gives the name, role and vote of a lost member to a new, empty host, at the same or\n"
+     "other ADDRESSES. It revokes the old key, prints what to run on the new host, and waits for it.\n"
+     "Repeat the command to resume. See docs/runbooks/replace-host.md.\n"
      "\n"
      "\"remove\" takes away a member's vote. A database server first stops being synchronous, then leaves\n"
      "the cluster state and stops PostgreSQL. You cannot remove the primary, or a member without which\n"
@@ -398,6 +412,7 @@ static const struct command_row commands[] = {
      "    pgmesh member rotate db1 --root-key root.key\n"
      "    pgmesh member address db1 10.0.1.1,pg=10.1.1.1,10.2.1.1,app=10.0.1.1 --root-key root.key\n"
      "    pgmesh member maintenance db3 on\n"
+     "    pgmesh member replace db2 --root-key root.key\n"
      "    pgmesh member remove db3 --root-key root.key",
      options_member, command_member},
     {"hosts", "[--site SITE] [--state STATE] | key --site SITE | join LINE | relay off",

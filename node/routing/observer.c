@@ -154,6 +154,15 @@ static void ask(struct observer *o, int i, const struct routing *route)
     }
 }
 
+/* Its successor may be the primary, at the same address. */
+static bool was_replaced(const struct observer *o, int i)
+{
+    for (int k = i + 1; k < o->setup.n_members; k++)
+        if (strcmp(o->setup.members[k].name, o->setup.members[i].name) == 0)
+            return true;
+    return false;
+}
+
 static void *run(void *arg)
 {
     struct observer *o = arg;
@@ -173,7 +182,7 @@ static void *run(void *arg)
         }
         if (all && o->setup.n_members) { /* one of the others at a time: a dead host costs one timeout */
             turn = (turn + 1) % o->setup.n_members;
-            if (o->setup.members[turn].id != primary)
+            if (o->setup.members[turn].id != primary && !was_replaced(o, turn))
                 ask(o, turn, &route);
             others = instant_add(clock_now(), span_ms(OTHERS_EVERY_MS / o->setup.n_members));
         }

@@ -1,4 +1,4 @@
-# Two databases and a witness on one machine, to try it. docs/deploy/containers.md has the two commands that make and start them.
+# Two databases and a witness on one machine, to try it. docs/deploy/containers.md has the commands that make and start them.
 x-member: &member
   image: pgmesh
   restart: unless-stopped
@@ -18,6 +18,11 @@ services:
     <<: *member
     volumes: ["./orders/wit1:/member:ro", "wit1-member:/var/lib/pgmesh"]
     networks: {mesh: {ipv4_address: 10.89.16.13}}
+  admin: # runs one pgmesh command through db1, with the keys at hand
+    image: pgmesh
+    profiles: [admin]
+    network_mode: none
+    volumes: ["./orders:/orders:ro", "db1-member:/var/lib/pgmesh"]
 
 volumes: {db1-member: {}, db1-data: {}, db2-member: {}, db2-data: {}, wit1-member: {}}
 

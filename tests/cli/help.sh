@@ -14,7 +14,9 @@ for program in patronictl repmgr pg_autoctl; do
         expect "$program: pgmesh $command exists" 0 '' "$command" --help
     done
 done
-for word in 'start systemctl' 'stop systemctl' 'logs journalctl' 'list "status"' 'topology "links"' 'edit-config "set' 'patronictl help'; do
+expect 'what people type first: start' 3 'systemctl start' start
+expect 'also with a name' 2 'systemctl start' start db1
+for word in 'stop systemctl' 'logs journalctl' 'list "status"' 'topology "links"' 'edit-config "set' 'patronictl help'; do
     expect "what people type first: ${word% *}" 2 "${word#* }" "${word% *}"
 done
 for word in 'patroni pgmesh status' 'Patroni docs/start/migrate.md' 'pg_auto_failover pgmesh where' 'etcd external consensus store' 'pgbouncer docs/guides/applications.md' \

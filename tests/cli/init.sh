@@ -132,6 +132,10 @@ done
 expect 'one that can hardly be typed is taken with a notice' 0 'NOTICE: the new passphrase is not valid UTF-8' root passphrase --root-key fd/root.key --passphrase-file notepad --new-passphrase-file latin
 expect 'and its file opens the key' 0 '' root passphrase --root-key fd/root.key --passphrase-file latin --no-passphrase
 expect 'UTF-16 from a descriptor is none' 1 'shorter than 8' root passphrase --root-key fd/root.key --new-passphrase-file fd:8 8< <(iconv -t UTF-16 phrase)
+expect 'directories for mounting' 0 '' init --cluster orders --out mounted --open-root-key --no-vote-file "${closed[@]}"
+verdict 'wait for the first start' grep -q 'pgmesh start' <<<"$out"
+verdict 'have no vote file' [ -z "$(find mounted -name 'store*')" -a -s mounted/db1/member.key ]
+expect 'and are not for --start' 2 'cannot be used with --no-vote-file' init --cluster orders --out both --start --no-vote-file "${closed[@]}"
 if ! command -v script >/dev/null; then
     echo "ok cli/$name: at a terminal # SKIP there is no script(1)"
     return

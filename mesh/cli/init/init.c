@@ -27,6 +27,7 @@ enum {
     INIT_PRIMARY,
     INIT_LEASE_MAX,
     INIT_NO_VOTE,
+    INIT_NO_VOTE_FILE,
     INIT_SET,
     INIT_OPERATOR,
     INIT_PASSPHRASE_FILE,
@@ -75,6 +76,9 @@ const struct option_row options_init[] = {
     [INIT_PRIMARY] = {"primary", "NAME", "the first primary (default: the first database server)"},
     [INIT_LEASE_MAX] = {"lease-max", "TIME", "upper limit for the lease setting (default: 3s)"},
     [INIT_NO_VOTE] = {"no-vote", "NAME", "give this database server or witness no vote"},
+    [INIT_NO_VOTE_FILE] = {"no-vote-file", NULL,
+                           "create the directories without vote files, for mounting into containers or keeping "
+                           "in images; the cluster then waits for \"pgmesh start\""},
     [INIT_SET] = {"set", "OPTION=VALUE", "set an option in every node.conf to which it applies"},
     [INIT_OPERATOR] = {"operator", "NAME", "name of the first operator (default: operator)"},
     [INIT_PASSPHRASE_FILE] = {"passphrase-file", "FILE",
@@ -160,6 +164,7 @@ static bool take(struct init *in, int option, const char *value, struct problem 
     case INIT_PRIMARY: p->primary = value; return true;
     case INIT_LEASE_MAX: return take_lease_max(p, value, err);
     case INIT_NO_VOTE: return take_no_vote(p, value, err);
+    case INIT_NO_VOTE_FILE: p->no_vote_file = true; return true;
     case INIT_SET: return plan_set(p, value, err);
     case INIT_OPERATOR: p->operator_name = value; return true;
     case INIT_PASSPHRASE_FILE: in->passphrase_file = value; return true;
@@ -275,7 +280,10 @@ static void print_text(struct inspect *x, const struct init *in, const struct ma
         output_text(&x->out, 2, "Nothing was written. Omit --dry-run to create the directories.");
         return;
     }
-    if (!in->start)
+    if (p->no_vote_file)
+        output_text(&x->out, 2, "Start every member, and then the cluster: pgmesh start%s",
+                    p->bootstrap == CONFIG_BOOTSTRAP_ADOPT ? " --adopt" : "");
+    else if (!in->start)
         tell_next(&x->out, p);
     output_text(&x->out, 2, "%s\"pgmesh status\" on any member shows their progress.",
                 in->start ? "" : "Then ");
@@ -395,6 +403,8 @@ int command_init(struct inspect *x)
         return usage(x, "no output directory was specified", "Specify one with --out FOLDER.");
     if (in.open_root_key && in.passphrase_file != NULL)
         return usage(x, "--open-root-key and --passphrase-file exclude each other", NULL);
+    if (in.start && plan->no_vote_file)
+        return usage(x, "--start cannot be used with --no-vote-file", NULL);
     if (in.start && x->out.json)
         return usage(x, "--start cannot be used with --output json", "Omit --start to create the directories and get the result as JSON.");
     snprintf(out, sizeof out, "%s", plan->out);

@@ -30,21 +30,24 @@ static int problem(struct inspect *x, const struct problem *p)
 
 /* ---- a new member --------------------------------------------------------------------------------------------------- */
 
-static int check_new(struct order *o, const struct plan_member *m)
+static int check_new(struct order *o, const struct plan_member *m, member_id replaces)
 {
     struct cluster_member at = {0};
     struct problem err = {0};
     int code = compaction_check_place(o, COMPACTION_FOR_SERVER);
     if (code != EXIT_OK)
         return code;
-    for (int i = 0; i < o->cluster.n; i++) {
-        const struct cluster_member *k = &o->cluster.members[i];
-        if (strcmp(k->member.name, m->name) == 0)
-            return output_fail(
-                &o->x->out, EXIT_REFUSED, text("a member named \"%s\" already exists", m->name),
-                k->member.revoked ? "It was revoked, and its name stays taken until the roster is compacted." : NULL,
-                k->member.revoked ? "Choose another name, or run \"pgmesh root compact\"." : "Choose another name.");
-    }
+    const struct cluster_member *k = cluster_find(&o->cluster, m->name);
+    if (k != NULL && k->member.id != replaces)
+        return output_fail(
+            &o->x->out, EXIT_REFUSED, text("a member named \"%s\" already exists", m->name),
+            k->member.revoked ? "It was revoked, and its name stays taken until the roster is compacted." : NULL,
+            !role_is_person(k->member.role)
+                ? text("To give its name to a new host, run \"pgmesh member replace %s\". Otherwise choose another "
+                       "name.",
+                       m->name)
+            : k->member.revoked ? "Choose another name, or run \"pgmesh root compact\"."
+                                : "Choose another name.");
     snprintf(at.member.name, sizeof at.member.name, "%s", m->name);
     make_addresses(&at, m);
     if (!address_check_peers(&o->cluster, &at, &err))
@@ -181,10 +184,24 @@ static void tell_secrets(struct output *out, const struct enlist *e)
                                e->like.settings.member));
 }
 
+/* The member's line, after the revocation of the one that it replaces.  The members take both or neither. */
+static void sign_lines(char lines[static 2 * ROSTER_LINE_SIZE], const struct order *o, const struct cluster_member *m,
+                       member_id replaces, const struct key *root)
+{
+    const struct cluster_member *old = cluster_member(&o->cluster, replaces);
+    size_t n = 0;
+    if (old != NULL && !old->member.revoked) {
+        roster_sign_revocation(lines, &o->cluster, replaces, o->roster.version + 1, root);
+        n = strlen(lines);
+        lines[n++] = '\n';
+    }
+    roster_sign_member(lines + n, &o->cluster, m, o->roster.version + 1, root);
+}
+
 static int enlist(struct order *o, struct enlist *e, struct made *made, const struct key *root)
 {
     static struct certificate decided;
-    static char roster[ROSTER_MAX + ROSTER_LINE_SIZE + 32], line[ROSTER_LINE_SIZE];
+    static char roster[ROSTER_MAX + 2 * ROSTER_LINE_SIZE + 32], line[2 * ROSTER_LINE_SIZE];
     struct plan_member *m = &e->plan.members[0];
     struct newcomer from = {.decided = &decided, .roster_text = roster, .elsewhere = e->sign != NULL};
     uint8_t key[KEY_SIZE];
@@ -202,11 +219,11 @@ static int enlist(struct order *o, struct enlist *e, struct made *made, const st
     if (e->sign && !rekey_read_join(e->sign, key, &err))
         return problem(o->x, &err);
     member_fill(made, m, e->sign ? key : NULL, e->valid_s, root);
-    roster_sign_member(line, &o->cluster, &made->cluster.members[at], o->roster.version + 1, root);
+    sign_lines(line, o, &made->cluster.members[at], e->replaces, root);
     if ((code = rootkey_check_line(o, line)) != EXIT_OK)
         return code;
     from.roster_len = roster_text(&o->roster, roster);
-    from.roster_len += (size_t)snprintf(roster + from.roster_len, ROSTER_LINE_SIZE + 32, "%s%s\n",
+    from.roster_len += (size_t)snprintf(roster + from.roster_len, 2 * ROSTER_LINE_SIZE + 32, "%s%s\n",
                                         from.roster_len ? "" : "pgmesh-roster 1\n", line);
     bool good = (m->role == ROLE_WITNESS || (pass = read_pass(e, m->role, &from.pass_len, &err)) != NULL) &&
                 (cluster_text =
@@ -230,6 +247,9 @@ static int enlist(struct order *o, struct enlist *e, struct made *made, const st
     if (code == EXIT_OK && (code = client_roster_add(&o->client, line)) == EXIT_OK &&
         m->role == ROLE_DATABASE)
         code = give_place(o, newcomer->member.id, m->name);
+    if (e->replaces != MEMBER_NONE && rootkey_was_refused(o, code) &&
+        cluster_member(&o->cluster, newcomer->member.id) == NULL)
+        make_remove(e->plan.out); /* Its key belongs to nobody, and would be in the way of the next attempt. */
     if (code != EXIT_OK)
         invitation_undo(o, &e->invitation, root);
     else if (e->invitation.valid_s)
@@ -260,7 +280,10 @@ static int hand_over(struct order *o, struct enlist *e)
     struct output *out = &o->x->out;
     struct address at;
     struct problem err = {0};
-    output_text(out, 2, "%s is a member of cluster %s", m->name, o->cluster.name);
+    if (e->replaces != MEMBER_NONE)
+        output_text(out, 2, "the old key of %s is revoked", m->name);
+    else
+        output_text(out, 2, "%s is a member of cluster %s", m->name, o->cluster.name);
     bool open = find_place(&o->cluster, &at) ? join_server_open(&door, &at, &err)
                                              : problem_fact(&err, "no member of the cluster is on this host");
     if (!open)
@@ -285,13 +308,17 @@ static int hand_over(struct order *o, struct enlist *e)
 }
 
 /* The same member, made by the same command that was ended before its work was done; NULL: none. */
-static const struct cluster_member *find_begun(const struct order *o, const struct plan_member *m)
+static const struct cluster_member *find_begun(const struct order *o, const struct enlist *e)
 {
+    const struct plan_member *m = &e->plan.members[0];
     const struct cluster_member *known = cluster_find(&o->cluster, m->name);
-    return known != NULL && !known->member.revoked && known->member.role == m->role &&
-                   address_equal(&known->mesh[0], &m->mesh[0])
-               ? known
-               : NULL;
+    const struct view_member *seen = view_find(&o->view, m->name);
+    if (known == NULL || known->member.revoked || known->member.role != m->role ||
+        !address_equal(&known->mesh[0], &m->mesh[0]))
+        return NULL;
+    /* The directory of a member from "init" has a vote file that says the cluster is new. */
+    bool waits = known - o->cluster.members >= o->cluster.n_first && access(text("%s/member.key", e->plan.out), F_OK) == 0;
+    return waits || (seen != NULL && seen->heard) ? known : NULL;
 }
 
 /* What is left: its place, its folder's way to the host, its vote. */
@@ -320,34 +347,22 @@ static int bring_in(struct order *o, struct enlist *e, const struct cluster_memb
     return voters_admit(o, begun->member.id, m->name);
 }
 
-int enlist_member(struct order *o, struct enlist *e)
+int enlist_run(struct order *o, struct enlist *e)
 {
     static struct made made;
     struct key root;
     struct problem err = {0};
-    struct inspect *x = o->x;
-    if (e->plan.out == NULL)
-        return usage(x, "no output directory was specified",
-                     "Specify where to create the new member's directory with "
-                     "--out FOLDER.");
-    e->plan.cluster = "";
-    if (!inherit_take_settings(&e->like, &e->plan, &err) || !plan_check_one(&e->plan, &err))
-        return output_problem(&x->out, EXIT_USAGE, &err);
-    int code = order_open(o, x);
-    if (code != EXIT_OK)
-        return code;
     e->plan.cluster = o->cluster.name;
-    const struct cluster_member *begun = e->start ? find_begun(o, &e->plan.members[0]) : NULL;
-    if (begun != NULL) {
-        code = bring_in(o, e, begun);
-        order_close(o);
-        return code;
-    }
-    if (!make_target_free(e->plan.out, &err) || !plan_place_data(&e->plan, &e->plan.members[0], &err) ||
-        !inherit_check_data(&e->like, &e->plan, &o->cluster, &err))
-        code = problem(x, &err);
+    const struct cluster_member *begun = e->start ? find_begun(o, e) : NULL;
+    if (begun != NULL)
+        return bring_in(o, e, begun);
+    int code = check_new(o, &e->plan.members[0], e->replaces);
+    if (code == EXIT_OK &&
+        (!make_target_free(e->plan.out, &err) || !plan_place_data(&e->plan, &e->plan.members[0], &err) ||
+         !inherit_check_data(&e->like, &e->plan, &o->cluster, &err)))
+        code = problem(o->x, &err);
     if (code == EXIT_OK)
-        code = check_new(o, &e->plan.members[0]);
+        code = order_unlock(o);
     if (code == EXIT_OK)
         code = rootkey_of(o, &e->root_key, &root);
     if (code == EXIT_OK) {
@@ -357,8 +372,23 @@ int enlist_member(struct order *o, struct enlist *e)
         make_close(&made);
         keys_wipe(&root, sizeof root);
     }
-    if (code == EXIT_OK && e->start)
-        code = bring_in(o, e, NULL);
+    return code == EXIT_OK && e->start ? bring_in(o, e, NULL) : code;
+}
+
+int enlist_member(struct order *o, struct enlist *e)
+{
+    struct problem err = {0};
+    struct inspect *x = o->x;
+    if (e->plan.out == NULL)
+        return usage(x, "no output directory was specified", "Specify where to create the new member's directory with "
+                                              "--out FOLDER.");
+    e->plan.cluster = "";
+    if (!inherit_take_settings(&e->like, &e->plan, &err) || !plan_check_one(&e->plan, &err))
+        return output_problem(&x->out, EXIT_USAGE, &err);
+    int code = order_look(o, x);
+    if (code != EXIT_OK)
+        return code;
+    code = enlist_run(o, e);
     order_close(o);
     return code;
 }

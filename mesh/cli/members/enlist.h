@@ -15,10 +15,13 @@ struct enlist {
         *sign; /* a request of `pgmesh join`: the key was made on the new host; NULL: it is made here */
     bool start;                   /* hand the folder to the new host from here (join_server.h), and give the member its vote */
     bool no_vote;                 /* with `start`: it gets none */
+    member_id replaces;           /* the member of that name, which is revoked; MEMBER_NONE: the name must be new */
     struct like like;             /* the folder of a database that is there; NULL: none was named */
     struct invitation invitation; /* instead of a folder here */
 };
 
+/* enlist_member() for an open order and a checked plan. */
+int enlist_run(struct order *o, struct enlist *e);
 /* Both open and close the order, complain, and return the exit code. */
 int enlist_member(struct order *o, struct enlist *e);
 int enlist_revoke(struct order *o, struct inspect *x, const char *name, const struct rootkey *root_key);

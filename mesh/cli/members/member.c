@@ -11,6 +11,9 @@
 #include "mesh/cli/members/member_address.h"
 #include "mesh/cli/members/rekey.h"
 #include "mesh/cli/operate/region.h"
+#include "mesh/cli/members/replace.h"
+#include "mesh/cli/operate/restart.h"
+#include "mesh/io/client/fault_tolerance.h"
 #include "mesh/cli/common/show.h"
 #include "mesh/io/system/status_text.h"
 
@@ -114,11 +117,32 @@ static int on_member(struct inspect *x, const char *name, enum command_kind kind
     return order_execute(&order, kind, deed, m->member.id);
 }
 
-static int vote(struct inspect *x, const char *name, const char *how)
+/* Only a person at a terminal is asked, so that scripts keep working. */
+static int warn_of_cost(struct inspect *x, const char *name, bool leaves, bool yes)
+{
+    int code = order_look(&order, x);
+    if (code != EXIT_OK)
+        return code;
+    const struct view_member *m = view_find(&order.view, name);
+    const char *cost = m != NULL ? fault_tolerance_cost(&order.view, m, leaves) : NULL;
+    if (cost != NULL)
+        output_notice(&x->out, text("this reduces fault tolerance: %s", cost),
+                      text("If the host of %s is lost, \"pgmesh member replace %s\" gives its place to a new one.",
+                           name, name));
+    order_close(&order);
+    if (cost == NULL || yes || x->out.json || !isatty(STDIN_FILENO) || restart_agreed(x, "Continue?"))
+        return EXIT_OK;
+    return output_fail(&x->out, EXIT_REFUSED, "nothing was changed", NULL, NULL);
+}
+
+static int vote(struct inspect *x, const char *name, const char *how, bool yes)
 {
     bool on;
     if (!text_on_off(&on, how))
         return usage(x, text("\"%s\" is neither on nor off", how), "pgmesh member vote MEMBER on|off");
+    int code = on ? EXIT_OK : warn_of_cost(x, name, false, yes);
+    if (code != EXIT_OK)
+        return code;
     return on_member(x, name, on ? COMMAND_VOTE_GIVE : COMMAND_VOTE_TAKE,
                      on ? "give a vote to" : "take the vote of");
 }
@@ -178,18 +202,20 @@ enum {
     MEMBER_LIST,
     MEMBER_WITHDRAW,
     MEMBER_START,
-    MEMBER_NO_VOTE
+    MEMBER_YES,
+    MEMBER_NO_VOTE,
+    MEMBER_NO_VOTE_FILE
 };
 // clang-format off
 const struct option_row options_member[] = {
     [MEMBER_OUT] = {"out", "FOLDER", "add: where to create the new member's directory"},
-    [MEMBER_ROOT_KEY] = {"root-key", "FILE", "add, invite, rotate, renew, address: root key to sign with; "
+    [MEMBER_ROOT_KEY] = {"root-key", "FILE", "add, invite, replace, rotate, renew, address: root key to sign with; "
                                              "remove: also revoke the certificate"},
     [MEMBER_PASSPHRASE_FILE] = {"passphrase-file", "FILE", "file (mode 0600) with the root key's "
                                                            "passphrase (default: prompt)"},
-    [MEMBER_LIKE] = {"like", "FOLDER", "add, invite: inherit settings and passwords from this directory of"
+    [MEMBER_LIKE] = {"like", "FOLDER", "add, invite, replace: inherit settings and passwords from this directory of"
                                        " an existing database server"},
-    [MEMBER_SET] = {"set", "OPTION=VALUE", "add, invite: set an option in the new member's node.conf"},
+    [MEMBER_SET] = {"set", "OPTION=VALUE", "add, invite, replace: set an option in the new member's node.conf"},
     [MEMBER_DAYS] = {"days", "N", "add, invite, rotate, renew: how long the certificate is valid (default:"
                                   " no expiry)"},
     [MEMBER_REQUEST] = {"request", "FILE", "rotate: on the member's host, only write a signing request"},
@@ -204,7 +230,10 @@ const struct option_row options_member[] = {
     [MEMBER_START] = {"start", NULL,
                       "add: print the join command for the new host, wait for it, and give the member a "
                       "vote; repeat to resume"},
-    [MEMBER_NO_VOTE] = {"no-vote", NULL, "add --start: the new member gets no vote"},
+    [MEMBER_YES] = {"yes", NULL, "remove, vote off: do not ask before reducing fault tolerance"},
+    [MEMBER_NO_VOTE] = {"no-vote", NULL, "add --start, replace: the new member gets no vote"},
+    [MEMBER_NO_VOTE_FILE] = {"no-vote-file", NULL, "add: create the directory without a vote file, for mounting "
+                                                   "into a container"},
     {NULL, NULL, NULL},
 };
 // clang-format on
@@ -217,6 +246,8 @@ static int add(struct inspect *x, struct enlist *e, const char *spec)
     if (e->start && (e->invitation.valid_s || e->sign != NULL || x->out.json))
         return usage(x, "--start works only with \"member add\"",
                      "It cannot be used with --sign or --output json.");
+    if (e->plan.no_vote_file && (e->start || e->invitation.valid_s))
+        return usage(x, "--no-vote-file cannot be used with --start or \"member invite\"", NULL);
     if (e->no_vote && !e->start)
         return usage(x, "--no-vote works only with \"member add --start\"", "Without --start a new member has no vote until you give it one.");
     if (e->start && e->plan.out == NULL)
@@ -253,9 +284,11 @@ static int take_out(struct inspect *x, const char *name)
 }
 
 /* Out of the record first: a voter or database that nobody hears any more would only be one that is down. */
-static int removal(struct inspect *x, const char *name, const struct rootkey *root_key)
+static int removal(struct inspect *x, const char *name, const struct rootkey *root_key, bool yes)
 {
-    int code = take_out(x, name);
+    int code = warn_of_cost(x, name, true, yes);
+    if (code == EXIT_OK)
+        code = take_out(x, name);
     if (code == EXIT_WAITS && root_key != NULL)
         output_notice(&x->out, "its certificate still stands, too",
                       "Once the order is approved: give the same command again.");
@@ -282,7 +315,7 @@ static bool take_days(int64_t *valid_s, const char *value, struct problem *err)
 struct asked {
     struct enlist enlist;
     struct rekey rekey;
-    bool list;
+    bool list, yes;
     const char *withdraw;
 };
 
@@ -303,8 +336,10 @@ static bool take(struct asked *a, int option, const char *value, struct problem 
     case MEMBER_TOKEN_FILE: e->invitation.token_file = value; return true;
     case MEMBER_LIST: a->list = true; return true;
     case MEMBER_WITHDRAW: a->withdraw = value; return true;
+    case MEMBER_YES: a->yes = true; return true;
     case MEMBER_START: e->start = true; return true;
     case MEMBER_NO_VOTE: e->no_vote = true; return true;
+    case MEMBER_NO_VOTE_FILE: e->plan.no_vote_file = true; return true;
     }
     return false;
 }
@@ -351,11 +386,13 @@ int command_member(struct inspect *x)
     if (n == 2 && strcmp(word[0], "add") == 0)
         return add(x, &a.enlist, word[1]);
     if (n == 3 && strcmp(word[0], "vote") == 0)
-        return vote(x, word[1], word[2]);
+        return vote(x, word[1], word[2], a.yes);
     if (n == 3 && strcmp(word[0], "maintenance") == 0)
         return maintenance(x, word[1], word[2]);
     if (n == 2 && strcmp(word[0], "remove") == 0)
-        return removal(x, word[1], &a.enlist.root_key);
+        return removal(x, word[1], &a.enlist.root_key, a.yes);
+    if (n >= 2 && strcmp(word[0], "replace") == 0)
+        return replace_member(&order, &a.enlist, word[1], n == 3 ? word[2] : NULL);
     if (n == 2 && strcmp(word[0], "rotate") == 0)
         return rekey_rotate(&order, x, &a.rekey);
     if (n == 3 && strcmp(word[0], "address") == 0)
@@ -366,5 +403,5 @@ int command_member(struct inspect *x)
         x, n == 0 ? "a subcommand is required" : "this is not understood",
         "Use \"member add SPEC\", \"member invite SPEC\", \"member vote MEMBER on|off\", \"member rotate "
         "MEMBER\", \"member renew MEMBER\", \"member address MEMBER ADDRESS[,...]\", \"member maintenance "
-        "MEMBER on|off\" or \"member remove MEMBER\".");
+        "MEMBER on|off\", \"member replace MEMBER [ADDRESS]\" or \"member remove MEMBER\".");
 }

@@ -190,7 +190,7 @@ static const struct cluster_member *target(struct order *o, const char *name, in
     const struct cluster_member *m = order_target(o, name, false, code);
     if (m && m->member.revoked)
         *code = output_fail(&o->x->out, EXIT_REFUSED, text("%s is revoked", name), "A revocation is final.",
-                            "Add the host under another name.");
+                            "To bring the host back empty, use \"pgmesh member replace\".");
     else if (m && member_rotates(&m->member))
         *code =
             output_fail(&o->x->out, EXIT_REFUSED, text("a rotation of the key of %s is in progress", name),

@@ -283,6 +283,9 @@ static int command_on_member(struct inspect *x, enum command_kind kind)
                       "It is the primary, and holds the cluster's current data.",
                       "Switch over to another database first.");
     const struct view_member *seen = m == NULL ? NULL : view_find(&order.view, name);
+    if (seen != NULL && kind == COMMAND_READMIT && strcmp(seen->state, "silent") == 0 && seen->votes)
+        return refuse(&order, EXIT_REFUSED, text("cannot readmit %s: it is not reachable", name), NULL,
+                      text("Start it first. If its host is lost, run \"pgmesh member replace %s\".", name));
     if (seen != NULL && kind == COMMAND_READMIT && seen->votes)
         return refuse(&order, EXIT_REFUSED, text("cannot readmit %s: it votes", name),
                       "It has not lost its votes, and readmitting it would exclude it from elections for "

@@ -56,7 +56,8 @@ static bool write_store(const char *folder, const struct made *made, const struc
     d.decided.proposal.record = *first;
     d.dir = m->member.id == first->primary ? first->primary_dir : 0;
     const char *state = text("%s/state", folder);
-    return folder_make(state, 0700, err) && store_create(state, bytes, wire_put_durable(bytes, &d), err);
+    return folder_make(state, 0700, err) &&
+           (made->plan->no_vote_file || store_create(state, bytes, wire_put_durable(bytes, &d), err));
 }
 
 static bool write_beside(const char *folder, const struct plan *p, const struct plan_member *m, bool secrets,
@@ -207,7 +208,7 @@ static bool write_newcomer(const char *out, const struct made *made, int at, con
     return file_replace(text("%s/cluster", out), from->cluster_text, from->cluster_len, 0644, err) &&
            file_replace(text("%s/node.conf", out), made->node_conf[0], made->node_conf_len[0], 0644, err) &&
            write_secrets(out, made, at, from, err) && folder_make(state, 0700, err) &&
-           write_newcomer_store(state, from->decided, err) &&
+           (made->plan->no_vote_file || write_newcomer_store(state, from->decided, err)) &&
            file_replace(text("%s/roster", state), from->roster_text, from->roster_len, 0644, err);
 }
 

@@ -43,11 +43,13 @@ static enum answer_code check_member(const struct core *c, int i, bool adopts, s
     if (!database && record_voter(decided(c), m->id) == NULL)
         return ANSWER_NONE;
     if (!self && !peer_fresh(c, i, span_ms(c->set.lease_ms)))
-        return refuse(r, ANSWER_START_INCOMPLETE, m->name, "is not reachable, and may have the cluster's data",
+        return refuse(r, ANSWER_START_INCOMPLETE, m->name,
+                      "is not reachable, and may have the cluster's data",
                       "Start every database server and voter, and repeat the command.");
     if (!knows_only_first_record(c, i))
-        return refuse(r, ANSWER_STARTED_BEFORE, m->name, "knows of an earlier start",
-                      "Use \"pgmesh readmit\", or \"pgmesh recover\" if most voters have lost their vote files.");
+        return refuse(
+            r, ANSWER_STARTED_BEFORE, m->name, "knows of an earlier start",
+            "Use \"pgmesh readmit\", or \"pgmesh recover\" if most voters have lost their vote files.");
     if (database && phase == PG_NONE)
         return refuse(r, ANSWER_START_INCOMPLETE, m->name, "has not examined its data directory yet",
                       "Repeat the command.");
@@ -66,8 +68,9 @@ static enum answer_code check_command(const struct core *c, const struct command
     const char *name = member_name(c, c->self);
     uint64_t nonce = 0;
     if (!first_start_is_awaited(c, c->self_index, &nonce))
-        return refuse(r, ANSWER_STARTED_BEFORE, name, "knows of an earlier start",
-                      "Use \"pgmesh readmit\", or \"pgmesh recover\" if most voters have lost their vote files.");
+        return refuse(
+            r, ANSWER_STARTED_BEFORE, name, "knows of an earlier start",
+            "Use \"pgmesh readmit\", or \"pgmesh recover\" if most voters have lost their vote files.");
     snprintf(plain, sizeof plain, "%016llx", (unsigned long long)nonce);
     snprintf(adopting, sizeof adopting, "%016llx adopt", (unsigned long long)nonce);
     bool adopts = strcmp(m->why, adopting) == 0;

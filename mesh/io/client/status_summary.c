@@ -2,6 +2,7 @@
 #include "mesh/io/client/status_summary.h"
 
 #include "mesh/io/client/backup_summary.h"
+#include "mesh/io/client/fault_tolerance.h"
 #include "mesh/io/client/loss_report.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/client/status_warnings.h"
@@ -15,9 +16,8 @@
 
 enum telling_state summary_state(const struct view *v, const struct view_estimate *e)
 {
-    return !v->serving                    ? TELLING_NOT_SERVING
-           : v->healthy && e->who != NULL ? TELLING_HEALTHY
-                                          : TELLING_DEGRADED;
+    bool healthy = v->healthy && e->who != NULL && fault_tolerance_warning(v) == NULL;
+    return !v->serving ? TELLING_NOT_SERVING : healthy ? TELLING_HEALTHY : TELLING_DEGRADED;
 }
 
 const char *summary_state_text(enum telling_state state)
@@ -119,7 +119,15 @@ static void tell_planned(const struct view *v, summary_line *line, void *arg)
 static void tell_quorum(const struct view *v, summary_line *line, void *arg)
 {
     struct view_side up;
+    const struct view_member *primary = view_find(v, v->primary), *self = view_find(v, v->self);
     view_side(v, view_up(v), &up);
+    if ((primary != NULL && *json_text(primary->json, "start_id") != '\0') ||
+        (self != NULL && !up.quorum && *json_text(self->json, "start_id") != '\0')) {
+        line(arg, TONE_BAD,
+             "vote files are missing: if the cluster is new, run \"pgmesh start\"; if it has run before, start "
+             "the members that still have their volumes");
+        return;
+    }
     if (v->serving || v->paused || up.quorum || up.voters == 0)
         return;
     line(

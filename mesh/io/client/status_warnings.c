@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "mesh/io/client/fault_tolerance.h"
 #include "mesh/io/system/json.h"
 #include "mesh/io/util/format.h"
 
@@ -102,9 +103,25 @@ static void add_drift(json_t *list, const struct view_member *m)
                              m->name, cancelled, cancelled == 1 ? "" : "s")));
 }
 
+static void add_membership(json_t *list, const struct view *v, bool notes)
+{
+    const char *tolerance = notes ? fault_tolerance_note(v) : fault_tolerance_warning(v);
+    if (tolerance != NULL)
+        json_array_append_new(list, json_string(tolerance));
+    for (int i = 0; i < v->n_all && !notes; i++) {
+        const char *name = v->members[i].name;
+        int length = (int)strcspn(name, "~");
+        if (name[length] != '\0')
+            json_array_append_new(list, json_string(text("a replacement is not finished: if the command has "
+                                                         "ended, repeat \"pgmesh member replace %.*s\"",
+                                                         length, name)));
+    }
+}
+
 json_t *status_warnings_list(const struct view *v, bool notes)
 {
     json_t *list = json_array();
+    add_membership(list, v, notes);
     if (!notes && view_one_site(v) != NULL)
         json_array_append_new(list, json_string(view_one_site(v)));
     for (int i = 0; i < v->n; i++) {

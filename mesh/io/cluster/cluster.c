@@ -59,10 +59,12 @@ bool cluster_two_persons_parse(enum two_persons *when, const char *text)
 
 const struct cluster_member *cluster_find(const struct cluster *c, const char *name)
 {
+    const struct cluster_member *found = NULL;
     for (int i = 0; i < c->n; i++)
-        if (strcmp(c->members[i].member.name, name) == 0)
-            return &c->members[i];
-    return NULL;
+        if (strcmp(c->members[i].member.name, name) == 0 &&
+            (found == NULL || c->members[i].member.id > found->member.id))
+            found = &c->members[i];
+    return found;
 }
 
 const struct cluster_member *cluster_member(const struct cluster *c, member_id id)
@@ -328,15 +330,24 @@ static bool renew_member(struct reading *r, struct cluster_member *known, struct
     return true;
 }
 
+/* Of the members with one name, all but the newest are revoked, in whichever order their lines arrive. */
+static void revoke_replaced(struct cluster *c)
+{
+    for (int i = 0; i < c->n; i++)
+        if (cluster_find(c, c->members[i].member.name) != &c->members[i])
+            c->members[i].member.revoked = true;
+}
+
 static bool add_member(struct reading *r, struct cluster_member *m)
 {
     struct cluster_member *known = NULL;
     for (int i = 0; i < r->c->n; i++) {
         struct cluster_member *other = &r->c->members[i];
         bool same = other->member.id == m->member.id;
+        bool replaces = r->later && other->member.role == m->member.role && !role_is_person(m->member.role);
         if (same && r->later)
             known = other;
-        else if (same || strcmp(other->member.name, m->member.name) == 0 ||
+        else if (same || (strcmp(other->member.name, m->member.name) == 0 && !replaces) ||
                  key_known(&other->member, m->member.key))
             return bad(r, "duplicate member ID, name or key", NULL);
     }
@@ -346,6 +357,7 @@ static bool add_member(struct reading *r, struct cluster_member *m)
     if (cluster_count(r->c, person, true) == (person ? OPERATORS_MAX : MEMBERS_MAX))
         return bad(r, "too many members", NULL);
     r->c->members[r->c->n++] = *m;
+    revoke_replaced(r->c);
     return true;
 }
 

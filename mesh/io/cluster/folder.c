@@ -41,23 +41,33 @@ static bool read_key(struct folder *f, struct problem *err)
     return false;
 }
 
+static bool was_replaced(const struct folder *f)
+{
+    for (int i = 0; i < f->cluster.n; i++) {
+        const struct cluster_member *m = &f->cluster.members[i];
+        if (m->member.revoked && strcmp(m->member.name, f->config.member) == 0 && certified(m, &f->key))
+            return true;
+    }
+    return false;
+}
+
 static bool check_certificate(const struct folder *f, struct problem *err)
 {
     char when[CLOCK_TEXT_SIZE];
     int64_t now = clock_wall_us() / 1000000;
     const struct cluster_member *m = f->self;
-    if (m->member.revoked) {
+    if (m->member.revoked || was_replaced(f)) {
         problem_fact(err, "\"%s\" is no longer a member of cluster \"%s\"", f->config.member,
                      f->cluster.name);
         problem_detail(err, "Its certificate was revoked; the other members refuse its key.");
-        return problem_hint(err, "Add the host under another name: \"pgmesh member add\".");
+        return problem_hint(err, "To bring the host back empty, use \"pgmesh member replace\".");
     }
     for (int i = 0; i < m->member.n_former; i++)
         if (m->member.former[i].round != KEY_OPEN &&
             memcmp(m->member.former[i].key, f->key.public, KEY_SIZE) == 0) {
             problem_fact(err, "\"%s\" is an old key of member \"%s\"", f->config.key_file, f->config.member);
             problem_detail(err, "It was rotated; the one in use is \"member.key\" in the state folder.");
-            return problem_hint(err, "If the state folder is lost, remove the member and add the host anew.");
+            return problem_hint(err, "If the state directory is lost, use \"pgmesh member replace\".");
         }
     if (!certified(m, &f->key)) {
         problem_fact(err, "\"%s\" is not the key of member \"%s\"", f->config.key_file, f->config.member);

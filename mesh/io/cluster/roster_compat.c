@@ -50,6 +50,14 @@ static const char *words_of(const char *line)
     return at ? at + 1 : "";
 }
 
+static bool is_replacement(const struct cluster *c, const char *words)
+{
+    char name[NAME_SIZE];
+    unsigned id = 0;
+    return sscanf(words, "member %u %31s", &id, name) == 2 && cluster_member(c, (member_id)id) == NULL &&
+           cluster_find(c, name) != NULL;
+}
+
 uint8_t roster_reads_of(const struct cluster *c, const char *lines)
 {
     char line[ROSTER_LINE_SIZE];
@@ -68,6 +76,8 @@ uint8_t roster_reads_of(const struct cluster *c, const char *lines)
             own = ROSTER_READS_HOST_NAMES;
         if (strncmp(words, "snapshot ", 9) == 0)
             own = ROSTER_READS_SNAPSHOT;
+        if (is_replacement(c, words) && own < ROSTER_READS_REPLACEMENT)
+            own = ROSTER_READS_REPLACEMENT;
         reads = own > reads ? own : reads;
     }
     return reads;

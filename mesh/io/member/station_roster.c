@@ -182,6 +182,13 @@ static bool is_told(const struct roster *r, uint8_t format)
     return told;
 }
 
+static bool is_revoked_by(const char *lines, member_id id)
+{
+    char words[32];
+    snprintf(words, sizeof words, " revoke %u\n", (unsigned)id);
+    return strstr(lines, words) != NULL;
+}
+
 /* A member that refused the line would never agree with the others on who is a member. */
 static bool everybody_reads(const struct station *s, const char *lines, struct problem *err)
 {
@@ -193,6 +200,7 @@ static bool everybody_reads(const struct station *s, const char *lines, struct p
         [ROSTER_READS_ADDRESSES] = {"such addresses", "Its version knows one address of PostgreSQL, and none that changes."},
         [ROSTER_READS_PARAMETERS] = {"parameters of the whole cluster", "It runs a version that has them on each host alone."},
         [ROSTER_READS_SNAPSHOT] = {"compacted rosters", "It runs a version of pgmesh that cannot read them."},
+        [ROSTER_READS_REPLACEMENT] = {"replaced members", "It runs a version of pgmesh in which a name is used only once."},
         [ROSTER_READS_DATA] = {"major upgrades", "It runs a version of pgmesh without them."},
         [ROSTER_READS_HOST_NAMES] = {"host names of members", "It runs a version of pgmesh that accepts only IP addresses."},
         [ROSTER_READS_HOSTS] = {"application hosts", "It runs a version of pgmesh without them."}};
@@ -200,6 +208,8 @@ static bool everybody_reads(const struct station *s, const char *lines, struct p
         const struct member *m = &c->members[i];
         const struct peer *p = &c->peers[i];
         if (i == c->self_index || role_is_person(m->role) || m->revoked || (p->heard && p->beat.roster_reads >= reads))
+            continue;
+        if (is_revoked_by(lines, m->id))
             continue;
         problem_fact(err, "%s may not know %s", m->name, formats[reads].what);
         problem_detail(err, "%s", p->heard ? formats[reads].why : "It has not been heard since the member that was asked began.");

@@ -1,6 +1,7 @@
 /* status.c: the present: what the core holds, member by member. */
 #include "mesh/io/status/status.h"
 
+#include "mesh/core/commands/first_start.h"
 #include "mesh/core/state/core_state.h"
 #include "mesh/core/state/members.h"
 #include "mesh/core/state/notice.h"
@@ -44,17 +45,33 @@ static json_t *preflight_json(uint32_t bits)
     return list;
 }
 
+static bool is_replaced(const struct cluster *cluster, const struct cluster_member *m)
+{
+    return m != NULL && m->member.revoked && cluster_find(cluster, m->member.name) != m;
+}
+
+/* Clients tell members apart by name, so one that was replaced is NAME~NUMBER. */
+static json_t *name_json(const struct cluster *cluster, member_id id)
+{
+    const char *name = cluster_member_name(cluster, id);
+    return id == MEMBER_NONE                                   ? json_null()
+           : is_replaced(cluster, cluster_member(cluster, id)) ? json_sprintf("%s~%u", name, (unsigned)id)
+                                                               : json_string(name);
+}
+
+static bool is_listed(const struct status_view *v, const struct cluster_member *m)
+{
+    const struct record *r = decided(v->core);
+    return !role_is_person(m->member.role) &&
+           (!is_replaced(v->cluster, m) || record_voter(r, m->member.id) || record_is_database(r, m->member.id));
+}
+
 static json_t *sync_json(const struct cluster *cluster, const struct sync_set *set)
 {
     json_t *members = json_array();
     for (int i = 0; i < set->n; i++)
-        json_array_append_new(members, json_string(cluster_member_name(cluster, set->m[i].id)));
+        json_array_append_new(members, name_json(cluster, set->m[i].id));
     return json_pack("{s:i, s:o}", "k", (int)set->k, "members", members);
-}
-
-static json_t *name_json(const struct cluster *cluster, member_id id)
-{
-    return id == MEMBER_NONE ? json_null() : json_string(cluster_member_name(cluster, id));
 }
 
 static json_t *addresses_json(const struct cluster_member *m)
@@ -260,13 +277,22 @@ static const char *state_text(const struct core *c, const struct cluster_member 
                                                                                               : s->state;
 }
 
+static void add_start_id(json_t *out, const struct core *c, member_id id)
+{
+    int index = member_index(c, id);
+    uint64_t nonce = 0;
+    if (index >= 0 && first_start_is_awaited(c, index, &nonce))
+        json_object_set_new(out, "start_id", json_sprintf("%016llx", (unsigned long long)nonce));
+}
+
 static json_t *member_json(const struct status_view *v, const struct cluster_member *m, lsn_t primary_lsn)
 {
     const struct core *c = v->core;
     struct sight s = see(c, m->member.id, v->now);
     char pg[ADDRESS_TEXT_SIZE], until[CLOCK_TEXT_SIZE];
     json_t *out = json_pack(
-        "{s:i, s:s, s:s, s:s, s:s, s:b, s:o, s:s, s:o}", "id", (int)m->member.id, "name", m->member.name,
+        "{s:i, s:o, s:s, s:s, s:s, s:b, s:o, s:s, s:o}", "id", (int)m->member.id, "name",
+        name_json(v->cluster, m->member.id),
         "role", cluster_role_name(m->member.role), "site", m->member.site, "state", state_text(c, m, &s),
         "vote", s.votes && record_voter(decided(c), m->member.id) != NULL, "heard_ms",
         json_number_or_null(s.heard_ms), "verdict", verdict_name(s.verdict), "addresses", addresses_json(m));
@@ -278,6 +304,7 @@ static json_t *member_json(const struct status_view *v, const struct cluster_mem
         json_object_set_new(out, "quarantine_ms", json_number_or_null(s.quarantine_ms));
     json_object_set_new(out, "valid_until",
                         m->until ? json_string(clock_print(until, m->until * 1000000)) : json_null());
+    add_start_id(out, c, m->member.id);
     json_object_set_new(out, "key_rotating", json_boolean(member_rotates(&m->member)));
     json_object_set_new(out, "protocol", s.reads ? json_integer(s.reads) : json_null());
     if (m->n_pg) {
@@ -558,7 +585,7 @@ json_t *status_json(const struct status_view *v)
     json_object_set_new(out, "goal", json_string(pg_goal_name(c->goal.kind)));
     json_object_set_new(out, "detail", status_text(c->sample.detail));
     for (int i = 0; i < v->cluster->n; i++)
-        if (!role_is_person(v->cluster->members[i].member.role))
+        if (is_listed(v, &v->cluster->members[i]))
             json_array_append_new(members, member_json(v, &v->cluster->members[i], primary.pg.lsn));
     json_object_set_new(out, "members", members);
     json_object_set_new(out, "hosts", status_hosts(v));

@@ -177,7 +177,7 @@ enum store_found store_load(struct store *s, uint8_t *bytes, size_t max, size_t 
         problem_fact(err, "\"%s/%s\" is missing", s->dir, file_name);
         problem_detail(err, "This member does not vote until it is readmitted.");
         problem_hint(
-            err, "Run \"pgmesh readmit MEMBER\". Never copy a vote file from elsewhere.");
+            err, "Run \"pgmesh readmit MEMBER\", or \"pgmesh start\" if the cluster is new. Never copy a vote file from elsewhere.");
         return STORE_MISSING;
     }
     snprintf(path, sizeof path, "%s/%s", s->dir, file_name);

@@ -300,7 +300,7 @@ static member_id upstream_of(const struct hand *h, const PGresult *r)
         return MEMBER_NONE;
     const char *host = pg_conn_text(r, 0, "sender_host");
     uint64_t port = pg_conn_number(r, 0, "sender_port");
-    for (unsigned i = 0; i < h->setup.n_members; i++)
+    for (unsigned i = h->setup.n_members; i-- > 0;) /* A later member may have a revoked one's address. */
         for (unsigned way = 0; way < PG_ADDRESSES_MAX; way++)
             if (pg_network_is(h, &h->setup.members[i], way, host, port))
                 return h->setup.members[i].id;

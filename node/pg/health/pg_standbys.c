@@ -4,9 +4,10 @@
 
 #include "node/pg/state/hand_state.h"
 
+/* From the end, because a member that was replaced stays in the list before its successor. */
 static const struct hand_member *member_named(const struct hand *h, const char *name)
 {
-    for (unsigned i = 0; i < h->setup.n_members; i++)
+    for (unsigned i = h->setup.n_members; i-- > 0;)
         if (strcmp(h->setup.members[i].name, name) == 0)
             return &h->setup.members[i];
     return NULL;

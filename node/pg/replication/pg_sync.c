@@ -141,7 +141,7 @@ static enum part find_part(const struct change *c, const char *application)
     dir_id dir;
     if (!pg_config_parse_application(application, name, &dir))
         return PART_NONE;
-    for (unsigned i = 0; i < c->h->setup.n_members; i++) {
+    for (unsigned i = c->h->setup.n_members; i-- > 0;) { /* A replaced member comes before its successor. */
         const struct hand_member *m = &c->h->setup.members[i];
         if (strcmp(m->name, name) != 0)
             continue;
@@ -151,6 +151,9 @@ static enum part find_part(const struct change *c, const char *application)
             if (c->order.before[k].id == m->id)
                 return PART_LEAVES;
     }
+    for (unsigned k = 0; k < c->order.n_before; k++) /* An agent does not know those revoked before its start. */
+        if (c->order.before[k].dir == dir)
+            return PART_LEAVES;
     return PART_NONE;
 }
 

@@ -166,7 +166,7 @@ static member_id receiver_of(const struct hand *h, const char *application)
     char name[NAME_SIZE];
     dir_id dir;
     if (pg_config_parse_application(application, name, &dir))
-        for (unsigned i = 0; i < h->setup.n_members; i++)
+        for (unsigned i = h->setup.n_members; i-- > 0;) /* A replaced member comes before its successor. */
             if (strcmp(h->setup.members[i].name, name) == 0)
                 return h->setup.members[i].id;
     return MEMBER_NONE;

@@ -54,9 +54,8 @@ bool pg_config_names(char out[static PG_NAMES_SIZE], const struct pg_config_stat
     for (unsigned i = 0; i < s->sync.n; i++) {
         char application[PG_APPLICATION_SIZE];
         const struct hand_member *m = hand_member_find(members, n, s->sync.m[i].id);
-        if (!m)
-            return false;
-        pg_config_application(application, m->name, s->sync.m[i].dir);
+        /* A revoked member may still be in the set.  No standby has this name, so no commit returns sooner. */
+        pg_config_application(application, m ? m->name : "0", s->sync.m[i].dir);
         at += snprintf(out + at, (size_t)(PG_NAMES_SIZE - at), "%s\"%s\"", i ? ", " : "", application);
         if (at >= PG_NAMES_SIZE - 2)
             return false;

@@ -99,7 +99,8 @@ START_TEST(names_of_a_set)
     ck_assert(pg_config_names(out, &s, members, 3));
     ck_assert_str_eq(out, "ANY 1 (\"" PG_NOBODY "\")");
     s = (struct pg_config_state){.sync = {.k = 1, .n = 1, .m = {{9, 1}}}};
-    ck_assert(!pg_config_names(out, &s, members, 3));
+    ck_assert(pg_config_names(out, &s, members, 3)); /* a revoked member */
+    ck_assert_str_eq(out, "ANY 1 (\"pgmesh_0_0000000000000001\")");
 }
 END_TEST
 

@@ -1,0 +1,324 @@
+/* replace.c: see replace.h. */
+#include "mesh/cli/members/replace.h"
+
+#include <poll.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "mesh/cli/common/problems.h"
+#include "mesh/cli/spec/address_check.h"
+#include "mesh/cli/spec/make.h"
+#include "mesh/cli/spec/voters.h"
+#include "mesh/io/client/answer_code.h"
+#include "mesh/io/system/status_text.h"
+
+enum { POLL_MS = 250, UP_MS = 120000, RUNNING_MS = 2000, SPEC_SIZE = 2048 };
+
+/* The earlier members of that name that the record still has. */
+struct predecessors {
+    int n;
+    member_id id[VOTERS_MAX + DATABASES_MAX];
+    bool vote;
+};
+
+static int read_record(struct order *o, struct record *record)
+{
+    static struct certificate cert;
+    json_t *answer = NULL;
+    int code = client_ask(&o->client, json_pack("{s:s,s:b}", "command", "roster", "record", 1), &answer);
+    if (code == EXIT_OK && !status_read_certificate(&cert, answer))
+        code = output_fail(&o->x->out, EXIT_REFUSED, "the member did not report its cluster state", NULL,
+                           "Check that the member runs the same pgmesh version as this command.");
+    json_decref(answer);
+    *record = cert.proposal.record;
+    return code;
+}
+
+static struct predecessors find_predecessors(const struct cluster *c, const struct record *r,
+                                             const char *name)
+{
+    struct predecessors found = {0};
+    for (int i = 0; i < c->n; i++) {
+        const struct cluster_member *m = &c->members[i];
+        bool votes = record_voter(r, m->member.id) != NULL;
+        if (strcmp(m->member.name, name) != 0 || m == cluster_find(c, name) ||
+            (!votes && !record_is_database(r, m->member.id)))
+            continue;
+        found.id[found.n++] = m->member.id;
+        found.vote = found.vote || votes;
+    }
+    return found;
+}
+
+/* The state alone would miss a database outside the record, and a member that stalls for a moment. */
+static bool is_running(const struct view_member *m)
+{
+    return m != NULL && strcmp(m->state, "revoked") != 0 &&
+           (m->heard || (m->heard_ms >= 0 && m->heard_ms < RUNNING_MS));
+}
+
+/* ---- checks ---------------------------------------------------------------------------------------------------------- */
+
+/* A revocation is final, so the old member must not be needed for its data or its vote. */
+static int check_cluster(struct order *o, const struct cluster_member *old, const struct record *record)
+{
+    struct output *out = &o->x->out;
+    const char *name = old->member.name;
+    const struct view_member *primary = view_find(&o->view, o->view.primary);
+    if (is_running(view_find(&o->view, name)))
+        return output_fail(out, EXIT_REFUSED, text("cannot replace %s: it is running", name), NULL,
+                           text("%s first. To clone its data again, use \"pgmesh reinit\".",
+                                old->member.id == record->primary ? "Switch over and stop it" : "Stop it"));
+    if (old->member.id == record->primary)
+        return output_fail(out, EXIT_NO_PRIMARY, text("cannot replace %s: it is still the primary", name),
+                           "No standby has taken over, so it may have the only copy of some commits.",
+                           "See docs/runbooks/standby-not-promoted.md.");
+    if (!view_quorum(&o->view) || primary == NULL || !primary->heard ||
+        strcmp(primary->postgres, "primary") != 0)
+        return output_fail(
+            out, EXIT_NO_PRIMARY, text("cannot replace %s: there is no working primary", name),
+            "The cluster may still need that member's data or vote.",
+            "\"pgmesh status\" shows why. If most voters are lost, see docs/runbooks/lost-majority.md.");
+    if (old->member.role == ROLE_DATABASE && record->n_databases == DATABASES_MAX)
+        return output_fail(
+            out, EXIT_REFUSED,
+            text("cannot replace %s: the cluster has the maximum number of database servers", name), NULL,
+            text("Run \"pgmesh member remove %s\" first.", name));
+    return EXIT_OK;
+}
+
+/* ---- the new member's settings ------------------------------------------------------------------------------------------ */
+
+static void put_addresses(struct text *spec, const char *prefix, const struct address *at, int n)
+{
+    char printed[ADDRESS_TEXT_SIZE];
+    for (int i = 0; i < n; i++)
+        text_put(spec, ",%s%s", i == 0 ? prefix : "", address_print(printed, &at[i]));
+}
+
+static bool plan_addresses(struct plan *p, const struct cluster_member *old, const char *addresses,
+                           struct problem *err)
+{
+    char room[SPEC_SIZE];
+    struct text spec = {.at = room, .size = sizeof room};
+    text_put(&spec, "%s,%s,%s", old->member.name, cluster_role_name(old->member.role), old->member.site);
+    if (addresses != NULL) {
+        text_put(&spec, ",%s", addresses);
+    } else {
+        put_addresses(&spec, "", old->mesh, old->n_mesh);
+        put_addresses(&spec, "pg=", old->pg, old->n_pg);
+        put_addresses(&spec, "app=", &old->app, old->has_app);
+    }
+    return plan_member_add(p, room, text("%.60s", addresses != NULL ? addresses : old->member.name), err);
+}
+
+static bool set_default(struct plan *p, const char *option, const char *value, struct problem *err)
+{
+    return plan_value(p, &p->members[0], option) != NULL || plan_set(p, text("%s=%s", option, value), err);
+}
+
+/* The old node.conf is gone, but the last heartbeat tells what the standby was for.  Maintenance mode hides that. */
+static bool plan_purpose(struct plan *p, const struct view_member *old, struct problem *err)
+{
+    if (old == NULL || !old->is_database || old->heard_ms < 0 || json_flag(old->json, "maintenance"))
+        return true;
+    long long priority = json_number(old->json, "priority", 0);
+    if (old->delay_ms > 0)
+        return set_default(p, "delay", text("%lldms", old->delay_ms), err) &&
+               (old->takes_readers || set_default(p, "readers", "off", err));
+    return (priority == 0 ? set_default(p, "candidate", "off", err)
+                          : set_default(p, "priority", text("%lld", priority), err)) &&
+           (old->confirms || set_default(p, "confirms", "off", err)) &&
+           (old->takes_readers || set_default(p, "readers", "off", err));
+}
+
+/* Without --like, the settings are those of the member queried. */
+static bool open_local_settings(struct order *o, struct enlist *e, enum role role, struct problem *err)
+{
+    static char folder[CLIENT_PATH];
+    const struct view_member *self = view_find(&o->view, o->view.self);
+    if (e->like.folder != NULL)
+        return true;
+    snprintf(folder, sizeof folder, "%s", o->client.sockets[o->client.answering]);
+    char *state = strstr(folder, "/state/control.sock");
+    if (state != NULL)
+        *state = '\0';
+    else
+        snprintf(folder, sizeof folder, "/etc/pgmesh/%s", o->view.self);
+    bool suits = role == ROLE_WITNESS || (self != NULL && self->is_database);
+    if (suits && access(text("%s/node.conf", folder), R_OK) == 0)
+        return inherit_open(&e->like, folder, err);
+    if (role == ROLE_WITNESS)
+        return true;
+    problem_fact(err,
+                 "could not find the directory of a database server to copy the settings and passwords from");
+    return problem_hint(err, "Run this as root on a database server's host, or specify --like FOLDER.");
+}
+
+static int plan_successor(struct order *o, struct enlist *e, const struct cluster_member *old,
+                          const char *addresses)
+{
+    static char folder[NAME_SIZE + 16];
+    struct cluster_member at = {.member = old->member};
+    struct problem err = {0};
+    snprintf(folder, sizeof folder, "%s.replacement", old->member.name);
+    if (e->plan.out == NULL)
+        e->plan.out = folder;
+    e->plan.cluster = o->cluster.name;
+    if (!plan_addresses(&e->plan, old, addresses, &err) ||
+        !plan_purpose(&e->plan, view_find(&o->view, old->member.name), &err) ||
+        !open_local_settings(o, e, old->member.role, &err) ||
+        !inherit_take_settings(&e->like, &e->plan, &err) || !plan_check_one(&e->plan, &err))
+        return output_problem(&o->x->out, EXIT_USAGE, &err);
+    make_addresses(&at, &e->plan.members[0]);
+    return address_check_peers(&o->cluster, &at, &err) ? EXIT_OK
+                                                       : output_problem(&o->x->out, EXIT_REFUSED, &err);
+}
+
+/* ---- the record ----------------------------------------------------------------------------------------------------------- */
+
+static const struct view_member *look_up(struct order *o, const char *name)
+{
+    json_decref(o->status);
+    o->status = NULL;
+    if (client_ask_any(&o->client, json_pack("{s:s}", "command", "status"), &o->status) != EXIT_OK)
+        return NULL;
+    view_read(&o->view, o->status);
+    return view_find(&o->view, name);
+}
+
+static int await_successor(struct order *o, const char *name)
+{
+    unsigned limit = o->x->timeout_ms != 0 ? o->x->timeout_ms : UP_MS;
+    output_text(&o->x->out, 2,
+                "Waiting until %s is up. If you interrupt this, repeat the command to continue.", name);
+    fflush(o->x->out.to);
+    for (unsigned waited = 0; waited < limit; waited += POLL_MS) {
+        const struct view_member *m = look_up(o, name);
+        if (o->status == NULL)
+            return EXIT_NO_CONTACT;
+        if (m != NULL && m->heard)
+            return EXIT_OK;
+        poll(NULL, 0, POLL_MS);
+    }
+    return output_fail(&o->x->out, EXIT_REFUSED, text("the new %s is not up yet", name),
+                       "On its host, see journalctl -u 'pgmesh-*'.",
+                       "When \"pgmesh status\" shows it as up, repeat the command.");
+}
+
+/* These refusals end by themselves once the new member has caught up. */
+static bool is_temporary(enum answer_code code)
+{
+    return code == ANSWER_MEMBER_UNFIT || code == ANSWER_TOO_FEW_STANDBYS ||
+           code == ANSWER_NO_STANDBY_ELSEWHERE || code == ANSWER_OTHER_OPERATION;
+}
+
+/* A clone may take hours, so the only limit is that the new member stays up. */
+static int change_record(struct order *o, enum command_kind kind, member_id target, const char *name)
+{
+    bool told = false;
+    o->command = (struct command){.kind = kind, .target = target};
+    snprintf(o->deed, sizeof o->deed, "%s %s",
+             kind == COMMAND_VOTE_GIVE   ? "give a vote to the new"
+             : kind == COMMAND_VOTE_TAKE ? "remove the vote of the old"
+                                         : "remove the old",
+             name);
+    for (;;) {
+        o->quiet = o->trying = true;
+        int code = order_give(o);
+        if (code == EXIT_OK || o->final == NULL)
+            return code;
+        if (!is_temporary(answer_code_read(o->final)) || !is_running(look_up(o, name)))
+            return order_tell_refusal(o);
+        if (kind == COMMAND_MEMBER_REMOVE && !told)
+            output_text(&o->x->out, 2, "Waiting until %s has cloned the data and can acknowledge commits.",
+                        name);
+        fflush(o->x->out.to);
+        told = true;
+        poll(NULL, 0, POLL_MS);
+    }
+}
+
+static int change_all(struct order *o, enum command_kind kind, const struct predecessors *old,
+                      const char *name)
+{
+    int code = EXIT_OK;
+    for (int i = 0; i < old->n && code == EXIT_OK; i++)
+        code = change_record(o, kind, old->id[i], name);
+    return code;
+}
+
+/* The new vote comes first, so that an interrupted command can still see that the old member had one. */
+static int move_vote(struct order *o, const struct record *record, const struct predecessors *old,
+                     const struct cluster_member *successor)
+{
+    const char *name = successor->member.name;
+    int code = record->voters.n == VOTERS_MAX ? change_all(o, COMMAND_VOTE_TAKE, old, name) : EXIT_OK;
+    if (code == EXIT_OK)
+        code = change_record(o, COMMAND_VOTE_GIVE, successor->member.id, name);
+    return code == EXIT_OK ? change_all(o, COMMAND_VOTE_TAKE, old, name) : code;
+}
+
+static int finish(struct order *o, const char *name, bool no_vote)
+{
+    static struct record record;
+    int code = client_roster(&o->client, &o->roster, &o->cluster);
+    if (code != EXIT_OK || (code = read_record(o, &record)) != EXIT_OK)
+        return code;
+    const struct cluster_member successor = *cluster_find(&o->cluster, name);
+    const struct predecessors old = find_predecessors(&o->cluster, &record, name);
+    if (old.n == 0 && !no_vote && successor.member.role != ROLE_OBSERVER)
+        code = voters_admit(o, successor.member.id, name);
+    else
+        code = await_successor(o, name);
+    if (code == EXIT_OK && old.vote && !no_vote)
+        code = move_vote(o, &record, &old, &successor);
+    if (code == EXIT_OK && (successor.member.role == ROLE_DATABASE || no_vote))
+        code = change_all(o, COMMAND_MEMBER_REMOVE, &old, name);
+    if (code == EXIT_WAITS)
+        output_notice(&o->x->out, text("the new %s is in place; the approval removes only the old one", name),
+                      NULL);
+    if (code == EXIT_OK)
+        output_tone(&o->x->out, TONE_GOOD, 2, "%s was replaced%s", name,
+                    old.vote && !no_vote ? ", and is a voter" : "");
+    return code;
+}
+
+/* ---- the command ------------------------------------------------------------------------------------------------------------ */
+
+static int replace(struct order *o, struct enlist *e, const char *name, const char *addresses)
+{
+    static struct record record;
+    int code = EXIT_OK;
+    const struct cluster_member *old = order_target(o, name, false, &code);
+    if (old == NULL || (code = read_record(o, &record)) != EXIT_OK)
+        return code;
+    if (is_running(view_find(&o->view, name)) && find_predecessors(&o->cluster, &record, name).n > 0)
+        return (code = order_unlock(o)) == EXIT_OK ? finish(o, name, e->no_vote) : code;
+    if ((code = check_cluster(o, old, &record)) != EXIT_OK ||
+        (code = plan_successor(o, e, old, addresses)) != EXIT_OK)
+        return code;
+    if (e->root_key.file == NULL)
+        return usage(o->x, "the root key is required to revoke the old key and sign the new one",
+                     "Specify it with --root-key FILE.");
+    bool no_vote = e->no_vote;
+    e->replaces = old->member.id;
+    e->start = e->no_vote = true;
+    if ((code = order_unlock(o)) == EXIT_OK && (code = enlist_run(o, e)) == EXIT_OK)
+        code = finish(o, name, no_vote);
+    return code;
+}
+
+int replace_member(struct order *o, struct enlist *e, const char *name, const char *addresses)
+{
+    struct inspect *x = o->x;
+    if (e->sign != NULL || e->plan.no_vote_file || x->out.json)
+        return usage(x, "\"member replace\" cannot be used with --sign, --no-vote-file or --output json",
+                     NULL);
+    int code = order_look(o, x);
+    if (code != EXIT_OK)
+        return code;
+    code = replace(o, e, name, addresses);
+    order_close(o);
+    return code;
+}

@@ -1,0 +1,148 @@
+/* first_start.c: sends one signed command to each member that waits for the first start.  The members decide whether the
+ * cluster is new (mesh/core/commands/first_start.h). */
+#include "mesh/cli/operate/first_start.h"
+
+#include <poll.h>
+#include <string.h>
+
+#include "mesh/cli/common/order.h"
+#include "mesh/io/client/answer_code.h"
+
+enum { WAIT_MS = 15000, POLL_MS = 250 };
+enum { START_ADOPT };
+const struct option_row options_start[] = {
+    [START_ADOPT] = {"adopt", NULL,
+                     "the cluster was created to adopt existing data, which the first primary has"},
+    {NULL, NULL, NULL},
+};
+
+static const char service_hint[] = "To start a member's service, use systemctl start pgmesh-node@MEMBER "
+                                   "(pgmesh-witness@, pgmesh-observer@).";
+
+static int refresh_view(struct order *o)
+{
+    json_decref(o->status);
+    o->status = NULL;
+    int code = client_ask(&o->client, json_pack("{s:s}", "command", "status"), &o->status);
+    if (code == EXIT_OK)
+        view_read(&o->view, o->status);
+    return code;
+}
+
+static bool takes_part(const struct view_member *m)
+{
+    return m->voter || m->is_database;
+}
+
+static bool is_waiting(const struct view_member *m)
+{
+    return takes_part(m) && *json_text(m->json, "start_id") != '\0';
+}
+
+/* Waits for the other members, which are often started together with this command. */
+static int check_cluster(struct order *o)
+{
+    unsigned limit = o->x->timeout_ms != 0 ? o->x->timeout_ms : WAIT_MS;
+    for (unsigned waited = 0;; waited += POLL_MS) {
+        const struct view_member *missing = NULL;
+        bool waiting = false;
+        for (int i = 0; i < o->view.n; i++) {
+            const struct view_member *m = &o->view.members[i];
+            waiting = waiting || is_waiting(m);
+            if (takes_part(m) && (!m->heard || (m->is_database && strcmp(m->postgres, "none") == 0)))
+                missing = m;
+        }
+        if (*json_text(o->status, "system_id") != '\0' || (missing == NULL && !waiting))
+            return output_fail(
+                &o->x->out, EXIT_REFUSED, text("cluster %s has already been started", o->cluster.name),
+                "A member that lost its vote file needs \"pgmesh readmit\", or \"pgmesh recover\" "
+                "if most voters did.",
+                service_hint);
+        if (missing == NULL)
+            return EXIT_OK;
+        if (waited >= limit)
+            return output_fail(
+                &o->x->out, EXIT_REFUSED,
+                text("cannot start cluster %s: %s is not reachable", o->cluster.name, missing->name),
+                "If the cluster has run before, that member may have its data.",
+                "Start every database server and voter, and repeat the command.");
+        poll(NULL, 0, POLL_MS);
+        int code = refresh_view(o);
+        if (code != EXIT_OK)
+            return code;
+    }
+}
+
+/* The primary is last: once it runs, the cluster is no longer new to the others. */
+static const struct view_member *find_next(const struct view *v, const json_t *started)
+{
+    const struct view_member *next = NULL;
+    for (int i = 0; i < v->n; i++) {
+        const struct view_member *m = &v->members[i];
+        if (is_waiting(m) && json_object_get(started, m->name) == NULL && (next == NULL || next->is_primary))
+            next = m;
+    }
+    return next;
+}
+
+/* The member queried may hear the others a moment before they hear each other. */
+static int start_one(struct order *o, const struct view_member *m, bool adopts)
+{
+    o->command = (struct command){.kind = COMMAND_START, .target = m->id};
+    snprintf(o->command.why, sizeof o->command.why, "%s%s", json_text(m->json, "start_id"),
+             adopts ? " adopt" : "");
+    snprintf(o->deed, sizeof o->deed, "start %s", m->name);
+    o->quiet = o->trying = true;
+    int code = order_give(o);
+    const char *early = answer_code_name(ANSWER_START_INCOMPLETE);
+    for (unsigned waited = 0;
+         code != EXIT_OK && strcmp(json_text(o->final, "code"), early) == 0 && waited < WAIT_MS;
+         waited += POLL_MS) {
+        poll(NULL, 0, POLL_MS);
+        code = order_give(o);
+    }
+    return code != EXIT_OK && o->final != NULL ? order_tell_refusal(o) : code;
+}
+
+static int start_all(struct order *o, bool adopts)
+{
+    json_t *started = json_object();
+    int code = EXIT_OK;
+    for (const struct view_member *m; code == EXIT_OK && (m = find_next(&o->view, started)) != NULL;) {
+        json_object_set_new(started, m->name, json_true());
+        code = start_one(o, m, adopts);
+    }
+    json_decref(started);
+    if (code != EXIT_OK)
+        return code;
+    if (o->x->out.json)
+        output_json(&o->x->out,
+                    json_pack("{s:s,s:s,s:b}", "cluster", o->cluster.name, "command", "start", "done", 1));
+    output_tone(&o->x->out, TONE_GOOD, 2, "cluster %s is starting; \"pgmesh status\" shows the progress",
+                o->cluster.name);
+    return EXIT_OK;
+}
+
+int command_start(struct inspect *x)
+{
+    static struct order order;
+    const char *value = NULL;
+    bool adopts = false;
+    int code = EXIT_OK, option;
+    while ((option = args_next(x, &value, &code)) == START_ADOPT)
+        adopts = true;
+    if (option == ARGS_STOP)
+        return code;
+    if (option == ARGS_WORD)
+        return usage(x, text("unexpected word \"%s\"", value), service_hint);
+    code = order_look(&order, x);
+    if (code == EXIT_NO_CONTACT)
+        output_notice(&x->out, "this command starts a new cluster, whose members must be running",
+                      service_hint);
+    if (code != EXIT_OK)
+        return code;
+    if ((code = check_cluster(&order)) == EXIT_OK && (code = order_unlock(&order)) == EXIT_OK)
+        code = start_all(&order, adopts);
+    order_close(&order);
+    return code;
+}
