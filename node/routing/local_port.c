@@ -24,6 +24,7 @@ enum {
     FIRST_RETRY_MS = 25,  /* doubled after each failure */
     RETRY_MS = 1000,
     RESOLVE_MS = 10000,
+    LOOKUP_POLL_MS = 20,
     METRICS_MS = 1000,
     STACK_BYTES = 512 * 1024
 };
@@ -31,6 +32,8 @@ enum {
 struct known_server {
     struct address app;
     bool numeric;
+    struct lookup *lookup; /* NULL: none is running */
+    long long lookup_at;
     struct port_server server;
 };
 
@@ -124,35 +127,24 @@ void local_port_set_route(struct local_port *p, const struct local_port_route *r
 
 /* Debian resolves a host's own name to 127.0.1.1, and pg_hba.conf may trust loopback more than the network.
  * Such addresses are therefore used only if they were asked for. */
-static bool resolve_address(struct port_server *out, const struct address *app, int flags)
+static void set_addresses(struct known_server *known, const struct ip_list *ips)
 {
     char port[8];
-    struct addrinfo *found = NULL, hints = {.ai_flags = AI_NUMERICSERV | flags, .ai_socktype = SOCK_STREAM};
-    snprintf(port, sizeof port, "%u", app->port);
-    if (getaddrinfo(app->host, port, &hints, &found) != 0)
-        return false;
-    bool allow_loopback = (flags & AI_NUMERICHOST) || strcmp(app->host, "localhost") == 0;
+    struct port_server *out = &known->server;
+    bool allow_loopback = known->numeric || strcmp(known->app.host, "localhost") == 0;
+    snprintf(port, sizeof port, "%u", known->app.port);
     out->n_addresses = 0;
-    for (const struct addrinfo *a = found; a && out->n_addresses < PORT_ADDRESSES_MAX; a = a->ai_next) {
+    for (int i = 0; i < ips->n && out->n_addresses < PORT_ADDRESSES_MAX; i++) {
+        struct addrinfo *a, hints = {.ai_flags = AI_NUMERICSERV | AI_NUMERICHOST, .ai_socktype = SOCK_STREAM};
         union port_address one;
+        if (getaddrinfo(ips->of[i], port, &hints, &a) != 0)
+            continue;
         memset(&one, 0, sizeof one);
         memcpy(&one, a->ai_addr, a->ai_addrlen < sizeof one ? a->ai_addrlen : sizeof one);
+        freeaddrinfo(a);
         if (allow_loopback || !port_address_is_loopback(&one))
             out->addresses[out->n_addresses++] = one;
     }
-    freeaddrinfo(found);
-    return true;
-}
-
-/* Lets the port start without a name server. */
-static void recall_address(struct known_server *known, const struct address_entry *e)
-{
-    struct address last = {.port = known->app.port};
-    if (e == NULL || e->found.n == 0)
-        return;
-    snprintf(last.host, sizeof last.host, "%s", e->found.of[0]);
-    if (!address_is_loopback(&last))
-        resolve_address(&known->server, &last, AI_NUMERICHOST);
 }
 
 void local_port_update_members(struct local_port *p)
@@ -179,11 +171,17 @@ void local_port_update_members(struct local_port *p)
             known = &p->servers[p->n_servers++];
         if (!known)
             continue;
-        *known = (struct known_server){.app = app, .server = {.id = m->member.id, .is_local = is_local}};
+        lookup_end(&known->lookup);
+        *known = (struct known_server){.app = app,
+                                       .numeric = !address_is_name(app.host),
+                                       .server = {.id = m->member.id, .is_local = is_local}};
         snprintf(known->server.name, sizeof known->server.name, "%s", m->member.name);
-        known->numeric = resolve_address(&known->server, &app, AI_NUMERICHOST);
-        if (!known->numeric)
-            recall_address(known, named);
+        struct ip_list ips = {.n = known->numeric};
+        if (known->numeric)
+            snprintf(ips.of[0], sizeof ips.of[0], "%s", app.host);
+        else if (named) /* so that the port starts without a name server */
+            ips = named->found;
+        set_addresses(known, &ips);
         p->must_resolve = p->must_resolve || !known->numeric;
     }
     send_route(p);
@@ -195,24 +193,29 @@ void local_port_update_members(struct local_port *p)
  * leaves the previous addresses in place. */
 static void resolve_names(struct local_port *p)
 {
-    bool failed = false;
+    long long now = clock_ms();
     pthread_mutex_lock(&p->lock);
     p->must_resolve = false;
-    for (int i = 0; i < p->n_servers && !p->closing; i++) {
-        struct known_server copy = p->servers[i];
-        if (copy.numeric)
+    p->resolve_at = 0;
+    for (struct known_server *s = p->servers; s < p->servers + p->n_servers; s++) {
+        struct ip_list ips;
+        const char *error;
+        if (s->numeric)
             continue;
-        pthread_mutex_unlock(&p->lock);
-        bool found = resolve_address(&copy.server, &copy.app, 0);
-        pthread_mutex_lock(&p->lock);
-        failed = failed || !found;
-        if (found && address_equal(&copy.app, &p->servers[i].app)) {
-            p->servers[i] = copy;
-            send_route(p);
+        if (s->lookup && lookup_poll(s->lookup, &ips, &error)) {
+            lookup_end(&s->lookup);
+            s->lookup_at = now + (error ? RETRY_MS : RESOLVE_MS);
+            if (!error) {
+                set_addresses(s, &ips);
+                send_route(p);
+            }
         }
+        if (!s->lookup && s->lookup_at <= now)
+            s->lookup = lookup_begin(s->app.host);
+        long long next = s->lookup_at > now ? s->lookup_at : now + LOOKUP_POLL_MS;
+        p->resolve_at = p->resolve_at == 0 || next < p->resolve_at ? next : p->resolve_at;
     }
     pthread_mutex_unlock(&p->lock);
-    p->resolve_at = clock_ms() + (failed ? RETRY_MS : RESOLVE_MS);
 }
 
 /* ---- the forwarder ------------------------------------------------------------------------------------ */
@@ -520,6 +523,8 @@ static int start_thread(struct local_port *p)
 
 static void free_port(struct local_port *p)
 {
+    for (int i = 0; i < p->n_servers; i++)
+        lookup_end(&p->servers[i].lookup);
     port_listeners_close(&p->listeners);
     if (p->link >= 0)
         close(p->link);

@@ -93,7 +93,8 @@ start_relay
 start_web
 must 'everything starts without DNS' await 60 settled 1
 first=$(primary) second=$(other_than "$(primary)") term=$(term)
-expect 'the local port leads to the stored address' await 40 port_leads_to "$first"
+# Two lookups in a row take 20 s.
+expect 'the local port does not wait for the name server' within 8 port_leads_to "$first"
 expect 'the application host finds its relay' await 30 web_hears_relay
 
 move "$second" 10.77.9.2
