@@ -99,6 +99,7 @@ static bool read_command(struct options *o, const char *at, struct pgbackrest *o
 {
     char word[FILE_PATH_SIZE] = "", value[FILE_PATH_SIZE] = "", setting[2 * FILE_PATH_SIZE] = "",
          *program = out->program;
+    bool archives = false;
     out->n_arguments = 0;
     program[0] = '\0';
     while (program[0] == '\0' && read_word(&at, word)) {
@@ -109,6 +110,7 @@ static bool read_command(struct options *o, const char *at, struct pgbackrest *o
             memcpy(program, word, sizeof word);
     }
     while (program[0] != '\0' && read_word(&at, word) && strchr(";&|", word[0]) == NULL) {
+        archives = archives || strcmp(word, "archive-push") == 0;
         if (strncmp(word, "--", 2) != 0)
             continue;
         bool separate = strchr(word, '=') == NULL && is_wanted(word + 2) && read_word(&at, value);
@@ -120,7 +122,7 @@ static bool read_command(struct options *o, const char *at, struct pgbackrest *o
             snprintf(out->arguments[out->n_arguments++], FILE_PATH_SIZE, "--%.*s", FILE_PATH_SIZE - 3,
                      setting);
     }
-    return program[0] != '\0';
+    return archives;
 }
 
 static char *read_regular_file(const char *path, size_t max, size_t *n)
@@ -140,8 +142,7 @@ static bool read_script(struct options *o, const char *command, struct pgbackres
         return false;
     struct text_lines lines = {.next = script, .end = script + n};
     while (!found && strncmp(script, "#!", 2) == 0 && text_lines_next(&lines))
-        found = read_command(o, lines.line, out) &&
-                memmem(lines.line, (size_t)(lines.line_end - lines.line), "archive-", 8) != NULL;
+        found = read_command(o, lines.line, out);
     free(script);
     return found;
 }

@@ -22,7 +22,7 @@ struct pgbackrest {
     char dirs[PGBACKREST_DIRS_MAX][FILE_PATH_SIZE];
 };
 
-/* `environment` is a list of NAME=VALUE that ends with NULL.  Returns false if the command does not run pgBackRest, or if only
+/* `environment` is a list of NAME=VALUE that ends with NULL.  Returns false if the command does not run archive-push, or if only
  * the shell can tell with which options.  A script that the command begins with is searched too. */
 bool pgbackrest_inspect(struct pgbackrest *out, const char *command, const char *const *environment);
 

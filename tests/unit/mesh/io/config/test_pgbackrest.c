@@ -26,6 +26,7 @@ static const struct row {
     {"a variable overrides", "PGBACKREST_REPO1_PATH=/e " PUSH, "[main]\nrepo1-path=/a\n", "", " /e"},
     {"a second command", PUSH " && other --log-path=/l", "", "", ""},
     {"another tool", "cp %p /srv/pgbackrest/%f", "", "", NULL},
+    {"another job", "cp %p /srv/%f && pgbackrest --stanza=main info", "", "", NULL},
     {"on another host", "ssh backup " PUSH, "", "", NULL},
     {"the shell decides", "pgbackrest --stanza=$NAME archive-push %p", "", "", NULL},
 };
