@@ -85,8 +85,8 @@ static const struct relay_row {
     {"a database's", DB1, DB1, NULL, "the signature under a relay does not hold"},
     {"a person's", OPS, OPS, NULL, "the signature under a relay does not hold"},
     {"signed by another member", WIT1, DB1, NULL, "the signature under a relay does not hold"},
-    {"a name for an address", WIT1, WIT1,
-     "relay 3 relay.example:7500 "
+    {"a malformed address", WIT1, WIT1,
+     "relay 3 relay..example:x "
      "0700000000000000000000000000000000000000000000000000000000000000",
      "malformed relay"},
     {"any address", WIT1, WIT1,

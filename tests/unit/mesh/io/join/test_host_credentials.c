@@ -61,7 +61,7 @@ static const struct refused_row {
     {"a root that is none", "root 22", "root zz", ":3: the file was not written by"},
     {"a site that is none", "site fra", "site Fra", ":4: the file was not written by"},
     {"no secret", "secret 33", "relay 33", ":5: the file was not written by"},
-    {"a relay by name", "10.0.0.1:7410", "relay.example.org:7410", ":6: the file was not written by"},
+    {"a malformed relay", "10.0.0.1:7410", "relay.example.org:port", ":6: the file was not written by"},
     {"a relay nobody reaches", "10.0.0.1:7410", "0.0.0.0:7410", ":6: the file was not written by"},
     {"two roots", "site fra", "root 2222222222222222222222222222222222222222222222222222222222222222",
      "the file was not written by"},

@@ -1,5 +1,6 @@
 /* What stands behind a STORE waits until it is on disk, also where a thread of its own writes it. */
 #define _GNU_SOURCE
+#include "mesh/core/state/core_state.h"
 #include "mesh/io/crypto/keys.h"
 #include "mesh/io/member/loop_state.h"
 #include "tests/unit/support/scratch.h"
@@ -128,7 +129,7 @@ static uint64_t count_frames(void)
 /* Gives the station one peer, which listens on the loopback interface. Returns the peer's end. */
 static struct transport *connect_peer(struct transport_hub *own_hub, struct transport_hub *peer_hub)
 {
-    static struct folder folder = {.cluster.n = 1};
+    static struct core core = {.n_members = 1};
     static struct key own_key, peer_key;
     struct problem problem;
     keys_generate(&own_key, NULL);
@@ -145,8 +146,8 @@ static struct transport *connect_peer(struct transport_hub *own_hub, struct tran
     memcpy(options.peers[0].key, peer_key.public, KEY_SIZE);
     station->transport = transport_open(own_hub, &options, &problem);
     ck_assert_msg(station->transport != NULL, "%s", problem.fact);
-    folder.cluster.members[0].member.id = options.peers[0].id;
-    station->folder = &folder;
+    core.members[0].id = options.peers[0].id;
+    station->core = &core;
     return peer;
 }
 

@@ -28,7 +28,7 @@ static const struct row {
                "\"max_active_replication_origins\" (10) must be greater than or equal to the number of "
                "subscriptions (11) on the old cluster\nFailure, exiting\n",
      "",
-     "pg_upgrade refuses: \"max_active_replication_origins\" (10) must be greater than or equal to the number "
+     "pg_upgrade reports a problem: \"max_active_replication_origins\" (10) must be greater than or equal to the number "
      "of subscriptions (11) on the old cluster",
      ""},
     {"a check that lists objects",
@@ -36,7 +36,7 @@ static const struct row {
                "Your installation contains logical replication slots that cannot be\nupgraded.  A list is in "
                "the file:\n    @\nFailure, exiting\n",
      "The slot \"cdc\" has not consumed the WAL yet\n",
-     "pg_upgrade refuses: Your installation contains logical replication slots that cannot be upgraded",
+     "pg_upgrade reports a problem: Your installation contains logical replication slots that cannot be upgraded",
      "The slot \"cdc\" has not consumed the WAL yet"},
     {"a dump with a long statement", BEGINNING "Creating dump of database schemas      " CONSULT,
      "pg_dump: error: query failed: ERROR:  out of shared memory\npg_dump: detail: Query was: LOCK TABLE",
@@ -49,7 +49,7 @@ static const struct row {
     {"a server that does not start", BEGINNING CONSULT,
      "FATAL:  lock file \"postmaster.pid\" already exists\nFATAL:  could not access file \"caf\xe9\"\n",
      "pg_upgrade failed: could not access file \"caf?\"", ""},
-    {"nothing at all", "", "", "pg_upgrade refuses: it gave no reason", ""},
+    {"nothing at all", "", "", "pg_upgrade reports a problem: it gave no reason", ""},
 };
 
 START_TEST(explains)
