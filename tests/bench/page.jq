@@ -75,6 +75,12 @@ def commits: [.[] | select(.commits_on)] | if length == 0 then empty else
      [.[0].between_ms, of(1; .median_ms), of(1; .p95_ms), of(2; .median_ms), of(2; .p95_ms)] | @tsv)
     end;
 
+def regions: (["round trip, ms", "n", "switchover: median", "max", "commit before", "commit after", "bytes for each byte of WAL"] | @tsv),
+    ([.[] | select(.round_trip_ms)] | group_by(.round_trip_ms)[] | [.[] | select(.region)] as $runs
+     | [.[0].round_trip_ms, ($runs | length), ($runs | map(.region_outage_ms) | (rank(50), max) | round),
+        ($runs | (map(.before_us), map(.after_us)) | rank(50) / 100 | round / 10),
+        (map(.wal_ratio // empty) | if . == [] then "–" else max * 100 | round / 100 end)] | @tsv);
+
 # Ordinary drivers: through a local port for pgmesh, through HAProxy for Patroni.
 def driver_name: {psycopg: "psycopg 3", hikari: "JDBC with HikariCP", "node-pg": "node-postgres"}[.] // .;
 def driver_groups: [.[] | select(.driver)]
