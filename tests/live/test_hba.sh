@@ -53,6 +53,15 @@ alone() { PATH=/nonexistent LIVE_BIN=$work pgmesh_as wit1 "$@"; }
 expect 'without a local PostgreSQL the servers refuse it' exits 1 alone hba add 'host all all 10.0.0.0/33 md5'
 expect 'and it is undone' said 'rejects the rules: invalid CIDR mask.*undone'
 expect 'the previous rules are stored and in force' shows wit1 ".rules == [\"$guest\"] and all(.hosts[]; .state == \"in force\")"
+expect 'a dry run changes nothing' exits 0 pgmesh_as wit1 hba remove "$guest" --dry-run
+expect 'the role is still admitted' admits db1
+expect 'an unknown rule cannot be removed' exits 6 pgmesh_as wit1 hba remove 2
+must 'the last rule is removed' exits 0 pgmesh_as wit1 hba remove 1
+expect 'the role is rejected again' rejects db1
+for i in $(seq 40); do echo "host all user$i 10.77.$i.0/24 scram-sha-256"; done >"$work/long.conf"
+echo "$guest" >>"$work/long.conf"
+must 'a list that takes several roster lines is set' exits 0 pgmesh_as wit1 hba set - <"$work/long.conf"
+expect 'its last rule is in force' admits db1
 
 stop db2
 printf '%s\n' '# Nobody at all.' 'local all all reject' 'host all all all reject' 'host replication all all reject' >"$work/closed.conf"

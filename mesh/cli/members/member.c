@@ -106,7 +106,7 @@ int command_durability(struct inspect *x)
 
 static int on_member(struct inspect *x, const char *name, enum command_kind kind, const char *deed)
 {
-    int code = order_open(&order, x);
+    int code = order_look(&order, x);
     if (code != EXIT_OK)
         return code;
     const struct cluster_member *m = order_target(&order, name, false, &code);
@@ -271,7 +271,7 @@ static bool in_record(struct order *o, member_id id)
 
 static int take_out(struct inspect *x, const char *name)
 {
-    int code = order_open(&order, x);
+    int code = order_look(&order, x);
     if (code != EXIT_OK)
         return code;
     const struct cluster_member *m = order_target(&order, name, false, &code);
