@@ -60,7 +60,7 @@ static bool check_virtual_address(const struct folder *f, struct problem *err)
         return true;
     const char *wrong = virtual_address_read(&v, c->virtual_address, c->virtual_address_device);
     if (wrong) {
-        problem_fact(err, "virtual_address: \"%s\" is not possible", c->virtual_address);
+        problem_fact(err, "virtual_address: invalid value \"%s\"", c->virtual_address);
         return problem_detail(err, "%s", wrong);
     }
     for (unsigned i = 0; i < v.n; i++) {
@@ -90,7 +90,7 @@ bool agent_check_network(const struct config *c, struct problem *err)
     if (!*lacks || service_user_is_assumed())
         return true;
     problem_fact(err, "virtual_address: this process is not permitted to add network addresses");
-    problem_detail(err, "It lacks %s.", lacks);
+    problem_detail(err, "The process lacks %s.", lacks);
     return problem_hint(
         err,
         "Run \"systemctl edit pgmesh-node@%s\", add these lines below [Service], and restart it: "

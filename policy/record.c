@@ -370,7 +370,7 @@ static const char *wrong_sync_change(const struct record *from, const struct rec
     if (from->joint && sync_set_equal(&to->sync[0], &from->sync[1]))
         return NULL;
     return from->joint ? "a transition must end with one of its two sets of synchronous standbys"
-                       : "the sync set changes without a joint";
+                       : "the synchronous standbys change without a transition";
 }
 
 /* Weaker at any time; from async to anything else only with the set that a joint has led to. */

@@ -155,7 +155,7 @@ int completion_print(struct inspect *x, const struct command_row *commands, int 
     if (got == ARGS_WORD && (got = args_next(x, &more, &code)) == ARGS_STOP)
         return code;
     if (got == ARGS_WORD)
-        return usage(x, text("unexpected word \"%s\"", more), NULL);
+        return usage(x, text("unexpected argument \"%s\"", more), NULL);
     if (word != NULL && strcmp(word, "members") == 0)
         return members(x);
     if (word == NULL || (strcmp(word, "bash") != 0 && strcmp(word, "zsh") != 0))

@@ -67,7 +67,7 @@ static const char *stillborn_why(struct hand *h)
 {
     static char text[PG_DETAIL_SIZE]; /* the worker's alone */
     pg_log_read_cause(h, text, sizeof text);
-    return text[0] ? text : "its log says why";
+    return text[0] ? text : "see the PostgreSQL log";
 }
 
 /* ---- steps ---------------------------------------------------------------------------------------------------------------- */
@@ -148,10 +148,10 @@ static enum pg_outcome step_start_primary(struct hand *h)
     if (!pg_process_control(h, &control, &why))
         return hand_fail(h, "%s", why.fact);
     if (control.standby)
-        return hand_fail(h, "the directory is a standby's: a promotion never finished");
+        return hand_fail(h, "the data directory is still in standby mode: a promotion never finished");
     if (h->goal.timeline && control.timeline != h->goal.timeline)
-        return hand_fail(h, "the directory is on timeline %u, the record says %u", control.timeline,
-                           h->goal.timeline);
+        return hand_fail(h, "the data directory is on timeline %u, but the cluster is on timeline %u",
+                         control.timeline, h->goal.timeline);
     if (!pg_fork_check_primary(h, control.timeline))
         return OUTCOME_FAILED;
     enum pg_outcome in_time = hand_in_time(h);
@@ -186,7 +186,7 @@ static enum pg_outcome start_standby(struct hand *h, bool sealed)
         control.timeline >= h->goal.timeline) {
         if (hand_ms_since(h->crashed_at) < CRASH_GIVE_UP_MS)
             return OUTCOME_LATER;
-        return hand_fail(h, "the directory is on timeline %u already", control.timeline);
+        return hand_fail(h, "the data directory is already on timeline %u", control.timeline);
     }
     struct pg_config_state s = {.sealed = sealed,
                                 .plain = h->start_failed,
@@ -197,7 +197,8 @@ static enum pg_outcome start_standby(struct hand *h, bool sealed)
                                 .upstream = sealed ? NULL : hand_member(h, h->goal.upstream)};
     pid_t foreign = pg_process_foreign(h);
     if (foreign && !pg_process_adopts(h))
-        return hand_fail(h, "process %d, not started by pgmesh, runs on the data directory", (int)foreign);
+        return hand_fail(h, "process %d, which pgmesh did not start, is using the data directory",
+                         (int)foreign);
     if (foreign)
         return pg_process_stop_foreign(h, foreign) ? OUTCOME_AGAIN : OUTCOME_LATER;
     if (!sealed && pg_parameters_undecided(h)) /* or it would have to be restarted for them at once */
@@ -205,7 +206,7 @@ static enum pg_outcome start_standby(struct hand *h, bool sealed)
     pg_parameters_start(h, &s);
     pg_standby_limits_of_standby(h, &s);
     if (s.upstream && !pg_slots_leave(h))
-        return hand_fail(h, "a logical replication slot could not be dropped");
+        return hand_fail(h, "could not drop a logical replication slot");
     pg_archive_timeline_set_aside(h);
     pg_promote_clean_history(h);
     if (!sealed)
@@ -221,7 +222,7 @@ static enum pg_outcome start_standby(struct hand *h, bool sealed)
 /* Asks the operator's program, whose answer may take seconds: the goal is looked at meanwhile, and everybody's status tells what is waited for. */
 static enum pg_outcome step_promote(struct hand *h)
 {
-    static const char waits[] = "waits for its promote_program";
+    static const char waits[] = "waiting for promote_program";
     char why[PG_DETAIL_SIZE / 2] = "";
     if (hand_phase_now(h) != PG_RECOVERY || !h->setup.permit)
         return pg_promote_standby(h);
@@ -237,7 +238,7 @@ static enum pg_outcome step_promote(struct hand *h)
         hand_edit(h);
         h->forbidden = instant_add(fence_now(), span_ms(FORBIDDEN_MS));
         pthread_mutex_unlock(&h->lock);
-        return hand_fail(h, "promote_program forbids it: %s", why);
+        return hand_fail(h, "vetoed by promote_program: %s", why);
     }
     if (told) {
         hand_edit(h);
@@ -268,7 +269,7 @@ static enum pg_outcome step_copy(struct hand *h, enum pg_step step)
 static enum pg_outcome perform(struct hand *h, enum pg_step step)
 {
     if (h->sample.promoted_by_hand && (step == STEP_FOLLOW || step == STEP_START_STANDBY))
-        return hand_fail(h, "it was promoted outside pgmesh, and must be rewound or copied");
+        return hand_fail(h, "the server was promoted outside pgmesh, and must be rewound or re-cloned");
     switch (step) {
     case STEP_UNSET:
     case STEP_COUNT: break;
@@ -277,7 +278,8 @@ static enum pg_outcome perform(struct hand *h, enum pg_step step)
     case STEP_FAIL:
         if (hand_phase_now(h) == PG_BROKEN && h->sample.detail[0]) /* which says why */
             return hand_fail(h, "%s", h->sample.detail);
-        return hand_fail(h, "not possible: PostgreSQL is %s", pg_phase_name(hand_phase_now(h)));
+        return hand_fail(h, "the target state is not reachable while PostgreSQL is %s",
+                         pg_phase_name(hand_phase_now(h)));
     case STEP_WAIT: return step_wait(h);
     case STEP_KILL: return step_kill(h);
     case STEP_INITDB: return pg_restore_backup_is_due(h) ? pg_restore_backup(h) : pg_roles_initdb(h);
@@ -310,7 +312,7 @@ static enum pg_outcome perform(struct hand *h, enum pg_step step)
         return pg_stop_cleanly(h);
     case STEP_UPGRADE: return pg_upgrade_run(h);
     }
-    return hand_fail(h, "no step is known");
+    return hand_fail(h, "no step leads from the current state to the target state");
 }
 
 /* ---- the worker ------------------------------------------------------------------------------------------------------------- */
@@ -566,8 +568,8 @@ void *pg_act_thread(void *hand)
             if (h->goal.kind != GOAL_SHUTDOWN && h->goal.kind != GOAL_DOWN) {
                 h->crashed_at = fence_now();
                 log_event(LOG_LEVEL_WARNING, "postgres_ended",
-                          "PostgreSQL ended%s%s; every process of it is gone",
-                          starting ? " while it started: " : "", starting ? stillborn_why(h) : "");
+                          "PostgreSQL exited%s%s; none of its processes is left",
+                          starting ? " during startup: " : "", starting ? stillborn_why(h) : "");
             }
             continue;
         }

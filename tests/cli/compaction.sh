@@ -22,14 +22,14 @@ expect 'member renew does the same' 0 '' member renew anna --days 730 "${root[@]
 verdict 'by two years' ends_after_days 729
 
 cp orders/wit1/state/roster before
-expect 'compact: not while a member may be unable to read it' 1 'db1 may not know compacted rosters' root compact "${one[@]}"
-expect 'renew: nor a new key' 1 'db1 may not know compacted rosters' \
+expect 'compact: not while a member may be unable to read it' 1 'db1 may not support compacted rosters' root compact "${one[@]}"
+expect 'renew: nor a new key' 1 'db1 may not support compacted rosters' \
     operator renew anna --valid 365 --out anna2.key --no-passphrase "${root[@]}"
 verdict 'no key file is left' [ ! -e anna2.key ]
 verdict 'the roster is unchanged' cmp -s before orders/wit1/state/roster
 
 for i in {6..32}; do run operator add "p$i" --out "p$i.key" "${add[@]}"; done
-expect 'the entry that earlier versions cannot store' 1 'db1 may not know compacted rosters' operator add p33 --out p33.key "${add[@]}"
+expect 'the entry that earlier versions cannot store' 1 'db1 may not support compacted rosters' operator add p33 --out p33.key "${add[@]}"
 run doctor --config orders/wit1/node.conf
 verdict 'doctor warns of the operators' grep -q '29 of at most 32 operators' <<<"$out"
 verdict 'and names the remedy' grep -q 'compact' <<<"$out"

@@ -36,13 +36,13 @@ expect 'one dash' 2 'two dashes' status -frobnicate
 expect 'the dash that word processors make of two' 2 'invalid output format "xml"' status –output xml
 expect 'a value that is missing' 2 'requires a value' status --config
 expect 'a form of output that is none' 2 'invalid output format "xml"' status --output xml
-expect 'a word too many' 2 'unexpected word "db1"' status db1
-expect 'a durability that is none' 2 'is no durability' durability safe
-expect 'a vote neither on nor off' 2 'neither on nor off' member vote db1 perhaps
-expect 'a member and nothing to do' 2 'is not understood' member db1
+expect 'a word too many' 2 'unexpected argument "db1"' status db1
+expect 'a durability that is none' 2 'invalid durability' durability safe
+expect 'a vote neither on nor off' 2 'must be on or off' member vote db1 perhaps
+expect 'a member and nothing to do' 2 'invalid arguments' member db1
 expect 'no member to ask for a target' 3 'which member to connect to' switchover
-expect 'data loss needs the name and the term' 2 'must be typed' failover --to db2 --allow-data-loss
-expect 'no term at all' 2 '"x" is no term' why x
+expect 'data loss needs the name and the term' 2 'requires the cluster name and the term' failover --to db2 --allow-data-loss
+expect 'no term at all' 2 'invalid term "x"' why x
 expect 'config sample' 0 '' config sample
 verdict 'the sample names every option once' [ -z "$(grep -oE '^#?[a-z_]+ = ' <<<"$out" | tr -d '#' | sort | uniq -d)" ]
 expect 'config of nothing' 2 'a subcommand is required' config

@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2154
 # Application hosts: the line of a site, printed, changed and ended; what "join" makes of it, and what it refuses.
-expect 'hosts: an unknown word' 2 'this is not understood' hosts keys
+expect 'hosts: an unknown word' 2 'invalid arguments' hosts keys
 expect 'hosts: an unknown state' 2 'invalid host state' hosts --state dead
 expect 'hosts: no number' 2 'invalid number' hosts --after x
 expect 'hosts: options of others' 2 'cannot be used together' hosts --new
@@ -40,7 +40,7 @@ s.sendall(sys.argv[1].encode() + b"\n"); print(s.makefile().readline())' "$1"
 key=$(printf 'ab%.0s' {1..32})
 expect 'key: no relay yet' 1 'has no relay' hosts key --site fra "${admin[@]}"
 out=$(ask "{\"command\":\"relay\",\"listen\":\"$net.2:7410\",\"key\":\"$key\"}")
-holds 'relay: not while a member may not know of them' '.error | test("db1 may not know application hosts")'
+holds 'relay: not while a member may not know of them' '.error | test("db1 may not support application hosts")'
 out=$(ask "{\"command\":\"relay\",\"listen\":\"relay.example:7410\",\"key\":\"$key\"}")
 holds 'relay: no name' '.error | test("invalid relay address")'
 out=$(ask "{\"command\":\"relay\",\"listen\":\"0.0.0.0:7410\",\"key\":\"$key\"}")

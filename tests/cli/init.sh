@@ -52,14 +52,14 @@ spread=(--cluster o --open-root-key --member a1,database,a,10.0.0.1 --member a2,
 expect 'commits in one site are noticed' 0 'With --sites 2, each commit is also stored in another site' init "${spread[@]}" --out s1 --member b1,database,b,10.0.0.3
 expect 'commits on two sites need a standby elsewhere that confirms' 2 'no standby outside site "a" may acknowledge' init "${spread[@]}" --out x --member b1,database,b,10.0.0.3,confirms=off --sites 2
 expect 'a delayed one does not' 2 'no standby outside site "a" may acknowledge' init "${spread[@]}" --out x --member b1,database,b,10.0.0.3,delay=1h --sites 2
-heirs='when site "a" is lost, nobody takes over without an operator'
+heirs='if site "a" is lost, there is no automatic failover'
 expect 'a site that may be lost needs somebody elsewhere who takes over' 0 "$heirs" init "${spread[@]}" --out h1 --member b1,database,b,10.0.0.3,candidate=off --sites 2
 expect 'of two one suffices' 0 '' init "${spread[@]}" --out h2 --member b1,database,b,10.0.0.3,priority=0 --member b2,database,b,10.0.0.5 --sites 2
 verdict 'then nothing is said' [ "${err/$heirs/}" = "$err" ]
 pair=(--cluster o --open-root-key --member a1,database,a,10.0.0.1 --member w,witness,c,10.0.0.4 --dry-run --out x)
 expect 'strict with a single database' 0 'with strict durability, every commit would be blocked: sync_standbys is 1, and 0 standbys may confirm commits' init "${pair[@]}" --durability strict
 expect 'strict with too few standbys' 0 'sync_standbys is 2, and 1 standby may' init "${pair[@]}" --member b1,database,b,10.0.0.2 --durability strict --set sync_standbys=2
-expect 'nobody who confirms' 0 'no standby may confirm commits' init "${pair[@]}" --member b1,database,b,10.0.0.2,confirms=off
+expect 'nobody who confirms' 0 'no standby may acknowledge commits' init "${pair[@]}" --member b1,database,b,10.0.0.2,confirms=off
 expect 'strict with one standby' 0 '' init "${pair[@]}" --member b1,database,b,10.0.0.2 --durability strict
 verdict 'is nothing to speak of' [ -z "$err" ]
 expect 'beside such a one it is not recommended' 0 '' init "${spread[@]}" --out s2 --member b1,database,b,10.0.0.3,delay=1h
@@ -98,7 +98,7 @@ verdict 'no terminal and no passphrase: wrong usage' [ "$code" = 2 ]
 verdict 'with a hint at both ways' grep -q 'HINT:.*--passphrase-file FILE.*--open-root-key' <(tr '\n' ' ' <err.txt)
 verdict 'and nothing is made' [ ! -e unasked ]
 expect 'a passphrase that others can read' 1 'is readable by' init --cluster orders --out closed "${closed[@]}" --passphrase-file open
-expect 'both ways at once' 2 'exclude each other' init --cluster orders --out closed "${three[@]}" --passphrase-file phrase
+expect 'both ways at once' 2 'cannot be used with' init --cluster orders --out closed "${three[@]}" --passphrase-file phrase
 verdict 'nothing was made of these' [ ! -e closed ]
 expect 'a passphrase from a file' 0 '' init --cluster orders --out closed "${closed[@]}" --passphrase-file phrase --output json
 holds 'JSON tells it' '.passphrase == true and .operator_passphrase == true'

@@ -16,10 +16,10 @@ spec() { echo "$1,witness,fra,$net.$2:7400,realtime=off"; }
 # What the command refuses.
 expect 'no root key' 2 'the root key is required' member invite "$(spec wit3 4)" "${operator[@]}"
 expect 'nobody named' 2 'one of SPEC, --list and --withdraw' member invite "${root[@]}" "${operator[@]}"
-expect 'a folder as well' 2 'takes no --out' member invite "$(spec wit3 4)" "${root[@]}" --out wit3 "${operator[@]}"
-expect 'for no time' 2 '--valid: "5s" is not possible' member invite "$(spec wit3 4)" "${root[@]}" --valid 5s "${operator[@]}"
-expect 'for too long' 2 '--valid: "8d" is not possible' member invite "$(spec wit3 4)" "${root[@]}" --valid 8d "${operator[@]}"
-expect 'add knows no --valid' 2 'are of "member invite"' member add "$(spec wit3 4)" "${root[@]}" --valid 2h --out wit3 "${operator[@]}"
+expect 'a folder as well' 2 'cannot be used with --out' member invite "$(spec wit3 4)" "${root[@]}" --out wit3 "${operator[@]}"
+expect 'for no time' 2 '--valid: invalid value "5s"' member invite "$(spec wit3 4)" "${root[@]}" --valid 5s "${operator[@]}"
+expect 'for too long' 2 '--valid: invalid value "8d"' member invite "$(spec wit3 4)" "${root[@]}" --valid 8d "${operator[@]}"
+expect 'add knows no --valid' 2 'work only with "member invite"' member add "$(spec wit3 4)" "${root[@]}" --valid 2h --out wit3 "${operator[@]}"
 expect "another cluster's root key" 5 'is not the root key' member invite "$(spec wit3 4)" --root-key other/root.key "${operator[@]}"
 touch there
 expect 'a file that is there' 1 'exists' member invite "$(spec wit3 4)" "${root[@]}" --token-file there "${operator[@]}"

@@ -69,7 +69,7 @@ kill -TERM "${started[1]}"
 expect 'root: nowhere to write' 2 'no file was specified for the new key' root rotate "${root[@]}" "${operator[@]}"
 expect 'root: a file that is there' 1 'exists' root rotate "${root[@]}" --new good --no-passphrase "${operator[@]}"
 expect 'root: rotated' 0 '' root rotate "${root[@]}" --new root2.key --new-passphrase-file good "${operator[@]}"
-expect 'the former one signs nothing' 5 'a former root key' member renew wit1 "${root[@]}" "${operator[@]}"
+expect 'the former one signs nothing' 5 'a previous root key' member renew wit1 "${root[@]}" "${operator[@]}"
 root=(--root-key root2.key --passphrase-file good)
 expect 'the new one does' 0 '' member renew wit1 "${root[@]}" "${operator[@]}"
 start wit2 "$witness" --config orders/wit2/node.conf

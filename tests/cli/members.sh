@@ -11,7 +11,7 @@ expect "another host's folder, which listens everywhere: a port that is taken he
 state_is() { # mode, level, piece of the fact
     chmod "$1" orders/wit1/state
     run doctor "${conf[@]}" --output json
-    holds "doctor: state folder with mode $1" "[.checks[] | select(.area == \"files\" and (.fact | test(\"state folder\")))] | length == 1 and .[0].level == \"$2\" and (.[0].fact | test(\"$3\"))"
+    holds "doctor: state folder with mode $1" "[.checks[] | select(.area == \"files\" and (.fact | test(\"state directory\")))] | length == 1 and .[0].level == \"$2\" and (.[0].fact | test(\"$3\"))"
 }
 state_is 700 good 'is protected$'
 state_is 755 good 'is protected against changes'
@@ -47,10 +47,10 @@ expect 'pause needs a primary' 4 'cannot pause' pause "${operator[@]}"
 expect 'a command needs a key' 5 "no operator key" pause "${conf[@]}"
 expect 'an unknown target' 6 'has no member "db9"' switchover --to db9 "${operator[@]}"
 expect 'an ambiguous name' 6 'it could be wit1 or wit2' readmit wit "${operator[@]}"
-expect 'a voter that votes is not admitted again' 1 'it votes' readmit wit1 "${operator[@]}"
+expect 'a voter that votes is not admitted again' 1 'it has not lost its vote' readmit wit1 "${operator[@]}"
 expect 'a witness is no target' 6 '"wit1" is not a database server' switchover --to wit1 "${operator[@]}"
 expect 'another cluster is not meant' 7 'this is cluster orders, not shop' failover --to db1 --allow-data-loss --cluster shop --term 1 "${operator[@]}"
-expect 'another term is not meant' 8 'the term is 1, not 7' failover --to db1 --allow-data-loss --cluster orders --term 7 "${operator[@]}"
+expect 'another term is not meant' 8 'the current term is 1, not 7' failover --to db1 --allow-data-loss --cluster orders --term 7 "${operator[@]}"
 
 printf 'control = %s\nkey = %s\ncluster_file = %s\n' "$PWD/orders/wit1/state/control.sock" "$PWD/other/operator/operator.key" "$PWD/other/cluster" >foreign.conf
 sed -i "s,^cluster_file.*,cluster_file = $PWD/other/operator/cluster," foreign.conf
@@ -58,10 +58,10 @@ expect "a namesake's key" 7 'different clusters' pause --config foreign.conf
 sed -i "s,^cluster_file.*,cluster_file = $PWD/orders/operator/cluster," foreign.conf
 expect 'a key that is no operator of it' 5 'does not belong to an operator' pause --config foreign.conf
 
-expect 'where: no primary serves' 4 'no primary serves' where "${conf[@]}"
+expect 'where: no primary serves' 4 'no primary accepts writes' where "${conf[@]}"
 verdict 'nothing on standard output then' [ -z "$out" ]
-expect 'where: no replica' 4 'no replica for readers' where --role replica "${conf[@]}"
-expect 'where: as JSON' 4 'no primary serves' where --format json "${conf[@]}"
-expect 'where: no such role' 2 '"boss" is no role' where --role boss "${conf[@]}"
-expect 'where: no such format' 2 '"xml" is no format' where --format xml "${conf[@]}"
-expect 'where: all replicas' 2 'exclude each other' where --all --role replica "${conf[@]}"
+expect 'where: no replica' 4 'no replica is available for reads' where --role replica "${conf[@]}"
+expect 'where: as JSON' 4 'no primary accepts writes' where --format json "${conf[@]}"
+expect 'where: no such role' 2 'invalid role "boss"' where --role boss "${conf[@]}"
+expect 'where: no such format' 2 'invalid format "xml"' where --format xml "${conf[@]}"
+expect 'where: all replicas' 2 'cannot be used with' where --all --role replica "${conf[@]}"

@@ -71,7 +71,7 @@ done
 for words in TERM= TERM=nonsense COLUMNS=-5 COLUMNS=0 COLUMNS=99999999999999999999 COLUMNS=x HOME= PATH= LANG=tr_TR.UTF-8 LC_ALL=de_DE.UTF-8; do
     verdict "$words does no harm" quietly env "$words" "$pgmesh" status --from "$here/recorded/healthy.json"
 done
-expect 'why: a term beyond all numbers' 2 'is no term' why 99999999999999999999 --control nobody.sock
+expect 'why: a term beyond all numbers' 2 'invalid term' why 99999999999999999999 --control nobody.sock
 expect 'drill: a limit beyond all numbers' 2 'invalid timeout' drill --settle 99999999999 --control nobody.sock
 expect 'drill: a limit with a rest' 2 'invalid timeout' drill --settle 5x --control nobody.sock
 expect 'a verb of a script' 2 'The pgmesh equivalent is "ready"' check

@@ -42,17 +42,17 @@ verdict 'standard input' [ "$code" = 0 ]
 shows 'status' 0 'If db1 died now: db[23] takes over in about 0.7 s, 0 bytes at risk' healthy . status
 
 shows 'status: healthy does not stand above "nobody would take over"' 0 '· DEGRADED$' healthy "$(lost db2) | $(lost db3) | .healthy = true" status
-verdict 'status: which is said' grep -q 'nobody would take over by itself' <<<"$out"
+verdict 'status: which is said' grep -q 'no automatic failover' <<<"$out"
 behind='.durability = "async" | .settings.max_loss_kb = 0 | (.members[] | select(.role == "database" and .name != "db1")).lsn = "0/1"'
-shows 'status: async would lose more than max_loss' 0 'nobody would take over by itself; db[23] lacks [0-9]+ kB that db1 wrote' healthy "$behind" status
-shows 'simulate: the same' 0 'Nobody is promoted by itself: db[23] lacks' healthy "$behind" simulate lose db1
+shows 'status: async would lose more than max_loss' 0 'no automatic failover; db[23] lacks [0-9]+ kB that db1 wrote' healthy "$behind" status
+shows 'simulate: the same' 0 'There is no automatic failover: db[23] lacks' healthy "$behind" simulate lose db1
 shows 'status: max_loss = any' 0 'If db1 died now: db[23] takes over' healthy "$behind | .settings.max_loss_kb = null" status
 shows 'ready: strict keeps one that is to confirm no more' 1 'db2 is synchronous despite confirms = off' healthy '.durability = "strict" | (.members[] | select(.name == "db2")).confirms = false' ready
 promoting='.healthy = false | .primary = "db2" | (.members[] | select(.name == "db1")) |= (.state = "silent" | .heard_ms = 900)'
 shows 'status: a takeover that is under way' 4 'db2 is taking over' healthy "$promoting" status
 quiet='.healthy = false | .sync.members = ["db2"] | (.members[] | select(.name | IN("db1", "db2"))) |= (.state = "silent" | .heard_ms = 900)'
-shows 'status: one that is being decided' 4 'db1 fell silent 900 ms ago: the others are deciding' healthy "$quiet | .self = \"db3\"" status
-shows 'status: one that takes too long' 4 'nobody takes over by itself; too few' healthy "$quiet | .self = \"db3\" | (.members[] | select(.name == \"db1\")).heard_ms = 4000" status
+shows 'status: one that is being decided' 4 'db1 became unreachable 900 ms ago: the other members are electing' healthy "$quiet | .self = \"db3\"" status
+shows 'status: one that takes too long' 4 'no automatic failover: too few' healthy "$quiet | .self = \"db3\" | (.members[] | select(.name == \"db1\")).heard_ms = 4000" status
 
 fresh='(.members[] | select(.name | IN("db2", "db3"))).quarantine_ms = 1200'
 shows 'status: when one that was started a moment ago may vote' 0 '^ *db2 .* in 1.2 s ' healthy "$fresh" status
@@ -66,7 +66,7 @@ shows 'links: in words' 0 'db2 and wit1 cannot reach each other, but other membe
 one_way='(.members[] | select(.name == "db3").hears[] | select(.name == "wit2")).direct = false'
 shows 'links: one way only' 0 'one way only: db3 does not receive from wit2, except through other members' healthy "$one_way" links
 verdict 'links: and an arrow' grep -Eq '^ *wit2 .*←' <<<"$out"
-shows 'links: a lost member is one trouble' 0 '^ *db3 is not heard by db1$' healthy "$(lost db3)" links
+shows 'links: a lost member is one trouble' 0 '^ *db3 is not reachable from db1$' healthy "$(lost db3)" links
 verdict 'links: not one with each' [ "$(grep -cE 'not (heard by|receive from|reachable from)' <<<"$out")" = 1 ]
 from cuts . links --output json
 holds 'links as JSON' '(.links | length == 30) and (.troubles | length == 2) and (.links[] | select(.member == "db2" and .hears == "db3") | .state == "relayed" and .rtt_us == null)'
@@ -76,22 +76,22 @@ verdict 'links: an older member tells none' grep -q '?' <<<"$out"
 # ---- ready
 off='(.members[] | select(.name == "db3")).confirms = false'
 shows 'ready: one that confirms nothing comes after those that do, though its WAL ends later' 0 'db2 takes over' healthy "$off" ready
-verdict 'ready: it is said why' grep -q 'db3 .* it confirms no commits, so nobody waits for it' <<<"$out"
+verdict 'ready: it is said why' grep -q 'db3 .* it does not acknowledge commits' <<<"$out"
 shows 'ready: under async the WAL counts alone' 1 'db3 takes over' healthy "$off | .durability = \"async\"" ready
 shows 'ready' 0 '^ready · .*0 bytes at risk' healthy . ready
 shows 'ready: a silent link degrades' 1 '^degraded' cuts . ready
-shows 'ready: a silent witness degrades' 1 'voter wit1 is not heard' healthy "$(lost wit1)" ready
+shows 'ready: a silent witness degrades' 1 'voter wit1 is not reachable' healthy "$(lost wit1)" ready
 shows 'ready: a standby that does not stream degrades' 1 'db2 is not streaming' healthy '(.members[] | select(.name == "db2")).streaming = false' ready
-shows 'ready: a barred candidate degrades' 1 'db2 cannot take over: its pre-flight check bars a promotion' healthy '(.members[] | select(.name == "db2")).preflight = ["parameters"]' ready
+shows 'ready: a barred candidate degrades' 1 'db2 cannot take over: a failed pre-flight check prevents its promotion' healthy '(.members[] | select(.name == "db2")).preflight = ["parameters"]' ready
 shows 'ready: paused is not ready' 2 'NOT READY.*failover is paused' healthy '.paused = true' ready
-shows 'ready: no quorum is not ready' 2 'no quorum' healthy "$(lost wit1) | $(lost wit2)" ready
-shows 'ready: the sync set is lost' 2 'too few of the standbys' healthy ".sync.members = [\"db2\"] | $(lost db2)" ready
-shows 'ready: a primary that does not serve' 2 'does not serve' healthy '(.members[] | select(.name == "db1")).ready = false' ready
-shows 'ready: an empty sync set' 2 'only db1 may come back' healthy '.sync = {"k": 0, "members": []}' ready
+shows 'ready: no quorum is not ready' 2 'not a quorum' healthy "$(lost wit1) | $(lost wit2)" ready
+shows 'ready: the sync set is lost' 2 'too few synchronous standbys' healthy ".sync.members = [\"db2\"] | $(lost db2)" ready
+shows 'ready: a primary that does not serve' 2 'is not accepting writes' healthy '(.members[] | select(.name == "db1")).ready = false' ready
+shows 'ready: an empty sync set' 2 'only db1 can resume as primary' healthy '.sync = {"k": 0, "members": []}' ready
 both="$(lost db2) | $(lost db3)"
-shows 'strict, and no standby is there: commits wait' 2 'commits wait: fewer standbys stream' healthy ".durability = \"strict\" | $both" ready
-shows 'and the status says so' 0 '^commits wait: fewer standbys stream' healthy ".durability = \"strict\" | $both" status
-shows 'two must confirm, and one is there' 2 'commits wait' healthy ".durability = \"strict\" | .sync.k = 2 | $(lost db2)" ready
+shows 'strict, and no standby is there: commits wait' 2 'commits are blocked: fewer standbys are streaming' healthy ".durability = \"strict\" | $both" ready
+shows 'and the status says so' 0 '^commits are blocked: fewer standbys are streaming' healthy ".durability = \"strict\" | $both" status
+shows 'two must confirm, and one is there' 2 'commits are blocked' healthy ".durability = \"strict\" | .sync.k = 2 | $(lost db2)" ready
 from healthy "$(lost db2)" status
 verdict 'one must confirm, and one is there' not_told 'commits wait'
 from healthy ".durability = \"async\" | $both" status
@@ -99,24 +99,24 @@ verdict 'async: nothing waits' not_told 'commits wait'
 shows 'ready: async tells what is at risk' 1 'at risk \(async\)' healthy '.durability = "async" | (.members[] | select(.role == "database" and .name != "db1")).lsn = "0/01000000"' ready
 shows 'ready: an observer that was never started is missed by nobody' 0 '^ready' healthy '(.members[] | select(.name == "app")) |= (.state = "never" | .heard_ms = null | .hears = [])' ready
 found() { printf '(.members[] | select(.name == "%s")).preflight = ["%s"]' "$1" "$2"; } # member, pre-flight finding
-shows 'commits that are not replayed' 2 'commits wait: .*remote_apply' healthy "$(found db1 commits_wait)" ready
+shows 'commits that are not replayed' 2 'commits are blocked: .*remote_apply' healthy "$(found db1 commits_wait)" ready
 shows 'connections run out' 1 'db1: almost all connections are in use' healthy "$(found db1 connections)" ready
 shows 'status says so, too' 0 '^db1: almost all connections are in use' healthy "$(found db1 connections)" status
 shows 'a slot of another member keeps WAL' 1 'db2: an inactive replication slot is retaining WAL .*doctor' healthy "$(found db2 slot_wal)" ready
 shows 'one of the member asked has a name' 1 'db1: inactive replication slot "barman" is retaining 2.0 GB' healthy "$(found db1 slot_wal) | .server.slot = {name: \"barman\", wal_bytes: 2147483648}" ready
-shows 'a parameter that waits for a restart is a note, and degrades nothing' 0 'for the new value of work_mem' healthy "$(found db1 restart) | .server.restart_for = \"work_mem\"" ready
-shows 'one of another member has a name, too' 0 'db3: PostgreSQL has to be restarted for the new value of work_mem' healthy "$(found db3 restart) | (.members[] | select(.name == \"db3\")).restart_for = \"work_mem\"" status
+shows 'a parameter that waits for a restart is a note, and degrades nothing' 0 'to apply the new value of work_mem' healthy "$(found db1 restart) | .server.restart_for = \"work_mem\"" ready
+shows 'one of another member has a name, too' 0 'db3: PostgreSQL must be restarted to apply the new value of work_mem' healthy "$(found db3 restart) | (.members[] | select(.name == \"db3\")).restart_for = \"work_mem\"" status
 shows 'members: the same' 0 'restart +pending, for the new value of work_mem' healthy "$(found db3 restart) | (.members[] | select(.name == \"db3\")).restart_for = \"work_mem\"" members
 planned() { printf '.planned = {id: 7, what: "%s", pending: false, state: "%s", at: "2026-12-24T01:00:00.000000Z", by: "anna", target: null, turn: %s, left: ["db3", "db1"], why: %s}' "$@"; } # what, state, turn, why
-shows 'what is planned is told, with its time zone' 0 'planned for 2026-12-24 0?[0-9:]+ [A-Z]+: switchover, ordered by anna' healthy "$(planned switchover waits null null)" status
-shows 'a restart under way' 0 'a restart is under way: db3; left: db3, db1' healthy "$(planned restart goes '"db3"' null)" status
-shows 'one that was not done, and why' 0 'was not done: db3 has not come back .*restart --cancel' healthy "$(planned restart stopped '"db3"' '"db3 has not come back"')" status
+shows 'what is planned is told, with its time zone' 0 'scheduled for 2026-12-24 0?[0-9:]+ [A-Z]+: switchover, requested by anna' healthy "$(planned switchover waits null null)" status
+shows 'a restart under way' 0 'a restart is in progress: db3; remaining: db3, db1' healthy "$(planned restart goes '"db3"' null)" status
+shows 'one that was not done, and why' 0 'was not carried out: db3 has not come back .*restart --cancel' healthy "$(planned restart stopped '"db3"' '"db3 has not come back"')" status
 away='.maintenance = ["db3"] | (.members[] | select(.name == "db3")) += {maintenance: true, state: "silent", heard_ms: 90000, streaming: false}'
 shows 'one in maintenance is named' 0 'in maintenance: db3' healthy "$away" status
-shows 'nobody takes over where it is the only one left' 0 'db3 is in maintenance, and no other database is fit' healthy \
+shows 'nobody takes over where it is the only one left' 0 'db3 is in maintenance mode, and no other standby is eligible for promotion' healthy \
     ".durability = \"async\" | .maintenance = [\"db3\"] | (.members[] | select(.name == \"db3\")).maintenance = true | $(lost db2)" status
 from healthy "$away" ready
-verdict 'and missed by nobody' not_told 'db3 (is not heard|cannot take over|is not streaming)'
+verdict 'and missed by nobody' not_told 'db3 (is not reachable|cannot take over|is not streaming)'
 from healthy "$(found db3 restart)" ready --output json
 holds 'notes as JSON' '.state == "ready" and .findings == [] and (.notes | length == 1)'
 # db3, taken out of the cluster: nobody hears it any more, and nobody misses it
@@ -130,29 +130,29 @@ for state in revoked outside; do
     shows "$state: and by members" 0 'removed from the cluster' healthy "$gone" members
 done
 from healthy "$(lost wit1)" ready --output json
-holds 'ready as JSON' '.state == "degraded" and .exit == 1 and (.findings | index("voter wit1 is not heard")) and (.candidates | length == 2) and ([.candidates[] | select(.takes_over)] | length == 1)'
+holds 'ready as JSON' '.state == "degraded" and .exit == 1 and (.findings | index("voter wit1 is not reachable")) and (.candidates | length == 2) and ([.candidates[] | select(.takes_over)] | length == 1)'
 expect 'ready: nobody to ask' 3 'no member answers' ready --control nobody.sock
 
 # ---- simulate
 shows 'simulate: the site of the primary is cut off' 0 'Writes stop for about 0.7 s' healthy . simulate cut fra
 verdict 'the primary is fenced' grep -q 'db1 cannot renew its lease' <<<"$out"
-shows 'simulate: the site of the standbys is cut off' 0 'Writes go on' healthy . simulate cut ams
-verdict 'the set shrinks' grep -q '0 of the 1 that' <<<"$out"
+shows 'simulate: the site of the standbys is cut off' 0 'Writes continue' healthy . simulate cut ams
+verdict 'the set shrinks' grep -q '0 of the 1 normally required' <<<"$out"
 shows 'simulate: under strict commits wait' 0 'Writes stop until' healthy '.durability = "strict"' simulate cut ams
-shows 'simulate: who confirms nothing does not bring commits to another site' 0 'Commits are in site fra only' healthy \
+shows 'simulate: who confirms nothing does not bring commits to another site' 0 'Commits are stored in site fra only' healthy \
     '.commit_sites = {wanted: 2, now: 2} | (.members[] | select(.site == "ams")).confirms = false' simulate lose wit1
 shows 'simulate: the primary is lost' 0 'is promoted as the primary of term 2' healthy . simulate lose db1
-shows 'simulate: primary and standby are lost' 0 'Nobody is promoted by itself: too few of the standbys' healthy . simulate lose db1 db2
+shows 'simulate: primary and standby are lost' 0 'There is no automatic failover: too few synchronous standbys' healthy . simulate lose db1 db2
 ahead='(.members[] | select(.name == "db2")) += {priority: 0, lsn: "0/0443FFFF"}'
-shows 'simulate: a standby that may not be promoted alone has the last commits' 0 'db2 has commits that db3 lacks, and may not be promoted' healthy "$ahead" simulate lose db1
+shows 'simulate: a standby that may not be promoted alone has the last commits' 0 'db2 has commits that db3 lacks, but must not be promoted' healthy "$ahead" simulate lose db1
 shows 'simulate: they are not needed where another one confirms' 0 'db3 is the best of them' healthy "$ahead | .sync.members = [\"db3\"]" simulate lose db1
-shows 'simulate: no quorum' 0 '2 of 5 voters vote here: no quorum' healthy . simulate lose db1 wit1 wit2
-shows 'simulate: a witness is lost' 0 'Writes go on' healthy . simulate lose wit1
+shows 'simulate: no quorum' 0 'This side has 2 of 5 voters: no quorum' healthy . simulate lose db1 wit1 wit2
+shows 'simulate: a witness is lost' 0 'Writes continue' healthy . simulate lose wit1
 shows 'simulate: with the rule of sites' 0 'rule sites' healthy '.rule = "sites"' simulate cut lux
 from healthy . simulate cut fra --output json
 holds 'simulate as JSON' '.writes == "interrupted" and .interruption_ms > 0 and (.sides | length == 2) and (.sides[0].quorum | not) and .sides[1].takes_over != null'
-expect 'simulate what?' 2 'cut or lose?' simulate --from "$saved/healthy.json"
-expect 'simulate cut what?' 2 'nothing is named' simulate cut --from "$saved/healthy.json"
+expect 'simulate what?' 2 'a subcommand is required' simulate --from "$saved/healthy.json"
+expect 'simulate cut what?' 2 'no site or member was specified' simulate cut --from "$saved/healthy.json"
 expect 'an unknown site' 6 'Perhaps "fra" was meant' simulate cut fri --from "$saved/healthy.json"
 expect 'an ambiguous member' 6 'it could be db1, db2 or db3' simulate lose db --from "$saved/healthy.json"
 expect 'an unknown member' 6 'has no member "db9"' simulate lose db9 --from "$saved/healthy.json"
@@ -232,15 +232,15 @@ doctor 'a role that was locked out' 1 'role pgmesh_rewind cannot log in' "$sessi
 doctor 'the database that everybody expects' 1 'no database "postgres"' "$sessions | .postgres.sessions.postgres = false"
 doctor 'a login trigger' 0 'an event trigger runs at each login' "$sessions | .postgres.sessions.login = true"
 doctor 'nearly all connections' 1 '95 of 100 connections are in use' "$sessions | .postgres.sessions.used = 95"
-doctor 'a restart that is due' 0 'restarted for the new value of work_mem' "$sessions | .postgres.pending_restart = \"work_mem\""
-doctor 'one that is due on another host' 0 'PostgreSQL of db2 has to be restarted for the new value of work_mem' '(.status.members[] | select(.name == "db2")) += {preflight: ["restart"], restart_for: "work_mem"}'
+doctor 'a restart that is due' 0 'restarted to apply the new value of work_mem' "$sessions | .postgres.pending_restart = \"work_mem\""
+doctor 'one that is due on another host' 0 'PostgreSQL on db2 must be restarted to apply the new value of work_mem' '(.status.members[] | select(.name == "db2")) += {preflight: ["restart"], restart_for: "work_mem"}'
 doctor 'a certificate without the address for applications' 1 'not valid for the address that applications use' '.status.server.certificate_lacks_app = true'
 doctor 'a slow vote' 1 'writing a vote to disk on db1 took 400 ms' '.status.counters.store_us = 400000'
 doctor 'a late agent' 1 'db1 was recently scheduled 300 ms' '.status.counters.loop_late_us = 300000'
 doctor 'foreign keys at the port' 1 '3 connections used an uncertified key' '.status.counters.refused_key = 3'
 doctor 'two sites, one with most of the voters' 1 'no quorum remains if site fra is lost' '(.status.members[] | select(.role == "witness")).site = "fra"'
 near='.status.commit_sites = {wanted: 1, now: 1} | (.status.members[] | select(.name == "db2")).site = "fra"'
-doctor 'a commit that may be in one site' 0 'a commit may be in one site only' "$near"
+doctor 'a commit that may be in one site' 0 'commits may be stored in one site only' "$near"
 doctor 'the one elsewhere confirms nothing' 0 '0 warnings' "$near | (.status.members[] | select(.name == \"db3\")).confirms = false"
 verdict 'so the rule is not recommended' [ "${out/durability sites 2/}" = "$out" ]
 doctor 'databases without their witnesses' 0 'a quorum remains if all witnesses are lost' .

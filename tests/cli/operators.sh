@@ -83,7 +83,7 @@ expect 'a key that others can read' 5 'is readable by other users' durability as
 rm .config/pgmesh/operator.key
 
 expect 'the rule is on already' 0 '' operator two-persons on "${root[@]}" "${one[@]}"
-expect 'the rule as it may not be' 2 'is not possible' operator two-persons perhaps "${root[@]}" "${one[@]}"
+expect 'the rule as it may not be' 2 'invalid value' operator two-persons perhaps "${root[@]}" "${one[@]}"
 expect 'another key turns nothing off' 5 'is not the root key' operator two-persons off --root-key vera.key "${one[@]}"
 expect 'the root key turns it off' 0 '' operator two-persons off "${root[@]}" "${one[@]}" --output json
 holds 'at once' '.two_persons == false and .two_persons_set == "off"'

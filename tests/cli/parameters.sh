@@ -5,10 +5,10 @@ expect 'set: no value' 2 'has no value' set work_mem
 expect 'set: twice' 2 'is specified twice' set work_mem=1MB work_mem=2MB
 expect 'unset: a value' 2 'without a value' unset work_mem=1MB
 expect 'set: what pgmesh sets' 1 'cannot be set for the whole cluster' set port=5433
-verdict 'says so' grep -q 'It is one that pgmesh sets itself' <<<"$err"
+verdict 'says so' grep -q 'It is managed by pgmesh' <<<"$err"
 expect 'set: the option in its place' 1 'cluster'\''s durability' set synchronous_standby_names=db2
-expect 'set: a file of one host' 1 'names a file of one host' set include=/etc/more.conf
-expect 'set: no name at all' 1 'not the name of a parameter' set 'work mem=1MB'
+expect 'set: a file of one host' 1 'refers to a file on a single host' set include=/etc/more.conf
+expect 'set: no name at all' 1 'not a valid parameter name' set 'work mem=1MB'
 expect 'set: a parameter that is gone' 1 'wal_keep_size' set wal_keep_segments=10
 
 host() { printf '{"name":"%s","heard":%s,"runs":true,"current":true,"apart":%s}' "$1" "$2" "$3"; }
@@ -56,5 +56,5 @@ verdict 'a member of another version is there' await test -S says39.sock
 asked=(--config orders/operator/pgmesh.conf --control)
 run set work_men=1MB "${asked[@]}" orders/wit1/state/control.sock
 verdict 'set: a name that PostgreSQL here does not know' grep -Eq 'PostgreSQL has no parameter "work_men"|could not validate the setting' <<<"$err"
-expect 'set: what no PostgreSQL here can judge is left to the databases' 1 'db1 may not know parameters' set work_men=1MB \
+expect 'set: what no PostgreSQL here can judge is left to the databases' 1 'db1 may not support cluster-wide parameters' set work_men=1MB \
     "${asked[@]}" says39.sock

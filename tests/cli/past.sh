@@ -47,7 +47,7 @@ verdict 'of which nothing is said' [ -z "$err" ]
 
 # a target that is not heard: told at once, not after a minute of waiting
 operator=(--config live/operator/pgmesh.conf --control live/wit1/state/control.sock)
-expect 'reinit of one that is not heard' 1 'cannot clone anew db2: the target is not reachable' reinit db2 "${operator[@]}"
+expect 'reinit of one that is not heard' 1 'cannot re-clone db2: the target is not reachable' reinit db2 "${operator[@]}"
 verdict 'since when is told' grep -q 'wit1 has not reached it since starting' <<<"$err"
 expect 'failover to one that is not heard' 1 'cannot fail over to db3: the target is not reachable' failover --to db3 "${operator[@]}"
 
@@ -69,7 +69,7 @@ holds 'the reason is kept' '.history[1].reason == "planned switchover"'
 why=(why --from "$saved/why.json" --cluster-file "$saved/cluster")
 expect 'why' 0 '' "${why[@]}"
 verdict 'begins with a plain sentence' grep -qxE "db1's host fell silent at [0-9:]{8} UTC; [34] of 5 voters agreed; db2 took over after 782 ms; nothing was lost." <(head -n 2 <<<"$out" | tr '\n' ' ' | sed 's/ *$//')
-verdict 'what it cost' grep -q 'no primary for 0.78 s, as app saw it · no acknowledged commit lost' <<<"$out"
+verdict 'what it cost' grep -q 'no primary for 0.78 s, measured by app · no acknowledged commit lost' <<<"$out"
 verdict 'how long each phase took' grep -q 'seal 0.019 | decide 0.006 | promote 0.088 | first follower 0.204' <<<"$out"
 verdict 'why not the other' grep -q '^  not      db3' <<<"$out"
 run "${why[@]}" --output json
@@ -79,4 +79,4 @@ verdict 'with real RTO and RPO' [ "$(grep -c '^| Real R[TP]O | .*\(0.78 s withou
 verdict 'every table row is whole' [ -z "$(grep '^|' <<<"$out" | sed 's/\\|//g' | grep -v '|$')" ]
 expect "another cluster's file does not verify it" 1 '' why --from "$saved/why.json" --cluster-file live/wit1/cluster
 verdict 'and that is said' grep -q 'NOT VALID' <<<"$out"
-expect 'a dossier needs a cluster file' 2 'no cluster file is named' why --from "$saved/why.json"
+expect 'a dossier needs a cluster file' 2 'no cluster file was specified' why --from "$saved/why.json"

@@ -21,10 +21,10 @@ same=$(jq -cS "$shown" <<<"$out")
 same_rest=$(jq -cS "$rest" <<<"$out")
 look "$certificate" --output=text
 verdict 'and that is said beside the name' grep -q 'db2 (not proven) → db3' <<<"$out"
-verdict 'and in a sentence' grep -q '^  unproven who was the primary before: .*no certificate of term 2 is at hand' <<<"${out//$'\n'          / }"
+verdict 'and in a sentence' grep -q ' unproven which member was the previous primary: .*no certificate of term 2 is available' <<<"$(tr -s ' \n' ' ' <<<"$out")"
 look "$certificate" --report
 verdict 'a term that was given up ended no grant' grep -q '^| db3 | released | – | valid |' <<<"$out"
-verdict 'in a report, too' grep -q '^| Not proven | who was the primary before' <<<"$out"
+verdict 'in a report, too' grep -q '^| Not proven | which member was the previous primary' <<<"$out"
 
 # ---- each byte
 flip() { # place of the byte, the certificate
@@ -56,16 +56,16 @@ verdict 'with the certificate from before none verifies' [ "${#believed_then[@]}
 # ---- what is at hand from before
 last=$((${#before} / 2 - 1))
 look "$certificate" "$(flip "$last" "$before")" --output=json
-holds 'one from before that does not hold proves nothing' '.valid and (.from_proven | not) and (.not_proven[0] | contains("does not hold"))'
+holds 'one from before that does not hold proves nothing' '.valid and (.from_proven | not) and (.not_proven[0] | contains("is invalid"))'
 look "$certificate" "$certificate" --output=json
-holds 'nor does the same once more' '.valid and (.from_proven | not) and (.not_proven[0] | contains("is of term 3"))'
+holds 'nor does the same once more' '.valid and (.from_proven | not) and (.not_proven[0] | contains("is for term 3"))'
 printf '%s\n' "$certificate" abc >cert
-expect 'a second line that is none' 1 'this is no certificate' why --certificate cert --cluster-file "$saved/handover.cluster"
+expect 'a second line that is none' 1 'invalid certificate' why --certificate cert --cluster-file "$saved/handover.cluster"
 
 printf '%s\n' "$certificate" "$before" "$before" >cert
 expect 'further ones from before may follow' 0 '' why --certificate cert --cluster-file "$saved/handover.cluster"
 printf '%s\n' "$certificate" "$before" abc >cert
-expect 'and a third line that is none' 1 'this is no certificate' why --certificate cert --cluster-file "$saved/handover.cluster"
+expect 'and a third line that is none' 1 'invalid certificate' why --certificate cert --cluster-file "$saved/handover.cluster"
 
 # ---- term 2: the first record, which the root signed, names the primary before
 run why --from "$saved/why.json" --cluster-file "$saved/cluster" --output json

@@ -9,14 +9,14 @@ writer_start app --every-ms 20
 was=$(primary)
 standbys=$(for name in db1 db2 db3; do [ "$name" = "$was" ] || echo "$name"; done)
 tells() { { "$LIVE_BIN/pgmesh" "$1" --control "$work/mesh/$2/state/control.sock" || :; } | grep "$3" >/dev/null; }
-all_tell() { tells status "$was" 'commits wait' && tells ready "$was" 'commits wait' && tells status wit1 'commits wait'; }
+all_tell() { tells status "$was" 'commits are blocked' && tells ready "$was" 'commits are blocked' && tells status wit1 'commits are blocked'; }
 
-expect 'commits that are confirmed are not told of' never 3 not answers_without "$was" 'commits wait' status
+expect 'commits that are confirmed are not told of' never 3 not answers_without "$was" 'commits are blocked' status
 for name in $standbys; do sql "$name" 'SELECT pg_wal_replay_pause()' >/dev/null; done
 expect 'status and ready tell that commits wait, the witness too' await 15 all_tell
 expect 'the cluster is not called healthy' [ "$(field "$was" '.healthy | tostring')" = false ]
 for name in $standbys; do sql "$name" 'SELECT pg_wal_replay_resume()' >/dev/null; done
-expect 'and that they do not any more' await 15 answers_without "$was" 'commits wait' status
+expect 'and that they do not any more' await 15 answers_without "$was" 'commits are blocked' status
 
 # A backup tool that does not come any more, and a parameter that PostgreSQL takes over only when it is started.
 sql "$was" "SELECT pg_create_physical_replication_slot('barman', true)" >/dev/null
@@ -26,7 +26,7 @@ sql "$was" 'SELECT pg_reload_conf()' >/dev/null
 for _ in {1..10}; do sql "$was" 'SELECT pg_switch_wal()' >/dev/null; await 5 writes_flow; done
 expect 'status tells of a slot that keeps WAL' await 20 tells status "$was" 'slot "barman" is retaining'
 expect 'so does another member, in ready' await 10 tells ready wit1 "$was: an inactive replication slot is retaining WAL"
-expect 'and that a parameter waits for a restart' await 10 tells ready "$was" 'restarted for the new value of max_locks_per_transaction'
+expect 'and that a parameter waits for a restart' await 10 tells ready "$was" 'restarted to apply the new value of max_locks_per_transaction'
 expect 'both are fields of JSON' eval 'status "$was" | jq -e ".server.slot.wal_bytes > 33554432 and .server.pending_restart and .server.restart_for == \"max_locks_per_transaction\"" >/dev/null'
 sql "$was" "SELECT pg_drop_replication_slot('barman')" >/dev/null
 expect 'a slot that was dropped is not told of' await 15 answers_without "$was" barman status

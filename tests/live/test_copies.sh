@@ -44,7 +44,7 @@ pgmesh_as db1 reinit db3 >/dev/null
 expect 'the copy has its limit' await 20 runs db3 '--max-rate 4M'
 expect 'status tells how far it is' await 20 says db3 'db3 is being cloned: base backup [1-9][0-9]* %'
 must 'db3 is copied anew' await 60 copied_since db3 "$before"
-expect 'from a standby' eval 'grep " cloned " "$work/log/db3.log" | tail -n 1 | grep -q "clone of db2"'
+expect 'from a standby' eval 'grep " cloned " "$work/log/db3.log" | tail -n 1 | grep -q "directory from db2"'
 expect 'which cost the primary no checkpoint' [ "$(checkpoints_requested db1)" = "$paid" ]
 sql db1 'INSERT INTO ledger VALUES (1, 1, 1)' app
 expect 'and it has what was written since' await 20 eval '[ "$(sql db3 "SELECT count(*) FROM ledger" app)" = 1 ]'
@@ -54,7 +54,7 @@ echo secret >"$work/db2/data/dump.sql" && chmod 600 "$work/db2/data/dump.sql"
 before=$(copies db3)
 pgmesh_as db1 reinit db3 >/dev/null
 must 'db3 is copied all the same' await 60 copied_since db3 "$before"
-expect 'from the primary' eval 'grep " cloned " "$work/log/db3.log" | tail -n 1 | grep -q "clone of db1"'
+expect 'from the primary' eval 'grep " cloned " "$work/log/db3.log" | tail -n 1 | grep -q "directory from db1"'
 
 # The primary refuses the session by which it is asked what it has; a base backup can be had all the same.
 limit() { sql db1 "SELECT rolconnlimit FROM pg_roles WHERE rolname = 'pgmesh_rewind'"; }

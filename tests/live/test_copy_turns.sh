@@ -19,7 +19,7 @@ start db2
 must 'the copy of db2 fails' await 60 grep -q 'goal_failed.*checksum' "$work/log/db2.log"
 before=$(checkpoints_requested db1)
 start db3
-expect 'db3 waits for its turn' await 60 grep -q 'goal_failed.*waits for its turn.*copy of db1 failed' "$work/log/db3.log"
+expect 'db3 waits for its turn' await 60 grep -q 'goal_failed.*delaying the clone.*failed to clone db1' "$work/log/db3.log"
 looks() { status "$1" | jq -e '.server.goal_failures >= 3' >/dev/null; }
 must 'both have looked again' await 60 eval 'looks db2 && looks db3'
 expect 'the primary has paid for one copy' [ "$(checkpoints_requested db1)" -eq "$before" ]

@@ -19,7 +19,7 @@ for name in db1 db2 db3; do
     sql "$name" 'SELECT pg_reload_conf()' >/dev/null
 done
 must 'the witness tells that a restart is pending everywhere' await 30 pending
-expect 'and for what' told wit1 'restarted for the new value of max_locks_per_transaction'
+expect 'and for what' told wit1 'restarted to apply the new value of max_locks_per_transaction'
 since=$(clock)
 must 'all are restarted in turn' logged restart.txt pgmesh_as app restart --pending --yes
 expect 'that costs the application less than 10 s at a time' outage_below 10000 "$since"
@@ -40,7 +40,7 @@ expect 'by a new postmaster, in the same term' eval '[ "$(started "$was")" != "$
 to=$(other_than "$was")
 await 60 settled 2
 must 'a switchover is planned' pgmesh_as app switchover --to "$to" --at "$(date -u -d '+1 day' '+%Y-%m-%d %H:%MZ')"
-expect 'status tells it, with its time zone' await 10 told wit1 'planned for .* UTC: switchover to'
+expect 'status tells it, with its time zone' await 10 told wit1 'scheduled for .* UTC: switchover to'
 must 'it is called off' pgmesh_as app switchover --cancel
 must 'one is planned for the next minute' pgmesh_as app switchover --to "$to" --at "$(date -u -d '+61 sec' '+%Y-%m-%d %H:%MZ')"
 kill_agent "$was"

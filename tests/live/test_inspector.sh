@@ -168,12 +168,12 @@ must 'db3 is back' await 60 whole 2
 # ---- a primary that serves, and no commit returns
 must 'durability becomes strict' pgmesh_as app durability strict
 crash db1 db3
-check 'status: commits wait' 15 says 0 '^commits wait' db2 status
-check 'ready: that is not ready' 5 says 2 '^  commits wait' db2 ready
+check 'status: commits wait' 15 says 0 '^commits are blocked' db2 status
+check 'ready: that is not ready' 5 says 2 '^  commits are blocked' db2 ready
 start db1 db3
 must 'the standbys are back' await 60 whole 2
 check 'and commits return' 10 says 0 '^cluster live .* healthy' db2 status
-expect 'which status tells by its silence' answers_without db2 'commits wait' status
+expect 'which status tells by its silence' answers_without db2 'commits are blocked' status
 
 # ---- watch
 expect 'watch into a pipe' eval '[ "$(ask db1 watch --count 2 --interval 0.2 | grep -c "^cluster live")" = 2 ]'
@@ -201,7 +201,7 @@ must 'settled' await 60 settled 2
 must 'pause' pgmesh_as app pause
 crash db2
 check 'status: no primary serves' 10 says 4 'NOT SERVING' db1 status
-check 'ready: not' 5 says 2 'does not serve' db1 ready
+check 'ready: not' 5 says 2 'is not accepting writes' db1 ready
 check 'why-not: held back by the pause' 10 tells '[.considered[].outcome] | index("held_back")' db1 why-not
 # Whoever is named, the standby with the most WAL is promoted, and either one may have received the last commit alone.
 received() { sql "$1" "SELECT pg_last_wal_receive_lsn() - '0/0'"; } # name

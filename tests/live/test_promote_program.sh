@@ -28,16 +28,16 @@ asked_last() { tail -n 1 "$work/log/asked-$1.jsonl" | jq -e "$2" >/dev/null 2>&1
 
 before=$(term)
 crash db1
-waits() { field app '.members[] | select(.name == "db3") | .trouble' | grep -q 'waits for its promote_program'; }
+waits() { field app '.members[] | select(.name == "db3") | .trouble' | grep -q 'waiting for promote_program'; }
 must 'db2 comes first and forbids it: db3 waits for its program, and every member says so' await 30 waits
 expect 'nobody serves meanwhile' not writes_flow 100
 expect 'db2 was asked' asked_last db2 ".event == \"promotion\" and .term > $before and .former.name == \"db1\" and (.planned | not)"
-gave_up() { "$LIVE_BIN/pgmesh" history --control "$work/mesh/app/state/control.sock" --output json | grep -q 'promote_program forbids it: exit status 3: no power switch answers'; }
+gave_up() { "$LIVE_BIN/pgmesh" history --control "$work/mesh/app/state/control.sock" --output json | grep -q 'vetoed by promote_program: exit status 3: no power switch answers'; }
 expect 'why is in the journal of the others' await 10 gave_up
 touch "$work/go"
 must 'db3 is allowed to: it takes over' await 20 primary_is db3
 expect 'the application writes on' await 20 writes_flow
-told_by_why() { "$LIVE_BIN/pgmesh" why --control "$work/mesh/app/state/control.sock" >"$work/log/why.txt" 2>&1 && grep -q 'promote_program forbids it' "$work/log/why.txt"; }
+told_by_why() { "$LIVE_BIN/pgmesh" why --control "$work/mesh/app/state/control.sock" >"$work/log/why.txt" 2>&1 && grep -q 'vetoed by promote_program:' "$work/log/why.txt"; }
 expect '"why" tells what the program said' await 10 told_by_why
 expect 'it was asked once' eval '[ "$(wc -l <"$work/log/asked-db3.jsonl")" = 1 ]'
 start db1
@@ -55,7 +55,7 @@ pgmesh_as app switchover --to db1 >"$work/log/switchover.txt" 2>&1 || :
 expect 'db1 was asked, and told that it is planned' await 10 asked_last db1 '.former.name == "db3" and .planned'
 must 'its program does not answer: another database serves' await 30 primary_is_not db1
 expect 'the application writes on' await 20 writes_flow
-expect 'the log says why' await 10 grep -q 'promote_program forbids it: timed out after 1[0-9]* ms' "$work/log/db1.log"
+expect 'the log says why' await 10 grep -q 'vetoed by promote_program: timed out after 1[0-9]* ms' "$work/log/db1.log"
 hanging() { pids_of db1 | xargs -r ps -o args= -p | grep -q 'sleep 1000'; }
 expect 'nothing of the program is left' await 5 not hanging
 must 'all stand again' await 60 whole 2

@@ -92,7 +92,7 @@ expect 'a command that fails' tried 'restore_from exited with status 3: there is
 expect 'nothing has changed for the data' unchanged
 running() { as_postgres "$PG_BIN/pg_ctl" -s -w -D "$work/db1/data" -l "$work/db1/other.log" -o "-c listen_addresses= -c unix_socket_directories=$work/db1" "$1"; }
 must 'another service runs PostgreSQL on the directory' running start
-expect 'it is left alone' tried 'runs on the data directory' "${from[@]}" --to "$moment"
+expect 'it is left alone' tried 'is using the data directory' "${from[@]}" --to "$moment"
 must 'it still runs' running stop
 
 # ---- a cause that is mended

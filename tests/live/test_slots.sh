@@ -56,7 +56,7 @@ must 'both are there' counted
 foretold() { status wit1 | jq -e '.members[] | select(.name == "db1") | .preflight | index("slots")' >/dev/null; }
 must 'every member knows that some would stay behind' await 40 foretold
 must 'db2 takes over' switch db2
-expect 'who orders it is told before' grep -q 'db1 has logical replication slots that do not go along' "$work/log/switchover.txt"
+expect 'who orders it is told before' grep -q 'db1 has logical replication slots that will not move to the new primary' "$work/log/switchover.txt"
 expect 'who ordered it hears what was left' grep -q '^ *2 logical replication slots of db1 did not move to the new primary' "$work/log/switchover.txt"
 expect 'the physical slots stay on the former primary, the logical ones go' [ "$(slots db1)" = 'barman mine' ]
 expect 'its log names them' eval '[ "$(grep -c "logical_slot_dropped.*\"\(cdc\|2nd\)\"" "$work/log/db1.log")" = 2 ]'

@@ -26,7 +26,7 @@ PROGRAMS[db3]=$work/bin
 refused() {
     # shellcheck disable=SC2086
     ! in_net db3 $unprivileged "$work/bin/pgmesh-node" --config "$work/mesh/db3/node.conf" ${1:-} >"$work/log/refused.txt" 2>&1 &&
-        grep -q 'It lacks CAP_NET_ADMIN CAP_NET_RAW' "$work/log/refused.txt"
+        grep -q 'The process lacks CAP_NET_ADMIN CAP_NET_RAW' "$work/log/refused.txt"
 }
 expect 'without the leave to change the network it is not started' refused
 expect 'as --check says' refused --check

@@ -76,7 +76,7 @@ must 'db2 stops' stop db2
 rm -r "$work/db2-space/second" "$work/db2/data" && chown root: "$work/db2-space"
 paid=$(checkpoints_requested db1)
 start db2
-expect 'the log names the folder' await 60 grep -q "goal_failed.*could not make \"$space/second\" for the copy: Permission denied" "$work/log/db2.log"
+expect 'the log names the folder' await 60 grep -q "goal_failed.*could not create directory \"$space/second\" for the clone: Permission denied" "$work/log/db2.log"
 expect 'the primary has paid nothing' [ "$(checkpoints_requested db1)" = "$paid" ]
 chown postgres: "$work/db2-space"
 must 'it is copied once the folder can be made' await 70 is_standby db2

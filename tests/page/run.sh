@@ -82,9 +82,9 @@ look degraded 12 degraded "not green while a host is dead=document.getElementByI
     "the headline is the fault=/DEGRADED: db\\d is not reachable/.test(document.getElementById('headline').innerText)" \
     "the dead one is told as that=$(says sites 'was standby') && $(says sites 'silent, heard ')" "and in the links=$(says links '✕')" \
     "application hosts by site=$(says facts '3,412 up, 2,398 connected, 1,009 stalled, 5 connecting')"
-look failover 13 not_serving "a takeover is under way=document.getElementById('banner').className === 'bad' && !$(says sentence 'nobody takes over')" \
+look failover 13 not_serving "a takeover is under way=document.getElementById('banner').className === 'bad' && !$(says sentence 'no automatic failover')" \
     "the dead primary is no standby=$(says sites 'was primary')"
-look lost 14 not_serving "that nobody takes over, and why=$(says headline 'NOT SERVING: no quorum') && $(says sentence 'nobody takes over by itself; ')" \
+look lost 14 not_serving "that nobody takes over, and why=$(says headline 'NOT SERVING: no quorum') && $(says sentence 'no automatic failover: ')" \
     "no word of a failover in progress=!document.body.innerText.includes('in progress')"
 
 told() { curl -s -m 5 "http://$net.$1:8008/clusters" | jq -e "$2"; }

@@ -248,7 +248,7 @@ bool args_none(struct inspect *x, int *code)
     const char *value;
     int got = args_next(x, &value, code);
     if (got == ARGS_WORD)
-        *code = usage(x, text("unexpected word \"%s\"", value),
+        *code = usage(x, text("unexpected argument \"%s\"", value),
                       text("\"%s\" takes no arguments.", x->command->name));
     return got == ARGS_END;
 }

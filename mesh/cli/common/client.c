@@ -158,7 +158,7 @@ static int config_read(struct client *c, const char *file)
         return output_fail(&c->x->out, EXIT_NO_CONTACT,
                            text("file \"%s\" does not specify a member to connect to", file),
                            "It lacks the line \"control = PATH\".",
-                           "PATH is a member's control socket: control.sock in its state folder.");
+                           "PATH is a member's control socket: control.sock in its state directory.");
     return EXIT_OK;
 }
 
@@ -315,7 +315,8 @@ static int no_contact(struct client *c)
         unit != NULL ? text("Start it with \"systemctl start %s\". \"journalctl -u %s\" shows why it "
                             "stopped.",
                             unit, unit)
-        : error == ENOENT ? "Is the member running on this host? Its state folder holds the socket."
+        : error == ENOENT ? "Check that the member is running on this host. The socket is in its state "
+                            "directory."
                           : "Check that the member is running, and see its log.");
 }
 

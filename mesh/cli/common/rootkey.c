@@ -41,7 +41,7 @@ int rootkey_for(struct inspect *x, const struct cluster *c, const struct roster 
     keys_wipe(root, sizeof *root);
     return output_fail(
         &x->out, EXIT_PERMISSION,
-        text("\"%s\" is %s root key of cluster %s", r->file, former ? "a former" : "not the", c->name),
+        text("\"%s\" is %s root key of cluster %s", r->file, former ? "a previous" : "not the", c->name),
         former ? "The key was rotated, and its signatures are no longer accepted."
                : "The cluster file names a different root key.",
         former ? "Use the file that \"pgmesh root rotate\" created last."

@@ -182,7 +182,7 @@ static void check_restarts(struct doctor *d)
         const struct view_member *m = &d->view.members[i];
         if (m->pending_restart && !(m->is_self && d->host))
             doctor_say(d, "postgres", FINDING_NOTE,
-                       text("PostgreSQL of %s has to be restarted for the new value of %s", m->name,
+                       text("PostgreSQL on %s must be restarted to apply the new value of %s", m->name,
                             *m->restart_for == '\0' ? "a parameter" : m->restart_for),
                        "Run \"pgmesh restart --pending\", which restarts one server at a time, the primary "
                        "last.");
@@ -308,7 +308,8 @@ static void layout_members(struct doctor *d, const struct view *all)
                    "With a third database server, commits stay replicated when one server is lost.");
     if (view_could_spread(all) && all->sites_wanted == 1 && strcmp(all->durability, "async") != 0)
         doctor_say(d, "layout", FINDING_NOTE,
-                   "a commit may be in one site only: when that is lost, nobody takes over without an operator",
+                   "commits may be stored in one site only: if that site is lost, there is no automatic "
+                   "failover",
                    "With \"pgmesh durability sites 2\", each commit waits for a standby in another site.");
     if (n_observers == 0)
         doctor_say(d, "layout", FINDING_NOTE, "no observer: outages are measured only while applications use a local port",

@@ -87,7 +87,7 @@ void doctor_files(struct doctor *d)
     bool database = *d->config.data_dir != '\0';
     secret(d, "the member's key", d->config.key_file, 077);
     /* applications on an observer's host read there where the primary is (route_file) */
-    secret(d, "the state folder", d->config.state_dir, database ? 077 : 022);
+    secret(d, "the state directory", d->config.state_dir, database ? 077 : 022);
     if (database)
         secret(d, "the password file", d->config.pg_pass_file, 077);
     secret(d, "the operator's key", d->client.key_file, 077);

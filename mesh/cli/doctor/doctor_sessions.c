@@ -30,7 +30,7 @@ void doctor_sessions(struct doctor *d, const json_t *answer)
     const char *pending = json_text(answer, "pending_restart");
     if (*pending != '\0')
         doctor_say(d, "postgres", FINDING_NOTE,
-                   text("PostgreSQL has to be restarted for the new value of %s", pending),
+                   text("PostgreSQL must be restarted to apply the new value of %s", pending),
                    "Run \"pgmesh restart --pending\", which restarts one server at a time, the primary "
                    "last.");
     const json_t *s = json_object_get(answer, "sessions");

@@ -165,9 +165,10 @@ static int take_roster(struct proving *v, const json_t *document)
     v->now = v->cluster;
     roster_clear(&v->roster);
     bool good = file != NULL && read == NULL ? false
-                : n == 0                     ? true
-                         : roster_merge(&v->roster, &v->now, read != NULL ? read : lines, n,
-                                        file != NULL ? file : "the roster in the document", &news, &problem);
+                : n == 0
+                    ? true
+                    : roster_merge(&v->roster, &v->now, read != NULL ? read : lines, n,
+                                   file != NULL ? file : "the roster in the saved file", &news, &problem);
     free(read);
     json_t *history = past_keys_find(file, document);
     key_history_load(&v->now, &v->cluster, &v->roster, json_string_value(history));
@@ -245,7 +246,7 @@ static int load_cluster(struct proving *v)
     if (path == NULL)
         path = client.cluster_file;
     if (*path == '\0')
-        return usage(v->x, "no cluster file is named",
+        return usage(v->x, "no cluster file was specified",
                      "Use --cluster-file FILE, or --config FILE in a directory that has a cluster file.");
     keys_begin();
     return cluster_load(path, &v->cluster, &problem) ? EXIT_OK

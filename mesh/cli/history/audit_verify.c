@@ -47,7 +47,7 @@ static bool prove_person(struct order_proof *p, const struct cluster *c, member_
     if (who == NULL || !role_is_person(who->member.role))
         return refuse_proof(p, "its signer, operator ID %u, is unknown in this cluster", (unsigned)id);
     if (!dossier_order_signed(c, m, id, signature))
-        return refuse_proof(p, "the signature of %s does not hold", who->member.name);
+        return refuse_proof(p, "the signature of %s is invalid", who->member.name);
     if (!right_reaches(who->member.role, right_role(m)))
         return refuse_proof(p, "%s is %s, and may not run this command", who->member.name,
                             right_role_name(who->member.role));

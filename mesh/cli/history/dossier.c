@@ -63,13 +63,14 @@ static void verify_record(struct dossier *d, const struct cluster *c)
     const struct record *r = &d->certificate.proposal.record;
     const char *why = "";
     if (!record_valid(r, &why))
-        wrong(d, "the record is not well formed: %s", why);
+        wrong(d, "the cluster state is malformed: %s", why);
     if (memcmp(r->nonce, c->first.nonce, sizeof r->nonce) != 0)
-        wrong(d, "the record belongs to another cluster");
+        wrong(d, "the cluster state belongs to another cluster");
     for (int i = 0; i < r->voters.n && i < VOTERS_MAX; i++) {
         const struct cluster_member *m = cluster_member_ever(c, r->voters.v[i].id);
         if (m == NULL || !had_key(m, r->voters.v[i].key))
-            wrong(d, "voter %u has no certificate in the cluster file, or another key", r->voters.v[i].id);
+            wrong(d, "voter %u has no certificate in the cluster file, or has a different key",
+                  r->voters.v[i].id);
     }
 }
 
@@ -95,11 +96,11 @@ static void verify_accepted(struct dossier *d, const struct cluster *c)
         if (d->accepted_holds[i])
             d->accepted |= v < 0 ? 0 : 1u << v;
         else
-            wrong(d, "the acceptance of %s does not hold", cluster_member_name(c, a->who));
+            wrong(d, "the acceptance of %s is invalid", cluster_member_name(c, a->who));
     }
     d->accepted_quorum = quorum_reached(&p->record.voters, d->accepted);
     if (!d->accepted_quorum)
-        wrong(d, "those who accepted are no quorum");
+        wrong(d, "the voters that accepted are not a quorum");
 }
 
 static void verify_promises(struct dossier *d, const struct cluster *c)
@@ -116,11 +117,11 @@ static void verify_promises(struct dossier *d, const struct cluster *c)
         if (d->promise_holds[i])
             d->promised |= v < 0 ? 0 : 1u << v;
         else
-            wrong(d, "the promise of %s does not hold", cluster_member_name(c, s->who));
+            wrong(d, "the promise of %s is invalid", cluster_member_name(c, s->who));
     }
     d->promised_quorum = quorum_reached(&p->record.voters, d->promised);
     if (!d->promised_quorum)
-        wrong(d, "those who promised are no quorum");
+        wrong(d, "the voters that promised are not a quorum");
 }
 
 static void count_needed(struct dossier *d, const struct record *base)
@@ -151,12 +152,13 @@ static void judge_seals(struct dossier *d, const struct sealed *seals)
     if (claimed && !dossier_voters_proven(d))
         doubt(
             d, DOUBT_SEALS,
-            "that no acknowledged commit is missing: the record says how many seals that takes, and its voters "
-            "are not proven");
+            "that no acknowledged commit is missing: the required number of seals comes from a cluster state "
+            "whose voters are not proven");
     else if (claimed && !d->seals_enough)
         doubt(
             d, DOUBT_SEALS,
-            "that no acknowledged commit is missing: the seals prove it only if the primary before is proven");
+            "that no acknowledged commit is missing: the seals prove it only if the previous primary is "
+            "proven");
     if (!claimed && !(p->why.has_command && p->why.command.allow_data_loss))
         wrong(d, "the seals do not prove that no acknowledged commit is missing");
 }
@@ -173,9 +175,9 @@ static void verify_seals(struct dossier *d, const struct cluster *c)
             record_is_database(&p->record, s->sealed.id) && ballot_cmp(s->ballot, p->why.built) == 0 &&
             vouched(c, s->sealed.id, s->ballot.round, bytes, sealed_bytes(bytes, &c->id, s), s->signature);
         if (!d->seal_holds[i])
-            wrong(d, "the seal of %s does not hold", cluster_member_name(c, s->sealed.id));
+            wrong(d, "the seal of %s is invalid", cluster_member_name(c, s->sealed.id));
         if (!seal_counts(&p->record, &s->sealed))
-            wrong(d, "the seal of %s shows no WAL, and a primary was ready before",
+            wrong(d, "the seal of %s has no WAL position, although a primary had accepted writes",
                   cluster_member_name(c, s->sealed.id));
         if (s->sealed.id == p->record.primary && s->sealed.dir == p->record.primary_dir)
             d->chosen = i;
@@ -219,14 +221,14 @@ static void verify_command(struct dossier *d, const struct cluster *c)
                        (!m->approved || (m->approval.who != m->who &&
                                          ordered(c, m, m->approval.who, bytes, n, m->approval.signature)));
     if (!d->command_holds)
-        wrong(d, "the operator's command does not hold");
+        wrong(d, "the operator's command is invalid");
     /* Any old order of that person would have a good signature. */
     if (m->kind != COMMAND_FAILOVER && (m->kind != COMMAND_RESUME || m->allow_data_loss))
-        wrong(d, "the operator's command orders no takeover");
+        wrong(d, "the operator's command does not request a failover");
     if (m->term >= r->term)
-        wrong(d, "the operator's command was given later");
+        wrong(d, "the operator's command is from a later term");
     else if (m->term + 1 != r->term)
-        doubt(d, DOUBT_ORDER, "that the order was about this takeover: it was given in term %llu",
+        doubt(d, DOUBT_ORDER, "that the command was for this failover: it was issued in term %llu",
               (unsigned long long)m->term);
 }
 
@@ -239,7 +241,7 @@ static void verify_reformed(struct dossier *d, const struct cluster *c)
         if (ballot_cmp(reform_ballot(&c->reforms[i]), p->ballot) == 0 &&
             memcmp(c->reforms[i].hash, hash, HASH_SIZE) == 0)
             return;
-    wrong(d, "the root key's word on it is not in the roster");
+    wrong(d, "the roster has no authorization for it from the root key");
 }
 
 static enum dossier_kind kind_of(const struct proposal *p, const struct cluster *c)
@@ -310,12 +312,13 @@ static void hold_voters(struct dossier *d, const struct dossier *before, const s
     if (known == NULL)
         doubt(
             d, DOUBT_VOTERS,
-            "that those who accepted it were the voters: the root has named others since the cluster file, and "
-            "no proven certificate from after that is at hand");
+            "that the members that accepted it were the voters: a quorum recovery has replaced those in the "
+            "cluster file, and no later proven certificate is available");
     else if (!quorum_reached(&known->voters, have))
-        doubt(d, DOUBT_VOTERS, "that those who accepted it were the voters: too few of them are voters in %s",
-              usable ? "the certificate from before"
-                     : "the cluster file, and no proven certificate from before is at hand");
+        doubt(d, DOUBT_VOTERS, "that the members that accepted it were the voters: too few of them are "
+                               "voters in %s",
+              usable ? "the previous certificate"
+                     : "the cluster file, and no proven earlier certificate is available");
 }
 
 /* Decided as well, and before this one: the certificate at hand if that is good, else the first record.  NULL: neither is of
@@ -326,15 +329,16 @@ static const struct record *record_before(const struct dossier *d, const struct 
     const struct record *r = &d->certificate.proposal.record;
     const struct record *one = before == NULL ? NULL : &before->certificate.proposal.record;
     if (before == NULL)
-        snprintf(why, DOUBT_SIZE, "no certificate of term %llu is at hand", (unsigned long long)r->term - 1);
+        snprintf(why, DOUBT_SIZE, "no certificate of term %llu is available",
+                 (unsigned long long)r->term - 1);
     else if (!before->valid)
-        snprintf(why, DOUBT_SIZE, "the certificate from before does not hold, for %s", before->wrong);
+        snprintf(why, DOUBT_SIZE, "the previous certificate is invalid, because %s", before->wrong);
     else if (!dossier_voters_proven(before))
-        snprintf(why, DOUBT_SIZE, "the voters in the certificate from before are not proven");
+        snprintf(why, DOUBT_SIZE, "the voters in the previous certificate are not proven");
     else if (one->version < r->version && (one->term == r->term || one->term + 1 == r->term))
         return one;
     else
-        snprintf(why, DOUBT_SIZE, "the certificate from before is of term %llu, version %llu",
+        snprintf(why, DOUBT_SIZE, "the previous certificate is for term %llu, version %llu",
                  (unsigned long long)one->term, (unsigned long long)one->version);
     bool first = c->first.term == r->term || c->first.term + 1 == r->term;
     return first && c->first.version < r->version ? &c->first : NULL;
@@ -346,13 +350,13 @@ static void hold_former(struct dossier *d, const struct record *before, const st
 {
     const struct proposal *p = &d->certificate.proposal;
     if (before == NULL || before->term == p->record.term)
-        doubt(d, DOUBT_FORMER, "who was the primary before: no signature says so, and %s",
-              before == NULL ? why : "the certificate from before is of the same term");
+        doubt(d, DOUBT_FORMER, "which member was the previous primary: no signature states it, and %s",
+              before == NULL ? why : "the previous certificate is for the same term");
     else if (p->why.former != before->primary)
-        wrong(d, "the primary before was %s",
+        wrong(d, "the previous primary was %s",
               before->primary == MEMBER_NONE ? "nobody" : cluster_member_name(c, before->primary));
     else if (p->why.former_dir != before->primary_dir)
-        wrong(d, "the data directory of the primary before was another one");
+        wrong(d, "the previous primary had a different data directory");
 }
 
 /* Promises and seals name the ballot that they were made for, and no record.  The row of the history in which the record's own
@@ -366,18 +370,20 @@ static void hold_takeover(struct dossier *d, const struct record *before)
     lsn_t begins = r->n_history == 0 ? 0 : r->history[r->n_history - 1].switch_lsn;
     bool next = before != NULL && before->term + 1 == r->term && before->version + 1 == r->version;
     if (ballot_cmp(p->why.built, p->ballot) > 0)
-        wrong(d, "its promises and seals were given later");
+        wrong(d, "its promises and seals are from a later election");
     if (before != NULL && before->term == r->term)
         wrong(d, "version %llu of its term came before it", (unsigned long long)before->version);
     if (next && record_classify(before, r, &why) != CHANGE_TAKEOVER)
-        wrong(d, "it is no takeover of the record before: %s", why);
+        wrong(d, "it is not a valid failover from the previous cluster state: %s", why);
     if (d->chosen < 0 || p->why.seals[d->chosen].sealed.lsn != begins + given_up_bytes(p))
         doubt(
             d, DOUBT_KIND,
-            "that promises and seals are of this term: its timeline does not begin where the chosen seal ends");
+            "that the promises and seals belong to this term: its timeline does not start where the chosen "
+            "seal ends");
     else if (ballot_cmp(p->why.built, p->ballot) != 0 && !next)
         doubt(d, DOUBT_KIND,
-              "that this record was the takeover, and no later one of its term: it was proposed anew");
+              "that this version was the failover itself and not a later change in its term: it was proposed "
+              "again");
 }
 
 static bool bare(const struct justification *j)
@@ -392,11 +398,13 @@ static void hold_change(struct dossier *d, const struct record *before, const ch
     const struct record *r = &d->certificate.proposal.record;
     if (before == NULL)
         doubt(d, DOUBT_KIND,
-              "that the primary changed it, and nobody took over: no signature says so, and %s", why);
+              "that this was a change by the primary and not a failover: no signature states it, and %s",
+              why);
     else if (before->term != r->term)
         doubt(
             d, DOUBT_KIND,
-            "that the primary changed it, and nobody took over: it may well be the first record of term %llu",
+            "that this was a change by the primary and not a failover: it may be the first version of term "
+            "%llu",
             (unsigned long long)r->term);
 }
 
@@ -409,7 +417,7 @@ static void verify(struct dossier *d, const struct dossier *before, const struct
     d->kind = kind_of(&d->certificate.proposal, cluster);
     verify_record(d, cluster);
     if (!dossier_takes_over(d) && !bare(&d->certificate.proposal.why))
-        wrong(d, "it is no takeover, and shows promises, seals, an order or a primary before");
+        wrong(d, "it is not a failover, but contains promises, seals, a command or a previous primary");
     switch (d->kind) {
     case DOSSIER_FIRST: /* cluster_load() has verified the root's signature over the very same bytes */
         if (d->certificate.n_accepted > 0)
@@ -418,7 +426,7 @@ static void verify(struct dossier *d, const struct dossier *before, const struct
     case DOSSIER_REFORMED:
         verify_reformed(d, cluster);
         if (d->certificate.n_accepted > 0)
-            wrong(d, "nobody accepts what the root decides");
+            wrong(d, "a quorum recovery must not contain acceptances");
         return;
     case DOSSIER_CHANGE:
         verify_accepted(d, cluster);

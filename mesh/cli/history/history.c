@@ -85,7 +85,7 @@ int command_history(struct inspect *x)
     if (option == ARGS_STOP)
         return code;
     if (option == ARGS_WORD)
-        return usage(x, text("unexpected word \"%s\"", value), "\"history\" takes no arguments.");
+        return usage(x, text("unexpected argument \"%s\"", value), "\"history\" takes no arguments.");
     if (since != NULL && !orders)
         return usage(x, "--since works only with --orders", NULL);
     if (files.orders != NULL && (!orders || since != NULL))

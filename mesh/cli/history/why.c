@@ -55,7 +55,7 @@ static void print_head(const struct why *w)
                 why_kind(w), takeover ? text("%llu → ", (unsigned long long)r->term - 1) : "",
                 (unsigned long long)r->term, *at == '\0' ? "" : " · ", at, why_former(w),
                 takeover                      ? " → "
-                : d->kind == DOSSIER_REFORMED ? "nobody serves under it; its data are those of "
+                : d->kind == DOSSIER_REFORMED ? "no primary yet; data taken from "
                                               : "primary ",
                 why_name(w, r->primary));
     output_blank(&w->x->out);
@@ -70,13 +70,13 @@ static void print_why(const struct why *w)
         released += j->promises[i].verdict == VERDICT_RELEASED;
     }
     if (justification_reformed(j))
-        output_field(&w->x->out, "why", "the root re-formed the voters, and nobody held the term any more");
+        output_field(&w->x->out, "why", "a quorum recovery replaced the voters, and the term had no primary");
     else if (released > 0)
-        output_field(&w->x->out, "why", "%s gave the term up itself (RELEASE), as %u of the voters had seen",
+        output_field(&w->x->out, "why", "%s gave up its term voluntarily, as seen by %u of the voters",
                      why_former(w), released);
     else
         output_field(&w->x->out, "why",
-                     "the lease of %s ended unrenewed at those who promised, up to %s before they did",
+                     "the lease of %s expired, up to %s before the voters promised their votes",
                      why_former(w), text_duration(longest));
     if (j->has_command)
         output_field(
@@ -86,7 +86,7 @@ static void print_why(const struct why *w)
             : j->command.kind == COMMAND_SWITCHOVER ? "switchover"
                                                     : "resume",
             j->command.target == MEMBER_NONE ? "" : text(" to %s", why_name(w, j->command.target)),
-            j->command.allow_data_loss ? ", loss of data allowed" : "",
+            j->command.allow_data_loss ? ", data loss allowed" : "",
             *j->command.why == '\0' ? "" : text(" (%s)", j->command.why),
             !w->dossier.command_holds ? j->command.approved ? "signatures NOT VALID" : "signature NOT VALID"
             : j->command.approved     ? "both signatures valid"
@@ -109,13 +109,13 @@ static void print_who(const struct why *w)
                  !d->promise_holds[i] ? " (NOT VALID)"
                  : p->verdict == VERDICT_RELEASED
                      ? ""
-                     : text(" (its grant over for %s)", text_duration(p->silent_ms)));
+                     : text(" (grant expired %s earlier)", text_duration(p->silent_ms)));
     }
     for (int i = 0; i < voters->n; i++)
         if ((d->promised & 1u << i) == 0)
             line_add(&silent, "%s%s", silent.n == 0 ? "" : ", ", why_name(w, voters->v[i].id));
     output_field(&w->x->out, "who", "promised: %s%s%s", l.s,
-                 silent.n == 0 ? "" : " · not heard, not asked or not shown: ", silent.s);
+                 silent.n == 0 ? "" : " · no promise recorded: ", silent.s);
 }
 
 static void print_data(const struct why *w)
@@ -128,20 +128,20 @@ static void print_data(const struct why *w)
                  text_lsn(p->why.seals[i].sealed.lsn), p->why.seals[i].sealed.timeline,
                  d->seal_holds[i] ? "" : " (SIGNATURE NOT VALID)");
     if (p->record.durability == DURABILITY_ASYNC)
-        line_add(&l, " · async: what had not arrived there is lost");
+        line_add(&l, " · async: commits that had not been replicated are lost");
     else if (d->doubt[DOUBT_SEALS][0] != '\0')
-        line_add(&l, " · NOT PROVEN that no acknowledged commit is missing: it is if %s",
+        line_add(&l, " · NOT PROVEN that no acknowledged commit is missing: this assumes that %s",
                  dossier_voters_proven(d) ? text("%s was the primary", why_name(w, p->why.former))
-                                          : "those who accepted it were the voters");
+                                          : "the members that accepted were the voters");
     else if (d->former_sealed && dossier_former_proven(d))
-        line_add(&l, " · %s itself is among them: nothing can be missing", why_name(w, p->why.former));
+        line_add(&l, " · %s itself is sealed, so no commit can be missing", why_name(w, p->why.former));
     else if (d->seals_enough)
-        line_add(&l, " · needed %u of %u%s: no acknowledged commit is missing", d->seals_needed[0],
+        line_add(&l, " · seals required: %u of %u%s; no acknowledged commit is missing", d->seals_needed[0],
                  p->record.sync[0].n,
                  d->seals_needed[1] > 0 ? text(", and %u of %u", d->seals_needed[1], p->record.sync[1].n)
                                         : "");
     else
-        line_add(&l, " · NOT ENOUGH of them to prove that no acknowledged commit is missing");
+        line_add(&l, " · TOO FEW seals to prove that no acknowledged commit is missing");
     output_field(&w->x->out, "data", "sealed: %s", l.s);
 }
 
@@ -156,18 +156,18 @@ static const char *because_text(const struct why *w, int i)
         ahead >= behind)
         return text("%s behind %s", text_bytes(ahead - behind), chosen);
     if (strcmp(step, "wal") == 0)
-        return text("its WAL is of an older term than that of %s", chosen);
+        return text("its WAL is from an older term than that of %s", chosen);
     if (strcmp(step, "backlog") == 0)
         return text("more WAL to replay than %s (%s against %s)", chosen, text_bytes(seals[i].backlog_bytes),
                     text_bytes(seals[d->chosen].backlog_bytes));
     if (strcmp(step, "region") == 0)
-        return "in another region than the former primary";
+        return "not in the previous primary's region";
     if (strcmp(step, "site") == 0)
-        return text("in another site than the former primary%s",
+        return text("not in the previous primary's site%s",
                     dossier_former_proven(d) ? "" : " (not proven)");
     if (strcmp(step, "named") == 0)
-        return text("equal by its data; %s was named, or preferred by priority", chosen);
-    return text("equal in all that the certificate tells; %s has the lower number or the higher priority",
+        return text("same WAL position; %s was requested, or has a higher priority", chosen);
+    return text("equal according to the certificate; %s has the lower member ID or the higher priority",
                 chosen);
 }
 
@@ -176,7 +176,7 @@ static void print_not(const struct why *w)
     const struct dossier *d = &w->dossier;
     const struct justification *j = &d->certificate.proposal.why;
     if (d->chosen >= 0 && j->n_seals == 1)
-        output_field(&w->x->out, "chosen", "%s was sealed, no other is shown",
+        output_field(&w->x->out, "chosen", "%s is the only sealed server in the certificate",
                      why_name(w, j->seals[0].sealed.id));
     for (int i = 0; i < j->n_seals && d->chosen >= 0; i++)
         if (i != d->chosen)
@@ -204,7 +204,7 @@ static void print_proof(const struct why *w)
             line_add(&l, "%s%s", i == 0 ? "" : ", ", why_name(w, r->voters.v[i].id));
         output_field(&w->x->out, "proof", "%s%s",
                      d->valid ? "signed by the cluster's root key" : "NOT VALID: ", d->wrong);
-        output_field(&w->x->out, "voters", "from then on: %s", l.s);
+        output_field(&w->x->out, "voters", "after the recovery: %s", l.s);
         return;
     }
     for (int i = 0; i < d->certificate.n_accepted; i++)
@@ -224,7 +224,7 @@ static void print_times(const struct why *w)
     struct line l;
     why_measure(w, &m);
     if (m.outage_ms >= 0)
-        output_field(&w->x->out, "cost", "no primary for %.2f s, as %s saw it · %s",
+        output_field(&w->x->out, "cost", "no primary for %.2f s, measured by %s · %s",
                      (double)m.outage_ms / 1000, m.observer, why_lost(w, &m));
     else
         output_field(&w->x->out, "cost", "outage not measured · %s", why_lost(w, &m));
@@ -282,8 +282,8 @@ static void print_text(const struct why *w)
 
 static int not_a_certificate(struct why *w)
 {
-    return output_fail(&w->x->out, EXIT_REFUSED, "this is no certificate",
-                       "It is not hex, or not what a certificate is made of.",
+    return output_fail(&w->x->out, EXIT_REFUSED, "invalid certificate",
+                       "The input is not hexadecimal, or does not have the structure of a certificate.",
                        "\"pgmesh why --output json | jq -r .certificate\" prints one.");
 }
 
@@ -322,8 +322,9 @@ static int load_cluster(struct why *w, const char *path)
 {
     struct problem problem = {0};
     if (*path == '\0')
-        return usage(w->x, "no cluster file is named",
-                     "A certificate is verified with --cluster-file FILE, or --config FILE beside one.");
+        return usage(w->x, "no cluster file was specified",
+                     "To verify a certificate, use --cluster-file FILE, or --config FILE in a directory that "
+                     "has a cluster file.");
     keys_begin();
     return cluster_load(path, &w->cluster, &problem) ? EXIT_OK
                                                      : output_problem(&w->x->out, EXIT_REFUSED, &problem);
@@ -357,7 +358,8 @@ static int merge_roster(struct why *w, struct client *client)
     if (w->roster_file != NULL)
         return read_roster(w);
     if (client == NULL || client->recorded != NULL)
-        return *saved == '\0' ? EXIT_OK : take_roster(w, saved, strlen(saved), "the roster in the document");
+        return *saved == '\0' ? EXIT_OK
+                              : take_roster(w, saved, strlen(saved), "the roster in the saved file");
     return client_roster(client, &w->roster, &w->cluster);
 }
 
@@ -379,7 +381,8 @@ static int from_file(struct why *w)
     struct problem problem = {0};
     size_t n;
     if (w->cluster_file == NULL)
-        return usage(w->x, "no cluster file is named", "A certificate is verified with --cluster-file FILE.");
+        return usage(w->x, "no cluster file was specified",
+                     "To verify a certificate, use --cluster-file FILE.");
     int code = load_cluster(w, w->cluster_file);
     if (code == EXIT_OK)
         code = load_roster(w, NULL);
@@ -407,8 +410,8 @@ static int from_member(struct why *w)
     if (w->term != NULL &&
         (*w->term < '0' || *w->term > '9' || *end != '\0' || term == 0 || errno != 0 || term > INT64_MAX)) {
         json_decref(request);
-        return usage(w->x, text("\"%s\" is no term", w->term),
-                     "A term is a number from 1 on; \"pgmesh history\" lists them.");
+        return usage(w->x, text("invalid term \"%s\"", w->term),
+                     "A term is a positive number. \"pgmesh history\" lists the terms.");
     }
     int code = client_open(&client, w->x);
     if (code == EXIT_OK)
@@ -434,8 +437,8 @@ static int from_member(struct why *w)
         return output_fail(
             &w->x->out, EXIT_REFUSED, error, NULL,
             w->term == NULL
-                ? "\"pgmesh why 1\" shows the first record; another member's journal may hold more."
-                : "\"pgmesh history\" lists the terms; another member's journal may hold more.");
+                ? "\"pgmesh why 1\" shows the initial cluster state. Another member's journal may have more."
+                : "\"pgmesh history\" lists the terms. Another member's journal may have more.");
     return read_hex(w, json_text(w->answer, "certificate"), json_text(w->answer, "certificate_before"));
 }
 
@@ -457,7 +460,7 @@ int command_why(struct inspect *x)
         else if (w.term == NULL)
             w.term = value;
         else
-            return usage(x, text("unexpected word \"%s\"", value), "One term is named, or none.");
+            return usage(x, text("unexpected argument \"%s\"", value), "Specify at most one term.");
     }
     if (option == ARGS_STOP)
         return code;

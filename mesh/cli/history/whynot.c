@@ -144,7 +144,7 @@ int command_why_not(struct inspect *x)
     if (option == ARGS_STOP)
         return code;
     if (option == ARGS_WORD)
-        return usage(x, text("unexpected word \"%s\"", value), "\"why-not\" takes no arguments.");
+        return usage(x, text("unexpected argument \"%s\"", value), "\"why-not\" takes no arguments.");
     int64_t from_us;
     if (!args_since(x, since, &from_us, &code))
         return code;

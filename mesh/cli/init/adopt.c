@@ -411,7 +411,7 @@ static bool take_data(struct reading *r, struct problem *err)
         shared = shared || !here;
     }
     if (shared)
-        add_note(r->a, "The other databases use %s, too. It must be empty or absent on their hosts%s.",
+        add_note(r->a, "The other database servers use %s, too. It must be empty or absent on their hosts%s.",
                  f->data,
                  f->debian ? ": remove a cluster that Debian has created there with pg_dropcluster" : "");
     return true;

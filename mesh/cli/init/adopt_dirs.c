@@ -119,9 +119,9 @@ static void note_pgbackrest(struct adoption *a, const struct plan *p, const stru
 {
     if (a->n_notes < ADOPT_NOTES_MAX)
         snprintf(a->notes[a->n_notes++], sizeof a->notes[0],
-                 "The archive is pgBackRest's. Before the other databases join, install it on their hosts, "
-                 "copy %.100s, and give them the same repository. Backups from cron fail after a failover: "
-                 "use \"pgmesh backup schedule\" (docs/guides/backup.md).",
+                 "The archive is pgBackRest's. Before the other database servers join, install it on their "
+                 "hosts, copy %.100s, and give them the same repository. Backups from cron fail after a "
+                 "failover: use \"pgmesh backup schedule\" (docs/guides/backup.md).",
                  tool->config);
     for (int i = 0; tool->pg_path[0] != '\0' && i < p->n_members && a->n_notes < ADOPT_NOTES_MAX; i++) {
         const struct plan_member *m = &p->members[i];

@@ -93,7 +93,7 @@ const struct option_row options_init[] = {
 
 static bool wrong_choice(const char *option, const char *value, const char *choices, struct problem *err)
 {
-    problem_fact(err, "--%s: \"%s\" is not possible", option, value);
+    problem_fact(err, "--%s: invalid value \"%s\"", option, value);
     return problem_detail(err, "Valid values are %s.", choices);
 }
 
@@ -132,7 +132,7 @@ static bool take_lease_max(struct plan *p, const char *value, struct problem *er
     p->lease_ms_max = (uint32_t)ms;
     if (ms >= 100 && ms <= QUANTITY_MIN)
         return true;
-    problem_fact(err, "--lease-max: \"%s\" is not possible", value);
+    problem_fact(err, "--lease-max: invalid value \"%s\"", value);
     return problem_detail(err, "Specify a time from 100ms to 1min, with the unit ms, s or min.");
 }
 
@@ -397,12 +397,12 @@ int command_init(struct inspect *x)
     if (option == ARGS_STOP)
         return code;
     if (option == ARGS_WORD)
-        return usage(x, text("unexpected word \"%s\"", value),
+        return usage(x, text("unexpected argument \"%s\"", value),
                      "Specify each member as --member NAME,ROLE,SITE,ADDRESS.");
     if (plan->out == NULL || *plan->out == '\0')
         return usage(x, "no output directory was specified", "Specify one with --out FOLDER.");
     if (in.open_root_key && in.passphrase_file != NULL)
-        return usage(x, "--open-root-key and --passphrase-file exclude each other", NULL);
+        return usage(x, "--open-root-key cannot be used with --passphrase-file", NULL);
     if (in.start && plan->no_vote_file)
         return usage(x, "--start cannot be used with --no-vote-file", NULL);
     if (in.start && x->out.json)

@@ -193,7 +193,7 @@ int command_hosts(struct inspect *x)
          forget = n == 2 && strcmp(word[0], "relay") == 0 && strcmp(word[1], "off") == 0;
     if (option == ARGS_WORD || (n > 0 && !key && !join && !forget))
         return usage(
-            x, "this is not understood",
+            x, "invalid arguments",
             "Use \"hosts\", \"hosts key --site SITE\", \"hosts relay off\" or, on an application host, "
             "\"hosts join LINE\".");
     if ((a.remove && (!key || a.new_key || a.revoke_former)) || (!key && (a.new_key || a.revoke_former)) ||

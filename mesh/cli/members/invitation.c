@@ -20,7 +20,7 @@ bool invitation_valid(struct invitation *v, const char *value, struct problem *e
     v->valid_s = units_ms(value, 0) / QUANTITY_S;
     if (v->valid_s >= INVITATION_VALID_MIN_S && v->valid_s <= INVITE_VALID_MAX_S)
         return true;
-    problem_fact(err, "--valid: \"%s\" is not possible", value);
+    problem_fact(err, "--valid: invalid value \"%s\"", value);
     return problem_detail(err, "Specify a time from 1min to 7d, with the unit min, h or d.");
 }
 

@@ -41,12 +41,13 @@ static int invitation_give(struct order *o, struct enlist *e)
     struct inspect *x = o->x;
     if (e->plan.out != NULL || e->sign != NULL)
         return usage(
-            x, text("\"invite\" takes no --%s", e->sign ? "sign" : "out"),
+            x, text("\"invite\" cannot be used with --%s", e->sign ? "sign" : "out"),
             "\"invite\" stores the directory on a member, encrypted with the token. Use \"add\" to create "
             "it here.");
     if (e->invitation.token_file != NULL && access(e->invitation.token_file, F_OK) == 0)
-        return output_fail(&x->out, EXIT_REFUSED, text("\"%s\" exists", e->invitation.token_file), NULL,
-                           "Name another file for the token.");
+        return output_fail(&x->out, EXIT_REFUSED,
+                           text("file \"%s\" already exists", e->invitation.token_file), NULL,
+                           "Specify another file for the token.");
     if (!make_shelter(out, &err))
         return output_problem(&x->out, EXIT_REFUSED, &err);
     snprintf(shelter, sizeof shelter, "%s", out);
@@ -68,7 +69,7 @@ static int words(struct inspect *x, const char *word[static WORDS_MAX], int *cod
     if (option == ARGS_END)
         return n;
     if (option == ARGS_WORD)
-        *code = usage(x, text("unexpected word \"%s\"", value), NULL);
+        *code = usage(x, text("unexpected argument \"%s\"", value), NULL);
     return -1;
 }
 
@@ -87,7 +88,7 @@ int command_durability(struct inspect *x)
         if ((code = order_open(&order, x)) != EXIT_OK)
             return code;
         return order_execute(&order, two ? COMMAND_SITES_TWO : COMMAND_SITES_ONE,
-                             two ? "have commits on two sites" : "let commits be in one site", MEMBER_NONE);
+                             two ? "require commits in two sites" : "allow commits in one site", MEMBER_NONE);
     }
     if (n == 1 && text_choice("near|any", word[0]) >= 0)
         return region_keep_near(x, text_choice("near", word[0]) == 0);
@@ -96,12 +97,14 @@ int command_durability(struct inspect *x)
             continue;
         if ((code = order_open(&order, x)) != EXIT_OK)
             return code;
-        return order_execute(&order, levels[i].kind, text("make durability %s", levels[i].word), MEMBER_NONE);
+        return order_execute(&order, levels[i].kind, text("set durability to %s", levels[i].word),
+                             MEMBER_NONE);
     }
     if (n > 0 && strcmp(word[0], "sites") == 0)
         return usage(x, "the number of sites must be 1 or 2", "pgmesh durability sites 1|2");
-    return usage(x, n == 1 ? text("\"%s\" is no durability", word[0]) : "exactly one durability mode is required",
-                 "Specify async, sync, strict, near, any or \"sites 1|2\".");
+    return usage(
+        x, n == 1 ? text("invalid durability \"%s\"", word[0]) : "exactly one durability mode is required",
+        "Specify async, sync, strict, near, any or \"sites 1|2\".");
 }
 
 static int on_member(struct inspect *x, const char *name, enum command_kind kind, const char *deed)
@@ -139,12 +142,13 @@ static int vote(struct inspect *x, const char *name, const char *how, bool yes)
 {
     bool on;
     if (!text_on_off(&on, how))
-        return usage(x, text("\"%s\" is neither on nor off", how), "pgmesh member vote MEMBER on|off");
+        return usage(x, text("invalid value \"%s\": must be on or off", how),
+                     "pgmesh member vote MEMBER on|off");
     int code = on ? EXIT_OK : warn_of_cost(x, name, false, yes);
     if (code != EXIT_OK)
         return code;
     return on_member(x, name, on ? COMMAND_VOTE_GIVE : COMMAND_VOTE_TAKE,
-                     on ? "give a vote to" : "take the vote of");
+                     on ? "give a vote to" : "remove the vote of");
 }
 
 static bool is_in_set(struct inspect *x, const char *name)
@@ -179,12 +183,14 @@ static int maintenance(struct inspect *x, const char *name, const char *how)
 {
     bool on;
     if (!text_on_off(&on, how))
-        return usage(x, text("\"%s\" is neither on nor off", how), "pgmesh member maintenance MEMBER on|off");
+        return usage(x, text("invalid value \"%s\": must be on or off", how),
+                     "pgmesh member maintenance MEMBER on|off");
     int code = on_member(x, name, on ? COMMAND_REST : COMMAND_REST_END,
-                         on ? "put into maintenance" : "end the maintenance of");
+                         on ? "start maintenance of" : "end maintenance of");
     if (code == EXIT_OK && on && !await_left_set(x, name))
-        output_notice(&x->out, text("commits still count on %s", name),
-                      "Before its host is switched off, wait until \"pgmesh status\" does not name it in the sync set.");
+        output_notice(&x->out, text("%s is still a synchronous standby", name),
+                      "Before you shut down its host, wait until \"pgmesh status\" no longer lists it as "
+                      "synchronous.");
     return code;
 }
 
@@ -278,7 +284,7 @@ static int take_out(struct inspect *x, const char *name)
     if (m != NULL && in_record(&order, m->member.id))
         return order_execute(&order, COMMAND_MEMBER_REMOVE, "remove", m->member.id);
     if (m != NULL)
-        output_tone(&x->out, TONE_FAINT, 2, "the record does not name %s", name);
+        output_tone(&x->out, TONE_FAINT, 2, "%s is not in the cluster state", name);
     order_close(&order);
     return code;
 }
@@ -290,14 +296,14 @@ static int removal(struct inspect *x, const char *name, const struct rootkey *ro
     if (code == EXIT_OK)
         code = take_out(x, name);
     if (code == EXIT_WAITS && root_key != NULL)
-        output_notice(&x->out, "its certificate still stands, too",
-                      "Once the order is approved: give the same command again.");
+        output_notice(&x->out, "its certificate has not been revoked yet",
+                      "Run the same command again after it has been approved.");
     if (code != EXIT_OK)
         return code;
     if (root_key->file != NULL)
         return enlist_revoke(&order, x, name, root_key);
-    output_notice(&x->out, "its certificate still stands: it may connect, and has no say",
-                  "With --root-key FILE it is revoked as well.");
+    output_notice(&x->out, "its certificate is still valid: it can connect, but cannot vote",
+                  "Use --root-key FILE to revoke the certificate as well.");
     return EXIT_OK;
 }
 
@@ -306,9 +312,9 @@ static bool take_days(int64_t *valid_s, const char *value, struct problem *err)
     *valid_s = units_ms(value, QUANTITY_D) / QUANTITY_S;
     if (*valid_s > 0 && *valid_s <= REKEY_VALID_MAX_S)
         return true;
-    problem_fact(err, "--days: \"%s\" is not possible", value);
+    problem_fact(err, "--days: invalid value \"%s\"", value);
     return problem_detail(
-        err, "A number of days from 1 to 36500 is wanted, or a time with its unit, such as 12h.");
+        err, "Specify a number of days from 1 to 36500, or a time with a unit, such as 12h.");
 }
 
 /* What the options said. */
@@ -377,12 +383,13 @@ int command_member(struct inspect *x)
         return code;
     order.x = x;
     if (option == ARGS_WORD)
-        return usage(x, text("unexpected word \"%s\"", value), NULL);
+        return usage(x, text("unexpected argument \"%s\"", value), NULL);
     a.rekey.name = n == 2 ? word[1] : NULL;
     if ((n == 1 || n == 2) && strcmp(word[0], "invite") == 0)
         return invite(x, &a, a.rekey.name);
     if (a.list || a.withdraw || a.enlist.invitation.valid_s || a.enlist.invitation.token_file)
-        return usage(x, "--valid, --token-file, --list and --withdraw are of \"member invite\"", NULL);
+        return usage(x, "--valid, --token-file, --list and --withdraw work only with \"member invite\"",
+                     NULL);
     if (n == 2 && strcmp(word[0], "add") == 0)
         return add(x, &a.enlist, word[1]);
     if (n == 3 && strcmp(word[0], "vote") == 0)
@@ -400,7 +407,7 @@ int command_member(struct inspect *x)
     if (n == 2 && strcmp(word[0], "renew") == 0)
         return rekey_renew(&order, x, &a.rekey);
     return usage(
-        x, n == 0 ? "a subcommand is required" : "this is not understood",
+        x, n == 0 ? "a subcommand is required" : "invalid arguments",
         "Use \"member add SPEC\", \"member invite SPEC\", \"member vote MEMBER on|off\", \"member rotate "
         "MEMBER\", \"member renew MEMBER\", \"member address MEMBER ADDRESS[,...]\", \"member maintenance "
         "MEMBER on|off\", \"member replace MEMBER [ADDRESS]\" or \"member remove MEMBER\".");

@@ -293,7 +293,7 @@ static int set_two_persons(struct inspect *x, const struct person *p)
     struct key root = {0};
     json_t *answer = NULL;
     if (choice < 0)
-        return usage(x, text("\"%s\" is not possible", p->name), "Valid values are auto, on and off.");
+        return usage(x, text("invalid value \"%s\"", p->name), "Valid values are auto, on and off.");
     enum two_persons when = choices[choice];
     int code = order_look(&order, x);
     if (code != EXIT_OK)
@@ -356,7 +356,7 @@ int command_operator(struct inspect *x)
     if (n == 2 && strcmp(word[0], "two-persons") == 0)
         return set_two_persons(x, &p);
     return usage(
-        x, n == 0 ? "a subcommand is required" : "this is not understood",
+        x, n == 0 ? "a subcommand is required" : "invalid arguments",
         "Use \"operator list\", \"operator key\", \"operator passphrase\", \"operator add NAME\", "
         "\"operator renew NAME\", \"operator remove NAME\" or \"operator two-persons auto|on|off\".");
 }
@@ -433,7 +433,7 @@ static int check_order(struct order *o, const struct command *m)
     const struct cluster_member *who = cluster_member(&o->cluster, m->who);
     if (who == NULL || !right_reaches(who->member.role, right_role(m)) ||
         !sign_holds(m->signature, who->member.key, bytes, command_bytes(bytes, &o->cluster.id, m)))
-        return output_fail(&o->x->out, EXIT_REFUSED, "the order's first signature does not hold",
+        return output_fail(&o->x->out, EXIT_REFUSED, "the first signature on the command is invalid",
                            "It was not signed by an operator who may run this command in this cluster.", NULL);
     if (m->who == o->who->member.id)
         return output_fail(&o->x->out, EXIT_PERMISSION, "permission denied: you cannot approve your own command",
@@ -458,7 +458,8 @@ int command_approve(struct inspect *x)
     if (option == ARGS_STOP)
         return code;
     if (option == ARGS_WORD || number == NULL || *number == '\0')
-        return usage(x, number == NULL ? "no command was specified" : text("unexpected word \"%s\"", value),
+        return usage(x,
+                     number == NULL ? "no command was specified" : text("unexpected argument \"%s\"", value),
                      "Specify one number, as shown by \"pgmesh pending\".");
     if ((code = order_open(&order, x)) != EXIT_OK)
         return code;

@@ -198,7 +198,7 @@ int command_root(struct inspect *x)
     if (option == ARGS_STOP)
         return code;
     if (option == ARGS_WORD)
-        return usage(x, text("unexpected word \"%s\"", value), NULL);
+        return usage(x, text("unexpected argument \"%s\"", value), NULL);
     if (word && strcmp(word, "rotate") == 0)
         return rotate(&r);
     if (word && strcmp(word, "compact") == 0)

@@ -63,12 +63,15 @@ static void notice_slots(struct order *o, const struct view_member *target)
 {
     const struct view_member *primary = view_find(&o->view, o->view.primary);
     if (primary != NULL && view_has_finding(primary, "slots"))
-        output_notice(&o->x->out, text("%s has logical replication slots that do not go along", primary->name),
-                      "Their subscribers must be set up again on the new primary. \"pgmesh doctor\" on the"
-                      " old primary lists the slots (docs/guides/logical-replication.md).");
+        output_notice(
+            &o->x->out,
+            text("%s has logical replication slots that will not move to the new primary", primary->name),
+            "Their subscribers must be set up again on the new primary. \"pgmesh doctor\" on the"
+            " old primary lists the slots (docs/guides/logical-replication.md).");
     if (target != NULL && view_has_finding(target, "slots"))
         output_notice(&o->x->out, text("%s does not yet have a copy of a logical replication slot", target->name),
-                      "The switchover waits for it, for half of switchover_timeout, and goes on without it then.");
+                      "The switchover waits for the copy for half of switchover_timeout, and then continues "
+                      "without it.");
 }
 
 static void notice_long_transactions(struct order *o)
@@ -109,7 +112,7 @@ static int switchover_at(struct inspect *x, const char *to, const char *at)
     if (code != EXIT_OK)
         return code;
     const struct cluster_member *m = to == NULL ? NULL : order_target(&order, to, true, &code);
-    snprintf(order.deed, sizeof order.deed, "plan a switchover");
+    snprintf(order.deed, sizeof order.deed, "schedule a switchover");
     if (code == EXIT_OK)
         code = restart_plan(&order, COMMAND_SWITCHOVER_AT, m == NULL ? MEMBER_NONE : m->member.id, at);
     order_close(&order);
@@ -132,7 +135,7 @@ int command_switchover(struct inspect *x)
     if (option == ARGS_STOP)
         return code;
     if (option == ARGS_WORD)
-        return usage(x, text("unexpected word \"%s\"", value), "Specify the standby with --to MEMBER.");
+        return usage(x, text("unexpected argument \"%s\"", value), "Specify the standby with --to MEMBER.");
     if (region != NULL && (to != NULL || at != NULL || cancel))
         return usage(x, "--region cannot be used with --to, --at or --cancel", NULL);
     if (cancel && (to != NULL || at != NULL))
@@ -192,11 +195,12 @@ static bool read_failover(struct inspect *x, struct failover *f, int *code)
     if (f->to != NULL && f->region != NULL)
         *code = usage(x, "--region cannot be used with --to", NULL);
     else if (option == ARGS_WORD || (f->to == NULL && f->region == NULL))
-        *code = usage(x, option == ARGS_WORD ? text("unexpected word \"%s\"", value) : "no target was specified",
-                      "Specify the database server with --to MEMBER.");
+        *code = usage(
+            x, option == ARGS_WORD ? text("unexpected argument \"%s\"", value) : "no target was specified",
+            "Specify the database server with --to MEMBER.");
     else if (f->loss && (f->cluster == NULL || f->term == NULL))
         *code = usage(
-            x, "to allow data loss, cluster and term must be typed",
+            x, "--allow-data-loss requires the cluster name and the term",
             "Data loss cannot be undone. Confirm the cluster and its current term with --cluster NAME and "
             "--term N. \"pgmesh status\" shows both.");
     return *code == EXIT_OK;
@@ -210,7 +214,8 @@ static int check_typed(struct order *o, const struct failover *f)
                            text("this is cluster %s, not %s", o->cluster.name, f->cluster),
                            "Nothing was done.", "Check \"pgmesh status\" and the --config option.");
     if (f->term != NULL && (strtoull(f->term, &end, 10) != o->view.term || *end != '\0'))
-        return output_fail(&o->x->out, EXIT_STALE, text("the term is %llu, not %s", o->view.term, f->term),
+        return output_fail(&o->x->out, EXIT_STALE,
+                           text("the current term is %llu, not %s", o->view.term, f->term),
                            "The primary has changed since, or the number is mistyped. Nothing was done.",
                            "Check \"pgmesh status\" again before you decide.");
     return EXIT_OK;
@@ -245,10 +250,10 @@ int command_pause(struct inspect *x)
     if (option == ARGS_STOP)
         return code;
     if (option == ARGS_WORD)
-        return usage(x, text("unexpected word \"%s\"", value), "Specify a reason with --reason 'TEXT'.");
+        return usage(x, text("unexpected argument \"%s\"", value), "Specify a reason with --reason 'TEXT'.");
     if (strlen(reason) >= TEXT_SIZE)
         return usage(x, "the reason is too long",
-                     text("It has %zu bytes; %d are kept.", strlen(reason), TEXT_SIZE - 1));
+                     text("It has %zu bytes, and the maximum is %d.", strlen(reason), TEXT_SIZE - 1));
     if ((code = order_look(&order, x)) != EXIT_OK)
         return code;
     snprintf(order.command.why, sizeof order.command.why, "%s", reason);
@@ -273,28 +278,29 @@ static int command_on_member(struct inspect *x, enum command_kind kind)
     if (option == ARGS_STOP)
         return code;
     if (option == ARGS_WORD || name == NULL)
-        return usage(x, name == NULL ? "no member was specified" : text("unexpected word \"%s\"", value),
+        return usage(x, name == NULL ? "no member was specified" : text("unexpected argument \"%s\"", value),
                      "Specify exactly one member.");
     if ((code = order_look(&order, x)) != EXIT_OK)
         return code;
     const struct cluster_member *m = order_target(&order, name, kind == COMMAND_REINIT, &code);
     if (m != NULL && kind == COMMAND_REINIT && strcmp(order.view.primary, name) == 0)
-        return refuse(&order, EXIT_REFUSED, text("cannot clone %s anew", name),
+        return refuse(&order, EXIT_REFUSED, text("cannot re-clone %s", name),
                       "It is the primary, and holds the cluster's current data.",
-                      "Switch over to another database first.");
+                      "Switch over to another database server first.");
     const struct view_member *seen = m == NULL ? NULL : view_find(&order.view, name);
     if (seen != NULL && kind == COMMAND_READMIT && strcmp(seen->state, "silent") == 0 && seen->votes)
         return refuse(&order, EXIT_REFUSED, text("cannot readmit %s: it is not reachable", name), NULL,
                       text("Start it first. If its host is lost, run \"pgmesh member replace %s\".", name));
     if (seen != NULL && kind == COMMAND_READMIT && seen->votes)
-        return refuse(&order, EXIT_REFUSED, text("cannot readmit %s: it votes", name),
-                      "It has not lost its votes, and readmitting it would exclude it from elections for "
-                      "several seconds.", NULL);
+        return refuse(&order, EXIT_REFUSED, text("cannot readmit %s: it has not lost its vote", name),
+                      "Its vote file was intact when it was last seen, and readmitting it would exclude it "
+                      "from elections for several seconds.",
+                      NULL);
     if (m == NULL) {
         order_close(&order);
         return code;
     }
-    return order_execute(&order, kind, kind == COMMAND_REINIT ? "clone anew" : "readmit", m->member.id);
+    return order_execute(&order, kind, kind == COMMAND_REINIT ? "re-clone" : "readmit", m->member.id);
 }
 
 int command_readmit(struct inspect *x)

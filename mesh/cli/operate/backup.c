@@ -158,7 +158,7 @@ static int sign_change(struct order *o, const struct config_parameter *p, bool s
     return output_refuse(&o->x->out, EXIT_WAITS, "second_person",
                          "the backup schedule needs approval by a second admin",
                          "A backup schedule runs a program on the database servers.",
-                         text("Another admin: pgmesh approve %s", number));
+                         text("Another admin must run: pgmesh approve %s", number));
 }
 
 static int change_schedule(struct inspect *x, const char *name, const char *const *given)
@@ -205,6 +205,6 @@ int command_backup(struct inspect *x)
     if (lists)
         return n == 2 ? usage(x, text("unexpected argument \"%s\"", words[1]), NULL) : list_schedules(x);
     if (n < 2)
-        return usage(x, "no schedule name is given", "Choose a name such as \"full\" or \"daily\".");
+        return usage(x, "no schedule name was specified", "Choose a name such as \"full\" or \"daily\".");
     return change_schedule(x, words[1], sets ? given : NULL);
 }

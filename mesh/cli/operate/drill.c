@@ -327,7 +327,7 @@ int command_drill(struct inspect *x)
     if (option == ARGS_STOP)
         return code;
     if (option == ARGS_WORD)
-        return usage(x, text("unexpected word \"%s\"", value), "Specify the standby with --to MEMBER.");
+        return usage(x, text("unexpected argument \"%s\"", value), "Specify the standby with --to MEMBER.");
     code = begin(&d);
     if (code == EXIT_OK)
         code = carry_out(&d);

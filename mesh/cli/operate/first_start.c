@@ -134,7 +134,7 @@ int command_start(struct inspect *x)
     if (option == ARGS_STOP)
         return code;
     if (option == ARGS_WORD)
-        return usage(x, text("unexpected word \"%s\"", value), service_hint);
+        return usage(x, text("unexpected argument \"%s\"", value), service_hint);
     code = order_look(&order, x);
     if (code == EXIT_NO_CONTACT)
         output_notice(&x->out, "this command starts a new cluster, whose members must be running",

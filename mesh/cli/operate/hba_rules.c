@@ -78,7 +78,7 @@ static int append_rules(struct inspect *x, struct text *list, const char *source
             return output_problem(&x->out, EXIT_REFUSED, &p);
         int number = find_rule(present, rule);
         if (number > 0)
-            output_notice(&x->out, text("rule %d is \"%s\" already", number, rule), NULL);
+            output_notice(&x->out, text("rule %d is already \"%s\"", number, rule), NULL);
         else if (find_rule(list->at, rule) == 0)
             text_put(list, "%s\n", rule);
     }
@@ -179,7 +179,7 @@ static int check_with_server(struct order *o, const char *rules)
                               ? NODE_GOOD
                               : server_check_rules(rules, parameter_server_version(o->status), bad_rule, &p);
     if (is == NODE_UNKNOWN)
-        output_notice(&o->x->out, text("PostgreSQL was not asked here: %s", p.fact),
+        output_notice(&o->x->out, text("could not validate the setting on this host: %s", p.fact),
                       "Each server checks the rules before it applies them.");
     return is == NODE_BAD ? output_problem(&o->x->out, EXIT_REFUSED, &p) : EXIT_OK;
 }
@@ -270,7 +270,7 @@ static int report_waiting(struct order *o, const json_t *answer)
     return output_refuse(&o->x->out, EXIT_WAITS, "second_person",
                          "cannot change the rules yet: the command needs approval by a second admin",
                          "A rule can admit a superuser.",
-                         text("Another admin: pgmesh approve %s", json_text(waiting, "number")));
+                         text("Another admin must run: pgmesh approve %s", json_text(waiting, "number")));
 }
 
 static int submit_rules(struct order *o, const char *old, const char *rules)
@@ -381,7 +381,7 @@ static int check_request(struct inspect *x, const struct request *r)
     if (r->before != NULL && r->verb != VERB_ADD)
         return usage(x, "--before can only be used with add", NULL);
     if (r->verb == VERB_SHOW)
-        return r->n_words == 0 ? EXIT_OK : usage(x, text("unexpected word \"%s\"", r->words[0]), NULL);
+        return r->n_words == 0 ? EXIT_OK : usage(x, text("unexpected argument \"%s\"", r->words[0]), NULL);
     if (r->verb == VERB_SET)
         return r->n_words == 1 ? EXIT_OK
                                : usage(x, "exactly one file is required", "Use pgmesh hba set FILE.");

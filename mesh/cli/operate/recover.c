@@ -71,7 +71,7 @@ static bool read_options(struct recovery *r, int *code)
     if (option == ARGS_STOP)
         return false;
     if (option == ARGS_WORD)
-        *code = usage(r->x, text("unexpected word \"%s\"", value), NULL);
+        *code = usage(r->x, text("unexpected argument \"%s\"", value), NULL);
     else if (r->to && !r->loss)
         *code = usage(r->x, "--to requires --allow-data-loss", "It chooses which server's data to keep when "
                                                            "commits may be lost.");

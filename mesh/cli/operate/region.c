@@ -130,7 +130,7 @@ static int change_region(struct order *o, const char *region, const char *const 
         fits = fits && regions_add(&wanted, region, sites[i]);
     if (!fits || !regions_print(&wanted, value, sizeof value))
         return output_fail(&o->x->out, EXIT_REFUSED, "too many sites in regions",
-                           text("Regions can list %d sites, with %zu bytes of names in all.",
+                           text("Regions can list at most %d sites, with %zu bytes of names in total.",
                                 REGION_SITES_MAX, sizeof value - 1),
                            "Leave out the regions that have only one site.");
     for (int i = 0; i < n; i++)

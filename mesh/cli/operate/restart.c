@@ -72,7 +72,7 @@ int restart_plan(struct order *o, enum command_kind kind, member_id target, cons
         output_json(&o->x->out,
                     json_pack("{s:s,s:s,s:b,s:s}", "cluster", o->cluster.name, "command", o->x->command->name,
                               "done", 1, "at", clock_print(stamp, (int64_t)o->command.when * 1000000)));
-    output_tone(&o->x->out, TONE_GOOD, 2, "planned for %s, in %s", when,
+    output_tone(&o->x->out, TONE_GOOD, 2, "scheduled for %s, in %s", when,
                 text_duration((long long)o->command.when * 1000 - clock_wall_us() / 1000));
     output_text(
         &o->x->out, 2,
@@ -233,7 +233,7 @@ int command_restart(struct inspect *x)
     if (option == ARGS_STOP)
         return code;
     if (option == ARGS_WORD)
-        return usage(x, text("unexpected word \"%s\"", value),
+        return usage(x, text("unexpected argument \"%s\"", value),
                      "Specify one member, or none to restart all database servers.");
     if ((pending && name != NULL) || (cancel && (pending || name != NULL || at != NULL)))
         return usage(x,

@@ -103,9 +103,9 @@ static bool read_options(struct upgrade *u, int *code)
     if (option == ARGS_STOP)
         return false;
     if (option == ARGS_WORD)
-        *code = usage(u->x, text("unexpected word \"%s\"", value), NULL);
+        *code = usage(u->x, text("unexpected argument \"%s\"", value), NULL);
     else if (u->back && (u->to_text != NULL || u->link))
-        *code = usage(u->x, text("--back and %s exclude each other", u->link ? "--link" : "--to"),
+        *code = usage(u->x, text("--back cannot be used with %s", u->link ? "--link" : "--to"),
                       "--back returns to the version and the data from before the last upgrade.");
     else if (!u->back && (*code = read_version(u)) != EXIT_OK)
         return false;

@@ -143,7 +143,7 @@ static bool check_foreign(struct inspect *x, const char *file, json_t *results)
                               : any_objection(notices) ? NODE_GOOD
                                                        : parse_check_file(file, &problem);
     if (answer == NODE_UNKNOWN)
-        output_notice(&x->out, text("%s: PostgreSQL was not asked: %s", file, problem.fact), NULL);
+        output_notice(&x->out, text("%s: not validated by PostgreSQL: %s", file, problem.fact), NULL);
     if (answer == NODE_BAD) {
         json_decref(notices);
         json_array_append_new(results, result_json(file, NULL, &problem, NULL));
@@ -367,7 +367,7 @@ static int sample(struct inspect *x)
     if (got == ARGS_STOP)
         return code;
     if (got == ARGS_WORD)
-        return usage(x, text("unexpected word \"%s\"", value), "\"config sample\" takes no arguments.");
+        return usage(x, text("unexpected argument \"%s\"", value), "\"config sample\" takes no arguments.");
     config_print_sample(x->out.to, NULL, 0);
     return EXIT_OK;
 }

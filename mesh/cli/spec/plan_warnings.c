@@ -44,9 +44,9 @@ static bool survives_site(const struct voters *v, const char *site)
 static void notice_sites(struct plan *p, const struct voters *v)
 {
     if (plan_count_sites(v) == 1) {
-        add_warning(
-            p, text("all voters are in one site, \"%s\"", v->v[0].site),
-            "When that site is lost, so is the cluster. A witness in a third site costs 8 MB of memory.");
+        add_warning(p, text("all voters are in one site, \"%s\"", v->v[0].site),
+                    "If that site is lost, the cluster is lost. A witness in a third site needs only 8 MB of "
+                    "memory.");
         return;
     }
     for (int i = 0; i < v->n; i++) {
@@ -141,8 +141,7 @@ static void notice_confirmations(struct plan *p, const struct spread_place *plac
                  wanted, there),
             "Add a standby that may be synchronous, lower sync_standbys, or use --durability sync.");
     else if (n > 1 && may == 0)
-        add_warning(p,
-                    "no standby may confirm commits: when the primary is lost, nobody takes over by itself",
+        add_warning(p, "no standby may acknowledge commits, so there is no automatic failover",
                     "All standbys have confirms = off or a delay. Remove that setting from one of them.");
     else if (n > 1)
         add_warning(p, text("sync_standbys is %ld, and %s", wanted, there),
@@ -163,7 +162,7 @@ static void notice_heirs_elsewhere(struct plan *p)
     const char *site = plan_find(p, p->primary)->site;
     if (p->commit_sites == 2 && !has_heir_outside(p, site))
         add_warning(
-            p, text("when site \"%s\" is lost, nobody takes over without an operator", site),
+            p, text("if site \"%s\" is lost, there is no automatic failover", site),
             "All database servers in other sites have delay, candidate = off or priority = 0. Remove that "
             "setting from one of them.");
 }
@@ -234,9 +233,9 @@ void plan_notices(struct plan *p)
     if (p->commit_sites != 2 && p->durability != DURABILITY_ASYNC &&
         two_sites_would_help(places, n_places, primary))
         add_warning(
-            p, "a commit may be in one site only: when that is lost, nobody takes over without an operator",
+            p, "commits may be stored in one site only: if that site is lost, there is no automatic failover",
             "With --sites 2, each commit is also stored in another site, and waits for that round trip.");
     if (n_voting > 1 && v.n > n_voting && !quorum_reached(&v, databases))
-        add_warning(p, "the databases alone are no quorum: with every witness lost, writes stop",
+        add_warning(p, "the database servers alone are not a quorum: writes stop if all witnesses are lost",
                     "To avoid that, have more database servers than witnesses among the voters.");
 }

@@ -123,9 +123,9 @@ json_t *links_troubles(const struct view *v, bool all)
         if (!link_counts(a) || (!all && !missed(a)))
             continue;
         if (lost(v, a)) {
-            json_array_append_new(
-                list, json_sprintf(a->heard_ms < 0 ? "%s was never seen by %s" : "%s is not heard by %s",
-                                   a->name, v->self));
+            json_array_append_new(list, json_sprintf(a->heard_ms < 0 ? "%s was never seen by %s"
+                                                                     : "%s is not reachable from %s",
+                                                     a->name, v->self));
             continue;
         }
         for (int k = i + 1; k < v->n; k++) {

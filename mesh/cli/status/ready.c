@@ -31,7 +31,7 @@ static void judge_voter(const struct view_member *m, json_t *list)
     if (!m->voter || json_flag(m->json, "maintenance"))
         return;
     if (!m->heard)
-        find(list, text("voter %s is not heard", m->name));
+        find(list, text("voter %s is not reachable", m->name));
     else if (!m->votes)
         find(list, text("voter %s does not vote: its vote file was lost (\"pgmesh readmit %s\")", m->name,
                         m->name));
@@ -72,7 +72,7 @@ enum readiness readiness_judge(const struct view *v, const struct view_estimate 
     if (!e->known)
         find(list, "the cluster has no primary");
     else if (!v->serving)
-        find(list, text("primary %s does not serve", v->primary));
+        find(list, text("primary %s is not accepting writes", v->primary));
     else if (e->who == NULL)
         find(list, e->blocked);
     if (view_commits_wait(v) != NULL)

@@ -74,36 +74,41 @@ static void tell_sites(const struct simulation *m, const struct view_side *s, co
     if (!in_one_site(m, s, primary))
         return;
     if (strcmp(m->view.durability, "strict") == 0)
-        step(steps, "Commits wait: they are to be on two sites, and no database of another site than %s is here.",
+        step(steps, "Commits are blocked: they must reach two sites, but this side has no database server "
+                    "outside site %s.",
              primary->site);
     else
-        step(steps, "Commits are in site %s only, until a standby of another site is back.", primary->site);
+        step(steps, "Commits are stored in site %s only, until a standby in another site is back.",
+             primary->site);
 }
 
 /* The primary keeps its lease: what of commits? */
 static void stays(const struct simulation *m, const struct view_side *s, json_t *steps)
 {
     const struct view *v = &m->view;
-    step(steps, "%s goes on as primary of term %llu: its lease is renewed by this side's quorum.", v->primary,
+    step(steps, "%s remains the primary of term %llu: this side's quorum renews its lease.", v->primary,
          v->term);
     if (s->wanted == 0)
-        step(steps, "Commits wait for nobody (%s).",
-             strcmp(v->durability, "async") == 0 ? "async" : "the sync set is empty");
+        step(steps, "Commits do not wait for a standby (%s).",
+             strcmp(v->durability, "async") == 0 ? "async" : "there is no synchronous standby");
     else if (s->confirming >= s->wanted)
-        step(steps, "Commits go on: %d of the sync set are here, %d must confirm.", s->confirming, s->wanted);
+        step(steps,
+             "Commits continue: this side has %d of the synchronous standbys, and %d must acknowledge.",
+             s->confirming, s->wanted);
     else if (v->near && view_best(v, s->there) != NULL)
         step(steps, "Commits wait for about a second, then standbys in other regions become synchronous.");
     else if (strcmp(v->durability, "strict") == 0)
         step(steps,
-             "Commits wait: %d of the sync set are here, %d must confirm, and strict never does with less.",
+             "Commits are blocked: this side has %d of the synchronous standbys, and strict durability "
+             "requires %d.",
              s->confirming, s->wanted);
     else
         step(
             steps,
-            "Commits wait for about a second, then the sync set shrinks to whom is here: %d of the %d that must confirm"
-            "%s.",
+            "Commits wait for about a second, and then continue with the synchronous standbys on this side: "
+            "%d of the %d normally required%s.",
             s->confirming, s->wanted,
-            s->confirming == 0 ? "; from then on only this primary may come back by itself" : "");
+            s->confirming == 0 ? "; from then on, there is no automatic failover" : "");
 }
 
 static bool writes_wait(const struct simulation *m, const struct view_side *s)
@@ -122,28 +127,30 @@ static void is_fenced(const struct simulation *m, json_t *steps)
          v->primary, v->lease_left_ms > 0 ? v->lease_left_ms : lease_of(v));
     step(
         steps,
-        "When the others are heard again it becomes their standby; or it serves again, if nobody took over.");
+        "When it reaches the other members again, it becomes a standby, or resumes as primary if there was "
+        "no failover.");
 }
 
 static void takes_over(struct simulation *m, const struct view_side *s, json_t *steps)
 {
     const struct view *v = &m->view;
     long long ms = lease_of(v) + VIEW_DECIDE_AND_PROMOTE_MS + (s->who ? view_distance_ms(v, s->who, s->there) : 0);
-    step(steps, "The grants to %s end unrenewed, at the latest %lld ms from now; %d of %d voters then agree.",
+    step(steps, "The lease of %s expires within %lld ms; %d of %d voters then agree to a failover.",
          v->primary, lease_of(v), s->votes, s->voters);
     if (s->who == NULL) {
-        step(steps, "Nobody is promoted by itself: %s.", s->blocked);
+        step(steps, "There is no automatic failover: %s.", s->blocked);
         return;
     }
     step(
         steps,
-        "The databases here are sealed%s; %s is the best of them and is promoted as the primary of term %llu.",
+        "The standbys on this side are sealed%s; %s is the best of them and is promoted as the primary of "
+        "term %llu.",
         strcmp(v->durability, "async") == 0 ? "" : ", enough to prove that no acknowledged commit is missing",
         s->who->name, v->term + 1);
     tell_sites(m, s, s->who, steps);
     if (in_one_site(m, s, s->who) && strcmp(v->durability, "strict") == 0)
         return;
-    step(steps, "Writes flow again after about %.1f s.", (double)ms / 1000);
+    step(steps, "Writes resume after about %.1f s.", (double)ms / 1000);
     m->writes = "interrupted";
     m->interruption_ms = ms;
 }
@@ -163,7 +170,7 @@ static void side(struct simulation *m, const char *title, uint32_t there)
     struct view_side s;
     json_t *steps = json_array();
     view_side(&m->view, there, &s);
-    step(steps, "%d of %d voters vote here: %s (rule %s).", s.votes, s.voters,
+    step(steps, "This side has %d of %d voters: %s (rule %s).", s.votes, s.voters,
          s.quorum ? "a quorum" : "no quorum", *m->view.rule == '\0' ? "majority" : m->view.rule);
     if (s.primary && s.quorum) {
         stays(m, &s, steps);
@@ -174,8 +181,8 @@ static void side(struct simulation *m, const char *title, uint32_t there)
     } else if (s.quorum && *m->view.primary != '\0') {
         takes_over(m, &s, steps);
     } else {
-        step(steps, "Nothing is decided here%s; standbys go on answering reads.",
-             s.quorum ? ": the record names no primary" : "");
+        step(steps, "This side cannot elect a primary%s; standbys continue to serve reads.",
+             s.quorum ? ": the cluster has no primary" : "");
     }
     applications(&m->view, &s, (s.primary && s.quorum) || s.who != NULL, steps);
     json_array_append_new(
@@ -197,16 +204,16 @@ static void run(struct simulation *m)
     if (m->cut && (up & m->meant) != 0)
         side(m, text("cut off: %s", joined(m->targets)), up & m->meant);
     if ((up & ~m->meant) != 0)
-        side(m, m->cut ? "the others" : "who is left", up & ~m->meant);
+        side(m, m->cut ? "the others" : "remaining members", up & ~m->meant);
 }
 
 static const char *verdict(const struct simulation *m)
 {
     if (strcmp(m->writes, "go_on") == 0)
-        return "Writes go on.";
+        return "Writes continue.";
     if (strcmp(m->writes, "interrupted") == 0)
         return text("Writes stop for about %.1f s.", (double)m->interruption_ms / 1000);
-    return "Writes stop until what is missing comes back, or an operator decides.";
+    return "Writes stop until the missing members return, or an operator intervenes.";
 }
 
 static void print(struct simulation *m)
@@ -288,10 +295,10 @@ int command_simulate(struct inspect *x)
     m.cut = n > 0 && strcmp(words[0], "cut") == 0;
     if (n < 2 || (!m.cut && strcmp(words[0], "lose") != 0))
         return usage(x,
-                     n == 0   ? "cut or lose?"
-                     : n == 1 ? "nothing is named"
+                     n == 0   ? "a subcommand is required"
+                     : n == 1 ? "no site or member was specified"
                               : text("cannot simulate \"%s\"", words[0]),
-                     "It is written simulate cut SITE... or simulate lose MEMBER...");
+                     "Use \"simulate cut SITE...\" or \"simulate lose MEMBER...\".");
     if ((code = view_ask(x, &m.view, &answer)) != EXIT_OK)
         return code;
     m.targets = json_array();

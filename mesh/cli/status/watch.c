@@ -293,7 +293,7 @@ int command_watch(struct inspect *x)
     if (option == ARGS_STOP)
         return code;
     if (option == ARGS_WORD)
-        return usage(x, text("unexpected word \"%s\"", value), "\"watch\" takes no arguments.");
+        return usage(x, text("unexpected argument \"%s\"", value), "\"watch\" takes no arguments.");
     if ((code = client_open(&w.client, x)) != EXIT_OK)
         return code;
     w.screen = !x->out.json && isatty(STDIN_FILENO) && isatty(fileno(x->out.to));

@@ -28,7 +28,7 @@ static bool read_format(struct inspect *x, const char *value, struct question *q
     q->format = q->json ? CONNINFO_KEYWORDS : (enum conninfo_format)format;
     if (format >= 0)
         return true;
-    *code = usage(x, text("\"%s\" is no format", value), "Valid formats are conninfo, uri, host, env and "
+    *code = usage(x, text("invalid format \"%s\"", value), "Valid formats are conninfo, uri, host, env and "
                                                          "json.");
     return false;
 }
@@ -40,14 +40,14 @@ static bool read_question(struct inspect *x, struct question *q, int *code)
         if (got == ARGS_STOP)
             return false;
         if (got == ARGS_WORD) {
-            *code = usage(x, text("unexpected word \"%s\"", value), "\"where\" takes no arguments.");
+            *code = usage(x, text("unexpected argument \"%s\"", value), "\"where\" takes no arguments.");
             return false;
         }
         if (got == WHERE_ROLE) {
             int role = text_choice("primary|master|leader|replica|standby|secondary", value);
             q->replica = role >= 3;
             if (role < 0) {
-                *code = usage(x, text("\"%s\" is no role", value), "Valid roles are primary and replica.");
+                *code = usage(x, text("invalid role \"%s\"", value), "Valid roles are primary and replica.");
                 return false;
             }
         } else if (got == WHERE_FORMAT && !read_format(x, value, q, code)) {
@@ -57,7 +57,7 @@ static bool read_question(struct inspect *x, struct question *q, int *code)
         }
     }
     if (q->replica && q->all)
-        *code = usage(x, "\"--all\" and \"--role replica\" exclude each other", NULL);
+        *code = usage(x, "\"--all\" cannot be used with \"--role replica\"", NULL);
     return !(q->replica && q->all);
 }
 
@@ -107,12 +107,13 @@ static int none(struct inspect *x, const struct view *v, const struct question *
 {
     if (q->replica)
         return output_fail(
-            &x->out, EXIT_NO_PRIMARY, "there is no replica for readers",
-            "None streams and replays near enough to the primary, as far as this member knows.",
+            &x->out, EXIT_NO_PRIMARY, "no replica is available for reads",
+            "According to this member, no standby is streaming within the lag limit.",
             "\"pgmesh status\" shows their lag; replica_lag_kb is the limit.");
-    return output_fail(&x->out, EXIT_NO_PRIMARY, "no primary serves",
+    return output_fail(&x->out, EXIT_NO_PRIMARY, "no primary accepts writes",
                        *v->primary
-                           ? text("Term %llu names %s, which is not ready or not heard.", v->term, v->primary)
+                           ? text("The primary of term %llu is %s, which is not ready or not reachable.",
+                                  v->term, v->primary)
                            : NULL,
                        "\"pgmesh status\" shows the state.");
 }

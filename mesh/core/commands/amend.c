@@ -162,7 +162,8 @@ static bool voters_barred(const struct core *c, const struct voters *want, struc
         }
     if (want->n && quorum_reached(want, have))
         return false;
-    snprintf(b->detail, sizeof b->detail, "Of the %d voters that would be left %d answer: no quorum.",
+    snprintf(b->detail, sizeof b->detail, "Only %d voters would be left, of which %d are reachable. That is "
+                                          "not a quorum.",
              want->n, n);
     return bars(b, want->n ? ANSWER_TOO_FEW_VOTERS : ANSWER_LAST_VOTER,
                 "Start the unreachable voters first, or give a vote to other running members.");
@@ -242,7 +243,7 @@ static bool removal_barred(const struct core *c, const struct command *m, struct
         return bars(b,
                     m->kind == COMMAND_VOTE_TAKE ? ANSWER_IS_PRIMARY_VOTE
                                                  : ANSWER_IS_PRIMARY,
-                    "Switch over to another database first.");
+                    "Switch over to another database server first.");
     if (votes && voters_barred(c, &want.voters, b))
         return true;
     if (r->durability == DURABILITY_STRICT && record_is_database(r, m->target) &&

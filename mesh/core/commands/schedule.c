@@ -34,7 +34,7 @@ const char *schedule_lacks(const struct core *c, char *out, size_t size)
             continue;
         const struct heartbeat *h = m < 0 ? NULL : &c->peers[m].beat;
         if (!h || !peer_fresh(c, m, span_ms(2 * (int64_t)c->set.lease_ms)))
-            return format_reason(out, size, member_name(c, r->databases[i]), "is not heard");
+            return format_reason(out, size, member_name(c, r->databases[i]), "is not reachable");
         if (!h->pg.streaming && !h->delay_ms)
             return format_reason(out, size, member_name(c, r->databases[i]), "is not streaming");
     }

@@ -91,7 +91,7 @@ void switchover_begin(struct core *c, const struct command *m, member_id from)
     enum answer_code why = unfit(c, m->target, detail, sizeof detail);
     if (why) {
         operation_refuse(c, from, m, why, detail,
-                         "Try again when \"pgmesh status\" shows it streaming, or name another standby.");
+                         "Try again when \"pgmesh status\" shows it streaming, or choose another standby.");
         return;
     }
     why = busy(c, &moment);

@@ -34,7 +34,7 @@ static const struct member *left_behind(const struct core *c, enum answer_code *
         if (i == c->self_index || m->revoked || !matters)
             continue;
         *code = ANSWER_UPGRADE_MEMBERS;
-        *why = "It is not heard.";
+        *why = "It is not reachable.";
         if (!peer_fresh(c, i, span_ms(4 * (int64_t)c->set.lease_ms)))
             return m;
         *why = "Its pgmesh version does not support major upgrades.";

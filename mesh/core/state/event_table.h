@@ -78,7 +78,7 @@
       "the data directory belongs to another cluster (system identifier {found_system_id}, not {system_id}) and is left unchanged") \
     X(ROLLED_BACK, "+rolled-back", WARNING, "", \
       "The data directory was replaced by an older copy. It is not promoted automatically until it has caught up.", \
-      "the data directory went back in time and may lack commits that it confirmed: it counts in no sync set until it has caught up") \
+      "the data directory was replaced by an older copy and may lack commits that it acknowledged: this standby is not synchronous until it has caught up") \
     X(PROTOCOL_RAISED, "+protocol", INFO, "version", \
       "All members support the next protocol version, which is now used.", \
       "switching to protocol version {version}, which all members support") \

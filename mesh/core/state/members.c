@@ -26,7 +26,7 @@ void lost_store(struct core *c, uint64_t at_least, const char *why)
     if (++c->vouching.losses == TWIN_LOSSES) {
         c->vouching.twin = true;
         snprintf(effect_add(c, EFFECT_FATAL)->text, TEXT_SIZE,
-                 "another process runs under this member's identity");
+                 "another process is running as this member");
     }
     if (c->disk.counter <= at_least)
         c->disk.counter = at_least + 1;
@@ -39,7 +39,7 @@ void members_heard_of_self(struct core *c, const struct heard *h)
 {
     if (h->nonce == (uint32_t)c->nonce || h->counter < c->vouching.start_counter || MUTANT(NO_INCARNATION_CHECK))
         return;
-    lost_store(c, h->counter, "others have heard a newer generation of this member's store");
+    lost_store(c, h->counter, "other members have seen a newer version of this member's vote file");
 }
 
 /* A voter's store was heard to have moved on: kept on our disk too, soon, so that a restart of everybody does not help
@@ -231,11 +231,11 @@ bool seals_prove(const struct core *c, const struct record *base, const struct s
 static const char *preflight_barred(uint32_t found)
 {
     return found & PREFLIGHT_PARAMETERS
-               ? "Its max_connections, or a setting like that, is below the primary's."
-           : found & PREFLIGHT_RECOVERY_TARGET ? "A recovery_target is set there."
+               ? "Its max_connections or a related limit is lower than the primary's."
+           : found & PREFLIGHT_RECOVERY_TARGET ? "It has a recovery_target set."
            : found & PREFLIGHT_DELAYED         ? "It applies WAL with a delay (recovery_min_apply_delay)."
-           : found & PREFLIGHT_CHECKSUM        ? "Checksum failures were counted there."
-           : found & PREFLIGHT_FORBIDDEN       ? "Its promote_program forbade a promotion a moment ago."
+           : found & PREFLIGHT_CHECKSUM        ? "It has reported checksum failures."
+           : found & PREFLIGHT_FORBIDDEN       ? "Its promote_program recently vetoed a promotion."
                                                : "Its disk is full.";
 }
 
@@ -244,15 +244,15 @@ const char *database_barred(const struct core *c, int i)
     const struct peer *p = &c->peers[i];
     const struct pg_report *g = &p->beat.pg;
     if (c->members[i].role != ROLE_DATABASE || !record_is_database(decided(c), c->members[i].id))
-        return "It is no database of this cluster.";
+        return "It is not a database server of this cluster.";
     if (record_rests(decided(c), c->members[i].id))
-        return "It is in maintenance.";
+        return "It is in maintenance mode.";
     if (!peer_fresh(c, i, span_ms(c->set.lease_ms / 2)))
-        return "It is heard too seldom.";
+        return "Its heartbeats arrive late.";
     if (g->phase == PG_BROKEN)
-        return "Its PostgreSQL does not start: its log tells why.";
+        return "Its PostgreSQL does not start; see its log.";
     if (g->phase != PG_RECOVERY || g->dir == 0)
-        return "Its PostgreSQL does not run as a standby yet.";
+        return "Its PostgreSQL is not running as a standby yet.";
     if (p->beat.delay_ms)
         return "It applies WAL with a delay (delay).";
     if (g->priority == 0)
@@ -260,11 +260,11 @@ const char *database_barred(const struct core *c, int i)
     if (g->preflight & PREFLIGHT_BARS)
         return preflight_barred(g->preflight);
     if (g->system_id != decided(c)->system_id)
-        return g->system_id ? "Its data are of another cluster."
-                            : "Its agent has not looked into its PostgreSQL yet: it needs a moment.";
+        return g->system_id ? "Its data belongs to another cluster."
+                            : "Its agent has not checked the state of PostgreSQL yet.";
     return lineage_join(decided(c), g->timeline, g->lsn) == JOIN_FOLLOW
                ? NULL
-               : "Its WAL is not on the primary's history yet.";
+               : "It is not on the primary's timeline yet.";
 }
 
 bool database_eligible(const struct core *c, int i)

@@ -518,7 +518,7 @@ bool order_reinitialize(struct http *h, const struct request *r, struct reply *o
                       "Send the request to pgmesh-http on the standby's host.");
     if (self->is_primary)
         return refuse(out, 409, "the primary cannot be re-cloned", "It holds the cluster's current data.",
-                      "Switch over to another database first.");
+                      "Switch over to another database server first.");
     return begin(h, r, out, &c, "clone anew");
 }
 

@@ -122,8 +122,8 @@ int note_look(struct note_watch *w, const struct view *v, int64_t wall_us, struc
             *w->primary != '\0' ? w->primary : "nobody");
     }
     w->recent -= w->recent > 0;
-    lasting(&l, NOTE_PRIMARY_DOWN, c.down, c.switching ? PATIENT_LOOKS : NOTE_LOOKS, "no primary serves",
-            serves_again);
+    lasting(&l, NOTE_PRIMARY_DOWN, c.down, c.switching ? PATIENT_LOOKS : NOTE_LOOKS,
+            "no primary accepts writes", serves_again);
     lasting(&l, NOTE_QUORUM_LOST, c.no_quorum, NOTE_LOOKS, "no quorum: too few voters are reachable",
             quorum_again);
     snprintf(text, sizeof text, "if %s died now, there would be no automatic failover: %s", v->primary,

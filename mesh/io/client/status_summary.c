@@ -55,12 +55,12 @@ const char *summary_sync(const struct view *v)
     if (strcmp(v->durability, "async") == 0)
         return "async";
     if (json_array_size(json_object_get(sync, "members")) == 0 && !v->joint)
-        return text("%s, nobody confirms", v->durability);
+        return text("%s, no synchronous standby", v->durability);
     const char *first = text("%s%s ANY %lld (%s)", v->durability, v->near ? " near," : "", v->sync_k,
                              summary_names(json_object_get(sync, "members"), "nobody"));
     if (!json_is_object(joint))
         return first;
-    return text("%s → ANY %lld (%s)", first, json_number(joint, "k", 0),
+    return text("%s, changing to ANY %lld (%s)", first, json_number(joint, "k", 0),
                 summary_names(json_object_get(joint, "members"), "nobody"));
 }
 
@@ -100,18 +100,18 @@ static void tell_planned(const struct view *v, summary_line *line, void *arg)
     local_time_print(at, (uint64_t)(clock_parse(json_text(planned, "at")) / 1000000));
     if (strcmp(state, "waits") == 0)
         line(arg, TONE_PLAIN,
-             text("planned for %s: %s%s%s, ordered by %s", at, what,
+             text("scheduled for %s: %s%s%s, requested by %s", at, what,
                   *target == '\0'                   ? ""
                   : strcmp(what, "switchover") == 0 ? " to "
                                                     : " of ",
                   target, json_text(planned, "by")));
     else if (strcmp(state, "stopped") == 0)
         line(arg, TONE_WARN,
-             text("the %s planned for %s was not done: %s (\"pgmesh %s --cancel\" clears this)", what, at,
-                  json_text(planned, "why"), what));
+             text("the %s scheduled for %s was not carried out: %s (\"pgmesh %s --cancel\" clears this)",
+                  what, at, json_text(planned, "why"), what));
     else
         line(arg, TONE_PLAIN,
-             text("a %s is under way%s%s; left: %s", what, *turn == '\0' ? "" : ": ", turn,
+             text("a %s is in progress%s%s; remaining: %s", what, *turn == '\0' ? "" : ": ", turn,
                   summary_names(json_object_get(planned, "left"), "nobody")));
 }
 
@@ -123,19 +123,18 @@ static void tell_quorum(const struct view *v, summary_line *line, void *arg)
     view_side(v, view_up(v), &up);
     if ((primary != NULL && *json_text(primary->json, "start_id") != '\0') ||
         (self != NULL && !up.quorum && *json_text(self->json, "start_id") != '\0')) {
-        line(arg, TONE_BAD,
-             "vote files are missing: if the cluster is new, run \"pgmesh start\"; if it has run before, start "
-             "the members that still have their volumes");
+        line(
+            arg, TONE_BAD,
+            "vote files are missing: if the cluster is new, run \"pgmesh start\"; if it has run before, start "
+            "the members that still have their volumes");
         return;
     }
     if (v->serving || v->paused || up.quorum || up.voters == 0)
         return;
-    line(
-        arg, TONE_BAD,
-        text(
-            "only %d of %d voters are there and vote: with enough of them a database serves again by itself (if they are "
-            "lost for good: \"pgmesh recover --dry-run\")",
-            up.votes, up.voters));
+    line(arg, TONE_BAD,
+         text("no quorum: only %d of %d voters are reachable and voting; writes resume automatically when "
+              "enough return (if they are permanently lost, see \"pgmesh recover --dry-run\")",
+              up.votes, up.voters));
 }
 
 void summary_lines(const struct view *v, summary_line *line, void *arg)
@@ -174,12 +173,13 @@ const char *view_second(const struct view *v, const struct view_member *m, const
     if (strcmp(step, "backlog") == 0)
         return text("it has %s to replay", text_bytes(view_backlog(m)));
     if (strcmp(step, "confirms") == 0)
-        return "it confirms no commits, so nobody waits for it";
+        return "it does not acknowledge commits";
     if (strcmp(step, "region") == 0)
-        return text("it is in another region than %s", v->primary);
+        return text("it is not in the same region as %s", v->primary);
     if (strcmp(step, "site") == 0)
-        return text("it is in another site than %s", v->primary);
-    return strcmp(step, "priority") == 0 ? "its priority is lower" : "equally good; its number is higher";
+        return text("it is not in the same site as %s", v->primary);
+    return strcmp(step, "priority") == 0 ? "its priority is lower"
+                                         : "equally good, but has a higher member ID";
 }
 
 /* So long after its last word a lost primary is no reason to call for help: the usual takeover is over by then. */
@@ -195,7 +195,7 @@ static const char *under_way(const struct view *v, const struct view_estimate *e
         return text("%s is taking over: its PostgreSQL is being promoted.", v->primary);
     if (e->who == NULL && !primary->heard && primary->heard_ms >= 0 && primary->heard_ms < DECIDING_MS &&
         view_quorum(v))
-        return text("%s fell silent %s ago: the others are deciding who takes over.", v->primary,
+        return text("%s became unreachable %s ago: the other members are electing a new primary.", v->primary,
                     text_duration(primary->heard_ms));
     return NULL;
 }
@@ -203,15 +203,15 @@ static const char *under_way(const struct view *v, const struct view_estimate *e
 const char *view_estimate_text(const struct view *v, const struct view_estimate *e)
 {
     if (!e->known)
-        return "The record names no primary.";
+        return "The cluster has no primary.";
     if (under_way(v, e) != NULL)
         return under_way(v, e);
     if (e->who == NULL)
-        return text(v->serving ? "If %s died now: nobody would take over by itself; %s."
-                               : "While %s does not serve: nobody takes over by itself; %s.",
+        return text(v->serving ? "If %s died now: no automatic failover; %s."
+                               : "%s is not accepting writes, and there is no automatic failover: %s.",
                     v->primary, e->blocked);
     if (!v->serving)
-        return text("While %s does not serve: %s is the next to take over.", v->primary, e->who->name);
+        return text("%s is not accepting writes; %s is next in line to take over.", v->primary, e->who->name);
     return text("If %s died now: %s takes over in about %.1f s%s, %s at risk.", v->primary, e->who->name,
                 (double)e->ms / 1000,
                 e->replay_bytes ? text(" or more, after replaying %s", text_bytes(e->replay_bytes)) : "",
@@ -231,7 +231,7 @@ const char *summary_postgres(const struct view *v, const struct view_member *m)
     if (!m->is_self && (strcmp(m->state, "silent") == 0 || strcmp(m->state, "revoked") == 0))
         return text("was %s", strcmp(m->postgres, "recovery") == 0 ? "standby" : m->postgres);
     if (strcmp(m->postgres, "primary") == 0)
-        return !m->is_primary ? "primary, NOT NAMED" : m->ready ? "primary" : "primary, not ready";
+        return !m->is_primary ? "primary, NOT ELECTED" : m->ready ? "primary" : "primary, not ready";
     if (strcmp(m->postgres, "recovery") != 0)
         return *m->postgres == '\0' ? "?" : m->postgres;
     if (!view_follows(m))

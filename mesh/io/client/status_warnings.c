@@ -80,7 +80,7 @@ static const char *words_of(const struct view *v, const struct view_member *m, e
         return text("inactive replication slot \"%s\" is retaining %s of WAL", json_text(slot, "name"),
                     text_bytes(json_number(slot, "wal_bytes", 0)));
     if (which == RESTART && *m->restart_for != '\0')
-        return text("PostgreSQL has to be restarted for the new value of %s", m->restart_for);
+        return text("PostgreSQL must be restarted to apply the new value of %s", m->restart_for);
     if (which == CERTIFICATE && *json_text(server, "certificate_until") != '\0')
         return text("a PostgreSQL TLS certificate expires on %.10s: renew it, and it is reloaded "
                     "automatically",

@@ -278,10 +278,10 @@ static void count_seals(const struct view *v, struct view_side *s)
         return;
     if (base.sync[0].n == 0 || (base.joint && base.sync[1].n == 0))
         snprintf(s->blocked, sizeof s->blocked,
-                 "no standby is known to have every commit, so only %s may come back by itself", v->primary);
+                 "no standby is known to have every commit, so only %s can resume as primary", v->primary);
     else
         snprintf(s->blocked, sizeof s->blocked,
-                 "too few of the standbys that confirm commits are there to prove that none is lost");
+                 "too few synchronous standbys are reachable to prove that no commit would be lost");
 }
 
 static struct candidate candidate_of(const struct view *v, const struct view_member *m)
@@ -298,16 +298,16 @@ static struct candidate candidate_of(const struct view *v, const struct view_mem
 const char *view_unfit(const struct view *v, const struct view_member *m, uint32_t there)
 {
     if (json_flag(m->json, "maintenance"))
-        return "it is in maintenance";
+        return "it is in maintenance mode";
     if ((there >> (m - v->members) & 1) == 0)
-        return m->heard_ms < 0 ? "it was never heard" : "it is not there";
+        return m->heard_ms < 0 ? "it has never been seen" : "it is not reachable";
     if (strcmp(m->postgres, "recovery") != 0)
-        return m->is_primary ? "it is the primary" : "its PostgreSQL is no running standby";
+        return m->is_primary ? "it is the primary" : "it is not running as a standby";
     if (m->delay_ms > 0)
         return "it is a delayed standby";
     if (*view_barred(m) != '\0')
-        return "its pre-flight check bars a promotion";
-    return json_number(m->json, "priority", 1) == 0 ? "it is configured as no candidate" : NULL;
+        return "a failed pre-flight check prevents its promotion";
+    return json_number(m->json, "priority", 1) == 0 ? "it is configured with candidate = off" : NULL;
 }
 
 enum { BACKLOG_BYTES = 32 << 20 };
@@ -371,9 +371,9 @@ static void choose(const struct view *v, struct view_side *s)
             rests = &v->members[i];
     if (s->who == NULL && rests != NULL)
         snprintf(s->blocked, sizeof s->blocked,
-                 "%s is in maintenance, and no other database is fit to be promoted", rests->name);
+                 "%s is in maintenance mode, and no other standby is eligible for promotion", rests->name);
     else if (s->who == NULL)
-        snprintf(s->blocked, sizeof s->blocked, "no other database is fit to be promoted");
+        snprintf(s->blocked, sizeof s->blocked, "no standby is eligible for promotion");
 }
 
 /* Are the databases that may be promoted too few to prove that none of them lacks a commit, and does one that may not be have more? */
@@ -395,8 +395,8 @@ static void bound_barred(const struct view *v, struct view_side *s)
     base_read(v, &base);
     if (ahead == NULL || seals_suffice(&base, fit, n))
         return;
-    snprintf(s->blocked, sizeof s->blocked, "%s has commits that %s lacks, and may not be promoted", ahead->name,
-             s->who->name);
+    snprintf(s->blocked, sizeof s->blocked, "%s has commits that %s lacks, but must not be promoted",
+             ahead->name, s->who->name);
     s->who = NULL;
 }
 
@@ -416,7 +416,7 @@ static void bound_loss(const struct view *v, struct view_side *s)
                  s->who->name, (missing + 1023) / 1024, v->primary, most_kb);
     else
         snprintf(s->blocked, sizeof s->blocked,
-                 "how much would be lost is not known, and max_loss is %lld kB", most_kb);
+                 "the amount of data at risk is unknown, and max_loss is %lld kB", most_kb);
     s->who = NULL;
 }
 
@@ -432,7 +432,7 @@ void view_side(const struct view *v, uint32_t there, struct view_side *s)
     else if (v->paused)
         snprintf(s->blocked, sizeof s->blocked, "failover is paused");
     else if (!s->quorum)
-        snprintf(s->blocked, sizeof s->blocked, "the other voters that can be heard are no quorum");
+        snprintf(s->blocked, sizeof s->blocked, "the remaining reachable voters are not a quorum");
     else if (s->seals) {
         choose(v, s);
         bound_barred(v, s);
@@ -444,7 +444,7 @@ const char *view_older(const struct view *v)
 {
     const struct view_member *primary = view_find(v, v->primary);
     if (json_object_get(v->json, "planned") == NULL)
-        return "The member that was asked";
+        return "The member queried";
     return primary != NULL &&
                    json_number(primary->json, "protocol", FRAME_VERSION_SITES) < FRAME_VERSION_SITES
                ? primary->name
@@ -472,9 +472,10 @@ const char *view_commits_wait(const struct view *v)
 {
     bool wait =
         v->serving && durability_of(v) != DURABILITY_ASYNC && (set_waits(v, "sync") || set_waits(v, "joint"));
-    return wait ? "commits wait: fewer standbys stream than must confirm them"
+    return wait ? "commits are blocked: fewer standbys are streaming than must acknowledge them"
            : v->serving && view_has_finding(view_find(v, v->primary), "commits_wait")
-               ? "commits wait: the standbys that stream do not confirm them, or do not replay them (remote_apply)"
+               ? "commits are blocked: the streaming standbys do not acknowledge them, or do not replay them "
+                 "(remote_apply)"
                : NULL;
 }
 
@@ -485,8 +486,9 @@ const char *view_one_site(const struct view *v)
     if (!v->serving || v->sites_wanted != 2 || v->sites_now != 1 || durability_of(v) == DURABILITY_ASYNC)
         return NULL;
     return durability_of(v) == DURABILITY_STRICT
-               ? "commits wait: no standby in another site confirms them"
-               : "commits are in the primary's site only: no standby in another site confirms them";
+               ? "commits are blocked: no standby in another site acknowledges them"
+               : "commits are stored in the primary's site only: no standby in another site acknowledges "
+                 "them";
 }
 
 bool view_elsewhere(const struct view *v, uint32_t there, const struct view_member *than)

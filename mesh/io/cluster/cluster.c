@@ -231,7 +231,7 @@ static bool read_record(struct reading *r)
     memcpy(bytes, record_prefix, prefix);
     memcpy(bytes + prefix, packed, digits / 2);
     if (!sign_holds(r->c->record_signature, r->c->root, bytes, prefix + digits / 2))
-        return bad(r, "the root key's signature over the first record does not hold", NULL);
+        return bad(r, "the root key's signature on the initial cluster state is invalid", NULL);
     if (!wire_get_record(&r->c->first, packed, digits / 2) || !record_valid(&r->c->first, &why))
         return bad(r, "the initial cluster state is malformed", why);
     if (record_bytes(bytes, &r->c->first) != prefix + digits / 2 ||
@@ -391,7 +391,7 @@ static bool read_member(struct reading *r)
     if (!m->has_app)
         m->app = m->pg[0];
     if (!cluster_certificate_holds(r->c, m))
-        return bad(r, "the certificate does not hold",
+        return bad(r, "the member's certificate is invalid",
                    "The line was changed after it was certified, or belongs to another cluster.");
     return add_member(r, m);
 }

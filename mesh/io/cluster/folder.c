@@ -66,7 +66,8 @@ static bool check_certificate(const struct folder *f, struct problem *err)
         if (m->member.former[i].round != KEY_OPEN &&
             memcmp(m->member.former[i].key, f->key.public, KEY_SIZE) == 0) {
             problem_fact(err, "\"%s\" is an old key of member \"%s\"", f->config.key_file, f->config.member);
-            problem_detail(err, "It was rotated; the one in use is \"member.key\" in the state folder.");
+            problem_detail(err, "The key was rotated. The current one is \"member.key\" in the state "
+                                "directory.");
             return problem_hint(err, "If the state directory is lost, use \"pgmesh member replace\".");
         }
     if (!certified(m, &f->key)) {

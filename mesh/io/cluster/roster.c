@@ -99,8 +99,8 @@ static bool bad(const struct reading *in, const char *what, const char *detail)
     if (in->r->judges) /* the line came from a command or from another member, not from the file */
         return false;
     return problem_hint(in->err,
-                        "A damaged \"roster\" is copied anew, while the member is stopped, from another "
-                        "member's state folder.");
+                        "To repair a damaged \"roster\", stop the member and copy the file from another "
+                        "member's state directory.");
 }
 
 /* Kind and member (0: none) of the words; `rest` is what follows them.  false: no such line. */
@@ -144,7 +144,7 @@ static bool take_root(struct reading *in, const struct roster_line *line, const 
     for (int i = 0; i < r->n_roots; i++)
         known = known || memcmp(next, r->roots[i], KEY_SIZE) == 0;
     if (known)
-        return bad(in, "the new root key was one before", NULL);
+        return bad(in, "the new root key has been used before", NULL);
     keep(r, line);
     memcpy(r->roots[r->n_roots++], in->c->root, KEY_SIZE);
     memcpy(in->c->root, next, KEY_SIZE);
@@ -164,9 +164,9 @@ static bool take_retirement(const struct reading *in, const struct roster_line *
     char *end;
     uint64_t round = rest[1] >= '0' && rest[1] <= '9' ? strtoull(rest + 1, &end, 10) : KEY_OPEN;
     if (round == KEY_OPEN || strlen(rest) > 19 || *end != '\0')
-        return bad(in, "malformed retirement", NULL);
+        return bad(in, "malformed key retirement", NULL);
     if (line->version != roster_version(in->r, ROSTER_MEMBER, line->id) || !member_rotates(&m->member))
-        return bad(in, "a retirement of a key that no line has replaced", m->member.name);
+        return bad(in, "cannot retire a key that has not been replaced", m->member.name);
     m->member.former[0].round = round;
     return keep(in->r, line);
 }
@@ -200,12 +200,12 @@ static bool take_reform(const struct reading *in, const struct roster_line *line
 {
     struct reform f, last = cluster_reform(in->c);
     if (!read_reform(&f, rest))
-        return bad(in, "malformed re-formation", NULL);
+        return bad(in, "malformed quorum recovery", NULL);
     bool same = f.nonce == last.nonce && memcmp(f.hash, last.hash, sizeof f.hash) == 0;
     if (f.epoch == last.epoch && !same) {
         in->r->forked = true;
-        return bad(in, "the voters were re-formed twice, on two sides",
-                   "This member knows another re-formation of the same number, and stays with it.");
+        return bad(in, "two conflicting quorum recoveries were performed",
+                   "This member already has a different recovery with the same number, and keeps it.");
     }
     keep(in->r, line);
     in->r->forked = in->r->forked && f.epoch <= last.epoch;
@@ -270,11 +270,11 @@ static bool take(struct reading *in, const struct roster_line *line, const char 
     case ROSTER_DATA: return take_data(in, line, rest);
     case ROSTER_TWO_PERSONS:
         return (cluster_two_persons_parse(&in->c->two_persons, rest) ||
-                bad(in, "two-persons is auto, on or off", NULL)) &&
+                bad(in, "two-persons must be auto, on or off", NULL)) &&
                keep(in->r, line);
     case ROSTER_REVOKE:
         if (m == NULL)
-            return bad(in, "a revocation is about nobody that is known", NULL);
+            return bad(in, "a revocation refers to an unknown member", NULL);
         m->member.revoked = true;
         return keep(in->r, line);
     case ROSTER_PARAMETER:
@@ -348,8 +348,8 @@ static bool read_admins_line(struct reading *in, const struct roster_line *line,
     const char *why, *detail;
     bool door = line->kind == ROSTER_DOOR;
     if (line->version > (door ? doors_version(in->r) : parameters_version(in->r)) + PARAMETERS_AHEAD_MAX)
-        return bad(in, "the number of an admin's line is too high",
-                   "Nobody could change what it says any more.");
+        return bad(in, "the version number of an admin's entry is too high",
+                   "No later entry could replace it.");
     if (!admins_line_holds(in->c, line, in->r->judges, &why, &detail))
         return bad(in, why, detail);
     bool good = take(in, line, NULL, NULL);
@@ -365,8 +365,8 @@ static bool read_relay(struct reading *in, const struct roster_line *line, int *
         return bad(in, "malformed relay", NULL);
     switch (relay_line_signed(in->c, line)) {
     case RELAY_SIGNED_BY_NOBODY:
-        return bad(in, "the signature under a relay does not hold",
-                   "It takes the key of a witness or an observer.");
+        return bad(in, "the signature on a relay entry is invalid",
+                   "It must be signed by a witness or an observer.");
     case RELAY_SIGNED_BEFORE: return true; /* of a member that has not heard of the new key yet */
     case RELAY_SIGNED: break;
     }
@@ -385,10 +385,11 @@ static bool read_line(struct reading *in, const char *text, int *news)
     if ((words = split(text, &line.version, signature)) == NULL)
         return bad(
             in, "malformed line",
-            "A line is: VERSION SIGNATURE root|member|retire|revoke|reform|two-persons|parameter|data|relay|door and what belongs to it.");
+            "The format is: VERSION SIGNATURE "
+            "root|member|retire|revoke|reform|two-persons|parameter|data|relay|door ARGUMENTS.");
     snprintf(line.text, sizeof line.text, "%s", text);
     if (!subject(&line, words, &rest))
-        return bad(in, "malformed line", "It is about no member.");
+        return bad(in, "malformed line", "The entry does not refer to a member.");
     if (is_old(in->r, &line))
         return true;
     if (roster_is_by_admin(line.kind))
@@ -397,17 +398,17 @@ static bool read_line(struct reading *in, const char *text, int *news)
         return read_relay(in, &line, news);
     const struct cluster_member *m = cluster_member(in->c, line.id);
     if (line.kind == ROSTER_RETIRE && m == NULL)
-        return bad(in, "a retirement is about nobody that is known", NULL);
+        return bad(in, "a key retirement refers to an unknown member", NULL);
     size_t n = roster_signed_bytes(bytes, in->c, line.version, words);
     /* The signature first: nothing unsigned is read any further. */
     if (!sign_holds(signature, line.kind == ROSTER_RETIRE ? m->member.key : in->c->root, bytes, n)) {
         if (!in->told && of_former_root(in, signature, bytes, n))
             return bad(in, "the line is signed by a root key that was replaced",
-                       "Nothing new of a former root key is taken, whoever holds it.");
+                       "New entries signed by a previous root key are not accepted.");
         return bad(in,
-                   line.kind == ROSTER_RETIRE ? "the member's signature does not hold"
-                                              : "the root key's signature does not hold",
-                   "The line was changed, or is of another cluster.");
+                   line.kind == ROSTER_RETIRE ? "the member's signature is invalid"
+                                              : "the root key's signature is invalid",
+                   "The line was modified, or belongs to another cluster.");
     }
     bool good = take(in, &line, words, rest);
     *news += good;
@@ -462,8 +463,8 @@ bool roster_merge(struct roster *r, struct cluster *c, const char *text, size_t 
     *news = 0;
     if (n > ROSTER_MAX || n <= head || memcmp(text, heading, head) != 0 || text[head] != '\n' ||
         text[n - 1] != '\n' || memchr(text, 0, n) != NULL)
-        return bad(&in, "not a roster of this version",
-                   "It begins with \"pgmesh-roster 1\" and ends with a line.");
+        return bad(&in, "not a roster file, or an unsupported version",
+                   "A roster starts with \"pgmesh-roster 1\" and ends with a newline.");
     bool good = true;
     for (size_t at = head + 1; at < n;) {
         struct problem unused;
@@ -517,7 +518,7 @@ size_t roster_text(const struct roster *r, char out[static ROSTER_MAX])
 static bool path_of(char path[static FILE_PATH_SIZE], const char *state_dir, struct problem *err)
 {
     return file_path(path, state_dir, "roster") ||
-           problem_fact(err, "the path of the state folder is too long");
+           problem_fact(err, "the path of the state directory is too long");
 }
 
 void roster_clear(struct roster *r)

@@ -27,10 +27,10 @@ const char *parameter_barred(const char *name)
     size_t n = strlen(name);
     if (n == 0 || n >= CONFIG_PARAMETER_NAME_SIZE ||
         strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.") != n)
-        return "it is not the name of a parameter";
+        return "it is not a valid parameter name";
     if (is_one_of(name, directives))
-        return "it names a file of one host";
-    return config_owns(name) ? "it is one that pgmesh sets itself" : NULL;
+        return "it refers to a file on a single host";
+    return config_owns(name) ? "it is managed by pgmesh" : NULL;
 }
 
 static bool ends_in(const char *name, const char *end)
@@ -212,17 +212,18 @@ bool parameter_line_holds(const struct cluster *c, const struct roster_line *lin
         return refuse_line(why, detail, "malformed parameter", NULL);
     if ((l.who != MEMBER_NONE && !may_set(cluster_member(c, l.who), judges)) ||
         (l.second != MEMBER_NONE && (l.second == l.who || !may_set(cluster_member(c, l.second), judges))))
-        return refuse_line(why, detail, "a parameter was set by somebody who may not", "It takes an admin.");
+        return refuse_line(why, detail, "a parameter was set by an operator without permission",
+                           "The admin role is required.");
     put_words(words, &l);
     if (!hex_get(signature, SIGNATURE_SIZE, strchr(line->text, ' ') + 1, SIGNATURE_DIGITS) ||
         !signature_holds(c, l.who, signature, line->version, words) ||
         (l.second != MEMBER_NONE && !signature_holds(c, l.second, l.second_signature, line->version, words)))
-        return refuse_line(why, detail, "the signature under a parameter does not hold",
-                           "The line was changed, or is of another cluster.");
+        return refuse_line(why, detail, "the signature on a parameter is invalid",
+                           "The line was modified, or belongs to another cluster.");
     bool alone = l.who != MEMBER_NONE && l.second == MEMBER_NONE;
     if (judges && alone && !waits && l.has_value && parameter_takes_two(l.is.name) && parameters_take_two(c))
-        return refuse_line(why, detail, "a parameter that takes two persons was set by one",
-                           "It takes two admins.");
+        return refuse_line(why, detail, "a parameter that requires two-person approval was set by one admin",
+                           "Two admins must sign it.");
     return true;
 }
 
@@ -231,7 +232,8 @@ void parameters_read_regions(struct regions *out, const struct roster *r)
     struct parameter_line line;
     *out = (struct regions){0};
     for (int i = 0; i < r->n; i++) {
-        if (r->line[i].kind != ROSTER_PARAMETER || !parameter_line_read(&line, r->line[i].text) || !line.has_value)
+        if (r->line[i].kind != ROSTER_PARAMETER || !parameter_line_read(&line, r->line[i].text) ||
+            !line.has_value)
             continue;
         if (strcmp(line.is.name, PARAMETER_REGIONS) == 0)
             regions_parse(out, line.is.value);

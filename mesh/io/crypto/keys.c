@@ -102,7 +102,7 @@ static bool later_path(char path[static FILE_PATH_SIZE], const char *state_dir, 
                        struct problem *err)
 {
     return file_path(path, state_dir, which == LATER_NEXT ? "member.key.next" : "member.key") ||
-           problem_fact(err, "the path of the state folder is too long");
+           problem_fact(err, "the path of the state directory is too long");
 }
 
 bool keys_next(const char *state_dir, bool make, struct key *k, struct problem *err)

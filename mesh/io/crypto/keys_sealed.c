@@ -152,7 +152,7 @@ bool keys_sealed_write(const char *path, const struct key *k, const struct passp
 {
     char line[FILE_MAX];
     if (!replace && (access(path, F_OK) == 0 || errno != ENOENT)) {
-        problem_fact(err, "\"%s\" exists", path);
+        problem_fact(err, "file \"%s\" already exists", path);
         return problem_hint(err,
                             "Keys are never overwritten. Remove the file if it is no longer needed.");
     }

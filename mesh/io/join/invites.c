@@ -101,7 +101,8 @@ static bool write_file(const struct invites *v, const struct invite *i, const ch
     json_decref(json);
     if (text == NULL || !path_of(path, v, i)) {
         free(text);
-        return problem_fact(err, text == NULL ? "out of memory" : "the path of the state folder is too long");
+        return problem_fact(err,
+                            text == NULL ? "out of memory" : "the path of the state directory is too long");
     }
     bool good = file_replace(path, text, strlen(text), 0600, err);
     free(text);

@@ -120,9 +120,9 @@ static void tell_lines(struct station *s, const struct roster *before)
             continue;
         const char *who = p.who == MEMBER_NONE ? "the root key" : cluster_member_name(&f->cluster, p.who);
         snprintf(text, sizeof text, "%s %s parameter %s for the whole cluster%s%s", who,
-                 l->kind == ROSTER_WAITING ? "wants to set"
+                 l->kind == ROSTER_WAITING ? "requests to set"
                  : p.has_value             ? "sets"
-                                           : "does not set any more:",
+                                           : "unsets",
                  p.is.name, p.second == MEMBER_NONE ? "" : "; approved by ",
                  p.second == MEMBER_NONE ? "" : cluster_member_name(&f->cluster, p.second));
         log_event(LOG_LEVEL_INFO, "+parameter", "%s", text);
@@ -197,13 +197,16 @@ static bool everybody_reads(const struct station *s, const char *lines, struct p
     static const struct {
         const char *what, *why;
     } formats[] = {
-        [ROSTER_READS_ADDRESSES] = {"such addresses", "Its version knows one address of PostgreSQL, and none that changes."},
-        [ROSTER_READS_PARAMETERS] = {"parameters of the whole cluster", "It runs a version that has them on each host alone."},
+        [ROSTER_READS_ADDRESSES] = {"multiple or changed addresses",
+                                    "Its pgmesh version supports only one fixed PostgreSQL address."},
+        [ROSTER_READS_PARAMETERS] = {"cluster-wide parameters", "It runs an older pgmesh version."},
         [ROSTER_READS_SNAPSHOT] = {"compacted rosters", "It runs a version of pgmesh that cannot read them."},
-        [ROSTER_READS_REPLACEMENT] = {"replaced members", "It runs a version of pgmesh in which a name is used only once."},
-        [ROSTER_READS_DATA] = {"major upgrades", "It runs a version of pgmesh without them."},
-        [ROSTER_READS_HOST_NAMES] = {"host names of members", "It runs a version of pgmesh that accepts only IP addresses."},
-        [ROSTER_READS_HOSTS] = {"application hosts", "It runs a version of pgmesh without them."}};
+        [ROSTER_READS_REPLACEMENT] = {"replaced members",
+                                      "It runs a version of pgmesh in which a name is used only once."},
+        [ROSTER_READS_DATA] = {"major upgrades", "It runs an older pgmesh version."},
+        [ROSTER_READS_HOST_NAMES] = {"host names of members",
+                                     "It runs a version of pgmesh that accepts only IP addresses."},
+        [ROSTER_READS_HOSTS] = {"application hosts", "It runs an older pgmesh version."}};
     for (int i = 0; reads > 0 && !is_told(&s->folder->roster, reads) && i < c->n_members; i++) {
         const struct member *m = &c->members[i];
         const struct peer *p = &c->peers[i];
@@ -211,9 +214,13 @@ static bool everybody_reads(const struct station *s, const char *lines, struct p
             continue;
         if (is_revoked_by(lines, m->id))
             continue;
-        problem_fact(err, "%s may not know %s", m->name, formats[reads].what);
-        problem_detail(err, "%s", p->heard ? formats[reads].why : "It has not been heard since the member that was asked began.");
-        return problem_hint(err, "%s, and give the command again.",
+        problem_fact(err, "%s may not support %s", m->name, formats[reads].what);
+        problem_detail(
+            err, "%s",
+            p->heard
+                ? formats[reads].why
+                : "It has been unreachable since the member queried was started, so its version is unknown.");
+        return problem_hint(err, "%s, and run the command again.",
                             p->heard ? "Upgrade it" : "Start it, or revoke it");
     }
     return true;
@@ -269,14 +276,15 @@ static bool use_next(struct station *s, struct problem *err)
     bool good = news != NULL && room != NULL ? keys_next(f->config.state_dir, false, &next, err)
                                              : problem_fact(err, "out of memory");
     if (good && memcmp(next.public, f->self->member.key, KEY_SIZE) != 0) {
-        problem_fact(err, "the new key of \"%s\" is not the one in its state folder", f->config.member);
-        good = problem_hint(err, "Rotate once more: \"pgmesh member rotate %s\".", f->config.member);
+        problem_fact(err, "the new key of \"%s\" does not match the one in its state directory",
+                     f->config.member);
+        good = problem_hint(err, "Rotate the key again with \"pgmesh member rotate %s\".", f->config.member);
     }
     if (good && keys_use_next(f->config.state_dir, err) && transport_rekey(s->transport, &next, err)) {
         f->key = next;
         station_news(s, news, room);
         news->secret = &f->key.secret;
-        log_event(LOG_LEVEL_INFO, "key-used", "every voter knows the new key of %s: it is in use",
+        log_event(LOG_LEVEL_INFO, "key-used", "every voter knows the new key of %s, which is now in use",
                   f->config.member);
         station_take_event(s, &(struct event){.kind = EVENT_ROSTER, .now = clock_now(), .roster = news}, false);
     } else
@@ -296,7 +304,7 @@ static bool retire_former(struct station *s, struct problem *err)
         return false;
     roster_sign_retirement(line, &f->cluster, id, s->key_round, roster_version(&f->roster, ROSTER_MEMBER, id),
                            &f->key);
-    return station_take_lines(s, line, "our own retirement", err);
+    return station_take_lines(s, line, "this member's key retirement", err);
 }
 
 void station_key_turn(struct station *s)
@@ -325,9 +333,10 @@ json_t *station_key_answer(struct station *s)
     char public[2 * KEY_SIZE + 1], signature[2 * SIGNATURE_SIZE + 1];
     uint8_t proof[SIGNATURE_SIZE];
     if (member_rotates(&f->self->member)) {
-        problem_fact(&problem, "a rotation of the key of \"%s\" is under way", f->config.member);
+        problem_fact(&problem, "a rotation of the key of \"%s\" is in progress", f->config.member);
         problem_hint(&problem,
-                     "It goes on when every voter has heard of it: \"pgmesh members\" tells who has not.");
+                     "The rotation finishes when every voter knows the new key. \"pgmesh members\" shows "
+                     "which are down.");
     } else if (keys_next(f->config.state_dir, true, &next, &problem)) {
         cluster_request_sign(proof, &f->cluster.id, f->config.member, next.public, &f->key);
         hex_put(public, next.public, KEY_SIZE);
@@ -407,7 +416,7 @@ bool station_sign_relay(struct station *s, const struct address *at, const uint8
     const struct folder *f = s->folder;
     char line[ROSTER_LINE_SIZE];
     relay_sign(line, &f->cluster, &f->roster, f->self->member.id, at, relay, &f->key);
-    return station_take_lines(s, line, "our own relay", err);
+    return station_take_lines(s, line, "this member's relay entry", err);
 }
 
 bool station_relay_anew(struct station *s, struct problem *err)

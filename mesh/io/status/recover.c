@@ -212,7 +212,7 @@ bool recover_barred(const struct status_view *v, const struct record *r, struct 
         if (heard(v, i) && whole(v, i))
             continue;
         problem_fact(why, "%s cannot vote", name_of(v, r->voters.v[k].id));
-        problem_detail(why, "%s", heard(v, i) ? "Its vote file is lost." : "It is not heard.");
+        problem_detail(why, "%s", heard(v, i) ? "Its vote file is lost." : "It is not reachable.");
         problem_hint(why, "Specify only reachable voters. Others can be given a vote later with \"pgmesh "
                           "member vote\".");
         return true;

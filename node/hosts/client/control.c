@@ -113,6 +113,6 @@ json_t *control_answer_host(const struct followed *f, const json_t *request, ins
     (void)now;
     if (strcmp(command, "status") == 0)
         return describe_cluster(f);
-    return json_pack("{s:s, s:s}", "error", "an application host does not know that", "hint",
-                     "Ask a member of the cluster. Here \"pgmesh where\" works, and \"pgmesh status\".");
+    return json_pack("{s:s, s:s}", "error", "this request is not supported on an application host", "hint",
+                     "Run this command on a member. Only \"pgmesh where\" and \"pgmesh status\" work here.");
 }

@@ -242,7 +242,8 @@ static void follow_archiver(struct archive *a)
     struct hand *h = a->h;
     struct archived before = load_archived(h), now;
     pthread_mutex_lock(&h->lock);
-    bool cascades = h->sample.upstream != MEMBER_NONE && h->sample.upstream == h->goal.feeder; /* A feeder does not archive. */
+    bool cascades = h->sample.upstream != MEMBER_NONE &&
+                    h->sample.upstream == h->goal.feeder; /* A feeder does not archive. */
     const struct hand_member *up = hand_member(h, cascades ? h->goal.upstream : h->sample.upstream);
     lsn_t lsn = h->sample.lsn;
     pthread_mutex_unlock(&h->lock);
@@ -411,9 +412,8 @@ static void settle_doubts(struct archive *a)
     a->settled = d.n < DOUBTS_MAX;
     if (here == 0)
         return;
-    log_event(LOG_LEVEL_INFO, "archive_taken_over",
-              "%d files of WAL that %s %s archived are archived by this server", here,
-              former ? former->name : "the former primary", done ? "had not" : "may not have");
+    log_event(LOG_LEVEL_INFO, "archive_taken_over", "archiving %d WAL files that %s %s archived", here,
+              former ? former->name : "the previous primary", done ? "had not" : "may not have");
     atomic_store(&h->reload, true); /* wakes the archiver, which looks by itself once a minute */
 }
 
@@ -444,8 +444,8 @@ static void tell_far(struct hand *h, uint64_t waits, uint64_t kept)
         return;
     log_event(
         LOG_LEVEL_WARNING, "archive_far",
-        "%llu MB of WAL wait for the archive, and standbys keep %llu MB (max_slot_wal_keep_size): what is "
-        "older will be missing in the archive if this server is lost",
+        "%llu MB of WAL is waiting to be archived, but standbys keep only %llu MB (max_slot_wal_keep_size): "
+        "older WAL will be missing in the archive if this server is lost",
         (unsigned long long)(waits >> 20), (unsigned long long)(kept >> 20));
 }
 
@@ -474,10 +474,10 @@ static void watch_backlog(struct archive *a, bool primary)
     if (late)
         log_event(
             LOG_LEVEL_WARNING, "archive_late",
-            "%u files of WAL wait for the archive, the first for %lld s: archive_command fails or hangs",
+            "%u WAL files are waiting to be archived, the oldest for %lld s: archive_command fails or hangs",
             (unsigned)n, (long long)wait_s);
     else if (primary)
-        log_event(LOG_LEVEL_INFO, "archive_current", "no WAL waits for the archive any more");
+        log_event(LOG_LEVEL_INFO, "archive_current", "WAL archiving has caught up");
 }
 
 static void run_turn(struct archive *a)

@@ -90,7 +90,7 @@ enum pg_outcome pg_clone_finished(struct hand *h)
     h->conf_known = false;
     if (!pg_dir_sync_server(h->config->data_dir) || !note_directory(h, h->goal.dir)) {
         pg_process_look(h);
-        return hand_fail(h, "could not write to the disk");
+        return hand_fail(h, "could not write to disk");
     }
     pg_local_files_forget(h);
     pg_archive_forget(h);
@@ -109,7 +109,7 @@ void pg_clone_resume(struct hand *h)
         pg_process_note(h, "swap", NULL);
     } else if (note_directory(h, id)) {
         pg_local_files_forget(h);
-        log_event(LOG_LEVEL_INFO, "cloned", "a copy that was complete has taken the old directory's place");
+        log_event(LOG_LEVEL_INFO, "cloned", "replaced the old data directory with a completed clone");
     }
 }
 
@@ -150,12 +150,12 @@ static struct old judge_old(struct hand *h, const struct hand_member *from)
 static enum pg_outcome serve_old(struct hand *h)
 {
     log_event(LOG_LEVEL_WARNING, "old_data_serve",
-              "the data of before serve again, since no copy could be made");
+              "could not clone the primary; resuming with the existing data directory");
     struct pg_patience kept = h->patience;
     enum pg_outcome o = pg_clone_finished(h);
     h->patience = kept;
     if (o == OUTCOME_AGAIN)
-        hand_progress(h, PG_GOAL_RUNNING, "the data of before serve again");
+        hand_progress(h, PG_GOAL_RUNNING, "resuming with the existing data directory");
     return o;
 }
 
@@ -196,7 +196,7 @@ bool pg_clone_waits(struct hand *h, enum pg_outcome *o)
     int s = pg_clone_backoff_wait(&h->patience, h->goal.term, fence_now());
     if (s == 0)
         return false;
-    hand_progress(h, PG_GOAL_RUNNING, "waits before it tries again: %s", h->patience.cause);
+    hand_progress(h, PG_GOAL_RUNNING, "waiting to retry: %s", h->patience.cause);
     hand_wait(h, -1, 0, WAIT_MS);
     *o = OUTCOME_AGAIN;
     return true;
@@ -370,12 +370,13 @@ static bool look_ahead(struct hand *h, const struct hand_member *from, struct pg
     }
     *old = judge_old(h, from);
     if (old->keep && pg_dir_is_fixed(h)) {
-        snprintf(why, size, "the data directory cannot be renamed, and holds what the cluster has not: %s",
-                 "move its contents away");
+        snprintf(why, size, "the data directory contains data that the cluster lacks, and cannot be renamed: "
+                            "%s",
+                 "move its contents elsewhere");
         return false;
     }
     if (old->ours && !old->torn && !pg_local_files_save(h)) {
-        snprintf(why, size, "could not put this host's files aside: %s", strerror(errno));
+        snprintf(why, size, "could not save this host's configuration files: %s", strerror(errno));
         return false;
     }
     return pg_clone_check_serves(from, s, why, size);
@@ -422,7 +423,8 @@ static bool may_ask_primary(struct hand *h, const struct hand_member *from, cons
             snprintf(why, size, "%s", h->patience.cause); /* which is written there anew */
         else
             snprintf(why, size,
-                     "waits for its turn, since another standby's copy of %s failed: \"pgmesh reinit %s\" does not wait",
+                     "delaying the clone, because another standby failed to clone %s; run \"pgmesh reinit "
+                     "%s\" to start now",
                      from->name, h->config->member);
         return false;
     }
@@ -441,7 +443,7 @@ static bool make_copy(struct hand *h, const struct hand_member *from, const stru
 {
     bool own = uses_command(h);
     hand_phase(h, PG_BUSY);
-    hand_progress(h, PG_GOAL_RUNNING, "%s %s", own ? "copy_command, for a copy of" : "base backup from",
+    hand_progress(h, PG_GOAL_RUNNING, "%s %s", own ? "running copy_command to clone" : "base backup from",
                   from->name);
     *what = PG_FAILED_LOOK;
     if (!own && !s->standby) {
@@ -449,7 +451,7 @@ static bool make_copy(struct hand *h, const struct hand_member *from, const stru
         tell_paid(h);
     }
     if (!pg_clone_lend_passwords(h)) {
-        snprintf(why, size, "could not lend the program that copies the passwords: %s", strerror(errno));
+        snprintf(why, size, "could not pass the passwords to the clone program: %s", strerror(errno));
         return false;
     }
     int status = (own ? run_command : run_basebackup)(h, from, s, c);
@@ -464,12 +466,14 @@ static bool make_copy(struct hand *h, const struct hand_member *from, const stru
     backup_outdated = major && s->major && major != s->major;
     if (backup_outdated) {
         *what = PG_FAILED_ASIDE;
-        snprintf(why, size, "copy_command: the backup is of PostgreSQL %d, so the next try uses pg_basebackup", major);
+        snprintf(why, size,
+                 "copy_command: the backup is from PostgreSQL %d, so the next attempt uses pg_basebackup",
+                 major);
         return false;
     }
     if (own && s->system_id && !is_of_cluster(h, c, s->system_id)) {
         *what = PG_FAILED_ASIDE;
-        snprintf(why, size, "copy_command: what it has made is no data directory of this cluster");
+        snprintf(why, size, "copy_command did not produce a data directory of this cluster");
         return false;
     }
     return true;
@@ -492,9 +496,9 @@ enum pg_outcome pg_clone_backup(struct hand *h)
     dir_id id;
     const struct hand_member *from = pg_clone_source(h);
     if (!from)
-        return hand_fail(h, "there is no member to clone from");
+        return hand_fail(h, "no member is available to clone from");
     if (pg_process_foreign(h))
-        return hand_fail(h, "a PostgreSQL not started by pgmesh runs on the data directory");
+        return hand_fail(h, "a PostgreSQL server not started by pgmesh is using the data directory");
     pg_clone_backoff_order(&h->patience, h->goal.copy_orders);
     if (pg_clone_waits(h, &o))
         return o;
@@ -503,7 +507,7 @@ enum pg_outcome pg_clone_backup(struct hand *h)
     if (pg_dir_is_between(h))
         pg_clone_resume(h);
     if (pg_dir_is_between(h) && !pg_dir_abandon_swap(h))
-        return hand_fail(h, "the last copy has yet to take the old directory's place");
+        return hand_fail(h, "the previous clone has not replaced the old data directory yet");
     if (!look_ahead(h, from, &source, &old, why, sizeof why))
         return not_copied(h, &old, source.answers ? PG_FAILED_LOOK : PG_FAILED_REACH, "", why);
     from = choose_source(h, from, &source);
@@ -512,8 +516,8 @@ enum pg_outcome pg_clone_backup(struct hand *h)
         return not_copied(h, &old, PG_FAILED_LOOK, "", why);
     if (!pg_dir_prepare(h, &copy, source.spaces, source.n_spaces,
                         (old.ours ? PG_DIR_OURS : 0u) | (resumes ? PG_DIR_AGAIN : 0u), h->goal.dir)) {
-        snprintf(why, sizeof why, "could not make \"%.120s\" for the copy: %s", last_folder(&copy),
-                 strerror(errno));
+        snprintf(why, sizeof why, "could not create directory \"%.120s\" for the clone: %s",
+                 last_folder(&copy), strerror(errno));
         if (!resumes)
             pg_dir_discard(&copy);
         return not_copied(h, &old, PG_FAILED_LOOK, "", why);
@@ -539,10 +543,10 @@ enum pg_outcome pg_clone_backup(struct hand *h)
         else
             pg_dir_discard(&copy);
         return not_copied(h, &old, PG_FAILED_COPY,
-                          "the copy could not take the old directory's place: ", why);
+                          "could not replace the old data directory with the clone: ", why);
     }
     if (old.keep)
         pg_process_note(h, "keep_old", OLD_KEPT);
-    log_event(LOG_LEVEL_INFO, "cloned", "the data directory is a clone of %s", from->name);
+    log_event(LOG_LEVEL_INFO, "cloned", "cloned the data directory from %s", from->name);
     return pg_clone_finished(h);
 }

@@ -427,7 +427,7 @@ enum pg_outcome pg_restore_backup(struct hand *h)
         return take_restored(h, mark);
     pid_t foreign = pg_process_foreign(h);
     if (foreign)
-        return hand_fail(h, "process %d runs on the data directory: stop it, and this member again",
+        return hand_fail(h, "process %d is using the data directory: stop it, and restart this member",
                          (int)foreign);
     if (pg_dir_is_fixed(h) && !pg_dir_is_empty(h))
         return hand_fail(h, "the data directory is a mount point and is not empty: move its files elsewhere");

@@ -141,7 +141,7 @@ enum pg_outcome pg_rewind_directory(struct hand *h)
         return pg_clone_note_precious(h, true) ? pg_clone_backup(h)
                                                : broken_off(h, "%s", "could not write to state_dir");
     if (!pg_clone_note_precious(h, false) || !pg_local_files_save(h))
-        return broken_off(h, "could not put this host's files aside: %s", strerror(errno));
+        return broken_off(h, "could not save this host's configuration files: %s", strerror(errno));
     if (!pg_clone_lend_passwords(h) || !pg_config_write_all(h, &s, &why) ||
         !pg_process_signal_file(h, false, &why) || !pg_process_note(h, "rewinding", from->name))
         return broken_off(h, "could not prepare the rewind: %s", why.fact);

@@ -44,7 +44,7 @@ enum pg_outcome pg_switch_follow(struct hand *h)
                                 .feeder = hand_member(h, h->goal.feeder),
                                 .upstream = hand_member(h, h->goal.upstream)};
     if (!s.upstream)
-        return hand_fail(h, "member %u, to be followed, is not known", h->goal.upstream);
+        return hand_fail(h, "cannot follow unknown member %u", h->goal.upstream);
     s.way = pg_upstream_way(h, s.upstream);
     bool same = h->conf_known && !h->conf.sealed && h->conf.nobody && h->conf.dir == s.dir &&
                 h->conf.upstream == s.upstream && h->conf.feeder == s.feeder && h->conf.delay_ms == s.delay_ms;
@@ -55,7 +55,7 @@ enum pg_outcome pg_switch_follow(struct hand *h)
     if (!pg_slots_leave(h)) { /* one that still starts lets nobody in: stopped, it needs nobody's leave */
         if (hand_phase_now(h) == PG_STARTING || atomic_load(&h->interrupt))
             return atomic_load(&h->interrupt) || pg_process_kill(h, ASK_MS) ? OUTCOME_AGAIN : OUTCOME_LATER;
-        return hand_fail(h, "a logical replication slot could not be dropped");
+        return hand_fail(h, "could not drop a logical replication slot");
     }
     hand_edit(h);
     h->sample.sealed = false;
@@ -113,7 +113,7 @@ enum pg_outcome pg_switch_primary(struct hand *h)
     if (timeline == 0)
         return OUTCOME_LATER;
     if (h->goal.timeline && timeline != h->goal.timeline)
-        return hand_fail(h, "PostgreSQL runs on timeline %u, the record says %u", timeline,
+        return hand_fail(h, "PostgreSQL is on timeline %u, but the cluster is on timeline %u", timeline,
                            h->goal.timeline);
     if (!pg_fork_check_primary(h, timeline)) /* An earlier agent may have ended before it could check. */
         return OUTCOME_FAILED;

@@ -391,8 +391,8 @@ void pg_process_look(struct hand *h)
         snprintf(s->detail, sizeof s->detail, "could not start PostgreSQL: %s", why.fact);
     s->clean = known && control.clean;
     if (foreign)
-        snprintf(s->detail, sizeof s->detail, "process %d, not started by pgmesh, runs on the data directory",
-                 (int)foreign);
+        snprintf(s->detail, sizeof s->detail,
+                 "process %d, which pgmesh did not start, is using the data directory", (int)foreign);
     hand_post(h);
 }
 

@@ -93,15 +93,15 @@
       { plain(f, empty); joint(f, small); NEXT; plain(t, empty); }) \
     X("a joint is left for a third set", CHANGE_ILLEGAL, "a transition must end with one of its two sets of synchronous standbys", \
       { joint(f, small); NEXT; plain(t, other); }) \
-    X("the set changes without a joint", CHANGE_ILLEGAL, "the sync set changes without a joint", \
+    X("the set changes without a joint", CHANGE_ILLEGAL, "the synchronous standbys change without a transition", \
       { NEXT; plain(t, small); }) \
-    X("k changes without a joint", CHANGE_ILLEGAL, "the sync set changes without a joint", \
+    X("k changes without a joint", CHANGE_ILLEGAL, "the synchronous standbys change without a transition", \
       { NEXT; t->sync[0].k = 2; }) \
-    X("a directory changes without a joint", CHANGE_ILLEGAL, "the sync set changes without a joint", \
+    X("a directory changes without a joint", CHANGE_ILLEGAL, "the synchronous standbys change without a transition", \
       { NEXT; t->sync[0].m[0].dir = 999; }) \
-    X("a set out of nothing without a joint", CHANGE_ILLEGAL, "the sync set changes without a joint", \
+    X("a set out of nothing without a joint", CHANGE_ILLEGAL, "the synchronous standbys change without a transition", \
       { plain(f, empty); NEXT; plain(t, small); }) \
-    X("under async too", CHANGE_ILLEGAL, "the sync set changes without a joint", \
+    X("under async too", CHANGE_ILLEGAL, "the synchronous standbys change without a transition", \
       { f->durability = DURABILITY_ASYNC; NEXT; plain(t, small); }) \
     X("a joint from another set", CHANGE_ILLEGAL, "a transition must start from the current synchronous standbys", \
       { NEXT; plain(t, small); joint(t, other); }) \

@@ -138,11 +138,11 @@ static const struct {
     void (*damage)(void);
     const char *wrong;
 } damages[] = {
-    {"target", another_target, "the signature of anna does not hold"},
-    {"reason", another_reason, "the signature of anna does not hold"},
-    {"time", another_time, "the signature of anna does not hold"},
-    {"cluster", foreign_cluster, "the signature of anna does not hold"},
-    {"approval of another", approval_of_another, "the signature of otto does not hold"},
+    {"target", another_target, "the signature of anna is invalid"},
+    {"reason", another_reason, "the signature of anna is invalid"},
+    {"time", another_time, "the signature of anna is invalid"},
+    {"cluster", foreign_cluster, "the signature of anna is invalid"},
+    {"approval of another", approval_of_another, "the signature of otto is invalid"},
     {"approval dropped", approval_dropped, "its description does not match the signed command"},
     {"approved by oneself", approved_by_oneself, "both signatures are from the same operator"},
     {"approved without the right", approved_without_right, "otto is an operator, and may not run this command"},

@@ -28,7 +28,7 @@ START_TEST(a_voter_that_is_said_to_be_the_only_one)
     before = &earlier; /* it knows better, though it is a good one */
     verify();
     ck_assert(!dossier_voters_proven(&dossier));
-    ck_assert(strstr(dossier.doubt[DOUBT_VOTERS], "in the certificate from before") != NULL);
+    ck_assert(strstr(dossier.doubt[DOUBT_VOTERS], "in the previous certificate") != NULL);
 }
 END_TEST
 
@@ -49,7 +49,7 @@ START_TEST(voters_of_later_are_proven_by_the_certificate_from_before)
         &earlier; /* accepted by db2, db3 and wit1: the only one who could admit them is not among them */
     verify();
     ck_assert(!dossier_voters_proven(&dossier));
-    ck_assert(strstr(dossier.doubt[DOUBT_FORMER], "the voters in the certificate from before") != NULL);
+    ck_assert(strstr(dossier.doubt[DOUBT_FORMER], "the voters in the previous certificate") != NULL);
     const struct certificate third = made;
     made = earlier;
     made.accepted[0].who = DB1;
@@ -120,7 +120,7 @@ START_TEST(voters_after_a_re_formation_are_the_roots)
     verify();
     ck_assert_msg(dossier.valid, "%s", dossier.wrong);
     ck_assert_int_eq(dossier.kind, DOSSIER_CHANGE);
-    ck_assert(strstr(dossier.doubt[DOUBT_VOTERS], "the root has named others") != NULL);
+    ck_assert(strstr(dossier.doubt[DOUBT_VOTERS], "a quorum recovery has replaced those in") != NULL);
 
     memset(&earlier, 0, sizeof earlier);
     earlier.proposal.record = *r;

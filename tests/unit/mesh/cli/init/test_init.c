@@ -171,7 +171,7 @@ static const struct notice_row {
     {"no candidate", "db1,database,fra,10.0.0.1 db2,database,ams,10.0.0.2,candidate=off w1,witness,lux,10.0.0.3", "no standby is allowed to take over from db1"},
     {"no delay", "db1,database,fra,10.0.0.1 db2,database,ams,10.0.0.2,delay=0ms,priority=5 w1,witness,lux,10.0.0.3", NULL},
     {"a site that holds too many", "db1,database,fra,10.0.0.1:7400 db2,database,fra,10.0.0.2:7400 w1,witness,lux,10.0.0.3:7400", "no quorum remains if site \"fra\""},
-    {"witnesses outvote", "db1,database,a,10.0.0.1:7400 db2,database,b,10.0.0.2:7400 w1,witness,c,10.0.0.3:7400 w2,witness,d,10.0.0.4:7400 w3,witness,e,10.0.0.5:7400", "the databases alone are no quorum"},
+    {"witnesses outvote", "db1,database,a,10.0.0.1:7400 db2,database,b,10.0.0.2:7400 w1,witness,c,10.0.0.3:7400 w2,witness,d,10.0.0.4:7400 w3,witness,e,10.0.0.5:7400", "the database servers alone are not a quorum"},
     {"even within a site", "db1,database,fra,10.0.0.1:7400 db2,database,fra,10.0.0.2:7400 db3,database,ams,10.0.0.3:7400 w1,witness,lux,10.0.0.4:7400", "site \"fra\" has an even number"},
 };
 // clang-format on

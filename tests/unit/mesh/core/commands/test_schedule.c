@@ -335,7 +335,7 @@ START_TEST(nothing_rests_on_one_in_maintenance)
     ck_assert(confirms(r, DB2) && !confirms(r, DB3));
     struct command m = rig_command(r, COMMAND_SWITCHOVER, DB3);
     rig_submit(r, &m);
-    ck_assert_str_eq(r->answer.detail, "It is in maintenance.");
+    ck_assert_str_eq(r->answer.detail, "It is in maintenance mode.");
     order(r, COMMAND_REST_END, DB3, 0);
     wait(r, 2000);
     ck_assert(confirms(r, DB3) && !decided(r->core)->has_care);

@@ -83,12 +83,12 @@ static const struct barred_row {
     void (*event)(struct rig *);
     const char *detail;
 } barred_rows[] = {
-    {"it was the primary a moment ago", just_stopped, "Its PostgreSQL does not run as a standby yet."},
+    {"it was the primary a moment ago", just_stopped, "Its PostgreSQL is not running as a standby yet."},
     {"it has just become a standby", not_streaming,
      "The target is not streaming from the primary yet."},
     {"its agent was started a moment ago", agent_started,
-     "Its agent has not looked into its PostgreSQL yet: it needs a moment."},
-    {"it is to be rewound", past_a_fork, "Its WAL is not on the primary's history yet."},
+     "Its agent has not checked the state of PostgreSQL yet."},
+    {"it is to be rewound", past_a_fork, "It is not on the primary's timeline yet."},
     {"candidate = off", never_primary, "It is configured never to be primary (candidate = off)."},
     {"of two findings, the one that bars", delayed,
      "It applies WAL with a delay (recovery_min_apply_delay)."},

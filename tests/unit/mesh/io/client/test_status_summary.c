@@ -39,19 +39,19 @@ static const struct row {
     {"all is well", "{}", "{}", "{}", TELLING_HEALTHY,
      "If db1 died now: db2 takes over in about 0.7 s, 0 bytes", "primary", "standby · sync"},
     {"the standby's host is dead", "{\"healthy\":false}", "{}", "{\"state\":\"silent\",\"heard_ms\":60000}",
-     TELLING_DEGRADED, "If db1 died now: nobody would take over by itself; ", "primary", "was standby"},
+     TELLING_DEGRADED, "If db1 died now: no automatic failover; ", "primary", "was standby"},
     {"all stream, and none may take over", "{}", "{}", "{\"priority\":0}", TELLING_DEGRADED,
-     "If db1 died now: nobody would take over by itself; no other database is fit", "primary",
+     "If db1 died now: no automatic failover; no standby is eligible for promotion", "primary",
      "standby · sync"},
     {"the primary fell silent a moment ago", "{\"healthy\":false}", "{\"state\":\"silent\",\"heard_ms\":900}",
-     "{}", TELLING_NOT_SERVING, "While db1 does not serve: db2 is the next", "was primary", "standby · sync"},
+     "{}", TELLING_NOT_SERVING, "db1 is not accepting writes; db2 is next", "was primary", "standby · sync"},
     {"too few voters are left", "{\"healthy\":false}", "{\"state\":\"silent\",\"heard_ms\":9000}",
      "{\"state\":\"silent\",\"heard_ms\":9000}", TELLING_NOT_SERVING,
-     "While db1 does not serve: nobody takes over by itself; the other voters", "was primary", "was standby"},
+     "db1 is not accepting writes, and there is no automatic failover: the remaining reachable voters", "was primary", "was standby"},
     {"the new one is being promoted", "{\"healthy\":false}", "{\"postgres\":\"recovery\",\"ready\":false}",
      "{}", TELLING_NOT_SERVING, "db1 is taking over", "standby, not streaming", "standby · sync"},
     {"no primary yet", "{\"healthy\":false,\"primary\":null}", "{}", "{}", TELLING_NOT_SERVING,
-     "The record names no", "primary, NOT NAMED", "standby · sync"},
+     "The cluster has no", "primary, NOT ELECTED", "standby · sync"},
 };
 
 START_TEST(states)
@@ -87,7 +87,7 @@ START_TEST(lines_worst_first)
     summary_lines(&v, add_line, list);
     char *said = json_dumps(list, JSON_COMPACT);
     ck_assert_str_eq(
-        said, "[[5,\"commits wait: fewer standbys stream than must confirm them\"],"
+        said, "[[5,\"commits are blocked: fewer standbys are streaming than must acknowledge them\"],"
               "[5,\"db2: port 5432 is in use\"],"
               "[4,\"db1: WAL archiving is behind: archive_command fails or hangs (run \\\"pgmesh doctor\\\" on its "
               "host for details)\"],"
@@ -107,7 +107,7 @@ START_TEST(what_to_do_without_a_quorum)
     summary_lines(&v, add_line, list);
     ck_assert_int_eq(json_array_size(list), 1);
     const char *line = json_string_value(json_array_get(json_array_get(list, 0), 1));
-    ck_assert_msg(strncmp(line, "only 1 of 3 voters are there and vote: ", 39) == 0, "%s", line);
+    ck_assert_msg(strncmp(line, "no quorum: only 1 of 3 voters are reach", 39) == 0, "%s", line);
     json_decref(list);
     json_decref(answer);
 }

@@ -103,16 +103,16 @@ static const struct changed_row {
     const char *name, *from, *to, *fact;
 } changed_rows[] = {
     {"another version", "pgmesh-cluster 1", "pgmesh-cluster 2", ":1: not a cluster file"},
-    {"another id", "member 2 ", "member 9 ", "certificate does not hold"},
+    {"another id", "member 2 ", "member 9 ", "certificate is invalid"},
     {"an id of zero", "member 2 ", "member 0 ", "malformed member"},
     {"an id that is no number", "member 2 ", "member x ", "malformed member"},
-    {"another name", " db2 ", " db3 ", "certificate does not hold"},
+    {"another name", " db2 ", " db3 ", "certificate is invalid"},
     {"a name that is none", " db2 ", " DB2 ", "malformed member"},
-    {"a witness made a database", " witness lux", " database lux", "certificate does not hold"},
+    {"a witness made a database", " witness lux", " database lux", "certificate is invalid"},
     {"an unknown role", " witness lux", " jester lux", "malformed member"},
-    {"another site", " database ams", " database fra", "certificate does not hold"},
-    {"another beginning of validity", " 0 0 ", " 1 0 ", "certificate does not hold"},
-    {"another end of validity", " 0 0 ", " 0 1 ", "certificate does not hold"},
+    {"another site", " database ams", " database fra", "certificate is invalid"},
+    {"another beginning of validity", " 0 0 ", " 1 0 ", "certificate is invalid"},
+    {"another end of validity", " 0 0 ", " 0 1 ", "certificate is invalid"},
     {"neither a number nor a name", "mesh=10.0.0.1:7400", "mesh=10.0.0.300:7400", "malformed address"},
     {"an address twice", "mesh=10.0.0.1:7400", "mesh=10.0.0.1:7400 mesh=10.0.0.1:7401", "malformed address"},
     {"an unknown word", "pg=", "pq=", "malformed address"},
@@ -173,7 +173,7 @@ START_TEST(every_digit_of_the_record_counts)
         char *digit = word("record ", 2) + k, was = *digit;
         turn(digit);
         ck_assert_msg(!parse(), "digit %zu", k);
-        ck_assert_ptr_nonnull(strstr(problem.fact, "signature over the first record"));
+        ck_assert_ptr_nonnull(strstr(problem.fact, "signature on the initial cluster state"));
         *digit = was;
     }
 }
@@ -211,7 +211,7 @@ START_TEST(a_member_of_another_cluster)
     snprintf(line, sizeof line, "%s", from);
     strcpy(strstr(text, "member 4 "), line);
     ck_assert(!parse());
-    ck_assert_ptr_nonnull(strstr(problem.fact, "certificate does not hold"));
+    ck_assert_ptr_nonnull(strstr(problem.fact, "certificate is invalid"));
 }
 END_TEST
 

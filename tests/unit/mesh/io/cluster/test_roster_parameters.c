@@ -202,15 +202,15 @@ static const char *far_ahead(void)
 static const struct refused_row {
     const char *name, *(*line)(void), *says;
 } refused[] = {
-    {"an operator's", by_operator, "somebody who may not"},
-    {"a member's", by_member, "somebody who may not"},
-    {"nobody's", by_nobody, "somebody who may not"},
+    {"an operator's", by_operator, "an operator without permission"},
+    {"a member's", by_member, "an operator without permission"},
+    {"nobody's", by_nobody, "an operator without permission"},
     {"in another's name", in_anothers_name, "signature"},
     {"in the root's name", in_the_roots_name, "signature"},
     {"another value", another_value, "signature"},
-    {"a program by one of two", program_alone, "takes two persons"},
-    {"a program by one person twice", program_approved_by_self, "somebody who may not"},
-    {"a program approved by an operator", program_approved_by_operator, "somebody who may not"},
+    {"a program by one of two", program_alone, "requires two-person approval"},
+    {"a program by one person twice", program_approved_by_self, "an operator without permission"},
+    {"a program approved by an operator", program_approved_by_operator, "an operator without permission"},
     {"a number far ahead", far_ahead, "too high"},
 };
 

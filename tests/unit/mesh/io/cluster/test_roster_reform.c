@@ -60,11 +60,11 @@ static const struct refused_row {
     const char *says;
     bool forked;
 } refused_rows[] = {
-    {"an operator's key", other_key, "signature does not hold", false},
-    {"number 0", epoch_zero, "malformed re-formation", false},
-    {"a number beyond all", epoch_beyond, "malformed re-formation", false},
-    {"another number than was signed", changed, "signature does not hold", false},
-    {"another of the same number", same_number, "twice, on two sides", true},
+    {"an operator's key", other_key, "signature is invalid", false},
+    {"number 0", epoch_zero, "malformed quorum recovery", false},
+    {"a number beyond all", epoch_beyond, "malformed quorum recovery", false},
+    {"another number than was signed", changed, "signature is invalid", false},
+    {"another of the same number", same_number, "two conflicting", true},
 };
 
 START_TEST(refused)

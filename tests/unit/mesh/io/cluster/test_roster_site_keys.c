@@ -82,9 +82,9 @@ static const struct relay_row {
     const char *words; /* NULL: a good line */
     const char *fact;
 } refused_relays[] = {
-    {"a database's", DB1, DB1, NULL, "the signature under a relay does not hold"},
-    {"a person's", OPS, OPS, NULL, "the signature under a relay does not hold"},
-    {"signed by another member", WIT1, DB1, NULL, "the signature under a relay does not hold"},
+    {"a database's", DB1, DB1, NULL, "the signature on a relay entry is invalid"},
+    {"a person's", OPS, OPS, NULL, "the signature on a relay entry is invalid"},
+    {"signed by another member", WIT1, DB1, NULL, "the signature on a relay entry is invalid"},
     {"a malformed address", WIT1, WIT1,
      "relay 3 relay..example:x "
      "0700000000000000000000000000000000000000000000000000000000000000",
@@ -250,10 +250,10 @@ START_TEST(a_door_takes_an_admin)
     fresh();
     d = door("fra", 1, 1);
     door_sign(line, &cluster, &d, 1, &base.keys[DB1]);
-    ck_assert(!take(line) && strstr(problem.fact, "does not hold"));
+    ck_assert(!take(line) && strstr(problem.fact, "is invalid"));
     d.who = DB1 + 1;
     door_sign(line, &cluster, &d, 1, &base.keys[DB1]);
-    ck_assert(!take(line) && strstr(problem.fact, "may not"));
+    ck_assert(!take(line) && strstr(problem.fact, "an operator without permission"));
     ck_assert(!take(door_line("fra", 1, 1, 9000000)) && strstr(problem.fact, "too high"));
     roster_sign_words(line, &cluster, "door 4 1 Fra!", 1, &base.keys[OPS]);
     ck_assert(!take(line) && strstr(problem.fact, "malformed"));
