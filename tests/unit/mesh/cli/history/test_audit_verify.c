@@ -111,8 +111,8 @@ START_TEST(each_byte_counts)
         hex[i] = was;
         json_object_set_new(one, "signed", json_stringn(hex, i));
         ck_assert(!audit_verify_order(&proof, one, &cluster));
-        ck_assert_str_eq(proof.wrong,
-                         i == 0 ? "no signature was stored with it" : "the signed command is truncated or damaged");
+        ck_assert_str_eq(proof.wrong, i == 0 ? "no signature was stored with it"
+                                             : "the signed command is truncated or damaged");
     }
     free(hex);
     json_decref(one);
@@ -145,11 +145,12 @@ static const struct {
     {"approval of another", approval_of_another, "the signature of otto is invalid"},
     {"approval dropped", approval_dropped, "its description does not match the signed command"},
     {"approved by oneself", approved_by_oneself, "both signatures are from the same operator"},
-    {"approved without the right", approved_without_right, "otto is an operator, and may not run this command"},
+    {"approved without the right", approved_without_right,
+     "otto is an operator, and may not run this command"},
     {"ordered without the right", ordered_without_right, "otto is an operator, and may not run this command"},
-    {"certificate ended", certificate_ended, "the certificate of anna had expired when the command was signed"},
-    {"stranger", of_a_stranger,
-     "its signer, operator ID 99, is unknown in this cluster"},
+    {"certificate ended", certificate_ended,
+     "the certificate of anna had expired when the command was signed"},
+    {"stranger", of_a_stranger, "its signer, operator ID 99, is unknown in this cluster"},
     {"member", of_a_member, "its signer, operator ID 1, is unknown in this cluster"},
 };
 

@@ -47,7 +47,8 @@ static const struct row {
      "{}", TELLING_NOT_SERVING, "db1 is not accepting writes; db2 is next", "was primary", "standby · sync"},
     {"too few voters are left", "{\"healthy\":false}", "{\"state\":\"silent\",\"heard_ms\":9000}",
      "{\"state\":\"silent\",\"heard_ms\":9000}", TELLING_NOT_SERVING,
-     "db1 is not accepting writes, and there is no automatic failover: the remaining reachable voters", "was primary", "was standby"},
+     "db1 is not accepting writes, and there is no automatic failover: the remaining reachable voters",
+     "was primary", "was standby"},
     {"the new one is being promoted", "{\"healthy\":false}", "{\"postgres\":\"recovery\",\"ready\":false}",
      "{}", TELLING_NOT_SERVING, "db1 is taking over", "standby, not streaming", "standby · sync"},
     {"no primary yet", "{\"healthy\":false,\"primary\":null}", "{}", "{}", TELLING_NOT_SERVING,
@@ -87,11 +88,12 @@ START_TEST(lines_worst_first)
     summary_lines(&v, add_line, list);
     char *said = json_dumps(list, JSON_COMPACT);
     ck_assert_str_eq(
-        said, "[[5,\"commits are blocked: fewer standbys are streaming than must acknowledge them\"],"
-              "[5,\"db2: port 5432 is in use\"],"
-              "[4,\"db1: WAL archiving is behind: archive_command fails or hangs (run \\\"pgmesh doctor\\\" on its "
-              "host for details)\"],"
-              "[4,\"no automatic failover: paused, racks are moved\"]]");
+        said,
+        "[[5,\"commits are blocked: fewer standbys are streaming than must acknowledge them\"],"
+        "[5,\"db2: port 5432 is in use\"],"
+        "[4,\"db1: WAL archiving is behind: archive_command fails or hangs (run \\\"pgmesh doctor\\\" on its "
+        "host for details)\"],"
+        "[4,\"no automatic failover: paused, racks are moved\"]]");
     free(said);
     json_decref(list);
     json_decref(answer);

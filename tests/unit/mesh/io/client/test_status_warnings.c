@@ -13,11 +13,13 @@ static const struct row {
     {"a standby's bars its promotion, and is told as that", "", "disk_full", NULL},
     {"damaged pages", "checksum", "", "db1: PostgreSQL has found damaged pages"},
     {"a standby's archive", "", "archive_late", NULL},
-    {"an archive that may lose WAL", "archive_far", "", "db1: unarchived WAL exceeds or approaches what standbys keep"},
+    {"an archive that may lose WAL", "archive_far", "",
+     "db1: unarchived WAL exceeds or approaches what standbys keep"},
     {"an archive that has lost some", "archive_gap", "", "db1: WAL is missing in the archive"},
     {"a standby that could not archive", "", "archive_setup", "db2: pgBackRest cannot archive"},
     {"slots, of anybody", "", "slot_wal", "db2: an inactive replication slot is retaining WAL"},
-    {"a certificate", "", "certificate", "db2: a TLS certificate used between database servers has expired or expires soon"},
+    {"a certificate", "", "certificate",
+     "db2: a TLS certificate used between database servers has expired or expires soon"},
     {"what can wait is no concern", "restart", "", NULL},
 };
 

@@ -67,7 +67,8 @@ START_TEST(a_cut_line_is_told_as_such)
         memcpy(bent, line, n);
         bent[n] = '\0';
         problem = (struct problem){0};
-        ck_assert_msg(!host_token_get(&got, bent, &problem) && strstr(problem.fact, "the join token is truncated"),
+        ck_assert_msg(!host_token_get(&got, bent, &problem) &&
+                          strstr(problem.fact, "the join token is truncated"),
                       "%zu: %s", n, problem.fact);
         ck_assert(problem.hint[0] != '\0');
     }
