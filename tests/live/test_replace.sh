@@ -45,9 +45,10 @@ must 'the application makes its table' make_ledger db1
 must 'and writes' writer_start app --every-ms 20
 
 expect 'a running member is not replaced' refused 'cannot replace db2: it is running' member replace db2 "${keys[@]}"
+spec=db2,database,ams,10.0.2.1
+expect 'nor is its old directory handed out again' logged again.txt at db1 timeout 30 pgmesh member add "$spec" "${keys[@]}" --start --out orders/db2
 crash db2
 must 'db2 is lost, and still synchronous' await 20 shows '.sync.members == ["db2"] and any(.members[]; .name == "db2" and .heard_ms > 2000)'
-spec=db2,database,ams,10.0.2.1
 expect '"member add" points to the command' refused 'pgmesh member replace db2' member add "$spec" "${keys[@]}" --like /etc/pgmesh/db1 --start
 expect 'also beside the directory that init created' refused 'pgmesh member replace db2' member add "$spec" "${keys[@]}" --start --out orders/db2
 expect 'so does "member invite"' refused 'pgmesh member replace db2' member invite "$spec" "${keys[@]}"

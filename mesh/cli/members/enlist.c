@@ -89,8 +89,9 @@ static int read_record(struct order *o, json_t *answer, struct certificate *cert
                                                        " as this command.");
 }
 
-static void tell_next(struct order *o, const struct plan *p, bool elsewhere)
+static void tell_next(struct order *o, const struct enlist *e, bool elsewhere)
 {
+    const struct plan *p = &e->plan;
     const struct plan_member *m = &p->members[0];
     struct output *out = &o->x->out;
     if (out->json) {
@@ -108,7 +109,10 @@ static void tell_next(struct order *o, const struct plan *p, bool elsewhere)
             p->out);
     else
         next_steps_tell(out, &(struct next_folder){p->out, &m->mesh[0]}, 1);
-    if (m->role != ROLE_OBSERVER)
+    if (e->replaces != MEMBER_NONE)
+        output_text(out, 2, "When \"pgmesh status\" shows it as up, run \"pgmesh member replace %s\" again.",
+                    m->name);
+    else if (m->role != ROLE_OBSERVER)
         output_text(out, 2, "When \"pgmesh status\" shows it as up, give it a vote: pgmesh member vote %s on",
                     m->name);
 }
@@ -255,7 +259,7 @@ static int enlist(struct order *o, struct enlist *e, struct made *made, const st
     else if (e->invitation.valid_s)
         invitation_tell(o, &e->invitation);
     else if (!e->start)
-        tell_next(o, &e->plan, e->sign != NULL);
+        tell_next(o, e, e->sign != NULL);
     return code;
 }
 
@@ -301,7 +305,7 @@ static int hand_over(struct order *o, struct enlist *e)
     if (!open) { /* by hand, then */
         output_text(out, 2, "To resume waiting, with a new token for that host, run the same command again. "
                             "Or:");
-        tell_next(o, &e->plan, false);
+        tell_next(o, e, false);
         return EXIT_REFUSED;
     }
     return EXIT_OK;
@@ -331,7 +335,9 @@ static int bring_in(struct order *o, struct enlist *e, const struct cluster_memb
     if (begun != NULL && m->role == ROLE_DATABASE)
         code = give_place(o, begun->member.id, m->name);
     const char *file = text("%s/member.key", e->plan.out);
-    if (code == EXIT_OK && access(file, F_OK) == 0) {
+    const struct view_member *seen = begun != NULL ? view_find(&o->view, m->name) : NULL;
+    bool runs = seen != NULL && seen->heard; /* A copy of its directory must not go to a second host. */
+    if (code == EXIT_OK && !runs && access(file, F_OK) == 0) {
         bool good = keys_read(file, &key, &err) &&
                     (begun == NULL || memcmp(key.public, begun->member.key, KEY_SIZE) == 0 ||
                      problem_fact(&err, "\"%s\" is not the key of %s", file, m->name));
