@@ -74,6 +74,7 @@ bool pg_upgrade_ask_options(struct hand *h, struct pg_upgrade_program *t, unsign
     unsigned long connections = 0, locks = 0;
     text_put(&old, "-c " PG_UPGRADE_NO_CONF " -c hba_file=%s/hba -c max_logical_replication_workers=0",
              t->work);
+    text_put(&old, " -c ssl=off"); /* ALTER SYSTEM may have turned it on, and no certificate is named here. */
     text_put(&new, "%s -c archive_mode=off -c max_replication_slots=%d", t->old_options, SLOTS_MAX);
     text_put(&old, " -c archive_command= -c archive_library=");
     if (t->to >= PG_UPGRADE_FIRST_WITH_ORIGINS)
