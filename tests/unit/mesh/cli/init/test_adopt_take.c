@@ -290,8 +290,9 @@ START_TEST(the_repository_of_pgbackrest_is_writable)
 {
     mkdir(scratch_path("repository"), 0750);
     write_file("etc/pgbackrest.conf", "[global]\nrepo1-path=%s/repository\n");
-    write_file("etc/postgresql.conf",
-               "archive_command = 'pgbackrest --config=%s/etc/pgbackrest.conf --stanza=main archive-push %%p'\n");
+    write_file(
+        "etc/postgresql.conf",
+        "archive_command = 'pgbackrest --config=%s/etc/pgbackrest.conf --stanza=main archive-push %%p'\n");
     take("etc/postgresql.conf");
     ck_assert_ptr_nonnull(strstr(bytes_of(BESIDE_WRITABLE), text("%s\n", scratch_path("repository"))));
 }
