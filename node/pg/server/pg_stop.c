@@ -156,6 +156,7 @@ struct sender {
 static struct {
     int n;
     struct sender senders[SENDERS_MAX];
+    bool cascades;             /* the successor gets its WAL through another standby */
     bool sent_away, cut_short; /* told */
     instant done_at;           /* when pg_control was seen to say "shut down"; never: not yet */
     instant archived_at;       /* when the archiver was last seen after that */
@@ -184,6 +185,15 @@ static void note_senders(struct hand *h)
             (struct sender){.pid = (pid_t)pg_conn_number(r, i, "pid"),
                             .to = receiver_of(h, pg_conn_text(r, i, "application_name"))};
     PQclear(r);
+    stop.cascades = hand_phase_now(h) == PG_PRIMARY;
+    for (int i = 0; i < stop.n; i++)
+        stop.cascades = stop.cascades && stop.senders[i].to != h->goal.upstream;
+}
+
+/* MEMBER_NONE: all standbys.  Any of them may be the feeder of a successor that has no walsender here. */
+static member_id find_awaited(const struct hand *h)
+{
+    return stop.cascades ? MEMBER_NONE : h->goal.upstream;
 }
 
 static bool is_there(const struct hand *h, const struct sender *s)
@@ -194,7 +204,7 @@ static bool is_there(const struct hand *h, const struct sender *s)
 /* The successor must have everything; without one whichever standby may take over. */
 static bool is_needed(const struct hand *h, const struct sender *s)
 {
-    return s->to != MEMBER_NONE && (h->goal.upstream == MEMBER_NONE || s->to == h->goal.upstream);
+    return s->to != MEMBER_NONE && (find_awaited(h) == MEMBER_NONE || s->to == find_awaited(h));
 }
 
 /* PostgreSQL writes its last checkpoint only when every subscriber has confirmed all WAL, and every walsender has noticed the
@@ -221,7 +231,7 @@ static bool successor_has_all(const struct hand *h, int64_t ms)
     for (int i = 0; i < stop.n; i++)
         if (is_needed(h, &stop.senders[i]))
             *(is_there(h, &stop.senders[i]) ? &left : &done) += 1;
-    return left == 0 || (h->goal.upstream == MEMBER_NONE && done > 0 && ms >= STANDBYS_MS);
+    return left == 0 || (find_awaited(h) == MEMBER_NONE && done > 0 && ms >= STANDBYS_MS);
 }
 
 /* ---- the stop ----------------------------------------------------------------------------------------------------------- */
