@@ -173,6 +173,7 @@ static void put_upstream(struct text *t, const struct config *c, const struct ha
 {
     struct pg_tls to[PG_ADDRESSES_MAX];
     char ports[16];
+    way = pg_network_is_choice(up) ? way : 0; /* A feeder may lack the primary's second network. */
     const struct address *first = hand_member_at(up, way), *second = hand_member_at(up, !way);
     pg_tls_to(&to[0], c, up->name, first->host, hand_member_dial(up, first->host));
     pg_tls_to(&to[1], c, up->name, second->host, hand_member_dial(up, second->host));

@@ -151,6 +151,20 @@ START_TEST(a_follower_names_itself_and_its_upstream)
 }
 END_TEST
 
+/* The way is that to the primary, which may have a second network that the feeder lacks. */
+START_TEST(a_leaf_connects_to_the_only_address_of_its_feeder)
+{
+    struct hand_member primary = members[2];
+    primary.pg_other = (struct address){"10.7.0.3", 5432};
+    write_text(&(struct pg_config_state){
+        .nobody = true, .dir = 0xa1, .upstream = &primary, .feeder = &members[1], .way = 1});
+    const char *info = setting("primary_conninfo");
+    ck_assert_ptr_nonnull(strstr(info, "host=''10.0.0.2''"));
+    ck_assert_ptr_nonnull(strstr(info, "port=''5433''"));
+    ck_assert_ptr_nonnull(strstr(info, "application_name=''pgmesh_db-1_0000000000000000''"));
+}
+END_TEST
+
 START_TEST(sealed_receives_and_restores_nothing)
 {
     strcpy(config.parameters[0].name, "restore_command");
@@ -415,6 +429,7 @@ int main(void)
     tcase_add_checked_fixture(texts, set_up, NULL);
     tcase_add_loop_test(texts, failover_slots_wait_for_the_sync_set, 0, ROWS(slots_rows));
     tcase_add_test(texts, a_follower_names_itself_and_its_upstream);
+    tcase_add_test(texts, a_leaf_connects_to_the_only_address_of_its_feeder);
     tcase_add_test(texts, sealed_receives_and_restores_nothing);
     tcase_add_test(texts, after_a_failed_start_the_log_can_be_read);
     tcase_add_test(texts, a_delayed_standby_holds_nobody_back);
