@@ -116,32 +116,6 @@ static bool provide_certificate(struct hand *h, const char *folder, struct pg_co
     return ok;
 }
 
-static bool write_conf(struct hand *h, const char *folder, const struct pg_config_state *s,
-                       struct problem *err)
-{
-    size_t size;
-    struct pg_config_state with_own = *s;
-    pg_config_read_own(h, &with_own);
-    char *instead = folder == h->config->data_dir ? pg_config_fallback_choose(h, &with_own) : NULL;
-    if (instead) {
-        free((char *)with_own.included);
-        with_own.included = instead;
-        with_own.inlined = true;
-    }
-    char *room = provide_certificate(h, folder, &with_own, err) ? make_room(instead, &size, err) : NULL;
-    size_t n = room ? pg_config_text(room, size, h->config, h->setup.self, &with_own, h->setup.members,
-                                     h->setup.n_members)
-                    : 0;
-    pg_config_forget_own(&with_own);
-    if (!room)
-        return false;
-    bool ok =
-        n > 0 ? pg_config_file_write(h, folder, "pgmesh.conf", room, n, err)
-              : problem_fact(err, "the PostgreSQL configuration is too long, or names an unknown member");
-    free(room);
-    return ok;
-}
-
 /* Tells the probe which values it is to find; returns what it expected before. */
 static struct pg_drift expect_settings(struct hand *h, const struct pg_config_state *s)
 {
@@ -165,6 +139,36 @@ static struct pg_drift expect_settings(struct hand *h, const struct pg_config_st
     return before;
 }
 
+/* With `before`, the probe is told what to expect, and *before is what it expected until then.  That is done here because
+ * primary_conninfo depends on the owner's settings, and ahead of the write because anybody's reload may apply the file at once. */
+static bool write_conf(struct hand *h, const char *folder, const struct pg_config_state *s,
+                       struct pg_drift *before, struct problem *err)
+{
+    size_t size;
+    struct pg_config_state with_own = *s;
+    pg_config_read_own(h, &with_own);
+    char *instead = folder == h->config->data_dir ? pg_config_fallback_choose(h, &with_own) : NULL;
+    if (instead) {
+        free((char *)with_own.included);
+        with_own.included = instead;
+        with_own.inlined = true;
+    }
+    if (before)
+        *before = expect_settings(h, &with_own);
+    char *room = provide_certificate(h, folder, &with_own, err) ? make_room(instead, &size, err) : NULL;
+    size_t n = room ? pg_config_text(room, size, h->config, h->setup.self, &with_own, h->setup.members,
+                                     h->setup.n_members)
+                    : 0;
+    pg_config_forget_own(&with_own);
+    if (!room)
+        return false;
+    bool ok =
+        n > 0 ? pg_config_file_write(h, folder, "pgmesh.conf", room, n, err)
+              : problem_fact(err, "the PostgreSQL configuration is too long, or names an unknown member");
+    free(room);
+    return ok;
+}
+
 bool pg_config_write(struct hand *h, const struct pg_config_state *wanted, struct problem *err)
 {
     struct pg_config_state s = *wanted;
@@ -174,8 +178,8 @@ bool pg_config_write(struct hand *h, const struct pg_config_state *wanted, struc
         memcpy(s.least, h->conf.least, sizeof s.least);
         s.keeps_wal = h->conf.keeps_wal;
     }
-    struct pg_drift before = expect_settings(h, &s); /* first: anybody's reload may apply the file at once */
-    if (!write_conf(h, h->config->data_dir, &s, err)) {
+    struct pg_drift before;
+    if (!write_conf(h, h->config->data_dir, &s, &before, err)) {
         pthread_mutex_lock(&h->lock);
         h->drift.expected = before;
         pthread_mutex_unlock(&h->lock);
@@ -283,7 +287,7 @@ bool pg_config_write_apart(struct hand *h, const char *folder, const struct pg_c
                            struct problem *err)
 {
     return write_hba(h, folder, s->cluster, err) && write_ident(h, folder, err) && strip_auto(h, folder, err) &&
-           write_conf(h, folder, s, err);
+           write_conf(h, folder, s, NULL, err);
 }
 
 bool pg_config_write_all(struct hand *h, const struct pg_config_state *s, struct problem *err)

@@ -296,6 +296,26 @@ START_TEST(a_closed_primary_refuses_before_the_owners_lines)
 }
 END_TEST
 
+/* From PostgreSQL 17 on, primary_conninfo depends on wal_level, wherever that is set. */
+START_TEST(the_probe_expects_the_conninfo_that_was_written)
+{
+    static const struct hand_member primary = {.id = 2, .name = "db2", .pg = {"10.0.0.2", 5432}};
+    char written[PG_CONNINFO_SIZE] = "";
+    struct pg_config_state s = {.nobody = true, .dir = 1, .upstream = &primary};
+    pthread_mutex_init(&hand.lock, NULL);
+    scratch_text("PG_VERSION", "17\n");
+    scratch_text("postgresql.auto.conf", "wal_level = logical\n");
+    ck_assert_msg(pg_config_write(&hand, &s, &problem), "%s", problem.fact);
+    ck_assert(holds("pgmesh.conf", "dbname=postgres"));
+    s.major = 17;
+    s.altered = "wal_level = logical\n";
+    pg_config_conninfo(&(struct text){written, sizeof written, 0}, &config, &s);
+    const struct pg_drift before = hand.drift.expected;
+    const struct pg_guarded_values seen = {{[GUARDED_PRIMARY_CONNINFO] = written}};
+    ck_assert_uint_eq(pg_drift_judge(&hand.drift.expected, &before, &seen).foreign, 0);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("pg_config_write");
@@ -316,6 +336,7 @@ int main(void)
     tcase_add_test(adopted, the_named_file_is_read);
     tcase_add_loop_test(adopted, the_server_will_decode, 0, ROWS(decode_rows));
     tcase_add_test(adopted, wal_is_kept_by_the_next_agent);
+    tcase_add_test(adopted, the_probe_expects_the_conninfo_that_was_written);
     TCase *sealed = suite_case(suite, "sealed");
     tcase_add_checked_fixture(sealed, set_up, scratch_close);
     tcase_add_test(sealed, sealed_asks_no_archive);
