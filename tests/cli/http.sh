@@ -384,3 +384,12 @@ by 'an order that a page made a browser give' 403 carl -H 'Origin: https://elsew
 logged() { jq -es --arg a "$1" --arg m "$2" 'any(."event.action" == $a and (.message | test($m)) and ."@timestamp")' https.log >/dev/null; }
 verdict 'the order is logged with name, role and time' logged http-order '^carl [(]operator, by certificate[)] from 127[.].*: pause'
 verdict 'and what was refused' logged http-refused '^POST /pause from 127[.].*: the certificate is not signed by a CA in http_client_ca'
+
+# A name may pass to a new member while the service runs, so the member says whom it stands for.
+expect 'a member is added meanwhile' 0 '' member add "wit3,witness,fra,$net.4:7400" --out wit3 --root-key orders/root.key \
+    --config orders/operator/pgmesh.conf --control orders/wit2/state/control.sock
+knows_wit3() {
+    [ "$(status_of --cacert tls.crt -d '{"candidate":"wit3"}' -H "$(bearer "$admin")" "$url/failover")" = 400 ] &&
+        says '.error.message | test("is not a database server")'
+}
+verdict 'and is looked up as it is now' await knows_wit3

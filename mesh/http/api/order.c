@@ -369,23 +369,23 @@ static member_id find_target(struct http *h, const char *name, struct reply *out
                "Specify one with \"candidate\".");
         return MEMBER_NONE;
     }
-    const struct cluster_member *m = cluster_find(h->cluster, name);
+    /* h->cluster dates from the start of this process.  Since then, the name may have passed to a new member. */
     const struct view_member *seen = view_find(v, name);
-    if (m == NULL || m->member.role != ROLE_DATABASE) {
+    if (seen == NULL || !seen->is_database) {
         snprintf(fact, sizeof fact,
-                 m == NULL ? "the cluster has no member \"%.40s\""
-                           : "member \"%.40s\" is not a database server",
+                 seen == NULL ? "the cluster has no member \"%.40s\""
+                              : "member \"%.40s\" is not a database server",
                  name);
         refuse(out, 400, fact, NULL, "/cluster lists the members.");
     } else if (strcmp(v->primary, name) == 0 && v->serving) {
         snprintf(fact, sizeof fact, "%.40s is already the primary", name);
         refuse(out, 409, fact, NULL, NULL);
-    } else if (seen != NULL && *view_barred(seen) != '\0') {
+    } else if (*view_barred(seen) != '\0') {
         snprintf(fact, sizeof fact, "%.40s is not eligible for promotion", name);
         refuse(out, 409, fact, view_barred(seen),
                "It has failed a pre-flight check. Fix the problem, or choose another member.");
     } else {
-        return m->member.id;
+        return seen->id;
     }
     return MEMBER_NONE;
 }
