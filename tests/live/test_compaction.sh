@@ -11,6 +11,7 @@ member app observer fra
 member h1 host fra
 live_network
 MEMBERS=(db1 db2 wit1 app)
+EXTRA[db2]="http_listen=${ADDRESS[db2]}:8008"
 live_init
 start_all
 must 'a cluster comes up' await 90 whole 1
@@ -41,6 +42,9 @@ must 'she is removed' signed operator remove anna
 
 must 'the witness is removed' await 20 signed member remove wit1
 stop wit1 || crash wit1
+must 'a witness is invited' signed member invite "wit2,witness,lux,${ADDRESS[h1]}" --token-file "$work/wit2.token"
+must 'and removed before it joins' await 20 signed member remove wit2
+http_start db2
 must 'db1 loses its vote' await 20 run member vote db1 off
 must 'a parameter is set and unset' eval 'run set jit=off && run unset jit'
 for i in 1 2 3 4; do must "db2 gets new key $i" signed member rotate db2; done
@@ -49,6 +53,10 @@ root=$work/root2.key
 must 'the roster is compacted' signed root compact
 expect 'nothing removed is left in it' not grep -qE ' (anna|wit1|revoke) | jit' "$work/mesh/db2/state/roster"
 expect 'the parameter of the removed admin is in force' eval '[ "$(sql db1 "SHOW work_mem")" = 7MB ]'
+must 'pgmesh-http serves' await 20 grep -q http-start "$work/log/http-db2.log"
+expect 'the token of the forgotten witness is refused' not logged stale.txt in_net h1 \
+    "$LIVE_BIN/pgmesh" join --from "http://${ADDRESS[db2]}:8008" --token-file "$work/wit2.token" --out "$work/wit2-joined"
+expect 'as withdrawn' grep -q 'the invitation was withdrawn' "$work/log/stale.txt"
 expect 'the term is the same' eval '[ "$(term)" = "$old_term" ]'
 
 proven() { "$@" --output json | tee "$work/proof.json" | jq -e '.valid and .voters_proven' >/dev/null; }

@@ -7,6 +7,7 @@
  *   {"command":"invite","claim":HEX,"taker":HEX,"from":TEXT}      {"closed":BASE64, "name", "cluster"}, or
  *                                                   {"error", "reason": unknown, ended, used, recalled or failed} */
 #include "mesh/core/state/core_state.h"
+#include "mesh/io/cluster/roster_snapshot.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/system/json.h"
 #include "mesh/io/system/log.h"
@@ -130,7 +131,9 @@ static json_t *recall(struct station *s, const json_t *what)
 static bool is_revoked(const struct station *s, const struct invite *i)
 {
     const struct cluster_member *m = cluster_member(&s->folder->cluster, i->ticket.member);
-    return m != NULL && m->member.revoked;
+    struct snapshot snapshot;
+    snapshot_of_roster(&snapshot, &s->folder->roster);
+    return m != NULL ? m->member.revoked : snapshot_has_forgotten(&snapshot, i->ticket.member);
 }
 
 static json_t *given(struct station *s, const struct invite *i, const char *base64)
