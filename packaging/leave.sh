@@ -261,7 +261,7 @@ check_cluster() {
 # Without a pause, the others would promote a standby as soon as this primary stops.
 pause_failover() { # options of "pgmesh pause"
     [ -z "$as_primary" ] || return 0
-    [ -n "$paused" ] || (cd "$here" && pgmesh pause --control "$socket" --reason "$member has left pgmesh" "$@") ||
+    [ -n "$paused" ] || (cd "$here" && pgmesh pause --control "$socket" --reason "$member has left pgmesh; do not resume" "$@") ||
         fail "could not pause automatic failover" "$member continues to run." "Name an operator key with --key FILE."
     read_status
     if [ "$primary" != "$member" ] || [ -z "$paused" ] || [ -z "$serving" ]; then
@@ -310,6 +310,7 @@ leave_as_primary() { # node.conf, options of "pgmesh pause"
     list_settings "$conf/postgresql.conf" 0 | awk '{ last[$1] = $0 } END { for (name in last) print last[name] }' |
         grep -F -e "$etc/$member/" -e "$var/$member/" | sed "s/^/Warning: this setting still needs the member's directory: /"
     printf 'Now run "pgmesh-member leave MEMBER" on the hosts of the other members.\n'
+    printf 'Until then, do not run "pgmesh resume" or "pgmesh failover": either would create a second primary.\n'
 }
 
 leave_as_other() {

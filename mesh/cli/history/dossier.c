@@ -398,7 +398,8 @@ static void hold_change(struct dossier *d, const struct record *before, const ch
     const struct record *r = &d->certificate.proposal.record;
     if (before == NULL)
         doubt(d, DOUBT_KIND,
-              "that this was a change by the primary and not a failover: no signature states it, and %s",
+              "that this was a routine update of the cluster state and not a failover. The signatures do "
+              "not say which, and %s",
               why);
     else if (before->term != r->term)
         doubt(

@@ -105,7 +105,7 @@ bool rekey_read_join(const char *path, uint8_t key[static KEY_SIZE], struct prob
         return false;
     memcpy(key, q.key, KEY_SIZE);
     return cluster_request_holds(q.proof, &(struct cluster_id){{0}}, nobody, key, key) ||
-           problem_fact(err, "request \"%s\" is not signed by the key that it contains", path);
+           problem_fact(err, "request file \"%s\" was damaged or changed after it was created", path);
 }
 
 bool rekey_write_join(const char *path, const struct key *key, struct problem *err)

@@ -186,7 +186,7 @@ static bool vote_barred(const struct core *c, const struct command *m, struct ba
                  ? "The member does not have the latest cluster state yet."
                  : "The primary cannot reach the member.");
     return bars(b, ANSWER_MEMBER_UNFIT,
-                "Start the member, and wait until \"pgmesh status\" shows it as up.");
+                "Try again when \"pgmesh status\" has shown the member as up for a few seconds.");
 }
 
 static bool durability_barred(const struct core *c, const struct command *m, struct bar *b)

@@ -26,6 +26,8 @@ static bool may_be_needed(const struct core *c, const struct record *r)
     unsigned near = 0;
     if (r->durability == DURABILITY_ASYNC || (MUTANT(LEAF_NEVER_NEEDED) && c->goal.feeder != MEMBER_NONE))
         return false;
+    if (c->peers[member_index(c, r->primary)].beat.pg.preflight & PREFLIGHT_COMMITS_WAIT)
+        return true;
     for (int k = 0; k <= (r->joint ? 1 : 0); k++)
         for (int i = 0; i < r->sync[k].n; i++) {
             if (member_is_remote(c, r->sync[k].m[i].id, r->primary))
