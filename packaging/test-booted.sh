@@ -84,6 +84,8 @@ started() {
         expect "$name has not been restarted" [ "$(shows "$name" NRestarts)" = 0 ]
         expect "$name was refused nothing" empty "$(on "$name" journalctl -u 'pgmesh*' -o cat | grep -iE "$refusals" | grep -vE "$limits" || :)"
     done
+    expect "PostgreSQL logs where Debian has it" on db1 grep -q 'ready to accept' /var/log/postgresql/postgresql-15-orders.log
+    expect 'for group adm' prints adm:640 on db1 stat -c %G:%a /var/log/postgresql/postgresql-15-orders.log
     expect 'PostgreSQL lives in the cgroup of the fence' \
         on db1 sh -c 'grep -q "pgmesh-node@db1.service/pgmesh-orders-db1$" "/proc/$(head -n 1 /var/lib/postgresql/15/orders/postmaster.pid)/cgroup"'
     expect 'and may be chosen by the OOM killer' \
