@@ -165,12 +165,15 @@ static bool read_operator(const struct config *c, struct http *h, struct problem
 static bool read_all(const char *file, struct server_options *o, struct problem *err)
 {
     static struct config config;
-    static struct cluster cluster;
+    static struct cluster cluster, founded;
     static struct roster roster;
     o->http->config = &config;
     o->http->cluster = &cluster;
-    if (!config_load(file, &config, err) || !cluster_load(config.cluster_file, &cluster, err) ||
-        !roster_load(&roster, &cluster, config.state_dir, err))
+    o->http->founded = &founded;
+    if (!config_load(file, &config, err) || !cluster_load(config.cluster_file, &founded, err))
+        return false;
+    cluster = founded;
+    if (!roster_load(&roster, &cluster, config.state_dir, err))
         return false;
     if (cluster_find(&cluster, config.member) == NULL)
         return config_check_cluster(&config, &cluster, err);

@@ -66,7 +66,7 @@ static void begin(void)
     snprintf(line, sizeof line, "alice:admin:%s\n", hash);
     assert(token_parse(line, "tokens", &http.tokens, &problem));
     http.config = &witness->folder->config;
-    http.cluster = &witness->folder->cluster;
+    http.cluster = http.founded = &witness->folder->cluster;
     http.key = witness->operator_key;
     http.signer = command_sign_operator(http.cluster, &http.key);
     assert(http.signer != NULL);

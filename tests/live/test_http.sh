@@ -14,6 +14,8 @@ says() { [ "$(get "$1" "$2" "${@:4}")" = "$3" ]; } # name, path, status, curl's 
 for name in "${MEMBERS[@]}"; do EXTRA[$name]="http_listen=${ADDRESS[$name]}:8008"; done
 
 live_cluster
+# pgmesh-http must follow the chain of root keys from its beginning.
+must 'the root key is rotated' logged root.txt pgmesh_as db1 root rotate --root-key "$work/mesh/root.key" --new "$work/root2.key" --no-passphrase
 # The next primary tells a pager on its own host what happens.
 echo 'pagerduty http://127.0.0.1:9911/v2/enqueue 0123456789abcdef0123456789abcdef' >"$work/webhooks"
 chmod 600 "$work/webhooks"

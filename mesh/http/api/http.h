@@ -50,6 +50,7 @@ struct keep { /* counter_handoff.h */
 struct http {
     const struct config *config;
     const struct cluster *cluster;
+    const struct cluster *founded; /* as the cluster file has it, where the chain of root keys begins */
     const struct cluster_member *signer; /* NULL: no operator's key, so nothing can be ordered */
     struct key key;                      /* the operator's */
     struct tokens tokens;

@@ -126,7 +126,7 @@ static bool take_roster(void *arg, json_t *answer, const char *why)
     if (is_refused(answer, why))
         return true;
     memset(&roster, 0, sizeof roster);
-    cluster = *change.http->cluster;
+    cluster = *change.http->founded;
     if (*text != '\0' &&
         !roster_merge(&roster, &cluster, text, strlen(text), "the member's roster", &news, &problem)) {
         refuse_all(409, "refused", problem.fact, problem.detail, problem.hint);

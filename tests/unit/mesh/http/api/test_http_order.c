@@ -70,7 +70,7 @@ static void give_restart(void)
     uint8_t seed[32];
     keys_begin();
     keys_generate(&http.key, seed);
-    http.cluster = &cluster;
+    http.cluster = http.founded = &cluster;
     http.signer = &cluster.members[0];
     http.snapshot.status = json_loads(
         "{\"cluster_id\":\"00000000000000000000000000000000\",\"self\":\"db1\",\"planned\":null,\"version\":7,"
