@@ -403,12 +403,13 @@ int enlist_member(struct order *o, struct enlist *e)
 
 int enlist_revoke(struct order *o, struct inspect *x, const char *name, const struct rootkey *root_key)
 {
-    int code = order_open(o, x);
+    int code = order_look(o, x);
     if (code != EXIT_OK)
         return code;
     const struct cluster_member *m = order_target(o, name, false, &code);
     json_t *pending = NULL;
-    if (m != NULL && (code = rootkey_revoke(o, root_key, m->member.id)) == EXIT_OK &&
+    if (m != NULL && (code = order_unlock(o)) == EXIT_OK &&
+        (code = rootkey_revoke(o, root_key, m->member.id)) == EXIT_OK &&
         (code = revocation_confirm(o, name, &pending)) == EXIT_OK)
         output_text(&x->out, 2, "its certificate is revoked%s",
                     revocation_is_everywhere(pending) ? ": every member refuses its key" : "");

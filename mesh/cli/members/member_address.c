@@ -42,7 +42,7 @@ int member_address_change(struct order *o, struct inspect *x, const char *name, 
 {
     char line[ROSTER_LINE_SIZE];
     struct key root;
-    int code = order_open(o, x);
+    int code = order_look(o, x);
     if (code != EXIT_OK)
         return code;
     const struct cluster_member *known = order_target(o, name, false, &code);
@@ -55,7 +55,7 @@ int member_address_change(struct order *o, struct inspect *x, const char *name, 
         code = addresses_read(x, &m, addresses);
     if (code == EXIT_OK && !address_check_peers(&o->cluster, &m, &err))
         code = output_problem(&x->out, EXIT_REFUSED, &err);
-    if (code == EXIT_OK)
+    if (code == EXIT_OK && (code = order_unlock(o)) == EXIT_OK)
         code = rootkey_of(o, root_key, &root);
     if (code == EXIT_OK) {
         cluster_certify(&o->cluster, &m, &root);

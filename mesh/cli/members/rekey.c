@@ -256,10 +256,10 @@ int rekey_rotate(struct order *o, struct inspect *x, const struct rekey *r)
     struct request q;
     if (r->request)
         return write_request(x, r);
-    int code = order_open(o, x);
+    int code = order_look(o, x);
     if (code != EXIT_OK)
         return code;
-    if (target(o, r->name, &code) != NULL)
+    if (target(o, r->name, &code) != NULL && (code = order_unlock(o)) == EXIT_OK)
         code = get_request(o, r, &q);
     if (code == EXIT_OK)
         code = submit_renewal(o, r, q.key);
@@ -271,11 +271,13 @@ int rekey_rotate(struct order *o, struct inspect *x, const struct rekey *r)
 
 int rekey_renew(struct order *o, struct inspect *x, const struct rekey *r)
 {
-    int code = order_open(o, x);
+    int code = order_look(o, x);
     if (code != EXIT_OK)
         return code;
     const struct cluster_member *m = cluster_find(&o->cluster, r->name);
     if ((m != NULL && role_is_person(m->member.role) && !m->member.revoked) || target(o, r->name, &code) != NULL)
+        code = order_unlock(o);
+    if (code == EXIT_OK)
         code = submit_renewal(o, r, NULL);
     if (code == EXIT_OK && x->out.json)
         output_json(&x->out, json_pack("{s:s,s:s,s:s}", "cluster", o->cluster.name, "command", "member",

@@ -172,12 +172,12 @@ static void hold_signals(void)
 /* One order; its complaint is for the caller. */
 static int order_once(struct drill *d, const char *to, bool *given)
 {
-    int code = order_open(&order, d->x);
+    int code = order_look(&order, d->x);
     *given = false;
     if (code != EXIT_OK)
         return code;
     const struct cluster_member *m = order_target(&order, to, true, &code);
-    if (m == NULL)
+    if (m == NULL || (code = order_unlock(&order)) != EXIT_OK)
         return code;
     if (!d->one_way)
         hold_signals();
