@@ -305,8 +305,8 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "The last good backup {{ $labels.schedule }} of {{ $labels.cluster }} is {{ if lt $value 0.0 }}missing{{ else }}{{ $value | humanizeDuration }} old{{ end }}"
-          description: "A scheduled backup has failed, did not start, or has run for more than a day. Run pgmesh backup."
+          summary: "Backup schedule {{ $labels.schedule }} of {{ $labels.cluster }} has no recent good backup"
+          description: "A scheduled backup has failed, did not start, or has run for more than a day. Run pgmesh backup to see the state of each schedule."
           runbook: "docs/guides/backup.md"
 
       - alert: PgmeshBackupFailed

@@ -43,6 +43,21 @@ static int refuse(struct order *o, enum exit_code code, const char *fact, const 
     return code;
 }
 
+static const char *explain_bar(const char *finding)
+{
+    static const char *const reasons[][2] = {
+        {"parameters", "Its max_connections or a related limit is lower than the primary's."},
+        {"recovery_target", "It has a recovery_target set."},
+        {"delayed", "It applies WAL with a delay."},
+        {"checksum", "It has reported checksum failures."},
+        {"disk_full", "Its disk is full."},
+        {"reload", "Its PostgreSQL does not apply the settings that pgmesh writes."}};
+    for (size_t i = 0; i < sizeof reasons / sizeof *reasons; i++)
+        if (strcmp(finding, reasons[i][0]) == 0)
+            return text("Its pre-flight check reports \"%s\". %s", finding, reasons[i][1]);
+    return NULL;
+}
+
 /* What can be seen from here already; the members judge again. */
 static int check_takeover(struct order *o, const struct cluster_member *to, const char *what)
 {
@@ -52,7 +67,7 @@ static int check_takeover(struct order *o, const struct cluster_member *to, cons
                            text("It is already the primary of term %llu.", o->view.term), NULL);
     if (m != NULL && *view_barred(m) != '\0')
         return output_fail(&o->x->out, EXIT_REFUSED, text("cannot %s to %s", what, to->member.name),
-                           text("Its pre-flight check reports \"%s\", which prevents a promotion.", view_barred(m)),
+                           explain_bar(view_barred(m)),
                            "Fix the problem, or choose another member. \"pgmesh members\" shows which can "
                            "be promoted.");
     return EXIT_OK;

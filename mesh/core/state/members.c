@@ -235,6 +235,7 @@ static const char *preflight_barred(uint32_t found)
            : found & PREFLIGHT_RECOVERY_TARGET ? "It has a recovery_target set."
            : found & PREFLIGHT_DELAYED         ? "It applies WAL with a delay (recovery_min_apply_delay)."
            : found & PREFLIGHT_CHECKSUM        ? "It has reported checksum failures."
+           : found & PREFLIGHT_RELOAD          ? "Its PostgreSQL does not apply the settings that pgmesh writes."
            : found & PREFLIGHT_FORBIDDEN       ? "Its promote_program recently vetoed a promotion."
                                                : "Its disk is full.";
 }

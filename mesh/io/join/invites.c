@@ -122,8 +122,10 @@ void invites_load(struct invites *v, const char *state_dir, struct problem *err)
             e->d_name[sizeof prefix - 1 + NAME_DIGITS] != '\0' || !file_path(path, state_dir, e->d_name))
             continue;
         json_t *json = read_file(path, err);
-        if (json != NULL && (v->n == INVITES_MAX || !parse(&v->of[v->n], json)))
-            problem_fact(err, "\"%s\" is not a valid invitation, or there are too many", path);
+        if (json != NULL && v->n == INVITES_MAX)
+            problem_fact(err, "ignoring \"%s\": a member can hold only %d invitations", path, INVITES_MAX);
+        else if (json != NULL && !parse(&v->of[v->n], json))
+            problem_fact(err, "ignoring \"%s\": it is not a valid invitation", path);
         else if (json != NULL)
             v->n++;
         json_decref(json);
