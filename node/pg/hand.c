@@ -19,6 +19,7 @@
 #include "node/pg/state/hand_state.h"
 #include "node/pg/server/pg_conn_cache.h"
 #include "node/pg/pg_act.h"
+#include "node/pg/pg_datadir_watch.h"
 #include "node/pg/archive/pg_archive.h"
 #include "node/pg/bootstrap/pg_clone.h"
 #include "node/pg/bootstrap/pg_initdb.h"
@@ -302,6 +303,7 @@ struct hand *hand_open(const struct hand_setup *setup, struct problem *err)
     if (ok) {
         pg_clone_resume(h);
         h->sample.renewed = pg_upgrade_resume(h);
+        pg_datadir_check_volume(h);
         pg_process_find(h);
         h->sample.installed = pg_install_all(h->config->bin_dir);
         ok = (start_thread(h, pg_act_thread) && start_thread(h, pg_probe_writer) &&

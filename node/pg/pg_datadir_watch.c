@@ -155,6 +155,11 @@ static bool has_control_file(const struct hand *h)
     return hand_path(path, h->config->data_dir, "global/pg_control") && access(path, F_OK) == 0;
 }
 
+void pg_datadir_check_volume(struct hand *h)
+{
+    report_volume(h, !has_control_file(h));
+}
+
 /* True if the phase has changed. */
 static bool look_for_data(struct hand *h, enum pg_phase before)
 {

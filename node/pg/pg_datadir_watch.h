@@ -17,5 +17,7 @@ void pg_datadir_end(pthread_t stamper);
 bool pg_datadir_check(struct hand *h);
 /* For the worker, just before it starts PostgreSQL. */
 void pg_datadir_stamp(struct hand *h);
+/* To be called before the data are first reported as absent: the core would give their id up, and order a clone. */
+void pg_datadir_check_volume(struct hand *h);
 
 #endif
