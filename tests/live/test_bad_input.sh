@@ -36,7 +36,7 @@ other_guard() {
     truncate -s 80 "$work/page"
     ! PGMESH_GUARD_PAGE=7 PGMESH_GUARD_BELL=7 PGMESH_GUARD_SELF=7 PGMESH_CGROUP='' timeout 10 "$LIVE_BIN/pgmesh-node" --agent \
         --config "$work/mesh/db2/node.conf" 7<>"$work/page" >"$work/log/other-guard.txt" 2>&1 &&
-        grep -q 'layout 2' "$work/log/other-guard.txt"
+        grep -q 'layout version 2' "$work/log/other-guard.txt"
 }
 expect "an agent refuses a guard whose page it does not know" other_guard
 

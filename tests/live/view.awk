@@ -32,7 +32,8 @@ depth == 0 && $1 == "{" { split("", top) }
 depth == 1 { top[section = key] = value }
 depth == 1 && key == "term" && (term == "" || value + 0 > term + 0) { term = value }
 depth == 2 && section == "commit_sites" { sites[key] = value }
-depth == 3 && section == "sync" { in_sync++ }
+# A new primary inherits a set that names itself, and that protects nothing.
+depth == 3 && section == "sync" { in_sync += $1 !~ "^\"" top["primary"] "\",?$" }
 depth == 3 && section == "members" { member[key] = value }
 depth == 2 && section == "members" && $1 ~ /^}/ { end_member() }
 
