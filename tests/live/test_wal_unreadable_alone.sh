@@ -34,7 +34,7 @@ expect 'db2 is still not elected' [ "$(term)" = 1 ]
 must 'an operator accepts the loss' logged failover.txt \
     pgmesh_as db2 failover --to db2 --allow-data-loss --cluster live --term 1
 expect 'db2 has what it could read' has_rows 1
-pgmesh_as db2 why >"$work/log/why.txt" 2>&1 || :
-expect 'why does not claim that nothing was lost' not grep -qi 'no acknowledged commit' "$work/log/why.txt"
+pgmesh_as db2 why --output json >"$work/log/why.json" || :
+expect 'why does not claim that nothing was lost' test "$(jq .measured.nothing_lost_proven "$work/log/why.json")" = false
 start db1
 expect 'the former primary is rewound and follows' await 60 whole 1
