@@ -22,6 +22,7 @@ expect "a role's weaker synchronous_commit is reported" await 5 has_logged 'sett
 expect 'by the standby, too' await 5 grep -q 'setting_drift.*synchronous_commit' "$work/log/db2.log"
 sql db1 'ALTER ROLE app RESET synchronous_commit'
 expect 'and its end' await 5 has_logged 'setting_restored.*synchronous_commit'
+must 'by the standby, too' await 5 grep -q 'setting_restored.*synchronous_commit' "$work/log/db2.log"
 sql db2 'ALTER SYSTEM SET synchronous_commit = local'
 sql db2 'SELECT pg_reload_conf()' >/dev/null
 reported_twice() { [ "$(grep -c 'setting_drift.*synchronous_commit' "$work/log/db2.log")" = 2 ]; }

@@ -27,9 +27,10 @@ barman() { (cd / && in_net app setpriv --reuid=postgres --regid=postgres --init-
 on_host app bash -c "cd /; while :; do setpriv --reuid=postgres --regid=postgres --init-groups barman -c $home/barman.conf receive-wal orders; sleep 1; done" </dev/null >"$work/log/receive.txt" 2>&1 &
 disown
 
-has_wal() { # segment: complete, in its folder for what comes in, or filed
+# Barman refuses a backup while its catalog of WAL is empty, so a segment counts only once it is filed.
+has_wal() { # segment
     barman archive-wal orders
-    [ -n "$(find "$home/orders" -name "$1")" ]
+    [ -n "$(find "$home/orders/wals" -name "$1")" ]
 }
 must 'it receives WAL' await 60 has_wal "$(segment db1)"
 must 'it makes a backup' await 30 barman backup --immediate-checkpoint --wait orders

@@ -117,14 +117,22 @@ must "$standby comes back" await 60 whole 2
 
 # ---- a switchover that is undone: the target's agent is stopped once it is under way ----------------------------------------
 
+# The primary waits two seconds for a running transaction. Without one, the pause can be over before the test has seen it.
+prolong_pause() {
+    pooled app 'SELECT pg_sleep(600)' >/dev/null &
+    await 10 reader_is_on "$was"
+}
+
 was=$(primary)
 to=$(other_than "$was")
 marker=$work/mesh/app/state/pgbouncer.paused
 agent=$(agent_of "$to")
 await 10 settled 2 || :
+must 'a transaction runs' prolong_pause
 pgmesh_as app switchover --to "$to" >"$work/log/switchover-undone.txt" 2>&1 &
 must 'the pause is under way' await 10 test -e "$marker"
 kill -STOP "$agent"
+sql "$was" "SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE wait_event = 'PgSleep'" >/dev/null 2>&1 || :
 undone() { ! [ -e "$marker" ] && ! paused; }
 expect 'the switchover is undone, and the pause ends' await 20 undone
 expect "$was stayed the primary" await 10 primary_is "$was"
@@ -150,17 +158,16 @@ must 'all stand again' await 60 whole 2
 
 # ---- the observer dies in the middle of a pause -----------------------------------------------------------------------------
 
-# The target's agent is stopped: the switchover hangs, and so does the pause, until the observer is gone.
 was=$(primary)
 to=$(other_than "$was")
-agent=$(agent_of "$to")
+await 10 settled 2 || :
+must 'a transaction runs' prolong_pause
 pgmesh_as db1 switchover --to "$to" >"$work/log/switchover-cut.txt" 2>&1 &
-must 'the pause is under way' await 10 test -e "$marker"
-kill -STOP "$agent"
-must 'PgBouncer has heard of it' await 10 paused
+switchover=$!
+must 'PgBouncer is paused' await 10 paused
 crash app
 expect 'PgBouncer is left paused' paused
-kill -CONT "$agent"
+wait "$switchover"
 must 'all stand again' await 60 whole 2
 expect 'it still is, for nobody has ended the pause' paused
 start app
