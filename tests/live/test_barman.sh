@@ -30,7 +30,7 @@ disown
 # Barman refuses a backup while its catalog of WAL is empty, so a segment counts only once it is filed.
 has_wal() { # segment
     barman archive-wal orders
-    [ -n "$(find "$home/orders/wals" -name "$1")" ]
+    [ -n "$(find "$home/orders" -path "*/wals/*" -name "$1")" ]
 }
 must 'it receives WAL' await 60 has_wal "$(segment db1)"
 must 'it makes a backup' await 30 barman backup --immediate-checkpoint --wait orders
