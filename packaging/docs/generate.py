@@ -55,9 +55,14 @@ def run_program(pgmesh: str, *words: str) -> str:
 
 
 def format_text(text: str) -> str:
-    """Turns plain text into Markdown, with links for the pages of the manual that it names."""
-    text = re.sub(r"([*<|])", r"\\\1", text)
-    return re.sub(r"docs/([A-Za-z/-]+\.md(?:#[a-z-]+)?)", r"[\1](../\1)", text)
+    """Turns plain text into Markdown. Commands and identifiers become code, and pages of the manual become links."""
+    text = re.sub(r'"(pgmesh [^"|]*)"', r"`\1`", text)
+    parts = re.split(r"(`[^`]*`)", text)
+    for i in range(0, len(parts), 2):
+        part = re.sub(r"([*<|])", r"\\\1", parts[i])
+        part = re.sub(r"(?<![^\s(])([a-z]+(?:_[a-z]+)+|--[a-z]+(?:-[a-z]+)*)(?=[,.;:)]*(?:\s|$))", r"`\1`", part)
+        parts[i] = re.sub(r"docs/([A-Za-z/-]+\.md)(#[a-z-]+)?", r"[\1](../\1\2)", part)
+    return "".join(parts)
 
 
 def format_sentence(text: str) -> str:
@@ -120,6 +125,12 @@ def write_exit_codes(_: str) -> str:
     return format_table(["Status", "`error.code`", "Meaning"], ([row[1], f"`{row[2]}`", format_sentence(row[3])] for row in rows))
 
 
+def join_alternatives(texts: Iterable[str]) -> str:
+    """Makes one sentence of several causes that share a code."""
+    first, *others = (text.rstrip(".") for text in dict.fromkeys(texts))
+    return "; or ".join([first, *(text[0].lower() + text[1:] if text.split()[0].istitle() else text for text in others)]) + "."
+
+
 def write_result_codes(_: str) -> str:
     parts = []
     groups = re.split(r"/\* (.*?) \*/", read_macro("mesh/wire/answer.h", "ANSWER_CODE_LIST"))[1:]
@@ -127,7 +138,7 @@ def write_result_codes(_: str) -> str:
         texts: dict[str, list[str]] = {}
         for row in find_all(rf'X\(\w+,\s*"(\w+)",\s*{STRINGS},\s*({STRINGS})\)', group, f"result codes under {title}"):
             texts.setdefault(row[1], []).append(format_sentence(join_literals(row[2]).rstrip(": ")))
-        rows = ([f"`{code}`", " Or: ".join(dict.fromkeys(each))] for code, each in texts.items())
+        rows = ([f"`{code}`", join_alternatives(each)] for code, each in texts.items())
         parts.append(f"### {title.capitalize()}\n\n" + format_table(["Code", "Meaning"], rows))
     return "\n".join(parts)
 
@@ -137,8 +148,8 @@ def write_result_codes(_: str) -> str:
 # The guard reads these once, when it starts. The agent cannot tell, so it does not refuse the reload.
 GUARD_OPTIONS = {"cgroup", "watchdog", "realtime"}
 APPLIED_BY = {
-    "lease": "reload; the guard's delay before it kills PostgreSQL changes at a restart",
-    "pg.NAME": "reload, or a restart if PostgreSQL requires one",
+    "lease": "A reload changes the lease, but the time between freezing and killing PostgreSQL changes only at a restart.",
+    "pg.NAME": "Requires a restart if the parameter does.",
 }
 
 
@@ -156,10 +167,14 @@ def write_options(pgmesh: str) -> str:
             parts.append(f"## {row[1].split(' (')[0]}\n")
             continue
         name = "pg.NAME" if row[4].startswith("pg.") else row[4]
-        default = "none" if row[5] == "''" else f"`{row[5]}`"
-        applied = APPLIED_BY.get(name, "**restart**" if name in restart else "reload")
-        facts = f"Values: {format_values(row[3])}. Default: {default}. Applied by {applied}."
-        parts.append(f"### {name}\n\n{format_sentence(row[2])}\n\n{facts}\n")
+        facts = [
+            format_sentence(re.sub(r" \((docs/\S+)\)$", r". See \1", row[2])),
+            # The description of a path or a text already says what the value is.
+            f"{'Values' if '|' in row[3] else 'Range'}: {format_values(row[3])}." if re.search(r"\||\.\.", row[3]) else "",
+            "" if row[5] == "''" else f"Default: `{row[5]}`.",
+            APPLIED_BY.get(name, "**Requires a restart.**" if name in restart else ""),
+        ]
+        parts.append(f"### {name}\n\n{' '.join(filter(None, facts))}\n")
     return "\n".join(parts)
 
 
@@ -267,16 +282,21 @@ def write_patroni_metrics(_: str) -> str:
     return format_table(["Metric", "Meaning"], ([f"`patroni_{row[1]}`", format_text(join_literals(row[2]))] for row in found))
 
 
+def format_annotation(text: str) -> str:
+    """Replaces Prometheus's templates with placeholders that read like the values."""
+    units = {"humanizePercentage": "%", "humanizeDuration": " seconds", "humanize1024": " bytes"}
+    text = re.sub(r"\{\{ \$value(?: \| (\w+))? \}\}B?", lambda value: "_N_" + units.get(value[1], ""), text)
+    return format_text(re.sub(r"\{\{ \$labels\.(\w+) \}\}", lambda label: f"_{label[1].upper()}_", text))
+
+
 def write_alerts(_: str) -> str:
     parts = []
     rules = read_source("packaging/prometheus/pgmesh.rules.yml")
     for rule in find_all(r"- alert: (\w+)\n((?: {8}[^\n]*\n)+)", rules, "alerts"):
         fields = dict(re.findall(r'^ +(for|summary|description|runbook): "?(.*?)"?$', rule[2], re.MULTILINE))
         severity = find_all(r"severity: (\w+)", rule[2], f"severity of {rule[1]}")[0][1]
-        expression = find_all(r"expr: >?(.*?)\n {8}\w", rule[2], f"expression of {rule[1]}")[0][1]
-        text = f"{fields['summary']}. {fields['description']}"
-        text = re.sub(r"\{\{ \$labels\.(\w+) \}\}", lambda label: label[1].upper(), text)
-        text = format_text(re.sub(r"\{\{ \$value[^}]*\}\}B?", "VALUE", text))
+        expression = find_all(r"expr: [>|]?(.*?)\n {8}\w", rule[2], f"expression of {rule[1]}")[0][1]
+        text = format_annotation(f"{fields['summary']}. {fields['description']}")
         facts = f"Severity: {severity}. Fires {'after ' + fields['for'] if 'for' in fields else 'at once'}."
         if "runbook" in fields:
             facts += f" See {format_text(fields['runbook'])}."
@@ -298,6 +318,7 @@ def write_http(_: str) -> str:
         return dict(api["components"][kind][name])
 
     groups: dict[str, list[list[str]]] = {}
+    aliases: dict[str, list[str]] = {}
     statuses: dict[str, dict[str, None]] = {}
     for path, methods in api["paths"].items():
         for method, operation in methods.items():
@@ -307,15 +328,25 @@ def write_http(_: str) -> str:
                 required = body.get("required", [])
                 inputs += [f"`{name}`" + " (required)" * (name in required) for name in body.get("properties", {})]
             text = format_text(" ".join(operation[key] for key in ("summary", "description") if key in operation))
-            row = [f"`{method.upper()} {path}`", text, ", ".join(inputs), ", ".join(sorted(operation["responses"]))]
-            groups.setdefault(operation["tags"][0], []).append(row)
+            request = f"`{method.upper()} {path}`"
+            original = re.fullmatch(r"The same as (/\S+)\.", text)
+            if original:
+                aliases.setdefault(f"`{method.upper()} {original[1]}`", []).append(f"`{path}`")
+            else:
+                groups.setdefault(operation["tags"][0], []).append([request, text, ", ".join(inputs), ", ".join(sorted(operation["responses"]))])
             for status, response in operation["responses"].items():
                 if not status.startswith("200"):
-                    statuses.setdefault(status, {})[format_sentence(resolve(response)["description"])] = None
+                    causes = format_sentence(resolve(response)["description"]).rstrip(".").split(", or the ")
+                    for cause in [causes[0], *(f"The {each}" for each in causes[1:])]:
+                        statuses.setdefault(status, {})[cause] = None
+    for row in (row for rows in groups.values() for row in rows):
+        row[0] = ", ".join([row[0], *aliases.pop(row[0], [])])
+    if aliases:
+        raise SourceError(f"an alias leads to no request: {', '.join(aliases)}")
     titles = {"health": "Health checks", "orders": "Commands"}
     heads = ["Request", "Purpose", "Parameters or body", "Statuses"]
     parts = [f"## {titles.get(tag, tag.capitalize())}\n\n{format_table(heads, rows)}" for tag, rows in groups.items()]
-    meanings = ([status, " ".join(texts)] for status, texts in sorted(statuses.items()))
+    meanings = ([status, join_alternatives(texts)] for status, texts in sorted(statuses.items()))
     return "\n".join([*parts, "## Status codes\n\n" + format_table(["Status", "Possible causes"], meanings)])
 
 

@@ -15,23 +15,23 @@
     X(backlog_bytes,   NUMBER, "WAL that a standby has received but not replayed") \
     X(barred,          TEXT,   "the standby that has the last commits but must not be promoted") \
     X(cancelled_waits, NUMBER, "commits whose wait for a standby was cancelled") \
-    X(code,            ANSWER, "the code of the answer to a command") \
+    X(code,            ANSWER, "the result code of a command") \
     X(considered_ms,   NUMBER, "how long a failover has been considered") \
     X(databases,       NUMBER, "the number of database servers") \
-    X(epoch,           NUMBER, "how often the voter has been admitted") \
+    X(epoch,           NUMBER, "the number of the voter's latest admission; it increases with each one") \
     X(follower,        TEXT,   "the standby") \
     X(former,          TEXT,   "the previous primary") \
     X(found_system_id, ID,     "the system identifier of the data directory") \
     X(gap_bytes,       NUMBER, "WAL that the previous primary reported and the new one lacks") \
     X(goal,            TEXT,   "the target state of PostgreSQL") \
     X(lease_ms,        NUMBER, "the requested lease") \
-    X(lost_bytes,      NUMBER, "WAL that the previous primary had beyond the fork") \
-    X(lost_commits,    NUMBER, "commit records in that WAL, acknowledged or not") \
+    X(lost_bytes,      NUMBER, "WAL that the previous primary had beyond the start of the new timeline") \
+    X(lost_commits,    NUMBER, "commit records in the WAL of lost_bytes, acknowledged or not") \
     X(lsn,             TEXT,   "a WAL position") \
-    X(max_loss_kb,     NUMBER, "the setting max_loss") \
+    X(max_loss_kb,     NUMBER, "the value of max_loss") \
     X(member,          TEXT,   "the member that the event is about") \
     X(missing_bytes,   NUMBER, "WAL of the primary that this standby lacks") \
-    X(observer,        TEXT,   "the observer that measured the outage, or the words: application hosts") \
+    X(observer,        TEXT,   "the observer that measured the outage, or `application hosts`") \
     X(operation,       TEXT,   "restart or switchover") \
     X(operator,        TEXT,   "the operator who signed the command") \
     X(opinions,        TEXT,   "each voter's verdict on the primary") \
@@ -65,7 +65,7 @@
       "The target state of the local PostgreSQL server has changed.", \
       "PostgreSQL: {goal} (currently \"{postgres}\" on timeline {timeline})") \
     X(UPSTREAM, "+upstream", INFO, "member", \
-      "This standby has begun to cascade from another standby of its region, or has returned to the primary.", \
+      "This standby now streams from another standby of its region, or from the primary again.", \
       "streaming WAL from {member}") \
     X(STORE_LOST, "+store-lost", WARNING, "reason", \
       "The vote file is missing, damaged or out of date, so the member stops voting.", \
