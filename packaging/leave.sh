@@ -174,17 +174,33 @@ start_cluster() {
             "Correct the files in \"$conf\", and run this command again."
 }
 
-# Whatever a role owns is handed to the superuser, so that DROP OWNED only revokes privileges.
+# Functions, views and the expressions of tables run with the rights of their owner. So whatever a role owns goes to a new role
+# that has none, never to the superuser. DROP OWNED then only revokes privileges.
+choose_heir() { # sets heir: nothing if the roles own nothing
+    owners="FROM pg_shdepend d JOIN pg_roles r ON r.oid = d.refobjid WHERE rolname IN ($own_roles)"
+    heir=$(query "$database" "SELECT DISTINCT 'former_pgmesh' $owners AND deptype = 'o' AND classid <> 'pg_default_acl'::regclass") || return 1
+    [ -n "$heir" ] || return 0
+    case $(query "$database" "SELECT rolsuper OR rolcreaterole OR rolcreatedb OR rolcanlogin OR rolreplication OR rolbypassrls
+        OR EXISTS (SELECT FROM pg_auth_members WHERE r.oid IN (member, roleid)) FROM pg_roles r WHERE rolname = '$heir'") in
+        '') query "$database" "CREATE ROLE $heir" >/dev/null ;;
+        t) printf 'Role %s already exists, and has privileges or members. Rename it.\n' "$heir" >&2; return 1 ;;
+    esac
+}
+
 drop_roles() {
+    heir=
     roles=$(query "$database" "SELECT string_agg(rolname, ', ') FROM pg_roles WHERE rolname IN ($own_roles)") || return 1
     [ -n "$roles" ] || return 0
-    oids=$(query "$database" "SELECT oid FROM pg_database WHERE datname = current_database() OR oid IN
-        (SELECT dbid FROM pg_shdepend d JOIN pg_roles r ON r.oid = d.refobjid WHERE rolname IN ($own_roles))") || return 1
+    # No session may create an object after the owners were looked up, because DROP OWNED would drop it.
+    query "$database" "$(for name in $roles; do printf 'ALTER ROLE %s NOLOGIN;' "${name%,}"; done)" >/dev/null &&
+        query "$database" "SELECT pg_terminate_backend(pid, 10000) FROM pg_stat_activity WHERE usename IN ($own_roles)" >/dev/null &&
+        choose_heir || return 1
+    oids=$(query "$database" "SELECT oid FROM pg_database WHERE datname = current_database() OR oid IN (SELECT dbid $owners)") || return 1
     for oid in $oids; do
         name=$(query "$database" "SELECT datname FROM pg_database WHERE oid = $oid") &&
-            query "$name" "REASSIGN OWNED BY $roles TO CURRENT_USER; DROP OWNED BY $roles" || return 1
+            query "$name" "${heir:+REASSIGN OWNED BY $roles TO $heir;} DROP OWNED BY $roles" || return 1
     done
-    query "$database" "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename IN ($own_roles); DROP ROLE $roles" >/dev/null
+    query "$database" "DROP ROLE $roles" >/dev/null
 }
 
 drop_slots() {
@@ -195,13 +211,13 @@ drop_slots() {
 
 # ---- the member ------------------------------------------------------------------------------------------------------------
 
-read_status() { # sets serving, primary, paused and left_out
+read_status() { # sets serving, primary, closed and left_out
     serving=yes
     answer=$(pgmesh status --control "$socket" --output json 2>&1) || serving=
     printf '%s\n' "$answer" | grep -q '^  "members":' ||
         fail "could not get the status of $member" "$(pgmesh status --control "$socket" 2>&1 || :)"
     primary=$(printf '%s\n' "$answer" | sed -n 's/^  "primary": "\(.*\)",$/\1/p')
-    paused=$(printf '%s\n' "$answer" | sed -n 's/^  "paused": true,$/yes/p')
+    closed=$(printf '%s\n' "$answer" | sed -n 's/^  "paused_permanently": true,$/yes/p')
     left_out=$(printf '%s\n' "$answer" | awk -v name="\"$member\"," '/^      "name":/ { own = $2 == name }
         own && /^      "state": "(revoked|outside)"/ { print "yes" }')
 }
@@ -212,6 +228,9 @@ choose_part() { # sets part: primary or other
         [ "$role" = database ] || fail "$member is a $role, and has no data"
         systemctl is-active --quiet "$unit" || return 0
         read_status
+        [ -z "$closed" ] || [ "$primary" = "$member" ] ||
+            fail "$primary is leaving pgmesh as the primary, or has left" "There would be two primaries." \
+                "If its host is lost, stop $unit and run this command again."
         [ -z "$serving" ] || [ "$primary" = "$member" ] ||
             fail "$primary is the primary, and accepts writes" "There would be two primaries." "Run this command on the host of $primary."
         [ -z "$serving" ] || as_primary=
@@ -221,7 +240,7 @@ choose_part() { # sets part: primary or other
             part=other
             [ -z "$serving" ] || [ -n "$left_out" ] || fail "the cluster is still in service, and its primary is $primary" "" \
                 "Run this command on the host of $primary first. To take out only $member, run \"pgmesh member remove $member\" first."
-        elif [ -z "$serving" ]; then
+        elif [ -z "$serving$closed" ]; then
             fail "$member is the primary, but does not accept writes" "Another member may take over." \
                 "See \"pgmesh status\". If all other members are stopped for good, add --as-primary."
         fi
@@ -258,15 +277,18 @@ check_cluster() {
     as_owner test -w "$folder" || fail "user $owner cannot write to \"$folder\""
 }
 
-# Without a pause, the others would promote a standby as soon as this primary stops.
+# After a permanent pause the voters accept no other primary, whatever an operator orders, and the pause cannot be ended.
 pause_failover() { # options of "pgmesh pause"
     [ -z "$as_primary" ] || return 0
-    [ -n "$paused" ] || (cd "$here" && pgmesh pause --control "$socket" --reason "$member has left pgmesh; do not resume" "$@") ||
-        fail "could not pause automatic failover" "$member continues to run." "Name an operator key with --key FILE."
     read_status
-    if [ "$primary" != "$member" ] || [ -z "$paused" ] || [ -z "$serving" ]; then
-        fail "the cluster has changed in the meantime" "$member continues to run." 'See "pgmesh status". "pgmesh resume" ends the pause.'
-    fi
+    [ -n "$closed" ] || (cd "$here" && pgmesh pause --control "$socket" --permanent "$@") ||
+        fail "could not pause automatic failover" "$member continues to run." \
+            "Name an admin key with --key FILE. If a second admin must approve, run this command again afterwards."
+    read_status
+    [ -n "$closed" ] || fail "$member does not support a permanent pause" "It continues to run, with failover paused." \
+        "Run \"systemctl reload $unit\", and then this command again."
+    [ "$primary" = "$member" ] ||
+        fail "$primary has become the primary in the meantime" "Failover is paused permanently." "Run this command on the host of $primary."
 }
 
 stop_member() { # what a repeated command must know
@@ -307,10 +329,10 @@ leave_as_primary() { # node.conf, options of "pgmesh pause"
     printf 'done\n' >"$etc/$member/left"
     printf "PostgreSQL now runs as Debian's cluster %s on port %s, without the slots and roles of pgmesh.\n" "$cluster" "$port"
     printf 'Its configuration is in %s.\n' "$conf"
+    [ -z "$heir" ] || printf 'What those roles owned now belongs to the role %s, which has no privileges.\n' "$heir"
     list_settings "$conf/postgresql.conf" 0 | awk '{ last[$1] = $0 } END { for (name in last) print last[name] }' |
         grep -F -e "$etc/$member/" -e "$var/$member/" | sed "s/^/Warning: this setting still needs the member's directory: /"
     printf 'Now run "pgmesh-member leave MEMBER" on the hosts of the other members.\n'
-    printf 'Until then, do not run "pgmesh resume" or "pgmesh failover": either would create a second primary.\n'
 }
 
 leave_as_other() {

@@ -22,6 +22,11 @@ const struct voter *record_voter(const struct record *r, member_id id)
     return i < 0 ? NULL : &r->voters.v[i];
 }
 
+bool record_is_last_term(const struct record *r)
+{
+    return r->paused && strncmp(r->paused_why, PAUSE_PERMANENT, TEXT_SIZE) == 0;
+}
+
 bool record_is_database(const struct record *r, member_id id)
 {
     for (unsigned i = 0; i < r->n_databases; i++)
@@ -532,6 +537,8 @@ enum record_change record_classify(const struct record *from, const struct recor
         wrong = "the nonce changes: this is another cluster";
     if (!wrong && to->version != from->version + 1)
         wrong = "the version is not the next one";
+    if (!wrong && record_is_last_term(from) && (!record_is_last_term(to) || to->term != from->term))
+        wrong = "failover is paused permanently";
     if (!wrong && to->term == from->term) {
         change = CHANGE_KEEP;
         wrong = wrong_keep(from, to);

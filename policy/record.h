@@ -93,6 +93,10 @@ const struct voter *record_voter(const struct record *r, member_id id);
 /* Its position, or -1. */
 int record_voter_index(const struct record *r, member_id id);
 bool record_is_database(const struct record *r, member_id id);
+/* A pause with this reason never ends, and no term follows it: the primary may be serving without pgmesh.  It is a reason and not
+ * a field, so that members of every version can store the record. */
+#define PAUSE_PERMANENT "permanently, because the primary leaves pgmesh"
+bool record_is_last_term(const struct record *r);
 /* Is it in maintenance? */
 bool record_rests(const struct record *r, member_id id);
 /* Is its PostgreSQL to be restarted now? */

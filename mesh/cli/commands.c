@@ -87,9 +87,10 @@ const struct command_row commands[] = {
      "    pgmesh restart --at '2026-12-24 02:00'\n"
      "    pgmesh restart --cancel",
      options_restart, command_restart},
-    {"pause", "[--reason TEXT]", "suspend automatic failover",
+    {"pause", "[--reason TEXT | --permanent]", "suspend automatic failover",
      "Suspends automatic failover until \"pgmesh resume\". The lease and fencing remain in effect. The\n"
-     "reason is stored in the cluster state and shown by \"status\".\n"
+     "reason is stored in the cluster state and shown by \"status\". A permanent pause cannot be undone,\n"
+     "and requires an admin key, and approval by a second admin if there is one.\n"
      "\n"
      "Example:\n"
      "    pgmesh pause --reason 'network works, back at 14:00'",

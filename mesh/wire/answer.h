@@ -103,6 +103,12 @@
     X(OTHER_OPERATION, "other_operation", \
       "another operation is under way", \
       "another operation is in progress") \
+    X(PAUSED_PERMANENTLY, "paused_permanently", \
+      "failover is paused permanently", \
+      "failover is paused permanently") \
+    X(VOTERS_OUTDATED, "voters_outdated", \
+      "too few voters support a permanent pause", \
+      "too few voters support a permanent pause") \
     X(ORDER_REPLACED, "order_replaced", \
       "another order took its place", \
       "the command was replaced by another command") \

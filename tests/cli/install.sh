@@ -32,6 +32,20 @@ if [ "$(id -u)" = 0 ]; then
         [ ! -d etc/db1 ] || verdict 'the service lets PostgreSQL write where it did' [ "$(grep '=' units/*/folders.conf | tr '\n' ' ')" = \
             'ReadWritePaths=-/srv/archive BindPaths=-/tmp/archive ProtectHome=read-only ReadWritePaths=-/home/backup/wal ' ]
     fi
+    if id postgres >/dev/null 2>&1; then
+        mkdir -p theirs/mount of-root
+        ln -s "$PWD/of-root" theirs/link
+        chown -h postgres: theirs theirs/link
+        add_with_data() { # directory above the data directory's parent
+            rm -rf linked && cp -a orders/db2 linked && mkdir -p "other$2/etc"
+            sed -i "s,^data_dir = .*,data_dir = $1/15/main," linked/node.conf
+            (cd "other$2" && member add ../linked 2>&1)
+        }
+        verdict "root follows no link of postgres to the data directory" grep -q 'could not create' <<<"$(add_with_data "$PWD/theirs/link" 1)"
+        verdict 'and creates nothing' [ -z "$(find of-root other1/etc other1/var -mindepth 1)" ]
+        add_with_data "$PWD/theirs/mount" 2 >/dev/null
+        [ ! -d other2/etc/db2 ] || verdict "a volume of root's gets a directory for postgres" [ "$(stat -c %U theirs/mount/15)" = postgres ]
+    fi
     [ ! -e etc/pgmesh.conf ] ||
         verdict 'the command pgmesh is told where that member answers' grep -q '^control = .*/state/ask.sock$' etc/pgmesh.conf
     if command -v pg_conftool >/dev/null && [ -x /usr/lib/postgresql/15/bin/postgres ] && [ ! -d /run/systemd/system ]; then

@@ -92,6 +92,8 @@ refuses() { not on "$1" "pgmesh-member $2" && tail -n 3 "$work/log/commands.txt"
 must 'a parameter is set for the cluster' on db1 "pgmesh set 'application_name=it'\\''s # ours' --key orders/operator/operator.key"
 must "a role of pgmesh owns a table, in a database with an odd name" eval 'sql db1 "CREATE DATABASE \"host=x y\"" &&
     on db1 "cd /; PGDATABASE=\"host=x y\" runuser -u postgres -- psql -qc \"CREATE TABLE owned (); ALTER TABLE owned OWNER TO pgmesh\""'
+must 'and a function that runs with its rights' sql db1 "CREATE FUNCTION rights() RETURNS bool SECURITY DEFINER
+    RETURN (SELECT rolsuper FROM pg_roles WHERE rolname = current_user); ALTER FUNCTION rights OWNER TO pgmesh_observer"
 must 'the owner has a slot' sql db1 "SELECT FROM pg_create_physical_replication_slot('barman')"
 expect 'a standby does not leave before the primary' refuses db2 'leave db2' 'still in service'
 expect 'nor does it become a second primary' refuses db2 'leave db2 --as-primary' 'two primaries'
@@ -105,9 +107,17 @@ expect "without pgmesh's limit on slots" value 'SHOW max_slot_wal_keep_size' -1
 expect "only the owner's slot is left" value 'SELECT slot_name FROM pg_replication_slots' barman
 expect 'no role of pgmesh is left' value "SELECT count(*) FROM pg_roles WHERE rolname LIKE 'pgmesh%'" 0
 expect 'but its table is' on db1 'cd /; PGDATABASE="host=x y" runuser -u postgres -- psql -qc "TABLE owned"'
+expect "and its function has not gained the superuser's rights" value 'SELECT rights()' f
 expect 'no file of pgmesh is left in the data' [ -z "$(at db1 find "$data" -name 'pgmesh*')" ]
 expect 'the other files are those that it had' [ "$(checksums db1)" = "$before" ]
-expect 'the standby is not promoted' never 3 eval '[ "$(in_recovery db2)" = f ]'
+on db1 'scp -pr orders root@10.0.2.1:'
+is_closed() { not on db2 "pgmesh $1" && tail -n 3 "$work/log/commands.txt" | grep -q 'paused permanently'; } # arguments
+for command in resume 'failover --to db2' pause; do
+    expect "no second primary by \"pgmesh $command\"" is_closed "$command --key orders/operator/operator.key"
+done
+expect 'nor by a recovery' is_closed 'recover --dry-run'
+expect 'nor by leaving as the primary' refuses db2 'leave db2 --as-primary' 'two primaries'
+expect 'the standby is not promoted'expect 'the standby is not promoted' never 3 eval '[ "$(in_recovery db2)" = f ]'
 expect 'the member cannot start again' at db1 test ! -e /etc/pgmesh/db1/node.conf
 expect 'the command can be repeated' on db1 'pgmesh-member leave db1'
 step leave-others db2 wit1

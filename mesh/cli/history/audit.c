@@ -112,7 +112,7 @@ static json_t *proof_json(const struct order_proof *p, const json_t *order, cons
             out, json_pack("{s:s,s:s,s:s?,s:s,s:s?,s:b,s:I,s:o}", "signed_at",
                            clock_print(when, order_signed_us(m)), "by", cluster_member_name(c, m->who),
                            "approved_by", m->approved ? cluster_member_name(c, m->approval.who) : NULL,
-                           "command", right_deed(m->kind), "target",
+                           "command", right_deed_of(m), "target",
                            m->target != MEMBER_NONE ? cluster_member_name(c, m->target) : NULL,
                            "allow_data_loss", (int)m->allow_data_loss, "term", (json_int_t)m->term, "why",
                            json_text_or_null(m->why)));

@@ -443,7 +443,7 @@ static int check_order(struct order *o, const struct command *m)
         return output_fail(
             &o->x->out, EXIT_PERMISSION,
             text("permission denied: %s is %s", o->who->member.name, right_role_name(o->who->member.role)),
-            text("\"%s\" requires %s.", right_deed(m->kind), right_role_name(right_role(m))),
+            text("\"%s\" requires %s.", right_deed_of(m), right_role_name(right_role(m))),
             "\"pgmesh operator list\" shows each operator's role.");
     return EXIT_OK;
 }
@@ -478,9 +478,9 @@ int command_approve(struct inspect *x)
         code = check_order(&order, m);
     if (code == EXIT_OK) {
         const char *target = m->target == MEMBER_NONE ? "" : cluster_member_name(&order.cluster, m->target);
-        snprintf(order.deed, sizeof order.deed, "%s %s", right_deed(m->kind), target);
+        snprintf(order.deed, sizeof order.deed, "%s %s", right_deed_of(m), target);
         output_tone(&x->out, TONE_FAINT, 2, "%s requests: %s %s%s",
-                    cluster_member_name(&order.cluster, m->who), right_deed(m->kind), target,
+                    cluster_member_name(&order.cluster, m->who), right_deed_of(m), target,
                     m->allow_data_loss ? ", data may be lost" : "");
         code = order_approve(&order);
     }

@@ -27,9 +27,10 @@ const struct option_row options_failover[] = {
     [FAILOVER_TERM] = {"term", "N", "with --allow-data-loss: the current term, as confirmation"},
     {NULL, NULL, NULL},
 };
-enum { REASON_REASON };
+enum { REASON_REASON, REASON_PERMANENT };
 const struct option_row options_reason[] = {
     [REASON_REASON] = {"reason", "TEXT", "shown by \"status\" until the pause ends"},
+    [REASON_PERMANENT] = {"permanent", NULL, "never fail over again; used by \"pgmesh-member leave\""},
     {NULL, NULL, NULL},
 };
 
@@ -260,18 +261,26 @@ int command_pause(struct inspect *x)
 {
     const char *value, *reason = "";
     int code = EXIT_OK, option;
+    bool permanent = false;
     while ((option = args_next(x, &value, &code)) >= 0)
-        reason = value;
+        if (option == REASON_PERMANENT)
+            permanent = true;
+        else
+            reason = value;
     if (option == ARGS_STOP)
         return code;
     if (option == ARGS_WORD)
         return usage(x, text("unexpected argument \"%s\"", value), "Specify a reason with --reason 'TEXT'.");
+    if (permanent && *reason != '\0')
+        return usage(x, "--permanent and --reason cannot be used together", NULL);
+    if (strcmp(reason, PAUSE_PERMANENT) == 0)
+        return usage(x, "this reason is reserved for --permanent", NULL);
     if (strlen(reason) >= TEXT_SIZE)
         return usage(x, "the reason is too long",
                      text("It has %zu bytes, and the maximum is %d.", strlen(reason), TEXT_SIZE - 1));
     if ((code = order_look(&order, x)) != EXIT_OK)
         return code;
-    snprintf(order.command.why, sizeof order.command.why, "%s", reason);
+    snprintf(order.command.why, sizeof order.command.why, "%s", permanent ? PAUSE_PERMANENT : reason);
     return order_execute(&order, COMMAND_PAUSE, "pause", MEMBER_NONE);
 }
 

@@ -83,6 +83,12 @@ static int read_survey(struct recovery *r)
         return output_fail(&r->x->out, EXIT_REFUSED, "the member did not report its cluster state",
                            "Recovery replaces the voters in that state.",
                            "Check that the member runs the same pgmesh version as this command.");
+    if (record_is_last_term(base(r)))
+        return output_fail(&r->x->out, EXIT_REFUSED, "failover is paused permanently",
+                           text("%s is leaving pgmesh or has left, and may accept writes without it.",
+                                cluster_member_name(&r->cluster, base(r)->primary)),
+                           "If its host is lost, stop all members, and run \"pgmesh-member leave MEMBER "
+                           "--as-primary\" for a standby.");
     r->undecided = json_flag(r->survey, "undecided");
     r->epoch = (uint32_t)json_number(r->survey, "epoch", 0);
     r->self = json_text(r->survey, "self");

@@ -18,6 +18,7 @@
 #include "mesh/core/state/send.h"
 #include "mesh/core/commands/switchover.h"
 #include "mesh/core/commands/upgrade.h"
+#include "policy/quorum.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -51,8 +52,27 @@ static bool propose_pause(struct core *c, const struct command *m)
     return propose_ordered(c, &want);
 }
 
+/* An older voter would let an operator end a permanent pause.  A quorum of newer ones has a member in every other quorum. */
+static bool quorum_keeps_pause(const struct core *c)
+{
+    const struct voters *voters = &decided(c)->voters;
+    uint32_t have = 0;
+    for (int v = 0; v < voters->n; v++) {
+        int i = member_index(c, voters->v[v].id);
+        if (i == c->self_index ||
+            (i >= 0 && c->peers[i].heard && c->peers[i].beat.roster_reads >= ROSTER_READS_SNAPSHOT))
+            have |= 1u << v;
+    }
+    return quorum_reached(voters, have);
+}
+
 static void pause_begin(struct core *c, const struct command *m, member_id from)
 {
+    if (right_is_permanent_pause(m) && !quorum_keeps_pause(c)) {
+        operation_refuse(c, from, m, ANSWER_VOTERS_OUTDATED, "",
+                         "Upgrade pgmesh on the other members. \"pgmesh members\" shows their versions.");
+        return;
+    }
     operation_begin(c, OPERATION_WAIT_RECORD, m, from);
     if (!propose_pause(c, m))
         operation_finish(c, false, ANSWER_ANOTHER_CHANGE, "", "Try again in a moment.");
@@ -141,7 +161,7 @@ void operate_decided(struct core *c)
     if (o->phase == OPERATION_RECORD && decided(c)->switchover_to == o->command.target)
         o->phase = OPERATION_POOLERS;
     else if (o->phase == OPERATION_WAIT_RECORD && o->command.kind != COMMAND_READMIT) {
-        if (decided(c)->paused == pause)
+        if (decided(c)->paused == pause && record_is_last_term(decided(c)) == right_is_permanent_pause(&o->command))
             operation_finish(c, true, pause ? ANSWER_PAUSED : ANSWER_RESUMED, "", "");
         else
             o->version = decided(c)->version + 1; /* that was another change */
@@ -384,7 +404,7 @@ static void not_allowed(struct core *c, const struct command *m, member_id from,
     snprintf(detail, sizeof detail,
              right == RIGHT_EXPIRED ? "The key is outside its validity period, according to the clock of %s."
                                     : "\"%s\" requires %s.",
-             right == RIGHT_EXPIRED ? member_name(c, c->self) : right_deed(m->kind),
+             right == RIGHT_EXPIRED ? member_name(c, c->self) : right_deed_of(m),
              right_role_name(right_role(m)));
     operation_deny(c, from, m, text, detail, "\"pgmesh operator list\" shows each operator's role.");
 }
@@ -422,6 +442,15 @@ static void not_heard(struct core *c, const struct command *m, member_id to)
                      "links\").");
 }
 
+static void refuse_after_leave(struct core *c, const struct command *m, member_id from)
+{
+    char detail[TEXT_SIZE * 2];
+    snprintf(detail, sizeof detail, "%s is leaving pgmesh or has left, and may accept writes without it.",
+             member_name(c, decided(c)->primary));
+    operation_refuse(c, from, m, ANSWER_PAUSED_PERMANENTLY, detail,
+                     "Run \"pgmesh-member leave MEMBER\" on every host, the primary's first.");
+}
+
 enum reject on_command(struct core *c, const struct command *m, const uint8_t *bytes, size_t n,
                        member_id from)
 {
@@ -436,7 +465,9 @@ enum reject on_command(struct core *c, const struct command *m, const uint8_t *b
     }
     member_id to = executor(c, m);
     pending_drop(c, m->id);
-    if (to == c->self)
+    if (record_is_last_term(decided(c)))
+        refuse_after_leave(c, m, from);
+    else if (to == c->self)
         execute(c, m, from);
     else if (to == MEMBER_NONE || from != c->self)
         operation_refuse(c, from, m, ANSWER_NO_EXECUTOR,

@@ -330,7 +330,7 @@ void schedule_run(struct core *c)
 {
     const struct record *r = decided(c);
     const struct work k = r->care.work;
-    if (!is_primary(c) || !lease_held(c) || !r->has_care)
+    if (!is_primary(c) || !lease_held(c) || !r->has_care || record_is_last_term(r))
         return;
     if (r->care.planned)
         track_step(c, &k);

@@ -8,12 +8,17 @@
 
 /* ---- the table ---------------------------------------------------------------------------------------------------------- */
 
+bool right_is_permanent_pause(const struct command *m)
+{
+    return m->kind == COMMAND_PAUSE && strncmp(m->why, PAUSE_PERMANENT, sizeof m->why) == 0;
+}
+
 enum role right_role(const struct command *m)
 {
     switch (m->kind) {
     case COMMAND_FAILOVER: return m->allow_data_loss ? ROLE_ADMIN : ROLE_OPERATOR;
+    case COMMAND_PAUSE: return right_is_permanent_pause(m) ? ROLE_ADMIN : ROLE_OPERATOR;
     case COMMAND_SWITCHOVER:
-    case COMMAND_PAUSE:
     case COMMAND_RESUME:
     case COMMAND_REINIT:
     case COMMAND_SWITCHOVER_AT:
@@ -45,7 +50,8 @@ bool right_reaches(enum role has, enum role least)
 
 bool right_destroys(const struct command *m)
 {
-    return m->kind == COMMAND_ASYNC || m->kind == COMMAND_MEMBER_REMOVE || m->allow_data_loss;
+    return m->kind == COMMAND_ASYNC || m->kind == COMMAND_MEMBER_REMOVE || m->allow_data_loss ||
+           right_is_permanent_pause(m);
 }
 
 const char *right_deed(enum command_kind kind)
@@ -76,6 +82,11 @@ const char *right_deed(enum command_kind kind)
     case COMMAND_REST_END: return "maintenance off";
     }
     return "?";
+}
+
+const char *right_deed_of(const struct command *m)
+{
+    return right_is_permanent_pause(m) ? "pause --permanent" : right_deed(m->kind);
 }
 
 const char *right_role_name(enum role r)
@@ -139,7 +150,7 @@ enum right right_judge(const struct core *c, const struct command *m)
 
 static void put_order(char *out, size_t size, const struct command *m, const struct right_names *names)
 {
-    snprintf(out, size, "%s%s%s%s%s%s", right_deed(m->kind), m->target == MEMBER_NONE ? "" : " ",
+    snprintf(out, size, "%s%s%s%s%s%s", right_deed_of(m), m->target == MEMBER_NONE ? "" : " ",
              m->target == MEMBER_NONE ? "" : names->target, m->allow_data_loss ? ", data may be lost" : "",
              m->approved ? "; approved by " : "", m->approved ? names->approver : "");
 }

@@ -443,6 +443,7 @@ static void add_record(json_t *out, const struct status_view *v)
     json_object_set_new(out, "near", json_boolean(v->cluster->regions.near));
     json_object_set_new(out, "paused", json_boolean(r->paused));
     json_object_set_new(out, "paused_why", r->paused ? status_text(r->paused_why) : json_null());
+    json_object_set_new(out, "paused_permanently", json_boolean(record_is_last_term(r)));
     json_object_set_new(out, "voters", voters);
     json_object_set_new(out, "rule", json_string(r->voters.rule == RULE_SITES ? "sites" : "majority"));
     if (r->switchover_to != MEMBER_NONE)

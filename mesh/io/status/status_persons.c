@@ -30,7 +30,7 @@ static json_t *pending_json(const struct status_view *v, const struct pending *p
     hex_put(hex, bytes, n);
     snprintf(number, sizeof number, "%08x", (unsigned)m->id);
     out = json_pack("{s:s, s:s, s:s, s:b, s:I, s:I, s:s}", "number", number, "by",
-                    cluster_member_name(v->cluster, m->who), "command", right_deed(m->kind),
+                    cluster_member_name(v->cluster, m->who), "command", right_deed_of(m),
                     "allow_data_loss", (int)m->allow_data_loss, "term", (json_int_t)m->term, "left_s",
                     (json_int_t)(instant_elapsed_least(p->until, v->now).ns / 1000000000), "order", hex);
     json_object_set_new(out, "target",

@@ -1,6 +1,7 @@
 /* Operators' commands: who executes them, what is refused and in which words. */
 // LINK: tests/unit/support/rig.c tests/unit/support/rig_word.c
 #include "mesh/core/consensus/proposer.h"
+#include "mesh/core/state/right.h"
 #include "tests/unit/support/rig_rows.h"
 #include "tests/unit/support/suite.h"
 
@@ -252,6 +253,70 @@ static struct rig *outbid(struct command m)
     return r;
 }
 
+static void paused_permanently(struct durable *d)
+{
+    paused(d);
+    strcpy(d->decided.proposal.record.paused_why, PAUSE_PERMANENT);
+}
+
+static void pause_permanently(struct rig *r)
+{
+    struct command m = rig_command(r, COMMAND_PAUSE, MEMBER_NONE);
+    strcpy(m.why, PAUSE_PERMANENT);
+    ck_assert(right_role(&m) == ROLE_ADMIN && right_destroys(&m));
+    rig_submit(r, &m);
+    rig_wait(r, 200);
+}
+
+START_TEST(a_permanent_pause_needs_a_quorum_that_keeps_it)
+{
+    struct rig *r = rig_running_with(DB1, paused);
+    for (member_id id = DB2; id <= W2; id++)
+        r->beat[id].roster_reads = id == DB2 ? ROSTER_READS : ROSTER_READS_HOSTS;
+    rig_wait(r, 200);
+    pause_permanently(r);
+    ck_assert_str_eq(r->answer.text, answer_sentence(ANSWER_VOTERS_OUTDATED));
+    ck_assert(!record_is_last_term(decided(r->core)));
+    r->beat[DB3].roster_reads = r->beat[W1].roster_reads = ROSTER_READS;
+    rig_wait(r, 200);
+    pause_permanently(r);
+    ck_assert(r->answer.done && record_is_last_term(decided(r->core)));
+}
+END_TEST
+
+START_TEST(no_command_ends_a_permanent_pause)
+{
+    static const enum command_kind kinds[] = {COMMAND_RESUME, COMMAND_PAUSE, COMMAND_FAILOVER, COMMAND_SWITCHOVER};
+    struct rig *r = rig_running_with(_i ? DB2 : DB1, paused_permanently);
+    if (_i)
+        long_silence(r);
+    for (size_t k = 0; k < sizeof kinds / sizeof *kinds; k++) {
+        struct command m = rig_command(r, kinds[k], k < 2 ? MEMBER_NONE : DB2);
+        rig_submit(r, &m);
+        ck_assert_str_eq(r->answer.text, answer_sentence(ANSWER_PAUSED_PERMANENTLY));
+    }
+    ck_assert(record_is_last_term(decided(r->core)) && rig_sent(r, FRAME_PREPARE) == NULL);
+}
+END_TEST
+
+/* A member of an older version executes the command, and proposes what follows from it. */
+START_TEST(a_voter_accepts_a_forced_failover_after_any_pause_but_a_permanent_one)
+{
+    struct rig *r = rig_running_with(W2, _i ? paused_permanently : paused);
+    rig_silence(r);
+    struct proposal *p = rig_takeover(r, RIG_ROUND + 5, DB2);
+    p->record.paused = false;
+    memset(p->record.paused_why, 0, TEXT_SIZE);
+    p->why.has_command = true;
+    p->why.command = rig_command(r, COMMAND_FAILOVER, DB2);
+    rig_sign_command(r, &p->why.command);
+    rig_clear(r);
+    rig_accept(r, p);
+    ck_assert_int_eq(rig_nack(r) != 0, _i);
+    ck_assert_int_eq(rig_sent(r, FRAME_ACCEPTED) == NULL, _i);
+}
+END_TEST
+
 START_TEST(a_change_outbid_is_proposed_again)
 {
     struct rig *r = outbid((struct command){.kind = COMMAND_PAUSE});
@@ -456,6 +521,9 @@ int main(void)
     tcase_add_loop_test(tcase, carried, 0, ROWS(carried_rows));
     tcase_add_test(tcase, a_carried_command_is_not_carried_on);
     tcase_add_test(tcase, pause_and_resume);
+    tcase_add_test(tcase, a_permanent_pause_needs_a_quorum_that_keeps_it);
+    tcase_add_loop_test(tcase, no_command_ends_a_permanent_pause, 0, 2);
+    tcase_add_loop_test(tcase, a_voter_accepts_a_forced_failover_after_any_pause_but_a_permanent_one, 0, 2);
     tcase_add_test(tcase, a_change_outbid_is_proposed_again);
     tcase_add_test(tcase, another_change_in_between_is_not_the_pause);
     tcase_add_test(tcase, an_order_of_an_earlier_term_is_not_proposed_again);
