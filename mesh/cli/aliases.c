@@ -66,7 +66,8 @@ static const struct {
     {.word = "leave", .hint = "To stop using pgmesh, run \"pgmesh-member leave MEMBER\" on the primary's host, and then on the others."},
     {.word = "logs", .hint = "On the member's host: journalctl -u 'pgmesh-*'; PostgreSQL's log is /var/lib/pgmesh/MEMBER/postgresql.log."},
     {.word = "edit-config", .hint = "Use \"set NAME=VALUE\", which applies to all database servers."},
-    {.word = "replace", .hint = "Use \"member replace MEMBER\" to give the place of a lost host to a new one (docs/runbooks/replace-host.md)."},
+    {.word = "replace", .hint = "Use \"member replace MEMBER\" to replace a lost host with a new one "
+                                "(docs/runbooks/replace-host.md)."},
     {.word = "remove", .hint = "Use \"member remove MEMBER\"."},
     {.word = "add", .hint = "Use \"member add SPEC\"."},
     {.word = "drop", .hint = "Use \"member remove MEMBER\"."},

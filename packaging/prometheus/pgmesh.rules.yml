@@ -122,7 +122,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.cluster }} failed over {{ $value | humanize }} times within an hour"
-          description: "Check the network, disks and memory. Use pgmesh pause to stop automatic failover meanwhile."
+          description: "Check the network, disks and memory. While you investigate, pgmesh pause stops automatic failover."
           runbook: "docs/runbooks/many-failovers.md"
 
       - alert: FailoverSlow
@@ -153,7 +153,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Prometheus cannot scrape {{ $labels.instance }}"
-          description: "The host, its network or pgmesh-http is down, or Prometheus needs a token. Other alerts lack this member's data."
+          description: "The host, its network or pgmesh-http is down, or Prometheus needs a token. Alerts that depend on this member cannot fire."
 
       - alert: PgmeshAllTargetsDown
         expr: max by (job) (up{job=~".*pgmesh.*"}) == 0
@@ -240,7 +240,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The commits of {{ $labels.cluster }} are in only one site"
-          description: "No standby in another site acknowledges them. Losing the primary's site would require an operator."
+          description: "No standby in another site acknowledges them. If the primary's site is lost, there is no automatic failover."
 
       - alert: PgmeshPaused
         expr: max by (cluster) (pgmesh_paused) == 1
@@ -263,8 +263,8 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.member }} of {{ $labels.cluster }} was late by {{ $value | humanizeDuration }}"
-          description: "The process did not get CPU time. A slightly longer delay would cause a failover with the default lease."
+          summary: "{{ $labels.member }} of {{ $labels.cluster }} waited {{ $value | humanizeDuration }} for CPU time"
+          description: "The host is overloaded. A slightly longer delay would cause a failover with the default lease."
 
       - alert: PgmeshForeignKey
         expr: increase(pgmesh_frames_refused_total{reason="refused_key"}[10m]) > 0
@@ -322,7 +322,7 @@ groups:
         expr: pgmesh_archive_waiting_bytes > pgmesh_archive_kept_bytes / 2
         labels: {severity: critical}
         annotations:
-          summary: "{{ $value | humanize1024 }}B of WAL of {{ $labels.cluster }} is unarchived, which is half of what standbys retain"
+          summary: "{{ $value | humanize1024 }}B of WAL of {{ $labels.cluster }} is not archived, more than half of what standbys retain"
           description: "If {{ $labels.member }} is lost, WAL beyond max_slot_wal_keep_size will be missing from the archive. Fix archive_command."
           runbook: "docs/guides/backup.md"
 
@@ -340,7 +340,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "An unused replication slot on {{ $labels.member }} of {{ $labels.cluster }} retains {{ $value | humanize1024 }}B of WAL"
-          description: "Its consumer is absent. The slot is invalidated at max_slot_wal_keep_size. Run pgmesh status on that host for its name."
+          description: "No consumer is connected. PostgreSQL invalidates the slot at max_slot_wal_keep_size. Run pgmesh status on that host for the slot's name."
 
       - alert: PgmeshRoundTripLong
         expr: pgmesh_round_trip_seconds > 0.1

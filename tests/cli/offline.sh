@@ -57,7 +57,7 @@ shows 'status: one that takes too long' 4 'no automatic failover: too few' healt
 fresh='(.members[] | select(.name | IN("db2", "db3"))).quarantine_ms = 1200'
 shows 'status: when one that was started a moment ago may vote' 0 '^ *db2 .* in 1.2 s ' healthy "$fresh" status
 shows 'status: a takeover waits for it' 0 'takes over in about 1.3 s' healthy "$fresh" status
-shows 'members: the same in words' 0 'recently started, so it refuses failovers for another 1.2 s' healthy "$fresh" members
+shows 'members: the same in words' 0 'recently started, so it cannot vote in a failover for another 1.2 s' healthy "$fresh" members
 
 # ---- links
 shows 'links: all is well' 0 'Every member has a working direct link to every other' healthy . links

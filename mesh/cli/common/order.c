@@ -75,7 +75,7 @@ static int look(struct order *o)
     return output_fail(&o->x->out, EXIT_OTHER_CLUSTER, "the member and the key belong to different clusters",
                        text("The member belongs to \"%s\" (%s), and the key to \"%s\" (%s).", o->view.cluster,
                             json_text(o->status, "cluster_id"), o->cluster.name, id),
-                       "Clusters with the same name have different IDs.");
+                       "Two clusters can have the same name, but each has its own ID.");
 }
 
 int order_look(struct order *o, struct inspect *x)
@@ -234,8 +234,10 @@ int order_give(struct order *o)
             return code;
         if (!command_sign_base(&o->command.base, o->status))
             return output_fail(&o->x->out, EXIT_REFUSED, "the member did not report its cluster state",
-                               "Every command must refer to that state.", "Check that the member runs the same pgmesh "
-                                                          "version as this command.");
+                               "A command is signed for the current cluster state, and cannot be sent "
+                               "without it.",
+                               "Check that the member runs the same pgmesh "
+                               "version as this command.");
         o->command.term = o->view.term;
         code = send_once(o);
         if (code != EXIT_OK)

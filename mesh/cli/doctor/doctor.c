@@ -147,10 +147,9 @@ static void check_clock(struct doctor *d)
             text("the clock is synchronized to within %.1f ms, according to the kernel", (double)t.maxerror / 1000),
             NULL);
     if (ppm > RATE_PPM || ppm < -RATE_PPM)
-        doctor_say(
-            d, "clock", FINDING_WARN, text("the clock's rate is corrected by %.0f ppm", ppm),
-            "Leases tolerate a drift of 1 % (10000 ppm) between two hosts. A clock that needs this much "
-            "correction is about to fail.");
+        doctor_say(d, "clock", FINDING_WARN, text("the clock's rate is corrected by %.0f ppm", ppm),
+                   "Leases tolerate a drift of 1 % (10000 ppm) between two hosts. A correction this large "
+                   "suggests that the clock is faulty.");
 }
 
 /* ---- what the member says ------------------------------------------------------------------------------------------------ */
@@ -209,10 +208,10 @@ static void check_member(struct doctor *d)
     if (json_number(counters, "loop_late_us", 0) > limit_us)
         doctor_say(
             d, "member", FINDING_WARN,
-            text("%s was recently scheduled %lld ms late", v->self,
+            text("%s recently waited %lld ms for CPU time", v->self,
                  json_number(counters, "loop_late_us", 0) / 1000),
-            "The agent must be scheduled within a fraction of the lease. Check the host's load, steal time"
-            " and memory.");
+            "A delay that approaches the lease can cause a failover. Check the host's load, steal time "
+            "and memory.");
     if (json_number(counters, "store_us", 0) > limit_us)
         doctor_say(d, "member", FINDING_WARN,
                    text("writing a vote to disk on %s took %lld ms", v->self,
@@ -290,21 +289,21 @@ static void layout_members(struct doctor *d, const struct view *all)
     int n = __builtin_popcount(voters);
     if (n % 2 == 0 && n > 0)
         doctor_say(d, "layout", FINDING_NOTE, text("%d voters tolerate no more failures than %d", n, n - 1),
-                   "Use an odd number of voters, unless the site layout requires this one.");
+                   "Use an odd number of voters, unless the layout of the sites requires an even number.");
     if (witnesses != 0)
         doctor_say(d, "layout", voters_survive(all, witnesses) ? FINDING_GOOD : FINDING_NOTE,
                    voters_survive(all, witnesses) ? "a quorum remains if all witnesses are lost"
-                                            : "no quorum remains if all witnesses are lost",
+                                                  : "no quorum remains if all witnesses are lost",
                    voters_survive(all, witnesses)
                        ? NULL
-                       : "The witnesses are required. Keep them on separate hosts.");
+                       : "The cluster depends on its witnesses, so keep them on separate hosts.");
     if (n_databases < 2)
         doctor_say(d, "layout", FINDING_BAD, "there is only one database server, so no failover is possible",
                    "Add a standby.");
     if (n_databases == 2 && strcmp(all->durability, "async") != 0)
         doctor_say(d, "layout", FINDING_NOTE,
-                   "there is only one standby: without it, commits are not replicated (sync) or wait "
-                   "(strict)",
+                   "there is only one standby: if it fails, commits are not replicated in sync mode, and "
+                   "are blocked in strict mode",
                    "With a third database server, commits stay replicated when one server is lost.");
     if (view_could_spread(all) && all->sites_wanted == 1 && strcmp(all->durability, "async") != 0)
         doctor_say(d, "layout", FINDING_NOTE,

@@ -57,8 +57,9 @@ static void tell_kept(struct doctor *d, const char *path, const char *rest, bool
                        "pgmesh never deletes them. Read each summary.txt, then remove what you do not need.");
     } else if (is_kept_directory(rest)) {
         doctor_say(d, "disk", level,
-                   text("%s: a directory replaced by a clone, with data that the cluster lacks, %s", path,
-                        text_bytes((long long)tree_size(path))),
+                   text("%s: an old data directory, kept after a re-clone because it has data that the "
+                        "cluster lacks, %s",
+                        path, text_bytes((long long)tree_size(path))),
                    "pgmesh never deletes it. Remove it when you no longer need it.");
     }
 }

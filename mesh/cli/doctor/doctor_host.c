@@ -68,8 +68,8 @@ static void odd_paths(struct doctor *d)
                 d, "files", FINDING_WARN,
                 text("%s %s %s: its value is \"%s\"", o->name, odd ? "begins with" : "holds",
                      odd ? odd : unseen, value),
-                "This location has been in use from the start, and is kept. To change it, stop the member,"
-                " move the directory, and configure its absolute path.");
+                "pgmesh keeps using this location, because it is already in use. To change it, stop the "
+                "member, move the directory, and configure its absolute path.");
     }
 }
 
@@ -294,8 +294,8 @@ static void settings_failover(struct doctor *d, const json_t *a)
     if (atoi(setting(a, "max_wal_senders")) < databases + 1)
         say(d, FINDING_BAD,
             text("max_wal_senders is %s for %d database servers", setting(a, "max_wal_senders"), databases),
-            "Each standby needs one, and a clone needs two more. Set it to at least the number of database"
-            " servers plus 3.");
+            "Each standby needs one WAL sender, and a clone needs two more. Set max_wal_senders to at "
+            "least the number of database servers plus 3.");
     if (atoi(setting(a, "max_replication_slots")) < databases)
         say(d, FINDING_BAD,
             text("max_replication_slots is %s for %d database servers", setting(a, "max_replication_slots"),
@@ -303,8 +303,8 @@ static void settings_failover(struct doctor *d, const json_t *a)
             "pgmesh keeps a slot for every other database server.");
     if (*setting(a, "restore_command") != '\0')
         say(d, FINDING_NOTE, "restore_command is set",
-            "A promotion first calls it for the next segment and history file, so it must fail quickly when "
-            "a file does not exist.");
+            "Every promotion waits for restore_command, so the command must fail quickly when a file does "
+            "not exist.");
     const struct view_member *self = view_find(&d->view, d->view.self);
     bool on_purpose = self != NULL && self->delay_ms > 0;
     if (*setting(a, "recovery_min_apply_delay") != '\0' && !is(a, "recovery_min_apply_delay", "0") && !on_purpose)
@@ -344,8 +344,8 @@ static void archive(struct doctor *d, const json_t *a)
         say(d, FINDING_BAD,
             text("WAL from %s to %s is missing in the archive", json_string_value(json_array_get(missing, 0)),
                  json_string_value(json_array_get(missing, 1))),
-            "The old primary had not archived it, and no server has it. A restore of an older backup stops "
-            "there, so take a base backup now.");
+            "The old primary had not archived this WAL, and no server has a copy. A restore of an older "
+            "backup stops there, so take a base backup now.");
 }
 
 /* What may lose commits, or fill a disk. */
@@ -355,10 +355,12 @@ static void settings_data(struct doctor *d, const json_t *a)
     size_t i;
     json_t *one;
     if (is(a, "fsync", "off"))
-        say(d, FINDING_BAD, "fsync is off", "A crash of the host corrupts the data. Set it to on.");
+        say(d, FINDING_BAD, "fsync is off",
+            "With this setting off, a crash of the host can corrupt the "
+            "data. Set it to on.");
     if (is(a, "full_page_writes", "off"))
         say(d, FINDING_BAD, "full_page_writes is off",
-            "A crash can tear pages, and pg_rewind needs it. Set it to on.");
+            "This setting protects against partial page writes, and pg_rewind requires it. Set it to on.");
     if (is(a, "synchronous_commit", "off") || is(a, "synchronous_commit", "local"))
         say(d, FINDING_WARN, text("synchronous_commit is %s", setting(a, "synchronous_commit")),
             "Commits are acknowledged without a standby: a failover loses the last ones. Set it to on.");
@@ -385,8 +387,8 @@ static void settings_data(struct doctor *d, const json_t *a)
         say(d, FINDING_WARN,
             text("at most %s MB of WAL is retained for a disconnected standby",
                  setting(a, "max_slot_wal_keep_size")),
-            "A standby must then be re-cloned after a short absence. Raise pg.max_slot_wal_keep_size or "
-            "pg.wal_keep_size.");
+            "With so little WAL, even a short absence forces a standby to be re-cloned. Raise "
+            "pg.max_slot_wal_keep_size or pg.wal_keep_size.");
     archive(d, a);
 }
 
@@ -406,10 +408,10 @@ static void settings_logical_slot(struct doctor *d, const json_t *a, const char 
         say(d, FINDING_WARN,
             text("logical replication slot \"%s\" does not survive a change of primary", name),
             *setting(a, "sync_replication_slots") == '\0'
-                ? "That requires PostgreSQL 17 or later. With this version, the subscriber must be set up "
-                  "again (docs/guides/logical-replication.md)."
-                : "The subscriber must then be set up again, unless the slot is created with failover = "
-                  "true (docs/guides/logical-replication.md).");
+                ? "Slots follow the primary only on PostgreSQL 17 or later. With this version, the "
+                  "subscriber must be set up again (docs/guides/logical-replication.md)."
+                : "Create the slot with failover = true, or the subscriber must be set up again after "
+                  "each change of primary (docs/guides/logical-replication.md).");
     else if (is(a, "sync_replication_slots", "off"))
         say(d, FINDING_WARN, text("logical replication slot \"%s\" is not copied to standbys", name),
             "Set pg.wal_level = logical in node.conf on every database server. pgmesh enables the other "

@@ -11,7 +11,7 @@ enum {
     WARN_PERCENT = 80
 };
 
-static const char compact_hint[] = "Run \"pgmesh root compact\" to free the places of removed entries.";
+static const char compact_hint[] = "Run \"pgmesh root compact\" to reclaim the space of removed entries.";
 
 static void check_limit(struct doctor *d, const json_t *gauge)
 {
@@ -20,9 +20,9 @@ static void check_limit(struct doctor *d, const json_t *gauge)
     if (used * 100 < limit * WARN_PERCENT)
         return;
     if (strcmp(name, "root key rotations") == 0)
-        hint = "Keep the remaining rotations for the case that the root key is stolen.";
+        hint = "Save the remaining rotations in case the root key is stolen.";
     else if (json_number(gauge, "removed", 0) == 0)
-        hint = "Remove those that are no longer needed, and run \"pgmesh root compact\".";
+        hint = "Remove the entries that are no longer needed, and run \"pgmesh root compact\".";
     doctor_say(d, "member", FINDING_WARN, text("the roster holds %lld of at most %lld %s", used, limit, name),
                hint);
 }
@@ -46,7 +46,8 @@ static void check_first_compaction(struct doctor *d, const json_t *answer)
         doctor_say(d, "member", FINDING_WARN,
                    text("the roster is near its limit of %d members and operators, or %d root key rotations",
                         MEMBERS_MAX, ROSTER_ROOTS_RELEASED),
-                   "Upgrade all members and application hosts, and run \"pgmesh root compact\" to raise it.");
+                   "Upgrade all members and application hosts, and run \"pgmesh root compact\" to raise "
+                   "the limit.");
 }
 
 void doctor_roster(struct doctor *d)

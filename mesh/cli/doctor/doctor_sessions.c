@@ -20,8 +20,8 @@ static void check_roles(struct doctor *d, const json_t *lame)
         const char *name = json_is_string(one) ? json_string_value(one) : "?";
         report_finding(
             d, FINDING_WARN, text("role %s cannot log in, or lacks privileges that pgmesh granted", name),
-            "The primary repairs its roles in each term, as the superuser over the socket. If it cannot, "
-            "it logs roles_failed.");
+            "pgmesh repairs its roles whenever a server becomes the primary. Look for roles_failed in the "
+            "primary's log.");
     }
 }
 
@@ -48,9 +48,9 @@ void doctor_sessions(struct doctor *d, const json_t *answer)
         report_finding(d, FINDING_NOTE, "an event trigger runs at each login",
                        "On a standby, a login trigger that writes locks out everyone except pgmesh.");
     if (most > 0 && used * 10 >= most * 9)
-        report_finding(
-            d, FINDING_WARN, text("%lld of %lld connections are in use", used, most),
-            "After a failover, all pools reconnect at once. Their total size must be below max_connections.");
+        report_finding(d, FINDING_WARN, text("%lld of %lld connections are in use", used, most),
+                       "Keep the total size of all connection pools below max_connections, because they all "
+                       "reconnect at once after a failover.");
     if (d->counts[FINDING_WARN] + d->counts[FINDING_BAD] == before)
         report_finding(d, FINDING_GOOD, "pgmesh's own roles can connect", NULL);
 }

@@ -33,7 +33,8 @@ void doctor_tls(struct doctor *d)
     else if (unused != NULL)
         doctor_say(d, "member", FINDING_NOTE,
                    text("replication from %s is not encrypted: a standby is connected without TLS", unused),
-                   "A standby uses TLS from its next connection on. Run \"pgmesh restart MEMBER\" for each.");
+                   "A standby starts using TLS when it reconnects. Run \"pgmesh restart MEMBER\" for each "
+                   "standby.");
     else if (on == databases)
         doctor_say(d, "member", FINDING_GOOD, "replication is encrypted", NULL);
 }

@@ -150,15 +150,13 @@ static void judge_seals(struct dossier *d, const struct sealed *seals)
     claimed = claimed && given_up_bytes(p) == 0;
     d->seals_enough = claimed && dossier_voters_proven(d) && seals_suffice(&base, seals, p->why.n_seals);
     if (claimed && !dossier_voters_proven(d))
-        doubt(
-            d, DOUBT_SEALS,
-            "that no acknowledged commit is missing: the required number of seals comes from a cluster state "
-            "whose voters are not proven");
+        doubt(d, DOUBT_SEALS,
+              "that no acknowledged commit is missing: the voters are not proven, so the required number of "
+              "seals is not proven either");
     else if (claimed && !d->seals_enough)
-        doubt(
-            d, DOUBT_SEALS,
-            "that no acknowledged commit is missing: the seals prove it only if the previous primary is "
-            "proven");
+        doubt(d, DOUBT_SEALS,
+              "that no acknowledged commit is missing: the seals are sufficient only if the previous "
+              "primary's identity is proven");
     if (!claimed && !(p->why.has_command && p->why.command.allow_data_loss))
         wrong(d, "the seals do not prove that no acknowledged commit is missing");
 }

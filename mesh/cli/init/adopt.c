@@ -187,14 +187,16 @@ static bool check_altered(const struct reading *r, struct problem *err)
     for (int i = 0; i < r->automatic.n; i++) {
         const struct pgconf_setting *s = &r->automatic.settings[i];
         if (is_minimal(s->name, s->value))
-            problem_fact(err, "ALTER SYSTEM has set wal_level to minimal: no standby could follow");
+            problem_fact(err, "ALTER SYSTEM has set wal_level to minimal: standbys would not be able to "
+                              "replicate");
         else if (is_too_few(r, s->name, s->value))
             problem_fact(err, "ALTER SYSTEM has set %s to %s, and this cluster needs %u", s->name, s->value,
                          count_needed(r, s->name));
         else
             continue;
         problem_detail(err, "ALTER SYSTEM overrides every configuration file.");
-        return problem_hint(err, "Reset it, which needs no restart: ALTER SYSTEM RESET %s", s->name);
+        return problem_hint(err, "Reset the parameter (no restart is needed): ALTER SYSTEM RESET %s",
+                            s->name);
     }
     return true;
 }
@@ -394,7 +396,7 @@ static bool take_data(struct reading *r, struct problem *err)
     }
     if (file_path(signal, f->data, "standby.signal") && access(signal, F_OK) == 0) {
         problem_fact(err, "%s is a standby", f->name);
-        return problem_hint(err, "Run this on the host of its primary.");
+        return problem_hint(err, "Run this command on the primary's host.");
     }
     if (!put_own(r->primary, "data_dir", f->data, err))
         return false;
@@ -488,8 +490,8 @@ static void note_files(struct reading *r)
         const struct pgconf_setting *s = &r->automatic.settings[i];
         if (extra_files_find(text("pg.%s", s->name)) != BESIDE_COUNT && s->value[0] == '/' &&
             !extra_files_is_everywhere(s->value))
-            add_note(r->a, "ALTER SYSTEM has set %s to %s: have that file on every database's host.", s->name,
-                     s->value);
+            add_note(r->a, "ALTER SYSTEM has set %s to %s. That file must exist on every database server.",
+                     s->name, s->value);
     }
 }
 

@@ -96,7 +96,8 @@ json_t *join_client_call(const struct address *at, const json_t *request, unsign
         problem_fact(err, "could not connect to %s: %s", address_print(shown, at), why);
         problem_hint(
             err,
-            "The command that printed the token must be running there, and this host must reach that port.");
+            "Check that the command that printed the token is still running, and that no firewall blocks "
+            "its port.");
         return NULL;
     }
     json_t *answer = send_line(fd, request) ? read_answer(fd) : NULL;

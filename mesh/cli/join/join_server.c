@@ -52,11 +52,10 @@ bool join_server_open(struct door *d, const struct address *at, struct problem *
         return true;
     problem_fact(err, "could not listen on %s: %s", address_print(shown, at), strerror(error));
     join_server_close(d);
-    return problem_hint(err,
-                        error == EADDRINUSE
-                            ? "Check whether a member is already running there. Without --start, only the "
-                              "directories are created."
-                            : "It must be an address of this host.");
+    return problem_hint(err, error == EADDRINUSE
+                                 ? "Check whether a member is already using that port. To create only the "
+                                   "directories, omit --start."
+                                 : "It must be an address of this host.");
 }
 
 void join_server_close(struct door *d)
@@ -76,7 +75,8 @@ void join_server_tell(struct output *out, const struct door *d, const struct add
     fprintf(out->to, "\n    pgmesh join %s@%s\n\n", token, address_print(shown, at));
     output_text(
         out, 0,
-        "Anyone with this token can join in that host's place until it has joined. Waiting for it now.");
+        "Keep the token secret: anyone who has it can join in that host's place. Waiting for the host to "
+        "join.");
     output_blank(out);
     keys_wipe(token, sizeof token);
 }

@@ -315,10 +315,9 @@ static int join_at_door(struct joining *g, const struct address *at)
     else if (code != EXIT_OK)
         output_notice(
             &g->x->out, text("could not notify the first host that \"%s\" was received", g->out),
-            text(
-                "If it shows that %s has joined, run pgmesh-member add %s --start. Otherwise remove the "
-                "directory and join again.",
-                g->member, g->out));
+            text("If the first host shows that %s has joined, run pgmesh-member add %s --start. Otherwise "
+                 "remove the directory and join again.",
+                 g->member, g->out));
     if (code != EXIT_OK)
         return code;
     print_json(g);

@@ -108,7 +108,8 @@ static int find_record(struct order *o, struct proof *p, const char *vouched)
         return EXIT_OK;
     return output_fail(
         &o->x->out, EXIT_REFUSED, "could not verify the current voters, so the roster was not compacted",
-        "This member lacks an earlier change of the voters, or the keys that signed it are no longer known.",
+        "This member cannot verify an earlier change of the voters, because its certificate or signing "
+        "keys are missing.",
         text("If \"pgmesh members\" shows the same voters on the other hosts, run \"pgmesh root compact "
              "--voters %s\".",
              voters));
@@ -125,7 +126,7 @@ static int sign_snapshot(struct order *o, const struct key *root, const struct p
     compaction.replaced = replaced;
     if (roster_compact(&compaction, &o->roster, &o->cluster, root))
         return EXIT_OK;
-    return output_fail(&o->x->out, EXIT_REFUSED, "the snapshot does not fit into the roster", NULL,
+    return output_fail(&o->x->out, EXIT_REFUSED, "the roster has too little free space to be compacted", NULL,
                        "Remove operators who are no longer needed, and repeat the command.");
 }
 

@@ -144,8 +144,8 @@ static int check_new_site(const struct site_key *k, const struct hosts_asked *a)
     if (k->n_sites == HOST_SITES_MAX)
         return output_fail(
             out, EXIT_REFUSED, text("the maximum of %d sites already have keys", HOST_SITES_MAX), NULL,
-            "Hosts of several sites can share a token. To free a place, run \"pgmesh hosts key --site SITE --remove\" "
-            "and \"pgmesh root compact\".");
+            "Hosts of several sites can share a token. To remove a site's key, run \"pgmesh hosts key "
+            "--site SITE --remove\" and \"pgmesh root compact\".");
     if (a->new_key || has_site(&k->o->cluster, a->site))
         return EXIT_OK;
     return output_fail(
@@ -174,7 +174,7 @@ static int update_site_key(struct site_key *k, const struct hosts_asked *a, bool
         return EXIT_OK;
     return output_fail(
         out, EXIT_PERMISSION, text("the key for the hosts of %s was created by another admin", k->door.site),
-        "It is derived from that admin's own key, and is not stored anywhere.",
+        "The token is derived from that admin's key and is not stored, so no other admin can print it.",
         text("Ask %s to print the token, or create a new key: pgmesh hosts key --site %s --new",
              k->door.who == MEMBER_NONE ? "them" : cluster_member_name(&k->o->cluster, k->door.who),
              k->door.site));

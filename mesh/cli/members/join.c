@@ -151,14 +151,15 @@ int command_join(struct inspect *x)
         return join_by_word(x, &token, word);
     if (token.member != NULL)
         return usage(x, "--member requires TOKEN@ADDRESS",
-                     "\"pgmesh init --start\" prints that on the first host.");
+                     "\"pgmesh init --start\" on the first host prints the command to run.");
     if (token.from != NULL && path == NULL && request == NULL && folder == NULL)
         return join_by_token(x, &token);
     if (token.from != NULL)
         return usage(x, "--from cannot be used with --key, --request or --folder", NULL);
     if (token.token_file != NULL || token.ca_file != NULL || token.out != NULL || token.start)
-        return usage(x, "--from is required", "It specifies the URL from which the token fetches the member "
-                                            "directory.");
+        return usage(x, "--from is required",
+                     "--from fetches a complete member directory, including the "
+                     "key.");
     if (path == NULL || (request == NULL) == (folder == NULL))
         return usage(x, "--key and either --request or --folder are required",
                      "To join with a token, use --from URL.");

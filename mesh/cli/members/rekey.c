@@ -161,7 +161,8 @@ static int get_request(struct order *o, const struct rekey *r, struct request *q
                        text("the request is not signed by the current key of %s", r->name),
                        "It belongs to another cluster, has been modified, or is older than the member's "
                        "last rotation.",
-                       "Write a new one on the member's host: pgmesh member rotate NAME --request FILE.");
+                       "Create a new request on the member's host: pgmesh member rotate NAME --request "
+                       "FILE.");
 }
 
 /* ---- the roster's line ---------------------------------------------------------------------------------------------- */
@@ -190,7 +191,7 @@ static const struct cluster_member *target(struct order *o, const char *name, in
     const struct cluster_member *m = order_target(o, name, false, code);
     if (m && m->member.revoked)
         *code = output_fail(&o->x->out, EXIT_REFUSED, text("%s is revoked", name), "A revocation is final.",
-                            "To bring the host back empty, use \"pgmesh member replace\".");
+                            "To add the host again as a new member, use \"pgmesh member replace\".");
     else if (m && member_rotates(&m->member))
         *code =
             output_fail(&o->x->out, EXIT_REFUSED, text("a rotation of the key of %s is in progress", name),

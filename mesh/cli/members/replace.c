@@ -276,7 +276,10 @@ static int finish(struct order *o, const char *name, bool no_vote)
     if (code == EXIT_OK && (successor.member.role == ROLE_DATABASE || no_vote))
         code = change_all(o, COMMAND_MEMBER_REMOVE, &old, name);
     if (code == EXIT_WAITS)
-        output_notice(&o->x->out, text("the new %s is in place; the approval removes only the old one", name),
+        output_notice(&o->x->out,
+                      text("the new %s is in place; only the removal of the old member awaits "
+                           "approval",
+                           name),
                       NULL);
     if (code == EXIT_OK)
         output_tone(&o->x->out, TONE_GOOD, 2, "%s was replaced%s", name,

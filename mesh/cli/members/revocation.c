@@ -34,13 +34,15 @@ static int report_behind(struct order *o, const char *name, const json_t *behind
     if (list_behind(list, behind, false) && refused)
         return output_fail(
             &o->x->out, EXIT_REFUSED, text("the revocation of %s is not confirmed by %s", name, list),
-            "The other members have stored it and keep sending it. A member without it accepts the key.",
+            "A member accepts the revoked key until it has stored the revocation. The other members keep "
+            "resending it.",
             "Look for \"roster-refused\" in that member's log. Repair its disk, upgrade it, or stop it; "
             "then repeat the command.");
     if (*list != '\0')
         output_notice(
             &o->x->out, text("the revocation of %s is not yet in effect on %s: not reachable", name, list),
-            "A member accepts the key until it reaches another member. Repeat the command to check.");
+            "An unreachable member accepts the key until it reconnects to the cluster. Repeat the command "
+            "to check.");
     *pending = json_array();
     for (size_t i = 0; i < json_array_size(behind); i++)
         json_array_append(*pending, json_object_get(json_array_get(behind, i), "name"));

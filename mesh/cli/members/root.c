@@ -14,8 +14,8 @@ enum { ROOT_KEY, ROOT_PASSPHRASE_FILE, ROOT_NEW, ROOT_NEW_PASSPHRASE_FILE, ROOT_
 // clang-format off
 const struct option_row options_root[] = {
     [ROOT_KEY] = {"root-key", "FILE", "the current root key"},
-    [ROOT_PASSPHRASE_FILE] = {"passphrase-file", "FILE", "file (mode 0600) with its passphrase (default: "
-                                                         "prompt)"},
+    [ROOT_PASSPHRASE_FILE] = {"passphrase-file", "FILE", "file (mode 0600) with the root key's passphrase "
+                                                         "(default: prompt)"},
     [ROOT_NEW] = {"new", "FILE", "rotate: where to write the new root key; must not exist"},
     [ROOT_NEW_PASSPHRASE_FILE] = {"new-passphrase-file", "FILE", "file with the new passphrase (default: prompt)"},
     [ROOT_NO_PASSPHRASE] = {"no-passphrase", NULL, "do not encrypt the new file; only its permissions "
@@ -133,8 +133,8 @@ static void tell(struct root *r, const struct order *o)
         if (parameter_takes_two(set.of[i].name))
             output_text(out, 6, "    parameter %s = %s", set.of[i].name, set.of[i].value);
     output_text(out, 2,
-                "Keep it offline. Anything that the previous key signs from now on is refused. Destroy its "
-                "copies once \"pgmesh members\" shows that all members are up.");
+                "Keep the new key offline. Anything that the previous key signs from now on is refused. "
+                "Destroy the previous key once \"pgmesh members\" shows that all members are up.");
     json_decref(members);
 }
 

@@ -74,7 +74,8 @@ static int begin(struct drill *d)
         json_decref(answer);
         return output_fail(&d->x->out, EXIT_REFUSED,
                            "cannot start the drill: a scheduled operation is in progress",
-                           "Both would move the primary.", "\"pgmesh status\" shows its progress.");
+                           "The drill and the scheduled operation would both change the primary.",
+                           "\"pgmesh status\" shows its progress.");
     }
     view_estimate(&v, &e);
     json_decref(d->findings);

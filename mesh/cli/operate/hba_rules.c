@@ -149,7 +149,7 @@ static int build_list(struct inspect *x, const struct request *r, const char *ol
     if (code == EXIT_OK && (list->used == list->size || !roster_hba_split(&parts, list->at)))
         return output_fail(&x->out, EXIT_REFUSED, "there are too many cluster-wide rules",
                            text("Together they can have about %d kB.", HBA_TEXT_SIZE / 1024),
-                           "Put the others into the file that pg_hba_file names on each server.");
+                           "Put the remaining rules into each server's pg_hba_file.");
     return code;
 }
 
@@ -269,7 +269,7 @@ static int report_waiting(struct order *o, const json_t *answer)
     const json_t *waiting = parameter_named(json_object_get(answer, "waiting"), HBA_RESULT_NAME);
     return output_refuse(&o->x->out, EXIT_WAITS, "second_person",
                          "cannot change the rules yet: the command needs approval by a second admin",
-                         "A rule can admit a superuser.",
+                         "A pg_hba rule can grant superuser access.",
                          text("Another admin must run: pgmesh approve %s", json_text(waiting, "number")));
 }
 
@@ -314,7 +314,8 @@ static int change_rules(struct order *o, const struct request *r)
     bool whole = read_stored(old, o);
     if (!whole && r->verb != VERB_SET)
         return output_fail(&o->x->out, EXIT_REFUSED, "the stored rules are incomplete",
-                           "Two commands changed them at once. Each server keeps its previous rules.",
+                           "Two commands changed the rules at the same time. Each server keeps its "
+                           "previous rules.",
                            "Replace them with \"pgmesh hba set FILE\".");
     int code = build_list(o->x, r, old, &list);
     if (code != EXIT_OK || (code = check_versions(o)) != EXIT_OK)

@@ -81,12 +81,13 @@ int parameter_take_back(struct order *o, struct parameter_change *c, const char 
     json_decref(answer);
     if (code != EXIT_OK)
         return output_fail(out, code, fact,
-                           "The change could not be undone, but no server applies a value that it refuses.",
+                           "The change could not be undone. Servers that reject the new value keep the "
+                           "previous one.",
                            "Set the previous value again.");
     if (c->waits)
         return output_fail(out, EXIT_WAITS, fact,
-                           "No server applies a value that it refuses. Restoring the previous value needs a "
-                           "second admin, too.",
+                           "Servers that reject the new value keep the previous one. Undoing the change "
+                           "also requires a second admin.",
                            "Another admin must approve the change that \"pgmesh pending\" lists.");
     return output_fail(out, EXIT_REFUSED, fact, "The change was undone; the previous settings are in effect.",
                        NULL);

@@ -73,8 +73,9 @@ static bool read_options(struct recovery *r, int *code)
     if (option == ARGS_WORD)
         *code = usage(r->x, text("unexpected argument \"%s\"", value), NULL);
     else if (r->to && !r->loss)
-        *code = usage(r->x, "--to requires --allow-data-loss", "It chooses which server's data to keep when "
-                                                           "commits may be lost.");
+        *code = usage(r->x, "--to requires --allow-data-loss",
+                      "--to chooses which server's data to keep "
+                      "when commits may be lost.");
     else if ((r->confirm == NULL) != (r->fenced == NULL))
         *code = usage(r->x, "--confirm and --fenced must be used together",
                       "For an unattended run, name the cluster and every member that is down for certain.");

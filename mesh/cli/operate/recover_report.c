@@ -113,9 +113,9 @@ static void tell_loss(const struct recovery *r)
             "server. This assumes that the lost voters did not continue on their own and change the cluster "
             "state.");
     else
-        output_tone(
-            o, TONE_BAD, 2,
-            "Loss: acknowledged commits may be missing, if only the lost servers had them.");
+        output_tone(o, TONE_BAD, 2,
+                    "Loss: acknowledged commits may be missing, because they may have reached only the lost "
+                    "servers.");
     if (r->behind > 0)
         output_text(o, 2, "The WAL of %s ends %s before the last position that %s reported.",
                     r->most->m->member.name, text_bytes(r->behind), primary);

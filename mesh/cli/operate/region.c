@@ -115,7 +115,7 @@ static void notice_empty_site(struct order *o, const char *site)
         if (strcmp(o->view.members[i].site, site) == 0)
             return;
     output_notice(&o->x->out, text("no member is in site \"%s\"", site),
-                  "Check the spelling, unless the site has only application hosts.");
+                  "Check the spelling. If the site has only application hosts, ignore this notice.");
 }
 
 static int change_region(struct order *o, const char *region, const char *const *sites, int n)
@@ -174,9 +174,9 @@ int region_keep_near(struct inspect *x, bool near)
                            "Each commit must be stored in two sites.",
                            "Run \"pgmesh durability sites 1\" first.");
     else if (near && strcmp(order.view.durability, "async") == 0)
-        code =
-            output_fail(&x->out, EXIT_REFUSED, "cannot keep the synchronous standbys near the primary",
-                        "Durability is async, so there are none.", "Run \"pgmesh durability sync\" first.");
+        code = output_fail(&x->out, EXIT_REFUSED, "cannot keep the synchronous standbys near the primary",
+                           "Durability is async, so there are no synchronous standbys.",
+                           "Run \"pgmesh durability sync\" first.");
     else if ((code = check_members(&order)) == EXIT_OK && near != order.cluster.regions.near)
         code = store_setting(&order, PARAMETER_NEAR, near ? "on" : NULL);
     if (code == EXIT_OK && x->out.json)
@@ -213,7 +213,7 @@ const char *region_choose_target(struct order *o, const char *region, int *code)
                             NULL, "Use --to MEMBER to choose another server there.");
     else if (best == NULL)
         *code = output_fail(&o->x->out, EXIT_REFUSED, text("no standby in region %s can be promoted", region),
-                            NULL, "\"pgmesh ready\" gives the reason for each.");
+                            NULL, "\"pgmesh ready\" shows the reason for each standby.");
     else
         return snprintf(name, sizeof name, "%s", best->name) > 0 ? name : NULL;
     return NULL;

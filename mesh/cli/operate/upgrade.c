@@ -187,7 +187,7 @@ static int check_hosts(struct upgrade *u, int major)
         return EXIT_OK;
     return output_fail(&u->x->out, EXIT_REFUSED,
                        text("PostgreSQL %d is not installed on every database server", major),
-                       text("It is missing, or was not reported, on: %s.", lacking),
+                       text("These servers lack that version, or have not reported it: %s.", lacking),
                        "Install it alongside the current version. The members detect it within a minute.");
 }
 
@@ -223,7 +223,7 @@ static int inspect_data(struct upgrade *u)
         return output_fail(
             &u->x->out, EXIT_REFUSED, "no primary accepts writes",
             "Rolling back an upgrade requires a running primary.",
-            "If it was lost before a standby had been cloned, \"pgmesh recover\" returns to the "
+            "If the primary was lost before a standby had been cloned, \"pgmesh recover\" returns to the "
             "standbys' old data.");
     int code = u->back ? EXIT_OK : check_newer(u);
     if (code == EXIT_OK)
@@ -271,7 +271,8 @@ static void report_plan(const struct upgrade *u)
                     json_text(u->found, "kept"));
         if (json_is_false(json_object_get(u->found, "verified")))
             output_notice(out, "this is a standby's data, and the upgrade did not record where the WAL ended",
-                          "If this standby lagged then, commits from before the upgrade are lost too.");
+                          "If this standby was lagging when the upgrade began, some commits from before "
+                          "the upgrade are lost too.");
         return;
     }
     output_text(out, 2, "  data: %s; %s free here", text_bytes(bytes),

@@ -39,7 +39,8 @@ static const struct lint lints[] = {
     {"loop_wait", "Patroni", "Not needed: the heartbeat interval is derived from the lease.", false},
     {"retry_timeout", "Patroni", "Not needed: there is no external store to wait for. answer_timeout applies to PostgreSQL itself.", false},
     {"maximum_lag_on_failover", "Patroni", "In async mode, max_loss is the same limit, in kB instead of bytes. The sync and strict modes do not need it.", false},
-    {"maximum_lag_on_syncnode", "Patroni", "Use standby_timeout, after which a standby that does not keep up stops being synchronous.", false},
+    {"maximum_lag_on_syncnode", "Patroni", "Use standby_timeout. A standby that stalls for that long "
+                                           "stops being synchronous.", false},
     {"master_start_timeout", "Patroni", "start_timeout.", false},
     {"primary_start_timeout", "Patroni", "start_timeout.", false},
     {"synchronous_mode", "Patroni", "Set the cluster's durability: pgmesh init --durability sync.", false},
@@ -62,10 +63,13 @@ static const struct lint lints[] = {
     {"failover", "repmgr and scripts", "Failover is automatic. With observe_only = on, pgmesh only logs what it would do.", false},
     {"auto_failover", "scripts", "Failover is automatic. With observe_only = on, pgmesh only logs what it would do.", false},
     {"monitoring_history", "repmgr", "The history is kept in state/journal, and shown by \"pgmesh history\".", false},
-    {"reconnect_attempts", "repmgr", "Use lease. A quorum replaces a primary that is unreachable for that long.", false},
-    {"reconnect_interval", "repmgr", "Use lease. A quorum replaces a primary that is unreachable for that long.", false},
-    {"check_interval", "scripts", "Use lease. Six heartbeats are sent per lease.", false},
-    {"max_lag", "scripts", "Not needed: lag disqualifies no standby. \"pgmesh ready\" and the metrics report it.", false},
+    {"reconnect_attempts", "repmgr", "Use the option lease. A primary that is unreachable for that long "
+                                     "is replaced.", false},
+    {"reconnect_interval", "repmgr", "Use the option lease. A primary that is unreachable for that long "
+                                     "is replaced.", false},
+    {"check_interval", "scripts", "Use the option lease. The primary sends six heartbeats per lease.", false},
+    {"max_lag", "scripts", "Not needed: lag does not disqualify a standby. \"pgmesh ready\" and the "
+                           "metrics report lag.", false},
     {"etcd", "Patroni", "pgmesh needs no external consensus store; it uses witnesses instead.", false},
     {"zookeeper", "Patroni", "pgmesh needs no external consensus store; it uses witnesses instead.", false},
     {"consul", "Patroni", "pgmesh needs no external consensus store; it uses witnesses instead.", false},

@@ -237,5 +237,5 @@ void plan_notices(struct plan *p)
             "With --sites 2, each commit is also stored in another site, and waits for that round trip.");
     if (n_voting > 1 && v.n > n_voting && !quorum_reached(&v, databases))
         add_warning(p, "the database servers alone are not a quorum: writes stop if all witnesses are lost",
-                    "To avoid that, have more database servers than witnesses among the voters.");
+                    "To avoid this, give votes to more database servers than witnesses.");
 }

@@ -18,7 +18,7 @@ int start_check(struct inspect *x)
                            "Run this as root.");
     return run_program(&r) ? EXIT_OK
                            : output_fail(&x->out, EXIT_REFUSED, "the program pgmesh-member is not installed",
-                                         NULL, "Install the packages of this host's member first.");
+                                         NULL, "Install the pgmesh packages for this member's role first.");
 }
 
 int start_member(struct inspect *x, const char *folder, const char *name, bool told)
@@ -31,7 +31,9 @@ int start_member(struct inspect *x, const char *folder, const char *name, bool t
     if (!run_program(&r))
         return output_fail(
             &x->out, EXIT_REFUSED, text("could not start %s", name), r.output.n == 0 ? NULL : said,
-            text("Its directory is here. Fix the problem, then run pgmesh-member add %s --start", folder));
+            text("The member's directory is already on this host. Fix the problem, then run pgmesh-member "
+                 "add %s --start",
+                 folder));
     make_remove(folder);
     return EXIT_OK;
 }

@@ -66,8 +66,8 @@ static void tell_price(struct output *out, const struct view *v, const struct vi
             ? text("%s has no vote either. Give both a vote: pgmesh member vote %s on, pgmesh member vote %s "
                    "on",
                    partner->name, partner->name, m->name)
-            : text("Add another voter in a site that has fewer. To give it a vote anyway: pgmesh member "
-                   "vote %s on",
+            : text("Add another voter in a site that has fewer voters. To give this member a vote anyway: "
+                   "pgmesh member vote %s on",
                    m->name));
 }
 

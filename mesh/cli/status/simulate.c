@@ -125,10 +125,8 @@ static void is_fenced(const struct simulation *m, json_t *steps)
          "%s cannot renew its lease: within %lld ms its guard freezes and kills PostgreSQL. It acknowledges "
          "nothing after that.",
          v->primary, v->lease_left_ms > 0 ? v->lease_left_ms : lease_of(v));
-    step(
-        steps,
-        "When it reaches the other members again, it becomes a standby, or resumes as primary if there was "
-        "no failover.");
+    step(steps, "When the old primary reaches the other members again, it becomes a standby, or resumes as "
+                "primary if there was no failover.");
 }
 
 static void takes_over(struct simulation *m, const struct view_side *s, json_t *steps)

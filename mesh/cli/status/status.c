@@ -159,13 +159,12 @@ static void member_text(struct inspect *x, const struct view *v, const struct vi
                                                         : text(" · sees the primary as: %s", m->verdict));
     output_field(&x->out, "votes", "%s",
                  m->votes && m->quarantine_ms > 0
-                     ? text("yes; recently started, so it refuses failovers for another %s",
+                     ? text("yes; recently started, so it cannot vote in a failover for another %s",
                             text_duration(m->quarantine_ms))
-                 : m->votes  ? "yes"
-                 : !m->voter ? "no, not a voter"
-                 : m->heard_ms < 0
-                     ? "not known"
-                     : "NO: this voter lost its vote file; see \"pgmesh readmit --help\"");
+                 : m->votes        ? "yes"
+                 : !m->voter       ? "no, not a voter"
+                 : m->heard_ms < 0 ? "not known"
+                                   : "NO: this voter lost its vote file; see \"pgmesh readmit --help\"");
     if (*json_text(m->json, "pgmesh_version") != '\0')
         output_field(&x->out, "version", "pgmesh %s", json_text(m->json, "pgmesh_version"));
     output_field(&x->out, "address", "%s", summary_names(m->addresses, "none"));

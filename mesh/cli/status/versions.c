@@ -16,9 +16,9 @@ static const struct {
 };
 
 const char versions_reindex[] =
-    "Indexes on text may be corrupt there, and queries may miss rows. Once it is the primary, run REINDEX "
-    "DATABASE and ALTER DATABASE ... REFRESH COLLATION VERSION in each affected database before applications "
-    "connect.";
+    "Indexes on text may be corrupt there, and queries may miss rows. If that server becomes the primary, "
+    "run REINDEX DATABASE and ALTER DATABASE ... REFRESH COLLATION VERSION in each affected database "
+    "before applications connect.";
 
 static void judge_release(const struct view_member *m, const struct view_member *primary, json_t *list)
 {

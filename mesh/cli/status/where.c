@@ -109,7 +109,7 @@ static int none(struct inspect *x, const struct view *v, const struct question *
         return output_fail(
             &x->out, EXIT_NO_PRIMARY, "no replica is available for reads",
             "According to this member, no standby is streaming within the lag limit.",
-            "\"pgmesh status\" shows their lag; replica_lag_kb is the limit.");
+            "\"pgmesh status\" shows the lag of each standby. The limit is set by replica_lag_kb.");
     return output_fail(&x->out, EXIT_NO_PRIMARY, "no primary accepts writes",
                        *v->primary
                            ? text("The primary of term %llu is %s, which is not ready or not reachable.",

@@ -120,10 +120,10 @@
       "The only standby with the last commits must not be promoted.", \
       "{barred} has commits that no other standby has, but must not be promoted; bring {primary} back, set candidate = on for {barred}, or run \"pgmesh failover --allow-data-loss\"") \
     X(LOSS_TOO_LARGE, "+operator-needed", WARNING, "missing_bytes primary max_loss_kb", \
-      "A failover would lose more than max_loss allows.", \
+      "A failover would lose more WAL than max_loss allows.", \
       "{missing_bytes} bytes that {primary} wrote are missing here, and max_loss is {max_loss_kb} kB; bring {primary} back, or run \"pgmesh failover --allow-data-loss\"") \
     X(LOSS_UNKNOWN, "+operator-needed", WARNING, "primary max_loss_kb", \
-      "A failover could lose more than max_loss allows.", \
+      "The primary's last WAL position is unknown, so a failover could exceed max_loss.", \
       "the last WAL position of {primary} is unknown here, and max_loss is {max_loss_kb} kB; bring {primary} back, or run \"pgmesh failover --allow-data-loss\"") \
     X(ONLY_IN_MAINTENANCE, "+operator-needed", WARNING, "member", \
       "The only remaining standby is in maintenance mode.", \
@@ -144,13 +144,13 @@
       "How much WAL the previous primary had reported beyond the start of the new timeline.", \
       "{former} had reported {gap_bytes} bytes of WAL beyond {lsn}, where {primary} continues") \
     X(UNPROVEN_DRIFT, "+unproven", WARNING, "term settings", \
-      "The seals of a failover do not prove that nothing was lost, because the last commits were made under unsafe settings.", \
+      "A failover may have lost commits, because the last ones were made under unsafe settings.", \
       "the failover to term {term} may have lost commits that were acknowledged under an unsafe value of {settings}") \
     X(UNPROVEN_CANCELLED, "+unproven", WARNING, "term cancelled_waits", \
-      "A failover may have lost commits that returned with a warning because their wait for a standby was cancelled.", \
+      "A failover may have lost commits whose wait for a standby was canceled. Their clients received a warning.", \
       "the failover to term {term} may have lost {cancelled_waits} commit{cancelled_waits:s} whose wait for a standby was cancelled") \
     X(DIVERGED, "+diverged", INFO, "term lost_bytes lost_commits", \
-      "The previous primary is back and has compared its WAL with the new timeline. If the failover is proven, none of these commits was acknowledged.", \
+      "The previous primary is back and has WAL that the new timeline lacks. If the failover is proven, no commit in that WAL was acknowledged.", \
       "the previous primary had {lost_commits} commit{lost_commits:s} ({lost_bytes} bytes of WAL) that term {term} does not have") \
     X(NOT_DIVERGED, "+diverged", INFO, "term lost_bytes lost_commits", \
       "The previous primary is back and had nothing beyond the start of the new timeline.", \
@@ -184,7 +184,7 @@
       "`synchronous_standby_names` was changed outside pgmesh. No standby is promoted automatically until the setting is restored and the standbys have caught up.", \
       "{primary} may have acknowledged commits without its standbys; automatic failover waits until they have caught up") \
     X(STANDBY_SLOW, "+standby-slow", WARNING, "member waited_ms", \
-      "A standby made a commit wait for twice standby_timeout, and is not synchronous until it keeps up.", \
+      "A standby delayed a commit for twice standby_timeout. It stops being synchronous until it keeps up.", \
       "{member} has held up a commit for {waited_ms} ms: it is not synchronous until it keeps up") \
     X(SYNC_EMPTY, "+sync-empty", WARNING, "", \
       "No synchronous standby is left, so no automatic failover is possible.", \
@@ -233,10 +233,10 @@
       "A switchover has started and waits for a member that started recently.", \
       "switching over to {to} after a delay: {code}") \
     X(SWITCHOVER_WAITS, "+switchover-waits", INFO, "reason", \
-      "A switchover waits for replay or for a rewind while the primary accepts writes.", \
+      "A switchover is waiting for a standby's replay or rewind. Writes continue meanwhile.", \
       "{reason}; writes continue meanwhile") \
     X(SWITCHOVER_UNDONE, "-switchover", INFO, "code", \
-      "A switchover was cancelled or undone.", \
+      "A switchover was canceled or rolled back.", \
       "{code}") \
     X(RESTARTING, "+restarting", INFO, "term", \
       "The primary's PostgreSQL server is restarted without a switchover.", \
@@ -298,10 +298,10 @@
       "This member has the recovered cluster state, and has no vote.", \
       "quorum recovery {reform} has named {voters} voter{voters:s}: this member has no vote") \
     X(SPLIT_FOUND, "+split-found", ERROR, "primary term", \
-      "The voters that a quorum recovery left out had continued, so two primaries accepted writes.", \
+      "The voters that a quorum recovery excluded were still running, so two primaries accepted writes.", \
       "the previous voters continued after the quorum recovery: {primary} was primary of term {term} until now; its diverged writes are set aside") \
     X(SPLIT_FOUND_HERE, "+split-found", ERROR, "primary term", \
-      "The voters that a quorum recovery left out had continued, with their primary on this host.", \
+      "The voters that a quorum recovery excluded were still running, and their primary was on this host.", \
       "the previous voters continued after the quorum recovery: {primary} was primary of term {term} until now, on this host; its diverged writes are set aside")
 
 /* X(code, sentence).  Released programs parse these sentences, so the journal and the field "text" keep them.  Never change them,

@@ -73,7 +73,7 @@ static void put_state(struct text *t, const struct http *h, int64_t wall_us)
 {
     enum health_state now = failover_state(h, wall_us);
     family(t, "failover_state", "gauge",
-           "State of the cluster as this member sees it; the current state is 1.");
+           "State of the cluster as this member sees it; 1 for the current state, otherwise 0.");
     for (int i = 0; i < STATE_COUNT; i++)
         value(t, i == (int)now, "", "state=\"%s\"", health_state_name((enum health_state)i));
     if (!h->keep.known)
@@ -81,13 +81,16 @@ static void put_state(struct text *t, const struct http *h, int64_t wall_us)
     counter(t, "failover_recoveries_total", "Times that a database server became healthy again.",
             (double)h->watch.recoveries);
     counter(t, "failover_health_check_failures_total",
-            "Health checks, one per second, that found a server unhealthy.", (double)watch_failures(&h->watch));
+            "Failed health checks of database servers; a check runs every second.",
+            (double)watch_failures(&h->watch));
 }
 
 /* Left out until the member has told its history: a counter that begins at 0 and then has its old value counts all over again. */
 static void put_takeovers(struct text *t, const struct takeover_counts *c)
 {
-    counter(t, "failover_total", "Failovers after the loss of a primary that this member knows of.",
+    counter(t, "failover_total",
+            "Failovers that followed the loss of a primary, as counted by this "
+            "member.",
             (double)c->failovers);
     counter(t, "pgmesh_handovers_total",
             "Switchovers and PostgreSQL crashes in which the primary gave up its lease.",
@@ -100,7 +103,8 @@ static void put_takeovers(struct text *t, const struct takeover_counts *c)
            "Longest outage that an observer measured at each change of primary.");
     histogram(t, &c->of[TAKEOVER_OUTAGE], "");
     family(t, "pgmesh_failover_phase_seconds", "histogram",
-           "Failover phases: waited (after lease expiry), agreed (election) and promoted.");
+           "Duration of each failover phase: waited (after the lease expired), agreed (the election) and "
+           "promoted.");
     histogram(t, &c->of[TAKEOVER_WAITED], "phase=\"waited\"");
     histogram(t, &c->of[TAKEOVER_AGREED], "phase=\"agreed\"");
     histogram(t, &c->of[TAKEOVER_PROMOTED], "phase=\"promoted\"");
@@ -185,11 +189,12 @@ static void put_server(struct text *t, const struct view *v)
         gauge(t, "pgmesh_archive_missing", "Whether the archive has a gap that no server can fill.",
               json_is_array(json_object_get(archive, "missing")));
         if (json_number(archive, "kept_bytes", 0) > 0)
-            gauge(t, "pgmesh_archive_kept_bytes", "Most unarchived WAL that standbys retain.",
+            gauge(t, "pgmesh_archive_kept_bytes", "Maximum amount of unarchived WAL that standbys retain.",
                   (double)json_number(archive, "kept_bytes", 0));
     }
     gauge(t, "pgmesh_guard_late_seconds",
-          "Worst delay of the guard in the last hour or two; must be below fence.",
+          "Longest scheduling delay of the guard in the last one to two hours; must stay below the fence "
+          "setting.",
           (double)json_number(server, "guard_late_ms", 0) / 1000);
     int64_t until = clock_parse(json_text(server, "certificate_until"));
     if (until > 0)
@@ -198,7 +203,7 @@ static void put_server(struct text *t, const struct view *v)
               (double)(until / 1000000));
     const json_t *slot = json_object_get(server, "slot");
     gauge(t, "pgmesh_slot_wal_bytes",
-          "WAL retained for an inactive slot if it exceeds max_wal_size; otherwise 0.",
+          "WAL retained by an inactive slot; 0 unless the amount exceeds max_wal_size.",
           (double)json_number(slot, "wal_bytes", 0));
     gauge(t, "pgmesh_restart_pending", "Whether a changed parameter is waiting for a restart.",
           json_flag(server, "pending_restart"));
@@ -218,7 +223,8 @@ static void put_databases(struct text *t, const struct view *v)
     standbys(t, v, "pgmesh_standby_delay_seconds", "Configured replay delay of a standby.",
              delay_seconds);
     standbys(t, v, "pgmesh_standby_confirms", "Whether a standby may be synchronous.", confirms);
-    standbys(t, v, "pgmesh_standby_readers", "Whether a standby is offered to readers.", takes_readers);
+    standbys(t, v, "pgmesh_standby_readers", "Whether read-only connections may be routed to a standby.",
+             takes_readers);
     gauge(t, "failover_primary_healthy", "Whether a primary accepts writes.", v->serving);
     standbys(t, v, "failover_standby_healthy", "Whether a standby is streaming.", is_healthy);
 }
@@ -236,7 +242,7 @@ static void put_backups(struct text *t, const struct view *v)
     family(t, "pgmesh_backup_failed", "gauge", "Whether a schedule's last run failed or was interrupted.");
     json_array_foreach(schedules, i, one)
         value(t, backup_summary_has_failed(one), "", "schedule=\"%s\"", json_text(one, "name"));
-    family(t, "pgmesh_backup_overdue", "gauge", "Whether a schedule should have a newer successful backup.");
+    family(t, "pgmesh_backup_overdue", "gauge", "Whether a scheduled backup is overdue.");
     json_array_foreach(schedules, i, one)
         value(t, json_flag(one, "overdue"), "", "schedule=\"%s\"", json_text(one, "name"));
 }
@@ -283,7 +289,7 @@ static void put_cluster(struct text *t, const struct view *v)
     gauge(t, "pgmesh_term", "Current term; increases with every change of primary.", (double)v->term);
     gauge(t, "pgmesh_members", "Members of the cluster.", v->n);
     family(t, "pgmesh_certificate_end_seconds", "gauge",
-           "Unix time at which a member's certificate expires, if it does.");
+           "Unix time at which a member's certificate expires; absent if it never expires.");
     for (int i = 0; i < v->n; i++)
         if (v->members[i].expires_us >= 0)
             value(t, (double)(v->members[i].expires_us / 1000000), "", "peer=\"%s\"", v->members[i].name);
@@ -297,9 +303,12 @@ static void put_cluster(struct text *t, const struct view *v)
           (double)json_array_size(json_object_get(json_object_get(v->json, "sync"), "members")));
     gauge(t, "pgmesh_sync_needed", "Standbys that must acknowledge each commit.", (double)v->sync_k);
     if (v->sites_now > 0) {
-        gauge(t, "pgmesh_commit_sites", "Sites that are sure to have each commit; 2 means two or more.",
+        gauge(t, "pgmesh_commit_sites",
+              "Number of sites guaranteed to have each commit; 2 means two or "
+              "more.",
               (double)v->sites_now);
-        gauge(t, "pgmesh_commit_sites_wanted", "Sites that should have each commit.", (double)v->sites_wanted);
+        gauge(t, "pgmesh_commit_sites_wanted", "Number of sites configured to have each commit.",
+              (double)v->sites_wanted);
     }
     gauge(t, "pgmesh_commits_wait",
           "Whether commits are blocked, waiting for standbys.",
@@ -308,9 +317,11 @@ static void put_cluster(struct text *t, const struct view *v)
           "Whether a standby would be promoted if the primary failed now.", e.who != NULL);
     if (e.who != NULL && e.bytes_at_risk >= 0)
         gauge(t, "pgmesh_bytes_at_risk", "WAL that a failover would lose now.", (double)e.bytes_at_risk);
-    put_set(t, "pgmesh_durability", "Durability of the cluster; the current mode is 1.", "mode",
+    put_set(t, "pgmesh_durability", "Durability of the cluster; 1 for the current mode, otherwise 0.", "mode",
             modes, sizeof modes / sizeof modes[0], v->durability);
-    put_set(t, "pgmesh_verdict", "This member's verdict on the primary; the current one is 1.",
+    put_set(t, "pgmesh_verdict",
+            "This member's verdict on the primary; 1 for the current verdict, "
+            "otherwise 0.",
             "verdict", verdicts, sizeof verdicts / sizeof verdicts[0], v->verdict);
 }
 
@@ -337,7 +348,9 @@ static void put_peers(struct text *t, const struct view *v)
     family(t, "pgmesh_member_maintenance", "gauge", "Whether a member is in maintenance mode.");
     for (int i = 0; i < v->n; i++)
         value(t, json_flag(v->members[i].json, "maintenance"), "", "peer=\"%s\"", v->members[i].name);
-    family(t, "pgmesh_heartbeat_age_seconds", "gauge", "Age of a member's last heartbeat, by any path.");
+    family(t, "pgmesh_heartbeat_age_seconds", "gauge",
+           "Age of a member's last heartbeat, whether direct "
+           "or relayed.");
     for (int i = 0; i < v->n; i++)
         if (v->members[i].heard_ms >= 0)
             value(t, (double)v->members[i].heard_ms / 1000, "", "peer=\"%s\"", v->members[i].name);
@@ -383,7 +396,7 @@ static void put_frames(struct text *t, const struct view *v)
            "Votes and seals that this member refused; a few in each failover are normal.");
     json_object_foreach(json_object_get(c, "votes_refused"), reason, number)
         value(t, (double)json_integer_value(number), "", "reason=\"%s\"", reason);
-    gauge(t, "pgmesh_loop_late_seconds", "Worst delay of the event loop in the last minutes.",
+    gauge(t, "pgmesh_loop_late_seconds", "Longest delay of the event loop in the last few minutes.",
           (double)json_number(c, "loop_late_us", 0) / 1e6);
     gauge(t, "pgmesh_store_save_seconds", "Longest time taken to write a vote to disk.",
           (double)json_number(c, "store_us", 0) / 1e6);
@@ -423,7 +436,9 @@ static void put_http(struct text *t, const struct http *h)
            "Webhook notifications that were abandoned or dropped.");
     value(t, (double)atomic_load(&h->hooks.failed), "", "reason=\"refused\"");
     value(t, (double)atomic_load(&h->hooks.dropped), "", "reason=\"full\"");
-    counter(t, "pgmesh_http_unanswered_total", "Polls, one per second, that the member did not answer.",
+    counter(t, "pgmesh_http_unanswered_total",
+            "Polls by pgmesh-http that the member did not answer; it "
+            "polls every second.",
             (double)h->watch.unanswered);
 }
 

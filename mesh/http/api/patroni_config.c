@@ -233,7 +233,7 @@ bool settings_change(struct http *h, const struct request *r, struct reply *out)
         return change_pause(h, r, pause, out);
     if (json_object_get(postgresql, "pg_hba") != NULL)
         return refuse_parameter(out, 400, "pg_hba", "cannot be set over HTTP",
-                                "A rule can admit a superuser.", "Use the command: pgmesh hba");
+                                "A pg_hba rule can grant superuser access.", "Use the command: pgmesh hba");
     if (json_object_size(r->body) != 1 || json_object_size(postgresql) != 1 ||
         json_object_size(parameters) == 0) {
         answer_error(out, 400, "usage", "the request contains no supported setting", NULL,

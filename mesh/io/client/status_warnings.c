@@ -112,8 +112,9 @@ static void add_membership(json_t *list, const struct view *v, bool notes)
         const char *name = v->members[i].name;
         int length = (int)strcspn(name, "~");
         if (name[length] != '\0')
-            json_array_append_new(list, json_string(text("a replacement is not finished: if the command has "
-                                                         "ended, repeat \"pgmesh member replace %.*s\"",
+            json_array_append_new(list, json_string(text("a replacement is not finished: unless it is "
+                                                         "still running, repeat \"pgmesh member replace "
+                                                         "%.*s\"",
                                                          length, name)));
     }
 }

@@ -178,8 +178,8 @@ bool roster_space_explain(enum roster_limit limit, struct problem *err)
         problem_detail(err, "The roster holds %d parameter names in %d kB, including those that were unset.",
                        ROSTER_PARAMETERS_MAX, ROSTER_PARAMETERS_TEXT / 1024);
         return problem_hint(err,
-                            "Run \"pgmesh root compact\" to free the unset ones, or set it in node.conf on "
-                            "each database host: pg.NAME = VALUE.");
+                            "Run \"pgmesh root compact\" to reclaim the space of unset parameters, or set "
+                            "this one in each server's node.conf: pg.NAME = VALUE.");
     case ROSTER_LIMIT_SITES:
         problem_fact(err, "the roster has no space for another site key");
         problem_detail(err, "The roster holds keys for %d sites.", HOST_SITES_MAX);
@@ -188,11 +188,13 @@ bool roster_space_explain(enum roster_limit limit, struct problem *err)
     case ROSTER_LIMIT_ROOTS:
         problem_fact(err, "the root key was changed too often");
         problem_detail(err, "The root key of a cluster can be replaced %d times.", ROSTER_ROOTS_MAX);
-        return problem_hint(err, "The current root key stays valid. If it was stolen, move the database to a "
+        return problem_hint(err, "The current root key stays valid. If it was stolen, move the data to a "
                                  "new cluster.");
     case ROSTER_LIMIT_RELEASED:
         problem_fact(err, "the roster must be compacted first");
-        problem_detail(err, "Until then it holds %d members and operators, and %d rotations of the root key.",
+        problem_detail(err,
+                       "Before its first compaction, a roster holds at most %d members and "
+                       "operators, and %d rotations of the root key.",
                        MEMBERS_MAX, ROSTER_ROOTS_RELEASED);
         return problem_hint(err,
                             "Upgrade all members and application hosts, and run \"pgmesh root compact\".");

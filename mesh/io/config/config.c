@@ -361,7 +361,7 @@ static bool check_tls(const struct config *c, struct problem *err)
                     c->pg_tls_ca[0] ? "pg_tls_ca"
                     : cert          ? "pg_tls_cert"
                                     : "pg_tls_names");
-    return problem_hint(err, "Otherwise no certificate is verified.");
+    return problem_hint(err, "Set pg_tls = verify-full. Otherwise no certificate is verified.");
 }
 
 /* What no single option can say. */
@@ -373,8 +373,8 @@ static bool check_together(const struct config *c, struct problem *err)
         problem_fact_at(err, c->file, 0, "\"lease\" is too short for \"fence\"");
         problem_detail(
             err,
-            "Of the lease of %u ms, %u ms is reserved for fencing and clock error, and three heartbeats need "
-            "%u ms.",
+            "The lease is %u ms. It must cover %u ms for fencing and clock error, plus %u ms for three "
+            "heartbeats.",
             lease, margin, beats);
         return problem_hint(err, "Raise lease to %u ms or more, or lower fence.",
                             (margin * 6 / 5 + 10) * 6 / 5);

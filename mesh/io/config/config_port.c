@@ -50,7 +50,7 @@ bool config_check_ports(const struct config *c, struct problem *err)
         any = any || strcmp(entry, "*") == 0;
     }
     if (any && addresses > 1)
-        return problem_fact(err, "local_port_listen cannot have other addresses beside *");
+        return problem_fact(err, "local_port_listen cannot combine * with other addresses");
     return addresses + directories > 0 || problem_fact(err, "local_port_listen is empty");
 }
 

@@ -131,7 +131,7 @@ bool hba_rule_check_shared(const char *rule, struct problem *err)
 {
     static const char *const roles[] = {"pgmesh", "pgmesh_replication", "pgmesh_rewind", "pgmesh_observer",
                                         NULL};
-    static const char own_file[] = "Put this rule into the file that pg_hba_file names on each server.";
+    static const char own_file[] = "Put this rule into each server's pg_hba_file.";
     const char *fields[FIELDS_READ];
     size_t n = strlen(rule);
     if (!hba_rule_check(rule, err))
@@ -154,8 +154,8 @@ bool hba_rule_check_shared(const char *rule, struct problem *err)
                            err);
     if (split_fields(rule, fields) > FIELD_USER && lists_any(fields[FIELD_USER], roles))
         return refuse_rule(rule, "a cluster-wide rule cannot apply to pgmesh's own roles",
-                           "pgmesh's rules for them come first. To admit pgmesh_replication from another "
-                           "address, add a pg_hba line to node.conf.",
+                           "pgmesh's own rules for these roles take precedence. To admit "
+                           "pgmesh_replication from another address, add a pg_hba line to node.conf.",
                            err);
     return true;
 }

@@ -150,7 +150,7 @@ static void watch_other_member(struct station *s, instant now)
     if (index < 0 || !peer_fresh(c, index, span_ms(limit_ms)))
         interrupt_run(s, b->active, "the member is not reachable");
     else if (run->state == BACKUP_ASSIGNED || !c->peers[index].beat.runs_backups)
-        interrupt_run(s, b->active, "the member does not run it");
+        interrupt_run(s, b->active, "the member is not running the backup");
 }
 
 /* ---- on the assigned member ---------------------------------------------------------------------------------------- */

@@ -36,8 +36,8 @@ static void restart_turns(struct address_entry *e, instant now)
 
 static void log_statement(const struct cluster_member *m, const struct address_entry *e)
 {
-    log_event(LOG_LEVEL_INFO, "address_stated", "%s states that \"%s\" is %s", m->member.name, e->name,
-              e->stated);
+    log_event(LOG_LEVEL_INFO, "address_stated", "%s reports that its host name \"%s\" has the address %s",
+              m->member.name, e->name, e->stated);
 }
 
 static void state_addresses(struct station *s, instant now)

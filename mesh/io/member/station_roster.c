@@ -202,7 +202,7 @@ static bool everybody_reads(const struct station *s, const char *lines, struct p
         [ROSTER_READS_PARAMETERS] = {"cluster-wide parameters", "It runs an older pgmesh version."},
         [ROSTER_READS_SNAPSHOT] = {"compacted rosters", "It runs a version of pgmesh that cannot read them."},
         [ROSTER_READS_REPLACEMENT] = {"replaced members",
-                                      "It runs a version of pgmesh in which a name is used only once."},
+                                      "It runs a version of pgmesh that cannot reuse a member's name."},
         [ROSTER_READS_DATA] = {"major upgrades", "It runs an older pgmesh version."},
         [ROSTER_READS_HOST_NAMES] = {"host names of members",
                                      "It runs a version of pgmesh that accepts only IP addresses."},
@@ -219,7 +219,7 @@ static bool everybody_reads(const struct station *s, const char *lines, struct p
             err, "%s",
             p->heard
                 ? formats[reads].why
-                : "It has been unreachable since the member queried was started, so its version is unknown.");
+                : "Its version is unknown, because it has been unreachable since the local member started.");
         return problem_hint(err, "%s, and run the command again.",
                             p->heard ? "Upgrade it" : "Start it, or revoke it");
     }

@@ -159,7 +159,7 @@ static bool return_is_barred(const struct status_view *v, const struct record *r
 {
     const struct core *c = v->core;
     if (!renewals_allow(&c->renewals, r->system_id, decided(c)->system_id))
-        return !problem_fact(why, "that data is not the cluster's data from before an upgrade");
+        return !problem_fact(why, "the chosen data does not come from this cluster before an upgrade");
     for (int i = 0; i < c->n_members; i++) {
         uint64_t found = i == c->self_index ? c->sample.system_id : c->peers[i].beat.pg.system_id;
         bool leads = i == c->self_index ? lease_held(c) : c->peers[i].beat.request_term == decided(c)->term;

@@ -12,9 +12,8 @@ static bool refuse_time(struct problem *err, const char *typed, const char *why)
 {
     problem_fact(err, "\"%.60s\" %s", typed, why);
     return problem_hint(
-        err,
-        "Use 02:00 for its next occurrence, or '2026-12-24 02:00'. The time is local unless you add a zone, "
-        "as in '2026-12-24 02:00Z'.");
+        err, "Specify a time of day, such as 02:00, or a date and time, such as '2026-12-24 02:00'. The time "
+             "is local unless you add a zone, as in '2026-12-24 02:00Z'.");
 }
 
 /* Hours and minutes behind a date, or today's; false: it is written in another way. */

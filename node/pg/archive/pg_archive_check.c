@@ -98,7 +98,8 @@ static bool check_command(struct hand *h, const char *command, bool adopting, st
     bool good = !uses || check_setup(c, err);
     if (good && uses && !c->tool.configured && c->tool.pg_path[0] == '\0') {
         problem_fact(err, "pgBackRest has no configuration file");
-        good = problem_hint(err, "Copy it from the primary, and let user %s read it.", h->config->user);
+        good = problem_hint(err, "Copy the file from the primary, and make it readable by user %s.",
+                            h->config->user);
     }
     if (good && uses && adopting && c->tool.stanza[0] != '\0' && strstr(command, "PGBACKREST_") == NULL)
         good = check_stanza(c, err);

@@ -272,7 +272,7 @@ bool pg_sync_work(struct hand *h)
     if (c.superseded)
         return true;
     log_event(LOG_LEVEL_WARNING, "sync_failed",
-              "synchronous_standby_names is not yet known to be in effect: %s", c.why);
+              "could not yet confirm that synchronous_standby_names is in effect: %s", c.why);
     atomic_store(&h->refused_news, true); /* perhaps a right of our roles is missing */
     say(h, &c.order, PG_GOAL_FAILED, 0);
     return true;

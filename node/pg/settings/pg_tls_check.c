@@ -36,7 +36,9 @@ static void propose_name(const char *member, const char *names, struct problem *
 {
     size_t own = strlen(member), first = strcspn(names, " ");
     if (strncmp(names, member, own) == 0 && names[own] == '.')
-        problem_hint(err, "If all servers are named this way, set pg_tls_names = %%m%.*s on all of them.",
+        problem_hint(err,
+                     "If the certificates of all servers follow this pattern, set pg_tls_names = "
+                     "%%m%.*s on all of them.",
                      (int)(first - own), names + own);
     else
         problem_hint(err, "Set pg_tls_names = %s:%.*s (and likewise for the others) on all database servers.",

@@ -25,8 +25,8 @@ bool pg_upgrade_settings_try(struct hand *h, const char *fresh, struct problem *
     problem_fact(err, "the new PostgreSQL version rejects the configuration: %s", why.fact);
     if (why.detail[0])
         problem_detail(err, "%s", why.detail);
-    return problem_hint(err, "Change or remove it in node.conf or postgresql.conf, in a way that the old "
-                             "version accepts too.");
+    return problem_hint(err, "Change or remove the setting in node.conf or postgresql.conf. The result "
+                             "must be valid for both versions.");
 }
 
 /* max_replication_slots limited the origins of subscriptions before they got a parameter of their own, which the old version rejects.

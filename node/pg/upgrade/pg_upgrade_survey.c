@@ -103,9 +103,9 @@ static void report_replication(struct survey *s, int major)
         return;
     }
     report_names(s, SLOTS "slot_type = 'logical'", true, "the upgrade drops these logical replication slots",
-                 "To lose no change, stop the application and let the consumers catch up. After the upgrade, "
-                 "create the slots again before the application resumes. Otherwise the consumers need a new "
-                 "copy of the data.");
+                 "To avoid losing changes, stop the application and let the consumers catch up. After the "
+                 "upgrade, create the slots again before the application resumes. Otherwise the consumers "
+                 "need a new copy of the data.");
     report_names(s, SUBSCRIPTIONS, true, "the upgrade disables these subscriptions and forgets their tables",
                  "Stop writes on the publisher and let the subscriptions catch up. After the upgrade, run "
                  "ALTER SUBSCRIPTION ... ENABLE and ALTER SUBSCRIPTION ... REFRESH PUBLICATION WITH "
@@ -157,7 +157,8 @@ static void report_backups(struct survey *s)
                  "SELECT last_failed_wal FROM pg_stat_archiver WHERE current_setting('archive_mode') <> 'off'"
                  " AND last_failed_time >= coalesce(last_archived_time, '-infinity')",
                  false, "archiving is failing at this WAL file",
-                 "Fix that first. WAL that is not archived before the upgrade never will be.");
+                 "Fix archiving first. WAL that is not archived before the upgrade cannot be archived "
+                 "afterwards.");
     report_stanza(s);
     if (query(s, "template1", "SELECT 1 WHERE current_setting('archive_mode') <> 'off'")[0])
         pg_upgrade_survey_add(

@@ -147,7 +147,7 @@ static const struct altered {
     {"walsenders", "max_wal_senders = '2'\n",
      "ALTER SYSTEM has set max_wal_senders to 2, and this cluster needs 3"},
     {"the level of WAL", "wal_level = 'minimal'\n",
-     "ALTER SYSTEM has set wal_level to minimal: no standby could follow"},
+     "ALTER SYSTEM has set wal_level to minimal: standbys would not be able to replicate"},
 };
 
 /* The agent would refuse to start with it. */
