@@ -242,11 +242,11 @@ choose_part() { # sets part: primary or other
                 "Run this command on the host of $primary first. To take out only $member, run \"pgmesh member remove $member\" first."
         elif [ -z "$serving$closed" ]; then
             fail "$member is the primary, but does not accept writes" "Another member may take over." \
-                "See \"pgmesh status\". If all other members are stopped for good, add --as-primary."
+                "See \"pgmesh status\". If all other members are permanently stopped, add --as-primary."
         fi
     elif [ "$role" = database ]; then
         fail "$member is not running" "Only a running member knows whether it is the primary." \
-            "Start $unit. If it has the newest data and all other members are stopped for good, add --as-primary."
+            "Start $unit. If it has the newest data and all other members are permanently stopped, add --as-primary."
     else
         part=other
     fi
@@ -325,7 +325,7 @@ leave_as_primary() { # node.conf, options of "pgmesh pause"
     fi
     start_cluster
     { drop_slots && drop_roles; } ||
-        fail "could not drop the replication slots and roles of pgmesh" "PostgreSQL is running." "Remove the cause, and run this command again."
+        fail "could not drop the replication slots and roles of pgmesh" "PostgreSQL is running." "Fix the problem, and run this command again."
     printf 'done\n' >"$etc/$member/left"
     printf "PostgreSQL now runs as Debian's cluster %s on port %s, without the slots and roles of pgmesh.\n" "$cluster" "$port"
     printf 'Its configuration is in %s.\n' "$conf"

@@ -167,7 +167,7 @@ const struct command_row commands[] = {
      "available, sync continues in one site and strict waits. \"sites 1\" removes the requirement.\n"
      "\n"
      "With \"near\", the synchronous standbys are those in the primary's region, wherever the primary\n"
-     "moves. Others are used only while it has too few. \"any\" restores the default.\n"
+     "moves. Others are used only while that region has too few. \"any\" restores the default.\n"
      "\n"
      "When you raise the durability, the command returns once the change is in effect: PostgreSQL is\n"
      "waiting for standbys that have caught up.\n"
@@ -177,7 +177,7 @@ const struct command_row commands[] = {
      "    pgmesh durability sites 2",
      options_none, command_durability},
     {"region", "list | set NAME SITE... | remove NAME", "group sites into regions",
-     "A site that is in no region is a region by itself. Readers, clones and failovers prefer their own\n"
+     "A site that you have not assigned forms its own region. Readers, clones and failovers prefer their own\n"
      "region, and \"pgmesh durability near\" keeps the synchronous standbys in it. Changes require an\n"
      "admin key.\n"
      "\n"
@@ -222,7 +222,7 @@ const struct command_row commands[] = {
     {"why-not", "[--since TIME]", "explain why a failover did not happen",
      "Each database server records the failovers that it considered but did not carry out: because no\n"
      "quorum agreed, its request was refused, failover was paused, or too few standbys were reachable to\n"
-     "prove that no commit would be lost. Each has its own journal, so run this command against a\n"
+     "prove that no commit would be lost. Each server has its own journal, so connect to a\n"
      "database server.\n"
      "\n"
      "Example:\n"
@@ -280,7 +280,7 @@ const struct command_row commands[] = {
      options_none, command_reinit},
     {"readmit", "MEMBER", "let a voter that lost its vote file vote again",
      "A voter whose vote file is lost or rolled back does not vote, because it no longer knows what it\n"
-     "promised. This command gives it a new epoch. Run it once the disk has been repaired or replaced.\n"
+     "promised. Run this command once the disk has been repaired or replaced, to let it vote again.\n"
      "\n"
      "Example:\n"
      "    pgmesh readmit wit1",
@@ -500,7 +500,7 @@ const struct command_row commands[] = {
      "re-signs everything that is still valid. Members switch to it at once, or when they return. From\n"
      "then on, anything that the old key signs is refused. Requires an operator key.\n"
      "\n"
-     "\"compact\" frees the places of revoked members and operators, unset parameters and removed sites.\n"
+     "\"compact\" reclaims the roster space of revoked members and operators, unset parameters and removed sites.\n"
      "Upgrade all members and application hosts first: earlier versions cannot read the result.\n"
      "\n"
      "Example:\n"
@@ -530,14 +530,10 @@ const char *commands_find_heading(const char *command)
     static const struct {
         const char *first, *heading;
     } groups[] = {
-        {"status", "Monitor the cluster:"},
-        {"switchover", "Do planned maintenance:"},
-        {"show", "Change settings:"},
-        {"doctor", "Investigate a problem:"},
-        {"failover", "Repair the cluster:"},
-        {"init", "Create, extend or upgrade a cluster:"},
-        {"operator", "Manage access:"},
-        {"completion", "Set up the shell:"},
+        {"status", "Monitor the cluster:"},  {"switchover", "Do planned maintenance:"},
+        {"show", "Change settings:"},        {"doctor", "Investigate a problem:"},
+        {"failover", "Repair the cluster:"}, {"init", "Create, extend or upgrade a cluster:"},
+        {"operator", "Manage access:"},      {"completion", "Set up the shell:"},
     };
     for (size_t i = 0; i < sizeof groups / sizeof *groups; i++)
         if (strcmp(groups[i].first, command) == 0)

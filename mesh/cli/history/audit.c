@@ -261,9 +261,7 @@ static int tell_proven(struct proving *v)
         output_json(&v->x->out, json_pack("{s:s,s:b,s:O}", "cluster", v->cluster.name, "valid",
                                           (int)(v->wrong == 0), "orders", v->list));
     else if (v->n == 0)
-        output_text(&v->x->out, 2,
-                    "The file contains no commands: none was run in the period that it "
-                    "covers.");
+        output_text(&v->x->out, 2, "The file contains no commands: none was run in the exported period.");
     json_array_foreach(v->list, i, one) print_proof(&v->x->out, one);
     if (v->wrong == 0)
         return EXIT_OK;

@@ -52,7 +52,7 @@ static const char *explain_bar(const char *finding)
         {"delayed", "It applies WAL with a delay."},
         {"checksum", "It has reported checksum failures."},
         {"disk_full", "Its disk is full."},
-        {"reload", "Its PostgreSQL does not apply the settings that pgmesh writes."}};
+        {"reload", "PostgreSQL on that server does not apply the settings that pgmesh writes."}};
     for (size_t i = 0; i < sizeof reasons / sizeof *reasons; i++)
         if (strcmp(finding, reasons[i][0]) == 0)
             return text("Its pre-flight check reports \"%s\". %s", finding, reasons[i][1]);
@@ -85,9 +85,10 @@ static void notice_slots(struct order *o, const struct view_member *target)
             "Their subscribers must be set up again on the new primary. \"pgmesh doctor\" on the"
             " old primary lists the slots (docs/guides/logical-replication.md).");
     if (target != NULL && view_has_finding(target, "slots"))
-        output_notice(&o->x->out, text("%s does not yet have a copy of a logical replication slot", target->name),
-                      "The switchover waits for the copy for half of switchover_timeout, and then continues "
-                      "without it.");
+        output_notice(&o->x->out,
+                      text("%s does not yet have a copy of a logical replication slot", target->name),
+                      "The switchover waits up to half of switchover_timeout for the copy, and then "
+                      "continues without the slot.");
 }
 
 static void notice_long_transactions(struct order *o)
@@ -232,7 +233,8 @@ static int check_typed(struct order *o, const struct failover *f)
     if (f->term != NULL && (strtoull(f->term, &end, 10) != o->view.term || *end != '\0'))
         return output_fail(&o->x->out, EXIT_STALE,
                            text("the current term is %llu, not %s", o->view.term, f->term),
-                           "The primary has changed since, or the number is mistyped. Nothing was done.",
+                           "The primary has changed in the meantime, or the number is mistyped. Nothing "
+                           "was done.",
                            "Check \"pgmesh status\" again before you decide.");
     return EXIT_OK;
 }

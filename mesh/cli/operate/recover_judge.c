@@ -81,7 +81,7 @@ static int read_survey(struct recovery *r)
                            NULL);
     if (!read_record(r))
         return output_fail(&r->x->out, EXIT_REFUSED, "the member did not report its cluster state",
-                           "Recovery replaces the voters in that state.",
+                           "Recovery needs the cluster state, because it replaces the voters listed there.",
                            "Check that the member runs the same pgmesh version as this command.");
     if (record_is_last_term(base(r)))
         return output_fail(&r->x->out, EXIT_REFUSED, "failover is paused permanently",
@@ -220,7 +220,8 @@ static int choose_data(struct recovery *r)
     if (r->most == NULL)
         return output_fail(&r->x->out, EXIT_REFUSED, "no database server is left",
                            "No reachable database server has a data directory with a known WAL position.",
-                           "Start one (its PostgreSQL may be down), or restore from a backup.");
+                           "Start a database server's service (PostgreSQL itself can be down), or restore "
+                           "from a backup.");
     return EXIT_OK;
 }
 
