@@ -47,6 +47,7 @@ struct agent {
     int guard;   /* pidfd; -1: none */
     int address; /* pipe to the guard's keeper of the virtual address; -1: none */
     int signals; /* signalfd */
+    struct hand_member_tally tracked; /* the loop's own */
     struct agent_reload reload;
     struct pg_backup_runner backup;
     bool leaves;        /* the watcher's: as soon as no hook runs */
@@ -340,6 +341,12 @@ static void on_roster(void *arg)
     struct agent *a = arg;
     struct hand_member members[MEMBERS_MAX];
     unsigned n = hand_member_resolved(a->folder, members);
+    route_hook_members(a->hook);
+    promote_program_members(a->permit);
+    if (!hand_member_count(&a->tracked, members, n)) {
+        log_event(LOG_LEVEL_INFO, "reload", "reloading to forget the database servers that were removed");
+        kill(getpid(), SIGHUP);
+    }
     if (a->hand) {
         struct parameters parameters;
         parameters_of_roster(&parameters, &a->folder->roster);
@@ -377,6 +384,7 @@ static bool open_hand(struct agent *a, struct loop_hand *calls, struct problem *
     fence_attach(&a->fence, cgroup, a->folder->config.data_dir);
     setup.fence = a->fence;
     setup.n_members = (uint8_t)hand_member_resolved(a->folder, setup.members);
+    hand_member_count(&a->tracked, setup.members, setup.n_members);
     struct parameters parameters;
     parameters_of_roster(&parameters, &a->folder->roster);
     setup.parameters = &parameters;
@@ -398,6 +406,7 @@ static bool open_observer(struct agent *a, struct loop_hand *calls, struct probl
     struct observer_setup setup = {
         .config = &a->folder->config, .folder = a->folder, .post = on_post, .confirmed = on_confirmed, .post_arg = a};
     setup.n_members = (uint8_t)hand_member_resolved(a->folder, setup.members);
+    hand_member_count(&a->tracked, setup.members, setup.n_members);
     a->observer = observer_open(&setup, err);
     *calls = (struct loop_hand){.arg = a, .roster = on_roster, .route = on_route};
     return a->observer != NULL;

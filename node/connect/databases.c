@@ -82,3 +82,17 @@ bool hand_member_add(struct hand_member *members, uint8_t *n, const struct hand_
     }
     return have > before;
 }
+
+bool hand_member_count(struct hand_member_tally *t, const struct hand_member *now, unsigned n)
+{
+    for (unsigned i = 0; i < n; i++) {
+        unsigned at = 0;
+        while (at < t->n && t->ids[at] != now[i].id)
+            at++;
+        if (at == MEMBERS_MAX)
+            return false;
+        if (at == t->n)
+            t->ids[t->n++] = now[i].id;
+    }
+    return true;
+}

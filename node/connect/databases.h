@@ -69,6 +69,13 @@ bool hand_member_update(struct hand_member *members, unsigned n, const struct ha
  * read the list meanwhile: an entry stands before it is counted, and is never changed. */
 bool hand_member_add(struct hand_member *members, uint8_t *n, const struct hand_member *more,
                      unsigned n_more);
+/* The numbers that such a list has taken. */
+struct hand_member_tally {
+    unsigned n;
+    member_id ids[MEMBERS_MAX];
+};
+/* Counts the present databases as hand_member_add() does.  False if the list has no room for one of them, so it must begin anew. */
+bool hand_member_count(struct hand_member_tally *t, const struct hand_member *now, unsigned n);
 
 /* An operator's program may be asked before a promotion (node/routing/promote_program.h). */
 enum hand_permit { HAND_PERMIT_WAIT, HAND_PERMIT_GIVEN, HAND_PERMIT_REFUSED };

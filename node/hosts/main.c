@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include "mesh/io/config/config.h"
 #include "mesh/io/crypto/keys.h"
+#include "mesh/io/member/service_user.h"
 #include "mesh/io/system/log.h"
 #include "mesh/io/system/process.h"
 #include "mesh/wire/wire_hosts.h"
@@ -116,6 +117,10 @@ int main(int argc, char **argv)
         if (status)
             problem_print(stderr, program_name, &problem);
         return process_end(program_name, status);
+    }
+    if (a.relay && a.check && !service_user_become(a.files[0], false, &problem)) {
+        problem_print(stderr, program_name, &problem);
+        return process_end(program_name, 1);
     }
     keys_begin();
     signals_begin();

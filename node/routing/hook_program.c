@@ -80,21 +80,36 @@ void hook_program_tell(const struct run_output *o)
         log_event(LOG_LEVEL_INFO, "hook_output", "and %zu more bytes", strlen(line) + o->lost);
 }
 
-json_t *hook_program_event(const struct folder *f, const char *event, uint64_t term)
+void hook_program_copy_names(struct hook_names *out, const struct folder *f)
+{
+    *out = (struct hook_names){.role = f->self->member.role, .self = f->self->member.id};
+    snprintf(out->cluster, sizeof out->cluster, "%s", f->cluster.name);
+    snprintf(out->member, sizeof out->member, "%s", f->config.member);
+    for (int i = 0; i < f->cluster.n && out->n < MEMBERS_MAX; i++) {
+        const struct cluster_member *m = &f->cluster.members[i];
+        if (m->member.role != ROLE_DATABASE)
+            continue;
+        out->of[out->n].id = m->member.id;
+        out->of[out->n].app = m->app;
+        memcpy(out->of[out->n++].name, m->member.name, NAME_SIZE);
+    }
+}
+
+json_t *hook_program_event(const struct hook_names *names, const char *event, uint64_t term)
 {
     char at[CLOCK_TEXT_SIZE];
-    return json_pack("{s:s, s:s, s:s, s:s, s:s, s:I}", "event", event, "cluster", f->cluster.name, "member",
-                     f->config.member, "role", cluster_role_name(f->self->member.role), "at",
+    return json_pack("{s:s, s:s, s:s, s:s, s:s, s:I}", "event", event, "cluster", names->cluster, "member",
+                     names->member, "role", cluster_role_name(names->role), "at",
                      clock_print(at, clock_wall_us()), "term", (json_int_t)term);
 }
 
-json_t *hook_program_member(const struct folder *f, member_id id)
+json_t *hook_program_member(const struct hook_names *names, member_id id)
 {
-    const struct cluster_member *m = cluster_member(&f->cluster, id);
-    if (!m)
-        return json_null();
-    return json_pack("{s:s, s:s, s:i}", "name", m->member.name, "host", m->app.host, "port",
-                     (int)m->app.port);
+    for (int i = 0; i < names->n; i++)
+        if (names->of[i].id == id)
+            return json_pack("{s:s, s:s, s:i}", "name", names->of[i].name, "host", names->of[i].app.host,
+                             "port", (int)names->of[i].app.port);
+    return json_null();
 }
 
 char *hook_program_line(json_t *event)

@@ -13,9 +13,24 @@ bool hook_program_user(const struct config *c, struct run_user *u, struct proble
 /* Is it a regular file that nobody but root and those two users can change?  `option` names it. */
 bool hook_program_fit(const char *option, const char *path, const struct run_user *u, struct problem *err);
 
+/* A copy of what events say about the cluster, for other threads: the roster changes the folder's members, and moves them. */
+struct hook_names {
+    char cluster[NAME_SIZE], member[NAME_SIZE];
+    enum role role;
+    member_id self;
+    int n;
+    struct {
+        member_id id;
+        char name[NAME_SIZE];
+        struct address app;
+    } of[MEMBERS_MAX];
+};
+/* Only in the thread that changes the folder. */
+void hook_program_copy_names(struct hook_names *out, const struct folder *f);
+
 /* What every event has, and a member in it (null: none); new references. */
-json_t *hook_program_event(const struct folder *f, const char *event, uint64_t term);
-json_t *hook_program_member(const struct folder *f, member_id id);
+json_t *hook_program_event(const struct hook_names *names, const char *event, uint64_t term);
+json_t *hook_program_member(const struct hook_names *names, member_id id);
 
 /* As the line that the program reads (malloc), or NULL; takes the reference. */
 char *hook_program_line(json_t *event);

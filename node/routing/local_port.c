@@ -147,6 +147,17 @@ static void set_addresses(struct known_server *known, const struct ip_list *ips)
     }
 }
 
+/* A new place, or that of a server which the roster has forgotten. */
+static struct known_server *take_place(struct local_port *p)
+{
+    if (p->n_servers < MEMBERS_MAX)
+        return &p->servers[p->n_servers++];
+    for (struct known_server *s = p->servers; s < p->servers + p->n_servers; s++)
+        if (cluster_member(&p->setup.folder->cluster, s->server.id) == NULL)
+            return s;
+    return NULL;
+}
+
 void local_port_update_members(struct local_port *p)
 {
     if (!p)
@@ -167,9 +178,7 @@ void local_port_update_members(struct local_port *p)
         if (m->member.role != ROLE_DATABASE || m->member.revoked ||
             (known && address_equal(&known->app, &app)))
             continue;
-        if (!known && p->n_servers < MEMBERS_MAX)
-            known = &p->servers[p->n_servers++];
-        if (!known)
+        if (!known && (known = take_place(p)) == NULL)
             continue;
         lookup_end(&known->lookup);
         *known = (struct known_server){.app = app,

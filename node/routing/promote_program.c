@@ -27,6 +27,7 @@ struct promote_program {
     enum hand_permit answer;
     char why[WHY_SIZE];
     struct routing route;
+    struct hook_names names;
 };
 
 bool promote_program_check(const struct config *c, struct problem *err)
@@ -45,17 +46,17 @@ bool promote_program_check(const struct config *c, struct problem *err)
 
 /* ---- one run ----------------------------------------------------------------------------------------------------------- */
 
-static char *build_request(struct promote_program *p)
+static char *build_request(struct promote_program *p, const struct hook_names *names)
 {
     pthread_mutex_lock(&p->lock);
     struct routing route = p->route;
     uint64_t term = p->term;
     pthread_mutex_unlock(&p->lock);
-    member_id self = p->folder->self->member.id;
-    json_t *json = hook_program_event(p->folder, "promotion", term);
+    member_id self = names->self;
+    json_t *json = hook_program_event(names, "promotion", term);
     /* A primary that crashed and is promoted again was not another host: there is nobody whose power may be cut. */
     json_object_set_new(json, "former",
-                        route.primary == self ? json_null() : hook_program_member(p->folder, route.primary));
+                        route.primary == self ? json_null() : hook_program_member(names, route.primary));
     json_object_set_new(json, "planned", json_boolean(route.successor == self));
     return hook_program_line(json);
 }
@@ -85,7 +86,7 @@ static void describe_refusal(const struct run *r, char why[static WHY_SIZE])
             *p = '?';
 }
 
-static bool run_once(struct promote_program *p, char why[static WHY_SIZE])
+static bool run_once(struct promote_program *p, const struct hook_names *names, char why[static WHY_SIZE])
 {
     static const char *const args[] = {"promotion", NULL};
     const struct config *c = &p->folder->config;
@@ -94,7 +95,7 @@ static bool run_once(struct promote_program *p, char why[static WHY_SIZE])
         snprintf(why, WHY_SIZE, "%s", unfit.fact);
         return false;
     }
-    char *json = build_request(p);
+    char *json = build_request(p, names);
     struct run r = {.program = c->promote_program,
                     .args = args,
                     .input = json,
@@ -121,8 +122,11 @@ static void *run_hook(void *arg)
 {
     struct promote_program *p = arg;
     char why[WHY_SIZE] = "";
-    log_as(p->folder->cluster.name, p->folder->config.member);
-    bool allowed = run_once(p, why);
+    pthread_mutex_lock(&p->lock);
+    const struct hook_names names = p->names;
+    pthread_mutex_unlock(&p->lock);
+    log_as(names.cluster, names.member);
+    bool allowed = run_once(p, &names, why);
     pthread_mutex_lock(&p->lock);
     p->runs = false;
     p->answered = allowed || why[0]; /* else it was cancelled */
@@ -144,6 +148,7 @@ struct promote_program *promote_program_open(const struct folder *f, struct prob
     p->folder = f;
     p->cancel = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     pthread_mutex_init(&p->lock, NULL);
+    promote_program_members(p);
     if (p->cancel >= 0 && (!f->config.promote_program[0] || hook_program_user(&f->config, &p->user, err)))
         return p;
     promote_program_close(&p);
@@ -191,6 +196,13 @@ void promote_program_route(struct promote_program *p, const struct routing *rout
 {
     pthread_mutex_lock(&p->lock);
     p->route = *route;
+    pthread_mutex_unlock(&p->lock);
+}
+
+void promote_program_members(struct promote_program *p)
+{
+    pthread_mutex_lock(&p->lock);
+    hook_program_copy_names(&p->names, p->folder);
     pthread_mutex_unlock(&p->lock);
 }
 

@@ -31,5 +31,7 @@ void promote_program_route(struct promote_program *p, const struct routing *rout
 /* Nobody waits for the answer any more: a program that still runs is killed with its process group. */
 void promote_program_cancel(struct promote_program *p);
 void promote_program_close(struct promote_program **p);
+/* After a change of the roster, in the thread that made it. */
+void promote_program_members(struct promote_program *p);
 
 #endif

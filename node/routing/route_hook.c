@@ -33,6 +33,7 @@ struct route_hook {
     int gates; /* gating events in the queue */
     unsigned dropped;
     struct routing last; /* as last told */
+    struct hook_names names;
 };
 
 static const char *event_name(enum route_hook_event e)
@@ -96,8 +97,9 @@ static void remove_at(struct route_hook *h, int at)
 static void *run(void *arg)
 {
     struct route_hook *h = arg;
-    log_as(h->folder->cluster.name, h->folder->config.member);
     pthread_mutex_lock(&h->lock);
+    const struct hook_names first = h->names;
+    log_as(first.cluster, first.member);
     for (;;) {
         while (!h->n && !h->closing)
             pthread_cond_wait(&h->news, &h->lock);
@@ -137,6 +139,7 @@ struct route_hook *route_hook_open(const struct folder *f, void (*quiet)(void *a
     pthread_cond_init(&h->news, NULL);
     if (!f->config.hook[0])
         return h;
+    route_hook_members(h);
     pthread_attr_t attr;
     pthread_attr_init(&attr);
     pthread_attr_setstacksize(&attr, STACK_BYTES);
@@ -166,6 +169,15 @@ void route_hook_close(struct route_hook **hook)
     pthread_cond_destroy(&h->news);
     pthread_mutex_destroy(&h->lock);
     free(h);
+}
+
+void route_hook_members(struct route_hook *h)
+{
+    if (!h->folder->config.hook[0])
+        return;
+    pthread_mutex_lock(&h->lock);
+    hook_program_copy_names(&h->names, h->folder);
+    pthread_mutex_unlock(&h->lock);
 }
 
 bool route_hook_gated(struct route_hook *h)
@@ -234,7 +246,7 @@ void route_hook_self(struct route_hook *h, enum route_hook_event e, uint64_t ter
     if (!h->folder->config.hook[0])
         return;
     pthread_mutex_lock(&h->lock);
-    enqueue(h, e, hook_program_event(h->folder, event_name(e), term));
+    enqueue(h, e, hook_program_event(&h->names, event_name(e), term));
     pthread_mutex_unlock(&h->lock);
 }
 
@@ -242,8 +254,8 @@ void route_hook_self(struct route_hook *h, enum route_hook_event e, uint64_t ter
 static void say(struct route_hook *h, enum route_hook_event e, const struct routing *now, const char *key,
                 json_t *value)
 {
-    json_t *json = hook_program_event(h->folder, event_name(e), now->term);
-    json_object_set_new(json, "primary", hook_program_member(h->folder, now->primary));
+    json_t *json = hook_program_event(&h->names, event_name(e), now->term);
+    json_object_set_new(json, "primary", hook_program_member(&h->names, now->primary));
     if (key)
         json_object_set_new(json, key, value);
     enqueue(h, e, json);
@@ -264,14 +276,15 @@ void route_hook_route(struct route_hook *h, const struct routing *now)
 {
     if (!h->folder->config.hook[0])
         return;
+    route_hook_members(h);
     pthread_mutex_lock(&h->lock);
     struct routing last = h->last;
     h->last = *now;
     if (now->term != last.term)
-        say(h, HOOK_PRIMARY, now, "former", hook_program_member(h->folder, last.primary));
+        say(h, HOOK_PRIMARY, now, "former", hook_program_member(&h->names, last.primary));
     else if (now->successor != last.successor)
         say(h, now->successor ? HOOK_SWITCHOVER : HOOK_SWITCHOVER_UNDONE, now, "successor",
-            hook_program_member(h->folder, now->successor ? now->successor : last.successor));
+            hook_program_member(&h->names, now->successor ? now->successor : last.successor));
     if (now->paused != last.paused)
         say(h, now->paused ? HOOK_PAUSED : HOOK_RESUMED, now, NULL, NULL);
     pthread_mutex_unlock(&h->lock);

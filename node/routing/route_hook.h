@@ -48,5 +48,7 @@ bool route_hook_gated(struct route_hook *h);
 bool route_hook_busy(struct route_hook *h);
 /* Runs what is queued, each within its time, then ends. */
 void route_hook_close(struct route_hook **h);
+/* After a change of the roster.  This and route_hook_route() read the folder's members, so they belong to the thread that changes them. */
+void route_hook_members(struct route_hook *h);
 
 #endif

@@ -74,6 +74,7 @@ ask "{\"command\":\"relay\",\"listen\":\"$net.2:7410\",\"key\":\"$key\"}" >/dev/
 verdict 'told again, it is no news' [ "$(grep -c 'relay 2 ' orders/wit1/state/roster)" = 1 ]
 verdict 'and its line is still the first' grep -q '^1 [0-9a-f]* relay 2 ' orders/wit1/state/roster
 expect 'key: a site that may be misspelled' 1 'no member of the cluster is in site paris' hosts key --site paris "${admin[@]}"
+expect 'key: that is found before the key is opened' 1 'no member of the cluster is in site paris' hosts key --site paris "${socket[@]}"
 expect 'key: nothing to end there' 1 'no key to revoke' hosts key --site paris --revoke-former "${admin[@]}"
 verdict 'neither takes room' [ "$(grep -c ' door ' orders/wit1/state/roster)" = 1 ]
 expect 'key: a site of hosts alone' 0 '' hosts key --site paris --new "${admin[@]}"
@@ -157,6 +158,12 @@ refused() { ! checked "${@:2}" && grep -q "$1" checked.txt; }
 verdict 'a relay: its files are good' checked --relay --config orders/wit1/node.conf
 verdict 'one member of a cluster is enough' refused 'this relay already serves another member of cluster "orders"' \
     --relay --config orders/wit1/node.conf --config orders/wit2/node.conf
+if [ "$(id -u)" = 0 ]; then
+    cp -a orders/wit1 packaged && chmod 755 . packaged && chown -R nobody packaged/state packaged/member.key
+    verdict "root checks a relay as the member's user" checked --relay --config packaged/node.conf
+    chmod 600 packaged/cluster
+    verdict 'and finds a file that this user cannot read' refused 'Permission denied' --relay --config packaged/node.conf
+fi
 verdict 'a host: its files are good' checked --config app/host.conf
 verdict 'one folder of a cluster is enough' refused 'cluster "orders" is already configured' --config app/host.conf --config piped/host.conf
 

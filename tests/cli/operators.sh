@@ -72,6 +72,7 @@ expect 'an unknown member is refused before the key is opened' 6 'nosuch' restar
 expect 'so is a switchover without a target' 1 'no standby' switchover --key anna2.key --key-passphrase-file wrong "${two[@]}"
 expect 'and a change of its address' 6 'nosuch' member address nosuch 10.0.0.9 --key anna2.key --key-passphrase-file wrong "${two[@]}"
 expect 'and a new certificate for it' 6 'nosuch' member renew nosuch --key anna2.key --key-passphrase-file wrong "${two[@]}"
+expect 'and an approval of nothing' 6 'is waiting for approval' approve zz --key anna2.key --key-passphrase-file wrong "${two[@]}"
 expect 'a wrong passphrase' 5 'could not decrypt' approve "$number" --key anna2.key --key-passphrase-file wrong "${two[@]}"
 expect 'another admin approves, by the other member' 4 'no member can execute' approve "$number" --key anna2.key --key-passphrase-file pass "${two[@]}"
 expect 'it waits no longer there' 6 'is waiting for approval' approve "$number" --key anna2.key --key-passphrase-file pass "${two[@]}"

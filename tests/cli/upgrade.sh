@@ -36,3 +36,5 @@ to() { # version, a piece of the complaint
 to 15 'the cluster runs PostgreSQL 16, and the target version must be newer'
 to 16.9 'the cluster already runs PostgreSQL 16'
 to 17 "this is not the primary's host"
+expect 'the version is checked before the key is opened' 1 'the target version must be newer' upgrade --to 15 \
+    --root-key orders/root.key --key absent.key --config orders/operator/pgmesh.conf --control member.sock

@@ -117,7 +117,7 @@ for command in resume 'failover --to db2' pause; do
 done
 expect 'nor by a recovery' is_closed 'recover --dry-run'
 expect 'nor by leaving as the primary' refuses db2 'leave db2 --as-primary' 'two primaries'
-expect 'the standby is not promoted'expect 'the standby is not promoted' never 3 eval '[ "$(in_recovery db2)" = f ]'
+expect 'the standby is not promoted' never 3 eval '[ "$(in_recovery db2)" = f ]'
 expect 'the member cannot start again' at db1 test ! -e /etc/pgmesh/db1/node.conf
 expect 'the command can be repeated' on db1 'pgmesh-member leave db1'
 step leave-others db2 wit1

@@ -75,6 +75,7 @@ must 'all others take another one' exits 0 pgmesh_as wit1 set work_mem=6MB
 expect 'the others have it' has "$third" work_mem 6MB
 expect 'the own one stays' has "$standby" work_mem 7MB
 expect 'every member tells so' await 20 state_is wit2 work_mem "$standby" own
+expect 'a script is warned as well' eval 'exits 0 pgmesh_as wit1 set work_mem=6MB --output json && said "$standby overrides work_mem"'
 must 'a value is set that one host cannot take' exits 0 pgmesh_as wit1 set max_connections=35
 expect 'that host says why' said "$standby keeps its previous value.*superuser_reserved_connections"
 expect 'the primary waits for a restart' state_is wit1 max_connections "$old" restart
@@ -135,6 +136,12 @@ expect 'the same admin cannot approve it' exits 5 pgmesh_as wit1 approve "$numbe
 must 'the other one does' exits 0 "$LIVE_BIN/pgmesh" approve "$number" --key "$work/anna.key" --key-passphrase-file "$work/pass" \
     --config "$work/mesh/operator/pgmesh.conf" --control "$work/mesh/$old/state/control.sock"
 expect 'it is in force' all_have ssl_passphrase_command 'echo %p'
+must 'one admin alone does not unset it' exits 9 pgmesh_as wit1 unset ssl_passphrase_command
+expect 'it stays' all_have ssl_passphrase_command 'echo %p'
+must 'that waits, too' await 20 shown
+must 'the other one approves' exits 0 "$LIVE_BIN/pgmesh" approve "$number" --key "$work/anna.key" --key-passphrase-file "$work/pass" \
+    --config "$work/mesh/operator/pgmesh.conf" --control "$work/mesh/$old/state/control.sock"
+expect 'it is unset' all_have ssl_passphrase_command ''
 
 must 'the cluster is whole' await 60 whole 2
 prove

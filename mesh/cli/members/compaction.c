@@ -3,6 +3,7 @@
 
 #include "mesh/cli/common/problems.h"
 #include "mesh/core/state/quorum_proof.h"
+#include "mesh/io/cluster/roster_site_keys.h"
 #include "mesh/io/cluster/roster_snapshot.h"
 #include "mesh/io/cluster/roster_space.h"
 #include "mesh/io/util/text.h"
@@ -157,10 +158,26 @@ static int check_versions(struct order *o, struct problem *obstacle)
     return code;
 }
 
+void compaction_warn_of_hosts(struct order *o, const char *feature)
+{
+    struct door_line doors[HOST_SITES_MAX];
+    bool has_hosts = false;
+    for (int i = doors_of_roster(doors, &o->roster); i-- > 0;)
+        has_hosts = has_hosts || doors[i].n_keys > 0;
+    if (has_hosts && !snapshot_exists(&o->roster))
+        output_notice(&o->x->out,
+                      text("application hosts older than version 0.2 do not support %s",
+                           feature),
+                      "Their versions cannot be checked from here. Run \"pgmesh-hosts --version\" on them, and "
+                      "upgrade them first.");
+}
+
 static int require_versions(struct order *o)
 {
     struct problem obstacle = {0};
     int code = check_versions(o, &obstacle);
+    if (code == EXIT_OK && !obstacle.fact[0])
+        compaction_warn_of_hosts(o, "a compacted roster");
     return code == EXIT_OK && obstacle.fact[0] ? output_problem(&o->x->out, EXIT_REFUSED, &obstacle) : code;
 }
 
@@ -265,6 +282,8 @@ int compaction_make_room(struct order *o, const struct key *root, enum compactio
         return code;
     if (obstacle.fact[0] != '\0') /* The member refuses the change itself if it does not fit. */
         return required ? output_problem(&o->x->out, EXIT_REFUSED, &obstacle) : EXIT_OK;
+    if (!required)
+        compaction_warn_of_hosts(o, "a compacted roster");
     code = client_roster(&o->client, &o->roster, &o->cluster);
     if (code == EXIT_OK)
         code = find_record(o, &proof, NULL);

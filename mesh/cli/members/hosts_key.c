@@ -160,9 +160,6 @@ static int check_new_site(const struct site_key *k, const struct hosts_asked *a)
 static int update_site_key(struct site_key *k, const struct hosts_asked *a, bool *changed)
 {
     struct output *out = &k->o->x->out;
-    int code = k->known ? EXIT_OK : check_new_site(k, a);
-    if (code != EXIT_OK)
-        return code;
     *changed = a->new_key || k->door.n_keys == 0 || (a->revoke_former && k->door.n_keys > 1);
     if (a->new_key || k->door.n_keys == 0) {
         make_key(k, !a->revoke_former);
@@ -180,6 +177,24 @@ static int update_site_key(struct site_key *k, const struct hosts_asked *a, bool
              k->door.site));
 }
 
+static int check_request(struct order *o, const struct hosts_asked *a)
+{
+    struct site_key k = {.o = o};
+    struct relay_line relays[MEMBERS_MAX];
+    find_door(&k, a->site);
+    if (a->remove)
+        return k.known ? EXIT_OK
+                       : output_fail(&o->x->out, EXIT_UNKNOWN, text("site %s has no key", a->site), NULL,
+                                     "Check the spelling of the site in \"pgmesh status\".");
+    if (relays_of_roster(relays, MEMBERS_MAX, &o->roster) == 0)
+        return output_fail(
+            &o->x->out, EXIT_REFUSED, "the cluster has no relay that application hosts could connect to",
+            NULL,
+            "On the host of a witness or an observer, install the package pgmesh-hosts and run \"systemctl enable --now "
+            "pgmesh-relay@MEMBER\". If a relay is already running, see \"journalctl -u pgmesh-relay@MEMBER\".");
+    return k.known ? EXIT_OK : check_new_site(&k, a);
+}
+
 static int print_key(struct order *o, const struct hosts_asked *a)
 {
     struct site_key k = {.o = o};
@@ -187,12 +202,6 @@ static int print_key(struct order *o, const struct hosts_asked *a)
     bool changed;
     int n = relays_of_roster(relays, MEMBERS_MAX, &o->roster);
     find_door(&k, a->site);
-    if (n == 0)
-        return output_fail(
-            &o->x->out, EXIT_REFUSED, "the cluster has no relay that application hosts could connect to",
-            NULL,
-            "On the host of a witness or an observer, install the package pgmesh-hosts and run \"systemctl enable --now "
-            "pgmesh-relay@MEMBER\". If a relay is already running, see \"journalctl -u pgmesh-relay@MEMBER\".");
     int code = update_site_key(&k, a, &changed);
     if (code == EXIT_OK && changed)
         code = tell_members(&k);
@@ -207,9 +216,6 @@ static int remove_site(struct order *o, const char *site)
     struct site_key k = {.o = o};
     json_t *pending = NULL;
     find_door(&k, site);
-    if (!k.known)
-        return output_fail(&o->x->out, EXIT_UNKNOWN, text("site %s has no key", site), NULL,
-                           "Check the spelling of the site in \"pgmesh status\".");
     k.door.n_keys = 0;
     int code = tell_members(&k);
     if (code == EXIT_OK)
@@ -234,11 +240,12 @@ int hosts_key(struct inspect *x, const struct hosts_asked *a)
     if (!cluster_name_valid(a->site))
         return usage(x, text("invalid site name \"%s\"", a->site),
                      "A site name has lower-case letters, digits, - and _, and starts with a letter.");
-    int code = order_open(&order, x);
+    int code = order_look(&order, x);
     if (code != EXIT_OK)
         return code;
     cluster_judge_persons(&order.cluster, clock_wall_us() / 1000000);
-    code = check_person(&order);
+    if ((code = check_request(&order, a)) == EXIT_OK && (code = order_unlock(&order)) == EXIT_OK)
+        code = check_person(&order);
     if (code == EXIT_OK)
         code = a->remove ? remove_site(&order, a->site) : print_key(&order, a);
     order_close(&order);

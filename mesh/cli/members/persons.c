@@ -396,7 +396,9 @@ int command_pending(struct inspect *x)
     {
         table_cell(&t, TONE_STRONG, "%s", json_text(one, "number"));
         table_cell(&t, TONE_PLAIN, "%s", json_text(one, "by"));
-        table_cell(&t, TONE_PLAIN, "set %s=%s", json_text(one, "name"), json_text(one, "value"));
+        table_cell(&t, TONE_PLAIN, "%s",
+                   json_flag(one, "unset") ? text("unset %s", json_text(one, "name"))
+                                           : text("set %s=%s", json_text(one, "name"), json_text(one, "value")));
         table_cell(&t, TONE_PLAIN, "–");
         table_cell(&t, TONE_FAINT, "%s", "");
     }
@@ -461,7 +463,7 @@ int command_approve(struct inspect *x)
         return usage(x,
                      number == NULL ? "no command was specified" : text("unexpected argument \"%s\"", value),
                      "Specify one number, as shown by \"pgmesh pending\".");
-    if ((code = order_open(&order, x)) != EXIT_OK)
+    if ((code = order_look(&order, x)) != EXIT_OK)
         return code;
     if (parameter_approve_number(&order, number, &code)) {
         order_close(&order);
@@ -474,7 +476,7 @@ int command_approve(struct inspect *x)
                            "\"pgmesh pending\" lists the commands that await approval. You may have to run"
                            " the original command again.");
     json_decref(answer);
-    if (code == EXIT_OK)
+    if (code == EXIT_OK && (code = order_unlock(&order)) == EXIT_OK)
         code = check_order(&order, m);
     if (code == EXIT_OK) {
         const char *target = m->target == MEMBER_NONE ? "" : cluster_member_name(&order.cluster, m->target);

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "mesh/cli/common/problems.h"
+#include "mesh/cli/members/compaction.h"
 #include "mesh/cli/spec/address_check.h"
 #include "mesh/cli/spec/make.h"
 #include "mesh/cli/spec/voters.h"
@@ -304,6 +305,7 @@ static int replace(struct order *o, struct enlist *e, const char *name, const ch
     if (e->root_key.file == NULL)
         return usage(o->x, "the root key is required to revoke the old key and sign the new one",
                      "Specify it with --root-key FILE.");
+    compaction_warn_of_hosts(o, "replaced members");
     bool no_vote = e->no_vote;
     e->replaces = old->member.id;
     e->start = e->no_vote = true;

@@ -148,7 +148,7 @@ static int sign_change(struct order *o, const struct config_parameter *p, bool s
                            "A backup schedule runs a program on the database servers.",
                            "\"pgmesh operator list\" shows the roles.");
     cluster_judge_persons(&o->cluster, clock_wall_us() / 1000000);
-    bool waits = set && parameters_take_two(&o->cluster);
+    bool waits = parameters_take_two(&o->cluster);
     parameter_sign(line.text, &o->cluster, o->who->member.id, p->name, set ? p->value : NULL, waits,
                    parameters_version(&o->roster), &o->key);
     int code = client_roster_add(&o->client, line.text);

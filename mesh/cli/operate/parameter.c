@@ -200,12 +200,25 @@ static void tell_waiting(struct inspect *x, const json_t *answer)
         const json_t *one = parameter_named(waiting, change.wanted.of[i].name);
         if (one != NULL)
             output_refuse(&x->out, EXIT_WAITS, "second_person",
-                          text("cannot set %s yet: the command needs approval by a second admin",
-                               json_text(one, "name")),
+                          text("cannot %s %s yet: the command needs approval by a second admin",
+                               change.unset[i] ? "unset" : "set", json_text(one, "name")),
                           json_flag(one, "runs_program")
                               ? "This parameter can make PostgreSQL run a program."
                               : "This parameter can cause acknowledged commits to be lost.",
                           text("Another admin must run: pgmesh approve %s", json_text(one, "number")));
+    }
+}
+
+/* "pgmesh init --set pg.NAME" writes the same line for every server.  A script sees this, too. */
+static void warn_if_overridden(struct inspect *x, const json_t *parameter)
+{
+    const json_t *hosts = json_object_get(parameter, "hosts");
+    const char *name = json_text(parameter, "name");
+    for (size_t i = 0; i < json_array_size(hosts); i++) {
+        const json_t *host = json_array_get(hosts, i);
+        if (x->out.json && strcmp(json_text(host, "state"), "own") == 0)
+            output_notice(&x->out, text("%s overrides %s in its node.conf", json_text(host, "name"), name),
+                          text("On that host, run: pgmesh-member unset %s %s", json_text(host, "name"), name));
     }
 }
 
@@ -217,13 +230,14 @@ static void report_change(struct order *o, json_t *answer, bool set)
         const json_t *one = parameter_named(json_object_get(answer, "parameters"), change.wanted.of[i].name),
                      *host;
         size_t k;
-        if (!set)
+        if (!set && one == NULL && !(change.waits && parameter_takes_two(change.wanted.of[i].name)))
             output_tone(&x->out, TONE_GOOD, 2, "%s is no longer set for the whole cluster",
                         change.wanted.of[i].name);
         if (!set || one == NULL)
             continue;
         output_tone(&x->out, TONE_GOOD, 2, "%s = %s", json_text(one, "name"), json_text(one, "value"));
         parameter_tell_hosts(x, one);
+        warn_if_overridden(x, one);
         json_array_foreach(json_object_get(one, "hosts"), k, host) restart =
             restart || strcmp(json_text(host, "state"), "restart") == 0;
     }
@@ -311,13 +325,13 @@ bool parameter_approve_number(struct order *o, const char *number, int *code)
         *code = hba_approve(o, waiting.version);
         return true;
     }
-    output_tone(&o->x->out, TONE_FAINT, 2, "%s sets %s = %s", cluster_member_name(&o->cluster, p.who),
-                p.is.name, p.is.value);
+    output_tone(&o->x->out, TONE_FAINT, 2, "%s %s", cluster_member_name(&o->cluster, p.who),
+                p.has_value ? text("sets %s = %s", p.is.name, p.is.value) : text("unsets %s", p.is.name));
     parameter_approve(line, &o->cluster, &waiting, o->who->member.id, &o->key);
-    parameter_change_add(&change, p.is.name, p.is.value);
+    parameter_change_add(&change, p.is.name, p.has_value ? p.is.value : NULL);
     parameters_of_roster(&change.before, &o->roster);
     if ((*code = parameter_submit(o, strdup(line), &answer)) == EXIT_OK)
-        *code = finish_change(o, answer, true);
+        *code = finish_change(o, answer, p.has_value);
     return true;
 }
 

@@ -232,6 +232,9 @@ static int inspect_data(struct upgrade *u)
         warn_of_debian(u);
     if (code == EXIT_OK && !u->back)
         code = check_hosts(u, u->to);
+    /* The check of the data takes long and prepares the upgrade, so a key that does not open is found before it. */
+    if (code == EXIT_OK && !u->dry && !u->back)
+        code = order_unlock(&u->order);
     if (code != EXIT_OK)
         return code;
     if (!u->back)
@@ -488,7 +491,7 @@ static int run_upgrade(struct upgrade *u)
         return EXIT_OK;
     }
     code = u->back ? confirm_back(u) : EXIT_OK;
-    if (code == EXIT_OK)
+    if (code == EXIT_OK && (code = order_unlock(&u->order)) == EXIT_OK)
         code = authorize_upgrade(u);
     if (code == EXIT_OK)
         code = submit_upgrade(u);
@@ -506,7 +509,7 @@ int command_upgrade(struct inspect *x)
     u = (struct upgrade){.x = x};
     if (!read_options(&u, &code))
         return code;
-    code = u.dry ? order_look(&u.order, x) : order_open(&u.order, x);
+    code = order_look(&u.order, x);
     if (code != EXIT_OK)
         return code;
     code = run_upgrade(&u);

@@ -35,7 +35,7 @@ static void headline(struct output *o, const struct view *v, const struct view_e
     const struct view_member *primary = view_find(v, v->primary);
     const char *who = primary == NULL ? "no primary" : text("primary %s (%s)", v->primary, primary->site);
     output_tone(o, summary_state_tone(state), 2, "cluster %s · term %llu · %s%s · %s%s · %s", v->cluster, v->term,
-                who, lease_text(v), summary_sync(v), v->paused ? " · PAUSED" : "", summary_state_text(state));
+                who, lease_text(v), summary_sync(v), v->paused ? " · PAUSED" : "", summary_state_text(v, state));
     summary_lines(v, print_line, o);
 }
 
@@ -158,7 +158,8 @@ static void member_text(struct inspect *x, const struct view *v, const struct vi
                  m->heard_ms < 0 || *m->verdict == '\0' ? ""
                                                         : text(" · sees the primary as: %s", m->verdict));
     output_field(&x->out, "votes", "%s",
-                 m->votes && m->quarantine_ms > 0
+                 m->voter && !m->heard && m->heard_ms >= 0 ? "not now: this voter is not reachable"
+                 : m->votes && m->quarantine_ms > 0
                      ? text("yes; recently started, so it cannot vote in a failover for another %s",
                             text_duration(m->quarantine_ms))
                  : m->votes        ? "yes"

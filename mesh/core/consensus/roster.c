@@ -150,6 +150,7 @@ enum reject on_roster(struct core *c, const struct frame *f)
     if (f->body_len == 0 || f->body_len > ROSTER_FRAME_MAX)
         return REJECT_BODY;
     struct effect *e = effect_add(c, EFFECT_ROSTER);
+    e->to = mask_of(c, f->origin);
     e->bytes = f->body;
     e->len = f->body_len;
     return REJECT_NONE;

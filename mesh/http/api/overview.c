@@ -30,7 +30,7 @@ static json_t *headline_json(const struct view *v)
     enum telling_state state = summary_state(v, &e);
     summary_lines(v, add_line, lines);
     return json_pack("{s:s, s:s, s:s, s:o, s:s, s:o}", "level", names[state], "headline",
-                     summary_state_text(state), "tone", tone_name(summary_state_tone(state)), "sentence",
+                     summary_state_text(v, state), "tone", tone_name(summary_state_tone(state)), "sentence",
                      json_text_or_null(view_estimate_text(v, &e)), "sentence_tone",
                      tone_name(e.who != NULL ? TONE_PLAIN : TONE_WARN), "lines", lines);
 }

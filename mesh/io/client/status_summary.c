@@ -20,14 +20,22 @@ enum telling_state summary_state(const struct view *v, const struct view_estimat
     return !v->serving ? TELLING_NOT_SERVING : healthy ? TELLING_HEALTHY : TELLING_DEGRADED;
 }
 
-const char *summary_state_text(enum telling_state state)
+/* No primary has served yet, and nothing that is known keeps the first one from it. */
+static bool is_starting(const struct view *v)
+{
+    const struct view_member *primary = view_find(v, v->primary);
+    return json_is_null(json_object_get(v->json, "system_id")) && v->term <= 1 && view_quorum(v) &&
+           primary != NULL && primary->heard && primary->votes && *primary->trouble == '\0';
+}
+
+const char *summary_state_text(const struct view *v, enum telling_state state)
 {
     switch (state) {
     case TELLING_HEALTHY: return "healthy";
     case TELLING_DEGRADED: return "DEGRADED";
     case TELLING_NOT_SERVING: break;
     }
-    return "NOT SERVING";
+    return is_starting(v) ? "STARTING" : "NOT SERVING";
 }
 
 enum tone summary_state_tone(enum telling_state state)
@@ -269,7 +277,7 @@ enum tone summary_member_tone(const struct view_member *m)
 const char *summary_vote(const struct view_member *m)
 {
     return !m->voter              ? "–"
-           : !m->votes            ? "no"
+           : !m->heard || !m->votes ? "no"
            : m->quarantine_ms > 0 ? text("in %s", text_duration(m->quarantine_ms))
                                   : "yes";
 }

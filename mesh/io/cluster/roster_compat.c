@@ -76,7 +76,8 @@ uint8_t roster_reads_of(const struct cluster *c, const char *lines)
             own = ROSTER_READS_HOST_NAMES;
         if (strncmp(words, "snapshot ", 9) == 0)
             own = ROSTER_READS_SNAPSHOT;
-        if (is_replacement(c, words) && own < ROSTER_READS_REPLACEMENT)
+        bool unset_waits = strncmp(words, "waiting ", 8) == 0 && strchr(words, '=') == NULL;
+        if ((unset_waits || is_replacement(c, words)) && own < ROSTER_READS_REPLACEMENT)
             own = ROSTER_READS_REPLACEMENT;
         reads = own > reads ? own : reads;
     }

@@ -208,7 +208,7 @@ bool parameter_line_holds(const struct cluster *c, const struct roster_line *lin
     uint8_t signature[SIGNATURE_SIZE];
     char words[ROSTER_LINE_SIZE];
     bool waits = line->kind == ROSTER_WAITING;
-    if (!parameter_line_read(&l, line->text) || (waits && (l.second != MEMBER_NONE || !l.has_value)))
+    if (!parameter_line_read(&l, line->text) || (waits && l.second != MEMBER_NONE))
         return refuse_line(why, detail, "malformed parameter", NULL);
     if ((l.who != MEMBER_NONE && !may_set(cluster_member(c, l.who), judges)) ||
         (l.second != MEMBER_NONE && (l.second == l.who || !may_set(cluster_member(c, l.second), judges))))
@@ -220,11 +220,18 @@ bool parameter_line_holds(const struct cluster *c, const struct roster_line *lin
         (l.second != MEMBER_NONE && !signature_holds(c, l.second, l.second_signature, line->version, words)))
         return refuse_line(why, detail, "the signature on a parameter is invalid",
                            "The line was modified, or belongs to another cluster.");
-    bool alone = l.who != MEMBER_NONE && l.second == MEMBER_NONE;
-    if (judges && alone && !waits && l.has_value && parameter_takes_two(l.is.name) && parameters_take_two(c))
-        return refuse_line(why, detail, "a parameter that requires two-person approval was set by one admin",
+    /* Released versions let one admin unset anything, and all members must take the same lines.  A snapshot has voided those. */
+    bool compacted = c->attested.n_voters > 0;
+    if (judges && !waits && (l.has_value || compacted) && parameter_lacks_approval(c, &l))
+        return refuse_line(why, detail, "a parameter that requires two-person approval was changed by one admin",
                            "Two admins must sign it.");
     return true;
+}
+
+bool parameter_lacks_approval(const struct cluster *c, const struct parameter_line *l)
+{
+    return l->who != MEMBER_NONE && l->second == MEMBER_NONE && parameter_takes_two(l->is.name) &&
+           parameters_take_two(c);
 }
 
 void parameters_read_regions(struct regions *out, const struct roster *r)
@@ -293,9 +300,9 @@ void parameter_approve(char line[static ROSTER_LINE_SIZE], const struct cluster 
     parameter_line_read(&l, waits->text);
     put_words(words, &l);
     sign_words(hex, c, waits->version, words, key);
-    snprintf(line, ROSTER_LINE_SIZE, "%llu %.*s parameter %u+%u:%s %s=%s", (unsigned long long)waits->version,
+    snprintf(line, ROSTER_LINE_SIZE, "%llu %.*s parameter %u+%u:%s %s%s%s", (unsigned long long)waits->version,
              2 * SIGNATURE_SIZE, strchr(waits->text, ' ') + 1, (unsigned)l.who, (unsigned)who, hex, l.is.name,
-             l.is.value);
+             l.has_value ? "=" : "", l.is.value);
 }
 
 void parameter_number(char out[static PARAMETER_NUMBER_SIZE], const struct roster_line *line)

@@ -2,7 +2,7 @@
  * says it.
  *
  *   VERSION HEX64SIGNATURE parameter WHO[+SECOND:HEX64SIGNATURE] NAME[=VALUE]
- *   VERSION HEX64SIGNATURE waiting WHO NAME=VALUE
+ *   VERSION HEX64SIGNATURE waiting WHO NAME[=VALUE]
  *
  * WHO is an admin, or 0: the root key.  Without a value the parameter is not set any more.  A second admin signs the same bytes
  * as the first: those of "parameter WHO NAME=VALUE".  "waiting" is such an order that takes a second person and has one; it
@@ -54,6 +54,8 @@ bool parameter_line_read(struct parameter_line *out, const char *text);
 /* Do its signatures hold?  `judges`: and may they set it, by the persons of now?  If not, *why and *detail. */
 bool parameter_line_holds(const struct cluster *c, const struct roster_line *line, bool judges,
                           const char **why, const char **detail);
+/* Has one admin signed what needs two now? */
+bool parameter_lacks_approval(const struct cluster *c, const struct parameter_line *l);
 /* Are both about the same parameter? */
 bool parameter_line_same(const struct roster_line *a, const struct roster_line *b);
 

@@ -218,6 +218,7 @@ void station_stop(struct station *s)
         keys_wipe(s->core, core_size());
     free(s->core);
     free(s->told);
+    roster_parts_clear(&s->parts);
     s->core = NULL;
     s->told = NULL;
 }

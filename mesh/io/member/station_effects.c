@@ -75,11 +75,14 @@ static void answer_effect(struct station *s, const struct effect *e, instant now
 /* Kept until the step is over: what comes of it is a step of its own. */
 static void roster_effect(struct station *s, const struct effect *e)
 {
+    struct roster_part part = {.text = (const char *)e->bytes, .len = e->len};
+    for (int i = 0; i < s->core->n_members; i++)
+        if (e->to >> i & 1) {
+            part.from = s->core->members[i].id;
+            part.digest = s->core->peers[i].beat.roster;
+        }
     free(s->told);
-    s->told = malloc(e->len);
-    s->told_len = s->told ? e->len : 0;
-    if (s->told)
-        memcpy(s->told, e->bytes, e->len);
+    s->told = (uint8_t *)roster_parts_add(&s->parts, &s->folder->roster, &part, &s->told_len);
 }
 
 static void store_failed(struct station *s, const struct problem *problem)

@@ -21,7 +21,8 @@ static void add_line(json_t *set, json_t *waiting, const struct cluster *c, cons
 {
     struct parameter_line p;
     char number[PARAMETER_NUMBER_SIZE];
-    if (!roster_is_parameter(line->kind) || !parameter_line_read(&p, line->text) || !p.has_value)
+    if (!roster_is_parameter(line->kind) || !parameter_line_read(&p, line->text) ||
+        (!p.has_value && line->kind != ROSTER_WAITING))
         return;
     if (roster_hba_is_part(p.is.name))
         return;
@@ -31,6 +32,7 @@ static void add_line(json_t *set, json_t *waiting, const struct cluster *c, cons
     if (line->kind == ROSTER_WAITING) {
         parameter_number(number, line);
         json_object_set_new(one, "number", json_string(number));
+        json_object_set_new(one, "unset", json_boolean(!p.has_value));
         json_array_append_new(waiting, one);
         return;
     }

@@ -81,24 +81,26 @@ void routes_close(struct routes **routes)
     free(r);
 }
 
-static bool has_moved(const struct routes *r, const struct hand_member *members, unsigned n)
+static bool needs_new_list(const struct routes *r, const struct hand_member *members, unsigned n)
 {
     bool moved = false;
+    unsigned needed = r->n_members;
     for (unsigned i = 0; i < n; i++) {
         const struct hand_member *m = hand_member_find(r->members, r->n_members, members[i].id);
         moved = moved || (m && !address_equal(&m->app, &members[i].app));
+        needed += m == NULL;
     }
-    return moved;
+    return moved || needed > MEMBERS_MAX;
 }
 
-/* The thread that drives PgBouncer reads the list, in which nothing ever changes: where a database has another address the thread ends, and
- * begins anew with another list. */
+/* The thread that drives PgBouncer reads the list, in which nothing ever changes: where a database has another address, or the list is
+ * full, the thread ends and begins anew with another list. */
 void routes_members(struct routes *r)
 {
     struct hand_member members[MEMBERS_MAX];
     struct problem problem = {0};
     unsigned n = hand_member_databases(&r->folder->cluster, members);
-    bool moved = has_moved(r, members, n), had = r->pooler != NULL;
+    bool moved = needs_new_list(r, members, n), had = r->pooler != NULL;
     if (moved) {
         route_pgbouncer_close(&r->pooler);
         r->n_members = 0;

@@ -97,6 +97,21 @@ START_TEST(ends)
 END_TEST
 
 /* A term that is over is not waited for; the next one is asked about anew. */
+/* The program's thread must not look at the folder, which the loop may be rewriting. */
+START_TEST(members_are_read_from_a_copy)
+{
+    char why[256] = "";
+    struct promote_program *p = program("exit 0", 20000);
+    strcpy(folder.cluster.members[0].app.host, "10.0.1.9");
+    promote_program_members(p);
+    memset(&folder.cluster, 0, sizeof folder.cluster);
+    folder.self = NULL;
+    ck_assert_int_eq(answer(p, 7, why, sizeof why), HAND_PERMIT_GIVEN);
+    promote_program_close(&p);
+    ck_assert_ptr_nonnull(strstr(asked(), "\"former\":{\"name\":\"db1\",\"host\":\"10.0.1.9\""));
+}
+END_TEST
+
 START_TEST(another_term)
 {
     char why[256] = "";
@@ -139,6 +154,7 @@ int main(void)
     TCase *tcase = suite_case(suite, "promote_program");
     tcase_add_checked_fixture(tcase, scratch_open, scratch_close);
     tcase_add_loop_test(tcase, ends, 0, ROWS(end_rows));
+    tcase_add_test(tcase, members_are_read_from_a_copy);
     tcase_add_test(tcase, another_term);
     tcase_add_test(tcase, unfit);
     return suite_run(suite);

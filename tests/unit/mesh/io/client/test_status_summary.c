@@ -72,6 +72,29 @@ START_TEST(states)
 }
 END_TEST
 
+static const struct headline_row {
+    const char *name, *whole, *db1, *headline, *vote;
+} headline_rows[] = {
+    {"a first start", "{\"term\":1,\"system_id\":null}", "{\"ready\":false}", "STARTING", "yes"},
+    {"one that fails", "{\"term\":1,\"system_id\":null}", "{\"ready\":false,\"trouble\":\"initdb failed\"}",
+     "NOT SERVING", "yes"},
+    {"a later start", "{\"term\":1,\"system_id\":\"7\"}", "{\"ready\":false}", "NOT SERVING", "yes"},
+    {"the first primary is dead", "{\"term\":1,\"system_id\":null}",
+     "{\"ready\":false,\"state\":\"silent\",\"heard_ms\":9000}", "NOT SERVING", "no"},
+};
+
+START_TEST(headlines)
+{
+    static struct view v;
+    const struct headline_row *row = &headline_rows[_i];
+    json_t *answer = answer_of(row->whole, row->db1, "{}");
+    view_read(&v, answer);
+    EXPECT(strcmp(summary_state_text(&v, TELLING_NOT_SERVING), row->headline) == 0, row);
+    EXPECT(strcmp(summary_vote(view_find(&v, "db1")), row->vote) == 0, row);
+    json_decref(answer);
+}
+END_TEST
+
 static void add_line(void *list, enum tone tone, const char *line)
 {
     json_array_append_new(list, json_pack("[i, s]", (int)tone, line));
@@ -146,6 +169,7 @@ int main(void)
 {
     Suite *suite = suite_create("telling");
     tcase_add_loop_test(suite_case(suite, "states"), states, 0, ROWS(rows));
+    tcase_add_loop_test(suite_case(suite, "headlines"), headlines, 0, ROWS(headline_rows));
     tcase_add_test(suite_case(suite, "lines"), lines_worst_first);
     tcase_add_test(suite_case(suite, "quorum"), what_to_do_without_a_quorum);
     tcase_add_loop_test(suite_case(suite, "past"), the_past, 0, ROWS(past_rows));

@@ -236,7 +236,23 @@ START_TEST(a_program_takes_two_admins)
     uint64_t digest = roster.digest;
     ck_assert(take(waits) && roster.digest == digest); /* from somebody who has not heard */
     ck_assert(take(line_of(SECOND_ADMIN, "archive_command", NULL, 2, &bert)) &&
-              now.n == 0); /* one may end it */
+              now.n == 0); /* as a released member has admitted it */
+}
+END_TEST
+
+START_TEST(unsetting_a_program_takes_two_admins)
+{
+    char waits[ROSTER_LINE_SIZE], approved[ROSTER_LINE_SIZE];
+    fresh(true);
+    cluster.attested.n_voters = 1;
+    ck_assert(take(line_of(MEMBER_NONE, "archive_command", "true", 1, &base.root)));
+    ck_assert(!take(line_of(SECOND_ADMIN, "archive_command", NULL, 2, &bert)));
+    parameter_sign(waits, &base.cluster, OPS + 1, "archive_command", NULL, true, 2, &base.keys[OPS]);
+    ck_assert_int_gt(roster_reads_of(&cluster, waits), ROSTER_READS_HOSTS);
+    ck_assert(take(waits) && now.n == 1);
+    parameter_approve(approved, &base.cluster, &roster.line[1], SECOND_ADMIN, &bert);
+    ck_assert_msg(take(approved), "%s", problem.fact);
+    ck_assert(now.n == 0 && roster.n == 1);
 }
 END_TEST
 
@@ -355,6 +371,7 @@ int main(void)
     tcase_add_loop_test(tcase, what_is_refused, 0, ROWS(refused));
     tcase_add_test(tcase, an_admin_sets_and_unsets);
     tcase_add_test(tcase, a_program_takes_two_admins);
+    tcase_add_test(tcase, unsetting_a_program_takes_two_admins);
     tcase_add_test(tcase, one_admin_alone_may_set_a_program);
     tcase_add_test(tcase, members_must_read_it);
     tcase_add_test(tcase, what_was_set_outlives_its_author);
