@@ -17,7 +17,7 @@ here=build/arm64
 root=$here/root
 triplet=aarch64-linux-gnu
 # The libraries of the group "build" in install-deps.sh.
-libraries=(libpq-dev libzmq3-dev libsodium-dev libmsgpack-dev libjansson-dev libmicrohttpd-dev libgnutls28-dev libcurl4-gnutls-dev)
+libraries=(libpq-dev libssl-dev libzmq3-dev libczmq-dev libsodium-dev libmsgpack-dev libjansson-dev libmicrohttpd-dev libgnutls28-dev libcurl4-gnutls-dev)
 include=make,debhelper,qemu-user,crossbuild-essential-arm64,pkgconf:arm64,check:arm64$(printf ',%s:arm64' "${libraries[@]}")
 
 fail() { # error, detail, hint

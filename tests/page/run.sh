@@ -89,7 +89,7 @@ look lost 14 not_serving "that nobody takes over, and why=$(says headline 'NOT S
 
 told() { curl -s -m 5 "http://$net.$1:8008/clusters" | jq -e "$2"; }
 result 'off: another member is asked' await told 16 '.own.overview.member == "wit1"'
-look off 16 degraded "who was asked instead, and how old that is=$(says lines 'wit2 beside this page does not answer: wit1 was asked instead') && /(now|ago)/.test(document.getElementById('as').innerText)" \
+look off 16 degraded "who was asked instead, and how old that is=$(says lines 'wit2 on this host does not answer: showing the view of wit1') && /(now|ago)/.test(document.getElementById('as').innerText)" \
     "its colour is that member's=document.getElementById('banner').className === 'warn'"
 result 'clusters: both were asked' await told 17 '[.clusters[] | select(.overview.cluster == "payments" or (.why and .why != "waiting for its reply"))] | length == 2'
 look clusters 17 healthy "the other cluster with its state and its sentence=$(says clusters 'payments DEGRADED') && $(says clusters 'If db1 died now: ')" \
