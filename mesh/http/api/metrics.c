@@ -100,7 +100,7 @@ static void put_takeovers(struct text *t, const struct takeover_counts *c)
         "Seconds from detecting the loss of the primary until the new one was ready.");
     histogram(t, &c->of[TAKEOVER_TOOK], "");
     family(t, "pgmesh_outage_seconds", "histogram",
-           "Longest outage that an observer measured at each change of primary.");
+           "Longest outage that an observer or a local port measured at each change of primary.");
     histogram(t, &c->of[TAKEOVER_OUTAGE], "");
     family(t, "pgmesh_failover_phase_seconds", "histogram",
            "Duration of each failover phase: waited (after the lease expired), agreed (the election) and "
