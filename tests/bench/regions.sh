@@ -1,13 +1,20 @@
 #!/usr/bin/env bash
-# Switchovers between two regions under "durability near": how long writes stop, and how long a commit takes on the
-# primary's own host before and after each. Also, how many bytes go into the remote region for each byte of WAL.
+# Two regions of one site each. Under "durability near": how many bytes go into the remote region for each byte of WAL, how long
+# a switchover between the regions stops writes, and how long a commit takes on the primary's own host before and after it. Under
+# "durability sites 2": how long writes stop when the primary's region is cut off, and whether a row is lost.
 #
-#     BENCH_ROUND_TRIP=80   milliseconds between the regions
-#     BENCH_N=6             switchovers, in alternate directions
-#     BENCH_OUT=FILE        where a line of JSON for each is added
+#     BENCH_REGIONS='80 150'   round trips between the regions in milliseconds, one series for each
+#     BENCH_N=4                switchovers, in alternate directions
+#     BENCH_REGION_LOSSES=3    losses of the primary's region, likewise
+#     BENCH_OUT=FILE           where a line of JSON for each is added
+if [ $# = 0 ]; then
+    status=0
+    for round_trip in ${BENCH_REGIONS-80 150}; do "$0" "$round_trip" || status=1; done
+    exit "$status"
+fi
 . "$(dirname "$0")/../live/lib.sh"
-live_begin regions
-BENCH_N=${BENCH_N:-6} round_trip=${BENCH_ROUND_TRIP:-80}
+live_begin "regions-$1"
+BENCH_N=${BENCH_N:-4} round_trip=$1
 . "$(dirname "$0")/common.sh"
 . "$LIVE_ROOT/tests/live/faults.sh"
 . "$LIVE_ROOT/tests/live/regions.sh"
@@ -34,24 +41,50 @@ measure_traffic() {
     jq -cn --argjson round_trip_ms "$round_trip" \
         "{system: \"pgmesh\", \$round_trip_ms, wal_ratio: ($(($(count_bytes_to_america) - sent)) / $((wal_after - wal_before)))}" | tee -a "$out"
 }
+record() { # region of the new primary, JSON fields
+    jq -cn --argjson round_trip_ms "$round_trip" --arg region "$1" "{system: \"pgmesh\", \$round_trip_ms, \$region, $2}" | tee -a "$out"
+}
+# Prints the longest time in which neither client had a write acknowledged, and the same for the client in Europe alone.
+measure_outages_ms() { # since
+    await 30 acks_after "${WRITER_LOGS[0]}" "$(clock)" || return 1
+    "$LIVE_BIN/live/checker" outage "$1" "$(clock)" "${WRITER_LOGS[@]}" | cut -d' ' -f1 | tr '\n' ' '
+    outage "$1" "$(clock)" | cut -d' ' -f1
+}
+measure_switchover() {
+    local region=us before since any_ms europe_ms
+    ! is_in_america || region=eu
+    before=$(measure_commit_us) since=$(clock)
+    await 30 logged switchover.txt pgmesh_as wit1 switchover --region "$region" && await 60 has_one_standby &&
+        read -r any_ms europe_ms < <(measure_outages_ms "$since") || return 1
+    record "$region" "region_outage_ms: $any_ms, europe_ms: $europe_ms, before_us: $before, after_us: $(measure_commit_us)"
+}
+commits_cross() { all_stream && if is_in_america; then sync_set_is 'db1 db2'; else sync_set_is 'db3 db4'; fi; }
+has_term_above() { [ "$(term)" -gt "$1" ]; }
+measure_loss() {
+    local site=fra region=us before since any_ms europe_ms
+    await 90 commits_cross || return 1
+    ! is_in_america || site=nyc region=eu
+    before=$(term) since=$(clock)
+    cut_site "$site"
+    await 30 has_term_above "$before" && read -r any_ms europe_ms < <(measure_outages_ms "$since") || return 1
+    uncut_site "$site"
+    record "$region" "region_lost_ms: $any_ms, europe_ms: $europe_ms"
+}
 
-create_regions "$round_trip"
-pgmesh_as db1 region set eu fra ams >/dev/null
+create_regions "$round_trip" fra
+pgmesh_as db1 region set eu fra >/dev/null
 pgmesh_as db1 region set us nyc >/dev/null
 pgmesh_as db1 durability near >/dev/null
 sql db1 'SET ROLE app; CREATE TABLE commits (n int)' app
 echo 'INSERT INTO commits VALUES (1);' >"$work/insert.sql"
 must 'one standby is synchronous' await 60 has_one_standby
 must 'the traffic is measured' measure_traffic
-writer_start
-for run in $(seq "$runs"); do
-    is_in_america && region=eu || region=us
-    before=$(measure_commit_us) since=$(clock)
-    must "switchover $run succeeds" await 30 logged switchover.txt pgmesh_as wit1 switchover --region "$region"
-    must 'one standby is synchronous again' await 60 has_one_standby
-    read -r outage_ms _ < <(outage "$since" "$(clock)")
-    jq -cn --argjson round_trip_ms "$round_trip" --arg region "$region" --argjson outage_ms "$outage_ms" --argjson before_us "$before" \
-        --argjson after_us "$(measure_commit_us)" '{system: "pgmesh", $round_trip_ms, $region, region_outage_ms: $outage_ms, $before_us, $after_us}' | tee -a "$out"
-done
-prove
+for host in app db4; do writer_start "$host" --connect-ms 1000; done # one client in each region
+for run in $(seq "$runs"); do must "switchover $run is measured" measure_switchover; done
+must 'commits are to be on two sites' await 30 logged sites.txt pgmesh_as wit1 durability sites 2
+for run in $(seq "${BENCH_REGION_LOSSES:-3}"); do must "loss $run is measured" measure_loss; done
+writers_stop
+expect 'every acknowledged row is there' nothing_lost "$(primary)"
+jq -cn --argjson round_trip_ms "$round_trip" --rawfile said "$work/log/checker.txt" \
+    '{system: "pgmesh", $round_trip_ms, region_proof: $said}' | tee -a "$out"
 exit "$failed"

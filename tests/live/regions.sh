@@ -13,9 +13,9 @@ move_site_away() { # site, round trip in ms
 }
 
 # The client is next to Europe, and so is the witness.
-create_regions() { # round trip to America in ms
+create_regions() { # round trip to America in ms, [site of db2]
     member db1 database fra
-    member db2 database ams
+    member db2 database "${2:-ams}"
     member db3 database nyc
     member db4 database nyc
     member wit1 witness lux

@@ -1,7 +1,7 @@
 /* writer: an application that inserts a row every few milliseconds and tries all servers at once.
  *
  *     writer --log FILE [--every-ms 5] [--read-every N] [--probe-ms 10] [--answer-ms 2000] [--seconds N] [--first-id N]
- *            [--user app] [--dbname app] [--behind NAME=ADDRESS]... NAME=ADDRESS:PORT...
+ *            [--connect-ms 250] [--user app] [--dbname app] [--behind NAME=ADDRESS]... NAME=ADDRESS:PORT...
  *
  * One connection to each server, none of them waited for: whoever answers that it is no standby gets the rows, and two
  * that say so both get theirs, so that a second primary cannot hide. After every N rows it asks for its highest one, of
@@ -23,7 +23,7 @@
 // LINK: tests/live/acklog.c
 #include "tests/live/acklog.h"
 
-enum { CONNECT_MS = 250, PROBE_ANSWER_MS = 1000, LAST_ANSWERS_MS = 500 };
+enum { PROBE_ANSWER_MS = 1000, LAST_ANSWERS_MS = 500 };
 
 /*   CLOSED ── pause over ──▶ CONNECTING ──▶ IDLE ── time for it ──▶ PROBING, WRITING, READING ── answered ──▶ IDLE
  *     ▲                          │                                        │
@@ -50,11 +50,16 @@ struct server {
 
 static struct options {
     const char *log, *user, *dbname;
-    int64_t every_us, probe_us, seconds, first_id;
+    int64_t every_us, probe_us, connect_us, seconds, first_id;
     int64_t answer_us; /* a write without an answer for so long is given up, and its connection with it */
     int read_every;    /* 0: never */
-} options = {
-    .user = "app", .dbname = "app", .every_us = 5000, .probe_us = 10000, .answer_us = 2000000, .first_id = 1};
+} options = {.user = "app",
+             .dbname = "app",
+             .every_us = 5000,
+             .probe_us = 10000,
+             .connect_us = 250000,
+             .answer_us = 2000000,
+             .first_id = 1};
 
 static struct server servers[ACK_SERVERS_MAX];
 static int n_servers;
@@ -116,7 +121,7 @@ static void open_connection(struct server *s, int64_t now)
     s->state = CONNECTING;
     s->wants = PGRES_POLLING_WRITING;
     s->flushing = false;
-    s->next_us = now + CONNECT_MS * 1000;
+    s->next_us = now + options.connect_us;
     if (!s->conn || PQstatus(s->conn) == CONNECTION_BAD)
         drop(s, s->conn ? PQerrorMessage(s->conn) : "out of memory", now);
 }
@@ -402,7 +407,7 @@ int main(int argc, char **argv)
                                                  {"user", 1, NULL, 'u'},     {"dbname", 1, NULL, 'd'},
                                                  {"first-id", 1, NULL, 'i'}, {"read-every", 1, NULL, 'r'},
                                                  {"behind", 1, NULL, 'b'},   {"answer-ms", 1, NULL, 'a'},
-                                                 {NULL, 0, NULL, 0}};
+                                                 {"connect-ms", 1, NULL, 'c'}, {NULL, 0, NULL, 0}};
     for (int c; (c = getopt_long(argc, argv, "", long_options, NULL)) != -1;) {
         if (c == 'l')
             options.log = optarg;
@@ -412,6 +417,8 @@ int main(int argc, char **argv)
             options.probe_us = atoll(optarg) * 1000;
         else if (c == 'a')
             options.answer_us = atoll(optarg) * 1000;
+        else if (c == 'c')
+            options.connect_us = atoll(optarg) * 1000;
         else if (c == 's')
             options.seconds = atoll(optarg);
         else if (c == 'u')
