@@ -97,6 +97,13 @@
     X(SEALS_BY_REGION, "I2", "the seals of all standbys in one region are enough") \
     X(LEAF_STAYS, "I6", "a leaf keeps a feeder that no longer streams from the primary") \
     X(LEAF_NEVER_NEEDED, "I6", "a leaf keeps its feeder while commits wait for another standby") \
+    X(REGION_PROMOTES_ITSELF, "I1", "the voters of a region that is cut off are a quorum by themselves") \
+    X(LEAF_NAMED, "I6", "the primary names a leaf in the sync set, and the leaf keeps its feeder") \
+    X(FEEDER_VOUCHES, "I2", "a feeder acknowledges commits on behalf of its leaf") \
+    X(ANY_FEEDER, "L25", "after a takeover a leaf follows a feeder that has not reached the new term") \
+    X(LEAF_TRUSTS_STREAM, "L26", "a leaf keeps a feeder that is cut off from the primary for as long as it streams") \
+    X(FEEDER_KEEPALIVES, "L26", "a feeder's keepalives are taken for the primary's") \
+    X(LEAF_REWOUND, "L27", "a leaf is rewound because its timeline is not in the record yet") \
     X(FORMER_DATA_SERVED, "L22", "a directory of before an upgrade keeps its id and goes on")
 
 enum mutant {

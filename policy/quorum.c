@@ -40,8 +40,19 @@ static bool sites_reached(const struct voters *voters, uint32_t have)
     return 2 * won > sites;
 }
 
+/* Leaving the rule out on purpose: are these all the voters of the first one's site, and more than one? */
+static bool is_whole_site(const struct voters *voters, uint32_t have)
+{
+    uint32_t site = 0;
+    for (unsigned i = 0; have != 0 && i < voters->n; i++)
+        site |= same_site(&voters->v[i], &voters->v[__builtin_ctz(have)]) ? 1u << i : 0;
+    return have == site && (have & (have - 1)) != 0;
+}
+
 bool quorum_reached(const struct voters *voters, uint32_t have)
 {
+    if (MUTANT(REGION_PROMOTES_ITSELF) && is_whole_site(voters, have))
+        return true;
     switch (voters->rule) {
     case RULE_MAJORITY: return majority_reached(voters, have);
     case RULE_SITES: return sites_reached(voters, have);

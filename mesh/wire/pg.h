@@ -231,6 +231,7 @@ struct pg_sample {
     uint64_t system_id;
     member_id upstream;       /* of the receiver, MEMBER_NONE when there is none */
     uint32_t upstream_age_ms; /* since its last message, EVIDENCE_NEVER without one */
+    bool copies_slots;        /* as a standby it synchronizes failover slots */
     uint32_t preflight;
     uint32_t drift;           /* enum drift: what differs now */
     uint32_t sync_drifts;     /* how often a primary's synchronous_standby_names was found changed, since the agent's start */

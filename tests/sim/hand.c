@@ -92,6 +92,7 @@ static void start_standby(struct world *w, int i, int upstream)
     p->started_sealed = upstream < 0;
     p->upstream = upstream;
     p->name_dir = p->goal.feeder ? 0 : p->goal.dir;
+    p->follows_term = p->goal.term;
     p->writable_once = false;
     pg_set_phase(w, i, PG_STARTING);
     hand_start_op(w, i, OP_START_STANDBY, MS(rng_range(&w->rng, 15, 90)));
@@ -197,6 +198,7 @@ static void work_follow(struct world *w, int i)
             p->name_dir = name_dir;
             p->retry_at = w->now + MS(rng_below(&w->rng, 20));
         }
+        p->follows_term = p->goal.term;
         p->sealed = p->started_sealed = false;
         if (p->phase == PG_RECOVERY)
             progress(w, i, PG_GOAL_REACHED);
@@ -574,6 +576,7 @@ void hand_sample(struct world *w, int i, struct pg_sample *s)
     s->flush_us = 300;
     disobey_sample(w, i, s);
     slow_sample(w, i, s);
+    regions_check_leaf(w, i);
     if (w->now < p->forbidden) {
         s->preflight = PREFLIGHT_FORBIDDEN;
         strcpy(s->detail, "promote_program forbids it: exit status 1");

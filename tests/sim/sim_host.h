@@ -131,6 +131,8 @@ struct pg {
     /* standby */
     int upstream; /* index of the member, -1 none */
     dir_id name_dir;
+    uint64_t follows_term; /* of the goal for which that upstream was set */
+    ns_t chain_whole_at;   /* when it was last seen not to stream from a feeder without WAL */
     uint32_t conn; /* 0: not connected */
     ns_t last_msg, retry_at;
     ns_t flush_ns; /* how late it confirms what it receives */

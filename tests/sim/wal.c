@@ -83,6 +83,15 @@ static void acknowledge(struct world *w, int i, lsn_t upto)
     }
 }
 
+/* Leaving a rule out on purpose: a walsender counts for a leaf that streams from its standby. */
+static const struct sync_member *find_vouched(const struct world *w, const struct sync_set *s, int feeder)
+{
+    for (int k = 0; k < w->n_databases; k++)
+        if (w->m[feeder].pg.sender[k].up && sync_set_find(s, w->m[k].id))
+            return sync_set_find(s, w->m[k].id);
+    return NULL;
+}
+
 /* SyncRepReleaseWaiters, by the walsender of `who`, with the setting that it knows. */
 static void release_waiters(struct world *w, int i, int who)
 {
@@ -94,7 +103,7 @@ static void release_waiters(struct world *w, int i, int who)
     for (int k = 0; k < w->n; k++) {
         const struct sender *x = &p->sender[k];
         const struct sync_member *entry = x->up ? sync_set_find(s, w->m[k].id) : NULL;
-        if (!entry || entry->dir != x->dir)
+        if ((!entry || entry->dir != x->dir) && !(MUTANT(FEEDER_VOUCHES) && x->up && find_vouched(w, s, k)))
             continue;
         if (k == who)
             listed = true;
@@ -350,6 +359,8 @@ void wal_arrives(struct world *w, int standby, int from, uint32_t conn, lsn_t ls
             s->history_max = w->branch[end.branch].timeline;
         if (!is_leaf(s))
             inv_i8_confirm(w, standby, from, wal_term(w, end));
+        else
+            regions_check_wal(w, standby);
         wal_broadcast(w, standby);
     }
     ns_t at = net_stream(w, standby, from);

@@ -53,7 +53,8 @@ static uint8_t observers_since(const struct core *c, instant since)
 
 static bool wal_since(const struct core *c, instant since)
 {
-    if (c->sample.upstream == MEMBER_NONE || c->sample.upstream != decided(c)->primary)
+    if (c->sample.upstream == MEMBER_NONE ||
+        (c->sample.upstream != decided(c)->primary && !MUTANT(FEEDER_KEEPALIVES)))
         return false;
     if (c->sample.upstream_age_ms == EVIDENCE_NEVER)
         return false;

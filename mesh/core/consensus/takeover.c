@@ -126,10 +126,23 @@ static int64_t repeat_pause_ms(const struct core *c)
     return 1000 << (term < LONGEST_SHIFT ? term : LONGEST_SHIFT);
 }
 
+/* A takeover needs two round trips, and its decision has to reach us.  A second ballot within that time would void the first, or make
+ * the new primary raise its record before it gets a lease.  The stagger covers that only between near members. */
+static int64_t distance_pause_ms(const struct core *c)
+{
+    int64_t longest_ms = 0;
+    for (int i = 0; i < c->n_members; i++) {
+        int64_t ms = i == c->self_index || c->members[i].role == ROLE_OBSERVER ? 0 : notice_rtt_us(c, i) / 1000;
+        longest_ms = ms > longest_ms ? ms : longest_ms;
+    }
+    longest_ms = longest_ms < c->set.lease_ms / 2 ? longest_ms : c->set.lease_ms / 2;
+    return longest_ms > c->set.stagger_ms ? 3 * longest_ms : 0;
+}
+
 static instant start_at(const struct core *c)
 {
-    return instant_add(c->quorum_since,
-                       span_ms((int64_t)rank_of_self(c) * c->set.stagger_ms + repeat_pause_ms(c)));
+    int64_t rank = rank_of_self(c), turn_ms = rank > 0 ? rank * c->set.stagger_ms + distance_pause_ms(c) : 0;
+    return instant_add(c->quorum_since, span_ms(turn_ms + repeat_pause_ms(c)));
 }
 
 static bool could_start(const struct core *c)

@@ -6,7 +6,8 @@ enum {
     FRESH_LEASES = 4,
     STARVED_MS = 3000, /* for a feeder to deliver */
     RETRY_MS = 60000,  /* after one did not */
-    BEHIND_BYTES = 64 << 20
+    BEHIND_BYTES = 64 << 20,
+    BEHIND_MS = 60000 /* for a feeder to catch up */
 };
 
 /* Does that member say that it streams from the record's primary, in this term? */
@@ -16,6 +17,8 @@ static bool streams_from_primary(const struct core *c, const struct record *r, m
     if (i < 0 || i == c->self_index || !peer_fresh(c, i, span_ms(FRESH_LEASES * (int64_t)c->set.lease_ms)))
         return false;
     const struct heartbeat *h = &c->peers[i].beat;
+    if (MUTANT(ANY_FEEDER))
+        return h->pg.phase == PG_RECOVERY;
     return h->decided_term == r->term && h->pg.streaming && h->pg.upstream == r->primary;
 }
 
@@ -24,7 +27,8 @@ static bool streams_from_primary(const struct core *c, const struct record *r, m
 static bool may_be_needed(const struct core *c, const struct record *r)
 {
     unsigned near = 0;
-    if (r->durability == DURABILITY_ASYNC || (MUTANT(LEAF_NEVER_NEEDED) && c->goal.feeder != MEMBER_NONE))
+    if (r->durability == DURABILITY_ASYNC || (MUTANT(LEAF_NEVER_NEEDED) && c->goal.feeder != MEMBER_NONE) ||
+        MUTANT(LEAF_NAMED) || MUTANT(FEEDER_VOUCHES))
         return false;
     if (c->peers[member_index(c, r->primary)].beat.pg.preflight & PREFLIGHT_COMMITS_WAIT)
         return true;
@@ -37,35 +41,56 @@ static bool may_be_needed(const struct core *c, const struct record *r)
     return !c->roster.regions.near || r->commit_sites == 2 || near < c->set.sync_standbys;
 }
 
+static lsn_t reported_lsn(const struct core *c, member_id id)
+{
+    return c->peers[member_index(c, id)].beat.pg.lsn;
+}
+
+static bool is_behind(const struct core *c, const struct record *r, member_id id)
+{
+    return reported_lsn(c, id) + BEHIND_BYTES < reported_lsn(c, r->primary);
+}
+
 static bool can_feed(const struct core *c, const struct record *r, member_id id)
 {
     if (id >= c->self || member_is_remote(c, id, c->self) || !streams_from_primary(c, r, id) ||
         record_rests(r, id))
         return false;
     const struct heartbeat *h = &c->peers[member_index(c, id)].beat;
-    lsn_t end = c->peers[member_index(c, r->primary)].beat.pg.lsn;
-    /* Under a bulk load all standbys are behind, and a second stream would only make that worse. */
-    return h->delay_ms == 0 && h->pg.timeline == r->timeline &&
-           (id == c->goal.feeder || h->pg.lsn + BEHIND_BYTES >= end);
+    /* If a stream of our own has gained nothing on it, the link is the limit, and a second stream only makes that worse. */
+    return h->delay_ms == 0 && (h->pg.timeline == r->timeline || MUTANT(ANY_FEEDER)) &&
+           (id == c->goal.feeder || !is_behind(c, r, id) || h->pg.lsn >= c->sample.lsn);
 }
 
 /* Only a connection to the primary shows that our WAL belongs to its history, so each term begins with one. */
 static bool has_followed(const struct core *c, const struct record *r)
 {
     const struct pg_sample *s = &c->sample;
+    if (MUTANT(ANY_FEEDER))
+        return true;
     return c->goal.kind == GOAL_FOLLOW && c->goal.term == r->term && s->phase == PG_RECOVERY &&
            (c->goal.feeder != MEMBER_NONE || (s->upstream == r->primary && s->timeline == r->timeline));
 }
 
-static bool is_starved(struct core *c)
+/* Has a feeder lately sent nothing, or stayed far behind?  Under a bulk load every standby is behind for a while. */
+static bool is_starved(struct core *c, const struct record *r)
 {
     struct directory *d = &c->directory;
-    if (c->goal.feeder == MEMBER_NONE || c->sample.upstream != MEMBER_NONE)
+    bool streams = c->sample.upstream != MEMBER_NONE;
+    if (c->goal.feeder == MEMBER_NONE || (streams && !is_behind(c, r, c->goal.feeder)))
         d->fed = c->now;
-    else if (instant_elapsed_least(c->now, d->fed).ns > span_ms(STARVED_MS).ns)
+    else if (instant_elapsed_least(c->now, d->fed).ns > span_ms(streams ? BEHIND_MS : STARVED_MS).ns)
         d->starved = c->now;
     return !instant_is_never(d->starved) &&
            instant_elapsed_least(c->now, d->starved).ns < span_ms(RETRY_MS).ns;
+}
+
+/* PostgreSQL synchronizes failover slots only from a primary.  A primary of version 0.1 ends a feeder's stream too early when it switches
+ * over to the leaf. */
+static bool must_stream_directly(const struct core *c, const struct record *r)
+{
+    return c->set.delay_ms != 0 || c->sample.copies_slots ||
+           c->peers[member_index(c, r->primary)].beat.roster_reads < ROSTER_READS_HOST_NAMES;
 }
 
 member_id cascade_choose_feeder(struct core *c, const struct record *r)
@@ -73,11 +98,25 @@ member_id cascade_choose_feeder(struct core *c, const struct record *r)
     member_id feeder = MEMBER_NONE;
     if (MUTANT(LEAF_STAYS) && c->goal.feeder != MEMBER_NONE)
         return c->goal.feeder;
-    if (is_starved(c) || c->set.delay_ms != 0 || !member_is_remote(c, c->self, r->primary) ||
+    if (MUTANT(LEAF_TRUSTS_STREAM) && c->goal.feeder != MEMBER_NONE && c->sample.upstream == c->goal.feeder &&
+        c->goal.term == r->term)
+        return c->goal.feeder;
+    if (!member_is_remote(c, c->self, r->primary) || is_starved(c, r) || must_stream_directly(c, r) ||
         !has_followed(c, r) || may_be_needed(c, r))
         return MEMBER_NONE;
     for (int i = 0; i < r->n_databases; i++)
         if (can_feed(c, r, r->databases[i]) && (feeder == MEMBER_NONE || r->databases[i] < feeder))
             feeder = r->databases[i];
     return feeder;
+}
+
+bool cascade_doubts_divergence(const struct core *c, const struct record *r)
+{
+    if (MUTANT(LEAF_REWOUND))
+        return false;
+    if (c->goal.feeder != MEMBER_NONE)
+        return true;
+    /* A primary that is still heard after we sealed on a later timeline was not replaced by the maker of that timeline. */
+    return c->goal.kind == GOAL_SEAL && c->sample.timeline > r->timeline &&
+           c->peers[member_index(c, r->primary)].at.boot_ns <= c->goal_set.boot_ns;
 }

@@ -10,5 +10,8 @@
 
 /* For a standby that is to follow the record's primary: its feeder, or MEMBER_NONE for the primary itself. */
 member_id cascade_choose_feeder(struct core *c, const struct record *r);
+/* For a standby whose WAL seems to have left the record's history: is it too early to rewind it?  A leaf follows its feeder onto a new
+ * timeline by itself, perhaps before the certificate arrives, and only a seal tells exactly where its WAL ends. */
+bool cascade_doubts_divergence(const struct core *c, const struct record *r);
 
 #endif

@@ -46,6 +46,13 @@ static const struct pg_standby *standby_row(const struct core *c, member_id id)
         if (s->id == id && s->streaming && s->dir != 0 && s->dir == dir)
             return s;
     }
+#ifdef PGMESH_MUTANTS
+    static struct pg_standby leaf;
+    if ((MUTANT(LEAF_NAMED) || MUTANT(FEEDER_VOUCHES)) && i >= 0 && c->peers[i].beat.pg.streaming) {
+        leaf = (struct pg_standby){.id = id, .dir = dir, .streaming = true, .flush_lsn = c->peers[i].beat.pg.lsn};
+        return &leaf;
+    }
+#endif
     return NULL;
 }
 

@@ -139,6 +139,15 @@ static struct pg_drift expect_settings(struct hand *h, const struct pg_config_st
     return before;
 }
 
+/* The core chooses no feeder for such a standby. */
+static void note_slot_copying(struct hand *h, const struct pg_config_state *s)
+{
+    bool copies = pg_config_copies_slots(h->config, s);
+    pthread_mutex_lock(&h->lock);
+    h->sample.copies_slots = copies;
+    pthread_mutex_unlock(&h->lock);
+}
+
 /* With `before`, the probe is told what to expect, and *before is what it expected until then.  That is done here because
  * primary_conninfo depends on the owner's settings, and ahead of the write because anybody's reload may apply the file at once. */
 static bool write_conf(struct hand *h, const char *folder, const struct pg_config_state *s,
@@ -153,8 +162,10 @@ static bool write_conf(struct hand *h, const char *folder, const struct pg_confi
         with_own.included = instead;
         with_own.inlined = true;
     }
-    if (before)
+    if (before) {
         *before = expect_settings(h, &with_own);
+        note_slot_copying(h, &with_own);
+    }
     char *room = provide_certificate(h, folder, &with_own, err) ? make_room(instead, &size, err) : NULL;
     size_t n = room ? pg_config_text(room, size, h->config, h->setup.self, &with_own, h->setup.members,
                                      h->setup.n_members)

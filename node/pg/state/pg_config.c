@@ -124,7 +124,7 @@ bool pg_config_lacks_certificate(const struct config *c, const struct pg_config_
     return on && c->pg_tls != CONFIG_TLS_VERIFY && !cert[0] && !key[0] && !(ssl[0] && has_server_crt);
 }
 
-static bool copies_slots(const struct config *c, const struct pg_config_state *s)
+bool pg_config_copies_slots(const struct config *c, const struct pg_config_state *s)
 {
     return pg_config_decodes(c, s) && s->major >= FIRST_WITH_FAILOVER_SLOTS;
 }
@@ -198,10 +198,10 @@ void pg_config_conninfo(struct text *t, const struct config *c, const struct pg_
 {
     char application[PG_APPLICATION_SIZE], pass[FILE_PATH_SIZE + 16];
     /* PostgreSQL synchronizes failover slots only from a primary.  No sync set has directory 0, so a leaf acknowledges nothing. */
-    bool cascades = s->feeder && !copies_slots(c, s);
+    bool cascades = s->feeder && !pg_config_copies_slots(c, s);
     pg_config_application(application, c->member, cascades ? 0 : s->dir);
     snprintf(pass, sizeof pass, "%s/pgmesh.pass", c->data_dir);
-    text_put(t, "user=pgmesh_replication dbname=%s", copies_slots(c, s) ? "postgres" : "replication");
+    text_put(t, "user=pgmesh_replication dbname=%s", pg_config_copies_slots(c, s) ? "postgres" : "replication");
     put_upstream(t, c, cascades ? s->feeder : s->upstream, s->way);
     pg_tls_put_word(t, "application_name", application);
     pg_tls_put_word(t, "passfile", pass);
@@ -385,7 +385,7 @@ size_t pg_config_text(char *out, size_t size, const struct config *c, member_id 
     text_put(&t, "# defaults\n");
     for (const struct config_given *g = config_pg_defaults; g->name; g++)
         put_setting(&t, g->name, g->value);
-    if (copies_slots(c, s)) {
+    if (pg_config_copies_slots(c, s)) {
         put_setting(&t, "hot_standby_feedback", "on");
         put_setting(&t, "sync_replication_slots", "on");
     }
@@ -439,7 +439,7 @@ size_t pg_config_text(char *out, size_t size, const struct config *c, member_id 
         text_put(&t, "recovery_min_apply_delay = %" PRIu32 "ms\n", s->delay_ms);
         /* What it can still read would keep the primary from removing dead rows for as long. */
         put_setting(&t, "hot_standby_feedback", "off");
-        if (copies_slots(c, s))
+        if (pg_config_copies_slots(c, s))
             put_setting(&t, "sync_replication_slots", "off");
     }
     if (s->plain)
@@ -456,7 +456,7 @@ size_t pg_config_text(char *out, size_t size, const struct config *c, member_id 
     pg_config_slot(slot, self);
     put_setting(&t, "primary_slot_name", s->upstream && !s->sealed ? slot : "");
     put_setting(&t, "synchronous_standby_names", names);
-    if (copies_slots(c, s))
+    if (pg_config_copies_slots(c, s))
         put_synchronized_slots(&t, s, self);
     return text_length(&t);
 }

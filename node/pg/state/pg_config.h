@@ -99,6 +99,8 @@ enum pg_config_own pg_config_own(char out[static CONFIG_PARAMETER_SIZE], const s
                                  const struct pg_config_state *s, const char *name);
 /* Will the server have wal_level = logical? */
 bool pg_config_decodes(const struct config *c, const struct pg_config_state *s);
+/* Will it synchronize failover slots as a standby? */
+bool pg_config_copies_slots(const struct config *c, const struct pg_config_state *s);
 /* Will it have ssl = on, although no certificate is configured?  PostgreSQL's default, server.crt in the data directory,
  * counts as one only where the owner has set ssl. */
 bool pg_config_lacks_certificate(const struct config *c, const struct pg_config_state *s, bool has_server_crt);

@@ -8,6 +8,7 @@
 
 // clang-format off
 #define SYNC    .durability = DURABILITY_SYNC + 1
+#define ASYNC   .durability = DURABILITY_ASYNC + 1
 #define ONLY    .only = 1
 #define CRASHES [FAULT_AGENT_CRASH] = 20, [FAULT_AGENT_CRASH_MID] = 40, [FAULT_AGENTS_RESTART] = 20
 #define CUTS    [FAULT_CUT_MEMBER] = 20, [FAULT_CUT_OUT] = 20, [FAULT_CUT_IN] = 20, [FAULT_CUT_SOME] = 30, [FAULT_CUT_ONE_WAY] = 20
@@ -101,6 +102,13 @@ static const struct bias biases[] = {
     {.mutant = MUTANT_SEALS_BY_REGION, SYNC, .databases = 4, .witnesses = 1, .k = 1, .regions = 1, .directed = plan_region_lost},
     {.mutant = MUTANT_LEAF_STAYS, SYNC, .databases = 4, .witnesses = 1, .k = 1, .regions = 2, .directed = plan_feeder_lost},
     {.mutant = MUTANT_LEAF_NEVER_NEEDED, .durability = DURABILITY_STRICT + 1, .databases = 4, .witnesses = 1, .k = 1, .regions = 2, .directed = plan_leaf_needed},
+    {.mutant = MUTANT_REGION_PROMOTES_ITSELF, ASYNC, .databases = 4, .witnesses = 1, .k = 1, .regions = 1, .directed = plan_region_cut_off},
+    {.mutant = MUTANT_LEAF_NAMED, SYNC, .databases = 4, .witnesses = 1, .k = 1, .regions = 2, .directed = plan_leaf_alone_confirms},
+    {.mutant = MUTANT_FEEDER_VOUCHES, SYNC, .databases = 4, .witnesses = 1, .k = 1, .regions = 2, .directed = plan_feeder_lost_with_primary},
+    {.mutant = MUTANT_ANY_FEEDER, ASYNC, .databases = 4, .witnesses = 1, .k = 1, .regions = 1, .directed = plan_feeder_left_behind},
+    {.mutant = MUTANT_LEAF_TRUSTS_STREAM, SYNC, .databases = 4, .witnesses = 1, .k = 1, .regions = 2, .directed = plan_feeder_cut_off},
+    {.mutant = MUTANT_FEEDER_KEEPALIVES, ASYNC, .databases = 4, .witnesses = 1, .k = 1, .regions = 1, .directed = plan_region_lost_async},
+    {.mutant = MUTANT_LEAF_REWOUND, ASYNC, .databases = 4, .witnesses = 1, .k = 1, .regions = 1, .directed = plan_feeder_promoted},
     {.mutant = MUTANT_GUARD_SLEEPS, ONLY, .weight = {[FAULT_CUT_MEMBER] = 50, [FAULT_PAUSE_AGENT] = 50}},
 };
 // clang-format on
