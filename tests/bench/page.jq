@@ -75,11 +75,20 @@ def commits: [.[] | select(.commits_on)] | if length == 0 then empty else
      [.[0].between_ms, of(1; .median_ms), of(1; .p95_ms), of(2; .median_ms), of(2; .p95_ms)] | @tsv)
     end;
 
-def regions: (["round trip, ms", "n", "switchover: median", "max", "commit before", "commit after", "bytes for each byte of WAL"] | @tsv),
-    ([.[] | select(.round_trip_ms)] | group_by(.round_trip_ms)[] | [.[] | select(.region)] as $runs
-     | [.[0].round_trip_ms, ($runs | length), ($runs | map(.region_outage_ms) | (rank(50), max) | round),
-        ($runs | (map(.before_us), map(.after_us)) | rank(50) / 100 | round / 10),
-        (map(.wal_ratio // empty) | if . == [] then "–" else max * 100 | round / 100 end)] | @tsv);
+def by_round_trip($field): [.[] | select(.round_trip_ms and has($field))] | group_by([.round_trip_ms, .region != "us"])[];
+def region_name: {us: "far from the witness", eu: "next to the witness"}[.[0].region];
+def regions: (["new primary", "round trip", "n", "writes stop: median", "max", "one client: max", "commit before", "commit after"] | @tsv),
+    (by_round_trip("region_outage_ms")
+     | [region_name, .[0].round_trip_ms, length, (map(.region_outage_ms) | (rank(50), max) | round),
+        (map(.europe_ms // .region_outage_ms) | max | round),
+        ((map(.before_us), map(.after_us)) | rank(50) / 100 | round / 10)] | @tsv);
+def region_losses: . as $all | (["new primary", "round trip", "n", "writes stop: median", "max", "one client: max", "rows lost"] | @tsv),
+    (by_round_trip("region_lost_ms") | .[0].round_trip_ms as $ms
+     | [region_name, $ms, length, (map(.region_lost_ms) | (rank(50), max) | round), (map(.europe_ms) | max | round),
+        ([$all[] | select(.round_trip_ms == $ms) | .region_proof // empty | capture("acknowledged: (?<n>[0-9]+) missing").n | tonumber]
+         | add // "not checked")] | @tsv);
+def region_traffic: (["round trip, ms", "bytes for each byte of WAL"] | @tsv),
+    (by_round_trip("wal_ratio") | [.[0].round_trip_ms, (map(.wal_ratio) | max * 100 | round / 100)] | @tsv);
 
 # Ordinary drivers: through a local port for pgmesh, through HAProxy for Patroni.
 def driver_name: {psycopg: "psycopg 3", hikari: "JDBC with HikariCP", "node-pg": "node-postgres"}[.] // .;

@@ -29,7 +29,7 @@ markdown() { # columns of words: the same as a table
     printf '\n'
     query commits | columns
     printf '\n'
-    for table in drivers hops idle_port regions; do query "$table" | columns && printf '\n'; done
+    for table in drivers hops idle_port regions region_losses region_traffic; do query "$table" | columns && printf '\n'; done
     query proofs
 } >"$to/summary.txt"
 
@@ -64,7 +64,9 @@ section() { # title, query, columns of words, caption: left out if nothing was m
     section 'Resources at rest' footprints 2 'The most demanding member of each role, without PostgreSQL.'
     section 'Throughput' price 1 'pgbench with pgmesh running and with it suspended, and the CPU time that pgmesh uses under that load.'
     section 'Commit latency across sites' commits 1 'Milliseconds for one commit of a single client, by the one-way delay between the sites.'
-    section 'Regions' regions 0 'Milliseconds for a switchover between two regions and for a commit, and the traffic into a region with two standbys.'
+    section 'Switchover to another region' regions 1 'Milliseconds, with the synchronous standby near the primary.'
+    section 'Loss of a region' region_losses 1 "Milliseconds after the primary's region is cut off, with commits on two sites."
+    section 'Traffic into a region' region_traffic 0 'The region has two standbys.'
     printf '## Data integrity\n\n'
     query proofs
 } >"$to/figures.md"

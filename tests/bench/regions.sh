@@ -5,7 +5,7 @@
 #
 #     BENCH_REGIONS='80 150'   round trips between the regions in milliseconds, one series for each
 #     BENCH_N=4                switchovers, in alternate directions
-#     BENCH_REGION_LOSSES=3    losses of the primary's region, likewise
+#     BENCH_REGION_LOSSES=2    losses of the primary's region, likewise
 #     BENCH_OUT=FILE           where a line of JSON for each is added
 if [ $# = 0 ]; then
     status=0
@@ -58,11 +58,11 @@ measure_switchover() {
         read -r any_ms europe_ms < <(measure_outages_ms "$since") || return 1
     record "$region" "region_outage_ms: $any_ms, europe_ms: $europe_ms, before_us: $before, after_us: $(measure_commit_us)"
 }
-commits_cross() { all_stream && if is_in_america; then sync_set_is 'db1 db2'; else sync_set_is 'db3 db4'; fi; }
+commits_cross() { all_stream && [ "$(field wit1 'select(.joint == null and .commit_sites.now == 2) | .sync.members | length')" = 3 ]; }
 has_term_above() { [ "$(term)" -gt "$1" ]; }
 measure_loss() {
     local site=fra region=us before since any_ms europe_ms
-    await 90 commits_cross || return 1
+    await 60 commits_cross || return 1
     ! is_in_america || site=nyc region=eu
     before=$(term) since=$(clock)
     cut_site "$site"
@@ -82,7 +82,7 @@ must 'the traffic is measured' measure_traffic
 for host in app db4; do writer_start "$host" --connect-ms 1000; done # one client in each region
 for run in $(seq "$runs"); do must "switchover $run is measured" measure_switchover; done
 must 'commits are to be on two sites' await 30 logged sites.txt pgmesh_as wit1 durability sites 2
-for run in $(seq "${BENCH_REGION_LOSSES:-3}"); do must "loss $run is measured" measure_loss; done
+for run in $(seq "${BENCH_REGION_LOSSES:-2}"); do must "loss $run is measured" measure_loss; done
 writers_stop
 expect 'every acknowledged row is there' nothing_lost "$(primary)"
 jq -cn --argjson round_trip_ms "$round_trip" --rawfile said "$work/log/checker.txt" \

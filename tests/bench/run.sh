@@ -8,7 +8,7 @@
 #     BENCH_HELD_N=10                   runs of an orderly stop of a primary with all that PostgreSQL would wait for; 0: none
 #     BENCH_STANDBY_N=10                cut hosts beside a standby that confirms nothing: one that follows, and one that hangs; 0: none
 #     BENCH_BETWEEN='1 10 50'           milliseconds between two sites, for the time of a commit on one and on two; '' for none
-#     BENCH_REGIONS='80 150'            round trips between two regions, for switchovers between them; '' for none
+#     BENCH_REGIONS='80 150'            round trips between two regions, for switchovers and the loss of one; '' for none
 #     BENCH_PEERS='fastest default'     '' for none
 #     BENCH_PEER_N=5                    runs of each fault for a peer (a cut host costs it half a minute)
 #     BENCH_ROUNDS=30                   runs of pgbench for the price; 0: none
@@ -54,7 +54,7 @@ if [ "${BENCH_PORT_N:-10}" != 0 ]; then
     BENCH_DIR=$dir BENCH_N=${BENCH_PORT_N:-10} BENCH_PEER_N=$peer_runs tests/bench/port.sh || failed=1
     BENCH_DIR=$dir BENCH_ROUNDS=7 tests/bench/port_cost.sh || failed=1
 fi
-for ms in ${BENCH_REGIONS-80 150}; do BENCH_N=6 BENCH_ROUND_TRIP=$ms tests/bench/regions.sh || failed=1; done
+BENCH_N=4 tests/bench/regions.sh || failed=1
 unset BENCH_IDLE
 for peer in ${BENCH_PEERS-fastest default}; do
     BENCH_PEER=$peer BENCH_N=${BENCH_PEER_N:-5} tests/bench/patroni.sh || failed=1

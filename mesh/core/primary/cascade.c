@@ -116,7 +116,7 @@ bool cascade_doubts_divergence(const struct core *c, const struct record *r)
         return false;
     if (c->goal.feeder != MEMBER_NONE)
         return true;
-    /* A primary that is still heard after we sealed on a later timeline was not replaced by the maker of that timeline. */
-    return c->goal.kind == GOAL_SEAL && c->sample.timeline > r->timeline &&
+    /* A primary that is still heard after we left the feeder was not replaced by the maker of a later timeline. */
+    return c->sample.timeline > r->timeline &&
            c->peers[member_index(c, r->primary)].at.boot_ns <= c->goal_set.boot_ns;
 }

@@ -104,13 +104,14 @@ void plan_feeder_cut_off(struct world *w)
     w->healed_at = MS(ms + 5100);
 }
 
-/* The takeover needs the leaf's vote. */
+/* The takeover needs the leaf's vote, and the feeder notices the cut only after a timeout. */
 void plan_region_lost_async(struct world *w)
 {
     int ms = 3000 + (int)rng_below(&w->rng, 500);
-    add_fault(w, FAULT_HOST_CRASH, DB1, ms, 3000);
-    add_fault(w, FAULT_HOST_CRASH, DB2, ms, 3000);
-    w->healed_at = MS(ms + 3100);
+    plan_add(w,
+             &(struct fault){
+                 .kind = FAULT_CUT_SITE, .who = DB1, .other = -1, .at = MS(ms), .lasts = MS(4000), .arg = 1});
+    w->healed_at = MS(ms + 4100);
 }
 
 /* db3 is promoted while db4 hears no member, and then db4's PostgreSQL loses its connection. */
@@ -148,8 +149,9 @@ void regions_check_leaf(struct world *w, int i)
         p->chain_whole_at = w->now;
     if (w->bias->directed == plan_feeder_cut_off && w->now - p->chain_whole_at > SECONDS(3))
         violate(w, "L26", "db4 still counts as streaming, 3 s after its feeder has lost the primary");
-    if (w->bias->directed == plan_region_lost_async && w->m[i].core->judged.verdict == VERDICT_UNFENCED)
-        violate(w, "L26", "db4 holds the takeover up for a primary whose host is down");
+    if (w->bias->directed == plan_region_lost_async && w->repl[DB1][DB3].cut &&
+        w->m[i].core->judged.verdict == VERDICT_UNFENCED && decided(w->m[i].core)->term == w->first.term)
+        violate(w, "L26", "db4 holds the takeover up for a primary that is cut off");
     if (w->bias->directed == plan_feeder_promoted && p->goal.kind == GOAL_REWIND &&
         wal_term(w, p->at) > p->goal.term)
         violate(w, "L27", "db4 is to be rewound from a primary that its feeder has replaced");

@@ -175,16 +175,26 @@ static void worse_and_we_confirm_nothing(struct rig *r)
 static const struct rank_row {
     const char *name;
     void (*before)(struct rig *);
-    int staggers;
+    int staggers, round_trip_ms;
 } rank_rows[] = {
-    {"no worse than the others: at once", nothing, 0},
-    {"another has far more WAL", better_by_term, 1},
-    {"in the primary's site, which counts before priority", same_site_counts_more, 0},
-    {"another has more WAL, and confirms nothing", better_and_confirms_nothing, 0},
-    {"we confirm nothing", worse_and_we_confirm_nothing, 1},
-    {"named by the primary's release", named, 0},
-    {"another is named", other_named, 4},
+    {"no worse than the others: at once", nothing, 0, 0},
+    {"another has far more WAL", better_by_term, 1, 0},
+    {"in the primary's site, which counts before priority", same_site_counts_more, 0, 0},
+    {"another has more WAL, and confirms nothing", better_and_confirms_nothing, 0, 0},
+    {"we confirm nothing", worse_and_we_confirm_nothing, 1, 0},
+    {"named by the primary's release", named, 0, 0},
+    {"another is named", other_named, 4, 0},
+    {"distant members: the best still asks at once", nothing, 0, 150},
+    {"distant members: the next leaves it three round trips", better_by_term, 1, 150},
 };
+
+/* The rig's members answer only with their next heartbeat, which would look like distance. */
+static void run_at_distance(struct rig *r, int round_trip_ms)
+{
+    for (int i = 0; i < r->core->n_members; i++)
+        r->core->peers[i].rtt_us = (uint32_t)round_trip_ms * 1000 + 1;
+    rig_run(r, 10);
+}
 
 START_TEST(ranks)
 {
@@ -198,9 +208,9 @@ START_TEST(ranks)
         rig_run(r, 10);
     int64_t since = r->core->quorum_since.boot_ns / 1000;
     while (r->core->proposer.phase == PROPOSER_IDLE && r->us < 100000000)
-        rig_run(r, 10);
-    int64_t waited = (r->us - since) / 1000;
-    EXPECT(waited >= row->staggers * 40 && waited <= row->staggers * 40 + 30, row);
+        run_at_distance(r, row->round_trip_ms);
+    int64_t waited = (r->us - since) / 1000, distance = row->staggers > 0 ? row->round_trip_ms : 0;
+    EXPECT(waited >= row->staggers * 40 + distance * 5 / 2 && waited <= row->staggers * 40 + distance * 3 + 30, row);
 }
 END_TEST
 
