@@ -383,7 +383,7 @@ check: ## installs what is missing, builds, and runs the tests that every change
 check-more: ## lint, the other live tests, the full model, sanitizers, packages, PostgreSQL 18
 	+$(Q)MAKE='$(MAKE)' tests/check.sh more
 
-check-platforms: ## booted hosts, other releases of Debian and PostgreSQL, containers, Ansible, the appliance, migrations
+check-platforms: ## booted hosts, other releases of Debian and PostgreSQL, containers, Kubernetes, Ansible, the appliance, migrations
 	+$(Q)MAKE='$(MAKE)' tests/check.sh platforms
 
 layers: ## the rings: who includes whom, and what the core wants from the linker
@@ -505,7 +505,7 @@ ansible-test: ## the Ansible role makes and upgrades a cluster on three hosts th
 	$(Q)packaging/install-deps.sh ansible
 	$(Q)packaging/test-ansible.sh
 
-.PHONY: container container-test
+.PHONY: container container-test kube-test
 container: ## the image for databases and witnesses, for podman or docker to build, in build/container/
 	$(Q)packaging/install-deps.sh package
 	$(Q)packaging/deb/build.sh $(BUILDDIR)/deb
@@ -514,6 +514,10 @@ container-test: container ## a cluster of containers: made, joined, its primary'
 	$(Q)packaging/install-deps.sh container
 	+$(Q)$(MAKE) --no-print-directory live-build
 	$(Q)packaging/test-container.sh
+kube-test: container ## the Helm chart in a real Kubernetes: its guide, and lost pods, nodes and volumes under writes
+	$(Q)packaging/install-deps.sh test
+	+$(Q)$(MAKE) --no-print-directory all live-build
+	$(Q)KUBE_IMAGE=$(abspath $(BUILDDIR))/container/root.tar tests/kube/run.sh
 
 .PHONY: appliance appliance-test
 appliance: ## the witness as a bootable image and an OCI image, in build/appliance/

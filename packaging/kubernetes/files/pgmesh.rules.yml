@@ -1,0 +1,1 @@
+../../prometheus/pgmesh.rules.yml

@@ -1,0 +1,97 @@
+#!/bin/sh
+# Replaces the members' pods that differ from their StatefulSets, one at a time, and the primary last.
+#
+#     upgrade.sh NAMESPACE CLUSTER
+#
+# Each round decides from the present state alone, so the Job can be interrupted and run again.
+set -u
+namespace=$1 cluster=$2
+account=/var/run/secrets/kubernetes.io/serviceaccount
+case $KUBERNETES_SERVICE_HOST in
+    *:*) server="https://[$KUBERNETES_SERVICE_HOST]:$KUBERNETES_SERVICE_PORT" ;;
+    *) server="https://$KUBERNETES_SERVICE_HOST:$KUBERNETES_SERVICE_PORT" ;;
+esac
+pods=/api/v1/namespaces/$namespace/pods
+reported=''
+
+report() {
+    [ "$1" = "$reported" ] || echo "$1"
+    reported=$1
+}
+
+# The token goes through a pipe, because other processes on the node can read a command line.
+call_api() { # path, options of curl
+    path=$1
+    shift
+    printf 'Authorization: Bearer %s\n' "$(cat "$account/token")" |
+        curl --silent --fail --max-time 10 --cacert "$account/ca.crt" --header @- --header 'Content-Type: application/json' "$@" "$server$path"
+}
+
+# Prints "STATE POD UID ADDRESS" for each member, or fails if Kubernetes has not caught up with the StatefulSets.
+list_members() {
+    selector="labelSelector=pgmesh/cluster%3D$cluster"
+    { call_api "/apis/apps/v1/namespaces/$namespace/statefulsets?$selector" && call_api "$pods?$selector"; } | jq -ers '
+        select(length == 2) | .[1].items as $pods | .[0].items | select(length > 0 and all(.status.observedGeneration == .metadata.generation))
+        | map(. as $set | "\(.metadata.name)-0" as $name | ($pods | map(select(.metadata.name == $name))[0]) as $pod
+            | (if $pod.metadata.labels["controller-revision-hash"] == $set.status.updateRevision then "current" else "outdated" end) as $age
+            | (if $pod == null or $pod.metadata.deletionTimestamp then "absent"
+               elif any($pod.status.conditions[]?; .type == "Ready" and .status == "True") then "\($age)-ready"
+               elif $pod.status.containerStatuses[0].state.running then "\($age)-unready"
+               else "\($age)-stopped" end) + " \($name) \($pod.metadata.uid) \($pod.status.podIP)")
+        | join("\n")'
+}
+
+select_members() { printf '%s\n' "$members" | grep -E "^($1) "; } # pattern of states
+
+# A member that does not answer may be the primary.
+is_known_not_primary() { # address
+    case $1 in *:*) set -- "[$1]" ;; esac
+    [ "$(curl --silent --max-time 2 --output /dev/null --write-out '%{http_code}' "http://$1:8008/primary")" = 503 ]
+}
+
+choose_next() {
+    outdated=$(select_members outdated-ready)
+    if [ "$(printf '%s\n' "$outdated" | wc -l)" = 1 ]; then
+        echo "$outdated"
+    else
+        printf '%s\n' "$outdated" | while read -r state pod uid address; do
+            if is_known_not_primary "$address"; then echo "$state $pod $uid"; break; fi
+        done
+    fi
+}
+
+# The API server refuses an eviction that the disruption budget does not allow.
+evict_pod() { # state, pod, uid
+    call_api "$pods/$2/eviction" --output /dev/null --data '{"apiVersion": "policy/v1", "kind": "Eviction",
+        "metadata": {"name": "'"$2"'"}, "deleteOptions": {"preconditions": {"uid": "'"$3"'"}}}' || { report "waiting for the disruption budget to allow replacing $2"; return; }
+    report "replacing $2"
+    replaced=yes
+}
+
+# The cluster already does without a pod that is not running. After a failed upgrade, nothing becomes ready until it is replaced.
+delete_pod() { # state, pod, uid
+    call_api "$pods/$2" --output /dev/null --request DELETE --data '{"preconditions": {"uid": "'"$3"'"}}' || return
+    report "replacing $2, which is not running"
+    replaced=yes
+}
+
+replaced=no
+# shellcheck disable=SC2046,SC2086 # A member's line is split into its words.
+while :; do
+    if ! members=$(list_members) || [ -z "$members" ]; then
+        report 'waiting for the API server'
+    elif [ -n "$(select_members outdated-stopped)" ]; then
+        delete_pod $(select_members outdated-stopped)
+    elif [ "$replaced" = no ] && [ -z "$(select_members 'outdated-.*')" ]; then
+        break
+    elif unready=$(select_members 'absent|.*-unready|.*-stopped'); then
+        report "waiting until these pods are ready: $(printf '%s\n' "$unready" | cut -d ' ' -f 2 | paste -s -d ' ')"
+    elif [ -z "$(select_members outdated-ready)" ]; then
+        break
+    else
+        next=$(choose_next)
+        [ -z "$next" ] || evict_pod $next
+    fi
+    sleep 1
+done
+echo 'all members are up to date'

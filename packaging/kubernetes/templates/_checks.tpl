@@ -1,0 +1,60 @@
+{{/* Stops with a list of the error, its detail and a hint. */}}
+{{- define "pgmesh.refuse" -}}
+{{- fail (printf "%s\nDETAIL:  %s\nHINT:  %s" (index . 0) (index . 1) (index . 2)) }}
+{{- end }}
+
+{{- define "pgmesh.checkValues" -}}
+{{- if not (and .Values.cluster .Values.members .Values.hostsToken) }}
+{{- include "pgmesh.refuse" (list "the values describe no cluster" "The chart does not create keys." "Run \"pgmesh init --kubernetes\", and pass the values.yaml that it writes.") }}
+{{- end }}
+{{- if ne .Values.namespace .Release.Namespace }}
+{{- include "pgmesh.refuse" (list (printf "cluster %q was created for namespace %q" .Values.cluster .Values.namespace) "The namespace is part of the members' addresses." (printf "Pass --namespace %s." .Values.namespace)) }}
+{{- end }}
+{{- if ne .Values.cluster .Release.Name }}
+{{- include "pgmesh.refuse" (list (printf "release %q is not named after cluster %q" .Release.Name .Values.cluster) "pgmesh finds the release by the cluster's name." (printf "Name the release %s." .Values.cluster)) }}
+{{- end }}
+{{- if not .Values.image }}
+{{- include "pgmesh.refuse" (list "no image is specified" "There is no public image." "Build one with \"make container\", push it to your registry, and set the value \"image\".") }}
+{{- end }}
+{{- $all := list .Values.settings .Values.database.settings .Values.port.settings }}
+{{- range $name, $member := .Values.members }}
+{{- if has $name (list "rw" "ro") }}
+{{- include "pgmesh.refuse" (list (printf "member name %q is reserved" $name) (printf "The chart creates a Service named %s-%s." $.Values.cluster $name) "Create the cluster with another name for this member.") }}
+{{- end }}
+{{- if not (or $member.external $member.files) }}
+{{- include "pgmesh.refuse" (list (printf "member %q has no keys" $name) "A member cannot be added by editing the values." "Use \"pgmesh member add --kubernetes\".") }}
+{{- end }}
+{{- $all = append $all ($member.settings | default dict) }}
+{{- end }}
+{{- range $settings := $all }}
+{{- range list "member" "listen" "relay_listen" "http_listen" "http_tls_cert" "pg_port" "data_dir" "state_dir" "local_port" "local_port_replicas" "local_port_listen" }}
+{{- if hasKey $settings . }}
+{{- include "pgmesh.refuse" (list (printf "option %q cannot be set in this chart" .) "The chart's Services, probes and volumes depend on it." "Remove it from the values.") }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* Anti-affinity gives each member a node of its own, so a layout that survives any site also survives any node. */}}
+{{- define "pgmesh.checkLayout" -}}
+{{- $votes := dict }}{{ $voters := 0 }}{{ $databaseSites := dict }}
+{{- range .Values.members }}
+{{- if .votes }}
+{{- $voters = add1 $voters }}
+{{- $_ := set $votes .site (add1 (get $votes .site | default 0)) }}
+{{- end }}
+{{- if eq .role "database" }}{{ $_ := set $databaseSites .site true }}{{ end }}
+{{- end }}
+{{- $hint := "Use at least three sites; one of them can be a witness outside Kubernetes. In a single zone, set siteLabel to a label for racks or nodes." }}
+{{- if lt (len $databaseSites) 2 }}
+{{- include "pgmesh.refuse" (list "the loss of one site would stop the cluster" "All database servers are in the same site." $hint) }}
+{{- end }}
+{{- if lt (len $votes) 3 }}
+{{- include "pgmesh.refuse" (list "the loss of one site would stop the cluster" "The voters are in fewer than three sites." $hint) }}
+{{- end }}
+{{- range $site, $count := $votes }}
+{{- if and (ne $.Values.rule "sites") (ge (mul 2 $count) $voters) }}
+{{- include "pgmesh.refuse" (list "the loss of one site would stop the cluster" (printf "Site %q has %d of the %d votes." $site $count $voters) "Give every site fewer than half of the votes.") }}
+{{- end }}
+{{- end }}
+{{- end }}

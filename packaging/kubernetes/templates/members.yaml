@@ -1,0 +1,168 @@
+{{- include "pgmesh.checkValues" . }}
+{{- include "pgmesh.checkLayout" . }}
+{{- $cluster := .Values.cluster }}
+{{- range $name, $member := .Values.members }}
+{{- if not $member.external }}
+{{- $full := printf "%s-%s" $cluster $name }}
+{{- $isDatabase := eq $member.role "database" }}
+{{- $role := get $.Values $member.role }}
+{{- $settings := dict }}
+{{- range list $.Values.settings $role.settings $member.settings }}
+{{- range $option, $value := . }}{{ $_ := set $settings $option $value }}{{ end }}
+{{- end }}
+---
+apiVersion: v1
+kind: Secret
+metadata:
+  name: {{ $full }}
+  labels: {{- include "pgmesh.labels" $ | nindent 4 }}
+data: {{ toJson $member.files }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $full }}
+  labels: {{- include "pgmesh.labels" $ | nindent 4 }}
+data:
+  settings.conf: |
+    # Written by Helm.
+    {{- range $option, $value := $settings }}
+    {{ include "pgmesh.line" (list $option $value) }}
+    {{- end }}
+    {{- if $isDatabase }}
+    {{- range $.Values.pgHba }}
+    {{ include "pgmesh.line" (list "pg_hba" .) }}
+    {{- end }}
+    {{- end }}
+---
+# Its address outlives the pod, so the members need no DNS once they have met.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $full }}
+  labels: {{- include "pgmesh.labels" $ | nindent 4 }}
+spec:
+  publishNotReadyAddresses: true
+  selector: {pgmesh/cluster: {{ quote $cluster }}, pgmesh/member: {{ quote $name }}}
+  ports:
+    - {name: mesh, port: 7400}
+    - {name: relay, port: 7410}
+    - {name: http, port: 8008}
+    {{- if $isDatabase }}
+    - {name: postgresql, port: 5432}
+    {{- end }}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ $full }}
+  labels: {{- include "pgmesh.labels" $ | nindent 4 }}
+spec:
+  replicas: 1
+  serviceName: {{ $full }}
+  # Rolling updates ignore the disruption budget, and would replace all members at once. See upgrade.yaml.
+  updateStrategy: {type: OnDelete}
+  selector:
+    matchLabels: {pgmesh/cluster: {{ quote $cluster }}, pgmesh/member: {{ quote $name }}}
+  # The votes and the data share a volume, so that neither can be lost or restored without the other.
+  volumeClaimTemplates:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata: {name: data}
+      spec:
+        accessModes: [ReadWriteOnce]
+        volumeMode: Filesystem
+        resources: {requests: {storage: {{ quote $role.storage.size }}}}
+        {{- with $role.storage.class }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+  # Nothing in here may depend on the other members, or adding one would restart them all.
+  template:
+    metadata:
+      labels:
+        {{- include "pgmesh.labels" $ | nindent 8 }}
+        pgmesh/member: {{ quote $name }}
+        pgmesh/role: {{ $member.role }}
+      {{- with $role.podAnnotations }}
+      annotations: {{ toJson . }}
+      {{- end }}
+    spec:
+      {{- include "pgmesh.pod" $ | nindent 6 }}
+      serviceAccountName: {{ $cluster }}-member
+      automountServiceAccountToken: {{ and $isDatabase $.Values.services.enabled }}
+      terminationGracePeriodSeconds: 90
+      priorityClassName: {{ quote $role.priorityClassName }}
+      tolerations: {{ toJson $role.tolerations }}
+      nodeSelector: {{ toJson (merge (dict $.Values.siteLabel $member.site) $role.nodeSelector) }}
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector: {{- include "pgmesh.memberSelector" $ | nindent 16 }}
+      containers:
+        - name: member
+          {{- include "pgmesh.container" $ | nindent 10 }}
+          args: [pod]
+          resources: {{ toJson $role.resources }}
+          {{- if $isDatabase }}
+          env:
+            - {name: PGMESH_SERVICES, value: {{ ternary "on" "off" $.Values.services.enabled | quote }}}
+            {{- range $role.env }}
+            - {{ toJson . }}
+            {{- end }}
+          envFrom: {{ toJson $role.envFrom }}
+          {{- end }}
+          ports: [{name: http, containerPort: 8008}]
+          # There is no liveness probe, because a restart by kubelet would be a failover that the voters did not decide.
+          readinessProbe:
+            httpGet: {path: "/readiness?whole", port: http}
+            periodSeconds: 1
+            failureThreshold: 1
+            timeoutSeconds: 2
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/pgmesh}
+            - {name: member, mountPath: /member, readOnly: true}
+            - {name: run, mountPath: /run}
+            - {name: tmp, mountPath: /tmp}
+            {{- if $isDatabase }}
+            - {name: shm, mountPath: /dev/shm}
+            {{- range $role.volumeMounts }}
+            - {{ toJson . }}
+            {{- end }}
+            {{- end }}
+      volumes:
+        - name: member
+          projected:
+            defaultMode: 288 # 0440
+            sources:
+              - secret: {name: {{ $full }}}
+              - configMap: {name: {{ $full }}}
+              {{- with $.Values.filesSecret }}
+              - secret: {name: {{ quote . }}}
+              {{- end }}
+        - {name: run, emptyDir: {}}
+        - {name: tmp, emptyDir: {}}
+        {{- if $isDatabase }}
+        - {name: shm, emptyDir: {medium: Memory, sizeLimit: {{ quote $role.sharedMemory }}}}
+        {{- range $role.volumes }}
+        - {{ toJson . }}
+        {{- end }}
+        {{- end }}
+{{- end }}
+{{- end }}
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: {{ $cluster }}-member
+  labels: {{- include "pgmesh.labels" . | nindent 4 }}
+---
+# A pod is ready only while the cluster can spare a member, so this never allows an eviction that stops writes.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: {{ $cluster }}-members
+  labels: {{- include "pgmesh.labels" . | nindent 4 }}
+spec:
+  maxUnavailable: 1
+  selector: {{- include "pgmesh.memberSelector" . | nindent 4 }}

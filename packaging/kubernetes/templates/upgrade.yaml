@@ -1,0 +1,51 @@
+{{- $name := printf "%s-upgrade" .Values.cluster }}
+{{- $pods := include "pgmesh.podNames" (list . "database" "witness") }}
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: {{ $name }}
+  labels: {{- include "pgmesh.labels" . | nindent 4 }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: {{ $name }}
+  labels: {{- include "pgmesh.labels" . | nindent 4 }}
+rules:
+  - {apiGroups: [apps], resources: [statefulsets], verbs: [list]}
+  - {apiGroups: [""], resources: [pods], verbs: [list]}
+  - {apiGroups: [""], resources: [pods], resourceNames: {{ $pods }}, verbs: [delete]}
+  - {apiGroups: [""], resources: [pods/eviction], resourceNames: {{ $pods }}, verbs: [create]}
+---
+{{ include "pgmesh.roleBinding" (list . $name) }}
+---
+# It runs the new image, so an image that cannot be pulled replaces no member.
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: {{ $name }}
+  labels: {{- include "pgmesh.labels" . | nindent 4 }}
+  annotations:
+    helm.sh/hook: post-upgrade,post-rollback
+    helm.sh/hook-delete-policy: before-hook-creation
+spec:
+  activeDeadlineSeconds: {{ int .Values.upgrade.timeoutSeconds }}
+  ttlSecondsAfterFinished: 86400
+  template:
+    metadata:
+      labels:
+        {{- include "pgmesh.labels" . | nindent 8 }}
+        pgmesh/role: upgrade
+    spec:
+      {{- include "pgmesh.pod" . | nindent 6 }}
+      serviceAccountName: {{ $name }}
+      restartPolicy: Never
+      terminationGracePeriodSeconds: 1
+      tolerations: {{ toJson .Values.database.tolerations }}
+      nodeSelector: {{ toJson .Values.database.nodeSelector }}
+      containers:
+        - name: upgrade
+          {{- include "pgmesh.container" . | nindent 10 }}
+          # Kubernetes expands "$(NAME)" in a command, and "$$" stands for "$".
+          command: [sh, -c, {{ .Files.Get "files/upgrade.sh" | replace "$" "$$" | toJson }}, upgrade, {{ quote .Release.Namespace }}, {{ quote .Values.cluster }}]
+          resources: {requests: {cpu: 10m, memory: 32Mi}}

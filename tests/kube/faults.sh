@@ -1,0 +1,167 @@
+# shellcheck shell=bash disable=SC2154
+# The scenarios of run.sh in which something breaks. To be sourced after lib.sh.
+
+# Sets "$was" to the primary, "$node" to its node, and "$since" to the time. The driver on the port has only default settings.
+begin_writing() { # [connection options for the port]
+    must 'the cluster is healthy before' await 120 healthy
+    [ "$(primary)" != db3 ] || quietly pgmesh switchover --to db1 # db3 shares the applications' node
+    was=$(primary) term_before=$(term)
+    node=$(node_of "$was")
+    must 'applications write' eval 'empty_ledger && start_probe probe "$application_node" && start_driver port "$cluster" "'"${1:-}"'" &&
+        start_driver rw "$cluster-rw" "$timeouts"'
+    since=$(clock)
+}
+end_writing() {
+    local writer
+    must 'the cluster is healthy again' await 240 healthy
+    for writer in probe port rw; do expect "$writer writes at the end" writes "$writer"; done
+    say "longest waits in ms: $(for writer in "${!LOG_OF[@]}"; do printf '%s %s; ' "$writer" "$(longest_wait "$writer" "$since")"; done)"
+    expect 'no acknowledged row is lost, and there never were two primaries' check_ledger
+}
+# Kubernetes notices a dead node only after 40 s or more, so this bound shows that nothing waited for it.
+expect_failover() { expect "${1:-port} follows the new primary" within 20 writes_elsewhere "${1:-port}" "$was"; } # [writer]
+expect_planned() { expect 'the change of primary was planned' eval 'pgmesh history | tail -n 1 | grep -E switchover >/dev/null'; }
+
+stop_parts() { local part; for part; do kube stop "$part"; done; }
+start_parts() {
+    local part
+    for part; do kube start "$part"; done
+    must 'the API server answers' await 120 eval 'kubectl get --raw /readyz >/dev/null 2>&1'
+}
+
+delete_primary() { # options of kubectl, parts of the control plane that are down...
+    begin_writing
+    stop_parts "${@:2}"
+    must "the primary's pod is deleted" quietly kubectl delete pod "$(pod_of "$was")" "$1"
+    expect_failover
+    expect_failover rw
+    must 'the member returns' await 120 healthy
+    [ "$1" = --force ] || expect_planned
+    start_parts "${@:2}"
+    end_writing
+}
+test_pod_deleted() { delete_primary --wait; }
+test_pod_deleted_no_dns() { delete_primary --wait dns; }
+test_pod_forced() { delete_primary --force; }
+test_pod_forced_no_dns() { delete_primary --force dns; }
+
+is_eviction_refused() { # member
+    ! kubectl drain "$(node_of "$1")" --pod-selector "pgmesh/cluster=$cluster,pgmesh/member=$1" --delete-emptydir-data --timeout 4s >"$work/log/drain" 2>&1 &&
+        kubectl uncordon "$(node_of "$1")" >/dev/null && grep -q 'disruption budget' "$work/log/drain"
+}
+drain_primary() { # parts of the control plane that are down...
+    begin_writing
+    stop_parts "$@"
+    step drain "s/NODE/$node/"
+    expect_failover
+    expect_planned
+    expect 'the budget refuses to drain the witness as well' is_eviction_refused wit1
+    expect 'and the new primary' is_eviction_refused "$(primary)"
+    quietly kubectl uncordon "$node"
+    must 'the member returns' await 120 healthy
+    start_parts "$@"
+    end_writing
+}
+test_node_drained() { drain_primary; }
+test_node_drained_no_dns() { drain_primary dns; }
+
+lose_node() { # how, how it returns, parts of the control plane that are down...
+    begin_writing
+    [ "$1" != cut ] || must "an application writes on the primary's node" start_probe beside "$node"
+    stop_parts "${@:3}"
+    [ $# = 2 ] || expect 'writes continue without the API server and DNS' eval 'writes port && ! writes_elsewhere port "$was"'
+    kube "$1" "$node"
+    expect_failover
+    [ $# != 2 ] || expect_failover rw
+    [ "$1" != cut ] || expect 'the old primary acknowledges nothing' never 5 acks_after "${LOG_OF[beside]}" "$(clock)"
+    start_parts "${@:3}"
+    expect 'rw follows once the API server is there' await 120 writes_elsewhere rw "$was"
+    kube "$2" "$node"
+    end_writing
+}
+test_node_dead() { lose_node crash boot; }
+test_node_dead_no_api() { lose_node crash boot apiserver dns; }
+test_node_cut() { lose_node cut heal; }
+test_node_cut_no_api() { lose_node cut heal apiserver dns; }
+
+# The witness's node has one of the port's two pods.
+test_port_node_dead() {
+    begin_writing "$timeouts"
+    node=$(node_of wit1)
+    expect "a pod of the port is on $node" eval 'kubectl get pods -l "pgmesh/cluster=$cluster,pgmesh/role=port" -o wide | grep " $node " >/dev/null'
+    kube crash "$node"
+    expect 'a driver with timeouts continues through the other pod' writes port 30
+    expect 'the budget refuses to drain the primary, before Kubernetes has noticed' eval 'await 20 not all_ready && is_eviction_refused "$was"'
+    kube boot "$node"
+    end_writing
+    expect 'there was no failover' [ "$(term)" = "$term_before" ]
+}
+
+crash_without_control_plane() { # writers that must follow...
+    local writer
+    stop_parts apiserver dns
+    kube crash "$node"
+    for writer; do expect_failover "$writer"; done
+    start_parts apiserver dns
+    kube boot "$node"
+}
+
+test_sidecar() {
+    local address network
+    kubectl apply -f - >/dev/null <<END
+---
+{apiVersion: apps/v1, kind: Deployment, metadata: {name: web}, spec: {selector: {matchLabels: {app: web}}, strategy: {type: Recreate},
+ template: {metadata: {labels: {app: web}}, spec: {nodeName: $application_node, terminationGracePeriodSeconds: 1, containers: [{name: web,
+  image: "localhost/pgmesh:1", command: [sleep, infinity], workingDir: /, securityContext: {runAsNonRoot: true, runAsUser: 1234,
+   allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}, seccompProfile: {type: RuntimeDefault}}}]}}}}
+END
+    step sidecar
+    must 'the application starts' quietly kubectl rollout status deployment/web --timeout 180s
+    address=$(kubectl get pods -l app=web -o 'jsonpath={.items[0].status.podIP}')
+    network=$(kube in "$application_node" -- sh -c 'for n in /run/netns/*; do ! nsenter --net="$n" ip -o address | grep -q " $0/" || echo "$n"; done' "$address")
+    begin_writing
+    must "a driver writes to localhost in the application's pod" start_writer sidecar "$application_node" \
+        nsenter --net="$network" /usr/bin/python3 "$admin/bin/driver.py" LOG sidecar FIRST_ID 127.0.0.1
+    crash_without_control_plane sidecar
+    end_writing
+    quietly kubectl delete deployment web
+}
+
+test_every_node() {
+    step every-node
+    begin_writing
+    expect 'every node has a port' [ "$(kubectl get daemonset orders-port -o 'jsonpath={.status.numberReady}')" = 4 ]
+    crash_without_control_plane port
+    end_writing
+    must 'the Deployment can be restored' change_values --set port.everyNode=false --wait
+}
+
+is_streaming() { [ "$(sql "$1" 'SELECT status FROM pg_stat_wal_receiver' 2>/dev/null)" = streaming ]; } # member
+test_one_volume() {
+    quietly eval '[ "$(primary)" = db2 ] || pgmesh switchover --to db2'
+    begin_writing
+    step delete-volume
+    expect_failover
+    must 'db2 clones the data' await 180 is_streaming db2
+    expect 'the budget refuses to drain the witness while db2 has no vote' is_eviction_refused wit1
+    step readmit
+    end_writing
+}
+
+is_running() { kubectl exec "$(pod_of "$1")" -- pgmesh status --output json 2>/dev/null | jq -e .self >/dev/null || [ "${PIPESTATUS[1]}" = 0 ]; } # member
+# The two empty members are a majority, and the only one that knows better is away when they start.
+test_two_volumes() {
+    quietly eval '[ "$(primary)" = db1 ] || pgmesh switchover --to db1'
+    begin_writing
+    kube cut n2
+    must 'the volumes of db1 and the witness are lost' quietly kubectl delete pvc/data-orders-{db1,wit1}-0 pod/orders-{db1,wit1}-0
+    must 'both start again' await 120 eval 'is_running db1 && is_running wit1'
+    expect 'nothing acknowledges a write' never 15 acks_after "${LOG_OF[probe]}" "$(clock)"
+    expect 'no empty database is created' kubectl exec orders-db1-0 -- test ! -e /var/lib/pgmesh/postgresql/orders/PG_VERSION
+    kube heal n2
+    must 'db2 is back' await 60 is_running db2
+    expect 'the cluster cannot be started as a new one' eval '! pgmesh start >"$work/log/start" 2>&1'
+    step recover
+    expect 'applications write again' writes port 120
+    end_writing
+}

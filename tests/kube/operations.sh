@@ -1,0 +1,175 @@
+# shellcheck shell=bash disable=SC2154
+# The scenarios of run.sh in which the administrator changes something. To be sourced after faults.sh.
+
+is_refused() { # words of the error, options of helm...
+    ! as_admin helm template orders packaging/kubernetes -n shop -f orders/values.yaml -f site.yaml "${@:2}" >"$work/log/refused" 2>&1 &&
+        grep -qF -- "$1" "$work/log/refused"
+}
+test_refusals() {
+    local witness='members.wit2.role=witness,members.wit2.external=true,members.wit2.votes=true,members.wit2.site'
+    expect 'the values of the guide are accepted' quietly as_admin helm template orders packaging/kubernetes -n shop -f orders/values.yaml -f site.yaml
+    expect 'database servers in one zone' is_refused 'in the same site' --set members.db2.site=zone-1
+    expect 'voters in two zones' is_refused 'fewer than three sites' --set members.wit1.site=zone-1
+    expect 'two voters' is_refused 'fewer than three sites' --set members.wit1.votes=false
+    expect 'half of the votes in one zone' is_refused 'has 2 of the 4 votes' --set "$witness=zone-1"
+    expect 'a member without keys' is_refused 'has no keys' --set members.db9.role=database,members.db9.site=zone-4
+    expect 'another namespace' is_refused 'was created for namespace' -n default
+    expect 'no image' is_refused 'no image' --set image=
+    expect 'a misspelled value' is_refused replicaCount --set replicaCount=3
+    expect 'the user root' is_refused runAsUser --set podSecurityContext.runAsUser=0
+    expect 'an option that the chart depends on' is_refused 'cannot be set' --set database.settings.pg_port=5433
+    expect 'a setting of two lines' is_refused lease --set-json 'settings.lease="1s\nmember = db2"'
+}
+
+ask_service() { # Service, port, statement
+    kube in "$application_node" -- env PGPASSWORD=app psql -XAtq "host=$1.shop.svc.cluster.local port=$2 user=app connect_timeout=5" -c "$3" 2>/dev/null
+}
+leads_to() { [ "$(ask_service "$1" "$2" 'SELECT pg_is_in_recovery()')" = "$3" ]; } # Service, port, whether to a standby
+has_no_secret() { # file
+    local line
+    line=$(grep -v '^#' "$admin/$1" | awk '{ for (i = 1; i <= NF; i++) if (length($i) > length(longest)) longest = $i } END { print longest }')
+    [ ${#line} -ge 32 ] && kubectl get secrets -o json | jq -r '.items[] | select(.type == "Opaque") | .data[] | @base64d' >"$work/log/secrets" &&
+        [ -s "$work/log/secrets" ] && ! grep -qF -- "$line" "$work/log/secrets"
+}
+test_services() {
+    local round
+    step status
+    for round in 'at first' 'after a switchover'; do
+        expect "$round, orders leads to the primary" await 30 leads_to orders 5432 f
+        expect "$round, its second port to a standby" await 30 leads_to orders 5433 t
+        expect "$round, orders-rw to the primary" await 30 leads_to orders-rw 5432 f
+        expect "$round, orders-ro to a standby" await 30 leads_to orders-ro 5432 t
+        [ "$round" != 'at first' ] || must 'a switchover works' quietly pgmesh switchover --yes
+    done
+    expect 'the root key is not in Kubernetes' has_no_secret orders/root.key
+    expect 'nor is the operator key' has_no_secret orders/operator/operator.key
+    expect 'the root file system is read-only' kubectl exec orders-db1-0 -- grep -qE '^[^ ]+ / [^ ]+ ro,' /proc/mounts
+}
+
+pod_ids() { kubectl get pods -l "pgmesh/cluster=$cluster,pgmesh/member" -o 'jsonpath={.items[*].metadata.uid}'; }
+shows() { [ "$(sql "$1" "SHOW $2")" = "$3" ]; } # member, parameter, value
+test_settings() {
+    local pods text="it's \$(not) #a \"comment\""
+    begin_writing
+    pods=$(pod_ids)
+    step settings
+    must 'text can be set' change_values --set-literal "database.settings.pg\\.test\\.text=$text" --set 'database.settings.pg\.geqo_threshold=1000000'
+    expect 'the change reaches the running servers' await 150 eval 'shows db1 work_mem 16MB && shows db2 work_mem 16MB'
+    expect 'text and numbers arrive as they were written' await 150 eval 'shows db1 test.text "$text" && shows db1 geqo_threshold 1000000'
+    end_writing
+    expect 'no pod was replaced, and there was no failover' [ "$(pod_ids) $(term)" = "$pods $term_before" ]
+}
+
+# The operator does not run here. Its two kinds of object are declared without a schema, so that Helm can create them.
+test_monitoring() {
+    local kind selector address
+    for kind in PodMonitor PrometheusRule; do
+        kubectl apply -f - >/dev/null <<END
+---
+{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: ${kind,,}s.monitoring.coreos.com},
+ spec: {group: monitoring.coreos.com, scope: Namespaced, names: {kind: $kind, plural: ${kind,,}s},
+  versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]}}
+END
+    done
+    quietly kubectl wait --for condition=Established crd --all
+    step monitoring
+    kubectl get prometheusrules -l release=prometheus -o 'jsonpath={.items[0].spec}' >"$work/log/pgmesh.rules.yml"
+    cp "$LIVE_ROOT/packaging/prometheus/pgmesh.rules.test.yml" "$work/log/"
+    expect "the installed rules pass the rules' own tests" quietly promtool test rules "$work/log/pgmesh.rules.test.yml"
+    selector=$(kubectl get podmonitor orders-pgmesh -o json |
+        jq -r '.spec.selector | (.matchLabels | to_entries | map("\(.key)=\(.value)")) + [.matchExpressions[].key] | join(",")')
+    for address in $(kubectl get pods -l "$selector" -o json | jq -r '.items[] | "\(.status.podIP):\(.spec.containers[].ports[] | select(.name == "http").containerPort)"'); do
+        kube in -- curl -sf --max-time 10 "http://$address/metrics"
+    done >"$work/log/metrics"
+    expect "the PodMonitor's targets serve the metrics of all members" [ "$(grep -c '^pgmesh_up.* 1$' "$work/log/metrics")" = "$(members | wc -w)" ]
+}
+
+# Fails if two members' pods were ever without a running container, or being deleted, at once.
+replaced_one_at_a_time() { # events of a watch
+    jq -es 'reduce .[] as $event ({}; $event.object as $pod
+        | .down[$pod.metadata.name] = ($pod.metadata.deletionTimestamp != null or $pod.status.containerStatuses[0].state.running == null)
+        | .most = ([.most, ([.down[] | select(.)] | length)] | max)) | .most == 1' "$1" >/dev/null
+}
+test_upgrade() {
+    local watch=$work/log/watch
+    echo 2 >"$work/log/version" && tar -C "$work/log" -cf "$work/log/version.tar" version
+    kube load pgmesh:2 "$image" "$work/log/version.tar"
+    quietly eval '[ "$(primary)" = db1 ] || pgmesh switchover --to db1' # which would be the first by its name
+    begin_writing
+    as_admin setsid --fork sh -c 'echo $$ >"$0.pid" && exec "$@" >"$0"' "$watch" \
+        kubectl -n shop get pods -l "pgmesh/cluster=$cluster,pgmesh/member" --watch --output-watch-events -o json </dev/null 2>/dev/null
+    await 30 test -s "$watch"
+    step upgrade
+    kubectl logs job/orders-upgrade | sed 's/^/# /'
+    expect 'all members run the new image' eval '(for member in $(members); do kubectl exec "$(pod_of "$member")" -- test -e /version || exit; done)'
+    kube in -- kill "$(cat "$watch.pid")"
+    expect 'they were replaced one at a time' replaced_one_at_a_time "$watch"
+    expect 'the primary was the last' [ "$(jq -rs 'map(select(.type == "DELETED"))[-1].object.metadata.name' "$watch")" = orders-db1-0 ]
+    expect 'the primary changed once' [ "$(term)" = $((term_before + 1)) ]
+    expect_planned
+    end_writing
+}
+
+test_rollback() {
+    begin_writing
+    expect 'an upgrade whose pods cannot be scheduled fails' \
+        eval '! change_values --set database.resources.requests.cpu=1000,upgrade.timeoutSeconds=30 >/dev/null'
+    expect 'it has stopped at the first standby' [ "$(kubectl get pods -l pgmesh/role=database --field-selector status.phase=Pending -o name | wc -l)" = 1 ]
+    expect 'applications still write' writes port
+    step rollback
+    end_writing
+    expect 'there was no failover' [ "$(term)" = "$term_before" ]
+}
+
+has_backup() { kubectl exec "$(pod_of "$1")" -- pgbackrest info --output json | jq -e '.[0].backup | length > 0' >/dev/null; } # member
+test_backup() {
+    mkdir -p "$work/backups" && chmod 777 "$work/backups"
+    kubectl apply -f - >/dev/null <<END
+---
+{apiVersion: v1, kind: PersistentVolume, metadata: {name: backups}, spec: {capacity: {storage: 1Gi}, accessModes: [ReadWriteMany],
+ storageClassName: "", hostPath: {path: "$work/backups"}}}
+---
+{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: backups}, spec: {accessModes: [ReadWriteMany], storageClassName: "",
+ volumeName: backups, resources: {requests: {storage: 1Gi}}}}
+END
+    begin_writing
+    step backup-values
+    step backup-schedule
+    expect 'the schedule takes a backup, which both servers see' await 180 eval 'has_backup db1 && has_backup db2'
+    end_writing
+}
+
+test_reinstall() {
+    begin_writing
+    stop_writers
+    as_admin helm get values orders -n shop -o yaml >"$admin/installed.yaml" 2>/dev/null
+    must 'the chart is uninstalled' quietly as_admin helm uninstall orders -n shop --wait --cascade foreground
+    must 'and installed again' quietly as_admin helm install orders packaging/kubernetes -n shop -f installed.yaml --wait
+    must 'the cluster is back, with new addresses' await 120 healthy
+    expect 'no acknowledged row is lost' check_ledger
+}
+
+test_standby() {
+    local pods
+    begin_writing
+    pods=$(pod_ids)
+    step standby
+    expect 'db3 streams' await 180 is_streaming db3
+    end_writing
+    expect 'no other pod was replaced' [ "$(pod_ids | tr ' ' '\n' | grep -cxF "${pods// /$'\n'}")" = 3 ]
+}
+
+# The witness runs beside the control plane, from where no Service can be reached.
+test_outside_witness() {
+    cluster=stock
+    step outside 's/192.0.2.7/10.200.0.1/'
+    as_admin setsid --fork sh -c 'echo $$ >witness.pid && exec pgmesh-witness --config stock/wit1/node.conf' </dev/null &>"$work/log/outside-witness"
+    step outside-install
+    must 'the cluster is healthy' await 120 healthy
+    must 'the application creates its table' quietly create_ledger
+    begin_writing
+    crash_without_control_plane port
+    end_writing
+    quietly as_admin helm uninstall stock -n shop --wait
+    kube in -- kill "$(cat "$admin/witness.pid")"
+}

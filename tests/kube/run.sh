@@ -1,0 +1,27 @@
+#!/usr/bin/env bash
+# `make kube-test`: types the commands of docs/deploy/kubernetes.md in a real Kubernetes, and breaks things while applications write.
+#
+#     tests/kube/run.sh [SCENARIO...]                   default: all, in the order of the list below
+#     KUBE_KEEP=1 tests/kube/run.sh node_dead           leaves everything up for the next run; end with tests/kube/kube.sh down
+. "$(dirname "$0")/lib.sh"
+. "$LIVE_ROOT/tests/kube/faults.sh"
+. "$LIVE_ROOT/tests/kube/operations.sh"
+
+scenarios=(refusals services settings monitoring pod_deleted pod_deleted_no_dns pod_forced pod_forced_no_dns node_drained node_drained_no_dns
+    node_dead node_dead_no_api node_cut node_cut_no_api port_node_dead sidecar every_node upgrade rollback backup reinstall one_volume
+    outside_witness standby two_volumes)
+for scenario; do
+    [[ " ${scenarios[*]} " == *" $scenario "* ]] || { echo "unknown scenario \"$scenario\"; there are: ${scenarios[*]}" >&2; exit 2; }
+done
+[ $# = 0 ] || scenarios=("$@")
+
+kube_begin kube
+expect 'every block of the guide is typed' blocks_run "$guide" "$LIVE_ROOT"/tests/kube/*.sh
+# This user has no entry in the image's /etc/passwd.
+install_cluster 'podSecurityContext: {runAsUser: 1000770000, runAsGroup: 0, fsGroup: 1000770000}'
+for scenario in "${scenarios[@]}"; do
+    live_name="kube $scenario" began=$SECONDS cluster=orders
+    "test_$scenario"
+    say "took $((SECONDS - began)) s: tests/kube/run.sh $scenario"
+done
+exit "$failed"
