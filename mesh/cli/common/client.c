@@ -309,12 +309,13 @@ static int no_contact(struct client *c)
                            : service_of_member(SERVICE_FOLDER, last == 0 ? path : NULL);
     return output_fail(
         &c->x->out, EXIT_NO_CONTACT,
-        last == 0 ? text("no member answers at \"%s\"", path)
-                  : text("no member answers at any of %d sockets, the last \"%s\"", last + 1, path),
+        last == 0
+            ? text("no member answers at \"%s\"", path)
+            : text("no member answers at any of %d sockets, the last of which is \"%s\"", last + 1, path),
         text("%s (socket taken from %s).", why, c->source),
-        unit != NULL ? text("Start it with \"systemctl start %s\". \"journalctl -u %s\" shows why it "
-                            "stopped.",
-                            unit, unit)
+        unit != NULL      ? text("Start it with \"systemctl start %s\". \"journalctl -u %s\" shows why it "
+                                      "stopped.",
+                                 unit, unit)
         : error == ENOENT ? "Check that the member is running on this host. The socket is in its state "
                             "directory."
                           : "Check that the member is running, and see its log.");
@@ -397,7 +398,7 @@ static bool read_line(int fd, struct reader *r, size_t *n, long long until, cons
         if (!ready(fd, POLLIN, until))
             return false;
         ssize_t got = recv(fd, r->bytes + r->used, r->room - r->used, 0);
-        *why = got == 0 ? "It closed the connection without an answer." : "Could not read its reply.";
+        *why = got == 0 ? "The member closed the connection without an answer." : "Could not read its reply.";
         if (got == 0 || (got < 0 && errno != EINTR && errno != EAGAIN))
             return false;
         r->used += got > 0 ? (size_t)got : 0;
@@ -408,7 +409,7 @@ static int converse(struct client *c, int fd, const json_t *request, long long u
                     void *arg)
 {
     struct reader r = {0};
-    const char *why = "It did not accept the request.", *path = c->sockets[c->answering];
+    const char *why = "The member did not accept the request.", *path = c->sockets[c->answering];
     size_t n;
     bool done = false;
     if (send_line(fd, request, until)) {

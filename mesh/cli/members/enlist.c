@@ -85,8 +85,9 @@ static int read_record(struct order *o, json_t *answer, struct certificate *cert
         memcmp(cert->proposal.record.nonce, o->cluster.first.nonce, sizeof o->cluster.first.nonce) == 0)
         return EXIT_OK;
     return output_fail(&o->x->out, EXIT_REFUSED, "the member did not report its current cluster state",
-                       "A new member needs that state to start.", "Check that the member runs the same pgmesh version"
-                                                       " as this command.");
+                       "A new member needs the cluster state to start.",
+                       "Check that the member runs the same pgmesh version"
+                       " as this command.");
 }
 
 static void tell_next(struct order *o, const struct enlist *e, bool elsewhere)
@@ -184,7 +185,8 @@ static void tell_secrets(struct output *out, const struct enlist *e)
             output_notice(out,
                           text("the directory of %s does not include %s, because that file contains a secret",
                                m->name, beside_rows[kind].file),
-                          text("Create that file in the member directory on the new host; %s has one.",
+                          text("Create that file in the member directory on the new host. The directory "
+                               "of %s has a copy.",
                                e->like.settings.member));
 }
 
@@ -303,8 +305,7 @@ static int hand_over(struct order *o, struct enlist *e)
         join_server_close(&door);
     }
     if (!open) { /* by hand, then */
-        output_text(out, 2, "To resume waiting, with a new token for that host, run the same command again. "
-                            "Or:");
+        output_text(out, 2, "To continue with a new token, run the same command again. Or:");
         tell_next(o, e, false);
         return EXIT_REFUSED;
     }

@@ -20,10 +20,10 @@ enum {
     HOSTS_LOCAL_PORT
 };
 const struct option_row options_hosts[] = {
-    {"site", "SITE", "list only this site; with \"key\": the site that the token is for"},
+    {"site", "SITE", "list only this site; with \"key\": the site whose token to print"},
     {"state", "STATE",
-     "list only hosts with this connection to the primary: connected, stalled, "
-     "connecting or none"},
+     "list only hosts whose connections to the primary are in this state: connected, stalled, connecting "
+     "or none"},
     {"after", "N", "skip the first N hosts"},
     {"new", NULL, "with \"key\": create a new key; the previous one remains valid until the next --new"},
     {"revoke-former", NULL,
@@ -122,7 +122,7 @@ static int list_hosts(struct inspect *x, const struct hosts_asked *a)
     if (code == EXIT_NO_CONTACT)
         return output_fail(
             &x->out, code, "could not reach a relay for application hosts on this host",
-            "Only the relay to which a host is connected knows its name.",
+            "Application hosts can be listed only by the relay to which they are connected.",
             "Run this on a witness or observer host where pgmesh-relay@MEMBER runs. \"pgmesh status\" shows "
             "the totals of all relays.");
     return code == EXIT_OK ? tell_hosts(x, a, answer)

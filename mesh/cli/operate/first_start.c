@@ -12,7 +12,8 @@ enum { WAIT_MS = 15000, POLL_MS = 250 };
 enum { START_ADOPT };
 const struct option_row options_start[] = {
     [START_ADOPT] = {"adopt", NULL,
-                     "the cluster was created to adopt existing data, which the first primary has"},
+                     "use the existing data of the first primary, in a cluster that was created for "
+                     "adoption"},
     {NULL, NULL, NULL},
 };
 
@@ -64,7 +65,7 @@ static int check_cluster(struct order *o)
             return output_fail(
                 &o->x->out, EXIT_REFUSED,
                 text("cannot start cluster %s: %s is not reachable", o->cluster.name, missing->name),
-                "If the cluster has run before, that member may have its data.",
+                "If the cluster has run before, that member may have the cluster's data.",
                 "Start every database server and voter, and repeat the command.");
         poll(NULL, 0, POLL_MS);
         int code = refresh_view(o);

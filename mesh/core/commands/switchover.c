@@ -50,7 +50,7 @@ static enum answer_code unfit(const struct core *c, member_id target, char *deta
         return ANSWER_TARGET_BEHIND;
     }
     if (!takeover_possible(c)) {
-        snprintf(detail, size, "They are needed to prove that no acknowledged commit is missing.");
+        snprintf(detail, size, "These standbys are needed to prove that no acknowledged commit is missing.");
         return ANSWER_TOO_FEW_SYNC;
     }
     return ANSWER_NONE;
@@ -208,7 +208,7 @@ static void drive_checkpoint(struct core *c)
         else if (written && waits)
             give_up(
                 c, waits,
-                "After starting, a member refuses elections for the maximum lease time. Nothing was changed.",
+                "A member that has just started cannot take part in an election yet. Nothing was changed.",
                 "Try again after the time that \"pgmesh status\" shows in the VOTE column.");
         else
             give_up(c, ANSWER_CHECKPOINT_LATE, "Nothing was changed.",

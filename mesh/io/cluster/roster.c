@@ -349,7 +349,7 @@ static bool read_admins_line(struct reading *in, const struct roster_line *line,
     bool door = line->kind == ROSTER_DOOR;
     if (line->version > (door ? doors_version(in->r) : parameters_version(in->r)) + PARAMETERS_AHEAD_MAX)
         return bad(in, "the version number of an admin's entry is too high",
-                   "No later entry could replace it.");
+                   "With that version number, no later entry could replace this one.");
     if (!admins_line_holds(in->c, line, in->r->judges, &why, &detail))
         return bad(in, why, detail);
     bool good = take(in, line, NULL, NULL);
