@@ -130,7 +130,8 @@ static int warn_of_cost(struct inspect *x, const char *name, bool leaves, bool y
     const char *cost = m != NULL ? fault_tolerance_cost(&order.view, m, leaves) : NULL;
     if (cost != NULL)
         output_notice(&x->out, text("this reduces fault tolerance: %s", cost),
-                      text("If the host of %s is lost, \"pgmesh member replace %s\" gives its place to a new one.",
+                      text("If the host of %s is lost, use \"pgmesh member replace %s\" to replace it "
+                           "with a new host.",
                            name, name));
     order_close(&order);
     if (cost == NULL || yes || x->out.json || !isatty(STDIN_FILENO) || restart_agreed(x, "Continue?"))
@@ -255,7 +256,8 @@ static int add(struct inspect *x, struct enlist *e, const char *spec)
     if (e->plan.no_vote_file && (e->start || e->invitation.valid_s))
         return usage(x, "--no-vote-file cannot be used with --start or \"member invite\"", NULL);
     if (e->no_vote && !e->start)
-        return usage(x, "--no-vote works only with \"member add --start\"", "Without --start a new member has no vote until you give it one.");
+        return usage(x, "--no-vote works only with \"member add --start\"",
+                     "Without --start, a new member has no vote until you run \"pgmesh member vote\".");
     if (e->start && e->plan.out == NULL)
         e->plan.out = e->plan.members[0].name;
     return e->invitation.valid_s ? invitation_give(&order, e) : enlist_member(&order, e);
