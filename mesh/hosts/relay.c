@@ -20,6 +20,7 @@ struct host {
     uint32_t next; /* of the same bucket, or of the free ones */
     uint16_t n;    /* clusters */
     bool used;
+    uint8_t reads; /* as in its HELLO */
     instant heard;
     instant counted; /* the second in which so many messages came: */
     uint32_t messages;
@@ -281,6 +282,7 @@ enum hosts_refusal relay_hello(struct relay *r, uint64_t connection, const char 
     if (!h)
         return HOSTS_REFUSAL_FULL;
     h->heard = now;
+    h->reads = hello->reads;
     memcpy(h->name, hello->name, sizeof h->name);
     if (!site)
         site = hello->site;
@@ -443,6 +445,15 @@ struct relay_outage relay_outage(const struct relay *r, int cluster)
 {
     const struct served *s = served_at(r, cluster);
     return s->outage_settled ? s->outage : (struct relay_outage){0};
+}
+
+const char *relay_find_old_host(const struct relay *r, int cluster)
+{
+    for (const struct host *h = r->host; h < r->host + r->hosts_max; h++)
+        if (h->used && h->reads < HOSTS_VERSION_NAMES &&
+            (host_wants(r, h, cluster, true) || host_wants(r, h, cluster, false)))
+            return h->name[0] != '\0' ? h->name : "?";
+    return "";
 }
 
 uint64_t relay_sums_version(const struct relay *r, int cluster)

@@ -87,6 +87,8 @@ struct relay_outage {
     uint32_t ms;
 };
 struct relay_outage relay_outage(const struct relay *r, int cluster);
+/* The name of a host of that cluster that is older than HOSTS_VERSION_NAMES; "": there is none. */
+const char *relay_find_old_host(const struct relay *r, int cluster);
 /* Rises with each change of any sum of that cluster. */
 uint64_t relay_sums_version(const struct relay *r, int cluster);
 uint32_t relay_hosts(const struct relay *r); /* that are up */

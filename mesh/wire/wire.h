@@ -192,6 +192,9 @@ struct host_sites {
     /* The longest outage that their local ports measured.  It travels in the heartbeat's outage_ms. */
     uint64_t outage_term; /* 0: none */
     uint32_t outage_ms;
+    /* Programs of version 0.1 read the roster only up to ROSTER_READS_HOSTS.  These have heartbeat fields of their own, too. */
+    uint8_t old_relay;
+    char old_host[TEXT_SIZE]; /* the name of one such host that is connected; "": there is none */
 };
 /* How far a standby's data directory was heard to have replayed. */
 struct replayed {
@@ -257,6 +260,8 @@ struct heartbeat {
     uint8_t runs_backups;       /* databases: its program runs scheduled backups */
     struct backup_runs backups; /* databases */
     char program_version[PROGRAM_VERSION_SIZE]; /* for people; "": 0.1, which did not send it */
+    uint8_t old_relay;                          /* members with a relay: as in struct host_sites */
+    char old_host[TEXT_SIZE];
 #if defined PGMESH_PROTOCOL_NEXT || defined PGMESH_MUTANTS
     uint32_t
         next; /* what the version to come adds: test builds alone; the simulator looks into cores of both versions */

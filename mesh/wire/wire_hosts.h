@@ -19,7 +19,8 @@
 #include "mesh/wire/wire.h"
 
 enum {
-    HOSTS_VERSION = 1,       /* of these messages: the newest that this program reads */
+    HOSTS_VERSION = 2,       /* of these messages: the newest that this program reads */
+    HOSTS_VERSION_NAMES = 2, /* the first whose roster may have host names, replaced members and a snapshot */
     HOST_NAME_SIZE = 64,     /* of an application host, with its NUL */
     HOST_CLUSTERS_MAX = 512, /* that one host follows, or one relay serves */
     HOSTS_PROOF_SIZE = 16,

@@ -26,14 +26,24 @@ static int store_setting(struct order *o, const char *name, const char *value)
     return client_roster_add(&o->client, line);
 }
 
-/* An older member stores the setting and ignores it. */
-static int check_members(struct order *o)
+static const char *find_older_database(const struct view *v)
 {
-    if (json_object_get(o->view.json, "near") != NULL)
+    for (int i = 0; i < v->n; i++)
+        if (v->members[i].is_database && strcmp(json_text(v->members[i].json, "pgmesh_version"), "0.1") == 0)
+            return v->members[i].name;
+    return NULL;
+}
+
+/* An older member stores the setting and ignores it.  `undoes`: that does no harm. */
+static int check_members(struct order *o, bool undoes)
+{
+    const char *older = undoes ? NULL : find_older_database(&o->view);
+    if (json_object_get(o->view.json, "near") == NULL)
+        older = o->view.self;
+    if (older == NULL)
         return EXIT_OK;
-    return output_fail(&o->x->out, EXIT_REFUSED,
-                       text("%s runs a version of pgmesh without regions", o->view.self), NULL,
-                       "Upgrade all members first.");
+    return output_fail(&o->x->out, EXIT_REFUSED, text("%s does not support regions", older),
+                       "It runs pgmesh 0.1.", "Upgrade all members, and run the command again.");
 }
 
 /* ---- the list ------------------------------------------------------------------------------------------------------------ */
@@ -156,7 +166,7 @@ int command_region(struct inspect *x)
         return usage(x, "invalid arguments", "Specify list, set NAME SITE... or remove NAME.");
     if ((code = check_names(x, words + 1, n - 1)) != EXIT_OK || (code = order_look(&order, x)) != EXIT_OK)
         return code;
-    if (!lists && (code = check_members(&order)) == EXIT_OK)
+    if (!lists && (code = check_members(&order, n == 2)) == EXIT_OK)
         code = change_region(&order, words[1], words + 2, n - 2);
     if (code == EXIT_OK)
         print_regions(&order);
@@ -177,7 +187,7 @@ int region_keep_near(struct inspect *x, bool near)
         code = output_fail(&x->out, EXIT_REFUSED, "cannot keep the synchronous standbys near the primary",
                            "Durability is async, so there are no synchronous standbys.",
                            "Run \"pgmesh durability sync\" first.");
-    else if ((code = check_members(&order)) == EXIT_OK && near != order.cluster.regions.near)
+    else if ((code = check_members(&order, !near)) == EXIT_OK && near != order.cluster.regions.near)
         code = store_setting(&order, PARAMETER_NEAR, near ? "on" : NULL);
     if (code == EXIT_OK && x->out.json)
         output_json(&x->out, json_pack("{s:s, s:s, s:b, s:b}", "cluster", order.cluster.name, "command",

@@ -93,6 +93,15 @@ static bool read_site(struct host_site *out, const json_t *one)
            read_count(one, "holding", &out->holding);
 }
 
+/* The name goes into heartbeats, which the others refuse if it has a control character or half of a character. */
+static void read_old_host(char out[static TEXT_SIZE], const char *name)
+{
+    snprintf(out, TEXT_SIZE, "%s", name);
+    for (; *out != '\0'; out++)
+        if (*out < ' ' || *out > '~')
+            *out = '?';
+}
+
 json_t *station_hosts_answer(struct station *s, const json_t *request, instant now)
 {
     struct host_sites hosts = {.n = 0};
@@ -108,6 +117,8 @@ json_t *station_hosts_answer(struct station *s, const json_t *request, instant n
     }
     if (read_count(request, "outage_ms", &hosts.outage_ms) && hosts.outage_ms != EVIDENCE_NEVER)
         hosts.outage_term = (uint64_t)json_number(request, "outage_term", 0);
+    hosts.old_relay = json_object_get(request, "old_host") == NULL;
+    read_old_host(hosts.old_host, json_text(request, "old_host"));
     s->hosts_until = instant_add(now, span_ms(SUMS_KEPT_MS));
     tell_core(s, &hosts, now);
     return json_pack("{s:i}", "sites", (int)hosts.n);

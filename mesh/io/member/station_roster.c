@@ -189,6 +189,26 @@ static bool is_revoked_by(const char *lines, member_id id)
     return strstr(lines, words) != NULL;
 }
 
+/* A host or relay that refused the roster would not learn of later members.  Only those that run can be checked. */
+static bool hosts_read(const struct core *c, const char *what, struct problem *err)
+{
+    for (int i = 0; i < c->n_members; i++) {
+        bool self = i == c->self_index;
+        const char *host = self ? c->hosts.old_host : c->peers[i].beat.old_host;
+        if (!self && !peer_fresh(c, i, span_ms(4 * (int64_t)c->set.lease_ms)))
+            continue;
+        if (self ? c->hosts.old_relay : c->peers[i].beat.old_relay)
+            problem_fact(err, "the relay on %s does not support %s", c->members[i].name, what);
+        else if (host[0] != '\0')
+            problem_fact(err, "application host \"%s\" does not support %s", host, what);
+        else
+            continue;
+        problem_detail(err, "It runs pgmesh 0.1.");
+        return problem_hint(err, "Upgrade all relays and application hosts, and run the command again.");
+    }
+    return true;
+}
+
 /* A member that refused the line would never agree with the others on who is a member. */
 static bool everybody_reads(const struct station *s, const char *lines, struct problem *err)
 {
@@ -223,7 +243,8 @@ static bool everybody_reads(const struct station *s, const char *lines, struct p
         return problem_hint(err, "%s, and run the command again.",
                             p->heard ? "Upgrade it" : "Start it, or revoke it");
     }
-    return true;
+    return reads <= ROSTER_READS_HOSTS || is_told(&s->folder->roster, reads) ||
+           hosts_read(c, formats[reads].what, err);
 }
 
 /* Looked at where an order comes in, and by no other member: what was set while the key was valid stays, also for one that hears

@@ -241,7 +241,7 @@ static void announce_relay(struct serve *s, struct served *of, instant now)
         json_pack("{s:s, s:s, s:s}", "command", "relay", "listen", s->advertised, "key", key), s->epoll, of);
 }
 
-static json_t *sums_json(const struct relay_sum *sums, int n, struct relay_outage outage)
+static json_t *sums_json(const struct relay_sum *sums, int n, struct relay_outage outage, const char *old_host)
 {
     json_t *sites = json_array();
     for (int i = 0; i < n; i++) {
@@ -254,8 +254,8 @@ static json_t *sums_json(const struct relay_sum *sums, int n, struct relay_outag
                                                (json_int_t)r->contact[CONTACT_NONE], "poolers",
                                                (json_int_t)r->poolers, "holding", (json_int_t)r->holding));
     }
-    return json_pack("{s:s, s:o, s:I, s:I}", "command", "hosts", "sites", sites, "outage_term",
-                     (json_int_t)outage.term, "outage_ms", (json_int_t)outage.ms);
+    return json_pack("{s:s, s:o, s:I, s:I, s:s}", "command", "hosts", "sites", sites, "outage_term",
+                     (json_int_t)outage.term, "outage_ms", (json_int_t)outage.ms, "old_host", old_host);
 }
 
 /* A primary that steps down waits for the word that all poolers hold: it is told at once. */
@@ -275,8 +275,9 @@ static void report_hosts(struct serve *s, struct served *of, instant now)
     bool all = poolers > 0 && holding == poolers;
     if (since.ns < span_ms(all == of->told_holding ? SUMS_MS : HOLDING_MS).ns)
         return;
-    if (!control_client_ask(&of->word, of->control, sums_json(sums, n, relay_outage(s->relay, of->index)),
-                            s->epoll, of))
+    json_t *report =
+        sums_json(sums, n, relay_outage(s->relay, of->index), relay_find_old_host(s->relay, of->index));
+    if (!control_client_ask(&of->word, of->control, report, s->epoll, of))
         return;
     of->told = version;
     of->told_at = now;

@@ -62,6 +62,22 @@ static const char *pushes(int max)
     return text;
 }
 
+START_TEST(a_host_of_the_first_version_is_named_until_it_is_upgraded)
+{
+    static struct hosts_hello old = {.reads = 1, .name = "web", .site = "fra", .n = 1};
+    begin(10);
+    for (int i = 0; i < 2; i++)
+        relay_cluster_add(r, &(struct cluster_id){.b = {(uint8_t)i, 0, 7}});
+    greet(11, "fra", 0, 1, true);
+    old.known[0].cluster = cluster_of(1);
+    ck_assert_int_eq(relay_hello(r, 12, NULL, &old, now), HOSTS_REFUSAL_NONE);
+    ck_assert_str_eq(relay_find_old_host(r, 0), "");
+    ck_assert_str_eq(relay_find_old_host(r, 1), "web");
+    greet(12, "fra", 1, 1, false);
+    ck_assert_str_eq(relay_find_old_host(r, 1), "");
+}
+END_TEST
+
 START_TEST(news_goes_to_those_that_follow_and_first_to_those_that_wait_for_it)
 {
     begin(10);
@@ -336,5 +352,6 @@ int main(void)
     tcase_add_test(tcase, a_cluster_that_is_closed_lets_its_hosts_in_again_by_a_hello);
     tcase_add_test(tcase, hosts_by_name_a_page_at_a_time);
     tcase_add_test(tcase, as_many_clusters_as_there_may_be);
+    tcase_add_test(tcase, a_host_of_the_first_version_is_named_until_it_is_upgraded);
     return suite_run(suite);
 }
