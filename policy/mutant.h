@@ -22,11 +22,11 @@
     X(VOTERS_ONE_STEP, "I1", "the voters change by more than one at a time") \
     X(CERTIFICATE_ANY_VOTERS, "I3", "a certificate is believed whatever voters it names") \
     X(FORMER_LIFE_COUNTS, "I3", \
-      "a promise counts that its voter gave before it lost its store and was admitted again") \
+      "a promise from before a voter's readmission still counts") \
     X(FORMER_GRANT_COUNTS, "L18", \
-      "a grant counts under the change that admits its voter again, given before its store was lost") \
-    X(ADMITTED_UNLOST, "I3", "a voter is admitted again that has lost nothing") \
-    X(LONGER_LEASE_READ, "I1", "a longer lease is read into a shorter grant") \
+      "a grant from before a voter lost its store counts under the record that readmits it") \
+    X(ADMITTED_UNLOST, "I3", "a voter that has not lost its store is readmitted") \
+    X(LONGER_LEASE_READ, "I1", "a short grant is counted as a longer lease") \
     X(RENEWAL_SHORTENS, "I1", "a renewal ends earlier than the grant it renews") \
     X(FORGET_PROPOSAL, "I1", "the primary forgets its own undecided proposal") \
     X(RELEASE_NOT_FINAL, "I1", "a released term is asked for and granted again") \
@@ -46,28 +46,28 @@
     X(PROMOTE_UNDECIDED, "I2", "a database promotes itself on an undecided record") \
     X(TIMELINE_COLLIDES, "I3", "the timeline is only one more than the record's") \
     X(RELEASE_SKIPS_SEALING, "I2", "after a RELEASE a takeover needs no seals") \
-    X(SERVED_FORGOTTEN, "I2", "a primary that was ready gives up its term as if none ever had been") \
+    X(SERVED_FORGOTTEN, "I2", "a primary that was ready treats a failure as a failed first start") \
     X(SERVE_BELOW_SEAL, "I2", "a database serves under a record below the ballot that it sealed for") \
     X(LSN_BEFORE_CUT, "I2", "the LSN is read before the receiver is cut") \
     X(SERVE_OTHER_DIR, "I2", "the primary serves from another data directory than the record names") \
     X(NO_SELF_EXEMPTION, "L16", "primary and voters restarted together cannot re-propose") \
     X(READ_STALE, "L14", \
-      "a restarted primary takes its record for the newest without a quorum that says so") \
-    X(RETURN_FOREVER, "L15", "a primary that was started anew holds a takeover up for as long as it asks") \
-    X(FROZEN_IS_HALTED, "I5", "a PostgreSQL that the guard has frozen is taken for one that somebody halted") \
-    X(BUSY_IS_HALTED, "I5", "a PostgreSQL that is silent for a moment is taken for one that somebody halted") \
-    X(NO_RETURN, "I5", "voters do not wait for a primary whose agent was started anew") \
+      "a restarted primary trusts its record without asking a quorum") \
+    X(RETURN_FOREVER, "L15", "a restarted primary can delay a takeover indefinitely") \
+    X(FROZEN_IS_HALTED, "I5", "a server that the guard froze is mistaken for one suspended by a signal") \
+    X(BUSY_IS_HALTED, "I5", "a briefly unresponsive server is mistaken for one suspended by a signal") \
+    X(NO_RETURN, "I5", "voters do not wait for a primary whose agent has restarted") \
     X(UNDECIDED_WEDGES, "I6", "an undecided takeover is never proposed again") \
     X(SEALED_FOREVER, "I6", "nobody raises the record above a sealed ballot") \
     X(JOINT_NO_WAY_BACK, "I6", "a joint cannot be left backwards") \
     X(AMNESIAC_VOTES, "I7", "a voter that lost its store votes") \
     X(NO_INCARNATION_CHECK, "I7", "a rolled-back voter is not noticed") \
     X(NEXT_AT_ONCE, "I6", "an upgraded member speaks the next version before every member reads it") \
-    X(REFORM_IGNORED, "I6", "voters of old still count after the root has named others") \
+    X(REFORM_IGNORED, "I6", "the old voters still count after a quorum recovery") \
     X(REFORM_NO_WAIT, "I1", "voters named by the root take over at once") \
-    X(RETIRED_KEY_HOLDS, "I5", "what a retired key signs is still taken") \
+    X(RETIRED_KEY_HOLDS, "I5", "signatures of a retired key are still accepted") \
     X(KEY_BEFORE_KNOWN, "I6", "a member uses its new key before every voter knows it") \
-    X(SETTING_COUNTS, "I2", "a takeover needs no seal of one that is configured to confirm no more") \
+    X(SETTING_COUNTS, "I2", "a takeover skips the seal of a listed standby with confirms = off") \
     X(DELAYED_SEALED, "L19", "a delayed standby is asked for seals that no proof needs") \
     X(DELAYED_PROMOTED, "L19", "a delayed standby may be promoted") \
     X(LOSS_UNBOUNDED, "L20", "a takeover under async loses more than max_loss") \
@@ -77,12 +77,12 @@
     X(SEAL_AFTER_REPLAY, "I6", "a standby gives no seal until it has replayed all its WAL") \
     X(NO_WAL_COPY, "I6", "no standby copies the last WAL from one that cannot be promoted") \
     X(GUARD_SLEEPS, "I9", "the guard ignores the deadline") \
-    X(ONE_PERSON_SUFFICES, "L17", "an order that destroys needs no second person") \
-    X(ROLES_IGNORED, "L17", "every person may order everything") \
+    X(ONE_PERSON_SUFFICES, "L17", "a destructive command needs no second admin") \
+    X(ROLES_IGNORED, "L17", "every operator may run every command") \
     X(ONE_SITE_SUFFICES, "I6", "the sync set is formed as if there were no rule on sites") \
     X(BARRED_CONFIRMS, "I6", "a standby that may not be promoted confirms commits although enough others could") \
     X(RESTART_IN_SET, "L23", "a standby is restarted in turn while commits wait for it") \
-    X(RESTART_TOGETHER, "L23", "a standby is restarted before the one before it confirms commits again") \
+    X(RESTART_TOGETHER, "L23", "a standby restarts before the previous one acknowledges commits again") \
     X(STRICT_STAYS_HOME, "I11", "under strict a new primary's commits need not leave its site") \
     X(SEAL_UNVERIFIED, "I8", "a seal trusts a reload to have disconnected the WAL receiver") \
     X(REMINDER_IGNORED, "I2", "a standby seals short of what the voters heard it replay") \
@@ -91,7 +91,7 @@
     X(CAVEAT_DROPPED, "I12", "a failover is called proven although commits were made under unsafe settings") \
     X(RECOVERY_PROVEN, "I12", "a failover after a quorum recovery is called proven") \
     X(SLOW_STANDBY_KEPT, "L24", "a standby stays synchronous however long commits wait for it") \
-    X(JOINT_UNPROVEN, "L10", "a restarted agent takes the new set of a joint for in force without a proof") \
+    X(JOINT_UNPROVEN, "L10", "a restarted agent assumes that the new set of a joint is in force") \
     X(NEAR_IGNORED, "I6", "under near, standbys in other regions are synchronous although near ones stream") \
     X(REGION_BEATS_SEAL, "L7", "a standby in the old primary's region is preferred to a better seal") \
     X(SEALS_BY_REGION, "I2", "the seals of all standbys in one region are enough") \
@@ -104,7 +104,7 @@
     X(LEAF_TRUSTS_STREAM, "L26", "a leaf keeps a feeder that is cut off from the primary for as long as it streams") \
     X(FEEDER_KEEPALIVES, "L26", "a feeder's keepalives are taken for the primary's") \
     X(LEAF_REWOUND, "L27", "a leaf is rewound because its timeline is not in the record yet") \
-    X(FORMER_DATA_SERVED, "L22", "a directory of before an upgrade keeps its id and goes on")
+    X(FORMER_DATA_SERVED, "L22", "a directory from before an upgrade keeps its id and stays in use")
 
 enum mutant {
 #define X(name, invariant, sentence) MUTANT_##name,
