@@ -24,23 +24,16 @@ def now_us() -> int:
 
 class Driver:
     def __init__(self, log: TextIO, name: str, first_id: int, host: str, conninfo: str) -> None:
-        self.log, self.name, self.next_id, self.host, self.conninfo = log, name, first_id, host, conninfo
+        self.log, self.name, self.next_id, self.conninfo = log, name, first_id, conninfo
+        # The name is resolved only once, because the tests stop DNS.
         self.address = socket.gethostbyname(host)
         self.stopping = False
 
     def stop(self, _number: int, _frame: FrameType | None) -> None:
         self.stopping = True
 
-    def resolve_host(self) -> str:
-        """Keeps the last address while DNS is down, as a caching resolver does."""
-        try:
-            self.address = socket.gethostbyname(self.host)
-        except OSError:
-            pass
-        return self.address
-
     def insert_rows(self) -> None:
-        with psycopg.connect(self.conninfo, host=self.resolve_host(), user="app", dbname="app", autocommit=True) as connection:
+        with psycopg.connect(self.conninfo, host=self.address, user="app", dbname="app", autocommit=True) as connection:
             while not self.stopping:
                 row, sent = self.next_id, now_us()
                 self.next_id += 1

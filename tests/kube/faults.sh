@@ -25,6 +25,7 @@ expect_planned() { expect 'the change of primary was planned' eval 'pgmesh histo
 stop_parts() { local part; for part; do kube stop "$part"; done; }
 start_parts() {
     local part
+    [ $# -gt 0 ] || return 0
     for part; do kube start "$part"; done
     must 'the API server answers' await 120 eval 'kubectl get --raw /readyz >/dev/null 2>&1'
 }
@@ -148,7 +149,8 @@ test_one_volume() {
     end_writing
 }
 
-is_running() { kubectl exec "$(pod_of "$1")" -- pgmesh status --output json 2>/dev/null | jq -e .self >/dev/null || [ "${PIPESTATUS[1]}" = 0 ]; } # member
+# pgmesh status also fails when the cluster has no primary, so only its answer counts.
+is_running() { { kubectl exec "$(pod_of "$1")" -- pgmesh status --output json 2>/dev/null || :; } | jq -e .self >/dev/null; } # member
 # The two empty members are a majority, and the only one that knows better is away when they start.
 test_two_volumes() {
     quietly eval '[ "$(primary)" = db1 ] || pgmesh switchover --to db1'
@@ -160,8 +162,13 @@ test_two_volumes() {
     expect 'no empty database is created' kubectl exec orders-db1-0 -- test ! -e /var/lib/pgmesh/postgresql/orders/PG_VERSION
     kube heal n2
     must 'db2 is back' await 60 is_running db2
-    expect 'the cluster cannot be started as a new one' eval '! pgmesh start >"$work/log/start" 2>&1'
-    step recover
+    expect 'the cluster cannot be started as a new one' eval '! pgmesh start >"$work/log/start" 2>&1 && grep -q "already been started" "$work/log/start"'
+    must 'all three are in contact' await 60 eval '[ "$(field "[.members[] | select(.state == \"up\")] | length")" -ge 3 ]'
+    step recover 's/pgmesh recover .*/& --confirm orders --fenced ""/'
     expect 'applications write again' writes port 120
+    step spare 's/192.0.2.7/10.200.0.1/; $a echo $! >spare.pid'
+    must 'the temporary witness is up' await 60 eval '[ "$(field ".members[] | select(.name == \"spare\") | .state")" = up ]'
+    step votes
+    kube in -- kill "$(cat "$admin/spare.pid")" || : # it may have ended when its key was revoked
     end_writing
 }

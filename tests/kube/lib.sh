@@ -42,7 +42,7 @@ node_of() { pod_field "$1" .spec.nodeName; }
 service_address() { kubectl get service "$1" -o 'jsonpath={.spec.clusterIP}'; }
 members() { kubectl get statefulsets -l "pgmesh/cluster=$cluster" -o 'jsonpath={.items[*].spec.selector.matchLabels.pgmesh/member}'; }
 database_members() { members | tr ' ' '\n' | grep '^db'; }
-field() { pgmesh status --output json 2>/dev/null | jq -r "$1"; } # jq expression
+field() { { pgmesh status --output json 2>/dev/null || :; } | jq -r "$1"; } # jq expression
 primary() { field .primary; }
 term() { field .term; }
 sql() { kubectl exec "$(pod_of "$1")" -- psql -XAtq -v ON_ERROR_STOP=1 -d "${3:-postgres}" -c "$2"; } # member, statement, [database]

@@ -53,7 +53,8 @@ test_settings() {
     begin_writing
     pods=$(pod_ids)
     step settings
-    must 'text can be set' change_values --set-literal "database.settings.pg\\.test\\.text=$text" --set 'database.settings.pg\.geqo_threshold=1000000'
+    jq -n --arg text "$text" '{database: {settings: {"pg.test.text": $text, "pg.geqo_threshold": 1000000}}}' >"$admin/text.yaml"
+    must 'text can be set' change_values -f text.yaml
     expect 'the change reaches the running servers' await 150 eval 'shows db1 work_mem 16MB && shows db2 work_mem 16MB'
     expect 'text and numbers arrive as they were written' await 150 eval 'shows db1 test.text "$text" && shows db1 geqo_threshold 1000000'
     end_writing
