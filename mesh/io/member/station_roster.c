@@ -120,7 +120,7 @@ static void tell_lines(struct station *s, const struct roster *before)
             continue;
         const char *who = p.who == MEMBER_NONE ? "the root key" : cluster_member_name(&f->cluster, p.who);
         snprintf(text, sizeof text, "%s %s parameter %s for the whole cluster%s%s", who,
-                 l->kind == ROSTER_WAITING ? "requests to set"
+                 l->kind == ROSTER_WAITING ? (p.has_value ? "requests to set" : "requests to unset")
                  : p.has_value             ? "sets"
                                            : "unsets",
                  p.is.name, p.second == MEMBER_NONE ? "" : "; approved by ",
@@ -234,11 +234,13 @@ static bool everybody_reads(const struct station *s, const char *lines, struct p
             continue;
         if (is_revoked_by(lines, m->id))
             continue;
-        problem_fact(err, "%s may not support %s", m->name, formats[reads].what);
+        bool unset = reads == ROSTER_READS_REPLACEMENT && strstr(lines, " waiting ") != NULL;
+        problem_fact(err, "%s may not support %s", m->name,
+                     unset ? "the approval of an unset parameter" : formats[reads].what);
         problem_detail(
             err, "%s",
             p->heard
-                ? formats[reads].why
+                ? formats[unset ? ROSTER_READS_PARAMETERS : reads].why
                 : "Its version is unknown, because it has been unreachable since the local member started.");
         return problem_hint(err, "%s, and run the command again.",
                             p->heard ? "Upgrade it" : "Start it, or revoke it");
@@ -257,10 +259,17 @@ static bool persons_valid(const struct station *s, const char *lines, struct pro
     for (size_t n; *lines; lines += n + (lines[n] == '\n')) {
         n = strcspn(lines, "\n");
         snprintf(line, sizeof line, "%.*s", (int)n, lines);
+        char kind[16] = "";
+        sscanf(line, "%*s %*s %15s", kind);
+        bool takes_effect = strcmp(kind, "parameter") == 0;
         if (door_line_read(&door, line))
             p = (struct parameter_line){.who = door.who};
-        else if (roster_reads_of(&s->folder->cluster, line) != ROSTER_READS_PARAMETERS || !parameter_line_read(&p, line))
+        else if ((!takes_effect && strcmp(kind, "waiting") != 0) || !parameter_line_read(&p, line))
             continue;
+        if (takes_effect && !p.has_value && parameter_lacks_approval(&s->folder->cluster, &p)) {
+            problem_fact(err, "unsetting %s requires approval by a second admin", p.is.name);
+            return problem_hint(err, "Use the same version of the pgmesh command as this member runs.");
+        }
         const struct cluster_member *who = cluster_member(&s->folder->cluster, p.who),
                                     *second = cluster_member(&s->folder->cluster, p.second);
         const struct cluster_member *expired = who && who->member.expired         ? who
