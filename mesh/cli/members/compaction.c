@@ -165,11 +165,10 @@ void compaction_warn_of_hosts(struct order *o, const char *feature)
     for (int i = doors_of_roster(doors, &o->roster); i-- > 0;)
         has_hosts = has_hosts || doors[i].n_keys > 0;
     if (has_hosts && !snapshot_exists(&o->roster))
-        output_notice(&o->x->out,
-                      text("application hosts older than version 0.2 do not support %s",
-                           feature),
-                      "Their versions cannot be checked from here. Run \"pgmesh-hosts --version\" on them, and "
-                      "upgrade them first.");
+        output_notice(
+            &o->x->out, text("application hosts older than version 0.2 do not support %s", feature),
+            "Their versions cannot be checked from here. Run \"pgmesh-hosts --version\" on them, and "
+            "upgrade them first.");
 }
 
 static int require_versions(struct order *o)

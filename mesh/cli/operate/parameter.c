@@ -217,8 +217,9 @@ static void warn_if_overridden(struct inspect *x, const json_t *parameter)
     for (size_t i = 0; i < json_array_size(hosts); i++) {
         const json_t *host = json_array_get(hosts, i);
         if (x->out.json && strcmp(json_text(host, "state"), "own") == 0)
-            output_notice(&x->out, text("%s overrides %s in its node.conf", json_text(host, "name"), name),
-                          text("On that host, run: pgmesh-member unset %s %s", json_text(host, "name"), name));
+            output_notice(
+                &x->out, text("%s overrides %s in its node.conf", json_text(host, "name"), name),
+                text("On that host, run: pgmesh-member unset %s %s", json_text(host, "name"), name));
     }
 }
 

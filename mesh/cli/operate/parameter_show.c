@@ -201,11 +201,11 @@ static void print_all(struct inspect *x, const json_t *answer)
     table_close(&t);
     if (restart)
         output_text(&x->out, 0, "\"pgmesh restart --pending\" restarts those servers one at a time.");
-    json_array_foreach(json_object_get(answer, "waiting"), i, one)
-        output_text(&x->out, 0, "%s is waiting for a second admin: pgmesh approve %s",
-                    json_flag(one, "unset") ? text("unsetting %s", json_text(one, "name"))
-                                            : text("%s = %s", json_text(one, "name"), json_text(one, "value")),
-                    json_text(one, "number"));
+    json_array_foreach(json_object_get(answer, "waiting"), i, one) output_text(
+        &x->out, 0, "%s is waiting for a second admin: pgmesh approve %s",
+        json_flag(one, "unset") ? text("unsetting %s", json_text(one, "name"))
+                                : text("%s = %s", json_text(one, "name"), json_text(one, "value")),
+        json_text(one, "number"));
 }
 
 static int print_some(struct inspect *x, const json_t *answer, const char *const *names, int n)

@@ -16,7 +16,8 @@ enum telling_state {
     TELLING_NOT_SERVING /* as far as the member that was asked sees */
 };
 enum telling_state summary_state(const struct view *v, const struct view_estimate *e);
-const char *summary_state_text(const struct view *v, enum telling_state state); /* "healthy", "DEGRADED", "NOT SERVING" */
+const char *summary_state_text(const struct view *v,
+                               enum telling_state state); /* "healthy", "DEGRADED", "NOT SERVING" */
 enum tone summary_state_tone(enum telling_state state);
 
 /* What somebody should know besides, worst first: a sentence each. */

@@ -223,7 +223,8 @@ bool parameter_line_holds(const struct cluster *c, const struct roster_line *lin
     /* Released versions let one admin unset anything, and all members must take the same lines.  A snapshot has voided those. */
     bool compacted = c->attested.n_voters > 0;
     if (judges && !waits && (l.has_value || compacted) && parameter_lacks_approval(c, &l))
-        return refuse_line(why, detail, "a parameter that requires two-person approval was changed by one admin",
+        return refuse_line(why, detail,
+                           "a parameter that requires two-person approval was changed by one admin",
                            "Two admins must sign it.");
     return true;
 }
@@ -300,9 +301,9 @@ void parameter_approve(char line[static ROSTER_LINE_SIZE], const struct cluster 
     parameter_line_read(&l, waits->text);
     put_words(words, &l);
     sign_words(hex, c, waits->version, words, key);
-    snprintf(line, ROSTER_LINE_SIZE, "%llu %.*s parameter %u+%u:%s %s%s%s", (unsigned long long)waits->version,
-             2 * SIGNATURE_SIZE, strchr(waits->text, ' ') + 1, (unsigned)l.who, (unsigned)who, hex, l.is.name,
-             l.has_value ? "=" : "", l.is.value);
+    snprintf(line, ROSTER_LINE_SIZE, "%llu %.*s parameter %u+%u:%s %s%s%s",
+             (unsigned long long)waits->version, 2 * SIGNATURE_SIZE, strchr(waits->text, ' ') + 1,
+             (unsigned)l.who, (unsigned)who, hex, l.is.name, l.has_value ? "=" : "", l.is.value);
 }
 
 void parameter_number(char out[static PARAMETER_NUMBER_SIZE], const struct roster_line *line)
