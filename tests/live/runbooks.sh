@@ -157,6 +157,7 @@ for page in "${pages[@]}"; do
     [ "$page" != major-upgrade ] || [ "$versions" = 1 ] || { printf 'ok %s # SKIP %s\n' "$page" "$SKIP"; continue; }
     at_rest "$page"
     try_page "$page"
+    writers_stop || not_ok "$page: what it started in the background ends"
     heal "${MEMBERS[@]}" 2>/dev/null || :
     for name in "${MEMBERS[@]}"; do [ -n "${PID[$name]:-}" ] || start "$name"; done
 done
