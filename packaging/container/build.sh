@@ -1,9 +1,12 @@
 #!/usr/bin/env bash
 # `make container`: what the image for databases and witnesses is built from, with podman or docker.
 #
-#     packaging/container/build.sh [FOLDER [PACKAGES]]          default: build/container build/deb
+#     [PG=VERSION] [WITH='PACKAGE...'] packaging/container/build.sh [FOLDER [PACKAGES]]     default: build/container build/deb
 #
-#     root.tar         Debian 12 with its PostgreSQL and our packages
+# PG is PostgreSQL's major version (default: 15). It comes from apt's sources if they have it, and otherwise from conda-forge.
+# WITH names more Debian packages, such as extensions.
+#
+#     root.tar         Debian 12 with PostgreSQL, pgBackRest and our packages
 #     Containerfile    makes it an image
 #     compose.yaml     a cluster of three
 #
@@ -16,6 +19,11 @@ mkdir -p "$out"
 out=$(cd "$out" && pwd)
 
 fail() { printf 'container: ERROR:  %s\nDETAIL:  %s\nHINT:  %s\n' "$@" >&2; exit 1; }
+version=${PG:-15}
+read -ra extra <<<"${WITH:-}"
+if ! [[ $version =~ ^[1-9][0-9]$ ]] || [ "$version" -lt 15 ]; then
+    fail "invalid PostgreSQL version \"$version\"" 'PG must be a major version, 15 or later.' 'For example: make container PG=17'
+fi
 ls "$packages"/pgmesh-node_*.deb >/dev/null 2>&1 || fail 'the packages are not built' "There is no $packages/pgmesh-node_*.deb." 'Run make deb first.'
 
 repository=$(mktemp -d)
@@ -25,22 +33,43 @@ cp "$packages"/pgmesh*.deb "$repository/"
 rm -f "$repository"/*-dbgsym_*
 (cd "$repository" && dpkg-scanpackages -m . 2>/dev/null >Packages)
 
+include=(systemd-standalone-sysusers systemd-standalone-tmpfiles libnss-cache ca-certificates curl jq pgbackrest
+    pgmesh-node pgmesh-witness pgmesh-http pgmesh-hosts pgmesh "${extra[@]}")
+hooks=()
+if apt-cache show "postgresql-$version" 2>/dev/null | grep '^Package:' >/dev/null; then
+    include+=("postgresql-$version")
+else
+    command -v micromamba >/dev/null || fail "PostgreSQL $version is not available" "apt's sources have no postgresql-$version." \
+        "Add the PostgreSQL project's apt repository, or install micromamba to get it from conda-forge."
+    micromamba create --yes --quiet --prefix "$repository/$version" --relocate-prefix "/usr/lib/postgresql/$version" --always-copy \
+        --override-channels --channel conda-forge "postgresql=$version" >"$out/build.log" 2>&1 ||
+        fail "could not get PostgreSQL $version from conda-forge" "$(grep . "$out/build.log" | tail -n 1)" 'Check the version.'
+    rm -rf "$repository/$version"/{conda-meta,include,share/doc,share/man}
+    chmod -R a+rX,go-w "$repository/$version"
+    include+=(postgresql-common) # its wrappers find psql and the other clients
+    # shellcheck disable=SC2016
+    hooks+=(--customize-hook='mkdir -p "$1/usr/lib/postgresql"' --customize-hook="copy-in $repository/$version /usr/lib/postgresql")
+fi
+
 sources=()
 for file in /etc/apt/sources.list /etc/apt/sources.list.d/*.list /etc/apt/sources.list.d/*.sources; do
     [ ! -s "$file" ] || sources+=("$file")
 done
 
 # The users' numbers are fixed, for the files in a volume are theirs also under a later image. Debian makes a key for TLS when ssl-cert is
-# installed: everybody who has the image would have it.
+# installed: everybody who has the image would have it. /etc/passwd.cache lets the entry point name any user id "postgres" (pod.sh).
 # shellcheck disable=SC2016
 mmdebstrap --format=tar --variant=minbase \
-    --include=systemd-standalone-sysusers,systemd-standalone-tmpfiles,postgresql,pgmesh-node,pgmesh-witness,pgmesh-http,pgmesh-hosts,pgmesh \
+    --include="${include[*]}" "${hooks[@]}" \
     --dpkgopt='path-exclude=/usr/share/locale/*' --dpkgopt='path-exclude=/usr/share/doc/*' --dpkgopt='path-exclude=/usr/share/man/*' \
     --dpkgopt='path-include=/usr/share/doc/*/copyright' \
     --essential-hook='printf "postgres:x:999:999:PostgreSQL administrator:/var/lib/postgresql:/bin/bash\npgmesh:x:900:900:pgmesh member:/var/lib/pgmesh:/usr/sbin/nologin\n" >>"$1/etc/passwd"' \
     --essential-hook='printf "postgres:x:999:\npgmesh:x:900:\n" >>"$1/etc/group"' \
     --customize-hook="copy-in $here/pgmesh-container /usr/bin" \
     --customize-hook='chmod 755 "$1/usr/bin/pgmesh-container"; chown 0:0 "$1/usr/bin/pgmesh-container"' \
+    --customize-hook='mkdir -p "$1/usr/share/pgmesh"' --customize-hook="copy-in $here/pod.sh $here/services.sh /usr/share/pgmesh" \
+    --customize-hook='chmod 755 "$1"/usr/share/pgmesh/pod.sh "$1"/usr/share/pgmesh/services.sh; chown 0:0 "$1"/usr/share/pgmesh/*.sh' \
+    --customize-hook='sed -i "s/^passwd:.*/passwd: cache files/" "$1/etc/nsswitch.conf" && ln -s /run/pgmesh-user/passwd "$1/etc/passwd.cache"' \
     --customize-hook='rmdir "$1/etc/pgmesh" && ln -s /var/lib/pgmesh/.etc "$1/etc/pgmesh"' \
     --customize-hook='rm -f "$1"/etc/hostname "$1"/etc/resolv.conf "$1"/etc/ssl/private/* "$1"/etc/ssl/certs/ssl-cert-snakeoil.pem "$1"/var/cache/ldconfig/aux-cache "$1"/etc/apt/sources.list.d/*' \
     --customize-hook='printf "deb http://deb.debian.org/debian%s main\n" " bookworm" "-security bookworm-security" >"$1/etc/apt/sources.list"' \
