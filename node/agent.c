@@ -28,6 +28,7 @@
 #include "node/routing/route_hook.h"
 #include "node/routing/route_pgbouncer.h"
 
+enum { DEPART_MS = 25000 };
 enum { RELEASE_MS = 300, STOP_TICK_MS = 20, STOP_MS = 60000, LEAVE_MS = 1000, HOOK_TICK_MS = 50 };
 
 struct agent {
@@ -238,12 +239,23 @@ static void on_post(void *arg, const struct pg_sample *sample)
 
 /* ---- signals, and the guard's death ------------------------------------------------------------------------------------------ */
 
+/* Leaves most of the time that the guard allows for stopping PostgreSQL cleanly. */
+static void switch_over(struct agent *a, struct loop *loop)
+{
+    struct pollfd guard = {.fd = a->guard, .events = POLLIN};
+    for (int ms = 0; !loop_depart(loop) && ms < DEPART_MS; ms += STOP_TICK_MS)
+        if (poll(&guard, 1, STOP_TICK_MS) > 0)
+            return;
+}
+
 static void stop_in_order(struct agent *a)
 {
     struct loop *loop = atomic_load(&a->loop);
     a->again = false;
     log_event(LOG_LEVEL_INFO, "stopping", "received a request to stop%s",
               a->hand ? ": stopping PostgreSQL first" : "");
+    if (a->hand && loop && a->folder->config.switchover_on_stop)
+        switch_over(a, loop);
     if (a->hand) {
         hand_stop(a->hand);
         for (int ms = 0; !hand_is_down(a->hand) && ms < STOP_MS; ms += STOP_TICK_MS)

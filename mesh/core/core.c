@@ -10,6 +10,7 @@
 #include "mesh/core/consensus/data_loss.h"
 #include "mesh/core/state/members.h"
 #include "mesh/core/state/notice.h"
+#include "mesh/core/commands/departure.h"
 #include "mesh/core/commands/operate.h"
 #include "mesh/core/state/pace.h"
 #include "mesh/core/commands/pending.h"
@@ -321,6 +322,7 @@ static void react(struct core *c)
     syncset_drive(c);
     operate_drive(c);
     schedule_run(c);
+    departure_drive(c);
     goals_drive(c);
     route_drive(c);
     roster_drive(c);
@@ -358,6 +360,7 @@ void core_step(struct core *c, const struct event *e, struct effects *out)
     case EVENT_BACKUPS: c->backups = *e->backups; break;
     case EVENT_HOSTS: heartbeat_take_hosts(c, e->hosts); break;
     case EVENT_ADDRESSES: heartbeat_take_addresses(c, e->addresses); break;
+    case EVENT_DEPARTURE: departure_begin(c); break;
     case EVENT_STEP: on_step(c, &e->search, e->bytes, e->len); break;
     }
     tell_decision(c);

@@ -151,6 +151,8 @@ static enum MHD_Result take_argument(void *arg, enum MHD_ValueKind kind, const c
         l->replication = replication_of(value);
     } else if (strcmp(key, "mode") == 0) {
         l->replayed = value != NULL && strcmp(value, "apply") == 0;
+    } else if (strcmp(key, "whole") == 0) {
+        l->whole = true;
     } else if (strncmp(key, "tag_", 4) == 0) {
         if (x->request.tags == NULL)
             x->request.tags = json_object();

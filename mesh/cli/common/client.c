@@ -57,6 +57,8 @@ static bool setting(struct client *c, const char *file, bool node, const char *n
         c->n_sockets = 1;
     } else if (strcmp(name, "control") == 0 || strcmp(name, "control_socket") == 0)
         sockets_add(c, file, value);
+    else if (!node && strcmp(name, "control_command") == 0 && c->commands.n < MEMBERS_MAX)
+        snprintf(c->commands.of[c->commands.n++], sizeof c->commands.of[0], "%s", value);
     else if (strcmp(name, "key") == 0)
         path_beside(c->key_file, file, value);
     else if (strcmp(name, "cluster_file") == 0)
@@ -112,7 +114,7 @@ static bool names_member(const char *text, const char *end)
 
 static int config_unknown(const struct config_reading *r)
 {
-    static const char *const known[] = {"control", "key", "cluster_file", "operator"};
+    static const char *const known[] = {"control", "key", "cluster_file", "operator", "control_command"};
     struct output *out = &r->c->x->out;
     const char *name = r->unknown.name;
     switch (r->unknown_kind) {
@@ -127,11 +129,26 @@ static int config_unknown(const struct config_reading *r)
                            "The line is not shown, because it could contain a key or a password.",
                            "Each line must be \"key = value\" or start with #.");
     }
-    const char *near = text_nearest(name, known, 4);
+    const char *near = text_nearest(name, known, 5);
     return output_fail(out, EXIT_USAGE, text("%s:%d: unknown option \"%s\"", r->file, r->unknown_at, name),
-                       near == NULL ? "The options are control, key, cluster_file and operator."
+                       near == NULL ? "The options are control, control_command, key, cluster_file and operator."
                                     : text("Perhaps \"%s\" was meant.", near),
                        NULL);
+}
+
+/* Whoever can write such a file can run programs as its reader. */
+static int check_commands(struct client *c, const char *file, const char *bytes)
+{
+    struct problem problem = {0};
+    size_t n;
+    char *trusted = file_read(file, FILE_TEXT, FILE_TEXT_MAX, &n, &problem);
+    bool same = trusted != NULL && strcmp(trusted, bytes) == 0;
+    free(trusted);
+    return same ? EXIT_OK
+                : output_fail(&c->x->out, EXIT_PERMISSION, text("control_command is not allowed in \"%s\"", file),
+                              "The file must be a regular file that belongs to you or to root, and that no other "
+                              "user can write.",
+                              NULL);
 }
 
 static int config_read(struct client *c, const char *file)
@@ -147,14 +164,17 @@ static int config_read(struct client *c, const char *file)
     struct text_lines lines = {.next = bytes, .end = end};
     while (text_lines_next(&lines))
         config_take(&r, &lines);
+    int code = c->commands.n > 0 ? check_commands(c, file, bytes) : EXIT_OK;
     free(bytes);
+    if (code != EXIT_OK)
+        return code;
     if (!node && r.unknown_at > 0)
         return config_unknown(&r);
     if (*c->cluster_file == '\0')
         path_beside(c->cluster_file, file, "cluster");
     if (c->n_sockets == 0 && node)
         path_beside(c->sockets[c->n_sockets++], file, "state/control.sock");
-    if (c->n_sockets == 0 && c->x->control == NULL && c->x->from == NULL)
+    if (c->n_sockets + c->commands.n == 0 && c->x->control == NULL && c->x->from == NULL)
         return output_fail(&c->x->out, EXIT_NO_CONTACT,
                            text("file \"%s\" does not specify a member to connect to", file),
                            "It lacks the line \"control = PATH\".",
@@ -254,6 +274,7 @@ int client_open(struct client *c, struct inspect *x)
     }
     if (x->control != NULL) {
         c->n_sockets = 1;
+        c->commands.n = 0;
         snprintf(c->sockets[0], CLIENT_PATH, "%s", x->control);
         snprintf(c->source, sizeof c->source, "--control");
         if (*c->cluster_file == '\0')
@@ -295,6 +316,11 @@ static int dial(const char *path)
 
 static int no_contact(struct client *c)
 {
+    if (c->commands.n > 0)
+        return output_fail(&c->x->out, EXIT_NO_CONTACT,
+                           text("no member answers through the control_command lines of \"%s\"", c->source),
+                           text("The first that failed: %s", c->commands.why),
+                           "Check that the members are running, and that you can run these commands.");
     int error = errno, last = c->n_sockets - 1;
     const char *path = c->sockets[last],
                *why = error == EAGAIN ? "The member is not accepting connections" : strerror(error);
@@ -324,6 +350,10 @@ static int no_contact(struct client *c)
 static int dial_any(struct client *c)
 {
     bool denied = false;
+    if (c->commands.n > 0) {
+        c->answering = 0;
+        return control_command_dial(&c->commands);
+    }
     if (c->answering >= 0)
         return dial(c->sockets[c->answering]);
     for (int i = 0; i < c->n_sockets; i++) {
@@ -409,7 +439,8 @@ static int converse(struct client *c, int fd, const json_t *request, long long u
                     void *arg)
 {
     struct reader r = {0};
-    const char *why = "The member did not accept the request.", *path = c->sockets[c->answering];
+    const char *why = "The member did not accept the request.",
+               *path = c->commands.n > 0 ? c->commands.of[c->commands.preferred] : c->sockets[c->answering];
     size_t n;
     bool done = false;
     if (send_line(fd, request, until)) {
@@ -451,8 +482,28 @@ int client_stream(struct client *c, json_t *request, unsigned timeout_ms, client
     fcntl(fd, F_SETFL, fcntl(fd, F_GETFL) | O_NONBLOCK);
     int code = converse(c, fd, request, clock_ms() + timeout_ms, take, arg);
     close(fd);
+    control_command_end(&c->commands);
     json_decref(request);
     return code;
+}
+
+int command_control(struct inspect *x)
+{
+    static struct client c;
+    int code = EXIT_OK;
+    if (!args_none(x, &code))
+        return code;
+    if (x->from != NULL || x->out.json)
+        return usage(x, "\"control\" cannot be used with --from or --output json", NULL);
+    if ((code = client_open(&c, x)) != EXIT_OK)
+        return code;
+    int fd = dial_any(&c);
+    if (fd < 0)
+        return no_contact(&c);
+    control_command_serve(fd);
+    close(fd);
+    control_command_end(&c.commands);
+    return EXIT_OK;
 }
 
 static bool take_one(void *arg, json_t *answer)

@@ -4,6 +4,8 @@
  * pgmesh.conf has `control = PATH[, PATH...]` (the first that answers), `key = FILE` (the operator's) and
  * `cluster_file = FILE`; a member's node.conf serves as well, without a key.  Paths are relative to the file's folder.
  *
+ * `control_command = COMMAND` lines lead to members on other hosts instead (control_command.h).
+ *
  * With --from FILE no member is asked: the answers are taken from a document, either what one command printed with
  * --output json, or an object of such answers by the name of the request ("status", "history", "events", "why").
  *
@@ -11,6 +13,7 @@
 #ifndef PGMESH_MESH_CLI_COMMON_CLIENT_H
 #define PGMESH_MESH_CLI_COMMON_CLIENT_H
 
+#include "mesh/cli/common/control_command.h"
 #include "mesh/cli/common/inspect.h"
 #include "mesh/io/system/json.h"
 
@@ -24,6 +27,7 @@ struct client {
     int answering;                                         /* the socket in use, -1 none yet */
     char key_file[CLIENT_PATH], cluster_file[CLIENT_PATH]; /* "" unknown */
     char operator_name[64];                                /* "" : found by the key */
+    struct control_commands commands;                      /* if there are any, no socket is used */
     json_t *recorded;                                      /* --from: the document, else NULL */
 };
 
@@ -47,6 +51,9 @@ int client_roster(struct client *c, struct roster *roster, struct cluster *clust
 /* New lines for the roster, signed by the root key, to the member that is asked, which tells the others.  One line, or several
  * with a line's end between them. */
 int client_roster_add(struct client *c, const char *lines);
+
+/* pgmesh control: the far end of a control_command. */
+int command_control(struct inspect *x);
 
 /* A member's {"error": ...} as a complaint; EXIT_OK when there is none. */
 int client_refused(struct inspect *x, const json_t *answer);

@@ -4,7 +4,10 @@
 #include <string.h>
 
 #include "mesh/cli/init/adopt.h"
+#include "mesh/cli/init/init_kubernetes.h"
 #include "mesh/cli/init/init_start.h"
+#include "mesh/cli/kubernetes/chart_values.h"
+#include "mesh/cli/kubernetes/pods.h"
 #include "mesh/cli/spec/make.h"
 #include "mesh/cli/spec/next_steps.h"
 #include "mesh/cli/common/problems.h"
@@ -22,6 +25,9 @@ enum {
     INIT_ADOPT,
     INIT_DRY_RUN,
     INIT_START,
+    INIT_KUBERNETES,
+    INIT_NAMESPACE,
+    INIT_NO_START,
     INIT_FROM,
     INIT_TO,
     INIT_PRIMARY,
@@ -37,6 +43,9 @@ enum {
 struct init {
     struct plan plan;
     bool adopts, dry_run, start;
+    bool no_start;
+    const char *kube_namespace;
+    pid_t starter; /* waits for the pods, to start the cluster; 0: nothing does */
     struct door door;
     const char *adopted; /* as named; NULL: there is only one */
     struct adoption adoption;
@@ -69,6 +78,11 @@ const struct option_row options_init[] = {
     [INIT_START] = {"start", NULL,
                     "as root on a member's host: print the join command for the other hosts, wait for "
                     "them, and start the local members; repeat with the same --out to resume"},
+    [INIT_KUBERNETES] = {"kubernetes", NULL,
+                         "also write values.yaml for the Helm chart, and start the cluster from the background "
+                         "once it is installed; a SPEC without an address is a pod, and its site is its zone"},
+    [INIT_NAMESPACE] = {"namespace", "NAME", "with --kubernetes: the namespace of the pods (default: default)"},
+    [INIT_NO_START] = {"no-start", NULL, "with --kubernetes: leave nothing running; use \"pgmesh start\" later"},
     [INIT_FROM] = {"from", "FOLDER|COMMAND",
                    "restore: a base backup, or a command that fetches one into directory %d for time %t. "
                    "WAL is fetched by the backup tool's restore_command, or by --set pg.restore_command="},
@@ -159,6 +173,9 @@ static bool take(struct init *in, int option, const char *value, struct problem 
     case INIT_ADOPT: in->adopts = true; return true;
     case INIT_DRY_RUN: in->dry_run = true; return true;
     case INIT_START: in->start = true; return true;
+    case INIT_KUBERNETES: p->has_pods = p->no_vote_file = true; return true;
+    case INIT_NAMESPACE: in->kube_namespace = value; return true;
+    case INIT_NO_START: in->no_start = true; return true;
     case INIT_FROM: p->restore_from = value; return true;
     case INIT_TO: p->restore_to = value; return true;
     case INIT_PRIMARY: p->primary = value; return true;
@@ -280,13 +297,16 @@ static void print_text(struct inspect *x, const struct init *in, const struct ma
         output_text(&x->out, 2, "Nothing was written. Omit --dry-run to create the directories.");
         return;
     }
-    if (p->no_vote_file)
+    if (p->has_pods)
+        init_kubernetes_tell(&x->out, made, in->starter);
+    else if (p->no_vote_file)
         output_text(&x->out, 2, "Start every member, and then the cluster: pgmesh start%s",
                     p->bootstrap == CONFIG_BOOTSTRAP_ADOPT ? " --adopt" : "");
     else if (!in->start)
         tell_next(&x->out, p);
-    output_text(&x->out, 2, "%s\"pgmesh status\" on any member shows their progress.",
-                in->start ? "" : "Then ");
+    if (!p->has_pods)
+        output_text(&x->out, 2, "%s\"pgmesh status\" on any member shows their progress.",
+                    in->start ? "" : "Then ");
     output_text(&x->out, 2, "Keep \"%s/root.key\" offline: anyone who has it%s can act as any member.",
                 p->out, made->passphrase ? " and its passphrase" : "");
     output_text(&x->out, 2,
@@ -324,6 +344,10 @@ static int make(struct inspect *x, struct init *in)
         return output_problem(&x->out, EXIT_REFUSED, &problem);
     int code = make_all(&made, p, &problem) ? EXIT_OK : output_problem(&x->out, EXIT_USAGE, &problem);
     in->start = in->start && !in->dry_run;
+    bool starts_pods = p->has_pods && !in->no_start && !in->dry_run;
+    made.complete = p->has_pods ? chart_values_create : NULL;
+    if (code == EXIT_OK && starts_pods && !init_kubernetes_check(&problem))
+        code = output_problem(&x->out, EXIT_REFUSED, &problem);
     if (code == EXIT_OK && in->start)
         code = init_start_prepare(x, &made.cluster, &in->door);
     if (code == EXIT_OK && !in->open_root_key && !in->dry_run) {
@@ -333,6 +357,8 @@ static int make(struct inspect *x, struct init *in)
     }
     if (code == EXIT_OK && !in->dry_run && !make_write(&made, p, &problem))
         code = output_problem(&x->out, EXIT_REFUSED, &problem);
+    if (code == EXIT_OK && starts_pods)
+        in->starter = init_kubernetes_start(x, &made);
     if (code == EXIT_OK) {
         for (int i = 0; i < p->n_notices; i++)
             output_notice(&x->out, p->notices[i].fact, p->notices[i].hint);
@@ -379,6 +405,24 @@ static bool adopt(struct init *in, struct problem *err)
     return adopt_take(&in->adoption, &in->plan, err);
 }
 
+static bool plan_pods(struct init *in, struct problem *err)
+{
+    struct plan *p = &in->plan;
+    if (!p->has_pods)
+        return (in->kube_namespace == NULL && !in->no_start) ||
+               problem_fact(err, "--namespace and --no-start work only with --kubernetes");
+    if (in->start || in->adopts || p->bootstrap == CONFIG_BOOTSTRAP_ADOPT)
+        return problem_fact(err, "--kubernetes cannot be used with --start, or to adopt a server");
+    int databases = 0;
+    for (int i = 0; i < p->n_members; i++)
+        databases += p->members[i].role == ROLE_DATABASE;
+    if (p->durability == DURABILITY_STRICT && databases < 3) {
+        problem_fact(err, "--durability strict requires three database servers in Kubernetes");
+        return problem_detail(err, "With fewer, draining any of their nodes would stop writes.");
+    }
+    return pods_plan(p, in->kube_namespace != NULL ? in->kube_namespace : "default", err);
+}
+
 int command_init(struct inspect *x)
 {
     static struct init in;
@@ -389,6 +433,8 @@ int command_init(struct inspect *x)
     const char *value;
     int code = EXIT_OK, option;
     plan_begin(plan);
+    for (int i = x->at; i < x->argc; i++) /* it decides how the members before it are read */
+        plan->has_pods = plan->has_pods || strcmp(x->argv[i], "--kubernetes") == 0;
     while ((option = args_next(x, &value, &code)) >= 0 || (option == ARGS_WORD && in.adopts && !in.adopted))
         if (option == ARGS_WORD)
             in.adopted = value;
@@ -403,6 +449,8 @@ int command_init(struct inspect *x)
         return usage(x, "no output directory was specified", "Specify one with --out FOLDER.");
     if (in.open_root_key && in.passphrase_file != NULL)
         return usage(x, "--open-root-key cannot be used with --passphrase-file", NULL);
+    if (!plan_pods(&in, &problem))
+        return output_problem(&x->out, EXIT_USAGE, &problem);
     if (in.start && plan->no_vote_file)
         return usage(x, "--start cannot be used with --no-vote-file", NULL);
     if (in.start && x->out.json)

@@ -343,7 +343,7 @@ static int bring_in(struct order *o, struct enlist *e, const struct cluster_memb
                     (begun == NULL || memcmp(key.public, begun->member.key, KEY_SIZE) == 0 ||
                      problem_fact(&err, "\"%s\" is not the key of %s", file, m->name));
         keys_wipe(&key, sizeof key);
-        code = good ? hand_over(o, e) : problem(o->x, &err);
+        code = !good ? problem(o->x, &err) : e->deliver != NULL ? e->deliver(o, e) : hand_over(o, e);
     }
     /* The roster has got its line meanwhile. */
     if (code == EXIT_OK && (begun = cluster_find(&o->cluster, m->name)) == NULL &&

@@ -18,6 +18,8 @@ struct enlist {
     member_id replaces;           /* the member of that name, which is revoked; MEMBER_NONE: the name must be new */
     struct like like;             /* the folder of a database that is there; NULL: none was named */
     struct invitation invitation; /* instead of a folder here */
+    const char *kubernetes, *chart; /* for a pod: the directory that "pgmesh init --kubernetes" made, and the chart */
+    int (*deliver)(struct order *o, struct enlist *e); /* with `start`: another way to get the folder there */
 };
 
 /* enlist_member() for an open order and a checked plan. */

@@ -9,6 +9,7 @@
 #include "mesh/cli/spec/make.h"
 #include "mesh/cli/common/problems.h"
 #include "mesh/cli/members/member_address.h"
+#include "mesh/cli/members/member_pod.h"
 #include "mesh/cli/members/rekey.h"
 #include "mesh/cli/operate/region.h"
 #include "mesh/cli/members/replace.h"
@@ -210,6 +211,8 @@ enum {
     MEMBER_WITHDRAW,
     MEMBER_START,
     MEMBER_YES,
+    MEMBER_KUBERNETES,
+    MEMBER_CHART,
     MEMBER_NO_VOTE,
     MEMBER_NO_VOTE_FILE
 };
@@ -238,6 +241,9 @@ const struct option_row options_member[] = {
                       "add: print the join command for the new host, wait for it, and give the member a "
                       "vote; repeat to resume"},
     [MEMBER_YES] = {"yes", NULL, "remove, vote off: do not ask before reducing fault tolerance"},
+    [MEMBER_KUBERNETES] = {"kubernetes", "FOLDER", "add: add a pod (SPEC is NAME,ROLE,ZONE) to the cluster that \"init "
+                                                   "--kubernetes\" created in FOLDER, and run helm upgrade; repeat to resume"},
+    [MEMBER_CHART] = {"chart", "CHART", "add --kubernetes: the chart that the cluster was installed from"},
     [MEMBER_NO_VOTE] = {"no-vote", NULL, "add --start, replace: the new member gets no vote"},
     [MEMBER_NO_VOTE_FILE] = {"no-vote-file", NULL, "add: create the directory without a vote file, for mounting "
                                                    "into a container"},
@@ -346,6 +352,8 @@ static bool take(struct asked *a, int option, const char *value, struct problem 
     case MEMBER_WITHDRAW: a->withdraw = value; return true;
     case MEMBER_YES: a->yes = true; return true;
     case MEMBER_START: e->start = true; return true;
+    case MEMBER_KUBERNETES: e->kubernetes = value; return true;
+    case MEMBER_CHART: e->chart = value; return true;
     case MEMBER_NO_VOTE: e->no_vote = true; return true;
     case MEMBER_NO_VOTE_FILE: e->plan.no_vote_file = true; return true;
     }
@@ -387,6 +395,10 @@ int command_member(struct inspect *x)
     if (option == ARGS_WORD)
         return usage(x, text("unexpected argument \"%s\"", value), NULL);
     a.rekey.name = n == 2 ? word[1] : NULL;
+    if (a.enlist.kubernetes != NULL && n == 2 && strcmp(word[0], "add") == 0 && !a.enlist.invitation.valid_s)
+        return member_pod_add(&order, &a.enlist, word[1]);
+    if (a.enlist.kubernetes != NULL || a.enlist.chart != NULL)
+        return usage(x, "--kubernetes and --chart work only together, with \"member add SPEC\"", NULL);
     if ((n == 1 || n == 2) && strcmp(word[0], "invite") == 0)
         return invite(x, &a, a.rekey.name);
     if (a.list || a.withdraw || a.enlist.invitation.valid_s || a.enlist.invitation.token_file)

@@ -7,13 +7,15 @@
 
 #include "mesh/cli/common/order.h"
 #include "mesh/io/client/answer_code.h"
+#include "mesh/io/util/clock.h"
 
-enum { WAIT_MS = 15000, POLL_MS = 250 };
-enum { START_ADOPT };
+enum { WAIT_MS = 15000, POLL_MS = 250, AWAIT_POLL_MS = 1000 };
+enum { START_ADOPT, START_WAIT };
 const struct option_row options_start[] = {
     [START_ADOPT] = {"adopt", NULL,
                      "use the existing data of the first primary, in a cluster that was created for "
                      "adoption"},
+    [START_WAIT] = {"wait", "TIME", "first wait up to this long for all members to run, at most 1h"},
     {NULL, NULL, NULL},
 };
 
@@ -40,6 +42,47 @@ static bool is_waiting(const struct view_member *m)
     return takes_part(m) && *json_text(m->json, "start_id") != '\0';
 }
 
+static bool is_missing(const struct view_member *m)
+{
+    return takes_part(m) && (!m->heard || (m->is_database && strcmp(m->postgres, "none") == 0));
+}
+
+/* Whether there is nothing more to wait for: every member is there, or the cluster has been started. */
+static bool is_decidable(struct order *o, struct inspect *x)
+{
+    x->out.quiet = true;
+    int code = order_look(o, x);
+    x->out.quiet = false;
+    if (code != EXIT_OK)
+        return code != EXIT_NO_CONTACT && code != EXIT_OTHER_CLUSTER;
+    bool missing = false;
+    for (int i = 0; i < o->view.n; i++)
+        missing = missing || is_missing(&o->view.members[i]);
+    bool started = *json_text(o->status, "system_id") != '\0';
+    order_close(o);
+    return started || !missing;
+}
+
+/* The wall clock counts as well: a machine that has slept must not start a cluster that has run and lost its data since. */
+static int await_members(struct order *o, struct inspect *x, long long limit_ms)
+{
+    long long until = clock_ms() + limit_ms;
+    int64_t until_us = clock_wall_us() + limit_ms * 1000;
+    output_text(&x->out, 2, "Waiting for the members.");
+    fflush(x->out.to);
+    for (;;) {
+        bool decidable = is_decidable(o, x);
+        if (clock_ms() >= until || clock_wall_us() >= until_us)
+            break;
+        if (decidable)
+            return EXIT_OK;
+        poll(NULL, 0, AWAIT_POLL_MS);
+    }
+    return output_fail(&x->out, EXIT_NO_CONTACT, "the members were not all running in time",
+                       "The cluster was not started.",
+                       "\"pgmesh status\" shows who is missing. When all are running, run \"pgmesh start\".");
+}
+
 /* Waits for the other members, which are often started together with this command. */
 static int check_cluster(struct order *o)
 {
@@ -50,7 +93,7 @@ static int check_cluster(struct order *o)
         for (int i = 0; i < o->view.n; i++) {
             const struct view_member *m = &o->view.members[i];
             waiting = waiting || is_waiting(m);
-            if (takes_part(m) && (!m->heard || (m->is_database && strcmp(m->postgres, "none") == 0)))
+            if (is_missing(m))
                 missing = m;
         }
         if (*json_text(o->status, "system_id") != '\0' || (missing == NULL && !waiting))
@@ -130,12 +173,19 @@ int command_start(struct inspect *x)
     const char *value = NULL;
     bool adopts = false;
     int code = EXIT_OK, option;
-    while ((option = args_next(x, &value, &code)) == START_ADOPT)
-        adopts = true;
+    long long wait_ms = 0;
+    while ((option = args_next(x, &value, &code)) >= 0) {
+        if (option == START_ADOPT)
+            adopts = true;
+        else if ((wait_ms = units_ms(value, QUANTITY_S)) <= 0 || wait_ms > QUANTITY_H)
+            return usage(x, text("--wait: invalid value \"%s\"", value), "Specify a time of at most 1h, such as 10min.");
+    }
     if (option == ARGS_STOP)
         return code;
     if (option == ARGS_WORD)
         return usage(x, text("unexpected argument \"%s\"", value), service_hint);
+    if (wait_ms > 0 && (code = await_members(&order, x, wait_ms)) != EXIT_OK)
+        return code;
     code = order_look(&order, x);
     if (code == EXIT_NO_CONTACT)
         output_notice(&x->out, "this command starts a new cluster, whose members must be running",

@@ -18,6 +18,8 @@ struct made {
     uint8_t seeds[CLUSTER_ENTRIES_MAX][32]; /* by position in cluster.members; the operator's is the last */
     char *node_conf[MEMBERS_MAX];   /* by position; NULL for the operator */
     size_t node_conf_len[MEMBERS_MAX];
+    /* Adds more files before the directory gets its name; may be NULL. */
+    bool (*complete)(const char *folder, const struct made *made, struct problem *err);
 };
 
 /* Refuses an OUT that exists, unless it is an empty folder. */

@@ -240,7 +240,8 @@ bool make_in_one_move(const char *out, make_files *write, const void *arg, struc
 
 static bool whole(const char *partial, const void *arg, struct problem *err)
 {
-    return write_all(partial, arg, err);
+    const struct made *made = arg;
+    return write_all(partial, made, err) && (made->complete == NULL || made->complete(partial, made, err));
 }
 
 bool make_write(const struct made *made, const struct plan *p, struct problem *err)

@@ -398,7 +398,12 @@ static bool member_add(struct plan *p, const char *spec, bool comments, const ch
         if (*s == '\0')
             break;
     }
-    if (number < 4 || m->n_mesh == 0) {
+    if (p->has_pods && number < 3) {
+        problem_fact(err, "%s: incomplete member specification \"%.80s\"", where, spec);
+        problem_detail(err, "At least NAME,ROLE,ZONE is required.");
+        return problem_hint(err, "For example db1,database,eu-central-1a.");
+    }
+    if (!p->has_pods && (number < 4 || m->n_mesh == 0)) {
         problem_fact(err, "%s: incomplete member specification \"%.80s\"", where, spec);
         problem_detail(err, "At least NAME,ROLE,SITE,ADDRESS is required.");
         return problem_hint(err, "For example db1,database,fra,10.0.1.1.");

@@ -49,6 +49,7 @@ struct plan {
     uint8_t commit_sites; /* as in the record: 0 or 2 */
     bool rule_given;
     bool no_vote_file; /* the directories may be mounted or kept, so they get no store */
+    bool has_pods;     /* a member needs no address: it gets one in Kubernetes */
     enum voter_rule rule;
     enum config_bootstrap bootstrap;
     const char *restore_from, *restore_to; /* as typed; NULL: not given */

@@ -291,10 +291,12 @@ static void undo_late(struct core *c)
  * this switchover yet is waited for as well. */
 static bool poolers_hold(const struct core *c)
 {
+    for (int i = 0; i < c->hosts.n; i++)
+        if (c->hosts.of[i].holding < c->hosts.of[i].poolers)
+            return false;
     for (int i = 0; i < c->n_members; i++) {
         const struct heartbeat *h = &c->peers[i].beat;
-        if (c->members[i].role == ROLE_DATABASE || !peer_fresh(c, i, span_ms(c->set.lease_ms)) ||
-            h->pooler == POOLER_NONE)
+        if (i == c->self_index || !peer_fresh(c, i, span_ms(c->set.lease_ms)) || h->pooler == POOLER_NONE)
             continue;
         if (h->pooler != POOLER_HELD || ballot_cmp(h->decided, decided_ballot(c)) != 0)
             return false;

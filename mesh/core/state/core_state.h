@@ -329,6 +329,12 @@ struct notice {
     uint32_t followers;          /* a primary: members that stream from it, by position */
 };
 
+/* The member is about to be shut down (mesh/core/commands/departure.h). */
+struct departure {
+    enum { DEPARTURE_NONE, DEPARTURE_WANTED, DEPARTURE_SWITCHING, DEPARTURE_READY } phase;
+    instant since;
+};
+
 struct core {
     /* given at the start */
     struct cluster_id cluster;
@@ -371,6 +377,7 @@ struct core {
     struct caveat_state caveats;
     struct operation operation;
     struct tending tending;
+    struct departure departure;
     struct sealing sealing;
     struct failover failover;
     struct executed executed;

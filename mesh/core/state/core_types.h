@@ -134,7 +134,7 @@ struct step_search {
     struct ballot after;
 };
 
-enum event_kind { EVENT_TICK, EVENT_PACKET, EVENT_SAMPLE, EVENT_ROSTER, EVENT_HOSTS, EVENT_ADDRESSES, EVENT_BACKUPS, EVENT_STEP };
+enum event_kind { EVENT_TICK, EVENT_PACKET, EVENT_SAMPLE, EVENT_ROSTER, EVENT_HOSTS, EVENT_ADDRESSES, EVENT_BACKUPS, EVENT_STEP, EVENT_DEPARTURE };
 struct event {
     enum event_kind kind;
     instant now;

@@ -94,6 +94,34 @@ static bool is_ready(const struct view *v, long long lease_left_ms, const struct
     return health_is_primary(v, lease_left_ms) || (is_replica(v, l) && m->streaming);
 }
 
+static bool does_its_part(const struct view *v)
+{
+    const struct view_member *m = self_of(v);
+    bool must_confirm = m->is_database && !m->is_primary && m->confirms && m->delay_ms <= 0 && !v->near &&
+                        !is(v->durability, "async") && !json_flag(m->json, "maintenance");
+    return (!m->voter || (m->votes && m->quarantine_ms <= 0)) && (!must_confirm || m->in_sync);
+}
+
+static bool writes_without(const struct view *v, int member)
+{
+    struct view_side s;
+    view_side(v, view_up(v) & ~(1u << member), &s);
+    if (!s.quorum || (!s.primary && s.who == NULL))
+        return false;
+    int standbys = s.confirming - (!s.primary && s.who->in_sync);
+    return !is(v->durability, "strict") || standbys >= (s.wanted > 1 ? s.wanted : 1);
+}
+
+/* Every member fails this together, rather than only the one that cannot be spared.  Kubernetes evicts a single unready pod
+ * freely, and it knows nothing of a witness outside, or of a node that died a moment ago. */
+static bool can_spare_any(const struct view *v)
+{
+    for (int i = 0; i < v->n; i++)
+        if (!writes_without(v, i))
+            return false;
+    return v->serving && !v->joint;
+}
+
 bool health_good(enum health_check check, const struct view *v, long long lease_left_ms,
                  const struct health_limits *l)
 {
@@ -108,7 +136,8 @@ bool health_good(enum health_check check, const struct view *v, long long lease_
     case HEALTH_ASYNC: return serves_readers(v, l) && !self_of(v)->in_sync;
     case HEALTH_RUNNING: return runs(v);
     case HEALTH_LIVENESS: return true;
-    case HEALTH_READINESS: return is_ready(v, lease_left_ms, l);
+    case HEALTH_READINESS:
+        return is_ready(v, lease_left_ms, l) && (!l->whole || (does_its_part(v) && can_spare_any(v)));
     }
     return false;
 }

@@ -366,7 +366,7 @@ static bool read_relay(struct reading *in, const struct roster_line *line, int *
     switch (relay_line_signed(in->c, line)) {
     case RELAY_SIGNED_BY_NOBODY:
         return bad(in, "the signature on a relay entry is invalid",
-                   "It must be signed by a witness or an observer.");
+                   "It must be signed by the member beside the relay.");
     case RELAY_SIGNED_BEFORE: return true; /* of a member that has not heard of the new key yet */
     case RELAY_SIGNED: break;
     }

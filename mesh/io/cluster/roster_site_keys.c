@@ -60,17 +60,23 @@ bool relay_line_read(struct relay_line *out, const char *text)
            hex_get(out->key, KEY_SIZE, at + n + 1, strlen(at + n + 1));
 }
 
+bool relay_is_allowed(const struct cluster_member *m)
+{
+    return m->member.role == ROLE_WITNESS || m->member.role == ROLE_OBSERVER ||
+           (m->member.role == ROLE_DATABASE && address_any_name(m->mesh, m->n_mesh));
+}
+
 enum relay_signed relay_line_signed(const struct cluster *c, const struct roster_line *line)
 {
     const struct cluster_member *m = cluster_member(c, line->id);
-    if (m == NULL || (m->member.role != ROLE_WITNESS && m->member.role != ROLE_OBSERVER))
+    if (m == NULL || role_is_person(m->member.role))
         return RELAY_SIGNED_BY_NOBODY;
+    bool counts = !m->member.revoked && relay_is_allowed(m); /* a database server may have lost its name since */
     if (signature_holds(c, line, m->member.key))
-        return m->member.revoked ? RELAY_SIGNED_BEFORE : RELAY_SIGNED;
+        return counts ? RELAY_SIGNED : RELAY_SIGNED_BEFORE;
     for (int i = 0; i < m->member.n_former; i++)
         if (signature_holds(c, line, m->member.former[i].key))
-            return i == 0 && member_rotates(&m->member) && !m->member.revoked ? RELAY_SIGNED
-                                                                              : RELAY_SIGNED_BEFORE;
+            return i == 0 && member_rotates(&m->member) && counts ? RELAY_SIGNED : RELAY_SIGNED_BEFORE;
     return RELAY_SIGNED_BY_NOBODY;
 }
 

@@ -6,7 +6,7 @@
  *   VERSION HEX64SIGNATURE door WHO NUMBER SITE [HEX32KEY [HEX32FORMER]]
  *
  * Both keys are CURVE public keys.  VERSION counts for the lines about that member's relay, or that site's door, alone: neither a
- * member nor an admin can use up the numbers of the root key.  Only witnesses and observers have relays.
+ * member nor an admin can use up the numbers of the root key.  relay_is_allowed() says who can have a relay.
  *
  * All hosts of a site have one secret key.  It is derived from the admin's own key, the site and NUMBER, so that the admin WHO can
  * show it again, and nobody keeps it.  HEX32FORMER is the key before, which lets hosts in until the line without it.  A line
@@ -25,6 +25,9 @@ struct relay_line {
     struct address at;
     uint8_t key[KEY_SIZE];
 };
+/* A witness, an observer, or a database server with a host name.  Version 0.1 refuses the relay of a database server, and no
+ * such member is in a cluster that uses names. */
+bool relay_is_allowed(const struct cluster_member *m);
 /* false: malformed. */
 bool relay_line_read(struct relay_line *out, const char *text);
 /* Whose key has signed it? */

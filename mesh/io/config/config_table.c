@@ -112,6 +112,7 @@ const struct config_option config_options[] = {
     {"start_timeout", CONFIG_TIME, AT(core.start_timeout_ms), "5min", 1000, 86400000, NULL, DECIDE, "a start of PostgreSQL, including crash recovery, that takes longer than this is abandoned"},
     {"answer_timeout", CONFIG_TIME, AT(core.answer_timeout_ms), "3s", 100, 600000, NULL, DECIDE, "a primary that completes no write for this long is failed over"},
     {"standby_timeout", CONFIG_TIME, AT(core.standby_timeout_ms), "1s", 100, 600000, NULL, DECIDE, "a standby that has not streamed for this long stops being synchronous"},
+    {"switchover_on_stop", CONFIG_BOOL, AT(switchover_on_stop), "off", 0, 0, NULL, DECIDE, "a primary that is told to stop switches over first, so that local ports and poolers hold their clients; on in Kubernetes"},
     {"switchover_timeout", CONFIG_TIME, AT(core.switchover_timeout_ms), "10s", 1000, 3600000, NULL, DECIDE, "a switchover that takes longer than this is canceled"},
     {"sync_standbys", CONFIG_INTEGER, AT(core.sync_standbys), "1", 1, SYNC_MAX, NULL, DECIDE, "the number of standbys that must acknowledge each commit in sync and strict mode"},
 };

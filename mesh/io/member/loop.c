@@ -181,6 +181,13 @@ void loop_post_sample(struct loop *l, int cluster, const struct pg_sample *sampl
     wake(l);
 }
 
+bool loop_depart(struct loop *l)
+{
+    atomic_store(&l->departing, true);
+    wake(l);
+    return atomic_load(&l->may_depart);
+}
+
 void loop_stop(struct loop *l)
 {
     atomic_store(&l->stop, true);
@@ -277,6 +284,13 @@ static void begin_anew(struct loop *l, int i)
     timer_heap_set(&l->agenda, i, instant_add(clock_now(), span_ms(RETRY_MS)));
 }
 
+static void tend_departure(struct loop *l, struct station *s)
+{
+    if (s->core->departure.phase == DEPARTURE_NONE)
+        station_take_event(s, &(struct event){.kind = EVENT_DEPARTURE, .now = clock_now()}, false);
+    atomic_store(&l->may_depart, s->core->departure.phase == DEPARTURE_READY);
+}
+
 /* Input first, and deadlines after that, of each cluster for itself.  One whose deadline has come is drained whatever its
  * descriptor says: ZeroMQ's announces changes only, and one that went unnoticed must cost a heartbeat, never a lease. */
 static void serve(struct loop *l, int i)
@@ -298,6 +312,8 @@ static void serve(struct loop *l, int i)
     }
     if (station_is_ready(s))
         station_drain(s);
+    if (station_is_ready(s) && atomic_load(&l->departing))
+        tend_departure(l, s);
     if (station_is_ready(s))
         station_tick(s, clock_now());
     if (station_is_ready(s) && control)

@@ -58,6 +58,9 @@ void loop_close(struct loop **loop);
 
 /* From any thread: the newest sample of that cluster's PostgreSQL; replaces one not yet looked at. */
 void loop_post_sample(struct loop *loop, int cluster, const struct pg_sample *sample);
+/* From any thread, for a process with one cluster: a primary switches over (mesh/core/commands/departure.h).  Call it until
+ * it returns true. */
+bool loop_depart(struct loop *loop);
 /* From any thread or a signal handler. */
 void loop_stop(struct loop *loop);
 

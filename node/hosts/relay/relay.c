@@ -332,10 +332,10 @@ static bool read_member(const char *path, struct config *c, struct served *of, s
         !roster_load(&roster, cluster, c->state_dir, err) || !config_check_cluster(c, cluster, err))
         return false;
     const struct cluster_member *self = cluster_find(cluster, c->member);
-    if (self->member.role != ROLE_WITNESS && self->member.role != ROLE_OBSERVER) {
+    if (!relay_is_allowed(self)) {
         problem_fact(err, "member \"%s\" is a %s and cannot run a relay for application hosts", c->member,
                      cluster_role_name(self->member.role));
-        return problem_hint(err, "A relay runs next to a witness or an observer.");
+        return problem_hint(err, "A relay runs next to a witness, an observer, or a database server with a host name.");
     }
     memset(of, 0, sizeof *of);
     of->follow.fd = of->word.fd = -1;

@@ -1,0 +1,164 @@
+/* control_command.c: see control_command.h. */
+#define _GNU_SOURCE
+#include "mesh/cli/common/control_command.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "mesh/io/util/clock.h"
+#include "mesh/io/util/file.h"
+
+enum { NEXT_MS = 1500, DIAL_MS = 20000 };
+
+/* Sent once the socket is connected.  A request is sent only after it, so a request never goes to two members. */
+static const char greeting[] = "pgmesh-control 1\n";
+
+struct attempt {
+    pid_t pid; /* 0: it is over */
+    int command, fd, errors;
+    size_t greeted; /* bytes of the greeting that have come */
+};
+
+static void end_process(pid_t pid)
+{
+    kill(pid, SIGKILL);
+    while (waitpid(pid, NULL, 0) < 0 && errno == EINTR) {
+    }
+}
+
+static bool begin_attempt(struct attempt *a, struct control_commands *c, int command)
+{
+    int ends[2] = {-1, -1};
+    *a = (struct attempt){.command = command, .errors = memfd_create("errors", MFD_CLOEXEC)};
+    bool open = a->errors >= 0 && socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) == 0;
+    pid_t pid = open ? fork() : -1;
+    if (pid == 0) {
+        signal(SIGPIPE, SIG_DFL);
+        if (dup2(ends[1], STDIN_FILENO) >= 0 && dup2(ends[1], STDOUT_FILENO) >= 0 &&
+            dup2(a->errors, STDERR_FILENO) >= 0)
+            execl("/bin/sh", "sh", "-c", "eval \"exec $0\"", c->of[command], (char *)NULL);
+        _exit(127);
+    }
+    if (pid < 0)
+        snprintf(c->why, sizeof c->why, "could not run a command: %s", strerror(errno));
+    if (open)
+        close(ends[1]);
+    if (open && pid < 0)
+        close(ends[0]);
+    if (a->errors >= 0 && pid < 0)
+        close(a->errors);
+    a->pid = pid < 0 ? 0 : pid;
+    a->fd = pid < 0 ? -1 : ends[0];
+    return pid > 0;
+}
+
+static void end_attempt(struct attempt *a)
+{
+    close(a->fd);
+    close(a->errors);
+    end_process(a->pid);
+    a->pid = 0;
+    a->fd = -1;
+}
+
+static void note_failure(struct control_commands *c, const struct attempt *a, const char *otherwise)
+{
+    char said[sizeof c->why] = "";
+    if (c->why[0] != '\0')
+        return;
+    if (pread(a->errors, said, sizeof said - 1, 0) > 0)
+        said[strcspn(said, "\r\n")] = '\0';
+    snprintf(c->why, sizeof c->why, "%s", said[0] != '\0' ? said : otherwise);
+}
+
+/* False if the command has ended, or prints something else. */
+static bool read_greeting(struct attempt *a)
+{
+    char bytes[sizeof greeting];
+    ssize_t n = recv(a->fd, bytes, sizeof greeting - 1 - a->greeted, 0);
+    if (n <= 0 || memcmp(bytes, greeting + a->greeted, (size_t)n) != 0)
+        return false;
+    a->greeted += (size_t)n;
+    return true;
+}
+
+static struct attempt *await_greeting(struct control_commands *c, struct attempt *all, int *begun)
+{
+    struct pollfd fds[MEMBERS_MAX];
+    long long until = clock_ms() + DIAL_MS, next = 0;
+    int running = 0;
+    for (long long now; (now = clock_ms()) < until && (running > 0 || *begun < c->n);) {
+        if (*begun < c->n && (running == 0 || now >= next)) {
+            running += begin_attempt(&all[*begun], c, (c->preferred + *begun) % c->n);
+            ++*begun;
+            next = now + NEXT_MS;
+            continue;
+        }
+        for (int i = 0; i < *begun; i++)
+            fds[i] = (struct pollfd){.fd = all[i].fd, .events = POLLIN};
+        poll(fds, (nfds_t)*begun, (int)((*begun < c->n ? next : until) - now));
+        for (int i = 0; i < *begun; i++) {
+            if (fds[i].revents != 0 && !read_greeting(&all[i])) {
+                note_failure(c, &all[i], "it did not run \"pgmesh control\"");
+                end_attempt(&all[i]);
+                running--;
+            } else if (all[i].greeted == sizeof greeting - 1) {
+                return &all[i];
+            }
+        }
+    }
+    return NULL;
+}
+
+int control_command_dial(struct control_commands *c)
+{
+    struct attempt all[MEMBERS_MAX];
+    int begun = 0;
+    c->why[0] = '\0';
+    const struct attempt *winner = await_greeting(c, all, &begun);
+    for (int i = 0; i < begun; i++)
+        if (&all[i] != winner && all[i].pid != 0) {
+            note_failure(c, &all[i], "it did not answer in time");
+            end_attempt(&all[i]);
+        }
+    if (winner == NULL)
+        return -1;
+    close(winner->errors);
+    c->preferred = winner->command;
+    c->running = winner->pid;
+    return winner->fd;
+}
+
+void control_command_end(struct control_commands *c)
+{
+    if (c->running != 0)
+        end_process(c->running);
+    c->running = 0;
+}
+
+void control_command_serve(int socket)
+{
+    struct pollfd fds[] = {{.fd = STDIN_FILENO, .events = POLLIN}, {.fd = socket, .events = POLLIN}};
+    const int to[] = {socket, STDOUT_FILENO};
+    static char bytes[65536];
+    bool open = file_write_all(STDOUT_FILENO, greeting, sizeof greeting - 1);
+    while (open) {
+        if (poll(fds, 2, -1) < 0) {
+            open = errno == EINTR;
+            continue;
+        }
+        for (int i = 0; open && i < 2; i++) {
+            if (fds[i].revents == 0)
+                continue;
+            ssize_t n = read(fds[i].fd, bytes, sizeof bytes);
+            open = n > 0 && file_write_all(to[i], bytes, (size_t)n);
+        }
+    }
+}

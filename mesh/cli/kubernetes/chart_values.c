@@ -1,0 +1,260 @@
+/* chart_values.c: see chart_values.h. */
+#define _GNU_SOURCE
+#include "mesh/cli/kubernetes/chart_values.h"
+
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "mesh/cli/kubernetes/pods.h"
+#include "mesh/io/cluster/roster_site_keys.h"
+#include "mesh/io/join/host_token.h"
+#include "mesh/io/util/format.h"
+
+enum { RELAY_PORT = 7410 };
+static const char hosts_site[] = "kubernetes";
+
+struct source {
+    const char *folder;
+    const struct cluster *cluster;
+    char kube_namespace[PODS_NAMESPACE_SIZE];
+    char roster[ROSTER_MAX];
+    size_t roster_len;
+};
+
+static bool open_source(struct source *s, const char *folder, const struct cluster *c, struct problem *err)
+{
+    s->folder = folder;
+    s->cluster = c;
+    return pods_find_namespace(c, s->kube_namespace) ||
+           problem_fact(err, "no member of cluster %s runs in Kubernetes", c->name);
+}
+
+/* ---- values.yaml ---- */
+
+static bool put_bytes(FILE *f, const char *name, const char *bytes, size_t n, struct problem *err)
+{
+    size_t size = sodium_base64_ENCODED_LEN(n, sodium_base64_VARIANT_ORIGINAL);
+    char *encoded = malloc(size);
+    if (encoded == NULL)
+        return problem_fact(err, "out of memory");
+    sodium_bin2base64(encoded, size, (const unsigned char *)bytes, n, sodium_base64_VARIANT_ORIGINAL);
+    fprintf(f, "      \"%s\": \"%s\"\n", name, encoded);
+    keys_wipe(encoded, size);
+    free(encoded);
+    return true;
+}
+
+/* Most of node.conf is its manual, and Helm keeps the values of every revision in a Secret of at most 1 MB. */
+static size_t drop_comments(char *lines)
+{
+    size_t n = 0;
+    for (const char *line = lines; *line != '\0';) {
+        size_t length = strcspn(line, "\n");
+        length += line[length] == '\n';
+        if (*line != '#' && *line != '\n') {
+            memmove(lines + n, line, length);
+            n += length;
+        }
+        line += length;
+    }
+    return n;
+}
+
+static bool put_file(FILE *f, const char *folder, const char *name, bool required, struct problem *err)
+{
+    const char *path = text("%s/%s", folder, name);
+    size_t n;
+    if (!required && access(path, F_OK) != 0)
+        return true;
+    char *bytes = file_read(path, FILE_PUBLIC, FILE_TEXT_MAX, &n, err);
+    if (bytes == NULL)
+        return false;
+    bool good = put_bytes(f, name, bytes, strcmp(name, "node.conf") == 0 ? drop_comments(bytes) : n, err);
+    keys_wipe(bytes, n);
+    free(bytes);
+    return good;
+}
+
+/* Files are taken by name, so that nothing else that lies in the directory ends up in a Secret. */
+static bool put_files(FILE *f, const struct source *s, const struct cluster_member *m, struct problem *err)
+{
+    static const char *const required[] = {"node.conf", "cluster", "member.key", "relay.key"};
+    char folder[FILE_PATH_SIZE];
+    bool good = file_path(folder, s->folder, m->member.name) || problem_fact(err, "the directory path is too long");
+    fputs("    files:\n", f);
+    for (size_t i = 0; good && i < sizeof required / sizeof *required; i++)
+        good = put_file(f, folder, required[i], true, err);
+    good = good && put_file(f, folder, "pg.pass", m->member.role == ROLE_DATABASE, err);
+    for (int kind = 0; good && kind < BESIDE_COUNT; kind++)
+        good = put_file(f, folder, beside_rows[kind].file, false, err);
+    return good && put_bytes(f, "roster", s->roster, s->roster_len, err);
+}
+
+static bool put_values(FILE *f, const struct source *s, struct problem *err)
+{
+    const struct cluster *c = s->cluster;
+    size_t n;
+    char *token = file_read(text("%s/hosts.token", s->folder), FILE_TEXT, HOST_LINE_SIZE, &n, err);
+    if (token == NULL)
+        return false;
+    fprintf(f,
+            "# Values for the Helm chart of pgmesh. They contain the members' keys, so keep this file private.\n"
+            "# \"pgmesh member add --kubernetes\" rewrites it: put your own values in a second file.\n"
+            "cluster: \"%s\"\nnamespace: \"%s\"\nrule: \"%s\"\nhostsToken: \"%.*s\"\nmembers:\n",
+            c->name, s->kube_namespace, c->first.voters.rule == RULE_SITES ? "sites" : "majority",
+            (int)strcspn(token, "\r\n"), token);
+    keys_wipe(token, n);
+    free(token);
+    for (int i = 0; i < c->n; i++) {
+        const struct cluster_member *m = &c->members[i];
+        bool pod = pods_include(c, m, s->kube_namespace);
+        if (m->member.revoked || (m->member.role != ROLE_DATABASE && m->member.role != ROLE_WITNESS))
+            continue;
+        fprintf(f, "  \"%s\":\n    role: \"%s\"\n    site: \"%s\"\n    votes: %s\n    external: %s\n",
+                m->member.name, cluster_role_name(m->member.role), m->member.site,
+                record_voter(&c->first, m->member.id) != NULL ? "true" : "false", pod ? "false" : "true");
+        if (pod && !put_files(f, s, m, err))
+            return false;
+    }
+    return true;
+}
+
+/* ---- pgmesh.conf ---- */
+
+/* Whatever else the operator has written there stays, and so does the command of a pod that has one. */
+static bool put_commands(FILE *f, const struct source *s, struct problem *err)
+{
+    const struct cluster *c = s->cluster;
+    size_t n;
+    char *former = file_read(text("%s/operator/pgmesh.conf", s->folder), FILE_TEXT, FILE_TEXT_MAX, &n, err);
+    if (former == NULL)
+        return false;
+    fprintf(f, "%s%s", former, n > 0 && former[n - 1] != '\n' ? "\n" : "");
+    for (int i = 0; i < c->n; i++) {
+        const char *pod = text(" %s-%s-0 ", c->name, c->members[i].member.name);
+        if (pods_include(c, &c->members[i], s->kube_namespace) && strstr(former, pod) == NULL)
+            fprintf(f, "control_command = kubectl --namespace %s exec -i%s--container member -- pgmesh control\n",
+                    s->kube_namespace, text(" %s-%s-0 ", c->name, c->members[i].member.name));
+    }
+    free(former);
+    return true;
+}
+
+static bool write_text(const struct source *s, const char *name, mode_t mode,
+                       bool (*put)(FILE *, const struct source *, struct problem *), struct problem *err)
+{
+    char *bytes = NULL;
+    size_t n = 0;
+    FILE *f = open_memstream(&bytes, &n);
+    if (f == NULL)
+        return problem_fact(err, "out of memory");
+    bool good = put(f, s, err);
+    good = (fclose(f) == 0 || problem_fact(err, "out of memory")) && good &&
+           file_replace(text("%s/%s", s->folder, name), bytes, n, mode, err);
+    keys_wipe(bytes, n);
+    free(bytes);
+    return good;
+}
+
+static bool write_outputs(const struct source *s, struct problem *err)
+{
+    return write_text(s, "values.yaml", 0600, put_values, err) &&
+           write_text(s, "operator/pgmesh.conf", 0644, put_commands, err);
+}
+
+/* ---- application hosts ---- */
+
+static bool make_relay_key(const struct source *s, const struct cluster_member *m, struct host_relay *relay,
+                           struct problem *err)
+{
+    const char *path = text("%s/%s/relay.key", s->folder, m->member.name);
+    struct key key;
+    uint8_t seed[32];
+    keys_generate(&key, seed);
+    bool good = keys_write(path, seed, err) &&
+                (keys_curve_public(relay->key, key.public) || problem_fact(err, "could not create a relay key"));
+    keys_wipe(seed, sizeof seed);
+    keys_wipe(&key, sizeof key);
+    snprintf(relay->site, sizeof relay->site, "%s", m->member.site);
+    relay->at = m->mesh[0];
+    relay->at.port = RELAY_PORT;
+    return good;
+}
+
+/* The roster's first line admits the hosts, exactly as "pgmesh hosts key --site kubernetes --new" would have made it. */
+static void sign_site_key(struct source *s, const struct made *made, struct host_door *host)
+{
+    static const struct roster empty;
+    const struct cluster *c = s->cluster;
+    struct door_line door = {.who = c->members[c->n - 1].member.id, .number = 1, .n_keys = 1};
+    char line[ROSTER_LINE_SIZE];
+    struct key admin;
+    sign_keypair(admin.public, &admin.secret, made->seeds[c->n - 1]);
+    snprintf(door.site, sizeof door.site, "%s", hosts_site);
+    door_derive(host->secret, door.keys[0], &admin, door.site, door.number);
+    door_sign(line, c, &door, doors_version(&empty), &admin);
+    keys_wipe(&admin, sizeof admin);
+    s->roster_len = (size_t)snprintf(s->roster, sizeof s->roster, "pgmesh-roster 1\n%s\n", line);
+}
+
+static bool write_token(struct source *s, const struct made *made, struct problem *err)
+{
+    const struct cluster *c = s->cluster;
+    struct host_door host = {.cluster = c->id};
+    char token[HOST_LINE_SIZE + 1];
+    bool good = true;
+    snprintf(host.name, sizeof host.name, "%s", c->name);
+    snprintf(host.site, sizeof host.site, "%s", hosts_site);
+    memcpy(host.root, c->root, KEY_SIZE);
+    sign_site_key(s, made, &host);
+    for (int i = 0; good && i + 1 < c->n; i++) {
+        const struct cluster_member *m = &c->members[i];
+        struct host_relay relay;
+        good = file_replace(text("%s/%s/state/roster", s->folder, m->member.name), s->roster, s->roster_len, 0644,
+                            err);
+        if (!good || !pods_include(c, m, s->kube_namespace))
+            continue;
+        good = make_relay_key(s, m, &relay, err);
+        if (host.n_relays < HOST_LINE_RELAYS)
+            host.relays[host.n_relays++] = relay;
+    }
+    host_token_put(token, &host);
+    size_t n = strlen(token);
+    token[n++] = '\n';
+    good = good && file_replace(text("%s/hosts.token", s->folder), token, n, 0600, err);
+    keys_wipe(&host, sizeof host);
+    keys_wipe(token, sizeof token);
+    return good;
+}
+
+bool chart_values_create(const char *folder, const struct made *made, struct problem *err)
+{
+    static struct source s;
+    const struct cluster *c = &made->cluster;
+    const char *conf = text("# For pgmesh, on a machine from which kubectl reaches the cluster. Keep operator.key private: anyone\n"
+                            "# who has it can run commands on the cluster. Commands are signed here, so the key stays here.\n\n"
+                            "key = operator.key\ncluster_file = cluster\noperator = %s\n\n"
+                            "# How to reach the members; the first that answers is used.\n",
+                            c->members[c->n - 1].member.name);
+    return file_replace(text("%s/operator/pgmesh.conf", folder), conf, strlen(conf), 0644, err) &&
+           open_source(&s, folder, c, err) && write_token(&s, made, err) && write_outputs(&s, err);
+}
+
+bool chart_values_update(const char *folder, const struct cluster *c, const struct roster *roster,
+                         struct problem *err)
+{
+    static struct source s;
+    if (!open_source(&s, folder, c, err))
+        return false;
+    s.roster_len = roster_text(roster, s.roster);
+    for (int i = 0; i < c->n; i++) {
+        const struct cluster_member *m = &c->members[i];
+        struct host_relay unused;
+        if (pods_include(c, m, s.kube_namespace) &&
+            access(text("%s/%s/relay.key", folder, m->member.name), F_OK) != 0 && !make_relay_key(&s, m, &unused, err))
+            return false;
+    }
+    return write_outputs(&s, err);
+}

@@ -1,0 +1,19 @@
+/* chart_values.h: what the directory of a cluster in Kubernetes has besides the members' own directories.
+ *
+ *   values.yaml             for the Helm chart: every pod's files.  Never a vote file, the root key or an operator key
+ *   hosts.token             for application hosts; it is in values.yaml, too
+ *   MEMBER/relay.key        made here, so that the token names the relays before they run and after a volume is lost
+ *   operator/pgmesh.conf    reaches the members through kubectl */
+#ifndef PGMESH_MESH_CLI_KUBERNETES_CHART_VALUES_H
+#define PGMESH_MESH_CLI_KUBERNETES_CHART_VALUES_H
+
+#include "mesh/cli/spec/make.h"
+#include "mesh/io/cluster/roster.h"
+
+/* Adds all of these to the directory of a new cluster. */
+bool chart_values_create(const char *folder, const struct made *made, struct problem *err);
+/* Brings them up to date with the roster, after a member was added. */
+bool chart_values_update(const char *folder, const struct cluster *c, const struct roster *roster,
+                         struct problem *err);
+
+#endif
