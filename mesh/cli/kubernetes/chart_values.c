@@ -12,7 +12,6 @@
 #include "mesh/io/join/host_token.h"
 #include "mesh/io/util/format.h"
 
-enum { RELAY_PORT = 7410 };
 static const char hosts_site[] = "kubernetes";
 
 struct source {

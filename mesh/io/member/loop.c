@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include "mesh/io/member/loop.h"
 
+#include "mesh/core/state/core_state.h"
 #include "mesh/io/system/mutex.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/system/log.h"

@@ -1,0 +1,113 @@
+# shellcheck shell=bash disable=SC2154
+# pgmesh init --kubernetes, control_command, and the loop that keeps the Services. A small program stands in for kubectl, and
+# tests/cli/kubernetes_api.py for the API server; "make kube-test" uses the real ones.
+pods=(--member 'db1,database,z1' --member 'db2,database,z2')
+init=(init --cluster orders --open-root-key "${pods[@]}")
+witness_pod=(--member 'wit1,witness,z3')
+file_of() { # folder, member, file: as values.yaml has it
+    awk -v member="  \"$2\":" -v file="\"$3\":" '/^  "/ { here = $0 == member } here && $1 == file { gsub(/"/, "", $2); print $2 }' \
+        "$1/values.yaml" | base64 -d
+}
+lacks() { ! grep -q "$@"; }
+
+# ---- what init writes ----
+expect 'members need no address' 0 '' "${init[@]}" "${witness_pod[@]}" --kubernetes --no-start --namespace shop --out shop
+verdict 'the next command is printed' grep -q 'helm install orders CHART --namespace shop .*shop/values.yaml' <<<"$out"
+verdict "a pod's address is its Service" grep -q 'orders-db2.shop.svc:7400' shop/db1/cluster
+verdict 'no vote file exists' test -z "$(find shop -name 'store*')"
+verdict 'values.yaml is private' test "$(stat -c %a shop/values.yaml)" = 600
+verdict 'it has exactly these files' test "$(sed -n 's/^      "\(.*\)":.*/\1/p' shop/values.yaml | sort -u | xargs)" = \
+    'cluster member.key node.conf pg.pass relay.key roster'
+verdict "with each member's own key" cmp shop/db2/member.key <(file_of shop db2 member.key)
+verdict 'a witness gets no passwords' test -z "$(file_of shop wit1 pg.pass)"
+for key in root.key operator/operator.key; do
+    verdict "$key stays outside" lacks -F "$(base64 -w0 "shop/$key")" shop/values.yaml
+done
+verdict 'a primary switches over when it is stopped' grep -qx 'switchover_on_stop = on' <(file_of shop db1 node.conf)
+verdict 'nothing is left running' test ! -e shop/start.pid
+expect 'the token is one that a host accepts' 0 '' hosts join "$(sed -n 's/^hostsToken: "\(.*\)"/\1/p' shop/values.yaml)" --out host
+verdict 'and names a relay in every pod' test "$(grep -c '^relay .*shop.svc:7410' host/door.key)" = 3
+
+expect 'a witness can be outside' 0 '' "${init[@]}" --member wit1,witness,lux,192.0.2.7 --kubernetes --no-start --out outside
+verdict 'its key is not in the values' test -z "$(file_of outside wit1 member.key)"
+verdict 'but its vote is' grep -q 'external: true' outside/values.yaml
+
+refused() { expect "$1" 2 "$2" "${init[@]}" --out no "${@:3}"; }
+refused 'without --kubernetes an address is required' 'incomplete member' "${witness_pod[@]}"
+refused 'a database server cannot be outside' 'takes no address' --kubernetes --member db3,database,z3,192.0.2.7
+refused 'a name must suit Kubernetes' 'not a valid name in Kubernetes' --kubernetes --member wit_1,witness,z3
+refused 'so must the namespace' 'not a valid name in Kubernetes' --kubernetes "${witness_pod[@]}" --namespace 'a; id'
+refused 'data must be on the volume' "not on the pod's volume" --kubernetes --member db3,database,z3,data=/srv/db
+refused 'ports are fixed' 'cannot be set for a pod' --kubernetes "${witness_pod[@]}" --set pg_port=5433
+refused 'strict needs three servers' 'requires three' --kubernetes "${witness_pod[@]}" --durability strict
+refused '--start is for hosts' 'cannot be used with --start' --kubernetes "${witness_pod[@]}" --start
+PATH=/nonexistent expect 'without kubectl nobody could start the cluster' 1 'kubectl is not installed' \
+    "${init[@]}" "${witness_pod[@]}" --kubernetes --out no
+verdict 'none of these has written anything' test ! -e no
+
+# ---- control_command ----
+cluster_made orders
+witnesses_started
+remote() { # commands
+    printf 'cluster_file = orders/wit1/cluster\n' >remote.conf
+    printf 'control_command = %s\n' "$@" >>remote.conf
+    chmod 644 remote.conf
+}
+answering="$pgmesh control --config orders/wit2/node.conf"
+remote false 'sleep 600' "$pgmesh control --config orders/db1/node.conf" "$answering"
+expect 'commands that fail or hang are passed over' 0 '' members --config remote.conf --output json
+holds 'and the member behind the next one answers' '.self == "wit2"'
+remote 'ls /no-such-pod'
+expect "the command's own complaint is shown" 3 no-such-pod status --config remote.conf
+remote 'echo Welcome to this host'
+expect 'other output is not taken for a member' 3 'did not run "pgmesh control"' status --config remote.conf
+remote 'touch ran'
+chmod 666 remote.conf
+expect 'a file that others can write may name no command' 5 'control_command is not allowed' status --config remote.conf
+verdict 'and none was run' test ! -e ran
+remote false
+expect 'waiting for the members has an end' 3 'not all running in time' start --wait 1s --config remote.conf
+expect 'and a limit' 2 'at most 1h' start --wait 1d --config remote.conf
+
+# ---- the Services ----
+mkdir account bin
+printf shop >account/namespace
+printf secret >account/token
+openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=api -addext subjectAltName=IP:127.0.0.1 \
+    -keyout api.key -out account/ca.crt -days 1 2>/dev/null
+start api python3 "$here/kubernetes_api.py" account/ca.crt api.key
+await test -s api.port
+ln -s "$pgmesh" bin/pgmesh
+serve() { # name, term, member that is asked, primary, readers: runs the loop beside a member that says so; its id is $loop
+    jq --argjson term "$2" --arg self "$3" --arg primary "$4" --argjson readers "$5" '(.status // .)
+        | .term = $term | .self = $self | .primary = $primary | .route = {term: $term, replicas: $readers}
+        | .members[].ready = true' "$here/recorded/healthy.json" >"$1.json"
+    PATH=$PWD/bin:$PATH PGMESH_SERVICE_ACCOUNT=account KUBERNETES_SERVICE_HOST=127.0.0.1 KUBERNETES_SERVICE_PORT=$(cat api.port) \
+        setsid "$here/../../packaging/container/services.sh" --from "$1.json" --count 600 >"$1.log" 2>&1 &
+    loop=$!
+}
+end_loop() { kill -- "-$loop"; wait "$loop" 2>/dev/null; }
+api_has() { jq -e "$1" api.json >/dev/null; }
+selects() { api_has ".service | .spec.selector == {\"pgmesh/cluster\": \"live\", \"pgmesh/member\": \"$1\"} and .metadata.annotations[\"pgmesh/term\"] == \"$2\""; }
+
+touch api.down
+serve first 9 db1 db1 '["db3"]'
+verdict 'a failure of the API server is logged' await grep -q 'will keep trying' first.log
+rm api.down
+verdict 'the primary selects itself once it is back' await selects db1 9
+verdict 'and labels the readers' await api_has '.readers == {"live-db1-0": "false", "live-db2-0": "false", "live-db3-0": "true"}'
+end_loop
+serve second 10 db2 db2 '[]'
+verdict 'a later term replaces it' await selects db2 10
+verdict 'without a standby the primary takes the readers' await api_has '.readers == {"live-db1-0": "false", "live-db2-0": "true", "live-db3-0": "false"}'
+end_loop
+serve stale 9 db1 db1 '["db3"]'
+verdict 'an earlier term is refused' await grep -q 'is at term 10' stale.log
+verdict 'and changes nothing' selects db2 10
+verdict 'not even a label' api_has '.readers["live-db3-0"] == "false"'
+end_loop
+echo 'db3 12' >api.race
+serve overtaken 11 db1 db1 '[]'
+verdict 'a later term that is written between reading and writing' await api_has '.conflicts == 1'
+verdict 'stays' selects db3 12
+end_loop

@@ -1,0 +1,83 @@
+"""As much of the Kubernetes API server as packaging/container/services.sh uses: one Service, and the labels of pods.
+
+    kubernetes_api.py CERTIFICATE KEY
+
+It writes its port to api.port and its objects to api.json. While api.down exists, it answers 503. If api.race contains
+"MEMBER TERM", that member's write arrives just after the next read of the Service.
+"""
+
+import http.server
+import json
+import ssl
+import sys
+from pathlib import Path
+from typing import Any
+
+PREFIX = "/api/v1/namespaces/shop/"
+state: dict[str, Any] = {"service": {"metadata": {"resourceVersion": "1"}, "spec": {}}, "readers": {}, "conflicts": 0}
+
+
+def replace_file(name: str, content: str) -> None:
+    Path(name + ".new").write_text(content)
+    Path(name + ".new").rename(name)
+
+
+def write_service(selector: dict[str, str], annotations: dict[str, str]) -> None:
+    version = str(int(state["service"]["metadata"]["resourceVersion"]) + 1)
+    state["service"] = {"metadata": {"resourceVersion": version, "annotations": annotations}, "spec": {"selector": selector}}
+
+
+def read_service() -> Any:
+    service, race = state["service"], Path("api.race")
+    if race.exists():
+        member, term = race.read_text().split()
+        write_service({"pgmesh/cluster": "live", "pgmesh/member": member}, {"pgmesh/term": term})
+        race.unlink()
+    return service
+
+
+def patch_service(patch: Any) -> int:
+    current = state["service"]["metadata"]["resourceVersion"]
+    if patch["metadata"].get("resourceVersion", current) != current:
+        state["conflicts"] += 1
+        return 409
+    write_service(patch["spec"]["selector"], patch["metadata"]["annotations"])
+    return 200
+
+
+class Handler(http.server.BaseHTTPRequestHandler):
+    def find_reply(self, body: bytes) -> tuple[int, Any]:
+        if self.headers["Authorization"] != "Bearer secret":
+            return 401, {}
+        if Path("api.down").exists():
+            return 503, {}
+        if self.path == PREFIX + "services/live-rw":
+            return (200, read_service()) if self.command == "GET" else (patch_service(json.loads(body)), {})
+        if self.path.startswith(PREFIX + "pods/") and self.command == "PATCH":
+            state["readers"][self.path.split("/")[-1]] = json.loads(body)["metadata"]["labels"]["pgmesh/reader"]
+            return 200, {}
+        return 404, {}
+
+    def answer_request(self) -> None:
+        status, reply = self.find_reply(self.rfile.read(int(self.headers["Content-Length"] or 0)))
+        replace_file("api.json", json.dumps(state))
+        content = json.dumps(reply).encode()
+        self.send_response(status)
+        self.send_header("Content-Length", str(len(content)))
+        self.end_headers()
+        self.wfile.write(content)
+
+    do_GET = do_PATCH = answer_request
+
+
+def main() -> None:
+    server = http.server.HTTPServer(("127.0.0.1", 0), Handler)
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(sys.argv[1], sys.argv[2])
+    server.socket = context.wrap_socket(server.socket, server_side=True)
+    replace_file("api.port", str(server.server_address[1]))
+    server.serve_forever()
+
+
+if __name__ == "__main__":
+    main()
