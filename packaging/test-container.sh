@@ -3,22 +3,24 @@
 # The primary's container is killed under writes, and made anew on its volumes. They run in namespaces, as a container engine would make
 # them; whether podman itself starts the image on this machine is told first.
 #
-#     packaging/test-container.sh            needs root, cgroup v2, overlayfs, and packaging/install-deps.sh container
+#     packaging/test-container.sh [pods]     needs root, cgroup v2, overlayfs, and packaging/install-deps.sh container
 # shellcheck source=packaging/lib.sh
 . "$(dirname "$0")/lib.sh"
 . tests/blocks.sh
 
 bin=$(cd "${PGMESH_BUILD:-$builddir/default}" && pwd)
 image=$(cd "$builddir/container" && pwd)
-hosts=(db1 db2 wit1 once)
+hosts=(db1 db2 wit1 once db3 app)
 members=(db1 db2 wit1)
 compose() { python3 -c 'import json, sys, yaml; json.dump(yaml.safe_load(sys.stdin), sys.stdout)' <"$image/compose.yaml" | jq -r "$@"; }
-declare -A ADDRESS=([once]=10.89.16.99)
+declare -A ADDRESS=([once]=10.89.16.99 [db3]=10.89.16.14 [app]=10.89.16.20)
 for name in "${members[@]}"; do
     ADDRESS[$name]=$(compose --arg n "$name" '.services[$n].networks[].ipv4_address')
 done
 # shellcheck source=packaging/hosts.sh
 . packaging/hosts.sh
+# shellcheck source=packaging/container/test-pods.sh
+. packaging/container/test-pods.sh
 keep_logs() {
     rm -rf "$work/logs"
     mkdir "$work/logs"
@@ -71,6 +73,7 @@ volumes() { # name
 }
 
 # A new container, with nothing of the last one of that name but its volumes: contain NAME SOURCE TARGET MODE... -- ARGUMENT...
+# With as_user it runs as that user id, on a read-only root.
 contain() {
     local name=$1 place=$scratch/$1 settings
     shift
@@ -80,6 +83,11 @@ contain() {
     mount -t overlay -o "lowerdir=$scratch/base,upperdir=$place/upper,workdir=$place/work" overlay "$place/root"
     read -ra settings < <(sed -n 's/^ENV //p' "$image/Containerfile")
     settings=("--chdir=${workdir:-$(sed -n 's/^WORKDIR //p' "$image/Containerfile")}" "${settings[@]}")
+    if [ -n "${as_user:-}" ]; then
+        printf 'chmod 1777 /run && mount -o remount,bind,ro / && exec setpriv --reuid=%s --regid=0 --clear-groups --no-new-privs "$@"\n' \
+            "$as_user" >"$place/root/as-user"
+        settings+=(sh /as-user)
+    fi
     # shellcheck disable=SC2016
     setsid sh -c 'echo 0 >"$1/cgroup.procs"; shift; exec "$@"' sh "$cgroup/$name" \
         nsenter --net="/run/netns/$prefix-$name" -- unshare --pid --fork --kill-child --mount --uts --ipc --cgroup -- sh -euc '
@@ -87,7 +95,7 @@ contain() {
             shift 4
             mount --make-rprivate /
             while [ "$1" != -- ]; do
-                mkdir -p "$root$2"
+                if [ -f "$1" ]; then touch "$root$2"; else mkdir -p "$root$2"; fi
                 mount --bind "$1" "$root$2"
                 mount -o "remount,bind,$3" "$root$2"
                 shift 3
@@ -111,7 +119,7 @@ entry() { # name: the container's first process, seen from here
     local pid
     while read -r pid; do
         [ "$(awk '$1 == "NSpid:" { print $NF }' "/proc/$pid/status" 2>/dev/null)" = 1 ] &&
-            [ "$(cat "/proc/$pid/comm")" = pgmesh-containe ] && echo "$pid" && return
+            grep -qx 'pgmesh-containe\|pod.sh' "/proc/$pid/comm" && echo "$pid" && return
     done < <(cat "$cgroup/$1/cgroup.procs" 2>/dev/null)
     return 1
 }
@@ -264,8 +272,11 @@ if command -v docker-compose >/dev/null; then
 else
     skip 'docker-compose takes compose.yaml' 'it is not installed'
 fi
-with_podman
 network
+pods
+[ "${1:-}" != pods ] || exit "$failed"
+with_podman
+mkdir -p "$scratch/volumes/db1-member"
 joined
 composed
 refused
