@@ -1,6 +1,7 @@
 /* commands.c: the table of commands, with the help text of each. */
 #include "mesh/cli/commands.h"
 
+#include "mesh/cli/common/client.h"
 #include "mesh/cli/operate/first_start.h"
 
 #include <string.h>
@@ -333,7 +334,7 @@ const struct command_row commands[] = {
      "        --member db1,database,fra,10.0.1.1 --member db2,database,ams,10.0.2.1 \\\n"
      "        --member wit1,witness,lux,10.0.3.1",
      options_init, command_init},
-    {"start", "[--adopt]", "start a new cluster whose members have no vote files",
+    {"start", "[--adopt] [--wait TIME]", "start a new cluster whose members have no vote files",
      "A member without a vote file, such as a container with an empty volume, never assumes that its\n"
      "cluster is new. This command tells the running members so, once. It is refused unless every database\n"
      "server and voter is reachable, and none has data or knows of an earlier start. Never run it from a\n"
@@ -508,6 +509,13 @@ const struct command_row commands[] = {
      "    pgmesh root compact --root-key root.key\n"
      "    pgmesh root rotate --root-key root.key --new root-2027.key",
      options_root, command_root},
+    {"control", "", "connect standard input and output to the local member",
+     "This is the far end of a control_command line in pgmesh.conf, with which pgmesh reaches a member on\n"
+     "another host. Commands are signed before they are sent, so your keys stay on your machine.\n"
+     "\n"
+     "Example:\n"
+     "    control_command = ssh root@db1.example.org pgmesh control",
+     options_none, command_control},
     {"completion", "bash | zsh", "print a completion script for bash or zsh",
      "Prints a shell script that completes commands, options and member names. Member names are fetched\n"
      "from the member that the configuration names.\n"
