@@ -418,7 +418,7 @@ const struct command_row commands[] = {
     {"hosts", "[--site SITE] [--state STATE] | key --site SITE | join LINE | relay off",
      "list or add application hosts",
      "Application hosts follow the cluster without being members. There can be any number of them, each\n"
-     "connected to a relay that runs next to a witness or an observer. Without a subcommand, lists the\n"
+     "connected to a relay that runs next to a member. Without a subcommand, lists the\n"
      "hosts connected to the local relay, 20 at a time.\n"
      "\n"
      "\"key\" prints the join token (LINE) for all hosts of a site. It is derived from your key, which\n"
@@ -514,7 +514,8 @@ const struct command_row commands[] = {
      "another host. Commands are signed before they are sent, so your keys stay on your machine.\n"
      "\n"
      "Example:\n"
-     "    control_command = ssh root@db1.example.org pgmesh control",
+     "    pgmesh control --config /etc/pgmesh/db1/node.conf\n"
+     "    control_command = ssh root@db1.example.org pgmesh control      in pgmesh.conf",
      options_none, command_control},
     {"completion", "bash | zsh", "print a completion script for bash or zsh",
      "Prints a shell script that completes commands, options and member names. Member names are fetched\n"

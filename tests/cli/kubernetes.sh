@@ -41,7 +41,8 @@ refused 'data must be on the volume' "not on the pod's volume" --kubernetes --me
 refused 'ports are fixed' 'cannot be set for a pod' --kubernetes "${witness_pod[@]}" --set pg_port=5433
 refused 'strict needs three servers' 'requires three' --kubernetes "${witness_pod[@]}" --durability strict
 refused '--start is for hosts' 'cannot be used with --start' --kubernetes "${witness_pod[@]}" --start
-PATH=/nonexistent expect 'without kubectl nobody could start the cluster' 1 'kubectl is not installed' \
+mkdir bare && ln -s "$(command -v cat)" bare/
+PATH=$PWD/bare expect 'without kubectl nobody could start the cluster' 1 'kubectl is not installed' \
     "${init[@]}" "${witness_pod[@]}" --kubernetes --out no
 verdict 'none of these has written anything' test ! -e no
 

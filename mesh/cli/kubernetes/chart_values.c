@@ -2,13 +2,13 @@
 #define _GNU_SOURCE
 #include "mesh/cli/kubernetes/chart_values.h"
 
-#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "mesh/cli/kubernetes/pods.h"
 #include "mesh/io/cluster/roster_site_keys.h"
+#include "mesh/io/crypto/base64.h"
 #include "mesh/io/join/host_token.h"
 #include "mesh/io/util/format.h"
 
@@ -34,13 +34,11 @@ static bool open_source(struct source *s, const char *folder, const struct clust
 
 static bool put_bytes(FILE *f, const char *name, const char *bytes, size_t n, struct problem *err)
 {
-    size_t size = sodium_base64_ENCODED_LEN(n, sodium_base64_VARIANT_ORIGINAL);
-    char *encoded = malloc(size);
+    char *encoded = base64_encode(bytes, n);
     if (encoded == NULL)
         return problem_fact(err, "out of memory");
-    sodium_bin2base64(encoded, size, (const unsigned char *)bytes, n, sodium_base64_VARIANT_ORIGINAL);
     fprintf(f, "      \"%s\": \"%s\"\n", name, encoded);
-    keys_wipe(encoded, size);
+    keys_wipe(encoded, strlen(encoded));
     free(encoded);
     return true;
 }

@@ -5,11 +5,13 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "mesh/cli/kubernetes/chart_values.h"
+#include "mesh/cli/kubernetes/helm.h"
+#include "mesh/cli/kubernetes/pods.h"
 #include "mesh/cli/members/enlist.h"
 #include "mesh/cli/spec/make.h"
 #include "mesh/cli/common/problems.h"
 #include "mesh/cli/members/member_address.h"
-#include "mesh/cli/members/member_pod.h"
 #include "mesh/cli/members/rekey.h"
 #include "mesh/cli/operate/region.h"
 #include "mesh/cli/members/replace.h"
@@ -269,6 +271,79 @@ static int add(struct inspect *x, struct enlist *e, const char *spec)
     return e->invitation.valid_s ? invitation_give(&order, e) : enlist_member(&order, e);
 }
 
+static int deploy_pod(struct order *o, struct enlist *e)
+{
+    const char *name = e->plan.members[0].name;
+    struct problem err = {0};
+    int code = client_roster(&o->client, &o->roster, &o->cluster);
+    if (code != EXIT_OK)
+        return code;
+    if (!chart_values_update(e->kubernetes, &o->cluster, &o->roster, &err))
+        return output_problem(&o->x->out, EXIT_REFUSED, &err);
+    output_text(&o->x->out, 2, "%s is a member of cluster %s; running helm upgrade", name, o->cluster.name);
+    fflush(o->x->out.to);
+    if (helm_upgrade(&o->cluster, e->chart, e->kubernetes))
+        return EXIT_OK;
+    return output_fail(&o->x->out, EXIT_REFUSED, "helm upgrade failed",
+                       text("%s is a member, but may have no pod yet.", name),
+                       "Correct the problem, and run the same command again to resume.");
+}
+
+/* The settings and passwords come from the directory of a database server, unless --like names one. */
+static bool plan_pod(struct order *o, struct enlist *e, struct problem *err)
+{
+    static char like[FILE_PATH_SIZE];
+    char kube_namespace[PODS_NAMESPACE_SIZE];
+    if (!pods_find_namespace(&o->cluster, kube_namespace))
+        return problem_fact(err, "no member of cluster %s runs in Kubernetes", o->cluster.name);
+    for (int i = 0; e->like.folder == NULL && i < o->cluster.n; i++) {
+        const struct cluster_member *m = &o->cluster.members[i];
+        if (m->member.role != ROLE_DATABASE || !pods_include(&o->cluster, m, kube_namespace))
+            continue;
+        snprintf(like, sizeof like, "%s/%s", e->kubernetes, m->member.name);
+        if (!inherit_open(&e->like, like, err))
+            return false;
+    }
+    e->plan.cluster = o->cluster.name;
+    return inherit_take_settings(&e->like, &e->plan, err) && pods_plan(&e->plan, kube_namespace, err) &&
+           plan_check_one(&e->plan, err);
+}
+
+static int add_pod(struct order *o, struct enlist *e, const char *spec)
+{
+    static char config[FILE_PATH_SIZE], root_key[FILE_PATH_SIZE], out[FILE_PATH_SIZE];
+    struct inspect *x = o->x;
+    struct problem err = {0};
+    if (e->chart == NULL)
+        return usage(x, "--kubernetes requires --chart", "Specify the chart that the cluster was installed from.");
+    if (e->plan.out != NULL || e->sign != NULL || x->out.json)
+        return usage(x, "--kubernetes cannot be used with --out, --sign or --output json", NULL);
+    e->plan.has_pods = e->plan.no_vote_file = e->start = true;
+    if (!plan_member_add(&e->plan, spec, text("%.60s", spec), &err))
+        return output_problem(&x->out, EXIT_USAGE, &err);
+    if (e->plan.members[0].n_mesh > 0)
+        return usage(x, "a pod takes no address", "Omit --kubernetes to add a witness outside Kubernetes.");
+    if (!file_path(config, e->kubernetes, "operator/pgmesh.conf") || !file_path(root_key, e->kubernetes, "root.key") ||
+        !file_path(out, e->kubernetes, e->plan.members[0].name))
+        return usage(x, "the directory path is too long", NULL);
+    x->config = x->config != NULL ? x->config : config;
+    x->key_passphrase = x->key_passphrase != NULL ? x->key_passphrase : e->root_key.passphrase_file;
+    e->root_key.file = e->root_key.file != NULL ? e->root_key.file : root_key;
+    e->plan.out = out;
+    e->deliver = deploy_pod;
+    int code = order_look(o, x);
+    if (code != EXIT_OK)
+        return code;
+    if (!plan_pod(o, e, &err))
+        code = output_problem(&x->out, EXIT_USAGE, &err);
+    else if (!helm_check(&o->cluster, e->chart, &err)) /* now, because adding a member cannot be undone */
+        code = output_problem(&x->out, EXIT_REFUSED, &err);
+    else
+        code = enlist_run(o, e);
+    order_close(o);
+    return code;
+}
+
 /* Does the record in force name the member, as a voter or a database?  If it cannot be told: yes. */
 static bool in_record(struct order *o, member_id id)
 {
@@ -396,7 +471,7 @@ int command_member(struct inspect *x)
         return usage(x, text("unexpected argument \"%s\"", value), NULL);
     a.rekey.name = n == 2 ? word[1] : NULL;
     if (a.enlist.kubernetes != NULL && n == 2 && strcmp(word[0], "add") == 0 && !a.enlist.invitation.valid_s)
-        return member_pod_add(&order, &a.enlist, word[1]);
+        return add_pod(&order, &a.enlist, word[1]);
     if (a.enlist.kubernetes != NULL || a.enlist.chart != NULL)
         return usage(x, "--kubernetes and --chart work only together, with \"member add SPEC\"", NULL);
     if ((n == 1 || n == 2) && strcmp(word[0], "invite") == 0)

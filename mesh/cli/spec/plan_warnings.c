@@ -188,6 +188,9 @@ static void notice_unresolved(struct plan *p)
     for (const struct plan_member *m = p->members; m < p->members + p->n_members; m++)
         for (int i = 0; i < m->n_mesh; i++) {
             const char *host = m->mesh[i].host;
+            const char *dot = strrchr(host, '.');
+            if (p->has_pods && dot != NULL && strcmp(dot, ".svc") == 0) /* known only within Kubernetes */
+                continue;
             const char *error = address_is_name(host) ? lookup_wait(host, LOOKUP_MS, &found) : NULL;
             if (error == NULL)
                 continue;

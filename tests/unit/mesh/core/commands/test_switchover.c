@@ -466,6 +466,69 @@ START_TEST(after_the_release_there_is_no_way_back)
 }
 END_TEST
 
+/* ---- begun by a member that is about to be shut down ------------------------------------------------------------------- */
+
+static void depart(struct rig *r)
+{
+    rig_step(r, &(struct event){.kind = EVENT_DEPARTURE});
+}
+
+START_TEST(a_departing_primary_switches_over)
+{
+    struct rig *r = rig_running(DB1);
+    depart(r);
+    rig_wait(r, 500);
+    checkpointed(r);
+    ck_assert_int_eq(r->core->goal.kind, GOAL_SHUTDOWN);
+    ck_assert_int_eq(r->core->departure.phase, DEPARTURE_SWITCHING);
+}
+END_TEST
+
+START_TEST(a_departure_makes_one_attempt)
+{
+    struct rig *r = rig_running(DB1);
+    depart(r);
+    rig_wait(r, (int)r->core->set.switchover_timeout_ms + 1000); /* the checkpoint is never written */
+    ck_assert_int_eq(r->core->departure.phase, DEPARTURE_READY);
+    ck_assert_int_eq(r->core->operation.phase, OPERATION_NONE);
+}
+END_TEST
+
+START_TEST(a_departure_promotes_no_unfit_standby)
+{
+    struct rig *r = rig_running(DB1);
+    for (int i = 0; i < r->core->n_members; i++)
+        r->beat[r->core->members[i].id].pg.streaming = false;
+    rig_wait(r, 100);
+    depart(r);
+    rig_wait(r, 2500);
+    ck_assert_int_eq(r->core->departure.phase, DEPARTURE_READY);
+    ck_assert_int_eq(decided(r->core)->switchover_to, MEMBER_NONE);
+    ck_assert(!r->core->goal.checkpoint);
+}
+END_TEST
+
+START_TEST(a_departing_standby_waits_for_nothing)
+{
+    struct rig *r = rig_running(DB2);
+    depart(r);
+    ck_assert_int_eq(r->core->departure.phase, DEPARTURE_READY);
+}
+END_TEST
+
+START_TEST(the_hosts_of_our_own_relay_are_waited_for)
+{
+    struct rig *r = ordered();
+    struct host_sites hosts = {.n = 1, .of = {{.site = "fra", .up = 1, .poolers = 1}}};
+    rig_step(r, &(struct event){.kind = EVENT_HOSTS, .hosts = &hosts});
+    checkpointed(r);
+    ck_assert_int_eq(r->core->operation.phase, OPERATION_POOLERS);
+    hosts.of[0].holding = 1;
+    rig_step(r, &(struct event){.kind = EVENT_HOSTS, .hosts = &hosts});
+    ck_assert_int_eq(r->core->goal.kind, GOAL_SHUTDOWN);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("switchover");
@@ -486,5 +549,10 @@ int main(void)
     tcase_add_test(tcase, voters_that_do_not_agree_undo);
     tcase_add_test(tcase, a_restart_in_the_middle_undoes);
     tcase_add_test(tcase, after_the_release_there_is_no_way_back);
+    tcase_add_test(tcase, a_departing_primary_switches_over);
+    tcase_add_test(tcase, a_departure_makes_one_attempt);
+    tcase_add_test(tcase, a_departure_promotes_no_unfit_standby);
+    tcase_add_test(tcase, a_departing_standby_waits_for_nothing);
+    tcase_add_test(tcase, the_hosts_of_our_own_relay_are_waited_for);
     return suite_run(suite);
 }

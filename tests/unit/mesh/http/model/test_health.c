@@ -117,6 +117,35 @@ START_TEST(checks)
 }
 END_TEST
 
+static const struct whole_row {
+    const char *name, *change, *db2;
+    bool good;
+} whole_rows[] = {
+    {"nothing is missing", "{}", "{}", true},
+    {"the standby has lost its vote", "{}", "{\"vote\":false}", false},
+    {"it is silent", "{}", "{\"state\":\"silent\"}", false},
+    {"it is not synchronous", "{\"sync\":{\"k\":0,\"members\":[]}}", "{}", false},
+    {"which async does not need", "{\"durability\":\"async\",\"sync\":{\"k\":0,\"members\":[]}}", "{}", true},
+    {"it must not be promoted", "{}", "{\"priority\":0}", false},
+    {"failover is paused", "{\"paused\":true}", "{}", false},
+    {"strict would wait for the only standby", "{\"durability\":\"strict\"}", "{}", false},
+    {"the witness has no vote", "{\"voters\":[\"db1\",\"db2\"]}", "{}", false},
+};
+START_TEST(all_are_whole_or_none)
+{
+    static const char *const members[] = {"db1", "wit1", "db2"};
+    const struct whole_row *row = &whole_rows[_i];
+    const struct health_limits limits = {.lag_bytes = -1, .lag_ms = -1, .whole = true};
+    for (int i = 0; i < (strstr(row->db2, "silent") != NULL ? 2 : 3); i++) { /* nobody is silent to itself */
+        json_t *j = answer_of(members[i], row->change, "{}", row->db2);
+        struct view v;
+        view_read(&v, j);
+        EXPECT_INT(health_good(HEALTH_READINESS, &v, 400, &limits), row->good, row);
+        json_decref(j);
+    }
+}
+END_TEST
+
 static const struct limit_row {
     const char *name, *db2;
     struct health_limits limits;
@@ -327,6 +356,7 @@ int main(void)
     Suite *suite = suite_create("health");
     tcase_add_loop_test(suite_case(suite, "checks"), checks, 0, ROWS(check_rows));
     tcase_add_loop_test(suite_case(suite, "limits"), what_else_is_asked_of_replicas, 0, ROWS(limit_rows));
+    tcase_add_loop_test(suite_case(suite, "whole"), all_are_whole_or_none, 0, ROWS(whole_rows));
     tcase_add_loop_test(suite_case(suite, "states"), states, 0, ROWS(state_rows));
     tcase_add_test(suite_case(suite, "watch"), watched);
     tcase_add_test(suite_case(suite, "kept"), watched_from_one_start_to_the_next);

@@ -1,0 +1,12 @@
+/* helm.h: runs helm for the release of a cluster, which has the cluster's name. */
+#ifndef PGMESH_MESH_CLI_KUBERNETES_HELM_H
+#define PGMESH_MESH_CLI_KUBERNETES_HELM_H
+
+#include "mesh/io/cluster/cluster.h"
+
+/* Can helm read the chart, and does it find the release? */
+bool helm_check(const struct cluster *c, const char *chart, struct problem *err);
+/* Applies FOLDER/values.yaml, and keeps the release's other values.  helm's output goes where ours goes. */
+bool helm_upgrade(const struct cluster *c, const char *chart, const char *folder);
+
+#endif
