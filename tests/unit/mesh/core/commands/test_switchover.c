@@ -1,6 +1,7 @@
 /* The planned switchover step by step: what is waited for and for how long, and what undoes it. */
 // LINK: tests/unit/support/rig.c tests/unit/support/rig_word.c
 #include "mesh/core/consensus/heartbeat.h"
+#include "mesh/core/core.h"
 #include "tests/unit/support/rig_rows.h"
 #include "tests/unit/support/suite.h"
 
@@ -470,7 +471,7 @@ END_TEST
 
 static void depart(struct rig *r)
 {
-    rig_step(r, &(struct event){.kind = EVENT_DEPARTURE});
+    core_step(r->core, &(struct event){.kind = EVENT_DEPARTURE, .now = r->core->now}, r->fx);
 }
 
 START_TEST(a_departing_primary_switches_over)
@@ -520,11 +521,11 @@ START_TEST(the_hosts_of_our_own_relay_are_waited_for)
 {
     struct rig *r = ordered();
     struct host_sites hosts = {.n = 1, .of = {{.site = "fra", .up = 1, .poolers = 1}}};
-    rig_step(r, &(struct event){.kind = EVENT_HOSTS, .hosts = &hosts});
+    core_step(r->core, &(struct event){.kind = EVENT_HOSTS, .hosts = &hosts, .now = r->core->now}, r->fx);
     checkpointed(r);
     ck_assert_int_eq(r->core->operation.phase, OPERATION_POOLERS);
     hosts.of[0].holding = 1;
-    rig_step(r, &(struct event){.kind = EVENT_HOSTS, .hosts = &hosts});
+    core_step(r->core, &(struct event){.kind = EVENT_HOSTS, .hosts = &hosts, .now = r->core->now}, r->fx);
     ck_assert_int_eq(r->core->goal.kind, GOAL_SHUTDOWN);
 }
 END_TEST
