@@ -240,6 +240,8 @@ void heartbeat_fill(struct core *c, struct heartbeat *h)
     h->outage_ms = notice_outage_ms(c);
     h->pooler = pooler_now(c);
     h->hosts = c->hosts;
+    h->old_relay = c->hosts.old_relay;
+    memcpy(h->old_host, c->hosts.old_host, sizeof h->old_host);
     snprintf(h->addresses, sizeof h->addresses, "%s", c->addresses);
     if (c->hold.asking) {
         h->request_term = decided(c)->term;
