@@ -90,6 +90,10 @@ def region_losses: . as $all | (["new primary", "round trip", "n", "writes stop:
 def region_traffic: (["round trip, ms", "bytes for each byte of WAL"] | @tsv),
     (by_round_trip("wal_ratio") | [.[0].round_trip_ms, (map(.wal_ratio) | max * 100 | round / 100)] | @tsv);
 
+def kubernetes: (["API server and DNS", "n", "min", "median", "max", "our own client"] | @tsv),
+    ([.[] | select(.node_outage_ms)] | group_by(.control_plane) | reverse[]
+     | [.[0].control_plane, length, (map(.node_outage_ms) | (min, rank(50), max) | round), (map(.own_ms) | rank(50) | round)] | @tsv);
+
 # Ordinary drivers: through a local port for pgmesh, through HAProxy for Patroni.
 def driver_name: {psycopg: "psycopg 3", hikari: "JDBC with HikariCP", "node-pg": "node-postgres"}[.] // .;
 def driver_groups: [.[] | select(.driver)]
