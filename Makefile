@@ -409,7 +409,7 @@ runbooks: ## docs/runbooks as they stand, on real servers
 	+$(Q)$(MAKE) --no-print-directory all live-build
 	$(Q)tests/live/runbooks.sh
 
-migrate-test: ## docs/start/migrate.md as it stands, with Debian's Patroni and repmgr
+migrate-test: ## docs/start/migrate.md and move.md as they stand, with Debian's Patroni and repmgr
 	$(Q)packaging/install-deps.sh peers
 	+$(Q)$(MAKE) --no-print-directory all live-build
 	$(Q)tests/live/run.sh migrate

@@ -159,7 +159,9 @@ static bool starts_something(const struct pg_goal *g)
 static void on_goal(void *arg, const struct pg_goal *goal)
 {
     struct agent *a = arg;
-    bool lead = leads(goal, a->leads);
+    /* A first primary may follow a foreign one for days, and no hook may send applications to it meanwhile. */
+    bool follows = goal->kind == GOAL_INIT && a->folder->config.bootstrap == CONFIG_BOOTSTRAP_FOLLOW;
+    bool lead = !follows && leads(goal, a->leads);
     if (lead != a->leads)
         route_hook_self(a->hook, lead ? HOOK_PROMOTE : HOOK_DEMOTE, goal->term);
     a->leads = lead;

@@ -2,6 +2,7 @@
 #include "mesh/cli/commands.h"
 
 #include "mesh/cli/common/client.h"
+#include "mesh/cli/init/cutover.h"
 #include "mesh/cli/operate/first_start.h"
 
 #include <string.h>
@@ -343,6 +344,17 @@ const struct command_row commands[] = {
      "Example:\n"
      "    pgmesh start --key orders/operator/operator.key",
      options_start, command_start},
+    {"cutover", "[--stop COMMAND] [--patroni URL]", "take over from the server that a new cluster follows",
+     "Ends the following that \"pgmesh init --bootstrap follow\" began. After its checks, the command runs\n"
+     "--stop, or waits five minutes (--timeout) for you to stop the source. The first primary is promoted\n"
+     "only if the last WAL record that it received is the source's shutdown checkpoint.\n"
+     "\n"
+     "pgmesh cannot fence the source. Pause whatever manages it beforehand, and never start it again.\n"
+     "\n"
+     "Example:\n"
+     "    pgmesh cutover --stop 'ssh root@10.0.0.1 pg_ctlcluster 15 main stop'\n"
+     "    pgmesh cutover --dry-run --patroni http://10.0.0.1:8008",
+     options_cutover, command_cutover},
     {"join", "TOKEN@ADDRESS | --from URL | --key FILE --request FILE | --key FILE --folder FOLDER",
      "join this host to a cluster as a member",
      "With TOKEN@ADDRESS, as printed by \"pgmesh init --start\", this host becomes the member that has one\n"

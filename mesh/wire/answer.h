@@ -77,6 +77,12 @@
     X(STARTED, "started", \
       "the member has joined the new cluster", \
       "the member has joined the new cluster") \
+    X(CUT_OVER, "cut_over", \
+      "cut over with all WAL of the source", \
+      "cut over: nothing was lost (proven)") \
+    X(CUT_OVER_UNPROVEN, "cut_over_unproven", \
+      "cut over without proof that all WAL of the source arrived", \
+      "cut over: the last commits of the source may be lost") \
     /* refused temporarily */ \
     X(RECORD_CHANGED, "record_changed", \
       "the record has changed", \
@@ -241,6 +247,12 @@
     X(START_EXPIRED, "start_expired", \
       "the command is for another process of the member", \
       "the command is for another process of the member") \
+    X(NOT_FOLLOWING, "not_following", \
+      "the cluster is not following another server", \
+      "the cluster is not following another server") \
+    X(CUTOVER_REFUSED, "cutover_refused", \
+      "the first primary refused the cutover", \
+      "the first primary refused the cutover") \
     /* started but not completed */ \
     X(OTHER_TOOK_OVER, "other_took_over", \
       "another member took over", \

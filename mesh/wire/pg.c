@@ -1,5 +1,12 @@
 #include "mesh/wire/pg.h"
 
+const char *follow_state_name(unsigned state)
+{
+    static const char *const names[] = {"none",    "copying",  "waiting",  "streaming",
+                                        "archive", "unproven", "complete", "joining"};
+    return state < sizeof names / sizeof *names ? names[state] : "unknown";
+}
+
 const char *pg_phase_name(enum pg_phase p)
 {
     switch (p) {

@@ -121,6 +121,29 @@ struct pg_lineage {
     uint32_t timelines[HISTORY_MAX];
 };
 
+/* A server that follows a foreign primary, before its cluster has data of its own.  The numbers are sent in heartbeats. */
+enum follow_state {
+    FOLLOW_NONE,
+    FOLLOW_COPYING,
+    FOLLOW_WAITING, /* It does not follow at the moment; the sample's detail says why. */
+    FOLLOW_STREAMING,
+    FOLLOW_ARCHIVE,
+    FOLLOW_UNPROVEN, /* The source does not answer as a primary, and may have WAL that is missing here. */
+    FOLLOW_COMPLETE, /* The source has shut down, and all its WAL is replayed. */
+    FOLLOW_JOINING   /* After the cutover, it is on its way to the cluster's timeline. */
+};
+const char *follow_state_name(unsigned state);
+enum follow_flag { FOLLOW_PATRONI = 1 << 0, FOLLOW_BARRED = 1 << 1 /* The detail says what prevents a cutover. */ };
+
+struct pg_following {
+    uint8_t state, flags;
+    bool cut_over, proven; /* This agent has promoted the server; with proof that nothing is missing. */
+    uint64_t lag_bytes;
+    char source[TEXT_SIZE];
+    uint32_t refused; /* the last pg_goal.cutover that was refused */
+    char refusal[2 * TEXT_SIZE];
+};
+
 struct pg_goal {
     uint64_t seq; /* rises with every goal of this start; samples repeat it */
     enum pg_goal_kind kind;
@@ -149,6 +172,9 @@ struct pg_goal {
     member_id fetch_from; /* SEAL: another sealed standby, whose WAL is copied up to fetch_to */
     lsn_t fetch_to;
     struct pg_lineage lineage; /* a standby's */
+    bool may_follow;           /* The cluster is new and has begun, so a foreign primary may be copied. */
+    bool cutover_with_loss;    /* The order below holds without proof, too. */
+    uint32_t cutover;          /* INIT: the number of an operator's order to end that following; 0: none is pending */
     uint8_t n_slots; /* members for which a physical slot is kept (primary) */
     member_id slots[DATABASES_MAX];
 };
@@ -269,6 +295,7 @@ struct pg_sample {
     char archive_lacks[2][PG_SEGMENT_SIZE]; /* first and last segment that is missing in the archive; "" */
     uint8_t n_standbys;
     struct pg_standby standbys[DATABASES_MAX];
+    struct pg_following following;
     /* observers */
     uint64_t sql_term;   /* the term whose primary answered, 0 none */
     uint32_t sql_age_ms; /* since it answered, EVIDENCE_NEVER if never */

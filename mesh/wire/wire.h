@@ -80,7 +80,8 @@ enum command_kind {
     COMMAND_REST,            /* the target is in maintenance */
     COMMAND_REST_END,        /* it is not any more */
     COMMAND_START,           /* the target, which has no store, begins with the first record */
-    COMMAND_LAST = COMMAND_START
+    COMMAND_CUTOVER,         /* the first primary ends its following of a foreign server */
+    COMMAND_LAST = COMMAND_CUTOVER
 };
 struct approval {
     member_id who;
@@ -262,6 +263,9 @@ struct heartbeat {
     char program_version[PROGRAM_VERSION_SIZE]; /* for people; "": 0.1, which did not send it */
     uint8_t old_relay;                          /* members with a relay: as in struct host_sites */
     char old_host[TEXT_SIZE];
+    uint8_t follow_state, follow_flags; /* databases: as in struct pg_following; for people and "pgmesh cutover" */
+    uint64_t follow_lag;
+    char follow_source[TEXT_SIZE];
 #if defined PGMESH_PROTOCOL_NEXT || defined PGMESH_MUTANTS
     uint32_t
         next; /* what the version to come adds: test builds alone; the simulator looks into cores of both versions */

@@ -142,7 +142,9 @@
     X(LATER, hba_own) X(LATER, hba_own_count) X(LATER, pg_ssl) \
     X(LATER, runs_backups) X(ROWS, backup_run, backups) \
     X(WORDS, program_version) \
-    X(LATER, old_relay) X(WORDS, old_host) HEARTBEAT_NEXT(X) X(REST, )
+    X(LATER, old_relay) X(WORDS, old_host) \
+    X(LATER, follow_state) X(LATER, follow_flags) X(LATER, follow_lag) X(WORDS, follow_source) \
+    HEARTBEAT_NEXT(X) X(REST, )
 /* What the neighbouring version to come adds: in the test build alone (docs/internals/testing.md, "Two versions"). */
 #ifdef PGMESH_PROTOCOL_NEXT
 #define HEARTBEAT_NEXT(X) X(LATER, next)

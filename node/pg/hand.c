@@ -23,6 +23,7 @@
 #include "node/pg/archive/pg_archive.h"
 #include "node/pg/bootstrap/pg_clone.h"
 #include "node/pg/bootstrap/pg_initdb.h"
+#include "node/pg/follow/pg_follow.h"
 #include "node/pg/settings/pg_parameters.h"
 #include "node/pg/health/pg_probe.h"
 #include "node/pg/server/pg_process.h"
@@ -305,6 +306,7 @@ struct hand *hand_open(const struct hand_setup *setup, struct problem *err)
         h->sample.renewed = pg_upgrade_resume(h);
         pg_datadir_check_volume(h);
         pg_process_find(h);
+        pg_follow_resume(h);
         h->sample.installed = pg_install_all(h->config->bin_dir);
         ok = (start_thread(h, pg_act_thread) && start_thread(h, pg_probe_writer) &&
               start_thread(h, pg_probe_fresh) && start_thread(h, pg_probe_status) &&

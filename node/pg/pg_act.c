@@ -16,6 +16,7 @@
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/replication/pg_delayed.h"
 #include "node/pg/datadir/pg_dir.h"
+#include "node/pg/follow/pg_follow.h"
 #include "node/pg/pg_datadir_watch.h"
 #include "node/pg/settings/pg_drift_watch.h"
 #include "node/pg/bootstrap/pg_restore_backup.h"
@@ -517,7 +518,7 @@ static void look_again(struct hand *h)
 
 static void turn(struct hand *h)
 {
-    if (!pg_datadir_check(h))
+    if (pg_follow_step(h) || !pg_datadir_check(h))
         return;
     enum pg_state state = state_now(h);
     if (state == STATE_DOWN) {

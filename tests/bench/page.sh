@@ -29,7 +29,7 @@ markdown() { # columns of words: the same as a table
     printf '\n'
     query commits | columns
     printf '\n'
-    for table in drivers hops idle_port regions region_losses region_traffic kubernetes; do query "$table" | columns && printf '\n'; done
+    for table in drivers hops idle_port regions region_losses region_traffic kubernetes cutover; do query "$table" | columns && printf '\n'; done
     query proofs
 } >"$to/summary.txt"
 
@@ -68,6 +68,7 @@ section() { # title, query, columns of words, caption: left out if nothing was m
     section 'Loss of a region' region_losses 1 "Milliseconds after the primary's region is cut off, with commits on two sites."
     section 'Traffic into a region' region_traffic 0 'The region has two standbys.'
     section 'Kubernetes' kubernetes 1 "Milliseconds for which psycopg cannot write through the chart's host name when the primary's node dies, with the chart's defaults."
+    section 'Cutover from Patroni' cutover 0 'Milliseconds without writes when a new cluster takes over from Patroni on other hosts.'
     printf '## Data integrity\n\n'
     query proofs
 } >"$to/figures.md"

@@ -9,6 +9,7 @@
 #     BENCH_STANDBY_N=10                cut hosts beside a standby that confirms nothing: one that follows, and one that hangs; 0: none
 #     BENCH_BETWEEN='1 10 50'           milliseconds between two sites, for the time of a commit on one and on two; '' for none
 #     BENCH_REGIONS='80 150'            round trips between two regions, for switchovers and the loss of one; '' for none
+#     BENCH_CUTOVERS=3                  cutovers from Patroni to new hosts (cutover.sh); 0: none
 #     BENCH_PEERS='fastest default'     '' for none
 #     BENCH_PEER_N=5                    runs of each fault for a peer (a cut host costs it half a minute)
 #     BENCH_ROUNDS=30                   runs of pgbench for the price; 0: none
@@ -55,6 +56,7 @@ if [ "${BENCH_PORT_N:-10}" != 0 ]; then
     BENCH_DIR=$dir BENCH_ROUNDS=7 tests/bench/port_cost.sh || failed=1
 fi
 BENCH_N=4 tests/bench/regions.sh || failed=1
+[ "${BENCH_CUTOVERS:-3}" = 0 ] || BENCH_N=${BENCH_CUTOVERS:-3} tests/bench/cutover.sh || failed=1
 unset BENCH_IDLE
 for peer in ${BENCH_PEERS-fastest default}; do
     BENCH_PEER=$peer BENCH_N=${BENCH_PEER_N:-5} tests/bench/patroni.sh || failed=1

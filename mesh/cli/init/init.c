@@ -68,9 +68,9 @@ const struct option_row options_init[] = {
                    "quorum rule: a majority of the voters, or a majority of the voters in a majority of "
                    "the sites; auto (default) counts by site if there are three sites and one has half of "
                    "the voters"},
-    [INIT_BOOTSTRAP] = {"bootstrap", "initdb|adopt|restore",
+    [INIT_BOOTSTRAP] = {"bootstrap", "initdb|adopt|restore|follow",
                         "source of the first primary's data: initdb (default), the existing data "
-                        "directory, or a backup"},
+                        "directory, a backup, or a server that is followed until \"pgmesh cutover\""},
     [INIT_ADOPT] = {"adopt", NULL,
                     "make the PostgreSQL server on this host the first primary, and copy its configuration"
                     " to every database server; if there are several, name one: --adopt 15/main"},
@@ -83,9 +83,10 @@ const struct option_row options_init[] = {
                          "once it is installed; a SPEC without an address is a pod, and its site is its zone"},
     [INIT_NAMESPACE] = {"namespace", "NAME", "with --kubernetes: the namespace of the pods (default: default)"},
     [INIT_NO_START] = {"no-start", NULL, "with --kubernetes: leave nothing running; use \"pgmesh start\" later"},
-    [INIT_FROM] = {"from", "FOLDER|COMMAND",
+    [INIT_FROM] = {"from", "FOLDER|COMMAND|CONNINFO",
                    "restore: a base backup, or a command that fetches one into directory %d for time %t. "
-                   "WAL is fetched by the backup tool's restore_command, or by --set pg.restore_command="},
+                   "WAL is fetched by the backup tool's restore_command, or by --set pg.restore_command=. "
+                   "follow: the connection string of the server, or likewise a backup"},
     [INIT_TO] = {"to", "TIME|latest", "restore: the recovery target time, such as '2026-11-21 18:04:00+00'"},
     [INIT_PRIMARY] = {"primary", "NAME", "the first primary (default: the first database server)"},
     [INIT_LEASE_MAX] = {"lease-max", "TIME", "upper limit for the lease setting (default: 3s)"},
@@ -135,9 +136,9 @@ static bool take_rule(struct plan *p, const char *value, struct problem *err)
 
 static bool take_bootstrap(struct plan *p, const char *value, struct problem *err)
 {
-    int bootstrap = text_choice("initdb|adopt|restore", value);
+    int bootstrap = text_choice("initdb|adopt|restore|follow", value);
     p->bootstrap = (enum config_bootstrap)bootstrap;
-    return bootstrap >= 0 || wrong_choice("bootstrap", value, "initdb, adopt and restore", err);
+    return bootstrap >= 0 || wrong_choice("bootstrap", value, "initdb, adopt, restore and follow", err);
 }
 
 static bool take_lease_max(struct plan *p, const char *value, struct problem *err)

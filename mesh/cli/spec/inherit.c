@@ -24,9 +24,9 @@ bool inherit_open(struct like *l, const char *folder, struct problem *err)
 /* What is true of each database of a cluster, and not of one host or one member. */
 static bool is_shared(const struct config_option *o)
 {
-    static const char *const own[] = {"pg_listen",   "pg_pass_file", "pg_hba_file", "pg_ident_file",
-                                      "bootstrap",   "candidate",    "priority",    "observe_only",
-                                      "pg_tls_cert", "pg_tls_key",   "pg_conf_file"};
+    static const char *const own[] = {"pg_listen",   "pg_pass_file", "pg_hba_file",  "pg_ident_file",
+                                      "bootstrap",   "candidate",    "priority",     "observe_only",
+                                      "pg_tls_cert", "pg_tls_key",   "pg_conf_file", "follow_from"};
     for (size_t i = 0; i < sizeof own / sizeof *own; i++)
         if (strcmp(o->name, own[i]) == 0)
             return false;

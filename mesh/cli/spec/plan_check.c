@@ -167,11 +167,25 @@ bool plan_place_data(struct plan *p, struct plan_member *m, struct problem *err)
                      text("/var/lib/postgresql/%d/%s", newest ? newest : INSTALLED_OLDEST, p->cluster), err);
 }
 
+/* A shell command may begin with NAME=VALUE too, but by custom not in lower case. */
+static bool is_conninfo(const char *from)
+{
+    size_t word = strspn(from, "abcdefghijklmnopqrstuvwxyz_");
+    return strncmp(from, "postgres://", strlen("postgres://")) == 0 ||
+           strncmp(from, "postgresql://", strlen("postgresql://")) == 0 ||
+           (word > 0 && from[word + strspn(from + word, " ")] == '=');
+}
+
+static bool names_server(const struct plan *p)
+{
+    return p->bootstrap == CONFIG_BOOTSTRAP_FOLLOW && p->restore_from != NULL && is_conninfo(p->restore_from);
+}
+
 /* Where the first data come from stands on every database: which of them is asked for them is in the record. */
 static bool put_bootstrap(const struct plan *p, struct plan_member *m, struct problem *err)
 {
-    static const char *const names[] = {"initdb", "adopt", "restore"};
-    static const char *const options[] = {"bootstrap", "restore_from", "restore_to"};
+    static const char *const names[] = {"initdb", "adopt", "restore", "follow"};
+    const char *const options[] = {"bootstrap", names_server(p) ? "follow_from" : "restore_from", "restore_to"};
     const char *values[] = {p->bootstrap == CONFIG_BOOTSTRAP_INITDB ? NULL : names[p->bootstrap],
                             p->restore_from, p->restore_to};
     for (int i = 0; i < 3; i++)
@@ -350,11 +364,33 @@ bool plan_check_one(struct plan *p, struct problem *err)
     return complete(p, &p->members[0], err) && check_reserved(p, err) && check_addresses(p, err);
 }
 
+static bool check_follow(const struct plan *p, struct problem *err)
+{
+    const struct plan_member *m = &p->members[0];
+    bool streams = names_server(p) || plan_value(p, m, "follow_from") != NULL;
+    if (p->restore_to != NULL) {
+        problem_fact(err, "--to works only with a restore");
+        return problem_hint(err, "A cluster follows its source until \"pgmesh cutover\".");
+    }
+    if (!streams && p->restore_from == NULL && plan_value(p, m, "restore_from") == NULL) {
+        problem_fact(err, "--bootstrap follow requires --from");
+        return problem_hint(err, "Specify the server to follow: --from 'host=10.0.1.1 user=replicator'.");
+    }
+    if (p->restore_from != NULL && strlen(p->restore_from) >= CONFIG_PARAMETER_SIZE)
+        return problem_fact(err, "--from has more than %d characters", CONFIG_PARAMETER_SIZE - 1);
+    if (streams || plan_value(p, m, "pg.restore_command") != NULL)
+        return true;
+    problem_fact(err, "--from names a backup, but no command fetches WAL from its archive");
+    return problem_hint(err, "Add --set pg.restore_command=COMMAND. To follow a server, use --from 'host=HOST user=ROLE'.");
+}
+
 static bool check_restore(const struct plan *p, struct problem *err)
 {
     struct problem why = {0};
     int64_t moment;
     bool restores = p->bootstrap == CONFIG_BOOTSTRAP_RESTORE;
+    if (p->bootstrap == CONFIG_BOOTSTRAP_FOLLOW)
+        return check_follow(p, err);
     if (!restores && (p->restore_from != NULL || p->restore_to != NULL)) {
         problem_fact(err, "--%s works only with a restore", p->restore_to != NULL ? "to" : "from");
         return problem_hint(err, "Add --bootstrap restore.");

@@ -6,6 +6,7 @@
 #include "mesh/cli/common/client.h"
 #include "mesh/cli/common/show.h"
 #include "mesh/cli/common/status_host.h"
+#include "mesh/io/client/follow_summary.h"
 #include "mesh/io/client/backup_summary.h"
 #include "mesh/io/util/clock.h"
 
@@ -34,8 +35,11 @@ static void headline(struct output *o, const struct view *v, const struct view_e
     enum telling_state state = summary_state(v, e);
     const struct view_member *primary = view_find(v, v->primary);
     const char *who = primary == NULL ? "no primary" : text("primary %s (%s)", v->primary, primary->site);
-    output_tone(o, summary_state_tone(state), 2, "cluster %s · term %llu · %s%s · %s%s · %s", v->cluster, v->term,
-                who, lease_text(v), summary_sync(v), v->paused ? " · PAUSED" : "", summary_state_text(v, state));
+    if (follow_summary_applies(v))
+        output_tone(o, TONE_WARN, 2, "cluster %s · first %s · FOLLOWING", v->cluster, who);
+    else
+        output_tone(o, summary_state_tone(state), 2, "cluster %s · term %llu · %s%s · %s%s · %s", v->cluster,
+                    v->term, who, lease_text(v), summary_sync(v), v->paused ? " · PAUSED" : "", summary_state_text(v, state));
     summary_lines(v, print_line, o);
 }
 

@@ -350,6 +350,7 @@ static enum answer_code done_answer(enum command_kind kind)
     case COMMAND_READMIT:
     case COMMAND_REINIT:
     case COMMAND_START:
+    case COMMAND_CUTOVER:
     case COMMAND_UPGRADE: break;
     }
     return ANSWER_OTHER;

@@ -8,6 +8,7 @@
 
 #include "mesh/core/consensus/acceptor.h"
 #include "mesh/core/commands/amend.h"
+#include "mesh/core/commands/cutover.h"
 #include "mesh/core/commands/first_start.h"
 #include "mesh/core/consensus/data_loss.h"
 #include "mesh/core/state/members.h"
@@ -388,6 +389,7 @@ static void execute(struct core *c, const struct command *m, member_id from)
     case COMMAND_REST_END: amend(c, m, from); break;
     case COMMAND_UPGRADE: upgrade_begin(c, m, from); break;
     case COMMAND_START: first_start_execute(c, m, from); break;
+    case COMMAND_CUTOVER: cutover_begin(c, m, from); break;
     }
 }
 
@@ -483,6 +485,7 @@ enum reject on_command(struct core *c, const struct command *m, const uint8_t *b
 void operate_drive(struct core *c)
 {
     drive_failover(c);
+    cutover_drive(c);
     switch (c->operation.phase) {
     case OPERATION_NONE:
     case OPERATION_CHECKPOINT:

@@ -163,6 +163,12 @@ static void fill_postgres(const struct core *c, struct heartbeat *h)
     h->hba_own = s->hba_own;
     h->hba_own_count = s->hba_own_count;
     h->pg_ssl = s->ssl;
+    h->follow_state = s->following.state;
+    h->follow_flags = s->following.flags;
+    if (s->following.state != FOLLOW_NONE) {
+        h->follow_lag = s->following.lag_bytes;
+        snprintf(h->follow_source, sizeof h->follow_source, "%s", s->following.source);
+    }
     h->parameters = s->parameters;
     snprintf(h->parameters_apart, sizeof h->parameters_apart, "%s", s->parameters_apart);
     h->restarted = c->directory.restarted;

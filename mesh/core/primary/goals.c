@@ -81,6 +81,7 @@ void on_sample(struct core *c, const struct pg_sample *s)
     enum pg_phase before = c->sample.phase;
     enum pooler_state pooler = c->sample.pooler;
     bool promoted = s->promoted_by_hand && !c->sample.promoted_by_hand && !MUTANT(BY_HAND_COUNTS);
+    c->speech.beat_now |= c->sample.following.state != s->following.state;
     c->sample = *s;
     c->sampled = c->now;
     if (pooler != s->pooler)
@@ -340,6 +341,7 @@ static bool same_goal(const struct pg_goal *a, const struct pg_goal *b)
            a->system_id == b->system_id && a->back == b->back && a->replaced == b->replaced && a->upstream == b->upstream && a->checkpoint == b->checkpoint && a->successor == b->successor &&
            a->delayed == b->delayed && a->fetch_from == b->fetch_from && a->fetch_to == b->fetch_to &&
            a->copy_orders == b->copy_orders && clone_turn_same(a->copy_turn, b->copy_turn) &&
+           a->may_follow == b->may_follow && a->cutover == b->cutover &&
            a->feeder == b->feeder && a->n_slots == b->n_slots &&
            memcmp(a->slots, b->slots, sizeof a->slots) == 0;
 }
@@ -356,6 +358,14 @@ static bool outlived(const struct core *c)
            instant_due_any(c->now, g->not_after) && (s->goal_seq != g->seq || s->progress == PG_GOAL_RUNNING);
 }
 
+/* "pgmesh start" refuses members that have data, and comes to the first primary last. */
+static bool is_newly_begun(const struct core *c, const struct record *r)
+{
+    int i = member_index(c, r->primary);
+    return record_unserved(r) && !c->disk.lost && i >= 0 &&
+           (i == c->self_index || (c->peers[i].heard && !c->peers[i].beat.lost));
+}
+
 static void goal_update(struct core *c)
 {
     const struct record *r = acting(c);
@@ -368,6 +378,11 @@ static void goal_update(struct core *c)
         goal_primary(c, r, &g);
     else
         goal_standby(c, r, &g);
+    g.may_follow = c->sample.following.state != FOLLOW_NONE && is_newly_begun(c, r);
+    if (g.kind == GOAL_INIT && c->cutover.pending) {
+        g.cutover = c->cutover.orders;
+        g.cutover_with_loss = c->cutover.command.allow_data_loss;
+    }
     if (g.kind == GOAL_CLONE) {
         g.replaced = of_before(c, r);
         g.copy_orders = c->directory.orders;

@@ -227,7 +227,7 @@ static void health(struct core *c)
         h->seen_up = false;
         return;
     }
-    if (s->frozen || restores || (s->phase == PG_PRIMARY && s->answering))
+    if (s->frozen || restores || s->following.state != FOLLOW_NONE || (s->phase == PG_PRIMARY && s->answering))
         h->fine = c->now;
     if (s->phase == PG_PRIMARY && s->answering)
         h->seen_up = true;

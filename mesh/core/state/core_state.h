@@ -222,6 +222,15 @@ struct operation {
     uint32_t timeline;  /* and on which they begin */
 };
 
+/* An operator's order to end the following of a foreign primary (mesh/core/commands/cutover.h). */
+struct cutover_order {
+    bool pending, told;
+    uint32_t orders; /* in this start */
+    struct command command;
+    member_id reply_to;
+    instant began;
+};
+
 /* A failover that an operator has ordered: it rides on the next takeover. */
 struct failover {
     bool armed;   /* it waits for that one */
@@ -380,6 +389,7 @@ struct core {
     struct departure departure;
     struct sealing sealing;
     struct failover failover;
+    struct cutover_order cutover;
     struct executed executed;
     struct pending pending[PENDING_MAX];
 

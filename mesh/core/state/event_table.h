@@ -223,6 +223,12 @@
     X(FAILOVER_WITH_LOSS, "+failover", INFO, "", \
       "An operator requested a failover with --allow-data-loss.", \
       "an operator requested a failover and accepts data loss") \
+    X(CUTOVER, "+cutover", INFO, "lsn", \
+      "The first primary was promoted after the foreign server that it followed had shut down, with all of that server's WAL.", \
+      "cut over at {lsn}, after the source's shutdown checkpoint: nothing was lost") \
+    X(CUTOVER_UNPROVEN, "+cutover-unproven", WARNING, "lsn", \
+      "The first primary was promoted without proof that it had all WAL of the foreign server that it followed.", \
+      "cut over at {lsn}: the source may have had later commits") \
     X(REINIT, "+reinit", INFO, "", \
       "An operator requested that this standby be re-cloned.", \
       "an operator requested a re-clone") \

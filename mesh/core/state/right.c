@@ -38,6 +38,7 @@ enum role right_role(const struct command *m)
     case COMMAND_SITES_TWO:
     case COMMAND_SITES_ONE:
     case COMMAND_START:
+    case COMMAND_CUTOVER:
     case COMMAND_UPGRADE: break;
     }
     return ROLE_ADMIN;
@@ -74,6 +75,7 @@ const char *right_deed(enum command_kind kind)
     case COMMAND_SITES_ONE: return "durability sites 1";
     case COMMAND_UPGRADE: return "upgrade";
     case COMMAND_START: return "start";
+    case COMMAND_CUTOVER: return "cutover";
     case COMMAND_SWITCHOVER_AT: return "switchover --at";
     case COMMAND_RESTART: return "restart";
     case COMMAND_RESTART_PENDING: return "restart --pending";

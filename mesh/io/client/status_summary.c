@@ -3,6 +3,7 @@
 
 #include "mesh/io/client/backup_summary.h"
 #include "mesh/io/client/fault_tolerance.h"
+#include "mesh/io/client/follow_summary.h"
 #include "mesh/io/client/loss_report.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/client/status_warnings.h"
@@ -151,7 +152,10 @@ void summary_lines(const struct view *v, summary_line *line, void *arg)
     if (view_commits_wait(v) != NULL)
         line(arg, TONE_BAD, view_commits_wait(v));
     for (int i = 0; i < v->n; i++)
-        if (v->members[i].heard && *v->members[i].trouble != '\0')
+        if (follow_summary_find(&v->members[i]) != NULL)
+            line(arg, TONE_PLAIN,
+                 text("%s: %s", v->members[i].name, follow_summary_describe(&v->members[i])));
+        else if (v->members[i].heard && *v->members[i].trouble != '\0')
             line(arg, TONE_BAD, text("%s: %s", v->members[i].name, v->members[i].trouble));
     tell_concerns(v, false, line, arg);
     backup_summary_list_warnings(v, line, arg);
@@ -212,6 +216,9 @@ const char *view_estimate_text(const struct view *v, const struct view_estimate 
 {
     if (!e->known)
         return "The cluster has no primary.";
+    if (follow_summary_applies(v))
+        return text("The cluster accepts no writes until \"pgmesh cutover\" makes %s its primary.",
+                    v->primary);
     if (under_way(v, e) != NULL)
         return under_way(v, e);
     if (e->who == NULL)
@@ -238,6 +245,8 @@ const char *summary_postgres(const struct view *v, const struct view_member *m)
         return *m->postgres == '\0' || strcmp(m->postgres, "none") == 0 ? "–" : m->postgres;
     if (!m->is_self && (strcmp(m->state, "silent") == 0 || strcmp(m->state, "revoked") == 0))
         return text("was %s", strcmp(m->postgres, "recovery") == 0 ? "standby" : m->postgres);
+    if (follow_summary_find(m) != NULL)
+        return text("follower · %s", json_text(follow_summary_find(m), "state"));
     if (strcmp(m->postgres, "primary") == 0)
         return !m->is_primary ? "primary, NOT ELECTED" : m->ready ? "primary" : "primary, not ready";
     if (strcmp(m->postgres, "recovery") != 0)
@@ -260,6 +269,8 @@ const char *summary_postgres(const struct view *v, const struct view_member *m)
 
 const char *summary_lag(const struct view_member *m)
 {
+    if (json_number(follow_summary_find(m), "lag_bytes", -1) >= 0)
+        return text_bytes(json_number(follow_summary_find(m), "lag_bytes", -1));
     if (m->is_primary || !m->is_database || m->lag_bytes < 0)
         return "–";
     const char *bytes = text_bytes(m->lag_bytes);
@@ -276,10 +287,10 @@ enum tone summary_member_tone(const struct view_member *m)
 /* One that was started a moment ago grants leases, and takes no part in a takeover yet. */
 const char *summary_vote(const struct view_member *m)
 {
-    return !m->voter              ? "–"
+    return !m->voter                ? "–"
            : !m->heard || !m->votes ? "no"
-           : m->quarantine_ms > 0 ? text("in %s", text_duration(m->quarantine_ms))
-                                  : "yes";
+           : m->quarantine_ms > 0   ? text("in %s", text_duration(m->quarantine_ms))
+                                    : "yes";
 }
 
 /* ---- one change of the primary ------------------------------------------------------------------------------------- */

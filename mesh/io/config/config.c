@@ -321,10 +321,30 @@ static void apply_profile(struct config *c, const int *seen)
     }
 }
 
+/* A password here would be copied to every member, and be visible in the arguments of pg_basebackup. */
+static bool check_follow(const struct config *c, struct problem *err)
+{
+    const char *from = c->follow_from, *authority = strstr(from, "://");
+    size_t user = authority ? strcspn(authority + 3, "@/") : 0;
+    bool has_password = authority && authority[3 + user] == '@' && memchr(authority + 3, ':', user);
+    for (const char *at = from; (at = strstr(at, "password")) != NULL; at++)
+        has_password = has_password || at[strlen("password") + strspn(at + strlen("password"), " ")] == '=';
+    if (has_password) {
+        problem_fact_at(err, c->file, 0, "\"follow_from\" must not contain a password");
+        return problem_hint(err, "Put it into the .pgpass file of PostgreSQL's user, or add passfile=FILE.");
+    }
+    if (from[0] || c->restore_from[0])
+        return true;
+    problem_fact_at(err, c->file, 0, "\"bootstrap = follow\" requires \"follow_from\" or \"restore_from\"");
+    return problem_hint(err, "Specify a connection string, or a base backup and pg.restore_command.");
+}
+
 static bool check_restore(const struct config *c, struct problem *err)
 {
     struct problem why = {0};
     int64_t moment;
+    if (c->bootstrap == CONFIG_BOOTSTRAP_FOLLOW)
+        return check_follow(c, err);
     if (c->bootstrap != CONFIG_BOOTSTRAP_RESTORE)
         return true;
     if (!c->restore_from[0] || !c->restore_to[0]) {

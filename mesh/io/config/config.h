@@ -33,7 +33,7 @@ enum config_profile {
     CONFIG_PROFILE_QUICK
 };
 enum config_copy_from { CONFIG_COPY_STANDBY, CONFIG_COPY_PRIMARY };
-enum config_bootstrap { CONFIG_BOOTSTRAP_INITDB, CONFIG_BOOTSTRAP_ADOPT, CONFIG_BOOTSTRAP_RESTORE };
+enum config_bootstrap { CONFIG_BOOTSTRAP_INITDB, CONFIG_BOOTSTRAP_ADOPT, CONFIG_BOOTSTRAP_RESTORE, CONFIG_BOOTSTRAP_FOLLOW };
 
 enum config_tls { CONFIG_TLS_PREFER, CONFIG_TLS_VERIFY };
 
@@ -74,6 +74,7 @@ struct config {
     char pg_tls_names[CONFIG_PARAMETER_SIZE]; /* PATTERN or MEMBER:PATTERN[,...] */
     enum config_bootstrap bootstrap;
     char restore_from[CONFIG_PARAMETER_SIZE]; /* a shell command, or a folder */
+    char follow_from[CONFIG_PARAMETER_SIZE];  /* a connection string; "": the archive alone is followed */
     char restore_to[CONFIG_TEXT_SIZE];        /* as timestamp_parse() reads it, or "latest" */
     char slots[CONFIG_TEXT_SIZE];             /* NAME[,NAME...] */
     char initdb_options[FILE_PATH_SIZE];      /* words of initdb's command line; "": none */

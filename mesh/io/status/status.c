@@ -8,6 +8,7 @@
 #include "mesh/core/primary/two_sites.h"
 #include "mesh/core/state/version.h"
 #include "mesh/io/util/clock.h"
+#include "mesh/io/status/status_follow.h"
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/system/json.h"
 #include "mesh/io/system/status_text.h"
@@ -316,6 +317,7 @@ static json_t *member_json(const struct status_view *v, const struct cluster_mem
     }
     if (v->transport && m->member.id != c->self)
         json_object_set_new(out, "link", json_boolean(transport_link_up(v->transport, m->member.id) >= 0));
+    status_follow_add(out, c, m->member.id);
     if (m->member.role == ROLE_DATABASE)
         add_database(out, c, &s, primary_lsn);
     else if (m->member.role == ROLE_OBSERVER)

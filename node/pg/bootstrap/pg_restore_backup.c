@@ -13,6 +13,7 @@
 
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/system/log.h"
+#include "mesh/io/util/clock.h"
 #include "mesh/io/util/timestamp.h"
 #include "mesh/io/util/text.h"
 #include "node/pg/state/hand_state.h"
@@ -313,9 +314,8 @@ static bool finish_restore(struct restore *r, struct pg_control *control)
     return run_long(r->h) == 0 || fail_restore(r, "%s", pg_run_first_error(&run));
 }
 
-static bool put_in_place(struct restore *r)
+static bool put_in_place(struct restore *r, bool keep)
 {
-    bool keep = !pg_dir_is_empty(r->h);
     return (pg_dir_sync(&r->copy) && pg_dir_replace(r->h, &r->copy, keep, 0) &&
             pg_process_note(r->h, "swap", NULL)) ||
            fail_restore(r, "could not move the restored data to \"%s\": %s", r->copy.root, strerror(errno));
@@ -358,9 +358,8 @@ static void cut_links(struct restore *r)
 }
 
 /* What an earlier try has left, whose agent was killed, goes first. */
-static bool make_room(struct restore *r)
+static bool make_room(struct restore *r, dir_id id)
 {
-    dir_id id = r->h->goal.dir;
     bool found = pg_dir_prepare(r->h, &r->copy, NULL, 0, PG_DIR_AGAIN, id);
     cut_links(r);
     return (found && pg_dir_prepare(r->h, &r->copy, NULL, 0, 0, id)) ||
@@ -371,15 +370,56 @@ static bool run_restore(struct restore *r)
 {
     char commit[64];
     struct pg_control control;
-    if (!make_room(r) || !fetch_backup(r) || !check_backup(r) || !prepare_replay(r) || !replay_wal(r))
+    if (!make_room(r, r->h->goal.dir) || !fetch_backup(r) || !check_backup(r) || !prepare_replay(r) ||
+        !replay_wal(r))
         return false;
     last_named(commit, LAST_COMMIT);
-    if (!finish_restore(r, &control) || !put_in_place(r))
+    if (!finish_restore(r, &control) || !put_in_place(r, !pg_dir_is_empty(r->h)))
         return false;
     log_event(LOG_LEVEL_INFO, "restored",
               "restored the backup on timeline %u; time of the last transaction: %s", control.timeline,
               commit[0] ? commit : "before the backup");
     return true;
+}
+
+/* ---- for a standby ---- */
+
+static bool fetch_by_program(struct restore *r, pg_restore_fetcher *fetcher)
+{
+    fetcher(r->h, r->copy.fresh, &run);
+    int status = run_long(r->h);
+    pg_dir_mark(&r->copy, r->copy.fresh);
+    return status == 0 || fail_restore(r, "could not copy the source: %s", pg_run_first_error(&run));
+}
+
+static bool make_standby(struct restore *r)
+{
+    static const char script[] =
+        "cd \"$1\" && rm -f pgmesh.restore.* recovery.signal && : >standby.signal && : >" PG_RESTORE_STANDBY_MARK
+        " || exit\n"
+        "[ -z \"$2\" ] || [ -L pg_wal ] || { cp -a pg_wal/. \"$2\" && rm -r pg_wal && ln -s \"$2\" pg_wal; }\n";
+    run =
+        (struct pg_run){.program = "/bin/sh", .args = {"-c", script, "sh", r->copy.fresh, r->copy.wal, NULL}};
+    return run_long(r->h) == 0 || fail_restore(r, "%s", pg_run_first_error(&run));
+}
+
+bool pg_restore_backup_for_standby(struct hand *h, pg_restore_fetcher *fetcher, bool keep,
+                                   char why[static PG_DETAIL_SIZE])
+{
+    static struct restore r;
+    r = (struct restore){.h = h};
+    dir_id name = pg_dir_is_empty(h)
+                      ? h->goal.dir
+                      : (dir_id)clock_wall_us(); /* A second copy's WAL needs a place of its own. */
+    if (make_room(&r, name) && (fetcher ? fetch_by_program(&r, fetcher) : fetch_backup(&r)) &&
+        check_backup(&r) && prepare_replay(&r) && make_standby(&r) && put_in_place(&r, keep))
+        return true;
+    if (!pg_dir_is_between(h)) {
+        cut_links(&r);
+        pg_dir_discard(&r.copy);
+    }
+    snprintf(why, PG_DETAIL_SIZE, "%s", r.why);
+    return false;
 }
 
 /* ---- the step -------------------------------------------------------------------------------------------------------- */

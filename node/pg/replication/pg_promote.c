@@ -62,7 +62,7 @@ static bool write_filler(struct hand *h, const char *path)
 
 /* PostgreSQL counts up from its own timeline and takes the first one without a history file, so the ones in
  * between must look used.  They are links to one file, which is flushed once. */
-static bool fill_history(struct hand *h, uint32_t from, uint32_t to, struct problem *err)
+bool pg_promote_fill_history(struct hand *h, uint32_t from, uint32_t to, struct problem *err)
 {
     char one[FILE_PATH_SIZE], path[FILE_PATH_SIZE];
     if (!hand_path(one, h->config->data_dir, "pg_wal/pgmesh-history.tmp"))
@@ -140,7 +140,7 @@ static enum pg_outcome prepare_promotion(struct hand *h)
         pg_slots_keep(h);
     pg_archive_doubt(h);
     pg_seal_view_signal(h, proof.startup, SIGCONT); /* If it was stopped, it would never finish. */
-    if (!fill_history(h, timeline + 1, h->goal.timeline, &why))
+    if (!pg_promote_fill_history(h, timeline + 1, h->goal.timeline, &why))
         return hand_fail(h, "%s", why.fact);
     return OUTCOME_REACHED;
 }
@@ -148,7 +148,7 @@ static enum pg_outcome prepare_promotion(struct hand *h)
 /* ---- the promotion ---- */
 
 /* This is all that pg_ctl promote and pg_promote() do. */
-static bool signal_promotion(struct hand *h)
+bool pg_promote_signal(struct hand *h)
 {
     char path[FILE_PATH_SIZE];
     if (!hand_path(path, h->config->data_dir, "promote"))
@@ -180,8 +180,8 @@ static enum pg_outcome request_promotion(struct hand *h)
     }
     h->promote_asked = h->goal.term;
     hand_phase(h, PG_PROMOTING);
-    return signal_promotion(h) ? OUTCOME_AGAIN
-                               : hand_fail(h, "could not request the promotion: %s", strerror(errno));
+    return pg_promote_signal(h) ? OUTCOME_AGAIN
+                                : hand_fail(h, "could not request the promotion: %s", strerror(errno));
 }
 
 /* The control file says so when recovery has ended. */

@@ -8,6 +8,7 @@
 #include "node/pg/state/pg_step.h"
 
 struct hand;
+struct problem;
 
 enum pg_outcome pg_promote_standby(struct hand *h);
 /* Checks a primary under GOAL_PROMOTE, and fences one that is not the expected one. */
@@ -18,5 +19,9 @@ uint32_t pg_promote_identify(struct hand *h);
 /* Before a start as a standby: placeholder history files above the highest real one would be taken for the
  * newest timeline. */
 void pg_promote_clean_history(struct hand *h);
+/* Makes the timelines from `from` to just below `to` look used, so that a promotion opens `to`. */
+bool pg_promote_fill_history(struct hand *h, uint32_t from, uint32_t to, struct problem *err);
+/* Asks the server to promote itself.  The guard must be armed. */
+bool pg_promote_signal(struct hand *h);
 
 #endif

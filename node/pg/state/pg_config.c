@@ -458,6 +458,7 @@ size_t pg_config_text(char *out, size_t size, const struct config *c, member_id 
     put_setting(&t, "synchronous_standby_names", names);
     if (pg_config_copies_slots(c, s))
         put_synchronized_slots(&t, s, self);
+    text_put(&t, "%s", s->last_lines ? s->last_lines : "");
     return text_length(&t);
 }
 

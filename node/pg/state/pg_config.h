@@ -67,6 +67,7 @@ struct pg_config_state {
     const char *included, *altered;
     bool inlined; /* `included` is written out, and the files themselves are not included */
     const struct parameters *cluster; /* set for the whole cluster; NULL: those that PostgreSQL takes here */
+    const char *last_lines;           /* override all others; NULL: there are none */
 };
 
 /* "pgmesh_NAME_DIR16": how a standby is known to its primary. */

@@ -1,0 +1,287 @@
+/* cutover.c: everything that can be checked is checked while the source still takes writes.  The proof that it has stopped is the first
+ * primary's (node/pg/follow/pg_cutover.h), which is not asked until it reports one; so an interrupted command leaves nothing armed. */
+#include "mesh/cli/init/cutover.h"
+
+#include <poll.h>
+#include <string.h>
+
+#include "mesh/cli/common/order.h"
+#include "mesh/io/client/follow_summary.h"
+#include "mesh/io/system/run.h"
+#include "mesh/io/util/clock.h"
+
+enum { WAIT_MS = 300000, STOPPED_MS = 10000, POLL_MS = 25, LAG_MAX = 64 << 20, BODY_MAX = 65536 };
+enum { CUTOVER_STOP, CUTOVER_PATRONI, CUTOVER_PAUSED, CUTOVER_LOSS, CUTOVER_DRY_RUN };
+const struct option_row options_cutover[] = {
+    [CUTOVER_STOP] = {"stop", "COMMAND",
+                      "a shell command that stops the source cleanly (default: wait until you stop it)"},
+    [CUTOVER_PATRONI] = {"patroni", "URL",
+                         "the REST API of the source's Patroni, to check that it is paused"},
+    [CUTOVER_PAUSED] = {"manager-paused", NULL,
+                        "do not ask Patroni: you vouch that nothing restarts or replaces the source"},
+    [CUTOVER_LOSS] = {"allow-data-loss", NULL,
+                      "cut over without proof that all of the source's WAL has arrived"},
+    [CUTOVER_DRY_RUN] = {"dry-run", NULL, "only run the checks"},
+    {NULL, NULL, NULL},
+};
+
+struct cutover {
+    struct order order;
+    const char *stop, *patroni;
+    bool vouched, loss, dry_run;
+    const struct view_member *first;
+};
+
+static int refuse_cutover(struct cutover *c, const char *fact, const char *detail, const char *hint)
+{
+    return output_fail(&c->order.x->out, EXIT_REFUSED, text("cannot cut over: %s", fact), detail, hint);
+}
+
+static int refresh_view(struct cutover *c)
+{
+    struct order *o = &c->order;
+    json_decref(o->status);
+    o->status = NULL;
+    int code = client_ask(&o->client, json_pack("{s:s}", "command", "status"), &o->status);
+    if (code == EXIT_OK) {
+        view_read(&o->view, o->status);
+        c->first = view_find(&o->view, o->view.primary);
+    }
+    return code;
+}
+
+static const char *describe_first(const struct cutover *c)
+{
+    return text("%s: %s.", c->order.view.primary,
+                follow_summary_find(c->first) ? follow_summary_describe(c->first)
+                                              : "not reachable, or not following");
+}
+
+/* ---- Patroni ---- */
+
+static json_t *ask_patroni(struct cutover *c, const char *path, int *code)
+{
+    static char body[BODY_MAX];
+    char said[256] = "";
+    size_t n = strlen(c->patroni);
+    const char *url = text("%.*s/%s", (int)(n - (n > 0 && c->patroni[n - 1] == '/')), c->patroni, path);
+    const char *args[] = {"-sSg",       "--proto", "=http,https", "--noproxy", "*",
+                          "--max-time", "10",      "--",          url,         NULL};
+    struct run r = {.program = "curl",
+                    .args = args,
+                    .output = {.at = body, .size = sizeof body},
+                    .errors = {.at = said, .size = sizeof said}};
+    json_t *answer = run_program(&r) ? json_loads(body, 0, NULL) : NULL;
+    if (answer == NULL)
+        *code = refuse_cutover(
+            c, text("Patroni does not answer at %s", url),
+            *said ? text("%.*s", (int)strcspn(said, "\n"), said) : NULL,
+            "This check needs curl. If Patroni is stopped on every server, use --manager-paused.");
+    return answer;
+}
+
+/* A failover before the pause leaves a primary on a later timeline, perhaps on a host that follow_from does not list. */
+static int judge_patroni(struct cutover *c, const json_t *node, const json_t *cluster)
+{
+    size_t i;
+    const json_t *member;
+    if (strcmp(json_text(node, "database_system_identifier"),
+               json_text(follow_summary_find(c->first), "system_id")) != 0)
+        return refuse_cutover(c, text("the Patroni at %s does not manage the source", c->patroni),
+                              "It does not report the source's system identifier.", NULL);
+    if (!json_flag(node, "pause") || !json_flag(cluster, "pause"))
+        return refuse_cutover(c, "Patroni is not paused",
+                              "It would restart the source, or promote one of its standbys.",
+                              "Run \"patronictl pause --wait\".");
+    json_array_foreach(json_object_get(cluster, "members"), i, member)
+    {
+        if (json_number(member, "timeline", 0) > c->first->timeline)
+            return refuse_cutover(
+                c, text("Patroni's member %s is on a later timeline", json_text(member, "name")),
+                "The source has had a failover that this cluster has not followed.",
+                "List all of Patroni's servers in follow_from, and reload the members.");
+    }
+    return EXIT_OK;
+}
+
+static int check_manager(struct cutover *c)
+{
+    int code = EXIT_OK;
+    if (c->patroni == NULL)
+        return c->vouched || !json_flag(follow_summary_find(c->first), "patroni")
+                   ? EXIT_OK
+                   : refuse_cutover(c, "the source is managed by Patroni",
+                                    "Unless it is paused, Patroni restarts or replaces a primary that stops.",
+                                    "Run \"patronictl pause --wait\", and add --patroni http://HOST:8008.");
+    json_t *node = ask_patroni(c, "patroni", &code),
+           *cluster = node ? ask_patroni(c, "cluster", &code) : NULL;
+    if (cluster != NULL)
+        code = judge_patroni(c, node, cluster);
+    json_decref(node);
+    json_decref(cluster);
+    return code;
+}
+
+/* ---- before the source is stopped ---- */
+
+static int check_standbys(struct cutover *c)
+{
+    const struct view *v = &c->order.view;
+    int others = 0, following = 0;
+    for (int i = 0; i < v->n; i++) {
+        const struct view_member *m = &v->members[i];
+        if (!m->is_database || m == c->first)
+            continue;
+        bool follows = follow_summary_is(m, "streaming") || follow_summary_is(m, "archive");
+        others++;
+        following += follows;
+        if (!follows)
+            output_notice(&c->order.x->out, text("%s is not following the source", m->name),
+                          "It may have to be cloned after the cutover.");
+    }
+    return others == 0 || following > 0
+               ? EXIT_OK
+               : refuse_cutover(c, "no other database server is following the source",
+                                "The new primary would have no standby.",
+                                "\"pgmesh status\" shows the progress.");
+}
+
+static int check_cluster(struct cutover *c)
+{
+    const struct view *v = &c->order.view;
+    const json_t *f = follow_summary_find(c->first);
+    bool streams = follow_summary_is(c->first, "streaming"), archive = follow_summary_is(c->first, "archive");
+    if (!follow_summary_applies(v))
+        return refuse_cutover(
+            c, text("cluster %s is not following another server", v->cluster), NULL,
+            "A cutover applies once, to a cluster created with \"pgmesh init --bootstrap follow\".");
+    if (f == NULL || json_flag(f, "blocked") || follow_summary_is(c->first, "copying") ||
+        follow_summary_is(c->first, "waiting"))
+        return refuse_cutover(c, "the first primary is not ready", describe_first(c), NULL);
+    if (!view_quorum(v))
+        return refuse_cutover(c, "too few voters are reachable", NULL,
+                              "\"pgmesh status\" shows which members are up.");
+    if (archive && !c->loss)
+        return refuse_cutover(
+            c, "an archive cannot prove that nothing is lost", describe_first(c),
+            "Set follow_from to stream the rest. Or stop the source, wait for its last transaction to "
+            "arrive, and use --allow-data-loss.");
+    if (streams && json_number(f, "lag_bytes", 0) > LAG_MAX)
+        return refuse_cutover(c, "the first primary is too far behind", describe_first(c),
+                              "Wait until it has caught up.");
+    if (streams && c->loss && c->stop == NULL)
+        return refuse_cutover(c, "the source is still running as a primary", describe_first(c),
+                              "Stop it first: --allow-data-loss does not allow two primaries.");
+    int code = check_manager(c);
+    return code == EXIT_OK && streams ? check_standbys(c) : code;
+}
+
+/* ---- the stop ---- */
+
+static int stop_source(struct cutover *c)
+{
+    static char said[4096];
+    const char *args[] = {"-c", c->stop, NULL};
+    struct run r = {
+        .program = "/bin/sh", .args = args, .output = {.at = said, .size = sizeof said, .newest = true}};
+    if (run_program(&r))
+        return EXIT_OK;
+    return refuse_cutover(
+        c, text("the --stop command exited with status %d", r.status),
+        *said ? text("%.*s", (int)strcspn(said, "\n"), said) : NULL,
+        "Nothing was promoted. If the source has stopped, repeat the command without --stop.");
+}
+
+/* Once the source is stopped, the wait lasts only while replay goes on. */
+static int await_proof(struct cutover *c, bool stopped)
+{
+    unsigned limit = c->order.x->timeout_ms != 0 ? c->order.x->timeout_ms : stopped ? STOPPED_MS : WAIT_MS;
+    long long lsn = 0;
+    instant since = clock_now();
+    for (int code; (code = refresh_view(c)) == EXIT_OK; poll(NULL, 0, POLL_MS)) {
+        if (follow_summary_is(c->first, "complete"))
+            return EXIT_OK;
+        if (stopped && c->first != NULL && c->first->lsn != lsn &&
+            !follow_summary_is(c->first, "streaming")) {
+            lsn = c->first->lsn;
+            since = clock_now();
+        }
+        if (span_to_ms(instant_elapsed_least(clock_now(), since)) < limit)
+            continue;
+        if (follow_summary_is(c->first, "streaming"))
+            return refuse_cutover(c, "the source is still running as a primary", describe_first(c), NULL);
+        if (c->loss && follow_summary_find(c->first) != NULL)
+            return EXIT_OK;
+        return refuse_cutover(
+            c, "it is not proven that all of the source's WAL has arrived", describe_first(c),
+            "Start the source again, and repeat the cutover with a clean stop. If it is lost for good, "
+            "use --allow-data-loss.");
+    }
+    return EXIT_NO_CONTACT;
+}
+
+static int run_cutover(struct cutover *c)
+{
+    struct order *o = &c->order;
+    bool runs = follow_summary_is(c->first, "streaming");
+    int code = order_unlock(o);
+    if (code != EXIT_OK)
+        return code;
+    if (runs) {
+        output_text(&o->x->out, 2,
+                    c->stop ? "stopping %s" : "ready: stop PostgreSQL at %s now, with a fast shutdown",
+                    json_text(follow_summary_find(c->first), "source"));
+        fflush(o->x->out.to);
+    }
+    if (c->stop != NULL && runs && (code = stop_source(c)) != EXIT_OK)
+        return code;
+    if ((runs || !c->loss) && (code = await_proof(c, !runs || c->stop != NULL)) != EXIT_OK)
+        return code;
+    if (runs && (code = check_manager(c)) != EXIT_OK) /* Somebody may have resumed it meanwhile. */
+        return code;
+    o->command = (struct command){.kind = COMMAND_CUTOVER, .target = MEMBER_NONE, .allow_data_loss = c->loss};
+    snprintf(o->command.why, sizeof o->command.why, "%016llx", (unsigned long long)c->first->lsn);
+    snprintf(o->deed, sizeof o->deed, "cut over");
+    return order_give(o);
+}
+
+static int report_dry_run(struct cutover *c)
+{
+    struct output *out = &c->order.x->out;
+    if (follow_summary_is(c->first, "unproven") && !c->loss)
+        return refuse_cutover(c, "it is not proven that all of the source's WAL has arrived",
+                              describe_first(c), NULL);
+    if (out->json)
+        output_json(out, json_pack("{s:s,s:s,s:b,s:b}", "cluster", c->order.cluster.name, "command",
+                                   "cutover", "done", 0, "dry_run", 1));
+    output_tone(out, TONE_GOOD, 2, "ready for the cutover; %s", describe_first(c));
+    return EXIT_OK;
+}
+
+int command_cutover(struct inspect *x)
+{
+    static struct cutover c;
+    const char *value = NULL;
+    int code = EXIT_OK, option;
+    while ((option = args_next(x, &value, &code)) >= 0) {
+        c.stop = option == CUTOVER_STOP ? value : c.stop;
+        c.patroni = option == CUTOVER_PATRONI ? value : c.patroni;
+        c.vouched |= option == CUTOVER_PAUSED;
+        c.loss |= option == CUTOVER_LOSS;
+        c.dry_run |= option == CUTOVER_DRY_RUN;
+    }
+    if (option == ARGS_STOP)
+        return code;
+    if (option == ARGS_WORD)
+        return usage(x, text("unexpected argument \"%s\"", value), NULL);
+    if ((code = order_look(&c.order, x)) != EXIT_OK)
+        return code;
+    c.first = view_find(&c.order.view, c.order.view.primary);
+    if (c.stop != NULL && follow_summary_is(c.first, "archive"))
+        code =
+            usage(x, "--stop cannot be used while the cluster follows an archive", "Stop the source first.");
+    else if ((code = check_cluster(&c)) == EXIT_OK)
+        code = c.dry_run ? report_dry_run(&c) : run_cutover(&c);
+    order_close(&c.order);
+    return code;
+}

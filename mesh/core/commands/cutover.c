@@ -1,0 +1,72 @@
+/* cutover.c: see cutover.h. */
+#include "mesh/core/commands/cutover.h"
+
+#include "mesh/core/state/members.h"
+#include "mesh/core/state/operation.h"
+
+#include <stdio.h>
+#include <string.h>
+
+enum { ANSWER_MS = 50000, LSN_SIZE = sizeof "FFFFFFFF/FFFFFFFF" };
+
+static const char STATUS_HINT[] = "\"pgmesh status\" shows what each server follows.";
+
+static const char *format_position(char out[static LSN_SIZE], const struct core *c)
+{
+    snprintf(out, LSN_SIZE, "%X/%X", (unsigned)(c->sample.lsn >> 32), (unsigned)c->sample.lsn);
+    return out;
+}
+
+void cutover_begin(struct core *c, const struct command *m, member_id from)
+{
+    char lsn[TEXT_SIZE];
+    const struct pg_sample *s = &c->sample;
+    snprintf(lsn, sizeof lsn, "%016llx", (unsigned long long)s->lsn);
+    if (decided(c)->system_id != 0 || s->following.state == FOLLOW_NONE) {
+        operation_refuse(c, from, m, ANSWER_NOT_FOLLOWING, "", "");
+    } else if (c->cutover.pending) {
+        operation_refuse(c, from, m, ANSWER_OTHER_OPERATION, "", "Wait for it to finish.");
+    } else if (s->following.state == FOLLOW_COPYING) {
+        operation_refuse(c, from, m, ANSWER_CUTOVER_REFUSED, "The source is still being copied.",
+                         STATUS_HINT);
+    } else if (strcmp(m->why, lsn) != 0) {
+        operation_refuse(c, from, m, ANSWER_CUTOVER_REFUSED,
+                         "More WAL was replayed after the command was signed.",
+                         "Make sure that the source is stopped, and repeat the command.");
+    } else {
+        c->cutover.pending = true;
+        c->cutover.orders++;
+        c->cutover.command = *m;
+        c->cutover.reply_to = from;
+        c->cutover.began = c->now;
+    }
+}
+
+static void answer_order(struct core *c, bool done, enum answer_code code, const char *detail,
+                         const char *hint)
+{
+    c->cutover.pending = false;
+    operation_answer(c, c->cutover.reply_to, &c->cutover.command, done, code, detail, hint);
+}
+
+void cutover_drive(struct core *c)
+{
+    const struct pg_following *f = &c->sample.following;
+    char detail[TEXT_SIZE * 2], lsn[LSN_SIZE];
+    if (f->cut_over && !c->cutover.told) {
+        c->cutover.told = true;
+        event_emit(c, f->proven ? EV_CUTOVER : EV_CUTOVER_UNPROVEN, .lsn = format_position(lsn, c));
+    }
+    if (!c->cutover.pending)
+        return;
+    if (c->hold.ready) {
+        answer_order(c, true, f->proven ? ANSWER_CUT_OVER : ANSWER_CUT_OVER_UNPROVEN,
+                     "Make sure that the source is never started again: pgmesh cannot fence it.", "");
+    } else if (f->refused == c->cutover.orders) {
+        snprintf(detail, sizeof detail, "Nothing was promoted: %.160s.", f->refusal);
+        answer_order(c, false, ANSWER_CUTOVER_REFUSED, detail, STATUS_HINT);
+    } else if (instant_elapsed_most(c->now, c->cutover.began).ns > span_ms(ANSWER_MS).ns) {
+        answer_order(c, false, ANSWER_NOT_READY_IN_TIME, "The first primary may still be promoted.",
+                     "Keep the source stopped. \"pgmesh status\" shows when the primary is ready.");
+    }
+}

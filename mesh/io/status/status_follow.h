@@ -1,0 +1,13 @@
+/* status_follow.h: the field "following" of a database server that follows a foreign primary. */
+#ifndef PGMESH_MESH_IO_STATUS_STATUS_FOLLOW_H
+#define PGMESH_MESH_IO_STATUS_STATUS_FOLLOW_H
+
+#include "policy/base.h"
+
+struct core;
+struct json_t;
+
+/* Adds nothing to `member` unless it follows one. */
+void status_follow_add(struct json_t *member, const struct core *c, member_id id);
+
+#endif

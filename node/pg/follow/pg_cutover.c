@@ -1,0 +1,166 @@
+#include "node/pg/follow/pg_cutover.h"
+
+#include <string.h>
+
+#include "node/pg/datadir/pg_wal_reader.h"
+#include "node/pg/replication/pg_fork_check.h"
+#include "node/pg/replication/pg_promote.h"
+#include "node/pg/server/pg_conn.h"
+#include "node/pg/server/pg_process.h"
+#include "node/pg/state/hand_state.h"
+
+enum {
+    WATCH_GAP_MS = 5000,
+    TIMELINES_SKIPPED = 16, /* If the source is used again, its next timelines do not collide with ours. */
+    CHECKPOINT_BYTES_MAX = 256,
+    RECORD_ALIGNMENT = 8,
+    SETTLE_MS = 5000,
+    POLL_MS = 2,
+    GUARD_MS = 1000
+};
+
+/* ---- the proof ---- */
+
+static bool is_watched(const struct follower *f)
+{
+    return f->watched && hand_ms_since(f->watched_at) <= WATCH_GAP_MS;
+}
+
+void pg_cutover_watch(struct follower *f)
+{
+    switch (f->source.verdict) {
+    case SOURCE_PRIMARY: f->watched = f->source.system_id == f->h->sample.system_id; break;
+    case SOURCE_STANDBY: f->watched = false; break; /* It has a successor somewhere. */
+    case SOURCE_BUSY:
+    case SOURCE_CLOSED: f->watched = is_watched(f); break;
+    case SOURCE_UNKNOWN: return;
+    }
+    f->watched_at = fence_now();
+}
+
+/* Where the shutdown checkpoint begins that ends at `end`; 0: the last record is something else.  Such a record has resource manager 0
+ * and kind 0, and after a header of two bytes its data begin with its own position (xlog.c, CreateCheckPoint). */
+static lsn_t find_shutdown_checkpoint(const struct follower *f, lsn_t end)
+{
+    struct wal_reader *r = wal_reader_open(f->h->config->data_dir, f->local.timeline);
+    lsn_t found = 0;
+    for (lsn_t back = WAL_RECORD_HEADER; r && !found && back <= CHECKPOINT_BYTES_MAX && back < end;
+         back += RECORD_ALIGNMENT) {
+        uint8_t bytes[WAL_RECORD_HEADER + 2 + sizeof(lsn_t)];
+        struct wal_header header;
+        lsn_t start = end - back, redo;
+        if (wal_reader_skip_header(r, start) != start)
+            continue;
+        wal_reader_copy(r, start, bytes, sizeof bytes);
+        memcpy(&header, bytes, sizeof header);
+        memcpy(&redo, bytes + WAL_RECORD_HEADER + 2, sizeof redo);
+        if (header.rmid == 0 && (header.info & 0xF0) == 0 && redo == start && header.length >= sizeof bytes &&
+            header.length <= CHECKPOINT_BYTES_MAX && wal_reader_find_end(r, start, &header) == end &&
+            wal_reader_check_crc(r, start, &header) && !r->failed)
+            found = start;
+    }
+    if (r)
+        wal_reader_close(r);
+    return found;
+}
+
+const char *pg_cutover_find_doubt(struct follower *f)
+{
+    if (!f->h->config->follow_from[0])
+        return "an archive does not show where the source's WAL ends";
+    if (f->source.verdict == SOURCE_PRIMARY)
+        return "the source is still running as a primary";
+    if (f->source.verdict != SOURCE_CLOSED)
+        return f->source.why;
+    if (!is_watched(f))
+        return "the source is down, but was not watched all the time since it last ran";
+    if (f->local.streaming || f->local.received > f->local.replayed)
+        return "the source is down, and not all WAL that was received has been replayed";
+    lsn_t checkpoint = find_shutdown_checkpoint(f, f->local.replayed);
+    if (checkpoint == 0 || checkpoint < f->source.flushed)
+        return "the source is down, but the last WAL record received is not its shutdown checkpoint";
+    return NULL;
+}
+
+const char *pg_cutover_find_obstacle(const struct follower *f)
+{
+    return f->local.shares_archive
+               ? "the source's archive_command is still in effect: set pg.archive_command "
+                 "for a new archive, and RESET any ALTER SYSTEM of it"
+               : NULL;
+}
+
+/* ---- the promotion ---- */
+
+/* Commits must wait as the cluster's durability says from the first one on, so the reload has to be seen. */
+static bool await_settings(struct follower *f, const struct pg_config_state *s)
+{
+    static const char sql[] = "SELECT current_setting('synchronous_standby_names') AS names,"
+                              " current_setting('primary_conninfo') AS upstream";
+    char names[PG_NAMES_SIZE];
+    bool applied = false;
+    pg_config_names(names, s, f->h->setup.members, f->h->setup.n_members);
+    for (instant began = fence_now(); !applied && hand_ms_since(began) < SETTLE_MS;) {
+        PGresult *r = pg_conn_query(f->h, f->session, sql, SETTLE_MS, false);
+        applied = PQresultStatus(r) == PGRES_TUPLES_OK && strcmp(pg_conn_text(r, 0, "names"), names) == 0 &&
+                  *pg_conn_text(r, 0, "upstream") == '\0';
+        PQclear(r);
+        if (!applied && !hand_wait(f->h, -1, 0, POLL_MS))
+            break;
+    }
+    return applied;
+}
+
+/* An unproven cutover keeps restore_command, so that PostgreSQL replays all that the archive has before it is promoted. */
+static const char *prepare_promotion(struct follower *f, bool proven)
+{
+    static struct problem why;
+    struct hand *h = f->h;
+    struct pg_config_state s = {.sealed = proven, .sync = h->goal.sync, .dir = h->goal.dir};
+    f->lines_written = false;
+    if (!pg_config_write(h, &s, &why))
+        return why.fact;
+    pg_process_reload(h);
+    if (!await_settings(f, &s))
+        return "PostgreSQL did not apply its new configuration";
+    uint32_t top = pg_process_timeline_max(h), own = f->local.timeline;
+    top = top > f->source.timeline ? top : f->source.timeline;
+    const struct pg_shortfall expected = {.opened = (top > own ? top : own) + TIMELINES_SKIPPED,
+                                          .parent = own,
+                                          .required = f->local.replayed,
+                                          .end = f->local.replayed};
+    if (!pg_fork_check_expect(h, &expected) || !pg_process_note(h, FOLLOWER_NOTE_CUTOVER, "1\n"))
+        return "could not write to state_dir";
+    return pg_promote_fill_history(h, own + 1, expected.opened, &why) ? NULL : why.fact;
+}
+
+static const char *request_promotion(struct hand *h)
+{
+    static const char no_lease[] = "this member does not hold the lease";
+    if (!fence_page_held(h->setup.page, h->goal.term))
+        return no_lease;
+    if (!fence_page_arm(h->setup.page, h->setup.bell, h->goal.term, GUARD_MS))
+        return "the guard does not answer";
+    if (!fence_page_held(h->setup.page, h->goal.term))
+        return no_lease;
+    return pg_promote_signal(h) ? NULL : "could not request the promotion";
+}
+
+const char *pg_cutover_begin(struct follower *f)
+{
+    struct hand *h = f->h;
+    if (!f->local.known)
+        return "PostgreSQL is not accepting connections on this member";
+    const char *doubt = pg_cutover_find_doubt(f), *refusal = pg_cutover_find_obstacle(f);
+    if (refusal)
+        return refusal;
+    if (doubt && (!h->goal.cutover_with_loss || f->source.verdict == SOURCE_PRIMARY))
+        return doubt;
+    if ((refusal = prepare_promotion(f, !doubt)) != NULL || (refusal = request_promotion(h)) != NULL) {
+        pg_process_kill(h, SETTLE_MS); /* The next start undoes the preparation. */
+        return refusal;
+    }
+    f->promoting = true;
+    f->report.proven = !doubt;
+    return NULL;
+}

@@ -1,0 +1,551 @@
+#include "node/pg/follow/pg_follow.h"
+
+#include <poll.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <string.h>
+#include <strings.h>
+#include <unistd.h>
+
+#include "mesh/io/config/config_quote.h"
+#include "mesh/io/system/log.h"
+#include "mesh/io/system/pg_install.h"
+#include "mesh/io/util/clock.h"
+#include "node/pg/bootstrap/pg_restore_backup.h"
+#include "node/pg/datadir/pg_dir.h"
+#include "node/pg/datadir/pg_wal_reader.h"
+#include "node/pg/follow/pg_cutover.h"
+#include "node/pg/replication/pg_promote.h"
+#include "node/pg/server/pg_conn.h"
+#include "node/pg/server/pg_log.h"
+#include "node/pg/server/pg_process.h"
+#include "node/pg/server/pg_run.h"
+#include "node/pg/settings/pg_parameters.h"
+#include "node/pg/settings/pg_standby_limits.h"
+#include "node/pg/state/hand_state.h"
+
+enum {
+    TICK_MS = 100,
+    QUICK_MS = 5,
+    PROBE_MS = 1000,
+    EAGER_MS = 10000, /* After replay has stopped, the source is probed at every tick for so long. */
+    ASK_MS = 3000,
+    STALLED_MS = 3000,
+    RETRY_MS = 2000,
+    JOIN_MS = 60000, /* without progress */
+    STOP_MS = 50000,
+    KILL_MS = 5000
+};
+
+static struct follower follower;
+
+static bool has_file(const struct hand *h, const char *name)
+{
+    char path[FILE_PATH_SIZE];
+    return hand_path(path, h->config->data_dir, "%s", name) && access(path, F_OK) == 0;
+}
+
+static bool has_note(struct hand *h, const char *name)
+{
+    char text[16];
+    return pg_process_noted(h, name, text, sizeof text);
+}
+
+/* Posts only what has changed, because this is called at every tick. */
+static void report_state(struct follower *f, enum follow_state state, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+static void report_state(struct follower *f, enum follow_state state, const char *format, ...)
+{
+    struct hand *h = f->h;
+    char detail[PG_DETAIL_SIZE];
+    va_list args;
+    va_start(args, format);
+    vsnprintf(detail, sizeof detail, format, args);
+    va_end(args);
+    if (state != FOLLOW_NONE &&
+        (state != f->report.state || (state == FOLLOW_WAITING && strcmp(detail, h->sample.detail))))
+        log_event(LOG_LEVEL_INFO, "following", "%s%s%s", follow_state_name(state), *detail ? ": " : "",
+                  detail);
+    f->report.state = (uint8_t)state;
+    f->report.flags = (f->patroni ? FOLLOW_PATRONI : 0) | (pg_cutover_find_obstacle(f) ? FOLLOW_BARRED : 0);
+    snprintf(f->report.source, sizeof f->report.source, "%s", f->source.name);
+    hand_edit(h);
+    struct pg_sample *s = &h->sample;
+    bool changed = s->following.state != state || s->following.refused != f->report.refused;
+    s->following = f->report;
+    snprintf(s->detail, sizeof s->detail, "%s", detail);
+    if (f->local.known && f->local.in_recovery) {
+        s->timeline = f->local.timeline;
+        s->timeline_max = s->timeline_max > s->timeline ? s->timeline_max : s->timeline;
+        s->lsn = s->replay_lsn = f->local.replayed;
+    }
+    if (changed)
+        hand_post(h);
+    else
+        pthread_mutex_unlock(&h->lock);
+}
+
+static void postpone_retry(struct follower *f, int64_t ms)
+{
+    f->retry_at = instant_add(fence_now(), span_ms(ms));
+}
+
+/* ---- the source ---- */
+
+static bool probe_source(struct follower *f, bool now)
+{
+    bool eager = f->watched && !f->local.streaming && hand_ms_since(f->moved) < EAGER_MS;
+    if (!f->h->config->follow_from[0] || !(now || eager || hand_ms_since(f->probed) >= PROBE_MS))
+        return false;
+    pg_source_probe(f->h, &f->source);
+    f->probed = fence_now();
+    pg_cutover_watch(f);
+    return true;
+}
+
+/* Why no WAL receiver may connect to the primary that was found; NULL: it may. */
+static const char *find_objection(const struct follower *f)
+{
+    if (f->source.counts_us)
+        return "its synchronous_standby_names would let this server acknowledge commits: list its own standbys by name";
+    if (f->source.system_id && f->h->sample.system_id && f->source.system_id != f->h->sample.system_id)
+        return "it has another system identifier than the data here";
+    return NULL;
+}
+
+/* ---- the copy ---- */
+
+static int show_copy(struct hand *h, const char *line)
+{
+    (void)h;
+    report_state(&follower, FOLLOW_COPYING, "%s", line + strspn(line, " "));
+    return 0;
+}
+
+static void prepare_basebackup(struct hand *h, const char *folder, struct pg_run *run)
+{
+    static char program[FILE_PATH_SIZE + 16], rate[32];
+    pg_install_of(program, h->config->bin_dir, follower.source.major);
+    snprintf(program + strlen(program), sizeof program - strlen(program), "/pg_basebackup");
+    snprintf(rate, sizeof rate, "--max-rate=%uM", h->config->copy_rate);
+    *run = (struct pg_run){.program = program,
+                           .progress = show_copy,
+                           .args = {"-D", folder, "-d", follower.source.conninfo, "-X", "stream", "-c",
+                                    "fast", "-P", "--no-password", "--no-sync",
+                                    h->config->copy_rate ? rate : NULL, NULL}};
+}
+
+static bool may_copy(struct follower *f, bool from_backup)
+{
+    char bin[FILE_PATH_SIZE];
+    struct hand *h = f->h;
+    probe_source(f, true);
+    if (f->copy == COPY_NOT_NEEDED && !pg_dir_is_empty(h))
+        report_state(f, FOLLOW_WAITING, "the data directory is not empty: move its contents elsewhere");
+    else if (f->copy == COPY_KEEPS_OLD && pg_dir_is_fixed(h))
+        report_state(f, FOLLOW_WAITING,
+                     "a new copy is needed, and the data directory is a mount point: empty it");
+    else if (!from_backup && f->source.verdict != SOURCE_PRIMARY)
+        report_state(f, FOLLOW_WAITING, "%s", f->source.why);
+    else if (!from_backup && find_objection(f))
+        report_state(f, FOLLOW_WAITING, "not copying %s: %s", f->source.name, find_objection(f));
+    else if (!from_backup &&
+             (f->source.major < INSTALLED_OLDEST || !pg_install_of(bin, h->config->bin_dir, f->source.major)))
+        report_state(f, FOLLOW_WAITING, "the source runs PostgreSQL %d, which is not %s", f->source.major,
+                     f->source.major < INSTALLED_OLDEST ? "supported" : "installed here");
+    else
+        return true;
+    return false;
+}
+
+/* A second copy is taken from the source if there is one, because the backup may be just as useless as the first copy. */
+static void copy_source(struct follower *f)
+{
+    struct hand *h = f->h;
+    char why[PG_DETAIL_SIZE];
+    instant began = fence_now();
+    f->copy = pg_dir_is_empty(h) ? COPY_NOT_NEEDED : f->copy;
+    bool from_backup =
+        h->config->restore_from[0] && (f->copy == COPY_NOT_NEEDED || !h->config->follow_from[0]);
+    if (!may_copy(f, from_backup)) {
+        postpone_retry(f, RETRY_MS);
+        return;
+    }
+    pg_source_disconnect(&f->source);
+    report_state(f, FOLLOW_COPYING, "%s", "");
+    hand_phase(h, PG_BUSY);
+    if (pg_restore_backup_for_standby(h, from_backup ? NULL : prepare_basebackup, f->copy == COPY_KEEPS_OLD,
+                                      why)) {
+        f->copy = COPY_NOT_NEEDED;
+    } else {
+        report_state(f, FOLLOW_WAITING, "%s", why);
+        postpone_retry(f, RETRY_MS + hand_ms_since(began)); /* Each attempt costs the source a checkpoint. */
+    }
+    pg_process_look(h);
+}
+
+static void discard_copy(struct follower *f, bool keep, const char *reason)
+{
+    log_event(LOG_LEVEL_WARNING, "follow_copy_again", "copying the source again, because %s%s", reason,
+              keep ? "; the present data directory is kept beside the new one" : "");
+    f->copy = keep ? COPY_KEEPS_OLD : COPY_REPLACES;
+    f->local.known = false;
+    pg_process_kill(f->h, KILL_MS);
+}
+
+/* ---- the standby ---- */
+
+/* The slot is temporary, so an abandoned move leaves nothing on the source.  The source's archive is not ours to write or clean. */
+static void write_lines(struct follower *f, char *out, size_t size)
+{
+    char mode[CONFIG_PARAMETER_SIZE];
+    struct pg_config_state s = {.nobody = true};
+    struct text t = {out, size, 0};
+    bool streams = f->source.system_id != 0 && !find_objection(f);
+    config_quote_put(&t, QUOTE_POSTGRESQL, "primary_conninfo", streams ? f->source.conninfo : "");
+    text_put(&t, "wal_receiver_create_temp_slot = on\narchive_cleanup_command = ''\n");
+    if (!f->h->config->follow_from[0])
+        text_put(&t, "wal_retrieve_retry_interval = 1s\n");
+    pg_config_read_own(f->h, &s);
+    if (pg_config_find_archive_command(mode, f->h->config, &s) && !pg_config_archives(f->h->config, &s))
+        text_put(&t, "archive_mode = on\n");
+    pg_config_forget_own(&s);
+}
+
+static void start_standby(struct follower *f)
+{
+    struct hand *h = f->h;
+    struct problem why = {0};
+    struct pg_config_state s = {.nobody = true, .plain = true, .last_lines = f->lines};
+    postpone_retry(f, RETRY_MS);
+    probe_source(f, true);
+    write_lines(f, f->lines, sizeof f->lines);
+    pg_parameters_start(h, &s);
+    pg_standby_limits_of_standby(h, &s);
+    pg_promote_clean_history(h);
+    f->lines_written = pg_process_signal_file(h, true, &why) &&
+                       pg_process_note(h, FOLLOWER_NOTE_CUTOVER, NULL) && pg_config_write_all(h, &s, &why) &&
+                       pg_process_start(h, false, &why);
+    f->patroni = has_file(h, "patroni.dynamic.json");
+    f->moved = fence_now();
+    if (!f->lines_written)
+        report_state(f, FOLLOW_WAITING, "%s", why.fact);
+}
+
+static void update_settings(struct follower *f)
+{
+    static char lines[sizeof f->lines];
+    struct hand *h = f->h;
+    struct pg_config_state s = {.nobody = true, .last_lines = f->lines};
+    write_lines(f, lines, sizeof lines);
+    if (!atomic_exchange(&h->conf_news, false) && f->lines_written && strcmp(lines, f->lines) == 0)
+        return;
+    memcpy(f->lines, lines, sizeof lines);
+    f->lines_written = pg_config_write(h, &s, NULL) && pg_config_write_hba(h, NULL);
+    pg_process_reload(h);
+}
+
+static void close_session(struct follower *f)
+{
+    PQfinish(f->session);
+    f->session = NULL;
+    f->local.known = f->local.streaming = false;
+}
+
+/* A setting that comes from the data directory, but not from pgmesh.conf, was copied from the source. */
+static const char POSITION_SQL[] =
+    "SELECT pg_is_in_recovery() AS recovery, pg_last_wal_receive_lsn() AS received, pg_last_wal_replay_lsn() AS replayed,"
+    " date_trunc('second', pg_last_xact_replay_timestamp()) AS replayed_at,"
+    " CASE WHEN pg_is_in_recovery() THEN pg_is_wal_replay_paused() END AS paused,"
+    " (SELECT received_tli FROM pg_stat_wal_receiver WHERE status = 'streaming') AS received_on,"
+    " current_setting('archive_mode') <> 'off' AND EXISTS (SELECT FROM pg_settings WHERE name IN ('archive_command',"
+    " 'archive_library') AND reset_val <> '' AND starts_with(sourcefile, current_setting('data_directory') || '/')"
+    " AND sourcefile NOT LIKE '%/pgmesh.conf') AS shares_archive";
+
+static bool read_position(struct follower *f)
+{
+    struct hand *h = f->h;
+    char why[PG_DETAIL_SIZE / 2] = "no answer";
+    enum pg_conn_trouble trouble = PG_CONN_OK;
+    if (!f->session)
+        f->session = pg_conn_open(h, PG_CONN_SPARE, NULL, ASK_MS, false, &trouble, why, sizeof why);
+    PGresult *id = f->session ? pg_conn_query(h, f->session, "IDENTIFY_SYSTEM", ASK_MS, false) : NULL;
+    PGresult *r = id ? pg_conn_query(h, f->session, POSITION_SQL, ASK_MS, false) : NULL;
+    if (PQresultStatus(id) == PGRES_TUPLES_OK && PQresultStatus(r) == PGRES_TUPLES_OK) {
+        lsn_t before = f->local.replayed;
+        f->local = (struct follower_position){.known = true,
+                                              .in_recovery = pg_conn_bool(r, 0, "recovery"),
+                                              .streaming = pg_conn_number(r, 0, "received_on") != 0,
+                                              .paused = pg_conn_bool(r, 0, "paused"),
+                                              .shares_archive = pg_conn_bool(r, 0, "shares_archive"),
+                                              .timeline = (uint32_t)pg_conn_number(id, 0, "timeline"),
+                                              .received_on = (uint32_t)pg_conn_number(r, 0, "received_on"),
+                                              .received = pg_conn_lsn(r, 0, "received"),
+                                              .replayed = pg_conn_lsn(r, 0, "replayed")};
+        snprintf(f->local.replayed_at, sizeof f->local.replayed_at, "%s", pg_conn_text(r, 0, "replayed_at"));
+        f->moved = f->local.replayed != before ? fence_now() : f->moved;
+        h->start_failed = false;
+        pg_parameters_started(h);
+        hand_edit(h);
+        h->sample.system_id = pg_conn_number(id, 0, "systemid");
+        pthread_mutex_unlock(&h->lock);
+    } else {
+        close_session(f);
+        if (!f->promoting && !h->start_failed && !pg_process_is_ready(h))
+            report_state(f, FOLLOW_WAITING, "PostgreSQL is starting");
+        else if (!f->promoting && pg_process_is_ready(h))
+            report_state(f, FOLLOW_WAITING, "could not query the local server as superuser \"%s\": %s",
+                         h->config->user, why);
+    }
+    PQclear(id);
+    PQclear(r);
+    return f->local.known;
+}
+
+/* Replay pauses for good when the source has raised max_connections or a related limit.  The next start takes the new value. */
+static bool lacks_limits(struct follower *f)
+{
+    static char log[PG_LOG_NEWEST];
+    pg_log_read_newest(f->h, false, log);
+    const char *reason = NULL;
+    for (const char *at = log; (at = strstr(at, "recovery has paused")) != NULL; at++)
+        reason = at;
+    return reason && strstr(reason, "You can then restart the server");
+}
+
+/* Right after a probe: will the stream ever come back by itself? */
+static void examine_stall(struct follower *f)
+{
+    const struct follower_position *p = &f->local;
+    if (p->paused && lacks_limits(f))
+        pg_process_kill(f->h, KILL_MS);
+    else if (p->paused || p->streaming || f->source.verdict != SOURCE_PRIMARY || find_objection(f))
+        return;
+    else if (pg_source_has_diverged(f->h, &f->source, p->timeline, p->replayed))
+        discard_copy(f, true, "the source lacks WAL that this server has replayed");
+    else if (f->source.timeline >= p->timeline &&
+             pg_source_lacks_wal(f->h, &f->source, p->timeline, p->replayed))
+        discard_copy(f, false, "the source has removed WAL that this server needs");
+}
+
+static void report_position(struct follower *f)
+{
+    const char *obstacle = pg_cutover_find_obstacle(f), *doubt = pg_cutover_find_doubt(f);
+    const struct follower_position *p = &f->local;
+    f->report.lag_bytes = f->source.flushed > p->replayed ? f->source.flushed - p->replayed : 0;
+    if (!f->h->config->follow_from[0])
+        report_state(f, FOLLOW_ARCHIVE, "%s%s",
+                     obstacle          ? obstacle
+                     : *p->replayed_at ? "last transaction at "
+                                       : "",
+                     obstacle ? "" : p->replayed_at);
+    else if (!doubt)
+        report_state(f, FOLLOW_COMPLETE, "%s", obstacle ? obstacle : "");
+    else if (f->source.verdict != SOURCE_PRIMARY)
+        report_state(f, FOLLOW_UNPROVEN, "%s", doubt);
+    else if (find_objection(f))
+        report_state(f, FOLLOW_WAITING, "not streaming from %s: %s", f->source.name, find_objection(f));
+    else if (p->streaming)
+        report_state(f, FOLLOW_STREAMING, "%s", obstacle ? obstacle : "");
+    else
+        report_state(f, FOLLOW_WAITING, "not streaming from %s; see the PostgreSQL log if this lasts",
+                     f->source.name);
+}
+
+static void refuse_order(struct follower *f, const char *reason)
+{
+    f->promoting = false;
+    f->report.refused = f->order;
+    snprintf(f->report.refusal, sizeof f->report.refusal, "%s", reason);
+    hand_edit(f->h);
+    f->h->sample.following = f->report;
+    hand_post(f->h);
+}
+
+static void follow_source(struct follower *f)
+{
+    struct hand *h = f->h;
+    bool ordered = h->goal.cutover != 0 && h->goal.cutover != f->order;
+    bool probed = probe_source(f, ordered);
+    if (ordered) {
+        f->order = h->goal.cutover;
+        const char *refusal = pg_cutover_begin(f);
+        if (refusal)
+            refuse_order(f, refusal);
+        return;
+    }
+    if (!h->config->follow_from[0] || (probed && f->source.system_id != 0))
+        update_settings(f);
+    if (!f->local.known)
+        return;
+    report_position(f);
+    if (f->local.streaming)
+        pg_dir_tidy(h);
+    if (probed && hand_ms_since(f->moved) >= STALLED_MS)
+        examine_stall(f);
+}
+
+/* ---- the end ---- */
+
+/* From here on the data directory is the cluster's.  Returns false if that could not be noted. */
+static bool finish_following(struct follower *f, bool promoted)
+{
+    struct hand *h = f->h;
+    char mark[FILE_PATH_SIZE];
+    if ((promoted &&
+         !(pg_process_note(h, "owes_roles", "1\n") && pg_process_note(h, "initialised", "1\n"))) ||
+        !pg_process_note(h, FOLLOWER_NOTE_DONE, "1\n")) {
+        report_state(f, FOLLOW_WAITING, "could not write to state_dir");
+        return false;
+    }
+    if (hand_path(mark, h->config->data_dir, PG_RESTORE_STANDBY_MARK))
+        unlink(mark);
+    f->report.cut_over = promoted && f->promoting;
+    report_state(f, FOLLOW_NONE, "%s", "");
+    f->active = false;
+    close_session(f);
+    pg_source_disconnect(&f->source);
+    if (h->conf_known) {
+        struct pg_config_state s = h->conf;
+        s.sealed = s.plain = false;
+        s.last_lines = NULL;
+        if (h->postmaster && pg_config_write(h, &s, NULL))
+            pg_process_reload(h);
+    }
+    h->started_primary = promoted && h->postmaster;
+    if (h->postmaster)
+        hand_phase(h, PG_STARTING);
+    else
+        pg_process_look(h);
+    return true;
+}
+
+/* A server that has left recovery.  One that somebody else has promoted is no copy of the source any more. */
+static void judge_promotion(struct follower *f)
+{
+    if (has_note(f->h, FOLLOWER_NOTE_CUTOVER))
+        finish_following(f, true);
+    else
+        discard_copy(f, true, "this server was promoted outside pgmesh");
+}
+
+/* The cluster's history begins with the first primary's timeline, so a directory on the source's timeline would be cloned.  It streams
+ * with directory id 0, which acknowledges nothing, and PostgreSQL itself refuses the new timeline if this server is past the fork. */
+static void join_cluster(struct follower *f)
+{
+    struct hand *h = f->h;
+    struct pg_config_state s = {.nobody = true, .upstream = hand_member(h, h->goal.upstream)};
+    uint32_t first = h->goal.lineage.timelines[0];
+    if (instant_is_never(f->joining_since))
+        f->joining_since = fence_now();
+    if (s.upstream && (!h->conf_known || h->conf.upstream != s.upstream) && pg_config_write(h, &s, NULL))
+        pg_process_reload(h);
+    report_state(f, FOLLOW_JOINING, "%s", "");
+    lsn_t fork = wal_reader_find_fork(h->config->data_dir, first);
+    bool arrived = f->local.known && f->local.timeline >= first;
+    bool stalled = hand_ms_since(f->moved) > STALLED_MS && fork != 0 && f->local.replayed > fork;
+    if (arrived || stalled ||
+        (hand_ms_since(f->moved) > JOIN_MS && hand_ms_since(f->joining_since) > JOIN_MS))
+        finish_following(f, false);
+}
+
+/* ---- the step ---- */
+
+static void stop_standby(struct follower *f)
+{
+    struct hand *h = f->h;
+    struct pollfd ended = {.fd = h->postmaster_fd, .events = POLLIN};
+    close_session(f);
+    pg_source_disconnect(&f->source);
+    if (h->goal.kind == GOAL_SHUTDOWN && kill(h->postmaster, SIGINT) == 0)
+        poll(&ended, 1, STOP_MS);
+    pg_process_kill(h, KILL_MS);
+}
+
+static void handle_stopped(struct follower *f, bool decided)
+{
+    struct hand *h = f->h;
+    struct pg_control control;
+    char cause[PG_DETAIL_SIZE / 2];
+    dir_id id;
+    close_session(f);
+    if (pg_dir_is_between(h) && pg_dir_resume(h, &id))
+        pg_process_note(h, "swap", NULL);
+    bool ours = f->copy == COPY_NOT_NEEDED && has_file(h, PG_RESTORE_STANDBY_MARK);
+    if (ours && !pg_process_has_signal_file(h) && pg_process_control(h, &control, NULL) && !control.standby) {
+        judge_promotion(f);
+        return;
+    }
+    if (h->goal.cutover != 0 && (h->goal.cutover != f->order || f->promoting)) {
+        f->order = h->goal.cutover;
+        refuse_order(f, "PostgreSQL is not running on this member");
+    }
+    f->promoting = false;
+    if (h->start_failed && ours) {
+        pg_log_read_cause(h, cause, sizeof cause);
+        report_state(f, FOLLOW_WAITING, "PostgreSQL does not start: %s",
+                     *cause ? cause : "see the PostgreSQL log");
+    }
+    if (decided && (!ours || h->start_failed))
+        finish_following(f, false);
+    else if (!instant_due_any(fence_now(), f->retry_at))
+        return;
+    else if (ours)
+        start_standby(f);
+    else if (h->goal.may_follow)
+        copy_source(f);
+}
+
+void pg_follow_resume(struct hand *h)
+{
+    struct follower *f = &follower;
+    *f = (struct follower){.h = h, .joining_since = instant_never()};
+    f->probed = f->moved = f->retry_at = fence_now();
+    f->active = h->config->bootstrap == CONFIG_BOOTSTRAP_FOLLOW && !has_note(h, FOLLOWER_NOTE_DONE);
+    if (f->active)
+        report_state(f, FOLLOW_WAITING, "waiting for the cluster to start");
+    if (!f->active || !has_file(h, PG_RESTORE_STANDBY_MARK))
+        return;
+    f->patroni = has_file(h, "patroni.dynamic.json");
+    bool requested = has_file(h, "promote") || !pg_process_has_signal_file(h);
+    if (!requested) /* An earlier agent may have ended between the note and the request. */
+        pg_process_note(h, FOLLOWER_NOTE_CUTOVER, NULL);
+    f->promoting = h->postmaster && requested && has_note(h, FOLLOWER_NOTE_CUTOVER);
+    hand_phase(h, PG_BUSY);
+}
+
+bool pg_follow_step(struct hand *h)
+{
+    struct follower *f = &follower;
+    if (!f->active)
+        return false;
+    bool decided = h->goal.system_id != 0, stops = h->goal.kind == GOAL_DOWN || h->goal.kind == GOAL_SHUTDOWN;
+    bool waits = h->goal.kind == GOAL_KEEP || h->goal.kind == GOAL_INIT;
+    if (stops && h->postmaster) {
+        stop_standby(f);
+        return true;
+    }
+    if (stops && hand_phase_now(h) == PG_BUSY)
+        pg_process_look(h);
+    if (stops)
+        return false;
+    if (decided && !waits) { /* The core has taken the directory in, or an operator has ordered a clone. */
+        if (finish_following(f, false))
+            return true;
+    } else if (h->postmaster && !has_file(h, PG_RESTORE_STANDBY_MARK)) {
+        finish_following(f, false); /* The notes were lost after the cutover. */
+    } else if (!h->postmaster) {
+        handle_stopped(f, decided);
+    } else if (read_position(f) && !f->local.in_recovery) {
+        judge_promotion(f);
+    } else if (decided) {
+        join_cluster(f);
+    } else if (!f->promoting) {
+        follow_source(f);
+    }
+    if (f->active && hand_phase_now(h) != PG_BUSY && has_file(h, PG_RESTORE_STANDBY_MARK))
+        hand_phase(h, PG_BUSY);
+    if (f->active)
+        hand_wait(h, h->postmaster_fd, POLLIN, f->promoting ? QUICK_MS : TICK_MS);
+    return true;
+}

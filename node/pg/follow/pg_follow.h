@@ -1,0 +1,19 @@
+/* pg_follow.h: the life of a database server before its cluster has data of its own (bootstrap = follow).
+ *
+ * It copies a foreign primary or a backup, and runs as a plain standby of that primary or of an archive.  The copy has none of our
+ * roles and belongs to no term, so the core sees PG_BUSY, as during a restore.  On an operator's order the first primary is promoted
+ * (pg_cutover.h), and continues like an adopted server.  The others then stream from it until they are on its timeline, where the
+ * ordinary goals take over. */
+#ifndef PGMESH_NODE_PG_FOLLOW_PG_FOLLOW_H
+#define PGMESH_NODE_PG_FOLLOW_PG_FOLLOW_H
+
+#include <stdbool.h>
+
+struct hand;
+
+/* At the agent's start, before the core hears of the data directory. */
+void pg_follow_resume(struct hand *h);
+/* Takes one step.  Returns false if the goal is for the table of steps.  For the worker. */
+bool pg_follow_step(struct hand *h);
+
+#endif

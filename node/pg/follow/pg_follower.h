@@ -1,0 +1,39 @@
+/* pg_follower.h: the state that the files of this directory share.  It belongs to the worker. */
+#ifndef PGMESH_NODE_PG_FOLLOW_PG_FOLLOWER_H
+#define PGMESH_NODE_PG_FOLLOW_PG_FOLLOWER_H
+
+#include "node/pg/follow/pg_source.h"
+
+/* Notes in the state directory. */
+#define FOLLOWER_NOTE_DONE    "followed" /* This member follows no foreign server any more. */
+#define FOLLOWER_NOTE_CUTOVER "cutover"  /* The promotion is our own. */
+
+/* What the local standby said last. */
+struct follower_position {
+    bool known, in_recovery, streaming, paused, shares_archive;
+    uint32_t timeline, received_on;
+    lsn_t received, replayed;
+    char replayed_at[40]; /* the time of the last transaction; "": none since the start */
+};
+
+struct follower {
+    struct hand *h;
+    bool active, patroni;
+    PGconn *session;
+    struct follower_position local;
+    struct source source;
+    instant probed, moved, retry_at, joining_since;
+    char lines[2 * SOURCE_CONNINFO_SIZE]; /* at the end of pgmesh.conf */
+    bool lines_written;
+    enum { COPY_NOT_NEEDED, COPY_REPLACES, COPY_KEEPS_OLD } copy;
+
+    /* The source has been seen, without a gap, to admit no writer since it was at source.flushed. */
+    bool watched;
+    instant watched_at;
+
+    uint32_t order; /* the last one that was taken */
+    bool promoting;
+    struct pg_following report;
+};
+
+#endif

@@ -1,0 +1,244 @@
+#define _GNU_SOURCE /* strcasestr */
+#include "node/pg/follow/pg_source.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "mesh/io/util/lsn.h"
+#include "mesh/io/util/text.h"
+#include "node/connect/pg_link.h"
+#include "node/connect/pg_tls.h"
+#include "node/pg/server/pg_conn.h"
+#include "node/pg/state/hand_state.h"
+
+enum { ANSWER_MS = 3000, APPLICATION_SIZE = NAME_SIZE + 16 };
+
+static struct pg_link_wait make_deadline(const struct hand *h)
+{
+    return (struct pg_link_wait){.end = instant_add(fence_now(), span_ms(ANSWER_MS)), .wake = h->end};
+}
+
+/* ---- connection strings ---- */
+
+static const char *find_option(const PQconninfoOption *options, const char *keyword)
+{
+    for (const PQconninfoOption *o = options; o->keyword; o++)
+        if (strcmp(o->keyword, keyword) == 0 && o->val)
+            return o->val;
+    return "";
+}
+
+static int count_items(const char *list)
+{
+    int n = *list != '\0';
+    for (; *list; list++)
+        n += *list == ',';
+    return n;
+}
+
+/* A list of one item applies to every host. */
+static const char *pick_item(char out[static CONFIG_PARAMETER_SIZE], const char *list, int index)
+{
+    for (; index > 0 && strchr(list, ','); index--)
+        list = strchr(list, ',') + 1;
+    snprintf(out, CONFIG_PARAMETER_SIZE, "%.*s", (int)strcspn(list, ","), list);
+    return out;
+}
+
+static void name_application(char out[static APPLICATION_SIZE], const struct hand *h)
+{
+    snprintf(out, APPLICATION_SIZE, "pgmesh_follow_%s", h->config->member);
+}
+
+/* The agent may be root, so the password file that PostgreSQL's user would read is named. */
+static void describe_host(const struct hand *h, const PQconninfoOption *options, int index,
+                          struct source *out)
+{
+    char item[CONFIG_PARAMETER_SIZE], port[CONFIG_PARAMETER_SIZE], application[APPLICATION_SIZE];
+    struct text t = {out->conninfo, sizeof out->conninfo, 0};
+    text_put(&t, "keepalives_idle=5 keepalives_interval=2 keepalives_count=3 connect_timeout=5");
+    pg_tls_put_word(&t, "user", h->config->user);
+    snprintf(item, sizeof item, "%s/.pgpass", h->home);
+    pg_tls_put_word(&t, "passfile", item);
+    for (const PQconninfoOption *o = options; o->keyword; o++) {
+        bool listed = strncmp(o->keyword, "host", 4) == 0 || strcmp(o->keyword, "port") == 0;
+        if (o->val && strcmp(o->keyword, "target_session_attrs") != 0)
+            pg_tls_put_word(&t, o->keyword, listed ? pick_item(item, o->val, index) : o->val);
+    }
+    name_application(application, h);
+    pg_tls_put_word(&t, "application_name", application);
+    if (*pick_item(item, find_option(options, "host"), index) == '\0')
+        pick_item(item, find_option(options, "hostaddr"), index);
+    pick_item(port, find_option(options, "port"), index);
+    snprintf(out->name, sizeof out->name, "%.80s:%.5s", item, *port ? port : "5432");
+    out->host = index;
+}
+
+/* ---- one host ---- */
+
+/* libpq reports one failure for each address of a host name. */
+static bool is_closed(const char *message)
+{
+    int failures = 0, refusals = 0;
+    for (const char *at = message; (at = strstr(at, " failed: ")) != NULL; at++) {
+        failures++;
+        refusals +=
+            strncmp(at + strlen(" failed: "), strerror(ECONNREFUSED), strlen(strerror(ECONNREFUSED))) == 0;
+    }
+    return failures > 0 && refusals == failures;
+}
+
+static bool identify_primary(struct hand *h, struct source *s)
+{
+    char application[APPLICATION_SIZE];
+    PGresult *id = pg_link_query(s->link, "IDENTIFY_SYSTEM", make_deadline(h));
+    PGresult *names = id ? pg_link_query(s->link, "SHOW synchronous_standby_names", make_deadline(h)) : NULL;
+    bool ok = PQresultStatus(id) == PGRES_TUPLES_OK && PQresultStatus(names) == PGRES_TUPLES_OK &&
+              PQntuples(id) == 1 && PQntuples(names) == 1;
+    if (ok) {
+        name_application(application, h);
+        s->system_id = pg_conn_number(id, 0, "systemid");
+        s->timeline = (uint32_t)pg_conn_number(id, 0, "timeline");
+        s->flushed = pg_conn_lsn(id, 0, "xlogpos");
+        s->major = PQserverVersion(s->link) / 10000;
+        s->counts_us =
+            strchr(PQgetvalue(names, 0, 0), '*') || strcasestr(PQgetvalue(names, 0, 0), application);
+    } else {
+        pg_source_disconnect(s);
+    }
+    PQclear(id);
+    PQclear(names);
+    return ok;
+}
+
+static enum source_verdict probe_host(struct hand *h, struct source *s)
+{
+    /* A password file names the database "replication" for such a connection. */
+    const char *const keys[] = {"dbname", "replication", "dbname", NULL};
+    const char *const values[] = {s->conninfo, "true", "replication", NULL};
+    char said[1024] = "the connection was lost";
+    PGconn *begun = pg_link_begin(keys, values, true);
+    PQsetErrorVerbosity(begun, PQERRORS_VERBOSE); /* This adds the SQLSTATE, which is never translated. */
+    s->link = pg_link_finish(begun, make_deadline(h), said, sizeof said);
+    const char *standby = PQparameterStatus(s->link, "in_hot_standby");
+    if (standby && strcmp(standby, "on") == 0) {
+        pg_source_disconnect(s);
+        snprintf(s->why, sizeof s->why, "%s is a standby: follow_from must name the primary", s->name);
+        return SOURCE_STANDBY;
+    }
+    if (s->link && identify_primary(h, s))
+        return SOURCE_PRIMARY;
+    const char *cause = strstr(said, " failed: ") ? strstr(said, " failed: ") + strlen(" failed: ") : said;
+    snprintf(s->why, sizeof s->why, "could not connect to %s: %.*s", s->name, (int)strcspn(cause, "\n"),
+             cause);
+    return is_closed(said) ? SOURCE_CLOSED : strstr(said, " 57P03: ") ? SOURCE_BUSY : SOURCE_UNKNOWN;
+}
+
+/* ---- all hosts ---- */
+
+static void probe_others(struct hand *h, const PQconninfoOption *options, struct source *s)
+{
+    static struct source other; /* the worker's alone */
+    int hosts = count_items(find_option(options, "host")),
+        addresses = count_items(find_option(options, "hostaddr"));
+    for (int i = 0; i < (hosts > addresses ? hosts : addresses) && s->verdict != SOURCE_PRIMARY; i++) {
+        if (i == s->host)
+            continue;
+        describe_host(h, options, i, &other);
+        other.verdict = probe_host(h, &other);
+        bool never_found =
+            s->system_id == 0; /* Then a host that is down is more likely the primary than a standby is. */
+        if (other.verdict == SOURCE_PRIMARY || (never_found && s->verdict == SOURCE_STANDBY)) {
+            *s = other;
+        } else if (s->verdict == SOURCE_CLOSED &&
+                   (other.verdict == SOURCE_UNKNOWN || other.verdict == SOURCE_BUSY)) {
+            s->verdict = other.verdict;
+            snprintf(s->why, sizeof s->why, "%s", other.why);
+        }
+    }
+}
+
+void pg_source_probe(struct hand *h, struct source *s)
+{
+    char *error = NULL;
+    if (s->link && identify_primary(h, s))
+        return;
+    PQconninfoOption *options = PQconninfoParse(h->config->follow_from, &error);
+    s->verdict = SOURCE_UNKNOWN;
+    if (!options) {
+        const char *cause = error ? error : "out of memory";
+        snprintf(s->why, sizeof s->why, "follow_from: %.*s", (int)strcspn(cause, "\n"), cause);
+        PQfreemem(error);
+        return;
+    }
+    describe_host(h, options, s->host, s);
+    s->verdict = probe_host(h, s);
+    probe_others(h, options, s);
+    PQconninfoFree(options);
+}
+
+void pg_source_disconnect(struct source *s)
+{
+    PQfinish(s->link);
+    s->link = NULL;
+}
+
+/* ---- why there is no stream ---- */
+
+bool pg_source_has_diverged(struct hand *h, struct source *s, uint32_t timeline, lsn_t lsn)
+{
+    char command[40];
+    if (s->timeline <= timeline)
+        return s->timeline == timeline && s->flushed < lsn;
+    snprintf(command, sizeof command, "TIMELINE_HISTORY %u", s->timeline);
+    PGresult *r = s->link ? pg_link_query(s->link, command, make_deadline(h)) : NULL;
+    bool diverged = PQresultStatus(r) == PGRES_TUPLES_OK && PQntuples(r) == 1 && PQnfields(r) == 2;
+    for (const char *line = diverged ? PQgetvalue(r, 0, 1) : ""; *line;
+         line += strcspn(line, "\n"), line += *line == '\n') {
+        char *rest;
+        lsn_t fork = 0;
+        if (strtoul(line, &rest, 10) == timeline && lsn_parse(rest + strspn(rest, "\t"), &fork))
+            diverged = fork < lsn;
+    }
+    if (!r)
+        pg_source_disconnect(s);
+    PQclear(r);
+    return diverged;
+}
+
+static bool receive_more(PGconn *c, const struct pg_link_wait *wait)
+{
+    return pg_link_await(PQsocket(c), POLLIN, wait) && PQconsumeInput(c);
+}
+
+static PGresult *await_result(PGconn *c, const struct pg_link_wait *wait)
+{
+    while (PQisBusy(c))
+        if (!receive_more(c, wait))
+            return NULL;
+    return PQgetResult(c);
+}
+
+bool pg_source_lacks_wal(struct hand *h, struct source *s, uint32_t timeline, lsn_t lsn)
+{
+    char command[80], *data = NULL;
+    struct pg_link_wait wait = make_deadline(h);
+    snprintf(command, sizeof command, "START_REPLICATION %X/%X TIMELINE %u", (unsigned)(lsn >> 32),
+             (unsigned)lsn, timeline);
+    PGresult *r = s->link && PQsendQuery(s->link, command) ? await_result(s->link, &wait) : NULL;
+    if (PQresultStatus(r) == PGRES_COPY_BOTH) {
+        int n;
+        while ((n = PQgetCopyData(s->link, &data, true)) == 0 && receive_more(s->link, &wait))
+            continue;
+        PQfreemem(data);
+        PQclear(r);
+        r = n == -1 ? await_result(s->link, &wait) : NULL;
+    }
+    const char *state = PQresultErrorField(r, PG_DIAG_SQLSTATE);
+    bool lacks = state && strcmp(state, "58P01") == 0; /* undefined_file */
+    PQclear(r);
+    pg_source_disconnect(s);
+    return lacks;
+}

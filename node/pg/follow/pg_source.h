@@ -1,0 +1,47 @@
+/* pg_source.h: the foreign primary that a new cluster follows, as seen over the replication protocol.
+ *
+ * follow_from may list several hosts, of which the primary is followed.  Nothing is changed on any of them. */
+#ifndef PGMESH_NODE_PG_FOLLOW_PG_SOURCE_H
+#define PGMESH_NODE_PG_FOLLOW_PG_SOURCE_H
+
+#include <libpq-fe.h>
+
+#include "mesh/io/config/config.h"
+#include "mesh/wire/pg.h"
+
+struct hand;
+
+enum { SOURCE_CONNINFO_SIZE = 3 * CONFIG_PARAMETER_SIZE + FILE_PATH_SIZE };
+
+enum source_verdict {
+    SOURCE_UNKNOWN, /* No answer, or one that leaves open whether a primary runs. */
+    SOURCE_PRIMARY,
+    SOURCE_STANDBY,
+    SOURCE_BUSY,  /* It is starting or shutting down, and admits nobody. */
+    SOURCE_CLOSED /* Its port is closed, and every other host is known not to be a primary. */
+};
+
+struct source {
+    enum source_verdict verdict;
+    char why[PG_DETAIL_SIZE]; /* unless it is PRIMARY or CLOSED */
+    PGconn *link;             /* kept while it is PRIMARY */
+    /* The rest describes the host that was last found to be the primary. */
+    int host;
+    char name[TEXT_SIZE];                /* HOST:PORT */
+    char conninfo[SOURCE_CONNINFO_SIZE]; /* of that host alone */
+    uint64_t system_id;
+    uint32_t timeline;
+    lsn_t flushed;
+    int major;
+    bool counts_us; /* Its synchronous_standby_names would match our WAL receiver. */
+};
+
+/* Asks the hosts, and updates `s`, which is all zero at first. */
+void pg_source_probe(struct hand *h, struct source *s);
+/* Is that position known to be off the primary's history?  It must have been read before the last probe. */
+bool pg_source_has_diverged(struct hand *h, struct source *s, uint32_t timeline, lsn_t lsn);
+/* Is the primary known to have removed the WAL at that position? */
+bool pg_source_lacks_wal(struct hand *h, struct source *s, uint32_t timeline, lsn_t lsn);
+void pg_source_disconnect(struct source *s);
+
+#endif
