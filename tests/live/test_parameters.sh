@@ -137,6 +137,19 @@ must 'the other one does' exits 0 "$LIVE_BIN/pgmesh" approve "$number" --key "$w
     --config "$work/mesh/operator/pgmesh.conf" --control "$work/mesh/$old/state/control.sock"
 expect 'it is in force' all_have ssl_passphrase_command 'echo %p'
 must 'one admin alone does not unset it' exits 9 pgmesh_as wit1 unset ssl_passphrase_command
+unhex() { python3 -c 'import sys; sys.stdout.buffer.write(bytes.fromhex(sys.argv[1]))' "$1"; }
+unset_alone() { # sends the line that an earlier version of the command signs
+    local words line
+    words="parameter $(awk '$1 == "member" && $4 == "admin" { print $2 }' "$work/mesh/wit1/cluster") ssl_passphrase_command"
+    unhex "302e020100300506032b657004220420$(cat "$work/mesh/operator/operator.key")" >"$work/seed.der"
+    { printf 'pgmesh roster v1\0'; unhex "$(status wit1 | jq -r .cluster_id)0000000000000100"; printf %s "$words"; } >"$work/words"
+    line="256 $(openssl pkeyutl -sign -rawin -inkey "$work/seed.der" -keyform DER -in "$work/words" | od -An -tx1 -v | tr -d ' \n') $words"
+    python3 -c 'import json, socket, sys
+s = socket.socket(socket.AF_UNIX); s.connect(sys.argv[1])
+s.sendall(json.dumps({"command": "roster", "line": sys.argv[2]}).encode() + b"\n"); print(s.makefile().readline())' \
+        "$work/mesh/wit1/state/control.sock" "$line"
+}
+expect 'nor with an older command' eval 'exits 0 unset_alone && said "requires approval by a second admin"'
 expect 'it stays' all_have ssl_passphrase_command 'echo %p'
 must 'that waits, too' await 20 shown
 must 'the other one approves' exits 0 "$LIVE_BIN/pgmesh" approve "$number" --key "$work/anna.key" --key-passphrase-file "$work/pass" \
