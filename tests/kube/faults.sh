@@ -4,7 +4,6 @@
 # Sets "$was" to the primary, "$node" to its node, and "$since" to the time. The driver on the port has only default settings.
 begin_writing() { # [connection options for the port]
     must 'the cluster is healthy before' await 120 healthy
-    [ "$(primary)" != db3 ] || quietly pgmesh switchover --to db1 # db3 shares the applications' node
     was=$(primary) term_before=$(term)
     node=$(node_of "$was")
     must 'applications write' eval 'empty_ledger && start_probe probe "$application_node" && start_driver port "$cluster" "'"${1:-}"'" &&
@@ -20,7 +19,7 @@ end_writing() {
 }
 # Kubernetes notices a dead node only after 40 s or more, so this bound shows that nothing waited for it.
 expect_failover() { expect "${1:-port} follows the new primary" within 20 writes_elsewhere "${1:-port}" "$was"; } # [writer]
-expect_planned() { expect 'the change of primary was planned' eval 'pgmesh history | tail -n 1 | grep -E switchover >/dev/null'; }
+expect_planned() { expect 'the change of primary was planned' eval 'pgmesh history 2>/dev/null | tail -n 1 | grep -E switchover >/dev/null'; }
 
 stop_parts() { local part; for part; do kube stop "$part"; done; }
 start_parts() {
@@ -138,16 +137,23 @@ test_every_node() {
 }
 
 is_streaming() { [ "$(sql "$1" 'SELECT status FROM pg_stat_wal_receiver' 2>/dev/null)" = streaming ]; } # member
-test_one_volume() {
+lose_volume() { # [with_node]
     quietly eval '[ "$(primary)" = db2 ] || pgmesh switchover --to db2'
     begin_writing
+    if [ $# -gt 0 ]; then
+        kube crash "$node"
+        step delete-node "s/NODE/$node/"
+    fi
     step delete-volume
     expect_failover
+    [ $# = 0 ] || kube boot "$node"
     must 'db2 clones the data' await 180 is_streaming db2
     expect 'the budget refuses to drain the witness while db2 has no vote' is_eviction_refused wit1
     step readmit
     end_writing
 }
+test_one_volume() { lose_volume; }
+test_volume_and_node() { lose_volume with_node; }
 
 # pgmesh status also fails when the cluster has no primary, so only its answer counts.
 is_running() { { kubectl exec "$(pod_of "$1")" -- pgmesh status --output json 2>/dev/null || :; } | jq -e .self >/dev/null; } # member

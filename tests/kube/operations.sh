@@ -5,6 +5,11 @@ is_refused() { # words of the error, options of helm...
     ! as_admin helm template orders packaging/kubernetes -n shop -f orders/values.yaml -f site.yaml "${@:2}" >"$work/log/refused" 2>&1 &&
         grep -qF -- "$1" "$work/log/refused"
 }
+is_upgrade_refused() { # words of the error, options of helm...
+    local values=(--reuse-values)
+    [ "$2" != --reset-values ] || values=()
+    ! as_admin helm upgrade orders packaging/kubernetes -n shop "${values[@]}" "${@:2}" >"$work/log/refused" 2>&1 && grep -qF -- "$1" "$work/log/refused"
+}
 test_refusals() {
     local witness='members.wit2.role=witness,members.wit2.external=true,members.wit2.votes=true,members.wit2.site'
     expect 'the values of the guide are accepted' quietly as_admin helm template orders packaging/kubernetes -n shop -f orders/values.yaml -f site.yaml
@@ -18,6 +23,12 @@ test_refusals() {
     expect 'a misspelled value' is_refused replicaCount --set replicaCount=3
     expect 'the user root' is_refused runAsUser --set podSecurityContext.runAsUser=0
     expect 'an option that the chart depends on' is_refused 'cannot be set' --set database.settings.pg_port=5433
+    cp "$admin/orders/root.key" "$admin/packaging/kubernetes/files/"
+    expect 'a key below the chart' is_refused 'contains the key file'
+    rm "$admin/packaging/kubernetes/files/root.key"
+    expect 'the values of another cluster of that name' is_upgrade_refused 'another cluster' --set members.db2.files.cluster=b3RoZXIK
+    sed 's/^  "db2":/  "db7":/' "$admin/orders/values.yaml" >"$admin/stale.yaml"
+    expect 'values that lack a running member' is_upgrade_refused 'is missing from the values' --reset-values -f stale.yaml -f site.yaml
     expect 'a setting of two lines' is_refused lease --set-json 'settings.lease="1s\nmember = db2"'
 }
 
@@ -157,8 +168,10 @@ test_standby() {
     pods=$(pod_ids)
     step standby
     expect 'db3 streams' await 180 is_streaming db3
+    must 'the cluster is healthy with db3' await 120 healthy
+    step remove
     end_writing
-    expect 'no other pod was replaced' [ "$(pod_ids | tr ' ' '\n' | grep -cxF "${pods// /$'\n'}")" = 3 ]
+    expect 'the same pods run as before' [ "$(pod_ids)" = "$pods" ]
 }
 
 # The witness runs beside the control plane, from where no Service can be reached.

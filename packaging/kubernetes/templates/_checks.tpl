@@ -16,6 +16,9 @@
 {{- if not .Values.image }}
 {{- include "pgmesh.refuse" (list "no image is specified" "There is no public image." "Build one with \"make container\", push it to your registry, and set the value \"image\".") }}
 {{- end }}
+{{- range $path, $_ := .Files.Glob "**.key" }}
+{{- include "pgmesh.refuse" (list (printf "the chart's directory contains the key file %q" $path) "Helm would store every file below the chart in Kubernetes." "Move the cluster's directory out of the chart.") }}
+{{- end }}
 {{- $all := list .Values.settings .Values.database.settings .Values.port.settings }}
 {{- range $name, $member := .Values.members }}
 {{- if has $name (list "rw" "ro") }}
@@ -27,10 +30,29 @@
 {{- $all = append $all ($member.settings | default dict) }}
 {{- end }}
 {{- range $settings := $all }}
-{{- range list "member" "listen" "relay_listen" "http_listen" "http_tls_cert" "pg_port" "data_dir" "state_dir" "local_port" "local_port_replicas" "local_port_listen" }}
+{{- range list "member" "listen" "relay_listen" "http_listen" "http_tls_cert" "pg_port" "data_dir" "state_dir" "control_socket" "cluster_file" "key_file" "user" "local_port" "local_port_replicas" "local_port_listen" }}
 {{- if hasKey $settings . }}
 {{- include "pgmesh.refuse" (list (printf "option %q cannot be set in this chart" .) "The chart's Services, probes and volumes depend on it." "Remove it from the values.") }}
 {{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* The wrong file would replace the members' keys, or delete a member's pod without regard to the disruption budget. */}}
+{{- define "pgmesh.checkInstalled" -}}
+{{- range $name, $member := .Values.members }}
+{{- if not $member.external }}
+{{- $installed := lookup "v1" "Secret" $.Release.Namespace (printf "%s-%s" $.Values.cluster $name) | dig "data" "cluster" "" }}
+{{- if and $installed (ne $installed (get $member.files "cluster")) }}
+{{- include "pgmesh.refuse" (list (printf "the values belong to another cluster named %q" $.Values.cluster) (printf "The cluster file of member %q differs from the installed one." $name) "Use the values.yaml that this cluster was installed with.") }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items }}
+{{- $labels := .spec.selector.matchLabels | default dict }}
+{{- $name := get $labels "pgmesh/member" }}
+{{- if and (eq (get $labels "pgmesh/cluster") $.Values.cluster) (not (hasKey $.Values.members $name)) }}
+{{- include "pgmesh.refuse" (list (printf "member %q is missing from the values" $name) "Its pod would be deleted." (printf "Use the current values.yaml. If the member has been removed, set members.%s.external to true." $name)) }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -1,5 +1,6 @@
 {{- include "pgmesh.checkValues" . }}
 {{- include "pgmesh.checkLayout" . }}
+{{- include "pgmesh.checkInstalled" . }}
 {{- $cluster := .Values.cluster }}
 {{- range $name, $member := .Values.members }}
 {{- if not $member.external }}
