@@ -18,7 +18,11 @@ export BENCH_OUT BENCH_IDLE=0 BENCH_DURABILITY=sync
 export BENCH_DRIVERS=${BENCH_DRIVERS:-psycopg hikari node-pg pgx} BENCH_FAULTS=${BENCH_FAULTS:-host_cut postmaster_kill switchover}
 failed=0
 
-[ "${BENCH_N:-5}" = 0 ] || BENCH_N=${BENCH_N:-5} tests/bench/pgmesh.sh || failed=1
+# One driver at a time: on a small machine, four pools that log in at once mostly measure each other. Patroni's timers dwarf that.
+read -ra drivers <<<"$BENCH_DRIVERS"
+[ "${BENCH_N:-5}" = 0 ] || for driver in "${drivers[@]}"; do
+    BENCH_DRIVERS=$driver BENCH_N=${BENCH_N:-5} tests/bench/pgmesh.sh || failed=1
+done
 [ "${BENCH_PEER_N:-1}" = 0 ] || BENCH_N=${BENCH_PEER_N:-1} BENCH_PEER=${BENCH_PEER:-fastest} tests/bench/patroni.sh || failed=1
 
 # The drivers add load, so the other lines of these series must not mix with those of pgmesh.sh itself.

@@ -167,8 +167,7 @@ void compaction_warn_of_hosts(struct order *o, const char *feature)
     if (has_hosts && !snapshot_exists(&o->roster))
         output_notice(
             &o->x->out, text("application hosts older than version 0.2 do not support %s", feature),
-            "Their versions cannot be checked from here. Run \"pgmesh-hosts --version\" on them, and "
-            "upgrade them first.");
+            "Only running hosts are checked. Upgrade any that are switched off before they start again.");
 }
 
 static int require_versions(struct order *o)
