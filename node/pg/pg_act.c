@@ -313,7 +313,7 @@ static enum pg_outcome perform(struct hand *h, enum pg_step step)
         return pg_stop_cleanly(h);
     case STEP_UPGRADE: return pg_upgrade_run(h);
     }
-    return hand_fail(h, "no step leads from the current state to the target state");
+    return hand_fail(h, "internal error: the agent has no action for the current state of PostgreSQL");
 }
 
 /* ---- the worker ------------------------------------------------------------------------------------------------------------- */

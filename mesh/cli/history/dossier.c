@@ -402,7 +402,7 @@ static void hold_change(struct dossier *d, const struct record *before, const ch
     else if (before->term != r->term)
         doubt(
             d, DOUBT_KIND,
-            "that this was a change by the primary and not a failover: it may be the first version of term "
+            "that this was a change by the primary and not a failover: it may be the change that began term "
             "%llu",
             (unsigned long long)r->term);
 }

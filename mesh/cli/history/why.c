@@ -132,7 +132,7 @@ static void print_data(const struct why *w)
     else if (d->doubt[DOUBT_SEALS][0] != '\0')
         line_add(&l, " · NOT PROVEN that no acknowledged commit is missing: this assumes that %s",
                  dossier_voters_proven(d) ? text("%s was the primary", why_name(w, p->why.former))
-                                          : "the members that accepted were the voters");
+                                          : "the members that elected it had a vote");
     else if (d->former_sealed && dossier_former_proven(d))
         line_add(&l, " · %s itself is sealed, so no commit can be missing", why_name(w, p->why.former));
     else if (d->seals_enough)
