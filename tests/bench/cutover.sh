@@ -16,7 +16,9 @@ go_back_to_patroni() {
         at "$name" sh -c 'systemctl stop "pgmesh-node@$0" "pgmesh-witness@$0" &&
             rm -rf "/etc/pgmesh/$0" "/var/lib/pgmesh/$0" /var/lib/postgresql/15/orders "/root/$0" /root/orders' "$name"
     done
-    ctl resume --wait >/dev/null && await 60 eval '[ "$(in_recovery old1)" = f ] && is_led_by old1' && sql old1 'TRUNCATE ledger' app
+    # Resumed without a primary, Patroni would promote old2.
+    at old1 sh -c "cd / && runuser -u postgres -- $PG_BIN/pg_ctl start -s -D /var/lib/postgresql/15/main -l /dev/null" &&
+        await 60 is_led_by old1 && ctl resume --wait >/dev/null && sql old1 'TRUNCATE ledger' app
 }
 
 for run in $(seq "$runs"); do

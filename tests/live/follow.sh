@@ -1,4 +1,4 @@
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2154 # $work, $live_name: lib.sh
 # follow.sh: plain PostgreSQL servers outside the cluster, for it to follow. To be sourced after lib.sh.
 
 SOURCES=()

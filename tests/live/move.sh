@@ -1,4 +1,4 @@
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2154 # $work, $live_name: lib.sh
 # move.sh: the hosts of docs/start/move.md, with a cluster of Debian's Patroni and etcd on the old ones. To be sourced after lib.sh and
 # migrate.sh.
 

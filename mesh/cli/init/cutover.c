@@ -81,15 +81,11 @@ static json_t *ask_patroni(struct cutover *c, const char *path, int *code)
 }
 
 /* A failover before the pause leaves a primary on a later timeline, perhaps on a host that follow_from does not list. */
-static int judge_patroni(struct cutover *c, const json_t *node, const json_t *cluster)
+static int judge_patroni(struct cutover *c, const json_t *cluster)
 {
     size_t i;
     const json_t *member;
-    if (strcmp(json_text(node, "database_system_identifier"),
-               json_text(follow_summary_find(c->first), "system_id")) != 0)
-        return refuse_cutover(c, text("the Patroni at %s does not manage the source", c->patroni),
-                              "It does not report the source's system identifier.", NULL);
-    if (!json_flag(node, "pause") || !json_flag(cluster, "pause"))
+    if (!json_flag(cluster, "pause"))
         return refuse_cutover(c, "Patroni is not paused",
                               "It would restart the source, or promote one of its standbys.",
                               "Run \"patronictl pause --wait\".");
@@ -104,22 +100,33 @@ static int judge_patroni(struct cutover *c, const json_t *node, const json_t *cl
     return EXIT_OK;
 }
 
+static int check_pause(struct cutover *c)
+{
+    int code = EXIT_OK;
+    json_t *cluster = ask_patroni(c, "cluster", &code);
+    if (cluster != NULL)
+        code = judge_patroni(c, cluster);
+    json_decref(cluster);
+    return code;
+}
+
+/* Patroni takes a second to answer /patroni once PostgreSQL is down, so this is not repeated after the stop. */
 static int check_manager(struct cutover *c)
 {
     int code = EXIT_OK;
+    const json_t *f = follow_summary_find(c->first);
+    if (c->patroni == NULL && (c->vouched || !json_flag(f, "patroni")))
+        return EXIT_OK;
     if (c->patroni == NULL)
-        return c->vouched || !json_flag(follow_summary_find(c->first), "patroni")
-                   ? EXIT_OK
-                   : refuse_cutover(c, "the source is managed by Patroni",
-                                    "Unless it is paused, Patroni restarts or replaces a primary that stops.",
-                                    "Run \"patronictl pause --wait\", and add --patroni http://HOST:8008.");
-    json_t *node = ask_patroni(c, "patroni", &code),
-           *cluster = node ? ask_patroni(c, "cluster", &code) : NULL;
-    if (cluster != NULL)
-        code = judge_patroni(c, node, cluster);
+        return refuse_cutover(c, "the source is managed by Patroni",
+                              "Unless it is paused, Patroni restarts or replaces a primary that stops.",
+                              "Run \"patronictl pause --wait\", and add --patroni http://HOST:8008.");
+    json_t *node = ask_patroni(c, "patroni", &code);
+    if (node != NULL && strcmp(json_text(node, "database_system_identifier"), json_text(f, "system_id")) != 0)
+        code = refuse_cutover(c, text("the Patroni at %s does not manage the source", c->patroni),
+                              "It does not report the source's system identifier.", NULL);
     json_decref(node);
-    json_decref(cluster);
-    return code;
+    return code == EXIT_OK ? check_pause(c) : code;
 }
 
 /* ---- before the source is stopped ---- */
@@ -198,7 +205,8 @@ static int await_proof(struct cutover *c, bool stopped)
     unsigned limit = c->order.x->timeout_ms != 0 ? c->order.x->timeout_ms : stopped ? STOPPED_MS : WAIT_MS;
     long long lsn = 0;
     instant since = clock_now();
-    for (int code; (code = refresh_view(c)) == EXIT_OK; poll(NULL, 0, POLL_MS)) {
+    int code;
+    for (; (code = refresh_view(c)) == EXIT_OK; poll(NULL, 0, POLL_MS)) {
         if (follow_summary_is(c->first, "complete"))
             return EXIT_OK;
         if (stopped && c->first != NULL && c->first->lsn != lsn &&
@@ -217,7 +225,7 @@ static int await_proof(struct cutover *c, bool stopped)
             "Start the source again, and repeat the cutover with a clean stop. If it is lost for good, "
             "use --allow-data-loss.");
     }
-    return EXIT_NO_CONTACT;
+    return code;
 }
 
 static int run_cutover(struct cutover *c)
@@ -233,11 +241,12 @@ static int run_cutover(struct cutover *c)
                     json_text(follow_summary_find(c->first), "source"));
         fflush(o->x->out.to);
     }
-    if (c->stop != NULL && runs && (code = stop_source(c)) != EXIT_OK)
+    if (runs && c->stop != NULL && (code = stop_source(c)) != EXIT_OK)
         return code;
     if ((runs || !c->loss) && (code = await_proof(c, !runs || c->stop != NULL)) != EXIT_OK)
         return code;
-    if (runs && (code = check_manager(c)) != EXIT_OK) /* Somebody may have resumed it meanwhile. */
+    if (runs && c->patroni != NULL &&
+        (code = check_pause(c)) != EXIT_OK) /* Somebody may have resumed it meanwhile. */
         return code;
     o->command = (struct command){.kind = COMMAND_CUTOVER, .target = MEMBER_NONE, .allow_data_loss = c->loss};
     snprintf(o->command.why, sizeof o->command.why, "%016llx", (unsigned long long)c->first->lsn);

@@ -63,7 +63,7 @@ static void report_state(struct follower *f, enum follow_state state, const char
     vsnprintf(detail, sizeof detail, format, args);
     va_end(args);
     if (state != FOLLOW_NONE &&
-        (state != f->report.state || (state == FOLLOW_WAITING && strcmp(detail, h->sample.detail))))
+        (state != f->report.state || (state == FOLLOW_WAITING && strcmp(detail, h->sample.detail) != 0)))
         log_event(LOG_LEVEL_INFO, "following", "%s%s%s", follow_state_name(state), *detail ? ": " : "",
                   detail);
     f->report.state = (uint8_t)state;

@@ -8,21 +8,19 @@
 
 enum { POSITION = 0x3000098 };
 
-static void forget_data(struct durable *d)
+static void forget_data(struct record *r)
 {
-    struct record *records[] = {&d->decided.proposal.record, &d->accepted.record};
-    for (size_t i = 0; i < sizeof records / sizeof *records; i++) {
-        records[i]->system_id = 0;
-        records[i]->timeline = records[i]->n_history = 0;
-        memset(records[i]->sync, 0, sizeof records[i]->sync);
-    }
-    d->served_term = 0;
+    r->system_id = 0;
+    r->timeline = r->n_history = 0;
+    memset(r->sync, 0, sizeof r->sync);
 }
 
 static struct rig *start_following(void)
 {
     struct rig *r = rig_new(DB1);
-    forget_data(&r->disk);
+    forget_data(&r->disk.decided.proposal.record);
+    forget_data(&r->disk.accepted.record);
+    r->disk.served_term = 0;
     r->pg = (struct pg_sample){.phase = PG_BUSY,
                                .lsn = POSITION,
                                .upstream_age_ms = EVIDENCE_NEVER,
