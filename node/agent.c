@@ -358,7 +358,8 @@ static void on_roster(void *arg)
     route_hook_members(a->hook);
     promote_program_members(a->permit);
     if (!hand_member_count(&a->tracked, members, n)) {
-        log_event(LOG_LEVEL_INFO, "reload", "reloading to forget the database servers that were removed");
+        log_event(LOG_LEVEL_INFO, "reload", "reloading the configuration because database servers were "
+                                            "removed from the cluster");
         kill(getpid(), SIGHUP);
     }
     if (a->hand) {

@@ -125,7 +125,7 @@ static void perform(struct guard *g, enum guard_order order)
         atomic_store(&g->page->thawed_boot_ns, fence_now().boot_ns);
         atomic_store(&g->page->frozen, 0);
         atomic_fetch_add(&g->page->thaws, 1);
-        guard_log("PostgreSQL is thawed");
+        guard_log("PostgreSQL is thawed and continues to run");
         return;
     case GUARD_ORDER_KILL:
         if (!fence_kill(&g->fence, 0))
@@ -275,8 +275,8 @@ static void anchor_died(struct guard *g)
     if (span_to_ms(instant_elapsed_least(fence_now(), g->anchor_started)) >= QUICK_DEATH_MS)
         start_anchor(g);
     else
-        guard_log("the anchor process is not running: PostgreSQL will not be fenced if the guard and the "
-                  "agent both die");
+        guard_log("the anchor process (the guard's fallback) is not running: PostgreSQL will not be fenced "
+                  "if the guard and the agent both die");
 }
 
 static void start_address(struct guard *g)
@@ -509,7 +509,7 @@ int guard_run(const struct guard_options *o)
     if (!open_all(&g))
         return GUARD_EXIT_CONFIG;
     if (!fence_is_empty(&g.fence)) {
-        guard_log("killing a PostgreSQL server that is left from an earlier start and has no lease");
+        guard_log("killing a PostgreSQL server that is still running from an earlier start and has no lease");
         fence_kill(&g.fence, 5000);
     }
     guard_address_clear(&o->addresses); /* before any PostgreSQL starts: this host may come back with them */

@@ -279,7 +279,7 @@ static enum pg_outcome perform(struct hand *h, enum pg_step step)
     case STEP_FAIL:
         if (hand_phase_now(h) == PG_BROKEN && h->sample.detail[0]) /* which says why */
             return hand_fail(h, "%s", h->sample.detail);
-        return hand_fail(h, "the target state is not reachable while PostgreSQL is %s",
+        return hand_fail(h, "cannot bring PostgreSQL into the required state while it is %s",
                          pg_phase_name(hand_phase_now(h)));
     case STEP_WAIT: return step_wait(h);
     case STEP_KILL: return step_kill(h);

@@ -330,7 +330,9 @@ static void log_report(const struct local_port *p, const struct port_report *was
                   "refused %" PRIu64 " connections: the limit of %u is reached",
                   r->refused_full - was->refused_full, r->max_connections);
     if (r->drained && !was->drained)
-        log_event(LOG_LEVEL_INFO, "port_drained", "the local port is drained for a planned switchover");
+        log_event(LOG_LEVEL_INFO, "port_drained",
+                  "the local port is drained of client connections for a "
+                  "planned switchover");
     if (r->outage_term != was->outage_term && r->outage_term != 0)
         log_event(LOG_LEVEL_INFO, "port_outage",
                   "applications on this host had no primary for %" PRIu64 " ms before term %" PRIu64,

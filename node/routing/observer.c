@@ -247,7 +247,7 @@ void observer_route(struct observer *o, const struct routing *route)
         route_pgbouncer_route(o->pooler, route);
     if (stale)
         log_event(LOG_LEVEL_WARNING, "route_stale",
-                  "ignoring the route of term %llu, because term %llu is already known",
+                  "ignoring the outdated route of term %llu, because the newer term %llu is already known",
                   (unsigned long long)route->term, (unsigned long long)o->route.term);
     eventfd_write(o->wake, 1);
 }

@@ -437,7 +437,7 @@ bool route_pgbouncer_check(const struct config *c, struct problem *err)
     if (!c->route_pgbouncer[0])
         return true;
     if (!c->route_pgbouncer_file[0] || !c->route_pgbouncer_databases[0]) {
-        problem_fact(err, "route_pgbouncer has no effect by itself");
+        problem_fact(err, "route_pgbouncer requires route_pgbouncer_file and route_pgbouncer_databases");
         return problem_hint(err, "Set route_pgbouncer_file and route_pgbouncer_databases as well.");
     }
     return pooler_databases_read(&databases, c->route_pgbouncer_databases, err);

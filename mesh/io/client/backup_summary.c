@@ -28,8 +28,8 @@ static const char *describe_problem(const json_t *schedule)
     if (!json_flag(schedule, "valid"))
         return text("backup schedule \"%s\" is invalid: set it again with \"pgmesh backup schedule\"", name);
     if (strcmp(json_text(run, "state"), "failed") == 0)
-        return text("backup \"%s\" failed on %s with exit status %lld: see state/backup.log there", name,
-                    member, json_number(run, "exit_status", 0));
+        return text("backup \"%s\" failed on %s with exit status %lld: see state/backup.log on that host",
+                    name, member, json_number(run, "exit_status", 0));
     if (backup_summary_has_failed(schedule))
         return text("backup \"%s\" was interrupted on %s", name, member);
     return json_flag(schedule, "overdue") ? text("backup \"%s\" is overdue", name) : NULL;
@@ -48,6 +48,6 @@ void backup_summary_list_warnings(const struct view *v, summary_line *line, void
     for (size_t i = 0; i < json_array_size(unsupported); i++)
         if (json_is_string(json_array_get(unsupported, i)))
             line(arg, TONE_WARN,
-                 text("%s runs an older pgmesh: no backup starts while it is the primary",
+                 text("%s runs an older pgmesh: scheduled backups do not run while it is the primary",
                       json_string_value(json_array_get(unsupported, i))));
 }

@@ -79,10 +79,11 @@ const char *fault_tolerance_note(const struct view *v)
         return NULL;
     for (int i = 0; i < voters.n && count_sites(v) >= 3; i++)
         if (!survives_site(&voters, voters.v[i].site))
-            return text("the voters do not survive the loss of site %s", voters.v[i].site);
+            return text("the voters lose their quorum with the loss of site %s", voters.v[i].site);
     return voters.n % 2 == 0 && voters.rule == RULE_MAJORITY
-               ? text("%d voters survive the loss of only %d; one more would survive %d", voters.n, losses,
-                      losses + 1)
+               ? text("%d voters survive the loss of only %d; with one more voter, the cluster would "
+                      "survive the loss of %d",
+                      voters.n, losses, losses + 1)
                : NULL;
 }
 

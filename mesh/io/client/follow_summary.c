@@ -32,7 +32,7 @@ const char *follow_summary_describe(const struct view_member *m)
     if (follow_summary_is(m, "archive"))
         return text("follows the WAL archive%s", more);
     if (follow_summary_is(m, "complete"))
-        return text("%s has shut down, and all its WAL is here%s", source, more);
+        return text("%s has shut down, and all its WAL has been received%s", source, more);
     if (follow_summary_is(m, "copying"))
         return text("copying the source%s", more);
     if (follow_summary_is(m, "joining"))

@@ -191,7 +191,7 @@ const char *view_second(const struct view *v, const struct view_member *m, const
     if (strcmp(step, "site") == 0)
         return text("it is not in the same site as %s", v->primary);
     return strcmp(step, "priority") == 0 ? "its priority is lower"
-                                         : "equally good, but has a higher member ID";
+                                         : "it is equally good, but has a higher member ID";
 }
 
 /* So long after its last word a lost primary is no reason to call for help: the usual takeover is over by then. */

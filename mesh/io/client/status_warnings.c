@@ -54,7 +54,7 @@ static const struct {
                 "the replication slot of a disconnected standby holds VACUUM back (hot_standby_feedback): "
                 "start that standby, or remove it"},
     [CONFIGURATION] = {"configuration", false, false,
-                       "PostgreSQL would not start again with its configuration"},
+                       "PostgreSQL would not start again with its current configuration"},
     [RELOAD] = {"reload", false, false, "PostgreSQL does not apply the settings that pgmesh writes"},
     [CATALOG_LOCK] = {"catalog_lock", false, false,
                       "new sessions are waiting for a lock on a system catalog"},
@@ -82,8 +82,8 @@ static const char *words_of(const struct view *v, const struct view_member *m, e
     if (which == RESTART && *m->restart_for != '\0')
         return text("PostgreSQL must be restarted to apply the new value of %s", m->restart_for);
     if (which == CERTIFICATE && *json_text(server, "certificate_until") != '\0')
-        return text("a PostgreSQL TLS certificate expires on %.10s: renew it, and it is reloaded "
-                    "automatically",
+        return text("a PostgreSQL TLS certificate expires on %.10s: renew it (the new certificate is "
+                    "loaded automatically)",
                     json_text(server, "certificate_until"));
     return m->is_self ? table[which].words
                       : text("%s (run \"pgmesh doctor\" on its host for details)", table[which].words);
@@ -99,7 +99,8 @@ static void add_drift(json_t *list, const struct view_member *m)
     if (cancelled > 0)
         json_array_append_new(
             list,
-            json_string(text("%s: %lld commit%s may be on no standby, because the wait for one was cancelled",
+            json_string(text("%s: %lld commit%s may not have reached any standby, because the wait for a "
+                             "standby was cancelled",
                              m->name, cancelled, cancelled == 1 ? "" : "s")));
 }
 
@@ -112,9 +113,9 @@ static void add_membership(json_t *list, const struct view *v, bool notes)
         const char *name = v->members[i].name;
         int length = (int)strcspn(name, "~");
         if (name[length] != '\0')
-            json_array_append_new(list, json_string(text("a replacement is not finished: unless it is "
-                                                         "still running, repeat \"pgmesh member replace "
-                                                         "%.*s\"",
+            json_array_append_new(list, json_string(text("a member replacement is not finished: if the "
+                                                         "command is no longer running, repeat \"pgmesh "
+                                                         "member replace %.*s\"",
                                                          length, name)));
     }
 }

@@ -474,8 +474,8 @@ const char *view_commits_wait(const struct view *v)
         v->serving && durability_of(v) != DURABILITY_ASYNC && (set_waits(v, "sync") || set_waits(v, "joint"));
     return wait ? "commits are blocked: fewer standbys are streaming than must acknowledge them"
            : v->serving && view_has_finding(view_find(v, v->primary), "commits_wait")
-               ? "commits are blocked: the streaming standbys do not acknowledge them, or do not replay them "
-                 "(remote_apply)"
+               ? "commits are blocked: the streaming standbys do not acknowledge them (with remote_apply, "
+                 "check that the standbys are replaying WAL)"
                : NULL;
 }
 

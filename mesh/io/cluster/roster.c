@@ -166,7 +166,7 @@ static bool take_retirement(const struct reading *in, const struct roster_line *
     if (round == KEY_OPEN || strlen(rest) > 19 || *end != '\0')
         return bad(in, "malformed key retirement", NULL);
     if (line->version != roster_version(in->r, ROSTER_MEMBER, line->id) || !member_rotates(&m->member))
-        return bad(in, "cannot retire a key that has not been replaced", m->member.name);
+        return bad(in, "cannot retire a key that has not been replaced by a new key", m->member.name);
     m->member.former[0].round = round;
     return keep(in->r, line);
 }
@@ -224,7 +224,7 @@ static bool take_data(const struct reading *in, const struct roster_line *line, 
     r.to = to ? strtoull(to + 1, NULL, 10) : 0;
     snprintf(again, sizeof again, "%llu %llu", (unsigned long long)r.from, (unsigned long long)r.to);
     if (strcmp(again, rest) != 0 || r.from == 0 || r.to == 0 || r.from == r.to)
-        return bad(in, "malformed line about the cluster's data", NULL);
+        return bad(in, "malformed \"data\" entry", NULL);
     keep(in->r, line);
     renewals_add(&in->c->renewals, r);
     return true;
@@ -366,7 +366,7 @@ static bool read_relay(struct reading *in, const struct roster_line *line, int *
     switch (relay_line_signed(in->c, line)) {
     case RELAY_SIGNED_BY_NOBODY:
         return bad(in, "the signature on a relay entry is invalid",
-                   "It must be signed by the member beside the relay.");
+                   "The entry must be signed by the member on whose host the relay runs.");
     case RELAY_SIGNED_BEFORE: return true; /* of a member that has not heard of the new key yet */
     case RELAY_SIGNED: break;
     }

@@ -247,7 +247,8 @@ static bool refuse_path(const struct place *at, const struct config *c, const ch
 {
     problem_fact_at(at->err, at->path, at->line, "\"%s\" cannot begin with %s", name, odd);
     problem_detail(at->err,
-                   "The value is not expanded by a shell, so it would be a literal file name in \"%s\".",
+                   "The value is not expanded by a shell, so it would be taken literally, as a file name "
+                   "in directory \"%s\".",
                    c->folder);
     return problem_hint(at->err, "Use an absolute path.");
 }

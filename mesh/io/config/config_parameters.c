@@ -139,7 +139,8 @@ bool config_check_parameters(const struct config *c, struct problem *err)
         bool on = false;
         if (strcasecmp(name, "db_user_namespace") == 0 && text_on_off(&on, c->parameters[i].value) && on) {
             problem_fact(err, "parameter \"pg.db_user_namespace\" cannot be on");
-            problem_detail(err, "%s: PostgreSQL would look for pgmesh's roles as \"pgmesh@postgres\".", c->file);
+            problem_detail(err, "%s: with this setting, PostgreSQL would look up pgmesh's roles under "
+                                "names such as \"pgmesh@postgres\".", c->file);
             return false;
         }
         if (strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.") != strlen(name))

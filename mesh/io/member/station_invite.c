@@ -54,7 +54,8 @@ void station_tend_invites(struct station *s, instant now)
         return;
     s->invites_at = instant_add(now, span_ms(TEND_MS));
     while ((name = invites_tend(&s->invites, wall_s())) != NULL)
-        journal_and_log_event(s, LOG_LEVEL_INFO, "invite-ended", "the token of %s expired without being used",
+        journal_and_log_event(s, LOG_LEVEL_INFO, "invite-ended", "the join token of %s expired without "
+                                                                 "being used",
                               name);
 }
 
@@ -103,7 +104,7 @@ static json_t *deposit(struct station *s, const json_t *what)
     if (!invites_keep(&s->invites, &t, json_text(what, "closed"), wall_s(), &problem))
         return refusal("refused", &problem);
     journal_and_log_event(s, LOG_LEVEL_INFO, "invited",
-                          "the directory of %s can be fetched with its token until %s", t.name,
+                          "the member directory of %s can be fetched with its join token until %s", t.name,
                           clock_print(when, t.until * 1000000));
     return json_pack("{s:b, s:s}", "done", 1, "member", s->folder->config.member);
 }
@@ -139,7 +140,7 @@ static bool is_revoked(const struct station *s, const struct invite *i)
 static json_t *given(struct station *s, const struct invite *i, const char *base64)
 {
     journal_and_log_event(s, LOG_LEVEL_INFO, "invite-taken",
-                          "the directory of %s was fetched with its token, from %s", i->ticket.name, i->from);
+                          "the member directory of %s was fetched with its token, from %s", i->ticket.name, i->from);
     return json_pack("{s:s, s:s, s:s}", "cluster", s->folder->cluster.name, "name", i->ticket.name, "closed",
                      base64);
 }

@@ -243,7 +243,7 @@ static bool everybody_reads(const struct station *s, const char *lines, struct p
                 ? formats[unset ? ROSTER_READS_PARAMETERS : reads].why
                 : "Its version is unknown, because it has been unreachable since the local member started.");
         return problem_hint(err, "%s, and run the command again.",
-                            p->heard ? "Upgrade it" : "Start it, or revoke it");
+                            p->heard ? "Upgrade it" : "Start that member, or revoke it");
     }
     return reads <= ROSTER_READS_HOSTS || is_told(&s->folder->roster, reads) ||
            hosts_read(c, formats[reads].what, err);
@@ -276,7 +276,7 @@ static bool persons_valid(const struct station *s, const char *lines, struct pro
                                                : second && second->member.expired ? second
                                                                                   : NULL;
         if (expired)
-            return problem_fact(err, "the key of %s is not valid now", expired->member.name);
+            return problem_fact(err, "the key of %s has expired or is not valid yet", expired->member.name);
     }
     return true;
 }
@@ -366,7 +366,7 @@ json_t *station_key_answer(struct station *s)
         problem_fact(&problem, "a rotation of the key of \"%s\" is in progress", f->config.member);
         problem_hint(&problem,
                      "The rotation finishes when every voter knows the new key. \"pgmesh members\" shows "
-                     "which are down.");
+                     "which voters are down.");
     } else if (keys_next(f->config.state_dir, true, &next, &problem)) {
         cluster_request_sign(proof, &f->cluster.id, f->config.member, next.public, &f->key);
         hex_put(public, next.public, KEY_SIZE);

@@ -126,8 +126,8 @@ bool store_open(struct store *s, const char *dir, struct problem *err)
         problem_detail(
             err, errno == EWOULDBLOCK ? "Another process holds \"%s/lock\"." : "Locking \"%s/lock\" failed.",
             dir);
-        problem_hint(err, "A member can run only once. Stop the other process first; \"fuser %s/lock\" shows "
-                          "its PID.",
+        problem_hint(err, "Only one process can run as this member. Stop the other process first; \"fuser "
+                          "%s/lock\" shows its PID.",
                      dir);
     } else
         return true;

@@ -25,10 +25,11 @@ static bool is_anothers(const char *path, const struct stat *st, struct problem 
                    (unsigned)st->st_uid, (unsigned)geteuid());
     if (geteuid() == 0 && owner != NULL)
         return problem_hint(err,
-                            "Do not change its owner. Run this as that user: runuser -u %s -- COMMAND",
+                            "Do not change the file's owner. Run the command as that user: runuser -u %s "
+                            "-- COMMAND",
                             owner->pw_name);
-    return problem_hint(err, "The file's owner could modify it. Use your own copy, or run this as the file's "
-                             "owner.");
+    return problem_hint(err, "The file's owner could modify it. Use your own copy, or run the command as "
+                             "the file's owner.");
 }
 
 static bool judge(const char *path, int rules, size_t max, const struct stat *st, struct problem *err)

@@ -36,7 +36,9 @@ static bool check_repository(struct archive_check *c, const char *path, struct p
     if (run_script(c, "test -d \"$1\" && test -w \"$1\"", path, NULL))
         return true;
     if (!run_script(c, "test -d \"$1\"", path, NULL)) {
-        problem_fact(err, "pgBackRest's repository \"%s\" does not exist, or is hidden from the service",
+        problem_fact(err,
+                     "pgBackRest's repository \"%s\" does not exist, or is hidden from the service by "
+                     "its sandbox",
                      path);
         return problem_hint(err, "Mount it on this host, and restart the service.");
     }

@@ -182,7 +182,7 @@ void pg_archive_duplicate_look(struct hand *h, const struct wal_folder *wal, con
     if (has == HAS_ANOTHER && strcmp(asked, file.name) != 0)
         log_event(LOG_LEVEL_WARNING, "archive_differs",
                   "archive_command fails for %s, because the archive has a different file of that name: if "
-                  "that is an incomplete copy, remove it from the archive",
+                  "the archived file is an incomplete copy, remove it from the archive",
                   file.name);
     memcpy(asked, file.name, sizeof asked);
     asked_at = fence_now();

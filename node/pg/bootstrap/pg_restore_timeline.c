@@ -89,11 +89,10 @@ const char *pg_restore_timeline_choose(struct hand *h, const char *folder, const
     }
     if (target == newest)
         return NULL;
-    log_event(
-        LOG_LEVEL_WARNING, "restore_before_upgrade",
-        "the base backup is from before a major upgrade: replay ends on timeline %u, at that upgrade or "
-        "earlier",
-        target);
+    log_event(LOG_LEVEL_WARNING, "restore_before_upgrade",
+              "the base backup is from before a major upgrade: replay ends on timeline %u, no later than the "
+              "time of that upgrade",
+              target);
     /* A timeline that is named by its number must have a history file in the archive. */
     snprintf(option, sizeof option, "--recovery_target_timeline=%u", target);
     return target == backup.timeline ? "--recovery_target_timeline=current" : option;

@@ -73,9 +73,9 @@ const char *pg_cutover_find_doubt(struct follower *f)
     if (f->source.verdict != SOURCE_CLOSED)
         return f->source.why;
     if (!is_watched(f))
-        return "the source is down, but was not watched all the time since it last ran";
+        return "the source is down, but was not watched by pgmesh for the whole time since it last ran";
     if (f->local.streaming || f->local.received > f->local.replayed)
-        return "the source is down, and not all WAL that was received has been replayed";
+        return "the source is down, but the WAL received from it has not been fully replayed yet";
     lsn_t checkpoint = find_shutdown_checkpoint(f, f->local.replayed);
     if (checkpoint == 0 || checkpoint < f->source.flushed)
         return "the source is down, but the last WAL record received is not its shutdown checkpoint";
@@ -85,8 +85,8 @@ const char *pg_cutover_find_doubt(struct follower *f)
 const char *pg_cutover_find_obstacle(const struct follower *f)
 {
     return f->local.shares_archive
-               ? "the source's archive_command is still in effect: set pg.archive_command "
-                 "for a new archive, and RESET any ALTER SYSTEM of it"
+               ? "the source's archive_command is still in effect: point pg.archive_command at a new "
+                 "archive, and run ALTER SYSTEM RESET archive_command"
                : NULL;
 }
 

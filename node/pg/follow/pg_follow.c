@@ -107,9 +107,10 @@ static bool probe_source(struct follower *f, bool now)
 static const char *find_objection(const struct follower *f)
 {
     if (f->source.counts_us)
-        return "its synchronous_standby_names would let this server acknowledge commits: list its own standbys by name";
+        return "its synchronous_standby_names would let this server acknowledge commits: on the source, "
+               "list its own standbys by name";
     if (f->source.system_id && f->h->sample.system_id && f->source.system_id != f->h->sample.system_id)
-        return "it has another system identifier than the data here";
+        return "its system identifier differs from that of the local data directory";
     return NULL;
 }
 
@@ -144,7 +145,8 @@ static bool may_copy(struct follower *f, bool from_backup)
         report_state(f, FOLLOW_WAITING, "the data directory is not empty: move its contents elsewhere");
     else if (f->copy == COPY_KEEPS_OLD && pg_dir_is_fixed(h))
         report_state(f, FOLLOW_WAITING,
-                     "a new copy is needed, and the data directory is a mount point: empty it");
+                     "the source must be copied again, but the data directory is a mount point: empty the "
+                     "directory");
     else if (!from_backup && f->source.verdict != SOURCE_PRIMARY)
         report_state(f, FOLLOW_WAITING, "%s", f->source.why);
     else if (!from_backup && find_objection(f))
@@ -187,7 +189,7 @@ static void copy_source(struct follower *f)
 static void discard_copy(struct follower *f, bool keep, const char *reason)
 {
     log_event(LOG_LEVEL_WARNING, "follow_copy_again", "copying the source again, because %s%s", reason,
-              keep ? "; the present data directory is kept beside the new one" : "");
+              keep ? "; the current data directory is kept next to the new one" : "");
     f->copy = keep ? COPY_KEEPS_OLD : COPY_REPLACES;
     f->local.known = false;
     pg_process_kill(f->h, KILL_MS);
@@ -348,7 +350,7 @@ static void report_position(struct follower *f)
     else if (p->streaming)
         report_state(f, FOLLOW_STREAMING, "%s", obstacle ? obstacle : "");
     else
-        report_state(f, FOLLOW_WAITING, "not streaming from %s; see the PostgreSQL log if this lasts",
+        report_state(f, FOLLOW_WAITING, "not streaming from %s; see the PostgreSQL log if this persists",
                      f->source.name);
 }
 

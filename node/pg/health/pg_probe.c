@@ -488,7 +488,8 @@ static void count_cancels(struct status *s)
     if (!s->cancels_untold || hand_ms_since(s->cancels_told) < CANCELS_TOLD_EVERY_MS)
         return;
     log_event(LOG_LEVEL_WARNING, "commit_wait_cancelled",
-              "commits whose wait for a standby was cancelled, or whose session was terminated: %u",
+              "commits whose wait for a standby was cancelled, or whose session was terminated: %u (they "
+              "may not have reached any standby)",
               (unsigned)s->cancels_untold);
     s->cancels_untold = 0;
     s->cancels_told = fence_now();

@@ -188,7 +188,8 @@ static void repeat_reload(struct hand *h)
 static enum pg_outcome handle_void_reload(struct hand *h, const struct pg_seal_view *v)
 {
     if (h->seal.started_sealed)
-        return hand_fail(h, "primary_conninfo or restore_command is set although the server is sealed");
+        return hand_fail(h, "primary_conninfo or restore_command is set although this standby must not "
+                            "receive WAL during a failover");
     hand_edit(h);
     if (v->received > h->sample.lsn)
         h->sample.lsn = v->received;
@@ -414,7 +415,9 @@ bool pg_seal_leave(struct hand *h)
     h->seal.stuck_at = 0;
     if (!stuck)
         return true;
-    log_event(LOG_LEVEL_WARNING, "wal_refetch", "restarting PostgreSQL to fetch its unreadable WAL again");
+    log_event(LOG_LEVEL_WARNING, "wal_refetch",
+              "restarting PostgreSQL to replace its unreadable WAL with "
+              "a new copy");
     pg_process_kill(h, KILL_MS);
     return false;
 }

@@ -83,7 +83,7 @@ static bool fresh_session_sees(struct change *c)
         if (!hand_wait(c->h, -1, 0, POLL_MS))
             break;
     }
-    return give_up(c, "a new session does not see the setting");
+    return give_up(c, "a new session does not see the new value");
 }
 
 static bool waits_for_standby(struct change *c, int pid)
@@ -220,7 +220,7 @@ static bool everyone_confirmed(struct change *c, lsn_t at)
         if (!hand_wait(c->h, -1, 0, POLL_MS))
             break;
     }
-    return give_up(c, "a walsender neither acknowledges WAL nor exits");
+    return give_up(c, "a WAL sender process has neither reported progress nor exited");
 }
 
 /* The whole order; *lsn is where it had come into force. */

@@ -175,7 +175,8 @@ static bool write_conf(struct hand *h, const char *folder, const struct pg_confi
         return false;
     bool ok =
         n > 0 ? pg_config_file_write(h, folder, "pgmesh.conf", room, n, err)
-              : problem_fact(err, "the PostgreSQL configuration is too long, or names an unknown member");
+              : problem_fact(err, "could not generate pgmesh.conf: the configuration is too long, or "
+                                  "refers to an unknown member");
     free(room);
     return ok;
 }

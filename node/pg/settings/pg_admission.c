@@ -47,7 +47,8 @@ void pg_admission_resume(struct hand *h)
     pthread_mutex_unlock(&h->lock);
     if (h->closed)
         log_event(LOG_LEVEL_INFO, "admission_closed",
-                  "refusing application connections until the standbys have all WAL of this primary");
+                  "refusing application connections until the standbys have received all of this primary's "
+                  "WAL");
 }
 
 /* With the hand's lock held. */

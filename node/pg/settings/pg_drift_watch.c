@@ -102,7 +102,7 @@ static void tell_changes(unsigned was, unsigned is, const struct pg_guarded_valu
             log_event(LOG_LEVEL_WARNING, "setting_drift", "%s was changed to '%.200s' outside pgmesh", name,
                       seen->of[i]);
         else if (was & ~is & 1u << i)
-            log_event(LOG_LEVEL_INFO, "setting_restored", "%s has pgmesh's value again", name);
+            log_event(LOG_LEVEL_INFO, "setting_restored", "%s is back at the value that pgmesh sets", name);
     }
 }
 
@@ -140,7 +140,9 @@ void pg_drift_observe_commits(struct hand *h, bool weak)
             "synchronous_commit is off, local or remote_write for the server, a role or a database: such "
             "commits can be lost in a failover; pgmesh leaves the setting unchanged");
     else if (was && !weak)
-        log_event(LOG_LEVEL_INFO, "setting_restored", "all defaults of synchronous_commit are safe again");
+        log_event(LOG_LEVEL_INFO, "setting_restored",
+                  "synchronous_commit has a safe value again for the "
+                  "server and for all roles and databases");
 }
 
 void pg_drift_forget(struct hand *h)

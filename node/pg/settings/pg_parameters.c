@@ -313,8 +313,8 @@ void pg_parameters_start(struct hand *h, struct pg_config_state *s)
     if (p->goes_back)
         log_event(
             LOG_LEVEL_ERROR, "parameters_put_back",
-            "PostgreSQL did not start with the current cluster-wide parameters; using those of its last "
-            "successful start");
+            "PostgreSQL did not start with the current cluster-wide parameters; using the parameters of "
+            "its last successful start");
 }
 
 void pg_parameters_started(struct hand *h)

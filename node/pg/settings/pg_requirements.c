@@ -187,9 +187,10 @@ bool pg_requirements_check(struct hand *h, const char *folder, struct pg_run *r,
             "Set pg.wal_level = replica in node.conf. That overrides postgresql.conf, but not ALTER SYSTEM.");
     }
     if (pg_requirements_ask(h, folder, "db_user_namespace", r) && strcmp(pg_run_last_line(r), "on") == 0) {
-        problem_fact(
-            err, "db_user_namespace is on: PostgreSQL would look for pgmesh's roles as \"pgmesh@postgres\"");
-        return problem_hint(err, "Turn it off. The parameter was removed in PostgreSQL 17.");
+        problem_fact(err,
+                     "db_user_namespace is on: PostgreSQL would look up pgmesh's roles under names such as "
+                     "\"pgmesh@postgres\"");
+        return problem_hint(err, "Set db_user_namespace to off. The parameter was removed in PostgreSQL 17.");
     }
     for (size_t i = 0; i < sizeof needs / sizeof *needs; i++) {
         if (!needs[i].least || !pg_requirements_ask(h, folder, needs[i].name, r) ||

@@ -116,7 +116,8 @@ static bool check_client(const struct config *c, const struct files *f, struct p
     }
     if (!f->ca[0]) {
         problem_fact(err, "ssl_ca_file is empty, but pgmesh's roles log in with a certificate");
-        return problem_hint(err, "Remove pg.ssl_ca_file, which then defaults to pg_tls_ca.");
+        return problem_hint(err, "Remove the pg.ssl_ca_file setting, so that ssl_ca_file defaults to "
+                                 "pg_tls_ca.");
     }
     return pg_tls_cert_verify(c->pg_tls_cert, f->ca, PG_TLS_CLIENT, err) ||
            problem_hint(err, "pgmesh's roles use this certificate (pg_tls_cert) to log in to the other "

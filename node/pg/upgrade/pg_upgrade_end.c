@@ -82,6 +82,6 @@ bool pg_upgrade_end_check(struct hand *h, const char *kept, bool *verified, stru
                    "lagging.",
                    kept, (unsigned)(end.lsn >> 32), (unsigned)end.lsn);
     return problem_hint(err,
-                        "Switch over to another database server that still has its old data, and go back "
-                        "from there.");
+                        "Switch over to another database server that still has its old data, and roll back "
+                        "the upgrade there.");
 }

@@ -106,7 +106,9 @@ static void report_replication(struct survey *s, int major)
                  "To avoid losing changes, stop the application and let the consumers catch up. After the "
                  "upgrade, create the slots again before the application resumes. Otherwise the consumers "
                  "need a new copy of the data.");
-    report_names(s, SUBSCRIPTIONS, true, "the upgrade disables these subscriptions and forgets their tables",
+    report_names(s, SUBSCRIPTIONS, true,
+                 "the upgrade disables these subscriptions and discards their "
+                 "lists of subscribed tables",
                  "Stop writes on the publisher and let the subscriptions catch up. After the upgrade, run "
                  "ALTER SUBSCRIPTION ... ENABLE and ALTER SUBSCRIPTION ... REFRESH PUBLICATION WITH "
                  "(copy_data = false) before writes resume there. Until then the publisher retains WAL.");
@@ -168,7 +170,7 @@ static void report_backups(struct survey *s)
             "existing base backups can be restored only up to the time of the upgrade");
     if (s->h->config->copy_command[0])
         pg_upgrade_survey_add(
-            s->found, false, "Each standby reads all data from the primary once.",
+            s->found, false, "Each standby copies the whole data directory from the primary.",
             "the standbys are cloned with pg_basebackup, because copy_command would restore "
             "the old version");
 }
