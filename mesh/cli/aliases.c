@@ -188,7 +188,7 @@ static const char *service_hint(const char *word, const char *member)
         return text("Use journalctl -u %s. PostgreSQL's log is /var/lib/pgmesh/%s/postgresql.log.", unit,
                     strchr(unit, '@') + 1);
     return text("Members run as systemd services: systemctl %s %s.%s", word, unit,
-                action == 1 || action == 2 ? " Switch over first if it is the primary." : "");
+                action == 1 || action == 2 ? " If the member is the primary, switch over first." : "");
 }
 
 const char *aliases_hint(const char *word, const char *member)

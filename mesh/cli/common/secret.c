@@ -113,8 +113,8 @@ bool secret_new(struct inspect *x, const char *path, const char *passphrase_file
     if (strlen(p->text) < PASSPHRASE_MIN) {
         problem_fact(err, "the new passphrase is shorter than %d characters", PASSPHRASE_MIN);
         return problem_detail(
-            err, "Leading and trailing spaces are ignored. So is anything after a NUL byte, which occurs "
-                 "in UTF-16 files.");
+            err, "Leading and trailing spaces are ignored. Anything after a NUL byte is also ignored; "
+                 "UTF-16 files contain such bytes.");
     }
     const char *odd = passphrase_odd(p);
     if (odd)

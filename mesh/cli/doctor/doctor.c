@@ -468,7 +468,7 @@ int command_doctor(struct inspect *x)
     } else if (x->from == NULL && (d.status == NULL || !status_host_is(&d.view))) {
         doctor_say(&d, "host", FINDING_NOTE, "disks, files and PostgreSQL can be checked only on their own"
                                              " host",
-                   "Run it on the host, as root: pgmesh doctor --config FOLDER/node.conf.");
+                   "Run this command on that host, as root: pgmesh doctor --config FOLDER/node.conf.");
     }
     const json_t *recorded =
         d.client.recorded == NULL ? NULL : json_object_get(d.client.recorded, "postgres");

@@ -287,10 +287,10 @@ static void settings_failover(struct doctor *d, const json_t *a)
             "PostgreSQL under pgmesh, which turns wal_log_hints on, or enable data checksums.");
     if (!is(a, "wal_level", "replica") && !is(a, "wal_level", "logical"))
         say(d, FINDING_BAD, text("wal_level is %s", setting(a, "wal_level")),
-            "Standbys cannot replicate from this server. Set it to replica.");
+            "Standbys cannot replicate from this server. Set wal_level to replica.");
     if (is(a, "hot_standby", "off"))
         say(d, FINDING_BAD, "hot_standby is off",
-            "pgmesh must be able to query a standby to check its state. Set it to on.");
+            "pgmesh must be able to query a standby to check its state. Set hot_standby to on.");
     if (atoi(setting(a, "max_wal_senders")) < databases + 1)
         say(d, FINDING_BAD,
             text("max_wal_senders is %s for %d database servers", setting(a, "max_wal_senders"), databases),
@@ -324,8 +324,8 @@ static void archive(struct doctor *d, const json_t *a)
             "All WAL is kept until the disk is full. Set pg.archive_command, or pg.archive_mode = off.");
     else if (json_flag(archiver, "fails"))
         say(d, FINDING_BAD, text("archive_command fails for %s", json_text(archiver, "failed_wal")),
-            "See the PostgreSQL log for its exit status and output. Until this file is archived, no later "
-            "file is, and pg_wal grows. The command must succeed if the archive already has an identical "
+            "See the PostgreSQL log for its exit status and output. Later files are not archived until this one succeeds, so "
+            "pg_wal grows. The command must succeed if the archive already has an identical "
             "file.");
     else if (json_number(waits, "wait_s", 0) >= ARCHIVE_LATE_S)
         say(d, FINDING_BAD,
@@ -363,7 +363,7 @@ static void settings_data(struct doctor *d, const json_t *a)
             "This setting protects against partial page writes, and pg_rewind requires it. Set it to on.");
     if (is(a, "synchronous_commit", "off") || is(a, "synchronous_commit", "local"))
         say(d, FINDING_WARN, text("synchronous_commit is %s", setting(a, "synchronous_commit")),
-            "Commits are acknowledged without a standby: a failover loses the last ones. Set it to on.");
+            "Commits are acknowledged without a standby, so a failover loses the last ones. Set this parameter to on.");
     json_array_foreach((json_t *)overrides, i, one)
     {
         const char *role = json_text(one, "role"), *database = json_text(one, "database");

@@ -20,7 +20,7 @@ static void check_limit(struct doctor *d, const json_t *gauge)
     if (used * 100 < limit * WARN_PERCENT)
         return;
     if (strcmp(name, "root key rotations") == 0)
-        hint = "Save the remaining rotations in case the root key is stolen.";
+        hint = "Reserve the remaining root key rotations for an emergency, such as a stolen key.";
     else if (json_number(gauge, "removed", 0) == 0)
         hint = "Remove the entries that are no longer needed, and run \"pgmesh root compact\".";
     doctor_say(d, "member", FINDING_WARN, text("the roster holds %lld of at most %lld %s", used, limit, name),

@@ -56,8 +56,7 @@ static bool prove_person(struct order_proof *p, const struct cluster *c, member_
                             who->member.name);
     if (who->member.revoked)
         snprintf(p->doubt, sizeof p->doubt,
-                 "%s has since been removed, and the key may have signed it "
-                 "afterwards",
+                 "%s has since been removed, and the command may have been signed after that",
                  who->member.name);
     return true;
 }

@@ -187,7 +187,7 @@ static void verify_seals(struct dossier *d, const struct cluster *c)
         wrong(d, "the new primary is not sealed");
     for (int i = 0; i < p->why.n_seals && d->chosen >= 0; i++)
         if (sealed_cmp(&seals[i], &seals[d->chosen]) > 0)
-            wrong(d, "%s was sealed ahead of the new primary", cluster_member_name(c, seals[i].id));
+            wrong(d, "%s was sealed ahead of the new primary: it has newer WAL", cluster_member_name(c, seals[i].id));
     judge_seals(d, seals);
 }
 
@@ -239,7 +239,7 @@ static void verify_reformed(struct dossier *d, const struct cluster *c)
         if (ballot_cmp(reform_ballot(&c->reforms[i]), p->ballot) == 0 &&
             memcmp(c->reforms[i].hash, hash, HASH_SIZE) == 0)
             return;
-    wrong(d, "the roster has no authorization for it from the root key");
+    wrong(d, "the roster does not show that the root key authorized this quorum recovery");
 }
 
 static enum dossier_kind kind_of(const struct proposal *p, const struct cluster *c)
@@ -310,10 +310,10 @@ static void hold_voters(struct dossier *d, const struct dossier *before, const s
     if (known == NULL)
         doubt(
             d, DOUBT_VOTERS,
-            "that the members that accepted it were the voters: a quorum recovery has replaced those in the "
+            "that the certificate's signers were the voters: a quorum recovery has replaced those in the "
             "cluster file, and no later proven certificate is available");
     else if (!quorum_reached(&known->voters, have))
-        doubt(d, DOUBT_VOTERS, "that the members that accepted it were the voters: too few of them are "
+        doubt(d, DOUBT_VOTERS, "that the certificate's signers were the voters: too few of them are "
                                "voters in %s",
               usable ? "the previous certificate"
                      : "the cluster file, and no proven earlier certificate is available");
@@ -370,14 +370,13 @@ static void hold_takeover(struct dossier *d, const struct record *before)
     if (ballot_cmp(p->why.built, p->ballot) > 0)
         wrong(d, "its promises and seals are from a later election");
     if (before != NULL && before->term == r->term)
-        wrong(d, "version %llu of its term came before it", (unsigned long long)before->version);
+        wrong(d, "its term had already started by version %llu of the cluster state", (unsigned long long)before->version);
     if (next && record_classify(before, r, &why) != CHANGE_TAKEOVER)
         wrong(d, "it is not a valid failover from the previous cluster state: %s", why);
     if (d->chosen < 0 || p->why.seals[d->chosen].sealed.lsn != begins + given_up_bytes(p))
         doubt(
             d, DOUBT_KIND,
-            "that the promises and seals belong to this term: its timeline does not start where the chosen "
-            "seal ends");
+            "that the promises and seals belong to this term: its timeline does not start at the new primary's sealed WAL position");
     else if (ballot_cmp(p->why.built, p->ballot) != 0 && !next)
         doubt(d, DOUBT_KIND,
               "that this version was the failover itself and not a later change in its term: it was proposed "
@@ -425,7 +424,7 @@ static void verify(struct dossier *d, const struct dossier *before, const struct
     case DOSSIER_REFORMED:
         verify_reformed(d, cluster);
         if (d->certificate.n_accepted > 0)
-            wrong(d, "a quorum recovery must not contain acceptances");
+            wrong(d, "the certificate of a quorum recovery must not contain acceptances by voters");
         return;
     case DOSSIER_CHANGE:
         verify_accepted(d, cluster);

@@ -52,7 +52,7 @@ static void summary(const struct why *w, const struct why_measured *m)
             ? "signed by the cluster's root key"
         : w->dossier.valid
             ? text("certificate valid%s, accepted by %d of %d voters",
-                   dossier_voters_proven(&w->dossier) ? "" : " only if these were the voters (not proven)",
+                   dossier_voters_proven(&w->dossier) ? "" : " only if its signers were the voters (not proven)",
                    __builtin_popcount(w->dossier.accepted), p->record.voters.n)
             : text("certificate NOT VALID: %s", w->dossier.wrong));
     for (int i = 0; i < DOUBTS; i++)

@@ -72,7 +72,7 @@ static void print_why(const struct why *w)
     if (justification_reformed(j))
         output_field(&w->x->out, "why", "a quorum recovery replaced the voters, and the term had no primary");
     else if (released > 0)
-        output_field(&w->x->out, "why", "%s gave up its term voluntarily, as seen by %u of the voters",
+        output_field(&w->x->out, "why", "%s gave up its term voluntarily; %u of the voters saw it do so",
                      why_former(w), released);
     else
         output_field(&w->x->out, "why",
@@ -132,9 +132,9 @@ static void print_data(const struct why *w)
     else if (d->doubt[DOUBT_SEALS][0] != '\0')
         line_add(&l, " · NOT PROVEN that no acknowledged commit is missing: this assumes that %s",
                  dossier_voters_proven(d) ? text("%s was the primary", why_name(w, p->why.former))
-                                          : "the members that elected it had a vote");
+                                          : "the members that elected the new primary had a vote");
     else if (d->former_sealed && dossier_former_proven(d))
-        line_add(&l, " · %s itself is sealed, so no commit can be missing", why_name(w, p->why.former));
+        line_add(&l, " · the old primary %s itself is sealed, so no commit can be missing", why_name(w, p->why.former));
     else if (d->seals_enough)
         line_add(&l, " · seals required: %u of %u%s; no acknowledged commit is missing", d->seals_needed[0],
                  p->record.sync[0].n,
@@ -158,7 +158,7 @@ static const char *because_text(const struct why *w, int i)
     if (strcmp(step, "wal") == 0)
         return text("its WAL is from an older term than that of %s", chosen);
     if (strcmp(step, "backlog") == 0)
-        return text("more WAL to replay than %s (%s against %s)", chosen, text_bytes(seals[i].backlog_bytes),
+        return text("more WAL to replay than %s (%s compared with %s)", chosen, text_bytes(seals[i].backlog_bytes),
                     text_bytes(seals[d->chosen].backlog_bytes));
     if (strcmp(step, "region") == 0)
         return "not in the previous primary's region";
@@ -167,7 +167,7 @@ static const char *because_text(const struct why *w, int i)
                     dossier_former_proven(d) ? "" : " (not proven)");
     if (strcmp(step, "named") == 0)
         return text("same WAL position; %s was requested, or has a higher priority", chosen);
-    return text("equal according to the certificate; %s has the lower member ID or the higher priority",
+    return text("equally suitable according to the certificate; %s has the lower member ID or the higher priority",
                 chosen);
 }
 
@@ -212,7 +212,7 @@ static void print_proof(const struct why *w)
     output_field(&w->x->out, "proof", "certificate %s: accepted by %s (%d of %d voters, rule %s)%s%s",
                  !d->valid                  ? "NOT VALID"
                  : dossier_voters_proven(d) ? "valid"
-                                            : "valid only if these were the voters (not proven)",
+                                            : "valid only if its signers were the voters (not proven)",
                  l.s, __builtin_popcount(d->accepted), r->voters.n,
                  r->voters.rule == RULE_SITES ? "sites" : "majority", d->valid ? "" : " · ", d->wrong);
 }

@@ -413,9 +413,11 @@ static bool take_data(struct reading *r, struct problem *err)
         shared = shared || !here;
     }
     if (shared)
-        add_note(r->a, "The other database servers use %s, too. It must be empty or absent on their hosts%s.",
-                 f->data,
-                 f->debian ? ": remove a cluster that Debian has created there with pg_dropcluster" : "");
+        add_note(
+            r->a,
+            "The other database servers also use the directory %s. It must be empty or absent on their hosts%s.",
+            f->data,
+            f->debian ? ": if Debian has created a cluster there, remove it with pg_dropcluster" : "");
     return true;
 }
 
@@ -502,7 +504,7 @@ static void note_host(struct reading *r)
                *libraries = in_force(r, "shared_preload_libraries");
     if (collector == NULL || !pgconf_is_same_value(collector, "on"))
         add_note(a, "PostgreSQL's log will be /var/lib/pgmesh/%s/postgresql.log%s.", r->primary->name,
-                 a->from.debian ? ", which is a link to its present log in /var/log/postgresql" : "");
+                 a->from.debian ? ", which is a link to its current log in /var/log/postgresql" : "");
     if (libraries != NULL && libraries[0] != '\0')
         add_note(a, "Every database server needs the packages for shared_preload_libraries: %s.", libraries);
     if (a->from.debian)
@@ -542,7 +544,8 @@ bool adopt_take(struct adoption *a, struct plan *p, struct problem *err)
     if (r.primary == NULL)
         return true; /* the plan is refused for that */
     if (!listen_check_is_assigned(r.primary->mesh[0].host)) {
-        problem_fact(err, "%s: %s does not have an address of this host", r.primary->where, r.primary->name);
+        problem_fact(err, "%s: the address of %s does not belong to this host", r.primary->where,
+                     r.primary->name);
         problem_detail(err, "%s runs on this host and will become the first primary.", a->from.name);
         return problem_hint(
             err, "Give this host's address to the first database server, or choose another member with "

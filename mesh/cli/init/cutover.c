@@ -161,7 +161,7 @@ static int check_cluster(struct cutover *c)
     if (!follow_summary_applies(v))
         return refuse_cutover(
             c, text("cluster %s is not following another server", v->cluster), NULL,
-            "A cutover applies once, to a cluster created with \"pgmesh init --bootstrap follow\".");
+            "A cutover is possible only once, and only in a cluster created with \"pgmesh init --bootstrap follow\".");
     if (f == NULL || json_flag(f, "blocked") || follow_summary_is(c->first, "copying") ||
         follow_summary_is(c->first, "waiting"))
         return refuse_cutover(c, "the first primary is not ready", describe_first(c), NULL);
@@ -170,8 +170,8 @@ static int check_cluster(struct cutover *c)
                               "\"pgmesh status\" shows which members are up.");
     if (archive && !c->loss)
         return refuse_cutover(
-            c, "an archive cannot prove that nothing is lost", describe_first(c),
-            "Set follow_from to stream the rest. Or stop the source, wait for its last transaction to "
+            c, "cannot prove that no data is lost when following a WAL archive", describe_first(c),
+            "Set follow_from to stream the remaining WAL from the source. Alternatively, stop the source, wait for its last transaction to "
             "arrive, and use --allow-data-loss.");
     if (streams && json_number(f, "lag_bytes", 0) > LAG_MAX)
         return refuse_cutover(c, "the first primary is too far behind", describe_first(c),

@@ -131,7 +131,7 @@ static json_t *send_bundle(struct door *d, struct door_guest *g, const uint8_t t
     if (answer != NULL)
         return answer;
     const char *why = err.fact[0] != '\0' ? err.fact : "out of memory";
-    output_notice(out, text("could not send %s its directory: %s", g->name, why),
+    output_notice(out, text("could not send the member directory to %s: %s", g->name, why),
                   "Press Ctrl-C to stop waiting and see how to copy the remaining directories.");
     return build_refusal(why);
 }

@@ -258,7 +258,7 @@ static int choose_member(struct joining *g, const json_t *answer)
     return g->member[0] != '\0'
                ? EXIT_OK
                : output_fail(&g->x->out, EXIT_UNKNOWN,
-                             "none of the members waiting to join has an address of this host",
+                             "this host's addresses match none of the members waiting to join",
                              names[0] ? text("These members have not joined yet: %s.", names)
                                       : "All members have joined.",
                              names[0] ? "If this host is one of them, specify it with --member NAME." : NULL);

@@ -109,8 +109,7 @@ static int find_record(struct order *o, struct proof *p, const char *vouched)
         return EXIT_OK;
     return output_fail(
         &o->x->out, EXIT_REFUSED, "could not verify the current voters, so the roster was not compacted",
-        "This member cannot verify an earlier change of the voters, because its certificate or signing "
-        "keys are missing.",
+        "This member lacks the certificate or the signing keys of an earlier change of the voters.",
         text("If \"pgmesh members\" shows the same voters on the other hosts, run \"pgmesh root compact "
              "--voters %s\".",
              voters));
@@ -190,7 +189,7 @@ static void report_compaction(struct order *o)
                                    k->operators, "parameters", k->parameters, "sites", k->sites, "free_bytes",
                                    (json_int_t)free_bytes));
     output_tone(out, TONE_GOOD, 2, "the roster is compacted, and has %zu bytes free", free_bytes);
-    output_text(out, 2, "places freed: members %d, operators %d, parameters %d, sites %d", k->members,
+    output_text(out, 2, "roster entries freed: members %d, operators %d, parameters %d, sites %d", k->members,
                 k->operators, k->parameters, k->sites);
 }
 

@@ -24,7 +24,7 @@ int compaction_make_room(struct order *o, const struct key *root, enum compactio
 /* Replaces an operator by `successor`, who has the same name, a new number and a new key, in one change. */
 int compaction_replace_operator(struct order *o, const struct key *root, member_id replaced,
                                 const struct cluster_member *successor);
-/* Application hosts do not announce their versions, so the operator is reminded of them until the first snapshot. */
+/* Only running application hosts are checked, so until the first snapshot the operator is reminded of those switched off. */
 void compaction_warn_of_hosts(struct order *o, const char *feature);
 
 #endif

@@ -245,7 +245,7 @@ int invitation_withdraw(struct order *o, struct inspect *x, const char *name, co
                                        "member", name));
     if (code == EXIT_OK) {
         output_tone(&x->out, TONE_GOOD, 2, "the token of %s is no longer valid", name);
-        output_text(&x->out, 2, "It is still a member. To remove it: pgmesh member remove %s --root-key FILE", name);
+        output_text(&x->out, 2, "The invited host is still a member. To remove it: pgmesh member remove %s --root-key FILE", name);
     }
     order_close(o);
     return code;

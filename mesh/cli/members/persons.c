@@ -132,7 +132,7 @@ static void print_persons(struct inspect *x, const json_t *answer)
         json_flag(answer, "two_persons")
             ? "Destructive commands require two admins (a failover with data loss, member remove, "
               "durability async)."
-            : "Destructive commands require one admin. Once there is a second admin, they require both.");
+            : "Destructive commands require one admin. Once there is a second admin, both admins must approve them.");
 }
 
 static int list(struct inspect *x)

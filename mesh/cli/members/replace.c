@@ -71,9 +71,10 @@ static int check_cluster(struct order *o, const struct cluster_member *old, cons
                            text("%s first. To clone its data again, use \"pgmesh reinit\".",
                                 old->member.id == record->primary ? "Switch over and stop it" : "Stop it"));
     if (old->member.id == record->primary)
-        return output_fail(out, EXIT_NO_PRIMARY, text("cannot replace %s: it is still the primary", name),
-                           "No standby has taken over, so it may have the only copy of some commits.",
-                           "See docs/runbooks/standby-not-promoted.md.");
+        return output_fail(
+            out, EXIT_NO_PRIMARY, text("cannot replace %s: it is still the primary", name),
+            "No standby has taken over, so the primary may have the only copy of some commits.",
+            "See docs/runbooks/standby-not-promoted.md.");
     if (!view_quorum(&o->view) || primary == NULL || !primary->heard ||
         strcmp(primary->postgres, "primary") != 0)
         return output_fail(

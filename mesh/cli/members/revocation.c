@@ -25,8 +25,10 @@ static int report_behind(struct order *o, const char *name, const json_t *behind
 {
     char list[LIST_SIZE];
     if (!json_is_array(behind)) {
-        output_notice(&o->x->out, "this member's version cannot tell whether the others have the revocation",
-                      "Check each member with \"pgmesh operator list\" or \"pgmesh members\".");
+        output_notice(
+            &o->x->out,
+            "this member's pgmesh version cannot report whether the other members have stored the revocation",
+            "Check each member with \"pgmesh operator list\" or \"pgmesh members\".");
         *pending = json_null();
         return EXIT_OK;
     }

@@ -319,8 +319,8 @@ static int command_on_member(struct inspect *x, enum command_kind kind)
                       text("Start it first. If its host is lost, run \"pgmesh member replace %s\".", name));
     if (seen != NULL && kind == COMMAND_READMIT && seen->votes)
         return refuse(&order, EXIT_REFUSED, text("cannot readmit %s: it has not lost its vote", name),
-                      "Its vote file was intact when it was last seen, and readmitting it would exclude it "
-                      "from elections for several seconds.",
+                      "The member's vote file was intact when last reported. Readmitting the member would keep it out of "
+                      "elections for several seconds.",
                       NULL);
     if (m == NULL) {
         order_close(&order);

@@ -97,11 +97,11 @@ static int check_cluster(struct order *o)
                 missing = m;
         }
         if (*json_text(o->status, "system_id") != '\0' || (missing == NULL && !waiting))
-            return output_fail(
-                &o->x->out, EXIT_REFUSED, text("cluster %s has already been started", o->cluster.name),
-                "A member that lost its vote file needs \"pgmesh readmit\", or \"pgmesh recover\" "
-                "if most voters did.",
-                service_hint);
+            return output_fail(&o->x->out, EXIT_REFUSED,
+                               text("cluster %s has already been started", o->cluster.name),
+                               "If one member lost its vote file, use \"pgmesh readmit\". If "
+                               "most voters lost theirs, use \"pgmesh recover\".",
+                               service_hint);
         if (missing == NULL)
             return EXIT_OK;
         if (waited >= limit)
@@ -178,7 +178,8 @@ int command_start(struct inspect *x)
         if (option == START_ADOPT)
             adopts = true;
         else if ((wait_ms = units_ms(value, QUANTITY_S)) <= 0 || wait_ms > QUANTITY_H)
-            return usage(x, text("--wait: invalid value \"%s\"", value), "Specify a time of at most 1h, such as 10min.");
+            return usage(x, text("--wait: invalid value \"%s\"", value),
+                         "Specify a time of at most 1h, such as 10min.");
     }
     if (option == ARGS_STOP)
         return code;

@@ -120,7 +120,7 @@ static void print_own_rules(struct output *out, const json_t *all)
     const json_t *own = json_object_get(all, "own_rules");
     if (json_array_size(own) > 0) {
         output_blank(out);
-        output_text(out, 0, "Own rules of %s, which are checked after the cluster-wide rules:",
+        output_text(out, 0, "Local rules of %s, which are checked after the cluster-wide rules:",
                     json_text(all, "self"));
     }
     for (size_t i = 0; i < json_array_size(own); i++)

@@ -146,7 +146,7 @@ void parameter_tell_hosts(struct inspect *x, const json_t *parameter)
     if (*looking != '\0')
         output_text(out, 4, "    not reported yet by %s", looking);
     if (*away != '\0')
-        output_text(out, 4, "    %s: applied when it is running again", away);
+        output_text(out, 4, "    %s: applied when that server is running again", away);
 }
 
 /* ---- pgmesh show ---------------------------------------------------------------------------------------------------------- */

@@ -156,7 +156,7 @@ void recover_report(const struct recovery *r)
                 "Last known cluster state: version %llu, term %llu, primary %s, commits acknowledged by "
                 "%s%s.",
                 (unsigned long long)b->version, (unsigned long long)b->term, name_of(r, b->primary),
-                sync_text(r), r->undecided ? "; accepted, but possibly not decided" : "");
+                sync_text(r), r->undecided ? "; this version may not have been accepted by a quorum" : "");
     output_text(o, 2, "%s has the most WAL: timeline %u, %s.", r->most->m->member.name, r->most->timeline,
                 text_lsn(r->most->wal.lsn));
     tell_loss(r);
@@ -166,7 +166,7 @@ void recover_report(const struct recovery *r)
     else
         output_text(
         o, 2,
-        "Afterwards %s decide%s%s. Add more voters as soon as they are available: pgmesh member vote MEMBER "
+        "After the recovery, %s decide%s%s. Add more voters as soon as they are available: pgmesh member vote MEMBER "
         "on.",
         voters_text(r), r->left.n == 1 ? "s alone" : "", r->left.n == 2 ? ", and both are required" : "");
     if (r->primary)

@@ -193,9 +193,11 @@ int region_keep_near(struct inspect *x, bool near)
         output_json(&x->out, json_pack("{s:s, s:s, s:b, s:b}", "cluster", order.cluster.name, "command",
                                        "durability", "ok", 1, "near", near));
     if (code == EXIT_OK)
-        output_text(&x->out, 2,
-                    near ? "synchronous standbys are chosen in the primary's region, as long as it has enough"
-                         : "synchronous standbys are chosen in any region");
+        output_text(
+            &x->out, 2,
+            near
+                ? "synchronous standbys are chosen in the primary's region, as long as it has enough standbys"
+                : "synchronous standbys are chosen in any region");
     order_close(&order);
     return code;
 }

@@ -125,7 +125,8 @@ static int tell_end(struct order *o, struct follow *f, const struct view *v)
 {
     if (json_array_size(f->left) > 1) /* the last one's turn ends with the work itself */
         return output_fail(&o->x->out, EXIT_REFUSED, "the restart was cancelled",
-                           text("Not yet restarted at that time: %s.", summary_names(f->left, "")), NULL);
+                           text("These servers had not been restarted yet: %s.", summary_names(f->left, "")),
+                           NULL);
     tell_turn(o, f, "");
     if (o->x->out.json)
         output_json(&o->x->out, json_pack("{s:s,s:s,s:b,s:s,s:O}", "cluster", o->cluster.name, "command",

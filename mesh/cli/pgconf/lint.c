@@ -38,7 +38,7 @@ static const struct lint lints[] = {
     {"ttl", "Patroni", "Use lease = 600ms. Patroni's 30 s is a time to live in etcd, which pgmesh does not need.", false},
     {"loop_wait", "Patroni", "Not needed: the heartbeat interval is derived from the lease.", false},
     {"retry_timeout", "Patroni", "Not needed: there is no external store to wait for. answer_timeout applies to PostgreSQL itself.", false},
-    {"maximum_lag_on_failover", "Patroni", "In async mode, max_loss is the same limit, in kB instead of bytes. The sync and strict modes do not need it.", false},
+    {"maximum_lag_on_failover", "Patroni", "In async mode, max_loss sets the same limit, in kB instead of bytes. The sync and strict modes do not need it.", false},
     {"maximum_lag_on_syncnode", "Patroni", "Use standby_timeout. A standby that stalls for that long "
                                            "stops being synchronous.", false},
     {"master_start_timeout", "Patroni", "start_timeout.", false},

@@ -44,9 +44,10 @@ static bool survives_site(const struct voters *v, const char *site)
 static void notice_sites(struct plan *p, const struct voters *v)
 {
     if (plan_count_sites(v) == 1) {
-        add_warning(p, text("all voters are in one site, \"%s\"", v->v[0].site),
-                    "If that site is lost, the cluster is lost. A witness in a third site needs only 8 MB of "
-                    "memory.");
+        add_warning(
+            p, text("all voters are in one site, \"%s\"", v->v[0].site),
+            "If that site is lost, the cluster is lost. Put voters in other sites; a witness needs only 8 MB of "
+            "memory.");
         return;
     }
     for (int i = 0; i < v->n; i++) {

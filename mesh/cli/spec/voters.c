@@ -60,7 +60,7 @@ static void tell_price(struct output *out, const struct view *v, const struct vi
     const struct view_member *partner = find_partner(v, m);
     output_notice(
         out,
-        text("%s was not given a vote: %s would then stop the cluster, which currently survives it", m->name,
+        text("%s was not given a vote: %s would then stop the cluster, but does not stop it now", m->name,
              price),
         partner != NULL
             ? text("%s has no vote either. Give both a vote: pgmesh member vote %s on, pgmesh member vote %s "

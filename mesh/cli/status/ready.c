@@ -58,7 +58,7 @@ static void judge_best(const struct view_estimate *e, json_t *list)
     size_t i;
     json_t *one;
     if (e->bytes_at_risk != 0)
-        find(list, e->bytes_at_risk < 0 ? "the number of bytes at risk is not known"
+        find(list, e->bytes_at_risk < 0 ? "the amount of WAL that a failover would lose is not known"
                                         : text("%s at risk (async)", text_bytes(e->bytes_at_risk)));
     json_array_foreach((json_t *)m->preflight, i, one)
         if (json_is_string(one) && !status_warnings_tells(json_string_value(one)))

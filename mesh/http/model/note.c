@@ -126,7 +126,7 @@ int note_look(struct note_watch *w, const struct view *v, int64_t wall_us, struc
             "no primary accepts writes", serves_again);
     lasting(&l, NOTE_QUORUM_LOST, c.no_quorum, NOTE_LOOKS, "no quorum: too few voters are reachable",
             quorum_again);
-    snprintf(text, sizeof text, "if %s died now, there would be no automatic failover: %s", v->primary,
+    snprintf(text, sizeof text, "if %s failed now, there would be no automatic failover: %s", v->primary,
              c.blocked);
     lasting(&l, NOTE_NO_TAKEOVER, c.no_takeover, w->recent > 0 ? PATIENT_LOOKS : 3 * NOTE_LOOKS, text,
             takeover_again);
