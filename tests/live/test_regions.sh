@@ -23,6 +23,11 @@ is_refused() { # exit code, command...
 readers_from() { pgmesh_as "$1" where --role replica --output json | jq -r '[.servers[].name] | sort | join(" ")'; } # member
 reads_from() { [ "$(readers_from "$1")" = "$2" ]; } # member, names
 
+# A slot that kept this xmin while db4 cascades would hold VACUUM back for good.
+slot_has_xmin() { [ "$(sql db1 "SELECT xmin IS NOT NULL FROM pg_replication_slots WHERE slot_name = 'pgmesh_4'")" = t ]; }
+must 'standbys send feedback' logged feedback.txt pgmesh set hot_standby_feedback=on
+must "db4's slot on the primary has an xmin" await 40 slot_has_xmin
+
 must 'regions are defined' step define
 expect 'the list shows them' test "$(pgmesh region list --output json | jq -c '.regions[] | select(.has_primary) | [.name, .members]')" = '["eu",["db1","db2"]]'
 must 'only the standby in Europe is synchronous' await 30 sync_set_is db2
@@ -39,7 +44,7 @@ has_one_stream() { [ "$(sql db1 "SELECT count(*) FROM pg_stat_replication WHERE 
 slot_has_passed() { [ "$(sql db1 "SELECT NOT active AND xmin IS NULL AND restart_lsn > '$1' FROM pg_replication_slots WHERE slot_name = 'pgmesh_4'")" = t ]; }
 must 'db4 cascades from db3' await 30 streams_from db4 db3
 expect 'so the primary sends one stream to America' await 20 has_one_stream
-expect "db4's slot on the primary advances all the same" await 30 slot_has_passed "$(sql db1 'SELECT pg_current_wal_lsn()')"
+expect "db4's slot on the primary advances all the same, and loses its xmin" await 30 slot_has_passed "$(sql db1 'SELECT pg_current_wal_lsn()')"
 crash db3
 must 'without its feeder, db4 streams from the primary' await 30 streams_from db4 db1
 start db3
