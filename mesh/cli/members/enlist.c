@@ -253,8 +253,7 @@ static int enlist(struct order *o, struct enlist *e, struct made *made, const st
     if (code == EXIT_OK && (code = client_roster_add(&o->client, line)) == EXIT_OK &&
         m->role == ROLE_DATABASE)
         code = give_place(o, newcomer->member.id, m->name);
-    if (e->replaces != MEMBER_NONE && rootkey_was_refused(o, code) &&
-        cluster_member(&o->cluster, newcomer->member.id) == NULL)
+    if (rootkey_was_refused(o, code) && cluster_member(&o->cluster, newcomer->member.id) == NULL)
         make_remove(e->plan.out); /* Its key belongs to nobody, and would be in the way of the next attempt. */
     if (code != EXIT_OK)
         invitation_undo(o, &e->invitation, root);

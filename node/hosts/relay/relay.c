@@ -241,7 +241,8 @@ static void announce_relay(struct serve *s, struct served *of, instant now)
         json_pack("{s:s, s:s, s:s}", "command", "relay", "listen", s->advertised, "key", key), s->epoll, of);
 }
 
-static json_t *sums_json(const struct relay_sum *sums, int n, struct relay_outage outage, const char *old_host)
+static json_t *sums_json(const struct relay_sum *sums, int n, struct relay_outage outage,
+                         const char *old_host)
 {
     json_t *sites = json_array();
     for (int i = 0; i < n; i++) {
@@ -335,7 +336,8 @@ static bool read_member(const char *path, struct config *c, struct served *of, s
     if (!relay_is_allowed(self)) {
         problem_fact(err, "member \"%s\" is a %s and cannot run a relay for application hosts", c->member,
                      cluster_role_name(self->member.role));
-        return problem_hint(err, "A relay runs next to a witness, an observer, or a database server with a host name.");
+        return problem_hint(
+            err, "A relay runs next to a witness, an observer, or a database server with a host name.");
     }
     memset(of, 0, sizeof *of);
     of->follow.fd = of->word.fd = -1;

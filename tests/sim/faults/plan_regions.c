@@ -132,7 +132,8 @@ void regions_check_wal(struct world *w, int leaf)
     if (wal_term(w, p->at) >= p->follows_term)
         return;
     for (int b = 0; b < w->n_branches; b++)
-        if (w->branch[b].term == p->follows_term && wal_holds(w, (struct content){(uint16_t)b, w->branch[b].fork}, p->at))
+        if (w->branch[b].term == p->follows_term &&
+            wal_holds(w, (struct content){(uint16_t)b, w->branch[b].fork}, p->at))
             return;
     violate(w, "L25", "%s receives WAL that term %llu has abandoned", world_name(w, leaf),
             (unsigned long long)p->follows_term);
