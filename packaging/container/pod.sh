@@ -89,13 +89,14 @@ stage_files() { # directory
 
 # Succeeds if it has installed other files than before.
 install_files() {
-    new=$etc/.new
+    new=$etc/.new refused=yes
     if ! stage_files "$new"; then
         say "could not copy the files in $source"
     elif diff -rq --no-dereference "$new" "$etc/$member" >/dev/null 2>&1; then
         rm -rf "$new"
+        refused=no
     elif [ ! -e "$config" ]; then
-        sync -f "$new" && mv -T "$new" "$etc/$member" && return
+        sync -f "$new" && mv -T "$new" "$etc/$member" && refused=no && return
     elif ! cmp -s "$new/cluster" "$etc/$member/cluster"; then
         say "the files in $source belong to another cluster; keeping the previous ones"
     elif ! "$program" --config "$new/node.conf" --check >&2; then
@@ -104,7 +105,7 @@ install_files() {
         for path in "$etc/$member"/*; do
             [ -e "$new/${path##*/}" ] || rm -f "$path"
         done
-        rm "$new/state" && sync -f "$new" && mv -t "$etc/$member" "$new"/* && rmdir "$new" && return
+        rm "$new/state" && sync -f "$new" && mv -t "$etc/$member" "$new"/* && rmdir "$new" && refused=no && return
     fi
     return 1
 }
@@ -112,11 +113,12 @@ install_files() {
 sum_files() { cksum "$source"/* 2>/dev/null || :; }
 
 watch_files() { # their sums when they were last read
-    seen=$1
+    seen=$1 turns=0
     while sleep 2; do
-        now=$(sum_files)
-        [ "$now" != "$seen" ] || continue
-        seen=$now
+        now=$(sum_files) turns=$((turns + 1))
+        # Files that were refused are tried again every minute, since the cause may have been a full volume.
+        [ "$now" != "$seen" ] || { [ "$refused" = yes ] && [ "$turns" -ge 30 ]; } || continue
+        seen=$now turns=0
         if install_files; then
             say "the files in $source have changed; reloading"
             kill -HUP $$

@@ -39,6 +39,8 @@ refused 'a name must suit Kubernetes' 'not a valid name in Kubernetes' --kuberne
 refused 'so must the namespace' 'not a valid name in Kubernetes' --kubernetes "${witness_pod[@]}" --namespace 'a; id'
 refused 'data must be on the volume' "not on the pod's volume" --kubernetes --member db3,database,z3,data=/srv/db
 refused 'ports are fixed' 'cannot be set for a pod' --kubernetes "${witness_pod[@]}" --set pg_port=5433
+refused 'so is the address of the probes' 'cannot be set for a pod' --kubernetes "${witness_pod[@]}" --set http_listen=127.0.0.1:9000
+refused "the names of the chart's Services are taken" 'is reserved' --kubernetes --member ro,witness,z3
 refused 'strict needs three servers' 'requires three' --kubernetes "${witness_pod[@]}" --durability strict
 refused '--start is for hosts' 'cannot be used with --start' --kubernetes "${witness_pod[@]}" --start
 mkdir bare && ln -s "$(command -v cat)" bare/

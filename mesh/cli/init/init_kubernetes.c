@@ -25,13 +25,15 @@ bool init_kubernetes_check(struct problem *err)
         return true;
     problem_fact(err, "kubectl is not installed");
     problem_detail(err, "pgmesh starts the cluster and reaches its members through \"kubectl exec\".");
-    return problem_hint(err, "Install kubectl, or use --no-start and run \"pgmesh start\" on a machine that has it.");
+    return problem_hint(
+        err, "Install kubectl, or use --no-start and run \"pgmesh start\" on a machine that has it.");
 }
 
 /* The child keeps none of our descriptors, so that a pipe or a terminal does not wait for it. */
 static void become_starter(const char *program, const char *config, int log, int passphrase)
 {
-    const char *argv[] = {"pgmesh", "start", "--wait", WAIT, "--config", config, "--key-passphrase-file", "fd:3", NULL};
+    const char *argv[] = {"pgmesh", "start", "--wait", WAIT, "--config", config, "--key-passphrase-file",
+                          "fd:3",   NULL};
     int nothing = open("/dev/null", O_RDONLY);
     if (setsid() >= 0 && dup2(nothing, STDIN_FILENO) >= 0 && dup2(log, STDOUT_FILENO) >= 0 &&
         dup2(log, STDERR_FILENO) >= 0 && dup2(passphrase, PASSPHRASE_FD) >= 0 &&
@@ -44,13 +46,15 @@ static void become_starter(const char *program, const char *config, int log, int
 
 static pid_t spawn_starter(const struct made *made)
 {
-    const char *out = made->plan->out, *secret = made->operator_passphrase ? made->operator_passphrase->text : "";
+    const char *out = made->plan->out,
+               *secret = made->operator_passphrase ? made->operator_passphrase->text : "";
     char program[PATH_MAX] = "";
     int ends[2];
     if (readlink("/proc/self/exe", program, sizeof program - 1) < 0 || pipe2(ends, O_CLOEXEC) != 0)
         return -1;
     int log = open(text("%s/start.log", out), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
-    bool ready = log >= 0 && file_write_all(ends[1], secret, strlen(secret)) && file_write_all(ends[1], "\n", 1);
+    bool ready =
+        log >= 0 && file_write_all(ends[1], secret, strlen(secret)) && file_write_all(ends[1], "\n", 1);
     pid_t pid = ready ? fork() : -1;
     if (pid == 0)
         become_starter(program, text("%s/operator/pgmesh.conf", out), log, ends[0]);
@@ -96,13 +100,15 @@ void init_kubernetes_tell(struct output *out, const struct made *made, pid_t sta
     }
     if (starter != 0)
         output_text(out, 2,
-                    "Process %d on this machine waits up to " WAIT " for the members, starts the cluster once, and "
+                    "Process %d on this machine waits up to " WAIT
+                    " for the members, starts the cluster once, and "
                     "exits. Its log is \"%s/start.log\".",
                     (int)starter, folder);
     else
         output_text(out, 2, "When the members are running, start the cluster with \"pgmesh start\".");
     output_text(out, 2, "To run pgmesh commands from this machine:");
     output_blank(out);
-    fprintf(out->to, "    export PGMESH_CONFIG=%s\n", next_steps_quote(text("%s/operator/pgmesh.conf", folder)));
+    fprintf(out->to, "    export PGMESH_CONFIG=%s\n",
+            next_steps_quote(text("%s/operator/pgmesh.conf", folder)));
     output_blank(out);
 }

@@ -79,7 +79,8 @@ static bool put_files(FILE *f, const struct source *s, const struct cluster_memb
 {
     static const char *const required[] = {"node.conf", "cluster", "member.key", "relay.key"};
     char folder[FILE_PATH_SIZE];
-    bool good = file_path(folder, s->folder, m->member.name) || problem_fact(err, "the directory path is too long");
+    bool good =
+        file_path(folder, s->folder, m->member.name) || problem_fact(err, "the directory path is too long");
     fputs("    files:\n", f);
     for (size_t i = 0; good && i < sizeof required / sizeof *required; i++)
         good = put_file(f, folder, required[i], true, err);
@@ -96,22 +97,26 @@ static bool put_values(FILE *f, const struct source *s, struct problem *err)
     char *token = file_read(text("%s/hosts.token", s->folder), FILE_TEXT, HOST_LINE_SIZE, &n, err);
     if (token == NULL)
         return false;
-    fprintf(f,
-            "# Values for the Helm chart of pgmesh. They contain the members' keys, so keep this file private.\n"
-            "# \"pgmesh member add --kubernetes\" rewrites it: put your own values in a second file.\n"
-            "cluster: \"%s\"\nnamespace: \"%s\"\nrule: \"%s\"\nhostsToken: \"%.*s\"\nmembers:\n",
-            c->name, s->kube_namespace, c->first.voters.rule == RULE_SITES ? "sites" : "majority",
-            (int)strcspn(token, "\r\n"), token);
+    fprintf(
+        f,
+        "# Values for the Helm chart of pgmesh. They contain the members' keys, so keep this file private.\n"
+        "# \"pgmesh member add --kubernetes\" rewrites it: put your own values in a second file.\n"
+        "cluster: \"%s\"\nnamespace: \"%s\"\nrule: \"%s\"\nhostsToken: \"%.*s\"\nmembers:\n",
+        c->name, s->kube_namespace, c->first.voters.rule == RULE_SITES ? "sites" : "majority",
+        (int)strcspn(token, "\r\n"), token);
     keys_wipe(token, n);
     free(token);
     for (int i = 0; i < c->n; i++) {
         const struct cluster_member *m = &c->members[i];
         bool pod = pods_include(c, m, s->kube_namespace);
-        if (m->member.revoked || (m->member.role != ROLE_DATABASE && m->member.role != ROLE_WITNESS))
+        /* A revoked member is listed as external, because Helm would keep the pod of one that is left out. */
+        if (cluster_find(c, m->member.name) != m ||
+            (m->member.role != ROLE_DATABASE && m->member.role != ROLE_WITNESS))
             continue;
+        bool votes = !m->member.revoked && record_voter(&c->first, m->member.id) != NULL;
         fprintf(f, "  \"%s\":\n    role: \"%s\"\n    site: \"%s\"\n    votes: %s\n    external: %s\n",
-                m->member.name, cluster_role_name(m->member.role), m->member.site,
-                record_voter(&c->first, m->member.id) != NULL ? "true" : "false", pod ? "false" : "true");
+                m->member.name, cluster_role_name(m->member.role), m->member.site, votes ? "true" : "false",
+                pod ? "false" : "true");
         if (pod && !put_files(f, s, m, err))
             return false;
     }
@@ -132,8 +137,9 @@ static bool put_commands(FILE *f, const struct source *s, struct problem *err)
     for (int i = 0; i < c->n; i++) {
         const char *pod = text(" %s-%s-0 ", c->name, c->members[i].member.name);
         if (pods_include(c, &c->members[i], s->kube_namespace) && strstr(former, pod) == NULL)
-            fprintf(f, "control_command = kubectl --namespace %s exec -i%s--container member -- pgmesh control\n",
-                    s->kube_namespace, text(" %s-%s-0 ", c->name, c->members[i].member.name));
+            fprintf(
+                f, "control_command = kubectl --namespace %s exec -i%s--container member -- pgmesh control\n",
+                s->kube_namespace, text(" %s-%s-0 ", c->name, c->members[i].member.name));
     }
     free(former);
     return true;
@@ -170,8 +176,8 @@ static bool make_relay_key(const struct source *s, const struct cluster_member *
     struct key key;
     uint8_t seed[32];
     keys_generate(&key, seed);
-    bool good = keys_write(path, seed, err) &&
-                (keys_curve_public(relay->key, key.public) || problem_fact(err, "could not create a relay key"));
+    bool good = keys_write(path, seed, err) && (keys_curve_public(relay->key, key.public) ||
+                                                problem_fact(err, "could not create a relay key"));
     keys_wipe(seed, sizeof seed);
     keys_wipe(&key, sizeof key);
     snprintf(relay->site, sizeof relay->site, "%s", m->member.site);
@@ -209,8 +215,8 @@ static bool write_token(struct source *s, const struct made *made, struct proble
     for (int i = 0; good && i + 1 < c->n; i++) {
         const struct cluster_member *m = &c->members[i];
         struct host_relay relay;
-        good = file_replace(text("%s/%s/state/roster", s->folder, m->member.name), s->roster, s->roster_len, 0644,
-                            err);
+        good = file_replace(text("%s/%s/state/roster", s->folder, m->member.name), s->roster, s->roster_len,
+                            0644, err);
         if (!good || !pods_include(c, m, s->kube_namespace))
             continue;
         good = make_relay_key(s, m, &relay, err);
@@ -230,11 +236,12 @@ bool chart_values_create(const char *folder, const struct made *made, struct pro
 {
     static struct source s;
     const struct cluster *c = &made->cluster;
-    const char *conf = text("# For pgmesh, on a machine from which kubectl reaches the cluster. Keep operator.key private: anyone\n"
-                            "# who has it can run commands on the cluster. Commands are signed here, so the key stays here.\n\n"
-                            "key = operator.key\ncluster_file = cluster\noperator = %s\n\n"
-                            "# How to reach the members; the first that answers is used.\n",
-                            c->members[c->n - 1].member.name);
+    const char *conf = text(
+        "# For pgmesh, on a machine from which kubectl reaches the cluster. Keep operator.key private: anyone\n"
+        "# who has it can run commands on the cluster. Commands are signed here, so the key stays here.\n\n"
+        "key = operator.key\ncluster_file = cluster\noperator = %s\n\n"
+        "# How to reach the members; the first that answers is used.\n",
+        c->members[c->n - 1].member.name);
     return file_replace(text("%s/operator/pgmesh.conf", folder), conf, strlen(conf), 0644, err) &&
            open_source(&s, folder, c, err) && write_token(&s, made, err) && write_outputs(&s, err);
 }
@@ -250,7 +257,8 @@ bool chart_values_update(const char *folder, const struct cluster *c, const stru
         const struct cluster_member *m = &c->members[i];
         struct host_relay unused;
         if (pods_include(c, m, s.kube_namespace) &&
-            access(text("%s/%s/relay.key", folder, m->member.name), F_OK) != 0 && !make_relay_key(&s, m, &unused, err))
+            access(text("%s/%s/relay.key", folder, m->member.name), F_OK) != 0 &&
+            !make_relay_key(&s, m, &unused, err))
             return false;
     }
     return write_outputs(&s, err);

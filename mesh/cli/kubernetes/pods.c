@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "mesh/io/util/format.h"
+#include "mesh/io/util/text.h"
 
 /* A StatefulSet's name, a hyphen and a hash of ten characters must fit into a label. */
 enum { STATEFUL_SET_NAME_MAX = 52 };
@@ -17,8 +18,9 @@ static bool check_label(const char *what, const char *name, struct problem *err)
         name[0] != '-' && name[n - 1] != '-')
         return true;
     problem_fact(err, "%s \"%.80s\" is not a valid name in Kubernetes", what, name);
-    return problem_detail(err, "Such a name has at most 63 lower-case letters, digits and hyphens, and no hyphen "
-                               "at either end.");
+    return problem_detail(err,
+                          "Such a name has at most 63 lower-case letters, digits and hyphens, and no hyphen "
+                          "at either end.");
 }
 
 static bool put_default(const struct plan *p, struct plan_member *m, const char *name, const char *value,
@@ -37,8 +39,9 @@ static bool put_default(const struct plan *p, struct plan_member *m, const char 
 /* Votes and data share one volume so that they are lost together, and the chart's Services have fixed ports. */
 static bool check_options(const struct plan *p, const struct plan_member *m, struct problem *err)
 {
-    static const char *const fixed[] = {"state_dir", "control_socket", "cluster_file", "key_file",
-                                        "listen",    "relay_listen",   "pg_port",      "user"};
+    static const char *const fixed[] = {"state_dir",   "control_socket", "cluster_file", "key_file",
+                                        "listen",      "relay_listen",   "pg_port",      "user",
+                                        "http_listen", "http_tls_cert"};
     const char *data = plan_value(p, m, "data_dir"), *option = m->n_pg > 0 ? "pg=" : NULL;
     for (size_t i = 0; i < sizeof fixed / sizeof *fixed; i++)
         if (plan_value(p, m, fixed[i]) != NULL)
@@ -53,12 +56,14 @@ static bool check_options(const struct plan *p, const struct plan_member *m, str
     return problem_hint(err, "Omit it, or choose a directory in " DATA_PARENT ".");
 }
 
-static bool plan_pod(const struct plan *p, struct plan_member *m, const char *kube_namespace, struct problem *err)
+static bool plan_pod(const struct plan *p, struct plan_member *m, const char *kube_namespace,
+                     struct problem *err)
 {
     if (!check_label("member name", m->name, err) || !check_options(p, m, err))
         return false;
-    if (strcmp(m->name, "postgresql") == 0)
-        return problem_fact(err, "%s: the name \"postgresql\" is reserved in Kubernetes", m->where);
+    if (text_choice("postgresql|rw|ro", m->name) >=
+        0) /* the data's directory, and the chart's Services */
+        return problem_fact(err, "%s: the name \"%s\" is reserved in Kubernetes", m->where, m->name);
     if (strlen(p->cluster) + 1 + strlen(m->name) > STATEFUL_SET_NAME_MAX) {
         problem_fact(err, "%s: the name %s-%s is too long for Kubernetes", m->where, p->cluster, m->name);
         return problem_detail(err, "The maximum is %d characters.", STATEFUL_SET_NAME_MAX);
@@ -68,8 +73,9 @@ static bool plan_pod(const struct plan *p, struct plan_member *m, const char *ku
     snprintf(m->mesh[0].host, sizeof m->mesh[0].host, "%s-%s.%s.svc", p->cluster, m->name, kube_namespace);
     if (!put_default(p, m, "http_listen", "0.0.0.0:8008", err))
         return false;
-    return m->role != ROLE_DATABASE || (put_default(p, m, "data_dir", text(DATA_PARENT "%s", p->cluster), err) &&
-                                        put_default(p, m, "switchover_on_stop", "on", err));
+    return m->role != ROLE_DATABASE ||
+           (put_default(p, m, "data_dir", text(DATA_PARENT "%s", p->cluster), err) &&
+            put_default(p, m, "switchover_on_stop", "on", err));
 }
 
 bool pods_plan(struct plan *p, const char *kube_namespace, struct problem *err)

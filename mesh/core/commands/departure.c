@@ -21,9 +21,11 @@ static member_id choose_successor(const struct core *c)
     char detail[TEXT_SIZE * 2];
     for (int i = 0; i < c->n_members; i++) {
         member_id id = c->members[i].id;
-        if (c->members[i].role != ROLE_DATABASE || switchover_barred(c, id, detail, sizeof detail) != ANSWER_NONE)
+        if (c->members[i].role != ROLE_DATABASE ||
+            switchover_barred(c, id, detail, sizeof detail) != ANSWER_NONE)
             continue;
-        unsigned rank = 1 + 2u * c->peers[i].beat.pg.priority + (sync_set_find(&decided(c)->sync[0], id) != NULL);
+        unsigned rank =
+            1 + 2u * c->peers[i].beat.pg.priority + (sync_set_find(&decided(c)->sync[0], id) != NULL);
         if (rank > best_rank) {
             best = id;
             best_rank = rank;

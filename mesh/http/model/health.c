@@ -96,8 +96,9 @@ static bool is_ready(const struct view *v, long long lease_left_ms, const struct
 
 static bool does_its_part(const struct view *v)
 {
-    const struct view_member *m = self_of(v);
-    bool must_confirm = m->is_database && !m->is_primary && m->confirms && m->delay_ms <= 0 && !v->near &&
+    const struct view_member *m = self_of(v), *primary = view_find(v, v->primary);
+    bool left_out = v->near || (v->sites_wanted == 2 && primary != NULL && is(primary->site, m->site));
+    bool must_confirm = m->is_database && !m->is_primary && m->confirms && m->delay_ms <= 0 && !left_out &&
                         !is(v->durability, "async") && !json_flag(m->json, "maintenance");
     return (!m->voter || (m->votes && m->quarantine_ms <= 0)) && (!must_confirm || m->in_sync);
 }

@@ -146,6 +146,23 @@ START_TEST(all_are_whole_or_none)
 }
 END_TEST
 
+/* With commits in two sites, a standby in the primary's site is left out of the sync set on purpose. */
+START_TEST(a_standby_that_is_left_out_is_whole)
+{
+    const struct health_limits limits = {.lag_bytes = -1, .lag_ms = -1, .whole = true};
+    json_t *j = answer_of("db3", "{}", "{\"site\":\"fra\"}", "{\"site\":\"ams\"}");
+    json_t *members = json_object_get(j, "members"), *db3 = json_deep_copy(json_array_get(members, 1));
+    json_object_update_new(db3, json_pack("{s:i,s:s,s:s}", "id", 4, "name", "db3", "site", "fra"));
+    json_array_append_new(members, db3);
+    struct view v;
+    view_read(&v, j);
+    ck_assert(!health_good(HEALTH_READINESS, &v, 0, &limits));
+    v.sites_wanted = 2;
+    ck_assert(health_good(HEALTH_READINESS, &v, 0, &limits));
+    json_decref(j);
+}
+END_TEST
+
 static const struct limit_row {
     const char *name, *db2;
     struct health_limits limits;
@@ -357,6 +374,7 @@ int main(void)
     tcase_add_loop_test(suite_case(suite, "checks"), checks, 0, ROWS(check_rows));
     tcase_add_loop_test(suite_case(suite, "limits"), what_else_is_asked_of_replicas, 0, ROWS(limit_rows));
     tcase_add_loop_test(suite_case(suite, "whole"), all_are_whole_or_none, 0, ROWS(whole_rows));
+    tcase_add_test(suite_case(suite, "left out"), a_standby_that_is_left_out_is_whole);
     tcase_add_loop_test(suite_case(suite, "states"), states, 0, ROWS(state_rows));
     tcase_add_test(suite_case(suite, "watch"), watched);
     tcase_add_test(suite_case(suite, "kept"), watched_from_one_start_to_the_next);
