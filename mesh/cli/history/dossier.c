@@ -415,7 +415,7 @@ static void verify(struct dossier *d, const struct dossier *before, const struct
     d->kind = kind_of(&d->certificate.proposal, cluster);
     verify_record(d, cluster);
     if (!dossier_takes_over(d) && !bare(&d->certificate.proposal.why))
-        wrong(d, "it is not a failover, but contains promises, seals, a command or a previous primary");
+        wrong(d, "the certificate records no failover, but contains the evidence for one");
     switch (d->kind) {
     case DOSSIER_FIRST: /* cluster_load() has verified the root's signature over the very same bytes */
         if (d->certificate.n_accepted > 0)

@@ -20,8 +20,8 @@ enum { WHY_CERTIFICATE, WHY_CLUSTER_FILE, WHY_ROSTER, WHY_REPORT };
 const struct option_row options_why[] = {
     [WHY_CERTIFICATE] =
         {"certificate", "FILE",
-         "read a certificate in hex, as --output json shows it; further lines hold earlier certificates, "
-         "newest first"},
+         "read certificates from this file, one on each line and the newest first, in the hexadecimal "
+         "form that JSON output shows"},
     [WHY_CLUSTER_FILE] = {"cluster-file", "FILE",
                           "cluster file with the trusted keys (default: next to the configuration)"},
     [WHY_ROSTER] =

@@ -241,7 +241,7 @@ static bool put_value(struct plan_value *values, int *n, int max, const char *na
         if (strcmp(values[i].name, name) == 0)
             return true; /* what was typed counts more */
     if (*n == max)
-        return problem_fact(err, "--adopt: more than %d options are set", max);
+        return problem_fact(err, "--adopt: more than %d options of node.conf are set", max);
     if (strlen(value) >= sizeof values->value)
         return problem_fact(err, "--adopt: the value of %s is too long", name);
     struct plan_value *v = &values[(*n)++];

@@ -55,13 +55,18 @@ int revocation_confirm(struct order *o, const char *name, json_t **pending)
 {
     char list[LIST_SIZE];
     json_t *answer = NULL;
+    size_t awaited = 0;
     *pending = NULL;
     for (int i = 0; i < TRIES; i++) {
         json_decref(answer);
         int code = client_ask(&o->client, json_pack("{s:s}", "command", "roster"), &answer);
         if (code != EXIT_OK)
             return code;
-        if (!list_behind(list, json_object_get(answer, "behind"), true))
+        const json_t *behind = json_object_get(answer, "behind");
+        /* A member that is behind and misses a few heartbeats is still waited for. */
+        if (list_behind(list, behind, true))
+            awaited = json_array_size(behind);
+        else if (awaited == 0 || json_array_size(behind) < awaited)
             break;
         poll(NULL, 0, PAUSE_MS);
     }

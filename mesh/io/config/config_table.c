@@ -41,7 +41,7 @@ const struct config_option config_options[] = {
     {"pg_tls_ca", CONFIG_PATH, AT(pg_tls_ca), "", 0, 0, NULL, PG, "the CA certificates (PEM) that verify the servers' certificates; required for verify-full"},
     {"pg_tls_cert", CONFIG_PATH, AT(pg_tls_cert), "", 0, 0, NULL, PG, "a client certificate (PEM) with which pgmesh's roles log in, instead of a password"},
     {"pg_tls_key", CONFIG_PATH, AT(pg_tls_key), "", 0, 0, NULL, PG, "the key (PEM) of pg_tls_cert (mode 0600)"},
-    {"pg_tls_names", CONFIG_TEXT, AT(pg_tls_names), "", 0, 0, NULL, PG, "the host names in the servers' certificates: %m.example.org, where %m is the member, or MEMBER:NAME[,...]"},
+    {"pg_tls_names", CONFIG_TEXT, AT(pg_tls_names), "", 0, 0, NULL, PG, "the host names in the servers' certificates: either a pattern such as %m.example.org, in which %m is the member's name, or a list of MEMBER:NAME pairs"},
     {"bootstrap", CONFIG_CHOICE, AT(bootstrap), "initdb", 0, 0, "initdb|adopt|restore|follow", PG, "how the first primary gets its data: from initdb, from an existing server, from a backup, or by following another server"},
     {"follow_from", CONFIG_TEXT, AT(follow_from), "", 0, 0, NULL, PG, "the connection string of the server that is followed until the cutover (docs/start/move.md)"},
     {"restore_from", CONFIG_TEXT, AT(restore_from), "", 0, 0, NULL, PG, "the directory of a base backup, or a command that restores one into directory %d; %t is the target time"},
