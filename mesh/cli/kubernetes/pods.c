@@ -61,8 +61,7 @@ static bool plan_pod(const struct plan *p, struct plan_member *m, const char *ku
 {
     if (!check_label("member name", m->name, err) || !check_options(p, m, err))
         return false;
-    if (text_choice("postgresql|rw|ro", m->name) >=
-        0) /* the data's directory, and the chart's Services */
+    if (text_choice("postgresql|rw|ro", m->name) >= 0) /* the data's directory, and the chart's Services */
         return problem_fact(err, "%s: the name \"%s\" is reserved in Kubernetes", m->where, m->name);
     if (strlen(p->cluster) + 1 + strlen(m->name) > STATEFUL_SET_NAME_MAX) {
         problem_fact(err, "%s: the name %s-%s is too long for Kubernetes", m->where, p->cluster, m->name);

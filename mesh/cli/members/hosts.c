@@ -92,7 +92,8 @@ static int find_relay(struct client *c, struct inspect *x)
 {
     int code = client_open(c, x);
     if (code == EXIT_OK && c->commands.n > 0 && x->from == NULL)
-        return usage(x, "hosts cannot be listed through control_command", "Run this command on a relay's host.");
+        return usage(x, "hosts cannot be listed through control_command",
+                     "Run this command on a relay's host.");
     for (int i = 0; code == EXIT_OK && x->from == NULL && i < c->n_sockets; i++) {
         char *slash = strrchr(c->sockets[i], '/');
         size_t folder = slash ? (size_t)(slash - c->sockets[i]) + 1 : 0;

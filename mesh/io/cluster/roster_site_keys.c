@@ -71,7 +71,8 @@ enum relay_signed relay_line_signed(const struct cluster *c, const struct roster
     const struct cluster_member *m = cluster_member(c, line->id);
     if (m == NULL || role_is_person(m->member.role))
         return RELAY_SIGNED_BY_NOBODY;
-    bool counts = !m->member.revoked && relay_is_allowed(m); /* a database server may have lost its name since */
+    bool counts =
+        !m->member.revoked && relay_is_allowed(m); /* a database server may have lost its name since */
     if (signature_holds(c, line, m->member.key))
         return counts ? RELAY_SIGNED : RELAY_SIGNED_BEFORE;
     for (int i = 0; i < m->member.n_former; i++)
