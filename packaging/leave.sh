@@ -211,13 +211,14 @@ drop_slots() {
 
 # ---- the member ------------------------------------------------------------------------------------------------------------
 
-read_status() { # sets serving, primary, closed and left_out
+read_status() { # sets serving, primary, closed, enforced and left_out
     serving=yes
     answer=$(pgmesh status --control "$socket" --output json 2>&1) || serving=
     printf '%s\n' "$answer" | grep -q '^  "members":' ||
         fail "could not get the status of $member" "$(pgmesh status --control "$socket" 2>&1 || :)"
     primary=$(printf '%s\n' "$answer" | sed -n 's/^  "primary": "\(.*\)",$/\1/p')
     closed=$(printf '%s\n' "$answer" | sed -n 's/^  "paused_permanently": true,$/yes/p')
+    enforced=$(printf '%s\n' "$answer" | sed -n 's/^  "pause_enforced": true,$/yes/p')
     left_out=$(printf '%s\n' "$answer" | awk -v name="\"$member\"," '/^      "name":/ { own = $2 == name }
         own && /^      "state": "(revoked|outside)"/ { print "yes" }')
 }
@@ -285,8 +286,9 @@ pause_failover() { # options of "pgmesh pause"
         fail "could not pause automatic failover" "$member continues to run." \
             "Name an admin key with --key FILE. If a second admin must approve, run this command again afterwards."
     read_status
-    [ -n "$closed" ] || fail "$member does not support a permanent pause" "It continues to run, with failover paused." \
-        "Run \"systemctl reload $unit\", and then this command again."
+    # A primary of version 0.1 stores the pause without checking that the voters will keep it.
+    [ -n "$enforced" ] || fail "too few members support a permanent pause" "$member continues to run, with failover paused." \
+        "Upgrade pgmesh on all members and reload their services, then run this command again."
     [ "$primary" = "$member" ] ||
         fail "$primary has become the primary in the meantime" "Failover is paused permanently." "Run this command on the host of $primary."
 }

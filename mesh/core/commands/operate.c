@@ -53,8 +53,7 @@ static bool propose_pause(struct core *c, const struct command *m)
     return propose_ordered(c, &want);
 }
 
-/* An older voter would let an operator end a permanent pause.  A quorum of newer ones has a member in every other quorum. */
-static bool quorum_keeps_pause(const struct core *c)
+bool operate_quorum_keeps_pause(const struct core *c)
 {
     const struct voters *voters = &decided(c)->voters;
     uint32_t have = 0;
@@ -69,7 +68,7 @@ static bool quorum_keeps_pause(const struct core *c)
 
 static void pause_begin(struct core *c, const struct command *m, member_id from)
 {
-    if (right_is_permanent_pause(m) && !quorum_keeps_pause(c)) {
+    if (right_is_permanent_pause(m) && !operate_quorum_keeps_pause(c)) {
         operation_refuse(c, from, m, ANSWER_VOTERS_OUTDATED, "",
                          "Upgrade pgmesh on the other members. \"pgmesh members\" shows their versions.");
         return;

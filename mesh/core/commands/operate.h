@@ -9,5 +9,7 @@ enum reject on_command(struct core *c, const struct command *m, const uint8_t *b
 enum reject on_answer(struct core *c, const struct answer *a);
 void operate_drive(struct core *c);
 void operate_decided(struct core *c);
+/* An older voter would let an operator end a permanent pause.  A quorum of newer ones has a member in every other quorum. */
+bool operate_quorum_keeps_pause(const struct core *c);
 
 #endif

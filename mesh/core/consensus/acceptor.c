@@ -283,6 +283,9 @@ static enum nack_reason accept_illegal(const struct core *c, const struct propos
         return NACK_ILLEGAL;
     if (p->record.term < now->term)
         return NACK_BALLOT;
+    /* A takeover may build on a proposal of older voters that is unknown here, so its base cannot be relied on for this. */
+    if (record_is_last_term(now) && p->record.term > now->term)
+        return NACK_ILLEGAL;
     if (upgrades(now, &p->record))
         return record_classify(now, &p->record, &why) == CHANGE_UPGRADE &&
                        renewals_allow(&c->renewals, now->system_id, p->record.system_id)

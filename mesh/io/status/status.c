@@ -2,6 +2,7 @@
 #include "mesh/io/status/status.h"
 
 #include "mesh/core/commands/first_start.h"
+#include "mesh/core/commands/operate.h"
 #include "mesh/core/state/core_state.h"
 #include "mesh/core/state/members.h"
 #include "mesh/core/state/notice.h"
@@ -446,6 +447,8 @@ static void add_record(json_t *out, const struct status_view *v)
     json_object_set_new(out, "paused", json_boolean(r->paused));
     json_object_set_new(out, "paused_why", r->paused ? status_text(r->paused_why) : json_null());
     json_object_set_new(out, "paused_permanently", json_boolean(record_is_last_term(r)));
+    json_object_set_new(out, "pause_enforced",
+                        json_boolean(record_is_last_term(r) && operate_quorum_keeps_pause(v->core)));
     json_object_set_new(out, "voters", voters);
     json_object_set_new(out, "rule", json_string(r->voters.rule == RULE_SITES ? "sites" : "majority"));
     if (r->switchover_to != MEMBER_NONE)

@@ -317,6 +317,28 @@ START_TEST(a_voter_accepts_a_forced_failover_after_any_pause_but_a_permanent_one
 }
 END_TEST
 
+/* Older voters have accepted one takeover among themselves, and propose a second one on top of it. */
+START_TEST(a_permanent_pause_bars_a_takeover_whose_base_is_unknown)
+{
+    struct rig *r = rig_running_with(W2, _i ? paused_permanently : paused);
+    rig_silence(r);
+    struct proposal *p = rig_takeover(r, RIG_ROUND + 5, DB2);
+    p->record.paused = false;
+    memset(p->record.paused_why, 0, TEXT_SIZE);
+    p->record.term++;
+    p->record.version++;
+    p->record.history[p->record.n_history - 1].term++;
+    for (int i = 0; i < p->why.n_promises; i++) {
+        p->why.promises[i].accepted = rig_ballot(RIG_ROUND + 3, DB3);
+        p->why.promises[i].term++;
+    }
+    rig_sign_all(r, p);
+    rig_clear(r);
+    rig_accept(r, p);
+    ck_assert_int_eq(rig_nack(r), _i ? NACK_ILLEGAL : 0);
+}
+END_TEST
+
 START_TEST(a_change_outbid_is_proposed_again)
 {
     struct rig *r = outbid((struct command){.kind = COMMAND_PAUSE});
@@ -524,6 +546,7 @@ int main(void)
     tcase_add_test(tcase, a_permanent_pause_needs_a_quorum_that_keeps_it);
     tcase_add_loop_test(tcase, no_command_ends_a_permanent_pause, 0, 2);
     tcase_add_loop_test(tcase, a_voter_accepts_a_forced_failover_after_any_pause_but_a_permanent_one, 0, 2);
+    tcase_add_loop_test(tcase, a_permanent_pause_bars_a_takeover_whose_base_is_unknown, 0, 2);
     tcase_add_test(tcase, a_change_outbid_is_proposed_again);
     tcase_add_test(tcase, another_change_in_between_is_not_the_pause);
     tcase_add_test(tcase, an_order_of_an_earlier_term_is_not_proposed_again);
