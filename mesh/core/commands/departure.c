@@ -6,6 +6,7 @@
 
 /* A change of the record or another command is in the way only for a moment. */
 enum { SUCCESSOR_MS = 2000 };
+enum { SAME_REGION = 1 << 20 }; /* more than any priority */
 
 void departure_begin(struct core *c)
 {
@@ -13,7 +14,7 @@ void departure_begin(struct core *c)
         c->departure = (struct departure){.phase = DEPARTURE_WANTED, .since = c->now};
 }
 
-/* Of the standbys that qualify, the one with the highest priority, and then a synchronous one. */
+/* Of the standbys that qualify, one in this region; then the one with the highest priority, and then a synchronous one. */
 static member_id choose_successor(const struct core *c)
 {
     member_id best = MEMBER_NONE;
@@ -26,6 +27,8 @@ static member_id choose_successor(const struct core *c)
             continue;
         unsigned rank =
             1 + 2u * c->peers[i].beat.pg.priority + (sync_set_find(&decided(c)->sync[0], id) != NULL);
+        if (!member_is_remote(c, id, c->self))
+            rank += SAME_REGION;
         if (rank > best_rank) {
             best = id;
             best_rank = rank;

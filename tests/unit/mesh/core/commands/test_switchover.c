@@ -2,6 +2,7 @@
 // LINK: tests/unit/support/rig.c tests/unit/support/rig_word.c
 #include "mesh/core/consensus/heartbeat.h"
 #include "mesh/core/core.h"
+#include "mesh/core/state/members.h"
 #include "tests/unit/support/rig_rows.h"
 #include "tests/unit/support/suite.h"
 
@@ -485,6 +486,20 @@ START_TEST(a_departing_primary_switches_over)
 }
 END_TEST
 
+START_TEST(a_departing_primary_stays_in_its_region)
+{
+    struct rig *r = rig_running(DB1);
+    struct core *c = r->core;
+    member_id near = _i ? DB2 : DB3, far = _i ? DB3 : DB2;
+    strcpy(c->members[member_index(c, near)].site, c->members[c->self_index].site);
+    strcpy(c->members[member_index(c, far)].site, "nyc");
+    ck_assert(regions_add(&c->roster.regions, "us", "nyc"));
+    depart(r);
+    rig_wait(r, 500);
+    ck_assert_int_eq(c->operation.command.target, near);
+}
+END_TEST
+
 START_TEST(a_departure_makes_one_attempt)
 {
     struct rig *r = rig_running(DB1);
@@ -551,6 +566,7 @@ int main(void)
     tcase_add_test(tcase, a_restart_in_the_middle_undoes);
     tcase_add_test(tcase, after_the_release_there_is_no_way_back);
     tcase_add_test(tcase, a_departing_primary_switches_over);
+    tcase_add_loop_test(tcase, a_departing_primary_stays_in_its_region, 0, 2);
     tcase_add_test(tcase, a_departure_makes_one_attempt);
     tcase_add_test(tcase, a_departure_promotes_no_unfit_standby);
     tcase_add_test(tcase, a_departing_standby_waits_for_nothing);
