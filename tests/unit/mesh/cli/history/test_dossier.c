@@ -125,7 +125,7 @@ static const struct damage_row {
     {"command that was given later", command_given_later, "is from a later term"},
     {"another former primary", another_former, "the previous primary was db1"},
     {"another directory of the former primary", another_former_directory, "the previous primary had a different data directory"},
-    {"a takeover that says it is none", takeover_denied, "it is not a failover, but contains"},
+    {"a takeover that says it is none", takeover_denied, "records no failover, but contains"},
     {"promises and seals of a later ballot", promised_later, "are from a later election"},
     {"no takeover of the record before", no_takeover_of_the_record_before, "it is not a valid failover from the previous cluster state:"},
 };

@@ -82,7 +82,6 @@ static const struct relay_row {
     const char *words; /* NULL: a good line */
     const char *fact;
 } refused_relays[] = {
-    {"a database's", DB1, DB1, NULL, "the signature on a relay entry is invalid"},
     {"a person's", OPS, OPS, NULL, "the signature on a relay entry is invalid"},
     {"signed by another member", WIT1, DB1, NULL, "the signature on a relay entry is invalid"},
     {"a malformed address", WIT1, WIT1,
@@ -158,6 +157,16 @@ START_TEST(a_revoked_member_has_no_relay)
     digest = roster.digest;
     forget();
     ck_assert(take(revoked) && take(line) && roster.digest == digest);
+}
+END_TEST
+
+/* Version 0.1 would refuse the line, so it must not enter the roster. */
+START_TEST(a_database_without_a_host_name_has_no_relay)
+{
+    char line[ROSTER_LINE_SIZE];
+    fresh();
+    relay_sign(line, &cluster, &roster, DB1 + 1, &here, relay_key, &base.keys[DB1]);
+    ck_assert(take(line) && roster.n == 0);
 }
 END_TEST
 
@@ -328,6 +337,7 @@ int main(void)
     tcase_add_loop_test(tcase, a_relay_is_refused, 0, ROWS(refused_relays));
     tcase_add_test(tcase, a_relay_outlives_its_members_key);
     tcase_add_test(tcase, a_revoked_member_has_no_relay);
+    tcase_add_test(tcase, a_database_without_a_host_name_has_no_relay);
     tcase = suite_case(suite, "doors");
     tcase_add_test(tcase, a_door_changes_its_key);
     tcase_add_test(tcase, keys_are_derived);

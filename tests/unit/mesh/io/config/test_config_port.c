@@ -16,7 +16,7 @@ static const struct row {
     {"127.0.0.1:5432", NULL, 5432, 0, "invalid entry"},
     {"example.org", NULL, 0, 5433, "invalid entry"},
     {" , ", NULL, 5432, 0, "is empty"},
-    {"*, localhost", NULL, 5432, 0, "beside *"},
+    {"*, localhost", NULL, 5432, 0, "cannot combine *"},
     {"localhost", "localhost", 5434, 5435, NULL},
     {"127.0.0.2", "localhost", 5432, 0, NULL},
     {"/run/a", "*", 5432, 0, NULL},
