@@ -32,7 +32,7 @@ unplug db2
 client 'INSERT INTO payment VALUES (1)' >/dev/null 2>&1 &
 must 'a commit waits' await 10 waits
 sql db1 "SELECT pg_cancel_backend(pid) $waiting" >/dev/null
-expect 'a cancelled wait is counted' await 5 has_logged 'commit_wait_cancelled.*: 1$'
+expect 'a cancelled wait is counted' await 5 has_logged 'commit_wait_cancelled.*: 1 '
 
 client 'INSERT INTO payment VALUES (2)' >/dev/null 2>&1 &
 must 'another commit waits' await 10 waits

@@ -58,6 +58,7 @@ paused_in=$(term)
 must 'a primary that is paused stops' stop_host db2
 expect 'without a switchover' test "$(term)" = "$paused_in"
 start db2
+must 'it serves again' await 60 primary_is db2
 must 'failover is resumed' await 30 logged resume.txt pgmesh_as db1 resume
 must 'writes flow' await 60 writes_flow 2000
 prove
