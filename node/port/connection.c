@@ -28,6 +28,8 @@ void watch_close(struct watch *w)
 void endpoint_rearm(struct port *p, struct endpoint *e)
 {
     struct epoll_event event = {.events = ENDPOINT_EVENTS, .data.ptr = e};
+    if (e->batching)
+        event.events &= ~(uint32_t)EPOLLIN;
     epoll_ctl(p->epoll, EPOLL_CTL_MOD, e->watch.fd, &event);
 }
 

@@ -14,6 +14,10 @@
 
 enum { SHORT_BYTES = 16 * 1024, BULK_BYTES = 256 * 1024, READS_PER_TURN = 4 };
 
+/* A transfer counts as a stream once it is this long, and while its pieces are as large as PostgreSQL's send
+ * buffer.  Ordinary results and occasional messages are therefore never batched. */
+enum { STREAM_BYTES = 1024 * 1024, STREAM_PIECE_BYTES = 8 * 1024 };
+
 static uint8_t buffer[BULK_BYTES];
 
 /* PostgreSQL flushes after ReadyForQuery, so that message ends what was read.  Row data that happens to end
@@ -110,14 +114,30 @@ static bool move_once(struct port *p, struct connection *c, struct endpoint *fro
     from->bulk = n >= SHORT_BYTES;
     /* A short read has emptied the socket, which saves the call that would fail with EAGAIN. */
     from->readable = n == size || from->hung_up || (peek && sent < n);
+    from->streamed += sent;
     if (peek)
         return sent == 0 ||
                recv(from->watch.fd, buffer, sent, from->is_unix ? 0 : MSG_TRUNC) == (ssize_t)sent;
     return sent == n || keep_unsent(from, buffer + sent, n - sent);
 }
 
+/* A sender that fills the buffer within one turn is fast enough without batching, which would only stall it. */
+static void tune_stream(struct port *p, struct endpoint *from, struct endpoint *to, uint64_t before)
+{
+    uint64_t moved = from->streamed - before;
+    if (moved > 0)
+        to->streamed = 0;
+    if (from->streamed < STREAM_BYTES)
+        return;
+    if (before < STREAM_BYTES)
+        batch_limit_window(from);
+    if (!from->readable && moved >= STREAM_PIECE_BYTES && moved < BULK_BYTES)
+        batch_start(p, from);
+}
+
 static bool move_bytes(struct port *p, struct connection *c, struct endpoint *from, struct endpoint *to)
 {
+    uint64_t before = from->streamed;
     if (from->unsent && to->writable)
         flush_unsent(from, to);
     for (int reads = 0; from->readable && !from->finished && !from->unsent && to->writable; reads++) {
@@ -128,6 +148,7 @@ static bool move_bytes(struct port *p, struct connection *c, struct endpoint *fr
         if (!move_once(p, c, from, to))
             return false;
     }
+    tune_stream(p, from, to, before);
     return true;
 }
 

@@ -31,6 +31,7 @@ static void handle_event(struct port *p, struct watch *w, uint32_t events)
     case WATCH_PROBE: route_finish_probe(p, (struct server *)w, events); break;
     case WATCH_CONTROL: control_accept(p); break;
     case WATCH_AGENT: control_read(p); break;
+    case WATCH_BATCH: batch_end_all(p); break;
     }
 }
 
@@ -49,6 +50,8 @@ void port_run_turn(struct port *p, bool wait)
         startup_run_timers(p);
         control_run_timers(p);
     }
+    if (!TAILQ_EMPTY(&p->closed)) /* the batch must not point to freed memory */
+        batch_end_all(p);
     connections_free_closed(p);
     control_report(p);
 }
@@ -67,5 +70,6 @@ bool port_init(struct port *p, int control, uint32_t fd_limit, port_time (*read_
     TAILQ_INIT(&p->open);
     TAILQ_INIT(&p->closed);
     p->now = p->due = p->agent_left_at = read_clock();
+    batch_init(p);
     return p->epoll >= 0 && watch_add(p, &p->control, EPOLLIN);
 }

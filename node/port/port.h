@@ -9,7 +9,15 @@
 /* Times are milliseconds of CLOCK_MONOTONIC; 0 means "not set". */
 typedef int64_t port_time;
 
-enum watch_kind { WATCH_CLIENT, WATCH_SERVER, WATCH_LISTENER, WATCH_PROBE, WATCH_CONTROL, WATCH_AGENT };
+enum watch_kind {
+    WATCH_CLIENT,
+    WATCH_SERVER,
+    WATCH_LISTENER,
+    WATCH_PROBE,
+    WATCH_CONTROL,
+    WATCH_AGENT,
+    WATCH_BATCH
+};
 
 /* What an epoll event points to.  It is the first member of the struct that its kind stands for. */
 struct watch {
@@ -25,9 +33,11 @@ struct endpoint {
     bool broken;   /* nothing can be sent to it any more */
     bool finished; /* nothing more will be read from it */
     bool bulk;     /* the last read filled its buffer */
+    bool batching; /* arriving bytes raise no event until the batch timer expires */
     bool is_unix;
     uint16_t unsent_at, unsent_end;
-    uint8_t *unsent; /* read from this socket and not yet accepted by the other one */
+    uint8_t *unsent;   /* read from this socket and not yet accepted by the other one */
+    uint64_t streamed; /* bytes since the other side last sent any */
 };
 
 struct server {
@@ -85,7 +95,7 @@ struct outage {
     bool measuring;
 };
 
-enum { SERVER_SLOTS = 2 * PORT_SERVERS_MAX };
+enum { SERVER_SLOTS = 2 * PORT_SERVERS_MAX, BATCHED_MAX = 16 };
 
 struct port {
     int epoll;
@@ -100,6 +110,10 @@ struct port {
 
     struct connection_list starting, open, closed;
     uint32_t n_connections, n_draining;
+
+    struct watch batch_timer;
+    struct endpoint *batched[BATCHED_MAX];
+    int n_batched;
 
     struct server servers[SERVER_SLOTS];
     struct server *primary; /* NULL: none is known */
@@ -140,6 +154,12 @@ void connections_free_closed(struct port *p);
 void outage_note_change(struct port *p);
 void outage_note_ready(struct port *p);
 void outage_note_connected(struct port *p, const struct connection *c);
+
+/* batch.c */
+void batch_init(struct port *p);
+void batch_limit_window(const struct endpoint *e);
+void batch_start(struct port *p, struct endpoint *e);
+void batch_end_all(struct port *p);
 
 /* forward.c */
 void forward_bytes(struct port *p, struct connection *c);

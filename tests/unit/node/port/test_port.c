@@ -1,6 +1,6 @@
 /* test_port.c: the forwarder's loop, with a fake clock, between mock clients and mock servers on loopback. */
 // LINK: node/port/connection.c node/port/control.c node/port/forward.c node/port/loop.c node/port/outage.c
-// LINK: node/port/protocol.c node/port/refusal.c node/port/route.c node/port/startup.c
+// LINK: node/port/batch.c node/port/protocol.c node/port/refusal.c node/port/route.c node/port/startup.c
 #define _GNU_SOURCE
 #include "node/port/port.h"
 
@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/timerfd.h>
 #include <sys/un.h>
 #include <unistd.h>
 
@@ -436,6 +437,61 @@ START_TEST(slow_reader_stops_the_sender_and_loses_nothing)
     ck_assert_uint_eq(wrong, 0);
 }
 
+/* Single turns are run, so that the batch that the last piece starts is still pending on return. */
+static void stream_until_batched(struct session s)
+{
+    enum { PIECE = 10000, PIECES_MAX = 1000 };
+    static uint8_t bytes[PIECE];
+    size_t sent = 0, got = 0;
+    for (int turns = 0; port.n_batched == 0 || got < sent; turns++) {
+        ck_assert(sent < (size_t)PIECE * PIECES_MAX && turns < 1000 * TURNS_MAX);
+        if (got == sent)
+            sent += send_pattern(s.backend, sent, sent + PIECE);
+        port_run_turn(&port, false);
+        ssize_t n = recv(s.client, bytes, sizeof bytes, MSG_DONTWAIT);
+        got += n > 0 ? (size_t)n : 0;
+    }
+    ck_assert_uint_ge(sent, 1 << 20);
+}
+
+/* Under the test's control, the batch lasts until this is called again with a short time. */
+static void set_batch_timer(time_t seconds)
+{
+    const struct itimerspec once = {.it_value = {seconds, 1}};
+    ck_assert(timerfd_settime(port.batch_timer.fd, 0, &once, NULL) == 0);
+}
+
+START_TEST(batching_delays_only_its_stream_and_delivers_the_end)
+{
+    start_with_db1();
+    struct session stream = open_session(false, DB1), other = open_session(false, DB1);
+    stream_until_batched(stream);
+    if (_i == 1) {
+        set_batch_timer(3600);
+        run_query(other, BYTES(IDLE));
+        ck_assert_int_eq(port.n_batched, 1);
+    }
+    put_bytes(stream.backend, BYTES(IDLE));
+    if (_i == 1) {
+        ck_assert(stays_silent(stream.client));
+        set_batch_timer(0);
+    }
+    expect_bytes(stream.client, BYTES(IDLE));
+    run_query(stream, BYTES(IDLE));
+    ck_assert_int_eq(port.n_batched, 0);
+}
+
+START_TEST(new_primary_resets_a_stream_during_its_batch)
+{
+    start_with_db1();
+    struct session s = open_session(false, DB1);
+    stream_until_batched(s);
+    set_batch_timer(3600);
+    send_route(make_route(6, DB2));
+    expect_reset(s.client);
+    ck_assert_int_eq(port.n_batched, 0);
+}
+
 int main(void)
 {
     Suite *suite = suite_create("port");
@@ -455,6 +511,8 @@ int main(void)
     tcase_add_test(t, drain_lets_a_pipelined_transaction_commit);
     tcase_add_test(t, readers_prefer_the_local_site_and_leave_an_unfit_standby_when_idle);
     tcase_add_loop_test(t, slow_reader_stops_the_sender_and_loses_nothing, 0, 2);
+    tcase_add_loop_test(t, batching_delays_only_its_stream_and_delivers_the_end, 0, 2);
+    tcase_add_test(t, new_primary_resets_a_stream_during_its_batch);
     suite_add_tcase(suite, t);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_ENV);
