@@ -391,7 +391,7 @@ static bool open_hand(struct agent *a, struct loop_hand *calls, struct problem *
         return problem_hint(err, "Start pgmesh-node without --agent.");
     }
     if (!fence_page_known(setup.page)) {
-        problem_fact(err, "the running guard belongs to a different version of pgmesh");
+        problem_fact(err, "the running pgmesh-guard belongs to a different version of pgmesh");
         problem_detail(err, "Its shared memory has layout version %u, but this program requires %d.",
                        (unsigned)atomic_load(&setup.page->layout), FENCE_PAGE_LAYOUT);
         return problem_hint(err, "Restart the member's service. PostgreSQL will be shut down cleanly first.");

@@ -93,7 +93,7 @@ bool agent_check_network(const struct config *c, struct problem *err)
     problem_detail(err, "The process lacks %s.", lacks);
     return problem_hint(
         err,
-        "Run \"systemctl edit pgmesh-node@%s\", add these lines below [Service], and restart it: "
+        "Run \"systemctl edit pgmesh-node@%s\", add these lines below [Service], and restart the service: "
         "AmbientCapabilities=CAP_NET_ADMIN CAP_NET_RAW; CapabilityBoundingSet=CAP_NET_ADMIN CAP_NET_RAW; "
         "RestrictAddressFamilies=AF_PACKET. Or start pgmesh-node as root.",
         c->member);

@@ -118,7 +118,7 @@ static const char *wrong_voters(const struct voters *voters)
     for (unsigned i = 0; i < voters->n; i++) {
         const struct voter *v = &voters->v[i];
         if (v->id == MEMBER_NONE)
-            return "a voter has no id";
+            return "a voter has no ID";
         if (!terminated(v->site, NAME_SIZE))
             return "the site of a voter is too long";
         if (voters->rule == RULE_SITES && v->site[0] == 0)
@@ -133,13 +133,13 @@ static const char *wrong_voters(const struct voters *voters)
 static const char *wrong_databases(const struct record *r)
 {
     if (r->n_databases > DATABASES_MAX)
-        return "there are too many databases";
+        return "there are too many database servers";
     for (unsigned i = 0; i < r->n_databases; i++) {
         if (r->databases[i] == MEMBER_NONE)
-            return "a database has no id";
+            return "a database server has no ID";
         for (unsigned j = 0; j < i; j++)
             if (r->databases[j] == r->databases[i])
-                return "a database is listed twice";
+                return "a database server is listed twice";
     }
     return NULL;
 }
@@ -231,7 +231,7 @@ static const char *wrong_history(const struct record *r)
         return NULL;
     const struct history_row *last = &r->history[r->n_history - 1];
     if (last->timeline != r->timeline || last->term != r->term)
-        return "the last row of the history is not the record's own timeline and term";
+        return "the last row of the history does not match the current timeline and term";
     return NULL;
 }
 
@@ -395,7 +395,7 @@ static const char *wrong_voters_change(const struct voters *from, const struct v
     for (unsigned i = 0; i < from->n; i++)
         for (unsigned j = 0; j < to->n; j++)
             if (from->v[i].id == to->v[j].id && to->v[j].epoch < from->v[i].epoch)
-                return "the epoch of a voter decreases";
+                return "the admission counter (epoch) of a voter decreases";
     return NULL;
 }
 
@@ -534,7 +534,7 @@ enum record_change record_classify(const struct record *from, const struct recor
     if (!wrong && record_equal(from, to))
         return CHANGE_NONE;
     if (!wrong && memcmp(from->nonce, to->nonce, sizeof from->nonce) != 0)
-        wrong = "the nonce changes: this is another cluster";
+        wrong = "the cluster state belongs to another cluster";
     if (!wrong && to->version != from->version + 1)
         wrong = "the version is not the next one";
     if (!wrong && record_is_last_term(from) && (!record_is_last_term(to) || to->term != from->term))

@@ -134,7 +134,7 @@ static bool setup_right(const struct core_setup *s, int *self, const char **why)
         if (s->members[i].id == s->self)
             *self = i;
     }
-    *why = "this member is not in the roster";
+    *why = "this member is not in the cluster's member list";
     if (*self < 0 || role_is_person(s->members[*self].role))
         return false;
     *why = "the lease is shorter than its safety margin";
@@ -183,7 +183,7 @@ bool core_start(struct core *c, const struct core_setup *s, struct effects *out,
     if (!s->stored)
         start_without_store(c, &s->first);
     else if (!wire_get_durable(&c->disk, s->stored, s->stored_len)) {
-        *why = "its vote file was written by an incompatible version of pgmesh and is left unchanged";
+        *why = "the vote file was written by an incompatible version of pgmesh and is left unchanged";
         return false;
     }
     if (memcmp(c->disk.decided.proposal.record.nonce, s->first.nonce, sizeof s->first.nonce) != 0) {

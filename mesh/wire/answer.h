@@ -228,7 +228,7 @@
       "the cluster is not healthy") \
     X(COMMITS_WOULD_WAIT, "too_few_standbys", \
       "commits would wait for the member", \
-      "commits would wait for the member") \
+      "commits would be blocked without this member") \
     X(ORDER_NOT_KNOWN, "not_known", \
       "not every member knows this order", \
       "not every member supports this command") \
@@ -243,10 +243,10 @@
       "not every member is ready for the first start") \
     X(START_HAS_DATA, "unexpected_data", \
       "the data directories are not those of a new cluster", \
-      "the data directories are not those of a new cluster") \
+      "the data directories are not in the state expected for a new cluster") \
     X(START_EXPIRED, "start_expired", \
       "the command is for another process of the member", \
-      "the command is for another process of the member") \
+      "the member has restarted since the command was issued") \
     X(NOT_FOLLOWING, "not_following", \
       "the cluster is not following another server", \
       "the cluster is not following another server") \
@@ -265,10 +265,10 @@
       "the target did not become ready in time") \
     X(NOT_DECIDED_IN_TIME, "not_decided_in_time", \
       "the takeover was not decided in time", \
-      "the failover was not decided in time") \
+      "the voters did not elect a new primary in time") \
     X(CHANGE_NOT_DECIDED_IN_TIME, "not_decided_in_time", \
       "the change was not decided in time", \
-      "the change was not decided in time") \
+      "the voters did not agree on the change in time") \
     X(CHANGE_NOT_MADE_IN_TIME, "not_decided_in_time", \
       "the change was not made in time", \
       "the change was not made in time") \
@@ -310,7 +310,7 @@
       "too few voters can take part in an election now") \
     X(STANDBYS_STARTED, "not_yet", \
       "too few standbys of the sync set would be sealed now", \
-      "too few synchronous standbys can be sealed now") \
+      "too few synchronous standbys can take part in an election now") \
     X(WAL_LATE, "wal_late", \
       "the target did not receive all WAL in time", \
       "the target did not receive all WAL in time") \

@@ -105,8 +105,8 @@ static void freeze(struct guard *g)
     if (!frozen && !fence_kill(&g->fence, 0))
         fence_kill(&g->fence, 100);
     atomic_fetch_add(frozen ? &g->page->freezes : &g->page->kills, 1);
-    guard_log("lease of term %llu expired, PostgreSQL %s", (unsigned long long)g->watch.term,
-              frozen ? "is frozen" : "cannot be frozen and is killed");
+    guard_log("the primary's lease for term %llu expired: PostgreSQL %s", (unsigned long long)g->watch.term,
+              frozen ? "is frozen (its processes are suspended)" : "cannot be frozen and is killed");
 }
 
 static void perform(struct guard *g, enum guard_order order)
@@ -125,14 +125,14 @@ static void perform(struct guard *g, enum guard_order order)
         atomic_store(&g->page->thawed_boot_ns, fence_now().boot_ns);
         atomic_store(&g->page->frozen, 0);
         atomic_fetch_add(&g->page->thaws, 1);
-        guard_log("PostgreSQL is thawed and continues to run");
+        guard_log("resumed the frozen PostgreSQL processes");
         return;
     case GUARD_ORDER_KILL:
         if (!fence_kill(&g->fence, 0))
             fence_kill(&g->fence, 100);
         atomic_store(&g->page->frozen, 0);
         atomic_fetch_add(&g->page->kills, 1);
-        guard_log("lease of term %llu was not renewed, PostgreSQL is killed",
+        guard_log("the primary's lease for term %llu was not renewed: PostgreSQL is killed",
                   (unsigned long long)g->watch.term);
         return;
     }
@@ -266,7 +266,7 @@ static void start_anchor(struct guard *g)
     g->anchor_started = fence_now();
     g->anchor = guard_anchor_start(&g->fence, g->page, g->self, g->life, g->watchdog, g->o->agent);
     if (g->anchor < 0)
-        guard_log("could not start the anchor process: %s", strerror(errno));
+        guard_log("could not start the guard's backup process: %s", strerror(errno));
 }
 
 static void anchor_died(struct guard *g)
@@ -275,8 +275,8 @@ static void anchor_died(struct guard *g)
     if (span_to_ms(instant_elapsed_least(fence_now(), g->anchor_started)) >= QUICK_DEATH_MS)
         start_anchor(g);
     else
-        guard_log("the anchor process (the guard's fallback) is not running: PostgreSQL will not be fenced "
-                  "if the guard and the agent both die");
+        guard_log("the guard's backup process is not running: nothing will stop PostgreSQL if the guard "
+                  "and the agent both die");
 }
 
 static void start_address(struct guard *g)
@@ -348,7 +348,7 @@ static bool open_all(struct guard *g)
         return false;
     }
     if (note[0])
-        guard_log("%s; PostgreSQL is fenced by signals to its processes", note);
+        guard_log("%s; the guard will use signals instead of a cgroup to stop PostgreSQL", note);
     g->page = fence_page_make(&g->page_fd);
     g->bell = eventfd(0, EFD_NONBLOCK);
     g->self = (int)syscall(SYS_pidfd_open, getpid(), 0);

@@ -49,7 +49,7 @@ __attribute__((noreturn)) static void hold(const struct fence *fence, struct fen
         fence_kill(fence, KILL_WAIT_MS);
         /* systemd starts the service anew when its last process has ended; a hook may take long. */
         process_notify("WATCHDOG=trigger");
-        guard_log("the guard and the agent have exited, PostgreSQL is killed");
+        guard_log("killing PostgreSQL, because both the guard and the agent have exited");
     }
     _exit(0);
 }

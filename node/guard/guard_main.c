@@ -27,12 +27,12 @@ static void help(void)
         "pgmesh-guard stops PostgreSQL when the primary's lease expires, and restarts the agent if it "
         "exits.\n\n"
         "Do not start it by hand. pgmesh-node runs it after checking the configuration:\n"
-        "  pgmesh-node --config FOLDER/node.conf\n\n"
+        "  pgmesh-node --config DIR/node.conf\n\n"
         "Usage:\n"
-        "  pgmesh-guard --name NAME --data-dir FOLDER [OPTION...] -- AGENT [ARGUMENT...]\n"
+        "  pgmesh-guard --name NAME --data-dir DIR [OPTION...] -- AGENT [ARGUMENT...]\n"
         "  pgmesh-guard --reload PID | --stop PID\n\n"
         "      --name NAME        name of the cgroup for PostgreSQL\n"
-        "      --data-dir FOLDER  data directory, which identifies PostgreSQL's processes\n"
+        "      --data-dir DIR     data directory, which identifies PostgreSQL's processes\n"
         "      --cgroup PATH      where to create the cgroup: a path, auto (default), or none to use "
         "signals\n"
         "      --lease-ms N       delay between freezing and killing PostgreSQL (default: 600)\n"
@@ -87,7 +87,7 @@ int main(int argc, char **argv)
         }
     if (!o.name || !o.data_dir || optind >= argc) {
         fprintf(stderr, "pgmesh-guard: this program must be started by pgmesh-node\n"
-                        "HINT: Run pgmesh-node --config FOLDER/node.conf\n");
+                        "HINT: Run pgmesh-node --config DIR/node.conf\n");
         return 2;
     }
     if (list && (wrong = virtual_address_read(&o.addresses, list, device))) {

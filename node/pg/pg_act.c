@@ -377,7 +377,8 @@ static void take_goal(struct hand *h)
     }
     hand_post(h);
     if (fresh && !again)
-        log_event(LOG_LEVEL_INFO, "goal", "goal: %s, term %llu", pg_goal_name(h->goal.kind),
+        log_event(LOG_LEVEL_INFO, "goal", "working toward target state: %s, term %llu",
+                  pg_goal_name(h->goal.kind),
                   (unsigned long long)h->goal.term);
 }
 

@@ -22,10 +22,10 @@ static const char help[] =
     "  pgmesh-port\n"
     "\n"
     "      --version       print the version\n"
-    "      --help          print this\n"
+    "      --help          show this help\n"
     "\n"
     "SIGTERM closes all connections; a running agent then starts a new forwarder.\n"
-    "Exit status: 0 no longer needed; 1 failed; 2 wrong usage.\n";
+    "Exit status: 0 no longer needed; 1 failed; 2 invalid usage.\n";
 
 static port_time read_clock(void)
 {

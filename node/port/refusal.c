@@ -19,7 +19,7 @@ static void explain_unavailable(const struct port *p, const struct connection *c
     else if (p->hold_until != 0)
         snprintf(out, TEXT_SIZE, "a planned switchover or restart is in progress");
     else if (p->now < p->delay_until)
-        snprintf(out, TEXT_SIZE, "connections to the new primary are delayed by hosts_delay");
+        snprintf(out, TEXT_SIZE, "connections to the new primary are delayed by the hosts_delay setting");
     else if (s->is.n_addresses == 0)
         snprintf(out, TEXT_SIZE, "the host name of server \"%s\" has no usable address", s->is.name);
     else if (c->is_remote && port_address_is_loopback(&s->is.addresses[s->address % s->is.n_addresses]))

@@ -77,7 +77,8 @@ void hook_program_tell(const struct run_output *o)
         line += n + (line[n] == '\n');
     }
     if (*line || o->lost)
-        log_event(LOG_LEVEL_INFO, "hook_output", "and %zu more bytes", strlen(line) + o->lost);
+        log_event(LOG_LEVEL_INFO, "hook_output", "%zu more bytes of output were omitted",
+                  strlen(line) + o->lost);
 }
 
 void hook_program_copy_names(struct hook_names *out, const struct folder *f)

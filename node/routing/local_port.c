@@ -272,7 +272,7 @@ static void send_setup(struct local_port *p)
     p->retry_at = 0;
     if (bound && sent)
         log_event(LOG_LEVEL_INFO, "port_listening", "the local port listens on %s; %s", c->local_port_listen,
-                  p->adopted ? "its forwarder was already running" : "started a forwarder");
+                  p->adopted ? "pgmesh-port was already running" : "started pgmesh-port");
     else
         retry_later(p, &why);
 }
@@ -320,7 +320,8 @@ static void log_report(const struct local_port *p, const struct port_report *was
         return;
     if (r->resets > was->resets)
         log_event(LOG_LEVEL_INFO, "port_reset",
-                  "reset %" PRIu64 " connections to servers that lost their role", r->resets - was->resets);
+                  "reset %" PRIu64 " connections to servers that are no longer the primary or a usable "
+                                   "standby", r->resets - was->resets);
     if (r->refused_unavailable > was->refused_unavailable)
         log_event(LOG_LEVEL_WARNING, "port_refused",
                   "refused %" PRIu64 " connections: no server was available",
@@ -331,8 +332,7 @@ static void log_report(const struct local_port *p, const struct port_report *was
                   r->refused_full - was->refused_full, r->max_connections);
     if (r->drained && !was->drained)
         log_event(LOG_LEVEL_INFO, "port_drained",
-                  "the local port is drained of client connections for a "
-                  "planned switchover");
+                  "no transaction is running through the local port, so the switchover can proceed");
     if (r->outage_term != was->outage_term && r->outage_term != 0)
         log_event(LOG_LEVEL_INFO, "port_outage",
                   "applications on this host had no primary for %" PRIu64 " ms before term %" PRIu64,
@@ -397,15 +397,17 @@ static void write_metrics(struct local_port *p)
                r->connections);
     put_metric(out, p, "pgmesh_port_max_connections", "gauge", "The limit on client connections.",
                r->max_connections);
-    put_metric(out, p, "pgmesh_port_waiting", "gauge", "New connections that wait for a server.", r->waiting);
+    put_metric(out, p, "pgmesh_port_waiting", "gauge", "New connections that are waiting for a server.",
+               r->waiting);
     put_metric(out, p, "pgmesh_port_accepted_total", "counter", "Client connections accepted.",
                (double)r->accepted);
     put_metric(out, p, "pgmesh_port_resets_total", "counter",
-               "Connections closed because their server lost its role.", (double)r->resets);
+               "Connections closed because their server was no longer the primary or a usable standby.",
+               (double)r->resets);
     put_metric(out, p, "pgmesh_port_refused_unavailable_total", "counter",
                "Connections refused because no server was available.", (double)r->refused_unavailable);
     put_metric(out, p, "pgmesh_port_refused_full_total", "counter",
-               "Connections refused because of the limit.", (double)r->refused_full);
+               "Connections refused because of local_port_max_connections.", (double)r->refused_full);
     if (r->outage_term != 0)
         put_metric(out, p, "pgmesh_port_last_outage_seconds", "gauge",
                    "The last outage that applications on this host saw.", (double)r->outage_ms / 1000);

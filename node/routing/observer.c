@@ -145,7 +145,9 @@ static void ask(struct observer *o, int i, const struct routing *route)
         set_doubted(o, a == PG_OBSERVER_SILENT);
     if (!primary) { /* the session is kept: a login costs both ends far more than a question */
         if (a == PG_OBSERVER_PRIMARY && route->primary != MEMBER_NONE)
-            log_event(LOG_LEVEL_WARNING, "second_primary", "%s also reports that it is a primary", m->name);
+            log_event(LOG_LEVEL_WARNING, "second_primary", "%s reports that it is a primary, although "
+                                                           "another server is the cluster's primary",
+                      m->name);
     } else if (counts(o, m, a, route->term)) {
         pthread_mutex_lock(&o->lock);
         o->answered = asked;
@@ -247,7 +249,8 @@ void observer_route(struct observer *o, const struct routing *route)
         route_pgbouncer_route(o->pooler, route);
     if (stale)
         log_event(LOG_LEVEL_WARNING, "route_stale",
-                  "ignoring the outdated route of term %llu, because the newer term %llu is already known",
+                  "ignoring outdated information about the primary of term %llu, because term %llu is "
+                  "already known",
                   (unsigned long long)route->term, (unsigned long long)o->route.term);
     eventfd_write(o->wake, 1);
 }

@@ -228,7 +228,7 @@ static void free_hanging(struct route_pgbouncer *p, const struct routing *r)
         poll(NULL, 0, GRACE_STEP_MS);
     }
     kill_clients(p, left, "the previous primary");
-    release(p, "they connect to the new primary");
+    release(p, "clients now connect to the new primary");
 }
 
 static bool lists(const struct routing *r, member_id id)
@@ -261,7 +261,7 @@ static void free_readers(struct route_pgbouncer *p, const struct routing *r)
             p->dropped[i] = p->dropped[--p->n_dropped];
         if (left > 0 && tcp_probe_is_unreachable(address_of(p, id), p->wake)) {
             kill_clients(p, left, "a lost standby");
-            release(p, "they connect to another server");
+            release(p, "clients now connect to another server");
         } else {
             p->held.n = 0;
         }
@@ -293,7 +293,8 @@ static bool reload(struct route_pgbouncer *p, struct problem *why)
     if (!whole && !p->warned) {
         problem_hint(
             &refused,
-            "The routes are still in effect. Fix pgbouncer.ini; PgBouncer's log shows the invalid line.");
+            "PgBouncer still routes to the correct servers. Fix pgbouncer.ini; PgBouncer's log shows the "
+            "invalid line.");
         log_problem(LOG_LEVEL_WARNING, "pooler_failed", &refused);
     }
     p->warned = !whole;

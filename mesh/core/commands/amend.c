@@ -162,8 +162,8 @@ static bool voters_barred(const struct core *c, const struct voters *want, struc
         }
     if (want->n && quorum_reached(want, have))
         return false;
-    snprintf(b->detail, sizeof b->detail, "Only %d voters would be left, of which %d are reachable. That is "
-                                          "not a quorum.",
+    snprintf(b->detail, sizeof b->detail, "Only %d voters would remain, and %d of them are reachable, "
+                                          "which is too few for a quorum.",
              want->n, n);
     return bars(b, want->n ? ANSWER_TOO_FEW_VOTERS : ANSWER_LAST_VOTER,
                 "Start the unreachable voters first, or give a vote to other running members.");
@@ -202,9 +202,9 @@ static bool durability_barred(const struct core *c, const struct command *m, str
                     "requirement.");
     if (streaming >= needed)
         return false;
-    snprintf(b->detail, sizeof b->detail, "%d stream%s from the primary, but %d %s required to acknowledge "
-                                          "each commit.",
-             streaming, streaming == 1 ? "s" : "", needed, needed == 1 ? "is" : "are");
+    snprintf(b->detail, sizeof b->detail, "Only %d standby%s streaming from the primary, but %d %s "
+                                          "required to acknowledge each commit.",
+             streaming, streaming == 1 ? " is" : "s are", needed, needed == 1 ? "is" : "are");
     return bars(b, ANSWER_TOO_FEW_STANDBYS, "\"pgmesh status\" shows the state of each standby.");
 }
 
@@ -219,7 +219,7 @@ static bool sites_barred(const struct core *c, const struct command *m, struct b
                     "Run \"pgmesh durability sync\" first.");
     if (unread != NULL) {
         snprintf(b->detail, sizeof b->detail, "%s %s.", unread->name,
-                 heard ? "runs an older pgmesh version that does not support this"
+                 heard ? "runs an older pgmesh version that does not support this command"
                        : "has been unreachable since the primary's agent started, so its version is unknown");
         return bars(b, ANSWER_SITES_UNKNOWN,
                     "Upgrade or start that member first. If it is permanently lost, use \"pgmesh member "
@@ -284,7 +284,7 @@ static bool barred(const struct core *c, const struct command *m, struct bar *b)
         return removal_barred(c, m, b);
     if (who == NULL)
         return bars(b, ANSWER_MEMBER_UNKNOWN,
-                    "A new certificate takes up to a second to reach all members. Try again.");
+                    "A newly added member takes up to a second to become known to all members. Try again.");
     if (m->kind == COMMAND_DATABASE_ADD) {
         if (who->role != ROLE_DATABASE)
             return bars(b, ANSWER_MEMBER_NOT_DATABASE, "");

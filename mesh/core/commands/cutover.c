@@ -9,7 +9,7 @@
 
 enum { ANSWER_MS = 50000, LSN_SIZE = sizeof "FFFFFFFF/FFFFFFFF" };
 
-static const char STATUS_HINT[] = "\"pgmesh status\" shows what each server follows.";
+static const char STATUS_HINT[] = "\"pgmesh status\" shows which server each member replicates from.";
 
 static const char *format_position(char out[static LSN_SIZE], const struct core *c)
 {
@@ -25,13 +25,15 @@ void cutover_begin(struct core *c, const struct command *m, member_id from)
     if (decided(c)->system_id != 0 || s->following.state == FOLLOW_NONE) {
         operation_refuse(c, from, m, ANSWER_NOT_FOLLOWING, "", "");
     } else if (c->cutover.pending) {
-        operation_refuse(c, from, m, ANSWER_OTHER_OPERATION, "", "Wait for it to finish.");
+        operation_refuse(c, from, m, ANSWER_OTHER_OPERATION, "", "Wait for that operation to finish, and "
+                                                                 "try again.");
     } else if (s->following.state == FOLLOW_COPYING) {
-        operation_refuse(c, from, m, ANSWER_CUTOVER_REFUSED, "The source is still being copied.",
+        operation_refuse(c, from, m, ANSWER_CUTOVER_REFUSED, "The initial copy of the source server has "
+                                                             "not finished.",
                          STATUS_HINT);
     } else if (strcmp(m->why, lsn) != 0) {
         operation_refuse(c, from, m, ANSWER_CUTOVER_REFUSED,
-                         "More WAL was replayed after the command was signed.",
+                         "The source server sent more WAL after this command was issued.",
                          "Make sure that the source is stopped, and repeat the command.");
     } else {
         c->cutover.pending = true;

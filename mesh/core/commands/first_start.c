@@ -48,13 +48,13 @@ static enum answer_code check_member(const struct core *c, int i, bool adopts, s
                       "Start every database server and voter, and repeat the command.");
     if (!knows_only_first_record(c, i))
         return refuse(
-            r, ANSWER_STARTED_BEFORE, m->name, "knows of an earlier start",
+            r, ANSWER_STARTED_BEFORE, m->name, "reports that the cluster was started before",
             "Use \"pgmesh readmit\", or \"pgmesh recover\" if most voters have lost their vote files.");
     if (database && phase == PG_NONE)
         return refuse(r, ANSWER_START_INCOMPLETE, m->name, "has not examined its data directory yet",
                       "Repeat the command.");
     if (database && phase != PG_ABSENT && !adopts)
-        return refuse(r, ANSWER_START_HAS_DATA, m->name, "has a data directory",
+        return refuse(r, ANSWER_START_HAS_DATA, m->name, "already has a data directory",
                       "Use --adopt only if the cluster was created to adopt this data.");
     if (adopts && m->id == decided(c)->primary && phase == PG_ABSENT)
         return refuse(r, ANSWER_START_HAS_DATA, m->name, "is the first primary, and has no data to adopt",
@@ -69,13 +69,13 @@ static enum answer_code check_command(const struct core *c, const struct command
     uint64_t nonce = 0;
     if (!first_start_is_awaited(c, c->self_index, &nonce))
         return refuse(
-            r, ANSWER_STARTED_BEFORE, name, "knows of an earlier start",
+            r, ANSWER_STARTED_BEFORE, name, "reports that the cluster was started before",
             "Use \"pgmesh readmit\", or \"pgmesh recover\" if most voters have lost their vote files.");
     snprintf(plain, sizeof plain, "%016llx", (unsigned long long)nonce);
     snprintf(adopting, sizeof adopting, "%016llx adopt", (unsigned long long)nonce);
     bool adopts = strcmp(m->why, adopting) == 0;
     if (m->target != c->self || (!adopts && strcmp(m->why, plain) != 0))
-        return refuse(r, ANSWER_START_EXPIRED, name, "has restarted since the command was signed",
+        return refuse(r, ANSWER_START_EXPIRED, name, "has restarted since this command was issued",
                       "Run \"pgmesh start\" again if the cluster is new.");
     enum answer_code code = ANSWER_NONE;
     for (int i = 0; i < c->n_members && code == ANSWER_NONE; i++)

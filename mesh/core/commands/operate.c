@@ -108,7 +108,8 @@ static void drive_readmit(struct core *c)
     if (!level)
         return;
     if (!lost) {
-        operation_finish(c, true, ANSWER_ADMITTED, o->version ? "" : "The member had not lost its vote file.",
+        operation_finish(c, true, ANSWER_ADMITTED, o->version ? "" : "No change was needed, because the "
+                                                                     "member had not lost its vote file.",
                          "");
         return;
     }
@@ -176,7 +177,7 @@ static void failover(struct core *c, const struct command *m, member_id from)
     if (!verdict_promises(c->judged.verdict, decided(c)->durability)) {
         operation_refuse(c, from, m, ANSWER_PRIMARY_NOT_GONE,
                          c->judged.verdict == VERDICT_ALIVE
-                             ? "The lease that this member granted to the primary has not expired."
+                             ? "The primary still holds a valid lease from this member."
                              : "This member does not know the state of the primary.",
                          "Use \"pgmesh switchover\" to replace a running primary.");
         return;
@@ -211,7 +212,7 @@ static void drive_taken_over(struct core *c, bool late)
     char detail[TEXT_SIZE * 2];
     if (m->target != MEMBER_NONE && primary != m->target) {
         operation_answer(c, c->failover.reply_to, m, false, ANSWER_OTHER_TOOK_OVER,
-                         "That member was a better candidate, or was elected first.",
+                         "That member was a better candidate, or was elected before the requested one.",
                          "\"pgmesh why\" shows the reason. Use \"pgmesh switchover\" to change the primary.");
     } else if (ready) {
         operation_answer(c, c->failover.reply_to, m, true, ANSWER_FAILED_OVER, "", "");
@@ -232,16 +233,17 @@ static void drive_taken_over(struct core *c, bool late)
 static void answer_forced_failover(struct core *c, const struct command *m)
 {
     const struct pg_sample *s = &c->sample;
-    const char *detail = "The target could not be sealed, or another database server has more WAL.";
+    const char *detail = "The target could not confirm where its WAL ends, or another database server has "
+                         "more WAL.";
     const char *hint = "See \"pgmesh status\" and the target's log, then run the command again.";
     if (renewals_allow(&c->renewals, s->system_id, decided(c)->system_id)) {
-        detail = "That server has only the data from before the major upgrade.";
+        detail = "The target has only the data from before the major upgrade.";
         hint = "If no server has the new data, \"pgmesh recover\" returns to the old data.";
     } else if (s->phase == PG_ABSENT || s->system_id != decided(c)->system_id) {
-        detail = "That server has no data of this cluster.";
+        detail = "The target has no data of this cluster.";
         hint = "Mount its volume, choose another server with --to, or restore from a backup.";
     } else if (!c->set.candidate || c->set.delay_ms != 0) {
-        detail = "That server is configured never to be promoted.";
+        detail = "The target is configured never to be promoted.";
         hint = "Remove \"candidate = off\" and \"delay\" from its node.conf, and reload it.";
     }
     operation_answer(c, c->failover.reply_to, m, false, ANSWER_NOT_DECIDED_IN_TIME, detail, hint);
@@ -267,7 +269,8 @@ static void drive_failover(struct core *c)
     }
     operation_answer(c, c->failover.reply_to, m, false, ANSWER_NOT_DECIDED_IN_TIME,
                      alone ? "No quorum of voters agrees that the primary is down."
-                           : "The voters agree, but too few synchronous standbys could be sealed.",
+                           : "The voters agree that the primary is down, but too few synchronous standbys "
+                             "have confirmed where their WAL ends.",
                      alone ? "\"pgmesh status\" shows which members are up. A manual failover also requires "
                              "a quorum."
                            : "Start the other standbys, or accept possible data loss with "
@@ -335,7 +338,7 @@ static bool seen(struct core *c, uint64_t id)
 static void stale(struct core *c, const struct command *m, member_id from)
 {
     operation_refuse(c, from, m, ANSWER_RECORD_CHANGED,
-                     "The cluster state changed after the command was signed.",
+                     "The cluster state changed after this command was issued.",
                      "Check \"pgmesh status\" and try again.");
 }
 
@@ -350,7 +353,8 @@ static void execute(struct core *c, const struct command *m, member_id from)
         operation_answer(c, c->failover.reply_to, &c->failover.command, false, ANSWER_ORDER_REPLACED,
                          "", "");
     if (c->operation.phase != OPERATION_NONE || c->failover.decided || (c->failover.armed && !instead)) {
-        operation_refuse(c, from, m, ANSWER_OTHER_OPERATION, "", "Wait for it to finish.");
+        operation_refuse(c, from, m, ANSWER_OTHER_OPERATION, "", "Wait for that operation to finish, and "
+                                                                 "try again.");
         return;
     }
     if (seen(c, m->id)) {
@@ -431,13 +435,13 @@ static void not_heard(struct core *c, const struct command *m, member_id to)
     const char *self = member_name(c, c->self);
     char detail[TEXT_SIZE * 2];
     if (reaches(c, to))
-        snprintf(detail, sizeof detail, "%s has received nothing from %s since %s started.",
+        snprintf(detail, sizeof detail, "%s has received no messages from %s since %s started.",
                  member_name(c, to), self, self);
     else if (i >= 0 && c->peers[i].heard)
-        snprintf(detail, sizeof detail, "%s last reached it %lld ms ago.", self,
+        snprintf(detail, sizeof detail, "%s last reached the target %lld ms ago.", self,
                  (long long)(instant_elapsed_least(c->now, c->peers[i].at).ns / 1000000));
     else
-        snprintf(detail, sizeof detail, "%s has not reached it since starting.", self);
+        snprintf(detail, sizeof detail, "%s has not been able to reach the target since it started.", self);
     operation_refuse(c, c->self, m, ANSWER_TARGET_NOT_HEARD, detail,
                      "Start that member, or run the command on a member that can reach it (see \"pgmesh "
                      "links\").");
@@ -446,7 +450,8 @@ static void not_heard(struct core *c, const struct command *m, member_id to)
 static void refuse_after_leave(struct core *c, const struct command *m, member_id from)
 {
     char detail[TEXT_SIZE * 2];
-    snprintf(detail, sizeof detail, "%s is leaving pgmesh or has left, and may accept writes without it.",
+    snprintf(detail, sizeof detail, "%s is being removed from pgmesh's control, or has been, and may be "
+                                    "accepting writes as a standalone server.",
              member_name(c, decided(c)->primary));
     operation_refuse(c, from, m, ANSWER_PAUSED_PERMANENTLY, detail,
                      "Run \"pgmesh-member leave MEMBER\" on every host, the primary's first.");

@@ -26,7 +26,7 @@ const char *schedule_lacks(const struct core *c, char *out, size_t size)
                                         : m >= 0 && peer_fresh(c, m, span_ms(2 * (int64_t)c->set.lease_ms)) &&
                                               c->peers[m].beat.votes;
         if (!votes && !record_rests(r, r->voters.v[i].id))
-            return format_reason(out, size, member_name(c, r->voters.v[i].id), "does not vote");
+            return format_reason(out, size, member_name(c, r->voters.v[i].id), "is not voting");
     }
     for (int i = 0; i < r->n_databases; i++) {
         int m = member_index(c, r->databases[i]);
@@ -152,7 +152,7 @@ static enum answer_code plan_barred(const struct core *c, const struct command *
     const struct record *r = decided(c);
     char lacks[TEXT_SIZE];
     if (r->care.planned && r->care.work.state != WORK_STOPPED) {
-        snprintf(detail, size, "It was requested by %s.", member_name(c, r->care.work.by));
+        snprintf(detail, size, "That operation was requested by %s.", member_name(c, r->care.work.by));
         *hint = "\"pgmesh status\" shows the operation, and \"pgmesh restart --cancel\" cancels it.";
         return ANSWER_ALREADY_PLANNED;
     }
@@ -211,7 +211,7 @@ enum answer_code schedule_barred(const struct core *c, const struct command *m, 
         return ANSWER_NONE; /* who does not read the next record does not read this one either */
     if (unread != NULL) {
         snprintf(detail, size, "%s %s.", unread->name,
-                 heard ? "runs an older pgmesh version that does not support this"
+                 heard ? "runs an older pgmesh version that does not support this command"
                        : "has been unreachable since the primary's agent started, so its version is unknown");
         *hint = "Upgrade or start that member first. If it is permanently lost, use \"pgmesh member "
                 "remove\".";

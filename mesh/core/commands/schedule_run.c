@@ -159,7 +159,7 @@ static void await_time(struct core *c, const struct work *k)
         return;
     }
     if (c->tending.tries) { /* it was given up before anything was changed */
-        stop_work(c, "it was abandoned; see the preceding events");
+        stop_work(c, "the operation was abandoned; see the preceding events");
         return;
     }
     if (c->wall_s >= k->at + WORK_LATE_S) {
@@ -200,7 +200,7 @@ static const char *find_failure(const struct core *c, const struct work *k, char
     bool trouble = h && k->turn != c->self && h->restarted == k->id && h->trouble[0] && ms > TROUBLE_MS;
     if (!trouble && ms <= c->set.start_timeout_ms)
         return NULL;
-    snprintf(out, size, "%s has not come back%s%.50s", member_name(c, k->turn), trouble ? ": " : "",
+    snprintf(out, size, "%s failed to restart%s%.50s", member_name(c, k->turn), trouble ? ": " : "",
              trouble ? h->trouble : "");
     return out;
 }
@@ -280,7 +280,7 @@ static void restart_on(struct core *c, const struct work *k)
         if (k->n_left == 0)
             finish_work(c);
         else if (is_overdue(c, k))
-            stop_work(c, "it was interrupted, and its time window has passed");
+            stop_work(c, "the operation was interrupted, and its time window has passed");
         else
             take_turn(c, k);
         return;
@@ -289,7 +289,7 @@ static void restart_on(struct core *c, const struct work *k)
         end_turn(c, k);
     } else if (k->turn == c->self && c->directory.restarted != k->id) {
         if (is_overdue(c, k))
-            stop_work(c, "it was interrupted, and its time window has passed");
+            stop_work(c, "the operation was interrupted, and its time window has passed");
         else
             restart_primary(c, k);
     } else if (find_failure(c, k, why, sizeof why)) {
@@ -350,7 +350,7 @@ void schedule_run(struct core *c)
     } else if (k.kind != WORK_SWITCHOVER) {
         restart_on(c, &k);
     } else if (k.turn == c->self) {
-        stop_work(c, "it was rolled back; see the preceding events");
+        stop_work(c, "the operation was rolled back; see the preceding events");
     } else if (k.target != MEMBER_NONE && k.target != c->self) {
         stop_work(c, "another member became the primary");
     } else {

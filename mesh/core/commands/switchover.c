@@ -50,7 +50,8 @@ static enum answer_code unfit(const struct core *c, member_id target, char *deta
         return ANSWER_TARGET_BEHIND;
     }
     if (!takeover_possible(c)) {
-        snprintf(detail, size, "These standbys are needed to prove that no acknowledged commit is missing.");
+        snprintf(detail, size, "A switchover needs the synchronous standbys to prove that no acknowledged "
+                               "commit is missing.");
         return ANSWER_TOO_FEW_SYNC;
     }
     return ANSWER_NONE;
@@ -91,7 +92,8 @@ void switchover_begin(struct core *c, const struct command *m, member_id from)
     enum answer_code why = unfit(c, m->target, detail, sizeof detail);
     if (why) {
         operation_refuse(c, from, m, why, detail,
-                         "Try again when \"pgmesh status\" shows it streaming, or choose another standby.");
+                         "Try again when \"pgmesh status\" shows the target as streaming, or choose "
+                         "another standby.");
         return;
     }
     why = busy(c, &moment);
@@ -162,7 +164,8 @@ static void give_up_waiting(struct core *c, enum switchover_wait wait)
         give_up(c, ANSWER_TARGET_BEHIND, detail,
                 "Try again when the target has caught up, or choose another standby.");
     else
-        give_up(c, ANSWER_OTHER_OPERATION, detail, "Try again when \"pgmesh status\" shows it streaming.");
+        give_up(c, ANSWER_OTHER_OPERATION, detail, "Try again when \"pgmesh status\" shows that standby as "
+                                                   "streaming.");
 }
 
 /* The checkpoint is written: nobody has noticed anything yet, and the target may have become unfit meanwhile. */

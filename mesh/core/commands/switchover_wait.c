@@ -58,7 +58,8 @@ void switchover_wait_describe(const struct core *c, enum switchover_wait wait, c
     if (i < 0 || wait == SWITCHOVER_GOES)
         snprintf(out, size, "%s", "");
     else if (wait == SWITCHOVER_REGION)
-        snprintf(out, size, "the standbys near %s are becoming synchronous", c->members[i].name);
+        snprintf(out, size, "waiting for the standbys in the region of %s to become synchronous",
+                 c->members[i].name);
     else if (wait == SWITCHOVER_REWIND)
         snprintf(out, size, "%s is being rewound from the primary", c->members[i].name);
     else

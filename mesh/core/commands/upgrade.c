@@ -34,14 +34,14 @@ static const struct member *left_behind(const struct core *c, enum answer_code *
         if (i == c->self_index || m->revoked || !matters)
             continue;
         *code = ANSWER_UPGRADE_MEMBERS;
-        *why = "It is not reachable.";
+        *why = "The member is not reachable.";
         if (!peer_fresh(c, i, span_ms(4 * (int64_t)c->set.lease_ms)))
             return m;
-        *why = "Its pgmesh version does not support major upgrades.";
+        *why = "The member's pgmesh version does not support major upgrades.";
         if (p->beat.roster_reads < ROSTER_READS_DATA)
             return m;
         *code = ANSWER_UPGRADE_UNHEARD;
-        *why = "It has not received the authorization yet.";
+        *why = "The member has not received the upgrade authorization yet.";
         if (p->beat.roster != c->roster.digest)
             return m;
     }

@@ -199,7 +199,7 @@ static bool rolled_back(struct core *c, uint64_t known)
 {
     if (known <= c->disk.counter || MUTANT(NO_INCARNATION_CHECK))
         return false;
-    lost_store(c, known, "a candidate has seen a newer version of this member's vote file");
+    lost_store(c, known, "this member's vote file is older than the version that another member has seen");
     return true;
 }
 

@@ -43,22 +43,22 @@ static bool seals_justify(const struct core *c, const struct proposal *p, const 
     const struct sealed *best = NULL;
     for (int i = 0; i < p->why.n_seals; i++) {
         const struct sealed_statement *s = &p->why.seals[i];
-        *why = "a seal is not valid";
+        *why = "a standby's signed WAL position (seal) is not valid";
         if (ballot_cmp(s->ballot, p->why.built) != 0 || !record_is_database(&p->record, s->sealed.id))
             return false;
         if (!sealed_holds(c, s, false))
             return false;
-        *why = "a seal has no WAL position, although a primary has accepted writes";
+        *why = "a standby's seal has no WAL position, although a primary has accepted writes";
         if (!seal_counts(&p->record, &s->sealed))
             return false;
         seals[i] = s->sealed;
         if (s->sealed.id == p->record.primary && s->sealed.dir == p->record.primary_dir)
             best = &seals[i];
     }
-    *why = "the proposed primary is not sealed";
+    *why = "the proposed primary has not signed its WAL position (seal)";
     if (!best && !MUTANT(PROPOSED_NOT_SEALED) && !MUTANT(NO_SEALING))
         return false;
-    *why = "a sealed server has more WAL than the proposed primary";
+    *why = "another server has more WAL than the proposed primary";
     for (int i = 0; best && i < p->why.n_seals; i++)
         if (sealed_cmp(&seals[i], best) > 0 && !MUTANT(NOT_BEST_SEALED))
             return false;
@@ -67,7 +67,7 @@ static bool seals_justify(const struct core *c, const struct proposal *p, const 
     struct record base = p->record;
     base.primary = p->why.former;
     base.primary_dir = p->why.former_dir;
-    *why = "the seals do not prove that no acknowledged commit is missing";
+    *why = "the standbys' signed WAL positions do not prove that no acknowledged commit is missing";
     return MUTANT(RELEASE_SKIPS_SEALING) || MUTANT(TAKEOVER_SHRINKS_SYNC) ||
            seals_prove(c, &base, seals, p->why.n_seals);
 }
@@ -87,7 +87,7 @@ static const struct record *base_known(const struct core *c, const struct propos
 /* The seals are counted by the proposed record's own sets, so these must be those of the record before. */
 static bool takes_over(const struct record *base, const struct proposal *p, const char **why)
 {
-    *why = "the failover does not follow from the cluster state in its promises";
+    *why = "the failover does not match the cluster state that the voters reported";
     if (record_classify(base, &p->record, why) != CHANGE_TAKEOVER)
         return false;
     *why = "the previous primary does not match the previous cluster state";
@@ -118,7 +118,7 @@ bool takeover_justified(const struct core *c, const struct proposal *p, const ch
     *why = "the operator's command is not valid";
     if (p->why.has_command && !command_covers(c, &p->why.command))
         return false;
-    *why = "the promises do not form a quorum";
+    *why = "the votes do not form a quorum";
     if (!promises_suffice(c, p))
         return false;
     const struct record *base = base_known(c, p);

@@ -43,10 +43,10 @@ void data_loss_describe(const struct core *c, char *text, size_t size)
 {
     const char *primary = member_name(c, decided(c)->primary);
     if (c->written.lsn == 0)
-        snprintf(text, size, "the last WAL position of %s is unknown here, and max_loss is %u kB", primary,
+        snprintf(text, size, "the last WAL position of %s is unknown, and max_loss is %u kB", primary,
                  c->set.max_loss_kb);
     else
-        snprintf(text, size, "%llu bytes that %s wrote are missing here, and max_loss is %u kB",
+        snprintf(text, size, "the target lacks %llu bytes of WAL from %s, and max_loss is %u kB",
                  (unsigned long long)count_missing(c, c->sample.lsn), primary, c->set.max_loss_kb);
 }
 

@@ -264,7 +264,7 @@ void takeover_consider(struct core *c)
     if ((r->paused || c->set.observe_only) && !c->failover.armed) {
         if (first)
             event_emit(c, EV_WOULD_TAKE_OVER, .term = r->term,
-                       .reason = r->paused ? "the cluster is paused" : "observe_only is set on this member");
+                       .reason = r->paused ? "automatic failover is paused" : "observe_only is set on this member");
         return;
     }
     if (loss_bars(c) || !instant_due_any(c->now, start_at(c)))

@@ -164,7 +164,7 @@ static void fail(struct core *c, const char *why)
     event_emit(c, EV_PRIMARY_FAILING, .reason = why, .term = decided(c)->term);
 }
 
-static const char STANDBY_IS_AHEAD[] = "a standby is ahead of this primary";
+static const char STANDBY_IS_AHEAD[] = "a standby has more WAL than this primary";
 
 /* A standby that has WAL of this term which we lack proves that our data directory was rolled back.  Each start of
  * PostgreSQL has an end of recovery of its own. */
@@ -236,7 +236,7 @@ static void health(struct core *c)
     if (forbidden && !h->failing) /* what the operator's program said goes to everybody, with the release */
         snprintf(h->forbidden, sizeof h->forbidden, "%s", s->detail);
     if (goal_failed)
-        fail(c, forbidden ? h->forbidden : "PostgreSQL did not reach its target state");
+        fail(c, forbidden ? h->forbidden : "PostgreSQL did not reach the state that the cluster requires");
     else if (s->phase == PG_BROKEN)
         fail(c, "PostgreSQL could not be started");
     else if (s->system_id != 0 && decided(c)->system_id != 0 && s->system_id != decided(c)->system_id &&
@@ -458,7 +458,8 @@ void primary_drive(struct core *c)
         bool may_be_new = c->disk.lost && decided_ballot(c).round == 0;
         c->hold.asking = c->hold.ready = false;
         if (!may_be_new && (c->sample.confirmed_dead || c->sample.phase == PG_RECOVERY))
-            release_term(c, MEMBER_NONE, "the data directory is not the one in the cluster state");
+            release_term(c, MEMBER_NONE, "the data directory is not the one that this primary was elected "
+                                         "with");
         return;
     }
     health(c);

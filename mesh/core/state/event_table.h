@@ -14,19 +14,19 @@
 #define EVENT_FIELD_LIST(X) \
     X(backlog_bytes,   NUMBER, "WAL that a standby has received but not replayed") \
     X(barred,          TEXT,   "the standby that has the last commits but must not be promoted") \
-    X(cancelled_waits, NUMBER, "commits whose wait for a standby was cancelled") \
+    X(cancelled_waits, NUMBER, "the number of commits that were canceled while waiting for a standby") \
     X(code,            ANSWER, "the result code of a command") \
-    X(considered_ms,   NUMBER, "how long a failover has been considered") \
+    X(considered_ms,   NUMBER, "how long this standby has been asking for a failover") \
     X(databases,       NUMBER, "the number of database servers") \
-    X(epoch,           NUMBER, "the number of the voter's latest admission; it increases with each one") \
+    X(epoch,           NUMBER, "a counter that increases each time the voter is readmitted") \
     X(follower,        TEXT,   "the standby") \
     X(former,          TEXT,   "the previous primary") \
     X(found_system_id, ID,     "the system identifier of the data directory") \
     X(gap_bytes,       NUMBER, "WAL that the previous primary reported and the new one lacks") \
     X(goal,            TEXT,   "the target state of PostgreSQL") \
     X(lease_ms,        NUMBER, "the requested lease") \
-    X(lost_bytes,      NUMBER, "WAL that the previous primary had beyond the start of the new timeline") \
-    X(lost_commits,    NUMBER, "commit records in the WAL of lost_bytes, acknowledged or not") \
+    X(lost_bytes,      NUMBER, "WAL of the previous primary after the point where the new timeline forked") \
+    X(lost_commits,    NUMBER, "the number of commits, acknowledged or not, in the WAL that lost_bytes counts") \
     X(lsn,             TEXT,   "a WAL position") \
     X(max_loss_kb,     NUMBER, "the value of max_loss") \
     X(member,          TEXT,   "the member that the event is about") \
@@ -34,7 +34,7 @@
     X(observer,        TEXT,   "the observer that measured the outage, or `application hosts`") \
     X(operation,       TEXT,   "restart or switchover") \
     X(operator,        TEXT,   "the operator who signed the command") \
-    X(opinions,        TEXT,   "each voter's verdict on the primary") \
+    X(opinions,        TEXT,   "each voter's opinion of the primary") \
     X(order,           TEXT,   "the command") \
     X(ordered_by,      TEXT,   "the operator who requested the switchover") \
     X(outage_ms,       NUMBER, "how long no primary accepted writes") \
@@ -43,14 +43,14 @@
     X(reason,          TEXT,   "the cause, in words") \
     X(reform,          NUMBER, "the number of the quorum recovery") \
     X(role,            TEXT,   "the role of an operator or member") \
-    X(sealed,          NUMBER, "the number of sealed standbys") \
+    X(sealed,          NUMBER, "the number of standbys that have signed their final WAL position") \
     X(settings,        TEXT,   "names of PostgreSQL settings") \
     X(site,            TEXT,   "the primary's site") \
     X(system_id,       ID,     "the cluster's system identifier") \
     X(term,            NUMBER, "the term that the event is about") \
     X(timeline,        NUMBER, "a PostgreSQL timeline") \
     X(to,              TEXT,   "the target of the switchover") \
-    X(verdict,         TEXT,   "a verdict on the primary") \
+    X(verdict,         TEXT,   "an opinion of the primary: alive, released, gone, unfenced or unknown") \
     X(version,         NUMBER, "a protocol version") \
     X(voters,          NUMBER, "the number of voters") \
     X(waited_ms,       NUMBER, "how long a commit has waited")
@@ -60,10 +60,10 @@
     /* The member */ \
     X(START, "+start", INFO, "term primary", \
       "The member has started.", \
-      "started, term {term}, primary {primary}") \
+      "member started; the current term is {term} and the primary is {primary}") \
     X(GOAL, "+goal", INFO, "goal postgres timeline", \
       "The target state of the local PostgreSQL server has changed.", \
-      "PostgreSQL: {goal} (currently \"{postgres}\" on timeline {timeline})") \
+      "target state of PostgreSQL: {goal} (currently \"{postgres}\" on timeline {timeline})") \
     X(UPSTREAM, "+upstream", INFO, "member", \
       "This standby now streams from another standby of its region, or from the primary again.", \
       "streaming WAL from {member}") \
@@ -72,59 +72,59 @@
       "{reason}: this member does not vote until it is readmitted") \
     X(VOTER_ADMITTED, "+voter-admitted", INFO, "epoch", \
       "The member was readmitted as a voter.", \
-      "this member votes again, epoch {epoch}") \
+      "this member was readmitted and votes again (epoch {epoch})") \
     X(FOREIGN_DIRECTORY, "+foreign-directory", WARNING, "found_system_id system_id", \
       "The data directory belongs to another cluster and is left unchanged.", \
       "the data directory belongs to another cluster (system identifier {found_system_id}, not {system_id}) and is left unchanged") \
     X(ROLLED_BACK, "+rolled-back", WARNING, "", \
       "The data directory was replaced by an older copy. It is not promoted automatically until it has caught up.", \
-      "the data directory was replaced by an older copy and may lack commits that it acknowledged: this standby is not synchronous until it has caught up") \
+      "the data directory was replaced by an older copy and may lack acknowledged commits: this standby is not synchronous until it has caught up") \
     X(PROTOCOL_RAISED, "+protocol", INFO, "version", \
       "All members support the next protocol version, which is now used.", \
       "switching to protocol version {version}, which all members support") \
     X(PROTOCOL_LOWERED, "-protocol", INFO, "version", \
       "A member supports only the previous protocol version, which is used again.", \
-      "returning to protocol version {version}: a member supports no later version") \
+      "returning to protocol version {version}, because a member does not support a later version") \
     /* Failover */ \
     X(VERDICT, "+verdict", INFO, "primary term verdict reason", \
       "The member no longer considers the primary alive.", \
-      "primary {primary} of term {term}: {verdict} ({reason})") \
+      "primary {primary} of term {term} is now considered {verdict}: {reason}") \
     X(VERDICT_ALIVE, "-suspect", INFO, "primary term verdict reason", \
       "The member considers the primary alive again.", \
-      "primary {primary} of term {term}: {verdict} ({reason})") \
+      "primary {primary} of term {term} is now considered {verdict}: {reason}") \
     X(CONSIDERING, "+considered", INFO, "considered_ms opinions", \
       "This standby would start a failover, but no quorum agrees.", \
-      "no quorum has agreed to a failover for {considered_ms} ms: {opinions}") \
+      "no quorum has agreed to a failover for {considered_ms} ms; asked about the primary, {opinions}") \
     X(CONSIDERED, "-considered", INFO, "considered_ms opinions", \
       "This standby considered a failover, and no quorum agreed.", \
-      "failover was considered for {considered_ms} ms and refused: {opinions}") \
+      "no quorum agreed to a failover within {considered_ms} ms; asked about the primary, {opinions}") \
     X(WOULD_TAKE_OVER, "+would-takeover", WARNING, "term reason", \
-      "A failover is due, but the cluster is paused or the member has observe_only set.", \
-      "would start a failover from term {term}, but {reason}") \
+      "A failover is needed, but automatic failover is paused or the member has observe_only set.", \
+      "not starting a failover in term {term}, because {reason}") \
     X(TAKEOVER, "+takeover", INFO, "term primary verdict", \
       "This standby asks the voters for a failover.", \
-      "requesting a failover from term {term}: primary {primary} is {verdict}") \
+      "requesting a failover in term {term}: primary {primary} is considered {verdict}") \
     X(TAKEOVER_ABANDONED, "-takeover", INFO, "primary verdict", \
       "This standby has abandoned its failover request.", \
-      "failover abandoned: primary {primary} is {verdict}") \
+      "failover abandoned: primary {primary} is now considered {verdict}") \
     X(TAKEOVER_REFUSED, "-refused", INFO, "member reason verdict", \
       "A voter refused the failover.", \
-      "{member} refuses the failover: {reason}; its verdict on the primary is {verdict}") \
+      "{member} refuses the failover, because {reason}; it considers the primary {verdict}") \
     X(SEALED, "+sealed", INFO, "lsn timeline member", \
-      "This standby has stopped receiving WAL and signed its position.", \
-      "sealed at {lsn} on timeline {timeline} for {member}") \
+      "This standby has stopped receiving WAL and signed its final WAL position (a seal) for an election.", \
+      "stopped receiving WAL at {lsn} on timeline {timeline}, and sealed that position for candidate {member}") \
     X(NEEDS_SEALS, "+operator-needed", WARNING, "sealed", \
-      "Too few standbys are sealed to prove that a failover loses nothing.", \
-      "{sealed} server{sealed:s} sealed: too few to prove that no acknowledged commit is missing; bring the others back, or run \"pgmesh failover --allow-data-loss\"") \
+      "Too few standbys have confirmed their final WAL position to prove that a failover loses no commit.", \
+      "cannot fail over: only {sealed} server{sealed:s} confirmed a final WAL position, too few to prove that no acknowledged commit is missing; start the other servers, or run \"pgmesh failover --allow-data-loss\"") \
     X(NEEDS_CANDIDATE, "+operator-needed", WARNING, "barred primary", \
-      "The only standby with the last commits must not be promoted.", \
-      "{barred} has commits that no other standby has, but must not be promoted; bring {primary} back, set candidate = on for {barred}, or run \"pgmesh failover --allow-data-loss\"") \
+      "The only standby that has the last commits is configured never to be promoted.", \
+      "{barred} has commits that no other standby has, but is not eligible for promotion; bring {primary} back, set candidate = on for {barred}, or run \"pgmesh failover --allow-data-loss\"") \
     X(LOSS_TOO_LARGE, "+operator-needed", WARNING, "missing_bytes primary max_loss_kb", \
       "A failover would lose more WAL than max_loss allows.", \
-      "{missing_bytes} bytes that {primary} wrote are missing here, and max_loss is {max_loss_kb} kB; bring {primary} back, or run \"pgmesh failover --allow-data-loss\"") \
+      "cannot fail over: this standby lacks {missing_bytes} bytes of WAL from {primary}, and max_loss is {max_loss_kb} kB; bring {primary} back, or run \"pgmesh failover --allow-data-loss\"") \
     X(LOSS_UNKNOWN, "+operator-needed", WARNING, "primary max_loss_kb", \
       "The primary's last WAL position is unknown, so a failover could exceed max_loss.", \
-      "the last WAL position of {primary} is unknown here, and max_loss is {max_loss_kb} kB; bring {primary} back, or run \"pgmesh failover --allow-data-loss\"") \
+      "cannot fail over: the last WAL position of {primary} is unknown, so the loss could exceed max_loss ({max_loss_kb} kB); bring {primary} back, or run \"pgmesh failover --allow-data-loss\"") \
     X(ONLY_IN_MAINTENANCE, "+operator-needed", WARNING, "member", \
       "The only remaining standby is in maintenance mode.", \
       "{member} is in maintenance mode, and no other standby is left; run \"pgmesh failover --to {member}\"") \
@@ -135,30 +135,30 @@
       "A failover waits until the standby with the last commits has replayed them.", \
       "{member} has {backlog_bytes} bytes of WAL to replay; the failover continues when it is done") \
     X(DECIDED, "+decided", INFO, "term primary timeline", \
-      "A new term was decided.", \
+      "The voters have elected a primary for a new term.", \
       "term {term}: primary {primary} on timeline {timeline}") \
     X(OUTAGE, "+outage", INFO, "outage_ms term observer", \
       "An observer or the local ports measured how long no primary accepted writes.", \
-      "{outage_ms} ms without a primary before term {term}, measured by {observer}") \
+      "no primary accepted writes for {outage_ms} ms before term {term}, as measured by {observer}") \
     X(GAP, "+gap", INFO, "gap_bytes former primary lsn", \
-      "How much WAL the previous primary had reported beyond the start of the new timeline.", \
-      "{former} had reported {gap_bytes} bytes of WAL beyond {lsn}, where {primary} continues") \
+      "The amount of WAL that the previous primary had reported after the point where the new timeline forked.", \
+      "previous primary {former} had reported {gap_bytes} bytes of WAL past {lsn}, where the timeline of {primary} forks") \
     X(UNPROVEN_DRIFT, "+unproven", WARNING, "term settings", \
-      "A failover may have lost commits, because the last ones were made under unsafe settings.", \
+      "A failover may have lost commits that were acknowledged while a PostgreSQL setting had an unsafe value.", \
       "the failover to term {term} may have lost commits that were acknowledged under an unsafe value of {settings}") \
     X(UNPROVEN_CANCELLED, "+unproven", WARNING, "term cancelled_waits", \
-      "A failover may have lost commits whose wait for a standby was canceled. Their clients received a warning.", \
-      "the failover to term {term} may have lost {cancelled_waits} commit{cancelled_waits:s} whose wait for a standby was cancelled") \
+      "A failover may have lost commits that were canceled while waiting for a standby. Their clients received a warning.", \
+      "the failover to term {term} may have lost {cancelled_waits} commit{cancelled_waits:s} canceled while waiting for a standby") \
     X(DIVERGED, "+diverged", INFO, "term lost_bytes lost_commits", \
-      "The previous primary is back and has WAL that the new timeline lacks. If the failover is proven, no commit in that WAL was acknowledged.", \
-      "the previous primary had {lost_commits} commit{lost_commits:s} ({lost_bytes} bytes of WAL) that term {term} does not have") \
+      "The previous primary is back and has WAL that the new primary lacks. If `pgmesh why` reports the failover as proven, no commit in that WAL was acknowledged.", \
+      "the previous primary had {lost_commits} commit{lost_commits:s} ({lost_bytes} bytes of WAL) that the primary of term {term} does not have") \
     X(NOT_DIVERGED, "+diverged", INFO, "term lost_bytes lost_commits", \
-      "The previous primary is back and had nothing beyond the start of the new timeline.", \
-      "the previous primary had no WAL that term {term} does not have") \
+      "The previous primary is back and has no WAL that the new primary lacks.", \
+      "the previous primary had no WAL that the primary of term {term} lacks") \
     /* The primary */ \
     X(READY, "+ready", INFO, "term timeline", \
       "This primary accepts writes.", \
-      "primary of term {term}, writable on timeline {timeline}") \
+      "this server is the primary of term {term} and accepts writes on timeline {timeline}") \
     X(FOLLOWER, "+follower", INFO, "follower primary term", \
       "A standby streams from this primary.", \
       "{follower} streams from {primary} in term {term}") \
@@ -166,35 +166,35 @@
       "Lease renewals arrive late, so the primary requests a longer lease.", \
       "lease renewals arrive late: requesting a lease of {lease_ms} ms") \
     X(PRIMARY_FAILING, "+primary-failing", WARNING, "reason term", \
-      "The primary is failing. PostgreSQL is stopped and the term is given up.", \
+      "The primary is failing, so pgmesh stops PostgreSQL and lets a standby be promoted.", \
       "{reason}: stopping PostgreSQL and giving up term {term}") \
     X(RESTART, "+restart", INFO, "reason term", \
       "PostgreSQL has stopped and is started again in the same term.", \
-      "{reason}: starting it again in term {term}") \
+      "{reason}: restarting PostgreSQL as the primary of term {term}") \
     X(CRASH_REPEATS, "+crash-repeats", WARNING, "term", \
-      "A session has crashed two primaries in a row, so this one is restarted in place.", \
-      "a session has crashed the previous primary and this one: term {term} is kept, because another failover would not help") \
+      "A backend crash has hit two primaries in a row, so PostgreSQL is restarted without a failover.", \
+      "a backend crashed on the previous primary and now on this one: restarting PostgreSQL in term {term}, because another failover would not help") \
     X(RELEASED, "+released", INFO, "primary term reason", \
-      "A primary gave up its term.", \
+      "A primary stepped down, so that a standby can be promoted at once.", \
       "{primary} gave up term {term}: {reason}") \
     X(RELEASED_PLANNED, "+released", INFO, "primary term reason ordered_by", \
-      "A primary gave up its term for a switchover.", \
+      "A primary stepped down for a switchover.", \
       "{primary} gave up term {term}: planned switchover, requested by {ordered_by}") \
     X(SYNC_WITHDRAWN, "+sync-withdrawn", WARNING, "primary", \
       "`synchronous_standby_names` was changed outside pgmesh. No standby is promoted automatically until the setting is restored and the standbys have caught up.", \
       "{primary} may have acknowledged commits without its standbys; automatic failover waits until they have caught up") \
     X(STANDBY_SLOW, "+standby-slow", WARNING, "member waited_ms", \
       "A standby delayed a commit for twice standby_timeout. It stops being synchronous until it keeps up.", \
-      "{member} has held up a commit for {waited_ms} ms: it is not synchronous until it keeps up") \
+      "standby {member} has delayed a commit for {waited_ms} ms, and will be asynchronous until it keeps up") \
     X(SYNC_EMPTY, "+sync-empty", WARNING, "", \
       "No synchronous standby is left, so no automatic failover is possible.", \
-      "no standby is left: automatic failover is not possible") \
+      "no synchronous standby is left: automatic failover is not possible") \
     X(SYNC_NONE_LISTED, "+sync-empty", WARNING, "", \
       "None of the listed synchronous standbys is left, so no automatic failover is possible.", \
-      "no listed standby is left: automatic failover is not possible") \
+      "none of the listed synchronous standbys is left: automatic failover is not possible") \
     X(ONE_SITE, "+one-site", INFO, "site", \
       "Commits should reach two sites, but no standby in another site acknowledges them.", \
-      "no standby in another site acknowledges commits: they are stored in site {site} only") \
+      "no standby in another site acknowledges commits, so new commits are stored in site {site} only") \
     X(TWO_SITES, "-one-site", INFO, "site", \
       "Commits reach two sites again.", \
       "commits are acknowledged outside site {site} again") \
@@ -224,10 +224,10 @@
       "An operator requested a failover with --allow-data-loss.", \
       "an operator requested a failover and accepts data loss") \
     X(CUTOVER, "+cutover", INFO, "lsn", \
-      "The first primary was promoted after the foreign server that it followed had shut down, with all of that server's WAL.", \
+      "The first primary was promoted after it had received all WAL of the external source server, which had shut down.", \
       "cut over at {lsn}, after the source's shutdown checkpoint: nothing was lost") \
     X(CUTOVER_UNPROVEN, "+cutover-unproven", WARNING, "lsn", \
-      "The first primary was promoted without proof that it had all WAL of the foreign server that it followed.", \
+      "The first primary was promoted without proof that it had received all WAL of the external source server.", \
       "cut over at {lsn}: the source may have had later commits") \
     X(REINIT, "+reinit", INFO, "", \
       "An operator requested that this standby be re-cloned.", \
@@ -237,7 +237,7 @@
       "switching over to {to}") \
     X(SWITCHOVER_DELAYED, "+switchover", INFO, "to code", \
       "A switchover has started and waits for a member that started recently.", \
-      "switching over to {to} after a delay: {code}") \
+      "the switchover to {to} is waiting: {code}") \
     X(SWITCHOVER_WAITS, "+switchover-waits", INFO, "reason", \
       "A switchover is waiting for a standby's replay or rewind. Writes continue meanwhile.", \
       "{reason}; writes continue meanwhile") \
@@ -246,7 +246,7 @@
       "{code}") \
     X(RESTARTING, "+restarting", INFO, "term", \
       "The primary's PostgreSQL server is restarted without a switchover.", \
-      "restarting the primary in place, in term {term}") \
+      "restarting the primary without a switchover, in term {term}") \
     X(SCHEDULE_STARTED, "+work", INFO, "databases", \
       "A scheduled restart has started.", \
       "starting the scheduled restart of {databases} server{databases:s}") \
@@ -267,7 +267,7 @@
       "stopping writes to return to the data from before the upgrade") \
     X(UPGRADED, "+upgraded", INFO, "term", \
       "A major upgrade has succeeded.", \
-      "the cluster continues with the new data in term {term}; the standbys are re-cloned") \
+      "the cluster continues with the new data in term {term}; the standbys will be re-cloned") \
     X(UPGRADE_FAILED, "-upgrade", INFO, "reason", \
       "A major upgrade has failed, and the cluster keeps its previous data.", \
       "the cluster continues with its previous data: {reason}") \
@@ -276,11 +276,11 @@
       "the cluster continues with its previous data: another member became primary in term {term}") \
     /* Members and keys */ \
     X(MEMBER_ADDED, "+member", INFO, "member role", \
-      "A member or an operator was added to the roster.", \
+      "A member or an operator was added to the cluster.", \
       "{member} was added as {role}") \
     X(MEMBER_REVOKED, "-member", INFO, "member", \
       "The key of a member or an operator was revoked.", \
-      "{member} is revoked: its key is no longer accepted") \
+      "the key of {member} was revoked and is no longer accepted") \
     X(KEY_REPLACED, "+key", INFO, "member", \
       "A member has a new key.", \
       "{member} has a new key") \
@@ -296,19 +296,19 @@
       "quorum recovery {reform} has replaced the voters: the cluster state of term {term} is obsolete") \
     X(REFORMED, "+reformed", INFO, "reform voters", \
       "This member has the recovered cluster state, and votes.", \
-      "quorum recovery {reform} has named {voters} voter{voters:s}: this member votes") \
+      "quorum recovery {reform} has left the cluster with {voters} voter{voters:s}, including this member") \
     X(REFORMED_VOTE_LOST, "+reformed", INFO, "reform voters", \
       "This member has the recovered cluster state, and has lost its vote.", \
-      "quorum recovery {reform} has named {voters} voter{voters:s}: this member has no vote until \"pgmesh member vote\" restores it") \
+      "quorum recovery {reform} has left the cluster with {voters} voter{voters:s}; this member has no vote until \"pgmesh member vote\" restores it") \
     X(REFORMED_NO_VOTE, "+reformed", INFO, "reform voters", \
       "This member has the recovered cluster state, and has no vote.", \
-      "quorum recovery {reform} has named {voters} voter{voters:s}: this member has no vote") \
+      "quorum recovery {reform} has left the cluster with {voters} voter{voters:s}; this member is not a voter") \
     X(SPLIT_FOUND, "+split-found", ERROR, "primary term", \
       "The voters that a quorum recovery excluded were still running, so two primaries accepted writes.", \
-      "the previous voters continued after the quorum recovery: {primary} was primary of term {term} until now; its diverged writes are set aside") \
+      "split brain: the voters excluded by a quorum recovery kept running, with {primary} as their primary in term {term}; its diverged writes are set aside") \
     X(SPLIT_FOUND_HERE, "+split-found", ERROR, "primary term", \
       "The voters that a quorum recovery excluded were still running, and their primary was on this host.", \
-      "the previous voters continued after the quorum recovery: {primary} was primary of term {term} until now, on this host; its diverged writes are set aside")
+      "split brain: the voters excluded by a quorum recovery kept running, with {primary} on this host as their primary in term {term}; its diverged writes are set aside")
 
 /* X(code, sentence).  Released programs parse these sentences, so the journal and the field "text" keep them.  Never change them,
  * and add none. */

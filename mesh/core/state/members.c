@@ -39,7 +39,8 @@ void members_heard_of_self(struct core *c, const struct heard *h)
 {
     if (h->nonce == (uint32_t)c->nonce || h->counter < c->vouching.start_counter || MUTANT(NO_INCARNATION_CHECK))
         return;
-    lost_store(c, h->counter, "other members have seen a newer version of this member's vote file");
+    lost_store(c, h->counter, "this member's vote file is older than the version that other members have "
+                              "seen");
 }
 
 /* A voter's store was heard to have moved on: kept on our disk too, soon, so that a restart of everybody does not help
@@ -231,13 +232,15 @@ bool seals_prove(const struct core *c, const struct record *base, const struct s
 static const char *preflight_barred(uint32_t found)
 {
     return found & PREFLIGHT_PARAMETERS
-               ? "Its max_connections or a related limit is lower than the primary's."
-           : found & PREFLIGHT_RECOVERY_TARGET ? "It has a recovery_target set."
-           : found & PREFLIGHT_DELAYED         ? "It applies WAL with a delay (recovery_min_apply_delay)."
-           : found & PREFLIGHT_CHECKSUM        ? "It has reported checksum failures."
-           : found & PREFLIGHT_RELOAD          ? "Its PostgreSQL does not apply the settings that pgmesh writes."
-           : found & PREFLIGHT_FORBIDDEN       ? "Its promote_program recently vetoed a promotion."
-                                               : "Its disk is full.";
+               ? "The target's max_connections or a related limit is lower than the primary's."
+           : found & PREFLIGHT_RECOVERY_TARGET ? "The target has a recovery_target set."
+           : found & PREFLIGHT_DELAYED         ? "The target applies WAL with a delay "
+                                                 "(recovery_min_apply_delay)."
+           : found & PREFLIGHT_CHECKSUM        ? "The target has reported checksum failures."
+           : found & PREFLIGHT_RELOAD          ? "PostgreSQL on the target does not apply the settings "
+                                                 "that pgmesh writes."
+           : found & PREFLIGHT_FORBIDDEN       ? "The target's promote_program recently vetoed a promotion."
+                                               : "The target's disk is full.";
 }
 
 const char *database_barred(const struct core *c, int i)
@@ -245,27 +248,27 @@ const char *database_barred(const struct core *c, int i)
     const struct peer *p = &c->peers[i];
     const struct pg_report *g = &p->beat.pg;
     if (c->members[i].role != ROLE_DATABASE || !record_is_database(decided(c), c->members[i].id))
-        return "It is not a database server of this cluster.";
+        return "The target is not a database server of this cluster.";
     if (record_rests(decided(c), c->members[i].id))
-        return "It is in maintenance mode.";
+        return "The target is in maintenance mode.";
     if (!peer_fresh(c, i, span_ms(c->set.lease_ms / 2)))
-        return "Its heartbeats arrive late.";
+        return "The target's heartbeats arrive late.";
     if (g->phase == PG_BROKEN)
-        return "Its PostgreSQL does not start; see its log.";
+        return "PostgreSQL on the target does not start; see its log.";
     if (g->phase != PG_RECOVERY || g->dir == 0)
-        return "Its PostgreSQL is not running as a standby yet.";
+        return "PostgreSQL on the target is not running as a standby yet.";
     if (p->beat.delay_ms)
-        return "It applies WAL with a delay (delay).";
+        return "The target applies WAL with a delay (\"delay\" in node.conf).";
     if (g->priority == 0)
-        return "It is configured never to be primary (candidate = off).";
+        return "The target is configured never to be primary (candidate = off).";
     if (g->preflight & PREFLIGHT_BARS)
         return preflight_barred(g->preflight);
     if (g->system_id != decided(c)->system_id)
-        return g->system_id ? "Its data belongs to another cluster."
-                            : "Its agent has not checked the state of PostgreSQL yet.";
+        return g->system_id ? "The target's data belongs to another cluster."
+                            : "The target's agent has not checked the state of PostgreSQL yet.";
     return lineage_join(decided(c), g->timeline, g->lsn) == JOIN_FOLLOW
                ? NULL
-               : "It is not on the primary's timeline yet.";
+               : "The target is not on the primary's timeline yet.";
 }
 
 bool database_eligible(const struct core *c, int i)

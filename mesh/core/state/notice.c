@@ -124,12 +124,13 @@ static void say_considered(struct core *c, enum event_code code)
     char answers[TEXT_SIZE * 2] = "";
     size_t used = 0;
     for (int i = 0; i < v->n && used < sizeof answers; i++) {
-        const char *said = n->opinions[i] == OPINION_NONE ? "not heard"
+        bool has_verdict = n->opinions[i] != OPINION_NONE && n->opinions[i] != OPINION_QUARANTINE;
+        const char *said = n->opinions[i] == OPINION_NONE ? "did not answer"
                            : n->opinions[i] == OPINION_QUARANTINE
-                               ? "started a moment ago"
+                               ? "has just started"
                                : verdict_name((enum verdict)n->opinions[i]);
-        int k = snprintf(answers + used, sizeof answers - used, "%s%s %s", i == 0 ? "" : ", ",
-                         member_name(c, v->v[i].id), said);
+        int k = snprintf(answers + used, sizeof answers - used, "%s%s %s%s", i == 0 ? "" : ", ",
+                         member_name(c, v->v[i].id), has_verdict ? "says " : "", said);
         used += k > 0 ? (size_t)k : 0;
     }
     event_emit(c, code, .opinions = answers,
@@ -180,18 +181,20 @@ static struct nack_words nack_words(enum nack_reason r)
 {
     switch (r) {
     case NACK_BALLOT:
-        return (struct nack_words){"newer_ballot", "it has promised its vote in a newer election"};
+        return (struct nack_words){"newer_ballot", "it has already voted in a newer election"};
     case NACK_GRANT:
-        return (struct nack_words){"grant_runs", "its lease grant to the primary has not expired"};
+        return (struct nack_words){"grant_runs", "the lease that it granted to the primary has not expired"};
     case NACK_VERDICT: return (struct nack_words){"verdict", "it does not consider the primary lost"};
     case NACK_QUARANTINE: return (struct nack_words){"quarantine", "it started too recently"};
-    case NACK_NOT_VOTING: return (struct nack_words){"not_voting", "it does not vote"};
+    case NACK_NOT_VOTING: return (struct nack_words){"not_voting", "it is not a voter"};
     case NACK_ILLEGAL:
-        return (struct nack_words){"illegal_record", "the proposed cluster state is not a valid successor"};
+        return (struct nack_words){"illegal_record", "the proposed cluster state does not follow from the "
+                                                     "current one"};
     case NACK_CANNOT_SEAL:
-        return (struct nack_words){"cannot_seal", "it has no data directory that it could seal"};
+        return (struct nack_words){"cannot_seal", "it has no data directory, and so no WAL position to "
+                                                  "report"};
     case NACK_SEALS:
-        return (struct nack_words){"not_sealed", "the seals and promises do not justify the failover"};
+        return (struct nack_words){"not_sealed", "the votes and WAL positions do not justify the failover"};
     case NACK_NO_RECORD: return (struct nack_words){"no_record", "it lacks the previous cluster state"};
     case NACK_END: break;
     }

@@ -37,7 +37,7 @@ struct host {
 };
 
 static const char key_refused[] =
-    "it rejected the key in door.key. Join again with the current token from \"pgmesh hosts key\"";
+    "the relay rejected the key in door.key; join again with the token from \"pgmesh hosts key\"";
 
 /* ---- links --------------------------------------------------------------------------------------------------------------- */
 
@@ -177,7 +177,7 @@ static void leave_silent(struct host *h, instant now)
 {
     for (int i = 0; i < h->n_links; i++)
         if (session_is_silent(&h->links[i]->session, now))
-            give_up(h, h->links[i], "it stopped responding", now);
+            give_up(h, h->links[i], "the relay stopped responding", now);
 }
 
 /* ---- from relays ----------------------------------------------------------------------------------------------------------- */
@@ -307,7 +307,7 @@ static void on_message(struct host *h, struct link *l, const uint8_t *bytes, siz
     }
     log_as(NULL, NULL);
     if (!session_message(&l->session, refused, now))
-        give_up(h, l, "it sent too many messages, or invalid ones", now);
+        give_up(h, l, "the relay sent too many messages, or invalid ones", now);
 }
 
 static bool take_messages(struct host *h)

@@ -444,8 +444,8 @@ static void tell_far(struct hand *h, uint64_t waits, uint64_t kept)
         return;
     log_event(
         LOG_LEVEL_WARNING, "archive_far",
-        "%llu MB of WAL is waiting to be archived, but standbys keep only %llu MB (max_slot_wal_keep_size): "
-        "older WAL will be missing in the archive if this server is lost",
+        "%llu MB of WAL is waiting to be archived, but standbys keep only %llu MB "
+        "(max_slot_wal_keep_size): older WAL will be missing from the archive if this server is lost",
         (unsigned long long)(waits >> 20), (unsigned long long)(kept >> 20));
 }
 

@@ -370,8 +370,8 @@ static bool look_ahead(struct hand *h, const struct hand_member *from, struct pg
     }
     *old = judge_old(h, from);
     if (old->keep && pg_dir_is_fixed(h)) {
-        snprintf(why, size, "the data directory contains data that the cluster lacks, and cannot be renamed: "
-                            "%s",
+        snprintf(why, size, "the data directory has data that the cluster lacks, and cannot be renamed to "
+                            "preserve it: %s",
                  "move its contents elsewhere");
         return false;
     }
@@ -443,7 +443,8 @@ static bool make_copy(struct hand *h, const struct hand_member *from, const stru
 {
     bool own = uses_command(h);
     hand_phase(h, PG_BUSY);
-    hand_progress(h, PG_GOAL_RUNNING, "%s %s", own ? "running copy_command to clone" : "base backup from",
+    hand_progress(h, PG_GOAL_RUNNING, "%s %s", own ? "running copy_command to clone" : "taking a base "
+                                                                                       "backup from",
                   from->name);
     *what = PG_FAILED_LOOK;
     if (!own && !s->standby) {
@@ -473,7 +474,7 @@ static bool make_copy(struct hand *h, const struct hand_member *from, const stru
     }
     if (own && s->system_id && !is_of_cluster(h, c, s->system_id)) {
         *what = PG_FAILED_ASIDE;
-        snprintf(why, size, "copy_command did not produce a data directory of this cluster");
+        snprintf(why, size, "copy_command did not produce a data directory that belongs to this cluster");
         return false;
     }
     return true;

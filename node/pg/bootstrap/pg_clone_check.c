@@ -259,7 +259,8 @@ bool pg_clone_check_fits(const struct pg_source *s, const struct pg_dir_copy *to
             put_size(left, disks[i].free);
             snprintf(
                 why, why_size,
-                "a clone needs %s of disk space, but only %s is free while the current data (%s) is kept",
+                "not enough disk space: a clone needs %s in addition to the current data, but only %s is "
+                "free for \"%s\"",
                 needed, left, to->root);
             return false;
         }

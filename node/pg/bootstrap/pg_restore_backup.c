@@ -135,7 +135,8 @@ static bool check_backup(struct restore *r)
         return fail_restore(r, "%s", why.fact);
     if (r->to_us == 0 || control.checkpoint_s < r->to_us / 1000000)
         return true;
-    return fail_restore(r, "the base backup is newer than the recovery target %s: it started at %s", r->to,
+    return fail_restore(r, "the base backup is newer than the recovery target %s: the backup started at %s",
+                        r->to,
                         timestamp_print(began, control.checkpoint_s * 1000000));
 }
 

@@ -90,8 +90,8 @@ const char *pg_restore_timeline_choose(struct hand *h, const char *folder, const
     if (target == newest)
         return NULL;
     log_event(LOG_LEVEL_WARNING, "restore_before_upgrade",
-              "the base backup is from before a major upgrade: replay ends on timeline %u, no later than the "
-              "time of that upgrade",
+              "the base backup was taken before a major upgrade, so recovery stays on timeline %u and "
+              "cannot go past the upgrade",
               target);
     /* A timeline that is named by its number must have a history file in the archive. */
     snprintf(option, sizeof option, "--recovery_target_timeline=%u", target);

@@ -33,7 +33,7 @@ static bool checkpoint_source(struct hand *h, const struct hand_member *from, ch
     PQclear(r);
     bool ok = primary && pg_conn_command(h, c, "CHECKPOINT", CHECKPOINT_MS, true);
     if (!ok)
-        snprintf(why, size, "%s", primary ? "CHECKPOINT failed" : "it is not a primary");
+        snprintf(why, size, "%s", primary ? "CHECKPOINT failed" : "that server is not a primary");
     PQfinish(c);
     return ok;
 }

@@ -430,7 +430,8 @@ static bool make_fresh(struct hand *h, struct pg_dir_copy *c, unsigned how)
     }
     if (access(c->fresh, F_OK) < 0 && pg_dir_find_foreign(h, foreign))
         log_event(LOG_LEVEL_WARNING, "old_data_kept",
-                  "\"%s\" is not marked as created by pgmesh and is left unchanged; using \"%s\" instead",
+                  "leaving \"%s\" unchanged, because pgmesh cannot verify that it created the directory; "
+                  "using \"%s\" instead",
                   foreign, c->fresh);
     return make_folder(h, c->fresh) && pg_dir_mark(c, c->fresh) &&
            (!c->fixed || (pg_owner_take_dir(h, c->data_dir) && share_lost_found(h)));
@@ -538,7 +539,8 @@ static void report_unmarked(const struct pg_dir_copy *c)
     told = true;
     log_event(
         LOG_LEVEL_WARNING, "old_data_kept",
-        "\"%s\" is not marked as created by pgmesh and is left unchanged: remove it if it is not needed",
+        "leaving \"%s\" unchanged, because pgmesh cannot verify that it created the directory; remove it "
+        "if it is not needed",
         old);
 }
 

@@ -110,7 +110,7 @@ bool pg_diverged_fork(struct hand *h, const struct hand_member *source, const st
     out->same_timeline = known && theirs == out->timeline;
     PQclear(id);
     if (!known)
-        snprintf(why, why_size, "it did not identify itself");
+        snprintf(why, why_size, "the server did not answer IDENTIFY_SYSTEM");
     else if (out->same_cluster && !out->same_timeline)
         compare_histories(h, c, theirs, out);
     PQfinish(c);

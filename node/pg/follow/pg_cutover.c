@@ -67,13 +67,13 @@ static lsn_t find_shutdown_checkpoint(const struct follower *f, lsn_t end)
 const char *pg_cutover_find_doubt(struct follower *f)
 {
     if (!f->h->config->follow_from[0])
-        return "an archive does not show where the source's WAL ends";
+        return "the cluster follows a WAL archive, which does not show where the source's WAL ends";
     if (f->source.verdict == SOURCE_PRIMARY)
         return "the source is still running as a primary";
     if (f->source.verdict != SOURCE_CLOSED)
         return f->source.why;
     if (!is_watched(f))
-        return "the source is down, but was not watched by pgmesh for the whole time since it last ran";
+        return "the source is down, but may have run again while pgmesh was not monitoring it";
     if (f->local.streaming || f->local.received > f->local.replayed)
         return "the source is down, but the WAL received from it has not been fully replayed yet";
     lsn_t checkpoint = find_shutdown_checkpoint(f, f->local.replayed);

@@ -107,10 +107,10 @@ static bool probe_source(struct follower *f, bool now)
 static const char *find_objection(const struct follower *f)
 {
     if (f->source.counts_us)
-        return "its synchronous_standby_names would let this server acknowledge commits: on the source, "
-               "list its own standbys by name";
+        return "the source's synchronous_standby_names matches this server: change it to list only the "
+               "source's own standbys by name";
     if (f->source.system_id && f->h->sample.system_id && f->source.system_id != f->h->sample.system_id)
-        return "its system identifier differs from that of the local data directory";
+        return "the source's system identifier differs from that of the local data directory";
     return NULL;
 }
 

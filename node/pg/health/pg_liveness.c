@@ -130,7 +130,7 @@ static PGconn *probe_once(struct hand *h, PGconn *c, enum pg_phase phase)
         PQfinish(c);
         c = NULL;
     }
-    pg_liveness_note(h, &h->writer_ok, trouble, epoch, phase, "write and flush", why);
+    pg_liveness_note(h, &h->writer_ok, trouble, epoch, phase, "write test", why);
     return c;
 }
 
@@ -201,7 +201,7 @@ void *pg_probe_fresh(void *hand)
             char why[160] = "";
             uint32_t epoch = atomic_load(&h->setup.page->freezes);
             trouble = come_in(h, &knocks, why, sizeof why);
-            pg_liveness_note(h, &h->fresh_ok, trouble, epoch, phase, "new connection", why);
+            pg_liveness_note(h, &h->fresh_ok, trouble, epoch, phase, "connection test", why);
         }
         tell_locked(h, trouble == PG_CONN_LOCKED);
         if (pg_liveness_rest(h, HAND_NUDGE_FRESH, trouble == PG_CONN_OK ? FRESH_EVERY_MS : FRESH_AGAIN_MS))

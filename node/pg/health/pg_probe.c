@@ -464,8 +464,8 @@ static void look_at_defaults(struct status *s)
     PQclear(r);
     if (s->cancels_logged && !defaults.cancels_logged)
         log_event(LOG_LEVEL_WARNING, "commit_waits_unknown",
-                  "cannot count cancelled waits for a standby: this requires a log file, English "
-                  "lc_messages, and log_min_messages at warning or lower");
+                  "cannot count commits that are canceled while waiting for a standby: this requires a log "
+                  "file, English lc_messages, and log_min_messages at warning or lower");
     s->cancels_logged = defaults.cancels_logged;
     pg_drift_observe_commits(s->h, defaults.weak_commits);
 }
@@ -488,8 +488,8 @@ static void count_cancels(struct status *s)
     if (!s->cancels_untold || hand_ms_since(s->cancels_told) < CANCELS_TOLD_EVERY_MS)
         return;
     log_event(LOG_LEVEL_WARNING, "commit_wait_cancelled",
-              "commits whose wait for a standby was cancelled, or whose session was terminated: %u (they "
-              "may not have reached any standby)",
+              "%u commits were canceled or terminated while waiting for a standby, and may not have "
+              "reached any standby",
               (unsigned)s->cancels_untold);
     s->cancels_untold = 0;
     s->cancels_told = fence_now();

@@ -55,7 +55,7 @@ static void fence_promoted(struct hand *h)
     char text[32];
     log_event(
         LOG_LEVEL_ERROR, "promoted_by_hand",
-        "this standby was promoted outside pgmesh: killing it, and rewinding it before it streams again");
+        "this standby was promoted outside pgmesh: killing PostgreSQL and rewinding the data directory");
     h->by_hand.dir_done = h->dir_done;
     snprintf(text, sizeof text, "%016" PRIx64 "\n", h->dir_done);
     pg_process_note(h, NOTE, text);

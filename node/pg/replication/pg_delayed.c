@@ -175,7 +175,7 @@ static void finish_drop(struct hand *h, const struct pg_fork *fork, uint32_t seg
         return;
     }
     log_event(LOG_LEVEL_INFO, "unreplayed_dropped",
-              "removed unreplayed WAL past the timeline fork at %X/%X; the standby keeps its replay delay",
+              "discarded unreplayed WAL past the timeline fork at %X/%X; the standby keeps its replay delay",
               high, low);
     h->joined_term = h->goal.term;
 }

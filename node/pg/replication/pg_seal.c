@@ -124,7 +124,7 @@ static enum pg_outcome prove_without_session(struct hand *h, struct pg_seal_proo
     if (!s->started_sealed)
         return hand_ms_since(s->silent_since) < NO_SESSION_MS
                    ? OUTCOME_LATER
-                   : restart_sealed(h, "it does not respond to queries");
+                   : restart_sealed(h, "the server does not respond to queries");
     if (!s->sessionless)
         log_event(LOG_LEVEL_WARNING, "seal_from_files",
                   "PostgreSQL does not respond to queries; reading the end of its WAL from pg_wal");
@@ -361,7 +361,7 @@ enum pg_outcome pg_seal_standby(struct hand *h)
         proof.end.timeline = shortfall.parent;
         proof.end.lsn = shortfall.end;
         report_seal(h, &proof);
-        return hand_fail(h, "timeline %u began at %X/%X, but the previous timeline continued to %X/%X",
+        return hand_fail(h, "timeline %u forked at %X/%X, but the previous timeline has WAL up to %X/%X",
                          shortfall.opened, LSN_ARGS(shortfall.fork), LSN_ARGS(shortfall.end));
     }
     if (catch_up(h, &proof))

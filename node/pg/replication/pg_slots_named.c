@@ -156,8 +156,8 @@ static void drop_own(struct hand *h, const PGresult *ours, const PGresult *their
         snprintf(sql, sizeof sql, "DROP_REPLICATION_SLOT \"%.63s\"", name);
         if (pg_conn_command(h, pg_conn_cache_walsender(h), sql, ASK_MS, true))
             log_event(LOG_LEVEL_INFO, "slot_follows",
-                      "dropping logical replication slot \"%s\", left from this server's time as primary, to "
-                      "replace it with a copy of the new primary's slot",
+                      "dropping logical replication slot \"%s\" of this former primary, to replace it with "
+                      "a copy of the new primary's slot",
                       name);
     }
 }

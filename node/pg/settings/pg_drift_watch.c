@@ -137,7 +137,7 @@ void pg_drift_observe_commits(struct hand *h, bool weak)
     if (weak && !was)
         log_event(
             LOG_LEVEL_WARNING, "setting_drift",
-            "synchronous_commit is off, local or remote_write for the server, a role or a database: such "
+            "synchronous_commit is off, local or remote_write for the server, a role or a database, so "
             "commits can be lost in a failover; pgmesh leaves the setting unchanged");
     else if (was && !weak)
         log_event(LOG_LEVEL_INFO, "setting_restored",

@@ -151,7 +151,7 @@ static bool has_room(struct hand *h, const char *folder, const char *parameter, 
     if (there == 0 || !pg_requirements_ask(h, folder, parameter, r) ||
         strtoul(pg_run_last_line(r), NULL, 10) >= there)
         return true;
-    problem_fact(err, "%s would be %s, but there are %u %s: PostgreSQL would not start again", parameter,
+    problem_fact(err, "PostgreSQL would not restart with %s = %s, because there are %u %s", parameter,
                  pg_run_last_line(r), there, what);
     return false;
 }
@@ -164,7 +164,7 @@ bool pg_requirements_check_data(struct hand *h, const char *folder, struct pg_ru
         strcmp(pg_run_last_line(r), "logical") != 0) {
         problem_fact(
             err,
-            "wal_level would be %s, but a logical replication slot exists: PostgreSQL would not start again",
+            "PostgreSQL would not restart with wal_level = %s, because a logical replication slot exists",
             pg_run_last_line(r));
         return problem_hint(err, "Drop the slot first, or keep wal_level = logical.");
     }

@@ -89,8 +89,8 @@ static void judge_guard(struct hand *h)
     uint32_t fence = h->config->core.fence_ms;
     if (late >= fence / 2 && h->sample.guard_late_ms < fence / 2)
         log_event(LOG_LEVEL_WARNING, "guard_late",
-                  "the guard ran %u ms late, and \"fence\" allows it only %u ms to stop PostgreSQL: "
-                  "raise \"fence\", or reduce the load on this host",
+                  "the guard was delayed by %u ms, and the \"fence\" setting gives it only %u ms to stop "
+                  "PostgreSQL: raise \"fence\", or reduce the load on this host",
                   (unsigned)late, (unsigned)fence);
     h->sample.guard_late_ms = late;
 }

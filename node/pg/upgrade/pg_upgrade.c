@@ -124,7 +124,8 @@ static void forget_upgrade(struct hand *h, const struct note *n)
     /* The only data of that version go back to where they were. */
     bool stays = n->how == PG_UPGRADE_BACK && pg_dir_is_begun(&c) && rename(c.fresh, n->kept) < 0;
     if (stays)
-        log_event(LOG_LEVEL_ERROR, "upgrade_kept", "the old data remains in %s: %s", c.fresh,
+        log_event(LOG_LEVEL_ERROR, "upgrade_kept", "could not move the data from before the upgrade out of "
+                                                   "\"%s\": %s", c.fresh,
                   strerror(errno));
     pg_dir_sync_parent(c.fresh); /* before the mark and the note go */
     if (n->how == PG_UPGRADE_BACK && (stays || access(c.fresh, F_OK) < 0))
@@ -242,7 +243,8 @@ static bool make_ready(struct hand *h, const struct pg_upgrade_wish *w, struct p
     json_object_set_new(found, "from", json_integer(t->from));
     json_object_set_new(found, "to", json_integer(t->to));
     if (pg_dir_find_foreign(h, c.fresh)) {
-        problem_fact(err, "\"%s\" exists and is not marked as created by pgmesh", c.fresh);
+        problem_fact(err, "\"%s\" already exists, and pgmesh cannot verify that it created the directory",
+                     c.fresh);
         return problem_hint(err,
                             "The upgrade needs this path. Move the directory elsewhere, or remove it if it "
                             "is not needed.");
@@ -407,7 +409,8 @@ static bool wake_kept(struct hand *h, const struct note *n, const struct pg_dir_
     bool ok = pg_run(h, run) == 0 && pg_process_control_of(h, c->fresh, &control, err);
     unlink(path);
     return ok && (control.lsn >= end.lsn ||
-                  problem_fact(err, "replay of the old data ended before %X/%X, where the primary stopped",
+                  problem_fact(err, "WAL replay of the old data ended before %X/%X, the position at which "
+                                    "the primary stopped for the upgrade",
                                (unsigned)(end.lsn >> 32), (unsigned)end.lsn));
 }
 

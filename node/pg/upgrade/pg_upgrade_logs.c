@@ -193,7 +193,7 @@ void pg_upgrade_logs_explain(char *output, struct problem *err)
     const char *stop = strstr(reason, ". ");
     snprintf(words, sizeof words, "%.*s", (int)(stop ? (size_t)(stop - reason) : strlen(reason)), reason);
     pg_upgrade_logs_clean(words);
-    problem_fact(err, "pg_upgrade reports a problem: %s", words[0] ? words : "it gave no reason");
+    problem_fact(err, "pg_upgrade reports a problem: %s", words[0] ? words : "no reason was given");
     read_list(file, list);
     if (list[0] || stop)
         problem_detail(err, "%s", list[0] ? list : stop + 2);
