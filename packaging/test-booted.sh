@@ -66,7 +66,7 @@ keys_left() { find "$scratch"/{db1,db2,wit1}/root/root -name member.key -o -name
 grants_limits() { (( 0x$(awk '$1 == "CapBnd:" { print $2 }' /proc/self/status) >> 24 & 1 )); }
 
 started() {
-    local name first refusals='fenced by signals|could not|cannot|not permitted|denied|could not set real-time|could not lock|OOM killer' limits='^$'
+    local name first refusals='signals instead of a cgroup|could not|cannot|not permitted|denied|could not set real-time|could not lock|OOM killer' limits='^$'
     grants_limits || limits='could not set real-time|could not lock|OOM killer'
     expect 'without --start, init prints the commands that copy the folders' printed_by_hand
     step init /root db1 & # it waits for the others

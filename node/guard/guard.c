@@ -266,7 +266,7 @@ static void start_anchor(struct guard *g)
     g->anchor_started = fence_now();
     g->anchor = guard_anchor_start(&g->fence, g->page, g->self, g->life, g->watchdog, g->o->agent);
     if (g->anchor < 0)
-        guard_log("could not start the guard's backup process: %s", strerror(errno));
+        guard_log("could not start the guard's fallback process: %s", strerror(errno));
 }
 
 static void anchor_died(struct guard *g)
@@ -275,7 +275,7 @@ static void anchor_died(struct guard *g)
     if (span_to_ms(instant_elapsed_least(fence_now(), g->anchor_started)) >= QUICK_DEATH_MS)
         start_anchor(g);
     else
-        guard_log("the guard's backup process is not running: nothing will stop PostgreSQL if the guard "
+        guard_log("the guard's fallback process is not running: nothing will stop PostgreSQL if the guard "
                   "and the agent both die");
 }
 

@@ -234,7 +234,7 @@ for damaged in cluster roster; do
 done
 verdict 'and named again' await named
 kill -STOP "$relay"
-verdict 'a relay that hangs is left' await grep -q "relay_lost.*$net.2:7410: it stopped responding" host.log
+verdict 'a relay that hangs is left' await grep -q "relay_lost.*$net.2:7410: the relay stopped responding" host.log
 kill -CONT "$relay"
 kill "$relay"
 wait "$relay"

@@ -174,7 +174,7 @@ is 'data loss needs name and term' 400 -d '{"candidate":"db1","allow_data_loss":
 is 'an unknown target' 400 -d '{"candidate":"db9"}' -H "$(bearer "$admin")" "$url/failover"
 is 'a witness is no target' 400 -d '{"candidate":"wit2"}' -H "$(bearer "$admin")" "$url/failover"
 is 'a target that is not heard: told at once' 409 -d '{"candidate":"db1"}' -H "$(bearer "$admin")" "$url/failover"
-verdict 'and since when' says '.error.message == "cannot fail over to db1: the target is not reachable" and .error.detail == "wit1 has not reached it since starting."'
+verdict 'and since when' says '.error.message == "cannot fail over to db1: the target is not reachable" and .error.detail == "wit1 has not been able to reach the target since it started."'
 is 'the order reaches the members' 503 -d '{"reason":"test"}' -H "$(bearer "$operator")" "$url/pause"
 verdict 'and their answer comes back' says '.error.code == "no_primary" and (.error.message | test("cannot pause"))'
 long="Umzug der Server nach Köln, angekündigt am 3. und 10., Ansprechpartnerin ist Frau Müller, Rückfragen bis 14:00 Uhr"

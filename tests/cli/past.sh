@@ -48,7 +48,7 @@ verdict 'of which nothing is said' [ -z "$err" ]
 # a target that is not heard: told at once, not after a minute of waiting
 operator=(--config live/operator/pgmesh.conf --control live/wit1/state/control.sock)
 expect 'reinit of one that is not heard' 1 'cannot re-clone db2: the target is not reachable' reinit db2 "${operator[@]}"
-verdict 'since when is told' grep -q 'wit1 has not reached it since starting' <<<"$err"
+verdict 'since when is told' grep -q 'wit1 has not been able to reach the target since it started' <<<"$err"
 expect 'failover to one that is not heard' 1 'cannot fail over to db3: the target is not reachable' failover --to db3 "${operator[@]}"
 
 # a planned switchover is told from a crash by what the primary said when it gave its term up

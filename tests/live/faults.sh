@@ -447,7 +447,7 @@ promoting() { # name...
     local name until=$((SECONDS + 8))
     while [ "$SECONDS" -lt "$until" ]; do
         for name in "$@"; do
-            if logged_since "$name" 'goal: promote'; then echo "$name"; return; fi
+            if logged_since "$name" 'target state: promote'; then echo "$name"; return; fi
         done
     done
     return 1

@@ -18,7 +18,7 @@ end_void_reload_crash() {
 }
 
 begin_promoted_by_hand() { sql "$2" 'SELECT pg_promote(false)' >/dev/null; }
-end_promoted_by_hand() { await 10 grep -q 'promoted_by_hand\|goal: rewind' "$work/log/$2.log"; }
+end_promoted_by_hand() { await 10 grep -q 'promoted_by_hand\|target state: rewind' "$work/log/$2.log"; }
 
 has_wal_up_to() { [ "$(sql "$1" "SELECT pg_last_wal_receive_lsn() >= '$2'")" = t ]; } # name, position
 begin_unreadable_wal_crash() {

@@ -23,7 +23,7 @@ sql "$p" CHECKPOINT
 must 'db3 has it' await 20 eval '[ "$(sql db3 "SELECT count(*) FROM big")" = 60000 ]'
 before=$(requested) wal=$(segment)
 pgmesh_as "$p" reinit db3 >/dev/null
-expect 'the log says how much is missing' await 20 grep -q 'goal_failed.*a clone needs [0-9]* MB of disk space, but only [0-9]* MB is free' "$work/log/db3.log"
+expect 'the log says how much is missing' await 20 grep -q 'goal_failed.*a clone needs [0-9]* MB in addition to the current data, but only [0-9]* MB is free' "$work/log/db3.log"
 expect 'the old data serve again' await 30 is_standby db3
 expect 'the primary has paid nothing' eval '[ "$(requested)|$(segment)" = "$before|$wal" ]'
 

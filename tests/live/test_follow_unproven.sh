@@ -27,7 +27,7 @@ must 'a clean stop is recognized' await 30 all_are complete
 stop db1
 source_start old1 && add_rows old1 5 && source_stop old1
 start db1
-must 'the old shutdown checkpoint proves nothing after an absence' await 60 status_says 'was not watched'
+must 'the old shutdown checkpoint proves nothing after an absence' await 60 status_says 'was not monitoring it'
 expect 'the cutover is refused, for rows are missing' eval 'is_refused "not proven" --timeout 1s && has_rows db1 10'
 
 sql old2 'SELECT pg_promote()' >/dev/null

@@ -116,7 +116,7 @@ check 'a member that is cut off says that no primary serves' 10 alone
 considers() { tells '.considered | any(.outcome == "considered")' db2 why-not; }
 check 'it would take over, and says that nobody agrees' 15 considers
 plug db2
-refused() { tells '.considered | any(.outcome == "refused" and (.text | test("wit1 (not heard|alive)")))' db2 why-not; }
+refused() { tells '.considered | any(.outcome == "refused" and (.text | test("wit1 (did not answer|says alive)")))' db2 why-not; }
 check 'why-not tells who answered what' 20 refused
 must 'the cluster is whole again' await 60 whole 2
 

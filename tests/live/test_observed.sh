@@ -16,7 +16,7 @@ shows() { [ "$(sql "$1" "SHOW $2" 2>/dev/null)" = "$3" ]; } # name, setting, val
 # ---- a standby is promoted by hand ---------------------------------------------------------------------------------
 # A probe may see the foreign timeline before recovery has ended, and then the rewind begins at once.
 sql db2 'SELECT pg_promote(false)' >/dev/null
-expect 'a standby that is promoted by hand is noticed' await 5 has_logged db2 'promoted_by_hand\|goal: rewind'
+expect 'a standby that is promoted by hand is noticed' await 5 has_logged db2 'promoted_by_hand\|target state: rewind'
 expect 'and fenced' await 5 not is_writable db2
 must 'it follows again' await 60 whole 1
 expect 'after a rewind' has_logged db2 ' rewound '

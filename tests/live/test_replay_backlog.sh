@@ -27,7 +27,7 @@ expect 'ready names the backlog, and db2 as the successor' await 10 counts_backl
 sql db1 CHECKPOINT
 expect 'a switchover to db3 is refused' not logged switchover.txt pgmesh_as db1 switchover --to db3
 expect 'the refusal names the backlog' grep -q 'db3 has .* to replay' "$work/log/switchover.txt"
-expect 'the primary was never stopped' not grep -q 'goal: shutdown' "$work/log/db1.log"
+expect 'the primary was never stopped' not grep -q 'target state: shutdown' "$work/log/db1.log"
 
 crash db1
 must 'db2 takes over' await 30 primary_is db2

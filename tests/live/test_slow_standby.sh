@@ -17,12 +17,12 @@ commit() { sql db1 'CREATE TABLE confirmed ()'; }
 emptied=$(count sync-empty) sender=$(walsender)
 
 # No commit waits, so the standby may fall behind. Nothing slow runs meanwhile, or the WAL sender would time out by itself.
-orders=$(count 'goal: primary') receiver=$(pg_pids db2 walreceiver) agent=$(agent_of db1)
+orders=$(count 'target state: primary') receiver=$(pg_pids db2 walreceiver) agent=$(agent_of db1)
 kill -STOP "$receiver"
 kill -KILL "$agent"
 sleep 2.2
 kill -CONT "$receiver"
-must "the primary's agent is started again" await 10 eval '[ "$(count "goal: primary")" -gt "$orders" ]'
+must "the primary's agent is started again" await 10 eval '[ "$(count "target state: primary")" -gt "$orders" ]'
 must 'a commit returns' commit
 expect 'the new agent has not ended the walsender that was late' [ "$(walsender)" = "$sender" ]
 expect 'nor emptied the set' [ "$(count sync-empty)" = "$emptied" ]
@@ -39,7 +39,7 @@ await 30 settled 1
 writer_start app --answer-ms 20000
 in_background crawl crawl "$receiver"
 expect 'a slow standby leaves the set' await 10 eval '[ "$(count standby-slow)" -gt 0 ] && writes_flow'
-waited=$(sed -n 's/.*has held up a commit for \([0-9]*\) ms.*/\1/p' "$work/log/db1.log" | head -n 1)
+waited=$(sed -n 's/.*has delayed a commit for \([0-9]*\) ms.*/\1/p' "$work/log/db1.log" | head -n 1)
 say "the commit had been seen waiting for $waited ms"
 expect 'after about twice standby_timeout' eval '[ "$waited" -gt 2000 ] && [ "$waited" -lt 3000 ]'
 await 10 eval '[ "$(field db1 ".sync.members | length")" = 0 ]'

@@ -108,9 +108,8 @@ static void drive_readmit(struct core *c)
     if (!level)
         return;
     if (!lost) {
-        operation_finish(c, true, ANSWER_ADMITTED, o->version ? "" : "No change was needed, because the "
-                                                                     "member had not lost its vote file.",
-                         "");
+        operation_finish(c, true, ANSWER_ADMITTED,
+                         o->version ? "" : "No change was needed: the member had not lost its vote file.", "");
         return;
     }
     if (o->version && decided(c)->version >= o->version &&
@@ -353,8 +352,8 @@ static void execute(struct core *c, const struct command *m, member_id from)
         operation_answer(c, c->failover.reply_to, &c->failover.command, false, ANSWER_ORDER_REPLACED,
                          "", "");
     if (c->operation.phase != OPERATION_NONE || c->failover.decided || (c->failover.armed && !instead)) {
-        operation_refuse(c, from, m, ANSWER_OTHER_OPERATION, "", "Wait for that operation to finish, and "
-                                                                 "try again.");
+        operation_refuse(c, from, m, ANSWER_OTHER_OPERATION, "",
+                         "Wait for that operation to finish, and try again.");
         return;
     }
     if (seen(c, m->id)) {

@@ -132,7 +132,7 @@ static void begin_switchover(struct core *c, const struct work *k)
         to == MEMBER_NONE ? ANSWER_NONE : switchover_barred(c, to, detail, sizeof detail);
     if (to == MEMBER_NONE || barred != ANSWER_NONE) { /* the sentence may end up in the record */
         snprintf(c->tending.why, sizeof c->tending.why, "%s",
-                 barred != ANSWER_NONE ? answer_sentence(barred) : "no standby is eligible for promotion");
+                 barred != ANSWER_NONE ? answer_display(barred) : "no standby is eligible for promotion");
         return;
     }
     struct command m = as_command(c, k, COMMAND_SWITCHOVER, to);

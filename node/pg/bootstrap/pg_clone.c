@@ -443,9 +443,8 @@ static bool make_copy(struct hand *h, const struct hand_member *from, const stru
 {
     bool own = uses_command(h);
     hand_phase(h, PG_BUSY);
-    hand_progress(h, PG_GOAL_RUNNING, "%s %s", own ? "running copy_command to clone" : "taking a base "
-                                                                                       "backup from",
-                  from->name);
+    hand_progress(h, PG_GOAL_RUNNING, "%s %s",
+                  own ? "running copy_command to clone" : "taking a base backup from", from->name);
     *what = PG_FAILED_LOOK;
     if (!own && !s->standby) {
         pg_clone_backoff_begin(&h->patience, h->goal.term, fence_now(), find_turn(h));

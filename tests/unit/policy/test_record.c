@@ -31,17 +31,17 @@
     X("an unknown rule", "the quorum rule is unknown", { r->voters.rule = 9; }) \
     X("no voter", "there are no voters, or too many", { r->voters.n = 0; }) \
     X("too many voters", "there are no voters, or too many", { r->voters.n = VOTERS_MAX + 1; }) \
-    X("a voter without id", "a voter has no id", { r->voters.v[2].id = 0; }) \
-    X("a first voter without id", "a voter has no id", { r->voters.v[0].id = 0; }) \
-    X("a first database without id", "a database has no id", { r->databases[0] = 0; }) \
+    X("a voter without id", "a voter has no ID", { r->voters.v[2].id = 0; }) \
+    X("a first voter without id", "a voter has no ID", { r->voters.v[0].id = 0; }) \
+    X("a first database without id", "a database server has no ID", { r->databases[0] = 0; }) \
     X("a site without end", "the site of a voter is too long", \
       { memset(r->voters.v[2].site, 'x', NAME_SIZE); }) \
     X("no site, counted by site", "a voter has no site, and voters are counted by site", \
       { r->voters.rule = RULE_SITES; memset(r->voters.v[2].site, 0, NAME_SIZE); }) \
     X("a voter twice", "a voter is listed twice", { r->voters.v[2].id = 1; }) \
-    X("too many databases", "there are too many databases", { r->n_databases = DATABASES_MAX + 1; }) \
-    X("a database without id", "a database has no id", { r->databases[3] = 0; }) \
-    X("a database twice", "a database is listed twice", { r->databases[3] = 1; }) \
+    X("too many databases", "there are too many database servers", { r->n_databases = DATABASES_MAX + 1; }) \
+    X("a database without id", "a database server has no ID", { r->databases[3] = 0; }) \
+    X("a database twice", "a database server is listed twice", { r->databases[3] = 1; }) \
     X("an unknown durability", "the durability is unknown", { r->durability = 9; }) \
     X("a set too large", "there are too many synchronous standbys", { r->sync[0].n = SYNC_MAX + 1; }) \
     X("k of 0", "the required number of synchronous standbys is out of range", \
@@ -89,9 +89,9 @@
       { r->history[1].timeline = 3; }) \
     X("terms that do not ascend", "the terms of the history do not ascend", { r->history[1].term = 1; }) \
     X("a last row of another timeline", \
-      "the last row of the history is not the record's own timeline and term", \
+      "the last row of the history does not match the current timeline and term", \
       { r->history[2].timeline = 6; }) \
-    X("a last row of another term", "the last row of the history is not the record's own timeline and term", \
+    X("a last row of another term", "the last row of the history does not match the current timeline and term", \
       { r->history[2].term = 4; }) \
     X("no lease", "the maximum lease is 0", { r->lease_ms_max = 0; }) \
     X("a reason without end", "the reason of the pause is too long", \

@@ -13,7 +13,7 @@
       { *t = *f; t->voters.v[3].id = 9; t->databases[4] = 9; t->sync[0].m[2].id = 9; \
         t->history[3].term = 9; t->paused_why[9] = 9; }) \
     X("only the version", CHANGE_KEEP, "", { NEXT; }) \
-    X("another cluster", CHANGE_ILLEGAL, "the nonce changes: this is another cluster", \
+    X("another cluster", CHANGE_ILLEGAL, "the cluster state belongs to another cluster", \
       { NEXT; t->nonce[15] = 1; }) \
     X("the version stays", CHANGE_ILLEGAL, "the version is not the next one", \
       { *t = *f; t->paused = true; }) \
@@ -166,9 +166,9 @@
     X("another rule", CHANGE_ILLEGAL, "the voters change by more than one", \
       { NEXT; t->voters.rule = RULE_SITES; }) \
     X("a voter behind another's epoch", CHANGE_KEEP, "", { f->voters.v[0].epoch = 5; NEXT; }) \
-    X("the first voter's old epoch comes back", CHANGE_ILLEGAL, "the epoch of a voter decreases", \
+    X("the first voter's old epoch comes back", CHANGE_ILLEGAL, "the admission counter (epoch) of a voter decreases", \
       { NEXT; t->voters.v[0].epoch--; }) \
-    X("a voter's old epoch comes back", CHANGE_ILLEGAL, "the epoch of a voter decreases", \
+    X("a voter's old epoch comes back", CHANGE_ILLEGAL, "the admission counter (epoch) of a voter decreases", \
       { NEXT; t->voters.v[1].epoch--; }) \
     \
     X("a database added", CHANGE_KEEP, "", { NEXT; t->databases[t->n_databases++] = 5; }) \

@@ -393,7 +393,7 @@ START_TEST(a_voter_that_lost_nothing_is_not_admitted_again)
     rig_wait(r, 200);
     ck_assert_int_eq(decided(r->core)->voters.v[W2 - 1].epoch, 0);
     ck_assert(r->answers == 1 && r->answer.done);
-    ck_assert_str_eq(r->answer.detail, "The member had not lost its vote file.");
+    ck_assert_str_eq(r->answer.detail, "No change was needed: the member had not lost its vote file.");
 }
 END_TEST
 

@@ -188,7 +188,7 @@ START_TEST(it_stops_at_one_that_does_not_come_back)
     back(r, DB2);
     wait(r, 22000);
     ck_assert_int_eq(work(r)->state, WORK_STOPPED);
-    ck_assert_str_eq(work(r)->why, "db2 has not come back: out of memory");
+    ck_assert_str_eq(work(r)->why, "db2 failed to restart: out of memory");
     ck_assert_int_eq(work(r)->n_left, 3);
     wait(r, 1000);
     ck_assert_int_eq(work(r)->turn, DB2);
@@ -255,7 +255,7 @@ START_TEST(not_while_somebody_is_missing)
     ck_assert_int_eq(work(r)->state, WORK_WAITS);
     wait(r, 300000);
     ck_assert_int_eq(work(r)->state, WORK_STOPPED);
-    ck_assert_str_eq(work(r)->why, "db3 does not vote");
+    ck_assert_str_eq(work(r)->why, "db3 is not voting");
     ck_assert_int_eq(decided(r->core)->primary, DB1);
 }
 END_TEST
@@ -335,7 +335,7 @@ START_TEST(nothing_rests_on_one_in_maintenance)
     ck_assert(confirms(r, DB2) && !confirms(r, DB3));
     struct command m = rig_command(r, COMMAND_SWITCHOVER, DB3);
     rig_submit(r, &m);
-    ck_assert_str_eq(r->answer.detail, "It is in maintenance mode.");
+    ck_assert_str_eq(r->answer.detail, "The target is in maintenance mode.");
     order(r, COMMAND_REST_END, DB3, 0);
     wait(r, 2000);
     ck_assert(confirms(r, DB3) && !decided(r->core)->has_care);

@@ -85,16 +85,16 @@ static const struct barred_row {
     void (*event)(struct rig *);
     const char *detail;
 } barred_rows[] = {
-    {"it was the primary a moment ago", just_stopped, "Its PostgreSQL is not running as a standby yet."},
+    {"it was the primary a moment ago", just_stopped, "PostgreSQL on the target is not running as a standby yet."},
     {"it has just become a standby", not_streaming,
      "The target is not streaming from the primary yet."},
     {"its agent was started a moment ago", agent_started,
-     "Its agent has not checked the state of PostgreSQL yet."},
-    {"it is to be rewound", past_a_fork, "It is not on the primary's timeline yet."},
-    {"candidate = off", never_primary, "It is configured never to be primary (candidate = off)."},
+     "The target's agent has not checked the state of PostgreSQL yet."},
+    {"it is to be rewound", past_a_fork, "The target is not on the primary's timeline yet."},
+    {"candidate = off", never_primary, "The target is configured never to be primary (candidate = off)."},
     {"of two findings, the one that bars", delayed,
-     "It applies WAL with a delay (recovery_min_apply_delay)."},
-    {"its disk is full", disk_full, "Its disk is full."},
+     "The target applies WAL with a delay (recovery_min_apply_delay)."},
+    {"its disk is full", disk_full, "The target's disk is full."},
     {"it lacks WAL", far_behind, "The target is 64 MB of WAL behind, and the limit is 16 MB."},
 };
 

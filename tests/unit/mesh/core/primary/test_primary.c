@@ -131,7 +131,7 @@ START_TEST(a_standby_ahead_proves_a_rollback)
     rig_wait(r, 100);
     ck_assert(!r->core->hold.ready);
     ck_assert_int_eq(r->core->goal.kind, GOAL_DOWN);
-    ck_assert(rig_said(r, "a standby is ahead"));
+    ck_assert(rig_said(r, "a standby has more WAL"));
     dir_id served_from = r->core->disk.dir;
     r->pg.phase = PG_DOWN;
     r->pg.confirmed_dead = true;

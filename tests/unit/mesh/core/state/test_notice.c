@@ -121,8 +121,8 @@ START_TEST(a_refused_takeover_tells_who_answered_what)
     r->alive |= 1u << (DB1 - 1);
     rig_run(r, 100);
     ck_assert_msg(rig_said(r,
-                           " opinions=db1 not heard, db2 gone, db3 alive, "
-                           "w1 alive, w2 not heard"),
+                           " opinions=db1 did not answer, db2 says gone, db3 says alive, "
+                           "w1 says alive, w2 did not answer"),
                   "%s", r->events);
     rig_clear(r);
     rig_run(r, 2000);
@@ -136,7 +136,7 @@ START_TEST(one_that_lasts_is_told_meanwhile)
     r->alive = 0;
     rig_run(r, 3000);
     ck_assert_msg(rig_said(r, "+considered: "), "%s", r->events);
-    ck_assert(rig_said(r, "opinions=db1 not heard, db2 gone, db3 not heard"));
+    ck_assert(rig_said(r, "opinions=db1 did not answer, db2 says gone, db3 did not answer"));
 }
 END_TEST
 

@@ -194,10 +194,10 @@ static const struct data_row {
     const char *name, *parameter, *value, *fact;
 } data_rows[] = {
     {"as it is", "wal_level", "logical", ""},
-    {"a logical slot is there", "wal_level", "replica", "wal_level would be replica"},
+    {"a logical slot is there", "wal_level", "replica", "with wal_level = replica"},
     {"as many slots as there are", "max_replication_slots", "2", ""},
-    {"fewer slots than there are", "max_replication_slots", "1", "max_replication_slots would be 1"},
-    {"fewer prepared transactions", "max_prepared_transactions", "0", "max_prepared_transactions would be 0"},
+    {"fewer slots than there are", "max_replication_slots", "1", "with max_replication_slots = 1"},
+    {"fewer prepared transactions", "max_prepared_transactions", "0", "max_prepared_transactions = 0"},
 };
 
 static void make_slot(const char *name, uint32_t database, uint32_t persistency)

@@ -49,7 +49,7 @@ static const struct row {
     {"a server that does not start", BEGINNING CONSULT,
      "FATAL:  lock file \"postmaster.pid\" already exists\nFATAL:  could not access file \"caf\xe9\"\n",
      "pg_upgrade failed: could not access file \"caf?\"", ""},
-    {"nothing at all", "", "", "pg_upgrade reports a problem: it gave no reason", ""},
+    {"nothing at all", "", "", "pg_upgrade reports a problem: no reason was given", ""},
 };
 
 START_TEST(explains)
