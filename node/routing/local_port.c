@@ -321,7 +321,8 @@ static void log_report(const struct local_port *p, const struct port_report *was
     if (r->resets > was->resets)
         log_event(LOG_LEVEL_INFO, "port_reset",
                   "reset %" PRIu64 " connections to servers that are no longer the primary or a usable "
-                                   "standby", r->resets - was->resets);
+                  "standby",
+                  r->resets - was->resets);
     if (r->refused_unavailable > was->refused_unavailable)
         log_event(LOG_LEVEL_WARNING, "port_refused",
                   "refused %" PRIu64 " connections: no server was available",

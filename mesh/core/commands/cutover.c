@@ -25,10 +25,11 @@ void cutover_begin(struct core *c, const struct command *m, member_id from)
     if (decided(c)->system_id != 0 || s->following.state == FOLLOW_NONE) {
         operation_refuse(c, from, m, ANSWER_NOT_FOLLOWING, "", "");
     } else if (c->cutover.pending) {
-        operation_refuse(c, from, m, ANSWER_OTHER_OPERATION, "", "Wait for that operation to finish, and try again.");
+        operation_refuse(c, from, m, ANSWER_OTHER_OPERATION, "",
+                         "Wait for that operation to finish, and try again.");
     } else if (s->following.state == FOLLOW_COPYING) {
-        operation_refuse(c, from, m, ANSWER_CUTOVER_REFUSED, "The initial copy of the source server has not finished.",
-                         STATUS_HINT);
+        operation_refuse(c, from, m, ANSWER_CUTOVER_REFUSED,
+                         "The initial copy of the source server has not finished.", STATUS_HINT);
     } else if (strcmp(m->why, lsn) != 0) {
         operation_refuse(c, from, m, ANSWER_CUTOVER_REFUSED,
                          "The source server sent more WAL after this command was issued.",

@@ -312,8 +312,9 @@ static void tell_refused(struct serve *s, instant now)
     if (refused == s->refused || (!instant_is_never(s->refused_told) &&
                                   instant_elapsed_least(now, s->refused_told).ns < span_ms(REFUSED_MS).ns))
         return;
-    log_event(LOG_LEVEL_WARNING, "refused-key", "refused %llu connections from application hosts with an "
-                                                "unknown key (door.key)",
+    log_event(LOG_LEVEL_WARNING, "refused-key",
+              "refused %llu connections from application hosts with an "
+              "unknown key (door.key)",
               (unsigned long long)(refused - s->refused));
     s->refused = refused;
     s->refused_told = now;

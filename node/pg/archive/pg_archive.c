@@ -442,11 +442,10 @@ static void tell_far(struct hand *h, uint64_t waits, uint64_t kept)
     bool far = kept > 0 && waits >= kept / 2;
     if (far == atomic_exchange(&h->archive_far, far) || !far)
         return;
-    log_event(
-        LOG_LEVEL_WARNING, "archive_far",
-        "%llu MB of WAL is waiting to be archived, but standbys keep only %llu MB "
-        "(max_slot_wal_keep_size): older WAL will be missing from the archive if this server is lost",
-        (unsigned long long)(waits >> 20), (unsigned long long)(kept >> 20));
+    log_event(LOG_LEVEL_WARNING, "archive_far",
+              "%llu MB of WAL is waiting to be archived, but standbys keep only %llu MB "
+              "(max_slot_wal_keep_size): older WAL will be missing from the archive if this server is lost",
+              (unsigned long long)(waits >> 20), (unsigned long long)(kept >> 20));
 }
 
 /* What waits, for people; an archive_command that hangs counts no failure anywhere. */

@@ -136,8 +136,7 @@ static bool check_backup(struct restore *r)
     if (r->to_us == 0 || control.checkpoint_s < r->to_us / 1000000)
         return true;
     return fail_restore(r, "the base backup is newer than the recovery target %s: the backup started at %s",
-                        r->to,
-                        timestamp_print(began, control.checkpoint_s * 1000000));
+                        r->to, timestamp_print(began, control.checkpoint_s * 1000000));
 }
 
 /* ---- the archive ----------------------------------------------------------------------------------------------------- */

@@ -135,10 +135,9 @@ void pg_drift_observe_commits(struct hand *h, bool weak)
     h->drift.weak_commits = weak;
     publish(h, 0, false);
     if (weak && !was)
-        log_event(
-            LOG_LEVEL_WARNING, "setting_drift",
-            "synchronous_commit is off, local or remote_write for the server, a role or a database, so "
-            "commits can be lost in a failover; pgmesh leaves the setting unchanged");
+        log_event(LOG_LEVEL_WARNING, "setting_drift",
+                  "synchronous_commit is off, local or remote_write for the server, a role or a database, so "
+                  "commits can be lost in a failover; pgmesh leaves the setting unchanged");
     else if (was && !weak)
         log_event(LOG_LEVEL_INFO, "setting_restored",
                   "synchronous_commit has a safe value again for the "

@@ -124,9 +124,10 @@ static void forget_upgrade(struct hand *h, const struct note *n)
     /* The only data of that version go back to where they were. */
     bool stays = n->how == PG_UPGRADE_BACK && pg_dir_is_begun(&c) && rename(c.fresh, n->kept) < 0;
     if (stays)
-        log_event(LOG_LEVEL_ERROR, "upgrade_kept", "could not move the data from before the upgrade out of "
-                                                   "\"%s\": %s", c.fresh,
-                  strerror(errno));
+        log_event(LOG_LEVEL_ERROR, "upgrade_kept",
+                  "could not move the data from before the upgrade out of "
+                  "\"%s\": %s",
+                  c.fresh, strerror(errno));
     pg_dir_sync_parent(c.fresh); /* before the mark and the note go */
     if (n->how == PG_UPGRADE_BACK && (stays || access(c.fresh, F_OK) < 0))
         pg_dir_mark(&c, NULL);
@@ -409,8 +410,9 @@ static bool wake_kept(struct hand *h, const struct note *n, const struct pg_dir_
     bool ok = pg_run(h, run) == 0 && pg_process_control_of(h, c->fresh, &control, err);
     unlink(path);
     return ok && (control.lsn >= end.lsn ||
-                  problem_fact(err, "WAL replay of the old data ended before %X/%X, the position at which "
-                                    "the primary stopped for the upgrade",
+                  problem_fact(err,
+                               "WAL replay of the old data ended before %X/%X, the position at which "
+                               "the primary stopped for the upgrade",
                                (unsigned)(end.lsn >> 32), (unsigned)end.lsn));
 }
 
