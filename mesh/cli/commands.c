@@ -11,7 +11,7 @@ static int command_completion(struct inspect *x);
 
 // clang-format off
 const struct command_row commands[] = {
-    {"status", "", "show the primary, the members and who would take over",
+    {"status", "", "show the primary, the members and the failover candidate",
      "Shows the cluster as one member sees it: a summary line, a table of the members, and which standby\n"
      "would take over. The exit code is 0 if a primary accepts writes, and 4 if there is no primary or\n"
      "this member cannot reach a quorum.\n"
@@ -47,10 +47,10 @@ const struct command_row commands[] = {
      "    pgmesh members",
      options_none, command_members},
     {"where", "", "print a connection string for the primary or the replicas",
-     "Prints a connection string without user, database and password. The replicas are the standbys that\n"
-     "are streaming and within replica_lag_kb of the primary, according to the member queried. Their\n"
-     "connection string prefers standbys and accepts any of them. If no primary accepts writes, or there\n"
-     "is no such replica, nothing is printed on standard output and the exit code is 4.\n"
+     "Prints a connection string without user, database and password. With --role replica, the string\n"
+     "lists the standbys that are streaming and within replica_lag_kb of the primary, and the client\n"
+     "connects to any one of them. If no primary accepts writes, or there is no such replica, nothing is\n"
+     "printed on standard output and the exit code is 4.\n"
      "\n"
      "Example:\n"
      "    pgmesh where --role replica --format uri\n"
@@ -72,13 +72,13 @@ const struct command_row commands[] = {
      "    pgmesh switchover --cancel",
      options_to, command_switchover},
     {"restart", "[MEMBER | --pending] [--at TIME]", "restart PostgreSQL on one server, or on all in turn",
-     "Restarts the database servers one at a time, the primary last. Each standby stops being\n"
-     "synchronous before it restarts, and the next one waits until it is back, so commits do not wait.\n"
-     "Finally a standby is promoted, and the old primary restarts as a standby. If you name only the\n"
-     "primary, it restarts in place and remains the primary.\n"
+     "Restarts the database servers one at a time, the primary last. Each standby stops being synchronous\n"
+     "before it restarts, so commits do not wait for it. The next restart starts when that standby is\n"
+     "running again. Finally a standby is promoted, and the old primary restarts as a standby. If you name\n"
+     "only the primary, it restarts in place and remains the primary.\n"
      "\n"
-     "The restart stops at the first server that does not come back. The members carry it out, so it\n"
-     "continues if you interrupt this command.\n"
+     "If a server fails to start, the remaining servers are not restarted. The members perform the\n"
+     "restarts themselves, so interrupting this command does not stop them.\n"
      "\n"
      "--pending restarts only the servers on which a changed parameter requires it. --at works as for\n"
      "\"switchover\".\n"
@@ -91,11 +91,11 @@ const struct command_row commands[] = {
      options_restart, command_restart},
     {"pause", "[--reason TEXT | --permanent]", "suspend automatic failover",
      "Suspends automatic failover until \"pgmesh resume\". The lease and fencing remain in effect. The\n"
-     "reason is stored in the cluster state and shown by \"status\". A permanent pause cannot be undone,\n"
-     "and requires an admin key, and approval by a second admin if there is one.\n"
+     "reason is stored in the cluster state and shown by \"status\". A permanent pause cannot be undone.\n"
+     "It requires an admin key and, if there is a second admin, that admin's approval.\n"
      "\n"
      "Example:\n"
-     "    pgmesh pause --reason 'network works, back at 14:00'",
+     "    pgmesh pause --reason 'network maintenance until 14:00'",
      options_reason, command_pause},
     {"resume", "", "resume automatic failover",
      "Ends a pause that \"pgmesh pause\" started.\n"
@@ -103,7 +103,7 @@ const struct command_row commands[] = {
      "Example:\n"
      "    pgmesh resume",
      options_none, command_resume},
-    {"drill", "[--to MEMBER]", "test a switchover and back, and measure the outage",
+    {"drill", "[--to MEMBER]", "switch over and back as a test, and measure the outage",
      "Verifies that a standby can take over, and that switching back works. Suitable for a monthly\n"
      "timer. The drill starts only if \"pgmesh ready\" reports ready, and waits for that again after each\n"
      "switchover. If the wait times out, the drill switches back anyway, provided that no data can be\n"
@@ -114,7 +114,7 @@ const struct command_row commands[] = {
      "    pgmesh drill\n"
      "    pgmesh drill --to db3 --output json >> /var/log/pgmesh-drills.json",
      options_drill, command_drill},
-    {"backup", "[list | schedule NAME OPTION... | unschedule NAME]", "schedule backups, and show the last ones",
+    {"backup", "[list | schedule NAME OPTION... | unschedule NAME]", "schedule backups, and show the latest results",
      "A schedule runs your backup command once for the whole cluster, on the current primary or on a\n"
      "standby. A run that a failover interrupts is repeated. Changing a schedule requires an admin key,\n"
      "and approval by a second admin if there is one. \"unschedule\" also stops a running backup. See\n"
@@ -133,11 +133,11 @@ const struct command_row commands[] = {
      "    pgmesh show max_connections",
      options_none, command_show},
     {"set", "NAME=VALUE...", "set PostgreSQL parameters on all database servers",
-     "PostgreSQL validates the value first. Every server then applies it, including servers that are\n"
-     "down now or are added later. A pg.NAME setting in a server's node.conf overrides the cluster-wide\n"
-     "value. The output shows where the value is in effect and where PostgreSQL must be restarted. If\n"
-     "there are two admins, a parameter that can run a program or lose commits requires approval by the\n"
-     "second.\n"
+     "PostgreSQL validates the value first. Every server then applies it, including servers that are down\n"
+     "now or are added later. A pg.NAME setting in a server's node.conf overrides the cluster-wide value.\n"
+     "The output shows where the value is in effect and where PostgreSQL must be restarted. If there are\n"
+     "two admins, a parameter that can run a program or lose commits requires approval by the second\n"
+     "admin.\n"
      "\n"
      "Example:\n"
      "    pgmesh set max_connections=300\n"
@@ -153,7 +153,7 @@ const struct command_row commands[] = {
      "The cluster-wide rules come after pgmesh's rules for its own roles, and before each server's own\n"
      "rules. \"set\" replaces them with the rules in a file. PostgreSQL checks the rules first, and if any\n"
      "server refuses them, the change is undone. A server that is down applies them when it returns. If\n"
-     "there are two admins, a change requires approval by the second.\n"
+     "there are two admins, a change requires approval by the second admin.\n"
      "\n"
      "Example:\n"
      "    pgmesh hba add 'hostssl app app 10.1.0.0/16 scram-sha-256'\n"
@@ -166,10 +166,12 @@ const struct command_row commands[] = {
      "\n"
      "With \"sites 2\", a standby outside the primary's site must also acknowledge each commit, so that\n"
      "any one site can be lost. Each commit then waits for that round trip. If no such standby is\n"
-     "available, sync continues in one site and strict waits. \"sites 1\" removes the requirement.\n"
+     "available, commits continue within one site in sync mode, and wait in strict mode. \"sites 1\"\n"
+     "removes the requirement.\n"
      "\n"
      "With \"near\", the synchronous standbys are those in the primary's region, wherever the primary\n"
-     "moves. Others are used only while that region has too few. \"any\" restores the default.\n"
+     "moves. Standbys in other regions are used only while that region has too few. \"any\" restores the\n"
+     "default.\n"
      "\n"
      "When you raise the durability, the command returns once the change is in effect: PostgreSQL is\n"
      "waiting for standbys that have caught up.\n"
@@ -179,9 +181,9 @@ const struct command_row commands[] = {
      "    pgmesh durability sites 2",
      options_none, command_durability},
     {"region", "list | set NAME SITE... | remove NAME", "group sites into regions",
-     "A site that you have not assigned forms its own region. Readers, clones and failovers prefer their own\n"
-     "region, and \"pgmesh durability near\" keeps the synchronous standbys in it. Changes require an\n"
-     "admin key.\n"
+     "A site that you have not assigned forms its own region. Read-only connections, cloning and failover\n"
+     "prefer servers in the same region, and \"pgmesh durability near\" keeps the synchronous standbys in\n"
+     "it. Changes require an admin key.\n"
      "\n"
      "Example:\n"
      "    pgmesh region set eu fra ams\n"
@@ -210,10 +212,9 @@ const struct command_row commands[] = {
      "    pgmesh doctor --output json | jq -r '.checks[] | select(.level == \"bad\") | .fact, .hint'",
      options_none, command_doctor},
     {"why", "[TERM]", "explain a failover: who voted, and on what evidence",
-     "Shows the failover certificate of a term and verifies it offline against the cluster file: the\n"
-     "signatures of the members that promised, sealed and accepted, and that there were enough of them.\n"
-     "Without TERM, shows the last change of primary. The exit code is 1 if the certificate is not\n"
-     "valid.\n"
+     "Shows the failover certificate of a term and verifies it offline against the cluster file. All votes\n"
+     "and seals must have valid signatures, and there must be enough of them. Without TERM, shows the last\n"
+     "change of primary. The exit code is 1 if the certificate is not valid.\n"
      "\n"
      "Example:\n"
      "    pgmesh why          the last change of primary\n"
@@ -280,23 +281,24 @@ const struct command_row commands[] = {
      "Example:\n"
      "    pgmesh reinit db3",
      options_none, command_reinit},
-    {"readmit", "MEMBER", "let a voter that lost its vote file vote again",
-     "A voter whose vote file is lost or rolled back does not vote, because it no longer knows what it\n"
-     "promised. Run this command once the disk has been repaired or replaced, to let it vote again.\n"
+    {"readmit", "MEMBER", "restore the vote of a member that lost its vote file",
+     "Each voter records its votes on disk, in its vote file. If that file is lost or restored from an old\n"
+     "copy, the member stops voting, so that it cannot contradict an earlier vote. After repairing or\n"
+     "replacing the disk, run this command to let the member vote again.\n"
      "\n"
      "Example:\n"
      "    pgmesh readmit wit1",
      options_none, command_readmit},
     {"recover", "--root-key FILE", "restore a quorum after most voters are permanently lost",
      "Queries one surviving member and shows the survivors, their votes and data, whether acknowledged\n"
-     "commits may be missing, and which members must be down for certain. After you type the cluster\n"
-     "name, the root key makes the survivors the new voters, and a failover follows automatically. A\n"
-     "lost voter that returns has no vote, and its data is rewound. The command is refused while a\n"
-     "majority is reachable. See docs/runbooks/lost-majority.md.\n"
+     "commits may be missing, and which members you must confirm are down. After you type the cluster\n"
+     "name, the root key makes the survivors the new voters, and a failover follows automatically. A lost\n"
+     "voter that returns has no vote, and its data is rewound. The command is refused while a majority is\n"
+     "reachable. See docs/runbooks/lost-majority.md.\n"
      "\n"
      "If the primary is lost after a major upgrade, before any standby has been cloned, this command\n"
-     "returns the cluster to the standbys' old data. That needs --allow-data-loss, and works with a\n"
-     "majority too.\n"
+     "returns the cluster to the standbys' old data. This requires --allow-data-loss, and is allowed even\n"
+     "if a majority is reachable.\n"
      "\n"
      "pgmesh cannot distinguish a lost voter from one that is cut off and still running. Power off the\n"
      "missing voters first.\n"
@@ -306,8 +308,8 @@ const struct command_row commands[] = {
      "    pgmesh recover --root-key root.key --config /etc/pgmesh/db3/node.conf\n"
      "    pgmesh recover --root-key root.key --confirm orders --fenced db1,wit1,wit2 --output json",
      options_recover, command_recover},
-    {"init", "--cluster NAME --out FOLDER --member SPEC ...", "create a cluster",
-     "Creates FOLDER with a directory for each member, a directory for the operator, and the cluster's\n"
+    {"init", "--cluster NAME --out DIR --member SPEC ...", "create a cluster",
+     "Creates DIR with a directory for each member, a directory for the operator, and the cluster's\n"
      "root key, and prints the commands that install each member on its host. To run a member by hand,\n"
      "start pgmesh-node or pgmesh-witness with --config and the member's node.conf.\n"
      "\n"
@@ -315,14 +317,15 @@ const struct command_row commands[] = {
      "read from --passphrase-file. --open-root-key leaves both keys unencrypted, and --open-operator-key\n"
      "only the operator key.\n"
      "\n"
-     "A member is NAME,ROLE,SITE,ADDRESS[,ADDRESS...][,pg=ADDRESS[,ADDRESS]][,app=ADDRESS][,data=FOLDER]\n"
+     "A member is NAME,ROLE,SITE,ADDRESS[,ADDRESS...][,pg=ADDRESS[,ADDRESS]][,app=ADDRESS][,data=DIR]\n"
      "[,OPTION=VALUE...].\n"
      "\n"
      "ROLE is database, witness (votes, holds no data) or observer (measures outages and routes\n"
-     "applications; no vote). ADDRESS is the HOST[:PORT] at which the other members reach it; the\n"
-     "default port is 7400. pg= is where they reach its PostgreSQL, on one or two networks, if that\n"
-     "differs, and app= is where applications do; the default port is 5432. OPTION is any option of\n"
-     "node.conf (see \"pgmesh config sample\"). Put a VALUE that contains commas in single quotes.\n"
+     "applications; no vote). ADDRESS is the HOST[:PORT] at which the other members reach it; the default\n"
+     "port is 7400. If PostgreSQL uses a different address, pg= gives it, for one or two networks. app=\n"
+     "gives the address that applications connect to. The default port for both is 5432. OPTION is any\n"
+     "option of node.conf (see \"pgmesh config sample\"). Put a VALUE that contains commas in single\n"
+     "quotes.\n"
      "\n"
      "With --start, on a member's host, nothing has to be copied: the command prints what to run on the\n"
      "other hosts, waits for them, and starts the local member. With --adopt, the PostgreSQL server on\n"
@@ -336,16 +339,18 @@ const struct command_row commands[] = {
      "        --member wit1,witness,lux,10.0.3.1",
      options_init, command_init},
     {"start", "[--adopt] [--wait TIME]", "start a new cluster whose members have no vote files",
-     "A member without a vote file, such as a container with an empty volume, never assumes that its\n"
-     "cluster is new. This command tells the running members so, once. It is refused unless every database\n"
-     "server and voter is reachable, and none has data or knows of an earlier start. Never run it from a\n"
-     "startup script. To start a member's service, use systemctl.\n"
+     "A member that has no vote file (its record of past votes), such as a container with an empty volume,\n"
+     "waits instead of assuming that the cluster is new. Run this command once to confirm that the cluster\n"
+     "is new. The command is refused unless every database server and voter is reachable, and none has\n"
+     "data or knows of an earlier start. Never run it from a startup script. To start a member's service,\n"
+     "use systemctl.\n"
      "\n"
      "Example:\n"
      "    pgmesh start --key orders/operator/operator.key",
      options_start, command_start},
-    {"cutover", "[--stop COMMAND] [--patroni URL]", "take over from the server that a new cluster follows",
-     "Ends the following that \"pgmesh init --bootstrap follow\" began. After its checks, the command runs\n"
+    {"cutover", "[--stop COMMAND] [--patroni URL]", "finish a migration by taking over from the source server",
+     "A cluster created with \"pgmesh init --bootstrap follow\" replicates from a source server. This\n"
+     "command ends that replication and makes the cluster writable. After its checks, the command runs\n"
      "--stop, or waits five minutes (--timeout) for you to stop the source. The first primary is promoted\n"
      "only if the last WAL record that it received is the source's shutdown checkpoint.\n"
      "\n"
@@ -355,11 +360,11 @@ const struct command_row commands[] = {
      "    pgmesh cutover --stop 'ssh root@10.0.0.1 pg_ctlcluster 15 main stop'\n"
      "    pgmesh cutover --dry-run --patroni http://10.0.0.1:8008",
      options_cutover, command_cutover},
-    {"join", "TOKEN@ADDRESS | --from URL | --key FILE --request FILE | --key FILE --folder FOLDER",
+    {"join", "TOKEN@ADDRESS | --from URL | --key FILE --request FILE | --key FILE --folder DIR",
      "join this host to a cluster as a member",
-     "With TOKEN@ADDRESS, as printed by \"pgmesh init --start\", this host becomes the member that has one\n"
-     "of its addresses. The member's directory is fetched and installed, the member is started, and no\n"
-     "other copy remains.\n"
+     "With TOKEN@ADDRESS, as printed by \"pgmesh init --start\", this host joins as the member whose\n"
+     "address it has. The member's directory is fetched and installed, the original is deleted, and the\n"
+     "member is started.\n"
      "\n"
      "With --from, fetches the directory that \"pgmesh member invite\" stored on a member, from\n"
      "pgmesh-http on that member's host. The token is prompted for, or read from --token-file. The\n"
@@ -389,8 +394,8 @@ const struct command_row commands[] = {
      "\n"
      "\"invite\" creates the same directory and stores it on the member queried, encrypted with a token\n"
      "that is shown once. The new host fetches it through pgmesh-http with \"pgmesh join --from URL\". A\n"
-     "token works once, and expires after --valid. --list shows that member's invitations and which have\n"
-     "been used, and --withdraw cancels one.\n"
+     "token works once, and expires after --valid. --list shows the stored invitations and whether they\n"
+     "have been used, and --withdraw cancels one.\n"
      "\n"
      "\"vote\" gives a vote to a database server or witness, or takes it away. Decisions still require a\n"
      "majority of the voters (or of the sites).\n"
@@ -427,21 +432,21 @@ const struct command_row commands[] = {
      "    pgmesh member replace db2 --root-key root.key\n"
      "    pgmesh member remove db3 --root-key root.key",
      options_member, command_member},
-    {"hosts", "[--site SITE] [--state STATE] | key --site SITE | join LINE | relay off",
+    {"hosts", "[--site SITE] [--state STATE] | key --site SITE | join TOKEN | relay off",
      "list or add application hosts",
      "Application hosts follow the cluster without being members. There can be any number of them, each\n"
      "connected to a relay that runs next to a member. Without a subcommand, lists the\n"
      "hosts connected to the local relay, 20 at a time.\n"
      "\n"
-     "\"key\" prints the join token (LINE) for all hosts of a site. It is derived from your key, which\n"
-     "must be an admin's, and can be printed again. --new creates a new token; the previous one remains\n"
-     "valid until the next --new or --revoke-former. If a token was stolen, --new --revoke-former\n"
-     "revokes it at once, for all hosts that use it.\n"
+     "\"key\" prints the join token for all hosts of a site. The token is derived from your admin key, so\n"
+     "you can print it again later. --new creates a new token; the previous one remains valid until the\n"
+     "next --new or --revoke-former. If a token was stolen, --new --revoke-former revokes it at once, for\n"
+     "all hosts that use it.\n"
      "\n"
      "\"join\", on an application host, installs and starts the service with that token, and waits until a\n"
-     "relay has accepted the host. Running it again changes nothing. If LINE is -, the token is read\n"
-     "from standard input. --set takes the options of an observer, such as route_file, route_pgbouncer\n"
-     "and hook.\n"
+     "relay has accepted the host. Running it again changes nothing. If TOKEN is -, the token is read from\n"
+     "standard input. --set takes the options of an observer, such as route_file, route_pgbouncer and\n"
+     "hook.\n"
      "\n"
      "\"relay off\" stops directing hosts to a relay that has been shut down permanently. Run it against\n"
      "the witness or observer next to that relay.\n"
@@ -452,7 +457,7 @@ const struct command_row commands[] = {
      "    pgmesh hosts --site fra --state stalled\n"
      "    pgmesh hosts key --site fra --new --revoke-former",
      options_hosts, command_hosts},
-    {"upgrade", "--to VERSION | --back", "upgrade PostgreSQL to a new major version, or go back",
+    {"upgrade", "--to VERSION | --back", "upgrade PostgreSQL to a new major version, or undo the upgrade",
      "Run this as root on the primary's host, after installing the new version's packages on every\n"
      "database server. While PostgreSQL is still running, it checks programs, disk space and settings,\n"
      "and runs pg_upgrade --check. Then writes stop, the data is upgraded, and the cluster resumes with\n"
@@ -505,7 +510,7 @@ const struct command_row commands[] = {
      "Example:\n"
      "    pgmesh approve 5f3a --key ~/.config/pgmesh/operator.key",
      options_none, command_approve},
-    {"root", "rotate | compact | passphrase", "rotate the root key, change its passphrase, or compact the roster",
+    {"root", "rotate | compact | passphrase", "manage the root key, or compact the roster of members and keys",
      "The root key certifies the members and operators of the cluster. Keep it offline, encrypted with a\n"
      "passphrase. \"passphrase\" changes or adds the passphrase, without contacting a member.\n"
      "\n"
@@ -513,8 +518,10 @@ const struct command_row commands[] = {
      "re-signs everything that is still valid. Members switch to it at once, or when they return. From\n"
      "then on, anything that the old key signs is refused. Requires an operator key.\n"
      "\n"
-     "\"compact\" reclaims the roster space of revoked members and operators, unset parameters and removed sites.\n"
-     "Upgrade all members and application hosts first: earlier versions cannot read the result.\n"
+     "The roster is the signed list of members, operators, keys and cluster-wide settings, and its size is\n"
+     "limited. \"compact\" frees the space used by revoked members and operators, unset parameters and\n"
+     "removed sites. Upgrade all members and application hosts first: earlier versions cannot read the\n"
+     "result.\n"
      "\n"
      "Example:\n"
      "    pgmesh root passphrase --root-key root.key\n"
@@ -522,8 +529,9 @@ const struct command_row commands[] = {
      "    pgmesh root rotate --root-key root.key --new root-2027.key",
      options_root, command_root},
     {"control", "", "connect standard input and output to the local member",
-     "This is the far end of a control_command line in pgmesh.conf, with which pgmesh reaches a member on\n"
-     "another host. Commands are signed before they are sent, so your keys stay on your machine.\n"
+     "Used for remote access: the control_command setting in pgmesh.conf runs this command on a member's\n"
+     "host, for example through ssh. Commands are signed before they are sent, so your keys stay on your\n"
+     "machine.\n"
      "\n"
      "Example:\n"
      "    pgmesh control --config /etc/pgmesh/db1/node.conf\n"

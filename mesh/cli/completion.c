@@ -36,7 +36,7 @@ static void options_words(FILE *to, const struct option_row *rows)
 static void bash(FILE *to, const struct command_row *commands, int commands_n)
 {
     fputs(
-        "# bash completion for pgmesh; to be read by: . <(pgmesh completion bash)\n"
+        "# bash completion for pgmesh; load it with: . <(pgmesh completion bash)\n"
         "_pgmesh() {\n"
         "    local cur=${COMP_WORDS[COMP_CWORD]} prev=${COMP_WORDS[COMP_CWORD - 1]} command= words= i\n"
         "    for ((i = 1; i < COMP_CWORD; i++)); do\n"
@@ -105,7 +105,7 @@ static void zsh(FILE *to, const struct command_row *commands, int commands_n)
 {
     fputs(
         "#compdef pgmesh\n"
-        "# zsh completion for pgmesh; to be kept as _pgmesh in a directory of $fpath\n"
+        "# zsh completion for pgmesh; save it as _pgmesh in a directory of $fpath\n"
         "_pgmesh() {\n"
         "    local -a commands\n"
         "    commands=(\n",

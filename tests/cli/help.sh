@@ -59,7 +59,7 @@ expect 'a configuration with a slip' 2 'Perhaps "control" was meant' status --co
 echo 'control = nobody.sock' >gone.conf
 expect 'nobody there' 3 'no member answers at "nobody.sock"' status --config gone.conf
 expect 'the environment names a configuration' 3 'no member answers' status --config gone.conf
-PGMESH_CONFIG=gone.conf expect 'PGMESH_CONFIG' 3 'socket taken from gone.conf' status
+PGMESH_CONFIG=gone.conf expect 'PGMESH_CONFIG' 3 'socket path comes from gone.conf' status
 expect 'a socket by hand' 3 'no member answers at "other.sock"' status --control other.sock
 expect 'complaints as JSON' 3 'no member answers' status --control other.sock --output json
 holds 'with code and hint' '.error.code == "no_contact" and (.error.hint | length > 0)'

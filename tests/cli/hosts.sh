@@ -24,7 +24,7 @@ verdict 'it says how to get another one' grep -q 'REFUSED.*pgmesh hosts key --si
 expect 'doctor: where relays refuse the key' 1 '' doctor --from refused.json
 jq '.members[].ready = false' "$here/recorded/host.json" >host.json
 expect 'status: where no relay says that the primary serves' 4 '' status --from host.json
-verdict 'it says so' grep -q 'no relay reports that it accepts writes' <<<"$out"
+verdict 'it says so' grep -q 'not confirmed to accept writes' <<<"$out"
 expect 'where: on an application host' 0 '' where --from "$here/recorded/host.json" --format host
 verdict 'it is the address for applications' [ "$out" = 10.0.0.2 ]
 
@@ -79,7 +79,7 @@ expect 'key: nothing to end there' 1 'no key to revoke' hosts key --site paris -
 verdict 'neither takes room' [ "$(grep -c ' door ' orders/wit1/state/roster)" = 1 ]
 expect 'key: a site of hosts alone' 0 '' hosts key --site paris --new "${admin[@]}"
 for site in s{3..8}; do run hosts key --site "$site" --new "${admin[@]}"; done
-expect 'key: of a ninth site' 1 'sites already have keys' hosts key --site s9 --new "${admin[@]}"
+expect 'key: of a ninth site' 1 'cannot create keys for more than' hosts key --site s9 --new "${admin[@]}"
 expect 'key: takes an admin' 5 '' hosts key --site fra "${socket[@]}"
 
 # An application host: a folder alone, since no service may be installed here.

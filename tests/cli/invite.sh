@@ -37,12 +37,12 @@ verdict 'the list shows it' grep -q 'wit3  *waiting' <<<"$out"
 expect 'the same name again' 1 'already exists' member invite "$(spec wit3 4)" "${root[@]}" "${operator[@]}"
 
 expect 'join: no such address' 2 'invalid URL' join --from "$net.2:8008" --token-file token3
-expect 'join: --start without --from' 2 '--from is required' join --start
+expect 'join: --start without --from' 2 'require --from' join --start
 if [ "$(id -u)" = 0 ]; then
     PATH=/usr/bin:/bin expect 'join: nothing to start it with, and the token is still good' 1 'pgmesh-member is not installed' join --from "$url" --token-file token3 --start
 fi
 expect 'join: --from and --key' 2 'cannot be used with --key' join --from "$url" --key k --request r
-expect 'join: a token without --from' 2 '--from is required' join --token-file token3
+expect 'join: a token without --from' 2 'require --from' join --token-file token3
 cp token3 seen && chmod 644 seen
 expect 'join: a token that others can read' 5 'is readable by other users' join --from "$url" --token-file seen
 sed 's/-1-./-1-z/' token3 >slip && chmod 600 slip

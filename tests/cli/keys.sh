@@ -62,7 +62,7 @@ expect 'rotate: a request' 0 '' member rotate wit1 --request wit1.request "${con
 verdict 'the new key waits in the state folder' [ "$(stat -c %a orders/wit1/state/member.key.next)" = 600 ]
 verdict 'and is not in the request' not grep -qF "$(cat orders/wit1/state/member.key.next)" wit1.request
 expect "rotate: another's request" 1 'is from "wit1"' member rotate wit2 --sign wit1.request "${root[@]}" "${operator[@]}"
-expect 'rotate: not a request' 1 'is not a request' member rotate wit1 --sign good "${root[@]}" "${operator[@]}"
+expect 'rotate: not a request' 1 'is not a valid rotate request' member rotate wit1 --sign good "${root[@]}" "${operator[@]}"
 
 # The root key, without a quorum and with wit2 away.
 kill -TERM "${started[1]}"

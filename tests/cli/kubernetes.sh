@@ -69,7 +69,7 @@ chmod 666 remote.conf
 expect 'a file that others can write may name no command' 5 'control_command is not allowed' status --config remote.conf
 verdict 'and none was run' test ! -e ran
 remote false
-expect 'waiting for the members has an end' 3 'not all running in time' start --wait 1s --config remote.conf
+expect 'waiting for the members has an end' 3 'timed out waiting for all members' start --wait 1s --config remote.conf
 expect 'and a limit' 2 'at most 1h' start --wait 1d --config remote.conf
 
 # ---- the Services ----

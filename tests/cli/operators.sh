@@ -142,7 +142,7 @@ gone() { "$pgmesh" operator list "${two[@]}" --output json | jq -e '.two_persons
 verdict 'everywhere' await gone
 expect 'no order of the revoked one is taken' 5 'the key of anna is revoked' pause --key anna2.key --key-passphrase-file pass "${two[@]}"
 expect 'with one admin left, one suffices' 4 'no member can execute' member remove wit2 "${first[@]}"
-expect 'a revoked name stays taken' 1 'until the roster is compacted' operator add anna --role viewer --public "$vera" "${root[@]}" "${one[@]}"
+expect 'a revoked name stays taken' 1 'cannot be reused until' operator add anna --role viewer --public "$vera" "${root[@]}" "${one[@]}"
 verdict 'the journal names who asked, and what' grep -q 'event 1 +pending root1 (an admin) orders: member remove wit2; it waits' orders/wit2/state/journal
 expect 'a rule that could not be met' 1 'two-person approval requires at least two admins' operator two-persons on "${root[@]}" "${one[@]}"
 expect 'the last admin may go, and that is said' 0 'no admin is left' operator remove root1 "${root[@]}" "${one[@]}"

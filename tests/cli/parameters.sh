@@ -21,8 +21,8 @@ jq -n --slurpfile status "$here/recorded/healthy.json" --argjson db1 "$(host db1
                      {name: "work_mem", value: "64MB", by: "anna", approved_by: null, runs_program: false}],
         waiting: [{name: "archive_command", value: "true", by: "anna", runs_program: true, number: "3f9c2a10"}]}}' >answers.json
 run show --from answers.json
-verdict 'show: the hosts that differ, and those that wait' grep -Eq '^ *max_connections +300 +db2: refused; db3: away +db1' <<<"$out"
-verdict 'show: a value of its own' grep -Eq '^ *work_mem +64MB +db2: 7MB; db3: away +–' <<<"$out"
+verdict 'show: the hosts that differ, and those that wait' grep -Eq '^ *max_connections +300 +db2: refused; db3: unavailable +db1' <<<"$out"
+verdict 'show: a value of its own' grep -Eq '^ *work_mem +64MB +db2: 7MB; db3: unavailable +–' <<<"$out"
 verdict 'show: what waits for a second person' grep -q 'pgmesh approve 3f9c2a10' <<<"$out"
 run show work_mem --from answers.json
 verdict 'show NAME: host by host' grep -q 'db2 overrides it with 7MB in its node.conf' <<<"$out"

@@ -24,6 +24,6 @@ expect 'the refused name is still free' 0 '' operator add bert --out bert.key "$
 mkdir orders/wit2/state/roster.tmp
 expect 'another member cannot write' 1 'the revocation of anna is not confirmed by db1, wit2' operator remove anna "${one[@]}"
 rmdir orders/wit2/state/roster.tmp
-expect 'a member that is down is named' 0 'not yet in effect on db1: not reachable' operator remove anna "${one[@]}" --output json
+expect 'a member that is down is named' 0 'not yet in effect on these unreachable members: db1' operator remove anna "${one[@]}" --output json
 holds 'in JSON too' '.revoked and .pending_on == ["db1"]'
 verdict 'the others have it when the command returns' revoked_on wit2 anna

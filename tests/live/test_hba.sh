@@ -66,7 +66,7 @@ expect 'its last rule is in force' admits db1
 stop db2
 printf '%s\n' '# Nobody at all.' 'local all all reject' 'host all all all reject' 'host replication all all reject' >"$work/closed.conf"
 must 'everybody is rejected while a server is down' exits 0 pgmesh_as wit1 hba set "$work/closed.conf"
-expect 'that server is named' said 'db2 when it runs again'
+expect 'that server is named' said 'db2 applied when the server is back'
 expect 'the primary rejects the role' rejects db1
 start db2
 must 'pgmesh is not locked out: the standby streams again' await 60 whole 1

@@ -147,7 +147,7 @@ impatient() { # a standby is lost on the way, and comes back only when the drill
     await 20 primary_is_not db2 && crash db3
     wait "$pid" || code=$?
     start db3
-    [ "$code" != 0 ] && grep -q 'not ready again' "$work/log/drill-1.txt" && return
+    [ "$code" != 0 ] && grep -q 'not ready for another failover' "$work/log/drill-1.txt" && return
     sed 's/^/# /' "$work/log/drill-1.txt"
     return 1
 }

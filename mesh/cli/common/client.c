@@ -177,7 +177,7 @@ static int config_read(struct client *c, const char *file)
     if (c->n_sockets + c->commands.n == 0 && c->x->control == NULL && c->x->from == NULL)
         return output_fail(&c->x->out, EXIT_NO_CONTACT,
                            text("file \"%s\" does not specify a member to connect to", file),
-                           "It lacks the line \"control = PATH\".",
+                           "The file has no \"control = PATH\" line.",
                            "PATH is a member's control socket: control.sock in its state directory.");
     return EXIT_OK;
 }
@@ -223,10 +223,11 @@ static int recorded_open(struct client *c)
                            "Create such a file with \"pgmesh status --output json > FILE\".");
     if (json_is_object(c->recorded))
         return EXIT_OK;
-    return output_fail(
-        &c->x->out, EXIT_REFUSED, text("file \"%s\" does not contain saved pgmesh output", file),
-        c->recorded == NULL ? text("Line %d: %s.", error.line, error.text) : "It is not a JSON object.",
-        "Create such a file with \"pgmesh status --output json > FILE\".");
+    return output_fail(&c->x->out, EXIT_REFUSED,
+                       text("file \"%s\" does not contain saved pgmesh output", file),
+                       c->recorded == NULL ? text("Line %d: %s.", error.line, error.text)
+                                           : "The content is not a JSON object.",
+                       "Create such a file with \"pgmesh status --output json > FILE\".");
 }
 
 /* The answer to a request of that name; NULL: the document has none. */
@@ -319,7 +320,7 @@ static int no_contact(struct client *c)
     if (c->commands.n > 0)
         return output_fail(&c->x->out, EXIT_NO_CONTACT,
                            text("no member answers through the control_command lines of \"%s\"", c->source),
-                           text("The first that failed: %s", c->commands.why),
+                           text("First failure: %s", c->commands.why),
                            "Check that the members are running, and that you can run these commands.");
     int error = errno, last = c->n_sockets - 1;
     const char *path = c->sockets[last],
@@ -338,7 +339,7 @@ static int no_contact(struct client *c)
         last == 0
             ? text("no member answers at \"%s\"", path)
             : text("no member answers at any of %d sockets, the last of which is \"%s\"", last + 1, path),
-        text("%s (socket taken from %s).", why, c->source),
+        text("%s (the socket path comes from %s).", why, c->source),
         unit != NULL      ? text("Start it with \"systemctl start %s\". \"journalctl -u %s\" shows why it "
                                       "stopped.",
                                  unit, unit)
@@ -418,17 +419,18 @@ static bool read_line(int fd, struct reader *r, size_t *n, long long until, cons
         }
         if (r->room - r->used < 65536) {
             char *more = r->room > CLIENT_LINE_MAX ? NULL : realloc(r->bytes, r->room + 262144);
-            *why = "Its reply is too long.";
+            *why = "The reply is too long.";
             if (more == NULL)
                 return false;
             r->bytes = more;
             r->room += 262144;
         }
-        *why = "It did not answer in time.";
+        *why = "The member did not answer in time.";
         if (!ready(fd, POLLIN, until))
             return false;
         ssize_t got = recv(fd, r->bytes + r->used, r->room - r->used, 0);
-        *why = got == 0 ? "The member closed the connection without an answer." : "Could not read its reply.";
+        *why =
+            got == 0 ? "The member closed the connection without an answer." : "The reply could not be read.";
         if (got == 0 || (got < 0 && errno != EINTR && errno != EAGAIN))
             return false;
         r->used += got > 0 ? (size_t)got : 0;
@@ -450,7 +452,7 @@ static int converse(struct client *c, int fd, const json_t *request, long long u
             r.used -= n;
             if (!json_is_object(answer)) {
                 json_decref(answer);
-                why = "Its reply is not a JSON object.";
+                why = "The reply is not a JSON object.";
                 break;
             }
             done = take(arg, answer);

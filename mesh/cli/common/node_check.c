@@ -45,7 +45,7 @@ static enum node_answer run_check(const char *file, const char *option, const ch
     json_t *said = json_loadb(answer, r.output.n, 0, NULL);
     if (said == NULL) {
         problem_fact(p, "could not run pgmesh-node");
-        problem_hint(p, "Check that its package is installed on this host.");
+        problem_hint(p, "Check that the package containing pgmesh-node is installed on this host.");
         return NODE_UNKNOWN;
     }
     problem_fact(p, " ");
@@ -79,8 +79,8 @@ bool node_check_upgrade(const char *file, const char *what, struct json_t **foun
     *found = json_loadb(answer, r.output.n, 0, NULL);
     if (*found == NULL) {
         problem_fact(p, "could not run pgmesh-node");
-        return problem_hint(p, "Check that the same version of its package is installed on this host, and "
-                               "run this command as root.");
+        return problem_hint(p, "Check that pgmesh-node is installed on this host in the same version as this "
+                               "command, and run this command as root.");
     }
     if (json_flag(*found, "ok"))
         return true;

@@ -21,7 +21,7 @@ static int no_key(struct order *o)
         &o->x->out, EXIT_PERMISSION, "no operator key was found",
         text("Commands must be signed, but %s does not specify a key.", o->client.source),
         "Specify your key with --key FILE, or use the operator's pgmesh.conf that \"pgmesh init\" created: "
-        "--config FOLDER/operator/pgmesh.conf.");
+        "--config DIR/operator/pgmesh.conf.");
 }
 
 static int load_cluster(struct order *o)
@@ -56,7 +56,8 @@ static int load_key(struct order *o)
     return output_fail(
         &o->x->out, EXIT_PERMISSION,
         text("key file \"%s\" does not belong to an operator of cluster \"%s\"", path, o->cluster.name),
-        text("Neither the cluster file \"%s\" nor the roster certifies it.", o->client.cluster_file),
+        text("The key is not listed in the cluster file \"%s\", and has not been added with \"pgmesh "
+             "operator add\".", o->client.cluster_file),
         "\"pgmesh operator list\" shows who may run commands.");
 }
 
@@ -234,8 +235,7 @@ int order_give(struct order *o)
             return code;
         if (!command_sign_base(&o->command.base, o->status))
             return output_fail(&o->x->out, EXIT_REFUSED, "the member did not report its cluster state",
-                               "A command is signed for the current cluster state, and cannot be sent "
-                               "without it.",
+                               "The current cluster state is needed to sign the command.",
                                "Check that the member runs the same pgmesh "
                                "version as this command.");
         o->command.term = o->view.term;

@@ -414,7 +414,7 @@ const char *text_meant(const char *word, const char *const *words, size_t n)
                                      words[i]);
         }
     if (matches > 1)
-        return text("It is ambiguous: it could be %s.", list);
+        return text("The name is ambiguous: it could be %s.", list);
     const char *near = text_nearest(word, words, n);
     return near == NULL ? NULL : text("Perhaps \"%s\" was meant.", near);
 }

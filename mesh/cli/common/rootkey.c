@@ -44,7 +44,7 @@ int rootkey_for(struct inspect *x, const struct cluster *c, const struct roster 
         text("\"%s\" is %s root key of cluster %s", r->file, former ? "a previous" : "not the", c->name),
         former ? "The key was rotated, and its signatures are no longer accepted."
                : "The cluster file names a different root key.",
-        former ? "Use the file that \"pgmesh root rotate\" created last."
+        former ? "Use the key file from the most recent \"pgmesh root rotate\"."
                : "Use the root.key that \"pgmesh init\" created for this cluster.");
 }
 

@@ -18,8 +18,7 @@ static void print_primary(struct output *o, const struct view *v)
     else
         output_tone(o, v->serving ? TONE_GOOD : TONE_BAD, 2, "cluster %s · term %llu · primary %s (%s) · %s",
                     v->cluster, v->term, m->name, m->site,
-                    v->serving ? json_text(m->json, "pg_address")
-                               : "no relay reports that it accepts writes");
+                    v->serving ? json_text(m->json, "pg_address") : "not confirmed to accept writes");
 }
 
 const char *status_host_line(const struct view *v)
@@ -33,7 +32,7 @@ static void print_relays(struct output *o, const json_t *relays)
     json_t *one;
     size_t i;
     if (json_array_size(relays) == 0)
-        output_field(o, "relays", "none is connected");
+        output_field(o, "relays", "no relay is connected");
     json_array_foreach((json_t *)relays, i, one)
         output_field(o, i == 0 ? "relays" : "", "%s (%s) · %s", json_text(one, "address"),
                      json_text(one, "site"), json_text(one, "state"));

@@ -55,7 +55,7 @@ bool join_server_open(struct door *d, const struct address *at, struct problem *
     return problem_hint(err, error == EADDRINUSE
                                  ? "Check whether a member is already using that port. To create only the "
                                    "directories, omit --start."
-                                 : "It must be an address of this host.");
+                                 : "The address must belong to this host.");
 }
 
 void join_server_close(struct door *d)
@@ -70,7 +70,7 @@ void join_server_tell(struct output *out, const struct door *d, const struct add
 {
     char token[INVITE_TOKEN_SIZE], shown[ADDRESS_TEXT_SIZE];
     invite_token_print(token, &d->token);
-    output_text(out, 0, "Now run this as root on %s, where the packages are installed:",
+    output_text(out, 0, "Now run this as root on %s, after installing the pgmesh packages there:",
                 d->n == 1 ? text("the host of %s", d->guests[0].name) : "each of the other hosts");
     fprintf(out->to, "\n    pgmesh join %s@%s\n\n", token, address_print(shown, at));
     output_text(

@@ -162,8 +162,8 @@ static int write_folder(struct joining *g)
 {
     struct problem err = {0};
     if (g->j->out == NULL && !cluster_name_valid(g->member))
-        return output_fail(&g->x->out, EXIT_REFUSED, "the member directory has no name", NULL,
-                           "Specify one with --out FOLDER.");
+        return output_fail(&g->x->out, EXIT_REFUSED, "the received member directory has no valid member name",
+                           NULL, "Specify where to create the directory with --out DIR.");
     snprintf(g->out, sizeof g->out, "%s", g->j->out ? g->j->out : g->member);
     return make_target_free(g->out, &err) && make_in_one_move(g->out, fill, &g, &err)
                ? EXIT_OK

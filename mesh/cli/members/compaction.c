@@ -109,7 +109,8 @@ static int find_record(struct order *o, struct proof *p, const char *vouched)
         return EXIT_OK;
     return output_fail(
         &o->x->out, EXIT_REFUSED, "could not verify the current voters, so the roster was not compacted",
-        "This member lacks the certificate or the signing keys of an earlier change of the voters.",
+        "An earlier change to the set of voters cannot be verified, because this member lacks its "
+        "certificate or the keys that signed it.",
         text("If \"pgmesh members\" shows the same voters on the other hosts, run \"pgmesh root compact "
              "--voters %s\".",
              voters));
@@ -290,7 +291,9 @@ int compaction_make_room(struct order *o, const struct key *root, enum compactio
         code = submit_snapshot(o);
     if (code != EXIT_OK)
         return code;
-    output_tone(&o->x->out, TONE_FAINT, 2, "the roster was compacted to make room");
+    output_tone(&o->x->out, TONE_FAINT, 2,
+                "obsolete entries were removed from the roster (the list of members and keys) "
+                "to make room");
     return need != COMPACTION_FOR_ROOT && requires_snapshot(o, need) ? refuse_full(o, need) : EXIT_OK;
 }
 

@@ -41,7 +41,8 @@ static int check_new(struct order *o, const struct plan_member *m, member_id rep
     if (k != NULL && k->member.id != replaces)
         return output_fail(
             &o->x->out, EXIT_REFUSED, text("a member named \"%s\" already exists", m->name),
-            k->member.revoked ? "It was revoked, and its name stays taken until the roster is compacted." : NULL,
+            k->member.revoked ? "The name belongs to a revoked key, and cannot be reused until \"pgmesh root "
+                                "compact\" is run." : NULL,
             !role_is_person(k->member.role)
                 ? text("To give its name to a new host, run \"pgmesh member replace %s\". Otherwise choose another "
                        "name.",
@@ -105,16 +106,18 @@ static void tell_next(struct order *o, const struct enlist *e, bool elsewhere)
     if (elsewhere)
         output_text(
             out, 2,
-            "\"%s\" contains no secrets. Copy it to the host that has the key, and run there: pgmesh join "
-            "--key FILE --folder FOLDER, then pgmesh-member add FOLDER --start",
+            "Directory \"%s\" contains no secrets. Copy it to the host that has the key, and run "
+            "there: pgmesh join --key FILE --folder DIR, then pgmesh-member add DIR --start",
             p->out);
     else
         next_steps_tell(out, &(struct next_folder){p->out, &m->mesh[0]}, 1);
     if (e->replaces != MEMBER_NONE)
-        output_text(out, 2, "When \"pgmesh status\" shows it as up, run \"pgmesh member replace %s\" again.",
+        output_text(out, 2,
+                    "When \"pgmesh status\" shows the member as up, run \"pgmesh member replace %s\" again.",
                     m->name);
     else if (m->role != ROLE_OBSERVER)
-        output_text(out, 2, "When \"pgmesh status\" shows it as up, give it a vote: pgmesh member vote %s on",
+        output_text(out, 2,
+                    "When \"pgmesh status\" shows the member as up, give it a vote: pgmesh member vote %s on",
                     m->name);
 }
 
@@ -142,7 +145,7 @@ static char *read_pass(const struct enlist *e, enum role role, size_t *n, struct
     if (e->like.folder != NULL)
         return inherit_read_pass(&e->like, role, n, err);
     problem_fact(err, "a member with role %s needs the passwords of pgmesh's roles", cluster_role_name(role));
-    problem_hint(err, "Specify the directory of another database server with --like FOLDER, to copy its "
+    problem_hint(err, "Specify the directory of another database server with --like DIR, to copy its "
                       "pg.pass.");
     return NULL;
 }
@@ -171,7 +174,8 @@ static void tell_certificate(struct output *out, const struct enlist *e)
         return;
     output_notice(out,
                   text("%s has no TLS certificate yet, but the other database servers require one", m->name),
-                  text("Before you start it, set its own certificate and key in its node.conf: %s and %s.",
+                  text("Before you start the member, set its own certificate and key in its node.conf: %s "
+                       "and %s.",
                        option, by_certificate ? "pg_tls_key" : "pg.ssl_key_file"));
 }
 
@@ -304,7 +308,8 @@ static int hand_over(struct order *o, struct enlist *e)
         join_server_close(&door);
     }
     if (!open) { /* by hand, then */
-        output_text(out, 2, "To continue with a new token, run the same command again. Or:");
+        output_text(out, 2, "To continue with a new token, run the same command again. Alternatively, "
+                            "install the member by hand:");
         tell_next(o, e, false);
         return EXIT_REFUSED;
     }
@@ -387,7 +392,7 @@ int enlist_member(struct order *o, struct enlist *e)
     struct inspect *x = o->x;
     if (e->plan.out == NULL)
         return usage(x, "no output directory was specified", "Specify where to create the new member's directory with "
-                                              "--out FOLDER.");
+                                              "--out DIR.");
     e->plan.cluster = "";
     if (!inherit_take_settings(&e->like, &e->plan, &err) || !plan_check_one(&e->plan, &err))
         return output_problem(&x->out, EXIT_USAGE, &err);
@@ -411,7 +416,7 @@ int enlist_revoke(struct order *o, struct inspect *x, const char *name, const st
     if (m != NULL && (code = order_unlock(o)) == EXIT_OK &&
         (code = rootkey_revoke(o, root_key, m->member.id)) == EXIT_OK &&
         (code = revocation_confirm(o, name, &pending)) == EXIT_OK)
-        output_text(&x->out, 2, "its certificate is revoked%s",
+        output_text(&x->out, 2, "the member's certificate is revoked%s",
                     revocation_is_everywhere(pending) ? ": every member refuses its key" : "");
     json_decref(pending);
     order_close(o);

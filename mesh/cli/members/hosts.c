@@ -25,12 +25,14 @@ const struct option_row options_hosts[] = {
      "list only hosts whose connections to the primary are in this state: connected, stalled, connecting "
      "or none"},
     {"after", "N", "skip the first N hosts"},
-    {"new", NULL, "with \"key\": create a new key; the previous one remains valid until the next --new"},
+    {"new", NULL,
+     "with \"key\": create a new join token; the previous one remains valid until the next "
+     "--new"},
     {"revoke-former", NULL,
-     "with \"key\": revoke the previous key; with --new, only the new key remains valid"},
-    {"remove", NULL, "with \"key\": revoke all keys of the site"},
+     "with \"key\": revoke the previous token; with --new, only the new token remains valid"},
+    {"remove", NULL, "with \"key\": revoke all join tokens of the site"},
     {"set", "OPTION=VALUE", "with \"join\": set an option in host.conf, as for an observer; can be repeated"},
-    {"out", "FOLDER", "with \"join\": only write the directory, and start nothing"},
+    {"out", "DIR", "with \"join\": only write the directory, and start nothing"},
     {"local-port", "PORT",
      "with \"join\": port on localhost that always leads to the primary (0 disables "
      "it)"},
@@ -80,7 +82,7 @@ static int tell_hosts(struct inspect *x, const struct hosts_asked *a, json_t *an
     else
         print_table(&x->out, hosts);
     if (next > 0)
-        output_text(&x->out, 2, "There are more: pgmesh hosts%s%s --after %lld",
+        output_text(&x->out, 2, "To list more hosts: pgmesh hosts%s%s --after %lld",
                     a->site ? text(" --site %s", a->site) : "", a->state ? text(" --state %s", a->state) : "",
                     next);
     json_decref(answer);
@@ -195,10 +197,9 @@ int command_hosts(struct inspect *x)
     bool key = n == 1 && strcmp(word[0], "key") == 0, join = n == 2 && strcmp(word[0], "join") == 0,
          forget = n == 2 && strcmp(word[0], "relay") == 0 && strcmp(word[1], "off") == 0;
     if (option == ARGS_WORD || (n > 0 && !key && !join && !forget))
-        return usage(
-            x, "invalid arguments",
-            "Use \"hosts\", \"hosts key --site SITE\", \"hosts relay off\" or, on an application host, "
-            "\"hosts join LINE\".");
+        return usage(x, "invalid arguments",
+                     "Use \"hosts\", \"hosts key --site SITE\", \"hosts relay off\" or, on an application "
+                     "host, \"hosts join TOKEN\".");
     if ((a.remove && (!key || a.new_key || a.revoke_former)) || (!key && (a.new_key || a.revoke_former)) ||
         (!join && (a.out || a.n_set > 0)) || (n > 0 && (a.state || a.after)) || (join && a.site))
         return usage(x, "these options cannot be used together", NULL);

@@ -202,7 +202,8 @@ static int check_options(struct joining *j)
 {
     for (int i = 0; i < j->a->n_set; i++)
         if (strchr(j->a->set[i], '=') == NULL || strchr(j->a->set[i], '\n') != NULL)
-            return usage(j->x, text("--set %s: no value", j->a->set[i]), "Use --set OPTION=VALUE.");
+            return usage(j->x, text("--set %s: a value is required", j->a->set[i]),
+                         "Use --set OPTION=VALUE.");
     return EXIT_OK;
 }
 
@@ -256,8 +257,8 @@ static int judge_former(struct joining *j)
         return output_fail(&j->x->out, EXIT_REFUSED,
                            text("\"%s\" exists and is not the directory of an application host", j->folder),
                            problem.fact,
-                           "Existing files are never replaced. Move it elsewhere, and run the command "
-                           "again.");
+                           "Existing files are never replaced. Move that directory elsewhere, and run the "
+                           "command again.");
     bool same = memcmp(&former.cluster, &j->door.cluster, sizeof former.cluster) == 0;
     j->changed = j->changed || memcmp(&former, &j->door, sizeof former) != 0;
     keys_wipe(&former, sizeof former);
@@ -303,7 +304,7 @@ static int find_service(struct joining *j)
     char said[1024];
     if (geteuid() != 0)
         return output_fail(&j->x->out, EXIT_PERMISSION, "only root may install a service", NULL,
-                           "Run this as root, or use --out FOLDER to create only the directory.");
+                           "Run this as root, or use --out DIR to create only the directory.");
     j->user = getpwnam("pgmesh");
     if (j->user == NULL || !call_tool("pgmesh-hosts", (const char *const[]){"--version", NULL}, said))
         return output_fail(&j->x->out, EXIT_REFUSED, "the program pgmesh-hosts is not installed", NULL,
@@ -316,7 +317,7 @@ static int start_service(struct joining *j)
     char said[1024];
     if (access("/run/systemd/system", F_OK) != 0) {
         output_notice(&j->x->out, "systemd is not running, so nothing was started",
-                      text("Start it yourself: pgmesh-hosts --config %s/host.conf", j->folder));
+                      text("Start the service manually: pgmesh-hosts --config %s/host.conf", j->folder));
         return EXIT_OK;
     }
     if (call_tool("systemctl", (const char *const[]){"enable", "--now", service, NULL}, said) &&
@@ -364,7 +365,7 @@ static int await_relay(struct joining *j)
     return up ? EXIT_OK
               : output_fail(
                     &j->x->out, EXIT_NO_CONTACT, "no relay has accepted this host yet",
-                    text("The service keeps trying: %s.", names),
+                    text("The service keeps trying these relays: %s.", names),
                     text("Check that the token is current (\"pgmesh hosts key --site %s\" prints it), and "
                          "that no firewall blocks the relay.",
                          j->door.site));
@@ -430,10 +431,11 @@ static void report_join(const struct joining *j)
         output_json(out, json_pack("{s:s, s:s, s:s, s:s, s:b}", "command", "hosts", "cluster", j->door.name,
                                    "site", j->door.site, "folder", j->folder, "changed", (int)j->changed));
     else if (j->changed)
-        output_tone(out, TONE_GOOD, 2, "This host follows cluster %s, in site %s: \"%s\"", j->door.name,
+        output_tone(out, TONE_GOOD, 2,
+                    "This host follows cluster %s, in site %s. Its configuration is in \"%s\".", j->door.name,
                     j->door.site, j->folder);
     else
-        output_text(out, 2, "Nothing has changed: this host follows cluster %s.", j->door.name);
+        output_text(out, 2, "Nothing has changed: this host already follows cluster %s.", j->door.name);
     if (!out->json && j->local_port != 0)
         output_text(out, 2, "Applications reach the primary through port %u of this host.", j->local_port);
 }

@@ -143,14 +143,14 @@ static int check_new_site(const struct site_key *k, const struct hosts_asked *a)
                            "Check the spelling of the site in \"pgmesh status\".");
     if (k->n_sites == HOST_SITES_MAX)
         return output_fail(
-            out, EXIT_REFUSED, text("the maximum of %d sites already have keys", HOST_SITES_MAX), NULL,
+            out, EXIT_REFUSED, text("cannot create keys for more than %d sites", HOST_SITES_MAX), NULL,
             "Hosts of several sites can share a token. To remove a site's key, run \"pgmesh hosts key "
             "--site SITE --remove\" and \"pgmesh root compact\".");
     if (a->new_key || has_site(&k->o->cluster, a->site))
         return EXIT_OK;
     return output_fail(
         out, EXIT_REFUSED, text("no member of the cluster is in site %s", a->site),
-        text("The maximum is %d sites.", HOST_SITES_MAX),
+        text("At most %d sites can have a key, so a misspelled name would waste one.", HOST_SITES_MAX),
         text("Check the spelling in \"pgmesh members\". For a site with only application hosts, run pgmesh "
              "hosts key --site %s --new",
              a->site));

@@ -163,8 +163,8 @@ void invitation_tell(struct order *o, struct invitation *v)
 static void print_list(struct inspect *x, const json_t *answer)
 {
     static const struct column columns[] = {{"MEMBER", 0, false}, {"TOKEN", 0, false},
-                                            {"UNTIL", 1, false},  {"TAKEN", 2, false},
-                                            {"FROM", 1, false},   {"SHOWN AGAIN", 1, true}};
+                                            {"UNTIL", 1, false},  {"USED AT", 2, false},
+                                            {"FROM", 1, false},   {"REUSE ATTEMPTS", 1, true}};
     struct table t;
     size_t i;
     json_t *one;
@@ -221,8 +221,8 @@ static int find_waiting(struct order *o, const char *name, uint8_t id[static HAS
             &o->x->out, EXIT_UNKNOWN,
             text("there is no open invitation for \"%s\" on %s", name, json_text(answer, "member")),
             "An invitation is stored only on the member on which it was created.",
-            "\"pgmesh member invite --list\" lists those on this member. If the token has been"
-            " used, run \"pgmesh member remove NAME --root-key FILE\".");
+            "\"pgmesh member invite --list\" lists the invitations on this member. If the token has "
+            "been used, run \"pgmesh member remove NAME --root-key FILE\".");
     json_decref(answer);
     return code;
 }

@@ -13,14 +13,14 @@ enum { JOIN_KEY, JOIN_REQUEST, JOIN_FOLDER, JOIN_FROM, JOIN_TOKEN_FILE, JOIN_CA_
 const struct option_row options_join[] = {
     [JOIN_KEY] = {"key", "FILE", "the new member's key: created with --request, used with --folder"},
     [JOIN_REQUEST] = {"request", "FILE", "create the key, and write a signing request to this file"},
-    [JOIN_FOLDER] = {"folder", "FOLDER", "directory from \"member add --sign\", to be completed with the key"},
+    [JOIN_FOLDER] = {"folder", "DIR", "directory from \"member add --sign\", to be completed with the key"},
     [JOIN_FROM] = {"from", "URL",
                    "fetch the member's directory from pgmesh-http at this URL; prompts for the token"},
     [JOIN_TOKEN_FILE] = {"token-file", "FILE",
                          "file (mode 0600) or fd:N with the token (default: prompt)"},
     [JOIN_CA_FILE] = {"ca-file", "FILE",
                       "CA certificates (PEM) for an https URL (default: the system's)"},
-    [JOIN_OUT] = {"out", "FOLDER", "where to create the fetched directory (default: the member's name)"},
+    [JOIN_OUT] = {"out", "DIR", "where to create the fetched directory (default: the member's name)"},
     [JOIN_START] = {"start", NULL,
                     "with --from, as root: install and start the member's service, and remove the directory"},
     [JOIN_MEMBER] = {"member", "NAME", "with TOKEN@ADDRESS: which member this host is, if its addresses do"
@@ -48,12 +48,12 @@ static int make_request(struct inspect *x, const char *path, const char *request
         return refuse(x, &err);
     if (x->out.json)
         output_json(&x->out, json_pack("{s:s,s:s,s:s}", "command", "join", "key", hex, "request", request));
-    output_tone(&x->out, TONE_GOOD, 2, "the key is in \"%s\" and stays here; the signing request is in "
-                                       "\"%s\"",
-                path, request);
+    output_tone(&x->out, TONE_GOOD, 2,
+                "the key is in \"%s\" and must stay on this host; the signing request is in \"%s\"", path,
+                request);
     output_text(&x->out, 2,
                 "On the host with the root key: pgmesh member add SPEC --sign %s --root-key FILE --out "
-                "FOLDER",
+                "DIR",
                 request);
     return EXIT_OK;
 }
@@ -157,7 +157,7 @@ int command_join(struct inspect *x)
     if (token.from != NULL)
         return usage(x, "--from cannot be used with --key, --request or --folder", NULL);
     if (token.token_file != NULL || token.ca_file != NULL || token.out != NULL || token.start)
-        return usage(x, "--from is required",
+        return usage(x, "--token-file, --ca-file, --out and --start require --from",
                      "--from fetches a complete member directory, including the "
                      "key.");
     if (path == NULL || (request == NULL) == (folder == NULL))

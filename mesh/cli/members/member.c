@@ -220,13 +220,13 @@ enum {
 };
 // clang-format off
 const struct option_row options_member[] = {
-    [MEMBER_OUT] = {"out", "FOLDER", "add: where to create the new member's directory"},
+    [MEMBER_OUT] = {"out", "DIR", "add: where to create the new member's directory"},
     [MEMBER_ROOT_KEY] = {"root-key", "FILE", "add, invite, replace, rotate, renew, address: root key to sign with; "
                                              "remove: also revoke the certificate"},
     [MEMBER_PASSPHRASE_FILE] = {"passphrase-file", "FILE", "file (mode 0600) with the root key's "
                                                            "passphrase (default: prompt)"},
-    [MEMBER_LIKE] = {"like", "FOLDER", "add, invite, replace: inherit settings and passwords from this directory of"
-                                       " an existing database server"},
+    [MEMBER_LIKE] = {"like", "DIR", "add, invite, replace: directory of an existing database server from which to "
+                                       "copy settings and passwords"},
     [MEMBER_SET] = {"set", "OPTION=VALUE", "add, invite, replace: set an option in the new member's node.conf"},
     [MEMBER_DAYS] = {"days", "N", "add, invite, rotate, renew: how long the certificate is valid (default:"
                                   " no expiry)"},
@@ -243,8 +243,8 @@ const struct option_row options_member[] = {
                       "add: print the join command for the new host, wait for it, and give the member a "
                       "vote; repeat to resume"},
     [MEMBER_YES] = {"yes", NULL, "remove, vote off: do not ask before reducing fault tolerance"},
-    [MEMBER_KUBERNETES] = {"kubernetes", "FOLDER", "add: add a pod (SPEC is NAME,ROLE,ZONE) to the cluster that \"init "
-                                                   "--kubernetes\" created in FOLDER, and run helm upgrade; repeat to resume"},
+    [MEMBER_KUBERNETES] = {"kubernetes", "DIR", "add: add a pod (SPEC is NAME,ROLE,ZONE) to the cluster that \"init "
+                                                   "--kubernetes\" created in DIR, and run helm upgrade; repeat to resume"},
     [MEMBER_CHART] = {"chart", "CHART", "add --kubernetes: the chart that the cluster was installed from"},
     [MEMBER_NO_VOTE] = {"no-vote", NULL, "add --start, replace: the new member gets no vote"},
     [MEMBER_NO_VOTE_FILE] = {"no-vote-file", NULL, "add: create the directory without a vote file, for mounting "
@@ -322,7 +322,8 @@ static int add_pod(struct order *o, struct enlist *e, const char *spec)
     if (!plan_member_add(&e->plan, spec, text("%.60s", spec), &err))
         return output_problem(&x->out, EXIT_USAGE, &err);
     if (e->plan.members[0].n_mesh > 0)
-        return usage(x, "a pod takes no address", "Omit --kubernetes to add a witness outside Kubernetes.");
+        return usage(x, "an address cannot be specified for a pod",
+                     "Omit --kubernetes to add a witness outside Kubernetes.");
     if (!file_path(config, e->kubernetes, "operator/pgmesh.conf") || !file_path(root_key, e->kubernetes, "root.key") ||
         !file_path(out, e->kubernetes, e->plan.members[0].name))
         return usage(x, "the directory path is too long", NULL);
@@ -379,13 +380,13 @@ static int removal(struct inspect *x, const char *name, const struct rootkey *ro
     if (code == EXIT_OK)
         code = take_out(x, name);
     if (code == EXIT_WAITS && root_key != NULL)
-        output_notice(&x->out, "its certificate has not been revoked yet",
+        output_notice(&x->out, "the member's certificate has not been revoked yet",
                       "Run the same command again after it has been approved.");
     if (code != EXIT_OK)
         return code;
     if (root_key->file != NULL)
         return enlist_revoke(&order, x, name, root_key);
-    output_notice(&x->out, "its certificate is still valid: it can connect, but cannot vote",
+    output_notice(&x->out, "the member's certificate is still valid: the member can connect, but cannot vote",
                   "Use --root-key FILE to revoke the certificate as well.");
     return EXIT_OK;
 }

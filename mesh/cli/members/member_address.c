@@ -48,8 +48,8 @@ int member_address_change(struct order *o, struct inspect *x, const char *name, 
     const struct cluster_member *known = order_target(o, name, false, &code);
     struct problem err = {0};
     if (known != NULL && known->member.revoked)
-        code =
-            output_fail(&x->out, EXIT_REFUSED, text("%s is revoked", name), "A revocation is final.", NULL);
+        code = output_fail(&x->out, EXIT_REFUSED, text("%s is revoked", name),
+                           "A revocation cannot be undone.", NULL);
     struct cluster_member m = known != NULL ? *known : (struct cluster_member){0};
     if (code == EXIT_OK)
         code = addresses_read(x, &m, addresses);

@@ -164,7 +164,7 @@ static int check_person(struct order *o, const struct person *p, struct member *
     m->role = roles[role];
     if (!cluster_name_valid(p->name))
         return usage(x, text("invalid name \"%s\"", p->name),
-                     "A name is a lower-case letter, then letters, digits, \"-\" and \"_\".");
+                     "A name starts with a lower-case letter, followed by letters, digits, \"-\" and \"_\".");
     if ((p->out == NULL) == (p->public == NULL))
         return usage(x, "exactly one of --out and --public is required",
                      "--out FILE creates a key, and --public HEX certifies one that the operator has "
@@ -172,7 +172,8 @@ static int check_person(struct order *o, const struct person *p, struct member *
     const struct cluster_member *known = cluster_find(&o->cluster, p->name);
     if (known != NULL && known->member.revoked)
         return output_fail(&x->out, EXIT_REFUSED, text("the name \"%s\" is already in use", p->name),
-                           "It was revoked, and its name stays taken until the roster is compacted.",
+                           "The name belongs to a revoked key, and cannot be reused until \"pgmesh root "
+                           "compact\" is run.",
                            "Choose another name, or run \"pgmesh root compact\".");
     if (known != NULL)
         return output_fail(&x->out, EXIT_REFUSED, text("the name \"%s\" is already in use", p->name), NULL,
@@ -258,11 +259,12 @@ static int remove_person(struct inspect *x, const struct person *p)
         return code;
     const struct cluster_member *m = cluster_find(&order.cluster, p->name);
     if (m == NULL || !role_is_person(m->member.role))
-        code = output_fail(&x->out, EXIT_UNKNOWN,
-                           text("\"%s\" is not an operator of cluster %s", p->name, order.cluster.name),
-                           m != NULL ? "It is a database server, a witness or an observer." : NULL,
-                           m != NULL ? "Use \"pgmesh member remove\" instead."
-                                     : "\"pgmesh operator list\" lists the operators.");
+        code =
+            output_fail(&x->out, EXIT_UNKNOWN,
+                        text("\"%s\" is not an operator of cluster %s", p->name, order.cluster.name),
+                        m != NULL ? "The name belongs to a database server, a witness or an observer." : NULL,
+                        m != NULL ? "Use \"pgmesh member remove\" instead."
+                                  : "\"pgmesh operator list\" lists the operators.");
     json_t *pending = NULL;
     if (code == EXIT_OK)
         code = rootkey_revoke(&order, &p->root, m->member.id);
@@ -365,8 +367,11 @@ int command_operator(struct inspect *x)
 
 int command_pending(struct inspect *x)
 {
-    static const struct column columns[] = {
-        {"NUMBER", 0, false}, {"BY", 0, false}, {"ORDER", 0, false}, {"LEFT", 1, true}, {"WHY", 2, false}};
+    static const struct column columns[] = {{"NUMBER", 0, false},
+                                            {"BY", 0, false},
+                                            {"COMMAND", 0, false},
+                                            {"EXPIRES IN", 1, true},
+                                            {"REASON", 2, false}};
     json_t *answer, *one;
     struct table t;
     size_t i;
@@ -435,8 +440,9 @@ static int check_order(struct order *o, const struct command *m)
     const struct cluster_member *who = cluster_member(&o->cluster, m->who);
     if (who == NULL || !right_reaches(who->member.role, right_role(m)) ||
         !sign_holds(m->signature, who->member.key, bytes, command_bytes(bytes, &o->cluster.id, m)))
-        return output_fail(&o->x->out, EXIT_REFUSED, "the first signature on the command is invalid",
-                           "It was not signed by an operator who may run this command in this cluster.", NULL);
+        return output_fail(
+            &o->x->out, EXIT_REFUSED, "the first signature on the command is invalid",
+            "The command was not signed by an operator who may run this command in this cluster.", NULL);
     if (m->who == o->who->member.id)
         return output_fail(&o->x->out, EXIT_PERMISSION, "permission denied: you cannot approve your own command",
                            "A different admin must approve it.",
@@ -472,7 +478,8 @@ int command_approve(struct inspect *x)
     struct command *m = &order.command;
     if ((code = ask_persons(&order, &answer)) == EXIT_OK && !find_order(answer, number, m))
         code = output_fail(&x->out, EXIT_UNKNOWN, text("no command \"%s\" is waiting for approval", number),
-                           "It was already executed, it has expired, or the cluster state has changed since.",
+                           "The command may have been executed already. A command also expires after ten "
+                           "minutes, or when the cluster state changes.",
                            "\"pgmesh pending\" lists the commands that await approval. You may have to run"
                            " the original command again.");
     json_decref(answer);

@@ -80,7 +80,7 @@ static bool read_request(const char *path, const char *wanted, struct request *q
     free(file);
     if (good)
         return true;
-    problem_fact(err, "\"%s\" is not a request to %s", path, wanted);
+    problem_fact(err, "file \"%s\" is not a valid %s request", path, wanted);
     return problem_hint(err, strcmp(wanted, "join") == 0
                                  ? "Create one on the new host: pgmesh join --key FILE --request FILE."
                                  : "Create one on the member's host: pgmesh member rotate NAME --request "
@@ -159,8 +159,8 @@ static int get_request(struct order *o, const struct rekey *r, struct request *q
         return EXIT_OK;
     return output_fail(&o->x->out, EXIT_PERMISSION,
                        text("the request is not signed by the current key of %s", r->name),
-                       "It belongs to another cluster, has been modified, or is older than the member's "
-                       "last rotation.",
+                       "The request belongs to another cluster, has been modified, or is older than the "
+                       "member's last rotation.",
                        "Create a new request on the member's host: pgmesh member rotate NAME --request "
                        "FILE.");
 }
@@ -190,7 +190,8 @@ static const struct cluster_member *target(struct order *o, const char *name, in
 {
     const struct cluster_member *m = order_target(o, name, false, code);
     if (m && m->member.revoked)
-        *code = output_fail(&o->x->out, EXIT_REFUSED, text("%s is revoked", name), "A revocation is final.",
+        *code = output_fail(&o->x->out, EXIT_REFUSED, text("%s is revoked", name),
+                            "A revocation cannot be undone.",
                             "To add the host again as a new member, use \"pgmesh member replace\".");
     else if (m && member_rotates(&m->member))
         *code =

@@ -154,7 +154,7 @@ static bool open_local_settings(struct order *o, struct enlist *e, enum role rol
         return true;
     problem_fact(err,
                  "could not find the directory of a database server to copy the settings and passwords from");
-    return problem_hint(err, "Run this as root on a database server's host, or specify --like FOLDER.");
+    return problem_hint(err, "Run this as root on a database server's host, or specify --like DIR.");
 }
 
 static int plan_successor(struct order *o, struct enlist *e, const struct cluster_member *old,
@@ -203,7 +203,7 @@ static int await_successor(struct order *o, const char *name)
             return EXIT_OK;
         poll(NULL, 0, POLL_MS);
     }
-    return output_fail(&o->x->out, EXIT_REFUSED, text("the new %s is not up yet", name),
+    return output_fail(&o->x->out, EXIT_REFUSED, text("the replacement for %s is not up yet", name),
                        "On its host, see journalctl -u 'pgmesh-*'.",
                        "When \"pgmesh status\" shows it as up, repeat the command.");
 }

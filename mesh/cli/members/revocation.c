@@ -42,7 +42,8 @@ static int report_behind(struct order *o, const char *name, const json_t *behind
             "then repeat the command.");
     if (*list != '\0')
         output_notice(
-            &o->x->out, text("the revocation of %s is not yet in effect on %s: not reachable", name, list),
+            &o->x->out,
+            text("the revocation of %s is not yet in effect on these unreachable members: %s", name, list),
             "An unreachable member accepts the key until it reconnects to the cluster. Repeat the command "
             "to check.");
     *pending = json_array();

@@ -121,7 +121,8 @@ static void tell(struct root *r, const struct order *o)
                     json_pack("{s:s,s:s,s:s,s:I,s:O}", "cluster", o->cluster.name, "command", "root", "file",
                               r->new, "version", (json_int_t)o->roster.version, "members", members));
     output_tone(out, TONE_GOOD, 2,
-                "cluster %s has a new root key, in \"%s\"; it re-signed:", o->cluster.name, r->new);
+                "cluster %s has a new root key, in \"%s\"; these entries were signed again with the new "
+                "key:", o->cluster.name, r->new);
     for (int i = 0; i < o->cluster.n; i++) {
         const struct member *m = &o->cluster.members[i].member;
         output_text(out, 6, "    %s, %s in %s%s", m->name, cluster_role_name(m->role), m->site,

@@ -22,7 +22,7 @@ enum { FAILOVER_TO, FAILOVER_REGION, FAILOVER_LOSS, FAILOVER_CLUSTER, FAILOVER_T
 const struct option_row options_failover[] = {
     [FAILOVER_TO] = {"to", "MEMBER", "database server to promote"},
     [FAILOVER_REGION] = {"region", "NAME", "promote the standby in this region that has the most WAL"},
-    [FAILOVER_LOSS] = {"allow-data-loss", NULL, "promote it even if it may lack acknowledged commits"},
+    [FAILOVER_LOSS] = {"allow-data-loss", NULL, "promote the server even if it may lack acknowledged commits"},
     [FAILOVER_CLUSTER] = {"cluster", "NAME", "with --allow-data-loss: the cluster name, as confirmation"},
     [FAILOVER_TERM] = {"term", "N", "with --allow-data-loss: the current term, as confirmation"},
     {NULL, NULL, NULL},
@@ -55,7 +55,7 @@ static const char *explain_bar(const char *finding)
         {"reload", "PostgreSQL on that server does not apply the settings that pgmesh writes."}};
     for (size_t i = 0; i < sizeof reasons / sizeof *reasons; i++)
         if (strcmp(finding, reasons[i][0]) == 0)
-            return text("Its pre-flight check reports \"%s\". %s", finding, reasons[i][1]);
+            return text("The server failed the promotion check \"%s\". %s", finding, reasons[i][1]);
     return NULL;
 }
 
@@ -65,7 +65,7 @@ static int check_takeover(struct order *o, const struct cluster_member *to, cons
     const struct view_member *m = view_find(&o->view, to->member.name);
     if (strcmp(o->view.primary, to->member.name) == 0)
         return output_fail(&o->x->out, EXIT_REFUSED, text("cannot %s to %s", what, to->member.name),
-                           text("It is already the primary of term %llu.", o->view.term), NULL);
+                           text("That member is already the primary of term %llu.", o->view.term), NULL);
     if (m != NULL && *view_barred(m) != '\0')
         return output_fail(&o->x->out, EXIT_REFUSED, text("cannot %s to %s", what, to->member.name),
                            explain_bar(view_barred(m)),
@@ -276,10 +276,10 @@ int command_pause(struct inspect *x)
     if (permanent && *reason != '\0')
         return usage(x, "--permanent and --reason cannot be used together", NULL);
     if (strcmp(reason, PAUSE_PERMANENT) == 0)
-        return usage(x, "this reason is reserved for --permanent", NULL);
+        return usage(x, "this --reason text is reserved for --permanent", NULL);
     if (strlen(reason) >= TEXT_SIZE)
         return usage(x, "the reason is too long",
-                     text("It has %zu bytes, and the maximum is %d.", strlen(reason), TEXT_SIZE - 1));
+                     text("The text has %zu bytes, and the maximum is %d.", strlen(reason), TEXT_SIZE - 1));
     if ((code = order_look(&order, x)) != EXIT_OK)
         return code;
     snprintf(order.command.why, sizeof order.command.why, "%s", permanent ? PAUSE_PERMANENT : reason);
@@ -311,12 +311,13 @@ static int command_on_member(struct inspect *x, enum command_kind kind)
     const struct cluster_member *m = order_target(&order, name, kind == COMMAND_REINIT, &code);
     if (m != NULL && kind == COMMAND_REINIT && strcmp(order.view.primary, name) == 0)
         return refuse(&order, EXIT_REFUSED, text("cannot re-clone %s", name),
-                      "It is the primary, and holds the cluster's current data.",
+                      "That member is the primary, and holds the cluster's current data.",
                       "Switch over to another database server first.");
     const struct view_member *seen = m == NULL ? NULL : view_find(&order.view, name);
     if (seen != NULL && kind == COMMAND_READMIT && strcmp(seen->state, "silent") == 0 && seen->votes)
-        return refuse(&order, EXIT_REFUSED, text("cannot readmit %s: it is not reachable", name), NULL,
-                      text("Start it first. If its host is lost, run \"pgmesh member replace %s\".", name));
+        return refuse(
+            &order, EXIT_REFUSED, text("cannot readmit %s: it is not reachable", name), NULL,
+            text("Start the member first. If its host is lost, run \"pgmesh member replace %s\".", name));
     if (seen != NULL && kind == COMMAND_READMIT && seen->votes)
         return refuse(&order, EXIT_REFUSED, text("cannot readmit %s: it has not lost its vote", name),
                       "The member's vote file was intact when last reported. Readmitting the member would keep it out of "

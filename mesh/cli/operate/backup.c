@@ -70,7 +70,7 @@ static int check_member_version(struct inspect *x, const struct view *v)
         return EXIT_OK;
     return output_fail(&x->out, EXIT_REFUSED,
                        text("%s runs an older pgmesh that does not support backup schedules", v->self), NULL,
-                       "Upgrade it, or run the command on another member's host.");
+                       "Upgrade pgmesh on that member, or run the command on another member's host.");
 }
 
 static int list_schedules(struct inspect *x)

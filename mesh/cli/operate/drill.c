@@ -257,21 +257,24 @@ static void print_leg(struct inspect *x, const json_t *one)
         output_text(&x->out, 6, "      no primary for %s, measured by %s",
                     text_duration(json_number(o, "outage_ms", 0)), json_text(o, "observer"));
     if (json_array_size(seen) == 0)
-        output_text(&x->out, 6, "      no observer measured it");
+        output_text(&x->out, 6, "      the outage was not measured by any observer");
 }
 
 static int not_ready(struct drill *d, const char *primary)
 {
     return output_fail(
         &d->x->out, EXIT_REFUSED,
-        text("the drill has ended and %s is the primary, but the cluster is not ready again", primary),
+        text("the drill has ended and %s is the primary, but the cluster is not ready for another "
+             "failover", primary),
         text("%s.", first_finding(d)), "Run \"pgmesh ready\" for details.");
 }
 
 static int go_back(struct drill *d, bool *settled)
 {
     if (!*settled)
-        output_notice(&d->x->out, text("the cluster is not ready again with primary %s: %s", d->away, first_finding(d)),
+        output_notice(&d->x->out,
+                      text("the cluster is not ready for another failover after the switchover to %s: %s",
+                           d->away, first_finding(d)),
                       text("Switching back to %s.", d->home));
     int code = leg(d, d->away, d->home, settled);
     if (code != EXIT_OK)

@@ -15,7 +15,7 @@ const struct option_row options_start[] = {
     [START_ADOPT] = {"adopt", NULL,
                      "use the existing data of the first primary, in a cluster that was created for "
                      "adoption"},
-    [START_WAIT] = {"wait", "TIME", "first wait up to this long for all members to run, at most 1h"},
+    [START_WAIT] = {"wait", "TIME", "how long to wait for all members to be running (at most 1h)"},
     {NULL, NULL, NULL},
 };
 
@@ -78,9 +78,10 @@ static int await_members(struct order *o, struct inspect *x, long long limit_ms)
             return EXIT_OK;
         poll(NULL, 0, AWAIT_POLL_MS);
     }
-    return output_fail(&x->out, EXIT_NO_CONTACT, "the members were not all running in time",
+    return output_fail(&x->out, EXIT_NO_CONTACT, "timed out waiting for all members to start",
                        "The cluster was not started.",
-                       "\"pgmesh status\" shows who is missing. When all are running, run \"pgmesh start\".");
+                       "\"pgmesh status\" shows which members are missing. When all are running, run "
+                       "\"pgmesh start\".");
 }
 
 /* Waits for the other members, which are often started together with this command. */

@@ -78,7 +78,7 @@ static int append_rules(struct inspect *x, struct text *list, const char *source
             return output_problem(&x->out, EXIT_REFUSED, &p);
         int number = find_rule(present, rule);
         if (number > 0)
-            output_notice(&x->out, text("rule %d is already \"%s\"", number, rule), NULL);
+            output_notice(&x->out, text("rule %d already exists: \"%s\"", number, rule), NULL);
         else if (find_rule(list->at, rule) == 0)
             text_put(list, "%s\n", rule);
     }
@@ -147,9 +147,10 @@ static int build_list(struct inspect *x, const struct request *r, const char *ol
                : r->verb == VERB_REMOVE ? remove_rules(x, r, old, list)
                                         : load_rules(x, r->words[0], list);
     if (code == EXIT_OK && (list->used == list->size || !roster_hba_split(&parts, list->at)))
-        return output_fail(&x->out, EXIT_REFUSED, "there are too many cluster-wide rules",
-                           text("Together they can have about %d kB.", HBA_TEXT_SIZE / 1024),
-                           "Put the remaining rules into each server's pg_hba_file.");
+        return output_fail(
+            &x->out, EXIT_REFUSED, "there are too many cluster-wide rules",
+            text("The total size of the rules is limited to about %d kB.", HBA_TEXT_SIZE / 1024),
+            "Put the remaining rules into each server's pg_hba_file.");
     return code;
 }
 
@@ -166,7 +167,7 @@ static int check_versions(struct order *o)
     if (older != NULL)
         code = output_fail(&o->x->out, EXIT_REFUSED,
                            text("%s runs an older pgmesh that does not support \"hba\"", older), NULL,
-                           "Upgrade it first.");
+                           "Upgrade pgmesh on that member first.");
     json_decref(answer);
     return code;
 }
@@ -179,7 +180,7 @@ static int check_with_server(struct order *o, const char *rules)
                               ? NODE_GOOD
                               : server_check_rules(rules, parameter_server_version(o->status), bad_rule, &p);
     if (is == NODE_UNKNOWN)
-        output_notice(&o->x->out, text("could not validate the setting on this host: %s", p.fact),
+        output_notice(&o->x->out, text("could not validate the rules on this host: %s", p.fact),
                       "Each server checks the rules before it applies them.");
     return is == NODE_BAD ? output_problem(&o->x->out, EXIT_REFUSED, &p) : EXIT_OK;
 }
@@ -302,7 +303,7 @@ static int show_rules(struct client *c)
         code = output_fail(
             &c->x->out, EXIT_REFUSED,
             text("%s runs an older pgmesh that does not support \"hba\"", json_text(answer, "self")), NULL,
-            "Upgrade it first.");
+            "Upgrade pgmesh on that member first.");
     json_decref(answer);
     return code;
 }

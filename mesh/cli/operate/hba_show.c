@@ -85,7 +85,7 @@ static void print_rules(struct output *out, const json_t *rules)
 static const char *explain_state(const json_t *host)
 {
     const char *state = json_text(host, "state");
-    return strcmp(state, "away") == 0          ? "when it runs again"
+    return strcmp(state, "away") == 0          ? "applied when the server is back"
            : strcmp(state, "looking") == 0     ? "not known yet"
            : strcmp(state, "unsupported") == 0 ? "needs a newer pgmesh"
            : strcmp(state, "refused") == 0     ? text("refused: %s", json_text(host, "reason"))

@@ -177,7 +177,7 @@ static int check_values(struct inspect *x)
         return output_fail(&x->out, EXIT_REFUSED, "could not create a directory in /tmp", NULL, NULL);
     snprintf(path, sizeof path, "%s/node.conf", folder);
     if (!find_programs(major))
-        problem_fact(&p, "version %d, which the database servers run, is not installed", major);
+        problem_fact(&p, "PostgreSQL %d, which the database servers run, is not installed", major);
     else
         is = ask_postgres(path, &p);
     unlink(path);

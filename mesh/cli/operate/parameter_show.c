@@ -140,7 +140,7 @@ void parameter_tell_hosts(struct inspect *x, const json_t *parameter)
         if ((why = why_apart(host)) != NULL)
             output_tone(out, TONE_WARN, 4, "    %s", why);
         if (strcmp(json_text(host, "state"), "own") == 0)
-            output_text(out, 6, "      to remove it, run on that host: pgmesh-member unset %s %s",
+            output_text(out, 6, "      to remove the override, run on that host: pgmesh-member unset %s %s",
                         json_text(host, "name"), json_text(parameter, "name"));
     }
     if (*looking != '\0')
@@ -165,6 +165,7 @@ static const char *apart_of(char out[static LIST_SIZE], const json_t *parameter)
             text_put(&t, "%s%s: %s", t.used ? "; " : "", json_text(host, "name"),
                      strcmp(state, "looking") == 0 ? "not known yet"
                      : has_value                   ? json_text(host, "value")
+                     : strcmp(state, "away") == 0  ? "unavailable"
                                                    : state);
     }
     return out;

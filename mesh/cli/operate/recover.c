@@ -28,8 +28,8 @@ const struct option_row options_recover[] = {
     [RECOVER_PASSPHRASE] = {"passphrase-file", "FILE", "file (mode 0600) with the root key's passphrase "
                                                        "(default: prompt)"},
     [RECOVER_VOTERS] = {"voters", "MEMBER,...", "the new voters (default: all surviving voters)"},
-    [RECOVER_FENCED] = {"fenced", "MEMBER,...", "for scripts: members that are down for certain; must "
-                                                "include every unreachable one"},
+    [RECOVER_FENCED] = {"fenced", "MEMBER,...", "for scripts: the members that you have confirmed are down; must include "
+                                                "every unreachable member"},
     [RECOVER_CONFIRM] = {"confirm", "NAME", "for scripts: the cluster name, instead of the prompt"},
     [RECOVER_LOSS] = {"allow-data-loss", NULL, "continue even if the survivors may lack acknowledged commits"},
     [RECOVER_TO] = {"to", "MEMBER", "with --allow-data-loss: the server whose data to keep (default: the "
@@ -78,7 +78,8 @@ static bool read_options(struct recovery *r, int *code)
                       "when commits may be lost.");
     else if ((r->confirm == NULL) != (r->fenced == NULL))
         *code = usage(r->x, "--confirm and --fenced must be used together",
-                      "For an unattended run, name the cluster and every member that is down for certain.");
+                      "For an unattended run, name the cluster and every member that you have confirmed is "
+                      "down.");
     else if (r->root.file == NULL && !r->dry)
         *code = usage(
             r->x, "the root key is required",
@@ -126,9 +127,10 @@ static int check_fenced(const struct recovery *r)
                 "--fenced.");
     for (const char *at = r->fenced; *at; at += strcspn(at, ","), at += *at == ',')
         if (!listed(silent, at, strcspn(at, ",")))
-            return output_fail(&r->x->out, EXIT_REFUSED,
-                               text("%.*s is still reachable", (int)strcspn(at, ","), at),
-                               text("Unreachable members: %s.", *silent ? silent : "none"), NULL);
+            return output_fail(
+                &r->x->out, EXIT_REFUSED,
+                text("%.*s is listed in --fenced, but is still reachable", (int)strcspn(at, ","), at),
+                text("Unreachable members: %s.", *silent ? silent : "none"), NULL);
     return EXIT_OK;
 }
 

@@ -132,12 +132,13 @@ static int choose_voters(struct recovery *r)
         struct remnant *m = find(r, name);
         if (m == NULL || m->m->member.role == ROLE_OBSERVER)
             code = output_fail(&r->x->out, EXIT_UNKNOWN, text("\"%s\" cannot vote", name),
-                               m ? "It is an observer."
+                               m ? "The member is an observer."
                                  : text("Cluster %s has no such member.", r->cluster.name),
                                "Only database servers and witnesses can vote.");
         else if (!m->heard || !m->whole)
             code = output_fail(&r->x->out, EXIT_REFUSED, text("\"%s\" cannot vote", name),
-                               m->heard ? "Its vote file is lost." : text("%s cannot reach it.", r->self),
+                               m->heard ? "The member has lost its vote file."
+                                        : text("The member is not reachable from %s.", r->self),
                                "Other members can be given a vote later with \"pgmesh member vote\".");
         else if (!m->votes && r->left.n < VOTERS_MAX)
             add_voter(r, m);
@@ -230,7 +231,7 @@ static int choose_primary(struct recovery *r)
     const struct remnant *m = r->to ? find(r, r->to) : r->most;
     if (r->to && (m == NULL || !usable(r, m)))
         return output_fail(&r->x->out, EXIT_UNKNOWN, text("\"%s\" cannot be primary", r->to),
-                           "It is not a reachable database server with data.", NULL);
+                           "The new primary must be a reachable database server that has data.", NULL);
     if ((!r->complete && r->old.system_id == 0) || (r->loss && r->to))
         r->primary = m;
     if (r->old.system_id != 0 && r->primary != NULL)

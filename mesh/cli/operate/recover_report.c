@@ -62,9 +62,9 @@ static void wal_cells(struct table *t, const struct recovery *r, const struct re
 static void members_table(struct recovery const *r)
 {
     static const struct column columns[] = {
-        {"MEMBER", 0, false},  {"HEARD", 0, false},  {"VOTER", 1, false},    {"STORE", 1, false},
+        {"MEMBER", 0, false},  {"HEARD", 0, false},  {"VOTER", 1, false},    {"VOTE FILE", 1, false},
         {"PROMISED", 4, true}, {"SEALED", 4, true},  {"POSTGRES", 2, false}, {"TL", 2, true},
-        {"LSN", 0, false},     {"COUNTED", 3, false}};
+        {"LSN", 0, false},     {"SYNC", 3, false}};
     struct table t;
     table_open(&t, columns, (int)(sizeof columns / sizeof *columns));
     for (int i = 0; i < r->n; i++) {
@@ -80,7 +80,7 @@ static void members_table(struct recovery const *r)
         table_cell(&t, TONE_PLAIN, "%s", m->voter ? "yes" : "\u2013");
         table_cell(&t, m->whole ? TONE_PLAIN : TONE_BAD, "%s",
                    !m->heard  ? "\u2013"
-                   : m->whole ? "whole"
+                   : m->whole ? "intact"
                               : "lost");
         table_cell(&t, TONE_PLAIN, "%s", m->promised ? text("%llu", m->promised) : "\u2013");
         table_cell(&t, TONE_PLAIN, "%s", m->sealed ? text("%llu", m->sealed) : "\u2013");
@@ -123,7 +123,7 @@ static void tell_loss(const struct recovery *r)
         output_text(o, 2, "%s has all WAL up to the last position that %s reported.", r->most->m->member.name,
                     primary);
     else
-        output_text(o, 2, "The last WAL position of %s is unknown here.", primary);
+        output_text(o, 2, "The last WAL position of %s is not known to this member.", primary);
 }
 
 static void tell_dead(const struct recovery *r)
@@ -150,8 +150,8 @@ void recover_report(const struct recovery *r)
     if (r->majority && r->old.system_id == 0)
         output_tone(
             o, TONE_BAD, 2,
-            "A majority of the voters was reachable in the last few seconds, so no recovery is needed and it "
-            "would be refused.");
+            "A majority of the voters was reachable in the last few seconds, so recovery is not "
+            "needed and would be refused.");
     output_text(o, 2,
                 "Last known cluster state: version %llu, term %llu, primary %s, commits acknowledged by "
                 "%s%s.",
@@ -164,11 +164,11 @@ void recover_report(const struct recovery *r)
     if (r->old.system_id != 0 && voters_equal(&r->left, &b->voters))
         output_text(o, 2, "The voters remain unchanged.");
     else
-        output_text(
-        o, 2,
-        "After the recovery, %s decide%s%s. Add more voters as soon as they are available: pgmesh member vote MEMBER "
-        "on.",
-        voters_text(r), r->left.n == 1 ? "s alone" : "", r->left.n == 2 ? ", and both are required" : "");
+        output_text(o, 2,
+                    "After the recovery, the voters are: %s%s%s. Add more voters as soon as they are "
+                    "available: pgmesh member vote MEMBER on.",
+                    voters_text(r), r->left.n == 1 ? " (a single voter)" : "",
+                    r->left.n == 2 ? ", and both are required" : "");
     if (r->primary)
         output_text(o, 2, "The cluster continues with the data of %s; anything that it lacks is lost.",
                     r->primary->m->member.name);

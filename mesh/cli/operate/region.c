@@ -43,7 +43,7 @@ static int check_members(struct order *o, bool undoes)
     if (older == NULL)
         return EXIT_OK;
     return output_fail(&o->x->out, EXIT_REFUSED, text("%s does not support regions", older),
-                       "It runs pgmesh 0.1.", "Upgrade all members, and run the command again.");
+                       "That member runs pgmesh 0.1.", "Upgrade all members, and run the command again.");
 }
 
 /* ---- the list ------------------------------------------------------------------------------------------------------------ */
@@ -160,7 +160,7 @@ int command_region(struct inspect *x)
     if (option == ARGS_STOP)
         return code;
     if (option == ARGS_WORD)
-        return usage(x, "too many sites", text("Regions can list %d sites.", REGION_SITES_MAX));
+        return usage(x, "too many sites", text("Regions can list at most %d sites.", REGION_SITES_MAX));
     bool lists = n == 0 || (n == 1 && strcmp(words[0], "list") == 0);
     if (!lists && !(n > 2 && strcmp(words[0], "set") == 0) && !(n == 2 && strcmp(words[0], "remove") == 0))
         return usage(x, "invalid arguments", "Specify list, set NAME SITE... or remove NAME.");
@@ -180,9 +180,10 @@ int region_keep_near(struct inspect *x, bool near)
     if (code != EXIT_OK)
         return code;
     if (near && order.view.sites_wanted == 2)
-        code = output_fail(&x->out, EXIT_REFUSED, "cannot keep the synchronous standbys near the primary",
-                           "Each commit must be stored in two sites.",
-                           "Run \"pgmesh durability sites 1\" first.");
+        code = output_fail(
+            &x->out, EXIT_REFUSED, "cannot keep the synchronous standbys near the primary",
+            "Durability is set to \"sites 2\", which requires each commit to be stored in two sites.",
+            "Run \"pgmesh durability sites 1\" first.");
     else if (near && strcmp(order.view.durability, "async") == 0)
         code = output_fail(&x->out, EXIT_REFUSED, "cannot keep the synchronous standbys near the primary",
                            "Durability is async, so there are no synchronous standbys.",

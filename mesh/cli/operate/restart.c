@@ -47,7 +47,8 @@ static int check_known(struct order *o)
     const char *older = view_older(&o->view);
     return older == NULL ? EXIT_OK
                          : output_fail(&o->x->out, EXIT_REFUSED, "not every member supports this command",
-                                       text("%s runs an older version.", older), "Upgrade it first.");
+                                       text("%s runs an older version.", older),
+                                       "Upgrade pgmesh on that member first.");
 }
 
 int restart_plan(struct order *o, enum command_kind kind, member_id target, const char *at)
@@ -74,11 +75,11 @@ int restart_plan(struct order *o, enum command_kind kind, member_id target, cons
                               "done", 1, "at", clock_print(stamp, (int64_t)o->command.when * 1000000)));
     output_tone(&o->x->out, TONE_GOOD, 2, "scheduled for %s, in %s", when,
                 text_duration((long long)o->command.when * 1000 - clock_wall_us() / 1000));
-    output_text(
-        &o->x->out, 2,
-        "The members have stored the command, so you can close this terminal. It is skipped if the cluster"
-        " is not healthy at that time. To cancel it, run \"pgmesh %s --cancel\".",
-        o->x->command->name);
+    output_text(&o->x->out, 2,
+                "The members have stored the command, so you can close this terminal. The command is "
+                "skipped if the cluster is not healthy at that time. To cancel it, run \"pgmesh %s "
+                "--cancel\".",
+                o->x->command->name);
     return EXIT_OK;
 }
 
@@ -163,8 +164,9 @@ static int await_restart(struct order *o)
             code = output_fail(
                 &o->x->out, EXIT_REFUSED, "the restart was stopped",
                 text("%s. %s%s.", json_text(planned, "why"),
-                     json_array_size(json_object_get(planned, "left")) ? "Not restarted, or not back: "
-                                                                       : "Nothing was restarted",
+                     json_array_size(json_object_get(planned, "left"))
+                         ? "These servers were not restarted, or did not start again: "
+                         : "Nothing was restarted",
                      summary_names(json_object_get(planned, "left"), "")),
                 "If a server does not start, see state/postgresql.log on its host. Then run \"pgmesh "
                 "restart\" again.");

@@ -33,7 +33,7 @@ enum {
 const struct option_row options_upgrade[] = {
     [UPGRADE_TO] = {"to", "VERSION", "new major version, such as 17; must be installed on every database "
                                      "server"},
-    [UPGRADE_LINK] = {"link", NULL, "link files instead of copying them: fast, but this host cannot go back"},
+    [UPGRADE_LINK] = {"link", NULL, "link files instead of copying them: fast, but --back is then impossible on this host"},
     [UPGRADE_BACK] = {"back", NULL, "return to the data from before the last upgrade; everything written "
                                     "since is lost"},
     [UPGRADE_DRY] = {"dry-run", NULL, "only run the checks; requires no key"},
@@ -141,10 +141,10 @@ static int find_node_conf(struct upgrade *u)
             snprintf(u->file, sizeof u->file, "%s", candidates[i]);
             return EXIT_OK;
         }
-    return output_fail(&u->x->out, EXIT_REFUSED,
-                       "this is not the primary's host, or its node.conf could not be found",
-                       text("%s is the primary.", *u->order.view.primary ? u->order.view.primary : "Nobody"),
-                       "Run the command on that host, as root, with --config or --node FOLDER/node.conf.");
+    return output_fail(
+        &u->x->out, EXIT_REFUSED, "this is not the primary's host, or its node.conf could not be found",
+        text("The current primary is %s.", *u->order.view.primary ? u->order.view.primary : "unknown"),
+        "Run the command on that host, as root, with --config or --node DIR/node.conf.");
 }
 
 static bool has_version(const struct view_member *m, int major)
@@ -188,7 +188,8 @@ static int check_hosts(struct upgrade *u, int major)
     return output_fail(&u->x->out, EXIT_REFUSED,
                        text("PostgreSQL %d is not installed on every database server", major),
                        text("These servers lack that version, or have not reported it: %s.", lacking),
-                       "Install it alongside the current version. The members detect it within a minute.");
+                       "Install the new version alongside the current one. The members detect it within a "
+                       "minute.");
 }
 
 static int ask_agent(struct upgrade *u, const char *what)
@@ -213,7 +214,8 @@ static void warn_of_debian(const struct upgrade *u)
             text("Debian's cluster %s still points to %s: pg_dropcluster or purging its package would delete "
                  "this data",
                  cluster, c.data_dir),
-            text("As root: pgmesh-member protect %s. Run \"pgmesh doctor\" on the other hosts.", c.member));
+            text("Run \"pgmesh-member protect %s\" as root. Then run \"pgmesh doctor\" on the other hosts.",
+                 c.member));
 }
 
 static int inspect_data(struct upgrade *u)
@@ -273,7 +275,9 @@ static void report_plan(const struct upgrade *u)
         output_text(out, 2, "  using the data in %s: everything written since the upgrade is lost",
                     json_text(u->found, "kept"));
         if (json_is_false(json_object_get(u->found, "verified")))
-            output_notice(out, "this is a standby's data, and the upgrade did not record where the WAL ended",
+            output_notice(out,
+                          "could not verify that the old data is complete: it comes from a standby, and "
+                          "the upgrade did not record the final WAL position",
                           "If this standby was lagging when the upgrade began, some commits from before "
                           "the upgrade are lost too.");
         return;
@@ -281,7 +285,7 @@ static void report_plan(const struct upgrade *u)
     output_text(out, 2, "  data: %s; %s free here", text_bytes(bytes),
                 text_bytes(json_number(u->found, "room", 0)));
     if (json_object_get(u->found, "schema_ms"))
-        output_text(out, 2, "  schema: restored on the new version in %s",
+        output_text(out, 2, "  schema: a test restore on the new version took %s",
                     text_duration(json_number(u->found, "schema_ms", 0)));
     if (u->link)
         output_text(out, 2,
@@ -367,7 +371,7 @@ static int submit_upgrade(struct upgrade *u)
     o->command.target = primary->member.id;
     o->command.allow_data_loss = u->back;
     snprintf(o->command.why, sizeof o->command.why, "to PostgreSQL %d", (int)json_number(u->found, "to", 0));
-    snprintf(o->deed, sizeof o->deed, "%s", u->back ? "go back" : "upgrade");
+    snprintf(o->deed, sizeof o->deed, "%s", u->back ? "undo the upgrade" : "upgrade");
     u->from_us = clock_wall_us();
     o->quiet = true;
     o->trying = true;
@@ -448,7 +452,7 @@ static int finish_upgrade(struct upgrade *u)
     struct problem p = {0};
     json_t *unused = NULL;
     int to = (int)json_number(u->found, "to", 0);
-    output_tone(out, TONE_GOOD, 2, "%s serves PostgreSQL %d", u->order.view.primary, to);
+    output_tone(out, TONE_GOOD, 2, "%s accepts writes on PostgreSQL %d", u->order.view.primary, to);
     report_notices(u, true);
     if (!u->back) {
         output_tone(out, TONE_FAINT, 2, "collecting statistics for the planner");
