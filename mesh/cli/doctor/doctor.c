@@ -94,7 +94,7 @@ static void target_tell(struct doctor *d, const struct target *t)
                    text("%s: %s at %s accepts connections", t->member, t->what, t->address), NULL);
     else
         doctor_say(d, "network", FINDING_BAD,
-                   text("%s: %s at %s: %s", t->member, t->what, t->address,
+                   text("%s: could not connect to %s at %s: %s", t->member, t->what, t->address,
                         t->error == -1 ? "no answer" : strerror(t->error)),
                    t->error == ECONNREFUSED
                        ? "The host is reachable, but nothing is listening. Check that the process is "
@@ -112,7 +112,7 @@ static void check_network(struct doctor *d)
         json_t *one;
         json_array_foreach((json_t *)m->addresses, k, one) if (n < TARGETS_MAX && json_is_string(one))
             targets[n++] =
-                (struct target){.member = m->name, .what = "mesh", .address = json_string_value(one)};
+                (struct target){.member = m->name, .what = "pgmesh", .address = json_string_value(one)};
         if (n < TARGETS_MAX && *json_text(m->json, "pg_address") != '\0')
             targets[n++] = (struct target){
                 .member = m->name, .what = "PostgreSQL", .address = json_text(m->json, "pg_address")};
@@ -210,7 +210,7 @@ static void check_member(struct doctor *d)
             d, "member", FINDING_WARN,
             text("%s recently waited %lld ms for CPU time", v->self,
                  json_number(counters, "loop_late_us", 0) / 1000),
-            "A delay that approaches the lease can cause a failover. Check the host's load, steal time "
+            "A delay almost as long as the lease can cause a failover. Check the host's load, steal time "
             "and memory.");
     if (json_number(counters, "store_us", 0) > limit_us)
         doctor_say(d, "member", FINDING_WARN,
@@ -221,12 +221,12 @@ static void check_member(struct doctor *d)
                         one) if (strcmp(key, "replayed") != 0 &&
                                  strcmp(key, "stale") != 0) /* those are copies that came by another way */
         doctor_say(d, "member", FINDING_NOTE,
-                   text("%s has refused %lld messages: %s", v->self, (long long)json_integer_value(one), key),
+                   text("%s has rejected %lld messages from the network (reason: %s)", v->self, (long long)json_integer_value(one), key),
                    "A few are normal after restarts. Many indicate a duplicate member, a wrong key or a "
                    "faulty network.");
     if (json_number(counters, "refused_key", 0) > 0)
         doctor_say(d, "member", FINDING_WARN,
-                   text("%lld connections used an uncertified key",
+                   text("%lld connections were refused because their key does not belong to a member",
                         json_number(counters, "refused_key", 0)),
                    "Something else is connecting to the mesh port, such as a member of another cluster or "
                    "a port scanner.");
@@ -302,8 +302,8 @@ static void layout_members(struct doctor *d, const struct view *all)
                    "Add a standby.");
     if (n_databases == 2 && strcmp(all->durability, "async") != 0)
         doctor_say(d, "layout", FINDING_NOTE,
-                   "there is only one standby: if it fails, commits are not replicated in sync mode, and "
-                   "are blocked in strict mode",
+                   "there is only one standby: if it fails, commits continue without replication in sync "
+                   "mode, and are blocked in strict mode",
                    "With a third database server, commits stay replicated when one server is lost.");
     if (view_could_spread(all) && all->sites_wanted == 1 && strcmp(all->durability, "async") != 0)
         doctor_say(d, "layout", FINDING_NOTE,
@@ -311,7 +311,8 @@ static void layout_members(struct doctor *d, const struct view *all)
                    "failover",
                    "With \"pgmesh durability sites 2\", each commit waits for a standby in another site.");
     if (n_observers == 0)
-        doctor_say(d, "layout", FINDING_NOTE, "no observer: outages are measured only while applications use a local port",
+        doctor_say(d, "layout", FINDING_NOTE, "the cluster has no observer, so outages are measured only "
+                                              "while applications connect through pgmesh's local port",
                    "Add a member with the role observer on a host where applications run.");
 }
 
@@ -376,7 +377,7 @@ static void gather(struct doctor *d)
     int code = client_ask(&d->client, json_pack("{s:s}", "command", "status"), &d->status);
     d->x->out.quiet = false;
     if (code != EXIT_OK) {
-        doctor_say(d, "member", FINDING_BAD, "no member answers", "Run \"pgmesh status\" for the reason.");
+        doctor_say(d, "member", FINDING_BAD, "could not get the status from any member", "Run \"pgmesh status\" for the reason.");
         return;
     }
     view_read(&d->view, d->status);
@@ -409,7 +410,7 @@ static void areas_print(struct doctor *d)
                 d->counts[FINDING_BAD] > 0    ? TONE_BAD
                 : d->counts[FINDING_WARN] > 0 ? TONE_WARN
                                               : TONE_GOOD,
-                2, "%d good, %d to note, %d warnings, %d bad", d->counts[FINDING_GOOD],
+                2, "%d good, %d notes, %d warnings, %d bad", d->counts[FINDING_GOOD],
                 d->counts[FINDING_NOTE], d->counts[FINDING_WARN], d->counts[FINDING_BAD]);
 }
 
@@ -425,7 +426,7 @@ static void check_persons(struct doctor *d)
         json_flag(one, "valid") && strcmp(json_text(one, "role"), "admin") == 0;
     if (json_flag(answer, "two_persons"))
         doctor_say(d, "people", admins < 2 ? FINDING_WARN : FINDING_GOOD,
-                   text("destructive commands require two of %d admins", admins),
+                   text("destructive commands require approval by two admins (the cluster has %d)", admins),
                    admins < 2 ? "There are fewer than two admins, so these commands cannot be run. Add one"
                                 " with pgmesh operator add."
                               : NULL);
@@ -434,7 +435,8 @@ static void check_persons(struct doctor *d)
                    "there is no admin: durability, votes and members cannot be changed",
                    "Add one with the root key: pgmesh operator add NAME --role admin.");
     else if (admins > 0)
-        doctor_say(d, "people", FINDING_NOTE, text("a single admin can run destructive commands"),
+        doctor_say(d, "people", FINDING_NOTE, text("a single admin can run destructive commands without "
+                                                   "a second approval"),
                    "Add a second admin to require two-person approval: pgmesh operator add NAME --role "
                    "admin.");
     json_decref(answer);
@@ -468,7 +470,7 @@ int command_doctor(struct inspect *x)
     } else if (x->from == NULL && (d.status == NULL || !status_host_is(&d.view))) {
         doctor_say(&d, "host", FINDING_NOTE, "disks, files and PostgreSQL can be checked only on their own"
                                              " host",
-                   "Run this command on that host, as root: pgmesh doctor --config FOLDER/node.conf.");
+                   "Run this command on that host, as root: pgmesh doctor --config DIR/node.conf.");
     }
     const json_t *recorded =
         d.client.recorded == NULL ? NULL : json_object_get(d.client.recorded, "postgres");

@@ -52,13 +52,14 @@ static void tell_kept(struct doctor *d, const char *path, const char *rest, bool
         int n = count_folders(path);
         if (n > 0)
             doctor_say(d, "disk", level,
-                       text("%s: %d set%s of diverged WAL, %s", path, n, n == 1 ? "" : "s",
+                       text("%s contains %d set%s of WAL saved before a rewind (%s)", path, n, n == 1 ? "" : "s",
                             text_bytes((long long)tree_size(path))),
-                       "pgmesh never deletes them. Read each summary.txt, then remove what you do not need.");
+                       "pgmesh never deletes these files. Read each summary.txt, then remove what you do "
+                       "not need.");
     } else if (is_kept_directory(rest)) {
         doctor_say(d, "disk", level,
-                   text("%s: an old data directory, kept after a re-clone because it has data that the "
-                        "cluster lacks, %s",
+                   text("%s is an old data directory, kept after a re-clone because it has data that the "
+                        "cluster lacks (%s)",
                         path, text_bytes((long long)tree_size(path))),
                    "pgmesh never deletes it. Remove it when you no longer need it.");
     }
@@ -72,7 +73,7 @@ void doctor_debian(struct doctor *d)
                    text("Debian's cluster %s still points to %s: pg_dropcluster or purging its package would "
                         "delete this data",
                         cluster, d->config.data_dir),
-                   text("As root: pgmesh-member protect %s", d->config.member));
+                   text("Run as root: pgmesh-member protect %s", d->config.member));
 }
 
 void doctor_kept(struct doctor *d)

@@ -34,16 +34,16 @@ static void secret(struct doctor *d, const char *what, const char *path, mode_t 
         return;
     if (stat(path, &s) != 0) {
         doctor_say(d, "files", errno == ENOENT ? FINDING_BAD : FINDING_NOTE,
-                   text("%s \"%s\": %s", what, path, strerror(errno)), NULL);
+                   text("could not access %s \"%s\": %s", what, path, strerror(errno)), NULL);
         return;
     }
     if (s.st_mode & barred)
         doctor_say(d, "files", FINDING_BAD,
                    text("%s \"%s\" can be %s by others (mode %04o)", what, path,
                         s.st_mode & barred & 022 ? "changed" : "read", (unsigned)s.st_mode & 07777),
-                   S_ISDIR(s.st_mode) ? text("chmod %o", 0777u & ~barred)
-                                      : "Run chmod 600 on it, and replace the secret, which may have been "
-                                        "exposed.");
+                   S_ISDIR(s.st_mode) ? text("Run chmod %o on the directory.", 0777u & ~barred)
+                                      : "Run chmod 600 on the file, and replace the secret, which may "
+                                        "have been exposed.");
     else
         doctor_say(d, "files", FINDING_GOOD,
                    text("%s \"%s\" is protected%s", what, path,
@@ -66,10 +66,10 @@ static void odd_paths(struct doctor *d)
         if (odd || unseen)
             doctor_say(
                 d, "files", FINDING_WARN,
-                text("%s %s %s: its value is \"%s\"", o->name, odd ? "begins with" : "holds",
+                text("%s %s %s: its value is \"%s\"", o->name, odd ? "begins with" : "contains",
                      odd ? odd : unseen, value),
-                "pgmesh keeps using this location, because it is already in use. To change it, stop the "
-                "member, move the directory, and configure its absolute path.");
+                "pgmesh continues to use this path. To change it, stop the member, move the directory, "
+                "and configure its absolute path.");
     }
 }
 
@@ -137,7 +137,7 @@ static void flushes(struct doctor *d, const char *what, const char *folder)
         close(fd);
     if (n < PROBES) {
         doctor_say(d, "disk", error == EOPNOTSUPP || error == EACCES ? FINDING_NOTE : FINDING_BAD,
-                   text("%s \"%s\": writing failed: %s", what, folder, strerror(error)), NULL);
+                   text("could not write a test file in %s \"%s\": %s", what, folder, strerror(error)), NULL);
         return;
     }
     qsort(ms, PROBES, sizeof *ms, ascending);
@@ -147,8 +147,8 @@ static void flushes(struct doctor *d, const char *what, const char *folder)
         d, "disk", slow ? FINDING_WARN : FINDING_GOOD,
         text("%s: writing and flushing 8 kB takes %.1f ms, at worst %.1f ms (%d samples)", what,
              ms[PROBES / 2], ms[PROBES - 1], PROBES),
-        slow ? "Votes and heartbeats wait for this disk, and the limit is a quarter of the lease. Use a "
-               "faster disk."
+        slow ? "Votes and heartbeats wait for this disk, so a flush should take less than a quarter of "
+               "the lease. Use a faster disk."
              : NULL);
 }
 
@@ -248,7 +248,7 @@ static json_t *ask_postgres(const struct config *c, const char *database, char w
         1);
     bool good = run_program(&r);
     if (r.output.lost > 0)
-        snprintf(why, WHY_SIZE, "its reply is longer than %zu bytes", sizeof answer);
+        snprintf(why, WHY_SIZE, "the reply is longer than %zu bytes", sizeof answer);
     why[strcspn(why, "\n")] = '\0';
     return good ? json_loadb(answer, r.output.n, JSON_DISABLE_EOF_CHECK, NULL) : NULL;
 }
@@ -300,7 +300,7 @@ static void settings_failover(struct doctor *d, const json_t *a)
         say(d, FINDING_BAD,
             text("max_replication_slots is %s for %d database servers", setting(a, "max_replication_slots"),
                  databases),
-            "pgmesh keeps a slot for every other database server.");
+            "pgmesh needs a slot for every other database server. Raise max_replication_slots.");
     if (*setting(a, "restore_command") != '\0')
         say(d, FINDING_NOTE, "restore_command is set",
             "Every promotion waits for restore_command, so the command must fail quickly when a file does "
@@ -335,14 +335,14 @@ static void archive(struct doctor *d, const json_t *a)
     long long kept = json_number(waits, "kept_bytes", 0), bytes = json_number(waits, "bytes", 0);
     if (kept > 0 && bytes >= kept / 2)
         say(d, FINDING_BAD,
-            text("%s of WAL is waiting to be archived, and standbys keep %s", text_bytes(bytes),
+            text("%s of WAL is waiting to be archived, and standbys retain at most %s", text_bytes(bytes),
                  text_bytes(kept)),
-            "If this server is lost, older WAL will be missing in the archive. Fix archiving, or raise "
+            "If this server is lost, older WAL will be missing from the archive. Fix archiving, or raise "
             "pg.max_slot_wal_keep_size on standbys that have enough disk space.");
     const json_t *missing = json_object_get(waits, "missing");
     if (json_array_size(missing) == 2)
         say(d, FINDING_BAD,
-            text("WAL from %s to %s is missing in the archive", json_string_value(json_array_get(missing, 0)),
+            text("WAL from %s to %s is missing from the archive", json_string_value(json_array_get(missing, 0)),
                  json_string_value(json_array_get(missing, 1))),
             "The old primary had not archived this WAL, and no server has a copy. A restore of an older "
             "backup stops there, so take a base backup now.");
@@ -363,7 +363,8 @@ static void settings_data(struct doctor *d, const json_t *a)
             "This setting protects against partial page writes, and pg_rewind requires it. Set it to on.");
     if (is(a, "synchronous_commit", "off") || is(a, "synchronous_commit", "local"))
         say(d, FINDING_WARN, text("synchronous_commit is %s", setting(a, "synchronous_commit")),
-            "Commits are acknowledged without a standby, so a failover loses the last ones. Set this parameter to on.");
+            "Commits do not wait for a standby, so a failover can lose the most recent ones. Set this "
+            "parameter to on.");
     json_array_foreach((json_t *)overrides, i, one)
     {
         const char *role = json_text(one, "role"), *database = json_text(one, "database");
@@ -375,8 +376,8 @@ static void settings_data(struct doctor *d, const json_t *a)
         say(d, FINDING_WARN,
             text("synchronous_commit is %s%s%s%s%s", value,
                  *role == '\0' ? "" : " for role ", role, *database == '\0' ? "" : " in database ", database),
-            "Its commits are acknowledged without a standby, so a failover loses the last ones. If that is"
-            " not intended, run ALTER ... RESET synchronous_commit.");
+            "The affected commits do not wait for a standby, so a failover can lose them. If that is not "
+            "intended, run ALTER ... RESET synchronous_commit.");
     }
     say_more(d, overrides, "roles and databases", "SELECT * FROM pg_db_role_setting lists them.");
     if (is(a, "max_slot_wal_keep_size", "-1"))
@@ -480,7 +481,7 @@ void doctor_settings(struct doctor *d, const json_t *answer)
     settings_data(d, answer);
     collations(d, answer);
     if (d->counts[FINDING_WARN] + d->counts[FINDING_BAD] == before)
-        say(d, FINDING_GOOD, "its settings allow a failover without data loss", NULL);
+        say(d, FINDING_GOOD, "PostgreSQL's settings allow a failover without data loss", NULL);
 }
 
 /* The first line of postmaster.pid; 0: none of ours runs. */
@@ -548,10 +549,10 @@ void doctor_postgres(struct doctor *d)
         answer = ask_postgres(&d->config, "template1", why);
     if (answer == NULL)
         say(d, FINDING_WARN,
-            text("PostgreSQL does not answer psql as user %s at %s%s%s", d->config.user, d->config.socket_dir,
+            text("could not query PostgreSQL with psql as user %s at %s%s%s", d->config.user, d->config.socket_dir,
                  *why == '\0' ? "" : ": ", why),
-            "Check that it is running, and run this command as root or as that user. pg_hba must allow the"
-            " user to connect over the socket.");
+            "Check that PostgreSQL is running, and run this command as root or as that user. pg_hba.conf "
+            "must allow the user to connect over the socket.");
     else {
         doctor_settings(d, answer);
         doctor_sessions(d, answer);

@@ -42,11 +42,11 @@ void doctor_sessions(struct doctor *d, const json_t *answer)
     if (!json_flag(s, "postgres"))
         report_finding(
             d, FINDING_WARN, "there is no database \"postgres\" that accepts connections",
-            "pgmesh connects to template1 instead, which makes CREATE DATABASE fail. Re-create it: CREATE "
-            "DATABASE postgres TEMPLATE template0.");
+            "pgmesh connects to template1 instead, which makes CREATE DATABASE fail. Re-create the "
+            "database: CREATE DATABASE postgres TEMPLATE template0.");
     if (json_flag(s, "login"))
         report_finding(d, FINDING_NOTE, "an event trigger runs at each login",
-                       "On a standby, a login trigger that writes locks out everyone except pgmesh.");
+                       "If the trigger writes data, only pgmesh can log in on a standby.");
     if (most > 0 && used * 10 >= most * 9)
         report_finding(d, FINDING_WARN, text("%lld of %lld connections are in use", used, most),
                        "Keep the total size of all connection pools below max_connections, because they all "

@@ -126,7 +126,7 @@ static void print_proof(struct output *o, const json_t *one)
     bool valid = json_flag(one, "valid");
     output_tone(o, valid ? TONE_PLAIN : TONE_BAD, 4, "%.19s%s%s%s%s%s · %s%s%s", at, *at != '\0' ? "Z  " : "",
                 json_text(one, "text"), *why != '\0' ? " (" : "", why, *why != '\0' ? ")" : "",
-                !valid                                   ? "NOT PROVEN: "
+                !valid                                   ? "NOT VERIFIED: "
                 : *json_text(one, "approved_by") != '\0' ? "both signatures valid"
                                                          : "signature valid",
                 *doubt != '\0' && valid ? "; " : "", valid ? doubt : wrong);
@@ -185,12 +185,13 @@ static int prove_document(struct proving *v, const json_t *document, int line)
     if (!json_is_array(orders))
         return output_fail(&v->x->out, EXIT_REFUSED,
                            text("file \"%s\" contains no commands", v->files->orders),
-                           text("The JSON document that ends on line %d has no list \"orders\".", line),
+                           text("The JSON document that ends on line %d has no \"orders\" array.", line),
                            "Create such a file with \"pgmesh history --orders --output json > FILE\".");
     if (*theirs != '\0' && strcmp(theirs, id) != 0)
         return output_fail(&v->x->out, EXIT_OTHER_CLUSTER,
                            text("file \"%s\" contains commands of another cluster", v->files->orders),
-                           text("They were run in \"%s\" (%s), but the cluster file belongs to \"%s\" (%s).",
+                           text("The commands were run in cluster \"%s\" (%s), but the cluster file "
+                                "belongs to cluster \"%s\" (%s).",
                                 json_text(document, "cluster"), theirs, v->cluster.name, id),
                            "Specify that cluster's file with --cluster-file.");
     int code = take_roster(v, document);
@@ -214,7 +215,7 @@ static int prove_text(struct proving *v, const char *json, size_t n)
     size_t at = strspn(json, space);
     int code = EXIT_OK, line = 1 + count_lines(json, at);
     if (at == n)
-        return output_fail(&v->x->out, EXIT_REFUSED, text("\"%s\" is empty", v->files->orders), NULL, NULL);
+        return output_fail(&v->x->out, EXIT_REFUSED, text("file \"%s\" is empty", v->files->orders), NULL, NULL);
     while (at < n && code == EXIT_OK) {
         json_error_t error;
         json_t *document = json_loadb(json + at, n - at, JSON_DISABLE_EOF_CHECK, &error);
@@ -266,7 +267,7 @@ static int tell_proven(struct proving *v)
     if (v->wrong == 0)
         return EXIT_OK;
     if (!v->x->out.json)
-        output_fail(&v->x->out, EXIT_REFUSED, text("%d of %d commands are not proven", v->wrong, v->n), NULL,
+        output_fail(&v->x->out, EXIT_REFUSED, text("%d of %d commands could not be verified", v->wrong, v->n), NULL,
                     NULL);
     return EXIT_REFUSED;
 }

@@ -31,7 +31,7 @@ static bool read_order(struct order_proof *p, const json_t *order)
     size_t n = strlen(hex) / 2;
     uint8_t bytes[STATEMENT_MAX];
     if (*hex == '\0')
-        return refuse_proof(p, "no signature was stored with it");
+        return refuse_proof(p, "no signature was stored with the command");
     if (n <= sizeof bytes && hex_get(bytes, n, hex, strlen(hex)) && wire_get_command(&p->command, bytes, n))
         return true;
     memset(&p->command, 0, sizeof p->command);
@@ -45,11 +45,11 @@ static bool prove_person(struct order_proof *p, const struct cluster *c, member_
     const struct command *m = &p->command;
     const struct cluster_member *who = cluster_member_ever(c, id);
     if (who == NULL || !role_is_person(who->member.role))
-        return refuse_proof(p, "its signer, operator ID %u, is unknown in this cluster", (unsigned)id);
+        return refuse_proof(p, "the command was signed by operator ID %u, which is unknown in this cluster", (unsigned)id);
     if (!dossier_order_signed(c, m, id, signature))
         return refuse_proof(p, "the signature of %s is invalid", who->member.name);
     if (!right_reaches(who->member.role, right_role(m)))
-        return refuse_proof(p, "%s is %s, and may not run this command", who->member.name,
+        return refuse_proof(p, "the signer %s is %s, and is not allowed to run this command", who->member.name,
                             right_role_name(who->member.role));
     if (who->until != 0 && order_signed_us(m) / 1000000 >= who->until) /* members refuse it, too */
         return refuse_proof(p, "the certificate of %s had expired when the command was signed",
@@ -87,7 +87,7 @@ static bool compare_text(struct order_proof *p, const json_t *order, const struc
     right_put_sentence(early, sizeof early, m, &names);
     put_text(text, sizeof text, order, early);
     return strcmp(text, json_text(order, "text")) == 0 ||
-           refuse_proof(p, "its description does not match the signed command");
+           refuse_proof(p, "the stored description does not match the signed command");
 }
 
 bool audit_verify_order(struct order_proof *p, const json_t *order, const struct cluster *cluster)

@@ -96,11 +96,11 @@ static void verify_accepted(struct dossier *d, const struct cluster *c)
         if (d->accepted_holds[i])
             d->accepted |= v < 0 ? 0 : 1u << v;
         else
-            wrong(d, "the acceptance of %s is invalid", cluster_member_name(c, a->who));
+            wrong(d, "the signed acceptance from %s is invalid", cluster_member_name(c, a->who));
     }
     d->accepted_quorum = quorum_reached(&p->record.voters, d->accepted);
     if (!d->accepted_quorum)
-        wrong(d, "the voters that accepted are not a quorum");
+        wrong(d, "fewer than a quorum of voters accepted the new cluster state");
 }
 
 static void verify_promises(struct dossier *d, const struct cluster *c)
@@ -117,11 +117,11 @@ static void verify_promises(struct dossier *d, const struct cluster *c)
         if (d->promise_holds[i])
             d->promised |= v < 0 ? 0 : 1u << v;
         else
-            wrong(d, "the promise of %s is invalid", cluster_member_name(c, s->who));
+            wrong(d, "the vote of %s is invalid", cluster_member_name(c, s->who));
     }
     d->promised_quorum = quorum_reached(&p->record.voters, d->promised);
     if (!d->promised_quorum)
-        wrong(d, "the voters that promised are not a quorum");
+        wrong(d, "fewer than a quorum of voters agreed to the failover");
 }
 
 static void count_needed(struct dossier *d, const struct record *base)
@@ -151,12 +151,12 @@ static void judge_seals(struct dossier *d, const struct sealed *seals)
     d->seals_enough = claimed && dossier_voters_proven(d) && seals_suffice(&base, seals, p->why.n_seals);
     if (claimed && !dossier_voters_proven(d))
         doubt(d, DOUBT_SEALS,
-              "that no acknowledged commit is missing: the voters are not proven, so the required number of "
-              "seals is not proven either");
+              "acknowledged commits may be missing: the list of voters could not be verified, so the "
+              "required number of seals is unknown");
     else if (claimed && !d->seals_enough)
         doubt(d, DOUBT_SEALS,
-              "that no acknowledged commit is missing: the seals are sufficient only if the previous "
-              "primary's identity is proven");
+              "acknowledged commits may be missing: the seals are sufficient only if the certificate "
+              "names the correct previous primary, which could not be verified");
     if (!claimed && !(p->why.has_command && p->why.command.allow_data_loss))
         wrong(d, "the seals do not prove that no acknowledged commit is missing");
 }
@@ -184,10 +184,10 @@ static void verify_seals(struct dossier *d, const struct cluster *c)
             d->former_sealed = true;
     }
     if (d->chosen < 0)
-        wrong(d, "the new primary is not sealed");
+        wrong(d, "the certificate contains no seal from the new primary");
     for (int i = 0; i < p->why.n_seals && d->chosen >= 0; i++)
         if (sealed_cmp(&seals[i], &seals[d->chosen]) > 0)
-            wrong(d, "%s was sealed ahead of the new primary: it has newer WAL", cluster_member_name(c, seals[i].id));
+            wrong(d, "the seal of %s shows newer WAL than the seal of the new primary", cluster_member_name(c, seals[i].id));
     judge_seals(d, seals);
 }
 
@@ -226,7 +226,8 @@ static void verify_command(struct dossier *d, const struct cluster *c)
     if (m->term >= r->term)
         wrong(d, "the operator's command is from a later term");
     else if (m->term + 1 != r->term)
-        doubt(d, DOUBT_ORDER, "that the command was for this failover: it was issued in term %llu",
+        doubt(d, DOUBT_ORDER, "the operator's command may have been meant for an earlier failover, "
+                              "because it was issued in term %llu",
               (unsigned long long)m->term);
 }
 
@@ -239,7 +240,8 @@ static void verify_reformed(struct dossier *d, const struct cluster *c)
         if (ballot_cmp(reform_ballot(&c->reforms[i]), p->ballot) == 0 &&
             memcmp(c->reforms[i].hash, hash, HASH_SIZE) == 0)
             return;
-    wrong(d, "the roster does not show that the root key authorized this quorum recovery");
+    wrong(d, "the signed member list (roster) does not show that the root key authorized this quorum "
+             "recovery");
 }
 
 static enum dossier_kind kind_of(const struct proposal *p, const struct cluster *c)
@@ -310,13 +312,13 @@ static void hold_voters(struct dossier *d, const struct dossier *before, const s
     if (known == NULL)
         doubt(
             d, DOUBT_VOTERS,
-            "that the certificate's signers were the voters: a quorum recovery has replaced those in the "
-            "cluster file, and no later proven certificate is available");
+            "could not verify that the certificate was signed by voters: a quorum recovery has replaced "
+            "the voters in the cluster file, and no verified certificate since then is available");
     else if (!quorum_reached(&known->voters, have))
-        doubt(d, DOUBT_VOTERS, "that the certificate's signers were the voters: too few of them are "
-                               "voters in %s",
+        doubt(d, DOUBT_VOTERS, "could not verify that the certificate was signed by a quorum: too few of "
+                               "its signers are listed as voters in %s",
               usable ? "the previous certificate"
-                     : "the cluster file, and no proven earlier certificate is available");
+                     : "the cluster file, and no verified earlier certificate is available");
 }
 
 /* Decided as well, and before this one: the certificate at hand if that is good, else the first record.  NULL: neither is of
@@ -332,7 +334,7 @@ static const struct record *record_before(const struct dossier *d, const struct 
     else if (!before->valid)
         snprintf(why, DOUBT_SIZE, "the previous certificate is invalid, because %s", before->wrong);
     else if (!dossier_voters_proven(before))
-        snprintf(why, DOUBT_SIZE, "the voters in the previous certificate are not proven");
+        snprintf(why, DOUBT_SIZE, "the voters in the previous certificate could not be verified");
     else if (one->version < r->version && (one->term == r->term || one->term + 1 == r->term))
         return one;
     else
@@ -348,13 +350,14 @@ static void hold_former(struct dossier *d, const struct record *before, const st
 {
     const struct proposal *p = &d->certificate.proposal;
     if (before == NULL || before->term == p->record.term)
-        doubt(d, DOUBT_FORMER, "which member was the previous primary: no signature states it, and %s",
+        doubt(d, DOUBT_FORMER, "could not verify which member was the previous primary: its name is not "
+                               "signed in this certificate, and %s",
               before == NULL ? why : "the previous certificate is for the same term");
     else if (p->why.former != before->primary)
-        wrong(d, "the previous primary was %s",
-              before->primary == MEMBER_NONE ? "nobody" : cluster_member_name(c, before->primary));
+        wrong(d, "the certificate names the wrong previous primary (expected %s)",
+              before->primary == MEMBER_NONE ? "none" : cluster_member_name(c, before->primary));
     else if (p->why.former_dir != before->primary_dir)
-        wrong(d, "the previous primary had a different data directory");
+        wrong(d, "the certificate names the wrong data directory for the previous primary");
 }
 
 /* Promises and seals name the ballot that they were made for, and no record.  The row of the history in which the record's own
@@ -368,19 +371,20 @@ static void hold_takeover(struct dossier *d, const struct record *before)
     lsn_t begins = r->n_history == 0 ? 0 : r->history[r->n_history - 1].switch_lsn;
     bool next = before != NULL && before->term + 1 == r->term && before->version + 1 == r->version;
     if (ballot_cmp(p->why.built, p->ballot) > 0)
-        wrong(d, "its promises and seals are from a later election");
+        wrong(d, "the votes and seals are from a later election");
     if (before != NULL && before->term == r->term)
-        wrong(d, "its term had already started by version %llu of the cluster state", (unsigned long long)before->version);
+        wrong(d, "the new term had already started in version %llu of the cluster state", (unsigned long long)before->version);
     if (next && record_classify(before, r, &why) != CHANGE_TAKEOVER)
-        wrong(d, "it is not a valid failover from the previous cluster state: %s", why);
+        wrong(d, "the change from the previous cluster state is not a valid failover: %s", why);
     if (d->chosen < 0 || p->why.seals[d->chosen].sealed.lsn != begins + given_up_bytes(p))
         doubt(
             d, DOUBT_KIND,
-            "that the promises and seals belong to this term: its timeline does not start at the new primary's sealed WAL position");
+            "could not verify that the votes and seals belong to this term: the new timeline does not "
+            "start at the WAL position in the new primary's seal");
     else if (ballot_cmp(p->why.built, p->ballot) != 0 && !next)
         doubt(d, DOUBT_KIND,
-              "that this version was the failover itself and not a later change in its term: it was proposed "
-              "again");
+              "could not verify that this version of the cluster state was the failover itself: it was "
+              "proposed more than once, so it may be a later change in the same term");
 }
 
 static bool bare(const struct justification *j)
@@ -395,14 +399,13 @@ static void hold_change(struct dossier *d, const struct record *before, const ch
     const struct record *r = &d->certificate.proposal.record;
     if (before == NULL)
         doubt(d, DOUBT_KIND,
-              "that this was a routine update of the cluster state and not a failover. The signatures do "
-              "not say which, and %s",
+              "this update of the cluster state may have been a failover: the signatures do not record "
+              "the kind of update, and %s",
               why);
     else if (before->term != r->term)
         doubt(
             d, DOUBT_KIND,
-            "that this was a change by the primary and not a failover: it may be the change that began term "
-            "%llu",
+            "this update of the cluster state may have been the failover that started term %llu",
             (unsigned long long)r->term);
 }
 
@@ -424,7 +427,7 @@ static void verify(struct dossier *d, const struct dossier *before, const struct
     case DOSSIER_REFORMED:
         verify_reformed(d, cluster);
         if (d->certificate.n_accepted > 0)
-            wrong(d, "the certificate of a quorum recovery must not contain acceptances by voters");
+            wrong(d, "the certificate of a quorum recovery must not be signed by voters");
         return;
     case DOSSIER_CHANGE:
         verify_accepted(d, cluster);

@@ -12,13 +12,15 @@ const struct option_row options_history[] = {
     [HISTORY_SINCE] = {"since", "TIME",
                        "with --orders: how far back, such as 30min, 12h or 7d (default: the whole journal)"},
     [HISTORY_VERIFY] = {"verify", "FILE",
-                        "with --orders: verify commands saved with --output json, without a member"},
+                        "with --orders: verify commands saved with --output json, without contacting a "
+                        "member"},
     [HISTORY_CLUSTER_FILE] = {"cluster-file", "FILE",
                               "with --verify: cluster file with the trusted keys (default: next to the "
                               "configuration)"},
     [HISTORY_ROSTER] =
         {"roster", "FILE",
-         "with --verify: roster with later operators and keys (default: those saved with the commands)"},
+         "with --verify: a member's state/roster file, for operators and keys added later (default: the "
+         "copy saved with the commands)"},
     {NULL, NULL, NULL},
 };
 
@@ -51,8 +53,8 @@ static void notice_missing(struct inspect *x, const char *self, unsigned long lo
                       text("the journal of %s has no entries for %s %llu%s", self,
                            first == last ? "term" : "terms", first,
                            first == last ? "" : text(" to %llu", last)),
-                      "The journal starts later, or this member was down at the time. Query another member"
-                      " with --control.");
+                      "The member was down at the time, or its journal does not go back that far. Query "
+                      "another member with --control.");
 }
 
 int command_history(struct inspect *x)

@@ -114,13 +114,13 @@ static void phase(struct line *l, const char *name, long long from, long long to
 void why_phases(const struct why_measured *m, struct line *l)
 {
     *l = (struct line){0};
-    phase(l, "ask", m->verdict_us, m->asked_us);
-    phase(l, "seal", m->asked_us, m->sealed_us);
-    phase(l, "decide", m->sealed_us >= m->asked_us ? m->sealed_us : m->asked_us, m->decided_us);
+    phase(l, "start election", m->verdict_us, m->asked_us);
+    phase(l, "collect seals", m->asked_us, m->sealed_us);
+    phase(l, "vote", m->sealed_us >= m->asked_us ? m->sealed_us : m->asked_us, m->decided_us);
     phase(l, "promote", m->decided_us, m->ready_us);
-    phase(l, "first follower", m->decided_us, m->follower_us);
+    phase(l, "first standby streaming", m->decided_us, m->follower_us);
     if (m->outage_ms >= 0)
-        line_add(l, "%sapplications %.3f in total", l->n == 0 ? "" : " | ", (double)m->outage_ms / 1000);
+        line_add(l, "%stotal outage for applications %.3f", l->n == 0 ? "" : " | ", (double)m->outage_ms / 1000);
 }
 
 const char *why_lost(const struct why *w, const struct why_measured *m)
@@ -128,7 +128,7 @@ const char *why_lost(const struct why *w, const struct why_measured *m)
     const struct proposal *p = &w->dossier.certificate.proposal;
     bool allowed = p->why.has_command && p->why.command.allow_data_loss;
     if (m->proven)
-        return "no acknowledged commit lost (proven by the seals)";
+        return "no acknowledged commit was lost (proven by the seals)";
     json_t *report = w->answer ? json_copy(w->answer) : json_object();
     json_object_set_new(report, "gap_bytes", json_integer(m->gap_bytes));
     const char *clause = loss_report_clause(report);
@@ -168,7 +168,7 @@ const char *why_kind(const struct why *w)
 {
     static const char *const texts[] = {[WHY_FIRST] = "the initial cluster state",
                                         [WHY_REFORMED] = "quorum recovery",
-                                        [WHY_CHANGE] = "a change by the primary",
+                                        [WHY_CHANGE] = "routine update of the cluster state",
                                         [WHY_FAILOVER] = "failover",
                                         [WHY_ORDERED_FAILOVER] = "manual failover",
                                         [WHY_HANDOVER] = "handover",

@@ -31,19 +31,19 @@ static void summary(const struct why *w, const struct why_measured *m)
     const char *at = json_text(w->answer, "at");
     fputs("| | |\n|---|---|\n", to);
     row(to, "Date", *at == '\0' ? "not in the journal of the member queried" : at);
-    row(to, "What", why_kind(w));
+    row(to, "Event", why_kind(w));
     row(to, "Primary",
         dossier_takes_over(&w->dossier)
             ? text("%s → %s, term %llu, timeline %u", why_former(w), why_name(w, p->record.primary),
                    (unsigned long long)p->record.term, p->record.timeline)
             : why_name(w, p->record.primary));
-    row(to, "Real RTO",
+    row(to, "Outage (RTO)",
         m->outage_ms >= 0
             ? text("%.2f s without a primary, measured by %s", (double)m->outage_ms / 1000, m->observer)
-        : m->ready_us >= 0 ? text("not measured; writable %.2f s after the decision",
+        : m->ready_us >= 0 ? text("not measured; the new primary accepted writes %.2f s after the election",
                                   (double)(m->ready_us - m->decided_us) / 1e6)
                            : "not measured");
-    row(to, "Real RPO", why_lost(w, m));
+    row(to, "Data loss (RPO)", why_lost(w, m));
     why_phases(m, &phases);
     if (phases.n > 0)
         row(to, "Phases (s)", phases.s);
@@ -52,12 +52,12 @@ static void summary(const struct why *w, const struct why_measured *m)
             ? "signed by the cluster's root key"
         : w->dossier.valid
             ? text("certificate valid%s, accepted by %d of %d voters",
-                   dossier_voters_proven(&w->dossier) ? "" : " only if its signers were the voters (not proven)",
+                   dossier_voters_proven(&w->dossier) ? "" : " only if its signers were voters (not proven)",
                    __builtin_popcount(w->dossier.accepted), p->record.voters.n)
             : text("certificate NOT VALID: %s", w->dossier.wrong));
     for (int i = 0; i < DOUBTS; i++)
         if (w->dossier.doubt[i][0] != '\0')
-            row(to, "Not proven", w->dossier.doubt[i]);
+            row(to, "Caveat", w->dossier.doubt[i]);
 }
 
 static void voters(const struct why *w)
@@ -65,8 +65,8 @@ static void voters(const struct why *w)
     const struct justification *j = &w->dossier.certificate.proposal.why;
     FILE *to = w->x->out.to;
     fputs(
-        "\n## Who agreed, on which evidence\n\n| voter | verdict on the primary | lease grant expired for "
-        "| signature |\n|---|---|---|---|\n",
+        "\n## Votes\n\n| voter | state of the old primary | time since the lease expired | signature "
+        "|\n|---|---|---|---|\n",
         to);
     for (int i = 0; i < j->n_promises; i++)
         fprintf(to, "| %s | %s | %s | %s |\n", why_name(w, j->promises[i].who),
@@ -83,7 +83,8 @@ static void data(const struct why *w)
     const struct dossier *d = &w->dossier;
     const struct justification *j = &d->certificate.proposal.why;
     FILE *to = w->x->out.to;
-    fputs("\n## Data\n\n| database | sealed at | timeline | chosen | why not |\n|---|---|---|---|---|\n", to);
+    fputs("\n## Data\n\n| server | end of WAL | timeline | chosen | reason if not chosen "
+          "|\n|---|---|---|---|---|\n", to);
     for (int i = 0; i < j->n_seals; i++)
         fprintf(to, "| %s | %s | %u | %s | %s |\n", why_name(w, j->seals[i].sealed.id),
                 text_lsn(j->seals[i].sealed.lsn), j->seals[i].sealed.timeline, i == d->chosen ? "yes" : "",
@@ -98,7 +99,8 @@ static void timeline(const struct why *w, const struct why_measured *m)
     json_t *one;
     fprintf(
         to,
-        "\n## Timeline\n\nFrom the journal of %s; seconds from the decision.\n\n| s | event | |\n|---:|---|---|\n",
+        "\n## Timeline\n\nThe events are from the journal of %s. Times are in seconds, relative to the "
+        "election.\n\n| s | event | |\n|---:|---|---|\n",
         *json_text(w->answer, "self") == '\0' ? "the member queried" : json_text(w->answer, "self"));
     json_array_foreach((json_t *)events, i, one)
     {
@@ -135,6 +137,7 @@ void why_report(const struct why *w)
         timeline(w, &m);
     fprintf(
         to,
-        "\nVerified offline against the cluster file. `pgmesh why %llu --output json` holds the certificate.\n",
+        "\nThe certificate was checked offline against the cluster file. `pgmesh why %llu --output json` "
+        "prints it.\n",
         (unsigned long long)p->record.term);
 }

@@ -1,6 +1,5 @@
 /* why.c: pgmesh why [TERM]: a term's dossier, for people. */
 #define _GNU_SOURCE
-#include <ctype.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,13 +19,13 @@ enum { WHY_CERTIFICATE, WHY_CLUSTER_FILE, WHY_ROSTER, WHY_REPORT };
 const struct option_row options_why[] = {
     [WHY_CERTIFICATE] =
         {"certificate", "FILE",
-         "read certificates from this file, one on each line and the newest first, in the hexadecimal "
-         "form that JSON output shows"},
+         "read certificates from this file: one per line, newest first, in hexadecimal as in the JSON "
+         "output"},
     [WHY_CLUSTER_FILE] = {"cluster-file", "FILE",
                           "cluster file with the trusted keys (default: next to the configuration)"},
     [WHY_ROSTER] =
         {"roster", "FILE",
-         "any member's state/roster, for members and keys added later (default: that of the member queried)"},
+         "a member's state/roster file, for members and keys added later (default: ask the member)"},
     [WHY_REPORT] = {"report", NULL, "print an incident report in Markdown, with measurements"},
     {NULL, NULL, NULL},
 };
@@ -72,19 +71,19 @@ static void print_why(const struct why *w)
     if (justification_reformed(j))
         output_field(&w->x->out, "why", "a quorum recovery replaced the voters, and the term had no primary");
     else if (released > 0)
-        output_field(&w->x->out, "why", "%s gave up its term voluntarily; %u of the voters saw it do so",
+        output_field(&w->x->out, "why", "%s gave up its lease, as confirmed by %u of the voters",
                      why_former(w), released);
     else
         output_field(&w->x->out, "why",
-                     "the lease of %s expired, up to %s before the voters promised their votes",
+                     "the lease of %s expired, and the voters agreed to a failover within %s",
                      why_former(w), text_duration(longest));
     if (j->has_command)
         output_field(
-            &w->x->out, "order", "by %s%s: %s%s%s%s · %s", why_name(w, j->command.who),
-            j->command.approved ? text(", approved by %s", why_name(w, j->command.approval.who)) : "",
-            j->command.kind == COMMAND_FAILOVER     ? "failover"
-            : j->command.kind == COMMAND_SWITCHOVER ? "switchover"
-                                                    : "resume",
+            &w->x->out, "command", "%s%s requested %s%s%s%s · %s", why_name(w, j->command.who),
+            j->command.approved ? text(" (approved by %s)", why_name(w, j->command.approval.who)) : "",
+            j->command.kind == COMMAND_FAILOVER     ? "a failover"
+            : j->command.kind == COMMAND_SWITCHOVER ? "a switchover"
+                                                    : "that automatic failover resume",
             j->command.target == MEMBER_NONE ? "" : text(" to %s", why_name(w, j->command.target)),
             j->command.allow_data_loss ? ", data loss allowed" : "",
             *j->command.why == '\0' ? "" : text(" (%s)", j->command.why),
@@ -101,21 +100,20 @@ static void print_who(const struct why *w)
     struct line l = {0}, silent = {0};
     for (int i = 0; i < j->n_promises; i++) {
         const struct promise *p = &j->promises[i];
-        char verdict[16] = "";
-        for (const char *v = verdict_name(p->verdict); *v != '\0' && strlen(verdict) + 1 < sizeof verdict;
-             v++)
-            verdict[strlen(verdict)] = (char)toupper((unsigned char)*v);
-        line_add(&l, "%s%s %s%s", i == 0 ? "" : ", ", why_name(w, p->who), verdict,
-                 !d->promise_holds[i] ? " (NOT VALID)"
-                 : p->verdict == VERDICT_RELEASED
-                     ? ""
-                     : text(" (grant expired %s earlier)", text_duration(p->silent_ms)));
+        const char *name = why_name(w, p->who), *gap = i == 0 ? "" : "; ";
+        if (!d->promise_holds[i])
+            line_add(&l, "%sthe vote of %s is NOT VALID", gap, name);
+        else if (p->verdict == VERDICT_RELEASED)
+            line_add(&l, "%s%s agreed because the lease was given up", gap, name);
+        else
+            line_add(&l, "%s%s agreed %s after the lease expired%s", gap, name, text_duration(p->silent_ms),
+                     p->verdict == VERDICT_UNFENCED ? " (the old primary still showed activity)" : "");
     }
     for (int i = 0; i < voters->n; i++)
         if ((d->promised & 1u << i) == 0)
             line_add(&silent, "%s%s", silent.n == 0 ? "" : ", ", why_name(w, voters->v[i].id));
-    output_field(&w->x->out, "who", "promised: %s%s%s", l.s,
-                 silent.n == 0 ? "" : " · no promise recorded: ", silent.s);
+    output_field(&w->x->out, "who", "%s%s%s", l.s,
+                 silent.n == 0 ? "" : " · no valid vote is recorded from ", silent.s);
 }
 
 static void print_data(const struct why *w)
@@ -124,25 +122,26 @@ static void print_data(const struct why *w)
     const struct proposal *p = &d->certificate.proposal;
     struct line l = {0};
     for (int i = 0; i < p->why.n_seals; i++)
-        line_add(&l, "%s%s %s on timeline %u%s", i == 0 ? "" : ", ", why_name(w, p->why.seals[i].sealed.id),
+        line_add(&l, "%s%s sealed its WAL at %s on timeline %u%s", i == 0 ? "" : ", ", why_name(w, p->why.seals[i].sealed.id),
                  text_lsn(p->why.seals[i].sealed.lsn), p->why.seals[i].sealed.timeline,
                  d->seal_holds[i] ? "" : " (SIGNATURE NOT VALID)");
     if (p->record.durability == DURABILITY_ASYNC)
-        line_add(&l, " · async: commits that had not been replicated are lost");
+        line_add(&l, " · in async mode, commits that had not been replicated are lost");
     else if (d->doubt[DOUBT_SEALS][0] != '\0')
-        line_add(&l, " · NOT PROVEN that no acknowledged commit is missing: this assumes that %s",
+        line_add(&l, " · no commit is missing if %s, which is NOT PROVEN",
                  dossier_voters_proven(d) ? text("%s was the primary", why_name(w, p->why.former))
-                                          : "the members that elected the new primary had a vote");
+                                          : "the members that elected the new primary were voters");
     else if (d->former_sealed && dossier_former_proven(d))
-        line_add(&l, " · the old primary %s itself is sealed, so no commit can be missing", why_name(w, p->why.former));
+        line_add(&l, " · the old primary %s supplied a seal itself, so no commit can be missing", why_name(w, p->why.former));
     else if (d->seals_enough)
-        line_add(&l, " · seals required: %u of %u%s; no acknowledged commit is missing", d->seals_needed[0],
+        line_add(&l, " · seals were required from %u of %u synchronous standbys%s, so no acknowledged "
+                     "commit is missing", d->seals_needed[0],
                  p->record.sync[0].n,
-                 d->seals_needed[1] > 0 ? text(", and %u of %u", d->seals_needed[1], p->record.sync[1].n)
+                 d->seals_needed[1] > 0 ? text(" and from %u of %u in a second set", d->seals_needed[1], p->record.sync[1].n)
                                         : "");
     else
-        line_add(&l, " · TOO FEW seals to prove that no acknowledged commit is missing");
-    output_field(&w->x->out, "data", "sealed: %s", l.s);
+        line_add(&l, " · there are TOO FEW seals to prove that no acknowledged commit is missing");
+    output_field(&w->x->out, "data", "%s", l.s);
 }
 
 static const char *because_text(const struct why *w, int i)
@@ -154,20 +153,20 @@ static const char *because_text(const struct why *w, int i)
     lsn_t ahead = seals[d->chosen].sealed.lsn, behind = seals[i].sealed.lsn;
     if (strcmp(step, "wal") == 0 && seals[i].sealed.wal_term == seals[d->chosen].sealed.wal_term &&
         ahead >= behind)
-        return text("%s behind %s", text_bytes(ahead - behind), chosen);
+        return text("it was %s behind %s", text_bytes(ahead - behind), chosen);
     if (strcmp(step, "wal") == 0)
-        return text("its WAL is from an older term than that of %s", chosen);
+        return text("its WAL was from an older term than the WAL of %s", chosen);
     if (strcmp(step, "backlog") == 0)
-        return text("more WAL to replay than %s (%s compared with %s)", chosen, text_bytes(seals[i].backlog_bytes),
+        return text("it had more WAL to replay than %s (%s compared with %s)", chosen, text_bytes(seals[i].backlog_bytes),
                     text_bytes(seals[d->chosen].backlog_bytes));
     if (strcmp(step, "region") == 0)
-        return "not in the previous primary's region";
+        return "it is not in the previous primary's region";
     if (strcmp(step, "site") == 0)
-        return text("not in the previous primary's site%s",
+        return text("it is not in the previous primary's site%s",
                     dossier_former_proven(d) ? "" : " (not proven)");
     if (strcmp(step, "named") == 0)
-        return text("same WAL position; %s was requested, or has a higher priority", chosen);
-    return text("equally suitable according to the certificate; %s has the lower member ID or the higher priority",
+        return text("%s had as much WAL, and was requested or has a higher priority", chosen);
+    return text("it was equally suitable, but %s has a higher priority or a lower member ID",
                 chosen);
 }
 
@@ -176,18 +175,19 @@ static void print_not(const struct why *w)
     const struct dossier *d = &w->dossier;
     const struct justification *j = &d->certificate.proposal.why;
     if (d->chosen >= 0 && j->n_seals == 1)
-        output_field(&w->x->out, "chosen", "%s is the only sealed server in the certificate",
+        output_field(&w->x->out, "chosen", "%s was chosen because the certificate contains no seal from "
+                                           "another server",
                      why_name(w, j->seals[0].sealed.id));
     for (int i = 0; i < j->n_seals && d->chosen >= 0; i++)
         if (i != d->chosen)
-            output_field(&w->x->out, "not", "%s: %s", why_name(w, j->seals[i].sealed.id), because_text(w, i));
+            output_field(&w->x->out, "skipped", "%s was not chosen: %s", why_name(w, j->seals[i].sealed.id), because_text(w, i));
 }
 
 static void print_doubts(const struct why *w)
 {
     for (int i = 0; i < DOUBTS; i++)
         if (w->dossier.doubt[i][0] != '\0')
-            output_field(&w->x->out, "unproven", "%s", w->dossier.doubt[i]);
+            output_field(&w->x->out, "caveat", "%s", w->dossier.doubt[i]);
 }
 
 static void print_proof(const struct why *w)
@@ -196,23 +196,24 @@ static void print_proof(const struct why *w)
     const struct record *r = &d->certificate.proposal.record;
     struct line l = {0};
     if (d->kind == DOSSIER_FIRST) {
-        output_field(&w->x->out, "proof", "signed by the cluster's root key");
+        output_field(&w->x->out, "proof", "the cluster state is signed by the cluster's root key");
         return;
     }
     if (d->kind == DOSSIER_REFORMED) {
         for (int i = 0; i < r->voters.n; i++)
             line_add(&l, "%s%s", i == 0 ? "" : ", ", why_name(w, r->voters.v[i].id));
         output_field(&w->x->out, "proof", "%s%s",
-                     d->valid ? "signed by the cluster's root key" : "NOT VALID: ", d->wrong);
-        output_field(&w->x->out, "voters", "after the recovery: %s", l.s);
+                     d->valid ? "the cluster state is signed by the cluster's root key" : "the certificate is NOT VALID: ", d->wrong);
+        output_field(&w->x->out, "voters", "the voters after the recovery are %s", l.s);
         return;
     }
     for (int i = 0; i < d->certificate.n_accepted; i++)
         line_add(&l, "%s%s", i == 0 ? "" : ", ", why_name(w, d->certificate.accepted[i].who));
-    output_field(&w->x->out, "proof", "certificate %s: accepted by %s (%d of %d voters, rule %s)%s%s",
+    output_field(&w->x->out, "proof", "the certificate is %s; it was signed by %s (%d of %d voters, "
+                                      "quorum rule: %s)%s%s",
                  !d->valid                  ? "NOT VALID"
                  : dossier_voters_proven(d) ? "valid"
-                                            : "valid only if its signers were the voters (not proven)",
+                                            : "valid only if its signers were voters (not proven)",
                  l.s, __builtin_popcount(d->accepted), r->voters.n,
                  r->voters.rule == RULE_SITES ? "sites" : "majority", d->valid ? "" : " · ", d->wrong);
 }
@@ -224,15 +225,15 @@ static void print_times(const struct why *w)
     struct line l;
     why_measure(w, &m);
     if (m.outage_ms >= 0)
-        output_field(&w->x->out, "cost", "no primary for %.2f s, measured by %s · %s",
+        output_field(&w->x->out, "cost", "there was no primary for %.2f s, as measured by %s · %s",
                      (double)m.outage_ms / 1000, m.observer, why_lost(w, &m));
     else
-        output_field(&w->x->out, "cost", "outage not measured · %s", why_lost(w, &m));
+        output_field(&w->x->out, "cost", "the outage was not measured · %s", why_lost(w, &m));
     why_phases(&m, &l);
     if (l.n > 0)
-        output_field(&w->x->out, "time", "%s", l.s);
+        output_field(&w->x->out, "seconds", "%s", l.s);
     if (m.follower_us >= 0)
-        output_field(&w->x->out, "after", "%s was the first to stream from %s", m.follower,
+        output_field(&w->x->out, "after", "%s was the first standby to stream from %s", m.follower,
                      why_name(w, w->dossier.certificate.proposal.record.primary));
 }
 
@@ -284,7 +285,7 @@ static int not_a_certificate(struct why *w)
 {
     return output_fail(&w->x->out, EXIT_REFUSED, "invalid certificate",
                        "The input is not hexadecimal, or does not have the structure of a certificate.",
-                       "\"pgmesh why --output json | jq -r .certificate\" prints one.");
+                       "\"pgmesh why --output json | jq -r .certificate\" prints a valid certificate.");
 }
 
 /* One word in hex. */
@@ -437,8 +438,10 @@ static int from_member(struct why *w)
         return output_fail(
             &w->x->out, EXIT_REFUSED, error, NULL,
             w->term == NULL
-                ? "\"pgmesh why 1\" shows the initial cluster state. Another member's journal may have more."
-                : "\"pgmesh history\" lists the terms. Another member's journal may have more.");
+                ? "\"pgmesh why 1\" shows the initial cluster state. If this member's journal is "
+                  "incomplete, query another member with --control."
+                : "\"pgmesh history\" lists the terms. If this member's journal is incomplete, query "
+                  "another member with --control.");
     return read_hex(w, json_text(w->answer, "certificate"), json_text(w->answer, "certificate_before"));
 }
 

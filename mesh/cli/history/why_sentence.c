@@ -33,11 +33,11 @@ static void say_cause(const struct why *w, const struct why_measured *m, struct 
     if (justification_reformed(j))
         line_add(l, "a quorum recovery replaced the lost voters%s", when);
     else if (why_classify(w) == WHY_SWITCHOVER)
-        line_add(l, "%s handed over as planned%s", former, when);
+        line_add(l, "%s stepped down for a planned switchover%s", former, when);
     else if (released)
         line_add(l, "PostgreSQL on %s stopped%s", former, when);
     else
-        line_add(l, "%s's host fell silent%s", former, when);
+        line_add(l, "%s's host became unreachable%s", former, when);
 }
 
 static const char *lost_text(const struct why *w, const struct why_measured *m)

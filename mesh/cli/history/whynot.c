@@ -97,9 +97,9 @@ static json_t *stories(const json_t *events)
 static const char *outcome_text(const char *outcome)
 {
     return strcmp(outcome, "refused") == 0           ? "refused"
-           : strcmp(outcome, "held_back") == 0       ? "held back"
+           : strcmp(outcome, "held_back") == 0       ? "automatic failover was disabled"
            : strcmp(outcome, "operator_needed") == 0 ? "needs an operator"
-                                                     : "still considered";
+                                                     : "not yet decided";
 }
 
 static void print(struct inspect *x, const char *self, const char *since, const json_t *items)
@@ -107,12 +107,12 @@ static void print(struct inspect *x, const char *self, const char *since, const 
     size_t i, k, n = json_array_size(items);
     json_t *one, *evidence;
     if (n == 0) {
-        output_text(&x->out, 2, "No failover was considered and refused %s, according to the journal of %s.",
+        output_text(&x->out, 2, "No failover was refused %s, according to the journal of %s.",
                     since, self);
         return;
     }
     output_tone(&x->out, TONE_STRONG, 2,
-                "%zu failover%s considered and not carried out %s, according to the journal of %s", n,
+                "%zu failover%s considered but not carried out %s, according to the journal of %s", n,
                 n == 1 ? " was" : "s were", since, self);
     json_array_foreach((json_t *)items, i, one)
     {

@@ -70,7 +70,7 @@ bool adopt_choose(struct adoption *a, const char *wanted, struct problem *err)
                         : "there are several PostgreSQL servers on this host%s",
                  wanted ? wanted : "");
     problem_detail(err, "Found: %s.", list_names(found, n));
-    return problem_hint(err, "Specify one: --adopt %s", found[0].name);
+    return problem_hint(err, "Specify the server to adopt, for example: --adopt %s", found[0].name);
 }
 
 static const struct plan_member *find_primary(const struct plan *p)
@@ -190,7 +190,7 @@ static bool check_altered(const struct reading *r, struct problem *err)
             problem_fact(err, "ALTER SYSTEM has set wal_level to minimal: standbys would not be able to "
                               "replicate");
         else if (is_too_few(r, s->name, s->value))
-            problem_fact(err, "ALTER SYSTEM has set %s to %s, and this cluster needs %u", s->name, s->value,
+            problem_fact(err, "ALTER SYSTEM has set %s to %s, but this cluster needs %u", s->name, s->value,
                          count_needed(r, s->name));
         else
             continue;
@@ -270,7 +270,7 @@ static bool take_certificate(struct reading *r, enum beside_kind kind, const cha
         return false;
     add_note(r->a,
              "%s is copied to the other database servers. When you renew it, also update "
-             "/etc/pgmesh/MEMBER/%s there.",
+             "/etc/pgmesh/MEMBER/%s on those servers.",
              path, beside_rows[kind].file);
     return put_own(r->primary, option, path, err) && put_common(r, option, beside_rows[kind].file, err);
 }
@@ -382,20 +382,20 @@ static bool take_data(struct reading *r, struct problem *err)
     int version = pg_install_version_of(f->data);
     char signal[FILE_PATH_SIZE];
     if (data != NULL && !is_wanted(f, data)) {
-        problem_fact(err, "%s: data_dir is %s", r->primary->where, data);
+        problem_fact(err, "%s: data_dir %s is not the data directory of the server to adopt", r->primary->where, data);
         return problem_detail(err, "The data directory of %s is %s.", f->name, f->data);
     }
     if (version == 0)
         return problem_fact(err, "\"%s\" is not a data directory, or cannot be read", f->data);
     if (version < INSTALLED_OLDEST) {
-        problem_fact(err, "%s is PostgreSQL %d", f->name, version);
+        problem_fact(err, "cannot adopt %s: it runs PostgreSQL %d", f->name, version);
         return problem_hint(err,
                             "pgmesh requires version %d or later. Upgrade the server with pg_upgrade "
                             "first.",
                             INSTALLED_OLDEST);
     }
     if (file_path(signal, f->data, "standby.signal") && access(signal, F_OK) == 0) {
-        problem_fact(err, "%s is a standby", f->name);
+        problem_fact(err, "cannot adopt %s: it is a standby", f->name);
         return problem_hint(err, "Run this command on the primary's host.");
     }
     if (!put_own(r->primary, "data_dir", f->data, err))
@@ -556,6 +556,6 @@ bool adopt_take(struct adoption *a, struct plan *p, struct problem *err)
     pgconf_close(&r.conf);
     pgconf_close(&r.automatic);
     if (!good && geteuid() != 0 && err->hint[0] == '\0')
-        problem_hint(err, "Run this as root, which can read PostgreSQL's configuration.");
+        problem_hint(err, "Run this command as root, so that it can read PostgreSQL's configuration.");
     return good;
 }

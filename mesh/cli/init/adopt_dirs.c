@@ -119,9 +119,9 @@ static void note_pgbackrest(struct adoption *a, const struct plan *p, const stru
 {
     if (a->n_notes < ADOPT_NOTES_MAX)
         snprintf(a->notes[a->n_notes++], sizeof a->notes[0],
-                 "The archive is pgBackRest's. Before the other database servers join, install it on their "
-                 "hosts, copy %.100s, and give them the same repository. Backups from cron fail after a "
-                 "failover: use \"pgmesh backup schedule\" (docs/guides/backup.md).",
+                 "WAL is archived with pgBackRest. Before the other database servers join, install it on "
+                 "their hosts, copy %.100s, and give them the same repository. Backups from cron fail "
+                 "after a failover: use \"pgmesh backup schedule\" (docs/guides/backup.md).",
                  tool->config);
     for (int i = 0; tool->pg_path[0] != '\0' && i < p->n_members && a->n_notes < ADOPT_NOTES_MAX; i++) {
         const struct plan_member *m = &p->members[i];
@@ -129,7 +129,8 @@ static void note_pgbackrest(struct adoption *a, const struct plan *p, const stru
         if (data != NULL && strcmp(data, a->from.data) != 0 && strcmp(data, tool->pg_path) != 0)
             snprintf(
                 a->notes[a->n_notes++], sizeof a->notes[0],
-                "%s has another data directory: set pg1-path=%.200s in pgBackRest's configuration there.",
+                "%s uses a different data directory. Set pg1-path=%.200s in pgBackRest's configuration "
+                "on that host.",
                 m->name, data);
     }
 }
@@ -195,8 +196,8 @@ static void find_folders(struct adoption *a, struct plan *p, const struct pgconf
     if (a->n_notes < ADOPT_NOTES_MAX)
         snprintf(
             a->notes[a->n_notes++], sizeof a->notes[0],
-            "PostgreSQL writes to %s. Create it on every database server, writable for PostgreSQL's user. "
-            "The service is allowed to write there.",
+            "PostgreSQL writes to %s. Create each of these directories on every database server, "
+            "writable by PostgreSQL's user. The systemd service is allowed to write there.",
             shown);
     extra_files_set(&p->beside, BESIDE_WRITABLE, lines, strlen(lines));
 }

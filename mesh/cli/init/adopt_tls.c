@@ -64,7 +64,7 @@ const char *adopt_tls_note(const struct plan *p, const struct plan_member *prima
     if (names.used == 0)
         return NULL;
     return text(
-        "The certificate %s %s. Clients that connect there by address with sslmode=verify-full will fail "
-        "after a failover. Give each server its own certificate (docs/security/tls.md).",
+        "The certificate %s %s. Clients that connect to these addresses with sslmode=verify-full will "
+        "fail after a failover. Give each server its own certificate (docs/security/tls.md).",
         certain ? "does not match" : "may not match", others);
 }

@@ -14,11 +14,14 @@ enum { WAIT_MS = 300000, STOPPED_MS = 10000, POLL_MS = 25, LAG_MAX = 64 << 20, B
 enum { CUTOVER_STOP, CUTOVER_PATRONI, CUTOVER_PAUSED, CUTOVER_LOSS, CUTOVER_DRY_RUN };
 const struct option_row options_cutover[] = {
     [CUTOVER_STOP] = {"stop", "COMMAND",
-                      "a shell command that stops the source cleanly (default: wait until you stop it)"},
+                      "shell command that stops the source server cleanly (default: wait until you stop "
+                      "the server)"},
     [CUTOVER_PATRONI] = {"patroni", "URL",
-                         "the REST API of the source's Patroni, to check that it is paused"},
+                         "REST API of the Patroni that manages the source server, used to check that "
+                         "Patroni is paused"},
     [CUTOVER_PAUSED] = {"manager-paused", NULL,
-                        "do not ask Patroni: you vouch that nothing restarts or replaces the source"},
+                        "skip the Patroni check; you must ensure that nothing restarts or replaces the "
+                        "source server"},
     [CUTOVER_LOSS] = {"allow-data-loss", NULL,
                       "cut over without proof that all of the source's WAL has arrived"},
     [CUTOVER_DRY_RUN] = {"dry-run", NULL, "only run the checks"},
@@ -87,7 +90,7 @@ static int judge_patroni(struct cutover *c, const json_t *cluster)
     const json_t *member;
     if (!json_flag(cluster, "pause"))
         return refuse_cutover(c, "Patroni is not paused",
-                              "It would restart the source, or promote one of its standbys.",
+                              "Patroni would restart the source, or promote one of its standbys.",
                               "Run \"patronictl pause --wait\".");
     json_array_foreach(json_object_get(cluster, "members"), i, member)
     {
@@ -124,7 +127,7 @@ static int check_manager(struct cutover *c)
     json_t *node = ask_patroni(c, "patroni", &code);
     if (node != NULL && strcmp(json_text(node, "database_system_identifier"), json_text(f, "system_id")) != 0)
         code = refuse_cutover(c, text("the Patroni at %s does not manage the source", c->patroni),
-                              "It does not report the source's system identifier.", NULL);
+                              "The system identifier that Patroni reports differs from that of the source.", NULL);
     json_decref(node);
     return code == EXIT_OK ? check_pause(c) : code;
 }
@@ -144,7 +147,7 @@ static int check_standbys(struct cutover *c)
         following += follows;
         if (!follows)
             output_notice(&c->order.x->out, text("%s is not following the source", m->name),
-                          "It may have to be cloned after the cutover.");
+                          "This server may have to be re-cloned after the cutover.");
     }
     return others == 0 || following > 0
                ? EXIT_OK
@@ -164,7 +167,7 @@ static int check_cluster(struct cutover *c)
             "A cutover is possible only once, and only in a cluster created with \"pgmesh init --bootstrap follow\".");
     if (f == NULL || json_flag(f, "blocked") || follow_summary_is(c->first, "copying") ||
         follow_summary_is(c->first, "waiting"))
-        return refuse_cutover(c, "the first primary is not ready", describe_first(c), NULL);
+        return refuse_cutover(c, "the future primary is not ready", describe_first(c), NULL);
     if (!view_quorum(v))
         return refuse_cutover(c, "too few voters are reachable", NULL,
                               "\"pgmesh status\" shows which members are up.");
@@ -174,11 +177,11 @@ static int check_cluster(struct cutover *c)
             "Set follow_from to stream the remaining WAL from the source. Alternatively, stop the source, wait for its last transaction to "
             "arrive, and use --allow-data-loss.");
     if (streams && json_number(f, "lag_bytes", 0) > LAG_MAX)
-        return refuse_cutover(c, "the first primary is too far behind", describe_first(c),
+        return refuse_cutover(c, "the future primary is too far behind the source", describe_first(c),
                               "Wait until it has caught up.");
     if (streams && c->loss && c->stop == NULL)
         return refuse_cutover(c, "the source is still running as a primary", describe_first(c),
-                              "Stop it first: --allow-data-loss does not allow two primaries.");
+                              "Stop the source first: --allow-data-loss does not allow two primaries.");
     int code = check_manager(c);
     return code == EXIT_OK && streams ? check_standbys(c) : code;
 }
@@ -221,9 +224,9 @@ static int await_proof(struct cutover *c, bool stopped)
         if (c->loss && follow_summary_find(c->first) != NULL)
             return EXIT_OK;
         return refuse_cutover(
-            c, "it is not proven that all of the source's WAL has arrived", describe_first(c),
-            "Start the source again, and repeat the cutover with a clean stop. If it is lost for good, "
-            "use --allow-data-loss.");
+            c, "could not verify that all of the source's WAL has arrived", describe_first(c),
+            "Start the source again, and repeat the cutover with a clean stop. If the source is "
+            "permanently lost, use --allow-data-loss.");
     }
     return code;
 }
@@ -258,7 +261,7 @@ static int report_dry_run(struct cutover *c)
 {
     struct output *out = &c->order.x->out;
     if (follow_summary_is(c->first, "unproven") && !c->loss)
-        return refuse_cutover(c, "it is not proven that all of the source's WAL has arrived",
+        return refuse_cutover(c, "could not verify that all of the source's WAL has arrived",
                               describe_first(c), NULL);
     if (out->json)
         output_json(out, json_pack("{s:s,s:s,s:b,s:b}", "cluster", c->order.cluster.name, "command",

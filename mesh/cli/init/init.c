@@ -55,19 +55,19 @@ struct init {
 // clang-format off
 const struct option_row options_init[] = {
     [INIT_CLUSTER] = {"cluster", "NAME", "name of the cluster"},
-    [INIT_OUT] = {"out", "FOLDER", "directory to create; must be empty if it exists"},
+    [INIT_OUT] = {"out", "DIR", "directory to create; must be empty if it exists"},
     [INIT_MEMBER] = {"member", "SPEC", "NAME,ROLE,SITE,ADDRESS[,...], once for each member"},
     [INIT_MEMBERS] = {"members", "FILE", "read members from a file, one SPEC per line; # starts a comment"},
     [INIT_DURABILITY] = {"durability", "async|sync|strict",
                          "sync (default): commits wait for a standby if one is available; strict: they "
                          "always wait; async: they never wait"},
     [INIT_SITES] = {"sites", "1|2",
-                    "2: a standby in another site must also acknowledge each commit, so that any one site "
-                    "can be lost (default: 1)"},
+                    "number of sites that must store each commit; with 2, a standby in another site must "
+                    "also acknowledge the commit (default: 1)"},
     [INIT_RULE] = {"rule", "auto|majority|sites",
                    "quorum rule: a majority of the voters, or a majority of the voters in a majority of "
-                   "the sites; auto (default) counts by site if there are three sites and one has half of "
-                   "the voters"},
+                   "the sites; auto (default) chooses sites if there are three sites and one of them has "
+                   "half of the voters"},
     [INIT_BOOTSTRAP] = {"bootstrap", "initdb|adopt|restore|follow",
                         "source of the first primary's data: initdb (default), the existing data "
                         "directory, a backup, or a server that is followed until \"pgmesh cutover\""},
@@ -79,18 +79,22 @@ const struct option_row options_init[] = {
                     "as root on a member's host: print the join command for the other hosts, wait for "
                     "them, and start the local members; repeat with the same --out to resume"},
     [INIT_KUBERNETES] = {"kubernetes", NULL,
-                         "also write values.yaml for the Helm chart, and start the cluster from the background "
-                         "once it is installed; a SPEC without an address is a pod, and its site is its zone"},
+                         "also write values.yaml for the Helm chart, and leave a background process that "
+                         "starts the cluster once the chart is installed; a SPEC without an address "
+                         "describes a pod, with its zone as SITE"},
     [INIT_NAMESPACE] = {"namespace", "NAME", "with --kubernetes: the namespace of the pods (default: default)"},
-    [INIT_NO_START] = {"no-start", NULL, "with --kubernetes: leave nothing running; use \"pgmesh start\" later"},
-    [INIT_FROM] = {"from", "FOLDER|COMMAND|CONNINFO",
-                   "restore: a base backup, or a command that fetches one into directory %d for time %t. "
-                   "WAL is fetched by the backup tool's restore_command, or by --set pg.restore_command=. "
-                   "follow: the connection string of the server, or likewise a backup"},
-    [INIT_TO] = {"to", "TIME|latest", "restore: the recovery target time, such as '2026-11-21 18:04:00+00'"},
+    [INIT_NO_START] = {"no-start", NULL, "with --kubernetes: do not start the background process; run "
+                                         "\"pgmesh start\" later"},
+    [INIT_FROM] = {"from", "DIR|COMMAND|CONNINFO",
+                   "with --bootstrap restore: a base backup, or a command that fetches one into "
+                   "directory %d for time %t; WAL is fetched by the backup tool's restore_command, or by "
+                   "--set pg.restore_command=COMMAND. With --bootstrap follow: the connection string of "
+                   "the source server, or a backup as above"},
+    [INIT_TO] = {"to", "TIME|latest", "with --bootstrap restore: the recovery target time, such as "
+                                      "'2026-11-21 18:04:00+00'"},
     [INIT_PRIMARY] = {"primary", "NAME", "the first primary (default: the first database server)"},
     [INIT_LEASE_MAX] = {"lease-max", "TIME", "upper limit for the lease setting (default: 3s)"},
-    [INIT_NO_VOTE] = {"no-vote", "NAME", "give this database server or witness no vote"},
+    [INIT_NO_VOTE] = {"no-vote", "NAME", "exclude this database server or witness from voting"},
     [INIT_NO_VOTE_FILE] = {"no-vote-file", NULL,
                            "create the directories without vote files, for mounting into containers or keeping "
                            "in images; the cluster then waits for \"pgmesh start\""},
@@ -99,7 +103,8 @@ const struct option_row options_init[] = {
     [INIT_PASSPHRASE_FILE] = {"passphrase-file", "FILE",
                               "file (mode 0600) or fd:N with the passphrase for the root key and the "
                               "operator key (default: prompt twice)"},
-    [INIT_OPEN_ROOT_KEY] = {"open-root-key", NULL, "encrypt neither key; only file permissions protect them"},
+    [INIT_OPEN_ROOT_KEY] = {"open-root-key", NULL, "do not encrypt the root key or the operator key; "
+                                                   "only file permissions protect them"},
     [INIT_OPEN_OPERATOR_KEY] = {"open-operator-key", NULL, "do not encrypt the operator key; anyone who "
                                                            "can read it can run commands"},
     {NULL, NULL, NULL},
@@ -270,10 +275,10 @@ static void print_text(struct inspect *x, const struct init *in, const struct ma
     const struct plan *p = &in->plan;
     static const struct column columns[] = {{"MEMBER", 0, false},  {"ROLE", 2, false},
                                             {"SITE", 3, false},    {"VOTE", 4, false},
-                                            {"ADDRESS", 1, false}, {"FOLDER", 0, false}};
+                                            {"ADDRESS", 1, false}, {"DIR", 0, false}};
     struct table t;
     const struct voters *v = &made->cluster.first.voters;
-    output_text(&x->out, 2, "cluster %s %s \"%s\": %d members, %d voters, rule %s, first primary %s",
+    output_text(&x->out, 2, "cluster %s %s \"%s\": %d members, %d voters, quorum rule %s, first primary %s",
                 p->cluster, in->dry_run ? "would be created in" : "created in", p->out, p->n_members, v->n,
                 v->rule == RULE_SITES ? "sites" : "majority", p->primary);
     output_blank(&x->out);
@@ -447,7 +452,7 @@ int command_init(struct inspect *x)
         return usage(x, text("unexpected argument \"%s\"", value),
                      "Specify each member as --member NAME,ROLE,SITE,ADDRESS.");
     if (plan->out == NULL || *plan->out == '\0')
-        return usage(x, "no output directory was specified", "Specify one with --out FOLDER.");
+        return usage(x, "no output directory was specified", "Specify one with --out DIR.");
     if (in.open_root_key && in.passphrase_file != NULL)
         return usage(x, "--open-root-key cannot be used with --passphrase-file", NULL);
     if (!plan_pods(&in, &problem))

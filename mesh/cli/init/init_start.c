@@ -46,7 +46,7 @@ int init_start_prepare(struct inspect *x, const struct cluster *c, struct door *
     if (code != EXIT_OK)
         return code;
     if (own == NULL)
-        return output_fail(&x->out, EXIT_REFUSED, "none of the members has an address of this host", NULL,
+        return output_fail(&x->out, EXIT_REFUSED, "none of the members' addresses belongs to this host", NULL,
                            "Run this on a member's host, or omit --start to create only the directories.");
     return join_server_open(d, &own->mesh[0], &err) ? EXIT_OK : output_problem(&x->out, EXIT_REFUSED, &err);
 }
@@ -81,7 +81,7 @@ static void tell_rest(struct output *out, const struct cluster *c, const char *f
             rest[n++] = (struct next_folder){own[i], &c->members[i].mesh[0]};
         }
     output_text(out, 0,
-                "To resume waiting, with a new token for the other hosts: pgmesh init --start "
+                "To resume waiting for the other hosts with a new join token, run: pgmesh init --start "
                 "--out %s",
                 next_steps_quote(folder));
     output_text(out, 0, "Or copy the remaining directories:");
@@ -132,8 +132,8 @@ int init_start_again(struct inspect *x, const struct cluster *c, const char *out
     if (left == 0)
         return output_fail(&x->out, EXIT_REFUSED,
                            text("cluster %s was already created in \"%s\"", c->name, out),
-                           "Every member has already fetched its directory from there.",
-                           "For a new cluster, choose another directory with --out FOLDER.");
+                           "Every member has already fetched its files from that directory.",
+                           "For a new cluster, choose another directory with --out DIR.");
     int code = init_start_prepare(x, c, d);
     if (code != EXIT_OK)
         return code;

@@ -19,8 +19,8 @@ static bool check_label(const char *what, const char *name, struct problem *err)
         return true;
     problem_fact(err, "%s \"%.80s\" is not a valid name in Kubernetes", what, name);
     return problem_detail(err,
-                          "Such a name has at most 63 lower-case letters, digits and hyphens, and no hyphen "
-                          "at either end.");
+                          "A Kubernetes name has at most 63 lower-case letters, digits and hyphens, and "
+                          "no hyphen at either end.");
 }
 
 static bool put_default(const struct plan *p, struct plan_member *m, const char *name, const char *value,
@@ -48,12 +48,12 @@ static bool check_options(const struct plan *p, const struct plan_member *m, str
             option = fixed[i];
     if (option != NULL) {
         problem_fact(err, "%s: \"%s\" cannot be set for a pod", m->where, option);
-        return problem_detail(err, "The chart and the image depend on its default.");
+        return problem_detail(err, "The Helm chart and the container image require the default value.");
     }
     if (data == NULL || (strncmp(data, DATA_PARENT, strlen(DATA_PARENT)) == 0 && strstr(data, "..") == NULL))
         return true;
     problem_fact(err, "%s: data directory \"%s\" is not on the pod's volume", m->where, data);
-    return problem_hint(err, "Omit it, or choose a directory in " DATA_PARENT ".");
+    return problem_hint(err, "Omit data_dir, or choose a directory in " DATA_PARENT ".");
 }
 
 static bool plan_pod(const struct plan *p, struct plan_member *m, const char *kube_namespace,
@@ -87,10 +87,11 @@ bool pods_plan(struct plan *p, const char *kube_namespace, struct problem *err)
         struct plan_member *m = &p->members[i];
         if (m->role == ROLE_OBSERVER) {
             problem_fact(err, "%s: observers are not supported in Kubernetes", m->where);
-            return problem_hint(err, "The chart runs application hosts, which need no membership.");
+            return problem_hint(err, "Remove the observer. The Helm chart routes applications to the "
+                                     "primary without one.");
         }
         if (m->n_mesh > 0 && m->role == ROLE_DATABASE) {
-            problem_fact(err, "%s: a database server in Kubernetes takes no address", m->where);
+            problem_fact(err, "%s: an address cannot be specified for a database server in Kubernetes", m->where);
             problem_detail(err, "Only a witness can be outside Kubernetes.");
             return problem_hint(err, "Specify it as %s,database,%s.", m->name, m->site);
         }

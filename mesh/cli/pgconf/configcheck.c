@@ -305,7 +305,7 @@ static json_t *options_json(const struct config *c)
         json_array_append_new(list, json_pack("{s:o,s:o,s:b,s:s}", "name",
                                               json_sprintf("pg.%s", c->parameters[i].name), "value",
                                               output_string(c->parameters[i].value), "set", 1, "help",
-                                              "a parameter of PostgreSQL"));
+                                              "a PostgreSQL parameter"));
     return list;
 }
 

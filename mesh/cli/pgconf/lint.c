@@ -16,59 +16,59 @@
 // clang-format off
 static const struct lint lints[] = {
     /* PostgreSQL: removed or renamed */
-    {"wal_keep_segments", "PostgreSQL up to 12", "PostgreSQL 13 replaced it with wal_keep_size, in megabytes (16 per segment). pgmesh also uses replication slots.", true},
-    {"checkpoint_segments", "PostgreSQL up to 9.4", "PostgreSQL 9.5 replaced it with max_wal_size.", true},
-    {"standby_mode", "recovery.conf of PostgreSQL up to 11", "recovery.conf no longer exists. A standby has the file standby.signal, which pgmesh creates and removes.", true},
-    {"trigger_file", "recovery.conf of PostgreSQL up to 11", "Only pgmesh may promote a standby. A trigger file would bypass the election.", true},
+    {"wal_keep_segments", "PostgreSQL 12 and earlier", "PostgreSQL 13 replaced it with wal_keep_size, in megabytes (16 per segment). pgmesh also uses replication slots.", true},
+    {"checkpoint_segments", "PostgreSQL 9.4 and earlier", "PostgreSQL 9.5 replaced it with max_wal_size.", true},
+    {"standby_mode", "recovery.conf in PostgreSQL 11 and earlier", "recovery.conf no longer exists. A standby has the file standby.signal, which pgmesh creates and removes.", true},
+    {"trigger_file", "recovery.conf in PostgreSQL 11 and earlier", "Only pgmesh may promote a standby. A trigger file would bypass the election.", true},
     {"promote_trigger_file", "PostgreSQL 12 to 15", "Only pgmesh may promote a standby. Remove the setting.", true},
-    {"recovery_target_timeline", "PostgreSQL", "pgmesh follows the cluster's current timeline. Remove the setting (it defaults to latest).", true},
-    {"recovery.conf", "PostgreSQL up to 11", "PostgreSQL 12 and later does not start if recovery.conf exists. Move its settings to postgresql.conf; pgmesh manages those for a standby.", true},
-    {"vacuum_defer_cleanup_age", "PostgreSQL up to 15", "Removed in PostgreSQL 16. Use hot_standby_feedback = on instead.", false},
-    {"old_snapshot_threshold", "PostgreSQL up to 16", "Removed in PostgreSQL 17.", false},
-    {"max_wal_senders_per_standby", "nobody", "There is no such setting. Perhaps max_wal_senders was meant.", true},
+    {"recovery_target_timeline", "PostgreSQL that pgmesh manages", "pgmesh follows the cluster's current timeline. Remove the setting (it defaults to latest).", true},
+    {"recovery.conf", "PostgreSQL 11 and earlier", "PostgreSQL 12 and later does not start if recovery.conf exists. Move its settings to postgresql.conf; pgmesh manages those for a standby.", true},
+    {"vacuum_defer_cleanup_age", "PostgreSQL 15 and earlier", "It was removed in PostgreSQL 16. Use hot_standby_feedback = on instead.", false},
+    {"old_snapshot_threshold", "PostgreSQL 16 and earlier", "It was removed in PostgreSQL 17.", false},
+    {"max_wal_senders_per_standby", "no known program", "There is no such setting. Perhaps max_wal_senders was meant.", true},
     /* PostgreSQL: pgmesh sets these itself */
-    {"primary_conninfo", "PostgreSQL", "pgmesh sets it to the current primary. Remove the setting.", true},
-    {"primary_slot_name", "PostgreSQL", "pgmesh manages it. Remove the setting.", true},
-    {"synchronous_standby_names", "PostgreSQL", "pgmesh derives it from the cluster's durability and sync_standbys. Remove the setting.", true},
-    {"recovery_min_apply_delay", "PostgreSQL", "Use delay = 1h for a delayed standby, which is never promoted.", true},
+    {"primary_conninfo", "PostgreSQL that pgmesh manages", "pgmesh sets it to the current primary. Remove the setting.", true},
+    {"primary_slot_name", "PostgreSQL that pgmesh manages", "pgmesh manages it. Remove the setting.", true},
+    {"synchronous_standby_names", "PostgreSQL that pgmesh manages", "pgmesh derives it from the cluster's durability and sync_standbys. Remove the setting.", true},
+    {"recovery_min_apply_delay", "PostgreSQL that pgmesh manages", "Use delay = 1h for a delayed standby, which is never promoted.", true},
     /* pg_auto_failover, Patroni, repmgr, keepalived and home-made managers */
-    {"pgaf.", "no program", "No such setting exists; PostgreSQL accepts and ignores any name that contains a dot. See \"pgmesh config sample\" for pgmesh's options.", false},
+    {"pgaf.", "no known program", "No such setting exists; PostgreSQL accepts and ignores any name that contains a dot. See \"pgmesh config sample\" for pgmesh's options.", false},
     {"pg_auto_failover.", "pg_auto_failover", "pgmesh has no monitor; the voters decide. The option lease replaces the health check timeouts.", false},
     {"pgautofailover.", "pg_auto_failover", "pgmesh has no monitor; the voters decide. The option lease replaces the health check timeouts.", false},
     {"ttl", "Patroni", "Use lease = 600ms. Patroni's 30 s is a time to live in etcd, which pgmesh does not need.", false},
-    {"loop_wait", "Patroni", "Not needed: the heartbeat interval is derived from the lease.", false},
-    {"retry_timeout", "Patroni", "Not needed: there is no external store to wait for. answer_timeout applies to PostgreSQL itself.", false},
+    {"loop_wait", "Patroni", "Remove it. The heartbeat interval is derived from the lease.", false},
+    {"retry_timeout", "Patroni", "Remove it. There is no external store to wait for. answer_timeout applies to PostgreSQL itself.", false},
     {"maximum_lag_on_failover", "Patroni", "In async mode, max_loss sets the same limit, in kB instead of bytes. The sync and strict modes do not need it.", false},
     {"maximum_lag_on_syncnode", "Patroni", "Use standby_timeout. A standby that stalls for that long "
                                            "stops being synchronous.", false},
-    {"master_start_timeout", "Patroni", "start_timeout.", false},
-    {"primary_start_timeout", "Patroni", "start_timeout.", false},
+    {"master_start_timeout", "Patroni", "Use the option start_timeout.", false},
+    {"primary_start_timeout", "Patroni", "Use the option start_timeout.", false},
     {"synchronous_mode", "Patroni", "Set the cluster's durability: pgmesh init --durability sync.", false},
     {"synchronous_mode_strict", "Patroni", "Set the cluster's durability: pgmesh init --durability strict.", false},
-    {"synchronous_node_count", "Patroni", "sync_standbys.", false},
-    {"nofailover", "Patroni", "candidate = off.", false},
-    {"failover_priority", "Patroni", "priority.", false},
-    {"noloadbalance", "Patroni", "readers = off.", false},
-    {"nosync", "Patroni", "confirms = off.", false},
-    {"use_pg_rewind", "Patroni", "Not needed: an old primary is rewound if possible, and otherwise re-cloned.", false},
+    {"synchronous_node_count", "Patroni", "Use the option sync_standbys.", false},
+    {"nofailover", "Patroni", "Use candidate = off.", false},
+    {"failover_priority", "Patroni", "Use the option priority.", false},
+    {"noloadbalance", "Patroni", "Use readers = off.", false},
+    {"nosync", "Patroni", "Use confirms = off.", false},
+    {"use_pg_rewind", "Patroni", "Remove it. An old primary is rewound if possible, and otherwise re-cloned.", false},
     {"pre_promote", "Patroni", "Use promote_program, which vetoes the promotion with a nonzero exit status.", false},
-    {"vip", "scripts", "Use virtual_address = ADDRESS, which follows the primary.", false},
-    {"virtual_ip", "scripts", "Use virtual_address = ADDRESS, which follows the primary.", false},
+    {"vip", "custom failover scripts", "Use virtual_address = ADDRESS, which follows the primary.", false},
+    {"virtual_ip", "custom failover scripts", "Use virtual_address = ADDRESS, which follows the primary.", false},
     {"virtual_ipaddress", "keepalived", "Use virtual_address = ADDRESS, which follows the primary.", false},
     {"node_id", "repmgr", "Use member = NAME. The member ID comes from the cluster file.", false},
     {"node_name", "repmgr", "Use member = NAME.", false},
-    {"conninfo", "repmgr", "Not needed: addresses are in the cluster file, and passwords in pg.pass.", false},
-    {"promote_command", "repmgr", "Not needed: pgmesh promotes a standby automatically.", false},
-    {"follow_command", "repmgr", "Not needed: standbys follow the new primary automatically.", false},
-    {"failover", "repmgr and scripts", "Failover is automatic. With observe_only = on, pgmesh only logs what it would do.", false},
-    {"auto_failover", "scripts", "Failover is automatic. With observe_only = on, pgmesh only logs what it would do.", false},
+    {"conninfo", "repmgr", "Remove it. Addresses are in the cluster file, and passwords are in pg.pass.", false},
+    {"promote_command", "repmgr", "Remove it. pgmesh promotes a standby automatically.", false},
+    {"follow_command", "repmgr", "Remove it. Standbys follow the new primary automatically.", false},
+    {"failover", "repmgr and custom failover scripts", "Failover is automatic. With observe_only = on, pgmesh only logs what it would do.", false},
+    {"auto_failover", "custom failover scripts", "Failover is automatic. With observe_only = on, pgmesh only logs what it would do.", false},
     {"monitoring_history", "repmgr", "The history is kept in state/journal, and shown by \"pgmesh history\".", false},
     {"reconnect_attempts", "repmgr", "Use the option lease. A primary that is unreachable for that long "
                                      "is replaced.", false},
     {"reconnect_interval", "repmgr", "Use the option lease. A primary that is unreachable for that long "
                                      "is replaced.", false},
-    {"check_interval", "scripts", "Use the option lease. The primary sends six heartbeats per lease.", false},
-    {"max_lag", "scripts", "Not needed: lag does not disqualify a standby. \"pgmesh ready\" and the "
+    {"check_interval", "custom failover scripts", "Use the option lease. The primary sends six heartbeats per lease.", false},
+    {"max_lag", "custom failover scripts", "Remove it. Lag does not disqualify a standby. \"pgmesh ready\" and the "
                            "metrics report lag.", false},
     {"etcd", "Patroni", "pgmesh needs no external consensus store; it uses witnesses instead.", false},
     {"zookeeper", "Patroni", "pgmesh needs no external consensus store; it uses witnesses instead.", false},
@@ -171,16 +171,17 @@ const char *lint_value(const char *name, const char *value, const char *slots, u
                                                                       : 0;
     bool is_number = value[0] != '\0' && value[strspn(value, "0123456789")] == '\0';
     if (strcasecmp(name, "wal_level") == 0 && strcasecmp(value, "minimal") == 0) {
-        *hint = "Remove the line, and pgmesh sets it to replica. For logical replication, set it to logical.";
+        *hint = "Remove the line to use pgmesh's default, replica. For logical replication, set "
+                "wal_level to logical.";
         return "wal_level = minimal does not support standbys";
     }
     if (is_number && strtoul(value, NULL, 10) < least) {
-        *hint = "Remove the line, and pgmesh sets it to 16.";
+        *hint = "Remove the line to use pgmesh's default, 16.";
         return text("%s is %s, but %u database servers need %u", name, value, databases, least);
     }
     if (strcasecmp(name, "db_user_namespace") == 0 && pgconf_is_same_value(value, "on")) {
         *hint = "Remove the line. The parameter was removed in PostgreSQL 17.";
-        return "pgmesh's roles could not log in with db_user_namespace = on";
+        return "pgmesh's roles cannot log in with db_user_namespace = on";
     }
     return NULL;
 }
@@ -193,7 +194,7 @@ static void look_at_value(json_t *list, const struct pgconf_setting *s)
     for (const struct config_given *g = config_pg_fixed; g->name != NULL; g++)
         if (strcmp(s->name, g->name) == 0 && !pgconf_is_same_value(s->value, g->value))
             add_value(list, s, text("%s = %s will have no effect", s->name, s->value),
-                      text("pgmesh sets it to %s itself.", g->value[0] != '\0' ? g->value : "''"), false);
+                      text("pgmesh always sets this parameter to %s.", g->value[0] != '\0' ? g->value : "''"), false);
 }
 
 /* The settings in force, with those that are included, as from Debian's conf.d.  false: PostgreSQL would refuse it. */

@@ -64,7 +64,7 @@ bool address_check_peers(const struct cluster *c, const struct cluster_member *m
         const struct cluster_member *k = &c->members[i];
         if (k->member.revoked || strcmp(k->member.name, m->member.name) == 0 || !share_address(m, k))
             continue;
-        problem_fact(err, "%s already uses that address", k->member.name);
+        problem_fact(err, "member %s already uses that address", k->member.name);
         return problem_hint(err, "Members on one host need different ports.");
     }
     const struct address *at = find_loopback(m);

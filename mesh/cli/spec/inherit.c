@@ -190,7 +190,7 @@ bool inherit_check_data(const struct like *l, const struct plan *p, const struct
     problem_fact(err, "%s: \"%s\" and \"%s\" would use the same data directory", m->where, other->member.name,
                  m->name);
     problem_detail(err, "Both are on host %s with data_dir %s.", m->mesh[0].host, l->settings.data_dir);
-    return problem_hint(err, "Specify a separate directory with data=FOLDER.");
+    return problem_hint(err, "Specify a separate directory with data=DIR.");
 }
 
 char *inherit_read_pass(const struct like *l, enum role role, size_t *n, struct problem *err)

@@ -183,7 +183,7 @@ static bool value_add(struct plan_value *values, int *n, const char *assignment,
 bool plan_set(struct plan *p, const char *assignment, struct problem *err)
 {
     if (strchr(assignment, '=') == NULL) {
-        problem_fact(err, "--set %s: no value", assignment);
+        problem_fact(err, "--set %s: a value is required", assignment);
         return problem_detail(err, "Use --set OPTION=VALUE.");
     }
     size_t name = strcspn(assignment, "=");
@@ -236,7 +236,7 @@ static bool mesh_hosts_fit(const struct plan_member *m, struct problem *err)
     if (n <= MOST)
         return true;
     problem_fact(err, "%s: the host names are too long", m->where);
-    return problem_detail(err, "The mesh addresses of a member can have at most %d characters in total.",
+    return problem_detail(err, "The host names of a member can have at most %d characters in total.",
                           MOST);
 }
 
@@ -274,7 +274,7 @@ static bool pg_address_read(struct plan_member *m, struct address *a, const char
     }
     if (a->port == 0 && address_parse(&typed, field, strlen(field), false)) {
         problem_fact(err, "%s: \"%s\" has port 0, which is not valid", m->where, field);
-        return problem_hint(err, "Omit the port to use the server's own.");
+        return problem_hint(err, "Omit the port to use the server's pg_port.");
     }
     return true;
 }
@@ -304,7 +304,8 @@ static bool refuse_second_app(const struct plan_member *m, const char *field, st
 {
     problem_fact(err, "%s: unexpected second address \"%s\" after app=", m->where, field);
     problem_detail(err, "A database server has only one address for applications.");
-    return problem_hint(err, "Omit it, or, if it is a mesh address, put it before pg= and app=.");
+    return problem_hint(err, "Remove the second address. If it is meant for connections between members, "
+                             "put it before pg= and app=.");
 }
 
 static bool app_add(struct plan_member *m, const char *field, struct problem *err)

@@ -21,7 +21,7 @@ static bool check_names(const struct plan *p, struct problem *err)
 {
     if (p->cluster == NULL || !cluster_name_valid(p->cluster)) {
         problem_fact(err,
-                     p->cluster == NULL ? "the cluster has no name%s" : "invalid cluster name \"%s\"",
+                     p->cluster == NULL ? "no cluster name was specified%s" : "invalid cluster name \"%s\"",
                      p->cluster == NULL ? "" : p->cluster);
         plan_name_rule(p->cluster == NULL ? "" : p->cluster, err);
         return p->cluster == NULL ? problem_hint(err, "Specify one with --cluster NAME.") : false;
@@ -34,7 +34,7 @@ static bool check_names(const struct plan *p, struct problem *err)
         const struct plan_member *m = &p->members[i];
         if (plan_find(p, m->name) != m) {
             problem_fact(err, "%s: there are two members named \"%s\"", m->where, m->name);
-            return problem_detail(err, "The other is at %s.", plan_find(p, m->name)->where);
+            return problem_detail(err, "The first was specified at %s.", plan_find(p, m->name)->where);
         }
         if (strcmp(m->name, p->operator_name) == 0) {
             problem_fact(err, "%s: \"%s\" is also the operator's name", m->where, m->name);
@@ -259,7 +259,7 @@ static bool check_folders(const struct plan *p, struct problem *err)
                          a->name);
             problem_detail(err, "Both are on host %s with data_dir %s.", a->mesh[0].host,
                            plan_value(p, a, "data_dir"));
-            return problem_hint(err, "Specify a separate directory for each with data=FOLDER.");
+            return problem_hint(err, "Specify a separate directory for each with data=DIR.");
         }
     return true;
 }
@@ -280,7 +280,7 @@ static bool check_databases(struct plan *p, struct problem *err)
     if (n == 0 || n > DATABASES_MAX) {
         problem_fact(err, n == 0 ? "the cluster has no database server"
                                  : "the cluster has too many database servers");
-        problem_detail(err, "It has %d, and must have between 1 and %d.", n, DATABASES_MAX);
+        problem_detail(err, "The cluster has %d, and must have between 1 and %d.", n, DATABASES_MAX);
         return problem_hint(err, "Specify a database server as --member NAME,database,SITE,HOST:PORT.");
     }
     const struct plan_member *primary = plan_find(p, p->primary);
@@ -303,8 +303,8 @@ static bool assign_votes(struct plan *p, struct problem *err)
         if (m == NULL || !m->votes) {
             problem_fact(err, "--no-vote: \"%s\" is not a voter of this cluster", p->no_vote[i]);
             return problem_detail(err, m == NULL ? "There is no such member."
-                                                 : "It is an observer, which never votes, or it was "
-                                                   "already listed.");
+                                                 : "The member is an observer, which never votes, or was "
+                                                   "already named in another --no-vote option.");
         }
         m->votes = false;
     }
@@ -313,7 +313,7 @@ static bool assign_votes(struct plan *p, struct problem *err)
     if (n >= 1 && n <= VOTERS_MAX)
         return true;
     problem_fact(err, n == 0 ? "the cluster has no voter" : "the cluster has too many voters");
-    problem_detail(err, "It has %d, and must have between 1 and %d.", n, VOTERS_MAX);
+    problem_detail(err, "The cluster has %d, and must have between 1 and %d.", n, VOTERS_MAX);
     return problem_hint(
         err, n == 0 ? "Remove one of the --no-vote options."
                     : "Database servers and witnesses vote unless they are excluded with --no-vote NAME.");
@@ -353,8 +353,8 @@ static bool check_rule(const struct plan *p, struct problem *err)
         return true;
     problem_fact(err, "--rule sites: the voters are in only %d site%s", plan_count_sites(&v),
                  plan_count_sites(&v) == 1 ? "" : "s");
-    problem_detail(err, "A majority of the sites must agree, so with fewer than three sites none can be "
-                        "lost.");
+    problem_detail(err, "A majority of the sites must agree, so at least three sites are needed to "
+                        "survive the loss of one.");
     return problem_hint(err, "Use --rule majority, or add a witness in a third site.");
 }
 
@@ -369,7 +369,7 @@ static bool check_follow(const struct plan *p, struct problem *err)
     const struct plan_member *m = &p->members[0];
     bool streams = names_server(p) || plan_value(p, m, "follow_from") != NULL;
     if (p->restore_to != NULL) {
-        problem_fact(err, "--to works only with a restore");
+        problem_fact(err, "--to works only with --bootstrap restore");
         return problem_hint(err, "A cluster follows its source until \"pgmesh cutover\".");
     }
     if (!streams && p->restore_from == NULL && plan_value(p, m, "restore_from") == NULL) {
@@ -392,7 +392,7 @@ static bool check_restore(const struct plan *p, struct problem *err)
     if (p->bootstrap == CONFIG_BOOTSTRAP_FOLLOW)
         return check_follow(p, err);
     if (!restores && (p->restore_from != NULL || p->restore_to != NULL)) {
-        problem_fact(err, "--%s works only with a restore", p->restore_to != NULL ? "to" : "from");
+        problem_fact(err, "--%s works only with --bootstrap restore", p->restore_to != NULL ? "to" : "from");
         return problem_hint(err, "Add --bootstrap restore.");
     }
     const char *missing = !restores                                                                   ? NULL

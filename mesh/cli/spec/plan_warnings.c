@@ -62,7 +62,7 @@ static void notice_sites(struct plan *p, const struct voters *v)
                 text("site \"%s\" has an even number of voters (%d): it loses its majority if half of them "
                      "fail",
                      v->v[i].site, there),
-                "Add a voter there, or take the vote from one member with --no-vote NAME.");
+                "Add a voter in that site, or exclude one member from voting with --no-vote NAME.");
         if (j == i && !survives_site(v, v->v[i].site))
             add_warning(
                 p,
@@ -138,14 +138,14 @@ static void notice_confirmations(struct plan *p, const struct spread_place *plac
     if (p->durability == DURABILITY_STRICT)
         add_warning(
             p,
-            text("with strict durability, every commit would be blocked: sync_standbys is %ld, and %s",
+            text("with strict durability, every commit would be blocked: sync_standbys is %ld, but %s",
                  wanted, there),
             "Add a standby that may be synchronous, lower sync_standbys, or use --durability sync.");
     else if (n > 1 && may == 0)
         add_warning(p, "no standby may acknowledge commits, so there is no automatic failover",
                     "All standbys have confirms = off or a delay. Remove that setting from one of them.");
     else if (n > 1)
-        add_warning(p, text("sync_standbys is %ld, and %s", wanted, there),
+        add_warning(p, text("sync_standbys is %ld, but %s", wanted, there),
                     "Commits wait only for the standbys that exist.");
 }
 
@@ -226,12 +226,12 @@ void plan_notices(struct plan *p)
     notice_unresolved(p);
     if (v.n == 1)
         add_warning(p, "there is only one voter",
-                    "If it is lost, the cluster stops. Three voters survive the loss of one.");
+                    "If that voter is lost, the cluster stops. Three voters survive the loss of one.");
     else if (v.n % 2 == 0 && v.rule == RULE_MAJORITY)
         add_warning(
             p, text("an even number of voters (%d) tolerates no more failures than %d would", v.n, v.n - 1),
             v.n == 2 ? "Add a witness. Three voters survive the loss of one."
-                     : "Add a witness, or take the vote from one member with --no-vote NAME.");
+                     : "Add a witness, or exclude one member from voting with --no-vote NAME.");
     if (v.n > 1)
         notice_sites(p, &v);
     if (p->commit_sites != 2 && p->durability != DURABILITY_ASYNC &&

@@ -60,7 +60,7 @@ static void tell_price(struct output *out, const struct view *v, const struct vi
     const struct view_member *partner = find_partner(v, m);
     output_notice(
         out,
-        text("%s was not given a vote: %s would then stop the cluster, but does not stop it now", m->name,
+        text("%s was not given a vote, because the cluster would then no longer survive %s", m->name,
              price),
         partner != NULL
             ? text("%s has no vote either. Give both a vote: pgmesh member vote %s on, pgmesh member vote %s "
@@ -113,10 +113,10 @@ int voters_admit(struct order *o, member_id id, const char *name)
         o->trying = o->quiet = false;
     }
     if (code == EXIT_OK)
-        output_tone(out, TONE_GOOD, 2, "%s is up, and votes", name);
+        output_tone(out, TONE_GOOD, 2, "%s is up and is now a voter", name);
     else if (m == NULL || !m->heard)
         return output_fail(out, EXIT_REFUSED, text("%s is not up yet, and has no vote", name),
-                           "On its host, see journalctl -u 'pgmesh-*'",
+                           "The log on its host may show the reason: journalctl -u 'pgmesh-*'",
                            text("When \"pgmesh status\" shows it as up, run pgmesh member vote %s on", name));
     return code;
 }

@@ -90,7 +90,7 @@ static const char *trouble(const struct view_member *a, const struct view_member
     if (ab.one_way || ba.one_way) {
         const struct view_member *deaf = ab.one_way ? b : a, *other = ab.one_way ? a : b;
         bool relayed = (ab.one_way ? ba : ab).state == LINK_RELAYED;
-        return text("one way only: %s does not receive from %s%s", deaf->name, other->name,
+        return text("the link works one way only: %s receives no messages from %s%s", deaf->name, other->name,
                     relayed ? ", except through other members" : ", not even through other members");
     }
     bool silent_a = ab.state == LINK_SILENT || ab.state == LINK_RELAYED;
@@ -98,7 +98,7 @@ static const char *trouble(const struct view_member *a, const struct view_member
     if (silent_a && silent_b)
         return text("%s and %s cannot reach each other, %s", a->name, b->name, ways);
     if (silent_a || silent_b)
-        return text("%s does not receive from %s", silent_a ? a->name : b->name,
+        return text("%s receives no direct messages from %s", silent_a ? a->name : b->name,
                     silent_a ? b->name : a->name);
     return NULL;
 }
@@ -123,7 +123,7 @@ json_t *links_troubles(const struct view *v, bool all)
         if (!link_counts(a) || (!all && !missed(a)))
             continue;
         if (lost(v, a)) {
-            json_array_append_new(list, json_sprintf(a->heard_ms < 0 ? "%s was never seen by %s"
+            json_array_append_new(list, json_sprintf(a->heard_ms < 0 ? "%s has never been reachable from %s"
                                                                      : "%s is not reachable from %s",
                                                      a->name, v->self));
             continue;
@@ -168,7 +168,7 @@ static void cell(struct table *t, const struct view *v, const struct view_member
 
 static void matrix(struct output *o, const struct view *v)
 {
-    struct column columns[MEMBERS_MAX + 1] = {{"HEARS", 0, false}};
+    struct column columns[MEMBERS_MAX + 1] = {{"RECEIVER", 0, false}};
     const struct view_member *shown[MEMBERS_MAX];
     int n = 0;
     struct table t;

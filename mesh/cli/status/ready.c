@@ -33,7 +33,7 @@ static void judge_voter(const struct view_member *m, json_t *list)
     if (!m->heard)
         find(list, text("voter %s is not reachable", m->name));
     else if (!m->votes)
-        find(list, text("voter %s does not vote: its vote file was lost (\"pgmesh readmit %s\")", m->name,
+        find(list, text("voter %s does not vote: its vote file was lost (run \"pgmesh readmit %s\")", m->name,
                         m->name));
 }
 
@@ -49,7 +49,7 @@ static void judge_database(const struct view *v, const struct view_member *m, js
     else if (m->lag_bytes > LAG_BYTES)
         find(list, text("%s is %s behind", m->name, text_bytes(m->lag_bytes)));
     if (view_backlog(m) > 0)
-        find(list, text("%s has %s to replay first", m->name, text_bytes(view_backlog(m))));
+        find(list, text("%s has %s of WAL to replay before it can be promoted", m->name, text_bytes(view_backlog(m))));
 }
 
 static void judge_best(const struct view_estimate *e, json_t *list)
@@ -59,10 +59,10 @@ static void judge_best(const struct view_estimate *e, json_t *list)
     json_t *one;
     if (e->bytes_at_risk != 0)
         find(list, e->bytes_at_risk < 0 ? "the amount of WAL that a failover would lose is not known"
-                                        : text("%s at risk (async)", text_bytes(e->bytes_at_risk)));
+                                        : text("a failover could lose %s of WAL (async mode)", text_bytes(e->bytes_at_risk)));
     json_array_foreach((json_t *)m->preflight, i, one)
         if (json_is_string(one) && !status_warnings_tells(json_string_value(one)))
-            find(list, text("%s: pre-flight finding \"%s\"", m->name, json_string_value(one)));
+            find(list, text("%s: the promotion check reports \"%s\"", m->name, json_string_value(one)));
 }
 
 enum readiness readiness_judge(const struct view *v, const struct view_estimate *e, json_t **findings)
@@ -90,7 +90,7 @@ enum readiness readiness_judge(const struct view *v, const struct view_estimate 
         judge_database(v, &v->members[i], list);
     }
     if (strcmp(v->durability, "async") != 0 && v->sync_k < wanted)
-        find(list, text("only %lld of %lld standbys acknowledge commits", v->sync_k, wanted));
+        find(list, text("commits wait for only %lld of the %lld required synchronous standbys", v->sync_k, wanted));
     if (v->joint)
         find(list, "the synchronous standbys are changing");
     json_t *versions = versions_findings(v);
@@ -144,7 +144,7 @@ static void candidates_text(struct inspect *x, const struct view *v, const struc
         table_cell(&t, m == e->who ? TONE_STRONG : TONE_PLAIN, "%s", m->name);
         table_cell(&t, TONE_PLAIN, "%s", m->site);
         table_cell(&t, TONE_PLAIN, "%s", m->lag_bytes < 0 ? "–" : text_bytes(m->lag_bytes));
-        table_cell(&t, TONE_PLAIN, "%s", why != NULL ? why : m == e->who ? "takes over" : "fit");
+        table_cell(&t, TONE_PLAIN, "%s", why != NULL ? why : m == e->who ? "would be promoted" : "eligible");
     }
     table_print(&x->out, &t);
     table_close(&t);

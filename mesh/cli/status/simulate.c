@@ -93,7 +93,7 @@ static void stays(const struct simulation *m, const struct view_side *s, json_t 
              strcmp(v->durability, "async") == 0 ? "async" : "there is no synchronous standby");
     else if (s->confirming >= s->wanted)
         step(steps,
-             "Commits continue: this side has %d of the synchronous standbys, and %d must acknowledge.",
+             "Commits continue: this side has %d of the synchronous standbys, and each commit needs %d.",
              s->confirming, s->wanted);
     else if (v->near && view_best(v, s->there) != NULL)
         step(steps, "Commits wait for about a second, then standbys in other regions become synchronous.");
@@ -105,8 +105,8 @@ static void stays(const struct simulation *m, const struct view_side *s, json_t 
     else
         step(
             steps,
-            "Commits wait for about a second, and then continue with the synchronous standbys on this side: "
-            "%d of the %d normally required%s.",
+            "Commits wait for about a second, and then continue with %d of the %d synchronous standbys "
+            "that are normally required%s.",
             s->confirming, s->wanted,
             s->confirming == 0 ? "; from then on, there is no automatic failover" : "");
 }
@@ -122,8 +122,8 @@ static void is_fenced(const struct simulation *m, json_t *steps)
 {
     const struct view *v = &m->view;
     step(steps,
-         "%s cannot renew its lease: within %lld ms its guard freezes and kills PostgreSQL. It acknowledges "
-         "nothing after that.",
+         "%s cannot renew its lease: within %lld ms its guard freezes and kills PostgreSQL. No commit is "
+         "acknowledged after that.",
          v->primary, v->lease_left_ms > 0 ? v->lease_left_ms : lease_of(v));
     step(steps, "When the old primary reaches the other members again, it becomes a standby, or resumes as "
                 "primary if there was no failover.");
@@ -141,9 +141,9 @@ static void takes_over(struct simulation *m, const struct view_side *s, json_t *
     }
     step(
         steps,
-        "The standbys on this side are sealed%s; %s is the best of them and is promoted as the primary of "
-        "term %llu.",
-        strcmp(v->durability, "async") == 0 ? "" : ", enough to prove that no acknowledged commit is missing",
+        "The standbys on this side report where their WAL ends%s. %s is the best candidate, and becomes "
+        "the primary of term %llu.",
+        strcmp(v->durability, "async") == 0 ? "" : ", which proves that no acknowledged commit is missing",
         s->who->name, v->term + 1);
     tell_sites(m, s, s->who, steps);
     if (in_one_site(m, s, s->who) && strcmp(v->durability, "strict") == 0)
@@ -159,7 +159,7 @@ static void applications(const struct view *v, const struct view_side *s, bool w
         if (s->there >> i & 1 && strcmp(v->members[i].role, "observer") == 0)
             step(steps,
                  writable ? "Applications at %s reach the primary on this side."
-                          : "Applications at %s reach no primary.",
+                          : "Applications at %s cannot reach a primary.",
                  v->members[i].name);
 }
 
@@ -168,8 +168,8 @@ static void side(struct simulation *m, const char *title, uint32_t there)
     struct view_side s;
     json_t *steps = json_array();
     view_side(&m->view, there, &s);
-    step(steps, "This side has %d of %d voters: %s (rule %s).", s.votes, s.voters,
-         s.quorum ? "a quorum" : "no quorum", *m->view.rule == '\0' ? "majority" : m->view.rule);
+    step(steps, "This side has %d of %d voters, which is %s (quorum rule: %s).", s.votes, s.voters,
+         s.quorum ? "a quorum" : "not a quorum", *m->view.rule == '\0' ? "majority" : m->view.rule);
     if (s.primary && s.quorum) {
         stays(m, &s, steps);
         tell_sites(m, &s, view_find(&m->view, m->view.primary), steps);

@@ -18,10 +18,10 @@ static const char *lease_text(const struct view *v)
     if (v->serving)
         return "";
     if (v->lease_left_ms >= 0 && v->lease_ms > 0)
-        return text(" · lease %lld ms of %lld", v->lease_left_ms, v->lease_ms);
+        return text(" · lease has %lld of %lld ms left", v->lease_left_ms, v->lease_ms);
     long long granted = json_number(v->json, "grant_left_ms", -1); /* we are a voter: what we promised */
     if (granted >= 0 && v->lease_ms > 0)
-        return text(" · lease grant %lld ms of %lld", granted, v->lease_ms);
+        return text(" · granted lease has %lld of %lld ms left", granted, v->lease_ms);
     return v->lease_ms > 0 ? text(" · lease of %lld ms", v->lease_ms) : "";
 }
 
@@ -160,7 +160,7 @@ static void member_text(struct inspect *x, const struct view *v, const struct vi
                 m->is_primary ? " · primary" : "");
     output_field(&x->out, "state", "%s · %s%s", *m->state == '\0' ? "?" : m->state, heard,
                  m->heard_ms < 0 || *m->verdict == '\0' ? ""
-                                                        : text(" · sees the primary as: %s", m->verdict));
+                                                        : text(" · considers the primary %s", m->verdict));
     output_field(&x->out, "votes", "%s",
                  m->voter && !m->heard && m->heard_ms >= 0 ? "not now: this voter is not reachable"
                  : m->votes && m->quarantine_ms > 0

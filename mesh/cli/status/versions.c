@@ -12,13 +12,13 @@ static const struct {
     {15, 0, 12, false, "may not wait for standbys right after a start: acknowledged commits can be lost"},
     {16, 0, 8, false, "may not wait for standbys right after a start: acknowledged commits can be lost"},
     {17, 0, 4, false, "may not wait for standbys right after a start: acknowledged commits can be lost"},
-    {15, 18, 18, true, "can get stuck as the standby of an older minor version"},
+    {15, 18, 18, true, "can get stuck as a standby if the primary runs an older minor version"},
 };
 
 const char versions_reindex[] =
-    "Indexes on text may be corrupt there, and queries may miss rows. If that server becomes the primary, "
-    "run REINDEX DATABASE and ALTER DATABASE ... REFRESH COLLATION VERSION in each affected database "
-    "before applications connect.";
+    "Indexes on text columns may be corrupt on that server, and queries may miss rows. If that server "
+    "becomes the primary, run REINDEX DATABASE and ALTER DATABASE ... REFRESH COLLATION VERSION in each "
+    "affected database before applications connect.";
 
 static void judge_release(const struct view_member *m, const struct view_member *primary, json_t *list)
 {
@@ -41,7 +41,7 @@ const char *versions_sort_differently(const struct view *v, const struct view_me
     if (primary == NULL || m == primary || *m->collation == '\0' || *primary->collation == '\0' ||
         strcmp(m->collation, primary->collation) == 0)
         return NULL;
-    return text("%s sorts text with %s, but the primary with %s", m->name, m->collation, primary->collation);
+    return text("%s sorts text with %s, but the primary uses %s", m->name, m->collation, primary->collation);
 }
 
 json_t *versions_findings(const struct view *v)
@@ -55,7 +55,7 @@ json_t *versions_findings(const struct view *v)
         const char *sorts = versions_sort_differently(v, m);
         if (sorts != NULL)
             json_array_append_new(list,
-                                  json_string(text("%s: it needs REINDEX if it becomes the primary", sorts)));
+                                  json_string(text("%s: REINDEX is required if this standby is promoted", sorts)));
     }
     return list;
 }

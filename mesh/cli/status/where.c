@@ -9,7 +9,7 @@
 enum { WHERE_ROLE, WHERE_FORMAT, WHERE_ALL };
 const struct option_row options_where[] = {
     [WHERE_ROLE] = {"role", "primary|replica",
-                    "the primary (default), or the standbys for reads"},
+                    "show the primary (default), or the standbys that serve reads"},
     [WHERE_FORMAT] = {"format", "conninfo|uri|host|env|json", "format of the result (default: conninfo)"},
     [WHERE_ALL] = {"all", NULL, "list every database server, the primary first, for clients that find the "
                                 "primary themselves"},
@@ -110,7 +110,7 @@ static int none(struct inspect *x, const struct view *v, const struct question *
             &x->out, EXIT_NO_PRIMARY, "no replica is available for reads",
             "According to this member, no standby is streaming within the lag limit.",
             "\"pgmesh status\" shows the lag of each standby. The limit is set by replica_lag_kb.");
-    return output_fail(&x->out, EXIT_NO_PRIMARY, "no primary accepts writes",
+    return output_fail(&x->out, EXIT_NO_PRIMARY, "no primary is accepting writes",
                        *v->primary
                            ? text("The primary of term %llu is %s, which is not ready or not reachable.",
                                   v->term, v->primary)
