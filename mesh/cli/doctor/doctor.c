@@ -221,7 +221,8 @@ static void check_member(struct doctor *d)
                         one) if (strcmp(key, "replayed") != 0 &&
                                  strcmp(key, "stale") != 0) /* those are copies that came by another way */
         doctor_say(d, "member", FINDING_NOTE,
-                   text("%s has rejected %lld messages from the network (reason: %s)", v->self, (long long)json_integer_value(one), key),
+                   text("%s has rejected %lld messages from the network (reason: %s)", v->self,
+                        (long long)json_integer_value(one), key),
                    "A few are normal after restarts. Many indicate a duplicate member, a wrong key or a "
                    "faulty network.");
     if (json_number(counters, "refused_key", 0) > 0)
@@ -311,8 +312,9 @@ static void layout_members(struct doctor *d, const struct view *all)
                    "failover",
                    "With \"pgmesh durability sites 2\", each commit waits for a standby in another site.");
     if (n_observers == 0)
-        doctor_say(d, "layout", FINDING_NOTE, "the cluster has no observer, so outages are measured only "
-                                              "while applications connect through pgmesh's local port",
+        doctor_say(d, "layout", FINDING_NOTE,
+                   "the cluster has no observer, so outages are measured only "
+                   "while applications connect through pgmesh's local port",
                    "Add a member with the role observer on a host where applications run.");
 }
 
@@ -377,7 +379,8 @@ static void gather(struct doctor *d)
     int code = client_ask(&d->client, json_pack("{s:s}", "command", "status"), &d->status);
     d->x->out.quiet = false;
     if (code != EXIT_OK) {
-        doctor_say(d, "member", FINDING_BAD, "could not get the status from any member", "Run \"pgmesh status\" for the reason.");
+        doctor_say(d, "member", FINDING_BAD, "could not get the status from any member",
+                   "Run \"pgmesh status\" for the reason.");
         return;
     }
     view_read(&d->view, d->status);
@@ -410,8 +413,8 @@ static void areas_print(struct doctor *d)
                 d->counts[FINDING_BAD] > 0    ? TONE_BAD
                 : d->counts[FINDING_WARN] > 0 ? TONE_WARN
                                               : TONE_GOOD,
-                2, "%d good, %d notes, %d warnings, %d bad", d->counts[FINDING_GOOD],
-                d->counts[FINDING_NOTE], d->counts[FINDING_WARN], d->counts[FINDING_BAD]);
+                2, "%d good, %d notes, %d warnings, %d bad", d->counts[FINDING_GOOD], d->counts[FINDING_NOTE],
+                d->counts[FINDING_WARN], d->counts[FINDING_BAD]);
 }
 
 /* Who may order what.  A member of an older version does not tell. */
@@ -435,8 +438,9 @@ static void check_persons(struct doctor *d)
                    "there is no admin: durability, votes and members cannot be changed",
                    "Add one with the root key: pgmesh operator add NAME --role admin.");
     else if (admins > 0)
-        doctor_say(d, "people", FINDING_NOTE, text("a single admin can run destructive commands without "
-                                                   "a second approval"),
+        doctor_say(d, "people", FINDING_NOTE,
+                   text("a single admin can run destructive commands without "
+                        "a second approval"),
                    "Add a second admin to require two-person approval: pgmesh operator add NAME --role "
                    "admin.");
     json_decref(answer);
@@ -468,8 +472,9 @@ int command_doctor(struct inspect *x)
             doctor_postgres(&d);
         }
     } else if (x->from == NULL && (d.status == NULL || !status_host_is(&d.view))) {
-        doctor_say(&d, "host", FINDING_NOTE, "disks, files and PostgreSQL can be checked only on their own"
-                                             " host",
+        doctor_say(&d, "host", FINDING_NOTE,
+                   "disks, files and PostgreSQL can be checked only on their own"
+                   " host",
                    "Run this command on that host, as root: pgmesh doctor --config DIR/node.conf.");
     }
     const json_t *recorded =

@@ -143,13 +143,13 @@ static void flushes(struct doctor *d, const char *what, const char *folder)
     qsort(ms, PROBES, sizeof *ms, ascending);
     double limit = (d->config.core.lease_ms > 0 ? d->config.core.lease_ms : 600) / 4.0;
     bool slow = ms[PROBES - 1] > limit;
-    doctor_say(
-        d, "disk", slow ? FINDING_WARN : FINDING_GOOD,
-        text("%s: writing and flushing 8 kB takes %.1f ms, at worst %.1f ms (%d samples)", what,
-             ms[PROBES / 2], ms[PROBES - 1], PROBES),
-        slow ? "Votes and heartbeats wait for this disk, so a flush should take less than a quarter of "
-               "the lease. Use a faster disk."
-             : NULL);
+    doctor_say(d, "disk", slow ? FINDING_WARN : FINDING_GOOD,
+               text("%s: writing and flushing 8 kB takes %.1f ms, at worst %.1f ms (%d samples)", what,
+                    ms[PROBES / 2], ms[PROBES - 1], PROBES),
+               slow
+                   ? "Votes and heartbeats wait for this disk, so a flush should take less than a quarter of "
+                     "the lease. Use a faster disk."
+                   : NULL);
 }
 
 void doctor_disks(struct doctor *d)
@@ -342,7 +342,8 @@ static void archive(struct doctor *d, const json_t *a)
     const json_t *missing = json_object_get(waits, "missing");
     if (json_array_size(missing) == 2)
         say(d, FINDING_BAD,
-            text("WAL from %s to %s is missing from the archive", json_string_value(json_array_get(missing, 0)),
+            text("WAL from %s to %s is missing from the archive",
+                 json_string_value(json_array_get(missing, 0)),
                  json_string_value(json_array_get(missing, 1))),
             "The old primary had not archived this WAL, and no server has a copy. A restore of an older "
             "backup stops there, so take a base backup now.");
@@ -374,8 +375,8 @@ static void settings_data(struct doctor *d, const json_t *a)
         if (text_choice("off|local|false|no|0", value) < 0)
             continue; /* remote_write, say, in a saved answer of an older version */
         say(d, FINDING_WARN,
-            text("synchronous_commit is %s%s%s%s%s", value,
-                 *role == '\0' ? "" : " for role ", role, *database == '\0' ? "" : " in database ", database),
+            text("synchronous_commit is %s%s%s%s%s", value, *role == '\0' ? "" : " for role ", role,
+                 *database == '\0' ? "" : " in database ", database),
             "The affected commits do not wait for a standby, so a failover can lose them. If that is not "
             "intended, run ALTER ... RESET synchronous_commit.");
     }
@@ -549,8 +550,8 @@ void doctor_postgres(struct doctor *d)
         answer = ask_postgres(&d->config, "template1", why);
     if (answer == NULL)
         say(d, FINDING_WARN,
-            text("could not query PostgreSQL with psql as user %s at %s%s%s", d->config.user, d->config.socket_dir,
-                 *why == '\0' ? "" : ": ", why),
+            text("could not query PostgreSQL with psql as user %s at %s%s%s", d->config.user,
+                 d->config.socket_dir, *why == '\0' ? "" : ": ", why),
             "Check that PostgreSQL is running, and run this command as root or as that user. pg_hba.conf "
             "must allow the user to connect over the socket.");
     else {

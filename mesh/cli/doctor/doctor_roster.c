@@ -23,8 +23,10 @@ static void check_limit(struct doctor *d, const json_t *gauge)
         hint = "Reserve the remaining root key rotations for an emergency, such as a stolen key.";
     else if (json_number(gauge, "removed", 0) == 0)
         hint = "Remove the entries that are no longer needed, and run \"pgmesh root compact\".";
-    doctor_say(d, "member", FINDING_WARN, text("the roster (the signed member list) contains %lld of at "
-                                               "most %lld %s", used, limit, name),
+    doctor_say(d, "member", FINDING_WARN,
+               text("the roster (the signed member list) contains %lld of at "
+                    "most %lld %s",
+                    used, limit, name),
                hint);
 }
 
@@ -60,8 +62,10 @@ void doctor_roster(struct doctor *d)
     const json_t *limits = json_object_get(answer, "limits");
     long long free_bytes = json_number(answer, "free_bytes", LOW_BYTES); /* older members do not tell */
     if (free_bytes < LOW_BYTES)
-        doctor_say(d, "member", FINDING_WARN, text("the roster (the signed member list) has only %lld "
-                                                   "bytes left", free_bytes),
+        doctor_say(d, "member", FINDING_WARN,
+                   text("the roster (the signed member list) has only %lld "
+                        "bytes left",
+                        free_bytes),
                    compact_hint);
     for (size_t i = 0; i < json_array_size(limits); i++)
         check_limit(d, json_array_get(limits, i));

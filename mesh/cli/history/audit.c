@@ -215,7 +215,8 @@ static int prove_text(struct proving *v, const char *json, size_t n)
     size_t at = strspn(json, space);
     int code = EXIT_OK, line = 1 + count_lines(json, at);
     if (at == n)
-        return output_fail(&v->x->out, EXIT_REFUSED, text("file \"%s\" is empty", v->files->orders), NULL, NULL);
+        return output_fail(&v->x->out, EXIT_REFUSED, text("file \"%s\" is empty", v->files->orders), NULL,
+                           NULL);
     while (at < n && code == EXIT_OK) {
         json_error_t error;
         json_t *document = json_loadb(json + at, n - at, JSON_DISABLE_EOF_CHECK, &error);
@@ -267,8 +268,8 @@ static int tell_proven(struct proving *v)
     if (v->wrong == 0)
         return EXIT_OK;
     if (!v->x->out.json)
-        output_fail(&v->x->out, EXIT_REFUSED, text("%d of %d commands could not be verified", v->wrong, v->n), NULL,
-                    NULL);
+        output_fail(&v->x->out, EXIT_REFUSED, text("%d of %d commands could not be verified", v->wrong, v->n),
+                    NULL, NULL);
     return EXIT_REFUSED;
 }
 

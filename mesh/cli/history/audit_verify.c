@@ -45,12 +45,13 @@ static bool prove_person(struct order_proof *p, const struct cluster *c, member_
     const struct command *m = &p->command;
     const struct cluster_member *who = cluster_member_ever(c, id);
     if (who == NULL || !role_is_person(who->member.role))
-        return refuse_proof(p, "the command was signed by operator ID %u, which is unknown in this cluster", (unsigned)id);
+        return refuse_proof(p, "the command was signed by operator ID %u, which is unknown in this cluster",
+                            (unsigned)id);
     if (!dossier_order_signed(c, m, id, signature))
         return refuse_proof(p, "the signature of %s is invalid", who->member.name);
     if (!right_reaches(who->member.role, right_role(m)))
-        return refuse_proof(p, "the signer %s is %s, and is not allowed to run this command", who->member.name,
-                            right_role_name(who->member.role));
+        return refuse_proof(p, "the signer %s is %s, and is not allowed to run this command",
+                            who->member.name, right_role_name(who->member.role));
     if (who->until != 0 && order_signed_us(m) / 1000000 >= who->until) /* members refuse it, too */
         return refuse_proof(p, "the certificate of %s had expired when the command was signed",
                             who->member.name);

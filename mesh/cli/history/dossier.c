@@ -187,7 +187,8 @@ static void verify_seals(struct dossier *d, const struct cluster *c)
         wrong(d, "the certificate contains no seal from the new primary");
     for (int i = 0; i < p->why.n_seals && d->chosen >= 0; i++)
         if (sealed_cmp(&seals[i], &seals[d->chosen]) > 0)
-            wrong(d, "the seal of %s shows newer WAL than the seal of the new primary", cluster_member_name(c, seals[i].id));
+            wrong(d, "the seal of %s shows newer WAL than the seal of the new primary",
+                  cluster_member_name(c, seals[i].id));
     judge_seals(d, seals);
 }
 
@@ -226,8 +227,9 @@ static void verify_command(struct dossier *d, const struct cluster *c)
     if (m->term >= r->term)
         wrong(d, "the operator's command is from a later term");
     else if (m->term + 1 != r->term)
-        doubt(d, DOUBT_ORDER, "the operator's command may have been meant for an earlier failover, "
-                              "because it was issued in term %llu",
+        doubt(d, DOUBT_ORDER,
+              "the operator's command may have been meant for an earlier failover, "
+              "because it was issued in term %llu",
               (unsigned long long)m->term);
 }
 
@@ -310,13 +312,13 @@ static void hold_voters(struct dossier *d, const struct dossier *before, const s
         have |= d->accepted_holds[i] && v >= 0 ? 1u << v : 0;
     }
     if (known == NULL)
-        doubt(
-            d, DOUBT_VOTERS,
-            "could not verify that the certificate was signed by voters: a quorum recovery has replaced "
-            "the voters in the cluster file, and no verified certificate since then is available");
+        doubt(d, DOUBT_VOTERS,
+              "could not verify that the certificate was signed by voters: a quorum recovery has replaced "
+              "the voters in the cluster file, and no verified certificate since then is available");
     else if (!quorum_reached(&known->voters, have))
-        doubt(d, DOUBT_VOTERS, "could not verify that the certificate was signed by a quorum: too few of "
-                               "its signers are listed as voters in %s",
+        doubt(d, DOUBT_VOTERS,
+              "could not verify that the certificate was signed by a quorum: too few of "
+              "its signers are listed as voters in %s",
               usable ? "the previous certificate"
                      : "the cluster file, and no verified earlier certificate is available");
 }
@@ -350,8 +352,9 @@ static void hold_former(struct dossier *d, const struct record *before, const st
 {
     const struct proposal *p = &d->certificate.proposal;
     if (before == NULL || before->term == p->record.term)
-        doubt(d, DOUBT_FORMER, "could not verify which member was the previous primary: its name is not "
-                               "signed in this certificate, and %s",
+        doubt(d, DOUBT_FORMER,
+              "could not verify which member was the previous primary: its name is not "
+              "signed in this certificate, and %s",
               before == NULL ? why : "the previous certificate is for the same term");
     else if (p->why.former != before->primary)
         wrong(d, "the certificate names the wrong previous primary (expected %s)",
@@ -373,14 +376,14 @@ static void hold_takeover(struct dossier *d, const struct record *before)
     if (ballot_cmp(p->why.built, p->ballot) > 0)
         wrong(d, "the votes and seals are from a later election");
     if (before != NULL && before->term == r->term)
-        wrong(d, "the new term had already started in version %llu of the cluster state", (unsigned long long)before->version);
+        wrong(d, "the new term had already started in version %llu of the cluster state",
+              (unsigned long long)before->version);
     if (next && record_classify(before, r, &why) != CHANGE_TAKEOVER)
         wrong(d, "the change from the previous cluster state is not a valid failover: %s", why);
     if (d->chosen < 0 || p->why.seals[d->chosen].sealed.lsn != begins + given_up_bytes(p))
-        doubt(
-            d, DOUBT_KIND,
-            "could not verify that the votes and seals belong to this term: the new timeline does not "
-            "start at the WAL position in the new primary's seal");
+        doubt(d, DOUBT_KIND,
+              "could not verify that the votes and seals belong to this term: the new timeline does not "
+              "start at the WAL position in the new primary's seal");
     else if (ballot_cmp(p->why.built, p->ballot) != 0 && !next)
         doubt(d, DOUBT_KIND,
               "could not verify that this version of the cluster state was the failover itself: it was "
@@ -403,10 +406,9 @@ static void hold_change(struct dossier *d, const struct record *before, const ch
               "the kind of update, and %s",
               why);
     else if (before->term != r->term)
-        doubt(
-            d, DOUBT_KIND,
-            "this update of the cluster state may have been the failover that started term %llu",
-            (unsigned long long)r->term);
+        doubt(d, DOUBT_KIND,
+              "this update of the cluster state may have been the failover that started term %llu",
+              (unsigned long long)r->term);
 }
 
 /* `before`: verified; NULL: none is at hand. */

@@ -120,7 +120,8 @@ void why_phases(const struct why_measured *m, struct line *l)
     phase(l, "promote", m->decided_us, m->ready_us);
     phase(l, "first standby streaming", m->decided_us, m->follower_us);
     if (m->outage_ms >= 0)
-        line_add(l, "%stotal outage for applications %.3f", l->n == 0 ? "" : " | ", (double)m->outage_ms / 1000);
+        line_add(l, "%stotal outage for applications %.3f", l->n == 0 ? "" : " | ",
+                 (double)m->outage_ms / 1000);
 }
 
 const char *why_lost(const struct why *w, const struct why_measured *m)

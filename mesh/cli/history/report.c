@@ -64,10 +64,9 @@ static void voters(const struct why *w)
 {
     const struct justification *j = &w->dossier.certificate.proposal.why;
     FILE *to = w->x->out.to;
-    fputs(
-        "\n## Votes\n\n| voter | state of the old primary | time since the lease expired | signature "
-        "|\n|---|---|---|---|\n",
-        to);
+    fputs("\n## Votes\n\n| voter | state of the old primary | time since the lease expired | signature "
+          "|\n|---|---|---|---|\n",
+          to);
     for (int i = 0; i < j->n_promises; i++)
         fprintf(to, "| %s | %s | %s | %s |\n", why_name(w, j->promises[i].who),
                 verdict_name(j->promises[i].verdict),
@@ -84,7 +83,8 @@ static void data(const struct why *w)
     const struct justification *j = &d->certificate.proposal.why;
     FILE *to = w->x->out.to;
     fputs("\n## Data\n\n| server | end of WAL | timeline | chosen | reason if not chosen "
-          "|\n|---|---|---|---|---|\n", to);
+          "|\n|---|---|---|---|---|\n",
+          to);
     for (int i = 0; i < j->n_seals; i++)
         fprintf(to, "| %s | %s | %u | %s | %s |\n", why_name(w, j->seals[i].sealed.id),
                 text_lsn(j->seals[i].sealed.lsn), j->seals[i].sealed.timeline, i == d->chosen ? "yes" : "",
@@ -97,11 +97,10 @@ static void timeline(const struct why *w, const struct why_measured *m)
     FILE *to = w->x->out.to;
     size_t i;
     json_t *one;
-    fprintf(
-        to,
-        "\n## Timeline\n\nThe events are from the journal of %s. Times are in seconds, relative to the "
-        "election.\n\n| s | event | |\n|---:|---|---|\n",
-        *json_text(w->answer, "self") == '\0' ? "the member queried" : json_text(w->answer, "self"));
+    fprintf(to,
+            "\n## Timeline\n\nThe events are from the journal of %s. Times are in seconds, relative to the "
+            "election.\n\n| s | event | |\n|---:|---|---|\n",
+            *json_text(w->answer, "self") == '\0' ? "the member queried" : json_text(w->answer, "self"));
     json_array_foreach((json_t *)events, i, one)
     {
         if (!why_story(w, one))
@@ -135,9 +134,8 @@ void why_report(const struct why *w)
     }
     if (m.decided_us >= 0)
         timeline(w, &m);
-    fprintf(
-        to,
-        "\nThe certificate was checked offline against the cluster file. `pgmesh why %llu --output json` "
-        "prints it.\n",
-        (unsigned long long)p->record.term);
+    fprintf(to,
+            "\nThe certificate was checked offline against the cluster file. `pgmesh why %llu --output json` "
+            "prints it.\n",
+            (unsigned long long)p->record.term);
 }

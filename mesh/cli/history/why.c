@@ -75,8 +75,8 @@ static void print_why(const struct why *w)
                      why_former(w), released);
     else
         output_field(&w->x->out, "why",
-                     "the lease of %s expired, and the voters agreed to a failover within %s",
-                     why_former(w), text_duration(longest));
+                     "the lease of %s expired, and the voters agreed to a failover within %s", why_former(w),
+                     text_duration(longest));
     if (j->has_command)
         output_field(
             &w->x->out, "command", "%s%s requested %s%s%s%s · %s", why_name(w, j->command.who),
@@ -112,8 +112,8 @@ static void print_who(const struct why *w)
     for (int i = 0; i < voters->n; i++)
         if ((d->promised & 1u << i) == 0)
             line_add(&silent, "%s%s", silent.n == 0 ? "" : ", ", why_name(w, voters->v[i].id));
-    output_field(&w->x->out, "who", "%s%s%s", l.s,
-                 silent.n == 0 ? "" : " · no valid vote is recorded from ", silent.s);
+    output_field(&w->x->out, "who", "%s%s%s", l.s, silent.n == 0 ? "" : " · no valid vote is recorded from ",
+                 silent.s);
 }
 
 static void print_data(const struct why *w)
@@ -122,9 +122,9 @@ static void print_data(const struct why *w)
     const struct proposal *p = &d->certificate.proposal;
     struct line l = {0};
     for (int i = 0; i < p->why.n_seals; i++)
-        line_add(&l, "%s%s sealed its WAL at %s on timeline %u%s", i == 0 ? "" : ", ", why_name(w, p->why.seals[i].sealed.id),
-                 text_lsn(p->why.seals[i].sealed.lsn), p->why.seals[i].sealed.timeline,
-                 d->seal_holds[i] ? "" : " (SIGNATURE NOT VALID)");
+        line_add(&l, "%s%s sealed its WAL at %s on timeline %u%s", i == 0 ? "" : ", ",
+                 why_name(w, p->why.seals[i].sealed.id), text_lsn(p->why.seals[i].sealed.lsn),
+                 p->why.seals[i].sealed.timeline, d->seal_holds[i] ? "" : " (SIGNATURE NOT VALID)");
     if (p->record.durability == DURABILITY_ASYNC)
         line_add(&l, " · in async mode, commits that had not been replicated are lost");
     else if (d->doubt[DOUBT_SEALS][0] != '\0')
@@ -132,13 +132,16 @@ static void print_data(const struct why *w)
                  dossier_voters_proven(d) ? text("%s was the primary", why_name(w, p->why.former))
                                           : "the members that elected the new primary were voters");
     else if (d->former_sealed && dossier_former_proven(d))
-        line_add(&l, " · the old primary %s supplied a seal itself, so no commit can be missing", why_name(w, p->why.former));
+        line_add(&l, " · the old primary %s supplied a seal itself, so no commit can be missing",
+                 why_name(w, p->why.former));
     else if (d->seals_enough)
-        line_add(&l, " · seals were required from %u of %u synchronous standbys%s, so no acknowledged "
-                     "commit is missing", d->seals_needed[0],
-                 p->record.sync[0].n,
-                 d->seals_needed[1] > 0 ? text(" and from %u of %u in a second set", d->seals_needed[1], p->record.sync[1].n)
-                                        : "");
+        line_add(&l,
+                 " · seals were required from %u of %u synchronous standbys%s, so no acknowledged "
+                 "commit is missing",
+                 d->seals_needed[0], p->record.sync[0].n,
+                 d->seals_needed[1] > 0
+                     ? text(" and from %u of %u in a second set", d->seals_needed[1], p->record.sync[1].n)
+                     : "");
     else
         line_add(&l, " · there are TOO FEW seals to prove that no acknowledged commit is missing");
     output_field(&w->x->out, "data", "%s", l.s);
@@ -157,8 +160,8 @@ static const char *because_text(const struct why *w, int i)
     if (strcmp(step, "wal") == 0)
         return text("its WAL was from an older term than the WAL of %s", chosen);
     if (strcmp(step, "backlog") == 0)
-        return text("it had more WAL to replay than %s (%s compared with %s)", chosen, text_bytes(seals[i].backlog_bytes),
-                    text_bytes(seals[d->chosen].backlog_bytes));
+        return text("it had more WAL to replay than %s (%s compared with %s)", chosen,
+                    text_bytes(seals[i].backlog_bytes), text_bytes(seals[d->chosen].backlog_bytes));
     if (strcmp(step, "region") == 0)
         return "it is not in the previous primary's region";
     if (strcmp(step, "site") == 0)
@@ -166,8 +169,7 @@ static const char *because_text(const struct why *w, int i)
                     dossier_former_proven(d) ? "" : " (not proven)");
     if (strcmp(step, "named") == 0)
         return text("%s had as much WAL, and was requested or has a higher priority", chosen);
-    return text("it was equally suitable, but %s has a higher priority or a lower member ID",
-                chosen);
+    return text("it was equally suitable, but %s has a higher priority or a lower member ID", chosen);
 }
 
 static void print_not(const struct why *w)
@@ -175,12 +177,14 @@ static void print_not(const struct why *w)
     const struct dossier *d = &w->dossier;
     const struct justification *j = &d->certificate.proposal.why;
     if (d->chosen >= 0 && j->n_seals == 1)
-        output_field(&w->x->out, "chosen", "%s was chosen because the certificate contains no seal from "
-                                           "another server",
+        output_field(&w->x->out, "chosen",
+                     "%s was chosen because the certificate contains no seal from "
+                     "another server",
                      why_name(w, j->seals[0].sealed.id));
     for (int i = 0; i < j->n_seals && d->chosen >= 0; i++)
         if (i != d->chosen)
-            output_field(&w->x->out, "skipped", "%s was not chosen: %s", why_name(w, j->seals[i].sealed.id), because_text(w, i));
+            output_field(&w->x->out, "skipped", "%s was not chosen: %s", why_name(w, j->seals[i].sealed.id),
+                         because_text(w, i));
 }
 
 static void print_doubts(const struct why *w)
@@ -203,14 +207,17 @@ static void print_proof(const struct why *w)
         for (int i = 0; i < r->voters.n; i++)
             line_add(&l, "%s%s", i == 0 ? "" : ", ", why_name(w, r->voters.v[i].id));
         output_field(&w->x->out, "proof", "%s%s",
-                     d->valid ? "the cluster state is signed by the cluster's root key" : "the certificate is NOT VALID: ", d->wrong);
+                     d->valid ? "the cluster state is signed by the cluster's root key"
+                              : "the certificate is NOT VALID: ",
+                     d->wrong);
         output_field(&w->x->out, "voters", "the voters after the recovery are %s", l.s);
         return;
     }
     for (int i = 0; i < d->certificate.n_accepted; i++)
         line_add(&l, "%s%s", i == 0 ? "" : ", ", why_name(w, d->certificate.accepted[i].who));
-    output_field(&w->x->out, "proof", "the certificate is %s; it was signed by %s (%d of %d voters, "
-                                      "quorum rule: %s)%s%s",
+    output_field(&w->x->out, "proof",
+                 "the certificate is %s; it was signed by %s (%d of %d voters, "
+                 "quorum rule: %s)%s%s",
                  !d->valid                  ? "NOT VALID"
                  : dossier_voters_proven(d) ? "valid"
                                             : "valid only if its signers were voters (not proven)",

@@ -107,8 +107,7 @@ static void print(struct inspect *x, const char *self, const char *since, const 
     size_t i, k, n = json_array_size(items);
     json_t *one, *evidence;
     if (n == 0) {
-        output_text(&x->out, 2, "No failover was refused %s, according to the journal of %s.",
-                    since, self);
+        output_text(&x->out, 2, "No failover was refused %s, according to the journal of %s.", since, self);
         return;
     }
     output_tone(&x->out, TONE_STRONG, 2,

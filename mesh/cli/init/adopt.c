@@ -382,7 +382,8 @@ static bool take_data(struct reading *r, struct problem *err)
     int version = pg_install_version_of(f->data);
     char signal[FILE_PATH_SIZE];
     if (data != NULL && !is_wanted(f, data)) {
-        problem_fact(err, "%s: data_dir %s is not the data directory of the server to adopt", r->primary->where, data);
+        problem_fact(err, "%s: data_dir %s is not the data directory of the server to adopt",
+                     r->primary->where, data);
         return problem_detail(err, "The data directory of %s is %s.", f->name, f->data);
     }
     if (version == 0)

@@ -127,7 +127,8 @@ static int check_manager(struct cutover *c)
     json_t *node = ask_patroni(c, "patroni", &code);
     if (node != NULL && strcmp(json_text(node, "database_system_identifier"), json_text(f, "system_id")) != 0)
         code = refuse_cutover(c, text("the Patroni at %s does not manage the source", c->patroni),
-                              "The system identifier that Patroni reports differs from that of the source.", NULL);
+                              "The system identifier that Patroni reports differs from that of the source.",
+                              NULL);
     json_decref(node);
     return code == EXIT_OK ? check_pause(c) : code;
 }

@@ -273,9 +273,8 @@ static void print_settings(struct output *out, const char *text, const char *nam
 static void print_text(struct inspect *x, const struct init *in, const struct made *made)
 {
     const struct plan *p = &in->plan;
-    static const struct column columns[] = {{"MEMBER", 0, false},  {"ROLE", 2, false},
-                                            {"SITE", 3, false},    {"VOTE", 4, false},
-                                            {"ADDRESS", 1, false}, {"DIR", 0, false}};
+    static const struct column columns[] = {{"MEMBER", 0, false}, {"ROLE", 2, false},    {"SITE", 3, false},
+                                            {"VOTE", 4, false},   {"ADDRESS", 1, false}, {"DIR", 0, false}};
     struct table t;
     const struct voters *v = &made->cluster.first.voters;
     output_text(&x->out, 2, "cluster %s %s \"%s\": %d members, %d voters, quorum rule %s, first primary %s",

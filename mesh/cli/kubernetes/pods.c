@@ -18,9 +18,8 @@ static bool check_label(const char *what, const char *name, struct problem *err)
         name[0] != '-' && name[n - 1] != '-')
         return true;
     problem_fact(err, "%s \"%.80s\" is not a valid name in Kubernetes", what, name);
-    return problem_detail(err,
-                          "A Kubernetes name has at most 63 lower-case letters, digits and hyphens, and "
-                          "no hyphen at either end.");
+    return problem_detail(err, "A Kubernetes name has at most 63 lower-case letters, digits and hyphens, and "
+                               "no hyphen at either end.");
 }
 
 static bool put_default(const struct plan *p, struct plan_member *m, const char *name, const char *value,
@@ -91,7 +90,8 @@ bool pods_plan(struct plan *p, const char *kube_namespace, struct problem *err)
                                      "primary without one.");
         }
         if (m->n_mesh > 0 && m->role == ROLE_DATABASE) {
-            problem_fact(err, "%s: an address cannot be specified for a database server in Kubernetes", m->where);
+            problem_fact(err, "%s: an address cannot be specified for a database server in Kubernetes",
+                         m->where);
             problem_detail(err, "Only a witness can be outside Kubernetes.");
             return problem_hint(err, "Specify it as %s,database,%s.", m->name, m->site);
         }

@@ -194,7 +194,8 @@ static void look_at_value(json_t *list, const struct pgconf_setting *s)
     for (const struct config_given *g = config_pg_fixed; g->name != NULL; g++)
         if (strcmp(s->name, g->name) == 0 && !pgconf_is_same_value(s->value, g->value))
             add_value(list, s, text("%s = %s will have no effect", s->name, s->value),
-                      text("pgmesh always sets this parameter to %s.", g->value[0] != '\0' ? g->value : "''"), false);
+                      text("pgmesh always sets this parameter to %s.", g->value[0] != '\0' ? g->value : "''"),
+                      false);
 }
 
 /* The settings in force, with those that are included, as from Debian's conf.d.  false: PostgreSQL would refuse it. */

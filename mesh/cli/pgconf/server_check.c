@@ -29,8 +29,10 @@ static bool open_trial(struct trial *t, int major, struct problem *p)
 {
     char programs[FILE_PATH_SIZE] = "auto";
     if (major > 0 && pg_install_newest() > 0 && !pg_install_of(programs, "auto", major))
-        return problem_fact(p, "PostgreSQL %d, which the database servers run, is not installed on this "
-                               "host", major);
+        return problem_fact(p,
+                            "PostgreSQL %d, which the database servers run, is not installed on this "
+                            "host",
+                            major);
     snprintf(t->folder, sizeof t->folder, "/tmp/pgmesh-check.XXXXXX");
     t->config = NULL;
     if (mkdtemp(t->folder) != NULL) {

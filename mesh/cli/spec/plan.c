@@ -236,8 +236,7 @@ static bool mesh_hosts_fit(const struct plan_member *m, struct problem *err)
     if (n <= MOST)
         return true;
     problem_fact(err, "%s: the host names are too long", m->where);
-    return problem_detail(err, "The host names of a member can have at most %d characters in total.",
-                          MOST);
+    return problem_detail(err, "The host names of a member can have at most %d characters in total.", MOST);
 }
 
 static bool address_add(struct plan_member *m, const char *field, struct problem *err)

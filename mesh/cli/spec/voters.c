@@ -60,8 +60,7 @@ static void tell_price(struct output *out, const struct view *v, const struct vi
     const struct view_member *partner = find_partner(v, m);
     output_notice(
         out,
-        text("%s was not given a vote, because the cluster would then no longer survive %s", m->name,
-             price),
+        text("%s was not given a vote, because the cluster would then no longer survive %s", m->name, price),
         partner != NULL
             ? text("%s has no vote either. Give both a vote: pgmesh member vote %s on, pgmesh member vote %s "
                    "on",

@@ -49,7 +49,8 @@ static void judge_database(const struct view *v, const struct view_member *m, js
     else if (m->lag_bytes > LAG_BYTES)
         find(list, text("%s is %s behind", m->name, text_bytes(m->lag_bytes)));
     if (view_backlog(m) > 0)
-        find(list, text("%s has %s of WAL to replay before it can be promoted", m->name, text_bytes(view_backlog(m))));
+        find(list, text("%s has %s of WAL to replay before it can be promoted", m->name,
+                        text_bytes(view_backlog(m))));
 }
 
 static void judge_best(const struct view_estimate *e, json_t *list)
@@ -58,11 +59,12 @@ static void judge_best(const struct view_estimate *e, json_t *list)
     size_t i;
     json_t *one;
     if (e->bytes_at_risk != 0)
-        find(list, e->bytes_at_risk < 0 ? "the amount of WAL that a failover would lose is not known"
-                                        : text("a failover could lose %s of WAL (async mode)", text_bytes(e->bytes_at_risk)));
-    json_array_foreach((json_t *)m->preflight, i, one)
-        if (json_is_string(one) && !status_warnings_tells(json_string_value(one)))
-            find(list, text("%s: the promotion check reports \"%s\"", m->name, json_string_value(one)));
+        find(list, e->bytes_at_risk < 0
+                       ? "the amount of WAL that a failover would lose is not known"
+                       : text("a failover could lose %s of WAL (async mode)", text_bytes(e->bytes_at_risk)));
+    json_array_foreach((json_t *)m->preflight, i,
+                       one) if (json_is_string(one) && !status_warnings_tells(json_string_value(one)))
+        find(list, text("%s: the promotion check reports \"%s\"", m->name, json_string_value(one)));
 }
 
 enum readiness readiness_judge(const struct view *v, const struct view_estimate *e, json_t **findings)
@@ -90,7 +92,8 @@ enum readiness readiness_judge(const struct view *v, const struct view_estimate 
         judge_database(v, &v->members[i], list);
     }
     if (strcmp(v->durability, "async") != 0 && v->sync_k < wanted)
-        find(list, text("commits wait for only %lld of the %lld required synchronous standbys", v->sync_k, wanted));
+        find(list,
+             text("commits wait for only %lld of the %lld required synchronous standbys", v->sync_k, wanted));
     if (v->joint)
         find(list, "the synchronous standbys are changing");
     json_t *versions = versions_findings(v);

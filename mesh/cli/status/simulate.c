@@ -103,12 +103,11 @@ static void stays(const struct simulation *m, const struct view_side *s, json_t 
              "requires %d.",
              s->confirming, s->wanted);
     else
-        step(
-            steps,
-            "Commits wait for about a second, and then continue with %d of the %d synchronous standbys "
-            "that are normally required%s.",
-            s->confirming, s->wanted,
-            s->confirming == 0 ? "; from then on, there is no automatic failover" : "");
+        step(steps,
+             "Commits wait for about a second, and then continue with %d of the %d synchronous standbys "
+             "that are normally required%s.",
+             s->confirming, s->wanted,
+             s->confirming == 0 ? "; from then on, there is no automatic failover" : "");
 }
 
 static bool writes_wait(const struct simulation *m, const struct view_side *s)
@@ -139,12 +138,11 @@ static void takes_over(struct simulation *m, const struct view_side *s, json_t *
         step(steps, "There is no automatic failover: %s.", s->blocked);
         return;
     }
-    step(
-        steps,
-        "The standbys on this side report where their WAL ends%s. %s is the best candidate, and becomes "
-        "the primary of term %llu.",
-        strcmp(v->durability, "async") == 0 ? "" : ", which proves that no acknowledged commit is missing",
-        s->who->name, v->term + 1);
+    step(steps,
+         "The standbys on this side report where their WAL ends%s. %s is the best candidate, and becomes "
+         "the primary of term %llu.",
+         strcmp(v->durability, "async") == 0 ? "" : ", which proves that no acknowledged commit is missing",
+         s->who->name, v->term + 1);
     tell_sites(m, s, s->who, steps);
     if (in_one_site(m, s, s->who) && strcmp(v->durability, "strict") == 0)
         return;

@@ -54,8 +54,8 @@ json_t *versions_findings(const struct view *v)
         judge_release(m, view_find(v, v->primary), list);
         const char *sorts = versions_sort_differently(v, m);
         if (sorts != NULL)
-            json_array_append_new(list,
-                                  json_string(text("%s: REINDEX is required if this standby is promoted", sorts)));
+            json_array_append_new(
+                list, json_string(text("%s: REINDEX is required if this standby is promoted", sorts)));
     }
     return list;
 }

@@ -11,8 +11,9 @@ const struct option_row options_where[] = {
     [WHERE_ROLE] = {"role", "primary|replica",
                     "show the primary (default), or the standbys that serve reads"},
     [WHERE_FORMAT] = {"format", "conninfo|uri|host|env|json", "format of the result (default: conninfo)"},
-    [WHERE_ALL] = {"all", NULL, "list every database server, the primary first, for clients that find the "
-                                "primary themselves"},
+    [WHERE_ALL] = {"all", NULL,
+                   "list every database server, the primary first, for clients that find the "
+                   "primary themselves"},
     {NULL, NULL, NULL},
 };
 
