@@ -112,7 +112,7 @@ extended() {
     members+=(db3)
     must 'one more database follows and confirms commits' await 90 whole 2
     expect 'it has no vote, since ams would have half of them' not votes db3
-    expect 'which is said' grep -q 'the loss of site ams would then stop the cluster' "$scratch/more-db1.txt"
+    expect 'which is said' grep -q 'would then no longer survive the loss of site ams' <(tr -s ' \n' ' ' <"$scratch/more-db1.txt")
     step vote /root db1
     must 'it has one now' await 20 votes db3
     must 'the cluster is whole with it' await 30 whole 2

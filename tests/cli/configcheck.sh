@@ -113,11 +113,11 @@ line "wal_level = 'logical'" 0 ''
 line 'max_wal_senders = 0' 1 'max_wal_senders is 0, but 2 database servers need 3'
 line 'max_replication_slots 1' 1 'max_replication_slots is 1, but 2 database servers need 2'
 line 'max_wal_senders = 10' 0 ''
-line 'db_user_namespace = yes' 1 "pgmesh's roles could not log in"
+line 'db_user_namespace = yes' 1 "pgmesh's roles cannot log in"
 printf 'wal_level = minimal\nwal_level = replica\n' >postgresql.conf
 expect 'of two lines the last one counts' 0 '' config check postgresql.conf
 line 'hot_standby = off' 0 'hot_standby = off will have no effect'
-verdict 'and why' grep -qx 'HINT: pgmesh sets it to on itself.' <<<"$err"
+verdict 'and why' grep -qx 'HINT: pgmesh always sets this parameter to on.' <<<"$err"
 line 'hot_standby = true' 0 ''
 verdict 'the same value is nothing to speak of' [ -z "$err" ]
 echo 'max_wal_senders = 1' >conf.d/old.conf

@@ -40,7 +40,7 @@ expect 'a restore needs a backup' 2 '--bootstrap restore requires --from' "${res
 expect 'and a time' 2 '--bootstrap restore requires --to' "${restore[@]}" --from /backup
 expect 'with its zone' 2 'has no time zone' "${restore[@]}" --from /backup --to '2026-11-21 18:04:00'
 expect 'that has come' 2 'is in the future' "${restore[@]}" --from /backup --to '2999-11-21 18:04:00+00'
-expect 'a time for nothing' 2 '--to works only with a restore' init --cluster orders --out restore "${three[@]}" --to latest
+expect 'a time for nothing' 2 '--to works only with --bootstrap restore' init --cluster orders --out restore "${three[@]}" --to latest
 verdict 'nothing is made of all that' [ ! -e restore ]
 expect 'a restore' 0 '' "${restore[@]}" --from 'tool --to "%t" %d' --to '2020-11-21 18:04:00+01'
 verdict 'is written down' grep -qxF "restore_from = 'tool --to \"%t\" %d'" restore/db1/node.conf
@@ -57,8 +57,8 @@ expect 'a site that may be lost needs somebody elsewhere who takes over' 0 "$hei
 expect 'of two one suffices' 0 '' init "${spread[@]}" --out h2 --member b1,database,b,10.0.0.3,priority=0 --member b2,database,b,10.0.0.5 --sites 2
 verdict 'then nothing is said' [ "${err/$heirs/}" = "$err" ]
 pair=(--cluster o --open-root-key --member a1,database,a,10.0.0.1 --member w,witness,c,10.0.0.4 --dry-run --out x)
-expect 'strict with a single database' 0 'with strict durability, every commit would be blocked: sync_standbys is 1, and 0 standbys may acknowledge commits' init "${pair[@]}" --durability strict
-expect 'strict with too few standbys' 0 'sync_standbys is 2, and 1 standby may' init "${pair[@]}" --member b1,database,b,10.0.0.2 --durability strict --set sync_standbys=2
+expect 'strict with a single database' 0 'with strict durability, every commit would be blocked: sync_standbys is 1, but 0 standbys may acknowledge commits' init "${pair[@]}" --durability strict
+expect 'strict with too few standbys' 0 'sync_standbys is 2, but 1 standby may' init "${pair[@]}" --member b1,database,b,10.0.0.2 --durability strict --set sync_standbys=2
 expect 'nobody who confirms' 0 'no standby may acknowledge commits' init "${pair[@]}" --member b1,database,b,10.0.0.2,confirms=off
 expect 'strict with one standby' 0 '' init "${pair[@]}" --member b1,database,b,10.0.0.2 --durability strict
 verdict 'is nothing to speak of' [ -z "$err" ]
@@ -68,7 +68,7 @@ expect 'two addresses for applications' 2 ': unexpected second address "10.0.1.2
 expect 'in a cell of their own' 2 ': unexpected second address "10.0.1.2" after app=' init --cluster o --out x --member 'a1;database;a;10.0.0.1;app=10.0.1.1, 10.0.1.2'
 
 expect 'no folder' 2 'no output directory was specified' init --cluster orders "${three[@]}"
-expect 'no cluster name' 2 'the cluster has no name' init --out x "${three[@]}"
+expect 'no cluster name' 2 'no cluster name was specified' init --out x "${three[@]}"
 expect 'no members' 2 'the cluster has no database server' init --cluster orders --out x
 expect 'an unknown role' 2 'Perhaps "witness" was meant' init --cluster orders --out x --member w,witnes,fra,10.0.0.1:7400
 expect 'an unknown option' 2 'Perhaps "--member" was meant' init --membre x

@@ -34,7 +34,7 @@ verdict 'but its vote is' grep -q 'external: true' outside/values.yaml
 
 refused() { expect "$1" 2 "$2" "${init[@]}" --out no "${@:3}"; }
 refused 'without --kubernetes an address is required' 'incomplete member' "${witness_pod[@]}"
-refused 'a database server cannot be outside' 'takes no address' --kubernetes --member db3,database,z3,192.0.2.7
+refused 'a database server cannot be outside' 'an address cannot be specified' --kubernetes --member db3,database,z3,192.0.2.7
 refused 'a name must suit Kubernetes' 'not a valid name in Kubernetes' --kubernetes --member wit_1,witness,z3
 refused 'so must the namespace' 'not a valid name in Kubernetes' --kubernetes "${witness_pod[@]}" --namespace 'a; id'
 refused 'data must be on the volume' "not on the pod's volume" --kubernetes --member db3,database,z3,data=/srv/db

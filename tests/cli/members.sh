@@ -58,10 +58,10 @@ expect "a namesake's key" 7 'different clusters' pause --config foreign.conf
 sed -i "s,^cluster_file.*,cluster_file = $PWD/orders/operator/cluster," foreign.conf
 expect 'a key that is no operator of it' 5 'does not belong to an operator' pause --config foreign.conf
 
-expect 'where: no primary serves' 4 'no primary accepts writes' where "${conf[@]}"
+expect 'where: no primary serves' 4 'no primary is accepting writes' where "${conf[@]}"
 verdict 'nothing on standard output then' [ -z "$out" ]
 expect 'where: no replica' 4 'no replica is available for reads' where --role replica "${conf[@]}"
-expect 'where: as JSON' 4 'no primary accepts writes' where --format json "${conf[@]}"
+expect 'where: as JSON' 4 'no primary is accepting writes' where --format json "${conf[@]}"
 expect 'where: no such role' 2 'invalid role "boss"' where --role boss "${conf[@]}"
 expect 'where: no such format' 2 'invalid format "xml"' where --format xml "${conf[@]}"
 expect 'where: all replicas' 2 'cannot be used with' where --all --role replica "${conf[@]}"

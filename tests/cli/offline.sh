@@ -64,10 +64,10 @@ shows 'links: all is well' 0 'Every member has a working direct link to every ot
 shows 'links: a path by way of others' 0 '^ *db2 +[0-9.]+ +· +✗~ +✗~' cuts . links
 shows 'links: in words' 0 'db2 and wit1 cannot reach each other, but other members relay their messages' cuts . links
 one_way='(.members[] | select(.name == "db3").hears[] | select(.name == "wit2")).direct = false'
-shows 'links: one way only' 0 'one way only: db3 does not receive from wit2, except through other members' healthy "$one_way" links
+shows 'links: one way only' 0 'one way only: db3 receives no messages from wit2, except through other members' healthy "$one_way" links
 verdict 'links: and an arrow' grep -Eq '^ *wit2 .*←' <<<"$out"
 shows 'links: a lost member is one trouble' 0 '^ *db3 is not reachable from db1$' healthy "$(lost db3)" links
-verdict 'links: not one with each' [ "$(grep -cE 'not (heard by|receive from|reachable from)' <<<"$out")" = 1 ]
+verdict 'links: not one with each' [ "$(grep -cE 'receives no|not reachable from' <<<"$out")" = 1 ]
 from cuts . links --output json
 holds 'links as JSON' '(.links | length == 30) and (.troubles | length == 2) and (.links[] | select(.member == "db2" and .hears == "db3") | .state == "relayed" and .rtt_us == null)'
 from healthy 'del(.members[].hears)' links
@@ -96,7 +96,7 @@ from healthy "$(lost db2)" status
 verdict 'one must confirm, and one is there' not_told 'commits wait'
 from healthy ".durability = \"async\" | $both" status
 verdict 'async: nothing waits' not_told 'commits wait'
-shows 'ready: async tells what is at risk' 1 'at risk \(async\)' healthy '.durability = "async" | (.members[] | select(.role == "database" and .name != "db1")).lsn = "0/01000000"' ready
+shows 'ready: async tells what is at risk' 1 'a failover could lose .* of WAL \(async mode\)' healthy '.durability = "async" | (.members[] | select(.role == "database" and .name != "db1")).lsn = "0/01000000"' ready
 shows 'ready: an observer that was never started is missed by nobody' 0 '^ready' healthy '(.members[] | select(.name == "app")) |= (.state = "never" | .heard_ms = null | .hears = [])' ready
 found() { printf '(.members[] | select(.name == "%s")).preflight = ["%s"]' "$1" "$2"; } # member, pre-flight finding
 shows 'commits that are not replayed' 2 'commits are blocked: .*remote_apply' healthy "$(found db1 commits_wait)" ready
@@ -137,18 +137,18 @@ expect 'ready: nobody to ask' 3 'no member answers' ready --control nobody.sock
 shows 'simulate: the site of the primary is cut off' 0 'Writes stop for about 0.7 s' healthy . simulate cut fra
 verdict 'the primary is fenced' grep -q 'db1 cannot renew its lease' <<<"$out"
 shows 'simulate: the site of the standbys is cut off' 0 'Writes continue' healthy . simulate cut ams
-verdict 'the set shrinks' grep -q '0 of the 1 normally required' <<<"$out"
+verdict 'the set shrinks' grep -q '0 of the 1 synchronous standbys that are normally required' <<<"$out"
 shows 'simulate: under strict commits wait' 0 'Writes stop until' healthy '.durability = "strict"' simulate cut ams
 shows 'simulate: who confirms nothing does not bring commits to another site' 0 'Commits are stored in site fra only' healthy \
     '.commit_sites = {wanted: 2, now: 2} | (.members[] | select(.site == "ams")).confirms = false' simulate lose wit1
-shows 'simulate: the primary is lost' 0 'is promoted as the primary of term 2' healthy . simulate lose db1
+shows 'simulate: the primary is lost' 0 'becomes the primary of term 2' healthy . simulate lose db1
 shows 'simulate: primary and standby are lost' 0 'There is no automatic failover: too few synchronous standbys' healthy . simulate lose db1 db2
 ahead='(.members[] | select(.name == "db2")) += {priority: 0, lsn: "0/0443FFFF"}'
 shows 'simulate: a standby that may not be promoted alone has the last commits' 0 'db2 has commits that db3 lacks, but must not be promoted' healthy "$ahead" simulate lose db1
-shows 'simulate: they are not needed where another one confirms' 0 'db3 is the best of them' healthy "$ahead | .sync.members = [\"db3\"]" simulate lose db1
-shows 'simulate: no quorum' 0 'This side has 2 of 5 voters: no quorum' healthy . simulate lose db1 wit1 wit2
+shows 'simulate: they are not needed where another one confirms' 0 'db3 is the best candidate' healthy "$ahead | .sync.members = [\"db3\"]" simulate lose db1
+shows 'simulate: no quorum' 0 'This side has 2 of 5 voters, which is not a quorum' healthy . simulate lose db1 wit1 wit2
 shows 'simulate: a witness is lost' 0 'Writes continue' healthy . simulate lose wit1
-shows 'simulate: with the rule of sites' 0 'rule sites' healthy '.rule = "sites"' simulate cut lux
+shows 'simulate: with the rule of sites' 0 'quorum rule: sites' healthy '.rule = "sites"' simulate cut lux
 from healthy . simulate cut fra --output json
 holds 'simulate as JSON' '.writes == "interrupted" and .interruption_ms > 0 and (.sides | length == 2) and (.sides[0].quorum | not) and .sides[1].takes_over != null'
 expect 'simulate what?' 2 'a subcommand is required' simulate --from "$saved/healthy.json"
@@ -165,7 +165,7 @@ from events . why-not --output json
 holds 'why-not as JSON' '[.considered[].outcome] == ["refused", "refused", "held_back", "considered"]'
 holds 'evidence is kept together' '.considered[1].evidence == ["primary db1 of term 1: gone (its lease ended unrenewed)", "wit1 refuses the takeover: its grant to the primary runs; it judges the primary alive"]'
 from events '.events = []' why-not --since 30min
-verdict 'why-not: nothing' grep -q 'No failover was considered' <<<"$out"
+verdict 'why-not: nothing' grep -q 'No failover was refused' <<<"$out"
 expect 'why-not: since when?' 2 'invalid time interval' why-not --since yesterday
 
 # ---- watch, into a pipe
@@ -237,7 +237,7 @@ doctor 'one that is due on another host' 0 'PostgreSQL on db2 must be restarted 
 doctor 'a certificate without the address for applications' 1 'not valid for the address that applications use' '.status.server.certificate_lacks_app = true'
 doctor 'a slow vote' 1 'writing a vote to disk on db1 took 400 ms' '.status.counters.store_us = 400000'
 doctor 'a late agent' 1 'db1 recently waited 300 ms for CPU time' '.status.counters.loop_late_us = 300000'
-doctor 'foreign keys at the port' 1 '3 connections used an uncertified key' '.status.counters.refused_key = 3'
+doctor 'foreign keys at the port' 1 '3 connections were refused because their key' '.status.counters.refused_key = 3'
 doctor 'two sites, one with most of the voters' 1 'no quorum remains if site fra is lost' '(.status.members[] | select(.role == "witness")).site = "fra"'
 near='.status.commit_sites = {wanted: 1, now: 1} | (.status.members[] | select(.name == "db2")).site = "fra"'
 doctor 'a commit that may be in one site' 0 'commits may be stored in one site only' "$near"

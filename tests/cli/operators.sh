@@ -113,15 +113,15 @@ proves 'files of several days' 0 '' twice --output json
 holds 'have them all' ".orders | length == 2 * $(jq '[.orders[] | select(.name == "+pending")] | length' exported)"
 export_one '.orders[0].signed |= sub("^...."; "9499")'
 proves 'a changed order' 1 'of' changed
-verdict 'is named' grep -q 'NOT PROVEN' <<<"$out"
+verdict 'is named' grep -q 'NOT VERIFIED' <<<"$out"
 export_one '.orders[0].text |= sub("root1"; "anna")'
-proves 'a changed sentence' 1 'commands are not proven' changed
+proves 'a changed sentence' 1 'commands could not be verified' changed
 verdict 'is named, too' grep -q 'does not match the signed command' <<<"$(tr -s ' \n' ' ' <<<"$out")"
 export_one '.orders[0].signed |= .[:-2]'
 proves 'a cut order' 1 '' changed --output json
 holds 'is named by its reason' '.valid == false and .orders[0].wrong == "the signed command is truncated or damaged"'
 export_one 'del(.orders[0].signed)'
-proves 'one without its signature' 1 'commands are not proven' changed
+proves 'one without its signature' 1 'commands could not be verified' changed
 export_one '.orders = []'
 proves 'no orders' 0 '' changed
 head -c 700 exported >changed
@@ -133,7 +133,7 @@ proves 'another document' 1 'contains no commands' changed
 "$pgmesh" init --open-root-key --cluster foreign --out foreign --member "db1,database,fra,$net.8:7400" >/dev/null 2>&1
 expect 'orders of another cluster' 7 'contains commands of another cluster' history --orders --verify exported --cluster-file foreign/db1/cluster
 export_one 'del(.cluster_id, .roster)'
-expect 'that do not say so' 1 'commands are not proven' history --orders --verify changed --cluster-file foreign/db1/cluster
+expect 'that do not say so' 1 'commands could not be verified' history --orders --verify changed --cluster-file foreign/db1/cluster
 expect 'a file to prove is for orders' 2 'works only with --orders' history --verify exported
 expect 'keys without a file to prove' 2 'work only with --verify' history --orders --cluster-file orders/wit1/cluster "${two[@]}"
 

@@ -68,14 +68,14 @@ holds 'the reason is kept' '.history[1].reason == "planned switchover"'
 # ---- the dossier of a recorded failover, verified offline
 why=(why --from "$saved/why.json" --cluster-file "$saved/cluster")
 expect 'why' 0 '' "${why[@]}"
-verdict 'begins with a plain sentence' grep -qxE "db1's host fell silent at [0-9:]{8} UTC; [34] of 5 voters agreed; db2 took over after 782 ms; nothing was lost." <(head -n 2 <<<"$out" | tr '\n' ' ' | sed 's/ *$//')
-verdict 'what it cost' grep -q 'no primary for 0.78 s, measured by app · no acknowledged commit lost' <<<"$out"
-verdict 'how long each phase took' grep -q 'seal 0.019 | decide 0.006 | promote 0.088 | first follower 0.204' <<<"$out"
-verdict 'why not the other' grep -q '^  not      db3' <<<"$out"
+verdict 'begins with a plain sentence' grep -qxE "db1's host became unreachable at [0-9:]{8} UTC; [34] of 5 voters agreed; db2 took over after 782 ms; nothing was lost." <(head -n 2 <<<"$out" | tr '\n' ' ' | sed 's/ *$//')
+verdict 'what it cost' grep -q 'no primary for 0.78 s, as measured by app · no acknowledged commit was lost' <<<"$(tr -s ' \n' ' ' <<<"$out")"
+verdict 'how long each phase took' grep -q 'collect seals 0.019 | vote 0.006 | promote 0.088 | first standby streaming 0.204' <<<"$(tr -s ' \n' ' ' <<<"$out")"
+verdict 'why not the other' grep -q '^  skipped  db3 was not chosen' <<<"$out"
 run "${why[@]}" --output json
 holds 'measured' '.valid and .measured.outage_ms == 782 and .measured.nothing_lost_proven and .measured.phases.promote_ms == 88'
 expect 'an incident report' 0 '' "${why[@]}" --report
-verdict 'with real RTO and RPO' [ "$(grep -c '^| Real R[TP]O | .*\(0.78 s without a primary, measured by app\|proven by the seals\)' <<<"$out")" = 2 ]
+verdict 'with real RTO and RPO' [ "$(grep -c '^| [A-Za-z ]* (R[TP]O) | .*\(0.78 s without a primary, measured by app\|proven by the seals\)' <<<"$out")" = 2 ]
 verdict 'every table row is whole' [ -z "$(grep '^|' <<<"$out" | sed 's/\\|//g' | grep -v '|$')" ]
 expect "another cluster's file does not verify it" 1 '' why --from "$saved/why.json" --cluster-file live/wit1/cluster
 verdict 'and that is said' grep -q 'NOT VALID' <<<"$out"

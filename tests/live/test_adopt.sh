@@ -98,9 +98,9 @@ expect 'or its data directory' choose /var/lib/postgresql/15/main/
 expect 'one that is not there is refused' eval 'not choose 15/mian && grep -q "could not find PostgreSQL server \"15/mian\"" "$work/log/choose.txt"'
 expect 'and another host' eval 'not at db1 pgmesh init --adopt 15/main --dry-run --cluster orders --out orders --member db2,database,fra,10.0.2.1 >"$work/log/choose.txt" 2>&1'
 at db1 touch /var/lib/postgresql/15/other/standby.signal
-expect 'a standby is refused' eval 'not choose 15/other && grep -q "15/other is a standby" "$work/log/choose.txt"'
+expect 'a standby is refused' eval 'not choose 15/other && grep -q "cannot adopt 15/other: it is a standby" "$work/log/choose.txt"'
 at db1 sh -c 'rm /var/lib/postgresql/15/other/standby.signal; cp /var/lib/postgresql/15/other/PG_VERSION /root/version; echo 13 >/var/lib/postgresql/15/other/PG_VERSION'
-expect 'an old version, too' eval 'not choose 15/other && grep -q "15/other is PostgreSQL 13" "$work/log/choose.txt"'
+expect 'an old version, too' eval 'not choose 15/other && grep -q "cannot adopt 15/other: it runs PostgreSQL 13" "$work/log/choose.txt"'
 at db1 sh -c 'cat /root/version >/var/lib/postgresql/15/other/PG_VERSION; rm /root/version'
 at db1 sh -c "echo 'work_mem = lots of it' >>/etc/postgresql/15/other/postgresql.conf"
 expect 'a file that PostgreSQL would refuse is, with its line' eval 'not choose 15/other && grep -q "postgresql.conf:[0-9]*: " "$work/log/choose.txt"'
@@ -111,7 +111,7 @@ said() { tr -s ' ' <"$work/log/$1.txt" | grep -qF -- "$2"; } # block, text
 expect 'it prints what will be different' said look 'wal_log_hints off on'
 expect 'and not what stays' not said look 'fsync on'
 expect 'it names the folder that others need' said look "writes to $work/archive"
-expect "and pgBackRest, with its repository" eval 'said look "The archive is pgBackRest" && said look "$work/repository"'
+expect "and pgBackRest, with its repository" eval 'said look "WAL is archived with pgBackRest" && said look "$work/repository"'
 expect 'and writes nothing' [ ! -e "$work/root/db1/orders" ]
 step make db1
 expect 'the key is in the folder of db2 alone' eval '[ -s "$work/root/db1/orders/db2/server.key" ] && [ ! -e "$work/root/db1/orders/db1/server.key" ]'

@@ -18,7 +18,7 @@ must 'the primary among the hosts is followed' await 90 eval 'has_rows db1 10 &&
 
 source_stop old1 immediate
 must 'a crash proves nothing' await 30 status_says 'not its shutdown checkpoint'
-expect 'the cutover is refused' is_refused 'not proven' --timeout 1s
+expect 'the cutover is refused' is_refused 'could not verify that all' --timeout 1s
 source_start old1
 must 'the source is followed again' await 60 all_are streaming
 
@@ -28,7 +28,7 @@ stop db1
 source_start old1 && add_rows old1 5 && source_stop old1
 start db1
 must 'the old shutdown checkpoint proves nothing after an absence' await 60 status_says 'was not monitoring it'
-expect 'the cutover is refused, for rows are missing' eval 'is_refused "not proven" --timeout 1s && has_rows db1 10'
+expect 'the cutover is refused, for rows are missing' eval 'is_refused "could not verify that all" --timeout 1s && has_rows db1 10'
 
 sql old2 'SELECT pg_promote()' >/dev/null
 add_rows old2 3
@@ -43,7 +43,7 @@ must 'so is one that has removed WAL which we need' await 90 eval 'has_rows db1 
 
 unplug old2
 must 'silence proves nothing' await 60 all_are unproven
-expect 'the cutover is refused once more' is_refused 'not proven' --timeout 1s
+expect 'the cutover is refused once more' is_refused 'could not verify that all' --timeout 1s
 crash old2
 must 'the operator can accept a loss' cutover_says 0 'may be lost' --allow-data-loss
 expect 'the new primary has what it received' eval 'primary_is db1 && has_rows db1 6'

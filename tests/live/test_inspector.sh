@@ -44,7 +44,7 @@ check 'links: round trips are measured' 10 tells '[.links[] | select(.rtt_us != 
 check 'ready' 20 says 0 '^ready' wit1 ready
 check 'simulate: the site of the primary' 5 says 0 'Writes stop for about' db1 simulate cut fra
 check 'simulate: a witness' 5 tells '.writes == "go_on"' db1 simulate lose wit1
-check 'why-not: nothing yet' 5 says 0 'No failover was considered' db2 why-not
+check 'why-not: nothing yet' 5 says 0 'No failover was refused' db2 why-not
 check 'history' 5 tells '.history | length == 1' db1 history
 check 'completion knows the members' 5 says 0 '^wit2$' db1 completion members
 
@@ -96,7 +96,7 @@ check 'an order without a key is refused' 5 says 5 "no operator key" db1 pause -
 # db3 soon answers over db2's own connection, so that state is short. One status that shows it is kept for both commands.
 shows_one_way() {
     ask db1 status --output json >"$work/log/one-way.json" || :
-    says 0 'one way only: db2 does not receive from db3, except through other members' db1 links --from "$work/log/one-way.json"
+    says 0 'one way only: db2 receives no messages from db3, except through other members' db1 links --from "$work/log/one-way.json"
 }
 cut_one_way() {
     heal db2
@@ -105,7 +105,7 @@ cut_one_way() {
     await 5 shows_one_way
 }
 check 'links: a cut that goes one way' 30 cut_one_way
-check 'ready: degraded, and the exit code says so' 1 says 1 'db2 does not receive from db3' db1 ready --from "$work/log/one-way.json"
+check 'ready: degraded, and the exit code says so' 1 says 1 'db2 receives no messages from db3' db1 ready --from "$work/log/one-way.json"
 heal db2
 check 'links: mended' 20 says 0 'Every member has a working direct link to every other' db1 links
 
@@ -130,7 +130,7 @@ must 'db2 is the primary' await 10 primary_is db2
 seen='.history[-1] | .kind == "switchover" and .outage_ms > 0 and .observer == "app" and .nothing_lost_proven'
 check 'history: a switchover, with what app saw' 10 tells "$seen" wit2 history
 check 'why: valid, with phases' 5 tells '.valid and .from_proven and .kind_proven and .measured.phases.promote_ms != null and .measured.phases.first_follower_ms != null' db2 why
-check 'why: an incident report' 5 says 0 'Real RTO . [0-9.]+ s without a primary, measured by app' db2 why --report
+check 'why: an incident report' 5 says 0 'Outage .RTO. . [0-9.]+ s without a primary, measured by app' db2 why --report
 must 'whole for the drill' await 60 settled 2
 check 'ready for the drill' 30 says 0 '^ready' db2 ready
 drill() {
@@ -182,7 +182,7 @@ pane() { screen | grep -Eq -- "$1"; }
 watched() {
     tmux -L "$prefix" -f /dev/null new-session -d -x 110 -y 40 \
         "LC_ALL=C.UTF-8 TERM=screen-256color; export LC_ALL TERM; '$LIVE_BIN/pgmesh' watch --interval 0.2 --control '$(control db1)'; echo left: \$?; stty -a | tr ' ' '\n' | grep -x -- '-*icanon;*'; exec sleep 60"
-    await 10 pane 'HEARS +db1' || return 1
+    await 10 pane 'RECEIVER +db1' || return 1
     tmux -L "$prefix" resize-window -t 0 -x 60 -y 18
     await 10 pane '^q quit' && await 5 not pane 'REPLAY|LSN' || return 1
     [ "$(screen | wc -L)" -le 60 ] && [ "$(screen | wc -l)" -le 18 ] || return 1

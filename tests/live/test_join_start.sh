@@ -17,7 +17,7 @@ for h in db1 db2 wit1 wit2 other; do at "$h" sh -c 'echo 1 >/proc/sys/net/ipv4/i
 init=(pgmesh init --open-root-key --start --cluster orders --out orders --set "bin_dir=$PG_BIN"
     --member 'db1,database,fra,10.0.1.1' --member 'db2,database,ams,10.0.2.1' --member 'wit1,witness,lux,10.0.3.1')
 expect 'it is for the host of a member' not logged refused.txt at other "${init[@]}"
-expect 'and makes nothing elsewhere' eval 'grep -q "none of the members has an address of this host" "$work/log/refused.txt" && [ ! -e "$work/root/other/orders" ]'
+expect 'and makes nothing elsewhere' eval 'grep -q "addresses belongs to this host" "$work/log/refused.txt" && [ ! -e "$work/root/other/orders" ]'
 # Ctrl-C: the folders stay, and can be copied.
 expect 'who types Ctrl-C ends the wait' not logged cut.txt at db1 timeout --preserve-status -s INT 3 "${init[@]}"
 expect 'and is told the other way' eval 'grep -qx "    scp -pr orders/db2 root@10.0.2.1:" "$work/log/cut.txt" && grep -qx "    pgmesh-member add orders/db1 --start" "$work/log/cut.txt"'
@@ -75,7 +75,7 @@ add_pid=$!
 must 'the same command prints another line' await 20 eval '[ -n "$(added_word)" ]'
 must 'it joins' logged db3.txt at db3 pgmesh join "$(added_word)"
 must 'the command ends' wait "$add_pid"
-expect 'with its vote' grep -q 'db3 is up, and votes' "$log"
+expect 'with its vote' grep -q 'db3 is up and is now a voter' "$log"
 must 'the cluster is whole with it' await 90 mesh_whole db1 2
 expect 'and it votes' votes db3 true
 expect 'no copy of its key is left' [ -z "$(find "$work"/root/*/ -name member.key -o -name pg.pass)" ]
@@ -92,5 +92,5 @@ expect 'it votes: five voters survive what four did' await 10 votes wit2 true
 at db1 pgmesh member vote db3 off --key orders/operator/operator.key >"$work/log/off.txt" 2>&1 || :
 at db1 pgmesh member vote wit2 off --key orders/operator/operator.key >>"$work/log/off.txt" 2>&1 || :
 expect 'with three voters, a second one in lux would cost the loss of lux' logged price.txt at db1 "${add[@]}"
-expect 'so it gets none' grep -q 'wit2 was not given a vote: the loss of site lux would then stop the cluster' "$work/log/price.txt"
+expect 'so it gets none' grep -q 'wit2 was not given a vote, .* no longer survive the loss of site lux' <(tr -s ' \n' ' ' <"$work/log/price.txt")
 expect 'and with whom it could is told' grep -q 'Give both a vote: pgmesh member vote db3 on, pgmesh member vote wit2 on' "$work/log/price.txt"

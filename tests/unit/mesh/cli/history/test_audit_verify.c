@@ -111,7 +111,7 @@ START_TEST(each_byte_counts)
         hex[i] = was;
         json_object_set_new(one, "signed", json_stringn(hex, i));
         ck_assert(!audit_verify_order(&proof, one, &cluster));
-        ck_assert_str_eq(proof.wrong, i == 0 ? "no signature was stored with it"
+        ck_assert_str_eq(proof.wrong, i == 0 ? "no signature was stored with the command"
                                              : "the signed command is truncated or damaged");
     }
     free(hex);
@@ -143,15 +143,16 @@ static const struct {
     {"time", another_time, "the signature of anna is invalid"},
     {"cluster", foreign_cluster, "the signature of anna is invalid"},
     {"approval of another", approval_of_another, "the signature of otto is invalid"},
-    {"approval dropped", approval_dropped, "its description does not match the signed command"},
+    {"approval dropped", approval_dropped, "the stored description does not match the signed command"},
     {"approved by oneself", approved_by_oneself, "both signatures are from the same operator"},
     {"approved without the right", approved_without_right,
-     "otto is an operator, and may not run this command"},
-    {"ordered without the right", ordered_without_right, "otto is an operator, and may not run this command"},
+     "the signer otto is an operator, and is not allowed to run this command"},
+    {"ordered without the right", ordered_without_right,
+     "the signer otto is an operator, and is not allowed to run this command"},
     {"certificate ended", certificate_ended,
      "the certificate of anna had expired when the command was signed"},
-    {"stranger", of_a_stranger, "its signer, operator ID 99, is unknown in this cluster"},
-    {"member", of_a_member, "its signer, operator ID 1, is unknown in this cluster"},
+    {"stranger", of_a_stranger, "the command was signed by operator ID 99, which is unknown in this cluster"},
+    {"member", of_a_member, "the command was signed by operator ID 1, which is unknown in this cluster"},
 };
 
 START_TEST(a_damage_is_named)
@@ -165,7 +166,7 @@ END_TEST
 START_TEST(another_text_is_named)
 {
     ck_assert(!holds("+order", "bert (an admin) orders: member remove db3; approved by anna"));
-    ck_assert_str_eq(proof.wrong, "its description does not match the signed command");
+    ck_assert_str_eq(proof.wrong, "the stored description does not match the signed command");
     ck_assert_str_eq(proof.sentence, wanted_text); /* what was signed is told */
 }
 END_TEST

@@ -102,32 +102,32 @@ static const struct damage_row {
     void (*damage)(void);
     const char *wrong;
 } damages[] = {
-    {"forged promise", forged_promise, "the promise of db3"},
-    {"promise of another ballot", promise_of_another_ballot, "the promise of db3"},
-    {"promise on ALIVE", promise_on_alive, "the promise of db3"},
-    {"altered evidence", altered_evidence, "the promise of db3"},
-    {"one promise missing", one_promise_missing, "the voters that promised are not a quorum"},
-    {"one promise twice", one_promise_twice, "the voters that promised are not a quorum"},
-    {"promise of no voter", promise_of_a_stranger, "the promise of operator"},
+    {"forged promise", forged_promise, "the vote of db3"},
+    {"promise of another ballot", promise_of_another_ballot, "the vote of db3"},
+    {"promise on ALIVE", promise_on_alive, "the vote of db3"},
+    {"altered evidence", altered_evidence, "the vote of db3"},
+    {"one promise missing", one_promise_missing, "fewer than a quorum of voters agreed"},
+    {"one promise twice", one_promise_twice, "fewer than a quorum of voters agreed"},
+    {"promise of no voter", promise_of_a_stranger, "the vote of operator"},
     {"forged seal", forged_seal, "the seal of db3"},
     {"one seal missing", one_seal_missing, "the seals do not prove"},
-    {"new primary not sealed", new_primary_not_sealed, "the new primary is not sealed"},
-    {"better one passed over", better_one_passed_over, "db3 was sealed ahead"},
+    {"new primary not sealed", new_primary_not_sealed, "no seal from the new primary"},
+    {"better one passed over", better_one_passed_over, "the seal of db3 shows newer WAL"},
     {"sealed with another directory", another_directory, "the seals do not prove"},
-    {"one acceptance missing", one_accepted_missing, "the voters that accepted are not a quorum"},
-    {"accepted another record", accepted_another_record, "the acceptance of db2"},
-    {"record altered afterwards", record_altered, "the acceptance of db2"},
+    {"one acceptance missing", one_accepted_missing, "fewer than a quorum of voters accepted"},
+    {"accepted another record", accepted_another_record, "the signed acceptance from db2"},
+    {"record altered afterwards", record_altered, "the signed acceptance from db2"},
     {"foreign cluster", foreign_cluster, "belongs to another cluster"},
     {"a voter's key not certified", key_not_certified, "voter 4 has no certificate"},
     {"forged command", forged_command, "the operator's command"},
     {"command of a member", command_of_a_member, "the operator's command"},
     {"command that orders something else", command_of_another_kind, "does not request a failover"},
     {"command that was given later", command_given_later, "is from a later term"},
-    {"another former primary", another_former, "the previous primary was db1"},
-    {"another directory of the former primary", another_former_directory, "the previous primary had a different data directory"},
+    {"another former primary", another_former, "the certificate names the wrong previous primary (expected db1)"},
+    {"another directory of the former primary", another_former_directory, "wrong data directory for the previous primary"},
     {"a takeover that says it is none", takeover_denied, "records no failover, but contains"},
     {"promises and seals of a later ballot", promised_later, "are from a later election"},
-    {"no takeover of the record before", no_takeover_of_the_record_before, "it is not a valid failover from the previous cluster state:"},
+    {"no takeover of the record before", no_takeover_of_the_record_before, "the previous cluster state is not a valid failover:"},
 };
 // clang-format on
 
@@ -171,7 +171,7 @@ START_TEST(the_certificate_from_before_proves_the_former_primary)
     made.proposal.why.former = DB3;
     verify();
     ck_assert(!dossier.valid);
-    ck_assert_str_eq(dossier.wrong, "the previous primary was db1");
+    ck_assert_str_eq(dossier.wrong, "the certificate names the wrong previous primary (expected db1)");
 }
 END_TEST
 

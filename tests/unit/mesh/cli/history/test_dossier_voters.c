@@ -120,7 +120,7 @@ START_TEST(voters_after_a_re_formation_are_the_roots)
     verify();
     ck_assert_msg(dossier.valid, "%s", dossier.wrong);
     ck_assert_int_eq(dossier.kind, DOSSIER_CHANGE);
-    ck_assert(strstr(dossier.doubt[DOUBT_VOTERS], "a quorum recovery has replaced those in") != NULL);
+    ck_assert(strstr(dossier.doubt[DOUBT_VOTERS], "a quorum recovery has replaced the voters in") != NULL);
 
     memset(&earlier, 0, sizeof earlier);
     earlier.proposal.record = *r;

@@ -145,7 +145,7 @@ static const struct altered {
     const char *name, *set, *fact;
 } altered[] = {
     {"walsenders", "max_wal_senders = '2'\n",
-     "ALTER SYSTEM has set max_wal_senders to 2, and this cluster needs 3"},
+     "ALTER SYSTEM has set max_wal_senders to 2, but this cluster needs 3"},
     {"the level of WAL", "wal_level = 'minimal'\n",
      "ALTER SYSTEM has set wal_level to minimal: standbys would not be able to replicate"},
 };

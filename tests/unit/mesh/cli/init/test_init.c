@@ -293,9 +293,9 @@ static const struct neighbour_row {
     {"a host of its own", "db4,database,fra,10.0.0.9", NULL},
     {"another port on a host", "wit4,witness,fra,10.0.0.1:7401", NULL},
     {"its own addresses in another order", "db1,database,fra,10.0.0.9,10.0.0.1", NULL},
-    {"the mesh of another", "db4,database,fra,10.0.0.9,10.0.0.2:7400", "db2 already uses that address"},
-    {"the PostgreSQL of another", "db4,database,fra,10.0.0.9,pg=10.0.0.2", "db2 already uses that address"},
-    {"applications led to another", "db4,database,fra,10.0.0.9,app=10.0.0.2", "db2 already uses that address"},
+    {"the mesh of another", "db4,database,fra,10.0.0.9,10.0.0.2:7400", "member db2 already uses that address"},
+    {"the PostgreSQL of another", "db4,database,fra,10.0.0.9,pg=10.0.0.2", "member db2 already uses that address"},
+    {"applications led to another", "db4,database,fra,10.0.0.9,app=10.0.0.2", "member db2 already uses that address"},
     {"loopback", "db1,database,fra,127.0.0.1", "address 127.0.0.1:7400 is not reachable from other hosts"},
     {"loopback of PostgreSQL", "db1,database,fra,10.0.0.1,pg=127.0.0.1", "address 127.0.0.1:5432 is not reachable from other hosts"},
 };

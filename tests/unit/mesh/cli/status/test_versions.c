@@ -20,12 +20,12 @@ static const struct row {
     {"the last such 17", 170004, 170005, "", "", "upgrade it to 17.5 or newer"},
     {"18 never had it", 180000, 180000, "", "", NULL},
     {"a standby that gets stuck", 150016, 150018, "", "",
-     "db2: PostgreSQL 15.18 can get stuck as the standby of an older minor version; upgrade it to 15.19 or newer"},
+     "db2: PostgreSQL 15.18 can get stuck as a standby if the primary runs an older minor version; upgrade it to 15.19 or newer"},
     {"it does not as a primary", 150018, 150016, "", "", NULL},
     {"nor behind one whose version is not known", 0, 150018, "", "", NULL},
     {"one order of text", 170010, 170010, "libc 2.36", "libc 2.36", NULL},
     {"two", 170010, 170010, "libc 2.36", "libc 2.41",
-     "db2 sorts text with libc 2.41, but the primary with libc 2.36"},
+     "db2 sorts text with libc 2.41, but the primary uses libc 2.36"},
     {"the standby's is not known", 170010, 170010, "libc 2.36", "", NULL},
 };
 
