@@ -22,15 +22,15 @@ static void help(void)
         "%s votes in elections of the primary, and stores no data.\n"
         "Run it in a third site, so that a majority remains if either of the other two is lost.\n\n"
         "Usage:\n"
-        "  %s --config FOLDER/node.conf [--config OTHER/node.conf ...]\n\n"
+        "  %s --config DIR/node.conf [--config OTHER/node.conf ...]\n\n"
         "  -c, --config FILE   node.conf of a witness, created by \"pgmesh init\"; repeat for each cluster,\n"
-        "                      at most %d. An error in one is logged and does not affect the others.\n"
+        "                      at most %d. An error in one cluster does not affect the others.\n"
         "      --check         check configuration, cluster file, key, addresses and ports, and exit\n"
         "      --show OPTION   print the effective value of an option\n"
         "      --version       print the version\n"
         "      --help          show this help\n\n"
         "SIGHUP reloads the configuration if it is valid. SIGTERM stops the program.\n"
-        "Exit status: 0 stopped by a signal, or checked; 1 failed; 2 invalid usage; 3 another process is "
+        "Exit status: 0 success; 1 failure; 2 invalid usage; 3 another process is "
         "running\n"
         "as this member (do not restart).\n\n",
         program, program, LOOP_CLUSTERS_MAX);

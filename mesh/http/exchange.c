@@ -108,7 +108,8 @@ static bool may(struct exchange *x, const char *why)
                            "Use a token, or a client other than a browser.");
     if (role >= least[access])
         return true;
-    log_event(LOG_LEVEL_WARNING, "http-refused", "%s from %s: %s has only the role %s", x->route->path,
+    log_event(LOG_LEVEL_WARNING, "http-refused", "%s from %s: permission denied for user \"%s\" with role "
+                                                 "%s", x->route->path,
               x->peer, x->request.user->name, token_role_name(role));
     return refuse_role(x,
                        x->request.user->certificate ? "this certificate's role does not permit the request"

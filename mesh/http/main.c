@@ -35,18 +35,14 @@ enum { ARGUMENTS_MAX = 8 };
 static void help(void)
 {
     printf(
-        "%s serves a member's state over HTTP: Patroni-compatible health checks, metrics and a dashboard.\n"
-        "It also accepts commands from authenticated clients.\n\n"
-        "Usage:\n"
-        "  %s --config FOLDER/node.conf\n\n"
-        "  -c, --config FILE            node.conf of a database server, observer or witness\n"
-        "      --check                  check the configuration and exit\n"
-        "      --make-token NAME:ROLE   print a new token (viewer, operator, admin) and its line for "
-        "http_tokens\n"
-        "      --version                print the version\n"
-        "      --help                   show this help\n\n"
-        "SIGHUP reloads the configuration if it is valid. SIGTERM stops the program.\n"
-        "Exit status: 0 stopped, or checked; 1 failed; 2 invalid usage; 78 invalid configuration.\n\n",
+        "%s serves a member's state over HTTP: Patroni-compatible health checks, metrics and a "
+        "dashboard.\nIt also accepts commands from authenticated clients.\n\nUsage:\n  %s --config "
+        "DIR/node.conf\n\n  -c, --config FILE            node.conf of a database server, observer or "
+        "witness\n      --check                  check the configuration and exit\n      --make-token "
+        "NAME:ROLE   create a token and its http_tokens line; ROLE is viewer, operator or admin\n      "
+        "--version                print the version\n      --help                   show this "
+        "help\n\nSIGHUP reloads the configuration if it is valid. SIGTERM stops the program.\nExit status: "
+        "0 success; 1 failure; 2 invalid usage; 78 invalid configuration.\n\n",
         program, program);
     config_print_help(stdout);
 }
@@ -158,7 +154,8 @@ static bool read_operator(const struct config *c, struct http *h, struct problem
         return true;
     problem_fact(err, "key file \"%s\" does not belong to an operator of cluster \"%s\"",
                  c->http_operator_key, h->cluster->name);
-    problem_detail(err, "Neither the cluster file \"%s\" nor the roster certifies it.", c->cluster_file);
+    problem_detail(err, "The key is not listed in cluster file \"%s\", and was not added with \"pgmesh "
+                        "operator add\".", c->cluster_file);
     return problem_hint(err, "\"pgmesh operator list\" shows who may run commands.");
 }
 
@@ -362,7 +359,7 @@ int main(int argc, char **argv)
         return cannot(&a, &why);
     if (a.check) {
         char good[2 * NAME_SIZE + 64];
-        snprintf(good, sizeof good, "%s: member \"%s\" of cluster \"%s\" can be served", program,
+        snprintf(good, sizeof good, "%s: member \"%s\" of cluster \"%s\": configuration is valid", program,
                  http.config->member, http.cluster->name);
         log_checked(program, a.config, good);
         return process_end(program, 0);

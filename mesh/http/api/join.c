@@ -87,7 +87,8 @@ static bool take(void *arg, json_t *answer, const char *why)
             log_event(LOG_LEVEL_WARNING, "http-join", "%s: refused: %s", j->peer, json_text(answer, "error"));
     } else {
         h->counters.joins++;
-        log_event(LOG_LEVEL_INFO, "http-join", "%s: sent the encrypted directory of %s", j->peer, name);
+        log_event(LOG_LEVEL_INFO, "http-join", "%s: sent the encrypted member directory of \"%s\" to the "
+                                               "joining host", j->peer, name);
         reply.json = json_pack("{s:s, s:s, s:s}", "cluster", json_text(answer, "cluster"), "member", name,
                                "closed", closed);
     }

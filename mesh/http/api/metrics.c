@@ -103,8 +103,8 @@ static void put_takeovers(struct text *t, const struct takeover_counts *c)
            "Longest outage that an observer or a local port measured at each change of primary.");
     histogram(t, &c->of[TAKEOVER_OUTAGE], "");
     family(t, "pgmesh_failover_phase_seconds", "histogram",
-           "Duration of each failover phase: waited (after the lease expired), agreed (the election) and "
-           "promoted.");
+           "Duration of each failover phase: waited (from lease expiry to the election), agreed (the "
+           "election) and promoted (the promotion).");
     histogram(t, &c->of[TAKEOVER_WAITED], "phase=\"waited\"");
     histogram(t, &c->of[TAKEOVER_AGREED], "phase=\"agreed\"");
     histogram(t, &c->of[TAKEOVER_PROMOTED], "phase=\"promoted\"");
@@ -203,14 +203,14 @@ static void put_server(struct text *t, const struct view *v)
               (double)(until / 1000000));
     const json_t *slot = json_object_get(server, "slot");
     gauge(t, "pgmesh_slot_wal_bytes",
-          "WAL retained by an inactive slot; 0 unless the amount exceeds max_wal_size.",
+          "Bytes of WAL retained by an inactive replication slot; 0 unless the amount exceeds max_wal_size.",
           (double)json_number(slot, "wal_bytes", 0));
     gauge(t, "pgmesh_restart_pending", "Whether a changed parameter is waiting for a restart.",
           json_flag(server, "pending_restart"));
     gauge(t, "pgmesh_flush_seconds", "Duration of the last test write and flush on the local server.",
           (double)json_number(server, "flush_us", 0) / 1e6);
     counter(t, "pgmesh_goal_failures_total",
-            "Failed attempts to bring PostgreSQL to its target state.",
+            "Failed attempts by the agent to start, stop, promote or otherwise reconfigure PostgreSQL.",
             (double)json_number(server, "goal_failures", 0));
 }
 
@@ -222,7 +222,7 @@ static void put_databases(struct text *t, const struct view *v)
     standbys(t, v, "pgmesh_replication_lag_bytes", "Lag of a standby in bytes of WAL.", lag_bytes);
     standbys(t, v, "pgmesh_standby_delay_seconds", "Configured replay delay of a standby.",
              delay_seconds);
-    standbys(t, v, "pgmesh_standby_confirms", "Whether a standby may be synchronous.", confirms);
+    standbys(t, v, "pgmesh_standby_confirms", "Whether a standby is allowed to be a synchronous standby.", confirms);
     standbys(t, v, "pgmesh_standby_readers", "Whether read-only connections may be routed to a standby.",
              takes_readers);
     gauge(t, "failover_primary_healthy", "Whether a primary accepts writes.", v->serving);
@@ -320,8 +320,7 @@ static void put_cluster(struct text *t, const struct view *v)
     put_set(t, "pgmesh_durability", "Durability of the cluster; 1 for the current mode, otherwise 0.", "mode",
             modes, sizeof modes / sizeof modes[0], v->durability);
     put_set(t, "pgmesh_verdict",
-            "This member's verdict on the primary; 1 for the current verdict, "
-            "otherwise 0.",
+            "This member's assessment of the primary's health; 1 for the current assessment, otherwise 0.",
             "verdict", verdicts, sizeof verdicts / sizeof verdicts[0], v->verdict);
 }
 
@@ -393,7 +392,7 @@ static void put_frames(struct text *t, const struct view *v)
     for (size_t i = 0; i < sizeof refused / sizeof refused[0]; i++)
         value(t, (double)json_number(c, refused[i], 0), "", "reason=\"%s\"", refused[i]);
     family(t, "pgmesh_votes_refused_total", "counter",
-           "Votes and seals that this member refused; a few in each failover are normal.");
+           "Requests for a vote or a seal that this member refused; a few in each failover are normal.");
     json_object_foreach(json_object_get(c, "votes_refused"), reason, number)
         value(t, (double)json_integer_value(number), "", "reason=\"%s\"", reason);
     gauge(t, "pgmesh_loop_late_seconds", "Longest delay of the event loop in the last few minutes.",
@@ -424,7 +423,8 @@ static void put_http(struct text *t, const struct http *h)
             (double)c->orders_failed);
     family(
         t, "pgmesh_http_joins_total", "counter",
-        "Join requests, by result: given, used, ended, unknown or limited.");
+        "Join requests, by result: given (succeeded), used (token already used), ended (token no longer "
+        "valid), unknown (token not found) or limited (rate limit reached).");
     value(t, (double)c->joins, "", "result=\"given\"");
     value(t, (double)c->joins_used, "", "result=\"used\"");
     value(t, (double)c->joins_ended, "", "result=\"ended\"");
@@ -437,8 +437,8 @@ static void put_http(struct text *t, const struct http *h)
     value(t, (double)atomic_load(&h->hooks.failed), "", "reason=\"refused\"");
     value(t, (double)atomic_load(&h->hooks.dropped), "", "reason=\"full\"");
     counter(t, "pgmesh_http_unanswered_total",
-            "Polls by pgmesh-http that the member did not answer; it "
-            "polls every second.",
+            "Status requests from pgmesh-http that the member did not answer; one request is sent every "
+            "second.",
             (double)h->watch.unanswered);
 }
 
@@ -452,7 +452,8 @@ static char *metrics_text(struct http *h, instant now, int64_t wall_us)
     if (t.out == NULL)
         return NULL;
     snprintf(t.labels, sizeof t.labels, "cluster=\"%s\",member=\"%s\"", h->cluster->name, h->config->member);
-    gauge(&t, "pgmesh_up", "Whether the member responds; if not, its other series are absent.",
+    gauge(&t, "pgmesh_up", "Whether the member responds to pgmesh-http; if not, the member's other metrics "
+                           "are absent.",
           h->snapshot.status != NULL);
     family(&t, "pgmesh_build_info", "gauge", "Version of pgmesh-http.");
     value(&t, 1, "", "version=\"%s\"", PGMESH_VERSION);

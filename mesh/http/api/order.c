@@ -104,8 +104,8 @@ static void end_done(struct order *o, json_t *final, unsigned status)
     struct reply reply = {.status = status};
     if (o->shortened)
         json_array_insert_new(o->progress, 0,
-                              json_string("the reason was truncated to fit in the command; the log of "
-                                          "pgmesh-http has the full text"));
+                              json_string("the \"reason\" text was too long and has been truncated; the "
+                                          "log of pgmesh-http has the full text"));
     reply.json = json_pack("{s:b, s:s, s:s?, s:s, s:I, s:O, s:s?}", "done", 1, "command", o->deed, "code",
                            answer_code_name(answer_code_read(final)), "text", text, "term",
                            (json_int_t)o->command.term, "progress", o->progress, "detail",
@@ -175,7 +175,7 @@ static bool take_look(void *arg, json_t *answer, const char *why)
 static void end_stopped(struct order *o, const char *why)
 {
     struct reply reply = {0};
-    answer_error(&reply, 503, "refused", "the restart was stopped", why,
+    answer_error(&reply, 503, "refused", "the restart was aborted", why,
                  "If a server does not start, see state/postgresql.log on its host.");
     finish(o, &reply, false, why);
 }
@@ -383,7 +383,7 @@ static member_id find_target(struct http *h, const char *name, struct reply *out
     } else if (*view_barred(seen) != '\0') {
         snprintf(fact, sizeof fact, "%.40s is not eligible for promotion", name);
         refuse(out, 409, fact, view_barred(seen),
-               "It has failed a pre-flight check. Fix the problem, or choose another member.");
+               "The member has failed a pre-flight check. Fix the problem, or choose another member.");
     } else {
         return seen->id;
     }
@@ -404,8 +404,8 @@ static bool check_planned(const struct http *h, struct reply *out)
     char detail[NAME_SIZE + 32];
     if (older == NULL)
         return true;
-    snprintf(detail, sizeof detail, "%s runs an older version.", older);
-    return refuse(out, 409, "not every member supports this command", detail, "Upgrade it first.");
+    snprintf(detail, sizeof detail, "%s runs an older pgmesh version.", older);
+    return refuse(out, 409, "not every member supports this command", detail, "Upgrade pgmesh on that member first.");
 }
 
 /* When it is to be done, with a time zone, as Patroni wants it, too; without the field at once. */
@@ -431,7 +431,7 @@ static bool call_off(struct http *h, const struct request *r, const char *what, 
     const json_t *planned = json_object_get(h->snapshot.status, "planned");
     char fact[64];
     if (strcmp(json_text(planned, "what"), what) == 0)
-        return begin(h, r, out, &(struct command){.kind = COMMAND_CANCEL}, "cancel what is planned");
+        return begin(h, r, out, &(struct command){.kind = COMMAND_CANCEL}, "cancel the scheduled operation");
     snprintf(fact, sizeof fact, "no %s is scheduled", what);
     return refuse(out, 404, fact, NULL, NULL);
 }
@@ -446,7 +446,7 @@ bool order_switchover(struct http *h, const struct request *r, struct reply *out
     if (!check_fields(r, out, names, "sssss") || !read_when(r, "scheduled_at", &c, out))
         return false;
     if (!h->snapshot.view.serving)
-        return refuse(out, 503, "there is no primary to switch from", NULL,
+        return refuse(out, 503, "cannot switch over, because no primary is accepting writes", NULL,
                       "/failover/status shows the current state.");
     if (*leader != '\0' && strcmp(leader, h->snapshot.view.primary) != 0)
         return refuse(out, 409, "the member named in the request is not the current primary",
@@ -486,7 +486,8 @@ bool order_failover(struct http *h, const struct request *r, struct reply *out)
     if (!check_fields(r, out, names, "sssbsns") || (c.allow_data_loss && !check_loss(h, r, out)))
         return false;
     if (*candidate_of(r) == '\0')
-        return refuse(out, 400, "no candidate was specified", NULL, "{\"candidate\": \"db2\"}");
+        return refuse(out, 400, "no candidate was specified", NULL,
+                      "Name the standby to promote, for example {\"candidate\": \"db2\"}.");
     c.target = find_target(h, candidate_of(r), out);
     return c.target != MEMBER_NONE && begin(h, r, out, &c, "fail over to");
 }
@@ -519,7 +520,7 @@ bool order_reinitialize(struct http *h, const struct request *r, struct reply *o
     if (self->is_primary)
         return refuse(out, 409, "the primary cannot be re-cloned", "It holds the cluster's current data.",
                       "Switch over to another database server first.");
-    return begin(h, r, out, &c, "clone anew");
+    return begin(h, r, out, &c, "re-clone");
 }
 
 static bool check_conditions(const struct request *r, struct reply *out)
@@ -562,7 +563,8 @@ bool order_restart(struct http *h, const struct request *r, struct reply *out)
         return refuse(out, 409, "this member is not a database server", NULL,
                       "Send the request to pgmesh-http on the database server's host.");
     if (!restart_is_meant(h, r, self)) {
-        answer_error(out, 503, "refused", "the conditions of the restart are not met", NULL,
+        answer_error(out, 503, "refused", "the server was not restarted, because it does not meet the "
+                                          "conditions in the request", NULL,
                      "To restart unconditionally, omit \"restart_pending\", \"role\" and "
                      "\"postgres_version\".");
         return false;

@@ -42,7 +42,7 @@ static json_t *archive_json(const struct view_member *primary)
         return json_null();
     return json_text_or_null(primary->archive_wait_s == 0 && !view_has_finding(primary, "archive_late")
                                  ? "up to date"
-                                 : text("%s late", text_duration(primary->archive_wait_s * 1000)));
+                                 : text("%s behind", text_duration(primary->archive_wait_s * 1000)));
 }
 
 static void add_facts(json_t *out, const struct view *v)

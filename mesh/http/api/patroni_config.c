@@ -237,7 +237,8 @@ bool settings_change(struct http *h, const struct request *r, struct reply *out)
     if (json_object_size(r->body) != 1 || json_object_size(postgresql) != 1 ||
         json_object_size(parameters) == 0) {
         answer_error(out, 400, "usage", "the request contains no supported setting", NULL,
-                     "{\"postgresql\": {\"parameters\": {\"work_mem\": \"64MB\"}}}, or {\"pause\": true}");
+                     "Send {\"postgresql\": {\"parameters\": {\"work_mem\": \"64MB\"}}} to set a "
+                     "parameter, or {\"pause\": true} to pause failover.");
         return false;
     }
     if (r->user->role != TOKEN_ADMIN)

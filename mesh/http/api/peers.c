@@ -63,7 +63,8 @@ bool peers_parse(const char *text, const char *path, struct others *others, stru
         if (line[strspn(line, " \t")] == '\0' || parse_line(others, line))
             continue;
         problem_fact(err, "%s:%d: invalid pgmesh-http entry", path, number);
-        problem_detail(err, "The format is URL [TOKEN], with at most %d lines. A token requires https.",
+        problem_detail(err, "Each line must be URL [TOKEN], and at most %d lines are allowed. A token "
+                            "requires an https URL.",
                        OTHERS_MAX - MEMBERS_MAX);
         return problem_hint(err, "For example: http://10.2.0.1:8008");
     }
@@ -165,13 +166,13 @@ static void judge_reply(struct question *q, CURLcode code, char why[static 160])
     if (code != CURLE_OK)
         snprintf(why, 160, "%s", q->error[0] != '\0' ? q->error : curl_easy_strerror(code));
     else if (status == 401 || status == 403)
-        snprintf(why, 160, "it requires a token: see http_clusters");
+        snprintf(why, 160, "the remote pgmesh-http requires a token: add one to the http_clusters file");
     else if (status == 404)
-        snprintf(why, 160, "it runs an older pgmesh version");
+        snprintf(why, 160, "the remote pgmesh-http is an older version");
     else if (status == 503)
-        snprintf(why, 160, "its member does not answer");
+        snprintf(why, 160, "the remote pgmesh-http cannot reach its member");
     else if (status != 200 || q->text == NULL)
-        snprintf(why, 160, "status %ld", status);
+        snprintf(why, 160, "HTTP status %ld", status);
 }
 
 static void keep_word(struct others_asking *a, struct question *q, CURLcode code)
@@ -272,9 +273,9 @@ static json_t *word_json(const struct other *o, const struct others_word *w)
 {
     json_t *overview = w->text != NULL ? json_loads(w->text, 0, NULL) : NULL;
     bool good = json_is_object(overview) && *json_text(overview, "cluster_id") != '\0';
-    const char *why = w->why[0] != '\0' ? w->why : w->text != NULL && !good ? "its reply is invalid" : "";
+    const char *why = w->why[0] != '\0' ? w->why : w->text != NULL && !good ? "the remote pgmesh-http sent an invalid reply" : "";
     json_t *out = json_pack("{s:s, s:o, s:o}", "from", o->url, "why",
-                            json_text_or_null(w->asked ? why : "waiting for its reply"), "age_ms",
+                            json_text_or_null(w->asked ? why : "waiting for a reply"), "age_ms",
                             good ? json_integer((json_int_t)(now_s() - w->at) * 1000) : json_null());
     json_object_set_new(out, "overview", good ? json_incref(overview) : json_null());
     json_decref(overview);

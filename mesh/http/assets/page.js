@@ -48,7 +48,7 @@ function banner(tone, name, as, headline, sentence) {
 function member(m) {
   const vote = m.vote == null ? '' : m.vote === 'yes' ? 'votes' : m.vote === 'no' ? 'does not vote' : 'votes ' + m.vote;
   const lines = [make('b', signs[m.tone] + ' ' + m.name), ' ', make('span', m.postgres || m.role, 'what')];
-  const rest = [m.heard ? '' : m.last_heard === 'never' ? 'never seen' : m.state + ', heard ' + m.last_heard,
+  const rest = [m.heard ? '' : m.last_heard === 'never' ? 'never seen' : m.state + ', last seen ' + m.last_heard,
     m.lag && m.lag !== '–' ? m.lag + ' behind' : '', m.heard ? vote : ''].filter(w => w).join(' · ');
   if (rest) lines.push(make('p', rest, m.heard ? '' : 'bad'));
   if (m.trouble) lines.push(make('p', m.trouble, 'bad'));
@@ -78,7 +78,7 @@ function links(o) {
     const h = m.heard ? m.hears.find(h => h.name === other.name) : null;
     if (!h) return make('td', '?', 'faint');
     if (h.age_ms == null || h.age_ms > limit) return make('td', '✕', 'bad');
-    return make('td', !h.direct ? 'via' : h.rtt_us ? (h.rtt_us / 1000).toFixed(1) : '✓', h.direct ? 'good' : 'warn');
+    return make('td', !h.direct ? 'relayed' : h.rtt_us ? (h.rtt_us / 1000).toFixed(1) : '✓', h.direct ? 'good' : 'warn');
   })]))];
 }
 
@@ -127,7 +127,7 @@ function chart(title, series, c, print, unit) {
   });
   const said = series.map(([name, values]) => {
     const seen = values.filter(v => v != null);
-    return [name, seen.length ? print(seen[seen.length - 1]) + ', at most ' + print(Math.max(...seen)) : 'not known'];
+    return [name, seen.length ? print(seen[seen.length - 1]) + ', peak ' + print(Math.max(...seen)) : 'no data'];
   });
   const key = k => svg('svg', { class: 'key', viewBox: '0 0 30 4', 'aria-hidden': 'true' }, [svg('polyline', { class: 'c' + k % 4, points: '0,2 30,2' })]);
   const tick = ([x, text]) => {
@@ -148,7 +148,7 @@ function course(c) {
   const rate = c.wal_bytes.map((v, i, of) => v == null || i === of.length - 1 ? null : v / c.step_s); /* the last step is not over */
   const out = c.unserved_s.reduce((sum, s) => sum + (s || 0), 0);
   const charts = [
-    chart('Behind the primary', (lag.length ? lag : all).map(d => [d.name, d.lag_bytes, d.k]), c, bytes, 1024),
+    chart('Replication lag', (lag.length ? lag : all).map(d => [d.name, d.lag_bytes, d.k]), c, bytes, 1024),
     chart('Connections', used.map(d => [d.name, d.connections, d.k]), c, String, 1000),
     chart('WAL written', [['', rate, 0]], c, v => bytes(v) + '/s', 1024)];
   if (out) charts[0].append(make('p', 'Shaded: no primary accepted writes.', 'faint'));
@@ -182,7 +182,7 @@ function show(o, others) {
   put('facts', facts(o), all => all.map(([what, value]) => make('div', [make('dt', what), make('dd', String(value))])));
   put('sites', o.members.map(steady), sites);
   put('links', o, links);
-  put('changes', o.changes, all => all.length ? all.map(change) : [make('li', 'None that this member knows of.')]);
+  put('changes', o.changes, all => all.length ? all.map(change) : [make('li', 'This member has recorded no change of primary.')]);
   put('events', o.events, all => all.map(event));
 }
 
@@ -199,7 +199,7 @@ async function turn() {
     show(o, others);
     known = o;
     document.body.classList.remove('old');
-    at('read').textContent = 'Read ' + new Date().toLocaleTimeString() + '.';
+    at('read').textContent = 'Updated at ' + new Date().toLocaleTimeString() + '.';
     document.body.dataset.read = o.level;
   } catch (e) {
     document.body.classList.add('old');

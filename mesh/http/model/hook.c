@@ -86,11 +86,12 @@ bool hook_parse(const char *text, const char *path, struct hooks *hooks, struct 
             continue;
         problem_fact(err, "%s:%d: invalid webhook entry", path, number);
         problem_detail(
-            err, "Each line must be FORMAT URL [KEY], with at most %d lines. FORMAT is json, slack or "
-                 "pagerduty.",
+            err, "Each line must be FORMAT URL [KEY], where FORMAT is json, slack or pagerduty. At most %d "
+                 "lines are allowed.",
             HOOKS_MAX);
         return problem_hint(
-            err, "pagerduty needs its routing key: pagerduty https://events.pagerduty.com/v2/enqueue KEY");
+            err, "The pagerduty format requires a routing key: pagerduty "
+                 "https://events.pagerduty.com/v2/enqueue KEY");
     }
     return true;
 }
@@ -297,7 +298,7 @@ static void judge(const struct hook *h, CURL *c, CURLcode code, const char *erro
         snprintf(out->reason, sizeof out->reason, "%s", *error != '\0' ? error : curl_easy_strerror(code));
     } else {
         out->maybe = out->status >= 500 && out->status != 503;
-        snprintf(out->reason, sizeof out->reason, "status %ld%s%.*s", out->status,
+        snprintf(out->reason, sizeof out->reason, "HTTP status %ld%s%.*s", out->status,
                  a->said[0] != '\0' ? ": " : "", SAID_MAX,
                  tells_secrets(h, a->said) ? "(response not shown, because it contains the URL or key)"
                                            : a->said);

@@ -118,12 +118,12 @@ int note_look(struct note_watch *w, const struct view *v, int64_t wall_us, struc
         w->told[NOTE_PAUSED] = v->paused; /* began before us: only its end is news */
     } else if (v->term > w->term && *v->primary != '\0') {
         w->recent = RECENT_LOOKS;
-        add(&l, NOTE_PRIMARY_CHANGED, false, "%s is the primary of term %llu, after %s", v->primary, v->term,
-            *w->primary != '\0' ? w->primary : "nobody");
+        add(&l, NOTE_PRIMARY_CHANGED, false, "%s is the new primary in term %llu (previous primary: %s)", v->primary, v->term,
+            *w->primary != '\0' ? w->primary : "none");
     }
     w->recent -= w->recent > 0;
     lasting(&l, NOTE_PRIMARY_DOWN, c.down, c.switching ? PATIENT_LOOKS : NOTE_LOOKS,
-            "no primary accepts writes", serves_again);
+            "no primary is accepting writes", serves_again);
     lasting(&l, NOTE_QUORUM_LOST, c.no_quorum, NOTE_LOOKS, "no quorum: too few voters are reachable",
             quorum_again);
     snprintf(text, sizeof text, "if %s failed now, there would be no automatic failover: %s", v->primary,

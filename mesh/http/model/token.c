@@ -81,9 +81,9 @@ bool token_parse(const char *text, const char *path, struct tokens *tokens, stru
             problem_fact(err, "%s:%d: invalid token entry", path, number);
             problem_detail(
                 err,
-                "Each line must be NAME:ROLE:HASH, or NAME:ROLE:cert for a client certificate, with unique "
-                "names and at most %d lines. ROLE is viewer, operator or admin, and HASH is a SHA-256 in 64 "
-                "hex digits.",
+                "Each line must be NAME:ROLE:HASH, or NAME:ROLE:cert for a client certificate. Names must "
+                "be unique, and at most %d lines are allowed. ROLE is viewer, operator or admin, and HASH "
+                "is a SHA-256 in 64 hex digits.",
                 TOKENS_MAX);
             return problem_hint(err, "\"pgmesh-http --make-token NAME:ROLE\" creates such a line.");
         }
@@ -147,7 +147,7 @@ bool token_make(const char *who, struct problem *err)
     keys_sha256(t.hash, text, strlen(text));
     hex_put(hash, t.hash, sizeof t.hash);
     printf(
-        "token for %s (do not keep a copy):\n    %s\nline for the http_tokens file:\n    %s:%s:%s\n",
+        "token for %s (give it to that user; do not store it on this server):\n    %s\nline for the http_tokens file:\n    %s:%s:%s\n",
         t.name, text, t.name, token_role_name(t.role), hash);
     return true;
 }

@@ -47,7 +47,8 @@ bool backup_schedule_set_command(struct backup_schedule *s, const char *command,
         return problem_fact(err, "the backup command is empty");
     if (n >= sizeof s->command || !wire_text_valid(command, n)) {
         problem_fact(err, "the backup command is too long, or is not a single line of text");
-        return problem_hint(err, "Put it into a script on every database server.");
+        return problem_hint(err, "Put the command in a script on every database server, and schedule that "
+                                 "script.");
     }
     memcpy(s->command, command, n + 1);
     return true;
@@ -62,7 +63,8 @@ bool backup_schedule_write(const struct backup_schedule *s, struct config_parame
     if (n < (int)sizeof out->value)
         return true;
     problem_fact(err, "the backup command is %d bytes too long", n - (int)sizeof out->value + 1);
-    return problem_hint(err, "Put it into a script on every database server.");
+    return problem_hint(err, "Put the command in a script on every database server, and schedule that "
+                             "script.");
 }
 
 /* Reads "KEY=VALUE;" and moves past it. */

@@ -79,10 +79,10 @@ const char *fault_tolerance_note(const struct view *v)
         return NULL;
     for (int i = 0; i < voters.n && count_sites(v) >= 3; i++)
         if (!survives_site(&voters, voters.v[i].site))
-            return text("the voters lose their quorum with the loss of site %s", voters.v[i].site);
+            return text("quorum would be lost if site %s failed", voters.v[i].site);
     return voters.n % 2 == 0 && voters.rule == RULE_MAJORITY
-               ? text("%d voters survive the loss of only %d; with one more voter, the cluster would "
-                      "survive the loss of %d",
+               ? text("with %d voters, the cluster tolerates the loss of only %d; with one more voter, it "
+                      "would tolerate the loss of %d",
                       voters.n, losses, losses + 1)
                : NULL;
 }
@@ -107,7 +107,8 @@ const char *fault_tolerance_cost(const struct view *v, const struct view_member 
     int losses = count_losses(&after);
     if (losses < count_losses(&before))
         return losses == 0 ? text("with %d voters left, the loss of one more would stop writes", after.n)
-                           : text("the %d voters left would survive the loss of %d instead of %d", after.n,
+                           : text("with %d voters left, the cluster would tolerate the loss of only %d "
+                                  "instead of %d", after.n,
                                   losses, count_losses(&before));
     for (int i = 0; i < after.n; i++)
         if (survives_site(&before, after.v[i].site) && !survives_site(&after, after.v[i].site))

@@ -28,13 +28,13 @@ const char *follow_summary_describe(const struct view_member *m)
     const json_t *f = follow_summary_find(m);
     const char *source = json_text(f, "source"), *more = *m->trouble == '\0' ? "" : text("; %s", m->trouble);
     if (follow_summary_is(m, "streaming"))
-        return text("follows %s, %s behind%s", source, text_bytes(json_number(f, "lag_bytes", 0)), more);
+        return text("replicating from %s, %s behind%s", source, text_bytes(json_number(f, "lag_bytes", 0)), more);
     if (follow_summary_is(m, "archive"))
-        return text("follows the WAL archive%s", more);
+        return text("restoring from the WAL archive%s", more);
     if (follow_summary_is(m, "complete"))
         return text("%s has shut down, and all its WAL has been received%s", source, more);
     if (follow_summary_is(m, "copying"))
-        return text("copying the source%s", more);
+        return text("cloning the source server%s", more);
     if (follow_summary_is(m, "joining"))
         return "switching from the source to the new primary";
     return *m->trouble == '\0' ? json_text(f, "state") : m->trouble;

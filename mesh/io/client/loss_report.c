@@ -61,7 +61,8 @@ static const char *describe_causes(const json_t *failover)
     long long cancelled = json_number(failover, "cancelled_waits", 0);
     const char *first =
         *settings ? text("commits were acknowledged under an unsafe value of %s", settings) : "";
-    const char *second = cancelled > 0 ? text("%s returned after the wait for a standby was cancelled",
+    const char *second = cancelled > 0 ? text("%s returned to the client after the wait for a standby was "
+                                              "cancelled",
                                               format_count(cancelled, "commit"))
                                        : "";
     return text("%s%s%s", first, *first && *second ? ", and " : "", second);
@@ -80,7 +81,8 @@ const char *loss_report_clause(const json_t *failover)
                     because);
     if (*causes)
         return text("the loss is unknown until the previous primary returns%s", because);
-    return text("the loss is unknown until the previous primary returns (%swhatever it acknowledged %s)",
+    return text("the loss is unknown until the previous primary returns (%sany commits that it "
+                "acknowledged %s)",
                 gap > 0 ? text("%s of WAL, and ", text_bytes(gap)) : "",
                 "between its last heartbeat and the end of its lease");
 }

@@ -36,10 +36,10 @@ static const char *describe_member(const struct view_member *m)
                                                          : "%s is not running as a standby",
                     m->name);
     if (m->voter && !m->votes)
-        return text("%s does not vote", m->name);
+        return text("%s is not voting", m->name);
     if (*json_text(m->json, "unsafe_settings") != '\0')
         return text("%s has unsafe settings", m->name);
-    return strcmp(m->state, "late") == 0 ? text("%s responds late", m->name) : NULL;
+    return strcmp(m->state, "late") == 0 ? text("%s is responding slowly", m->name) : NULL;
 }
 
 static const char *describe_outage(const struct view *v)
@@ -49,7 +49,7 @@ static const char *describe_outage(const struct view *v)
         return "no quorum";
     if (primary == NULL)
         return "no primary";
-    return text(primary->heard ? "%s does not accept writes" : "%s is not reachable", primary->name);
+    return text(primary->heard ? "%s is not accepting writes" : "%s is not reachable", primary->name);
 }
 
 const char *status_fault_describe(const struct view *v)
@@ -60,7 +60,7 @@ const char *status_fault_describe(const struct view *v)
     if (state != TELLING_DEGRADED)
         return state == TELLING_HEALTHY ? "" : describe_outage(v);
     if (view_commits_wait(v) != NULL)
-        return "commits wait for a standby";
+        return "commits are waiting for a standby";
     const char *fault = describe_unreachable(v);
     for (int i = 0; fault == NULL && i < v->n; i++)
         if (is_needed(&v->members[i]))

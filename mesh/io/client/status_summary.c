@@ -134,8 +134,8 @@ static void tell_quorum(const struct view *v, summary_line *line, void *arg)
         (self != NULL && !up.quorum && *json_text(self->json, "start_id") != '\0')) {
         line(
             arg, TONE_BAD,
-            "vote files are missing: if the cluster is new, run \"pgmesh start\"; if it has run before, start "
-            "the members that still have their volumes");
+            "no primary can be elected, because vote files are missing: for a new cluster, run \"pgmesh "
+            "start\"; otherwise start the members that still have their volumes");
         return;
     }
     if (v->serving || v->paused || up.quorum || up.voters == 0)
@@ -185,13 +185,14 @@ const char *view_second(const struct view *v, const struct view_member *m, const
     if (strcmp(step, "backlog") == 0)
         return text("it has %s to replay", text_bytes(view_backlog(m)));
     if (strcmp(step, "confirms") == 0)
-        return "it does not acknowledge commits";
+        return "it is configured with confirms = off";
     if (strcmp(step, "region") == 0)
         return text("it is not in the same region as %s", v->primary);
     if (strcmp(step, "site") == 0)
         return text("it is not in the same site as %s", v->primary);
     return strcmp(step, "priority") == 0 ? "its priority is lower"
-                                         : "it is equally good, but has a higher member ID";
+                                         : "it is an equally good candidate, and ties go to the lower "
+                                           "member ID";
 }
 
 /* So long after its last word a lost primary is no reason to call for help: the usual takeover is over by then. */

@@ -37,25 +37,26 @@ static const struct {
     [ARCHIVE] = {"archive_late", true, false, "WAL archiving is behind: archive_command fails or hangs"},
     [ARCHIVE_FAR] =
         {"archive_far", true, false,
-         "unarchived WAL exceeds or approaches what standbys keep (max_slot_wal_keep_size): if this server "
-         "is lost, WAL will be missing in the archive"},
+         "WAL archiving is so far behind that standbys may not retain the unarchived WAL "
+         "(max_slot_wal_keep_size): losing this server would leave a gap in the archive"},
     [ARCHIVE_GAP] = {"archive_gap", true, false,
                      "WAL is missing in the archive, and no server has it: take a base backup now"},
     [ARCHIVE_FOREIGN] = {"archive_foreign", true, false,
-                         "the archive contains a foreign timeline that a restore would follow: remove its "
-                         "files, or switch over"},
+                         "the WAL archive contains a timeline that is not in this cluster's history, and a "
+                         "restore would follow it: remove that timeline's files, or switch over"},
     [ARCHIVE_SETUP] = {"archive_setup", false, false,
                        "pgBackRest cannot archive on this server: see \"archive_unusable\" in its log"},
     [CONNECTIONS] = {"connections", true, false,
-                     "almost all connections are in use: the pools exceed max_connections, or leak "
-                     "connections"},
+                     "almost all of max_connections is in use: check for oversized connection pools or "
+                     "leaked connections"},
     [SLOTS] = {"slot_wal", false, false, "an inactive replication slot is retaining WAL"},
     [VACUUM] = {"slot_xmin", true, false,
-                "the replication slot of a disconnected standby holds VACUUM back (hot_standby_feedback): "
-                "start that standby, or remove it"},
+                "the replication slot of a disconnected standby prevents VACUUM from removing dead rows "
+                "(hot_standby_feedback): start that standby, or remove it"},
     [CONFIGURATION] = {"configuration", false, false,
                        "PostgreSQL would not start again with its current configuration"},
-    [RELOAD] = {"reload", false, false, "PostgreSQL does not apply the settings that pgmesh writes"},
+    [RELOAD] = {"reload", false, false, "PostgreSQL is not applying the configuration changes that pgmesh "
+                                        "makes"},
     [CATALOG_LOCK] = {"catalog_lock", false, false,
                       "new sessions are waiting for a lock on a system catalog"},
     [CERTIFICATE] = {"certificate", false, false,

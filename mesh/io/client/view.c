@@ -172,7 +172,7 @@ void view_purpose(char out[static VIEW_PURPOSE_SIZE], const struct view_member *
     char late[24], delayed[40] = "";
     if (m->delay_ms > 0)
         snprintf(delayed, sizeof delayed, "delayed %s", config_print_time(late, m->delay_ms));
-    snprintf(out, VIEW_PURPOSE_SIZE, "%s%s%s", m->delay_ms > 0 ? delayed : m->confirms ? "" : "no confirms",
+    snprintf(out, VIEW_PURPOSE_SIZE, "%s%s%s", m->delay_ms > 0 ? delayed : m->confirms ? "" : "confirms=off",
              !m->takes_readers && (m->delay_ms > 0 || !m->confirms) ? " · " : "", m->takes_readers ? "" : "no readers");
 }
 
@@ -395,7 +395,7 @@ static void bound_barred(const struct view *v, struct view_side *s)
     base_read(v, &base);
     if (ahead == NULL || seals_suffice(&base, fit, n))
         return;
-    snprintf(s->blocked, sizeof s->blocked, "%s has commits that %s lacks, but must not be promoted",
+    snprintf(s->blocked, sizeof s->blocked, "%s has commits that %s lacks, but is not eligible for promotion",
              ahead->name, s->who->name);
     s->who = NULL;
 }
@@ -412,11 +412,12 @@ static void bound_loss(const struct view *v, struct view_side *s)
     if (known && missing <= most_kb * 1024)
         return;
     if (known)
-        snprintf(s->blocked, sizeof s->blocked, "%s lacks %lld kB that %s wrote, and max_loss is %lld kB",
+        snprintf(s->blocked, sizeof s->blocked, "%s is missing %lld kB of the WAL that %s wrote, which "
+                                                "exceeds max_loss (%lld kB)",
                  s->who->name, (missing + 1023) / 1024, v->primary, most_kb);
     else
         snprintf(s->blocked, sizeof s->blocked,
-                 "the amount of data at risk is unknown, and max_loss is %lld kB", most_kb);
+                 "the amount of data at risk is unknown and could exceed max_loss (%lld kB)", most_kb);
     s->who = NULL;
 }
 
@@ -444,7 +445,7 @@ const char *view_older(const struct view *v)
 {
     const struct view_member *primary = view_find(v, v->primary);
     if (json_object_get(v->json, "planned") == NULL)
-        return "The member queried";
+        return "The queried member";
     return primary != NULL &&
                    json_number(primary->json, "protocol", FRAME_VERSION_SITES) < FRAME_VERSION_SITES
                ? primary->name
@@ -472,7 +473,7 @@ const char *view_commits_wait(const struct view *v)
 {
     bool wait =
         v->serving && durability_of(v) != DURABILITY_ASYNC && (set_waits(v, "sync") || set_waits(v, "joint"));
-    return wait ? "commits are blocked: fewer standbys are streaming than must acknowledge them"
+    return wait ? "commits are blocked: too few synchronous standbys are streaming"
            : v->serving && view_has_finding(view_find(v, v->primary), "commits_wait")
                ? "commits are blocked: the streaming standbys do not acknowledge them (with remote_apply, "
                  "check that the standbys are replaying WAL)"

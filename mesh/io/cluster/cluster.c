@@ -320,7 +320,7 @@ static bool renew_member(struct reading *r, struct cluster_member *known, struct
 {
     bool same_key = memcmp(known->member.key, m->member.key, KEY_SIZE) == 0;
     if (!same_member(&known->member, &m->member))
-        return bad(r, "the member ID is taken", known->member.name);
+        return bad(r, "the member ID is already in use", known->member.name);
     if (known->member.revoked && !same_key)
         return bad(r, "a revoked member cannot get a new key", known->member.name);
     if (!same_key && key_known(&known->member, m->member.key))
@@ -454,13 +454,13 @@ static bool check_record(const struct reading *r)
         const struct cluster_member *m = cluster_member(r->c, v->id);
         if (m == NULL || (m->member.role != ROLE_DATABASE && m->member.role != ROLE_WITNESS) ||
             memcmp(m->member.key, v->key, KEY_SIZE) != 0 || strcmp(m->member.site, v->site) != 0)
-            return bad(r, "a voter in the initial cluster state has no matching certificate",
+            return bad(r, "a voter in the initial cluster state has no matching \"member\" line",
                        m ? m->member.name : NULL);
     }
     for (int i = 0; i < first->n_databases; i++) {
         const struct cluster_member *m = cluster_member(r->c, first->databases[i]);
         if (m == NULL || m->member.role != ROLE_DATABASE)
-            return bad(r, "a database server in the initial cluster state has no matching certificate",
+            return bad(r, "a database server in the initial cluster state has no matching \"member\" line",
                        m ? m->member.name : NULL);
     }
     return true;

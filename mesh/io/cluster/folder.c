@@ -66,8 +66,8 @@ static bool check_certificate(const struct folder *f, struct problem *err)
         if (m->member.former[i].round != KEY_OPEN &&
             memcmp(m->member.former[i].key, f->key.public, KEY_SIZE) == 0) {
             problem_fact(err, "\"%s\" is an old key of member \"%s\"", f->config.key_file, f->config.member);
-            problem_detail(err, "The key was rotated. The current one is \"member.key\" in the state "
-                                "directory.");
+            problem_detail(err, "The key was rotated. The current key is in file \"member.key\" in the "
+                                "state directory.");
             return problem_hint(err, "If the state directory is lost, use \"pgmesh member replace\".");
         }
     if (!certified(m, &f->key)) {
@@ -139,12 +139,12 @@ bool config_check_cluster(const struct config *c, const struct cluster *cluster,
                         cluster->name);
         problem_detail(err, "The members are listed in \"%s\".", c->cluster_file);
         return problem_hint(
-            err, "Set \"member\" to one of them, or use a cluster file that lists this member.");
+            err, "Set \"member\" to a name from that file, or use a cluster file that lists this member.");
     }
     if (m->member.role == ROLE_DATABASE && c->data_dir[0] == '\0') {
         problem_fact_at(err, c->file, 0, "\"data_dir\" is not set");
         problem_detail(err, "Member \"%s\" is a database server.", c->member);
-        return problem_hint(err, "data_dir = /var/lib/postgresql/15/main");
+        return problem_hint(err, "Add a line such as: data_dir = /var/lib/postgresql/15/main");
     }
     if (m->member.role == ROLE_DATABASE && m->n_pg == 0) {
         problem_fact_at(err, c->cluster_file, 0, "database server \"%s\" has no pg= address", c->member);
@@ -153,12 +153,12 @@ bool config_check_cluster(const struct config *c, const struct cluster *cluster,
     }
     if (c->core.lease_ms > cluster->first.lease_ms_max) {
         problem_fact_at(err, c->file, 0, "\"lease\" is longer than the cluster allows");
-        return problem_detail(err, "It is %u ms, and the cluster's maximum is %u ms.", c->core.lease_ms,
+        return problem_detail(err, "The lease is %u ms, and the cluster's maximum is %u ms.", c->core.lease_ms,
                               cluster->first.lease_ms_max);
     }
     if (c->n_listen == 0 && m->n_mesh == 0) {
         problem_fact_at(err, c->file, 0, "\"listen\" is not set and \"%s\" has no mesh= address", c->member);
-        return problem_hint(err, "listen = ADDRESS:PORT");
+        return problem_hint(err, "Add a line of the form: listen = ADDRESS:PORT");
     }
     return m->member.role != ROLE_DATABASE ||
            (config_check_parameters(c, err) && config_check_initdb(c, err));

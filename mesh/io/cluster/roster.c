@@ -164,7 +164,7 @@ static bool take_retirement(const struct reading *in, const struct roster_line *
     char *end;
     uint64_t round = rest[1] >= '0' && rest[1] <= '9' ? strtoull(rest + 1, &end, 10) : KEY_OPEN;
     if (round == KEY_OPEN || strlen(rest) > 19 || *end != '\0')
-        return bad(in, "malformed key retirement", NULL);
+        return bad(in, "malformed entry for retiring a member's old key", NULL);
     if (line->version != roster_version(in->r, ROSTER_MEMBER, line->id) || !member_rotates(&m->member))
         return bad(in, "cannot retire a key that has not been replaced by a new key", m->member.name);
     m->member.former[0].round = round;
@@ -200,12 +200,13 @@ static bool take_reform(const struct reading *in, const struct roster_line *line
 {
     struct reform f, last = cluster_reform(in->c);
     if (!read_reform(&f, rest))
-        return bad(in, "malformed quorum recovery", NULL);
+        return bad(in, "malformed quorum recovery entry", NULL);
     bool same = f.nonce == last.nonce && memcmp(f.hash, last.hash, sizeof f.hash) == 0;
     if (f.epoch == last.epoch && !same) {
         in->r->forked = true;
         return bad(in, "two conflicting quorum recoveries were performed",
-                   "This member already has a different recovery with the same number, and keeps it.");
+                   "This member has already applied a different recovery with the same sequence number, "
+                   "and rejects the second one.");
     }
     keep(in->r, line);
     in->r->forked = in->r->forked && f.epoch <= last.epoch;
@@ -241,7 +242,7 @@ static bool take_snapshot(const struct reading *in, const struct roster_line *li
 {
     struct snapshot s;
     if (!snapshot_read(&s, line->text))
-        return bad(in, "malformed snapshot", NULL);
+        return bad(in, "malformed roster snapshot entry", NULL);
     keep(in->r, line);
     snapshot_apply(in->r, in->c);
     drop_void(in->r);
@@ -348,7 +349,8 @@ static bool read_admins_line(struct reading *in, const struct roster_line *line,
     const char *why, *detail;
     bool door = line->kind == ROSTER_DOOR;
     if (line->version > (door ? doors_version(in->r) : parameters_version(in->r)) + PARAMETERS_AHEAD_MAX)
-        return bad(in, "the version number of an admin's entry is too high",
+        return bad(in, "the version number of an entry signed by an admin is too far ahead of the current "
+                       "version",
                    "With that version number, no later entry could replace this one.");
     if (!admins_line_holds(in->c, line, in->r->judges, &why, &detail))
         return bad(in, why, detail);
@@ -362,7 +364,7 @@ static bool read_relay(struct reading *in, const struct roster_line *line, int *
 {
     struct relay_line relay;
     if (!relay_line_read(&relay, line->text))
-        return bad(in, "malformed relay", NULL);
+        return bad(in, "malformed relay entry", NULL);
     switch (relay_line_signed(in->c, line)) {
     case RELAY_SIGNED_BY_NOBODY:
         return bad(in, "the signature on a relay entry is invalid",
@@ -398,7 +400,7 @@ static bool read_line(struct reading *in, const char *text, int *news)
         return read_relay(in, &line, news);
     const struct cluster_member *m = cluster_member(in->c, line.id);
     if (line.kind == ROSTER_RETIRE && m == NULL)
-        return bad(in, "a key retirement refers to an unknown member", NULL);
+        return bad(in, "an entry that retires a key refers to an unknown member", NULL);
     size_t n = roster_signed_bytes(bytes, in->c, line.version, words);
     /* The signature first: nothing unsigned is read any further. */
     if (!sign_holds(signature, line.kind == ROSTER_RETIRE ? m->member.key : in->c->root, bytes, n)) {

@@ -209,7 +209,7 @@ bool parameter_line_holds(const struct cluster *c, const struct roster_line *lin
     char words[ROSTER_LINE_SIZE];
     bool waits = line->kind == ROSTER_WAITING;
     if (!parameter_line_read(&l, line->text) || (waits && l.second != MEMBER_NONE))
-        return refuse_line(why, detail, "malformed parameter", NULL);
+        return refuse_line(why, detail, "malformed entry for a cluster-wide parameter", NULL);
     if ((l.who != MEMBER_NONE && !may_set(cluster_member(c, l.who), judges)) ||
         (l.second != MEMBER_NONE && (l.second == l.who || !may_set(cluster_member(c, l.second), judges))))
         return refuse_line(why, detail, "a parameter was set by an operator without permission",

@@ -149,7 +149,7 @@ bool door_line_holds(const struct cluster *c, const struct roster_line *line, bo
 {
     struct door_line door;
     if (!door_line_read(&door, line->text))
-        return refuse_line(why, detail, "malformed site key", NULL);
+        return refuse_line(why, detail, "malformed site key entry", NULL);
     const struct cluster_member *m = cluster_member(c, door.who);
     if (door.who != MEMBER_NONE && (!m || m->member.role != ROLE_ADMIN || (judges && m->member.revoked)))
         return refuse_line(why, detail, "a site key was set by an operator without permission",

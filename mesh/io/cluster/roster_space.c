@@ -169,29 +169,31 @@ bool roster_space_explain(enum roster_limit limit, struct problem *err)
     case ROSTER_FITS: break;
     case ROSTER_LIMIT_SIZE:
         problem_fact(err, "the roster is full");
-        problem_detail(err, "It holds %d kB of members, operators and parameters. Keys can still be revoked.",
+        problem_detail(err, "The roster is the signed list of members, operators and parameters, and is "
+                            "limited to %d kB. Keys can still be revoked.",
                        ROSTER_FRAME_MAX / 1024);
         return problem_hint(err, "Remove operators or unset parameters that are no longer needed, and run "
                                  "\"pgmesh root compact\".");
     case ROSTER_LIMIT_PARAMETERS:
-        problem_fact(err, "the roster has no space for another cluster-wide parameter");
-        problem_detail(err, "The roster holds %d parameter names in %d kB, including those that were unset.",
+        problem_fact(err, "too many cluster-wide parameters");
+        problem_detail(err, "The cluster can store %d parameter names in %d kB. Parameters that were unset "
+                            "still count.",
                        ROSTER_PARAMETERS_MAX, ROSTER_PARAMETERS_TEXT / 1024);
         return problem_hint(err,
                             "Run \"pgmesh root compact\" to reclaim the space of unset parameters, or set "
                             "this one in each server's node.conf: pg.NAME = VALUE.");
     case ROSTER_LIMIT_SITES:
-        problem_fact(err, "the roster has no space for another site key");
-        problem_detail(err, "The roster holds keys for %d sites.", HOST_SITES_MAX);
+        problem_fact(err, "too many site keys");
+        problem_detail(err, "The cluster can store keys for at most %d sites.", HOST_SITES_MAX);
         return problem_hint(err, "Remove one with \"pgmesh hosts key --site SITE --remove\", and run "
                                  "\"pgmesh root compact\".");
     case ROSTER_LIMIT_ROOTS:
-        problem_fact(err, "the root key was changed too often");
+        problem_fact(err, "the root key has been replaced the maximum number of times");
         problem_detail(err, "The root key of a cluster can be replaced %d times.", ROSTER_ROOTS_MAX);
         return problem_hint(err, "The current root key stays valid. If it was stolen, move the data to a "
                                  "new cluster.");
     case ROSTER_LIMIT_RELEASED:
-        problem_fact(err, "the roster must be compacted first");
+        problem_fact(err, "the roster (the signed list of members and settings) must be compacted first");
         problem_detail(err,
                        "Before its first compaction, a roster holds at most %d members and "
                        "operators, and %d rotations of the root key.",

@@ -391,7 +391,7 @@ static bool check_together(const struct config *c, struct problem *err)
     uint32_t lease = c->core.lease_ms, margin = c->core.fence_ms + lease / 100;
     uint32_t beats = 3 * lease / BEATS_PER_LEASE; /* one of them is lost */
     if (margin + beats >= lease) {
-        problem_fact_at(err, c->file, 0, "\"lease\" is too short for \"fence\"");
+        problem_fact_at(err, c->file, 0, "\"lease\" is too short for the value of \"fence\"");
         problem_detail(
             err,
             "The lease is %u ms. It must cover %u ms for fencing and clock error, plus %u ms for three "

@@ -20,11 +20,16 @@
 // clang-format off
 const struct config_option config_options[] = {
     {"member", CONFIG_NAME, AT(member), NULL, 0, 0, NULL, MEMBER, "the name of this member in the cluster file"},
-    {"cluster_file", CONFIG_PATH, AT(cluster_file), "cluster", 0, 0, NULL, MEMBER, "the public file that lists the members"},
+    {"cluster_file", CONFIG_PATH, AT(cluster_file), "cluster", 0, 0, NULL, MEMBER,
+     "the file that lists the cluster's members; it contains no secrets"},
     {"key_file", CONFIG_PATH, AT(key_file), "member.key", 0, 0, NULL, MEMBER, "the file with this member's secret key (mode 0600)"},
-    {"state_dir", CONFIG_PATH, AT(state_dir), "state", 0, 0, NULL, MEMBER, "the directory for votes and the journal; never copy or restore it"},
+    {"state_dir", CONFIG_PATH, AT(state_dir), "state", 0, 0, NULL, MEMBER,
+     "the directory for this member's saved votes and event journal; never copy it or restore it from a "
+     "backup"},
     {"control_socket", CONFIG_PATH, AT(control_socket), "state/control.sock", 0, 0, NULL, MEMBER, "the socket to which the pgmesh command connects"},
-    {"listen", CONFIG_ADDRESSES, AT(listen), "", 0, 0, NULL, MEMBER, "the addresses to listen on for other members, as ADDRESS:PORT[,...]; by default the member's own"},
+    {"listen", CONFIG_ADDRESSES, AT(listen), "", 0, 0, NULL, MEMBER,
+     "the addresses to listen on for other members, as ADDRESS:PORT[,...]; by default this member's "
+     "addresses in the cluster file"},
     {"log_level", CONFIG_CHOICE, AT(log_level), "info", 0, 0, "debug|info|warning|error", MEMBER, "the lowest level that is logged"},
     {"log_format", CONFIG_CHOICE, AT(log_format), "text", 0, 0, "text|json", MEMBER, "the format of the log; json writes one object per line, in the Elastic Common Schema"},
     {"realtime", CONFIG_BOOL, AT(realtime), "on", 0, 0, NULL, MEMBER, "whether to use real-time priority and locked memory, where permitted"},
@@ -43,7 +48,9 @@ const struct config_option config_options[] = {
     {"pg_tls_key", CONFIG_PATH, AT(pg_tls_key), "", 0, 0, NULL, PG, "the key (PEM) of pg_tls_cert (mode 0600)"},
     {"pg_tls_names", CONFIG_TEXT, AT(pg_tls_names), "", 0, 0, NULL, PG, "the host names in the servers' certificates: either a pattern such as %m.example.org, in which %m is the member's name, or a list of MEMBER:NAME pairs"},
     {"bootstrap", CONFIG_CHOICE, AT(bootstrap), "initdb", 0, 0, "initdb|adopt|restore|follow", PG, "how the first primary gets its data: from initdb, from an existing server, from a backup, or by following another server"},
-    {"follow_from", CONFIG_TEXT, AT(follow_from), "", 0, 0, NULL, PG, "the connection string of the server that is followed until the cutover (docs/start/move.md)"},
+    {"follow_from", CONFIG_TEXT, AT(follow_from), "", 0, 0, NULL, PG,
+     "the connection string of the external server to replicate from until \"pgmesh cutover\" "
+     "(docs/start/move.md)"},
     {"restore_from", CONFIG_TEXT, AT(restore_from), "", 0, 0, NULL, PG, "the directory of a base backup, or a command that restores one into directory %d; %t is the target time"},
     {"restore_to", CONFIG_TEXT, AT(restore_to), "", 0, 0, NULL, PG, "the recovery target of a restore: a time with a time zone, or the word latest"},
     {"initdb_options", CONFIG_TEXT, AT(initdb_options), "", 0, 0, NULL, PG, "options of initdb for a new cluster (docs/guides/configuration.md#choose-initdb-options)"},
@@ -71,7 +78,9 @@ const struct config_option config_options[] = {
     {"http_operator_key", CONFIG_PATH, AT(http_operator_key), "", 0, 0, NULL, HTTP, "the operator key that signs commands received over HTTP (mode 0600); without it, such commands are disabled"},
     {"http_clusters", CONFIG_PATH, AT(http_clusters), "", 0, 0, NULL, HTTP, "a file of other clusters for the dashboard, with lines URL [TOKEN] (mode 0600)"},
     {"http_user", CONFIG_NAME, AT(http_user), "nobody", 0, 0, NULL, HTTP, "the system user that pgmesh-http switches to if it is started as root"},
-    {"http_max_connections", CONFIG_INTEGER, AT(http_max_connections), "256", 16, 4096, NULL, HTTP, "the maximum number of HTTP connections; at the limit, a new connection replaces the slowest one"},
+    {"http_max_connections", CONFIG_INTEGER, AT(http_max_connections), "256", 16, 4096, NULL, HTTP,
+     "the maximum number of HTTP connections; at the limit, the slowest connection is closed to admit a "
+     "new one"},
     {"webhooks", CONFIG_PATH, AT(webhooks), "", 0, 0, NULL, HTTP, "a file of notification targets, with lines FORMAT URL [KEY] (mode 0600)"},
     {"local_port", CONFIG_INTEGER, AT(local_port), "0", 0, 65535, NULL, ROUTE, "a port on an application host or observer that forwards connections to the primary; 0 disables it"},
     {"local_port_replicas", CONFIG_INTEGER, AT(local_port_replicas), "0", 0, 65535, NULL, ROUTE, "a port that forwards connections to up-to-date standbys, preferably in this host's site; 0 disables it"},
@@ -83,8 +92,12 @@ const struct config_option config_options[] = {
     {"route_pgbouncer_file", CONFIG_PATH, AT(route_pgbouncer_file), "state/pgbouncer.ini", 0, 0, NULL, ROUTE, "the file with a [databases] section that pgmesh writes for PgBouncer to %include"},
     {"route_pgbouncer_databases", CONFIG_TEXT, AT(route_pgbouncer_databases), "*", 0, 0, NULL, ROUTE, "the databases to route through PgBouncer, as NAME[,NAME...] or *; NAME connects to the primary and NAME_ro to the replicas (docs/guides/applications.md#pgbouncer)"},
     {"replica_lag_kb", CONFIG_SIZE, AT(core.replica_lag_kb), "16384", 64, 1073741824, "kB", ROUTE, "the maximum replay lag, in kB, at which a standby still receives read-only connections"},
-    {"virtual_address", CONFIG_TEXT, AT(virtual_address), "", 0, 0, NULL, ROUTE, "a comma-separated list of IP addresses that move with the primary; use the same on all database servers (docs/guides/applications.md)"},
-    {"virtual_address_device", CONFIG_TEXT, AT(virtual_address_device), "", 0, 0, NULL, ROUTE, "the network interface for virtual_address; by default the one in the same subnet"},
+    {"virtual_address", CONFIG_TEXT, AT(virtual_address), "", 0, 0, NULL, ROUTE,
+     "a comma-separated list of IP addresses that move with the primary; use the same value on all "
+     "database servers (docs/guides/applications.md)"},
+    {"virtual_address_device", CONFIG_TEXT, AT(virtual_address_device), "", 0, 0, NULL, ROUTE,
+     "the network interface for virtual_address; by default the interface in the same subnet as that "
+     "address"},
     {"hook", CONFIG_PATH, AT(hook), "", 0, 0, NULL, ROUTE, "a program to run on events, with JSON on its standard input (docs/guides/hooks.md)"},
     {"hook_user", CONFIG_TEXT, AT(hook_user), "", 0, 0, NULL, ROUTE, "the system user that runs hooks if the agent is started as root; by default the user that runs PostgreSQL"},
     {"hook_timeout", CONFIG_TIME, AT(hook_timeout_ms), "10s", 100, 600000, NULL, ROUTE, "the time after which a hook's process group is killed"},
@@ -95,25 +108,36 @@ const struct config_option config_options[] = {
     {"relay_hosts", CONFIG_INTEGER, AT(relay_hosts), "4096", 16, 20000, NULL, HOSTS, "the maximum number of application hosts on this relay"},
     {"hosts_delay", CONFIG_TIME, AT(hosts_delay_ms), "0ms", 0, 60000, NULL, HOSTS, "the period over which application hosts spread their reconnections to a new primary; allow 1s per 1000 hosts"},
 
-    {"profile", CONFIG_CHOICE, AT(profile), "standard", 0, 0, "strict|standard|relaxed|observe-only|quick", DECIDE, "a preset that changes several defaults; use the same on all members (docs/guides/configuration.md#profiles)"},
+    {"profile", CONFIG_CHOICE, AT(profile), "standard", 0, 0, "strict|standard|relaxed|observe-only|quick", DECIDE,
+     "a preset that changes several defaults; use the same value on all members "
+     "(docs/guides/configuration.md#profiles)"},
     {"candidate", CONFIG_BOOL, AT(core.candidate), "on", 0, 0, NULL, DECIDE, "whether this server may be promoted"},
     {"confirms", CONFIG_BOOL, AT(core.confirms), "on", 0, 0, NULL, DECIDE, "whether this standby may be synchronous; if not, it never delays a commit or a failover (docs/guides/replication.md#standby-roles)"},
     {"readers", CONFIG_BOOL, AT(core.readers), "on", 0, 0, NULL, DECIDE, "whether pgmesh routes read-only connections to this standby"},
     {"delay", CONFIG_TIME, AT(core.delay_ms), "0ms", 0, 2073600000, NULL, DECIDE, "the time by which this standby delays replay; a delayed standby is never synchronous and never promoted"},
-    {"max_loss", CONFIG_SIZE, AT(core.max_loss_kb), "any", 0, 1073741824, "kB|any", DECIDE, "the most WAL that an automatic failover may lose in async mode, in kB or with a unit; use the same on all members"},
-    {"priority", CONFIG_INTEGER, AT(core.priority), "100", 0, 1000, NULL, DECIDE, "among equally good candidates, the one with the higher priority is promoted; 0 means never"},
-    {"observe_only", CONFIG_BOOL, AT(core.observe_only), "off", 0, 0, NULL, DECIDE, "whether to only log that a failover is due, instead of starting one"},
+    {"max_loss", CONFIG_SIZE, AT(core.max_loss_kb), "any", 0, 1073741824, "kB|any", DECIDE,
+     "the maximum amount of WAL that an automatic failover may lose in async mode, in kB or with a unit; "
+     "use the same value on all members"},
+    {"priority", CONFIG_INTEGER, AT(core.priority), "100", 0, 1000, NULL, DECIDE,
+     "the promotion priority; among equally good candidates the highest value wins, and a server with 0 is "
+     "never promoted"},
+    {"observe_only", CONFIG_BOOL, AT(core.observe_only), "off", 0, 0, NULL, DECIDE,
+     "whether pgmesh only logs that it would fail over, without promoting a standby"},
     {"on_crash", CONFIG_CHOICE, AT(core.on_crash), "auto", 0, 0, "auto|failover|restart", DECIDE, "what to do when PostgreSQL crashes and its host is still up; auto fails over if that is safe, and otherwise restarts it"},
     {"lease", CONFIG_TIME, AT(core.lease_ms), "600ms", 200, 60000, NULL, DECIDE, "how long the primary may acknowledge commits without hearing from a quorum; the primary sends six heartbeats in this time"},
-    {"boot_grace", CONFIG_TIME, AT(core.boot_grace_ms), "5s", 0, 600000, NULL, DECIDE, "how long a newly started voter waits for a primary that it has not seen yet"},
+    {"boot_grace", CONFIG_TIME, AT(core.boot_grace_ms), "5s", 0, 600000, NULL, DECIDE,
+     "how long a newly started voter waits to hear from the primary before it considers the primary failed"},
     {"unfenced_max", CONFIG_TIME, AT(core.unfenced_max_ms), "6s", 0, 600000, NULL, DECIDE, "in async mode, how long a failover waits for an old primary that is still active after its lease has expired"},
-    {"stagger", CONFIG_TIME, AT(core.stagger_ms), "40ms", 0, 10000, NULL, DECIDE, "the delay before the next best candidate starts an election"},
+    {"stagger", CONFIG_TIME, AT(core.stagger_ms), "40ms", 0, 10000, NULL, DECIDE,
+     "how long each candidate waits after the next better candidate before it starts an election"},
     {"seal_wait", CONFIG_TIME, AT(core.seal_wait_ms), "40ms", 0, 10000, NULL, DECIDE, "how long an election waits for a better candidate once enough standbys have reported their final WAL position"},
     {"promote_timeout", CONFIG_TIME, AT(core.promote_timeout_ms), "60s", 1000, 3600000, NULL, DECIDE, "the time limit for a promotion, after which the next candidate is tried"},
     {"start_timeout", CONFIG_TIME, AT(core.start_timeout_ms), "5min", 1000, 86400000, NULL, DECIDE, "the time limit for starting PostgreSQL, including crash recovery"},
     {"answer_timeout", CONFIG_TIME, AT(core.answer_timeout_ms), "3s", 100, 600000, NULL, DECIDE, "how long the primary may fail to complete a test write before a failover starts"},
     {"standby_timeout", CONFIG_TIME, AT(core.standby_timeout_ms), "1s", 100, 600000, NULL, DECIDE, "how long a standby stays synchronous after it has stopped streaming"},
-    {"switchover_on_stop", CONFIG_BOOL, AT(switchover_on_stop), "off", 0, 0, NULL, DECIDE, "a primary that is told to stop switches over first, so that local ports and poolers hold their clients; on in Kubernetes"},
+    {"switchover_on_stop", CONFIG_BOOL, AT(switchover_on_stop), "off", 0, 0, NULL, DECIDE,
+     "whether a primary that is asked to stop switches over first, so that local ports and poolers keep "
+     "their client connections; enabled in Kubernetes"},
     {"switchover_timeout", CONFIG_TIME, AT(core.switchover_timeout_ms), "10s", 1000, 3600000, NULL, DECIDE, "the time limit for a switchover, after which it is canceled"},
     {"sync_standbys", CONFIG_INTEGER, AT(core.sync_standbys), "1", 1, SYNC_MAX, NULL, DECIDE, "the number of standbys that must acknowledge each commit in sync and strict mode"},
 };
@@ -185,7 +209,7 @@ void config_print_help(FILE *out)
     char type[64];
     fprintf(
         out,
-        "Options of node.conf (key = value; times take ms, s, min, h, d; relative paths start at its "
+        "Options of node.conf (key = value; time units are ms, s, min, h, d; paths are relative to its "
         "directory):\n");
     for (const struct config_option *o = config_options; o < config_options + config_options_n; o++) {
         if (strcmp(group, o->group) != 0)

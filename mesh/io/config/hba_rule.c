@@ -145,9 +145,11 @@ bool hba_rule_check_shared(const char *rule, struct problem *err)
     if (n > HBA_SHARED_RULE_MAX)
         return refuse_rule(rule, "the rule is too long to be set for the whole cluster", own_file, err);
     if (!wire_text_valid(rule, n) || text_unseen_in(rule, n) != NULL)
-        return refuse_rule(rule, "the rule contains an invisible character", "Type it again.", err);
+        return refuse_rule(rule, "the rule contains an invisible character",
+                           "Retype the rule instead of pasting it.", err);
     if (has_open_quote(rule) || rule[n - 1] == '\\')
-        return refuse_rule(rule, "the rule is incomplete", "It has an open quote, or ends with a backslash.",
+        return refuse_rule(rule, "the rule is incomplete", "The rule has an unclosed quote, or ends with a "
+                                                           "backslash.",
                            err);
     if (names_file(rule))
         return refuse_rule(rule, "a cluster-wide rule cannot refer to a file", "List the names in the rule.",

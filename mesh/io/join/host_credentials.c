@@ -100,7 +100,8 @@ bool host_credentials_read(const char *path, struct host_door *d, struct problem
         return problem_hint(err, "Join again with the token that \"pgmesh hosts key\" prints.");
     }
     return seen == 0x1f ||
-           problem_fact_at(err, path, 0, "a line is missing: cluster, root, site, secret or relay");
+           problem_fact_at(err, path, 0, "the file lacks one of the required lines: cluster, root, site, "
+                                         "secret or relay");
 }
 
 bool host_credentials_write(const char *path, const struct host_door *d, struct problem *err)

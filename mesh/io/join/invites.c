@@ -163,7 +163,7 @@ bool invites_keep(struct invites *v, const struct invite_ticket *t, const char *
     char path[FILE_PATH_SIZE];
     if (t->until <= now || t->until > now + INVITE_VALID_MAX_S) {
         problem_fact(err, t->until <= now ? "the invitation has already expired"
-                                          : "the invitation is valid for too long");
+                                          : "the invitation's validity period is too long");
         return problem_hint(err, "The maximum is one week, by this member's clock. Check that the clocks "
                                  "agree.");
     }
@@ -187,7 +187,7 @@ static char *closed_of(const struct invites *v, const struct invite *i, struct p
     char *out = *base64 != '\0' ? strdup(base64) : NULL;
     json_decref(json);
     if (out == NULL && err->fact[0] == '\0')
-        problem_fact(err, "the stored directory of member \"%s\" is missing", i->ticket.name);
+        problem_fact(err, "the files stored for invited member \"%s\" are missing", i->ticket.name);
     return out;
 }
 

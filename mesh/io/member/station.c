@@ -165,7 +165,7 @@ static bool start_core(struct station *s, struct problem *err)
     s->running = true;
     station_perform(s, false);
     return s->running ||
-           problem_fact(err, "could not write the vote file in \"%s\"", s->folder->config.state_dir);
+           problem_fact(err, "could not save the member's votes in directory \"%s\"", s->folder->config.state_dir);
 }
 
 static bool steps_start(struct station *s, const char *state_dir)
@@ -263,7 +263,7 @@ static void mention_refused(struct station *s, instant now)
     if (c.refused_key == s->refused_logged || !station_may_tell(&s->refused_at, now))
         return;
     log_event(LOG_LEVEL_WARNING, "refused-key",
-              "refused %llu connections with an uncertified key",
+              "refused %llu connections that used a key unknown to this cluster",
               (unsigned long long)(c.refused_key - s->refused_logged));
     s->refused_logged = c.refused_key;
 }
@@ -347,7 +347,7 @@ static void submit(struct station *s, control_client client, const char *hex, in
     }
     int64_t age_s = clock_wall_us() / 1000000 - (int64_t)(command.id >> 32); /* command_sign.h */
     if (command.approved && (age_s > APPROVAL_S || age_s < -APPROVAL_S)) {
-        refuse(s, client, "the command is too old to be approved",
+        refuse(s, client, "the time limit for approving the command has expired",
                "The second admin must approve within minutes. Run the original command again.", now);
         return;
     }
@@ -378,7 +378,7 @@ static void reform_take(struct station *s, const struct status_view *view, const
         return;
     }
     s->reformed = cert;
-    station_take_lines(s, json_text(request, "line"), "the line", problem);
+    station_take_lines(s, json_text(request, "line"), "the submitted change", problem);
     s->reformed = NULL;
     if (problem->fact[0] == '\0')
         roster_save(&s->folder->roster, s->folder->config.state_dir,

@@ -150,7 +150,7 @@ static void watch_other_member(struct station *s, instant now)
     if (index < 0 || !peer_fresh(c, index, span_ms(limit_ms)))
         interrupt_run(s, b->active, "the member is not reachable");
     else if (run->state == BACKUP_ASSIGNED || !c->peers[index].beat.runs_backups)
-        interrupt_run(s, b->active, "the member is not running the backup");
+        interrupt_run(s, b->active, "the member is no longer running the backup");
 }
 
 /* ---- on the assigned member ---------------------------------------------------------------------------------------- */
@@ -199,9 +199,10 @@ static void drive_own_run(struct station *s, instant now)
         finish_run(s, &result);
     } else if (result.state == BACKUP_COMMAND_EXITED ||
                has_lasted(b->unfit_since, now, run->on_primary ? PRIMARY_STOPS_MS : STANDBY_STOPS_MS)) {
-        interrupt_run(s, b->active, "the server stopped, changed its role or lost contact with the cluster");
+        interrupt_run(s, b->active, "the server stopped, was promoted or demoted, or lost contact with the "
+                                    "cluster");
     } else if (result.state == BACKUP_COMMAND_ABSENT && (!assigned || run->term != b->term)) {
-        interrupt_run(s, b->active, assigned ? "the primary changed" : "its process is gone");
+        interrupt_run(s, b->active, assigned ? "the primary changed" : "the backup process no longer exists");
     } else if (result.state == BACKUP_COMMAND_RUNS && assigned) {
         run->state = BACKUP_RUNNING;
         log_event(LOG_LEVEL_INFO, "backup_started", "backup \"%s\" started", order.schedule->name);

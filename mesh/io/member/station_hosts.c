@@ -41,7 +41,8 @@ static bool take_relay(struct station *s, const json_t *request, struct problem 
         problem_fact(err, "%s is a database server and cannot run a relay for application hosts",
                      f->self->member.name);
         return problem_hint(
-            err, "A relay runs next to a witness, an observer, or a database server with a host name.");
+            err, "Run the relay on a witness, an observer, or a database server whose address is a host "
+                 "name.");
     }
     if (!read_request(request, address_any_name(f->self->mesh, f->self->n_mesh), &listens, &at, key, err))
         return false;

@@ -104,7 +104,7 @@ static json_t *deposit(struct station *s, const json_t *what)
     if (!invites_keep(&s->invites, &t, json_text(what, "closed"), wall_s(), &problem))
         return refusal("refused", &problem);
     journal_and_log_event(s, LOG_LEVEL_INFO, "invited",
-                          "the member directory of %s can be fetched with its join token until %s", t.name,
+                          "%s was invited, and can join with its token until %s", t.name,
                           clock_print(when, t.until * 1000000));
     return json_pack("{s:b, s:s}", "done", 1, "member", s->folder->config.member);
 }
@@ -123,7 +123,7 @@ static json_t *recall(struct station *s, const json_t *what)
     if (i == NULL)
         return refusal("refused", &problem);
     journal_and_log_event(s, LOG_LEVEL_INFO, "invite-recalled",
-                          "the token of %s is no longer valid", i->ticket.name);
+                          "the invitation of %s was withdrawn, and its join token is no longer valid", i->ticket.name);
     return json_pack("{s:b, s:s}", "done", 1, "name", i->ticket.name);
 }
 
@@ -140,7 +140,7 @@ static bool is_revoked(const struct station *s, const struct invite *i)
 static json_t *given(struct station *s, const struct invite *i, const char *base64)
 {
     journal_and_log_event(s, LOG_LEVEL_INFO, "invite-taken",
-                          "the member directory of %s was fetched with its token, from %s", i->ticket.name, i->from);
+                          "the join token of %s was used from %s to fetch the member's files", i->ticket.name, i->from);
     return json_pack("{s:s, s:s, s:s}", "cluster", s->folder->cluster.name, "name", i->ticket.name, "closed",
                      base64);
 }
@@ -186,7 +186,8 @@ static json_t *claim(struct station *s, const json_t *request, instant now)
         if (station_may_tell(&s->invite_told_at, now))
             journal_and_log_event(
                 s, LOG_LEVEL_WARNING, "invite-reused",
-                "%s presented the token of %s, which %s had already used: the token may have been stolen",
+                "host %s tried to use the join token of %s, which host %s had already used: the token may "
+                "have been stolen",
                 from, i->ticket.name, i->from);
         problem_fact(&problem, "the token has already been used");
         return refusal("used", &problem);

@@ -61,7 +61,8 @@ static void warn_unstated(const struct cluster_member *self, struct address_entr
                  e->found.of[0]);
     problem_detail(&p, "Other members cannot replicate from %s until the name resolves to this host.",
                    self->member.name);
-    problem_hint(&p, "Correct the name, or specify an IP address in pg= with \"pgmesh member address\".");
+    problem_hint(&p, "Correct the DNS or /etc/hosts entry, or set an IP address for pg= with \"pgmesh "
+                     "member address\".");
     log_problem(LOG_LEVEL_WARNING, "address_foreign", &p);
 }
 
@@ -111,7 +112,7 @@ static bool tend_peer(struct station *s, const struct cluster_member *m, struct 
     bool news = hear_statement(s, m, e, now);
     enum name_link link = transport_name_link(s->transport, e->member, e->name, ip);
     if (link == NAME_LINK_UP && address_book_set(s->folder->addresses, e->reached, ip)) {
-        log_event(LOG_LEVEL_INFO, "address_reached", "%s answers with its key at %s", m->member.name, ip);
+        log_event(LOG_LEVEL_INFO, "address_reached", "connected to member %s at address %s", m->member.name, ip);
         restart_turns(e, now);
     }
     e->turn += is_due(&e->turn_began, TURN_MS, now);

@@ -236,14 +236,15 @@ static bool everybody_reads(const struct station *s, const char *lines, struct p
             continue;
         bool unset = reads == ROSTER_READS_REPLACEMENT && strstr(lines, " waiting ") != NULL;
         problem_fact(err, "%s may not support %s", m->name,
-                     unset ? "the approval of an unset parameter" : formats[reads].what);
+                     unset ? "two-person approval for unsetting a parameter" : formats[reads].what);
         problem_detail(
             err, "%s",
             p->heard
                 ? formats[unset ? ROSTER_READS_PARAMETERS : reads].why
-                : "Its version is unknown, because it has been unreachable since the local member started.");
+                : "The member's pgmesh version is unknown, because it has been unreachable since the local "
+                  "member started.");
         return problem_hint(err, "%s, and run the command again.",
-                            p->heard ? "Upgrade it" : "Start that member, or revoke it");
+                            p->heard ? "Upgrade pgmesh on that member" : "Start that member, or revoke it");
     }
     return reads <= ROSTER_READS_HOSTS || is_told(&s->folder->roster, reads) ||
            hosts_read(c, formats[reads].what, err);
@@ -314,7 +315,7 @@ static bool use_next(struct station *s, struct problem *err)
         f->key = next;
         station_news(s, news, room);
         news->secret = &f->key.secret;
-        log_event(LOG_LEVEL_INFO, "key-used", "every voter knows the new key of %s, which is now in use",
+        log_event(LOG_LEVEL_INFO, "key-used", "%s now uses its new key, which every voter has received",
                   f->config.member);
         station_take_event(s, &(struct event){.kind = EVENT_ROSTER, .now = clock_now(), .roster = news}, false);
     } else
@@ -421,7 +422,7 @@ json_t *station_roster_answer(struct station *s, const json_t *request)
     if (text == NULL)
         problem_fact(&problem, "out of memory");
     else if (line != NULL)
-        station_take_lines(s, line, "the line", &problem);
+        station_take_lines(s, line, "the submitted change", &problem);
     if (problem.fact[0] == '\0')
         out = json_pack("{s:o, s:I, s:I, s:o}", "roster", json_stringn(text, roster_text(&s->folder->roster, text)),
                         "version", (json_int_t)s->folder->roster.version, "free_bytes",

@@ -159,13 +159,14 @@ static bool return_is_barred(const struct status_view *v, const struct record *r
 {
     const struct core *c = v->core;
     if (!renewals_allow(&c->renewals, r->system_id, decided(c)->system_id))
-        return !problem_fact(why, "the chosen data is not this cluster's data from before a major upgrade");
+        return !problem_fact(why, "the chosen data directory is not this cluster's data from before a "
+                                  "major upgrade");
     for (int i = 0; i < c->n_members; i++) {
         uint64_t found = i == c->self_index ? c->sample.system_id : c->peers[i].beat.pg.system_id;
         bool leads = i == c->self_index ? lease_held(c) : c->peers[i].beat.request_term == decided(c)->term;
         if (!heard(v, i) || (found != decided(c)->system_id && !leads))
             continue;
-        problem_fact(why, "%s has the cluster's current data", c->members[i].name);
+        problem_fact(why, "%s still has the cluster's current data", c->members[i].name);
         problem_detail(why, "%s has been in contact with that member within the last %d s.", name_of(v, c->self),
                        RECOVER_HEARD_MS / 1000);
         problem_hint(why, "\"pgmesh status\" shows whether it accepts writes. If not, use \"pgmesh "
@@ -212,7 +213,7 @@ bool recover_barred(const struct status_view *v, const struct record *r, struct 
         if (heard(v, i) && whole(v, i))
             continue;
         problem_fact(why, "%s cannot vote", name_of(v, r->voters.v[k].id));
-        problem_detail(why, "%s", heard(v, i) ? "Its vote file is lost." : "It is not reachable.");
+        problem_detail(why, "%s", heard(v, i) ? "The member has lost the file that stores its votes." : "The member is not reachable.");
         problem_hint(why, "Specify only reachable voters. Other members can be given a vote later with "
                           "\"pgmesh member vote\".");
         return true;

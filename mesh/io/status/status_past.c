@@ -187,9 +187,9 @@ static void tell_certificate(struct telling *t, const struct journal_line *line)
         json_object_set_new(t->last, "lsn", begins_at(p));
         json_object_set_new(t->last, "reason",
                             p->why.has_command                ? ordered_json(t->v->cluster, &p->why.command)
-                            : justification_reformed(&p->why) ? status_text("the root re-formed the voters")
+                            : justification_reformed(&p->why) ? status_text("an operator ran a quorum recovery")
                             : released                        ? status_text(t->released.reason)
-                                                              : status_text("the lease ended unrenewed"));
+                                                              : status_text("the primary's lease expired"));
     }
     json_array_append_new(t->list, t->last);
     status_phases_tell(&t->phases, &t->cert.proposal.why, line->at_us, t->last);
@@ -513,9 +513,10 @@ static json_t *begin_story(struct past *p, const struct status_view *v)
     const struct search *s = &p->search;
     if (!s->found)
         return s->term
-                   ? json_pack("{s:s, s:I}", "error", "the journal of this member does not contain that term",
+                   ? json_pack("{s:s, s:I}", "error", "this member's event journal has no record of that "
+                                                      "term",
                                "term", (json_int_t)s->term)
-                   : json_pack("{s:s}", "error", "the journal of this member contains no failover");
+                   : json_pack("{s:s}", "error", "this member's event journal has no record of a failover");
     p->phase = PAST_STORY;
     p->found = found_json(v, s);
     p->events.term = s->cert.proposal.record.term;

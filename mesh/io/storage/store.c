@@ -103,7 +103,7 @@ static bool open_folder(struct store *s, const char *dir, struct problem *err)
     if (s->dir_fd < 0 || fstat(s->dir_fd, &st) != 0)
         return problem_fact(err, "could not open \"%s\": %s", dir, strerror(errno));
     if ((st.st_uid != 0 && st.st_uid != geteuid()) || (st.st_mode & (S_IWGRP | S_IWOTH))) {
-        problem_fact(err, "\"%s\" can be modified by other users", dir);
+        problem_fact(err, "state directory \"%s\" can be modified by other users", dir);
         problem_detail(err, "It is owned by uid %u and has mode %04o.", (unsigned)st.st_uid,
                        (unsigned)st.st_mode & 07777);
         return problem_hint(err, "The directory holds the member's votes. Make pgmesh's system user its "
@@ -122,7 +122,7 @@ bool store_open(struct store *s, const char *dir, struct problem *err)
     if (s->lock_fd < 0)
         problem_fact(err, "could not open \"%s/lock\": %s", dir, strerror(errno));
     else if (flock(s->lock_fd, LOCK_EX | LOCK_NB) != 0) {
-        problem_fact(err, "\"%s\" is in use", dir);
+        problem_fact(err, "state directory \"%s\" is in use", dir);
         problem_detail(
             err, errno == EWOULDBLOCK ? "Another process holds \"%s/lock\"." : "Locking \"%s/lock\" failed.",
             dir);
@@ -148,8 +148,8 @@ void store_close(struct store *s)
 
 static enum store_found damaged(const struct store *s, const char *why, struct problem *err)
 {
-    problem_fact(err, "\"%s/%s\" is damaged", s->dir, file_name);
-    problem_detail(err, "%s. This member does not vote until it is readmitted.", why);
+    problem_fact(err, "vote file \"%s/%s\" is damaged", s->dir, file_name);
+    problem_detail(err, "The file cannot be used: %s. This member does not vote until it is readmitted.", why);
     problem_hint(err, "Run \"pgmesh readmit MEMBER\". Do not restore an older copy of the file, because the "
                       "member could then vote twice.");
     return STORE_DAMAGED;
@@ -157,7 +157,7 @@ static enum store_found damaged(const struct store *s, const char *why, struct p
 
 static enum store_found newer(const struct store *s, const char *why, struct problem *err)
 {
-    problem_fact(err, "\"%s/%s\" has a newer format than this program supports", s->dir, file_name);
+    problem_fact(err, "vote file \"%s/%s\" has a newer format than this program supports", s->dir, file_name);
     problem_detail(err, "The file is intact, but %s. It is left unchanged, and this member does not start.",
                    why);
     problem_hint(err, "Install the newer version again. Do not remove the file, which contains the member's "
@@ -174,7 +174,7 @@ enum store_found store_load(struct store *s, uint8_t *bytes, size_t max, size_t 
     struct problem reading;
 
     if (faccessat(s->dir_fd, file_name, F_OK, AT_SYMLINK_NOFOLLOW) != 0 && errno == ENOENT) {
-        problem_fact(err, "\"%s/%s\" is missing", s->dir, file_name);
+        problem_fact(err, "vote file \"%s/%s\" is missing", s->dir, file_name);
         problem_detail(err, "This member does not vote until it is readmitted.");
         problem_hint(
             err, "Run \"pgmesh readmit MEMBER\", or \"pgmesh start\" if the cluster is new. Never copy a vote file from elsewhere.");
@@ -241,7 +241,7 @@ bool store_save(struct store *s, const uint8_t *bytes, size_t n, struct problem 
         int why = errno;
         if (!renamed)
             unlinkat(s->dir_fd, temporary_name, 0);
-        problem_fact(err, "could not write \"%s/%s\": %s", s->dir, file_name, strerror(why));
+        problem_fact(err, "could not write vote file \"%s/%s\": %s", s->dir, file_name, strerror(why));
         problem_detail(err, "The member cannot vote unless it can write its votes to disk.");
         return problem_hint(
             err, "Check the disk (df, df -i, dmesg), then start the member again.");

@@ -129,7 +129,7 @@ struct control *control_open(const char *path, control_handler *handler, void *a
     for (int i = 0; i < CONTROL_CLIENTS_MAX; i++)
         c->clients[i].fd = -1;
     if (!listen_on(c, path, err) ||
-        (!watch(c) && !problem_fact(err, "could not watch \"%s\": %s", path, strerror(errno)))) {
+        (!watch(c) && !problem_fact(err, "could not poll control socket \"%s\": %s", path, strerror(errno)))) {
         c->path[0] = '\0';
         control_close(&c);
     }

@@ -29,7 +29,7 @@ void process_notify(const char *message)
 void process_notify_refusal(const char *fact)
 {
     char status[512];
-    snprintf(status, sizeof status, "STATUS=%s%s", fact ? "the changed configuration is refused: " : "",
+    snprintf(status, sizeof status, "STATUS=%s%s", fact ? "the new configuration was rejected: " : "",
              fact ? fact : "");
     process_notify(status);
 }

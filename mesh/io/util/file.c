@@ -13,7 +13,7 @@ static bool is_link(const char *path, int rules, struct problem *err)
 {
     problem_fact(err, "could not open \"%s\": it is a symbolic link", path);
     return problem_hint(err, "%s must not be a symbolic link. Specify the file itself.",
-                        rules & FILE_SECRET ? "A file with a secret" : "A file that a member depends on");
+                        rules & FILE_SECRET ? "A file that contains a secret" : "This file");
 }
 
 /* Root meets the files of services, which could not start any more if their files changed hands. */
@@ -40,12 +40,12 @@ static bool judge(const char *path, int rules, size_t max, const struct stat *st
         return is_anothers(path, st, err);
     if (st->st_mode & S_IWOTH) {
         problem_fact(err, "\"%s\" is writable by all users", path);
-        return problem_hint(err, "chmod o-w %s", path);
+        return problem_hint(err, "Remove that permission: chmod o-w %s", path);
     }
     if ((rules & FILE_SECRET) && (st->st_mode & (S_IRWXG | S_IRWXO))) {
         problem_fact(err, "\"%s\" is readable by other users", path);
-        problem_detail(err, "It has mode %04o, but contains a secret.", (unsigned)st->st_mode & 07777);
-        return problem_hint(err, "chmod 0600 %s", path);
+        problem_detail(err, "The file has mode %04o, but contains a secret.", (unsigned)st->st_mode & 07777);
+        return problem_hint(err, "Restrict access to the file: chmod 0600 %s", path);
     }
     if ((uint64_t)st->st_size > max) {
         problem_fact(err, "\"%s\" is too large", path);
