@@ -35,14 +35,18 @@ enum { ARGUMENTS_MAX = 8 };
 static void help(void)
 {
     printf(
-        "%s serves a member's state over HTTP: Patroni-compatible health checks, metrics and a "
-        "dashboard.\nIt also accepts commands from authenticated clients.\n\nUsage:\n  %s --config "
-        "DIR/node.conf\n\n  -c, --config FILE            node.conf of a database server, observer or "
-        "witness\n      --check                  check the configuration and exit\n      --make-token "
-        "NAME:ROLE   create a token and its http_tokens line; ROLE is viewer, operator or admin\n      "
-        "--version                print the version\n      --help                   show this "
-        "help\n\nSIGHUP reloads the configuration if it is valid. SIGTERM stops the program.\nExit status: "
-        "0 success; 1 failure; 2 invalid usage; 78 invalid configuration.\n\n",
+        "%s serves a member's state over HTTP: Patroni-compatible health checks, metrics and a dashboard.\n"
+        "It also accepts commands from authenticated clients.\n\n"
+        "Usage:\n"
+        "  %s --config DIR/node.conf\n\n"
+        "  -c, --config FILE            node.conf of a database server, observer or witness\n"
+        "      --check                  check the configuration and exit\n"
+        "      --make-token NAME:ROLE   create a token and its http_tokens line; ROLE is viewer, "
+        "operator or admin\n"
+        "      --version                print the version\n"
+        "      --help                   show this help\n\n"
+        "SIGHUP reloads the configuration if it is valid. SIGTERM stops the program.\n"
+        "Exit status: 0 success; 1 failure; 2 invalid usage; 78 invalid configuration.\n\n",
         program, program);
     config_print_help(stdout);
 }
