@@ -373,8 +373,9 @@ void patroni_put_metrics(FILE *out, struct http *h, instant now)
                 {"postgres_streaming", "Whether this standby is streaming WAL.", replica && m->streaming},
                 {"postgres_in_archive_recovery", "Whether this standby is restoring WAL from the archive.",
                  replication != NULL && !m->streaming},
-                {"postgres_server_version", "Version of the local PostgreSQL server, in the format of "
-                                            "server_version_num.",
+                {"postgres_server_version",
+                 "Version of the local PostgreSQL server, in the format of "
+                 "server_version_num.",
                  (double)json_number(server, "version", 0)},
                 {"cluster_unlocked", "Whether the cluster lacks a primary that accepts writes.", !v->serving},
                 {"failsafe_mode_is_active", "Always 0.", 0},

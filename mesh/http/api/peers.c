@@ -63,8 +63,9 @@ bool peers_parse(const char *text, const char *path, struct others *others, stru
         if (line[strspn(line, " \t")] == '\0' || parse_line(others, line))
             continue;
         problem_fact(err, "%s:%d: invalid pgmesh-http entry", path, number);
-        problem_detail(err, "Each line must be URL [TOKEN], and at most %d lines are allowed. A token "
-                            "requires an https URL.",
+        problem_detail(err,
+                       "Each line must be URL [TOKEN], and at most %d lines are allowed. A token "
+                       "requires an https URL.",
                        OTHERS_MAX - MEMBERS_MAX);
         return problem_hint(err, "For example: http://10.2.0.1:8008");
     }
@@ -273,7 +274,9 @@ static json_t *word_json(const struct other *o, const struct others_word *w)
 {
     json_t *overview = w->text != NULL ? json_loads(w->text, 0, NULL) : NULL;
     bool good = json_is_object(overview) && *json_text(overview, "cluster_id") != '\0';
-    const char *why = w->why[0] != '\0' ? w->why : w->text != NULL && !good ? "the remote pgmesh-http sent an invalid reply" : "";
+    const char *why = w->why[0] != '\0'          ? w->why
+                      : w->text != NULL && !good ? "the remote pgmesh-http sent an invalid reply"
+                                                 : "";
     json_t *out = json_pack("{s:s, s:o, s:o}", "from", o->url, "why",
                             json_text_or_null(w->asked ? why : "waiting for a reply"), "age_ms",
                             good ? json_integer((json_int_t)(now_s() - w->at) * 1000) : json_null());

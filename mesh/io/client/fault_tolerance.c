@@ -108,8 +108,8 @@ const char *fault_tolerance_cost(const struct view *v, const struct view_member 
     if (losses < count_losses(&before))
         return losses == 0 ? text("with %d voters left, the loss of one more would stop writes", after.n)
                            : text("with %d voters left, the cluster would tolerate the loss of only %d "
-                                  "instead of %d", after.n,
-                                  losses, count_losses(&before));
+                                  "instead of %d",
+                                  after.n, losses, count_losses(&before));
     for (int i = 0; i < after.n; i++)
         if (survives_site(&before, after.v[i].site) && !survives_site(&after, after.v[i].site))
             return text("the loss of site %s would stop writes", after.v[i].site);

@@ -28,7 +28,8 @@ const char *follow_summary_describe(const struct view_member *m)
     const json_t *f = follow_summary_find(m);
     const char *source = json_text(f, "source"), *more = *m->trouble == '\0' ? "" : text("; %s", m->trouble);
     if (follow_summary_is(m, "streaming"))
-        return text("replicating from %s, %s behind%s", source, text_bytes(json_number(f, "lag_bytes", 0)), more);
+        return text("replicating from %s, %s behind%s", source, text_bytes(json_number(f, "lag_bytes", 0)),
+                    more);
     if (follow_summary_is(m, "archive"))
         return text("restoring from the WAL archive%s", more);
     if (follow_summary_is(m, "complete"))

@@ -132,10 +132,9 @@ static void tell_quorum(const struct view *v, summary_line *line, void *arg)
     view_side(v, view_up(v), &up);
     if ((primary != NULL && *json_text(primary->json, "start_id") != '\0') ||
         (self != NULL && !up.quorum && *json_text(self->json, "start_id") != '\0')) {
-        line(
-            arg, TONE_BAD,
-            "no primary can be elected, because vote files are missing: for a new cluster, run \"pgmesh "
-            "start\"; otherwise start the members that still have their volumes");
+        line(arg, TONE_BAD,
+             "no primary can be elected, because vote files are missing: for a new cluster, run \"pgmesh "
+             "start\"; otherwise start the members that still have their volumes");
         return;
     }
     if (v->serving || v->paused || up.quorum || up.voters == 0)

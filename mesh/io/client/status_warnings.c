@@ -35,10 +35,9 @@ static const struct {
     [PAGES] = {"checksum", true, false,
                "PostgreSQL has found damaged pages (checksum_failures in pg_stat_database)"},
     [ARCHIVE] = {"archive_late", true, false, "WAL archiving is behind: archive_command fails or hangs"},
-    [ARCHIVE_FAR] =
-        {"archive_far", true, false,
-         "WAL archiving is so far behind that standbys may not retain the unarchived WAL "
-         "(max_slot_wal_keep_size): losing this server would leave a gap in the archive"},
+    [ARCHIVE_FAR] = {"archive_far", true, false,
+                     "WAL archiving is so far behind that standbys may not retain the unarchived WAL "
+                     "(max_slot_wal_keep_size): losing this server would leave a gap in the archive"},
     [ARCHIVE_GAP] = {"archive_gap", true, false,
                      "WAL is missing in the archive, and no server has it: take a base backup now"},
     [ARCHIVE_FOREIGN] = {"archive_foreign", true, false,
@@ -55,8 +54,9 @@ static const struct {
                 "(hot_standby_feedback): start that standby, or remove it"},
     [CONFIGURATION] = {"configuration", false, false,
                        "PostgreSQL would not start again with its current configuration"},
-    [RELOAD] = {"reload", false, false, "PostgreSQL is not applying the configuration changes that pgmesh "
-                                        "makes"},
+    [RELOAD] = {"reload", false, false,
+                "PostgreSQL is not applying the configuration changes that pgmesh "
+                "makes"},
     [CATALOG_LOCK] = {"catalog_lock", false, false,
                       "new sessions are waiting for a lock on a system catalog"},
     [CERTIFICATE] = {"certificate", false, false,

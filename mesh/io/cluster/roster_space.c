@@ -169,15 +169,17 @@ bool roster_space_explain(enum roster_limit limit, struct problem *err)
     case ROSTER_FITS: break;
     case ROSTER_LIMIT_SIZE:
         problem_fact(err, "the roster is full");
-        problem_detail(err, "The roster is the signed list of members, operators and parameters, and is "
-                            "limited to %d kB. Keys can still be revoked.",
+        problem_detail(err,
+                       "The roster is the signed list of members, operators and parameters, and is "
+                       "limited to %d kB. Keys can still be revoked.",
                        ROSTER_FRAME_MAX / 1024);
         return problem_hint(err, "Remove operators or unset parameters that are no longer needed, and run "
                                  "\"pgmesh root compact\".");
     case ROSTER_LIMIT_PARAMETERS:
         problem_fact(err, "too many cluster-wide parameters");
-        problem_detail(err, "The cluster can store %d parameter names in %d kB. Parameters that were unset "
-                            "still count.",
+        problem_detail(err,
+                       "The cluster can store %d parameter names in %d kB. Parameters that were unset "
+                       "still count.",
                        ROSTER_PARAMETERS_MAX, ROSTER_PARAMETERS_TEXT / 1024);
         return problem_hint(err,
                             "Run \"pgmesh root compact\" to reclaim the space of unset parameters, or set "

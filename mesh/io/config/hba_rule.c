@@ -148,8 +148,9 @@ bool hba_rule_check_shared(const char *rule, struct problem *err)
         return refuse_rule(rule, "the rule contains an invisible character",
                            "Retype the rule instead of pasting it.", err);
     if (has_open_quote(rule) || rule[n - 1] == '\\')
-        return refuse_rule(rule, "the rule is incomplete", "The rule has an unclosed quote, or ends with a "
-                                                           "backslash.",
+        return refuse_rule(rule, "the rule is incomplete",
+                           "The rule has an unclosed quote, or ends with a "
+                           "backslash.",
                            err);
     if (names_file(rule))
         return refuse_rule(rule, "a cluster-wide rule cannot refer to a file", "List the names in the rule.",

@@ -99,9 +99,9 @@ bool host_credentials_read(const char *path, struct host_door *d, struct problem
         problem_fact_at(err, path, number, "the file was not written by \"pgmesh hosts join\"");
         return problem_hint(err, "Join again with the token that \"pgmesh hosts key\" prints.");
     }
-    return seen == 0x1f ||
-           problem_fact_at(err, path, 0, "the file lacks one of the required lines: cluster, root, site, "
-                                         "secret or relay");
+    return seen == 0x1f || problem_fact_at(err, path, 0,
+                                           "the file lacks one of the required lines: cluster, root, site, "
+                                           "secret or relay");
 }
 
 bool host_credentials_write(const char *path, const struct host_door *d, struct problem *err)

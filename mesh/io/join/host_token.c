@@ -132,7 +132,8 @@ static bool open_line(struct bytes *b, const char *line, struct problem *err)
     size_t length = b->n >= 2 ? (size_t)b->at[0] << 8 | b->at[1] : 0;
     if (b->n < HEAD || b->n < length)
         return refuse_token(err, "the join token is truncated",
-                            length > HEAD ? "The end of the token is missing." : "Only the beginning of the token is present.");
+                            length > HEAD ? "The end of the token is missing."
+                                          : "Only the beginning of the token is present.");
     check_of(check, b);
     return (good && b->n == length && memcmp(check, b->at + 2, sizeof check) == 0) ||
            refuse_token(err, "the join token is corrupted", "A character was changed or added.");

@@ -199,8 +199,9 @@ static void drive_own_run(struct station *s, instant now)
         finish_run(s, &result);
     } else if (result.state == BACKUP_COMMAND_EXITED ||
                has_lasted(b->unfit_since, now, run->on_primary ? PRIMARY_STOPS_MS : STANDBY_STOPS_MS)) {
-        interrupt_run(s, b->active, "the server stopped, was promoted or demoted, or lost contact with the "
-                                    "cluster");
+        interrupt_run(s, b->active,
+                      "the server stopped, was promoted or demoted, or lost contact with the "
+                      "cluster");
     } else if (result.state == BACKUP_COMMAND_ABSENT && (!assigned || run->term != b->term)) {
         interrupt_run(s, b->active, assigned ? "the primary changed" : "the backup process no longer exists");
     } else if (result.state == BACKUP_COMMAND_RUNS && assigned) {

@@ -156,8 +156,10 @@ void station_follow_ask(struct station *s, control_client client, const json_t *
         at++;
     if (at == FOLLOWERS_MAX) {
         control_answer(s->control, client,
-                       json_pack("{s:s}", "error", "too many clients are subscribed to this member's "
-                                                   "updates"), true, now);
+                       json_pack("{s:s}", "error",
+                                 "too many clients are subscribed to this member's "
+                                 "updates"),
+                       true, now);
         return;
     }
     s->followers[at] = w;

@@ -112,7 +112,8 @@ static bool tend_peer(struct station *s, const struct cluster_member *m, struct 
     bool news = hear_statement(s, m, e, now);
     enum name_link link = transport_name_link(s->transport, e->member, e->name, ip);
     if (link == NAME_LINK_UP && address_book_set(s->folder->addresses, e->reached, ip)) {
-        log_event(LOG_LEVEL_INFO, "address_reached", "connected to member %s at address %s", m->member.name, ip);
+        log_event(LOG_LEVEL_INFO, "address_reached", "connected to member %s at address %s", m->member.name,
+                  ip);
         restart_turns(e, now);
     }
     e->turn += is_due(&e->turn_began, TURN_MS, now);
