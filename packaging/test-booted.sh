@@ -270,11 +270,11 @@ refused() {
     agents=$(agent db2)
     on db2 sh -c 'cp /etc/pgmesh/db2/node.conf /root/ && echo "socket_dir = /tmp" >>/etc/pgmesh/db2/node.conf'
     expect 'a reload that would need another start of PostgreSQL fails' not quietly on db2 systemctl reload pgmesh-node@db2
-    expect 'and the status says so' in_status db2 'is refused: socket_dir was changed'
+    expect 'and the status says so' in_status db2 'was rejected: socket_dir was changed'
     on db2 sh -c 'cat /root/node.conf >/etc/pgmesh/db2/node.conf'
     on db2 sh -c 'cp /etc/pgmesh/db2/node.conf /root/ && echo "leese = 1s" >>/etc/pgmesh/db2/node.conf'
     expect 'a reload with a bad configuration fails' not quietly on db2 systemctl reload pgmesh-node@db2
-    expect 'and the status says that' in_status db2 'is refused: /etc/pgmesh/db2/node.conf'
+    expect 'and the status says that' in_status db2 'was rejected: /etc/pgmesh/db2/node.conf'
     on db2 sh -c 'cat /root/node.conf >/etc/pgmesh/db2/node.conf'
     expect 'and the agent goes on' [ "$(agent db2)" = "$agents" ]
     expect 'a reload with a good one works' quietly on db2 systemctl reload pgmesh-node@db2

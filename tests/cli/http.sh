@@ -12,7 +12,7 @@ complains 'no configuration' '--config is required' 2
 complains 'an unknown option' 'invalid arguments' 2 --frobnicate
 complains 'a configuration that is not there' 'nothing.conf' 78 --config nothing.conf
 complains 'a token for nobody' 'invalid NAME:ROLE' 78 --make-token alice
-complains 'the configuration as init made it' 'can be served' 0 --config "$conf" --check
+complains 'the configuration as init made it' 'configuration is valid' 0 --config "$conf" --check
 token() { "$http" --make-token "$1" >made.txt && sed -n 2p made.txt | tr -d ' '; }
 viewer=$(token vera:viewer) && sed -n '4s/ *//p' made.txt >tokens
 operator=$(token otto:operator) && sed -n '4s/ *//p' made.txt >>tokens
@@ -22,7 +22,7 @@ stolen=$(token thea:viewer) && sed -n '4s/ *//p' made.txt >>tokens
 chmod 644 tokens
 complains 'tokens that others can read' 'tokens' 78 --config "$conf" --check
 chmod 600 tokens
-complains 'keys and tokens' 'can be served' 0 --config "$conf" --check
+complains 'keys and tokens' 'configuration is valid' 0 --config "$conf" --check
 sed "s,^http_operator_key.*,http_operator_key = $PWD/orders/wit2/member.key," "$conf" >orders/wit1/foreign.conf
 complains "a key that is no operator's" 'does not belong to an operator' 78 --config orders/wit1/foreign.conf
 sed 's,^http_listen.*,http_tls_cert = tokens,' "$conf" >orders/wit1/half.conf
@@ -182,7 +182,7 @@ is 'a reason that an order has no room for' 503 -d "{\"reason\":\"$long\"}" -H "
 verdict 'is in the log whole' grep -qF "pause; $long" http.log
 verdict 'it is logged with name and place' grep -q 'http-order .*otto (operator) from 127\..*: pause' http.log
 verdict 'and its end' grep -q 'http-order-done .*otto (operator).*refused' http.log
-verdict 'what was refused is logged' grep -q 'http-refused .*vera has only the role viewer' http.log
+verdict 'what was refused is logged' grep -q 'http-refused .*permission denied for user "vera" with role viewer' http.log
 verdict 'no token is in the log' [ "$(grep -c "$operator\|$viewer\|$admin" http.log)" = 0 ]
 verdict 'no secret is in an answer' [ "$(for p in /status /cluster /metrics /events /patroni; do curl -s "$url$p"; done | grep -c "$(cat orders/operator/operator.key)\|$operator")" = 0 ]
 

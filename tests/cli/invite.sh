@@ -73,8 +73,8 @@ verdict 'and nothing is made' [ ! -e thief ]
 count() { curl -s "$url/metrics" | sed -n "s/^pgmesh_http_joins_total{.*result=\"$1\"} //p"; }
 verdict 'it is counted' [ "$(count given) $(count used)" = '1 1' ]
 told() { curl -s "$url/events" | jq -e --arg n "$1" --arg t "$2" 'any(.events[]; .name == $n and (.text | test($t)))'; }
-verdict 'the journal has who came' await told invite-taken "wit3 was fetched with its token, from 127[.]"
-verdict 'and who came again' await told invite-reused '127[.].* presented the token of wit3'
+verdict 'the journal has who came' await told invite-taken "join token of wit3 was used from 127[.]"
+verdict 'and who came again' await told invite-reused '127[.].* tried to use the join token of wit3'
 verdict 'the log warns' grep -q 'invite-reused' wit1.log
 expect 'the list' 0 '' member invite --list "${conf[@]}" --output json
 holds 'has it too' '.invitations[0] | .state == "taken" and .reused == 1 and (.from | test("^127"))'

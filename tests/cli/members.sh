@@ -32,14 +32,14 @@ expect 'members' 0 '' members "${conf[@]}"
 verdict 'addresses are shown' grep -q "$net.3:7400" <<<"$out"
 expect 'the operator finds a member that lives' 4 '' status "${operator[@]}"
 
-expect 'why: nothing failed over yet' 1 'no failover' why "${conf[@]}"
+expect 'why: nothing failed over yet' 1 'no record of a failover' why "${conf[@]}"
 expect 'why 1' 0 '' why 1 "${conf[@]}"
 verdict 'the root stands for it' grep -q "signed by the cluster's root key" <<<"$out"
 expect 'why 1 as a report' 0 '' why 1 --report "${conf[@]}"
 verdict 'the root stands for it there, too' grep -q "^| Proof | signed by the cluster's root key |" <<<"$out"
 expect 'why 1 as JSON' 0 '' why 1 "${conf[@]}" --output json
 holds 'it is valid' '.valid and .kind == "first" and .term == 1 and .primary == "db1"'
-expect 'why of a term to come' 1 'does not contain that term' why 9 "${conf[@]}"
+expect 'why of a term to come' 1 'no record of that term' why 9 "${conf[@]}"
 expect 'history' 0 '' history "${conf[@]}" --output json
 holds 'begins with the first term' '.history[0].term == 1'
 

@@ -76,7 +76,7 @@ verdict 'links: an older member tells none' grep -q '?' <<<"$out"
 # ---- ready
 off='(.members[] | select(.name == "db3")).confirms = false'
 shows 'ready: one that confirms nothing comes after those that do, though its WAL ends later' 0 'db2 takes over' healthy "$off" ready
-verdict 'ready: it is said why' grep -q 'db3 .* it does not acknowledge commits' <<<"$out"
+verdict 'ready: it is said why' grep -q 'db3 .* it is configured with confirms = off' <<<"$out"
 shows 'ready: under async the WAL counts alone' 1 'db3 takes over' healthy "$off | .durability = \"async\"" ready
 shows 'ready' 0 '^ready · .*0 bytes at risk' healthy . ready
 shows 'ready: a silent link degrades' 1 '^degraded' cuts . ready
@@ -89,19 +89,19 @@ shows 'ready: the sync set is lost' 2 'too few synchronous standbys' healthy ".s
 shows 'ready: a primary that does not serve' 2 'is not accepting writes' healthy '(.members[] | select(.name == "db1")).ready = false' ready
 shows 'ready: an empty sync set' 2 'only db1 can resume as primary' healthy '.sync = {"k": 0, "members": []}' ready
 both="$(lost db2) | $(lost db3)"
-shows 'strict, and no standby is there: commits wait' 2 'commits are blocked: fewer standbys are streaming' healthy ".durability = \"strict\" | $both" ready
-shows 'and the status says so' 0 '^commits are blocked: fewer standbys are streaming' healthy ".durability = \"strict\" | $both" status
+shows 'strict, and no standby is there: commits wait' 2 'commits are blocked: too few synchronous standbys are streaming' healthy ".durability = \"strict\" | $both" ready
+shows 'and the status says so' 0 '^commits are blocked: too few synchronous standbys are streaming' healthy ".durability = \"strict\" | $both" status
 shows 'two must confirm, and one is there' 2 'commits are blocked' healthy ".durability = \"strict\" | .sync.k = 2 | $(lost db2)" ready
 from healthy "$(lost db2)" status
-verdict 'one must confirm, and one is there' not_told 'commits wait'
+verdict 'one must confirm, and one is there' not_told 'commits are \(blocked\|waiting\)'
 from healthy ".durability = \"async\" | $both" status
-verdict 'async: nothing waits' not_told 'commits wait'
+verdict 'async: nothing waits' not_told 'commits are \(blocked\|waiting\)'
 shows 'ready: async tells what is at risk' 1 'a failover could lose .* of WAL \(async mode\)' healthy '.durability = "async" | (.members[] | select(.role == "database" and .name != "db1")).lsn = "0/01000000"' ready
 shows 'ready: an observer that was never started is missed by nobody' 0 '^ready' healthy '(.members[] | select(.name == "app")) |= (.state = "never" | .heard_ms = null | .hears = [])' ready
 found() { printf '(.members[] | select(.name == "%s")).preflight = ["%s"]' "$1" "$2"; } # member, pre-flight finding
 shows 'commits that are not replayed' 2 'commits are blocked: .*remote_apply' healthy "$(found db1 commits_wait)" ready
-shows 'connections run out' 1 'db1: almost all connections are in use' healthy "$(found db1 connections)" ready
-shows 'status says so, too' 0 '^db1: almost all connections are in use' healthy "$(found db1 connections)" status
+shows 'connections run out' 1 'db1: almost all of max_connections is in use' healthy "$(found db1 connections)" ready
+shows 'status says so, too' 0 '^db1: almost all of max_connections is in use' healthy "$(found db1 connections)" status
 shows 'a slot of another member keeps WAL' 1 'db2: an inactive replication slot is retaining WAL .*doctor' healthy "$(found db2 slot_wal)" ready
 shows 'one of the member asked has a name' 1 'db1: inactive replication slot "barman" is retaining 2.0 GB' healthy "$(found db1 slot_wal) | .server.slot = {name: \"barman\", wal_bytes: 2147483648}" ready
 shows 'a parameter that waits for a restart is a note, and degrades nothing' 0 'to apply the new value of work_mem' healthy "$(found db1 restart) | .server.restart_for = \"work_mem\"" ready
@@ -144,7 +144,7 @@ shows 'simulate: who confirms nothing does not bring commits to another site' 0 
 shows 'simulate: the primary is lost' 0 'becomes the primary of term 2' healthy . simulate lose db1
 shows 'simulate: primary and standby are lost' 0 'There is no automatic failover: too few synchronous standbys' healthy . simulate lose db1 db2
 ahead='(.members[] | select(.name == "db2")) += {priority: 0, lsn: "0/0443FFFF"}'
-shows 'simulate: a standby that may not be promoted alone has the last commits' 0 'db2 has commits that db3 lacks, but must not be promoted' healthy "$ahead" simulate lose db1
+shows 'simulate: a standby that may not be promoted alone has the last commits' 0 'db2 has commits that db3 lacks, but is not eligible for promotion' healthy "$ahead" simulate lose db1
 shows 'simulate: they are not needed where another one confirms' 0 'db3 is the best candidate' healthy "$ahead | .sync.members = [\"db3\"]" simulate lose db1
 shows 'simulate: no quorum' 0 'This side has 2 of 5 voters, which is not a quorum' healthy . simulate lose db1 wit1 wit2
 shows 'simulate: a witness is lost' 0 'Writes continue' healthy . simulate lose wit1

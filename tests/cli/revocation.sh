@@ -12,11 +12,11 @@ valid_on() { ! revoked_on "$@"; }
 expect 'a person is added' 0 '' operator add anna --out anna.key "${add[@]}"
 
 mkdir orders/wit1/state/roster.tmp
-expect 'the member that is asked cannot write' 1 'could not store the roster' operator remove anna "${one[@]}"
+expect 'the member that is asked cannot write' 1 'could not save the change' operator remove anna "${one[@]}"
 verdict 'and does not list the key as revoked' valid_on wit1 anna
-expect 'nor can it add a person' 1 'could not store the roster' operator add bert --out bert.key "${add[@]}"
+expect 'nor can it add a person' 1 'could not save the change' operator add bert --out bert.key "${add[@]}"
 verdict 'whose key file is removed' [ ! -e bert.key ]
-expect 'nor replace the root key' 1 'could not store the roster' root rotate --new root2.key --no-passphrase "${one[@]}"
+expect 'nor replace the root key' 1 'could not save the change' root rotate --new root2.key --no-passphrase "${one[@]}"
 verdict 'whose file is removed too' [ ! -e root2.key ]
 rmdir orders/wit1/state/roster.tmp
 expect 'the refused name is still free' 0 '' operator add bert --out bert.key "${add[@]}"

@@ -51,7 +51,7 @@ start db1
 must 'db1 is back' await 60 settled 1
 must 'the archive is far behind' stands_still db2 14
 expect 'which is told before anything is lost' await 20 found db2 archive_far
-expect 'by ready, too' await 10 said db1 ready 'unarchived WAL exceeds or approaches what standbys keep'
+expect 'by ready, too' await 10 said db1 ready 'WAL archiving is so far behind'
 must 'the primary is moved' await 30 eval 'primary_is db1 || pgmesh_as db2 switchover --to db1 >/dev/null'
 rm "$archive/down"
 expect 'the new primary fetches from the former what it lacks, and archives it' await 90 has_segments "$archive" "$first" "$last"

@@ -40,7 +40,7 @@ for _ in $(seq 45); do
     pool+=($!)
     disown
 done
-expect 'status tells that connections run out' await 20 tells status "$was" 'almost all connections are in use'
+expect 'status tells that connections run out' await 20 tells status "$was" 'almost all of max_connections is in use'
 full() { ! sql "$was" 'SELECT 1' >/dev/null 2>&1; }
 expect 'not even a superuser is let in' await 10 full
 expect 'the primary stays' primary_is "$was"

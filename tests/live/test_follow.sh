@@ -18,7 +18,7 @@ start_all
 must 'a source that would count us as its synchronous standby is not copied' await 60 status_says 'db1: not copying .*synchronous_standby_names'
 source_set old "synchronous_standby_names = ''"
 must 'both servers follow the source' await 90 all_are streaming
-expect 'status names the source and the lag' await 20 status_says "FOLLOWING db1: follows ${ADDRESS[old]}:5432, [0-9.]+ [kM]?B behind"
+expect 'status names the source and the lag' await 20 status_says "FOLLOWING db1: replicating from ${ADDRESS[old]}:5432, [0-9.]+ [kM]?B behind"
 pgmesh_as wit1 status | sed 's/^/# /' || :
 expect 'no permanent slot is made on the source' [ "$(sql old 'SELECT count(*) FROM pg_replication_slots WHERE NOT temporary')" = 0 ]
 

@@ -31,7 +31,7 @@ for name in db1 db2; do
     echo "pg.archive_command = 'cp %p $work/new-archive/%f'" >>"$work/mesh/$name/node.conf"
     kill -HUP "$(guard_of "$name")"
 done
-must 'a new archive is accepted' await 60 status_says 'db1: follows the WAL archive; last transaction at'
+must 'a new archive is accepted' await 60 status_says 'db1: restoring from the WAL archive; last transaction at'
 
 add_rows old 5
 source_stop old

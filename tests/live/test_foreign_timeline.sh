@@ -12,7 +12,7 @@ live_cluster --set pg.archive_mode=on --set "pg.restore_command=cp $archive/%f %
     --set "pg.archive_command=cmp -s %p $archive/%f || { test ! -f $archive/%f && cp %p $archive/%f; }"
 begin_with_db1 1
 writer_start wit1
-tells() { { pgmesh_as "$1" ready 2>&1 || :; } | tr -s ' \n' ' ' | grep "contains a foreign timeline" >/dev/null; }
+tells() { { pgmesh_as "$1" ready 2>&1 || :; } | tr -s ' \n' ' ' | grep "archive contains a timeline that is not in" >/dev/null; }
 
 as_postgres "$PG_BIN/pg_basebackup" -h "$work/db1" -U pgmesh_replication -c fast -N -D "$trial/data"
 as_postgres touch "$trial/data/recovery.signal"

@@ -96,7 +96,7 @@ expect 'metrics: the counts are there again' await 10 counted_again
 expect 'metrics: and no other than before' cmp "$work/log/counts" "$work/log/counts-again"
 expect 'metrics: nor are looks forgotten' await 10 eval '[ "$(looks_failed)" -ge "$failed_before" ]'
 expect 'a standby is, when it is asked itself' ordered db1 /reinitialize '{"force": true}' 200
-expect 'and says so' jq -e '.command == "clone anew db1"' "$work/log/answer"
+expect 'and says so' jq -e '.command == "re-clone db1"' "$work/log/answer"
 is_copied() { grep -q 'PostgreSQL: clone' "$work/log/db1.log"; }
 expect 'it is copied' await 30 is_copied
 knows_all() { # name: the state of the whole, after the switchover
@@ -105,7 +105,7 @@ knows_all() { # name: the state of the whole, after the switchover
         "$work/log/answer" >/dev/null
 }
 for name in "${MEMBERS[@]}"; do expect "$name knows the state of the whole" await 20 knows_all "$name"; done
-expect 'a planned switchover is told as a change' await 10 grep -q '^change .*db2 is the primary' "$work/log/pager"
+expect 'a planned switchover is told as a change' await 10 grep -q '^change .*db2 is the new primary' "$work/log/pager"
 # The copy may have left the primary without a standby for so long that this is told, too.
 expect 'and no incident is opened, but for the pause and the copy' eval '! grep "^trigger" "$work/log/pager" | grep -v -e /paused -e /+sync-empty/'
 

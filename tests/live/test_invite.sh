@@ -66,7 +66,7 @@ expect 'and are told why' [ "$(cat "$work"/log/join-wit1-*.txt | grep -c 'the to
 reused() { "$LIVE_BIN/pgmesh" member invite --list --control "$work/mesh/db1/state/control.sock" --output json | jq -e --arg a "${ADDRESS[db3]}" \
     '.invitations[0] | .name == "db3" and .state == "taken" and .from == $a and .reused == 5' >/dev/null; }
 expect 'the list tells who came, and how many came after' reused
-expect 'the journal has it' grep -q "event .* invite-reused ${ADDRESS[wit1]} presented the token of db3, which ${ADDRESS[db3]} had already used" "$work/mesh/db1/state/journal"
+expect 'the journal has it' grep -q "event .* invite-reused host ${ADDRESS[wit1]} tried to use the join token of db3, which host ${ADDRESS[db3]} had already used" "$work/mesh/db1/state/journal"
 now=$(clock)
 expect 'writes flow' await 20 acks_after "${WRITER_LOGS[0]}" "$now"
 expect 'nobody failed over' [ "$(term)" = 1 ]

@@ -99,7 +99,7 @@ expect 'the application host finds its relay' await 30 web_hears_relay
 
 move "$second" 10.77.9.2
 expect 'a standby moves without DNS, and streams again' await 40 streams_from "$second" "$first"
-expect 'its key proves the new address' await 20 grep -qF "$second answers with its key at 10.77.9.2" "$work/log/wit1.log"
+expect 'its key proves the new address' await 20 grep -qF "connected to member $second at address 10.77.9.2" "$work/log/wit1.log"
 expect 'that causes no failover' [ "$(term)" = "$term" ]
 writer_start web --every-ms 50
 must 'all have settled' await 30 whole 1

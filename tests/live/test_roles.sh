@@ -26,7 +26,7 @@ must 'db3 streams' await 60 streams db3
 must 'db2 alone confirms commits' await 30 set_is db2
 must 'db2 is a replica for readers' await 30 eval '[[ $(replicas) == *"${ADDRESS[db2]}"* ]]'
 expect 'db3 is none' eval '[[ $(replicas) != *"${ADDRESS[db3]}"* ]]'
-expect 'status says what db3 is not for' shows db3 'standby · no confirms · no readers'
+expect 'status says what db3 is not for' shows db3 'standby · confirms=off · no readers'
 for name in db2 db3; do http_start "$name"; done
 must 'load balancers are sent to db2' await 20 answers db2 /replica 200
 must 'and not to db3' await 20 answers db3 /replica 503

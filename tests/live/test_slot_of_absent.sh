@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The slot of an absent standby holds VACUUM back, which is reported. It goes when its member is removed.
+# The slot of an absent standby prevents VACUUM, which is reported. It goes when its member is removed.
 # shellcheck disable=SC2016 # What is in single quotes is expanded by eval.
 . "$(dirname "$0")/lib.sh"
 live_begin slot_of_absent
@@ -14,7 +14,7 @@ sql db1 "SELECT pg_create_physical_replication_slot('pgmesh_notes')" >/dev/null
 
 crash db3
 sql db1 "INSERT INTO ledger SELECT generate_series(1, 1000), '', ''; DELETE FROM ledger" app
-expect 'every member says that VACUUM is held back' await 40 tells wit1 status 'a disconnected standby holds VACUUM back'
+expect 'every member says that VACUUM is held back' await 40 tells wit1 status 'a disconnected standby prevents VACUUM'
 expect 'which is true' not vacuums
 expect 'the log names the standby' grep -q 'slot_holds_vacuum.* db3 ' "$work/log/db1.log"
 expect 'doctor names the slot' eval '{ "$LIVE_BIN/pgmesh" doctor --config "$work/mesh/db1/node.conf" || :; } | tr -s " \n" " " |

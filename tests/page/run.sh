@@ -73,14 +73,14 @@ serve clusters orders healthy 17 "$work/clusters"
 look healthy 11 healthy "green, and says so in a word=document.getElementById('banner').className === 'good' && $(says headline '✓ healthy')" \
     "who would take over=$(says sentence 'If db1 died now: ') && $(says sentence '0 bytes at risk')" \
     "each outage=$(says changes 'outage ') && $(says changes 'none (proven)')" \
-    "the last hour=$(says course 'Behind the primary') && $(says course 'Connections') && $(says course 'WAL written') && document.querySelectorAll('#course polyline').length > 5" \
+    "the last hour=$(says course 'Replication lag') && $(says course 'Connections') && $(says course 'WAL written') && document.querySelectorAll('#course polyline').length > 5" \
     "each chart has values from 0 and four times=[...document.querySelectorAll('.chart')].every(c => /^0( B|\$)/.test(c.querySelector('.values').lastChild.textContent) && /^(\\d\\d:(00|15|30|45)){4}\$/.test(c.querySelector('.times').textContent))" \
     "connections and the archive=$(says facts 'up to date') && $(says facts ' of 100')" \
     "nobody is silent=!$(says links '✕')" \
     "a change is announced to those who do not see it=document.getElementById('headline').getAttribute('aria-live') === 'polite'"
 look degraded 12 degraded "not green while a host is dead=document.getElementById('banner').className === 'warn' && $(says headline DEGRADED)" \
     "the headline is the fault=/DEGRADED: db\\d is not reachable/.test(document.getElementById('headline').innerText)" \
-    "the dead one is told as that=$(says sites 'was standby') && $(says sites 'silent, heard ')" "and in the links=$(says links '✕')" \
+    "the dead one is told as that=$(says sites 'was standby') && $(says sites 'silent, last seen ')" "and in the links=$(says links '✕')" \
     "application hosts by site=$(says facts '3,412 up, 2,398 connected, 1,009 stalled, 5 connecting')"
 look failover 13 not_serving "a takeover is under way=document.getElementById('banner').className === 'bad' && !$(says sentence 'no automatic failover')" \
     "the dead primary is no standby=$(says sites 'was primary')"
@@ -91,7 +91,7 @@ told() { curl -s -m 5 "http://$net.$1:8008/clusters" | jq -e "$2"; }
 result 'off: another member is asked' await told 16 '.own.overview.member == "wit1"'
 look off 16 degraded "who was asked instead, and how old that is=$(says lines 'wit2 on this host does not answer: showing the view of wit1') && /(now|ago)/.test(document.getElementById('as').innerText)" \
     "its colour is that member's=document.getElementById('banner').className === 'warn'"
-result 'clusters: both were asked' await told 17 '[.clusters[] | select(.overview.cluster == "payments" or (.why and .why != "waiting for its reply"))] | length == 2'
+result 'clusters: both were asked' await told 17 '[.clusters[] | select(.overview.cluster == "payments" or (.why and .why != "waiting for a reply"))] | length == 2'
 look clusters 17 healthy "the other cluster with its state and its sentence=$(says clusters 'payments DEGRADED') && $(says clusters 'If db1 died now: ')" \
     "one that does not answer is not green=$(says clusters 'no answer') && document.querySelector('#clusters .faint') !== null" \
     "its own state stays its own=document.getElementById('banner').className === 'good'"

@@ -37,9 +37,9 @@ static const struct row {
 } rows[] = {
     {"ABc", "the loss of one more would stop writes", "no fault tolerance", NULL},
     {"ABcd", NULL, NULL, NULL},
-    {"ABcde", "the loss of 1 instead of 2", NULL, "4 voters survive the loss of only 1"},
-    {"ABBcc", "the loss of 1 instead of 2", NULL, "the loss of site b"},
-    {"AABc", NULL, NULL, "the loss of site a"},
+    {"ABcde", "the loss of only 1 instead of 2", NULL, "4 voters, the cluster tolerates the loss of only 1"},
+    {"ABBcc", "the loss of only 1 instead of 2", NULL, "if site b failed"},
+    {"AABc", NULL, NULL, "if site a failed"},
     {"AbcD", "no standby would be left", NULL, NULL},
     {"Ab", NULL, NULL, NULL},
 };

@@ -112,7 +112,7 @@ START_TEST(lines_worst_first)
     char *said = json_dumps(list, JSON_COMPACT);
     ck_assert_str_eq(
         said,
-        "[[5,\"commits are blocked: fewer standbys are streaming than must acknowledge them\"],"
+        "[[5,\"commits are blocked: too few synchronous standbys are streaming\"],"
         "[5,\"db2: port 5432 is in use\"],"
         "[4,\"db1: WAL archiving is behind: archive_command fails or hangs (run \\\"pgmesh doctor\\\" on its "
         "host for details)\"],"

@@ -91,8 +91,7 @@ static void fill_parameters(void)
         if (!apply(line, true))
             break;
     }
-    ck_assert(strstr(problem.fact, "no space for another cluster-wide parameter") &&
-              strstr(problem.hint, "node.conf"));
+    ck_assert(strstr(problem.fact, "too many cluster-wide parameters") && strstr(problem.hint, "node.conf"));
 }
 
 /* Run 0 fills the roster with commands.  Run 1 fills it without a reserve, as a released member does. */
@@ -142,7 +141,7 @@ START_TEST(what_cannot_be_stored_is_refused)
     ck_assert(apply(sign_person(), true));
     ck_assert_int_eq(mkdir(scratch_path("roster.tmp"), 0700), 0);
     ck_assert(!apply(sign_revocation(OPS + 1), _i == 0) && !cluster.members[OPS].member.revoked);
-    ck_assert(strstr(problem.fact, "could not store the roster") != NULL);
+    ck_assert(strstr(problem.fact, "could not save the change") != NULL);
     assert_disk_matches();
     ck_assert_int_eq(rmdir(scratch_path("roster.tmp")), 0);
     ck_assert(apply(line, _i == 0) && cluster.members[OPS].member.revoked);

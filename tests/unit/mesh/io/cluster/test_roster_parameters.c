@@ -211,7 +211,7 @@ static const struct refused_row {
     {"a program by one of two", program_alone, "requires two-person approval"},
     {"a program by one person twice", program_approved_by_self, "an operator without permission"},
     {"a program approved by an operator", program_approved_by_operator, "an operator without permission"},
-    {"a number far ahead", far_ahead, "too high"},
+    {"a number far ahead", far_ahead, "too far ahead"},
 };
 
 START_TEST(what_is_refused)
@@ -354,7 +354,7 @@ START_TEST(there_is_a_limit)
         if (!take(line_of(OPS + 1, name, value, (uint64_t)set + 1, &base.keys[OPS])))
             break;
     }
-    ck_assert(set > 10 && set < 100 && strstr(problem.fact, "no space") != NULL);
+    ck_assert(set > 10 && set < 100 && strstr(problem.fact, "too many cluster-wide") != NULL);
     ck_assert(now.n == set && roster_text(&roster, text) > 0);
     ck_assert(take(line_of(OPS + 1, "app.p0", "1", 200, &base.keys[OPS])));
     roster_sign_revocation(text, &cluster, WIT1 + 1, 1, &base.root);

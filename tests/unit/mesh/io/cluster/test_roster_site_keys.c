@@ -263,7 +263,7 @@ START_TEST(a_door_takes_an_admin)
     d.who = DB1 + 1;
     door_sign(line, &cluster, &d, 1, &base.keys[DB1]);
     ck_assert(!take(line) && strstr(problem.fact, "an operator without permission"));
-    ck_assert(!take(door_line("fra", 1, 1, 9000000)) && strstr(problem.fact, "too high"));
+    ck_assert(!take(door_line("fra", 1, 1, 9000000)) && strstr(problem.fact, "too far ahead"));
     roster_sign_words(line, &cluster, "door 4 1 Fra!", 1, &base.keys[OPS]);
     ck_assert(!take(line) && strstr(problem.fact, "malformed"));
     ck_assert_int_eq(roster.n, 0);
@@ -310,7 +310,7 @@ START_TEST(sites_are_limited)
         snprintf(site, sizeof site, "s%d", i);
         ck_assert(take(door_line(site, 1, 1, (uint64_t)i + 1)));
     }
-    ck_assert(!take(door_line("more", 1, 1, 20)) && strstr(problem.fact, "no space"));
+    ck_assert(!take(door_line("more", 1, 1, 20)) && strstr(problem.fact, "too many site keys"));
     ck_assert(take(door_line("s0", 2, 2, 21)));
 }
 END_TEST

@@ -142,7 +142,7 @@ START_TEST(a_door_without_a_relay_is_refused)
     door.n_relays = 0;
     ck_assert(host_credentials_write(scratch_path("door.key"), &door, &problem));
     ck_assert(!host_credentials_read(scratch_path("door.key"), &got, &problem));
-    ck_assert_ptr_nonnull(strstr(problem.fact, "a line is missing"));
+    ck_assert_ptr_nonnull(strstr(problem.fact, "lacks one of the required lines"));
 }
 END_TEST
 
