@@ -68,7 +68,7 @@ starters() {
 }
 
 case ${1:-} in build | run | inside | programs | root) ;; *) sed -n '2,/^set /{/^set /d;s/^# \{0,1\}//;p}' "$0" >&2; exit 2 ;; esac
-[ "$(id -u)" -eq 0 ] || fail 'root privileges are required' 'The compiler is installed into a root of its own, below build/arm64.' 'Run it as root.'
+[ "$(id -u)" -eq 0 ] || fail 'root privileges are required' 'The cross-compiler is installed into a chroot under build/arm64.' 'Run this command as root.'
 make_root "$root" bookworm --architectures=amd64,arm64 --include="$include" ||
     fail 'could not create the arm64 root file system' "$(why_no_root "$root")" "The whole log is in $root.log."
 

@@ -114,7 +114,7 @@ choose_cluster() { # sets cluster: the one that had these data, or a free name
         [ -e "$debian/$cluster" ] || return 0
     done
     cluster=$major/main
-    [ ! -e "$debian/$cluster" ] || fail "could not find a free name for Debian's cluster" "\"$debian/$cluster\" belongs to another cluster."
+    [ ! -e "$debian/$cluster" ] || fail "could not find an unused name for the new Debian cluster" "\"$debian/$cluster\" belongs to another cluster."
 }
 
 # When pg_createcluster fails, it drops the cluster together with its data. So it never sees the real data directory.
@@ -138,7 +138,7 @@ give_cluster() {
     elif is_marked "$conf"; then
         release_cluster "$conf"
     fi
-    names_data "$conf" || fail "Debian's cluster $cluster does not have the data directory \"$data\""
+    names_data "$conf" || fail "Debian's cluster $cluster is not configured to use the data directory \"$data\""
 }
 
 query() { # database, statements: as the superuser, whatever defaults its role and the database have
@@ -183,7 +183,7 @@ choose_heir() { # sets heir: nothing if the roles own nothing
     case $(query "$database" "SELECT rolsuper OR rolcreaterole OR rolcreatedb OR rolcanlogin OR rolreplication OR rolbypassrls
         OR EXISTS (SELECT FROM pg_auth_members WHERE r.oid IN (member, roleid)) FROM pg_roles r WHERE rolname = '$heir'") in
         '') query "$database" "CREATE ROLE $heir" >/dev/null ;;
-        t) printf 'Role %s already exists, and has privileges or members. Rename it.\n' "$heir" >&2; return 1 ;;
+        t) printf 'Role %s already exists, and has privileges or members. Rename it, because pgmesh needs an unprivileged role of that name.\n' "$heir" >&2; return 1 ;;
     esac
 }
 
@@ -215,7 +215,7 @@ read_status() { # sets serving, primary, closed, enforced and left_out
     serving=yes
     answer=$(pgmesh status --control "$socket" --output json 2>&1) || serving=
     printf '%s\n' "$answer" | grep -q '^  "members":' ||
-        fail "could not get the status of $member" "$(pgmesh status --control "$socket" 2>&1 || :)"
+        fail "could not get the status of member \"$member\"" "$(pgmesh status --control "$socket" 2>&1 || :)"
     primary=$(printf '%s\n' "$answer" | sed -n 's/^  "primary": "\(.*\)",$/\1/p')
     closed=$(printf '%s\n' "$answer" | sed -n 's/^  "paused_permanently": true,$/yes/p')
     enforced=$(printf '%s\n' "$answer" | sed -n 's/^  "pause_enforced": true,$/yes/p')
@@ -226,28 +226,30 @@ read_status() { # sets serving, primary, closed, enforced and left_out
 choose_part() { # sets part: primary or other
     part=primary
     if [ -n "$as_primary" ]; then
-        [ "$role" = database ] || fail "$member is a $role, and has no data"
+        [ "$role" = database ] || fail "cannot use --as-primary, because member \"$member\" is not a database server"
         systemctl is-active --quiet "$unit" || return 0
         read_status
         [ -z "$closed" ] || [ "$primary" = "$member" ] ||
-            fail "$primary is leaving pgmesh as the primary, or has left" "There would be two primaries." \
-                "If its host is lost, stop $unit and run this command again."
+            fail "member \"$primary\" has already been chosen to continue as the primary without pgmesh" \
+                "Making this server writable would create two primaries." \
+                "If the host of $primary is permanently lost, stop $unit and run this command again."
         [ -z "$serving" ] || [ "$primary" = "$member" ] ||
-            fail "$primary is the primary, and accepts writes" "There would be two primaries." "Run this command on the host of $primary."
+            fail "member \"$primary\" is the primary, and accepts writes" "Making this server writable would create two primaries." \
+                "Run this command on the host of $primary."
         [ -z "$serving" ] || as_primary=
     elif systemctl is-active --quiet "$unit"; then
         read_status
         if [ "$primary" != "$member" ]; then
             part=other
             [ -z "$serving" ] || [ -n "$left_out" ] || fail "the cluster is still in service, and its primary is $primary" "" \
-                "Run this command on the host of $primary first. To take out only $member, run \"pgmesh member remove $member\" first."
+                "Run this command on the host of $primary first. To remove only $member from the cluster, run \"pgmesh member remove $member\" first."
         elif [ -z "$serving$closed" ]; then
-            fail "$member is the primary, but does not accept writes" "Another member may take over." \
+            fail "member \"$member\" is the primary, but does not accept writes" "A standby may be about to be promoted." \
                 "See \"pgmesh status\". If all other members are permanently stopped, add --as-primary."
         fi
     elif [ "$role" = database ]; then
-        fail "$member is not running" "Only a running member knows whether it is the primary." \
-            "Start $unit. If it has the newest data and all other members are permanently stopped, add --as-primary."
+        fail "member \"$member\" is not running" "The member must be running so that this command can check whether it is the primary." \
+            "Start $unit. Alternatively, if this server has the newest data and all other members are permanently stopped, add --as-primary."
     else
         part=other
     fi
@@ -261,17 +263,18 @@ read_server() { # node.conf: sets data, port, sockets, major and programs
     case $major in '' | *[!0-9]*) fail "\"$data\" is not a data directory" ;; esac
     programs=/usr/lib/postgresql/$major/bin
     if ! command -v pg_createcluster >/dev/null || [ ! -x "$programs/postgres" ]; then
-        fail "Debian's package postgresql-$major is not installed" "" 'To leave by hand, see "Uninstall" in docs/deploy/packages.md.'
+        fail "Debian's package postgresql-$major is not installed" "" 'To remove pgmesh manually, see "Uninstall" in docs/deploy/packages.md.'
     fi
     case $(setting "$1" bin_dir) in
         auto | /usr/lib/postgresql/*) ;;
-        *) fail "$member does not run Debian's PostgreSQL" "Its bin_dir is \"$(setting "$1" bin_dir)\"." \
-            'To leave by hand, see "Uninstall" in docs/deploy/packages.md.' ;;
+        *) fail "member \"$member\" does not use Debian's PostgreSQL packages" "Its bin_dir is \"$(setting "$1" bin_dir)\"." \
+            'To remove pgmesh manually, see "Uninstall" in docs/deploy/packages.md.' ;;
     esac
 }
 
 check_cluster() {
-    as_owner test -r "$data/pgmesh.conf" -a -r "$data/pgmesh_hba.conf" || fail "PostgreSQL has not run under pgmesh in \"$data\""
+    as_owner test -r "$data/pgmesh.conf" -a -r "$data/pgmesh_hba.conf" || fail "data directory \"$data\" does not contain the configuration files that pgmesh writes" \
+        "pgmesh has never started PostgreSQL in this directory, or the files are not readable."
     for folder in "$conf" "$debian/$major" "$debian"; do
         [ ! -e "$folder" ] || break
     done
@@ -283,14 +286,15 @@ pause_failover() { # options of "pgmesh pause"
     [ -z "$as_primary" ] || return 0
     read_status
     [ -n "$closed" ] || (cd "$here" && pgmesh pause --control "$socket" --permanent "$@") ||
-        fail "could not pause automatic failover" "$member continues to run." \
-            "Name an admin key with --key FILE. If a second admin must approve, run this command again afterwards."
+        fail "could not pause automatic failover" "Member \"$member\" is still running under pgmesh." \
+            "Specify an admin key with --key FILE. If a second admin's approval is required, run this command again after the approval."
     read_status
     # A primary of version 0.1 stores the pause without checking that the voters will keep it.
-    [ -n "$enforced" ] || fail "too few members support a permanent pause" "$member continues to run, with failover paused." \
+    [ -n "$enforced" ] || fail "too few members run a pgmesh version that can disable failover permanently" \
+        "Member \"$member\" is still running under pgmesh, and automatic failover is paused." \
         "Upgrade pgmesh on all members and reload their services, then run this command again."
     [ "$primary" = "$member" ] ||
-        fail "$primary has become the primary in the meantime" "Failover is paused permanently." "Run this command on the host of $primary."
+        fail "member \"$primary\" became the primary while this command was running" "Failover is paused permanently." "Run this command on the host of $primary."
 }
 
 stop_member() { # what a repeated command must know
@@ -331,9 +335,9 @@ leave_as_primary() { # node.conf, options of "pgmesh pause"
     printf 'done\n' >"$etc/$member/left"
     printf "PostgreSQL now runs as Debian's cluster %s on port %s, without the slots and roles of pgmesh.\n" "$cluster" "$port"
     printf 'Its configuration is in %s.\n' "$conf"
-    [ -z "$heir" ] || printf 'What those roles owned now belongs to the role %s, which has no privileges.\n' "$heir"
+    [ -z "$heir" ] || printf 'Objects that were owned by the roles of pgmesh now belong to the role %s, which has no privileges.\n' "$heir"
     list_settings "$conf/postgresql.conf" 0 | awk '{ last[$1] = $0 } END { for (name in last) print last[name] }' |
-        grep -F -e "$etc/$member/" -e "$var/$member/" | sed "s/^/Warning: this setting still needs the member's directory: /"
+        grep -F -e "$etc/$member/" -e "$var/$member/" | sed "s/^/Warning: this setting still refers to a file in the member's directory: /"
     printf 'Now run "pgmesh-member leave MEMBER" on the hosts of the other members.\n'
 }
 
@@ -351,7 +355,7 @@ leave() { # member, options
             --as-primary) as_primary=yes ;;
             --key=* | --key-passphrase-file=*) set -- "$@" "$1" ;;
             --key | --key-passphrase-file)
-                [ "$count" -gt 1 ] || wrong "option \"$1\" needs a value"
+                [ "$count" -gt 1 ] || wrong "option \"$1\" requires a value"
                 set -- "$@" "$1" "$2"
                 shift
                 count=$((count - 1)) ;;
@@ -360,7 +364,7 @@ leave() { # member, options
         shift
         count=$((count - 1))
     done
-    [ "$(id -u)" -eq 0 ] || fail "only root may take a member out of pgmesh"
+    [ "$(id -u)" -eq 0 ] || fail "must be root to remove a member from pgmesh"
     cd / # PostgreSQL's user may not be allowed into the current directory.
     settings=$etc/$member/node.conf
     if [ -f "$settings" ]; then
@@ -373,12 +377,12 @@ leave() { # member, options
     elif [ -f "$settings.left" ]; then
         settings=$settings.left part=primary
         cluster=$(cat "$etc/$member/left")
-        [ "$cluster" != 'done' ] || { printf '%s has already left.\n' "$member"; return; }
+        [ "$cluster" != 'done' ] || { printf 'Member %s has already left pgmesh.\n' "$member"; return; }
         owner=$(setting "$settings" user)
     else
-        fail "there is no member \"$member\" on this host" "" 'See "pgmesh-member list".'
+        fail "there is no member \"$member\" on this host" "" 'Run "pgmesh-member list" to see the installed members.'
     fi
     if [ "$part" = primary ]; then leave_as_primary "$settings" "$@"; else leave_as_other; fi
-    printf '%s has left. Its keys and logs remain in %s and %s; delete them when you no longer need them.\n' \
+    printf 'Member %s has left pgmesh. Its keys and logs remain in %s and %s; delete them when you no longer need them.\n' \
         "$member" "$etc/$member" "$var/$member"
 }

@@ -44,7 +44,7 @@ key=${REPO_KEY:-pgmesh packages}
 fingerprint() { { gpg --batch --with-colons --list-secret-keys "$key" 2>/dev/null || :; } | awk -F : '$1 == "fpr" && !seen++ { print $10 }'; }
 signer=$(fingerprint)
 if [ -z "$signer" ]; then
-    [ -z "${REPO_KEY:-}" ] || fail "your GnuPG has no secret key \"$REPO_KEY\"" 'REPO_KEY names the key that signs the repository.' 'To list the keys: gpg --list-secret-keys'
+    [ -z "${REPO_KEY:-}" ] || fail "your GnuPG keyring has no secret key \"$REPO_KEY\"" 'REPO_KEY names the key that signs the repository.' 'To list the keys: gpg --list-secret-keys'
     # RSA: older versions of rpm know no Ed25519.
     gpg --batch --quiet --passphrase '' --quick-generate-key "$key" rsa3072 sign never
     signer=$(fingerprint)
@@ -88,4 +88,4 @@ if [ "${#rpms[@]}" -gt 0 ]; then
     printf '[pgmesh]\nname=pgmesh\nbaseurl=%s/rpm\nenabled=1\ngpgcheck=1\nrepo_gpgcheck=1\ngpgkey=%s/pgmesh.asc\n' "$url" "$url" >"$out/pgmesh.repo"
 fi
 
-printf '%s is ready for %s\n' "$out" "$url"
+printf 'The repository in %s is ready to be published at %s\n' "$out" "$url"

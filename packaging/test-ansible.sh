@@ -69,7 +69,7 @@ refused() {
     expect 'and it says who is missing' says limited 'these are missing: wit1'
     expect 'nor with a role that does not exist' not play role -e pgmesh_packages="$work/deb" -e "@$scratch/secrets.yml" -e pgmesh_role=king
     expect 'nor with a relay beside a database' not play relay-of-a-database -e pgmesh_packages="$work/deb" -e "@$scratch/secrets.yml" -e pgmesh_relay=true
-    expect 'and it says who may have one' says relay-of-a-database 'pgmesh_relay is for witnesses and observers'
+    expect 'and it says who may have one' says relay-of-a-database 'Only witnesses and observers can set pgmesh_relay'
     expect 'nothing is installed by then' not quietly on db1 sh -c 'command -v pgmesh'
     expect 'nor with a setting that does not exist' not play setting -e pgmesh_packages="$work/deb" -e "@$scratch/secrets.yml" -e '{"pgmesh_settings": ["leese=1s"]}'
     expect 'and it says what init says' says setting 'leese'

@@ -64,7 +64,7 @@ install_modules() {
     local module path
     for module in "${modules[@]}"; do
         path=$(modprobe -d "$out/kernel" -S "$release" --show-depends "$module" 2>/dev/null | sed -n 's/^insmod \([^ ]*\).*/\1/p')
-        [ -n "$path" ] || fail "the kernel has no module $module" "modprobe --show-depends $module names nothing." 'Check that this is the expected kernel.'
+        [ -n "$path" ] || fail "the kernel has no module $module" "modprobe --show-depends $module found no file." 'Check that this is the expected kernel.'
         printf '%s\n' "$path"
     done | sort -u >"$out/modules"
     while read -r path; do install -D -m 644 "$path" "$root/${path#"$out/kernel/"}"; done <"$out/modules"
@@ -126,7 +126,7 @@ make_iso() {
     xorriso -as mkisofs -quiet -r -o "$out/pgmesh-witness.iso" -b boot/bios.img -no-emul-boot -boot-load-size 4 -boot-info-table --grub2-boot-info \
         --grub2-mbr /usr/lib/grub/i386-pc/boot_hybrid.img --protective-msdos-label --efi-boot boot/efi.img -efi-boot-part --efi-boot-image "$tree" \
         -- -volid PGMESHWITNESS -volume_date all_file_dates "=$SOURCE_DATE_EPOCH" -volume_date uuid "${id//-/}" >"$out/xorriso.log" 2>&1 ||
-        { tail -n 5 "$out/xorriso.log" >&2; fail 'could not create the image' 'xorriso failed, see above.' 'packaging/install-deps.sh appliance'; }
+        { tail -n 5 "$out/xorriso.log" >&2; fail 'could not create the image' 'xorriso failed, see above.' 'Run "packaging/install-deps.sh appliance" to install the required tools.'; }
 }
 
 # ---- OCI image layout (image-spec 1.0): one layer with the witness and its libraries -----------------------------------
@@ -172,7 +172,7 @@ make_oci() {
 kernel
 say 'assembling the system'
 make_root
-say 'packing it'
+say 'creating the images'
 make_initrd
 make_iso
 make_oci

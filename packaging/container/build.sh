@@ -78,4 +78,4 @@ mmdebstrap --format=tar --variant=minbase \
     { tail -n 10 "$out/build.log" >&2; rm -f "$out/root.tar.new"; fail "could not build the root file system from Debian's packages" 'mmdebstrap failed, see above.' "Check that apt's sources are reachable."; }
 mv "$out/root.tar.new" "$out/root.tar"
 cp "$here/Containerfile" "$here/compose.yaml" "$out/"
-printf 'root.tar %d MiB. Next: podman build -t pgmesh %s\n' $(($(stat -c %s "$out/root.tar") >> 20)) "${out#"$PWD/"}"
+printf 'Created root.tar (%d MiB). To build the image, run: podman build -t pgmesh %s\n' $(($(stat -c %s "$out/root.tar") >> 20)) "${out#"$PWD/"}"

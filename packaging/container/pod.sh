@@ -44,8 +44,8 @@ check_volume() {
     for installed in "$etc"/*/cluster; do
         [ -e "$installed" ] || continue
         if [ "$installed" != "$etc/$member/cluster" ] || ! cmp -s "$installed" "$source/cluster"; then
-            fail "the volume belongs to another member or cluster than the files in $source" \
-                "Install the values that this volume was created with. If its data is no longer needed, delete the volume."
+            fail "the volume belongs to another member or cluster, and does not match the files in $source" \
+                "Install the chart with the values.yaml that this volume was created with. If the data on the volume is no longer needed, delete the volume."
         fi
     done
 }
@@ -98,7 +98,7 @@ install_files() {
     elif [ ! -e "$config" ]; then
         sync -f "$new" && mv -T "$new" "$etc/$member" && refused=no && return
     elif ! cmp -s "$new/cluster" "$etc/$member/cluster"; then
-        say "the files in $source belong to another cluster; keeping the previous ones"
+        say "the files in $source belong to another cluster; keeping the previous files"
     elif ! "$program" --config "$new/node.conf" --check >&2; then
         say "the configuration in $source is invalid; keeping the previous one"
     else

@@ -41,7 +41,7 @@ select_primary() { # cluster, term, member
                 spec: {selector: $selector}} end') || { problem='the reply is not a Service'; return 1; }
     case $change in
         '') ;;
-        '{'*) problem=$(patch_object "services/$1-rw" "$change") && say "Service $1-rw selects $3, the primary of term $2" ;;
+        '{'*) problem=$(patch_object "services/$1-rw" "$change") && say "Service $1-rw now points to $3, the primary of term $2" ;;
         *) problem="Service $1-rw is at term $change, which is later than $2"; return 1 ;;
     esac
 }

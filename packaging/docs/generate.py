@@ -286,7 +286,15 @@ def format_annotation(text: str) -> str:
     """Replaces Prometheus's templates with placeholders that read like the values."""
     units = {"humanizePercentage": "%", "humanizeDuration": " seconds", "humanize1024": " bytes"}
     text = re.sub(r"\{\{ \$value(?: \| (\w+))? \}\}B?", lambda value: "_N_" + units.get(value[1], ""), text)
-    return format_text(re.sub(r"\{\{ \$labels\.(\w+) \}\}", lambda label: f"_{label[1].upper()}_", text))
+    text = re.sub(r"\{\{ \$labels\.(\w+) \}\}", lambda label: f"_{label[1].upper()}_", text)
+    # Markdown has no italics inside code.
+    return format_text(re.sub(r"`[^`]*`", lambda code: re.sub(r"\b_([A-Z]+)_\b", r"\1", code[0]), text))
+
+
+def format_duration(duration: str) -> str:
+    number, unit = find_all(r"\A(\d+)([smh])\Z", duration, f'simple duration in "{duration}"')[0].groups()
+    names = {"s": "second", "m": "minute", "h": "hour"}
+    return f"{number} {names[unit]}{'' if number == '1' else 's'}"
 
 
 def write_alerts(_: str) -> str:
@@ -297,7 +305,8 @@ def write_alerts(_: str) -> str:
         severity = find_all(r"severity: (\w+)", rule[2], f"severity of {rule[1]}")[0][1]
         expression = find_all(r"expr: [>|]?(.*?)\n {8}\w", rule[2], f"expression of {rule[1]}")[0][1]
         text = format_annotation(f"{fields['summary']}. {fields['description']}")
-        facts = f"Severity: {severity}. Fires {'after ' + fields['for'] if 'for' in fields else 'at once'}."
+        when = f"when the condition below has held for {format_duration(fields['for'])}" if "for" in fields else "as soon as the condition below holds"
+        facts = f"Severity: {severity}. The alert fires {when}."
         if "runbook" in fields:
             facts += f" See {format_text(fields['runbook'])}."
         code = "".join(f"    {line.strip()}\n" for line in expression.strip().split("\n"))

@@ -580,12 +580,12 @@ tests:
           - exp_labels: {severity: critical, cluster: orders, schedule: diff}
             exp_annotations:
               summary: "Backup schedule diff of orders has no recent good backup"
-              description: "A scheduled backup has failed, did not start, or has run for more than a day. Run pgmesh backup to see the state of each schedule."
+              description: "A scheduled backup has failed, did not start, or has run for more than a day. Run `pgmesh backup` to see the state of each schedule."
               runbook: "docs/guides/backup.md"
           - exp_labels: {severity: critical, cluster: orders, schedule: full}
             exp_annotations:
               summary: "Backup schedule full of orders has no recent good backup"
-              description: "A scheduled backup has failed, did not start, or has run for more than a day. Run pgmesh backup to see the state of each schedule."
+              description: "A scheduled backup has failed, did not start, or has run for more than a day. Run `pgmesh backup` to see the state of each schedule."
               runbook: "docs/guides/backup.md"
   - name: "PgmeshBackupOverdue stays quiet"
     interval: 1m

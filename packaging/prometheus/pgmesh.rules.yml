@@ -30,7 +30,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "PostgreSQL on {{ $labels.member }} of {{ $labels.cluster }} is not responding"
-          description: "If it was the primary, check for FailoverOccurred. Otherwise the cluster has lost a standby."
+          description: "Run `pgmesh status`. If this server was the primary, check that a standby has been promoted."
           runbook: "docs/runbooks/README.md"
 
       - alert: PostgresHighConnections
@@ -87,7 +87,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "No primary of {{ $labels.cluster }} accepts writes"
-          description: "An automatic failover has not happened. Run pgmesh status and pgmesh why-not to find out why."
+          description: "An automatic failover has not happened. Run `pgmesh status` and `pgmesh why-not` to find out why."
           runbook: "docs/runbooks/standby-not-promoted.md"
 
       - alert: AllDatabasesDown
@@ -109,7 +109,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.cluster }} failed over to another primary"
-          description: "Run pgmesh why for the cause, and check that the old primary has rejoined as a standby."
+          description: "Run `pgmesh why` to see the cause, and check that the old primary has rejoined as a standby."
           runbook: "docs/runbooks/primary-down.md"
 
       - alert: ManyFailovers
@@ -122,7 +122,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.cluster }} failed over {{ $value | humanize }} times within an hour"
-          description: "Check the network, disks and memory. While you investigate, pgmesh pause stops automatic failover."
+          description: "Check the network, disks and memory. To stop automatic failover while you investigate, run `pgmesh pause`."
           runbook: "docs/runbooks/many-failovers.md"
 
       - alert: FailoverSlow
@@ -135,7 +135,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A failover of {{ $labels.cluster }} took more than two seconds after the failure was detected"
-          description: "Run pgmesh why to see which phase was slow."
+          description: "Run `pgmesh why` to see which phase was slow."
 
   - name: pgmesh
     rules:
@@ -153,7 +153,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Prometheus cannot scrape {{ $labels.instance }}"
-          description: "The host, its network or pgmesh-http is down, or Prometheus needs a token. Alerts that depend on this member cannot fire."
+          description: "Check that the host is reachable, that `pgmesh-http` is running, and that Prometheus has a token if one is required. Alerts that depend on this member cannot fire."
 
       - alert: PgmeshAllTargetsDown
         expr: max by (job) (up{job=~".*pgmesh.*"}) == 0
@@ -170,7 +170,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Member {{ $labels.member }} of {{ $labels.cluster }} is not responding on its own host"
-          description: "Its process is down or hanging. Check its log."
+          description: "The member's process has stopped or is hanging. Check the member's log."
 
       - alert: PgmeshMemberDown
         expr: max by (cluster, peer) (pgmesh_member_up) == 0 unless on (cluster, peer) pgmesh:maintenance
@@ -178,7 +178,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "No other member of {{ $labels.cluster }} can reach {{ $labels.peer }}"
-          description: "Run pgmesh ready to see whether the cluster can tolerate another failure."
+          description: "Run `pgmesh ready` to see whether the cluster can tolerate another failure."
 
       - alert: PgmeshQuorumLost
         expr: max by (cluster) (pgmesh:pgmesh_quorum:told) == 0
@@ -186,7 +186,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "No member of {{ $labels.cluster }} can reach a quorum"
-          description: "No primary can keep its lease or be elected. Restore the missing voters or their network."
+          description: "Without a quorum of the voters, no server can accept writes. Restart the missing voters, or repair their network."
           runbook: "docs/runbooks/lost-majority.md"
 
       - alert: PgmeshCutOff
@@ -195,7 +195,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.member }} of {{ $labels.cluster }} is cut off from the majority"
-          description: "The other members continue. Run pgmesh links to see which links have failed."
+          description: "The other members still have a quorum. Run `pgmesh links` to see which links have failed."
           runbook: "docs/runbooks/partition.md"
 
       - alert: PgmeshVoterMissing
@@ -204,7 +204,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} voters of {{ $labels.cluster }} are not voting"
-          description: "They are down or unreachable, or have lost their vote files. Run pgmesh members."
+          description: "These members are down or unreachable, or have lost the file that stores their votes. Run `pgmesh members` to see which members are affected."
 
       - alert: PgmeshNoTakeover
         expr: max by (cluster) (pgmesh_takeover_possible) == 0 and on (cluster) max by (cluster) (failover_primary_healthy) == 1
@@ -212,7 +212,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "If the primary of {{ $labels.cluster }} failed now, no standby would be promoted"
-          description: "Failover is paused, too few voters are reachable, or no standby has every commit. Run pgmesh status."
+          description: "Failover is paused, too few voters are reachable, or no standby has every commit. Run `pgmesh status` to see the reason."
 
       - alert: PgmeshCommitsWait
         expr: max by (cluster) (pgmesh_commits_wait and on (cluster, member) pgmesh_primary == 1) == 1
@@ -220,7 +220,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Commits in {{ $labels.cluster }} are blocked because too few standbys acknowledge them"
-          description: "In strict mode, commits wait until a standby returns or you run pgmesh durability sync."
+          description: "In strict mode, commits wait until a standby returns. To let the primary continue without a standby, run `pgmesh durability sync`."
 
       - alert: PgmeshSyncEmpty
         expr: >
@@ -239,8 +239,8 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "The commits of {{ $labels.cluster }} are in only one site"
-          description: "No standby in another site acknowledges them. If the primary's site is lost, there is no automatic failover."
+          summary: "Commits in {{ $labels.cluster }} are stored in only one site, although two are configured"
+          description: "No standby outside the primary's site is acknowledging commits. If the primary's site is lost, there is no automatic failover."
 
       - alert: PgmeshPaused
         expr: max by (cluster) (pgmesh_paused) == 1
@@ -248,7 +248,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Automatic failover of {{ $labels.cluster }} has been paused for more than an hour"
-          description: "Run pgmesh status for the reason, and pgmesh resume to end the pause."
+          description: "Run `pgmesh status` to see the reason, and `pgmesh resume` to end the pause."
 
       - alert: PgmeshLeaseShort
         expr: pgmesh_primary == 1 and pgmesh_lease_left_seconds / pgmesh_lease_seconds < 0.3
@@ -256,7 +256,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The lease of {{ $labels.member }} of {{ $labels.cluster }} is being renewed late"
-          description: "Less than a third of the lease remains. The network is slow or the host is overloaded."
+          description: "Less than a third of the primary's lease remains. If the lease expires, the primary is stopped. Check for a slow network or an overloaded host."
 
       - alert: PgmeshLoopLate
         expr: pgmesh_loop_late_seconds > 0.2
@@ -264,7 +264,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.member }} of {{ $labels.cluster }} waited {{ $value | humanizeDuration }} for CPU time"
-          description: "The host is overloaded. A slightly longer delay would cause a failover with the default lease."
+          description: "The host is overloaded. On the primary, a slightly longer delay would let the default lease expire and cause a failover."
 
       - alert: PgmeshForeignKey
         expr: increase(pgmesh_frames_refused_total{reason="refused_key"}[10m]) > 0
@@ -277,8 +277,8 @@ groups:
         expr: increase(pgmesh_http_joins_total{result="used"}[10m]) > 0
         labels: {severity: critical}
         annotations:
-          summary: "A join token was presented to {{ $labels.member }} of {{ $labels.cluster }} a second time"
-          description: "Check who used it first with pgmesh member invite --list. If that was not your host, revoke the member."
+          summary: "A single-use join token was presented to {{ $labels.member }} of {{ $labels.cluster }} a second time"
+          description: "The token may have been stolen. Run `pgmesh member invite --list` to see which address used it first. If that address is not yours, revoke the invited member."
           runbook: "docs/runbooks/stolen-key.md"
 
       - alert: PgmeshFlushSlow
@@ -286,14 +286,14 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "A small write and flush of PostgreSQL on {{ $labels.member }} of {{ $labels.cluster }} takes {{ $value | humanizeDuration }}"
-          description: "Every commit takes at least that long. If a write exceeds answer_timeout, the primary is failed over."
+          summary: "Flushing a small test write to disk on {{ $labels.member }} of {{ $labels.cluster }} takes {{ $value | humanizeDuration }}"
+          description: "Every commit takes at least that long. If the test write takes longer than answer_timeout on the primary, pgmesh fails over to a standby."
 
       - alert: PgmeshArchiveLate
         expr: pgmesh_archive_waiting_seconds > 300
         labels: {severity: critical}
         annotations:
-          summary: "WAL of {{ $labels.cluster }} has waited for the archive for {{ $value | humanizeDuration }}"
+          summary: "WAL of {{ $labels.cluster }} has been waiting to be archived for {{ $value | humanizeDuration }}"
           description: "archive_command on {{ $labels.member }} is failing, hanging or too slow. Recent WAL cannot be restored, and pg_wal keeps growing."
           runbook: "docs/guides/backup.md"
 
@@ -306,7 +306,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Backup schedule {{ $labels.schedule }} of {{ $labels.cluster }} has no recent good backup"
-          description: "A scheduled backup has failed, did not start, or has run for more than a day. Run pgmesh backup to see the state of each schedule."
+          description: "A scheduled backup has failed, did not start, or has run for more than a day. Run `pgmesh backup` to see the state of each schedule."
           runbook: "docs/guides/backup.md"
 
       - alert: PgmeshBackupFailed
@@ -315,7 +315,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Backup {{ $labels.schedule }} of {{ $labels.cluster }} failed"
-          description: "Run pgmesh backup to see where it ran, and read state/backup.log on that host."
+          description: "Run `pgmesh backup` to see where it ran, and read `state/backup.log` on that host."
           runbook: "docs/guides/backup.md"
 
       - alert: PgmeshArchiveFar
@@ -323,7 +323,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $value | humanize1024 }}B of WAL of {{ $labels.cluster }} is not archived, more than half of what standbys retain"
-          description: "If {{ $labels.member }} is lost, WAL beyond max_slot_wal_keep_size will be missing from the archive. Fix archive_command."
+          description: "Standbys retain unarchived WAL only up to max_slot_wal_keep_size. If the backlog exceeds that limit and {{ $labels.member }} is lost, the archive will have a gap. Fix archive_command."
           runbook: "docs/guides/backup.md"
 
       - alert: PgmeshArchiveGap
@@ -331,7 +331,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The WAL archive of {{ $labels.cluster }} has a gap"
-          description: "Older backups cannot be restored past the gap, so take a base backup now. Run pgmesh status for the missing segments."
+          description: "Older backups cannot be restored past the gap, so take a base backup now. Run `pgmesh status` to see which segments are missing."
           runbook: "docs/guides/backup.md"
 
       - alert: PgmeshSlotKeepsWal
@@ -340,7 +340,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "An unused replication slot on {{ $labels.member }} of {{ $labels.cluster }} retains {{ $value | humanize1024 }}B of WAL"
-          description: "No consumer is connected. PostgreSQL invalidates the slot at max_slot_wal_keep_size. Run pgmesh status on that host for the slot's name."
+          description: "No consumer is connected. PostgreSQL will invalidate the slot when its WAL exceeds max_slot_wal_keep_size. Run `pgmesh status` on that host to see the slot's name."
 
       - alert: PgmeshRoundTripLong
         expr: pgmesh_round_trip_seconds > 0.1
@@ -363,7 +363,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The certificate of {{ $labels.peer }} of {{ $labels.cluster }} expires in {{ $value | humanizeDuration }}"
-          description: "After that, the member cannot start. Run pgmesh member renew."
+          description: "A member cannot start with an expired certificate. Run `pgmesh member renew`."
 
       - alert: PgmeshHostsCutOff
         expr: |
@@ -372,5 +372,5 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $value | humanizePercentage }} of the application hosts in {{ $labels.site }} cannot reach the primary of {{ $labels.cluster }}"
-          description: "Check the network between the sites, and the primary's max_connections. To list the hosts, run pgmesh hosts --site {{ $labels.site }} --state stalled on a relay's host."
+          description: "Check the network between the sites, and the primary's max_connections. To list the hosts, run `pgmesh hosts --site {{ $labels.site }} --state stalled` on a host that runs a relay."
           runbook: "docs/guides/application-hosts.md"

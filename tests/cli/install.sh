@@ -27,7 +27,7 @@ if [ "$(id -u)" = 0 ]; then
         echo 'control_socket = state/ask.sock' >>orders/db1/node.conf
         printf '%s\n' /srv/archive /tmp/archive /home/backup/wal '/srv/a b' >orders/db1/writable
         text=$(member add orders/db1 2>&1)
-        verdict 'an image is made without systemd, too' grep -qE '^Start it|directory is invalid' <<<"$text"
+        verdict 'an image is made without systemd, too' grep -qE '^To start the member|directory is invalid' <<<"$text"
         [ ! -d etc/db1 ] || verdict 'the service waits for the data volume' grep -q '^RequiresMountsFor=/' units/*/mounts.conf
         [ ! -d etc/db1 ] || verdict 'the service lets PostgreSQL write where it did' [ "$(grep '=' units/*/folders.conf | tr '\n' ' ')" = \
             'ReadWritePaths=-/srv/archive BindPaths=-/tmp/archive ProtectHome=read-only ReadWritePaths=-/home/backup/wal ' ]

@@ -70,8 +70,8 @@ phases() {
 firmware $(said 'Booting from\|BdsDxe: starting')
 boot_loader,_kernel_unpacked $(kernel_us)
 kernel_(processor:_with_the_loader) $(said 'The kernel has started')
-init:_drivers,_votes $(said 'The votes are on')
-init:_seed,_network $(said 'The witness starts')
+init:_drivers,_votes $(said 'The witness stores its votes on')
+init:_seed,_network $(said 'Starting the witness')
 witness,_until_it_answers $(said 'The witness is ready')
 the_first_vote $voted $(spent_ms)
 END

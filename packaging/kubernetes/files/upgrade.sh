@@ -63,7 +63,7 @@ choose_next() {
 # The API server refuses an eviction that the disruption budget does not allow.
 evict_pod() { # state, pod, uid
     call_api "$pods/$2/eviction" --output /dev/null --data '{"apiVersion": "policy/v1", "kind": "Eviction",
-        "metadata": {"name": "'"$2"'"}, "deleteOptions": {"preconditions": {"uid": "'"$3"'"}}}' || { report "waiting for the disruption budget to allow replacing $2"; return; }
+        "metadata": {"name": "'"$2"'"}, "deleteOptions": {"preconditions": {"uid": "'"$3"'"}}}' || { report "waiting until the disruption budget allows pod $2 to be replaced"; return; }
     report "replacing $2"
     replaced=yes
 }
@@ -79,7 +79,7 @@ replaced=no
 # shellcheck disable=SC2046,SC2086 # A member's line is split into its words.
 while :; do
     if ! members=$(list_members) || [ -z "$members" ]; then
-        report 'waiting for the API server'
+        report 'waiting for the Kubernetes API server to report the current state of the members'
     elif [ -n "$(select_members outdated-stopped)" ]; then
         delete_pod $(select_members outdated-stopped)
     elif [ "$replaced" = no ] && [ -z "$(select_members 'outdated-.*')" ]; then

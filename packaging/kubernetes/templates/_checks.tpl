@@ -5,7 +5,7 @@
 
 {{- define "pgmesh.checkValues" -}}
 {{- if not (and .Values.cluster .Values.members .Values.hostsToken) }}
-{{- include "pgmesh.refuse" (list "the values describe no cluster" "The chart does not create keys." "Run \"pgmesh init --kubernetes\", and pass the values.yaml that it writes.") }}
+{{- include "pgmesh.refuse" (list "the values do not describe a pgmesh cluster" "The chart needs the members and keys that \"pgmesh init\" generates." "Run \"pgmesh init --kubernetes\", and pass the values.yaml that it writes.") }}
 {{- end }}
 {{- if ne .Values.namespace .Release.Namespace }}
 {{- include "pgmesh.refuse" (list (printf "cluster %q was created for namespace %q" .Values.cluster .Values.namespace) "The namespace is part of the members' addresses." (printf "Pass --namespace %s." .Values.namespace)) }}
@@ -14,10 +14,10 @@
 {{- include "pgmesh.refuse" (list (printf "release %q is not named after cluster %q" .Release.Name .Values.cluster) "pgmesh finds the release by the cluster's name." (printf "Name the release %s." .Values.cluster)) }}
 {{- end }}
 {{- if not .Values.image }}
-{{- include "pgmesh.refuse" (list "no image is specified" "There is no public image." "Build one with \"make container\", push it to your registry, and set the value \"image\".") }}
+{{- include "pgmesh.refuse" (list "no image is specified" "pgmesh does not publish a container image." "Build one with \"make container\", push it to your registry, and set the value \"image\".") }}
 {{- end }}
 {{- range $path, $_ := .Files.Glob "**.key" }}
-{{- include "pgmesh.refuse" (list (printf "the chart's directory contains the key file %q" $path) "Helm would store every file below the chart in Kubernetes." "Move the cluster's directory out of the chart.") }}
+{{- include "pgmesh.refuse" (list (printf "the chart's directory contains the key file %q" $path) "Helm stores every file of the chart's directory in Kubernetes, which would expose the key." "Move the cluster's directory out of the chart.") }}
 {{- end }}
 {{- $all := list .Values.settings .Values.database.settings .Values.port.settings }}
 {{- range $name, $member := .Values.members }}
@@ -52,7 +52,7 @@
 {{- $labels := .spec.selector.matchLabels | default dict }}
 {{- $name := get $labels "pgmesh/member" }}
 {{- if and (eq (get $labels "pgmesh/cluster") $.Values.cluster) (not (hasKey $.Values.members $name)) }}
-{{- include "pgmesh.refuse" (list (printf "member %q is missing from the values" $name) "Its pod would be deleted." (printf "Use the current values.yaml. If the member has been removed, set members.%s.external to true." $name)) }}
+{{- include "pgmesh.refuse" (list (printf "member %q is missing from the values" $name) "Upgrading with these values would delete the member's pod." (printf "Use the current values.yaml. If the member has been removed, set members.%s.external to true." $name)) }}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -67,7 +67,7 @@
 {{- end }}
 {{- if eq .role "database" }}{{ $_ := set $databaseSites .site true }}{{ end }}
 {{- end }}
-{{- $hint := "Use at least three sites; one of them can be a witness outside Kubernetes. In a single zone, set siteLabel to a label for racks or nodes." }}
+{{- $hint := "Use at least three sites; one site can be a witness outside Kubernetes. If you have only one zone, set siteLabel to a node label that identifies racks or nodes." }}
 {{- if lt (len $databaseSites) 2 }}
 {{- include "pgmesh.refuse" (list "the loss of one site would stop the cluster" "All database servers are in the same site." $hint) }}
 {{- end }}

@@ -5,7 +5,7 @@
     that: groups[pgmesh_group] | difference(ansible_play_hosts) | length == 0
     fail_msg: >-
       The cluster is created on all hosts of "{{ pgmesh_group }}" at once, and these are missing:
-      {{ groups[pgmesh_group] | difference(ansible_play_hosts) | join(', ') }}. Play without --limit, when all can be reached.
+      {{ groups[pgmesh_group] | difference(ansible_play_hosts) | join(', ') }}. Make sure that all hosts are reachable, and run the playbook without --limit.
     quiet: true
 
 - name: Check that no host has a member yet
@@ -13,8 +13,8 @@
     that: not (ansible_play_hosts | map('extract', hostvars, 'pgmesh_exists') | map('bool') is any)
     fail_msg: >-
       The cluster exists on {{ ansible_play_hosts | select('in', pgmesh_members) | join(', ') }}, and not on
-      {{ ansible_play_hosts | reject('in', pgmesh_members) | join(', ') }}. A host that comes later joins by
-      "pgmesh member add ... --start". After a first play that failed, remove /etc/pgmesh/MEMBER and /var/lib/pgmesh/MEMBER where they are,
+      {{ ansible_play_hosts | reject('in', pgmesh_members) | join(', ') }}. To add a host to an existing cluster, use
+      "pgmesh member add ... --start". If the first run of the playbook failed, remove /etc/pgmesh/MEMBER and /var/lib/pgmesh/MEMBER on every host,
       and /root/{{ pgmesh_cluster }} on {{ groups[pgmesh_group] | first }}.
     quiet: true
   vars:

@@ -74,5 +74,5 @@
   ansible.builtin.assert:
     that: (pgmesh_made.stdout is search('ended with 0') if pgmesh_is_first else pgmesh_joined.rc | default(1) == 0)
     fail_msg: "{{ pgmesh_made.stdout | regex_replace('pgmesh-join-\\S+', 'TOKEN') if pgmesh_is_first
-      else pgmesh_joined.stderr | default('The first host printed no token to join by; its own message says why.', true) }}"
+      else pgmesh_joined.stderr | default('The first host did not print a join token. See the error reported for that host.', true) }}"
     quiet: true

@@ -8,8 +8,8 @@
       - inventory_hostname in groups[pgmesh_group] | default([])
       - (pgmesh_packages | length > 0) != (pgmesh_repository | length > 0)
     fail_msg: >-
-      This host needs pgmesh_role (database, witness or observer), pgmesh_site, a place in the inventory's group "{{ pgmesh_group }}",
-      and either pgmesh_packages or pgmesh_repository. pgmesh_relay is for witnesses and observers.
+      This host must be in the inventory group "{{ pgmesh_group }}". It must set pgmesh_role (database, witness or observer), pgmesh_site,
+      and either pgmesh_packages or pgmesh_repository. Only witnesses and observers can set pgmesh_relay.
     quiet: true
 
 - name: Look for the member of this host
