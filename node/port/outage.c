@@ -7,7 +7,8 @@
 
 enum {
     SLOW_QUERY_MS = 5000, /* a request older than this was probably a long query, not a victim of the fault */
-    RECONNECT_MS = 1000   /* a client that takes longer to come back was not waiting for the primary */
+    RECONNECT_MS = 1000,  /* a client that takes longer to come back was not waiting for the primary */
+    RETRY_MS = 30000      /* a failed attempt within this time of the last one belongs to the same outage */
 };
 
 void outage_note_change(struct port *p)
@@ -30,6 +31,18 @@ void outage_note_ready(struct port *p)
         o->began_at = o->dialed_at;
     o->asked_at = o->dialed_at = 0; /* connections that still wait set it again */
     o->measuring = o->measuring && o->began_at != 0;
+}
+
+/* The new primary may be ready and still out of this host's reach.  For its applications it is then not ready. */
+void outage_note_waiting(struct port *p, const struct connection *c)
+{
+    struct outage *o = &p->outage;
+    if (c->for_replicas)
+        return;
+    if (o->dialed_at == 0)
+        o->dialed_at = c->since;
+    if (o->measuring && p->primary && p->primary->error != 0 && c->since - o->ready_at <= RETRY_MS)
+        o->ready_at = p->now;
 }
 
 void outage_note_connected(struct port *p, const struct connection *c)

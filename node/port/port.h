@@ -153,6 +153,7 @@ void connections_free_closed(struct port *p);
 /* outage.c */
 void outage_note_change(struct port *p);
 void outage_note_ready(struct port *p);
+void outage_note_waiting(struct port *p, const struct connection *c);
 void outage_note_connected(struct port *p, const struct connection *c);
 
 /* batch.c */

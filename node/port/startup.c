@@ -293,8 +293,7 @@ static void check_starting(struct port *p, struct connection *c)
             connection_close(p, c);
         return;
     }
-    if (!c->for_replicas && p->outage.dialed_at == 0)
-        p->outage.dialed_at = c->since;
+    outage_note_waiting(p, c);
     if (c->phase == PHASE_DIALING && p->now - c->dialed_at >= DIAL_MS)
         fail_attempt(p, c, ETIMEDOUT);
     if (c->server && !c->server->listed)

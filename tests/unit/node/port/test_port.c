@@ -281,6 +281,25 @@ START_TEST(closed_session_is_not_the_start_of_an_outage)
     ck_assert_uint_eq(port.report.outage_ms, 700);
 }
 
+START_TEST(outage_lasts_while_the_new_primary_is_out_of_reach)
+{
+    start_with_db1();
+    put_bytes(open_session(false, DB1).client, BYTES("query"));
+    close(servers[DB2]);
+    servers[DB2] = bind_loopback(&server_at[DB2]);
+    advance_clock(700);
+    send_route(make_route(6, DB2));
+    int refused = connect_client(false, BYTES(STARTUP));
+    advance_clock(WAIT_MS / 2);
+    ck_assert(stays_silent(refused));
+    advance_clock(WAIT_MS / 2);
+    expect_error(refused, "C57P03", "db2");
+    ck_assert(listen(servers[DB2], 16) == 0);
+    advance_clock(500);
+    open_session(false, DB2);
+    ck_assert_uint_eq(port.report.outage_ms, 700 + WAIT_MS + 500);
+}
+
 START_TEST(waiting_client_gets_57p03_with_the_reason)
 {
     start_with_db1();
@@ -503,6 +522,7 @@ int main(void)
     tcase_add_test(t, forwarder_exits_when_unused_after_a_clean_stop);
     tcase_add_test(t, idle_host_reports_no_outage);
     tcase_add_test(t, closed_session_is_not_the_start_of_an_outage);
+    tcase_add_test(t, outage_lasts_while_the_new_primary_is_out_of_reach);
     tcase_add_test(t, waiting_client_gets_57p03_with_the_reason);
     tcase_add_test(t, server_that_is_starting_up_is_tried_again);
     tcase_add_test(t, full_port_refuses_clearly_and_still_passes_cancel_requests);
