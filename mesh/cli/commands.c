@@ -233,7 +233,7 @@ const struct command_row commands[] = {
      "    pgmesh why-not --control /etc/pgmesh/db2/state/control.sock",
      options_why_not, command_why_not},
     {"history", "[--orders [--since TIME | --verify FILE]]",
-     "list changes of primary, or operators' commands",
+     "list past changes of primary, or commands that operators ran",
      "Shows one row for each change of primary in the member's journal.\n"
      "\n"
      "With --orders, shows the last 500 commands that operators ran, who signed and approved each, and\n"
@@ -338,7 +338,7 @@ const struct command_row commands[] = {
      "        --member db1,database,fra,10.0.1.1 --member db2,database,ams,10.0.2.1 \\\n"
      "        --member wit1,witness,lux,10.0.3.1",
      options_init, command_init},
-    {"start", "[--adopt] [--wait TIME]", "start a new cluster whose members have no vote files",
+    {"start", "[--adopt] [--wait TIME]", "confirm that a cluster is new, so that its members can start",
      "A member that has no vote file (its record of past votes), such as a container with an empty volume,\n"
      "waits instead of assuming that the cluster is new. Run this command once to confirm that the cluster\n"
      "is new. The command is refused unless every database server and voter is reachable, and none has\n"
@@ -510,7 +510,7 @@ const struct command_row commands[] = {
      "Example:\n"
      "    pgmesh approve 5f3a --key ~/.config/pgmesh/operator.key",
      options_none, command_approve},
-    {"root", "rotate | compact | passphrase", "manage the root key, or compact the roster of members and keys",
+    {"root", "rotate | compact | passphrase", "manage the root key, or free space in the roster",
      "The root key certifies the members and operators of the cluster. Keep it offline, encrypted with a\n"
      "passphrase. \"passphrase\" changes or adds the passphrase, without contacting a member.\n"
      "\n"

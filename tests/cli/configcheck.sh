@@ -72,7 +72,7 @@ explains() { # what, exit code, piece, line for a good node.conf
 }
 explains 'wal_keep_segments has another name' 1 'it with wal_keep_size' 'pg.wal_keep_segments = 32'
 explains 'pgaf.* does nothing' 0 'accepts and ignores' 'pg.pgaf.failover_timeout = 5'
-explains "Patroni's ttl is the lease" 1 'It is a setting of Patroni' 'ttl = 30'
+explains "Patroni's ttl is the lease" 1 'This is a setting of Patroni' 'ttl = 30'
 explains 'what pgmesh writes itself' 1 'it is managed by pgmesh' "pg.primary_conninfo = 'host=db1'"
 printf 'standby_mode = on\nprimary_conninfo = '\''host=db1'\''\ntrigger_file = '\''/tmp/t'\''\n' >recovery.conf
 expect 'a recovery.conf' 1 'does not start if recovery.conf' config check recovery.conf

@@ -13,7 +13,7 @@ expect 'status: on an application host' 0 '' status --from "$here/recorded/host.
 verdict 'it tells how applications there do' grep -q 'applications here are connected to the primary' <<<"$out"
 for command in members links ready 'simulate lose db1'; do
     # shellcheck disable=SC2086
-    expect "$command: not on an application host" 1 'only knows where the primary is' $command --from "$here/recorded/host.json"
+    expect "$command: not on an application host" 1 'not available on an application host' $command --from "$here/recorded/host.json"
 done
 expect 'doctor: on an application host' 1 '' doctor --from "$here/recorded/host.json"
 verdict 'judges its relays' grep -q '1 relay is connected' <<<"$out"
@@ -75,11 +75,11 @@ verdict 'told again, it is no news' [ "$(grep -c 'relay 2 ' orders/wit1/state/ro
 verdict 'and its line is still the first' grep -q '^1 [0-9a-f]* relay 2 ' orders/wit1/state/roster
 expect 'key: a site that may be misspelled' 1 'no member of the cluster is in site paris' hosts key --site paris "${admin[@]}"
 expect 'key: that is found before the key is opened' 1 'no member of the cluster is in site paris' hosts key --site paris "${socket[@]}"
-expect 'key: nothing to end there' 1 'no key to revoke' hosts key --site paris --revoke-former "${admin[@]}"
+expect 'key: nothing to end there' 1 'no join token to revoke' hosts key --site paris --revoke-former "${admin[@]}"
 verdict 'neither takes room' [ "$(grep -c ' door ' orders/wit1/state/roster)" = 1 ]
 expect 'key: a site of hosts alone' 0 '' hosts key --site paris --new "${admin[@]}"
 for site in s{3..8}; do run hosts key --site "$site" --new "${admin[@]}"; done
-expect 'key: of a ninth site' 1 'cannot create keys for more than' hosts key --site s9 --new "${admin[@]}"
+expect 'key: of a ninth site' 1 'cannot create join tokens for more than' hosts key --site s9 --new "${admin[@]}"
 expect 'key: takes an admin' 5 '' hosts key --site fra "${socket[@]}"
 
 # An application host: a folder alone, since no service may be installed here.

@@ -57,9 +57,9 @@ expect 'a site that may be lost needs somebody elsewhere who takes over' 0 "$hei
 expect 'of two one suffices' 0 '' init "${spread[@]}" --out h2 --member b1,database,b,10.0.0.3,priority=0 --member b2,database,b,10.0.0.5 --sites 2
 verdict 'then nothing is said' [ "${err/$heirs/}" = "$err" ]
 pair=(--cluster o --open-root-key --member a1,database,a,10.0.0.1 --member w,witness,c,10.0.0.4 --dry-run --out x)
-expect 'strict with a single database' 0 'with strict durability, every commit would be blocked: sync_standbys is 1, but 0 standbys may acknowledge commits' init "${pair[@]}" --durability strict
-expect 'strict with too few standbys' 0 'sync_standbys is 2, but 1 standby may' init "${pair[@]}" --member b1,database,b,10.0.0.2 --durability strict --set sync_standbys=2
-expect 'nobody who confirms' 0 'no standby may acknowledge commits' init "${pair[@]}" --member b1,database,b,10.0.0.2,confirms=off
+expect 'strict with a single database' 0 'with strict durability, every commit would be blocked: sync_standbys is 1, but 0 standbys can be synchronous' init "${pair[@]}" --durability strict
+expect 'strict with too few standbys' 0 'sync_standbys is 2, but 1 standby can be synchronous' init "${pair[@]}" --member b1,database,b,10.0.0.2 --durability strict --set sync_standbys=2
+expect 'nobody who confirms' 0 'no standby is allowed to be synchronous' init "${pair[@]}" --member b1,database,b,10.0.0.2,confirms=off
 expect 'strict with one standby' 0 '' init "${pair[@]}" --member b1,database,b,10.0.0.2 --durability strict
 verdict 'is nothing to speak of' [ -z "$err" ]
 expect 'beside such a one it is not recommended' 0 '' init "${spread[@]}" --out s2 --member b1,database,b,10.0.0.3,delay=1h

@@ -108,7 +108,7 @@ wait "${started[0]}" 2>/dev/null
 lies=$(grep -l '"wit4"' orders/wit1/state/invite.*)
 sed -i 's/"closed":"..../"closed":"AAAA/' "$lies"
 start wit1 "$witness" --config orders/wit1/node.conf
-expect 'what comes is not what was closed' 7 'not decrypt the member bundle with this token' join --from "$url" --token-file token4
+expect 'what comes is not what was closed' 7 'not decrypt the downloaded member directory with this token' join --from "$url" --token-file token4
 verdict 'nothing is made of it' [ ! -e wit4 ]
 verdict 'nor left beside' [ -z "$(ls -d wit4* 2>/dev/null)" ]
 
@@ -117,7 +117,7 @@ expect 'a third one is invited' 0 '' member invite "$(spec wit5 6)" "${root[@]}"
 token=$(sed -n 's/^ *\(pgmesh-join-1-[0-9a-f]*\)$/\1/p' <<<"$out")
 verdict 'the token is shown' [ "${#token}" = 102 ]
 expect 'withdrawing takes the root key' 2 'the root key is required' member invite --withdraw wit5 "${operator[@]}"
-expect 'nobody of that name' 6 'no open invitation for "wit9"' member invite --withdraw wit9 "${root[@]}" "${operator[@]}"
+expect 'nobody of that name' 6 'no unused invitation for "wit9"' member invite --withdraw wit9 "${root[@]}" "${operator[@]}"
 expect 'withdrawn' 0 '' member invite --withdraw wit5 "${root[@]}" "${operator[@]}"
 printf '%s\n' "$token" >token5 && chmod 600 token5
 expect 'it is good for nothing' 1 'the invitation was withdrawn' join --from "$url" --token-file token5

@@ -40,7 +40,7 @@ fold -w 76 new.request | sed 's/$/ \r/' >mailed.request
 expect 'add: signed for the new host, by mail' 0 '' member add "$spec" --sign mailed.request "${root[@]}" --days 20 --out wit3 "${operator[@]}"
 verdict 'no key is in the folder' [ ! -e wit3/member.key ]
 "$pgmesh" join --key other.key --request other.request >/dev/null
-expect 'join: another key than the certified' 1 'certified for this key' join --key other.key --folder wit3
+expect 'join: another key than the certified' 1 'was not created for this key' join --key other.key --folder wit3
 expect 'join: the folder and the key' 0 '' join --key new.key --folder wit3 --output json
 holds 'whom it is of' '.cluster == "orders" and .member == "wit3" and (.root | length == 64)'
 verdict 'the key went into the folder' [ "$(stat -c %a wit3/member.key)" = 600 ]
@@ -57,7 +57,7 @@ run members "${conf[@]}" --output json
 holds 'it is renewed' '[.members[] | select(.name == "wit3")][0].valid_until > "2028"'
 
 # Rotation of a member's key begins at the member.
-expect 'rotate: another member is asked' 1 'the member queried is "wit1"' member rotate wit2 "${root[@]}" "${operator[@]}" --control orders/wit1/state/control.sock
+expect 'rotate: another member is asked' 1 'connected to member "wit1"' member rotate wit2 "${root[@]}" "${operator[@]}" --control orders/wit1/state/control.sock
 expect 'rotate: a request' 0 '' member rotate wit1 --request wit1.request "${conf[@]}"
 verdict 'the new key waits in the state folder' [ "$(stat -c %a orders/wit1/state/member.key.next)" = 600 ]
 verdict 'and is not in the request' not grep -qF "$(cat orders/wit1/state/member.key.next)" wit1.request

@@ -63,7 +63,7 @@ holds 'and the member behind the next one answers' '.self == "wit2"'
 remote 'ls /no-such-pod'
 expect "the command's own complaint is shown" 3 no-such-pod status --config remote.conf
 remote 'echo Welcome to this host'
-expect 'other output is not taken for a member' 3 'did not run "pgmesh control"' status --config remote.conf
+expect 'other output is not taken for a member' 3 'did not start "pgmesh control"' status --config remote.conf
 remote 'touch ran'
 chmod 666 remote.conf
 expect 'a file that others can write may name no command' 5 'control_command is not allowed' status --config remote.conf

@@ -22,7 +22,7 @@ verdict 'who may connect, too' has "pg_hba = 'host all all 10.0.0.0/8 scram-sha-
 verdict "and PostgreSQL's parameters" has 'pg.max_connections = 300' db2
 verdict 'and what decisions rest on' has 'answer_timeout = 4s' db2
 verdict 'not what is of one member alone' not grep -qE '^(priority|pg_listen|pg_hba_file|bin_dir|member = db1)' db2/node.conf
-verdict 'a file that the new host has not is told of' grep -q 'db2 has no pg_hba_file' <<<"$err"
+verdict 'a file that the new host has not is told of' grep -q 'pg_hba_file is not set for the new member db2' <<<"$err"
 verdict 'a long command is taken over whole' has "copy_command = '$long'" db2
 verdict 'the port is the same' has 'pg_port = 5433' db2
 verdict 'the passwords are the same' cmp etc/db1/pg.pass db2/pg.pass

@@ -32,7 +32,7 @@ expect 'a document of another command' 1 'does not contain the output of "events
 expect 'a document that is too large' 1 'is larger than 32 MB' status --from huge.json
 rm huge.json
 expect 'no such document' 1 'nothing.json' status --from nothing.json
-expect 'orders need a member' 2 'cannot be run against a saved file' pause --from "$saved/healthy.json"
+expect 'orders need a member' 2 'needs a running member' pause --from "$saved/healthy.json"
 run members --from "$saved/healthy.json" --output json
 printf '%s\n' "$out" >"$work/members.json"
 run members --from "$work/members.json"
@@ -57,12 +57,12 @@ shows 'status: one that takes too long' 4 'no automatic failover: too few' healt
 fresh='(.members[] | select(.name | IN("db2", "db3"))).quarantine_ms = 1200'
 shows 'status: when one that was started a moment ago may vote' 0 '^ *db2 .* in 1.2 s ' healthy "$fresh" status
 shows 'status: a takeover waits for it' 0 'takes over in about 1.3 s' healthy "$fresh" status
-shows 'members: the same in words' 0 'recently started, so it cannot vote in a failover for another 1.2 s' healthy "$fresh" members
+shows 'members: the same in words' 0 'has just started and cannot vote in a failover for another 1.2 s' healthy "$fresh" members
 
 # ---- links
 shows 'links: all is well' 0 'Every member has a working direct link to every other' healthy . links
 shows 'links: a path by way of others' 0 '^ *db2 +[0-9.]+ +· +✗~ +✗~' cuts . links
-shows 'links: in words' 0 'db2 and wit1 cannot reach each other, but other members relay their messages' cuts . links
+shows 'links: in words' 0 'db2 and wit1 cannot reach each other, but other members forward their messages' cuts . links
 one_way='(.members[] | select(.name == "db3").hears[] | select(.name == "wit2")).direct = false'
 shows 'links: one way only' 0 'one way only: db3 receives no messages from wit2, except through other members' healthy "$one_way" links
 verdict 'links: and an arrow' grep -Eq '^ *wit2 .*←' <<<"$out"
@@ -227,7 +227,7 @@ doctor 'an archive that refuses' 1 'archive_command fails for 000000010000000000
 doctor 'an archive that hangs' 1 '7 WAL files are waiting to be archived, the oldest for 90 s' '.status.server.archive = {files: 7, wait_s: 90}'
 doctor 'an archive at work' 0 '0 warnings, 0 bad' '.postgres.archiver = {failed_wal: null, fails: false} | .status.server.archive = {files: 1, wait_s: 2}'
 sessions='.postgres.sessions = {used: 10, most: 100, postgres: true, login: false, lame: null}'
-doctor 'sessions get in' 0 "pgmesh's own roles can connect" "$sessions"
+doctor 'sessions get in' 0 "roles that pgmesh uses can log in" "$sessions"
 doctor 'a role that was locked out' 1 'role pgmesh_rewind cannot log in' "$sessions | .postgres.sessions.lame = [\"pgmesh_rewind\"]"
 doctor 'the database that everybody expects' 1 'no database "postgres"' "$sessions | .postgres.sessions.postgres = false"
 doctor 'a login trigger' 0 'an event trigger runs at each login' "$sessions | .postgres.sessions.login = true"
@@ -236,7 +236,7 @@ doctor 'a restart that is due' 0 'restarted to apply the new value of work_mem' 
 doctor 'one that is due on another host' 0 'PostgreSQL on db2 must be restarted to apply the new value of work_mem' '(.status.members[] | select(.name == "db2")) += {preflight: ["restart"], restart_for: "work_mem"}'
 doctor 'a certificate without the address for applications' 1 'not valid for the address that applications use' '.status.server.certificate_lacks_app = true'
 doctor 'a slow vote' 1 'writing a vote to disk on db1 took 400 ms' '.status.counters.store_us = 400000'
-doctor 'a late agent' 1 'db1 recently waited 300 ms for CPU time' '.status.counters.loop_late_us = 300000'
+doctor 'a late agent' 1 'db1 recently had to wait 300 ms for CPU time' '.status.counters.loop_late_us = 300000'
 doctor 'foreign keys at the port' 1 '3 connections were refused because their key' '.status.counters.refused_key = 3'
 doctor 'two sites, one with most of the voters' 1 'no quorum remains if site fra is lost' '(.status.members[] | select(.role == "witness")).site = "fra"'
 near='.status.commit_sites = {wanted: 1, now: 1} | (.status.members[] | select(.name == "db2")).site = "fra"'

@@ -145,4 +145,4 @@ expect 'with one admin left, one suffices' 4 'no member can execute' member remo
 expect 'a revoked name stays taken' 1 'cannot be reused until' operator add anna --role viewer --public "$vera" "${root[@]}" "${one[@]}"
 verdict 'the journal names who asked, and what' grep -q 'event 1 +pending root1 (an admin) orders: member remove wit2; it waits' orders/wit2/state/journal
 expect 'a rule that could not be met' 1 'two-person approval requires at least two admins' operator two-persons on "${root[@]}" "${one[@]}"
-expect 'the last admin may go, and that is said' 0 'no admin is left' operator remove root1 "${root[@]}" "${one[@]}"
+expect 'the last admin may go, and that is said' 0 'no operator with the admin role is left' operator remove root1 "${root[@]}" "${one[@]}"

@@ -6,7 +6,7 @@ expect 'set: twice' 2 'is specified twice' set work_mem=1MB work_mem=2MB
 expect 'unset: a value' 2 'without a value' unset work_mem=1MB
 expect 'set: what pgmesh sets' 1 'cannot be set for the whole cluster' set port=5433
 verdict 'says so' grep -q 'It is managed by pgmesh' <<<"$err"
-expect 'set: the option in its place' 1 'cluster'\''s durability' set synchronous_standby_names=db2
+expect 'set: the option in its place' 1 'pgmesh durability' set synchronous_standby_names=db2
 expect 'set: a file of one host' 1 'refers to a file on a single host' set include=/etc/more.conf
 expect 'set: no name at all' 1 'not a valid parameter name' set 'work mem=1MB'
 expect 'set: a parameter that is gone' 1 'wal_keep_size' set wal_keep_segments=10
@@ -25,7 +25,7 @@ verdict 'show: the hosts that differ, and those that wait' grep -Eq '^ *max_conn
 verdict 'show: a value of its own' grep -Eq '^ *work_mem +64MB +db2: 7MB; db3: unavailable +–' <<<"$out"
 verdict 'show: what waits for a second person' grep -q 'pgmesh approve 3f9c2a10' <<<"$out"
 run show work_mem --from answers.json
-verdict 'show NAME: host by host' grep -q 'db2 overrides it with 7MB in its node.conf' <<<"$out"
+verdict 'show NAME: host by host' grep -q 'db2 overrides the value with 7MB in its node.conf' <<<"$out"
 run show max_connections --from answers.json
 verdict 'show NAME: why it is refused' grep -q 'PostgreSQL rejects the new one there: too few' <<<"$out"
 expect 'show NAME: one that is not set' 6 'is not set for the whole cluster' show port --from answers.json

@@ -88,7 +88,7 @@ expect 'and with each line of its pg_hba.conf' all_lines
 # ---- a member at work: what cannot work is told, and changes nothing
 cp "$conf" "$work/good.conf"
 doctor_says() { { in_net db1 "$LIVE_BIN/pgmesh" doctor --config "$conf" || :; } 2>&1 | grep -F "$1" >/dev/null; }
-expect 'doctor: it would start again' doctor_says 'PostgreSQL would start again'
+expect 'doctor: it would start again' doctor_says 'PostgreSQL can be restarted with'
 refusal_logged() { grep "reload_refused.*$1" "$work/log/db1.log" >/dev/null; }
 reload_refused() { # line, what the log says
     { grep -v "^${1%% =*} = " "$work/good.conf" || :; printf '%s\n' "$1"; } >"$conf"
@@ -100,7 +100,7 @@ expect 'a reload with another port is refused' reload_refused 'pg_port = 5444' '
 expect 'with another folder for the socket, too' reload_refused 'socket_dir = /tmp' 'socket_dir was changed'
 expect 'with an address of another host, too' reload_refused 'listen = 10.9.9.9:7400' '10.9.9.9 is not an address'
 expect 'with a line that PostgreSQL does not take, too' reload_refused 'pg.work_men = 64MB' 'work_men'
-expect 'doctor tells that it would not start again' doctor_says 'PostgreSQL would not start again: unrecognized configuration parameter "work_men"'
+expect 'doctor tells that it would not start again' doctor_says 'PostgreSQL would fail to restart: unrecognized configuration parameter "work_men"'
 expect 'the same server goes on' [ "$(head -n 1 "$data/postmaster.pid")" = "$served" ]
 expect 'in the same term' whole 1
 

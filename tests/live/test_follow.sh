@@ -51,7 +51,7 @@ expect 'on a timeline 16 above that of the source' [ "$(field db1 '.members[0].t
 expect 'the standby was not copied again' [ "$(copies db2)" = 0 ]
 expect 'the hook announces the primary' await 10 grep -q promote "$work/events"
 expect 'the journal has the cutover' grep -q '+cutover' "$work/mesh/db1/state/journal"
-expect 'a second cutover is refused' cutover_says 1 'not following another server'
+expect 'a second cutover is refused' cutover_says 1 'not replicating from a source server'
 
 must 'the cluster has settled' await 60 settled 1
 crash db1

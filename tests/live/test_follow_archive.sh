@@ -17,7 +17,7 @@ init_refuses() { # words, options...
         grep -qF -- "$1" "$work/log/bad.txt" && [ ! -e "$work/bad" ]
 }
 expect 'init wants a source' init_refuses 'requires --from'
-expect 'a backup needs its archive' init_refuses 'no command fetches WAL' --from "$work/backup/base"
+expect 'a backup needs its archive' init_refuses 'no restore_command is set' --from "$work/backup/base"
 expect 'a password is refused' init_refuses 'must not contain a password' --from "host=${ADDRESS[old]} password=x"
 expect 'also in a URI' init_refuses 'must not contain a password' --from "postgresql://mover:x@${ADDRESS[old]}"
 
@@ -37,7 +37,7 @@ add_rows old 5
 source_stop old
 must 'the last segment arrives' await 60 eval 'has_rows db1 15 && has_rows db2 15'
 before=$(ls "$work/archive")
-expect 'an archive proves nothing' is_refused 'cannot prove'
+expect 'an archive proves nothing' is_refused 'data loss cannot be ruled out'
 must 'the operator can accept that' await 30 cutover_says 0 'may be lost' --allow-data-loss
 must 'the standby acknowledges commits' await 90 whole 1
 expect 'it was not copied again' [ "$(copies db2)" = 0 ]

@@ -77,7 +77,7 @@ check 'doctor: a role that does not wait is found' 5 doctor '[.checks[].fact] | 
 check 'doctor: a secret that others can read is found' 5 doctor '[.checks[] | select(.level == "bad") | .fact] | any(test("pg.pass.*read by others"))'
 chmod 600 "$work/mesh/db1/pg.pass"
 sql db1 "DO \$\$ BEGIN FOR i IN 10..30 LOOP EXECUTE format('CREATE ROLE many%s', i); EXECUTE format('ALTER ROLE many%s SET synchronous_commit = OFF', i); END LOOP; END \$\$"
-check 'doctor: many roles that do not wait are counted' 5 doctor '[.checks[].fact] | index("the same is true of 12 more roles and databases")'
+check 'doctor: many roles that do not wait are counted' 5 doctor '[.checks[].fact] | index("12 more roles and databases have the same problem")'
 sql db1 "DO \$\$ BEGIN FOR i IN 10..30 LOOP EXECUTE format('DROP ROLE many%s', i); END LOOP; END \$\$"
 sql db1 'ALTER ROLE app RESET synchronous_commit'
 expect 'config check' eval '"$LIVE_BIN/pgmesh" config check "$work/mesh/db1/node.conf" >/dev/null'

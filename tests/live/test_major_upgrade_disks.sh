@@ -67,7 +67,7 @@ all_run() { # major version
 expect 'pgmesh-node --check works for root' logged check.txt in_net db1 "$LIVE_BIN/pgmesh-node" --config "$conf" --check
 expect 'so does config check' logged config.txt in_net db1 "$LIVE_BIN/pgmesh" config check "$conf"
 logged doctor.txt in_net db1 "$LIVE_BIN/pgmesh" doctor --config "$conf" || :
-expect 'doctor finds that it would start again' grep -q 'would start again with' "$work/log/doctor.txt"
+expect 'doctor finds that it would start again' grep -q 'can be restarted with' "$work/log/doctor.txt"
 
 # ---- the agent dies while a server of pg_upgrade has the data ------------------------------------------------------------
 

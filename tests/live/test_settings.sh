@@ -70,7 +70,7 @@ as_made() {
 expect 'the new primary puts the roles right' await 20 as_made
 start "$was"
 expect 'the former primary comes back by its password' await 60 whole 2
-healthy_sessions() { { "$LIVE_BIN/pgmesh" doctor --config "$work/mesh/$now/node.conf" || :; } | grep "pgmesh's own roles can connect" >/dev/null; }
+healthy_sessions() { { "$LIVE_BIN/pgmesh" doctor --config "$work/mesh/$now/node.conf" || :; } | grep "roles that pgmesh uses can log in" >/dev/null; }
 expect '"pgmesh doctor" finds nothing in the way of the sessions' healthy_sessions
 questions() { grep -c 'as_primary\|as_standby\|pg_logical_emit' "$work/mesh/$now/state/postgresql.log" || :; }
 before=$(questions)

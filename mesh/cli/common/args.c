@@ -12,16 +12,19 @@ const struct option_row options_none[] = {{NULL, NULL, NULL}};
 
 const struct option_row options_common[] = {
     {"control", "PATH", "control socket of the member to connect to"},
-    {"config", "FILE", "pgmesh.conf or a member's node.conf, which names the socket"},
-    {"from", "FILE", "read output saved with --output json instead of querying a member (- for standard "
-                     "input)"},
+    {"config", "FILE",
+     "configuration file (pgmesh.conf or node.conf) that specifies the member to connect to"},
+    {"from", "FILE",
+     "read output saved with --output json instead of querying a member (- for standard "
+     "input)"},
     {"output", "text|json", "output format (default: text)"},
     {"key", "FILE",
      "operator key, for commands that change something (default: $PGMESH_OPERATOR_KEY, pgmesh.conf, "
      "~/.config/pgmesh/operator.key)"},
     {"key-passphrase-file", "FILE", "file (mode 0600) or fd:N with the key's passphrase (default: prompt)"},
-    {"timeout", "SECONDS", "how long to wait for a reply (default: 5, or 60 for commands that change "
-                           "something)"},
+    {"timeout", "SECONDS",
+     "how long to wait for a reply (default: 5, or 60 for commands that change "
+     "something)"},
     {"help", NULL, "show this help"},
     {NULL, NULL, NULL},
 };

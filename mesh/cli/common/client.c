@@ -178,7 +178,7 @@ static int config_read(struct client *c, const char *file)
         return output_fail(&c->x->out, EXIT_NO_CONTACT,
                            text("file \"%s\" does not specify a member to connect to", file),
                            "The file has no \"control = PATH\" line.",
-                           "PATH is a member's control socket: control.sock in its state directory.");
+                           "Set PATH to the file control.sock in a member's state directory.");
     return EXIT_OK;
 }
 
@@ -252,8 +252,9 @@ static int recorded_answer(struct client *c, const json_t *request, client_take 
     if (answer == NULL)
         return output_fail(&c->x->out, EXIT_REFUSED,
                            text("file \"%s\" does not contain the output of \"%s\"", c->x->from, command),
-                           strcmp(command, "submit") == 0 ? "Commands cannot be run against a saved file."
-                                                          : NULL,
+                           strcmp(command, "submit") == 0
+                               ? "This command needs a running member, but --from reads saved output."
+                               : NULL,
                            strcmp(command, "submit") == 0 ? "Omit --from to connect to a member." : NULL);
     take(arg, answer);
     return EXIT_OK;
@@ -318,10 +319,12 @@ static int dial(const char *path)
 static int no_contact(struct client *c)
 {
     if (c->commands.n > 0)
-        return output_fail(&c->x->out, EXIT_NO_CONTACT,
-                           text("no member answers through the control_command lines of \"%s\"", c->source),
-                           text("First failure: %s", c->commands.why),
-                           "Check that the members are running, and that you can run these commands.");
+        return output_fail(
+            &c->x->out, EXIT_NO_CONTACT,
+            text("could not reach any member with the control_command settings in \"%s\"", c->source),
+            text("First failure: %s", c->commands.why),
+            "Check that the members are running, and that each control_command works "
+            "when you run it in a shell.");
     int error = errno, last = c->n_sockets - 1;
     const char *path = c->sockets[last],
                *why = error == EAGAIN ? "The member is not accepting connections" : strerror(error);

@@ -106,7 +106,7 @@ static struct attempt *await_greeting(struct control_commands *c, struct attempt
         poll(fds, (nfds_t)*begun, (int)((*begun < c->n ? next : until) - now));
         for (int i = 0; i < *begun; i++) {
             if (fds[i].revents != 0 && !read_greeting(&all[i])) {
-                note_failure(c, &all[i], "it did not run \"pgmesh control\"");
+                note_failure(c, &all[i], "the command did not start \"pgmesh control\"");
                 end_attempt(&all[i]);
                 running--;
             } else if (all[i].greeted == sizeof greeting - 1) {
@@ -125,7 +125,7 @@ int control_command_dial(struct control_commands *c)
     const struct attempt *winner = await_greeting(c, all, &begun);
     for (int i = 0; i < begun; i++)
         if (&all[i] != winner && all[i].pid != 0) {
-            note_failure(c, &all[i], "it did not answer in time");
+            note_failure(c, &all[i], "the command did not answer in time");
             end_attempt(&all[i]);
         }
     if (winner == NULL)

@@ -83,7 +83,8 @@ int order_look(struct order *o, struct inspect *x)
 {
     *o = (struct order){.x = x};
     if (x->from != NULL)
-        return usage(x, "commands cannot be run against a saved file", "Omit --from to connect to a member.");
+        return usage(x, "this command needs a running member, but --from reads saved output",
+                     "Omit --from to connect to a member.");
     int code = client_open(&o->client, x);
     if (code == EXIT_OK)
         code = load_cluster(o);

@@ -26,8 +26,8 @@ static bool from_descriptor(const char *name, struct passphrase *p, struct probl
     p->marked = mark > 0;
     memmove(p->text, p->text + mark, sizeof p->text - mark);
     return n >= PASSPHRASE_MIN ||
-           problem_fact(err, "the passphrase from \"fd:%s\" is missing or shorter than %d characters", name,
-                        PASSPHRASE_MIN);
+           problem_fact(err, "the passphrase read from \"fd:%s\" is empty or shorter than %d characters",
+                        name, PASSPHRASE_MIN);
 }
 
 static bool from_file(const char *name, struct passphrase *p, struct problem *err)

@@ -26,7 +26,7 @@ int view_ask(struct inspect *x, struct view *v, json_t **answer)
         return code;
     json_decref(*answer);
     *answer = NULL;
-    return output_fail(&x->out, EXIT_REFUSED,
-                       "this is an application host, which only knows where the primary is", NULL,
-                       "Run this command on a member. Only \"pgmesh where\" and \"pgmesh status\" work here.");
+    return output_fail(
+        &x->out, EXIT_REFUSED, "this command is not available on an application host", NULL,
+        "Run this command on a member. Only \"pgmesh where\" and \"pgmesh status\" work here.");
 }

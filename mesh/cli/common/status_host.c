@@ -14,7 +14,7 @@ static void print_primary(struct output *o, const struct view *v)
 {
     const struct view_member *m = view_find(v, v->primary);
     if (m == NULL)
-        output_tone(o, TONE_WARN, 2, "cluster %s · no relay has sent the member list yet", v->cluster);
+        output_tone(o, TONE_WARN, 2, "cluster %s · waiting for a relay to send the member list", v->cluster);
     else
         output_tone(o, v->serving ? TONE_GOOD : TONE_BAD, 2, "cluster %s · term %llu · primary %s (%s) · %s",
                     v->cluster, v->term, m->name, m->site,
@@ -23,7 +23,7 @@ static void print_primary(struct output *o, const struct view *v)
 
 const char *status_host_line(const struct view *v)
 {
-    return text("Join again with the token that \"pgmesh hosts key --site %s\" prints now.",
+    return text("Get the current token with \"pgmesh hosts key --site %s\", and join again.",
                 json_text(json_object_get(v->json, "host"), "site"));
 }
 

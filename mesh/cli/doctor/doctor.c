@@ -147,7 +147,7 @@ static void check_clock(struct doctor *d)
             text("the clock is synchronized to within %.1f ms, according to the kernel", (double)t.maxerror / 1000),
             NULL);
     if (ppm > RATE_PPM || ppm < -RATE_PPM)
-        doctor_say(d, "clock", FINDING_WARN, text("the clock's rate is corrected by %.0f ppm", ppm),
+        doctor_say(d, "clock", FINDING_WARN, text("the kernel is correcting a clock drift of %.0f ppm", ppm),
                    "Leases tolerate a drift of 1 % (10000 ppm) between two hosts. A correction this large "
                    "suggests that the clock is faulty.");
 }
@@ -208,7 +208,7 @@ static void check_member(struct doctor *d)
     if (json_number(counters, "loop_late_us", 0) > limit_us)
         doctor_say(
             d, "member", FINDING_WARN,
-            text("%s recently waited %lld ms for CPU time", v->self,
+            text("pgmesh on %s recently had to wait %lld ms for CPU time", v->self,
                  json_number(counters, "loop_late_us", 0) / 1000),
             "A delay almost as long as the lease can cause a failover. Check the host's load, steal time "
             "and memory.");
@@ -216,14 +216,15 @@ static void check_member(struct doctor *d)
         doctor_say(d, "member", FINDING_WARN,
                    text("writing a vote to disk on %s took %lld ms", v->self,
                         json_number(counters, "store_us", 0) / 1000),
-                   "A voter replies only when its vote is on disk. Put state_dir on a faster disk.");
+                   "Slow writes of the vote file delay a failover. Put state_dir on a faster disk.");
     json_object_foreach((json_t *)rejected, key,
                         one) if (strcmp(key, "replayed") != 0 &&
                                  strcmp(key, "stale") != 0) /* those are copies that came by another way */
         doctor_say(d, "member", FINDING_NOTE,
                    text("%s has rejected %lld messages from the network (reason: %s)", v->self,
                         (long long)json_integer_value(one), key),
-                   "A few are normal after restarts. Many indicate a duplicate member, a wrong key or a "
+                   "A few rejected messages are normal after a restart. A large number indicates a "
+                   "duplicate member, a wrong key or a "
                    "faulty network.");
     if (json_number(counters, "refused_key", 0) > 0)
         doctor_say(d, "member", FINDING_WARN,
@@ -289,7 +290,8 @@ static void layout_members(struct doctor *d, const struct view *all)
     }
     int n = __builtin_popcount(voters);
     if (n % 2 == 0 && n > 0)
-        doctor_say(d, "layout", FINDING_NOTE, text("%d voters tolerate no more failures than %d", n, n - 1),
+        doctor_say(d, "layout", FINDING_NOTE,
+                   text("%d voters tolerate no more failures than %d voters would", n, n - 1),
                    "Use an odd number of voters, unless the layout of the sites requires an even number.");
     if (witnesses != 0)
         doctor_say(d, "layout", voters_survive(all, witnesses) ? FINDING_GOOD : FINDING_NOTE,
@@ -297,7 +299,7 @@ static void layout_members(struct doctor *d, const struct view *all)
                                                   : "no quorum remains if all witnesses are lost",
                    voters_survive(all, witnesses)
                        ? NULL
-                       : "The cluster depends on its witnesses, so keep them on separate hosts.");
+                       : "Writes stop if all witnesses fail, so run each witness on a separate host.");
     if (n_databases < 2)
         doctor_say(d, "layout", FINDING_BAD, "there is only one database server, so no failover is possible",
                    "Add a standby.");
@@ -351,18 +353,19 @@ static void check_relays(struct doctor *d)
     int up = 0;
     json_array_foreach(json_object_get(host, "relays"), i, one) up += strcmp(json_text(one, "state"), "up") == 0;
     if (json_flag(host, "key_refused"))
-        doctor_say(d, "relays", FINDING_BAD, "the relays no longer accept the key of this host",
+        doctor_say(d, "relays", FINDING_BAD, "the relays no longer accept the join token that this host used",
                    status_host_line(&d->view));
     else if (up == 0)
         doctor_say(d, "relays", FINDING_BAD,
-                   "no relay is connected: this host will not learn of a new primary",
+                   "this host is not connected to any relay, so it will not notice a failover",
                    "Check that the relays (pgmesh-relay@MEMBER) are running, and that no firewall blocks "
                    "their port.");
     else
         doctor_say(d, "relays", up == 1 ? FINDING_WARN : FINDING_GOOD,
                    text("%d relay%s connected", up, up == 1 ? " is" : "s are"),
-                   up == 1 ? "Without a relay, this host does not learn of a new primary. Run two relays, "
-                             "in two sites." : NULL);
+                   up == 1 ? "This host needs a relay to notice a failover. Run at least two relays, in "
+                             "different sites."
+                           : NULL);
 }
 
 static void gather(struct doctor *d)
@@ -435,7 +438,7 @@ static void check_persons(struct doctor *d)
                               : NULL);
     else if (admins == 0 && json_object_get(answer, "persons") != NULL)
         doctor_say(d, "people", FINDING_WARN,
-                   "there is no admin: durability, votes and members cannot be changed",
+                   "no operator has the admin role: durability, votes and members cannot be changed",
                    "Add one with the root key: pgmesh operator add NAME --role admin.");
     else if (admins > 0)
         doctor_say(d, "people", FINDING_NOTE,
@@ -473,8 +476,7 @@ int command_doctor(struct inspect *x)
         }
     } else if (x->from == NULL && (d.status == NULL || !status_host_is(&d.view))) {
         doctor_say(&d, "host", FINDING_NOTE,
-                   "disks, files and PostgreSQL can be checked only on their own"
-                   " host",
+                   "disks, files and PostgreSQL were not checked: that requires running on the member's host",
                    "Run this command on that host, as root: pgmesh doctor --config DIR/node.conf.");
     }
     const json_t *recorded =

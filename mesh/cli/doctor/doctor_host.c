@@ -272,7 +272,7 @@ static void say_more(struct doctor *d, const json_t *list, const char *of_what, 
 {
     long long more = json_number(json_array_get(list, 0), "all", 0) - (long long)json_array_size(list);
     if (more > 0)
-        say(d, FINDING_WARN, text("the same is true of %lld more %s", more, of_what), hint);
+        say(d, FINDING_WARN, text("%lld more %s have the same problem", more, of_what), hint);
 }
 
 /* What a failover, or the return of the former primary, rests on. */
@@ -303,8 +303,8 @@ static void settings_failover(struct doctor *d, const json_t *a)
             "pgmesh needs a slot for every other database server. Raise max_replication_slots.");
     if (*setting(a, "restore_command") != '\0')
         say(d, FINDING_NOTE, "restore_command is set",
-            "Every promotion waits for restore_command, so the command must fail quickly when a file does "
-            "not exist.");
+            "PostgreSQL runs restore_command during each promotion. Make sure that it fails quickly "
+            "for a missing file.");
     const struct view_member *self = view_find(&d->view, d->view.self);
     bool on_purpose = self != NULL && self->delay_ms > 0;
     if (*setting(a, "recovery_min_apply_delay") != '\0' && !is(a, "recovery_min_apply_delay", "0") && !on_purpose)
@@ -380,11 +380,12 @@ static void settings_data(struct doctor *d, const json_t *a)
             "The affected commits do not wait for a standby, so a failover can lose them. If that is not "
             "intended, run ALTER ... RESET synchronous_commit.");
     }
-    say_more(d, overrides, "roles and databases", "SELECT * FROM pg_db_role_setting lists them.");
+    say_more(d, overrides, "roles and databases",
+             "To list all such settings, run SELECT * FROM pg_db_role_setting.");
     if (is(a, "max_slot_wal_keep_size", "-1"))
         say(d, FINDING_NOTE, "max_slot_wal_keep_size is -1",
-            "WAL is retained for a disconnected standby until the disk is full. With a limit, the standby is "
-            "re-cloned instead.");
+            "WAL retained for a disconnected standby can fill the disk. Set a limit; a standby that "
+            "exceeds it is re-cloned.");
     else if (is(a, "wal_keep_size", "0") && atoi(setting(a, "max_slot_wal_keep_size")) < 1024)
         say(d, FINDING_WARN,
             text("at most %s MB of WAL is retained for a disconnected standby",
@@ -410,7 +411,7 @@ static void settings_logical_slot(struct doctor *d, const json_t *a, const char 
         say(d, FINDING_WARN,
             text("logical replication slot \"%s\" does not survive a change of primary", name),
             *setting(a, "sync_replication_slots") == '\0'
-                ? "Slots follow the primary only on PostgreSQL 17 or later. With this version, the "
+                ? "Logical slots survive a failover only on PostgreSQL 17 or later. With this version, the "
                   "subscriber must be set up again (docs/guides/logical-replication.md)."
                 : "Create the slot with failover = true, or the subscriber must be set up again after "
                   "each change of primary (docs/guides/logical-replication.md).");
@@ -442,16 +443,17 @@ static void settings_slots(struct doctor *d, const json_t *a)
             continue;
         if (standby)
             say(d, FINDING_WARN,
-                text("inactive replication slot \"%s\" is retaining %s of WAL on this standby", name,
-                     kept),
+                text("inactive replication slot \"%s\" is retaining %s of WAL on this standby", name, kept),
                 logical ? "Drop it: SELECT pg_drop_replication_slot(...)."
-                        : "To make it follow the primary, list it in \"slots\" on every database server. "
+                        : "To keep the slot after a failover, add it to the \"slots\" option in "
+                          "node.conf on every database server. "
                           "Otherwise drop it: SELECT pg_drop_replication_slot(...).");
         else
             say(d, FINDING_NOTE,
                 text("replication slot \"%s\" exists only on this server, and is retaining %s of WAL", name,
                      kept),
-                "To keep it after a change of primary, list it in \"slots\" on every database server.");
+                "To keep the slot after a failover, add it to the \"slots\" option in node.conf on "
+                "every database server.");
     }
 }
 
@@ -465,13 +467,14 @@ static void collations(struct doctor *d, const json_t *a)
         text("database \"%s\" was created with collation version %s, but this host provides version %s",
              json_text(one, "database"), json_text(one, "built"), json_text(one, "here")),
         json_flag(a, "recovery")
-            ? "Queries on this standby may miss rows. Once it is the primary, the database needs REINDEX."
+            ? "Queries on this standby may miss rows. Run REINDEX on the database if this standby is "
+              "promoted."
             : text("Queries may miss rows. Run REINDEX DATABASE \"%s\", then ALTER DATABASE \"%s\" REFRESH "
                    "COLLATION VERSION.",
                    json_text(one, "database"), json_text(one, "database")));
-    say_more(
-        d, json_object_get(a, "collations"), "databases",
-        "SELECT datname, datcollversion, pg_database_collation_actual_version(oid) FROM pg_database lists them.");
+    say_more(d, json_object_get(a, "collations"), "databases",
+             "To list all affected databases, run SELECT datname, datcollversion, "
+             "pg_database_collation_actual_version(oid) FROM pg_database.");
 }
 
 void doctor_settings(struct doctor *d, const json_t *answer)
@@ -527,15 +530,15 @@ static void next_start(struct doctor *d)
     struct problem why = {0};
     const char *file = d->config.file;
     if (access(d->config.key_file, R_OK) != 0) {
-        say(d, FINDING_NOTE, "could not check whether PostgreSQL would start again",
+        say(d, FINDING_NOTE, "could not check whether PostgreSQL can be restarted",
             "Run doctor as root, or as the member's user.");
         return;
     }
     enum node_answer answer = node_check_config(file, true, NULL, &why);
     if (answer == NODE_GOOD)
-        say(d, FINDING_GOOD, "PostgreSQL would start again with its configuration", NULL);
+        say(d, FINDING_GOOD, "PostgreSQL can be restarted with its current configuration", NULL);
     else if (answer == NODE_BAD)
-        say(d, FINDING_BAD, text("PostgreSQL would not start again: %s", why.fact),
+        say(d, FINDING_BAD, text("PostgreSQL would fail to restart: %s", why.fact),
             text("%s%s%s", why.detail, *why.detail != '\0' && *why.hint != '\0' ? " " : "", why.hint));
 }
 

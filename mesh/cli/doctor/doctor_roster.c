@@ -20,7 +20,8 @@ static void check_limit(struct doctor *d, const json_t *gauge)
     if (used * 100 < limit * WARN_PERCENT)
         return;
     if (strcmp(name, "root key rotations") == 0)
-        hint = "Reserve the remaining root key rotations for an emergency, such as a stolen key.";
+        hint = "The root key can be rotated only a limited number of times. Keep the remaining "
+               "rotations for emergencies.";
     else if (json_number(gauge, "removed", 0) == 0)
         hint = "Remove the entries that are no longer needed, and run \"pgmesh root compact\".";
     doctor_say(d, "member", FINDING_WARN,

@@ -46,11 +46,12 @@ void doctor_sessions(struct doctor *d, const json_t *answer)
             "database: CREATE DATABASE postgres TEMPLATE template0.");
     if (json_flag(s, "login"))
         report_finding(d, FINDING_NOTE, "an event trigger runs at each login",
-                       "If the trigger writes data, only pgmesh can log in on a standby.");
+                       "Make sure that the trigger does not write data on a standby, or logins there "
+                       "will fail.");
     if (most > 0 && used * 10 >= most * 9)
         report_finding(d, FINDING_WARN, text("%lld of %lld connections are in use", used, most),
                        "Keep the total size of all connection pools below max_connections, because they all "
                        "reconnect at once after a failover.");
     if (d->counts[FINDING_WARN] + d->counts[FINDING_BAD] == before)
-        report_finding(d, FINDING_GOOD, "pgmesh's own roles can connect", NULL);
+        report_finding(d, FINDING_GOOD, "the database roles that pgmesh uses can log in", NULL);
 }

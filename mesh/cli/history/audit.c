@@ -263,7 +263,8 @@ static int tell_proven(struct proving *v)
         output_json(&v->x->out, json_pack("{s:s,s:b,s:O}", "cluster", v->cluster.name, "valid",
                                           (int)(v->wrong == 0), "orders", v->list));
     else if (v->n == 0)
-        output_text(&v->x->out, 2, "The file contains no commands: none was run in the exported period.");
+        output_text(&v->x->out, 2,
+                    "There is nothing to verify: no commands were run in the exported period.");
     json_array_foreach(v->list, i, one) print_proof(&v->x->out, one);
     if (v->wrong == 0)
         return EXIT_OK;

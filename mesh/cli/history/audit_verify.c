@@ -57,7 +57,7 @@ static bool prove_person(struct order_proof *p, const struct cluster *c, member_
                             who->member.name);
     if (who->member.revoked)
         snprintf(p->doubt, sizeof p->doubt,
-                 "%s has since been removed, and the command may have been signed after that",
+                 "the key of %s has been revoked, and the command may have been signed after the revocation",
                  who->member.name);
     return true;
 }

@@ -69,7 +69,7 @@ static void verify_record(struct dossier *d, const struct cluster *c)
     for (int i = 0; i < r->voters.n && i < VOTERS_MAX; i++) {
         const struct cluster_member *m = cluster_member_ever(c, r->voters.v[i].id);
         if (m == NULL || !had_key(m, r->voters.v[i].key))
-            wrong(d, "voter %u has no certificate in the cluster file, or has a different key",
+            wrong(d, "the key of the voter with ID %u is missing from the cluster file, or does not match",
                   r->voters.v[i].id);
     }
 }
@@ -96,7 +96,8 @@ static void verify_accepted(struct dossier *d, const struct cluster *c)
         if (d->accepted_holds[i])
             d->accepted |= v < 0 ? 0 : 1u << v;
         else
-            wrong(d, "the signed acceptance from %s is invalid", cluster_member_name(c, a->who));
+            wrong(d, "the signature of voter %s on the new cluster state is invalid",
+                  cluster_member_name(c, a->who));
     }
     d->accepted_quorum = quorum_reached(&p->record.voters, d->accepted);
     if (!d->accepted_quorum)
@@ -158,7 +159,7 @@ static void judge_seals(struct dossier *d, const struct sealed *seals)
               "acknowledged commits may be missing: the seals are sufficient only if the certificate "
               "names the correct previous primary, which could not be verified");
     if (!claimed && !(p->why.has_command && p->why.command.allow_data_loss))
-        wrong(d, "the seals do not prove that no acknowledged commit is missing");
+        wrong(d, "there are too few seals to rule out the loss of acknowledged commits");
 }
 
 static void verify_seals(struct dossier *d, const struct cluster *c)
@@ -175,7 +176,7 @@ static void verify_seals(struct dossier *d, const struct cluster *c)
         if (!d->seal_holds[i])
             wrong(d, "the seal of %s is invalid", cluster_member_name(c, s->sealed.id));
         if (!seal_counts(&p->record, &s->sealed))
-            wrong(d, "the seal of %s has no WAL position, although a primary had accepted writes",
+            wrong(d, "the seal of %s has no WAL position, although the cluster already had data",
                   cluster_member_name(c, s->sealed.id));
         if (s->sealed.id == p->record.primary && s->sealed.dir == p->record.primary_dir)
             d->chosen = i;
@@ -187,7 +188,7 @@ static void verify_seals(struct dossier *d, const struct cluster *c)
         wrong(d, "the certificate contains no seal from the new primary");
     for (int i = 0; i < p->why.n_seals && d->chosen >= 0; i++)
         if (sealed_cmp(&seals[i], &seals[d->chosen]) > 0)
-            wrong(d, "the seal of %s shows newer WAL than the seal of the new primary",
+            wrong(d, "according to the seals, %s had newer WAL than the server that was promoted",
                   cluster_member_name(c, seals[i].id));
     judge_seals(d, seals);
 }
@@ -225,7 +226,7 @@ static void verify_command(struct dossier *d, const struct cluster *c)
     if (m->kind != COMMAND_FAILOVER && (m->kind != COMMAND_RESUME || m->allow_data_loss))
         wrong(d, "the operator's command does not request a failover");
     if (m->term >= r->term)
-        wrong(d, "the operator's command is from a later term");
+        wrong(d, "the operator's command was issued in a later term than this failover");
     else if (m->term + 1 != r->term)
         doubt(d, DOUBT_ORDER,
               "the operator's command may have been meant for an earlier failover, "
@@ -353,8 +354,8 @@ static void hold_former(struct dossier *d, const struct record *before, const st
     const struct proposal *p = &d->certificate.proposal;
     if (before == NULL || before->term == p->record.term)
         doubt(d, DOUBT_FORMER,
-              "could not verify which member was the previous primary: its name is not "
-              "signed in this certificate, and %s",
+              "could not verify which member was the previous primary: a certificate of the previous "
+              "term is needed for that, but %s",
               before == NULL ? why : "the previous certificate is for the same term");
     else if (p->why.former != before->primary)
         wrong(d, "the certificate names the wrong previous primary (expected %s)",
@@ -374,7 +375,7 @@ static void hold_takeover(struct dossier *d, const struct record *before)
     lsn_t begins = r->n_history == 0 ? 0 : r->history[r->n_history - 1].switch_lsn;
     bool next = before != NULL && before->term + 1 == r->term && before->version + 1 == r->version;
     if (ballot_cmp(p->why.built, p->ballot) > 0)
-        wrong(d, "the votes and seals are from a later election");
+        wrong(d, "the votes and seals in the certificate belong to a later failover");
     if (before != NULL && before->term == r->term)
         wrong(d, "the new term had already started in version %llu of the cluster state",
               (unsigned long long)before->version);
@@ -386,8 +387,8 @@ static void hold_takeover(struct dossier *d, const struct record *before)
               "start at the WAL position in the new primary's seal");
     else if (ballot_cmp(p->why.built, p->ballot) != 0 && !next)
         doubt(d, DOUBT_KIND,
-              "could not verify that this version of the cluster state was the failover itself: it was "
-              "proposed more than once, so it may be a later change in the same term");
+              "this certificate may describe a later update in the same term instead of the failover "
+              "itself, because the update was proposed more than once");
 }
 
 static bool bare(const struct justification *j)
@@ -402,12 +403,13 @@ static void hold_change(struct dossier *d, const struct record *before, const ch
     const struct record *r = &d->certificate.proposal.record;
     if (before == NULL)
         doubt(d, DOUBT_KIND,
-              "this update of the cluster state may have been a failover: the signatures do not record "
-              "the kind of update, and %s",
+              "could not verify whether this certificate describes a routine update or a failover: "
+              "the previous certificate is needed for that, but %s",
               why);
     else if (before->term != r->term)
         doubt(d, DOUBT_KIND,
-              "this update of the cluster state may have been the failover that started term %llu",
+              "could not verify whether this certificate describes a routine update or the failover "
+              "that started term %llu",
               (unsigned long long)r->term);
 }
 
@@ -420,7 +422,7 @@ static void verify(struct dossier *d, const struct dossier *before, const struct
     d->kind = kind_of(&d->certificate.proposal, cluster);
     verify_record(d, cluster);
     if (!dossier_takes_over(d) && !bare(&d->certificate.proposal.why))
-        wrong(d, "the certificate records no failover, but contains the evidence for one");
+        wrong(d, "the certificate is not for a failover, but contains data that only a failover can have");
     switch (d->kind) {
     case DOSSIER_FIRST: /* cluster_load() has verified the root's signature over the very same bytes */
         if (d->certificate.n_accepted > 0)
@@ -429,7 +431,8 @@ static void verify(struct dossier *d, const struct dossier *before, const struct
     case DOSSIER_REFORMED:
         verify_reformed(d, cluster);
         if (d->certificate.n_accepted > 0)
-            wrong(d, "the certificate of a quorum recovery must not be signed by voters");
+            wrong(d, "the certificate of a quorum recovery has signatures of voters, but only the root key "
+                     "may sign it");
         return;
     case DOSSIER_CHANGE:
         verify_accepted(d, cluster);

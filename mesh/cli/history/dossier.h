@@ -50,7 +50,7 @@ struct dossier {
     struct certificate certificate;
     enum dossier_kind kind;
     bool valid;
-    char wrong[160];                /* the first thing that does not hold */
+    char wrong[240];                /* the first thing that does not hold */
     char doubt[DOUBTS][DOUBT_SIZE]; /* a whole sentence; "": proven, or nothing of the kind is shown */
     bool accepted_holds[VOTERS_MAX], promise_holds[VOTERS_MAX], seal_holds[DATABASES_MAX], command_holds;
     uint32_t accepted, promised; /* voters by position whose statement holds */

@@ -8,9 +8,11 @@
 
 enum { HISTORY_ORDERS, HISTORY_SINCE, HISTORY_VERIFY, HISTORY_CLUSTER_FILE, HISTORY_ROSTER };
 const struct option_row options_history[] = {
-    [HISTORY_ORDERS] = {"orders", NULL, "list operators' commands instead of terms"},
+    [HISTORY_ORDERS] = {"orders", NULL,
+                        "list the commands that operators ran, instead of changes of primary"},
     [HISTORY_SINCE] = {"since", "TIME",
-                       "with --orders: how far back, such as 30min, 12h or 7d (default: the whole journal)"},
+                       "with --orders: how far back to list commands, such as 30min, 12h or 7d "
+                       "(default: the whole journal)"},
     [HISTORY_VERIFY] = {"verify", "FILE",
                         "with --orders: verify commands saved with --output json, without contacting a "
                         "member"},

@@ -60,6 +60,13 @@ static void summary(const struct why *w, const struct why_measured *m)
             row(to, "Caveat", w->dossier.doubt[i]);
 }
 
+static const char *describe_verdict(enum verdict verdict)
+{
+    return verdict == VERDICT_RELEASED   ? "gave up its lease"
+           : verdict == VERDICT_UNFENCED ? "lease expired, but still showed activity"
+                                         : "lease expired";
+}
+
 static void voters(const struct why *w)
 {
     const struct justification *j = &w->dossier.certificate.proposal.why;
@@ -69,7 +76,7 @@ static void voters(const struct why *w)
           to);
     for (int i = 0; i < j->n_promises; i++)
         fprintf(to, "| %s | %s | %s | %s |\n", why_name(w, j->promises[i].who),
-                verdict_name(j->promises[i].verdict),
+                describe_verdict(j->promises[i].verdict),
                 j->promises[i].verdict == VERDICT_RELEASED ? "–" : text("%u ms", j->promises[i].silent_ms),
                 w->dossier.promise_holds[i] ? "valid" : "NOT VALID");
     if (j->has_command)
@@ -88,7 +95,7 @@ static void data(const struct why *w)
     for (int i = 0; i < j->n_seals; i++)
         fprintf(to, "| %s | %s | %u | %s | %s |\n", why_name(w, j->seals[i].sealed.id),
                 text_lsn(j->seals[i].sealed.lsn), j->seals[i].sealed.timeline, i == d->chosen ? "yes" : "",
-                dossier_because(d, i, &w->cluster));
+                d->chosen < 0 || i == d->chosen ? "" : why_skipped(w, i));
 }
 
 static void timeline(const struct why *w, const struct why_measured *m)

@@ -69,7 +69,7 @@ static void print_why(const struct why *w)
         released += j->promises[i].verdict == VERDICT_RELEASED;
     }
     if (justification_reformed(j))
-        output_field(&w->x->out, "why", "a quorum recovery replaced the voters, and the term had no primary");
+        output_field(&w->x->out, "why", "a new primary had to be elected after a quorum recovery");
     else if (released > 0)
         output_field(&w->x->out, "why", "%s gave up its lease, as confirmed by %u of the voters",
                      why_former(w), released);
@@ -128,16 +128,16 @@ static void print_data(const struct why *w)
     if (p->record.durability == DURABILITY_ASYNC)
         line_add(&l, " · in async mode, commits that had not been replicated are lost");
     else if (d->doubt[DOUBT_SEALS][0] != '\0')
-        line_add(&l, " · no commit is missing if %s, which is NOT PROVEN",
+        line_add(&l, " · it is NOT PROVEN that %s, so commits may be missing",
                  dossier_voters_proven(d) ? text("%s was the primary", why_name(w, p->why.former))
                                           : "the members that elected the new primary were voters");
     else if (d->former_sealed && dossier_former_proven(d))
-        line_add(&l, " · the old primary %s supplied a seal itself, so no commit can be missing",
+        line_add(&l, " · the old primary %s also reported where its WAL ends, so no commit can be missing",
                  why_name(w, p->why.former));
     else if (d->seals_enough)
         line_add(&l,
-                 " · seals were required from %u of %u synchronous standbys%s, so no acknowledged "
-                 "commit is missing",
+                 " · no acknowledged commit is missing: the certificate has the required seals, from "
+                 "%u of %u synchronous standbys%s",
                  d->seals_needed[0], p->record.sync[0].n,
                  d->seals_needed[1] > 0
                      ? text(" and from %u of %u in a second set", d->seals_needed[1], p->record.sync[1].n)
@@ -147,7 +147,7 @@ static void print_data(const struct why *w)
     output_field(&w->x->out, "data", "%s", l.s);
 }
 
-static const char *because_text(const struct why *w, int i)
+const char *why_skipped(const struct why *w, int i)
 {
     const struct dossier *d = &w->dossier;
     const struct sealed_statement *seals = d->certificate.proposal.why.seals;
@@ -178,13 +178,12 @@ static void print_not(const struct why *w)
     const struct justification *j = &d->certificate.proposal.why;
     if (d->chosen >= 0 && j->n_seals == 1)
         output_field(&w->x->out, "chosen",
-                     "%s was chosen because the certificate contains no seal from "
-                     "another server",
+                     "%s was chosen as the only server whose WAL position is in the certificate",
                      why_name(w, j->seals[0].sealed.id));
     for (int i = 0; i < j->n_seals && d->chosen >= 0; i++)
         if (i != d->chosen)
             output_field(&w->x->out, "skipped", "%s was not chosen: %s", why_name(w, j->seals[i].sealed.id),
-                         because_text(w, i));
+                         why_skipped(w, i));
 }
 
 static void print_doubts(const struct why *w)

@@ -36,6 +36,8 @@ enum why_class {
 enum why_class why_classify(const struct why *w);
 /* "failover", "handover", ... for people. */
 const char *why_kind(const struct why *w);
+/* Why the server of seal i was not chosen, for people. Another server must have been chosen. */
+const char *why_skipped(const struct why *w, int i);
 
 /* What was measured; microseconds of wall clock, -1 where the journal does not tell. */
 struct why_measured {

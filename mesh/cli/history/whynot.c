@@ -14,7 +14,8 @@
 
 enum { WHY_NOT_SINCE };
 const struct option_row options_why_not[] = {
-    [WHY_NOT_SINCE] = {"since", "TIME", "how far back, such as 30min or 12h (default: 7d)"},
+    [WHY_NOT_SINCE] = {"since", "TIME",
+                       "how far back to search the journal, such as 30min or 12h (default: 7d)"},
     {NULL, NULL, NULL},
 };
 

@@ -549,7 +549,8 @@ bool adopt_take(struct adoption *a, struct plan *p, struct problem *err)
                      r.primary->name);
         problem_detail(err, "%s runs on this host and will become the first primary.", a->from.name);
         return problem_hint(
-            err, "Give this host's address to the first database server, or choose another member with "
+            err, "Specify this host's address for the first database server in --member, or choose "
+                 "another member with "
                  "--primary.");
     }
     p->bootstrap = CONFIG_BOOTSTRAP_ADOPT;

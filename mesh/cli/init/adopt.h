@@ -21,7 +21,7 @@ struct adoption {
     int n_changes;
     struct adopt_change changes[ADOPT_CHANGES_MAX];
     int n_notes;
-    char notes[ADOPT_NOTES_MAX][400];
+    char notes[ADOPT_NOTES_MAX][512];
 };
 
 /* `wanted`: its name or data directory; NULL: the only one that there is. */

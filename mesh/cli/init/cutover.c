@@ -79,7 +79,7 @@ static json_t *ask_patroni(struct cutover *c, const char *path, int *code)
         *code = refuse_cutover(
             c, text("Patroni does not answer at %s", url),
             *said ? text("%.*s", (int)strcspn(said, "\n"), said) : NULL,
-            "This check needs curl. If Patroni is stopped on every server, use --manager-paused.");
+            "Check that curl is installed. If Patroni is stopped on every server, use --manager-paused.");
     return answer;
 }
 
@@ -97,8 +97,9 @@ static int judge_patroni(struct cutover *c, const json_t *cluster)
         if (json_number(member, "timeline", 0) > c->first->timeline)
             return refuse_cutover(
                 c, text("Patroni's member %s is on a later timeline", json_text(member, "name")),
-                "The source has had a failover that this cluster has not followed.",
-                "List all of Patroni's servers in follow_from, and reload the members.");
+                "Patroni has performed a failover, but this cluster has not switched to the new timeline.",
+                "List all of Patroni's servers in the follow_from option of node.conf, and reload "
+                "the members.");
     }
     return EXIT_OK;
 }
@@ -147,12 +148,12 @@ static int check_standbys(struct cutover *c)
         others++;
         following += follows;
         if (!follows)
-            output_notice(&c->order.x->out, text("%s is not following the source", m->name),
+            output_notice(&c->order.x->out, text("%s is not replicating from the source", m->name),
                           "This server may have to be re-cloned after the cutover.");
     }
     return others == 0 || following > 0
                ? EXIT_OK
-               : refuse_cutover(c, "no other database server is following the source",
+               : refuse_cutover(c, "no other database server is replicating from the source",
                                 "The new primary would have no standby.",
                                 "\"pgmesh status\" shows the progress.");
 }
@@ -164,7 +165,7 @@ static int check_cluster(struct cutover *c)
     bool streams = follow_summary_is(c->first, "streaming"), archive = follow_summary_is(c->first, "archive");
     if (!follow_summary_applies(v))
         return refuse_cutover(
-            c, text("cluster %s is not following another server", v->cluster), NULL,
+            c, text("cluster %s is not replicating from a source server", v->cluster), NULL,
             "A cutover is possible only once, and only in a cluster created with \"pgmesh init --bootstrap follow\".");
     if (f == NULL || json_flag(f, "blocked") || follow_summary_is(c->first, "copying") ||
         follow_summary_is(c->first, "waiting"))
@@ -174,7 +175,8 @@ static int check_cluster(struct cutover *c)
                               "\"pgmesh status\" shows which members are up.");
     if (archive && !c->loss)
         return refuse_cutover(
-            c, "cannot prove that no data is lost when following a WAL archive", describe_first(c),
+            c, "data loss cannot be ruled out, because WAL comes from an archive instead of streaming",
+            describe_first(c),
             "Set follow_from to stream the remaining WAL from the source. Alternatively, stop the source, wait for its last transaction to "
             "arrive, and use --allow-data-loss.");
     if (streams && json_number(f, "lag_bytes", 0) > LAG_MAX)
@@ -291,8 +293,8 @@ int command_cutover(struct inspect *x)
         return code;
     c.first = view_find(&c.order.view, c.order.view.primary);
     if (c.stop != NULL && follow_summary_is(c.first, "archive"))
-        code =
-            usage(x, "--stop cannot be used while the cluster follows an archive", "Stop the source first.");
+        code = usage(x, "--stop cannot be used while the cluster replays WAL from an archive",
+                     "Stop the source first.");
     else if ((code = check_cluster(&c)) == EXIT_OK)
         code = c.dry_run ? report_dry_run(&c) : run_cutover(&c);
     order_close(&c.order);

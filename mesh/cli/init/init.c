@@ -56,7 +56,7 @@ struct init {
 const struct option_row options_init[] = {
     [INIT_CLUSTER] = {"cluster", "NAME", "name of the cluster"},
     [INIT_OUT] = {"out", "DIR", "directory to create; must be empty if it exists"},
-    [INIT_MEMBER] = {"member", "SPEC", "NAME,ROLE,SITE,ADDRESS[,...], once for each member"},
+    [INIT_MEMBER] = {"member", "SPEC", "a member, as NAME,ROLE,SITE,ADDRESS[,...]; repeat the option for each member"},
     [INIT_MEMBERS] = {"members", "FILE", "read members from a file, one SPEC per line; # starts a comment"},
     [INIT_DURABILITY] = {"durability", "async|sync|strict",
                          "sync (default): commits wait for a standby if one is available; strict: they "
@@ -65,9 +65,9 @@ const struct option_row options_init[] = {
                     "number of sites that must store each commit; with 2, a standby in another site must "
                     "also acknowledge the commit (default: 1)"},
     [INIT_RULE] = {"rule", "auto|majority|sites",
-                   "quorum rule: a majority of the voters, or a majority of the voters in a majority of "
-                   "the sites; auto (default) chooses sites if there are three sites and one of them has "
-                   "half of the voters"},
+                   "how a quorum is counted. majority: more than half of all voters. sites: more "
+                   "than half of the sites, each with a majority of its own voters. auto (default): "
+                   "sites if one of three sites has half of the voters, otherwise majority"},
     [INIT_BOOTSTRAP] = {"bootstrap", "initdb|adopt|restore|follow",
                         "source of the first primary's data: initdb (default), the existing data "
                         "directory, a backup, or a server that is followed until \"pgmesh cutover\""},
@@ -93,7 +93,7 @@ const struct option_row options_init[] = {
     [INIT_TO] = {"to", "TIME|latest", "with --bootstrap restore: the recovery target time, such as "
                                       "'2026-11-21 18:04:00+00'"},
     [INIT_PRIMARY] = {"primary", "NAME", "the first primary (default: the first database server)"},
-    [INIT_LEASE_MAX] = {"lease-max", "TIME", "upper limit for the lease setting (default: 3s)"},
+    [INIT_LEASE_MAX] = {"lease-max", "TIME", "largest value that the lease option in node.conf may have (default: 3s)"},
     [INIT_NO_VOTE] = {"no-vote", "NAME", "exclude this database server or witness from voting"},
     [INIT_NO_VOTE_FILE] = {"no-vote-file", NULL,
                            "create the directories without vote files, for mounting into containers or keeping "
@@ -310,7 +310,7 @@ static void print_text(struct inspect *x, const struct init *in, const struct ma
     else if (!in->start)
         tell_next(&x->out, p);
     if (!p->has_pods)
-        output_text(&x->out, 2, "%s\"pgmesh status\" on any member shows their progress.",
+        output_text(&x->out, 2, "%sRun \"pgmesh status\" on any member to see the progress.",
                     in->start ? "" : "Then ");
     output_text(&x->out, 2, "Keep \"%s/root.key\" offline: anyone who has it%s can act as any member.",
                 p->out, made->passphrase ? " and its passphrase" : "");
@@ -423,7 +423,9 @@ static bool plan_pods(struct init *in, struct problem *err)
         databases += p->members[i].role == ROLE_DATABASE;
     if (p->durability == DURABILITY_STRICT && databases < 3) {
         problem_fact(err, "--durability strict requires three database servers in Kubernetes");
-        return problem_detail(err, "With fewer, draining any of their nodes would stop writes.");
+        return problem_detail(
+            err,
+            "With fewer servers, writes would stop whenever a Kubernetes node that runs one is drained.");
     }
     return pods_plan(p, in->kube_namespace != NULL ? in->kube_namespace : "default", err);
 }

@@ -132,7 +132,7 @@ int init_start_again(struct inspect *x, const struct cluster *c, const char *out
     if (left == 0)
         return output_fail(&x->out, EXIT_REFUSED,
                            text("cluster %s was already created in \"%s\"", c->name, out),
-                           "Every member has already fetched its files from that directory.",
+                           "All members of that cluster have already been installed from this directory.",
                            "For a new cluster, choose another directory with --out DIR.");
     int code = init_start_prepare(x, c, d);
     if (code != EXIT_OK)

@@ -160,7 +160,7 @@ json_t *join_server_answer(struct door *d, const json_t *request, const char *fr
         return build_refusal("there is no such member");
     bool same = memcmp(g->taker, taker, HASH_SIZE) == 0, done = json_flag(request, "done");
     if (done && !g->given)
-        return build_refusal("that member directory has not been requested");
+        return build_refusal("the host confirmed receipt of a member directory that it had not requested");
     if (done && same) {
         if (!g->gone)
             output_text(out, 2, "%s has joined, from %s", g->name, g->from);

@@ -116,8 +116,8 @@ static int open_answer(struct joining *g, const json_t *answer)
     snprintf(g->member, sizeof g->member, "%.31s", json_text(answer, "member"));
     return good ? EXIT_OK
                 : output_fail(&g->x->out, EXIT_OTHER_CLUSTER,
-                              "could not decrypt the member bundle with this token",
-                              "The bundle was modified in transit, or belongs to another token.",
+                              "could not decrypt the downloaded member directory with this token",
+                              "The download was modified in transit, or belongs to another token.",
                               "Ask whoever invited this host to run pgmesh member remove NAME --root-key "
                               "FILE.");
 }
@@ -181,10 +181,11 @@ static void tell(struct joining *g)
 {
     struct output *out = &g->x->out;
     print_json(g);
-    output_tone(out, TONE_GOOD, 2, "\"%s\" is complete: %s, %s of cluster %s", g->out, g->member, g->role,
-                g->cluster);
+    output_tone(out, TONE_GOOD, 2, "member directory \"%s\" is ready for %s (%s) in cluster %s", g->out,
+                g->member, g->role, g->cluster);
     output_text(out, 2,
-                "The cluster's root key is %.16s, which matches the token. The token cannot be used again; "
+                "The fingerprint of the cluster's root key is %.16s, which matches the token. The "
+                "token cannot be used again; "
                 "delete it.",
                 g->root);
     if (!g->j->start)
@@ -314,8 +315,9 @@ static int join_at_door(struct joining *g, const struct address *at)
         make_remove(g->out);
     else if (code != EXIT_OK)
         output_notice(
-            &g->x->out, text("could not notify the first host that \"%s\" was received", g->out),
-            text("If the first host shows that %s has joined, run pgmesh-member add %s --start. Otherwise "
+            &g->x->out,
+            text("could not confirm receipt of \"%s\" to the host that printed the token", g->out),
+            text("If that host shows that %s has joined, run pgmesh-member add %s --start. Otherwise "
                  "remove the directory and join again.",
                  g->member, g->out));
     if (code != EXIT_OK)

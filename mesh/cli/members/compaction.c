@@ -36,7 +36,8 @@ static int fetch_steps(struct order *o, struct ballot above, struct hosts_news *
     size_t n = strlen(hex) / 2;
     if (code == EXIT_OK &&
         (n > sizeof bytes || !hex_get(bytes, n, hex, strlen(hex)) || !wire_get_hosts_news(news, bytes, n)))
-        code = output_fail(&o->x->out, EXIT_REFUSED, "could not read the member's history of voters", NULL,
+        code = output_fail(&o->x->out, EXIT_REFUSED,
+                           "could not read the history of voter changes from the member", NULL,
                            "Check that the member runs the same pgmesh version as this command.");
     json_decref(answer);
     return code;
@@ -135,8 +136,9 @@ static int submit_snapshot(struct order *o)
 {
     int code = client_roster_add(&o->client, compaction.lines);
     if (code == EXIT_OK && compaction.waiting > 0)
-        output_notice(&o->x->out, "compaction has canceled parameter changes that were waiting for approval",
-                      "Repeat \"pgmesh set\" for those that \"pgmesh pending\" no longer lists.");
+        output_notice(&o->x->out,
+                      "compacting the roster has canceled parameter changes that were waiting for approval",
+                      "Repeat \"pgmesh set\" for each change that \"pgmesh pending\" no longer lists.");
     return code == EXIT_OK ? client_roster(&o->client, &o->roster, &o->cluster) : code;
 }
 

@@ -157,7 +157,8 @@ static void tell_hba_file(struct output *out, const struct enlist *e)
     const char *path = e->like.settings.pg_hba_file;
     if (m->role == ROLE_DATABASE && path[0] != '\0' && plan_value(&e->plan, m, "pg_hba_file") == NULL)
         output_notice(out,
-                      text("%s has no pg_hba_file, but %s uses %s", m->name, e->like.settings.member, path),
+                      text("pg_hba_file is not set for the new member %s, although %s uses %s", m->name,
+                           e->like.settings.member, path),
                       "Before you start the member, copy the file to the new host and set pg_hba_file in its "
                       "node.conf.");
 }

@@ -20,7 +20,7 @@ enum {
     HOSTS_LOCAL_PORT
 };
 const struct option_row options_hosts[] = {
-    {"site", "SITE", "list only this site; with \"key\": the site whose token to print"},
+    {"site", "SITE", "list only the hosts in this site; with \"key\": print the join token of this site"},
     {"state", "STATE",
      "list only hosts whose connections to the primary are in this state: connected, stalled, connecting "
      "or none"},
@@ -94,7 +94,7 @@ static int find_relay(struct client *c, struct inspect *x)
 {
     int code = client_open(c, x);
     if (code == EXIT_OK && c->commands.n > 0 && x->from == NULL)
-        return usage(x, "hosts cannot be listed through control_command",
+        return usage(x, "application hosts cannot be listed over a remote connection (control_command)",
                      "Run this command on a relay's host.");
     for (int i = 0; code == EXIT_OK && x->from == NULL && i < c->n_sockets; i++) {
         char *slash = strrchr(c->sockets[i], '/');

@@ -262,15 +262,15 @@ static int judge_former(struct joining *j)
     bool same = memcmp(&former.cluster, &j->door.cluster, sizeof former.cluster) == 0;
     j->changed = j->changed || memcmp(&former, &j->door, sizeof former) != 0;
     keys_wipe(&former, sizeof former);
-    return same
-               ? EXIT_OK
-               : output_fail(&j->x->out, EXIT_OTHER_CLUSTER,
-                             text("this host already follows a different cluster named \"%s\"", j->door.name),
-                             "Clusters with the same name have different IDs.",
-                             text("If that cluster no longer exists, run rm -r %s%s%s, and then this "
-                                  "command again.",
-                                  j->folder, j->installed ? " " HOSTS_VAR "/" : "",
-                                  j->installed ? j->door.name : ""));
+    return same ? EXIT_OK
+                : output_fail(
+                      &j->x->out, EXIT_OTHER_CLUSTER,
+                      text("this host has already joined a different cluster named \"%s\"", j->door.name),
+                      "The two clusters have the same name, but different IDs.",
+                      text("If that cluster no longer exists, run rm -r %s%s%s, and then this "
+                           "command again.",
+                           j->folder, j->installed ? " " HOSTS_VAR "/" : "",
+                           j->installed ? j->door.name : ""));
 }
 
 static int write_folder(struct joining *j)
@@ -432,10 +432,11 @@ static void report_join(const struct joining *j)
                                    "site", j->door.site, "folder", j->folder, "changed", (int)j->changed));
     else if (j->changed)
         output_tone(out, TONE_GOOD, 2,
-                    "This host follows cluster %s, in site %s. Its configuration is in \"%s\".", j->door.name,
-                    j->door.site, j->folder);
+                    "This host has joined cluster %s as an application host in site %s. Its "
+                    "configuration is in \"%s\".",
+                    j->door.name, j->door.site, j->folder);
     else
-        output_text(out, 2, "Nothing has changed: this host already follows cluster %s.", j->door.name);
+        output_text(out, 2, "Nothing has changed: this host has already joined cluster %s.", j->door.name);
     if (!out->json && j->local_port != 0)
         output_text(out, 2, "Applications reach the primary through port %u of this host.", j->local_port);
 }

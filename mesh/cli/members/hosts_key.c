@@ -112,7 +112,9 @@ static int tell_revoked(struct site_key *k)
         output_json(out,
                     json_pack("{s:s, s:s, s:s, s:I, s:b}", "command", "hosts", "cluster", k->o->cluster.name,
                               "site", k->door.site, "number", (json_int_t)k->door.number, "former_key", 0));
-    output_tone(out, TONE_GOOD, 2, "Only the current key is now valid for the hosts of %s.", k->door.site);
+    output_tone(out, TONE_GOOD, 2,
+                "Only the current join token is now valid for the application hosts of site %s.",
+                k->door.site);
     return EXIT_OK;
 }
 
@@ -122,7 +124,7 @@ static int check_person(struct order *o)
         return EXIT_OK;
     return output_fail(&o->x->out, EXIT_PERMISSION,
                        text("permission denied: %s is not an admin", o->who->member.name),
-                       "Only an admin can manage the keys of application hosts.",
+                       "Only an admin can manage the join tokens of application hosts.",
                        "\"pgmesh operator list\" shows each operator's role.");
 }
 
@@ -139,18 +141,18 @@ static int check_new_site(const struct site_key *k, const struct hosts_asked *a)
 {
     struct output *out = &k->o->x->out;
     if (a->revoke_former && !a->new_key)
-        return output_fail(out, EXIT_REFUSED, text("the hosts of %s have no key to revoke", a->site), NULL,
+        return output_fail(out, EXIT_REFUSED, text("site %s has no join token to revoke", a->site), NULL,
                            "Check the spelling of the site in \"pgmesh status\".");
     if (k->n_sites == HOST_SITES_MAX)
         return output_fail(
-            out, EXIT_REFUSED, text("cannot create keys for more than %d sites", HOST_SITES_MAX), NULL,
-            "Hosts of several sites can share a token. To remove a site's key, run \"pgmesh hosts key "
+            out, EXIT_REFUSED, text("cannot create join tokens for more than %d sites", HOST_SITES_MAX), NULL,
+            "Hosts of several sites can share a token. To remove a site's token, run \"pgmesh hosts key "
             "--site SITE --remove\" and \"pgmesh root compact\".");
     if (a->new_key || has_site(&k->o->cluster, a->site))
         return EXIT_OK;
     return output_fail(
         out, EXIT_REFUSED, text("no member of the cluster is in site %s", a->site),
-        text("At most %d sites can have a key, so a misspelled name would waste one.", HOST_SITES_MAX),
+        text("The site name may be misspelled. At most %d sites can have a join token.", HOST_SITES_MAX),
         text("Check the spelling in \"pgmesh members\". For a site with only application hosts, run pgmesh "
              "hosts key --site %s --new",
              a->site));
@@ -170,9 +172,9 @@ static int update_site_key(struct site_key *k, const struct hosts_asked *a, bool
     if (a->revoke_former || is_own(k))
         return EXIT_OK;
     return output_fail(
-        out, EXIT_PERMISSION, text("the key for the hosts of %s was created by another admin", k->door.site),
+        out, EXIT_PERMISSION, text("the join token of site %s was created by another admin", k->door.site),
         "The token is derived from that admin's key and is not stored, so no other admin can print it.",
-        text("Ask %s to print the token, or create a new key: pgmesh hosts key --site %s --new",
+        text("Ask %s to print the token, or create a new token: pgmesh hosts key --site %s --new",
              k->door.who == MEMBER_NONE ? "them" : cluster_member_name(&k->o->cluster, k->door.who),
              k->door.site));
 }
@@ -184,8 +186,8 @@ static int check_request(struct order *o, const struct hosts_asked *a)
     find_door(&k, a->site);
     if (a->remove)
         return k.known ? EXIT_OK
-                       : output_fail(&o->x->out, EXIT_UNKNOWN, text("site %s has no key", a->site), NULL,
-                                     "Check the spelling of the site in \"pgmesh status\".");
+                       : output_fail(&o->x->out, EXIT_UNKNOWN, text("site %s has no join token", a->site),
+                                     NULL, "Check the spelling of the site in \"pgmesh status\".");
     if (relays_of_roster(relays, MEMBERS_MAX, &o->roster) == 0)
         return output_fail(
             &o->x->out, EXIT_REFUSED, "the cluster has no relay that application hosts could connect to",
@@ -225,7 +227,7 @@ static int remove_site(struct order *o, const char *site)
                     json_pack("{s:s, s:s, s:s, s:b, s:O}", "command", "hosts", "cluster", o->cluster.name,
                               "site", site, "revoked", 1, "pending_on", pending));
     if (code == EXIT_OK)
-        output_tone(&o->x->out, TONE_GOOD, 2, "The keys of site %s are revoked.", site);
+        output_tone(&o->x->out, TONE_GOOD, 2, "The join tokens of site %s are revoked.", site);
     json_decref(pending);
     return code;
 }
@@ -235,7 +237,7 @@ int hosts_key(struct inspect *x, const struct hosts_asked *a)
     static struct order order;
     if (a->site == NULL)
         return usage(x, "--site is required",
-                     "All hosts of a site share one key, for example: pgmesh hosts "
+                     "Specify the site whose join token you want, for example: pgmesh hosts "
                      "key --site fra");
     if (!cluster_name_valid(a->site))
         return usage(x, text("invalid site name \"%s\"", a->site),

@@ -219,7 +219,7 @@ static int find_waiting(struct order *o, const char *name, uint8_t id[static HAS
     if (code == EXIT_OK && !found)
         code = output_fail(
             &o->x->out, EXIT_UNKNOWN,
-            text("there is no open invitation for \"%s\" on %s", name, json_text(answer, "member")),
+            text("there is no unused invitation for \"%s\" on %s", name, json_text(answer, "member")),
             "An invitation is stored only on the member on which it was created.",
             "\"pgmesh member invite --list\" lists the invitations on this member. If the token has "
             "been used, run \"pgmesh member remove NAME --root-key FILE\".");

@@ -11,20 +11,21 @@
 
 enum { JOIN_KEY, JOIN_REQUEST, JOIN_FOLDER, JOIN_FROM, JOIN_TOKEN_FILE, JOIN_CA_FILE, JOIN_OUT, JOIN_START, JOIN_MEMBER };
 const struct option_row options_join[] = {
-    [JOIN_KEY] = {"key", "FILE", "the new member's key: created with --request, used with --folder"},
+    [JOIN_KEY] = {"key", "FILE",
+                  "key file of the new member; --request creates it, and --folder installs it"},
     [JOIN_REQUEST] = {"request", "FILE", "create the key, and write a signing request to this file"},
-    [JOIN_FOLDER] = {"folder", "DIR", "directory from \"member add --sign\", to be completed with the key"},
+    [JOIN_FOLDER] = {"folder", "DIR",
+                     "member directory created by \"member add --sign\", into which the key is installed"},
     [JOIN_FROM] = {"from", "URL",
                    "fetch the member's directory from pgmesh-http at this URL; prompts for the token"},
-    [JOIN_TOKEN_FILE] = {"token-file", "FILE",
-                         "file (mode 0600) or fd:N with the token (default: prompt)"},
-    [JOIN_CA_FILE] = {"ca-file", "FILE",
-                      "CA certificates (PEM) for an https URL (default: the system's)"},
+    [JOIN_TOKEN_FILE] = {"token-file", "FILE", "file (mode 0600) or fd:N with the token (default: prompt)"},
+    [JOIN_CA_FILE] = {"ca-file", "FILE", "CA certificates (PEM) for an https URL (default: the system's)"},
     [JOIN_OUT] = {"out", "DIR", "where to create the fetched directory (default: the member's name)"},
     [JOIN_START] = {"start", NULL,
                     "with --from, as root: install and start the member's service, and remove the directory"},
-    [JOIN_MEMBER] = {"member", "NAME", "with TOKEN@ADDRESS: which member this host is, if its addresses do"
-                                       " not identify it"},
+    [JOIN_MEMBER] = {"member", "NAME",
+                     "with TOKEN@ADDRESS: which member this host is, if its addresses do"
+                     " not identify it"},
     {NULL, NULL, NULL},
 };
 
@@ -69,7 +70,7 @@ static const struct cluster_member *certified(const char *folder, const struct k
     for (int i = 0; i < c->n; i++)
         if (memcmp(c->members[i].member.key, key->public, KEY_SIZE) == 0)
             return &c->members[i];
-    problem_fact(err, "no member in \"%s\" is certified for this key", folder);
+    problem_fact(err, "member directory \"%s\" was not created for this key", folder);
     problem_hint(err, "The directory was created for another request. Run \"member add --sign\" with this "
                       "host's request.");
     return NULL;
@@ -114,9 +115,11 @@ static int complete(struct inspect *x, const char *path, const char *folder)
     if (x->out.json)
         output_json(&x->out, json_pack("{s:s,s:s,s:s,s:s,s:s}", "command", "join", "cluster", c.name,
                                        "member", m->member.name, "folder", folder, "root", root));
-    output_tone(&x->out, TONE_GOOD, 2, "\"%s\" is complete: %s, %s of cluster %s", folder, m->member.name,
-                cluster_role_name(m->member.role), c.name);
-    output_text(&x->out, 2, "Root key of the cluster: %.16s. Check that \"member add\" showed the same one.",
+    output_tone(&x->out, TONE_GOOD, 2, "member directory \"%s\" is ready for %s (%s) in cluster %s", folder,
+                m->member.name, cluster_role_name(m->member.role), c.name);
+    output_text(&x->out, 2,
+                "The fingerprint of the cluster's root key is %.16s. Check that \"member add\" showed "
+                "the same fingerprint.",
                 root);
     return EXIT_OK;
 }

@@ -45,8 +45,7 @@ static int invitation_give(struct order *o, struct enlist *e)
     if (e->plan.out != NULL || e->sign != NULL)
         return usage(
             x, text("\"invite\" cannot be used with --%s", e->sign ? "sign" : "out"),
-            "\"invite\" stores the directory on a member, encrypted with the token. Use \"add\" to create "
-            "it here.");
+            "\"member invite\" does not write a member directory on this host. Use \"member add\" for that.");
     if (e->invitation.token_file != NULL && access(e->invitation.token_file, F_OK) == 0)
         return output_fail(&x->out, EXIT_REFUSED,
                            text("file \"%s\" already exists", e->invitation.token_file), NULL,
@@ -221,8 +220,8 @@ enum {
 // clang-format off
 const struct option_row options_member[] = {
     [MEMBER_OUT] = {"out", "DIR", "add: where to create the new member's directory"},
-    [MEMBER_ROOT_KEY] = {"root-key", "FILE", "add, invite, replace, rotate, renew, address: root key to sign with; "
-                                             "remove: also revoke the certificate"},
+    [MEMBER_ROOT_KEY] = {"root-key", "FILE", "root key file that signs the change; with \"remove\", the member's certificate is "
+    "revoked as well"},
     [MEMBER_PASSPHRASE_FILE] = {"passphrase-file", "FILE", "file (mode 0600) with the root key's "
                                                            "passphrase (default: prompt)"},
     [MEMBER_LIKE] = {"like", "DIR", "add, invite, replace: directory of an existing database server from which to "
@@ -231,14 +230,13 @@ const struct option_row options_member[] = {
     [MEMBER_DAYS] = {"days", "N", "add, invite, rotate, renew: how long the certificate is valid (default:"
                                   " no expiry)"},
     [MEMBER_REQUEST] = {"request", "FILE", "rotate: on the member's host, only write a signing request"},
-    [MEMBER_SIGN] = {"sign", "FILE", "add, rotate: sign this request for a key that was created on the "
-                                     "member's host"},
+    [MEMBER_SIGN] = {"sign", "FILE", "add, rotate: sign this request file, which was created on the member's host"},
     [MEMBER_VALID] = {"valid", "TIME", "invite: how long the token is valid, from 1min to 7d (default: 1h)"},
     [MEMBER_TOKEN_FILE] = {"token-file", "FILE", "invite: write the token to this file (mode 0600) instead"
                                                  " of showing it"},
     [MEMBER_LIST] = {"list", NULL, "invite: list the invitations on the member queried, and which have "
                                    "been used"},
-    [MEMBER_WITHDRAW] = {"withdraw", "NAME", "invite: cancel the token of this member"},
+    [MEMBER_WITHDRAW] = {"withdraw", "NAME", "invite: cancel the invitation for this member"},
     [MEMBER_START] = {"start", NULL,
                       "add: print the join command for the new host, wait for it, and give the member a "
                       "vote; repeat to resume"},
@@ -246,7 +244,7 @@ const struct option_row options_member[] = {
     [MEMBER_KUBERNETES] = {"kubernetes", "DIR", "add: add a pod (SPEC is NAME,ROLE,ZONE) to the cluster that \"init "
                                                    "--kubernetes\" created in DIR, and run helm upgrade; repeat to resume"},
     [MEMBER_CHART] = {"chart", "CHART", "add --kubernetes: the chart that the cluster was installed from"},
-    [MEMBER_NO_VOTE] = {"no-vote", NULL, "add --start, replace: the new member gets no vote"},
+    [MEMBER_NO_VOTE] = {"no-vote", NULL, "add --start, replace: do not make the new member a voter"},
     [MEMBER_NO_VOTE_FILE] = {"no-vote-file", NULL, "add: create the directory without a vote file, for mounting "
                                                    "into a container"},
     {NULL, NULL, NULL},
@@ -285,7 +283,7 @@ static int deploy_pod(struct order *o, struct enlist *e)
     if (helm_upgrade(&o->cluster, e->chart, e->kubernetes))
         return EXIT_OK;
     return output_fail(&o->x->out, EXIT_REFUSED, "helm upgrade failed",
-                       text("%s is a member, but may have no pod yet.", name),
+                       text("%s was added to the cluster, but its pod may not have been created.", name),
                        "Correct the problem, and run the same command again to resume.");
 }
 
@@ -368,7 +366,8 @@ static int take_out(struct inspect *x, const char *name)
     if (m != NULL && in_record(&order, m->member.id))
         return order_execute(&order, COMMAND_MEMBER_REMOVE, "remove", m->member.id);
     if (m != NULL)
-        output_tone(&x->out, TONE_FAINT, 2, "%s is not in the cluster state", name);
+        output_tone(&x->out, TONE_FAINT, 2, "%s is not listed as a database server in the cluster state",
+                    name);
     order_close(&order);
     return code;
 }

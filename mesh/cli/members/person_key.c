@@ -67,13 +67,14 @@ static int check_renewal(struct order *o, const struct person *p, struct cluster
             "Run \"pgmesh root compact\" to free the name, and add the operator with a new key.");
     if (p->role != NULL || (p->out != NULL && p->public != NULL))
         return usage(o->x,
-                     p->role ? "renew cannot change the role" : "--out and --public cannot be used together",
+                     p->role ? "\"operator renew\" cannot change an operator's role"
+                             : "--out and --public cannot be used together",
                      NULL);
     if (p->valid == NULL && known->until != 0)
         return usage(o->x, text("--valid is required, because the key of %s has an expiry date", p->name),
                      "Specify --valid DAYS.");
     if (p->valid == NULL && p->out == NULL && p->public == NULL)
-        return usage(o->x, "there is nothing to renew",
+        return usage(o->x, "no new expiry or new key was specified",
                      "Specify --valid DAYS, or a new key with --out or --public.");
     *m = *known;
     return person_read_options(o, p, m);

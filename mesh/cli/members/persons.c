@@ -37,13 +37,16 @@ enum {
 const struct option_row options_operator[] = {
     [PERSON_ROLE] = {"role", "viewer|operator|admin", "add: the operator's role"},
     [PERSON_ROOT_KEY] = {"root-key", "FILE", "add, renew, remove: the cluster's root key"},
-    [PERSON_PASSPHRASE] = {"passphrase-file", "FILE",
-                           "add, renew, remove: file (mode 0600) with the root key's passphrase (default: prompt)"},
-    [PERSON_OUT] = {"out", "FILE", "key, add, renew: where to create the operator key, encrypted with a passphrase"},
-    [PERSON_PUBLIC] = {"public", "HEX", "add, renew: public part of a key created with \"operator key\""},
+    [PERSON_PASSPHRASE] =
+        {"passphrase-file", "FILE",
+         "add, renew, remove: file (mode 0600) with the root key's passphrase (default: prompt)"},
+    [PERSON_OUT] = {"out", "FILE",
+                    "key, add, renew: where to create the operator key, encrypted with a passphrase"},
+    [PERSON_PUBLIC] = {"public", "HEX", "add, renew: the public key printed by \"operator key\""},
     [PERSON_VALID] = {"valid", "DAYS", "add, renew: how long the key is valid (default: no expiry)"},
-    [PERSON_PLAIN] = {"no-passphrase", NULL, "key, add, renew, passphrase: leave the key unencrypted, for use by "
-                                             "a service"},
+    [PERSON_PLAIN] = {"no-passphrase", NULL,
+                      "key, add, renew, passphrase: leave the key unencrypted, for use by "
+                      "a service"},
     [PERSON_NEW_PASSPHRASE] = {"new-passphrase-file", "FILE",
                                "passphrase: file (mode 0600) or fd:N with the new passphrase (default: "
                                "prompt)"},
@@ -65,7 +68,7 @@ static int make_key(struct inspect *x, const struct person *p)
     if (x->out.json)
         output_json(&x->out,
                     json_pack("{s:s,s:s,s:b}", "key", p->out, "public", hex, "passphrase", !p->plain));
-    output_text(&x->out, 2, "created \"%s\"; its public part is", p->out);
+    output_text(&x->out, 2, "created key file \"%s\"; the public key is", p->out);
     output_text(&x->out, 2, "%s", hex);
     return EXIT_OK;
 }
@@ -278,8 +281,10 @@ static int remove_person(struct inspect *x, const struct person *p)
                     revocation_is_everywhere(pending) ? ": members no longer accept its commands" : "");
         tell_parameters_of(&order, &m->member);
         if (admins_of(&order.cluster, m->member.id) == 0)
-            output_notice(&x->out, "no admin is left: durability, votes and members cannot be changed",
-                          "Add one with the root key: pgmesh operator add NAME --role admin.");
+            output_notice(
+                &x->out,
+                "no operator with the admin role is left: durability, votes and members cannot be changed",
+                "Add one with the root key: pgmesh operator add NAME --role admin.");
     }
     json_decref(pending);
     order_close(&order);

@@ -36,7 +36,8 @@ static int ask_member(struct client *c, const char *name, struct request *q)
     const char *who = json_text(answer, "member");
     if (code == EXIT_OK && strcmp(who, name) != 0)
         code = output_fail(
-            &c->x->out, EXIT_REFUSED, text("the member queried is \"%s\", not \"%s\"", who, name),
+            &c->x->out, EXIT_REFUSED,
+            text("this command is connected to member \"%s\" instead of \"%s\"", who, name),
             "A member creates its new key itself, so the command must run on its host.",
             text("On that host, with --config or --control, run pgmesh member rotate %s --request FILE. "
                  "Then sign the file here with --sign FILE.",
@@ -249,7 +250,8 @@ static int await_turn(struct order *o, const char *name)
     else
         output_notice(
             out, "the member has not switched to its new key yet",
-            "It switches automatically once every voter knows the new key. Until then, both keys are valid.");
+            "The member switches automatically once every voter knows the new key. Until then, both "
+            "keys are valid.");
     return turned ? EXIT_OK : EXIT_REFUSED;
 }
 

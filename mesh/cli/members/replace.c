@@ -279,8 +279,8 @@ static int finish(struct order *o, const char *name, bool no_vote)
         code = change_all(o, COMMAND_MEMBER_REMOVE, &old, name);
     if (code == EXIT_WAITS)
         output_notice(&o->x->out,
-                      text("the new %s is in place; only the removal of the old member awaits "
-                           "approval",
+                      text("the new %s has been added, but removing the old member requires approval by a "
+                           "second admin",
                            name),
                       NULL);
     if (code == EXIT_OK)

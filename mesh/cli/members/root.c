@@ -20,7 +20,7 @@ const struct option_row options_root[] = {
     [ROOT_NEW_PASSPHRASE_FILE] = {"new-passphrase-file", "FILE", "file with the new passphrase (default: prompt)"},
     [ROOT_NO_PASSPHRASE] = {"no-passphrase", NULL, "do not encrypt the new file; only its permissions "
                                                    "protect it"},
-    [ROOT_VOTERS] = {"voters", "NAME,...", "compact: confirm the current voters, if their history cannot be verified"},
+    [ROOT_VOTERS] = {"voters", "NAME,...", "compact: list of the current voters; needed only if pgmesh cannot verify that list itself"},
     {NULL, NULL, NULL},
 };
 // clang-format on

@@ -29,8 +29,9 @@ const struct option_row options_failover[] = {
 };
 enum { REASON_REASON, REASON_PERMANENT };
 const struct option_row options_reason[] = {
-    [REASON_REASON] = {"reason", "TEXT", "shown by \"status\" until the pause ends"},
-    [REASON_PERMANENT] = {"permanent", NULL, "never fail over again; used by \"pgmesh-member leave\""},
+    [REASON_REASON] = {"reason", "TEXT", "reason for the pause, shown by \"pgmesh status\""},
+    [REASON_PERMANENT] = {"permanent", NULL,
+                          "disable automatic failover permanently; used by \"pgmesh-member leave\""},
     {NULL, NULL, NULL},
 };
 
@@ -47,11 +48,11 @@ static int refuse(struct order *o, enum exit_code code, const char *fact, const 
 static const char *explain_bar(const char *finding)
 {
     static const char *const reasons[][2] = {
-        {"parameters", "Its max_connections or a related limit is lower than the primary's."},
-        {"recovery_target", "It has a recovery_target set."},
-        {"delayed", "It applies WAL with a delay."},
-        {"checksum", "It has reported checksum failures."},
-        {"disk_full", "Its disk is full."},
+        {"parameters", "The server's max_connections or a related limit is lower than the primary's."},
+        {"recovery_target", "A recovery_target is set on the server."},
+        {"delayed", "The server is a delayed standby."},
+        {"checksum", "PostgreSQL has reported data checksum failures."},
+        {"disk_full", "The server's disk is full."},
         {"reload", "PostgreSQL on that server does not apply the settings that pgmesh writes."}};
     for (size_t i = 0; i < sizeof reasons / sizeof *reasons; i++)
         if (strcmp(finding, reasons[i][0]) == 0)
@@ -116,10 +117,12 @@ static const char *propose_target(struct order *o, bool yes, int *code)
     if (yes || restart_agreed(o->x, text("Switch over from %s to %s?", o->view.primary, to)))
         return to;
     *code = isatty(STDIN_FILENO) && !o->x->out.json
-                ? output_fail(&o->x->out, EXIT_REFUSED, "nothing was changed", NULL, "Choose another standby with --to MEMBER.")
+                ? output_fail(&o->x->out, EXIT_REFUSED, "nothing was changed", NULL,
+                              "Choose another standby with --to MEMBER.")
                 : usage(o->x, "no target was specified",
-                        text("Specify the standby with --to MEMBER, or use --yes to accept %s, which would"
-                             " take over now.", to));
+                        text("Specify the standby with --to MEMBER, or use --yes to switch over to the "
+                             "best candidate, %s.",
+                             to));
     return NULL;
 }
 
@@ -320,8 +323,8 @@ static int command_on_member(struct inspect *x, enum command_kind kind)
             text("Start the member first. If its host is lost, run \"pgmesh member replace %s\".", name));
     if (seen != NULL && kind == COMMAND_READMIT && seen->votes)
         return refuse(&order, EXIT_REFUSED, text("cannot readmit %s: it has not lost its vote", name),
-                      "The member's vote file was intact when last reported. Readmitting the member would keep it out of "
-                      "elections for several seconds.",
+                      "The member's vote file was intact when last reported. There is no need to "
+                      "readmit it, and doing so would keep it from voting for several seconds.",
                       NULL);
     if (m == NULL) {
         order_close(&order);

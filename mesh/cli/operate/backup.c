@@ -12,10 +12,10 @@
 enum { OPTION_COMMAND, OPTION_CRON, OPTION_EVERY, OPTION_ON, OPTION_NOW, OPTIONS };
 const struct option_row options_backup[] = {
     [OPTION_COMMAND] = {"command", "COMMAND", "shell command that takes the backup, as PostgreSQL's user"},
-    [OPTION_CRON] = {"cron", "EXPRESSION", "when to run it: five fields as in crontab, in UTC"},
-    [OPTION_EVERY] = {"every", "TIME", "run it at this interval instead, such as 6h"},
-    [OPTION_ON] = {"on", "primary|standby", "where to run it (default: primary)"},
-    [OPTION_NOW] = {"now", NULL, "also run it once now"},
+    [OPTION_CRON] = {"cron", "EXPRESSION", "when to run the backup: five fields as in crontab, in UTC"},
+    [OPTION_EVERY] = {"every", "TIME", "run the backup at a fixed interval, such as 6h"},
+    [OPTION_ON] = {"on", "primary|standby", "where to run the backup (default: primary)"},
+    [OPTION_NOW] = {"now", NULL, "also run the backup once immediately"},
     {NULL, NULL, NULL},
 };
 
@@ -145,7 +145,8 @@ static int sign_change(struct order *o, const struct config_parameter *p, bool s
     if (o->who->member.role != ROLE_ADMIN)
         return output_fail(&o->x->out, EXIT_PERMISSION,
                            text("permission denied: %s is not an admin", o->who->member.name),
-                           "A backup schedule runs a program on the database servers.",
+                           "Backup schedules are restricted because they run a program on the "
+                           "database servers.",
                            "\"pgmesh operator list\" shows the roles.");
     cluster_judge_persons(&o->cluster, clock_wall_us() / 1000000);
     bool waits = parameters_take_two(&o->cluster);
@@ -157,7 +158,8 @@ static int sign_change(struct order *o, const struct config_parameter *p, bool s
     parameter_number(number, &line);
     return output_refuse(&o->x->out, EXIT_WAITS, "second_person",
                          "the backup schedule needs approval by a second admin",
-                         "A backup schedule runs a program on the database servers.",
+                         "Backup schedules are restricted because they run a program on the database "
+                         "servers.",
                          text("Another admin must run: pgmesh approve %s", number));
 }
 

@@ -20,9 +20,10 @@
 enum { DRILL_TO, DRILL_ONE_WAY, DRILL_DEGRADED, DRILL_SETTLE };
 const struct option_row options_drill[] = {
     [DRILL_TO] = {"to", "MEMBER", "standby to switch to (default: the best one)"},
-    [DRILL_ONE_WAY] = {"one-way", NULL, "do not switch back"},
+    [DRILL_ONE_WAY] = {"one-way", NULL, "do not switch back to the original primary"},
     [DRILL_DEGRADED] = {"even-degraded", NULL, "start even if \"pgmesh ready\" reports degraded"},
-    [DRILL_SETTLE] = {"settle", "SECONDS", "how long to wait for the cluster to be ready again (default: 60)"},
+    [DRILL_SETTLE] = {"settle", "SECONDS",
+                      "how long to wait for the cluster to be ready again (default: 60)"},
     {NULL, NULL, NULL},
 };
 

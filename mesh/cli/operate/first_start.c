@@ -13,8 +13,8 @@ enum { WAIT_MS = 15000, POLL_MS = 250, AWAIT_POLL_MS = 1000 };
 enum { START_ADOPT, START_WAIT };
 const struct option_row options_start[] = {
     [START_ADOPT] = {"adopt", NULL,
-                     "use the existing data of the first primary, in a cluster that was created for "
-                     "adoption"},
+                     "start with the existing data directory of the first primary, in a cluster "
+                     "created to adopt a server"},
     [START_WAIT] = {"wait", "TIME", "how long to wait for all members to be running (at most 1h)"},
     {NULL, NULL, NULL},
 };
@@ -190,7 +190,8 @@ int command_start(struct inspect *x)
         return code;
     code = order_look(&order, x);
     if (code == EXIT_NO_CONTACT)
-        output_notice(&x->out, "this command starts a new cluster, whose members must be running",
+        output_notice(&x->out,
+                      "\"pgmesh start\" does not start services: the members must already be running",
                       service_hint);
     if (code != EXIT_OK)
         return code;

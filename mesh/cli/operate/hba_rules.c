@@ -270,7 +270,7 @@ static int report_waiting(struct order *o, const json_t *answer)
     const json_t *waiting = parameter_named(json_object_get(answer, "waiting"), HBA_RESULT_NAME);
     return output_refuse(&o->x->out, EXIT_WAITS, "second_person",
                          "cannot change the rules yet: the command needs approval by a second admin",
-                         "A pg_hba rule can grant superuser access.",
+                         "Approval is required because a pg_hba rule can grant superuser access.",
                          text("Another admin must run: pgmesh approve %s", json_text(waiting, "number")));
 }
 
@@ -314,7 +314,7 @@ static int change_rules(struct order *o, const struct request *r)
     struct text list = {rules, sizeof rules, 0};
     bool whole = read_stored(old, o);
     if (!whole && r->verb != VERB_SET)
-        return output_fail(&o->x->out, EXIT_REFUSED, "the stored rules are incomplete",
+        return output_fail(&o->x->out, EXIT_REFUSED, "the stored cluster-wide pg_hba rules are incomplete",
                            "Two commands changed the rules at the same time. Each server keeps its "
                            "previous rules.",
                            "Replace them with \"pgmesh hba set FILE\".");

@@ -41,7 +41,7 @@ static int check_name(struct inspect *x, const char *name)
                            known->instead);
     if (parameters_find(&change.wanted, name) != NULL)
         return usage(x, text("\"%s\" is specified twice", name), NULL);
-    return change.wanted.n == PARAMETERS_MAX ? usage(x, "too many parameters at once", NULL) : EXIT_OK;
+    return change.wanted.n == PARAMETERS_MAX ? usage(x, "too many parameters in one command", NULL) : EXIT_OK;
 }
 
 /* "max_connections=300"; blanks around the sign do not count. */

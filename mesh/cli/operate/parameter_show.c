@@ -109,9 +109,9 @@ static const char *why_apart(const json_t *host)
 {
     const char *state = json_text(host, "state"), *name = json_text(host, "name");
     if (strcmp(state, "own") == 0)
-        return text("%s overrides it with %s in its node.conf", name, json_text(host, "value"));
+        return text("%s overrides the value with %s in its node.conf", name, json_text(host, "value"));
     if (strcmp(state, "altered") == 0)
-        return text("%s overrides it with %s through ALTER SYSTEM", name, json_text(host, "value"));
+        return text("%s overrides the value with %s through ALTER SYSTEM", name, json_text(host, "value"));
     if (strcmp(state, "primary") == 0)
         return text("%s keeps %s until the primary is restarted: a standby must not have a lower value", name,
                     json_text(host, "value"));
@@ -146,7 +146,7 @@ void parameter_tell_hosts(struct inspect *x, const json_t *parameter)
     if (*looking != '\0')
         output_text(out, 4, "    not reported yet by %s", looking);
     if (*away != '\0')
-        output_text(out, 4, "    %s: applied when that server is running again", away);
+        output_text(out, 4, "    %s: will be applied when that server is running again", away);
 }
 
 /* ---- pgmesh show ---------------------------------------------------------------------------------------------------------- */

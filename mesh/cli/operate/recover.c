@@ -30,11 +30,11 @@ const struct option_row options_recover[] = {
     [RECOVER_VOTERS] = {"voters", "MEMBER,...", "the new voters (default: all surviving voters)"},
     [RECOVER_FENCED] = {"fenced", "MEMBER,...", "for scripts: the members that you have confirmed are down; must include "
                                                 "every unreachable member"},
-    [RECOVER_CONFIRM] = {"confirm", "NAME", "for scripts: the cluster name, instead of the prompt"},
-    [RECOVER_LOSS] = {"allow-data-loss", NULL, "continue even if the survivors may lack acknowledged commits"},
+    [RECOVER_CONFIRM] = {"confirm", "NAME", "confirm with this cluster name instead of prompting"},
+    [RECOVER_LOSS] = {"allow-data-loss", NULL, "continue even if the surviving servers may lack acknowledged commits"},
     [RECOVER_TO] = {"to", "MEMBER", "with --allow-data-loss: the server whose data to keep (default: the "
                                     "one with the most WAL)"},
-    [RECOVER_DRY] = {"dry-run", NULL, "only show the survivors and what would be done"},
+    [RECOVER_DRY] = {"dry-run", NULL, "only show the surviving members and what would be done"},
     {NULL, NULL, NULL},
 };
 // clang-format on
@@ -92,7 +92,7 @@ static int open_all(struct recovery *r)
 {
     struct problem problem = {0};
     if (r->x->from != NULL)
-        return usage(r->x, "commands cannot be run against a saved file",
+        return usage(r->x, "this command needs a running member, but --from reads saved output",
                      "Omit --from to connect to a member.");
     int code = client_open(&r->client, r->x);
     if (code != EXIT_OK)
@@ -227,8 +227,8 @@ static int await_primary(struct recovery *r, uint64_t term)
         poll(NULL, 0, SERVES_MS);
     }
     return output_fail(&r->x->out, EXIT_NO_PRIMARY,
-                       "the quorum is recovered, but no primary accepts writes yet",
-                       text("%d s have passed.", SERVES_TRIES * SERVES_MS / 1000),
+                       "the quorum has been restored, but no primary accepts writes yet",
+                       text("pgmesh waited %d seconds.", SERVES_TRIES * SERVES_MS / 1000),
                        "\"pgmesh status\" and \"pgmesh why-not\" show what the cluster is waiting for.");
 }
 
@@ -258,7 +258,7 @@ static int recover(struct recovery *r)
     if (code != EXIT_OK)
         return code;
     output_text(&r->x->out, 2, "%s; a failover follows",
-                r->old.system_id ? "the cluster returns to its old data" : "the quorum is recovered");
+                r->old.system_id ? "the cluster returns to its old data" : "the quorum has been restored");
     return await_primary(r, cert.proposal.record.term);
 }
 

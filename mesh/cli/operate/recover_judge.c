@@ -85,7 +85,8 @@ static int read_survey(struct recovery *r)
                            "Check that the member runs the same pgmesh version as this command.");
     if (record_is_last_term(base(r)))
         return output_fail(&r->x->out, EXIT_REFUSED, "failover is paused permanently",
-                           text("%s is leaving pgmesh or has left, and may accept writes without it.",
+                           text("%s is being removed from pgmesh's control, and may be accepting writes "
+                                "as a standalone server.",
                                 cluster_member_name(&r->cluster, base(r)->primary)),
                            "If its host is lost, stop all members, and run \"pgmesh-member leave MEMBER "
                            "--as-primary\" for a standby.");
@@ -149,7 +150,8 @@ static int choose_voters(struct recovery *r)
             add_voter(r, &r->all[i]);
     if (code == EXIT_OK && r->left.n == 0)
         code = output_fail(
-            &r->x->out, EXIT_REFUSED, "no voter is left", "None of the reachable voters has its vote file.",
+            &r->x->out, EXIT_REFUSED, "cannot recover: no reachable member can vote",
+            "None of the reachable voters has its vote file.",
             "List reachable witnesses or database servers with --voters, or restore from a backup.");
     r->left.rule = quorum_default_rule(&r->left);
     uint32_t have = 0;
@@ -219,7 +221,8 @@ static int choose_data(struct recovery *r)
     if (r->most == NULL)
         choose_old_data(r);
     if (r->most == NULL)
-        return output_fail(&r->x->out, EXIT_REFUSED, "no database server is left",
+        return output_fail(&r->x->out, EXIT_REFUSED,
+                           "cannot recover: no database server with data is reachable",
                            "No reachable database server has a data directory with a known WAL position.",
                            "Start a database server's service (PostgreSQL itself can be down), or restore "
                            "from a backup.");
@@ -237,7 +240,8 @@ static int choose_primary(struct recovery *r)
     if (r->old.system_id != 0 && r->primary != NULL)
         memset(&r->old.holders, 0, sizeof r->old.holders);
     if (r->old.system_id != 0 && !r->loss && !r->dry)
-        return output_fail(&r->x->out, EXIT_REFUSED, "only data from before the major upgrade is left",
+        return output_fail(&r->x->out, EXIT_REFUSED,
+                           "the surviving servers have only data from before the major upgrade",
                            "Everything written since the upgrade would be lost.",
                            "Use --dry-run to see what is left, and --allow-data-loss to continue. That "
                            "cannot be undone.");

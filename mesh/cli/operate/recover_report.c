@@ -110,8 +110,7 @@ static void tell_loss(const struct recovery *r)
         output_tone(
             o, TONE_GOOD, 2,
             "Loss: none, according to this cluster state: every acknowledged commit is on a surviving "
-            "server. This assumes that the lost voters did not continue on their own and change the cluster "
-            "state.");
+            "server. This assumes that the lost voters made no further decisions after contact was lost.");
     else
         output_tone(o, TONE_BAD, 2,
                     "Loss: acknowledged commits may be missing, because they may have reached only the lost "

@@ -142,7 +142,8 @@ static int change_region(struct order *o, const char *region, const char *const 
         return output_fail(&o->x->out, EXIT_REFUSED, "too many sites in regions",
                            text("Regions can list at most %d sites, with %zu bytes of names in total.",
                                 REGION_SITES_MAX, sizeof value - 1),
-                           "Leave out the regions that have only one site.");
+                           "Remove the regions that have only one site, because such a site is its "
+                           "own region by default.");
     for (int i = 0; i < n; i++)
         notice_empty_site(o, sites[i]);
     int code = store_setting(o, PARAMETER_REGIONS, wanted.n > 0 ? value : NULL);

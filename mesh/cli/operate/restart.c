@@ -16,7 +16,7 @@
 
 enum { RESTART_PENDING, RESTART_AT, RESTART_CANCEL, RESTART_YES };
 const struct option_row options_restart[] = {
-    [RESTART_PENDING] = {"pending", NULL, "restart only where a changed parameter requires it"},
+    [RESTART_PENDING] = {"pending", NULL, "restart only the servers on which a parameter change is pending"},
     [RESTART_AT] = {"at", "TIME", "schedule for this local time, such as 02:00 or '2026-12-24 02:00'"},
     [RESTART_CANCEL] = {"cancel", NULL, "cancel a scheduled or running restart"},
     [RESTART_YES] = {"yes", NULL, "do not ask for confirmation"},
@@ -46,7 +46,8 @@ static int check_known(struct order *o)
 {
     const char *older = view_older(&o->view);
     return older == NULL ? EXIT_OK
-                         : output_fail(&o->x->out, EXIT_REFUSED, "not every member supports this command",
+                         : output_fail(&o->x->out, EXIT_REFUSED,
+                                       "a member runs a pgmesh version that does not support this command",
                                        text("%s runs an older version.", older),
                                        "Upgrade pgmesh on that member first.");
 }

@@ -38,11 +38,10 @@ const struct option_row options_upgrade[] = {
                                     "since is lost"},
     [UPGRADE_DRY] = {"dry-run", NULL, "only run the checks; requires no key"},
     [UPGRADE_NODE] = {"node", "FILE", "the primary's node.conf, if it is not found automatically"},
-    [UPGRADE_ROOT_KEY] = {"root-key", "FILE", "the cluster's root key, which certifies the upgraded data"},
+    [UPGRADE_ROOT_KEY] = {"root-key", "FILE", "root key file, needed to authorize the upgrade"},
     [UPGRADE_PASSPHRASE] = {"passphrase-file", "FILE", "file (mode 0600) with the root key's passphrase "
                                                        "(default: prompt)"},
-    [UPGRADE_CONFIRM] = {"confirm", "NAME", "with --back, for scripts: the cluster name, instead of the "
-                                            "prompt"},
+    [UPGRADE_CONFIRM] = {"confirm", "NAME", "with --back: confirm with this cluster name instead of prompting"},
     {NULL, NULL, NULL},
 };
 // clang-format on
@@ -110,10 +109,10 @@ static bool read_options(struct upgrade *u, int *code)
     else if (!u->back && (*code = read_version(u)) != EXIT_OK)
         return false;
     else if (u->root.file == NULL && !u->dry)
-        *code = usage(
-            u->x, "the root key is required",
-            "The upgraded data must be signed with the root key that \"pgmesh init\" created. Specify it "
-            "with --root-key FILE, or use --dry-run.");
+        *code =
+            usage(u->x, "the root key is required",
+                  "The upgrade must be authorized with the root key that \"pgmesh init\" created. Specify it "
+                  "with --root-key FILE, or use --dry-run.");
     else if (!u->dry && access(u->root.file, R_OK) != 0)
         *code = output_fail(&u->x->out, EXIT_PERMISSION,
                             text("could not open \"%s\": %s", u->root.file, strerror(errno)), NULL, NULL);
@@ -225,8 +224,8 @@ static int inspect_data(struct upgrade *u)
         return output_fail(
             &u->x->out, EXIT_REFUSED, "no primary accepts writes",
             "Rolling back an upgrade requires a running primary.",
-            "If the primary was lost before a standby had been cloned, \"pgmesh recover\" returns to the "
-            "standbys' old data.");
+            "If the primary was lost before a standby had been cloned, use \"pgmesh recover\" to "
+            "return to the data that the standbys had before the upgrade.");
     int code = u->back ? EXIT_OK : check_newer(u);
     if (code == EXIT_OK)
         code = find_node_conf(u);
@@ -320,7 +319,8 @@ static int confirm_back(struct upgrade *u)
     if (strcmp(u->confirm ? u->confirm : typed, name) == 0)
         return EXIT_OK;
     return output_fail(&u->x->out, EXIT_OTHER_CLUSTER,
-                       text("the name does not match: this is cluster %s", name), "Nothing was done.", NULL);
+                       text("the name that you entered does not match the cluster name, %s", name),
+                       "Nothing was done.", NULL);
 }
 
 /* An order that waits for a second admin is not retried, so the authorization has to arrive before it.  If it does not, the primary
@@ -421,7 +421,8 @@ static int await_upgrade(struct upgrade *u)
         silent = code == EXIT_OK ? 0 : silent + 1;
         if (silent > SILENT_TRIES)
             return output_fail(&u->x->out, code, text("%s no longer answers", u->order.view.primary),
-                               "If its host is lost, a standby takes over with the old version.",
+                               "If the primary's host has failed, a standby takes over and keeps "
+                               "running the old PostgreSQL version.",
                                "Run \"pgmesh status\" on another member to see the primary and its version.");
         if (code == EXIT_OK) {
             view_read(&v, status);

@@ -120,7 +120,7 @@ static void explain(struct problem *p)
     const struct lint *l = p->unknown_name[0] == '\0' ? NULL : lint_find(p->unknown_name);
     if (l == NULL)
         return;
-    snprintf(p->detail, sizeof p->detail, "It is a setting of %s.", l->where);
+    snprintf(p->detail, sizeof p->detail, "This is a setting of %s.", l->where);
     snprintf(p->hint, sizeof p->hint, "%s", l->instead);
 }
 

@@ -222,7 +222,8 @@ bool make_in_one_move(const char *out, make_files *write, const void *arg, struc
     char partial[FILE_PATH_SIZE];
     if (snprintf(partial, sizeof partial, "%s.partial-%d", out, (int)getpid()) >= FILE_PATH_SIZE - 96) {
         problem_fact(err, "the directory path is too long");
-        return problem_detail(err, "\"%.60s...\" is too long to add file names to it.", out);
+        return problem_detail(err, "The paths of the files in \"%.60s...\" would exceed the maximum length.",
+                              out);
     }
     if (!folder_make(partial, 0755, err))
         return false;

@@ -42,9 +42,9 @@ static void tell_one(struct output *out, const struct next_folder *f)
 
 void next_steps_tell(struct output *out, const struct next_folder *folders, int n)
 {
-    output_text(
-        out, 0,
-        "Next, as root: install each member on its host, start it there, and remove the copies of its key.");
+    output_text(out, 0,
+                "Next, run these commands as root. They install and start each member, and delete the "
+                "spare copies of its key.");
     output_blank(out);
     for (int i = 0; i < n; i++)
         tell_one(out, &folders[i]);

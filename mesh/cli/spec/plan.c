@@ -155,8 +155,8 @@ static bool value_add(struct plan_value *values, int *n, const char *assignment,
     size_t length = strcspn(assignment, "=");
     struct plan_value *v = &values[*n];
     if (*n == PLAN_VALUES_MAX || length >= sizeof v->name || strlen(assignment + length) > sizeof v->value) {
-        problem_fact(err, "%s: too many options, or one that is too long", where);
-        return problem_detail(err, "The problem is at \"%.60s\". The maximum is %d options.", assignment,
+        problem_fact(err, "%s: too many options, or an option is too long", where);
+        return problem_detail(err, "The error is near \"%.60s\". The maximum is %d options.", assignment,
                               PLAN_VALUES_MAX);
     }
     memcpy(v->name, assignment, length);
@@ -390,7 +390,7 @@ static bool member_add(struct plan *p, const char *spec, bool comments, const ch
         s = field_next(&row, s, field, sizeof field, &bad);
         if (bad) {
             problem_fact(err, "%s: unterminated quote, or value too long", where);
-            return problem_detail(err, "The problem is at \"%.60s\".", field);
+            return problem_detail(err, "The error is near \"%.60s\".", field);
         }
         unquote_typeset(field);
         if (!field_take(m, number++, field, err))

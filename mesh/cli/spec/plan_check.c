@@ -50,7 +50,8 @@ static bool check_reserved(const struct plan *p, struct problem *err)
     for (int i = 0; i < p->n_members; i++)
         if (strcmp(p->members[i].name, "operator") == 0) {
             problem_fact(err, "%s: no member may be named \"operator\"", p->members[i].where);
-            return problem_detail(err, "The operator's directory has that name.");
+            return problem_detail(err,
+                                  "That name is reserved for the directory that holds the operator key.");
         }
     return true;
 }
@@ -338,9 +339,9 @@ static bool check_commit_sites(const struct plan *p, struct problem *err)
         problem_fact(err, "--sites 2: all database servers are in one site");
         return problem_hint(err, "Put a database server in another site, or omit the option.");
     }
-    problem_fact(err, "--sites 2: no standby outside site \"%s\" may acknowledge commits",
+    problem_fact(err, "--sites 2: no standby outside site \"%s\" is allowed to be synchronous",
                  places[primary].site);
-    problem_detail(err, "All standbys in other sites have confirms = off or a delay.");
+    problem_detail(err, "Every standby in the other sites has the option confirms = off or delay.");
     return problem_hint(err, "Remove that setting from one of them, add a database server in another site, "
                              "or omit the option.");
 }
@@ -370,7 +371,9 @@ static bool check_follow(const struct plan *p, struct problem *err)
     bool streams = names_server(p) || plan_value(p, m, "follow_from") != NULL;
     if (p->restore_to != NULL) {
         problem_fact(err, "--to works only with --bootstrap restore");
-        return problem_hint(err, "A cluster follows its source until \"pgmesh cutover\".");
+        return problem_hint(
+            err, "With --bootstrap follow, the cluster replicates from its source until you run \"pgmesh "
+                 "cutover\".");
     }
     if (!streams && p->restore_from == NULL && plan_value(p, m, "restore_from") == NULL) {
         problem_fact(err, "--bootstrap follow requires --from");
@@ -380,7 +383,7 @@ static bool check_follow(const struct plan *p, struct problem *err)
         return problem_fact(err, "--from has more than %d characters", CONFIG_PARAMETER_SIZE - 1);
     if (streams || plan_value(p, m, "pg.restore_command") != NULL)
         return true;
-    problem_fact(err, "--from names a backup, but no command fetches WAL from its archive");
+    problem_fact(err, "--from specifies a backup, but no restore_command is set to fetch its WAL");
     return problem_hint(err, "Add --set pg.restore_command=COMMAND. To follow a server, use --from 'host=HOST user=ROLE'.");
 }
 

@@ -119,8 +119,8 @@ static bool notice_heirs(struct plan *p)
         if (strcmp(p->members[i].name, p->primary) != 0 && may_take_over(p, &p->members[i]))
             return true;
     add_warning(p, text("no standby is allowed to take over from %s", p->primary),
-                "All other database servers have delay, candidate = off or priority = 0. Add one without "
-                "these settings.");
+                "The options delay, candidate = off and priority = 0 prevent promotion. Add a "
+                "standby that has none of them.");
     return false;
 }
 
@@ -132,7 +132,7 @@ static void notice_confirmations(struct plan *p, const struct spread_place *plac
     long wanted = set != NULL ? strtol(set, NULL, 10) : 1, may = 0;
     for (unsigned i = 0; i < n; i++)
         may += i != primary && places[i].confirms;
-    const char *there = text("%ld standby%s may acknowledge commits", may, may == 1 ? "" : "s");
+    const char *there = text("%ld standby%s can be synchronous", may, may == 1 ? "" : "s");
     if (p->durability == DURABILITY_ASYNC || may >= wanted)
         return;
     if (p->durability == DURABILITY_STRICT)
@@ -142,8 +142,9 @@ static void notice_confirmations(struct plan *p, const struct spread_place *plac
                  wanted, there),
             "Add a standby that may be synchronous, lower sync_standbys, or use --durability sync.");
     else if (n > 1 && may == 0)
-        add_warning(p, "no standby may acknowledge commits, so there is no automatic failover",
-                    "All standbys have confirms = off or a delay. Remove that setting from one of them.");
+        add_warning(p, "no standby is allowed to be synchronous, so there is no automatic failover",
+                    "Every standby has the option confirms = off or delay. Remove that setting from "
+                    "one of them.");
     else if (n > 1)
         add_warning(p, text("sync_standbys is %ld, but %s", wanted, there),
                     "Commits wait only for the standbys that exist.");
@@ -162,10 +163,9 @@ static void notice_heirs_elsewhere(struct plan *p)
 {
     const char *site = plan_find(p, p->primary)->site;
     if (p->commit_sites == 2 && !has_heir_outside(p, site))
-        add_warning(
-            p, text("if site \"%s\" is lost, there is no automatic failover", site),
-            "All database servers in other sites have delay, candidate = off or priority = 0. Remove that "
-            "setting from one of them.");
+        add_warning(p, text("if site \"%s\" is lost, there is no automatic failover", site),
+                    "No server in another site can be promoted. Remove the option delay, candidate = off or "
+                    "priority = 0 from one of them.");
 }
 
 /* Only there it can be seen whether the server has a configuration outside of its data directory. */
@@ -241,5 +241,5 @@ void plan_notices(struct plan *p)
             "With --sites 2, each commit is also stored in another site, and waits for that round trip.");
     if (n_voting > 1 && v.n > n_voting && !quorum_reached(&v, databases))
         add_warning(p, "the database servers alone are not a quorum: writes stop if all witnesses are lost",
-                    "To avoid this, give votes to more database servers than witnesses.");
+                    "To avoid this, make sure that more than half of the voters are database servers.");
 }

@@ -83,8 +83,8 @@ static const char *trouble(const struct view_member *a, const struct view_member
                            struct link ba)
 {
     const char *ways = ab.state == LINK_SILENT || ba.state == LINK_SILENT
-                           ? "and no other member relays their messages"
-                           : "but other members relay their messages";
+                           ? "and no other member forwards their messages"
+                           : "but other members forward their messages";
     if (ab.state == LINK_DIRECT && ba.one_way)
         return NULL;
     if (ab.one_way || ba.one_way) {

@@ -95,7 +95,7 @@ enum readiness readiness_judge(const struct view *v, const struct view_estimate 
         find(list,
              text("commits wait for only %lld of the %lld required synchronous standbys", v->sync_k, wanted));
     if (v->joint)
-        find(list, "the synchronous standbys are changing");
+        find(list, "the set of synchronous standbys is being changed");
     json_t *versions = versions_findings(v);
     json_array_extend(list, versions);
     json_decref(versions);

@@ -86,7 +86,7 @@ static void tell_sites(const struct simulation *m, const struct view_side *s, co
 static void stays(const struct simulation *m, const struct view_side *s, json_t *steps)
 {
     const struct view *v = &m->view;
-    step(steps, "%s remains the primary of term %llu: this side's quorum renews its lease.", v->primary,
+    step(steps, "%s remains the primary of term %llu, because it can still reach a quorum.", v->primary,
          v->term);
     if (s->wanted == 0)
         step(steps, "Commits do not wait for a standby (%s).",
@@ -121,7 +121,7 @@ static void is_fenced(const struct simulation *m, json_t *steps)
 {
     const struct view *v = &m->view;
     step(steps,
-         "%s cannot renew its lease: within %lld ms its guard freezes and kills PostgreSQL. No commit is "
+         "%s cannot renew its lease: its guard stops PostgreSQL within %lld ms. No commit is "
          "acknowledged after that.",
          v->primary, v->lease_left_ms > 0 ? v->lease_left_ms : lease_of(v));
     step(steps, "When the old primary reaches the other members again, it becomes a standby, or resumes as "

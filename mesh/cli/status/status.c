@@ -159,17 +159,17 @@ static void member_text(struct inspect *x, const struct view *v, const struct vi
     output_tone(&x->out, TONE_STRONG, 2, "%s · %s · site %s · member %u%s", m->name, m->role, m->site, m->id,
                 m->is_primary ? " · primary" : "");
     output_field(&x->out, "state", "%s · %s%s", *m->state == '\0' ? "?" : m->state, heard,
-                 m->heard_ms < 0 || *m->verdict == '\0' ? ""
-                                                        : text(" · considers the primary %s", m->verdict));
-    output_field(&x->out, "votes", "%s",
-                 m->voter && !m->heard && m->heard_ms >= 0 ? "not now: this voter is not reachable"
-                 : m->votes && m->quarantine_ms > 0
-                     ? text("yes; recently started, so it cannot vote in a failover for another %s",
-                            text_duration(m->quarantine_ms))
-                 : m->votes        ? "yes"
-                 : !m->voter       ? "no, not a voter"
-                 : m->heard_ms < 0 ? "not known"
-                                   : "NO: this voter lost its vote file; see \"pgmesh readmit --help\"");
+                 m->heard_ms < 0 || *m->verdict == '\0' ? "" : text(" · sees the primary as %s", m->verdict));
+    output_field(
+        &x->out, "votes", "%s",
+        m->voter && !m->heard && m->heard_ms >= 0 ? "not now: this voter is not reachable"
+        : m->votes && m->quarantine_ms > 0
+            ? text("yes, but the member has just started and cannot vote in a failover for another %s",
+                   text_duration(m->quarantine_ms))
+        : m->votes        ? "yes"
+        : !m->voter       ? "no, not a voter"
+        : m->heard_ms < 0 ? "not known"
+                          : "NO: this voter lost its vote file; see \"pgmesh readmit --help\"");
     if (*json_text(m->json, "pgmesh_version") != '\0')
         output_field(&x->out, "version", "pgmesh %s", json_text(m->json, "pgmesh_version"));
     output_field(&x->out, "address", "%s", summary_names(m->addresses, "none"));

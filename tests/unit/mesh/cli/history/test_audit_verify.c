@@ -93,7 +93,7 @@ START_TEST(of_a_person_who_was_removed)
 {
     cluster.members[BERT - 1].member.revoked = true;
     ck_assert(holds("+order", wanted_text));
-    ck_assert_ptr_nonnull(strstr(proof.doubt, "bert has since been removed"));
+    ck_assert_ptr_nonnull(strstr(proof.doubt, "the key of bert has been revoked"));
 }
 END_TEST
 

@@ -110,23 +110,23 @@ static const struct damage_row {
     {"one promise twice", one_promise_twice, "fewer than a quorum of voters agreed"},
     {"promise of no voter", promise_of_a_stranger, "the vote of operator"},
     {"forged seal", forged_seal, "the seal of db3"},
-    {"one seal missing", one_seal_missing, "the seals do not prove"},
+    {"one seal missing", one_seal_missing, "there are too few seals"},
     {"new primary not sealed", new_primary_not_sealed, "no seal from the new primary"},
-    {"better one passed over", better_one_passed_over, "the seal of db3 shows newer WAL"},
-    {"sealed with another directory", another_directory, "the seals do not prove"},
+    {"better one passed over", better_one_passed_over, "db3 had newer WAL"},
+    {"sealed with another directory", another_directory, "there are too few seals"},
     {"one acceptance missing", one_accepted_missing, "fewer than a quorum of voters accepted"},
-    {"accepted another record", accepted_another_record, "the signed acceptance from db2"},
-    {"record altered afterwards", record_altered, "the signed acceptance from db2"},
+    {"accepted another record", accepted_another_record, "the signature of voter db2"},
+    {"record altered afterwards", record_altered, "the signature of voter db2"},
     {"foreign cluster", foreign_cluster, "belongs to another cluster"},
-    {"a voter's key not certified", key_not_certified, "voter 4 has no certificate"},
+    {"a voter's key not certified", key_not_certified, "voter with ID 4 is missing"},
     {"forged command", forged_command, "the operator's command"},
     {"command of a member", command_of_a_member, "the operator's command"},
     {"command that orders something else", command_of_another_kind, "does not request a failover"},
-    {"command that was given later", command_given_later, "is from a later term"},
+    {"command that was given later", command_given_later, "issued in a later term"},
     {"another former primary", another_former, "the certificate names the wrong previous primary (expected db1)"},
     {"another directory of the former primary", another_former_directory, "wrong data directory for the previous primary"},
-    {"a takeover that says it is none", takeover_denied, "records no failover, but contains"},
-    {"promises and seals of a later ballot", promised_later, "are from a later election"},
+    {"a takeover that says it is none", takeover_denied, "not for a failover, but contains"},
+    {"promises and seals of a later ballot", promised_later, "belong to a later failover"},
     {"no takeover of the record before", no_takeover_of_the_record_before, "the previous cluster state is not a valid failover:"},
 };
 // clang-format on
@@ -215,7 +215,7 @@ START_TEST(promises_and_seals_of_another_record)
     accept_all();
     verify();
     ck_assert_msg(dossier.valid, "%s", dossier.wrong);
-    ck_assert(strstr(dossier.doubt[DOUBT_KIND], "was the failover itself") != NULL);
+    ck_assert(strstr(dossier.doubt[DOUBT_KIND], "instead of the failover itself") != NULL);
     r->history[1].switch_lsn++;
     accept_all();
     verify();
