@@ -50,8 +50,8 @@ expect 'one site is noticed' 0 'NOTICE: all voters are in one site' init --clust
 
 spread=(--cluster o --open-root-key --member a1,database,a,10.0.0.1 --member a2,database,a,10.0.0.2 --member w,witness,c,10.0.0.4)
 expect 'commits in one site are noticed' 0 'With --sites 2, each commit is also stored in another site' init "${spread[@]}" --out s1 --member b1,database,b,10.0.0.3
-expect 'commits on two sites need a standby elsewhere that confirms' 2 'no standby outside site "a" may acknowledge' init "${spread[@]}" --out x --member b1,database,b,10.0.0.3,confirms=off --sites 2
-expect 'a delayed one does not' 2 'no standby outside site "a" may acknowledge' init "${spread[@]}" --out x --member b1,database,b,10.0.0.3,delay=1h --sites 2
+expect 'commits on two sites need a standby elsewhere that confirms' 2 'no standby outside site "a" is allowed to be synchronous' init "${spread[@]}" --out x --member b1,database,b,10.0.0.3,confirms=off --sites 2
+expect 'a delayed one does not' 2 'no standby outside site "a" is allowed to be synchronous' init "${spread[@]}" --out x --member b1,database,b,10.0.0.3,delay=1h --sites 2
 heirs='if site "a" is lost, there is no automatic failover'
 expect 'a site that may be lost needs somebody elsewhere who takes over' 0 "$heirs" init "${spread[@]}" --out h1 --member b1,database,b,10.0.0.3,candidate=off --sites 2
 expect 'of two one suffices' 0 '' init "${spread[@]}" --out h2 --member b1,database,b,10.0.0.3,priority=0 --member b2,database,b,10.0.0.5 --sites 2
