@@ -44,8 +44,8 @@ shows 'status' 0 'If db1 died now: db[23] takes over in about 0.7 s, 0 bytes at 
 shows 'status: healthy does not stand above "nobody would take over"' 0 '· DEGRADED$' healthy "$(lost db2) | $(lost db3) | .healthy = true" status
 verdict 'status: which is said' grep -q 'no automatic failover' <<<"$out"
 behind='.durability = "async" | .settings.max_loss_kb = 0 | (.members[] | select(.role == "database" and .name != "db1")).lsn = "0/1"'
-shows 'status: async would lose more than max_loss' 0 'no automatic failover; db[23] lacks [0-9]+ kB that db1 wrote' healthy "$behind" status
-shows 'simulate: the same' 0 'There is no automatic failover: db[23] lacks' healthy "$behind" simulate lose db1
+shows 'status: async would lose more than max_loss' 0 'no automatic failover; db[23] is missing [0-9]+ kB of the WAL that db1' healthy "$behind" status
+shows 'simulate: the same' 0 'There is no automatic failover: db[23] is missing' healthy "$behind" simulate lose db1
 shows 'status: max_loss = any' 0 'If db1 died now: db[23] takes over' healthy "$behind | .settings.max_loss_kb = null" status
 shows 'ready: strict keeps one that is to confirm no more' 1 'db2 is synchronous despite confirms = off' healthy '.durability = "strict" | (.members[] | select(.name == "db2")).confirms = false' ready
 promoting='.healthy = false | .primary = "db2" | (.members[] | select(.name == "db1")) |= (.state = "silent" | .heard_ms = 900)'
