@@ -45,7 +45,7 @@ static bool has_member(const struct cluster *c, const char *host)
 
 static bool refuse_own(const char *address, struct problem *err)
 {
-    problem_fact(err, "virtual_address: %s is permanently assigned to a host", address);
+    problem_fact(err, "virtual_address: %s is already the permanent address of a host", address);
     return problem_hint(err,
                         "Choose an unused address, and do not add it to the network configuration. pgmesh "
                         "adds it on the primary's host.");

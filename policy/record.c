@@ -112,17 +112,17 @@ static bool terminated(const char *text, size_t size)
 static const char *wrong_voters(const struct voters *voters)
 {
     if (voters->rule != RULE_MAJORITY && voters->rule != RULE_SITES)
-        return "the quorum rule is unknown";
+        return "the cluster state has an unrecognized quorum rule";
     if (voters->n < 1 || voters->n > VOTERS_MAX)
-        return "there are no voters, or too many";
+        return "the cluster state lists no voters, or more than the maximum";
     for (unsigned i = 0; i < voters->n; i++) {
         const struct voter *v = &voters->v[i];
         if (v->id == MEMBER_NONE)
             return "a voter has no ID";
         if (!terminated(v->site, NAME_SIZE))
-            return "the site of a voter is too long";
+            return "the site name of a voter is too long";
         if (voters->rule == RULE_SITES && v->site[0] == 0)
-            return "a voter has no site, and voters are counted by site";
+            return "a voter has no site, but the quorum rule counts voters by site";
         for (unsigned j = 0; j < i; j++)
             if (voters->v[j].id == v->id)
                 return "a voter is listed twice";
@@ -152,9 +152,9 @@ static const char *wrong_set(const struct record *r, const struct sync_set *s)
         return "the required number of synchronous standbys is out of range";
     for (unsigned i = 0; i < s->n; i++) {
         if (i > 0 && s->m[i - 1].id >= s->m[i].id)
-            return "the synchronous standbys are not in ascending order";
+            return "the list of synchronous standbys is not sorted by member ID";
         if (s->m[i].dir == 0)
-            return "a synchronous standby has no data directory";
+            return "the cluster state records no data directory for a synchronous standby";
         if (!record_is_database(r, s->m[i].id))
             return "a synchronous standby is not a database server of the cluster";
     }
@@ -170,14 +170,14 @@ static const char *wrong_sync(const struct record *r)
     if (!why)
         why = wrong_set(r, &r->sync[1]);
     if (!why && !r->joint && r->sync[1].n != 0)
-        why = "there is a second set of synchronous standbys outside a transition";
+        why = "the cluster state has two lists of synchronous standbys, although the list is not being changed";
     return why;
 }
 
 static const char *wrong_primary(const struct record *r)
 {
     if ((r->primary == MEMBER_NONE) != (r->primary_dir == 0))
-        return "the primary and its data directory must be named together";
+        return "the cluster state must record both the primary and its data directory, or neither";
     if (r->primary != MEMBER_NONE && !record_is_database(r, r->primary))
         return "the primary is not a database server of the cluster";
     if ((r->switchover_from == MEMBER_NONE) != (r->switchover_to == MEMBER_NONE))
@@ -196,19 +196,19 @@ static const char *wrong_care(const struct record *r)
     const struct care *care = &r->care;
     const struct work *k = &care->work;
     if (r->has_care != (care->planned || care->n_resting > 0))
-        return "the maintenance section is present but empty";
+        return "the cluster state has an empty section for maintenance and scheduled operations";
     if (care->n_resting > RESTING_MAX)
         return "too many members are in maintenance";
     for (unsigned i = 0; i < care->n_resting; i++)
         for (unsigned j = 0; j < i; j++)
             if (care->resting[i] == care->resting[j])
-                return "a member is in maintenance twice";
+                return "a member is listed twice as being in maintenance mode";
     if (!care->planned)
         return NULL;
     if (k->kind < WORK_SWITCHOVER || k->kind > WORK_RESTART_PENDING || k->state < WORK_WAITS || k->state > WORK_STOPPED)
-        return "the scheduled operation is unknown";
+        return "the scheduled operation has an unrecognized type or state";
     if (k->n_left > DATABASES_MAX || !terminated(k->why, TEXT_SIZE))
-        return "the scheduled operation is too long";
+        return "the scheduled operation lists too many servers, or its text is too long";
     return NULL;
 }
 
@@ -216,22 +216,22 @@ static const char *wrong_care(const struct record *r)
 static const char *wrong_history(const struct record *r)
 {
     if (r->n_history > HISTORY_MAX)
-        return "the history is too long";
+        return "the timeline history has too many entries";
     if ((r->timeline == 0) != (r->n_history == 0))
-        return "the timeline and the history must begin together";
+        return "the cluster state must have both a timeline and a timeline history, or neither";
     for (unsigned i = 0; i < r->n_history; i++) {
         if (r->history[i].timeline == 0)
-            return "a row of the history has no timeline";
+            return "an entry of the timeline history has no timeline number";
         if (i > 0 && r->history[i - 1].timeline >= r->history[i].timeline)
-            return "the timelines of the history do not ascend";
+            return "the timelines in the timeline history are not in ascending order";
         if (i > 0 && r->history[i - 1].term >= r->history[i].term)
-            return "the terms of the history do not ascend";
+            return "the terms in the timeline history are not in ascending order";
     }
     if (r->n_history == 0)
         return NULL;
     const struct history_row *last = &r->history[r->n_history - 1];
     if (last->timeline != r->timeline || last->term != r->term)
-        return "the last row of the history does not match the current timeline and term";
+        return "the last entry of the timeline history does not match the current timeline and term";
     return NULL;
 }
 
@@ -251,9 +251,9 @@ static const char *wrong_record(const struct record *r)
     if (!why && r->commit_sites != 0 && r->commit_sites != 2)
         why = "the required number of sites must be 1 or 2";
     if (!why && r->lease_ms_max == 0)
-        why = "the maximum lease is 0";
+        why = "the maximum lease duration must not be 0";
     if (!why && !terminated(r->paused_why, TEXT_SIZE))
-        why = "the reason of the pause is too long";
+        why = "the reason given for pausing automatic failover is too long";
     return why;
 }
 
@@ -365,7 +365,7 @@ static const char *wrong_sync_change(const struct record *from, const struct rec
     bool strict = to->durability == DURABILITY_STRICT;
     if (to->joint) {
         if (from->joint || !sync_set_equal(&from->sync[0], &to->sync[0]))
-            return "a transition must start from the current synchronous standbys";
+            return "a change of synchronous standbys must start from the current list";
         return strict && to->sync[1].n == 0 ? "strict durability requires a synchronous standby" : NULL;
     }
     if (from->joint && sync_set_equal(&to->sync[0], &from->sync[0]))
@@ -374,8 +374,9 @@ static const char *wrong_sync_change(const struct record *from, const struct rec
         return strict && !from->joint ? "strict durability requires a synchronous standby" : NULL;
     if (from->joint && sync_set_equal(&to->sync[0], &from->sync[1]))
         return NULL;
-    return from->joint ? "a transition must end with one of its two sets of synchronous standbys"
-                       : "the synchronous standbys change without a transition";
+    return from->joint ? "a change of synchronous standbys must end with either the old or the new list"
+                       : "the synchronous standbys cannot be replaced without a period in which both the old "
+                         "and the new list apply";
 }
 
 /* Weaker at any time; from async to anything else only with the set that a joint has led to. */
@@ -385,17 +386,17 @@ static const char *wrong_durability_change(const struct record *from, const stru
         return NULL;
     if (from->joint && !to->joint && sync_set_equal(&to->sync[0], &from->sync[1]))
         return NULL;
-    return "durability cannot leave async before the synchronous standbys have caught up";
+    return "durability cannot be changed from async until the synchronous standbys have caught up";
 }
 
 static const char *wrong_voters_change(const struct voters *from, const struct voters *to)
 {
     if (!voters_one_step(from, to))
-        return "the voters change by more than one";
+        return "only one voter can be added, removed or readmitted at a time";
     for (unsigned i = 0; i < from->n; i++)
         for (unsigned j = 0; j < to->n; j++)
             if (from->v[i].id == to->v[j].id && to->v[j].epoch < from->v[i].epoch)
-                return "the admission counter (epoch) of a voter decreases";
+                return "the readmission counter (epoch) of a voter must not decrease";
     return NULL;
 }
 
@@ -406,7 +407,7 @@ static const char *wrong_databases_change(const struct record *from, const struc
         steps += !record_is_database(to, from->databases[i]);
     for (unsigned i = 0; i < to->n_databases; i++)
         steps += !record_is_database(from, to->databases[i]);
-    return steps > 1 ? "the database servers change by more than one" : NULL;
+    return steps > 1 ? "only one database server can be added or removed at a time" : NULL;
 }
 
 /* Once, the bootstrap primary reports what it found: its system id, its timeline, and so the first row. */
@@ -415,13 +416,13 @@ static const char *wrong_identity_change(const struct record *from, const struct
     if (from->system_id != 0 && to->system_id != from->system_id)
         return "the system id changes";
     if (from->timeline == to->timeline)
-        return history_equal(from, to) ? NULL : "the history changes without a failover";
+        return history_equal(from, to) ? NULL : "the timeline history can change only in a failover";
     if (from->timeline != 0)
-        return "the timeline changes without a failover";
+        return "the timeline can change only in a failover";
     if (to->system_id == 0)
-        return "the first timeline comes without a system id";
+        return "the first timeline must be recorded together with a system identifier";
     if (to->n_history != 1 || to->history[0].switch_lsn != 0)
-        return "the first timeline must be the only row of the history, and begin at 0";
+        return "the first timeline must be the only entry of the timeline history, and start at WAL position 0";
     return NULL;
 }
 
@@ -429,7 +430,7 @@ static const char *wrong_keep(const struct record *from, const struct record *to
 {
     const char *why = NULL;
     if (!primary_equal(from, to))
-        why = "the primary or its data directory changes without a new term";
+        why = "the primary and its data directory can change only in a new term";
     if (!why)
         why = wrong_identity_change(from, to);
     if (!why)
@@ -457,19 +458,19 @@ static bool rows_kept(const struct record *from, const struct record *to, unsign
 static const char *wrong_history_growth(const struct record *from, const struct record *to)
 {
     if (to->n_history == 0)
-        return "a failover has no timeline";
+        return "a failover must start a timeline";
     unsigned kept = to->n_history - 1u;
     if (from->n_history == 0) {
         if (kept == 0 || (kept == 1 && to->history[0].term == from->term && to->history[0].switch_lsn == 0))
             return NULL;
-        return "a failover from the initial state rewrites the history";
+        return "the first failover must not rewrite the timeline history";
     }
     if (kept > from->n_history)
-        return "a failover adds more than one row to the history";
+        return "a failover must not add more than one entry to the timeline history";
     bool full = from->n_history == HISTORY_MAX && to->n_history == HISTORY_MAX;
     if (rows_kept(from, to, kept, 0) || (full && rows_kept(from, to, kept, 1)))
         return NULL;
-    return "a failover rewrites the history";
+    return "a failover must not rewrite the timeline history";
 }
 
 /* The first start failed, and is tried again in a term of its own: what an adopted directory holds is nowhere else, so the same
@@ -483,25 +484,25 @@ static const char *wrong_takeover(const struct record *from, const struct record
 {
     bool repeats = repeats_first_start(from, to);
     if (to->primary == MEMBER_NONE)
-        return "a failover names no primary";
+        return "a failover must name the new primary";
     if (to->timeline <= from->timeline && !repeats)
-        return "a failover reuses a timeline";
+        return "a failover must not reuse a timeline number";
     if (!sync_equal(from, to) && !MUTANT(TAKEOVER_SHRINKS_SYNC))
-        return "a failover changes the synchronous standbys";
+        return "a failover must not change the list of synchronous standbys";
     if (from->durability != to->durability)
-        return "a failover changes the durability";
+        return "a failover must not change the durability mode";
     if (from->commit_sites != to->commit_sites)
-        return "a failover changes the required number of sites";
+        return "a failover must not change the number of sites that must have each commit";
     if (!care_equal(&from->care, &to->care))
-        return "a failover changes maintenance or scheduled operations";
+        return "a failover must not change maintenance mode or scheduled operations";
     if (!voters_equal(&from->voters, &to->voters))
-        return "a failover changes the voters";
+        return "a failover must not change the list of voters";
     if (!record_databases_equal(from, to))
-        return "a failover changes the database servers";
+        return "a failover must not change the list of database servers";
     if (from->lease_ms_max != to->lease_ms_max)
-        return "a failover changes the maximum lease";
+        return "a failover must not change the maximum lease duration";
     if (from->system_id != to->system_id)
-        return "a failover changes the system id";
+        return "a failover must not change the system identifier";
     return repeats ? NULL : wrong_history_growth(from, to);
 }
 
@@ -510,20 +511,20 @@ static const char *wrong_takeover(const struct record *from, const struct record
 static const char *wrong_upgrade(const struct record *from, const struct record *to)
 {
     if (to->system_id == 0 || to->primary == MEMBER_NONE || to->primary != from->primary)
-        return "an upgrade changes the primary, or names no data";
+        return "a major upgrade must keep the same primary, and must record the new data directory";
     if (to->primary_dir == from->primary_dir)
-        return "an upgrade keeps the data directory's id";
+        return "a major upgrade must assign a new ID to the data directory";
     if (to->timeline <= from->timeline)
-        return "an upgrade reuses a timeline";
+        return "a major upgrade must not reuse a timeline number";
     if (to->n_history != 1 || to->history[0].switch_lsn != 0 || to->history[0].term != to->term)
-        return "an upgrade does not restart the history";
+        return "a major upgrade must start a new timeline history";
     if (to->joint || to->sync[0].n != 0)
-        return "an upgrade names a synchronous standby";
+        return "a major upgrade must start with no synchronous standbys";
     if (from->durability != to->durability || from->commit_sites != to->commit_sites ||
         !voters_equal(&from->voters, &to->voters) || !record_databases_equal(from, to) ||
         from->lease_ms_max != to->lease_ms_max || !operation_equal(from, to) ||
         !care_equal(&from->care, &to->care))
-        return "an upgrade changes more than the data";
+        return "a major upgrade must not change the cluster's members or settings";
     return NULL;
 }
 
@@ -536,7 +537,7 @@ enum record_change record_classify(const struct record *from, const struct recor
     if (!wrong && memcmp(from->nonce, to->nonce, sizeof from->nonce) != 0)
         wrong = "the cluster state belongs to another cluster";
     if (!wrong && to->version != from->version + 1)
-        wrong = "the version is not the next one";
+        wrong = "the version number of the cluster state must increase by exactly one";
     if (!wrong && record_is_last_term(from) && (!record_is_last_term(to) || to->term != from->term))
         wrong = "failover is paused permanently";
     if (!wrong && to->term == from->term) {
@@ -549,7 +550,7 @@ enum record_change record_classify(const struct record *from, const struct recor
         change = CHANGE_TAKEOVER;
         wrong = wrong_takeover(from, to);
     } else if (!wrong) {
-        wrong = "the term is neither the same nor the next one";
+        wrong = "the term must stay the same or increase by one";
     }
     if (wrong && why)
         *why = wrong;

@@ -89,7 +89,8 @@ const struct verdict_rule verdict_rules[] = {
      wal_arrives},
     {"observers-served", VERDICT_UNFENCED, "the lease expired, but the primary still responds to observers",
      observers_served},
-    {"proof-too-long", VERDICT_GONE, "the lease expired too long ago to keep waiting, although the primary still shows activity",
+    {"proof-too-long", VERDICT_GONE, "the primary still shows activity, but its lease expired too long ago "
+                                     "to delay failover further",
      proof_too_long},
     {"silent-after-grant", VERDICT_GONE, "the lease expired, and the primary shows no activity",
      silent_after_grant},

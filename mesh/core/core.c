@@ -137,7 +137,7 @@ static bool setup_right(const struct core_setup *s, int *self, const char **why)
     *why = "this member is not in the cluster's member list";
     if (*self < 0 || role_is_person(s->members[*self].role))
         return false;
-    *why = "the lease is shorter than its safety margin";
+    *why = "\"lease\" is too short to leave time for fencing and clock error";
     if (s->settings.lease_ms < 2 * s->settings.fence_ms || s->settings.lease_ms < 24)
         return false;
     return record_valid(&s->first, why);

@@ -23,7 +23,9 @@ static void explain_unavailable(const struct port *p, const struct connection *c
     else if (s->is.n_addresses == 0)
         snprintf(out, TEXT_SIZE, "the host name of server \"%s\" has no usable address", s->is.name);
     else if (c->is_remote && port_address_is_loopback(&s->is.addresses[s->address % s->is.n_addresses]))
-        snprintf(out, TEXT_SIZE, "server \"%s\" has a loopback address, and the client is remote",
+        snprintf(out, TEXT_SIZE,
+                 "server \"%s\" has a loopback address, so clients from other hosts are not "
+                 "forwarded to it",
                  s->is.name);
     else if (s->error == SERVER_NOT_ACCEPTING)
         snprintf(out, TEXT_SIZE, "server \"%s\" is starting up or shutting down", s->is.name);

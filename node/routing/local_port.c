@@ -394,9 +394,11 @@ static void write_metrics(struct local_port *p)
     p->metrics_at = 0;
     if (!out)
         return;
-    put_metric(out, p, "pgmesh_port_connections", "gauge", "Client connections of the local port.",
+    put_metric(out, p, "pgmesh_port_connections", "gauge", "Open client connections to the local port.",
                r->connections);
-    put_metric(out, p, "pgmesh_port_max_connections", "gauge", "The limit on client connections.",
+    put_metric(out, p, "pgmesh_port_max_connections", "gauge",
+               "Maximum number of client connections to the "
+               "local port.",
                r->max_connections);
     put_metric(out, p, "pgmesh_port_waiting", "gauge", "New connections that are waiting for a server.",
                r->waiting);
@@ -411,7 +413,8 @@ static void write_metrics(struct local_port *p)
                "Connections refused because of local_port_max_connections.", (double)r->refused_full);
     if (r->outage_term != 0)
         put_metric(out, p, "pgmesh_port_last_outage_seconds", "gauge",
-                   "The last outage that applications on this host saw.", (double)r->outage_ms / 1000);
+                   "Duration of the last outage that applications on this host saw.",
+                   (double)r->outage_ms / 1000);
     if (fclose(out) == 0 && file_path(path, config_of(p)->state_dir, "port.prom"))
         file_replace_at_once(path, text, size, 0644, NULL);
     free(text);

@@ -38,8 +38,8 @@ bool promote_program_check(const struct config *c, struct problem *err)
     if (c->promote_program_timeout_ms >= c->core.promote_timeout_ms) {
         problem_fact(err, "promote_program_timeout must be shorter than promote_timeout");
         return problem_hint(
-            err, "promote_timeout covers the time from the election until PostgreSQL accepts writes, which "
-                 "includes the program.");
+            err, "promote_timeout covers the time from the election until PostgreSQL accepts writes, "
+                 "including the time that promote_program runs.");
     }
     return hook_program_user(c, &u, err) && hook_program_fit("promote_program", c->promote_program, &u, err);
 }

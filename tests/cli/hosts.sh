@@ -187,7 +187,7 @@ named() { "$pgmesh" hosts "${socket[@]}" --site fra --output json | jq -e '(.hos
 verdict 'the relay names it' await named
 second() { ! timeout 10 "$hosts" "${@:2}" >second.txt 2>&1 && grep -q "$1" second.txt; } # complaint, arguments
 verdict 'a second relay is refused' second 'could not listen' --relay --config orders/wit1/node.conf
-verdict 'a second process for one folder, too' second 'another process is already following' --config host/host.conf
+verdict 'a second process for one folder, too' second 'process is already using the directory' --config host/host.conf
 verdict 'and both that run still answer' eval 'named >/dev/null && follows >/dev/null'
 run hosts "${socket[@]}" --site fra
 verdict 'for people, too' grep -qE '^ *HOST +SITE +PRIMARY' <<<"$out"

@@ -84,7 +84,7 @@ shows 'ready: a silent witness degrades' 1 'voter wit1 is not reachable' healthy
 shows 'ready: a standby that does not stream degrades' 1 'db2 is not streaming' healthy '(.members[] | select(.name == "db2")).streaming = false' ready
 shows 'ready: a barred candidate degrades' 1 'db2 cannot take over: a failed pre-flight check prevents its promotion' healthy '(.members[] | select(.name == "db2")).preflight = ["parameters"]' ready
 shows 'ready: paused is not ready' 2 'NOT READY.*failover is paused' healthy '.paused = true' ready
-shows 'ready: no quorum is not ready' 2 'not a quorum' healthy "$(lost wit1) | $(lost wit2)" ready
+shows 'ready: no quorum is not ready' 2 'to form a quorum' healthy "$(lost wit1) | $(lost wit2)" ready
 shows 'ready: the sync set is lost' 2 'too few synchronous standbys' healthy ".sync.members = [\"db2\"] | $(lost db2)" ready
 shows 'ready: a primary that does not serve' 2 'is not accepting writes' healthy '(.members[] | select(.name == "db1")).ready = false' ready
 shows 'ready: an empty sync set' 2 'only db1 can resume as primary' healthy '.sync = {"k": 0, "members": []}' ready

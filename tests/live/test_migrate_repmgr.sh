@@ -88,7 +88,7 @@ step copy "$was"
 step install db1 db2 db3 wit1 wit2
 step start-witness wit1 wit2
 step start db1 db2 db3
-expect 'it is refused' await 30 grep -q "the data directory to adopt belongs to a standby" "$work/log/$wrong-pgmesh-node@$wrong.log"
+expect 'it is refused' await 30 grep -q "cannot adopt the data directory, because it belongs to a standby" "$work/log/$wrong-pgmesh-node@$wrong.log"
 expect 'and PostgreSQL goes on as before' eval 'writes_flow && streaming 2 && [ "$(serving)" = "$was" ]'
 step back-stop db1 db2 db3
 step back-stop-witness wit1 wit2

@@ -35,7 +35,7 @@ has_restarted() { [ "$(postmaster_of db2)" != "$postmaster" ] && sql db2 'SELECT
 must 'its PostgreSQL starts again' await 30 has_restarted
 touch "$work/go"
 must 'db3 takes over' await 60 primary_is db3
-expect 'db2 has told why it was not promoted' has_logged db2 'that this server was elected with'
+expect 'db2 has told why it was not promoted' has_logged db2 'which this server reported in its election'
 expect 'no row is missing' [ "$(sql db3 'SELECT count(*) FROM filler' app)" = 20000 ]
 expect 'db2 follows db3' await 40 is_standby db2
 
@@ -45,5 +45,5 @@ timeline=$(sql db3 "SELECT ltrim(left(pg_walfile_name(pg_current_wal_lsn()), 8),
 must 'db2 acknowledges the commits of db3' await 30 eval '[ "$(field db3 ".sync.members[0]")" = db2 ]'
 echo "$(head -n 1 "$work/mesh/db3/state/hand.directory") $timeline 1 ff000000 ff000000" >"$work/mesh/db3/state/hand.promotion"
 kill_agent db3
-expect 'a timeline that began too early is noticed' await 30 has_logged db3 'forked at .* that this server was elected with'
+expect 'a timeline that began too early is noticed' await 30 has_logged db3 'forked at .* which this server had already replayed'
 expect 'that primary is replaced' await 40 primary_is db2

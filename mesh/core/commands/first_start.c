@@ -57,8 +57,10 @@ static enum answer_code check_member(const struct core *c, int i, bool adopts, s
         return refuse(r, ANSWER_START_HAS_DATA, m->name, "already has a data directory",
                       "Use --adopt only if the cluster was created to adopt this data.");
     if (adopts && m->id == decided(c)->primary && phase == PG_ABSENT)
-        return refuse(r, ANSWER_START_HAS_DATA, m->name, "is the first primary, and has no data to adopt",
-                      "Mount its volume, or omit --adopt.");
+        return refuse(r, ANSWER_START_HAS_DATA, m->name,
+                      "is to be the first primary, but has no data "
+                      "directory to adopt",
+                      "Mount the volume with the existing data, or omit --adopt.");
     return ANSWER_NONE;
 }
 

@@ -183,7 +183,7 @@ static void failover(struct core *c, const struct command *m, member_id from)
     }
     const struct sealed self = {.id = c->self, .dir = c->disk.dir, .lsn = c->sample.lsn};
     if (!m->allow_data_loss && data_loss_is_too_large(c, &self)) {
-        char missing[TEXT_SIZE], detail[TEXT_SIZE + 1];
+        char missing[TEXT_SIZE * 2 - 1], detail[TEXT_SIZE * 2];
         data_loss_describe(c, missing, sizeof missing);
         snprintf(detail, sizeof detail, "%s.", missing);
         operation_refuse(c, from, m, ANSWER_LOSS_TOO_LARGE, detail,
@@ -358,7 +358,7 @@ static void execute(struct core *c, const struct command *m, member_id from)
     }
     if (seen(c, m->id)) {
         operation_refuse(c, from, m, ANSWER_ORDER_REPEATED,
-                         "The member has already seen a command with this ID.", "Run the command again.");
+                         "The member has already received a command with this ID.", "Run the command again.");
         return;
     }
     right_emit(c, m, EV_ORDER);
@@ -449,11 +449,11 @@ static void not_heard(struct core *c, const struct command *m, member_id to)
 static void refuse_after_leave(struct core *c, const struct command *m, member_id from)
 {
     char detail[TEXT_SIZE * 2];
-    snprintf(detail, sizeof detail, "%s is being removed from pgmesh's control, or has been, and may be "
-                                    "accepting writes as a standalone server.",
+    snprintf(detail, sizeof detail, "%s is leaving or has left pgmesh's control, and may be accepting writes "
+                                    "as a standalone server.",
              member_name(c, decided(c)->primary));
     operation_refuse(c, from, m, ANSWER_PAUSED_PERMANENTLY, detail,
-                     "Run \"pgmesh-member leave MEMBER\" on every host, the primary's first.");
+                     "Run \"pgmesh-member leave MEMBER\" on every host, starting with the primary's host.");
 }
 
 enum reject on_command(struct core *c, const struct command *m, const uint8_t *bytes, size_t n,

@@ -225,7 +225,7 @@ static void take_turn(struct core *c, const struct work *k)
     next.turn = k->left[0];
     if (next.turn != c->self && !schedule_can_spare(c, next.turn)) {
         if (took_too_long(c) || !schedule_could_spare(c, next.turn))
-            stop_work(c, "too few other standbys acknowledge commits");
+            stop_work(c, "restarting the next standby would leave too few synchronous standbys");
         return;
     }
     propose_work(c, &next);

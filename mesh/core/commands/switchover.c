@@ -318,7 +318,7 @@ static void finish_well(struct core *c)
                  n == 1 ? "" : "s", member_name(c, c->self));
     operation_finish(
         c, true, ANSWER_SWITCHED_OVER, detail,
-        n > 0 ? "Set up their subscribers again on the new primary (docs/guides/logical-replication.md)."
+        n > 0 ? "Set up the subscribers of those slots again on the new primary (docs/guides/logical-replication.md)."
               : "");
 }
 
@@ -366,7 +366,7 @@ static void drive_announced(struct core *c)
         else if (instant_elapsed_most(c->now, o->started).ns >
                  span_ms(2 * (int64_t)c->set.switchover_timeout_ms).ns)
             operation_finish(c, false, ANSWER_TARGET_NOT_READY_IN_TIME, "",
-                             "\"pgmesh status\" shows the state.");
+                             "\"pgmesh status\" shows the current state of the cluster.");
         return;
     }
     if (!is_primary(c) || !lease_held(c)) {

@@ -100,19 +100,20 @@ static bool takes_over(const struct record *base, const struct proposal *p, cons
 bool takeover_justified(const struct core *c, const struct proposal *p, const char **why)
 {
     const struct record *now = decided(c);
-    *why = "the proposal is not a failover";
+    *why = "the failover certificate does not describe a failover";
     if (!p->why.takeover || !record_is_database(&p->record, p->record.primary))
         return false;
-    *why = "the previous primary is not the one that was elected";
+    *why = "the failover names a previous primary that differs from the last elected primary";
     if (p->record.term == now->term + 1 &&
         (p->why.former != now->primary || p->why.former_dir != now->primary_dir))
         return false;
     *why =
-        "the proposal is based on an outdated cluster state"; /* its seals are of a time before that one */
+        "the proposed failover is based on an outdated cluster state"; /* its seals are of a time before that one */
     if (ballot_cmp(p->why.built, decided_ballot(c)) <= 0)
         return false;
     *why =
-        "the proposed voters differ from the current ones by more than one change"; /* the steps between come from who knows them */
+        "the failover was proposed with a list of voters that is more than one change away from the "
+        "current list"; /* the steps between come from who knows them */
     if (!voters_one_step(&now->voters, &p->record.voters))
         return false;
     *why = "the operator's command is not valid";

@@ -118,7 +118,7 @@
       "cannot fail over: only {sealed} server{sealed:s} confirmed a final WAL position, too few to prove that no acknowledged commit is missing; start the other servers, or run \"pgmesh failover --allow-data-loss\"") \
     X(NEEDS_CANDIDATE, "+operator-needed", WARNING, "barred primary", \
       "The only standby that has the last commits is configured never to be promoted.", \
-      "{barred} has commits that no other standby has, but is not eligible for promotion; bring {primary} back, set candidate = on for {barred}, or run \"pgmesh failover --allow-data-loss\"") \
+      "{barred} has commits that no other standby has, but cannot be promoted; bring {primary} back, set candidate = on for {barred}, or run \"pgmesh failover --allow-data-loss\"") \
     X(LOSS_TOO_LARGE, "+operator-needed", WARNING, "missing_bytes primary max_loss_kb", \
       "A failover would lose more WAL than max_loss allows.", \
       "cannot fail over: this standby lacks {missing_bytes} bytes of WAL from {primary}, and max_loss is {max_loss_kb} kB; bring {primary} back, or run \"pgmesh failover --allow-data-loss\"") \
@@ -164,7 +164,7 @@
       "{follower} streams from {primary} in term {term}") \
     X(LEASE_LONGER, "+lease-longer", WARNING, "lease_ms", \
       "Lease renewals arrive late, so the primary requests a longer lease.", \
-      "lease renewals arrive late: requesting a lease of {lease_ms} ms") \
+      "lease renewals arrive late: requesting a longer lease of {lease_ms} ms") \
     X(PRIMARY_FAILING, "+primary-failing", WARNING, "reason term", \
       "The primary is failing, so pgmesh stops PostgreSQL and lets a standby be promoted.", \
       "{reason}: stopping PostgreSQL and giving up term {term}") \
@@ -228,7 +228,7 @@
       "cut over at {lsn}, after the source's shutdown checkpoint: nothing was lost") \
     X(CUTOVER_UNPROVEN, "+cutover-unproven", WARNING, "lsn", \
       "The first primary was promoted without proof that it had received all WAL of the external source server.", \
-      "cut over at {lsn}: the source may have had later commits") \
+      "cut over at {lsn}: later commits on the source server, if any, are not in this cluster") \
     X(REINIT, "+reinit", INFO, "", \
       "An operator requested that this standby be re-cloned.", \
       "an operator requested a re-clone") \

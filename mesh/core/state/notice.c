@@ -186,16 +186,15 @@ static struct nack_words nack_words(enum nack_reason r)
         return (struct nack_words){"grant_runs", "the lease that it granted to the primary has not expired"};
     case NACK_VERDICT: return (struct nack_words){"verdict", "it does not consider the primary lost"};
     case NACK_QUARANTINE: return (struct nack_words){"quarantine", "it started too recently"};
-    case NACK_NOT_VOTING: return (struct nack_words){"not_voting", "it is not a voter"};
+    case NACK_NOT_VOTING: return (struct nack_words){"not_voting", "it is not allowed to vote at present"};
     case NACK_ILLEGAL:
-        return (struct nack_words){"illegal_record", "the proposed cluster state does not follow from the "
-                                                     "current one"};
+        return (struct nack_words){"illegal_record", "the proposed change to the cluster state is not valid"};
     case NACK_CANNOT_SEAL:
         return (struct nack_words){"cannot_seal", "it has no data directory, and so no WAL position to "
                                                   "report"};
     case NACK_SEALS:
         return (struct nack_words){"not_sealed", "the votes and WAL positions do not justify the failover"};
-    case NACK_NO_RECORD: return (struct nack_words){"no_record", "it lacks the previous cluster state"};
+    case NACK_NO_RECORD: return (struct nack_words){"no_record", "it has not received the latest cluster state"};
     case NACK_END: break;
     }
     return (struct nack_words){"?", "?"};

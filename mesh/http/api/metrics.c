@@ -78,7 +78,7 @@ static void put_state(struct text *t, const struct http *h, int64_t wall_us)
         value(t, i == (int)now, "", "state=\"%s\"", health_state_name((enum health_state)i));
     if (!h->keep.known)
         return;
-    counter(t, "failover_recoveries_total", "Times that a database server became healthy again.",
+    counter(t, "failover_recoveries_total", "Number of times that a database server became healthy again.",
             (double)h->watch.recoveries);
     counter(t, "failover_health_check_failures_total",
             "Failed health checks of database servers; a check runs every second.",
@@ -268,7 +268,7 @@ static void put_lease(struct text *t, const struct http *h, instant now)
         gauge(t, "pgmesh_lease_seconds", "Length of the lease that the primary requests.",
               (double)v->lease_ms / 1000);
     if (json_number(v->json, "grants", -1) >= 0)
-        gauge(t, "pgmesh_lease_grants", "Voters that currently grant the lease.",
+        gauge(t, "pgmesh_lease_grants", "Number of voters that currently grant the lease to this primary.",
               (double)json_number(v->json, "grants", 0));
 }
 
@@ -293,9 +293,9 @@ static void put_cluster(struct text *t, const struct view *v)
     for (int i = 0; i < v->n; i++)
         if (v->members[i].expires_us >= 0)
             value(t, (double)(v->members[i].expires_us / 1000000), "", "peer=\"%s\"", v->members[i].name);
-    gauge(t, "pgmesh_voters", "Voters, not counting those in maintenance.", voters);
+    gauge(t, "pgmesh_voters", "Number of voters, not counting those in maintenance mode.", voters);
     gauge(t, "pgmesh_votes", "Voters that are reachable and voting.", votes);
-    gauge(t, "pgmesh_quorum", "Whether the reachable voters are a quorum.", view_quorum(v));
+    gauge(t, "pgmesh_quorum", "Whether enough voters are reachable to form a quorum.", view_quorum(v));
     gauge(t, "pgmesh_healthy",
           "Whether the primary accepts writes, all voters vote and all standbys stream.", v->healthy);
     gauge(t, "pgmesh_paused", "Whether automatic failover is paused.", v->paused);
@@ -381,9 +381,9 @@ static void put_frames(struct text *t, const struct view *v)
             (double)json_number(c, "received", 0));
     counter(t, "pgmesh_frames_sent_total", "Messages sent to other members.",
             (double)json_number(c, "sent", 0));
-    counter(t, "pgmesh_frames_unsent_total", "Messages that could not be sent.",
+    counter(t, "pgmesh_frames_unsent_total", "Messages to other members that could not be sent.",
             (double)json_number(c, "send_failed", 0));
-    counter(t, "pgmesh_links_rebuilt_total", "Links that were reopened after a timeout.",
+    counter(t, "pgmesh_links_rebuilt_total", "Connections to other members that were reopened after a timeout.",
             (double)json_number(c, "links_rebuilt", 0));
     family(t, "pgmesh_frames_refused_total", "counter",
            "Messages and connections that were refused.");

@@ -297,7 +297,8 @@ static bool claim(struct http *h, const struct request *r, struct reply *out, co
         return refuse(out, 403, "commands are disabled on this server", "pgmesh-http has no operator key.",
                       "Set http_operator_key, or use the pgmesh command.");
     if (o->state != IDLE)
-        return refuse(out, 409, "another command is in progress", o->deed, "Wait for it to finish.");
+        return refuse(out, 409, "another command is in progress", o->deed, "Wait for that command to finish, "
+                                                                           "and try again.");
     o->command = *c;
     o->tries = 0;
     o->progress = json_array();
@@ -518,7 +519,7 @@ bool order_reinitialize(struct http *h, const struct request *r, struct reply *o
         return refuse(out, 409, "this member is not a database server", NULL,
                       "Send the request to pgmesh-http on the standby's host.");
     if (self->is_primary)
-        return refuse(out, 409, "the primary cannot be re-cloned", "It holds the cluster's current data.",
+        return refuse(out, 409, "the primary cannot be re-cloned", "The primary holds the cluster's current data.",
                       "Switch over to another database server first.");
     return begin(h, r, out, &c, "re-clone");
 }

@@ -35,7 +35,7 @@ void settings_answer(struct http *h, const struct request *r, const struct route
     (void)r, (void)route;
     if (h->snapshot.parameters == NULL) {
         answer_error(out, 503, "no_contact", "the member does not support cluster-wide parameters",
-                     "It runs an older pgmesh version.", NULL);
+                     "The member runs an older pgmesh version.", NULL);
         return;
     }
     out->status = 200;

@@ -115,9 +115,11 @@ static void tell_planned(const struct view *v, summary_line *line, void *arg)
                                                     : " of ",
                   target, json_text(planned, "by")));
     else if (strcmp(state, "stopped") == 0)
-        line(arg, TONE_WARN,
-             text("the %s scheduled for %s was not carried out: %s (\"pgmesh %s --cancel\" clears this)",
-                  what, at, json_text(planned, "why"), what));
+        line(
+            arg, TONE_WARN,
+            text(
+                "the %s scheduled for %s was not carried out: %s (\"pgmesh %s --cancel\" clears this message)",
+                what, at, json_text(planned, "why"), what));
     else
         line(arg, TONE_PLAIN,
              text("a %s is in progress%s%s; remaining: %s", what, *turn == '\0' ? "" : ": ", turn,
@@ -182,16 +184,16 @@ const char *view_second(const struct view *v, const struct view_member *m, const
     if (strcmp(step, "wal") == 0)
         return text("it is %s behind %s", text_bytes(bytes), best->name);
     if (strcmp(step, "backlog") == 0)
-        return text("it has %s to replay", text_bytes(view_backlog(m)));
+        return text("it has %s of WAL to replay", text_bytes(view_backlog(m)));
     if (strcmp(step, "confirms") == 0)
         return "it is configured with confirms = off";
     if (strcmp(step, "region") == 0)
         return text("it is not in the same region as %s", v->primary);
     if (strcmp(step, "site") == 0)
         return text("it is not in the same site as %s", v->primary);
-    return strcmp(step, "priority") == 0 ? "its priority is lower"
-                                         : "it is an equally good candidate, and ties go to the lower "
-                                           "member ID";
+    return strcmp(step, "priority") == 0
+               ? "its priority is lower"
+               : "it is an equally good candidate, but the lower member ID wins a tie";
 }
 
 /* So long after its last word a lost primary is no reason to call for help: the usual takeover is over by then. */

@@ -139,9 +139,11 @@ json_t *status_warnings_list(const struct view *v, bool notes)
     }
     for (int i = 0; i < v->n && !notes && strcmp(v->durability, "strict") == 0 && !v->joint; i++)
         if (v->members[i].in_sync && !v->members[i].confirms)
-            json_array_append_new(list, json_string(text("%s is synchronous despite confirms = off, because "
-                                                         "strict durability has too few other standbys",
-                                                         v->members[i].name)));
+            json_array_append_new(
+                list,
+                json_string(text("%s is synchronous despite confirms = off, because "
+                                 "strict durability requires it while too few other standbys are available",
+                                 v->members[i].name)));
     return list;
 }
 

@@ -222,7 +222,7 @@ static bool read_record(struct reading *r)
     const char *why = NULL;
     size_t digits = r->n == 3 ? strlen(r->word[1]) : 0;
     if (r->record || !r->root || r->n != 3)
-        return bad(r, "\"record\" must appear once, after \"root\", with two values", NULL);
+        return bad(r, "the \"record\" line must appear once, after the \"root\" line, and have two values", NULL);
     if (digits / 2 > sizeof packed || !hex_get(packed, digits / 2, r->word[1], digits) ||
         !hex_get(r->c->record_signature, SIGNATURE_SIZE, r->word[2], strlen(r->word[2])))
         return bad(r, "the initial cluster state is not hexadecimal", NULL);
@@ -365,7 +365,7 @@ static bool read_member(struct reading *r)
 {
     int64_t id;
     if (!r->record)
-        return bad(r, "\"member\" must come after \"record\"", NULL);
+        return bad(r, "\"member\" lines must come after the \"record\" line", NULL);
     struct cluster_member read = {0}, *m = &read;
     if (r->n < 9 || !read_seconds(r->word[1], &id) || id < 1 || id > UINT16_MAX ||
         !cluster_name_valid(r->word[2]) || !cluster_role_parse(&m->member.role, r->word[3]) ||
@@ -392,7 +392,7 @@ static bool read_member(struct reading *r)
         m->app = m->pg[0];
     if (!cluster_certificate_holds(r->c, m))
         return bad(r, "the member's certificate is invalid",
-                   "The line was changed after it was certified, or belongs to another cluster.");
+                   "The line was changed after it was signed with the root key, or belongs to another cluster.");
     return add_member(r, m);
 }
 

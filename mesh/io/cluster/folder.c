@@ -59,7 +59,7 @@ static bool check_certificate(const struct folder *f, struct problem *err)
     if (m->member.revoked || was_replaced(f)) {
         problem_fact(err, "\"%s\" is no longer a member of cluster \"%s\"", f->config.member,
                      f->cluster.name);
-        problem_detail(err, "Its certificate was revoked; the other members refuse its key.");
+        problem_detail(err, "The member was revoked, so the other members refuse its key.");
         return problem_hint(err, "To add the host again as a new member, use \"pgmesh member replace\".");
     }
     for (int i = 0; i < m->member.n_former; i++)
@@ -88,7 +88,8 @@ static bool check_certificate(const struct folder *f, struct problem *err)
     if (m->until && now >= m->until) {
         problem_fact(err, "the certificate of \"%s\" has expired", f->config.member);
         problem_detail(err, "It expired at %s.", clock_print(when, m->until * 1000000));
-        return problem_hint(err, "Renew it with the root key: pgmesh member renew MEMBER --root-key FILE.");
+        return problem_hint(err, "Renew the certificate with the root key: pgmesh member renew MEMBER "
+                                 "--root-key FILE.");
     }
     return true;
 }

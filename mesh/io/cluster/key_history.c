@@ -117,7 +117,7 @@ bool key_history_check_new(const struct cluster *before, const struct cluster *a
     if (reused == NULL)
         return true;
     problem_fact(err, "the key for \"%s\" has been used in this cluster before", reused->name);
-    problem_detail(err, "A key that was revoked or replaced cannot be certified again.");
+    problem_detail(err, "A key that was revoked or replaced cannot be used again.");
     return problem_hint(err, "Create a new key.");
 }
 

@@ -164,7 +164,7 @@ static bool take_retirement(const struct reading *in, const struct roster_line *
     char *end;
     uint64_t round = rest[1] >= '0' && rest[1] <= '9' ? strtoull(rest + 1, &end, 10) : KEY_OPEN;
     if (round == KEY_OPEN || strlen(rest) > 19 || *end != '\0')
-        return bad(in, "malformed entry for retiring a member's old key", NULL);
+        return bad(in, "malformed roster entry for retiring a member's old key", NULL);
     if (line->version != roster_version(in->r, ROSTER_MEMBER, line->id) || !member_rotates(&m->member))
         return bad(in, "cannot retire a key that has not been replaced by a new key", m->member.name);
     m->member.former[0].round = round;
@@ -271,7 +271,7 @@ static bool take(struct reading *in, const struct roster_line *line, const char 
     case ROSTER_DATA: return take_data(in, line, rest);
     case ROSTER_TWO_PERSONS:
         return (cluster_two_persons_parse(&in->c->two_persons, rest) ||
-                bad(in, "two-persons must be auto, on or off", NULL)) &&
+                bad(in, "the setting for two-person approval (two-persons) must be auto, on or off", NULL)) &&
                keep(in->r, line);
     case ROSTER_REVOKE:
         if (m == NULL)
@@ -349,9 +349,9 @@ static bool read_admins_line(struct reading *in, const struct roster_line *line,
     const char *why, *detail;
     bool door = line->kind == ROSTER_DOOR;
     if (line->version > (door ? doors_version(in->r) : parameters_version(in->r)) + PARAMETERS_AHEAD_MAX)
-        return bad(in, "the version number of an entry signed by an admin is too far ahead of the current "
+        return bad(in, "the version number of a roster entry signed by an admin is too far ahead of the current "
                        "version",
-                   "With that version number, no later entry could replace this one.");
+                   "Such a high version number would prevent later roster entries from replacing this entry.");
     if (!admins_line_holds(in->c, line, in->r->judges, &why, &detail))
         return bad(in, why, detail);
     bool good = take(in, line, NULL, NULL);
@@ -367,7 +367,7 @@ static bool read_relay(struct reading *in, const struct roster_line *line, int *
         return bad(in, "malformed relay entry", NULL);
     switch (relay_line_signed(in->c, line)) {
     case RELAY_SIGNED_BY_NOBODY:
-        return bad(in, "the signature on a relay entry is invalid",
+        return bad(in, "the signature on a relay's roster entry is invalid",
                    "The entry must be signed by the member on whose host the relay runs.");
     case RELAY_SIGNED_BEFORE: return true; /* of a member that has not heard of the new key yet */
     case RELAY_SIGNED: break;
@@ -391,7 +391,7 @@ static bool read_line(struct reading *in, const char *text, int *news)
             "root|member|retire|revoke|reform|two-persons|parameter|data|relay|door ARGUMENTS.");
     snprintf(line.text, sizeof line.text, "%s", text);
     if (!subject(&line, words, &rest))
-        return bad(in, "malformed line", "The entry does not refer to a member.");
+        return bad(in, "malformed line", "The roster entry does not refer to a member.");
     if (is_old(in->r, &line))
         return true;
     if (roster_is_by_admin(line.kind))
@@ -400,12 +400,12 @@ static bool read_line(struct reading *in, const char *text, int *news)
         return read_relay(in, &line, news);
     const struct cluster_member *m = cluster_member(in->c, line.id);
     if (line.kind == ROSTER_RETIRE && m == NULL)
-        return bad(in, "an entry that retires a key refers to an unknown member", NULL);
+        return bad(in, "a roster entry that retires a key refers to an unknown member", NULL);
     size_t n = roster_signed_bytes(bytes, in->c, line.version, words);
     /* The signature first: nothing unsigned is read any further. */
     if (!sign_holds(signature, line.kind == ROSTER_RETIRE ? m->member.key : in->c->root, bytes, n)) {
         if (!in->told && of_former_root(in, signature, bytes, n))
-            return bad(in, "the line is signed by a root key that was replaced",
+            return bad(in, "the roster entry is signed by a root key that was replaced",
                        "New entries signed by a previous root key are not accepted.");
         return bad(in,
                    line.kind == ROSTER_RETIRE ? "the member's signature is invalid"

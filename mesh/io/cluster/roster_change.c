@@ -23,8 +23,7 @@ static bool store_roster(const struct roster *new, const struct roster *old, con
         return true;
     /* The new file is already in place if only the sync of its directory failed. */
     roster_save(old, state_dir, NULL);
-    problem_fact(err, "could not save the change to the member list and cluster settings (roster): %s",
-                 cause.fact);
+    problem_fact(err, "could not save the change to the roster: %s", cause.fact);
     problem_detail(err, "This member has not applied the change.");
     return problem_hint(err,
                         "Make the member's state directory writable, or send the command to another member.");

@@ -225,7 +225,7 @@ bool parameter_line_holds(const struct cluster *c, const struct roster_line *lin
     if (judges && !waits && (l.has_value || compacted) && parameter_lacks_approval(c, &l))
         return refuse_line(why, detail,
                            "a parameter that requires two-person approval was changed by one admin",
-                           "Two admins must sign it.");
+                           "Two admins must approve the change.");
     return true;
 }
 

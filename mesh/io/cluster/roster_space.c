@@ -187,8 +187,9 @@ bool roster_space_explain(enum roster_limit limit, struct problem *err)
     case ROSTER_LIMIT_SITES:
         problem_fact(err, "too many site keys");
         problem_detail(err, "The cluster can store keys for at most %d sites.", HOST_SITES_MAX);
-        return problem_hint(err, "Remove one with \"pgmesh hosts key --site SITE --remove\", and run "
-                                 "\"pgmesh root compact\".");
+        return problem_hint(err,
+                            "Remove a site's key with \"pgmesh hosts key --site SITE --remove\", and run "
+                            "\"pgmesh root compact\".");
     case ROSTER_LIMIT_ROOTS:
         problem_fact(err, "the root key has been replaced the maximum number of times");
         problem_detail(err, "The root key of a cluster can be replaced %d times.", ROSTER_ROOTS_MAX);
@@ -196,10 +197,11 @@ bool roster_space_explain(enum roster_limit limit, struct problem *err)
                                  "new cluster.");
     case ROSTER_LIMIT_RELEASED:
         problem_fact(err, "the roster (the signed list of members and settings) must be compacted first");
-        problem_detail(err,
-                       "Before its first compaction, a roster holds at most %d members and "
-                       "operators, and %d rotations of the root key.",
-                       MEMBERS_MAX, ROSTER_ROOTS_RELEASED);
+        problem_detail(
+            err,
+            "Until \"pgmesh root compact\" is first run, the roster can hold at most %d members and "
+            "operators, and %d rotations of the root key.",
+            MEMBERS_MAX, ROSTER_ROOTS_RELEASED);
         return problem_hint(err,
                             "Upgrade all members and application hosts, and run \"pgmesh root compact\".");
     }

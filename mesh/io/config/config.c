@@ -240,7 +240,7 @@ static const char *value_in_force(const struct config *c, const struct config_op
 static bool refuse_unseen(const struct place *at, const char *name, const char *unseen)
 {
     problem_fact_at(at->err, at->path, at->line, "the value of \"%s\" contains %s", name, unseen);
-    return problem_detail(at->err, "The character would become part of the file name.");
+    return problem_detail(at->err, "That character would become part of the file name.");
 }
 
 static bool refuse_path(const struct place *at, const struct config *c, const char *name, const char *odd)
@@ -332,7 +332,7 @@ static bool check_follow(const struct config *c, struct problem *err)
         has_password = has_password || at[strlen("password") + strspn(at + strlen("password"), " ")] == '=';
     if (has_password) {
         problem_fact_at(err, c->file, 0, "\"follow_from\" must not contain a password");
-        return problem_hint(err, "Put it into the .pgpass file of PostgreSQL's user, or add passfile=FILE.");
+        return problem_hint(err, "Put the password in the .pgpass file of PostgreSQL's user, or add passfile=FILE.");
     }
     if (from[0] || c->restore_from[0])
         return true;

@@ -157,7 +157,7 @@ bool hba_rule_check_shared(const char *rule, struct problem *err)
                            err);
     if (split_fields(rule, fields) > FIELD_USER && lists_any(fields[FIELD_USER], roles))
         return refuse_rule(rule, "a cluster-wide rule cannot apply to pgmesh's own roles",
-                           "pgmesh's own rules for these roles take precedence. To admit "
+                           "pgmesh's own rules for these roles take precedence. To allow "
                            "pgmesh_replication from another address, add a pg_hba line to node.conf.",
                            err);
     return true;

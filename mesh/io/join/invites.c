@@ -171,7 +171,8 @@ bool invites_keep(struct invites *v, const struct invite_ticket *t, const char *
         return problem_fact(err, "an invitation with this ID already exists");
     if (v->n == INVITES_MAX && !make_room(v)) {
         problem_fact(err, "%d invitations are already open", INVITES_MAX);
-        return problem_hint(err, "Wait, or cancel one with \"pgmesh member invite --withdraw NAME\".");
+        return problem_hint(err, "Wait for an invitation to expire, or cancel one with \"pgmesh member "
+                                 "invite --withdraw NAME\".");
     }
     if (!write_file(v, &new, base64, err))
         return false;

@@ -109,7 +109,7 @@ struct loop *loop_open(const struct loop_options *o, struct problem *err)
     const char *watchdog = getenv("WATCHDOG_USEC");
     if (l == NULL || o->n < 1 || o->n > LOOP_CLUSTERS_MAX) {
         free(l);
-        problem_fact(err, "one process can serve 1 to %d clusters", LOOP_CLUSTERS_MAX);
+        problem_fact(err, "a process must serve between 1 and %d clusters", LOOP_CLUSTERS_MAX);
         return NULL;
     }
     mutex_init_inheriting(&l->lock);

@@ -165,7 +165,7 @@ static bool start_core(struct station *s, struct problem *err)
     s->running = true;
     station_perform(s, false);
     return s->running ||
-           problem_fact(err, "could not save the member's votes in directory \"%s\"", s->folder->config.state_dir);
+           problem_fact(err, "could not write the vote file in directory \"%s\"", s->folder->config.state_dir);
 }
 
 static bool steps_start(struct station *s, const char *state_dir)
@@ -337,12 +337,12 @@ static void submit(struct station *s, control_client client, const char *hex, in
     struct frame f;
     size_t digits = hex ? strlen(hex) : 0, n = digits / 2;
     if (n == 0 || n > sizeof bytes || !hex_get(bytes, n, hex, digits)) {
-        refuse(s, client, "\"frame\" is not a valid hexadecimal frame", NULL, now);
+        refuse(s, client, "field \"frame\" of the request is not a valid hex-encoded message", NULL, now);
         return;
     }
     enum reject r = frame_open(&f, bytes, n, &s->folder->cluster.id);
     if (r != REJECT_NONE || f.kind != FRAME_COMMAND || !wire_get_command(&command, f.body, f.body_len)) {
-        refuse(s, client, "the frame is not a command for this cluster", r ? reject_name(r) : NULL, now);
+        refuse(s, client, "the submitted message is not a command for this cluster", r ? reject_name(r) : NULL, now);
         return;
     }
     int64_t age_s = clock_wall_us() / 1000000 - (int64_t)(command.id >> 32); /* command_sign.h */
@@ -385,7 +385,7 @@ static void reform_take(struct station *s, const struct status_view *view, const
                     problem); /* to be told to who comes back */
     if (problem->fact[0] == '\0' &&
         ballot_cmp(s->core->disk.decided.proposal.ballot, cert->proposal.ballot) != 0)
-        problem_fact(problem, "the cluster state does not match the one that the root key signed");
+        problem_fact(problem, "the recovered cluster state does not match the state that was signed with the root key");
     free(cert);
 }
 

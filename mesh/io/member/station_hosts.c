@@ -115,7 +115,8 @@ json_t *station_hosts_answer(struct station *s, const json_t *request, instant n
     json_array_foreach((json_t *)sites, i, one)
     {
         if (!read_site(&hosts.of[hosts.n++], one))
-            return json_pack("{s:s}", "error", "each site must have a name and counts");
+            return json_pack("{s:s}", "error",
+                             "each entry in \"sites\" must have a site name and host counts");
     }
     if (read_count(request, "outage_ms", &hosts.outage_ms) && hosts.outage_ms != EVIDENCE_NEVER)
         hosts.outage_term = (uint64_t)json_number(request, "outage_term", 0);

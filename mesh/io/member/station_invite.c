@@ -117,7 +117,8 @@ static json_t *recall(struct station *s, const json_t *what)
     struct invite *i = NULL;
     if (!json_hex(what, "id", id, HASH_SIZE) || !json_hex(what, "word", word, SIGNATURE_SIZE) ||
         !invite_recall_holds(word, &c->id, id, c->root))
-        problem_fact(&problem, "the withdrawal is not signed by the root key of cluster %s", c->name);
+        problem_fact(&problem, "the request to withdraw the invitation is not signed by the root key of "
+                               "cluster %s", c->name);
     else
         i = invites_recall(&s->invites, id, &problem);
     if (i == NULL)

@@ -220,7 +220,8 @@ static bool everybody_reads(const struct station *s, const char *lines, struct p
         [ROSTER_READS_ADDRESSES] = {"multiple or changed addresses",
                                     "Its pgmesh version supports only one fixed PostgreSQL address."},
         [ROSTER_READS_PARAMETERS] = {"cluster-wide parameters", "It runs an older pgmesh version."},
-        [ROSTER_READS_SNAPSHOT] = {"compacted rosters", "It runs a version of pgmesh that cannot read them."},
+        [ROSTER_READS_SNAPSHOT] = {"compacted rosters", "It runs a version of pgmesh that cannot read a "
+                                                        "compacted roster."},
         [ROSTER_READS_REPLACEMENT] = {"replaced members",
                                       "It runs a version of pgmesh that cannot reuse a member's name."},
         [ROSTER_READS_DATA] = {"major upgrades", "It runs an older pgmesh version."},

@@ -192,7 +192,8 @@ bool recover_barred(const struct status_view *v, const struct record *r, struct 
         return false;
     if (!returns && quorum_reached(now, have)) {
         problem_fact(why, "a majority of the voters is reachable");
-        problem_detail(why, "%s has reached a quorum within the last %d s.", name_of(v, v->core->self),
+        problem_detail(why, "%s has been in contact with a quorum of voters within the "
+                            "last %d s.", name_of(v, v->core->self),
                        RECOVER_HEARD_MS / 1000);
         problem_hint(
             why, "No recovery is needed. \"pgmesh status\" and \"pgmesh why-not\" show what the cluster is "
@@ -213,7 +214,7 @@ bool recover_barred(const struct status_view *v, const struct record *r, struct 
         if (heard(v, i) && whole(v, i))
             continue;
         problem_fact(why, "%s cannot vote", name_of(v, r->voters.v[k].id));
-        problem_detail(why, "%s", heard(v, i) ? "The member has lost the file that stores its votes." : "The member is not reachable.");
+        problem_detail(why, "%s", heard(v, i) ? "The member has lost its vote file." : "The member is not reachable.");
         problem_hint(why, "Specify only reachable voters. Other members can be given a vote later with "
                           "\"pgmesh member vote\".");
         return true;

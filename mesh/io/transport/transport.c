@@ -61,7 +61,7 @@ struct transport_hub *transport_hub_open(int clusters, bool realtime, struct pro
     hub->zap = zmq_socket(hub->context, ZMQ_REP);
     if (hub->zap == NULL || zmq_setsockopt(hub->zap, ZMQ_LINGER, &zero, sizeof zero) != 0 ||
         zmq_bind(hub->zap, "inproc://zeromq.zap.01") != 0) {
-        problem_fact(err, "could not start key authentication: %s", zmq_strerror(errno));
+        problem_fact(err, "could not set up authentication for the mesh: %s", zmq_strerror(errno));
         transport_hub_close(&hub);
         return NULL;
     }

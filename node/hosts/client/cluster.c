@@ -262,8 +262,8 @@ static bool read_members(struct followed *f, struct problem *err)
         return true;
     }
     if (!host_credentials_opens(&f->door, &to->cluster, &to->roster)) {
-        problem_fact(err, "file \"%s\" and door.key belong to different clusters", path);
-        return problem_hint(err, "To follow the cluster that door.key names, remove the contents of \"%s\".",
+        problem_fact(err, "file \"%s\" and the key file door.key belong to different clusters", path);
+        return problem_hint(err, "To switch to the cluster named in door.key, remove the contents of \"%s\".",
                             to->config.state_dir);
     }
     take_over(f);
@@ -322,7 +322,7 @@ static bool lock_state(struct followed *f, struct problem *err)
         return problem_fact(err, "could not open \"%s\": %s", dir, strerror(errno));
     if (flock(f->lock, LOCK_EX | LOCK_NB) == 0)
         return true;
-    problem_fact(err, "another process is already following cluster \"%s\" with the same directory",
+    problem_fact(err, "another pgmesh-hosts process is already using the directory of cluster \"%s\"",
                  f->door.name);
     return problem_hint(err,
                         "Stop it first with \"systemctl stop pgmesh-hosts\". \"fuser %s\" shows its "

@@ -69,8 +69,7 @@ static void tell_too_many(struct host *h)
 {
     if (!h->told_too_many)
         log_event(LOG_LEVEL_WARNING, "links_full",
-                  "this host's clusters have more than the maximum of %d relays; some relays are not used",
-                  LINKS_MAX);
+                  "this host can connect to at most %d relays; the remaining relays are not used", LINKS_MAX);
     h->told_too_many = true;
 }
 

@@ -180,8 +180,8 @@ static enum served_news take_answer(struct served *s, const json_t *answer, inst
         return SERVED_NOTHING;
     }
     if (!s->answers)
-        log_event(LOG_LEVEL_INFO, "member_followed", "following cluster \"%s\" through the member at \"%s\"",
-                  s->name, s->control);
+        log_event(LOG_LEVEL_INFO, "member_followed",
+                  "receiving the state of cluster \"%s\" from the member at \"%s\"", s->name, s->control);
     s->answers = true;
     s->heard = now;
     s->again = now;
@@ -199,8 +199,9 @@ static void read_word(struct served *s, instant now)
     enum control_got got = control_client_read(&s->word, &answer);
     bool refused = got == CONTROL_BROKEN || (got == CONTROL_ANSWER && json_text(answer, "error")[0]);
     if (got == CONTROL_ANSWER && refused && !s->refused)
-        log_event(LOG_LEVEL_WARNING, "relay_refused", "the member at \"%s\" rejected the relay's report: %s",
-                  s->control, json_text(answer, "error"));
+        log_event(LOG_LEVEL_WARNING, "relay_refused",
+                  "the member at \"%s\" rejected the relay's status report: %s", s->control,
+                  json_text(answer, "error"));
     if (got == CONTROL_ANSWER) {
         s->refused = refused;
         s->heard = now;

@@ -339,7 +339,8 @@ static bool read_member(const char *path, struct config *c, struct served *of, s
         problem_fact(err, "member \"%s\" is a %s and cannot run a relay for application hosts", c->member,
                      cluster_role_name(self->member.role));
         return problem_hint(
-            err, "A relay runs next to a witness, an observer, or a database server with a host name.");
+            err,
+            "Run the relay on a witness, an observer, or a database server whose address is a host name.");
     }
     memset(of, 0, sizeof *of);
     of->follow.fd = of->word.fd = -1;

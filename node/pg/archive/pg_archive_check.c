@@ -40,7 +40,7 @@ static bool check_repository(struct archive_check *c, const char *path, struct p
                      "pgBackRest's repository \"%s\" does not exist, or is hidden from the service by "
                      "its sandbox",
                      path);
-        return problem_hint(err, "Mount it on this host, and restart the service.");
+        return problem_hint(err, "Mount the repository on this host, and restart the service.");
     }
     problem_fact(err, "pgBackRest's repository \"%s\" is not writable", path);
     return problem_hint(err,

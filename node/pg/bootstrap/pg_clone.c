@@ -507,7 +507,7 @@ enum pg_outcome pg_clone_backup(struct hand *h)
     if (pg_dir_is_between(h))
         pg_clone_resume(h);
     if (pg_dir_is_between(h) && !pg_dir_abandon_swap(h))
-        return hand_fail(h, "the previous clone has not replaced the old data directory yet");
+        return hand_fail(h, "an earlier clone is complete, but has not replaced the old data directory yet");
     if (!look_ahead(h, from, &source, &old, why, sizeof why))
         return not_copied(h, &old, source.answers ? PG_FAILED_LOOK : PG_FAILED_REACH, "", why);
     from = choose_source(h, from, &source);

@@ -260,7 +260,7 @@ bool pg_clone_check_fits(const struct pg_source *s, const struct pg_dir_copy *to
             snprintf(
                 why, why_size,
                 "not enough disk space: a clone needs %s in addition to the current data, but only %s is "
-                "free for \"%s\"",
+                "free (data directory \"%s\")",
                 needed, left, to->root);
             return false;
         }

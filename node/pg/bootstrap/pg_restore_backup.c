@@ -239,7 +239,7 @@ static bool explain_replay(struct restore *r)
         return fail_restore(r, "no command is configured to fetch WAL from the archive: set "
                                "pg.restore_command");
     if (strstr(run.output, "before consistent recovery point"))
-        return fail_restore(r, "the base backup had not finished at %s", r->to);
+        return fail_restore(r, "the base backup had not finished yet at the recovery target %s", r->to);
     if (strstr(run.output, "could not locate required checkpoint record"))
         return fail_restore(r, "the archive lacks the first WAL segment of the base backup");
     if (!strstr(run.output, "recovery ended before configured recovery target was reached"))
@@ -389,7 +389,7 @@ static bool fetch_by_program(struct restore *r, pg_restore_fetcher *fetcher)
     fetcher(r->h, r->copy.fresh, &run);
     int status = run_long(r->h);
     pg_dir_mark(&r->copy, r->copy.fresh);
-    return status == 0 || fail_restore(r, "could not copy the source: %s", pg_run_first_error(&run));
+    return status == 0 || fail_restore(r, "could not copy the source server: %s", pg_run_first_error(&run));
 }
 
 static bool make_standby(struct restore *r)

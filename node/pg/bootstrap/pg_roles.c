@@ -79,7 +79,7 @@ enum pg_outcome pg_roles_adopt(struct hand *h)
     if (h->config->bootstrap != CONFIG_BOOTSTRAP_ADOPT)
         return hand_fail(h, "the data directory is not empty (use bootstrap=adopt to adopt it)");
     if (pg_process_control(h, &control, NULL) && control.standby)
-        return hand_fail(h, "the data directory to adopt belongs to a standby");
+        return hand_fail(h, "cannot adopt the data directory, because it belongs to a standby");
     pid_t foreign = pg_process_foreign(h);
     /* Tried before the former server is stopped, and not once more while applications wait. */
     enum pg_outcome may =
@@ -229,7 +229,7 @@ static bool write_sql(struct hand *h, PGconn *c, const char *end, struct text *s
     for (size_t i = 0; ok && i < sizeof roles / sizeof *roles; i++) {
         password[0] = '\0';
         ok = password_of(pass, roles[i].role, password) || pg_tls_by_certificate(h->config) ||
-             problem_fact(err, "pg.pass has no line for %s", roles[i].role);
+             problem_fact(err, "password file pg.pass has no line for role %s", roles[i].role);
         ok = ok && (put_role(sql, c, roles[i].role, roles[i].attributes, password) ||
                     problem_fact(err, "the password of %s in pg.pass is invalid", roles[i].role));
     }

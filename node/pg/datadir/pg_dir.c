@@ -285,7 +285,7 @@ static bool remove_marked(const struct pg_dir_copy *c, const char *mark, const c
     pg_used_free(used);
     if (!ok)
         log_event(LOG_LEVEL_WARNING, "old_data_kept", "did not remove \"%s\": %s", path,
-                  error == EBUSY ? "it is in use by the data directory, or contains a mount"
+                  error == EBUSY ? "the data directory still uses it, or it contains a mount point"
                                  : strerror(error));
     if (!c->fixed && pg_dir_sync_parent(path))
         pg_remove_mark(c->state_dir, mark, NULL);

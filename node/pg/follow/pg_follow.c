@@ -145,8 +145,8 @@ static bool may_copy(struct follower *f, bool from_backup)
         report_state(f, FOLLOW_WAITING, "the data directory is not empty: move its contents elsewhere");
     else if (f->copy == COPY_KEEPS_OLD && pg_dir_is_fixed(h))
         report_state(f, FOLLOW_WAITING,
-                     "the source must be copied again, but the data directory is a mount point: empty the "
-                     "directory");
+                     "the source must be copied again, but the data directory is a mount point and cannot be "
+                     "replaced: empty the directory");
     else if (!from_backup && f->source.verdict != SOURCE_PRIMARY)
         report_state(f, FOLLOW_WAITING, "%s", f->source.why);
     else if (!from_backup && find_objection(f))

@@ -187,7 +187,9 @@ static void tell_locked(struct hand *h, bool locked)
                   "new sessions are waiting for a lock on a system catalog; PostgreSQL is still running, so "
                   "no action is taken");
     else
-        log_event(LOG_LEVEL_INFO, "catalog_unlocked", "new sessions are no longer waiting for a lock");
+        log_event(LOG_LEVEL_INFO, "catalog_unlocked",
+                  "new sessions are no longer waiting for a lock on a "
+                  "system catalog");
 }
 
 void *pg_probe_fresh(void *hand)

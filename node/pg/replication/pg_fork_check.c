@@ -65,11 +65,10 @@ bool pg_fork_check_primary(struct hand *h, uint32_t timeline)
         return true;
     }
     /* The failure is reported first, or the core would take the kill for a crash and start the server again. */
-    hand_fail(h,
-              "timeline %u forked at %X/%X, before the WAL position %X/%X that this server was elected "
-              "with",
-              timeline, (unsigned)(s.fork >> 32), (unsigned)s.fork, (unsigned)(s.required >> 32),
-              (unsigned)s.required);
+    hand_fail(
+        h, "timeline %u forked at %X/%X, before WAL position %X/%X, which this server had already replayed",
+        timeline, (unsigned)(s.fork >> 32), (unsigned)s.fork, (unsigned)(s.required >> 32),
+        (unsigned)s.required);
     pg_process_kill(h, KILL_MS);
     format_note(text, h->goal.dir, &s);
     pg_process_note(h, NOTE, text);

@@ -105,11 +105,10 @@ static enum pg_outcome check_replay(struct hand *h, const struct pg_seal_proof *
         return hand_fail(h, "timeline %u is already in use, so the promotion cannot start timeline %u",
                          timeline > top ? timeline : top, h->goal.timeline);
     if (proof->replay == PG_REPLAY_STUCK && proof->replayed < h->goal.certified)
-        return hand_fail(h,
-                         "replay ends at %X/%X, before the WAL position %X/%X that this server was "
-                         "elected with",
-                         (unsigned)(proof->replayed >> 32), (unsigned)proof->replayed,
-                         (unsigned)(h->goal.certified >> 32), (unsigned)h->goal.certified);
+        return hand_fail(
+            h, "replay ends at %X/%X, before WAL position %X/%X, which this server reported in its election",
+            (unsigned)(proof->replayed >> 32), (unsigned)proof->replayed, (unsigned)(h->goal.certified >> 32),
+            (unsigned)h->goal.certified);
     const struct pg_shortfall expected = {.opened = h->goal.timeline,
                                           .parent = proof->end.timeline,
                                           .required = proof->replayed,

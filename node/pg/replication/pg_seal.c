@@ -111,7 +111,10 @@ static enum pg_outcome restart_sealed(struct hand *h, const char *why)
     pthread_mutex_unlock(&h->lock);
     remember_received(h, timeline, received);
     h->seal.restarted = true;
-    log_event(LOG_LEVEL_WARNING, "seal_restart", "restarting PostgreSQL without a WAL receiver: %s", why);
+    log_event(LOG_LEVEL_WARNING, "seal_restart",
+              "restarting PostgreSQL to stop it from receiving WAL during "
+              "the failover: %s",
+              why);
     return pg_process_kill(h, KILL_MS) ? OUTCOME_AGAIN : OUTCOME_LATER;
 }
 

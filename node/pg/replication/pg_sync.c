@@ -83,7 +83,7 @@ static bool fresh_session_sees(struct change *c)
         if (!hand_wait(c->h, -1, 0, POLL_MS))
             break;
     }
-    return give_up(c, "a new session does not see the new value");
+    return give_up(c, "a new session does not see the new synchronous_standby_names");
 }
 
 static bool waits_for_standby(struct change *c, int pid)

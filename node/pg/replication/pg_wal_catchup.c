@@ -66,7 +66,7 @@ static bool check_wal(struct catchup *c)
 {
     wal_reader_set_overlay(c->reader, c->bytes, c->from, c->to);
     lsn_t readable = wal_reader_walk(c->reader, c->from, c->to);
-    snprintf(c->why, sizeof c->why, "its WAL is unreadable at %X/%X", (unsigned)(readable >> 32),
+    snprintf(c->why, sizeof c->why, "that server's WAL is unreadable at %X/%X", (unsigned)(readable >> 32),
              (unsigned)readable);
     return wal_end_is_reached(c->reader, readable, c->to);
 }

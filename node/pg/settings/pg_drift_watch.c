@@ -102,7 +102,8 @@ static void tell_changes(unsigned was, unsigned is, const struct pg_guarded_valu
             log_event(LOG_LEVEL_WARNING, "setting_drift", "%s was changed to '%.200s' outside pgmesh", name,
                       seen->of[i]);
         else if (was & ~is & 1u << i)
-            log_event(LOG_LEVEL_INFO, "setting_restored", "%s is back at the value that pgmesh sets", name);
+            log_event(LOG_LEVEL_INFO, "setting_restored",
+                      "%s has been restored to the value that pgmesh sets", name);
     }
 }
 
@@ -206,7 +207,9 @@ static bool strip_overrides(struct hand *h, unsigned *removed, struct problem *w
         return false;
     pg_drift_list(list, sizeof list, *removed);
     log_event(LOG_LEVEL_WARNING, "setting_removed",
-              "removed %s from postgresql.auto.conf: ALTER SYSTEM cannot change what pgmesh manages", list);
+              "removed %s from postgresql.auto.conf: ALTER SYSTEM must not be used for parameters that "
+              "pgmesh manages",
+              list);
     return true;
 }
 

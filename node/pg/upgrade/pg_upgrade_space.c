@@ -121,8 +121,8 @@ bool pg_upgrade_check_space(const struct pg_dir_copy *c, int major, bool link, s
                        "is free.",
                        at->path, at->need >> 20, room >> 20);
         ok = problem_hint(
-            err, "Free some disk space, or use --link, which copies nothing but cannot be rolled back on "
-                 "this host.");
+            err, "Free some disk space, or use --link, which needs no copy; an upgrade with --link cannot be "
+                 "rolled back on this host.");
     }
     json_object_set_new(found, "bytes", json_integer((json_int_t)size));
     free(d);

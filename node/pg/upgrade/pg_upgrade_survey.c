@@ -131,7 +131,7 @@ static bool check_slots(struct survey *s, const char *database)
         return true;
     problem_fact(s->err, "these logical replication slots have unconsumed changes and no consumer: %s",
                  names);
-    problem_detail(s->err, "pg_upgrade would refuse them after writes have stopped.");
+    problem_detail(s->err, "pg_upgrade would fail on these slots after writes have already stopped.");
     return problem_hint(s->err, "Start the consumers, or drop the slots.");
 }
 

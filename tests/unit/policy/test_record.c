@@ -28,15 +28,15 @@
       { r->commit_sites = 3; }) \
     X("commits on one site, said twice", "the required number of sites must be 1 or 2", \
       { r->commit_sites = 1; }) \
-    X("an unknown rule", "the quorum rule is unknown", { r->voters.rule = 9; }) \
-    X("no voter", "there are no voters, or too many", { r->voters.n = 0; }) \
-    X("too many voters", "there are no voters, or too many", { r->voters.n = VOTERS_MAX + 1; }) \
+    X("an unknown rule", "the cluster state has an unrecognized quorum rule", { r->voters.rule = 9; }) \
+    X("no voter", "the cluster state lists no voters, or more than the maximum", { r->voters.n = 0; }) \
+    X("too many voters", "the cluster state lists no voters, or more than the maximum", { r->voters.n = VOTERS_MAX + 1; }) \
     X("a voter without id", "a voter has no ID", { r->voters.v[2].id = 0; }) \
     X("a first voter without id", "a voter has no ID", { r->voters.v[0].id = 0; }) \
     X("a first database without id", "a database server has no ID", { r->databases[0] = 0; }) \
-    X("a site without end", "the site of a voter is too long", \
+    X("a site without end", "the site name of a voter is too long", \
       { memset(r->voters.v[2].site, 'x', NAME_SIZE); }) \
-    X("no site, counted by site", "a voter has no site, and voters are counted by site", \
+    X("no site, counted by site", "a voter has no site, but the quorum rule counts voters by site", \
       { r->voters.rule = RULE_SITES; memset(r->voters.v[2].site, 0, NAME_SIZE); }) \
     X("a voter twice", "a voter is listed twice", { r->voters.v[2].id = 1; }) \
     X("too many databases", "there are too many database servers", { r->n_databases = DATABASES_MAX + 1; }) \
@@ -56,19 +56,19 @@
     X("k of the second set above n", \
       "the required number of synchronous standbys is out of range", \
       { joint(r, other); r->sync[1].k = 2; }) \
-    X("a set in descending order", "the synchronous standbys are not in ascending order", { r->sync[0].m[0].id = 4; }) \
-    X("a set with a member twice", "the synchronous standbys are not in ascending order", { r->sync[0].m[0].id = 3; }) \
-    X("a set member without directory", "a synchronous standby has no data directory", \
+    X("a set in descending order", "the list of synchronous standbys is not sorted by member ID", { r->sync[0].m[0].id = 4; }) \
+    X("a set with a member twice", "the list of synchronous standbys is not sorted by member ID", { r->sync[0].m[0].id = 3; }) \
+    X("a set member without directory", "the cluster state records no data directory for a synchronous standby", \
       { r->sync[0].m[1].dir = 0; }) \
     X("a set member that is no database", "a synchronous standby is not a database server of the cluster", \
       { r->sync[0].m[1].id = 9; }) \
     X("a member of the second set that is no database", \
       "a synchronous standby is not a database server of the cluster", \
       { joint(r, other); r->sync[1].m[0].id = 9; }) \
-    X("a second set without a joint", "there is a second set of synchronous standbys outside a transition", { r->sync[1] = other; }) \
-    X("a primary without directory", "the primary and its data directory must be named together", \
+    X("a second set without a joint", "the cluster state has two lists of synchronous standbys, although the list is not being changed", { r->sync[1] = other; }) \
+    X("a primary without directory", "the cluster state must record both the primary and its data directory, or neither", \
       { r->primary_dir = 0; }) \
-    X("a directory without primary", "the primary and its data directory must be named together", \
+    X("a directory without primary", "the cluster state must record both the primary and its data directory, or neither", \
       { r->primary = 0; }) \
     X("a primary that is no database", "the primary is not a database server of the cluster", { r->primary = 9; }) \
     X("a switchover from nowhere", "a switchover needs a source and a target", { r->switchover_to = 2; }) \
@@ -79,22 +79,22 @@
       { r->switchover_from = 9; r->switchover_to = 1; }) \
     X("a switchover to no database", "the source or target of the switchover is not a database server of the cluster", \
       { r->switchover_from = 1; r->switchover_to = 9; }) \
-    X("too many rows", "the history is too long", { r->n_history = HISTORY_MAX + 1; }) \
-    X("a timeline without history", "the timeline and the history must begin together", \
+    X("too many rows", "the timeline history has too many entries", { r->n_history = HISTORY_MAX + 1; }) \
+    X("a timeline without history", "the cluster state must have both a timeline and a timeline history, or neither", \
       { r->n_history = 0; }) \
-    X("a history without timeline", "the timeline and the history must begin together", \
+    X("a history without timeline", "the cluster state must have both a timeline and a timeline history, or neither", \
       { r->timeline = 0; }) \
-    X("a row without timeline", "a row of the history has no timeline", { r->history[0].timeline = 0; }) \
-    X("timelines that do not ascend", "the timelines of the history do not ascend", \
+    X("a row without timeline", "an entry of the timeline history has no timeline number", { r->history[0].timeline = 0; }) \
+    X("timelines that do not ascend", "the timelines in the timeline history are not in ascending order", \
       { r->history[1].timeline = 3; }) \
-    X("terms that do not ascend", "the terms of the history do not ascend", { r->history[1].term = 1; }) \
+    X("terms that do not ascend", "the terms in the timeline history are not in ascending order", { r->history[1].term = 1; }) \
     X("a last row of another timeline", \
-      "the last row of the history does not match the current timeline and term", \
+      "the last entry of the timeline history does not match the current timeline and term", \
       { r->history[2].timeline = 6; }) \
-    X("a last row of another term", "the last row of the history does not match the current timeline and term", \
+    X("a last row of another term", "the last entry of the timeline history does not match the current timeline and term", \
       { r->history[2].term = 4; }) \
-    X("no lease", "the maximum lease is 0", { r->lease_ms_max = 0; }) \
-    X("a reason without end", "the reason of the pause is too long", \
+    X("no lease", "the maximum lease duration must not be 0", { r->lease_ms_max = 0; }) \
+    X("a reason without end", "the reason given for pausing automatic failover is too long", \
       { memset(r->paused_why, 'x', TEXT_SIZE); })
 // clang-format on
 

@@ -175,7 +175,7 @@ START_TEST(strict_commits_would_wait_and_so_nobody_restarts)
     ck_assert(r->answer.done);
     wait(r, 1000);
     ck_assert_int_eq(work(r)->state, WORK_STOPPED);
-    ck_assert_str_eq(work(r)->why, "too few other standbys acknowledge commits");
+    ck_assert_str_eq(work(r)->why, "restarting the next standby would leave too few synchronous standbys");
 }
 END_TEST
 

@@ -47,7 +47,7 @@ static const struct row {
      "{}", TELLING_NOT_SERVING, "db1 is not accepting writes; db2 is next", "was primary", "standby · sync"},
     {"too few voters are left", "{\"healthy\":false}", "{\"state\":\"silent\",\"heard_ms\":9000}",
      "{\"state\":\"silent\",\"heard_ms\":9000}", TELLING_NOT_SERVING,
-     "db1 is not accepting writes, and there is no automatic failover: the remaining reachable voters",
+     "db1 is not accepting writes, and there is no automatic failover: too few voters would remain",
      "was primary", "was standby"},
     {"the new one is being promoted", "{\"healthy\":false}", "{\"postgres\":\"recovery\",\"ready\":false}",
      "{}", TELLING_NOT_SERVING, "db1 is taking over", "standby, not streaming", "standby · sync"},

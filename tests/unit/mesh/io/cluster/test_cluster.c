@@ -130,7 +130,7 @@ static const struct changed_row {
     {"no name", "name orders\n", "", "incomplete"},
     {"a cluster name that is none", "name orders", "name Orders", "malformed cluster name"},
     {"two names", "name orders", "name orders\nname orders", "malformed cluster name"},
-    {"a member before the record", "name orders", "member 1\nname orders", "must come after \"record\""},
+    {"a member before the record", "name orders", "member 1\nname orders", "must come after the \"record\""},
 };
 
 START_TEST(changed)

@@ -82,8 +82,8 @@ static const struct relay_row {
     const char *words; /* NULL: a good line */
     const char *fact;
 } refused_relays[] = {
-    {"a person's", OPS, OPS, NULL, "the signature on a relay entry is invalid"},
-    {"signed by another member", WIT1, DB1, NULL, "the signature on a relay entry is invalid"},
+    {"a person's", OPS, OPS, NULL, "the signature on a relay's roster entry is invalid"},
+    {"signed by another member", WIT1, DB1, NULL, "the signature on a relay's roster entry is invalid"},
     {"a malformed address", WIT1, WIT1,
      "relay 3 relay..example:x "
      "0700000000000000000000000000000000000000000000000000000000000000",
