@@ -1,5 +1,5 @@
 /* Who is connected to, by which name its certificate is checked, and who gets in: the words, without any server. */
-// LINK: node/pg/state/pg_config.c node/pg/state/pg_restore_filter.c node/connect/pg_tls.c
+// LINK: node/pg/state/pg_config.c node/pg/state/pg_config_hba.c node/pg/state/pg_restore_filter.c node/connect/pg_tls.c
 #include "node/pg/hand.h"
 #include "node/pg/state/pg_config.h"
 #include "node/connect/pg_tls.h"

@@ -1,5 +1,5 @@
 /* PostgreSQL's configuration as pgmesh owns it: names, ownership, texts. */
-// LINK: node/pg/state/pg_config.c node/pg/state/pg_restore_filter.c node/connect/pg_tls.c
+// LINK: node/pg/state/pg_config.c node/pg/state/pg_config_hba.c node/pg/state/pg_restore_filter.c node/connect/pg_tls.c
 #include "node/pg/hand.h"
 #include "node/pg/state/pg_config.h"
 #include "tests/unit/support/suite.h"
