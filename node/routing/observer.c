@@ -217,8 +217,7 @@ struct observer *observer_open(const struct observer_setup *setup, struct proble
                                            .arg = o};
     const struct local_port_setup port = {
         .folder = setup->folder, .cluster = setup->folder->cluster.id, .changed = on_port_changed, .arg = o};
-    bool ok = local_port_open(&o->port, &port, err) &&
-              (!setup->config->route_pgbouncer[0] || (o->pooler = route_pgbouncer_open(&pooler, err)));
+    bool ok = local_port_open(&o->port, &port, err) && route_pgbouncer_open_configured(&o->pooler, &pooler, err);
     if (ok) {
         o->running = o->wake >= 0 && pthread_create(&o->thread, NULL, run, o) == 0;
         ok = o->running || problem_fact(err, "could not start a thread: %s", strerror(errno));
@@ -245,9 +244,9 @@ void observer_route(struct observer *o, const struct routing *route)
         update_port(o);
     }
     pthread_mutex_unlock(&o->lock);
-    if (!stale && o->pooler)
+    if (!stale)
         route_pgbouncer_route(o->pooler, route);
-    if (stale)
+    else
         log_event(LOG_LEVEL_WARNING, "route_stale",
                   "ignoring outdated information about the primary of term %llu, because term %llu is "
                   "already known",

@@ -475,8 +475,17 @@ struct route_pgbouncer *route_pgbouncer_open(const struct route_pgbouncer_setup 
     return p;
 }
 
+bool route_pgbouncer_open_configured(struct route_pgbouncer **p, const struct route_pgbouncer_setup *setup,
+                                     struct problem *err)
+{
+    *p = NULL;
+    return !setup->config->route_pgbouncer[0] || (*p = route_pgbouncer_open(setup, err)) != NULL;
+}
+
 void route_pgbouncer_route(struct route_pgbouncer *p, const struct routing *r)
 {
+    if (!p)
+        return;
     pthread_mutex_lock(&p->lock);
     p->latest = *r;
     pthread_mutex_unlock(&p->lock);

@@ -29,6 +29,9 @@ struct route_pgbouncer_setup {
     void *arg;
 };
 struct route_pgbouncer *route_pgbouncer_open(const struct route_pgbouncer_setup *setup, struct problem *err);
+/* Opens it only if the configuration names a PgBouncer; otherwise *p is NULL, which the functions below accept. */
+bool route_pgbouncer_open_configured(struct route_pgbouncer **p, const struct route_pgbouncer_setup *setup,
+                                     struct problem *err);
 /* From the loop; does not block. */
 void route_pgbouncer_route(struct route_pgbouncer *p, const struct routing *r);
 /* Ends a pause of its own first. */

@@ -51,7 +51,7 @@ static bool open_pooler(struct routes *r, struct problem *err)
                                                  .members = r->members,
                                                  .told = on_pooler,
                                                  .arg = r};
-    return !r->folder->config.route_pgbouncer[0] || (r->pooler = route_pgbouncer_open(&pooler, err)) != NULL;
+    return route_pgbouncer_open_configured(&r->pooler, &pooler, err);
 }
 
 struct routes *routes_open(const struct folder *f, int bell, struct problem *err)
@@ -112,7 +112,7 @@ void routes_members(struct routes *r)
         log_problem(LOG_LEVEL_ERROR, "pooler_failed", &problem);
     r->files.written = 0;
     r->again = clock_now();
-    if (r->pooler && r->now.primary != MEMBER_NONE)
+    if (r->now.primary != MEMBER_NONE)
         route_pgbouncer_route(r->pooler, &r->now);
 }
 
@@ -182,8 +182,7 @@ instant routes_drive(struct routes *r, instant now)
     if (!instant_is_never(r->due) && instant_due_any(now, r->due)) {
         r->due = instant_never();
         r->now = r->next;
-        if (r->pooler)
-            route_pgbouncer_route(r->pooler, &r->now); /* clients wait in it */
+        route_pgbouncer_route(r->pooler, &r->now); /* clients wait in it */
         write_files(r, now);
         route_hook_route(r->hook, &r->now);
     } else if (!instant_is_never(r->again) && instant_due_any(now, r->again)) {
