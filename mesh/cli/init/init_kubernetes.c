@@ -4,12 +4,12 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "mesh/cli/kubernetes/pods.h"
 #include "mesh/cli/spec/next_steps.h"
+#include "mesh/io/system/reexec.h"
 #include "mesh/io/system/run.h"
 
 #define WAIT "30min"
@@ -48,9 +48,9 @@ static pid_t spawn_starter(const struct made *made)
 {
     const char *out = made->plan->out,
                *secret = made->operator_passphrase ? made->operator_passphrase->text : "";
-    char program[PATH_MAX] = "";
+    char program[FILE_PATH_SIZE];
     int ends[2];
-    if (readlink("/proc/self/exe", program, sizeof program - 1) < 0 || pipe2(ends, O_CLOEXEC) != 0)
+    if (!reexec_find_program(program) || pipe2(ends, O_CLOEXEC) != 0)
         return -1;
     int log = open(text("%s/start.log", out), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
     bool ready =

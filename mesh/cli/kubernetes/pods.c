@@ -25,14 +25,7 @@ static bool check_label(const char *what, const char *name, struct problem *err)
 static bool put_default(const struct plan *p, struct plan_member *m, const char *name, const char *value,
                         struct problem *err)
 {
-    if (plan_value(p, m, name) != NULL)
-        return true;
-    if (m->n_values == PLAN_VALUES_MAX)
-        return problem_fact(err, "%s: too many options", m->where);
-    struct plan_value *v = &m->values[m->n_values++];
-    snprintf(v->name, sizeof v->name, "%s", name);
-    snprintf(v->value, sizeof v->value, "%s", value);
-    return true;
+    return plan_value(p, m, name) != NULL || plan_put_value(m, name, value, err);
 }
 
 /* Votes and data share one volume so that they are lost together, and the chart's Services have fixed ports. */

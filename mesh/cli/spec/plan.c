@@ -41,6 +41,16 @@ const char *plan_value(const struct plan *p, const struct plan_member *m, const 
     return own != NULL ? own : values_find(p->common, p->n_common, name);
 }
 
+bool plan_put_value(struct plan_member *m, const char *name, const char *value, struct problem *err)
+{
+    if (m->n_values == PLAN_VALUES_MAX)
+        return problem_fact(err, "%s: too many options", m->where);
+    struct plan_value *v = &m->values[m->n_values++];
+    snprintf(v->name, sizeof v->name, "%s", name);
+    snprintf(v->value, sizeof v->value, "%s", value);
+    return true;
+}
+
 bool plan_has_beside(const struct plan *p, const struct plan_member *m, enum beside_kind kind)
 {
     const char *option = beside_rows[kind].option, *named = option ? plan_value(p, m, option) : NULL;

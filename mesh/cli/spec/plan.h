@@ -93,6 +93,8 @@ bool plan_name_rule(const char *name, struct problem *err);
 const struct plan_member *plan_find(const struct plan *p, const char *name);
 /* The member's value of an option: its own, else the common one, else NULL. */
 const char *plan_value(const struct plan *p, const struct plan_member *m, const char *name);
+/* Gives the member a value of its own, unchecked. */
+bool plan_put_value(struct plan_member *m, const char *name, const char *value, struct problem *err);
 /* Has the member's folder such a file beside node.conf? */
 bool plan_has_beside(const struct plan *p, const struct plan_member *m, enum beside_kind kind);
 

@@ -150,21 +150,11 @@ static bool check_loopback(const struct plan *p, struct problem *err)
 
 /* ---- databases ------------------------------------------------------------------------------------------------- */
 
-static bool value_put(struct plan_member *m, const char *name, const char *value, struct problem *err)
-{
-    if (m->n_values == PLAN_VALUES_MAX)
-        return problem_fact(err, "%s: too many options", m->where);
-    struct plan_value *v = &m->values[m->n_values++];
-    snprintf(v->name, sizeof v->name, "%s", name);
-    snprintf(v->value, sizeof v->value, "%s", value);
-    return true;
-}
-
 bool plan_place_data(struct plan *p, struct plan_member *m, struct problem *err)
 {
     int newest = pg_install_newest(); /* a name alone: the hosts may have another one */
     return m->role != ROLE_DATABASE || plan_value(p, m, "data_dir") != NULL ||
-           value_put(m, "data_dir",
+           plan_put_value(m, "data_dir",
                      text("/var/lib/postgresql/%d/%s", newest ? newest : INSTALLED_OLDEST, p->cluster), err);
 }
 
@@ -191,7 +181,7 @@ static bool put_bootstrap(const struct plan *p, struct plan_member *m, struct pr
                             p->restore_from, p->restore_to};
     for (int i = 0; i < 3; i++)
         if (values[i] != NULL && plan_value(p, m, options[i]) == NULL &&
-            !value_put(m, options[i], values[i], err))
+            !plan_put_value(m, options[i], values[i], err))
             return false;
     return true;
 }
@@ -241,7 +231,7 @@ static bool complete(struct plan *p, struct plan_member *m, struct problem *err)
     if (m->role != ROLE_DATABASE)
         return true;
     int typed = m->pg[0].port;
-    if (port == NULL && typed != 0 && typed != 5432 && !value_put(m, "pg_port", text("%d", typed), err))
+    if (port == NULL && typed != 0 && typed != 5432 && !plan_put_value(m, "pg_port", text("%d", typed), err))
         return false;
     return complete_addresses(m, port != NULL ? atoi(port) : typed != 0 ? typed : 5432, err) &&
            put_bootstrap(p, m, err);

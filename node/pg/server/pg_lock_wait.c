@@ -1,12 +1,11 @@
 #include "node/pg/server/pg_lock_wait.h"
 
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
-#include <unistd.h>
 
+#include "mesh/io/system/procfs.h"
 #include "node/pg/state/hand_state.h"
 
 enum { NOTED_FOR_MS = 1000 };
@@ -15,13 +14,8 @@ enum { NOTED_FOR_MS = 1000 };
 static bool is_own_and_waits(long pid)
 {
     static const char waiting[] = " waiting";
-    char path[48], title[256];
-    snprintf(path, sizeof path, "/proc/%ld/cmdline", pid);
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    ssize_t got = fd >= 0 ? read(fd, title, sizeof title - 1) : -1;
-    if (fd >= 0)
-        close(fd);
-    title[got > 0 ? got : 0] = '\0';
+    char title[256];
+    procfs_read((pid_t)pid, "cmdline", title, sizeof title);
     size_t n = strlen(title);
     while (n > 0 && title[n - 1] == ' ')
         title[--n] = '\0';
