@@ -229,12 +229,33 @@ silence() { outage "$1" "$(clock)" | cut -d' ' -f1; } # from (us)
 # ---- what both migrations do ---------------------------------------------------------------------------------------
 # `was` is the primary that ran before the step, `settings_before` what some_settings said of it.
 
-migrate_begin() { # peer, its programs...
+skip_without() { # programs of a peer
     local tool
-    live_begin "migrate_$1"
-    for tool in "${@:2}"; do
+    for tool in "$@"; do
         command -v "$tool" >/dev/null || { echo "ok $live_name # SKIP there is no $tool (packaging/install-deps.sh peers)"; exit 0; }
     done
+}
+start_patroni() { # name [more of "authentication"]; the sections etcd3 and bootstrap come on standard input
+    local sections
+    sections=$(cat)
+    at "$1" sh -c 'install -o postgres -m 600 /dev/stdin /etc/patroni/config.yml && systemctl enable --now patroni' <<YML
+scope: orders
+name: $1
+restapi: {listen: "${ADDRESS[$1]}:8008", connect_address: "${ADDRESS[$1]}:8008"}
+$sections
+postgresql:
+  listen: "${ADDRESS[$1]}:5432"
+  connect_address: "${ADDRESS[$1]}:5432"
+  data_dir: /var/lib/postgresql/15/main
+  bin_dir: $PG_BIN
+  pgpass: /var/lib/postgresql/pgpass
+  authentication: {superuser: {username: postgres, password: secret}, replication: {username: replicator, password: secret}${2:+, $2}}
+  parameters: {unix_socket_directories: /run/postgresql}
+YML
+}
+migrate_begin() { # peer, its programs...
+    live_begin "migrate_$1"
+    skip_without "${@:2}"
     guide docs/start/migrate.md
     expect 'a test runs every block of the document' blocks_run "$GUIDE" "$LIVE_ROOT"/tests/live/{migrate,test_migrate_*}.sh
     host db1 database fra 10.0.1.1

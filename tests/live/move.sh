@@ -3,11 +3,8 @@
 # migrate.sh.
 
 move_begin() { # name of the test
-    local tool
     live_begin "$1"
-    for tool in patroni patronictl etcd; do
-        command -v "$tool" >/dev/null || { echo "ok $live_name # SKIP there is no $tool (packaging/install-deps.sh peers)"; exit 0; }
-    done
+    skip_without patroni patronictl etcd
     guide docs/start/move.md
     host old1 database old 10.0.0.1
     host old2 database old 10.0.0.2
@@ -27,23 +24,12 @@ move_begin() { # name of the test
     must 'the application makes its table' make_ledger old1
 }
 install_patroni() { # name
-    at "$1" sh -c 'install -o postgres -m 600 /dev/stdin /etc/patroni/config.yml && systemctl enable --now patroni' <<YML
-scope: orders
-name: $1
-restapi: {listen: "${ADDRESS[$1]}:8008", connect_address: "${ADDRESS[$1]}:8008"}
+    start_patroni "$1" <<YML
 etcd3: {hosts: ["10.0.9.1:2379"]}
 bootstrap:
   dcs: {ttl: 30, loop_wait: 2, retry_timeout: 10, synchronous_mode: true, postgresql: {use_pg_rewind: true, use_slots: true}}
   initdb: [encoding: UTF8, data-checksums]
   pg_hba: ["local all all trust", "host all all 10.0.0.0/16 trust", "host replication replicator 10.0.0.0/16 md5"]
-postgresql:
-  listen: "${ADDRESS[$1]}:5432"
-  connect_address: "${ADDRESS[$1]}:5432"
-  data_dir: /var/lib/postgresql/15/main
-  bin_dir: $PG_BIN
-  pgpass: /var/lib/postgresql/pgpass
-  authentication: {superuser: {username: postgres, password: secret}, replication: {username: replicator, password: secret}}
-  parameters: {unix_socket_directories: /run/postgresql}
 YML
 }
 ctl() { at old1 patronictl -c /etc/patroni/config.yml "$@"; }

@@ -18,11 +18,8 @@ start_etcd() { # name
         --initial-cluster-state new </dev/null >"$work/log/$1.log" 2>&1 &
     disown
 }
-settings() { # name: as its owner wrote them, with what people have: slots, synchronous_mode, checksums, lines of pg_hba
-    cat <<YML
-scope: orders
-name: $1
-restapi: {listen: "${ADDRESS[$1]}:8008", connect_address: "${ADDRESS[$1]}:8008"}
+install_patroni() { # name: settings as its owner wrote them, with what people have: slots, synchronous_mode, checksums, lines of pg_hba
+    start_patroni "$1" 'rewind: {username: rewind, password: secret}' <<YML
 etcd3: {hosts: ["${ADDRESS[etc1]}:2379", "${ADDRESS[etc2]}:2379", "${ADDRESS[etc3]}:2379"]}
 bootstrap:
   dcs:
@@ -36,18 +33,7 @@ bootstrap:
       parameters: {max_connections: 60, wal_keep_size: 64MB, work_mem: 5MB}
   initdb: [encoding: UTF8, data-checksums]
   pg_hba: ["local all all trust", "host all all 10.0.0.0/16 trust", "host replication all 10.0.0.0/16 trust"]
-postgresql:
-  listen: "${ADDRESS[$1]}:5432"
-  connect_address: "${ADDRESS[$1]}:5432"
-  data_dir: /var/lib/postgresql/15/main
-  bin_dir: $PG_BIN
-  pgpass: /var/lib/postgresql/pgpass
-  authentication: {superuser: {username: postgres, password: secret}, replication: {username: replicator, password: secret}, rewind: {username: rewind, password: secret}}
-  parameters: {unix_socket_directories: /run/postgresql}
 YML
-}
-install_patroni() { # name
-    settings "$1" | at "$1" sh -c 'cat >/etc/patroni/config.yml && chown postgres /etc/patroni/config.yml && chmod 600 /etc/patroni/config.yml && systemctl enable --now patroni'
 }
 for name in etc1 etc2 etc3; do start_etcd "$name"; done
 install_patroni db1
