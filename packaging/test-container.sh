@@ -73,7 +73,7 @@ volumes() { # name
 }
 
 # A new container, with nothing of the last one of that name but its volumes: contain NAME SOURCE TARGET MODE... -- ARGUMENT...
-# With as_user it runs as that user id, on a read-only root.
+# With as_user it runs as that user id, on a read-only root, and inherits an ignored SIGHUP as under nohup.
 contain() {
     local name=$1 place=$scratch/$1 settings
     shift
@@ -84,7 +84,7 @@ contain() {
     read -ra settings < <(sed -n 's/^ENV //p' "$image/Containerfile")
     settings=("--chdir=${workdir:-$(sed -n 's/^WORKDIR //p' "$image/Containerfile")}" "${settings[@]}")
     if [ -n "${as_user:-}" ]; then
-        printf 'chmod 1777 /run && mount -o remount,bind,ro / && exec setpriv --reuid=%s --regid=0 --clear-groups --no-new-privs "$@"\n' \
+        printf 'trap "" HUP; chmod 1777 /run && mount -o remount,bind,ro / && exec setpriv --reuid=%s --regid=0 --clear-groups --no-new-privs "$@"\n' \
             "$as_user" >"$place/root/as-user"
         settings+=(sh /as-user)
     fi
