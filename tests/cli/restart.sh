@@ -5,7 +5,7 @@ command -v python3 >/dev/null || { echo "ok cli/$name: restart # SKIP there is n
 "$pgmesh" init --open-root-key --cluster orders --out orders --member db1,database,fra,10.0.0.1 --member db2,database,ams,10.0.0.2 \
     --member db3,database,ams,10.0.0.3 --member wit1,witness,lux,10.0.0.4 --member wit2,witness,lux,10.0.0.5 --output json >made.json 2>made.log
 cat >member.py <<'EOF'
-import json, socket, sys
+import json, os, socket, sys
 status = json.load(open(sys.argv[1]))
 status["cluster"], status["cluster_id"] = "orders", json.load(open("made.json"))["cluster_id"]
 status["members"] = [m for m in status["members"] if m["role"] != "observer"]
@@ -32,6 +32,10 @@ while True:
     answer = status
     if request["command"] == "roster":
         answer = {"roster": ""}
+    elif request["command"] == "submit" and os.path.exists("primary-stopped"):
+        client.recv(1)  # It forwarded the command, so it is silent until the client hangs up.
+        client.close()
+        continue
     elif request["command"] == "submit":
         number = order_id(request["frame"])
         steps = json.load(open("steps.json"))
@@ -54,3 +58,7 @@ holds 'and named in their order' '.done and .restarted == ["db2", "db1"]'
 restart 'one that somebody calls off has not been done' 1 'cancelled' "[$first, null]"
 restart 'one that was stopped says why' 1 'db2 has not come back' "[$first, [\"stopped\", \"db2\", [\"db2\", \"db1\"], \"db2 has not come back\"]]"
 expect 'it is called off although somebody is not heard' 0 '' restart --cancel --config orders/operator/pgmesh.conf --control member.sock
+touch primary-stopped
+expect 'a command without a reply may have taken effect' 3 'may have taken effect' restart --cancel --timeout 5 \
+    --config orders/operator/pgmesh.conf --control member.sock
+verdict 'and the hint says how to find out' grep -q 'HINT: *Check "pgmesh status"' err.txt

@@ -440,15 +440,15 @@ static bool read_line(int fd, struct reader *r, size_t *n, long long until, cons
     }
 }
 
-static int converse(struct client *c, int fd, const json_t *request, long long until, client_take *take,
-                    void *arg)
+static int converse(struct client *c, int fd, const json_t *request, bool is_order, long long until,
+                    client_take *take, void *arg)
 {
     struct reader r = {0};
     const char *why = "The member did not accept the request.",
                *path = c->commands.n > 0 ? c->commands.of[c->commands.preferred] : c->sockets[c->answering];
     size_t n;
-    bool done = false;
-    if (send_line(fd, request, until)) {
+    bool done = false, sent = send_line(fd, request, until);
+    if (sent) {
         while (!done && read_line(fd, &r, &n, until, &why)) {
             json_t *answer = json_loads(r.bytes, 0, NULL);
             memmove(r.bytes, r.bytes + n, r.used - n);
@@ -465,12 +465,21 @@ static int converse(struct client *c, int fd, const json_t *request, long long u
     free(r.bytes);
     if (done)
         return EXIT_OK;
+    if (is_order && sent)
+        return output_fail(
+            &c->x->out, EXIT_NO_CONTACT,
+            text("could not get the result of the command from the member at \"%s\"", path),
+            text("%s The command may have taken effect, or may still be running. Most commands are forwarded "
+                 "to the primary, and get no reply if the primary has just stopped.",
+                 why),
+            "Check \"pgmesh status\" before you run the command again. To wait longer, use --timeout SECONDS.");
     return output_fail(&c->x->out, EXIT_NO_CONTACT,
                        text("could not get a reply from the member at \"%s\"", path), why,
                        "See the member's log, or wait longer with --timeout SECONDS.");
 }
 
-int client_stream(struct client *c, json_t *request, unsigned timeout_ms, client_take *take, void *arg)
+int client_stream(struct client *c, json_t *request, bool is_order, unsigned timeout_ms, client_take *take,
+                  void *arg)
 {
     if (c->recorded != NULL) {
         int code = recorded_answer(c, request, take, arg);
@@ -485,7 +494,7 @@ int client_stream(struct client *c, json_t *request, unsigned timeout_ms, client
     if (c->x->timeout_ms > 0)
         timeout_ms = c->x->timeout_ms;
     fcntl(fd, F_SETFL, fcntl(fd, F_GETFL) | O_NONBLOCK);
-    int code = converse(c, fd, request, clock_ms() + timeout_ms, take, arg);
+    int code = converse(c, fd, request, is_order, clock_ms() + timeout_ms, take, arg);
     close(fd);
     control_command_end(&c->commands);
     json_decref(request);
@@ -532,7 +541,7 @@ int client_refused(struct inspect *x, const json_t *answer)
 int client_ask_any(struct client *c, json_t *request, json_t **answer)
 {
     *answer = NULL;
-    return client_stream(c, request, 5000, take_one, answer);
+    return client_stream(c, request, false, 5000, take_one, answer);
 }
 
 int client_ask(struct client *c, json_t *request, json_t **answer)

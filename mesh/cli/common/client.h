@@ -34,9 +34,11 @@ struct client {
 /* Reads the configuration; contacts nobody yet. */
 int client_open(struct client *c, struct inspect *x);
 
-/* Sends the request (takes the reference) and hands each answer to `take` until that returns true. */
+/* Sends the request (takes the reference) and hands each answer to `take` until that returns true.
+ * `is_order`: the request is a signed command, whose outcome is unknown if no final answer comes. */
 typedef bool client_take(void *arg, json_t *answer);
-int client_stream(struct client *c, json_t *request, unsigned timeout_ms, client_take *take, void *arg);
+int client_stream(struct client *c, json_t *request, bool is_order, unsigned timeout_ms, client_take *take,
+                  void *arg);
 
 /* One answer, in *answer (a new reference), an object; client_ask() complains when it says "error". */
 int client_ask_any(struct client *c, json_t *request, json_t **answer);

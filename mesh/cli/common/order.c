@@ -169,7 +169,7 @@ static int send_once(struct order *o)
     o->final = NULL;
     if (request == NULL)
         return output_fail(&o->x->out, EXIT_REFUSED, "out of memory", NULL, NULL);
-    return client_stream(&o->client, request, ORDER_TIMEOUT_MS, take_answer, o);
+    return client_stream(&o->client, request, true, ORDER_TIMEOUT_MS, take_answer, o);
 }
 
 static enum exit_code code_of(const json_t *final)
