@@ -55,7 +55,11 @@ upgrade() { # log, host, options: typed there
 }
 says() { grep -qF -- "$2" "$work/log/upgrade-$1.txt"; } # log, words
 busy() { [ "$(field db1 '.members[] | select(.name == "db1") | .postgres')" = busy ]; }
-its_server_runs() { busy && postmaster_of db1 >/dev/null; }
+# pg_upgrade starts its servers with -b. This one runs for only a moment, which asking the agent could miss.
+its_server_runs() {
+    local pid
+    read -r pid <"$work/db1/data/postmaster.pid" && grep -qzx -- -b "/proc/$pid/cmdline"
+} 2>/dev/null
 versions_in() { (cd "$work/$1-space/fast" && find . -name 'PG_*' -prune | sed 's/.*PG_\([0-9]*\)_.*/\1/' | sort -u | xargs); } # name
 all_run() { # major version
     local name

@@ -87,7 +87,7 @@ function links(o) {
 const change = c => make('li', [when(c.at), make('b', (c.from ? c.from + ' → ' : '') + (c.to || 'nobody')), c.kind,
   !c.from ? '' : make('span', c.outage === '–' ? 'outage not measured' : 'outage ' + c.outage, 'outage'),
   c.lost === '–' ? '' : make('span', 'lost: ' + c.lost), make('span', c.reason, 'faint')]);
-const event = e => make('li', [when(e.at), make('b', e.name), make('span', e.text)]);
+const event = e => make('li', [when(e.at), make('b', e.name), make('span', e.message || e.text)]);
 
 function svg(tag, set, of = []) {
   const e = document.createElementNS('http://www.w3.org/2000/svg', tag);
