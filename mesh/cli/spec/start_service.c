@@ -15,7 +15,7 @@ int start_check(struct inspect *x)
                     .output = {.at = said, .size = sizeof said}};
     if (geteuid() != 0)
         return output_fail(&x->out, EXIT_PERMISSION, "only root may install a member", NULL,
-                           "Run this as root.");
+                           "Run the command again as root.");
     return run_program(&r) ? EXIT_OK
                            : output_fail(&x->out, EXIT_REFUSED, "the program pgmesh-member is not installed",
                                          NULL, "Install the pgmesh packages for this member's role first.");

@@ -156,8 +156,8 @@ static void applications(const struct view *v, const struct view_side *s, bool w
     for (int i = 0; i < v->n; i++)
         if (s->there >> i & 1 && strcmp(v->members[i].role, "observer") == 0)
             step(steps,
-                 writable ? "Applications at %s reach the primary on this side."
-                          : "Applications at %s cannot reach a primary.",
+                 writable ? "Applications that use observer %s reach the primary on this side."
+                          : "Applications that use observer %s cannot reach a primary.",
                  v->members[i].name);
 }
 

@@ -162,8 +162,8 @@ static bool voters_barred(const struct core *c, const struct voters *want, struc
         }
     if (want->n && quorum_reached(want, have))
         return false;
-    snprintf(b->detail, sizeof b->detail, "Only %d voters would remain, and %d of them are reachable, "
-                                          "which is too few for a quorum.",
+    snprintf(b->detail, sizeof b->detail, "After this change the number of voters would be %d, with %d "
+                                          "reachable and able to vote. That is too few for a quorum.",
              want->n, n);
     return bars(b, want->n ? ANSWER_TOO_FEW_VOTERS : ANSWER_LAST_VOTER,
                 "Start the unreachable voters first, or give a vote to other running members.");
@@ -176,7 +176,8 @@ static bool vote_barred(const struct core *c, const struct command *m, struct ba
         return bars(b, ANSWER_NEVER_VOTES, "");
     if (decided(c)->voters.n == VOTERS_MAX) {
         snprintf(b->detail, sizeof b->detail, "The maximum is %d.", VOTERS_MAX);
-        return bars(b, ANSWER_TOO_MANY_VOTERS, "Remove the vote of another member first.");
+        return bars(b, ANSWER_TOO_MANY_VOTERS, "Remove the vote of another member first, with \"pgmesh "
+                                               "member vote MEMBER off\".");
     }
     int i = member_index(c, m->target);
     if (level(c, i))
@@ -198,8 +199,8 @@ static bool durability_barred(const struct core *c, const struct command *m, str
         return false; /* weaker */
     if (m->kind == COMMAND_STRICT && r->commit_sites == 2 && !syncset_streaming_elsewhere(c, MEMBER_NONE))
         return bars(b, ANSWER_NO_STANDBY_ELSEWHERE,
-                    "Every commit would be blocked. \"pgmesh durability sites 1\" removes the two-site "
-                    "requirement.");
+                    "Commits must reach two sites, so strict mode would block them all. Start a standby in "
+                    "another site first, or run \"pgmesh durability sites 1\".");
     if (streaming >= needed)
         return false;
     snprintf(b->detail, sizeof b->detail, "Only %d standby%s streaming from the primary, but %d %s "
@@ -216,7 +217,8 @@ static bool sites_barred(const struct core *c, const struct command *m, struct b
         return false;
     if (decided(c)->durability == DURABILITY_ASYNC)
         return bars(b, ANSWER_SITES_ASYNC,
-                    "Run \"pgmesh durability sync\" first.");
+                    "Commits can be required to reach two sites only in sync or strict mode. Run \"pgmesh "
+                    "durability sync\" first.");
     if (unread != NULL) {
         snprintf(b->detail, sizeof b->detail, "%s %s.", unread->name,
                  heard ? "runs an older pgmesh version that does not support this command"
@@ -381,7 +383,8 @@ void amend_drive(struct core *c)
     struct bar b;
     if (decided(c)->term != m.term || !is_primary(c)) {
         operation_finish(c, false, ANSWER_OTHER_TOOK_OVER,
-                         "The change was not made, or is not visible yet.",
+                         "The primary changed while the command was running, so the command may not have "
+                         "taken effect.",
                          "Check \"pgmesh status\", and run the command again if necessary.");
         return;
     }

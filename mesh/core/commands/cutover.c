@@ -9,7 +9,8 @@
 
 enum { ANSWER_MS = 50000, LSN_SIZE = sizeof "FFFFFFFF/FFFFFFFF" };
 
-static const char STATUS_HINT[] = "\"pgmesh status\" shows which server each member replicates from.";
+static const char STATUS_HINT[] = "Check \"pgmesh status\" and the log of the server that is to become the "
+                                  "primary, then run the command again.";
 
 static const char *format_position(char out[static LSN_SIZE], const struct core *c)
 {
@@ -67,7 +68,8 @@ void cutover_drive(struct core *c)
         snprintf(detail, sizeof detail, "Nothing was promoted: %.160s.", f->refusal);
         answer_order(c, false, ANSWER_CUTOVER_REFUSED, detail, STATUS_HINT);
     } else if (instant_elapsed_most(c->now, c->cutover.began).ns > span_ms(ANSWER_MS).ns) {
-        answer_order(c, false, ANSWER_NOT_READY_IN_TIME, "The first primary may still be promoted.",
+        answer_order(c, false, ANSWER_NOT_READY_IN_TIME,
+                     "The cutover was not canceled, and the promotion may still complete.",
                      "Keep the source stopped. \"pgmesh status\" shows when the primary is ready.");
     }
 }

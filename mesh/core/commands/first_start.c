@@ -49,13 +49,16 @@ static enum answer_code check_member(const struct core *c, int i, bool adopts, s
     if (!knows_only_first_record(c, i))
         return refuse(
             r, ANSWER_STARTED_BEFORE, m->name, "reports that the cluster was started before",
-            "Use \"pgmesh readmit\", or \"pgmesh recover\" if most voters have lost their vote files.");
+            "\"pgmesh start\" is only for a new cluster. If a voter has lost its vote file, run \"pgmesh "
+            "readmit MEMBER\". If most voters have lost their vote files, use \"pgmesh recover\".");
     if (database && phase == PG_NONE)
         return refuse(r, ANSWER_START_INCOMPLETE, m->name, "has not examined its data directory yet",
                       "Repeat the command.");
     if (database && phase != PG_ABSENT && !adopts)
         return refuse(r, ANSWER_START_HAS_DATA, m->name, "already has a data directory",
-                      "Use --adopt only if the cluster was created to adopt this data.");
+                      "If the cluster was created to adopt this data, run the command again with --adopt. "
+                      "Otherwise, check that this member uses the intended data directory, which must be "
+                      "empty.");
     if (adopts && m->id == decided(c)->primary && phase == PG_ABSENT)
         return refuse(r, ANSWER_START_HAS_DATA, m->name,
                       "is to be the first primary, but has no data "
@@ -72,7 +75,8 @@ static enum answer_code check_command(const struct core *c, const struct command
     if (!first_start_is_awaited(c, c->self_index, &nonce))
         return refuse(
             r, ANSWER_STARTED_BEFORE, name, "reports that the cluster was started before",
-            "Use \"pgmesh readmit\", or \"pgmesh recover\" if most voters have lost their vote files.");
+            "\"pgmesh start\" is only for a new cluster. If a voter has lost its vote file, run \"pgmesh "
+            "readmit MEMBER\". If most voters have lost their vote files, use \"pgmesh recover\".");
     snprintf(plain, sizeof plain, "%016llx", (unsigned long long)nonce);
     snprintf(adopting, sizeof adopting, "%016llx adopt", (unsigned long long)nonce);
     bool adopts = strcmp(m->why, adopting) == 0;

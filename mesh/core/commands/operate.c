@@ -130,7 +130,8 @@ static void record_late(struct core *c)
                          "Readmit the member when \"pgmesh status\" shows it as up.");
     else if (decided(c)->version >= o->version && decided(c)->term == o->command.term)
         operation_finish(c, false, ANSWER_NOT_HEARD_TO_VOTE, "",
-                         "Readmit the member when \"pgmesh status\" shows it as up.");
+                         "Check the VOTE column of \"pgmesh status\". If the member is up but still does not "
+                         "vote, run the command again.");
     else
         operation_finish(c, false, ANSWER_CHANGE_NOT_DECIDED_IN_TIME, "Too few voters respond.",
                          "\"pgmesh status\" shows which voters are reachable.");
@@ -211,7 +212,8 @@ static void drive_taken_over(struct core *c, bool late)
     char detail[TEXT_SIZE * 2];
     if (m->target != MEMBER_NONE && primary != m->target) {
         operation_answer(c, c->failover.reply_to, m, false, ANSWER_OTHER_TOOK_OVER,
-                         "That member was a better candidate, or was elected before the requested one.",
+                         "The new primary was a better candidate than the server that you requested, or "
+                         "was elected first.",
                          "\"pgmesh why\" shows the reason. Use \"pgmesh switchover\" to change the primary.");
     } else if (ready) {
         operation_answer(c, c->failover.reply_to, m, true, ANSWER_FAILED_OVER, "", "");
@@ -237,7 +239,8 @@ static void answer_forced_failover(struct core *c, const struct command *m)
     const char *hint = "See \"pgmesh status\" and the target's log, then run the command again.";
     if (renewals_allow(&c->renewals, s->system_id, decided(c)->system_id)) {
         detail = "The target has only the data from before the major upgrade.";
-        hint = "If no server has the new data, \"pgmesh recover\" returns to the old data.";
+        hint = "Choose a server that has the upgraded data with --to. If there is none, \"pgmesh recover\" "
+               "returns to the old data.";
     } else if (s->phase == PG_ABSENT || s->system_id != decided(c)->system_id) {
         detail = "The target has no data of this cluster.";
         hint = "Mount its volume, choose another server with --to, or restore from a backup.";
@@ -358,7 +361,9 @@ static void execute(struct core *c, const struct command *m, member_id from)
     }
     if (seen(c, m->id)) {
         operation_refuse(c, from, m, ANSWER_ORDER_REPEATED,
-                         "The member has already received a command with this ID.", "Run the command again.");
+                         "The same signed request arrived twice, and the second copy was ignored.",
+                         "Check \"pgmesh status\", and run the command again only if it has not taken "
+                         "effect.");
         return;
     }
     right_emit(c, m, EV_ORDER);
@@ -410,7 +415,8 @@ static void not_allowed(struct core *c, const struct command *m, member_id from,
                                     : "\"%s\" requires %s.",
              right == RIGHT_EXPIRED ? member_name(c, c->self) : right_deed_of(m),
              right_role_name(right_role(m)));
-    operation_deny(c, from, m, text, detail, "\"pgmesh operator list\" shows each operator's role.");
+    operation_deny(c, from, m, text, detail, "Use the key of an operator who may run this command. "
+                                             "\"pgmesh operator list\" shows each operator's role.");
 }
 
 static void await_second(struct core *c, const struct command *m, member_id from)
@@ -442,8 +448,8 @@ static void not_heard(struct core *c, const struct command *m, member_id to)
     else
         snprintf(detail, sizeof detail, "%s has not been able to reach the target since it started.", self);
     operation_refuse(c, c->self, m, ANSWER_TARGET_NOT_HEARD, detail,
-                     "Start that member, or run the command on a member that can reach it (see \"pgmesh "
-                     "links\").");
+                     "Start the unreachable member, or run the command on a member that can reach it (see "
+                     "\"pgmesh links\").");
 }
 
 static void refuse_after_leave(struct core *c, const struct command *m, member_id from)
@@ -453,7 +459,8 @@ static void refuse_after_leave(struct core *c, const struct command *m, member_i
                                     "as a standalone server.",
              member_name(c, decided(c)->primary));
     operation_refuse(c, from, m, ANSWER_PAUSED_PERMANENTLY, detail,
-                     "Run \"pgmesh-member leave MEMBER\" on every host, starting with the primary's host.");
+                     "To finish removing pgmesh, run \"pgmesh-member leave MEMBER\" on every host, "
+                     "starting with the primary's host.");
 }
 
 enum reject on_command(struct core *c, const struct command *m, const uint8_t *bytes, size_t n,

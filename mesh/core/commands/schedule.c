@@ -152,7 +152,8 @@ static enum answer_code plan_barred(const struct core *c, const struct command *
     const struct record *r = decided(c);
     char lacks[TEXT_SIZE];
     if (r->care.planned && r->care.work.state != WORK_STOPPED) {
-        snprintf(detail, size, "That operation was requested by %s.", member_name(c, r->care.work.by));
+        snprintf(detail, size, "The scheduled operation was requested by %s.",
+                 member_name(c, r->care.work.by));
         *hint = "\"pgmesh status\" shows the operation, and \"pgmesh restart --cancel\" cancels it.";
         return ANSWER_ALREADY_PLANNED;
     }
@@ -175,7 +176,7 @@ static enum answer_code plan_barred(const struct core *c, const struct command *
     }
     if (m->target != MEMBER_NONE && m->target != r->primary && !schedule_can_spare(c, m->target)) {
         *hint = "Wait until \"pgmesh status\" shows other synchronous standbys, or run \"pgmesh durability "
-                "sync\".";
+                "sync\" so that commits can continue without this standby.";
         return ANSWER_COMMITS_WOULD_WAIT;
     }
     return ANSWER_NONE;

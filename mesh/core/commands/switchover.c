@@ -164,7 +164,7 @@ static void give_up_waiting(struct core *c, enum switchover_wait wait)
         give_up(c, ANSWER_TARGET_BEHIND, detail,
                 "Try again when the target has caught up, or choose another standby.");
     else
-        give_up(c, ANSWER_OTHER_OPERATION, detail, "Try again when \"pgmesh status\" shows that standby as "
+        give_up(c, ANSWER_OTHER_OPERATION, detail, "Try again when \"pgmesh status\" shows the standbys as "
                                                    "streaming.");
 }
 
@@ -227,7 +227,9 @@ static void undo(struct core *c, enum answer_code code, const char *detail)
 {
     struct operation o = c->operation;
     event_emit(c, EV_SWITCHOVER_UNDONE, .code = code);
-    operation_answer(c, o.reply_to, &o.command, false, code, detail, "The primary has not changed.");
+    operation_answer(c, o.reply_to, &o.command, false, code, detail,
+                     "This operation did not change the primary. Check \"pgmesh status\" and the primary's "
+                     "log before you try again.");
     c->operation.phase = OPERATION_UNDO;
     c->hold.restarted = true;
     c->hold.fine = c->now;
@@ -370,7 +372,7 @@ static void drive_announced(struct core *c)
         return;
     }
     if (!is_primary(c) || !lease_held(c)) {
-        undo(c, ANSWER_LEASE_LOST, "The operation was rolled back.");
+        undo(c, ANSWER_LEASE_LOST, "The switchover was rolled back.");
         return;
     }
     int target = member_index(c, o->command.target);

@@ -55,7 +55,9 @@ void upgrade_begin(struct core *c, const struct command *m, member_id from)
     const struct member *behind = left_behind(c, &code, &why);
     char detail[TEXT_SIZE * 2];
     if (m->target != c->self || !c->hold.ready) {
-        operation_refuse(c, from, m, ANSWER_UPGRADE_ELSEWHERE, "", "See \"pgmesh status\".");
+        operation_refuse(c, from, m, ANSWER_UPGRADE_ELSEWHERE, "",
+                         "Run \"pgmesh upgrade\" on the primary's host when \"pgmesh status\" shows that "
+                         "the primary accepts writes.");
     } else if (allowed_next(c) == 0) {
         operation_refuse(c, from, m, ANSWER_UPGRADE_UNSIGNED, "", "Run \"pgmesh upgrade\" with --root-key.");
     } else if (behind) {

@@ -19,7 +19,8 @@ void answer_error(struct reply *out, unsigned status, const char *code, const ch
 
 void answer_stale(struct http *h, struct reply *out)
 {
-    answer_error(out, 503, "no_contact", "the member does not answer", h->snapshot.why,
+    answer_error(out, 503, "no_contact", "the pgmesh member behind this HTTP server does not answer",
+                 h->snapshot.why,
                  "Check that the member is running on this host, and see its log.");
 }
 

@@ -44,7 +44,8 @@ static const struct refusal {
 } refusals[] = {
     {"unknown", "not_found", "there is no invitation for this token",
      "A token is valid only on the member that created the invitation, and only until it expires.", 404},
-    {"ended", "ended", "the invitation has expired", "Invite the host again, under another name.", 410},
+    {"ended", "ended", "the invitation has expired", "Ask your administrator to invite this host again, "
+                                                     "under another member name.", 410},
     {"used", "used", "the token has already been used",
      "If you did not use it, it may have been stolen. Ask your administrator to revoke that member at once.",
      410},
@@ -80,7 +81,8 @@ static bool take(void *arg, json_t *answer, const char *why)
     const char *closed = json_text(answer, "closed"), *name = json_text(answer, "name");
     j->asking = false;
     if (answer == NULL) {
-        answer_error(&reply, 503, "no_contact", "the member does not answer", why, "Try again in a moment.");
+        answer_error(&reply, 503, "no_contact", "the member that handles join requests does not answer", why,
+                     "Try again in a moment.");
     } else if (*closed == '\0') {
         unsigned status = answer_refused(h, answer, &reply);
         if (status == 410)
