@@ -148,7 +148,7 @@ static int check_commands(struct client *c, const char *file, const char *bytes)
                 : output_fail(&c->x->out, EXIT_PERMISSION, text("control_command is not allowed in \"%s\"", file),
                               "The file must be a regular file that belongs to you or to root, and that no other "
                               "user can write.",
-                              NULL);
+                              "Correct the file's owner with chown, and run chmod go-w on it.");
 }
 
 static int config_read(struct client *c, const char *file)
@@ -178,7 +178,8 @@ static int config_read(struct client *c, const char *file)
         return output_fail(&c->x->out, EXIT_NO_CONTACT,
                            text("file \"%s\" does not specify a member to connect to", file),
                            "The file has no \"control = PATH\" line.",
-                           "Set PATH to the file control.sock in a member's state directory.");
+                           "Add that line, where PATH is the file control.sock in a member's state "
+                           "directory.");
     return EXIT_OK;
 }
 
@@ -220,14 +221,14 @@ static int recorded_open(struct client *c)
         fclose(in.stream);
     if (in.too_large)
         return output_fail(&c->x->out, EXIT_REFUSED, text("\"%s\" is larger than %d MB", file, RECORDED_MAX_MB), NULL,
-                           "Create such a file with \"pgmesh status --output json > FILE\".");
+                           "Create a file for --from with \"pgmesh status --output json > FILE\".");
     if (json_is_object(c->recorded))
         return EXIT_OK;
     return output_fail(&c->x->out, EXIT_REFUSED,
                        text("file \"%s\" does not contain saved pgmesh output", file),
                        c->recorded == NULL ? text("Line %d: %s.", error.line, error.text)
                                            : "The content is not a JSON object.",
-                       "Create such a file with \"pgmesh status --output json > FILE\".");
+                       "Create a file for --from with \"pgmesh status --output json > FILE\".");
 }
 
 /* The answer to a request of that name; NULL: the document has none. */
@@ -343,7 +344,8 @@ static int no_contact(struct client *c)
             ? text("no member answers at \"%s\"", path)
             : text("no member answers at any of %d sockets, the last of which is \"%s\"", last + 1, path),
         text("%s (the socket path comes from %s).", why, c->source),
-        unit != NULL      ? text("Start it with \"systemctl start %s\". \"journalctl -u %s\" shows why it "
+        unit != NULL      ? text("Start the service with \"systemctl start %s\". \"journalctl -u %s\" "
+                                 "shows why it "
                                       "stopped.",
                                  unit, unit)
         : error == ENOENT ? "Check that the member is running on this host. The socket is in its state "

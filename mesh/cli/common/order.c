@@ -76,7 +76,8 @@ static int look(struct order *o)
     return output_fail(&o->x->out, EXIT_OTHER_CLUSTER, "the member and the key belong to different clusters",
                        text("The member belongs to \"%s\" (%s), and the key to \"%s\" (%s).", o->view.cluster,
                             json_text(o->status, "cluster_id"), o->cluster.name, id),
-                       "Two clusters can have the same name, but each has its own ID.");
+                       "Use --config or --control to connect to a member of the key's cluster. Two "
+                       "clusters can have the same name, but each has its own ID.");
 }
 
 int order_look(struct order *o, struct inspect *x)

@@ -23,8 +23,10 @@ static void print_primary(struct output *o, const struct view *v)
 
 const char *status_host_line(const struct view *v)
 {
-    return text("Get the current token with \"pgmesh hosts key --site %s\", and join again.",
-                json_text(json_object_get(v->json, "host"), "site"));
+    return text(
+        "Get the current token with \"pgmesh hosts key --site %s\", and join again from this host with "
+        "that token.",
+        json_text(json_object_get(v->json, "host"), "site"));
 }
 
 static void print_relays(struct output *o, const json_t *relays)

@@ -97,8 +97,8 @@ static void target_tell(struct doctor *d, const struct target *t)
                    text("%s: could not connect to %s at %s: %s", t->member, t->what, t->address,
                         t->error == -1 ? "no answer" : strerror(t->error)),
                    t->error == ECONNREFUSED
-                       ? "The host is reachable, but nothing is listening. Check that the process is "
-                         "running with this address."
+                       ? "The host is reachable, but nothing is listening. Check that the member is "
+                         "running and is configured to listen on this address."
                        : "Check routes and firewalls between the two hosts, in both directions.");
 }
 
@@ -149,7 +149,7 @@ static void check_clock(struct doctor *d)
     if (ppm > RATE_PPM || ppm < -RATE_PPM)
         doctor_say(d, "clock", FINDING_WARN, text("the kernel is correcting a clock drift of %.0f ppm", ppm),
                    "Leases tolerate a drift of 1 % (10000 ppm) between two hosts. A correction this large "
-                   "suggests that the clock is faulty.");
+                   "suggests that the clock is faulty. Check this host's clock source and NTP client.");
 }
 
 /* ---- what the member says ------------------------------------------------------------------------------------------------ */
@@ -165,7 +165,8 @@ static void check_certificates(struct doctor *d)
                        m->expires_us < clock_wall_us() ? text("the certificate of %s has expired", m->name)
                                                        : text("the certificate of %s expires in %lld day%s",
                                                               m->name, days, days == 1 ? "" : "s"),
-                       "With an expired certificate, a member keeps running but cannot restart. Run pgmesh "
+                       "This certificate proves membership in the cluster, and is unrelated to TLS. With "
+                       "an expired certificate, a member keeps running but cannot restart. Run pgmesh "
                        "member renew MEMBER --root-key FILE.");
         if (m->rotating)
             doctor_say(d, "member", FINDING_NOTE, text("the key of %s is being rotated", m->name),
@@ -216,7 +217,8 @@ static void check_member(struct doctor *d)
         doctor_say(d, "member", FINDING_WARN,
                    text("writing a vote to disk on %s took %lld ms", v->self,
                         json_number(counters, "store_us", 0) / 1000),
-                   "Slow writes of the vote file delay a failover. Put state_dir on a faster disk.");
+                   "Slow writes of the vote file delay a failover. Move the member's state directory "
+                   "(state_dir in node.conf) to a faster disk.");
     json_object_foreach((json_t *)rejected, key,
                         one) if (strcmp(key, "replayed") != 0 &&
                                  strcmp(key, "stale") != 0) /* those are copies that came by another way */
@@ -237,8 +239,8 @@ static void check_member(struct doctor *d)
         doctor_say(d, "member", FINDING_WARN,
                    text("the PostgreSQL certificate of %s is not valid for the address that applications use",
                         v->self),
-                   "Applications with sslmode=verify-full cannot connect. Reissue the certificate with that "
-                   "address (app=) added.");
+                   "Applications with sslmode=verify-full cannot connect. Reissue the certificate so "
+                   "that it also covers the host name or IP address that applications connect to.");
     check_restarts(d);
     for (int k = 0; k < v->n; k++)
         if (json_number(v->members[k].json, "flush_us", 0) > 50000)
@@ -286,7 +288,8 @@ static void layout_members(struct doctor *d, const struct view *all)
         n_observers += strcmp(m->role, "observer") == 0;
         if (m->voter && !voters_survive(all, 1u << i))
             doctor_say(d, "layout", FINDING_BAD, text("no quorum remains if %s is lost", m->name),
-                       "Three voters survive the loss of one, and five survive the loss of two.");
+                       "Add voters, such as a witness. Three voters survive the loss of one, and five "
+                       "survive the loss of two.");
     }
     int n = __builtin_popcount(voters);
     if (n % 2 == 0 && n > 0)
@@ -433,13 +436,14 @@ static void check_persons(struct doctor *d)
     if (json_flag(answer, "two_persons"))
         doctor_say(d, "people", admins < 2 ? FINDING_WARN : FINDING_GOOD,
                    text("destructive commands require approval by two admins (the cluster has %d)", admins),
-                   admins < 2 ? "There are fewer than two admins, so these commands cannot be run. Add one"
+                   admins < 2 ? "There are fewer than two admins, so these commands cannot be run. Add "
+                                "an admin"
                                 " with pgmesh operator add."
                               : NULL);
     else if (admins == 0 && json_object_get(answer, "persons") != NULL)
         doctor_say(d, "people", FINDING_WARN,
                    "no operator has the admin role: durability, votes and members cannot be changed",
-                   "Add one with the root key: pgmesh operator add NAME --role admin.");
+                   "Add an admin, using the root key: pgmesh operator add NAME --role admin.");
     else if (admins > 0)
         doctor_say(d, "people", FINDING_NOTE,
                    text("a single admin can run destructive commands without "

@@ -54,7 +54,8 @@ static void tell_kept(struct doctor *d, const char *path, const char *rest, bool
             doctor_say(d, "disk", level,
                        text("%s contains %d set%s of WAL saved before a rewind (%s)", path, n,
                             n == 1 ? "" : "s", text_bytes((long long)tree_size(path))),
-                       "pgmesh never deletes these files. Read each summary.txt, then remove what you do "
+                       "pgmesh never deletes these files. Read the summary.txt in each subdirectory, then "
+                       "remove what you do "
                        "not need.");
     } else if (is_kept_directory(rest)) {
         doctor_say(d, "disk", level,

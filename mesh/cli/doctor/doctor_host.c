@@ -42,7 +42,8 @@ static void secret(struct doctor *d, const char *what, const char *path, mode_t 
                    text("%s \"%s\" can be %s by others (mode %04o)", what, path,
                         s.st_mode & barred & 022 ? "changed" : "read", (unsigned)s.st_mode & 07777),
                    S_ISDIR(s.st_mode) ? text("Run chmod %o on the directory.", 0777u & ~barred)
-                                      : "Run chmod 600 on the file, and replace the secret, which may "
+                                      : "Run chmod 600 on the file, and replace the key or password in "
+                                        "it, which may "
                                         "have been exposed.");
     else
         doctor_say(d, "files", FINDING_GOOD,
@@ -308,7 +309,9 @@ static void settings_failover(struct doctor *d, const json_t *a)
     const struct view_member *self = view_find(&d->view, d->view.self);
     bool on_purpose = self != NULL && self->delay_ms > 0;
     if (*setting(a, "recovery_min_apply_delay") != '\0' && !is(a, "recovery_min_apply_delay", "0") && !on_purpose)
-        say(d, FINDING_WARN, "recovery_min_apply_delay is set", "A delayed standby is never promoted.");
+        say(d, FINDING_WARN, "recovery_min_apply_delay is set",
+            "A delayed standby is never promoted. Reset the parameter if this server should be able to "
+            "become the primary.");
 }
 
 static void archive(struct doctor *d, const json_t *a)
@@ -321,7 +324,8 @@ static void archive(struct doctor *d, const json_t *a)
             "Failover does not replace backups. Point-in-time recovery requires a WAL archive.");
     else if (told && is(a, "archive_command", "") && is(a, "archive_library", ""))
         say(d, FINDING_BAD, "archive_mode is on, but archive_command is not set",
-            "All WAL is kept until the disk is full. Set pg.archive_command, or pg.archive_mode = off.");
+            "All WAL is kept until the disk is full. Set pg.archive_command, or pg.archive_mode = off, "
+            "in node.conf.");
     else if (json_flag(archiver, "fails"))
         say(d, FINDING_BAD, text("archive_command fails for %s", json_text(archiver, "failed_wal")),
             "See the PostgreSQL log for its exit status and output. Later files are not archived until this one succeeds, so "
@@ -331,7 +335,8 @@ static void archive(struct doctor *d, const json_t *a)
         say(d, FINDING_BAD,
             text("%lld WAL files are waiting to be archived, the oldest for %lld s",
                  json_number(waits, "files", 0), json_number(waits, "wait_s", 0)),
-            "archive_command hangs, or cannot keep up with the server. pg_wal grows meanwhile.");
+            "archive_command hangs, or cannot keep up with the server. pg_wal grows meanwhile. Check the "
+            "PostgreSQL log and the archive's storage.");
     long long kept = json_number(waits, "kept_bytes", 0), bytes = json_number(waits, "bytes", 0);
     if (kept > 0 && bytes >= kept / 2)
         say(d, FINDING_BAD,
@@ -384,7 +389,8 @@ static void settings_data(struct doctor *d, const json_t *a)
              "To list all such settings, run SELECT * FROM pg_db_role_setting.");
     if (is(a, "max_slot_wal_keep_size", "-1"))
         say(d, FINDING_NOTE, "max_slot_wal_keep_size is -1",
-            "WAL retained for a disconnected standby can fill the disk. Set a limit; a standby that "
+            "WAL retained for a disconnected standby can fill the disk. Set a limit with "
+            "pg.max_slot_wal_keep_size in node.conf; a standby that "
             "exceeds it is re-cloned.");
     else if (is(a, "wal_keep_size", "0") && atoi(setting(a, "max_slot_wal_keep_size")) < 1024)
         say(d, FINDING_WARN,
@@ -431,7 +437,8 @@ static void settings_slots(struct doctor *d, const json_t *a)
         say(d, FINDING_WARN,
             text("replication slots of disconnected standbys hold VACUUM back: %s",
                  json_text(a, "xmin_slots")),
-            "Start the standby. If it is permanently lost, \"pgmesh member remove\" drops its slot.");
+            "Start those standbys. If a standby is permanently lost, \"pgmesh member remove\" drops its "
+            "slot.");
     json_array_foreach(json_object_get(a, "slots"), i, one)
     {
         const char *name = json_text(one, "name"), *kept = text_bytes(json_number(one, "bytes", 0));
@@ -520,7 +527,8 @@ static bool is_another(struct doctor *d)
     if (there == 0 || there == ours)
         return false;
     say(d, FINDING_BAD, text("port %u is used by %s", c->pg_port, name),
-        "Stop that server, or set pg_port to a free port and update the member's address.");
+        "This member's PostgreSQL needs that port. Stop that server, or set pg_port in node.conf to a "
+        "free port and update the member's address.");
     return true;
 }
 

@@ -188,12 +188,13 @@ static int prove_document(struct proving *v, const json_t *document, int line)
                            text("The JSON document that ends on line %d has no \"orders\" array.", line),
                            "Create such a file with \"pgmesh history --orders --output json > FILE\".");
     if (*theirs != '\0' && strcmp(theirs, id) != 0)
-        return output_fail(&v->x->out, EXIT_OTHER_CLUSTER,
-                           text("file \"%s\" contains commands of another cluster", v->files->orders),
-                           text("The commands were run in cluster \"%s\" (%s), but the cluster file "
-                                "belongs to cluster \"%s\" (%s).",
-                                json_text(document, "cluster"), theirs, v->cluster.name, id),
-                           "Specify that cluster's file with --cluster-file.");
+        return output_fail(
+            &v->x->out, EXIT_OTHER_CLUSTER,
+            text("file \"%s\" contains commands of another cluster", v->files->orders),
+            text("The commands were run in cluster \"%s\" (%s), but the cluster file "
+                 "belongs to cluster \"%s\" (%s).",
+                 json_text(document, "cluster"), theirs, v->cluster.name, id),
+            "Use --cluster-file to specify the cluster file of the cluster in which the commands were run.");
     int code = take_roster(v, document);
     if (code == EXIT_OK)
         prove_orders(v, orders);

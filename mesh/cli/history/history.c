@@ -17,11 +17,12 @@ const struct option_row options_history[] = {
                         "with --orders: verify commands saved with --output json, without contacting a "
                         "member"},
     [HISTORY_CLUSTER_FILE] = {"cluster-file", "FILE",
-                              "with --verify: cluster file with the trusted keys (default: next to the "
-                              "configuration)"},
+                              "with --verify: cluster file with the trusted keys (default: the file "
+                              "\"cluster\" next to the configuration file)"},
     [HISTORY_ROSTER] =
         {"roster", "FILE",
-         "with --verify: a member's state/roster file, for operators and keys added later (default: the "
+         "with --verify: a member's state/roster file, for operators and keys added after the cluster "
+         "was created (default: the "
          "copy saved with the commands)"},
     {NULL, NULL, NULL},
 };

@@ -143,6 +143,6 @@ void why_report(const struct why *w)
         timeline(w, &m);
     fprintf(to,
             "\nThe certificate was checked offline against the cluster file. `pgmesh why %llu --output json` "
-            "prints it.\n",
+            "prints the certificate.\n",
             (unsigned long long)p->record.term);
 }

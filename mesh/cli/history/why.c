@@ -19,13 +19,16 @@ enum { WHY_CERTIFICATE, WHY_CLUSTER_FILE, WHY_ROSTER, WHY_REPORT };
 const struct option_row options_why[] = {
     [WHY_CERTIFICATE] =
         {"certificate", "FILE",
-         "read certificates from this file: one per line, newest first, in hexadecimal as in the JSON "
+         "read failover certificates from this file: one per line, newest first, in hexadecimal as in "
+         "the JSON "
          "output"},
     [WHY_CLUSTER_FILE] = {"cluster-file", "FILE",
-                          "cluster file with the trusted keys (default: next to the configuration)"},
+                          "cluster file with the trusted keys (default: the file \"cluster\" next to the "
+                          "configuration file)"},
     [WHY_ROSTER] =
         {"roster", "FILE",
-         "a member's state/roster file, for members and keys added later (default: ask the member)"},
+         "a member's state/roster file, for members and keys added after the cluster was created "
+         "(default: ask the member)"},
     [WHY_REPORT] = {"report", NULL, "print an incident report in Markdown, with measurements"},
     {NULL, NULL, NULL},
 };

@@ -365,11 +365,11 @@ static bool take_access(struct reading *r, enum beside_kind kind, const char *pa
         lines = end_hba(lines, &n);
     extra_files_set(&r->p->beside, kind, lines, n);
     if (kind == BESIDE_HBA)
-        add_note(
-            r->a,
-            "%s is no longer read. Edit /etc/pgmesh/MEMBER/%s on each database server instead, and reload "
-            "the service.",
-            path, beside_rows[kind].file);
+        add_note(r->a,
+                 "%s is no longer read once pgmesh manages the server. Edit /etc/pgmesh/MEMBER/%s on each "
+                 "database server instead, and reload "
+                 "the service.",
+                 path, beside_rows[kind].file);
     return put_common(r, beside_rows[kind].option, beside_rows[kind].file, err);
 }
 
@@ -384,7 +384,8 @@ static bool take_data(struct reading *r, struct problem *err)
     if (data != NULL && !is_wanted(f, data)) {
         problem_fact(err, "%s: data_dir %s is not the data directory of the server to adopt",
                      r->primary->where, data);
-        return problem_detail(err, "The data directory of %s is %s.", f->name, f->data);
+        return problem_detail(err, "The data directory of %s is %s. Set data_dir to that path, or omit it.",
+                              f->name, f->data);
     }
     if (version == 0)
         return problem_fact(err, "\"%s\" is not a data directory, or cannot be read", f->data);
@@ -509,11 +510,11 @@ static void note_host(struct reading *r)
     if (libraries != NULL && libraries[0] != '\0')
         add_note(a, "Every database server needs the packages for shared_preload_libraries: %s.", libraries);
     if (a->from.debian)
-        add_note(
-            a,
-            "Debian's service will no longer start %s at boot. \"pgmesh-member add\" disables it, and shows "
-            "how to undo that.",
-            a->from.name);
+        add_note(a,
+                 "Debian's service will no longer start %s at boot. \"pgmesh-member add\" disables that "
+                 "automatic start, and shows "
+                 "how to undo that.",
+                 a->from.name);
 }
 
 static bool take_all(struct reading *r, struct problem *err)

@@ -118,11 +118,13 @@ static void read_tool_environment(struct tool_environment *out, const struct pla
 static void note_pgbackrest(struct adoption *a, const struct plan *p, const struct pgbackrest *tool)
 {
     if (a->n_notes < ADOPT_NOTES_MAX)
-        snprintf(a->notes[a->n_notes++], sizeof a->notes[0],
-                 "WAL is archived with pgBackRest. Before the other database servers join, install it on "
-                 "their hosts, copy %.100s, and give them the same repository. Backups from cron fail "
-                 "after a failover: use \"pgmesh backup schedule\" (docs/guides/backup.md).",
-                 tool->config);
+        snprintf(
+            a->notes[a->n_notes++], sizeof a->notes[0],
+            "WAL is archived with pgBackRest. Before the other database servers join, install it on "
+            "their hosts, copy %.100s, and give them the same repository. Backups that cron runs on this "
+            "host fail "
+            "after a failover: use \"pgmesh backup schedule\" (docs/guides/backup.md).",
+            tool->config);
     for (int i = 0; tool->pg_path[0] != '\0' && i < p->n_members && a->n_notes < ADOPT_NOTES_MAX; i++) {
         const struct plan_member *m = &p->members[i];
         const char *data = m->role == ROLE_DATABASE ? plan_value(p, m, "data_dir") : NULL;

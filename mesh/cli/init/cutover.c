@@ -23,7 +23,7 @@ const struct option_row options_cutover[] = {
                         "skip the Patroni check; you must ensure that nothing restarts or replaces the "
                         "source server"},
     [CUTOVER_LOSS] = {"allow-data-loss", NULL,
-                      "cut over without proof that all of the source's WAL has arrived"},
+                      "cut over without proof that all of the source server's WAL has reached this cluster"},
     [CUTOVER_DRY_RUN] = {"dry-run", NULL, "only run the checks"},
     {NULL, NULL, NULL},
 };
@@ -57,7 +57,7 @@ static const char *describe_first(const struct cutover *c)
 {
     return text("%s: %s.", c->order.view.primary,
                 follow_summary_find(c->first) ? follow_summary_describe(c->first)
-                                              : "not reachable, or not following");
+                                              : "not reachable, or not replicating from the source");
 }
 
 /* ---- Patroni ---- */
@@ -129,7 +129,7 @@ static int check_manager(struct cutover *c)
     if (node != NULL && strcmp(json_text(node, "database_system_identifier"), json_text(f, "system_id")) != 0)
         code = refuse_cutover(c, text("the Patroni at %s does not manage the source", c->patroni),
                               "The system identifier that Patroni reports differs from that of the source.",
-                              NULL);
+                              "Give --patroni the URL of the Patroni that runs on the source server.");
     json_decref(node);
     return code == EXIT_OK ? check_pause(c) : code;
 }
@@ -153,9 +153,11 @@ static int check_standbys(struct cutover *c)
     }
     return others == 0 || following > 0
                ? EXIT_OK
-               : refuse_cutover(c, "no other database server is replicating from the source",
-                                "The new primary would have no standby.",
-                                "\"pgmesh status\" shows the progress.");
+               : refuse_cutover(
+                     c, "no other database server is replicating from the source",
+                     "The new primary would have no standby.",
+                     "Wait until another database server is replicating, and run the command again. "
+                     "\"pgmesh status\" shows the progress.");
 }
 
 static int check_cluster(struct cutover *c)
@@ -169,7 +171,10 @@ static int check_cluster(struct cutover *c)
             "A cutover is possible only once, and only in a cluster created with \"pgmesh init --bootstrap follow\".");
     if (f == NULL || json_flag(f, "blocked") || follow_summary_is(c->first, "copying") ||
         follow_summary_is(c->first, "waiting"))
-        return refuse_cutover(c, "the future primary is not ready", describe_first(c), NULL);
+        return refuse_cutover(
+            c, "the future primary is not ready", describe_first(c),
+            "Fix any problem that \"pgmesh status\" reports, wait until that server is replicating from "
+            "the source, and run the command again.");
     if (!view_quorum(v))
         return refuse_cutover(c, "too few voters are reachable", NULL,
                               "\"pgmesh status\" shows which members are up.");
@@ -177,7 +182,8 @@ static int check_cluster(struct cutover *c)
         return refuse_cutover(
             c, "data loss cannot be ruled out, because WAL comes from an archive instead of streaming",
             describe_first(c),
-            "Set follow_from to stream the remaining WAL from the source. Alternatively, stop the source, wait for its last transaction to "
+            "Set follow_from in node.conf to stream the remaining WAL from the source. Alternatively, "
+            "stop the source, wait for its last transaction to "
             "arrive, and use --allow-data-loss.");
     if (streams && json_number(f, "lag_bytes", 0) > LAG_MAX)
         return refuse_cutover(c, "the future primary is too far behind the source", describe_first(c),
@@ -223,7 +229,10 @@ static int await_proof(struct cutover *c, bool stopped)
         if (span_to_ms(instant_elapsed_least(clock_now(), since)) < limit)
             continue;
         if (follow_summary_is(c->first, "streaming"))
-            return refuse_cutover(c, "the source is still running as a primary", describe_first(c), NULL);
+            return refuse_cutover(
+                c, "the source is still running as a primary", describe_first(c),
+                "Nothing was promoted. Stop PostgreSQL on the source with a fast shutdown, and run the "
+                "command again.");
         if (c->loss && follow_summary_find(c->first) != NULL)
             return EXIT_OK;
         return refuse_cutover(
@@ -264,8 +273,10 @@ static int report_dry_run(struct cutover *c)
 {
     struct output *out = &c->order.x->out;
     if (follow_summary_is(c->first, "unproven") && !c->loss)
-        return refuse_cutover(c, "could not verify that all of the source's WAL has arrived",
-                              describe_first(c), NULL);
+        return refuse_cutover(
+            c, "could not verify that all of the source's WAL has arrived", describe_first(c),
+            "Start the source again, so that the cutover can stop it cleanly. If the source is "
+            "permanently lost, use --allow-data-loss.");
     if (out->json)
         output_json(out, json_pack("{s:s,s:s,s:b,s:b}", "cluster", c->order.cluster.name, "command",
                                    "cutover", "done", 0, "dry_run", 1));
