@@ -296,7 +296,8 @@ static void reload(struct agent *a)
     }
     a->leaves = answer == AGENT_RELOAD_GOOD;
     if (a->leaves && route_hook_busy(a->hook))
-        log_event(LOG_LEVEL_INFO, "reload_waits", "the agent will restart when the hook has finished");
+        log_event(LOG_LEVEL_INFO, "reload_waits", "the agent will restart to apply the changed "
+            "configuration when the running hook has finished");
 }
 
 /* Nobody watches the deadline any more: fence, then begin again as the guard, in this very process. */

@@ -70,8 +70,8 @@ static bool check_virtual_address(const struct folder *f, struct problem *err)
             problem_fact(err, "virtual_address: PostgreSQL does not listen on %s", text);
             return problem_hint(
                 err,
-                "Leave pg_listen at \"*\", because the host does not have the address yet when PostgreSQL "
-                "starts.");
+                "Set pg_listen to \"*\". Listing the virtual address does not work, because it is added to "
+                "the host only after PostgreSQL has started.");
         }
     }
     return true;

@@ -114,7 +114,7 @@
       "failover is paused permanently") \
     X(VOTERS_OUTDATED, "voters_outdated", \
       "too few voters support a permanent pause", \
-      "too few voters support a permanent pause") \
+      "too few voters run a pgmesh version that supports a permanent pause") \
     X(ORDER_REPLACED, "order_replaced", \
       "another order took its place", \
       "the command was replaced by another command") \
@@ -252,7 +252,7 @@
       "the cluster is not following another server") \
     X(CUTOVER_REFUSED, "cutover_refused", \
       "the first primary refused the cutover", \
-      "the first primary refused the cutover") \
+      "the cutover was refused") \
     /* started but not completed */ \
     X(OTHER_TOOK_OVER, "other_took_over", \
       "another member took over", \

@@ -209,7 +209,8 @@ static void start_agent(struct guard *g)
 static void wait_for_configuration(struct guard *g)
 {
     if (!g->unconfigured)
-        guard_log("the agent cannot start with the current configuration; retrying every %d s",
+        guard_log("the agent cannot start with the current configuration; retrying every %d s until the "
+            "configuration is corrected",
                   PAUSE_MAX_MS / 1000);
     g->unconfigured = true;
     g->agent_due = instant_add(fence_now(), span_ms(PAUSE_MAX_MS));
@@ -276,7 +277,7 @@ static void anchor_died(struct guard *g)
         start_anchor(g);
     else
         guard_log("the guard's fallback process is not running: nothing will stop PostgreSQL if the guard "
-                  "and the agent both die");
+            "and the agent both die; restart the member's service");
 }
 
 static void start_address(struct guard *g)
@@ -318,7 +319,7 @@ static void take_priority(const struct guard_options *o)
     }
     struct sched_param p = {.sched_priority = 10};
     if (o->realtime && sched_setscheduler(0, SCHED_RR | SCHED_RESET_ON_FORK, &p) < 0)
-        guard_log("could not set real-time priority: %s", strerror(errno));
+        guard_log("could not set real-time priority: %s; continuing at normal priority", strerror(errno));
 }
 
 /* Never closed: it ends with us, and with the anchor, whose last deed must not meet the next guard's first. */

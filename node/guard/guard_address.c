@@ -73,7 +73,7 @@ static void add_addresses(struct keeper *k, instant now)
             guard_log("could not add virtual address %s: %s", virtual_address_print(text, a),
                       device            ? strerror(failed)
                       : k->v->device[0] ? "its network device does not exist"
-                                        : "no network device is in its subnet");
+                                        : "no network device is in its subnet; set virtual_address_device");
     }
     k->told[0] = failed;
     k->renew = instant_add(now, span_ms(failed ? AGAIN_MS : RENEW_MS));

@@ -178,7 +178,7 @@ static json_t *claim(struct station *s, const json_t *request, instant now)
         free(base64);
         return out;
     case INVITE_UNKNOWN:
-        problem_fact(&problem, "there is no invitation for this token");
+        problem_fact(&problem, "there is no invitation for this token on this member");
         return refusal("unknown", &problem);
     case INVITE_ENDED:
         problem_fact(&problem, "the invitation has expired");

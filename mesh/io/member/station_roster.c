@@ -270,7 +270,8 @@ static bool persons_valid(const struct station *s, const char *lines, struct pro
             continue;
         if (takes_effect && !p.has_value && parameter_lacks_approval(&s->folder->cluster, &p)) {
             problem_fact(err, "unsetting %s requires approval by a second admin", p.is.name);
-            return problem_hint(err, "Use the same version of the pgmesh command as this member runs.");
+            return problem_hint(err, "This pgmesh command did not request that approval. Repeat the "
+                "command with the pgmesh version that the member runs.");
         }
         const struct cluster_member *who = cluster_member(&s->folder->cluster, p.who),
                                     *second = cluster_member(&s->folder->cluster, p.second);
@@ -278,7 +279,8 @@ static bool persons_valid(const struct station *s, const char *lines, struct pro
                                                : second && second->member.expired ? second
                                                                                   : NULL;
         if (expired)
-            return problem_fact(err, "the key of %s has expired or is not valid yet", expired->member.name);
+            return problem_fact(err, "the change was rejected, because the key of %s has expired or is not "
+                "valid yet", expired->member.name);
     }
     return true;
 }

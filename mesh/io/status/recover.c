@@ -169,8 +169,8 @@ static bool return_is_barred(const struct status_view *v, const struct record *r
         problem_fact(why, "%s still has the cluster's current data", c->members[i].name);
         problem_detail(why, "%s has been in contact with that member within the last %d s.", name_of(v, c->self),
                        RECOVER_HEARD_MS / 1000);
-        problem_hint(why, "\"pgmesh status\" shows whether it accepts writes. If not, use \"pgmesh "
-                          "failover\".");
+        problem_hint(why, "The data from before the upgrade cannot be restored while that member is "
+            "running. If \"pgmesh status\" shows no primary that accepts writes, use \"pgmesh failover\".");
         return true;
     }
     return false;
@@ -206,7 +206,7 @@ bool recover_barred(const struct status_view *v, const struct record *r, struct 
         problem_fact(why, "%s is still reachable", name_of(v, now->v[k].id));
         problem_detail(why, "%s has been in contact with that member within the last %d s.", name_of(v, v->core->self),
                        RECOVER_HEARD_MS / 1000);
-        problem_hint(why, "Include that member in the voters, or stop it first.");
+        problem_hint(why, "Add that member to --voters, or stop it, and run the command again.");
         return true;
     }
     for (int k = 0; k < r->voters.n; k++) {
@@ -215,8 +215,8 @@ bool recover_barred(const struct status_view *v, const struct record *r, struct 
             continue;
         problem_fact(why, "%s cannot vote", name_of(v, r->voters.v[k].id));
         problem_detail(why, "%s", heard(v, i) ? "The member has lost its vote file." : "The member is not reachable.");
-        problem_hint(why, "Specify only reachable voters. Other members can be given a vote later with "
-                          "\"pgmesh member vote\".");
+        problem_hint(why, "Remove %s from --voters and run the command again. After the recovery, \"pgmesh "
+            "member vote\" can make it a voter.", name_of(v, r->voters.v[k].id));
         return true;
     }
     return false;

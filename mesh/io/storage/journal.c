@@ -38,7 +38,7 @@ bool journal_open(struct journal *j, const char *state_dir, struct problem *err)
 {
     *j = (struct journal){.fd = -1, .recent_since_us = clock_wall_us()};
     if (!file_path(j->path, state_dir, "journal"))
-        return problem_fact(err, "\"%.100s...\": the path is too long", state_dir);
+        return problem_fact(err, "the path of state directory \"%.100s...\" is too long", state_dir);
     if (!open_file(j))
         return problem_fact(err, "could not open \"%s\": %s", j->path, strerror(errno));
     char leaving[FILE_PATH_SIZE];

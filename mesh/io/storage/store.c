@@ -96,7 +96,7 @@ static bool open_folder(struct store *s, const char *dir, struct problem *err)
     struct stat st;
     *s = (struct store){.dir_fd = -1, .lock_fd = -1};
     if (snprintf(s->dir, sizeof s->dir, "%s", dir) >= (int)sizeof s->dir)
-        return problem_fact(err, "\"%.100s...\": the path is too long", dir);
+        return problem_fact(err, "the path of state directory \"%.100s...\" is too long", dir);
     if (mkdir(dir, 0700) != 0 && errno != EEXIST)
         return problem_fact(err, "could not create \"%s\": %s", dir, strerror(errno));
     s->dir_fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -260,8 +260,8 @@ bool store_create(const char *dir, const uint8_t *bytes, size_t n, struct proble
         return false;
     bool good = faccessat(s.dir_fd, file_name, F_OK, AT_SYMLINK_NOFOLLOW) != 0 && errno == ENOENT;
     if (!good) {
-        problem_fact(err, "\"%s/%s\" already exists", dir, file_name);
-        problem_hint(err, "An existing vote file is never overwritten.");
+        problem_fact(err, "vote file \"%s/%s\" already exists", dir, file_name);
+        problem_hint(err, "An existing vote file is never overwritten. Use a new directory for a new member.");
     }
     good = good && store_save(&s, bytes, n, err);
     store_close(&s);

@@ -85,7 +85,7 @@ bool steps_open(struct steps *s, const char *state_dir, struct problem *err)
 {
     *s = (struct steps){.failed = false};
     if (!file_path(s->path, state_dir, "steps"))
-        return problem_fact(err, "\"%.100s...\": the path is too long", state_dir);
+        return problem_fact(err, "the path of state directory \"%.100s...\" is too long", state_dir);
     int fd = file_open(s, O_RDWR | O_CREAT);
     if (fd < 0)
         return report_failure(s, "open", err);

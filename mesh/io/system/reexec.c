@@ -37,7 +37,8 @@ void reexec_reload(char *const *argv)
 {
     char path[FILE_PATH_SIZE];
     if (!reexec_find_program(path)) {
-        log_event(LOG_LEVEL_ERROR, "reload", "could not find the path of the running program");
+        log_event(LOG_LEVEL_ERROR, "reload",
+                  "could not reload the configuration: could not find the path of the running program");
         return;
     }
     close_range(3, ~0U, CLOSE_RANGE_CLOEXEC);

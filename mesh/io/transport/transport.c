@@ -231,8 +231,8 @@ static bool router_bind(struct transport *t, const struct transport_options *o, 
         if (zmq_bind(t->router, endpoint) != 0) {
             problem_fact(err, "could not listen on %s: %s", text, zmq_strerror(errno));
             return problem_hint(
-                err, "If the address in the cluster file is not an address of this host, set \"listen\". "
-                     "Otherwise stop the program that uses the port.");
+                err, "If another program uses the port, stop that program. If the address does not belong "
+                    "to this host, as with NAT, set \"listen\" in node.conf to a local address.");
         }
         size_t n = ENDPOINT_SIZE;
         if (zmq_getsockopt(t->router, ZMQ_LAST_ENDPOINT, t->bound[i], &n) == 0)

@@ -276,9 +276,10 @@ static void load_state(struct followed *f)
     struct problem problem = {0};
     size_t n = 0;
     if (f->damaged)
-        log_event(LOG_LEVEL_WARNING, "followed_lost",
-                  "could not read \"cluster\" or \"roster\" in \"%s\"; fetching them from a relay again",
-                  f->folder.config.state_dir);
+        log_event(
+            LOG_LEVEL_WARNING, "followed_lost",
+            "could not read the file \"cluster\" or \"roster\" in \"%s\"; fetching them from a relay again",
+            f->folder.config.state_dir);
     if (!f->known || !path_of(f, "followed", path, &problem) || access(path, F_OK) != 0)
         return;
     char *bytes = file_read(path, FILE_PUBLIC, FOLLOW_KEPT_MAX, &n, &problem);

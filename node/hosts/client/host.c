@@ -93,7 +93,8 @@ static bool is_new(const struct host *h, const struct followed *f, struct proble
         if (memcmp(&h->of[i]->door.cluster, &f->door.cluster, sizeof f->door.cluster) == 0) {
             problem_fact(err, "cluster \"%s\" is already configured in \"%s\"", f->door.name,
                          h->of[i]->folder.config.folder);
-            return problem_hint(err, "Remove one of the two directories.");
+            return problem_hint(err, "\"%s\" is for the same cluster. Use only one of the two directories.",
+                                f->folder.config.folder);
         }
     for (int i = 0; i < h->n; i++)
         if (!config_check_ports_differ(&f->folder.config, &h->of[i]->folder.config, err))

@@ -10,7 +10,8 @@
 enum { MESSAGES_PER_TURN = 256 };
 
 static const char key_refused[] =
-    "the relay rejected the key in door.key; join again with the token from \"pgmesh hosts key\"";
+    "the relay rejected the key in door.key; run \"pgmesh hosts join\" again with the token from \"pgmesh "
+    "hosts key\"";
 
 /* ---- links --------------------------------------------------------------------------------------------------------------- */
 

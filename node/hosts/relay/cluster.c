@@ -47,8 +47,8 @@ static void note_failure(struct served *s, const char *why, instant now)
 {
     s->digest[0] = '\0';
     if (s->answers || instant_is_never(s->again))
-        log_event(LOG_LEVEL_WARNING, "member_silent", "the member at \"%s\" does not answer: %s", s->control,
-                  why);
+        log_event(LOG_LEVEL_WARNING, "member_silent",
+                  "the member at control socket \"%s\" does not answer: %s", s->control, why);
     s->answers = s->listens = false;
     s->again = instant_add(now, span_ms(AGAIN_MS));
 }
@@ -181,7 +181,8 @@ static enum served_news take_answer(struct served *s, const json_t *answer, inst
     }
     if (!s->answers)
         log_event(LOG_LEVEL_INFO, "member_followed",
-                  "receiving the state of cluster \"%s\" from the member at \"%s\"", s->name, s->control);
+                  "receiving the state of cluster \"%s\" from the member at control socket \"%s\"", s->name,
+                  s->control);
     s->answers = true;
     s->heard = now;
     s->again = now;
@@ -200,7 +201,7 @@ static void read_word(struct served *s, instant now)
     bool refused = got == CONTROL_BROKEN || (got == CONTROL_ANSWER && json_text(answer, "error")[0]);
     if (got == CONTROL_ANSWER && refused && !s->refused)
         log_event(LOG_LEVEL_WARNING, "relay_refused",
-                  "the member at \"%s\" rejected the relay's status report: %s", s->control,
+                  "the member at control socket \"%s\" rejected the relay's status report: %s", s->control,
                   json_text(answer, "error"));
     if (got == CONTROL_ANSWER) {
         s->refused = refused;

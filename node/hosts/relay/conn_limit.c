@@ -111,7 +111,8 @@ void conn_limit_serve(struct crowd *c)
     }
     if (!c->full && c->size >= c->most) {
         block_listener(c, true);
-        log_event(LOG_LEVEL_WARNING, "relay_full", "%d connections are open: not accepting new connections",
+        log_event(LOG_LEVEL_WARNING, "relay_full",
+                  "the relay has reached its limit with %d open connections: not accepting new connections",
                   c->size);
     } else if (c->full && c->size < c->most - c->most / 32) {
         block_listener(c, false);

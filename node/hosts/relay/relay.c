@@ -314,7 +314,7 @@ static void tell_refused(struct serve *s, instant now)
         return;
     log_event(LOG_LEVEL_WARNING, "refused-key",
               "refused %llu connections from application hosts with an "
-              "unknown key (door.key)",
+              "unknown key (door.key); those hosts must run \"pgmesh hosts join\" with a current token",
               (unsigned long long)(refused - s->refused));
     s->refused = refused;
     s->refused_told = now;
@@ -378,7 +378,7 @@ static bool is_new(const struct serve *s, struct problem *err)
     for (int i = 0; i < s->n; i++)
         if (memcmp(&s->of[i].id, &s->of[s->n].id, sizeof s->of[i].id) == 0) {
             problem_fact(err, "this relay already serves another member of cluster \"%s\"", s->of[i].name);
-            return problem_hint(err, "Specify only one member of each cluster.");
+            return problem_hint(err, "Specify --config for only one member of each cluster.");
         }
     return true;
 }

@@ -43,10 +43,12 @@ static bool check_repository(struct archive_check *c, const char *path, struct p
         return problem_hint(err, "Mount the repository on this host, and restart the service.");
     }
     problem_fact(err, "pgBackRest's repository \"%s\" is not writable", path);
-    return problem_hint(err,
-                        "If user %s can write to it, run \"systemctl edit pgmesh-node@%s\", add "
-                        "ReadWritePaths=%s below [Service], and restart the service.",
-                        c->h->config->user, c->h->config->member, path);
+    return problem_hint(
+        err,
+        "Give user %s write access. If that user already has it, the systemd sandbox is the cause: run "
+        "\"systemctl edit pgmesh-node@%s\", add "
+        "ReadWritePaths=%s below [Service], and restart the service.",
+        c->h->config->user, c->h->config->member, path);
 }
 
 static bool check_setup(struct archive_check *c, struct problem *err)
@@ -73,7 +75,7 @@ static bool check_stanza(struct archive_check *c, struct problem *err)
     static const char *const inherited[] = {NULL};
     static const char script[] =
         "\"$@\" --stanza=\"$0\" --log-level-stderr=error --log-level-console=off repo-ls \"archive/$0\" |"
-        " grep -q '^archive.info' || { echo 'ERROR: the repository does not have it'; exit 1; }";
+        " grep -q '^archive.info' || { echo 'ERROR: the repository does not contain the stanza'; exit 1; }";
     const struct pgbackrest *tool = &c->tool;
     c->run = (struct pg_run){.program = "/bin/sh",
                              .args = {"-c", script, tool->stanza, tool->program},
@@ -84,7 +86,7 @@ static bool check_stanza(struct archive_check *c, struct problem *err)
         c->run.args[4 + i] = tool->arguments[i];
     if (pg_run(c->h, &c->run) == 0)
         return true;
-    problem_fact(err, "pgBackRest cannot read stanza \"%s\" from within the service: %s", tool->stanza,
+    problem_fact(err, "pgBackRest cannot read stanza \"%s\" when run by the pgmesh service: %s", tool->stanza,
                  c->run.interrupted ? "it did not answer in time" : pg_run_first_error(&c->run));
     return problem_hint(err, "See \"Environment of archive and restore commands\" in docs/guides/backup.md.");
 }
@@ -100,8 +102,9 @@ static bool check_command(struct hand *h, const char *command, bool adopting, st
     bool good = !uses || check_setup(c, err);
     if (good && uses && !c->tool.configured && c->tool.pg_path[0] == '\0') {
         problem_fact(err, "pgBackRest has no configuration file");
-        good = problem_hint(err, "Copy the file from the primary, and make it readable by user %s.",
-                            h->config->user);
+        good = problem_hint(
+            err, "Copy pgbackrest.conf from the primary to this host, and make it readable by user %s.",
+            h->config->user);
     }
     if (good && uses && adopting && c->tool.stanza[0] != '\0' && strstr(command, "PGBACKREST_") == NULL)
         good = check_stanza(c, err);

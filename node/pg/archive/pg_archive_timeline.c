@@ -47,10 +47,11 @@ void pg_archive_timeline_look(struct hand *h, bool primary)
     /* A standby may merely be behind its primary. */
     bool foreign = primary && newest > own;
     if (!atomic_exchange(&h->archive_foreign, foreign) && foreign)
-        log_event(LOG_LEVEL_WARNING, "archive_foreign_timeline",
-                  "the archive contains timeline %u, which does not belong to this cluster: another server "
-                  "is writing to the archive",
-                  newest);
+        log_event(
+            LOG_LEVEL_WARNING, "archive_foreign_timeline",
+            "the archive contains timeline %u, which does not belong to this cluster: another server is "
+            "writing to the archive; find that server and turn its archiving off",
+            newest);
 }
 
 void pg_archive_timeline_set_aside(struct hand *h)

@@ -90,7 +90,7 @@ enum pg_outcome pg_clone_finished(struct hand *h)
     h->conf_known = false;
     if (!pg_dir_sync_server(h->config->data_dir) || !note_directory(h, h->goal.dir)) {
         pg_process_look(h);
-        return hand_fail(h, "could not write to disk");
+        return hand_fail(h, "could not write the state of the data directory to disk");
     }
     pg_local_files_forget(h);
     pg_archive_forget(h);
