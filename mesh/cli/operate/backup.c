@@ -11,7 +11,9 @@
 
 enum { OPTION_COMMAND, OPTION_CRON, OPTION_EVERY, OPTION_ON, OPTION_NOW, OPTIONS };
 const struct option_row options_backup[] = {
-    [OPTION_COMMAND] = {"command", "COMMAND", "shell command that takes the backup, as PostgreSQL's user"},
+    [OPTION_COMMAND] = {"command", "COMMAND",
+                        "shell command that takes the backup; runs as PostgreSQL's "
+                        "user"},
     [OPTION_CRON] = {"cron", "EXPRESSION", "when to run the backup: five fields as in crontab, in UTC"},
     [OPTION_EVERY] = {"every", "TIME", "run the backup at a fixed interval, such as 6h"},
     [OPTION_ON] = {"on", "primary|standby", "where to run the backup (default: primary)"},
@@ -203,7 +205,10 @@ int command_backup(struct inspect *x)
     if (!lists && !sets && strcmp(words[0], "unschedule") != 0)
         return usage(x, text("unknown action \"%s\"", words[0]), "Use list, schedule or unschedule.");
     if (!sets && has_options)
-        return usage(x, "these options are only for \"pgmesh backup schedule\"", NULL);
+        return usage(x,
+                     "--command, --cron, --every, --on and --now can only be used with \"pgmesh backup "
+                     "schedule\"",
+                     NULL);
     if (lists)
         return n == 2 ? usage(x, text("unexpected argument \"%s\"", words[1]), NULL) : list_schedules(x);
     if (n < 2)

@@ -21,7 +21,8 @@ enum { DRILL_TO, DRILL_ONE_WAY, DRILL_DEGRADED, DRILL_SETTLE };
 const struct option_row options_drill[] = {
     [DRILL_TO] = {"to", "MEMBER", "standby to switch to (default: the best one)"},
     [DRILL_ONE_WAY] = {"one-way", NULL, "do not switch back to the original primary"},
-    [DRILL_DEGRADED] = {"even-degraded", NULL, "start even if \"pgmesh ready\" reports degraded"},
+    [DRILL_DEGRADED] = {"even-degraded", NULL, "run the drill even if \"pgmesh ready\" reports that the "
+                                               "cluster is degraded"},
     [DRILL_SETTLE] = {"settle", "SECONDS",
                       "how long to wait for the cluster to be ready again (default: 60)"},
     {NULL, NULL, NULL},
@@ -213,7 +214,8 @@ static int switch_over(struct drill *d, const char *to, unsigned long long *term
         snprintf(detail, sizeof detail, "%s", json_text(order.final, "detail"));
         snprintf(hint, sizeof hint, "%s", json_text(order.final, "hint"));
         if (given && order.final == NULL)
-            snprintf(fact, sizeof fact, "cannot switch over to %s: the member does not answer", to);
+            snprintf(fact, sizeof fact, "cannot switch over to %s: no answer to the switchover command was "
+                                        "received", to);
         order_close(&order);
         if (code == EXIT_OK)
             return code;

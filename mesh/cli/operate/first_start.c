@@ -13,8 +13,8 @@ enum { WAIT_MS = 15000, POLL_MS = 250, AWAIT_POLL_MS = 1000 };
 enum { START_ADOPT, START_WAIT };
 const struct option_row options_start[] = {
     [START_ADOPT] = {"adopt", NULL,
-                     "start with the existing data directory of the first primary, in a cluster "
-                     "created to adopt a server"},
+                     "use the first primary's existing data directory; for a cluster that was created to "
+                     "adopt a PostgreSQL server"},
     [START_WAIT] = {"wait", "TIME", "how long to wait for all members to be running (at most 1h)"},
     {NULL, NULL, NULL},
 };
@@ -100,8 +100,9 @@ static int check_cluster(struct order *o)
         if (*json_text(o->status, "system_id") != '\0' || (missing == NULL && !waiting))
             return output_fail(&o->x->out, EXIT_REFUSED,
                                text("cluster %s has already been started", o->cluster.name),
-                               "If one member lost its vote file, use \"pgmesh readmit\". If "
-                               "most voters lost theirs, use \"pgmesh recover\".",
+                               "\"pgmesh start\" is only for the first start of a new cluster. If one "
+                               "member lost its vote file, use \"pgmesh readmit\". If most voters lost "
+                               "theirs, use \"pgmesh recover\".",
                                service_hint);
         if (missing == NULL)
             return EXIT_OK;
@@ -109,7 +110,8 @@ static int check_cluster(struct order *o)
             return output_fail(
                 &o->x->out, EXIT_REFUSED,
                 text("cannot start cluster %s: %s is not reachable", o->cluster.name, missing->name),
-                "If the cluster has run before, that member may have the cluster's data.",
+                "pgmesh must check every database server and voter to be sure that the cluster is new and "
+                "has no data yet.",
                 "Start every database server and voter, and repeat the command.");
         poll(NULL, 0, POLL_MS);
         int code = refresh_view(o);

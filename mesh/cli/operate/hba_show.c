@@ -128,10 +128,9 @@ static void print_own_rules(struct output *out, const json_t *all)
     if (!json_flag(all, "own_rules_differ"))
         return;
     output_blank(out);
-    output_tone(
-        out, TONE_WARN, 0,
-        "The servers' own rules differ, so a failover can change who may connect. Run \"pgmesh hba\" as "
-        "root on a server to list its own rules.");
+    output_tone(out, TONE_WARN, 0,
+                "The servers' own rules differ from one server to another, so a failover can change who may "
+                "connect. Run \"pgmesh hba\" as root on a server to list its own rules.");
 }
 
 void hba_show(struct inspect *x, const json_t *answer)

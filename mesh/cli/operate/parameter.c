@@ -243,7 +243,9 @@ static void report_change(struct order *o, json_t *answer, bool set)
             restart || strcmp(json_text(host, "state"), "restart") == 0;
     }
     if (restart)
-        output_text(&x->out, 2, "\"pgmesh restart --pending\" restarts those servers one at a time.");
+        output_text(&x->out, 2,
+                    "Run \"pgmesh restart --pending\" to restart the servers that require it, "
+                    "one at a time.");
 }
 
 /* Takes the reference to `answer`. */

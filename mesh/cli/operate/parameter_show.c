@@ -201,7 +201,9 @@ static void print_all(struct inspect *x, const json_t *answer)
                     "NAME=VALUE\".");
     table_close(&t);
     if (restart)
-        output_text(&x->out, 0, "\"pgmesh restart --pending\" restarts those servers one at a time.");
+        output_text(&x->out, 0,
+                    "Run \"pgmesh restart --pending\" to restart the servers that require it, "
+                    "one at a time.");
     json_array_foreach(json_object_get(answer, "waiting"), i, one) output_text(
         &x->out, 0, "%s is waiting for a second admin: pgmesh approve %s",
         json_flag(one, "unset") ? text("unsetting %s", json_text(one, "name"))

@@ -16,7 +16,10 @@ static int refresh_roster(struct order *o)
     cluster_judge_persons(&o->cluster, clock_wall_us() / 1000000);
     o->who = cluster_member(&o->cluster, who);
     if (code == EXIT_OK && o->who == NULL)
-        return output_fail(&o->x->out, EXIT_PERMISSION, "your key has just been revoked", NULL, NULL);
+        return output_fail(&o->x->out, EXIT_PERMISSION,
+                           "your operator key was revoked while this command "
+                           "was running",
+                           NULL, NULL);
     return code;
 }
 
@@ -81,14 +84,17 @@ int parameter_take_back(struct order *o, struct parameter_change *c, const char 
     json_decref(answer);
     if (code != EXIT_OK)
         return output_fail(out, code, fact,
-                           "The change could not be undone. Servers that reject the new value keep the "
-                           "previous one.",
-                           "Set the previous value again.");
+                           "pgmesh could not restore the previous cluster-wide setting, so the rejected one"
+                           " may still be stored. Servers that reject it keep using the previous setting.",
+                           "Restore the previous setting yourself, with \"pgmesh set\", \"pgmesh unset\" or"
+                           " \"pgmesh hba\".");
     if (c->waits)
         return output_fail(out, EXIT_WAITS, fact,
-                           "Servers that reject the new value keep the previous one. Undoing the change "
-                           "also requires a second admin.",
-                           "Another admin must approve the change that \"pgmesh pending\" lists.");
+                           "pgmesh has submitted a request to restore the previous setting, and that "
+                           "request needs approval by a second admin. Meanwhile, servers that reject the "
+                           "new setting keep using the previous one.",
+                           "Another admin must find the request's number with \"pgmesh pending\", and run "
+                           "\"pgmesh approve NUMBER\".");
     return output_fail(out, EXIT_REFUSED, fact, "The change was undone; the previous settings are in effect.",
                        NULL);
 }

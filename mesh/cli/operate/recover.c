@@ -129,7 +129,8 @@ static int check_fenced(const struct recovery *r)
         if (!listed(silent, at, strcspn(at, ",")))
             return output_fail(
                 &r->x->out, EXIT_REFUSED,
-                text("%.*s is listed in --fenced, but is still reachable", (int)strcspn(at, ","), at),
+                text("%.*s is listed in --fenced, but is not one of the unreachable members",
+                     (int)strcspn(at, ","), at),
                 text("Unreachable members: %s.", *silent ? silent : "none"), NULL);
     return EXIT_OK;
 }
@@ -138,7 +139,8 @@ static int wrong_name(const struct recovery *r, const char *typed)
 {
     return output_fail(&r->x->out, EXIT_OTHER_CLUSTER,
                        text("this is cluster %s, not %s", r->cluster.name, typed), "Nothing was done.",
-                       "Check the --config and --control options.");
+                       "Check the cluster name that you entered. To reach a different cluster, use --config"
+                       " or --control.");
 }
 
 static int confirm(const struct recovery *r)
@@ -257,7 +259,7 @@ static int recover(struct recovery *r)
         code = submit(r, &cert, line);
     if (code != EXIT_OK)
         return code;
-    output_text(&r->x->out, 2, "%s; a failover follows",
+    output_text(&r->x->out, 2, "%s; a failover follows to choose the primary",
                 r->old.system_id ? "the cluster returns to its old data" : "the quorum has been restored");
     return await_primary(r, cert.proposal.record.term);
 }

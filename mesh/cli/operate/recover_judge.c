@@ -75,21 +75,24 @@ static int read_survey(struct recovery *r)
     json_t *member;
     hex_put(id, r->cluster.id.b, sizeof r->cluster.id.b);
     if (strcmp(id, json_text(r->survey, "cluster_id")) != 0)
-        return output_fail(&r->x->out, EXIT_OTHER_CLUSTER, "the member belongs to another cluster",
+        return output_fail(&r->x->out, EXIT_OTHER_CLUSTER, "the member that this command connected to "
+                                                           "belongs to another cluster",
                            text("The member belongs to \"%s\", but \"%s\" describes \"%s\".", json_text(r->survey, "cluster"),
                                 r->client.cluster_file, r->cluster.name),
                            NULL);
     if (!read_record(r))
-        return output_fail(&r->x->out, EXIT_REFUSED, "the member did not report its cluster state",
+        return output_fail(&r->x->out, EXIT_REFUSED, "the member that this command connected to did not "
+                                                     "report its cluster state",
                            "Recovery needs the cluster state, because it replaces the voters listed there.",
                            "Check that the member runs the same pgmesh version as this command.");
     if (record_is_last_term(base(r)))
-        return output_fail(&r->x->out, EXIT_REFUSED, "failover is paused permanently",
+        return output_fail(&r->x->out, EXIT_REFUSED, "cannot recover: failover is paused permanently",
                            text("%s is being removed from pgmesh's control, and may be accepting writes "
                                 "as a standalone server.",
                                 cluster_member_name(&r->cluster, base(r)->primary)),
-                           "If its host is lost, stop all members, and run \"pgmesh-member leave MEMBER "
-                           "--as-primary\" for a standby.");
+                           "If that server's host is lost, stop all members. Then make a standby the "
+                           "standalone primary: run \"pgmesh-member leave MEMBER --as-primary\" on its "
+                           "host.");
     r->undecided = json_flag(r->survey, "undecided");
     r->epoch = (uint32_t)json_number(r->survey, "epoch", 0);
     r->self = json_text(r->survey, "self");
@@ -135,12 +138,13 @@ static int choose_voters(struct recovery *r)
             code = output_fail(&r->x->out, EXIT_UNKNOWN, text("\"%s\" cannot vote", name),
                                m ? "The member is an observer."
                                  : text("Cluster %s has no such member.", r->cluster.name),
-                               "Only database servers and witnesses can vote.");
+                               "List only database servers and witnesses of this cluster in --voters.");
         else if (!m->heard || !m->whole)
             code = output_fail(&r->x->out, EXIT_REFUSED, text("\"%s\" cannot vote", name),
                                m->heard ? "The member has lost its vote file."
                                         : text("The member is not reachable from %s.", r->self),
-                               "Other members can be given a vote later with \"pgmesh member vote\".");
+                               "Remove this member from --voters, and run the command again. After the "
+                               "recovery, you can give it a vote with \"pgmesh member vote\".");
         else if (!m->votes && r->left.n < VOTERS_MAX)
             add_voter(r, m);
     }
@@ -243,8 +247,8 @@ static int choose_primary(struct recovery *r)
         return output_fail(&r->x->out, EXIT_REFUSED,
                            "the surviving servers have only data from before the major upgrade",
                            "Everything written since the upgrade would be lost.",
-                           "Use --dry-run to see what is left, and --allow-data-loss to continue. That "
-                           "cannot be undone.");
+                           "Nothing was changed. Use --dry-run to see what is left. To accept the loss, "
+                           "which cannot be undone, run the command again with --allow-data-loss.");
     if (!r->complete && !r->loss && !r->dry)
         return output_fail(&r->x->out, EXIT_REFUSED, "the surviving servers may lack acknowledged commits",
                            r->behind > 0
@@ -253,8 +257,8 @@ static int choose_primary(struct recovery *r)
                                       cluster_member_name(&r->cluster, base(r)->primary))
                                : "Too few standbys are left to prove that they have every "
                                  "acknowledged commit.",
-                           "Use --dry-run for details, and --allow-data-loss to continue. That cannot be "
-                           "undone.");
+                           "Nothing was changed. Use --dry-run for details. To accept the possible loss, "
+                           "which cannot be undone, run the command again with --allow-data-loss.");
     return EXIT_OK;
 }
 
@@ -262,7 +266,7 @@ int recover_judge(struct recovery *r)
 {
     int code = read_survey(r);
     if (code == EXIT_OK && base(r)->system_id == 0)
-        code = output_fail(&r->x->out, EXIT_REFUSED, "the cluster has no data yet",
+        code = output_fail(&r->x->out, EXIT_REFUSED, "cannot recover: the cluster has no data yet",
                            "Its first primary has never accepted writes.", "Create it again with \"pgmesh init\".");
     if (code == EXIT_OK)
         code = choose_voters(r);

@@ -167,7 +167,7 @@ void recover_report(const struct recovery *r)
                     "After the recovery, the voters are: %s%s%s. Add more voters as soon as they are "
                     "available: pgmesh member vote MEMBER on.",
                     voters_text(r), r->left.n == 1 ? " (a single voter)" : "",
-                    r->left.n == 2 ? ", and both are required" : "");
+                    r->left.n == 2 ? ", and both are required for a quorum" : "");
     if (r->primary)
         output_text(o, 2, "The cluster continues with the data of %s; anything that it lacks is lost.",
                     r->primary->m->member.name);

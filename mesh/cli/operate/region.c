@@ -139,7 +139,7 @@ static int change_region(struct order *o, const char *region, const char *const 
     for (int i = 0; i < n; i++)
         fits = fits && regions_add(&wanted, region, sites[i]);
     if (!fits || !regions_print(&wanted, value, sizeof value))
-        return output_fail(&o->x->out, EXIT_REFUSED, "too many sites in regions",
+        return output_fail(&o->x->out, EXIT_REFUSED, "the cluster's regions would contain too many sites",
                            text("Regions can list at most %d sites, with %zu bytes of names in total.",
                                 REGION_SITES_MAX, sizeof value - 1),
                            "Remove the regions that have only one site, because such a site is its "

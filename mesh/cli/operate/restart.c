@@ -214,7 +214,8 @@ static int request_restart(struct inspect *x, const char *name, bool pending, co
                        : pending    ? "PostgreSQL wherever a changed parameter requires it"
                                     : "PostgreSQL on all database servers, one at a time";
     if (!yes && isatty(STDIN_FILENO) && !x->out.json && !restart_agreed(x, text("Restart %s?", what)))
-        return output_fail(&x->out, EXIT_REFUSED, "nothing was restarted", NULL, NULL);
+        return output_fail(&x->out, EXIT_REFUSED, "the restart was not confirmed, so nothing was restarted",
+                           NULL, NULL);
     snprintf(order.deed, sizeof order.deed, "restart%s%s", name == NULL ? "" : " ", name == NULL ? "" : name);
     order.quiet = true;
     code = restart_plan(&order, pending ? COMMAND_RESTART_PENDING : COMMAND_RESTART, target, at);

@@ -33,10 +33,11 @@ enum {
 const struct option_row options_upgrade[] = {
     [UPGRADE_TO] = {"to", "VERSION", "new major version, such as 17; must be installed on every database "
                                      "server"},
-    [UPGRADE_LINK] = {"link", NULL, "link files instead of copying them: fast, but --back is then impossible on this host"},
+    [UPGRADE_LINK] = {"link", NULL, "hard-link the data files instead of copying them: fast, but --back is "
+                                    "then impossible on this host"},
     [UPGRADE_BACK] = {"back", NULL, "return to the data from before the last upgrade; everything written "
                                     "since is lost"},
-    [UPGRADE_DRY] = {"dry-run", NULL, "only run the checks; requires no key"},
+    [UPGRADE_DRY] = {"dry-run", NULL, "only check whether the upgrade is possible; requires no key"},
     [UPGRADE_NODE] = {"node", "FILE", "the primary's node.conf, if it is not found automatically"},
     [UPGRADE_ROOT_KEY] = {"root-key", "FILE", "root key file, needed to authorize the upgrade"},
     [UPGRADE_PASSPHRASE] = {"passphrase-file", "FILE", "file (mode 0600) with the root key's passphrase "
@@ -143,7 +144,8 @@ static int find_node_conf(struct upgrade *u)
     return output_fail(
         &u->x->out, EXIT_REFUSED, "this is not the primary's host, or its node.conf could not be found",
         text("The current primary is %s.", *u->order.view.primary ? u->order.view.primary : "unknown"),
-        "Run the command on that host, as root, with --config or --node DIR/node.conf.");
+        "Run the command as root on the primary's host. If you already did, specify the primary's node.conf"
+        " with --node FILE.");
 }
 
 static bool has_version(const struct view_member *m, int major)
@@ -223,9 +225,9 @@ static int inspect_data(struct upgrade *u)
     if (u->back && !u->order.view.serving)
         return output_fail(
             &u->x->out, EXIT_REFUSED, "no primary accepts writes",
-            "Rolling back an upgrade requires a running primary.",
-            "If the primary was lost before a standby had been cloned, use \"pgmesh recover\" to "
-            "return to the data that the standbys had before the upgrade.");
+            "Rolling back an upgrade with --back requires a running primary.",
+            "If the upgraded primary was lost before any standby was cloned from it, use \"pgmesh recover\""
+            " to return to the data that the standbys had before the upgrade.");
     int code = u->back ? EXIT_OK : check_newer(u);
     if (code == EXIT_OK)
         code = find_node_conf(u);
@@ -281,7 +283,7 @@ static void report_plan(const struct upgrade *u)
                           "the upgrade are lost too.");
         return;
     }
-    output_text(out, 2, "  data: %s; %s free here", text_bytes(bytes),
+    output_text(out, 2, "  data: %s; %s free on this host", text_bytes(bytes),
                 text_bytes(json_number(u->found, "room", 0)));
     if (json_object_get(u->found, "schema_ms"))
         output_text(out, 2, "  schema: a test restore on the new version took %s",
@@ -296,7 +298,8 @@ static void report_plan(const struct upgrade *u)
                     "for the schema",
                     text_duration(seconds < 1 ? 1000 : seconds * 1000), COPY_MB_S);
     output_text(out, 2,
-                "  then each standby is re-cloned; until the first one streams, commits are not replicated");
+                "  then each standby is re-cloned; commits are not replicated until a standby is streaming "
+                "again");
 }
 
 /* ---- the deed ---------------------------------------------------------------------------------------------------------- */

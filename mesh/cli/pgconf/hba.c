@@ -69,7 +69,7 @@ static bool put_names(FILE *out, const char *path, int depth, struct problem *er
         first = false;
         if (*p == '@' && last - p > 1)
             good = (complete_path(next, path, p + 1, (size_t)(last - p - 1)) ||
-                    problem_fact(err, "%s: a path is too long", path)) &&
+                    problem_fact(err, "%s: the path of an included file is too long", path)) &&
                    put_names(out, next, depth + 1, err);
         else
             (void)fwrite(p, 1, (size_t)(last - p), out);
@@ -87,7 +87,7 @@ static bool put_line(FILE *out, const char *p, const char *end, const char *path
         const char *last = skip_word(p, end);
         if (*p == '@' && last - p > 1) {
             if (!complete_path(named, path, p + 1, (size_t)(last - p - 1)))
-                return problem_fact(err, "%s: a path is too long", path);
+                return problem_fact(err, "%s: the path of an included file is too long", path);
             if (!put_names(out, named, depth + 1, err))
                 return false;
         } else {
@@ -146,7 +146,7 @@ static bool read_include(FILE *out, const char *p, const char *end, const char *
     if (!*taken)
         return true;
     if (!complete_path(named, path, name, (size_t)(skip_word(name, end) - name)))
-        return problem_fact(err, "%s: a path is too long", path);
+        return problem_fact(err, "%s: the path of an included file is too long", path);
     if (which == 2)
         return put_folder(out, named, depth + 1, err);
     return (which == 1 && access(named, F_OK) != 0) || put_file(out, named, depth + 1, err);

@@ -177,7 +177,7 @@ const char *lint_value(const char *name, const char *value, const char *slots, u
     }
     if (is_number && strtoul(value, NULL, 10) < least) {
         *hint = "Remove the line to use pgmesh's default, 16.";
-        return text("%s is %s, but %u database servers need %u", name, value, databases, least);
+        return text("%s is %s, but %u database servers need %u or more", name, value, databases, least);
     }
     if (strcasecmp(name, "db_user_namespace") == 0 && pgconf_is_same_value(value, "on")) {
         *hint = "Remove the line. The parameter was removed in PostgreSQL 17.";

@@ -65,7 +65,8 @@ bool address_check_peers(const struct cluster *c, const struct cluster_member *m
         if (k->member.revoked || strcmp(k->member.name, m->member.name) == 0 || !share_address(m, k))
             continue;
         problem_fact(err, "member %s already uses that address", k->member.name);
-        return problem_hint(err, "Members on one host need different ports.");
+        return problem_hint(err, "Specify a different address or port. Members on one host need different "
+                                 "ports.");
     }
     const struct address *at = find_loopback(m);
     const struct cluster_member *misled = at != NULL ? find_misled(c, m) : NULL;

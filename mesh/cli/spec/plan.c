@@ -252,7 +252,7 @@ static bool mesh_hosts_fit(const struct plan_member *m, struct problem *err)
 static bool address_add(struct plan_member *m, const char *field, struct problem *err)
 {
     if (m->n_mesh == ADDRESSES_MAX)
-        return problem_fact(err, "%s: more than %d addresses", m->where, ADDRESSES_MAX);
+        return problem_fact(err, "%s: a member cannot have more than %d addresses", m->where, ADDRESSES_MAX);
     if (!mesh_address_read(m, field)) {
         problem_fact(err, "%s: invalid address \"%s\"", m->where, field);
         problem_detail(err, "Specify HOST or HOST:PORT. Put an IPv6 address with a port in brackets.");
@@ -295,8 +295,8 @@ static bool pg_add(struct plan_member *m, const char *list, struct problem *err)
         at = text_skip_blanks(at);
         size_t n = strcspn(at, ",");
         if (m->n_pg == PG_ADDRESSES_MAX) {
-            problem_fact(err, "%s: more than %d PostgreSQL addresses for replication", m->where,
-                         PG_ADDRESSES_MAX);
+            problem_fact(err, "%s: a member cannot have more than %d PostgreSQL addresses for replication",
+                         m->where, PG_ADDRESSES_MAX);
             return problem_hint(err, "Specify the address for applications as app=ADDRESS.");
         }
         if (!pg_address_read(m, &m->pg[m->n_pg], text("%.*s", (int)without_blanks(at, n), at), err))

@@ -142,8 +142,8 @@ static bool check_loopback(const struct plan *p, struct problem *err)
         return true;
     problem_fact(err, "%s: address %s is not reachable from other hosts", local->where,
                  address_print(printed, &local->mesh[0]));
-    problem_detail(err, "\"%s\" is at %s, so the two could never connect.", other->name,
-                   address_print(printed, &other->mesh[0]));
+    problem_detail(err, "This is a loopback address, so member \"%s\" at %s could never connect to it.",
+                   other->name, address_print(printed, &other->mesh[0]));
     return problem_hint(err, "Specify an address that the other members can reach, or use loopback addresses "
                              "for all members.");
 }
@@ -318,7 +318,7 @@ static bool check_commit_sites(const struct plan *p, struct problem *err)
         return true;
     if (p->durability == DURABILITY_ASYNC) {
         problem_fact(err, "--sites 2 cannot be used with --durability async");
-        return problem_hint(err, "Use sync or strict.");
+        return problem_hint(err, "Use --durability sync or --durability strict, or omit --sites 2.");
     }
     if (two_sites_is_possible(places, n, primary))
         return true;
@@ -327,13 +327,13 @@ static bool check_commit_sites(const struct plan *p, struct problem *err)
         elsewhere++;
     if (elsewhere == n) {
         problem_fact(err, "--sites 2: all database servers are in one site");
-        return problem_hint(err, "Put a database server in another site, or omit the option.");
+        return problem_hint(err, "Put a database server in another site, or omit --sites 2.");
     }
     problem_fact(err, "--sites 2: no standby outside site \"%s\" is allowed to be synchronous",
                  places[primary].site);
-    problem_detail(err, "Every standby in the other sites has the option confirms = off or delay.");
-    return problem_hint(err, "Remove that setting from one of them, add a database server in another site, "
-                             "or omit the option.");
+    problem_detail(err, "Every standby in the other sites has the option \"confirms = off\" or \"delay\".");
+    return problem_hint(err, "Remove that option from one of those standbys, add a database server in "
+                             "another site, or omit --sites 2.");
 }
 
 static bool check_rule(const struct plan *p, struct problem *err)

@@ -119,7 +119,7 @@ static bool notice_heirs(struct plan *p)
         if (strcmp(p->members[i].name, p->primary) != 0 && may_take_over(p, &p->members[i]))
             return true;
     add_warning(p, text("no standby is allowed to take over from %s", p->primary),
-                "The options delay, candidate = off and priority = 0 prevent promotion. Add a "
+                "The options \"delay\", \"candidate = off\" and \"priority = 0\" prevent promotion. Add a "
                 "standby that has none of them.");
     return false;
 }
@@ -143,11 +143,12 @@ static void notice_confirmations(struct plan *p, const struct spread_place *plac
             "Add a standby that may be synchronous, lower sync_standbys, or use --durability sync.");
     else if (n > 1 && may == 0)
         add_warning(p, "no standby is allowed to be synchronous, so there is no automatic failover",
-                    "Every standby has the option confirms = off or delay. Remove that setting from "
-                    "one of them.");
+                    "Every standby has the option \"confirms = off\" or \"delay\". Remove that option from "
+                    "at least one standby.");
     else if (n > 1)
         add_warning(p, text("sync_standbys is %ld, but %s", wanted, there),
-                    "Commits wait only for the standbys that exist.");
+                    "Commits will wait for fewer standbys than requested. Add a standby, or lower "
+                    "sync_standbys.");
 }
 
 static bool has_heir_outside(const struct plan *p, const char *site)
@@ -164,8 +165,8 @@ static void notice_heirs_elsewhere(struct plan *p)
     const char *site = plan_find(p, p->primary)->site;
     if (p->commit_sites == 2 && !has_heir_outside(p, site))
         add_warning(p, text("if site \"%s\" is lost, there is no automatic failover", site),
-                    "No server in another site can be promoted. Remove the option delay, candidate = off or "
-                    "priority = 0 from one of them.");
+                    "No server in another site can be promoted. Remove the option \"delay\", \"candidate = "
+                    "off\" or \"priority = 0\" from one of those servers.");
 }
 
 /* Only there it can be seen whether the server has a configuration outside of its data directory. */
@@ -177,8 +178,8 @@ static void notice_adopted_elsewhere(struct plan *p)
             p,
             text("%s is on another host, so only the configuration files in its data directory are adopted",
                  p->primary),
-            "If its configuration is elsewhere, such as in /etc/postgresql on Debian, run this command on "
-            "that host.");
+            "If that server keeps its configuration outside the data directory, such as in /etc/postgresql "
+            "on Debian, run this command on that server's host instead.");
 }
 
 /* A name may be created later, so this is no error.  Only the first is reported: a silent name server takes long. */
