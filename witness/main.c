@@ -57,7 +57,8 @@ static bool arguments(int argc, char **argv, const char **files, int *n, bool *c
         switch (option) {
         case 'c':
             if (*n == LOOP_CLUSTERS_MAX) {
-                *status = problem_usage(program, "too many clusters for one process");
+                *status = problem_usage(program, "too many clusters for one process: use fewer --config "
+                                                 "options");
                 return false;
             }
             files[(*n)++] = optarg;

@@ -199,7 +199,8 @@ static bool find_user(struct hand *h, struct problem *err)
     memcpy(h->groups, u.groups, sizeof h->groups);
     h->drop = geteuid() == 0;
     if (h->uid == 0)
-        return problem_fact(err, "PostgreSQL cannot run as user \"%s\"", h->config->user);
+        return problem_fact(err, "PostgreSQL cannot run as user \"%s\", which has root privileges: set "
+                                 "\"user\" to an unprivileged system user", h->config->user);
     if (!h->drop && geteuid() != h->uid) {
         problem_fact(err, "pgmesh-node is not running as user \"%s\"", h->config->user);
         return problem_hint(err, "Run it as root, or as \"%s\".", h->config->user);

@@ -149,7 +149,8 @@ static enum pg_outcome step_start_primary(struct hand *h)
     if (!pg_process_control(h, &control, &why))
         return hand_fail(h, "%s", why.fact);
     if (control.standby)
-        return hand_fail(h, "the data directory is still in standby mode: a promotion never finished");
+        return hand_fail(h, "cannot start as primary: an unfinished promotion left the data directory in "
+                            "standby mode");
     if (h->goal.timeline && control.timeline != h->goal.timeline)
         return hand_fail(h, "the data directory is on timeline %u, but the cluster is on timeline %u",
                          control.timeline, h->goal.timeline);
@@ -165,7 +166,7 @@ static enum pg_outcome step_start_primary(struct hand *h)
     if (!pg_config_write_all(h, &s, &why) || !pg_process_signal_file(h, false, &why))
         return hand_fail(h, "%s", why.fact);
     if (!fence_page_arm(h->setup.page, h->setup.bell, h->goal.term, 1000))
-        return hand_fail(h, "the guard does not answer");
+        return hand_fail(h, "the guard process, which a primary requires for fencing, does not answer");
     in_time = hand_in_time(h);
     if (in_time == OUTCOME_AGAIN && !pg_process_start(h, true, &why))
         in_time = hand_fail(h, "%s", why.fact);
@@ -187,7 +188,8 @@ static enum pg_outcome start_standby(struct hand *h, bool sealed)
         control.timeline >= h->goal.timeline) {
         if (hand_ms_since(h->crashed_at) < CRASH_GIVE_UP_MS)
             return OUTCOME_LATER;
-        return hand_fail(h, "the data directory is already on timeline %u", control.timeline);
+        return hand_fail(h, "cannot promote: PostgreSQL is stopped, and its data directory is already on "
+                            "timeline %u", control.timeline);
     }
     struct pg_config_state s = {.sealed = sealed,
                                 .plain = h->start_failed,

@@ -117,8 +117,11 @@ static void report_volume(struct hand *h, bool absent)
     h->sample.unmounted = missing;
     h->sample.detail[0] = '\0';
     if (missing)
-        snprintf(h->sample.detail, sizeof h->sample.detail,
-                 "waiting for the volume at \"%.120s\"; run \"pgmesh reinit\" to clone without it", point);
+        snprintf(
+            h->sample.detail, sizeof h->sample.detail,
+            "waiting for the volume at \"%.120s\"; mount it, or, if it is lost, run \"pgmesh reinit\" to "
+            "clone the data again",
+            point);
     hand_post(h);
 }
 

@@ -53,7 +53,7 @@ bool hook_program_fit(const char *option, const char *path, const struct run_use
     problem_fact(err, "the %s \"%s\" can be modified by other users", option, path);
     problem_detail(err, "It is owned by uid %u and has mode %04o.", (unsigned)st.st_uid,
                    (unsigned)st.st_mode & 07777);
-    return problem_hint(err, "chown root %s; chmod go-w %s", path, path);
+    return problem_hint(err, "Make the file writable only by root: chown root %s; chmod go-w %s", path, path);
 }
 
 bool hook_program_run(struct run *r, const struct run_user *user)

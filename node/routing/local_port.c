@@ -329,7 +329,7 @@ static void log_report(const struct local_port *p, const struct port_report *was
                   r->refused_unavailable - was->refused_unavailable);
     if (r->refused_full > was->refused_full)
         log_event(LOG_LEVEL_WARNING, "port_refused",
-                  "refused %" PRIu64 " connections: the limit of %u is reached",
+                  "refused %" PRIu64 " connections: the local port allows only %u at a time",
                   r->refused_full - was->refused_full, r->max_connections);
     if (r->drained && !was->drained)
         log_event(LOG_LEVEL_INFO, "port_drained",

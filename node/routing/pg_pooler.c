@@ -382,7 +382,8 @@ bool pg_pooler_follows(struct pg_pooler *p, const char *file, struct problem *er
     if (!r)
         return false;
     problem_fact(err, "PgBouncer's databases do not match route_pgbouncer_file");
-    problem_hint(err, "Make %%include the first line of pgbouncer.ini. PgBouncer ignores everything after "
+    problem_hint(err, "Load that file with %%include on the first line of pgbouncer.ini. PgBouncer ignores "
+                      "everything after "
                       "an invalid line; see its log.");
     bool good = !d->all || entry_follows(r, POOLER_LAST, file, err);
     for (int i = 0; good && i < d->n; i++) {

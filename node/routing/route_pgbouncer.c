@@ -426,7 +426,8 @@ static void recall(struct route_pgbouncer *p)
     free(text);
     if (!read_marker(p))
         return;
-    log_event(LOG_LEVEL_WARNING, "pooler_paused", "PgBouncer was left paused by a previous agent process");
+    log_event(LOG_LEVEL_WARNING, "pooler_paused", "PgBouncer was left paused by a previous agent process, "
+                                                  "and will be resumed automatically");
     p->pause = PAUSING;
     p->paused_at = clock_now();
     p->hold_ms = HOLD_MS;

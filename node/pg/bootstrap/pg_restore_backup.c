@@ -246,8 +246,10 @@ static bool explain_replay(struct restore *r)
         return fail_restore(r, "WAL replay failed: %s", pg_run_first_error(&run));
     last_named(file, RESTORED_FILE);
     last_named(commit, LAST_COMMIT);
-    return fail_restore(r, "the archive does not reach %s: it ends%s%s%s%s", r->to, file[0] ? " after " : "",
-                        file, commit[0] ? ", and its last transaction was at " : "", commit);
+    return fail_restore(
+        r, "the archive does not reach the recovery target %s: the archived WAL ends too early%s%s%s%s",
+        r->to, file[0] ? ", after " : "", file, commit[0] ? ", and its last transaction was at " : "",
+        commit);
 }
 
 static bool replay_wal(struct restore *r)
@@ -434,7 +436,9 @@ bool pg_restore_backup_is_due(struct hand *h)
 static enum pg_outcome take_restored(struct hand *h, const char *mark)
 {
     bool good = pg_process_note(h, "owes_roles", "1\n") && pg_process_note(h, "initialised", "1\n");
-    return good && unlink(mark) == 0 ? OUTCOME_REACHED : hand_fail(h, "could not write to state_dir");
+    return good && unlink(mark) == 0
+               ? OUTCOME_REACHED
+               : hand_fail(h, "could not write to state_dir; check its free space and permissions");
 }
 
 /* A restore may have taken hours: after one that failed there is a pause as long, in which somebody may mend the cause. */

@@ -122,7 +122,8 @@ enum pg_outcome pg_rewind_directory(struct hand *h)
     char text[PG_DETAIL_SIZE / 2] = "";
     const struct hand_member *from = pg_clone_source(h);
     if (!from)
-        return hand_fail(h, "no member is available to rewind from");
+        return hand_fail(
+            h, "cannot rewind the data directory: no other database server is available as the source");
     if (pg_clone_waits(h, &o))
         return o;
     if (!pg_process_control(h, &control, &why) || !control.rewindable || control.segment_bytes == 0)
@@ -138,8 +139,10 @@ enum pg_outcome pg_rewind_directory(struct hand *h)
     struct pg_config_state s = {.nobody = true, .dir = h->goal.dir};
     uint64_t lost = UINT64_MAX;
     if (!fork.same_timeline && !pg_diverged_keep(h, &control, &fork, &lost))
-        return pg_clone_note_precious(h, true) ? pg_clone_backup(h)
-                                               : broken_off(h, "%s", "could not write to state_dir");
+        return pg_clone_note_precious(h, true)
+                   ? pg_clone_backup(h)
+                   : broken_off(h, "%s",
+                                "could not write to state_dir; check its free space and permissions");
     if (!pg_clone_note_precious(h, false) || !pg_local_files_save(h))
         return broken_off(h, "could not save this host's configuration files: %s", strerror(errno));
     if (!pg_clone_lend_passwords(h) || !pg_config_write_all(h, &s, &why) ||

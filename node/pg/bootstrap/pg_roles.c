@@ -77,7 +77,8 @@ enum pg_outcome pg_roles_adopt(struct hand *h)
     if (pg_process_noted(h, "initialised", text, sizeof text))
         return try_start(h, false);
     if (h->config->bootstrap != CONFIG_BOOTSTRAP_ADOPT)
-        return hand_fail(h, "the data directory is not empty (use bootstrap=adopt to adopt it)");
+        return hand_fail(h, "the data directory is not empty: set bootstrap=adopt to keep its data, or use "
+                            "an empty one");
     if (pg_process_control(h, &control, NULL) && control.standby)
         return hand_fail(h, "cannot adopt the data directory, because it belongs to a standby");
     pid_t foreign = pg_process_foreign(h);
@@ -88,7 +89,8 @@ enum pg_outcome pg_roles_adopt(struct hand *h)
         return may;
     if (!foreign)
         return pg_process_note(h, "owes_roles", "1\n") ? OUTCOME_REACHED
-                                                       : hand_fail(h, "could not write to state_dir");
+                                                       : hand_fail(h, "could not write to state_dir; check "
+                                                                      "its free space and permissions");
     if (!pg_process_stop_foreign(h, foreign))
         return atomic_load(&h->interrupt)
                    ? OUTCOME_AGAIN

@@ -66,6 +66,7 @@ bool pg_old_data_find(struct hand *h, char path[static PG_DIR_PATH], uint64_t *s
     if (newest >= 0)
         return true;
     problem_fact(err, "this host no longer has the data from before the last upgrade");
-    return problem_hint(err, "If another database server still has the old data, switch over to it and try "
-                             "there.");
+    return problem_hint(
+        err, "If another database server still has the old data, switch over to it and roll back the upgrade "
+             "there.");
 }

@@ -122,7 +122,7 @@ static const char *prepare_promotion(struct follower *f, bool proven)
         return why.fact;
     pg_process_reload(h);
     if (!await_settings(f, &s))
-        return "PostgreSQL did not apply its new configuration";
+        return "PostgreSQL did not apply the configuration for the promotion in time; see the PostgreSQL log";
     uint32_t top = pg_process_timeline_max(h), own = f->local.timeline;
     top = top > f->source.timeline ? top : f->source.timeline;
     const struct pg_shortfall expected = {.opened = (top > own ? top : own) + TIMELINES_SKIPPED,
@@ -130,20 +130,24 @@ static const char *prepare_promotion(struct follower *f, bool proven)
                                           .required = f->local.replayed,
                                           .end = f->local.replayed};
     if (!pg_fork_check_expect(h, &expected) || !pg_process_note(h, FOLLOWER_NOTE_CUTOVER, "1\n"))
-        return "could not write to state_dir";
+        return "could not write to state_dir; check its free space and permissions";
     return pg_promote_fill_history(h, own + 1, expected.opened, &why) ? NULL : why.fact;
 }
 
 static const char *request_promotion(struct hand *h)
 {
-    static const char no_lease[] = "this member does not hold the lease";
+    static const char no_lease[] =
+        "this member does not hold the lease; check that it can reach a quorum of the voters";
     if (!fence_page_held(h->setup.page, h->goal.term))
         return no_lease;
     if (!fence_page_arm(h->setup.page, h->setup.bell, h->goal.term, GUARD_MS))
-        return "the guard does not answer";
+        return "the guard process, which a primary requires for fencing, does not answer";
     if (!fence_page_held(h->setup.page, h->goal.term))
         return no_lease;
-    return pg_promote_signal(h) ? NULL : "could not request the promotion";
+    return pg_promote_signal(h)
+               ? NULL
+               : "could not create file \"promote\" in the data directory or signal PostgreSQL; check free "
+                 "disk space and the PostgreSQL log";
 }
 
 const char *pg_cutover_begin(struct follower *f)

@@ -107,8 +107,8 @@ static bool probe_source(struct follower *f, bool now)
 static const char *find_objection(const struct follower *f)
 {
     if (f->source.counts_us)
-        return "the source's synchronous_standby_names matches this server: change it to list only the "
-               "source's own standbys by name";
+        return "the source's synchronous_standby_names would make this server synchronous: change it to "
+               "list only the source's own standbys by name";
     if (f->source.system_id && f->h->sample.system_id && f->source.system_id != f->h->sample.system_id)
         return "the source's system identifier differs from that of the local data directory";
     return NULL;
@@ -397,7 +397,7 @@ static bool finish_following(struct follower *f, bool promoted)
     if ((promoted &&
          !(pg_process_note(h, "owes_roles", "1\n") && pg_process_note(h, "initialised", "1\n"))) ||
         !pg_process_note(h, FOLLOWER_NOTE_DONE, "1\n")) {
-        report_state(f, FOLLOW_WAITING, "could not write to state_dir");
+        report_state(f, FOLLOW_WAITING, "could not write to state_dir; check its free space and permissions");
         return false;
     }
     if (hand_path(mark, h->config->data_dir, PG_RESTORE_STANDBY_MARK))

@@ -173,7 +173,7 @@ static enum pg_outcome request_promotion(struct hand *h)
     if (o != OUTCOME_AGAIN)
         return o;
     if (!fence_page_arm(h->setup.page, h->setup.bell, h->goal.term, GUARD_MS))
-        return hand_fail(h, "the guard does not answer");
+        return hand_fail(h, "the guard process, which a primary requires for fencing, does not answer");
     o = hand_in_time(h);
     if (o != OUTCOME_AGAIN) {
         fence_page_disarm(h->setup.page, h->setup.bell);
@@ -181,8 +181,11 @@ static enum pg_outcome request_promotion(struct hand *h)
     }
     h->promote_asked = h->goal.term;
     hand_phase(h, PG_PROMOTING);
-    return pg_promote_signal(h) ? OUTCOME_AGAIN
-                                : hand_fail(h, "could not request the promotion: %s", strerror(errno));
+    return pg_promote_signal(h)
+               ? OUTCOME_AGAIN
+               : hand_fail(h,
+                           "could not create file \"promote\" in the data directory or signal PostgreSQL: %s",
+                           strerror(errno));
 }
 
 /* The control file says so when recovery has ended. */

@@ -191,8 +191,9 @@ static void repeat_reload(struct hand *h)
 static enum pg_outcome handle_void_reload(struct hand *h, const struct pg_seal_view *v)
 {
     if (h->seal.started_sealed)
-        return hand_fail(h, "primary_conninfo or restore_command is set although this standby must not "
-                            "receive WAL during a failover");
+        return hand_fail(
+            h, "could not stop receiving WAL for the failover: primary_conninfo or restore_command is still "
+               "set");
     hand_edit(h);
     if (v->received > h->sample.lsn)
         h->sample.lsn = v->received;

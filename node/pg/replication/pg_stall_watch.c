@@ -105,7 +105,8 @@ static void repair(struct hand *h, const struct pg_stall_facts *f, const char *c
     switch (pg_stall_judge(f)) {
     case STALL_WAIT: break;
     case STALL_RESTART:
-        log_event(LOG_LEVEL_WARNING, "replay_restarted", "restarting PostgreSQL to fetch its WAL again");
+        log_event(LOG_LEVEL_WARNING, "replay_restarted",
+                  "WAL replay is stuck: restarting PostgreSQL to fetch its WAL again");
         h->stall.restarted = h->stall.replayed;
         start_over(h, 0);
         pg_process_kill(h, KILL_MS);

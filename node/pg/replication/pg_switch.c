@@ -124,7 +124,7 @@ enum pg_outcome pg_switch_primary(struct hand *h)
         pg_process_reload(h);
     }
     if (!fence_page_arm(h->setup.page, h->setup.bell, h->goal.term, 1000))
-        return hand_fail(h, "the guard does not answer");
+        return hand_fail(h, "the guard process, which a primary requires for fencing, does not answer");
     if (h->goal.checkpoint)
         get_ready(h);
     if (atomic_load(&h->interrupt))

@@ -97,7 +97,7 @@ void pg_upstream_watch(struct hand *h)
         return;
     }
     pg_process_reload(h);
-    log_event(LOG_LEVEL_WARNING, "network_changed", "%s does not answer at %s: streaming WAL from %s instead",
-              s.upstream->name, hand_member_at(s.upstream, !s.way)->host,
-              hand_member_at(s.upstream, s.way)->host);
+    log_event(LOG_LEVEL_WARNING, "network_changed",
+              "%s does not answer at %s: streaming WAL from its other address, %s, instead", s.upstream->name,
+              hand_member_at(s.upstream, !s.way)->host, hand_member_at(s.upstream, s.way)->host);
 }

@@ -265,7 +265,8 @@ static bool write_hba(struct hand *h, const char *folder, const struct parameter
         n = pg_hba_add_rules(room, size, rules);
     free(adopted);
     bool ok = room && (n > 0 ? pg_config_file_write(h, folder, "pgmesh_hba.conf", room, n, err)
-                             : problem_fact(err, "the pg_hba lines are too long"));
+                             : problem_fact(err, "could not generate pgmesh_hba.conf: the pg_hba rules "
+                                                 "exceed the size limit"));
     if (ok && folder == h->config->data_dir)
         report_own_rules(h, room);
     free(room);
@@ -285,7 +286,8 @@ static bool write_ident(struct hand *h, const char *folder, struct problem *err)
     size_t n = room ? pg_config_ident(room, size, h->config, h->setup.members, h->setup.n_members, cert.name, own) : 0;
     free(own);
     bool ok = room && (n > 0 ? pg_config_file_write(h, folder, "pgmesh_ident.conf", room, n, err)
-                             : problem_fact(err, "the lines of pg_ident.conf are too long"));
+                             : problem_fact(err, "could not generate pgmesh_ident.conf: the user name maps "
+                                                 "exceed the size limit"));
     free(room);
     return ok;
 }

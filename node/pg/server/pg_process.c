@@ -280,7 +280,7 @@ bool pg_process_stop_foreign(struct hand *h, pid_t pid)
     if (fd < 0 || pg_process_server(h) != pid)
         return false;
     log_event(LOG_LEVEL_WARNING, "adopt",
-              "stopping the PostgreSQL server (process %d) that is to be adopted", (int)pid);
+              "stopping the PostgreSQL server (process %d) to restart it under the control of pgmesh", (int)pid);
     h->adopted_at = fence_now();
     kill(pid, SIGINT); /* fast shutdown */
     bool gone = false;
@@ -298,7 +298,7 @@ bool pg_process_check(struct hand *h, struct problem *err)
         "postgres", "initdb", "pg_basebackup", "pg_rewind", "pg_controldata", "psql", NULL};
     if (h->config->data_dir[0] != '/') {
         problem_fact(err, "no data directory is configured");
-        return problem_hint(err, "Set \"data_dir\".");
+        return problem_hint(err, "Set \"data_dir\" to the absolute path of the PostgreSQL data directory.");
     }
     char bin[FILE_PATH_SIZE];
     if (!pg_version_is_served(pg_install_version_of(h->config->data_dir), err))

@@ -206,7 +206,7 @@ static void drop_incomplete_rules(struct trial *t)
     if (roster_hba_read(rules, &t->asked))
         return;
     copy_rules(&t->asked, &t->taken);
-    note_refusal(t, HBA_RESULT_NAME, "the stored rules are incomplete");
+    note_refusal(t, HBA_RESULT_NAME, "the cluster-wide pg_hba rules stored on this member are incomplete");
 }
 
 /* The parts of the pg_hba rules are accepted together or not at all. */

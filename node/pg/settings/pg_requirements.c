@@ -80,10 +80,11 @@ bool pg_requirements_check_trial(struct hand *h, const char *folder, struct pg_r
     buffers += buffers / 32; /* and what is kept of each */
     if (wanted <= buffers + bears)
         return true;
-    problem_fact(err,
-                 "PostgreSQL would need %llu MB in addition to shared_buffers, which is more than half of "
-                 "the free memory",
-                 wanted - buffers);
+    problem_fact(
+        err,
+        "PostgreSQL would need %llu MB of shared memory in addition to shared_buffers, which is more than "
+        "half of the free memory",
+        wanted - buffers);
     return problem_hint(err, "Lower max_connections or max_locks_per_transaction.");
 }
 
@@ -151,7 +152,7 @@ static bool has_room(struct hand *h, const char *folder, const char *parameter, 
     if (there == 0 || !pg_requirements_ask(h, folder, parameter, r) ||
         strtoul(pg_run_last_line(r), NULL, 10) >= there)
         return true;
-    problem_fact(err, "PostgreSQL would not restart with %s = %s, because there are %u %s", parameter,
+    problem_fact(err, "PostgreSQL would fail to start with %s = %s, because there are %u %s", parameter,
                  pg_run_last_line(r), there, what);
     return false;
 }
@@ -164,7 +165,7 @@ bool pg_requirements_check_data(struct hand *h, const char *folder, struct pg_ru
         strcmp(pg_run_last_line(r), "logical") != 0) {
         problem_fact(
             err,
-            "PostgreSQL would not restart with wal_level = %s, because a logical replication slot exists",
+            "PostgreSQL would fail to start with wal_level = %s, because a logical replication slot exists",
             pg_run_last_line(r));
         return problem_hint(err, "Drop the slot first, or keep wal_level = logical.");
     }
@@ -196,7 +197,7 @@ bool pg_requirements_check(struct hand *h, const char *folder, struct pg_run *r,
         if (!needs[i].least || !pg_requirements_ask(h, folder, needs[i].name, r) ||
             strtoul(pg_run_last_line(r), NULL, 10) >= needs[i].least)
             continue;
-        problem_fact(err, "%s is %s, but this cluster needs %u", needs[i].name, pg_run_last_line(r),
+        problem_fact(err, "%s is %s, but this cluster needs %u or more", needs[i].name, pg_run_last_line(r),
                      needs[i].least);
         return problem_hint(
             err, "Set pg.%s = %u in node.conf. That overrides postgresql.conf, but not ALTER SYSTEM.",

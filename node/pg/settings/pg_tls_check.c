@@ -36,13 +36,17 @@ static void propose_name(const char *member, const char *names, struct problem *
 {
     size_t own = strlen(member), first = strcspn(names, " ");
     if (strncmp(names, member, own) == 0 && names[own] == '.')
-        problem_hint(err,
-                     "If the certificates of all servers follow this pattern, set pg_tls_names = "
-                     "%%m%.*s on all of them.",
-                     (int)(first - own), names + own);
+        problem_hint(
+            err,
+            "If the certificates of all servers are named after their member in the same domain, set "
+            "pg_tls_names = %%m%.*s on all of them.",
+            (int)(first - own), names + own);
     else
-        problem_hint(err, "Set pg_tls_names = %s:%.*s (and likewise for the others) on all database servers.",
-                     member, (int)first, names);
+        problem_hint(
+            err,
+            "Set pg_tls_names = %s:%.*s on all database servers, and add a MEMBER:NAME entry for each "
+            "other server.",
+            member, (int)first, names);
 }
 
 /* At one of its addresses. */
@@ -112,7 +116,7 @@ static bool check_client(const struct config *c, const struct files *f, struct p
                             c->user);
     if (is_open_to_others(c->pg_tls_key)) {
         problem_fact(err, "key file \"%s\" is readable by other users", c->pg_tls_key);
-        return problem_hint(err, "chmod 0600 %s", c->pg_tls_key);
+        return problem_hint(err, "Restrict access to the file: chmod 0600 %s", c->pg_tls_key);
     }
     if (!f->ca[0]) {
         problem_fact(err, "ssl_ca_file is empty, but pgmesh's roles log in with a certificate");

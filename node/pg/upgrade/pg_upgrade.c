@@ -217,7 +217,7 @@ static bool rehearse_schema(struct hand *h, const struct pg_upgrade_program *t, 
                             struct problem *err)
 {
     static const char hint[] = "If the new version rejects the schema, the upgrade fails after writes have "
-                               "stopped, and the old version resumes.";
+                               "stopped, and the old version is started again.";
     instant began = fence_now();
     enum pg_rehearsal result =
         survey->may_dump ? pg_upgrade_server_rehearse(h, t, fresh, run, err) : PG_REHEARSAL_LOCKED;
@@ -256,11 +256,12 @@ static bool make_ready(struct hand *h, const struct pg_upgrade_wish *w, struct p
     if (!pg_dir_prepare(h, &c, NULL, 0, 0, n->id))
         return problem_fact(err, "could not create \"%s\": %s", c.fresh, strerror(errno));
     if (!note_write(h, n) || !pg_upgrade_open_work(h, t, &work))
-        return problem_fact(err, "could not write to disk: %s", strerror(errno));
+        return problem_fact(err, "could not write the files for the upgrade: %s", strerror(errno));
     bool ok = pg_upgrade_check_space(&c, t->from, w->how == PG_UPGRADE_LINK, found, err) &&
               make_empty(h, t, &c, run, err) && pg_upgrade_settings_try(h, c.fresh, err) &&
               (pg_upgrade_ask_options(h, t, n->tables, run) ||
-               problem_fact(err, "could not read the settings: %s", pg_run_first_error(run)));
+               problem_fact(err, "could not read the settings of the old PostgreSQL version: %s",
+                            pg_run_first_error(run)));
     if (ok) {
         char logs[FILE_PATH_SIZE];
         hand_path(logs, h->config->state_dir, PG_UPGRADE_LOGS);
@@ -275,7 +276,8 @@ static bool make_ready(struct hand *h, const struct pg_upgrade_wish *w, struct p
     if (!ok || !pg_process_control_of(h, c.fresh, &control, err))
         return false;
     n->system_id = control.system_id;
-    return note_write(h, n) || problem_fact(err, "could not write to disk: %s", strerror(errno));
+    return note_write(h, n) ||
+           problem_fact(err, "could not write the files for the upgrade: %s", strerror(errno));
 }
 
 static bool find_kept(struct hand *h, struct note *n, json_t *found, struct problem *err)
@@ -286,7 +288,8 @@ static bool find_kept(struct hand *h, struct note *n, json_t *found, struct prob
         return false;
     json_object_set_new(found, "verified", json_boolean(verified));
     pg_upgrade_survey_back(h, n->kept, found);
-    return note_write(h, n) || problem_fact(err, "could not write to disk: %s", strerror(errno));
+    return note_write(h, n) ||
+           problem_fact(err, "could not write the files for the upgrade: %s", strerror(errno));
 }
 
 bool pg_upgrade_prepare(struct hand *h, const struct pg_upgrade_wish *w, struct json_t **found,
@@ -299,7 +302,7 @@ bool pg_upgrade_prepare(struct hand *h, const struct pg_upgrade_wish *w, struct 
     pg_upgrade_forget(h);
     bool ok = run && t && !note_read(h, &other);
     if (!ok)
-        problem_fact(err, "an upgrade is in progress");
+        problem_fact(err, "an upgrade is in progress on this host already; wait for it to finish");
     else
         ok = w->how == PG_UPGRADE_BACK ? find_kept(h, &n, *found, err)
                                        : make_ready(h, w, t, &n, *found, run, err);
@@ -429,10 +432,11 @@ static bool upgrade_data(struct hand *h, const struct note *n, const struct pg_d
              pg_upgrade_call(h, t, c->fresh, n->how == PG_UPGRADE_LINK, false, run, err);
         if (ok && n->how == PG_UPGRADE_LINK)
             give_control_back(h); /* until it is decided they may be wanted */
-        ok = ok && begin_timeline(h, c, stopped, run, err) &&
-             pg_upgrade_server_renew_slots(h, t, c->fresh, run, err) &&
-             (pg_upgrade_settings_carry(h, c->fresh) ||
-              problem_fact(err, "could not copy the settings: %s", strerror(errno)));
+        ok =
+            ok && begin_timeline(h, c, stopped, run, err) &&
+            pg_upgrade_server_renew_slots(h, t, c->fresh, run, err) &&
+            (pg_upgrade_settings_carry(h, c->fresh) ||
+             problem_fact(err, "could not copy the settings to the new data directory: %s", strerror(errno)));
         pg_upgrade_logs_keep(h, c->fresh, t->work, t->output);
         pg_dry_run_dir_remove(&work);
     }
@@ -481,7 +485,7 @@ enum pg_outcome pg_upgrade_run(struct hand *h)
         struct note made = n;
         made.step = NOTE_MADE;
         ok = ok && ((pg_dir_sync(&c) && note_write(h, &made)) ||
-                    problem_fact(&why, "could not write to disk: %s", strerror(errno)));
+                    problem_fact(&why, "could not write the files for the upgrade: %s", strerror(errno)));
     }
     if (!ok)
         forget_upgrade(h, &n);
@@ -533,8 +537,10 @@ enum pg_outcome pg_upgrade_settle(struct hand *h)
         pg_process_note(h, "swap", NULL);
         pg_process_note(h, "upgrade", NULL);
     } else {
-        log_event(LOG_LEVEL_WARNING, "upgrade_dropped",
-                  "keeping the current data, and removing the files prepared for the upgrade");
+        log_event(
+            LOG_LEVEL_WARNING, "upgrade_dropped",
+            "the upgrade was abandoned: keeping the current data, and removing the files prepared for the "
+            "upgrade");
         forget_upgrade(h, &n);
     }
     pg_process_look(h);

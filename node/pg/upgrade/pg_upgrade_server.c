@@ -114,7 +114,7 @@ enum pg_rehearsal pg_upgrade_server_rehearse(struct hand *h, const struct pg_upg
 bool pg_upgrade_server_renew_slots(struct hand *h, const struct pg_upgrade_program *t, const char *fresh,
                                    struct pg_run *run, struct problem *err)
 {
-    struct problem why = {.fact = "some are missing"};
+    struct problem why = {.fact = "some slots are missing from the upgraded data directory"};
     unsigned slots = pg_slot_files_count(fresh).logical;
     if (slots == 0 || (run_script(h, t, fresh, SLOTS, "slots", run, &why) == 0 &&
                        pg_slot_files_count(fresh).logical == slots))
