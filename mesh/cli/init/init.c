@@ -55,7 +55,8 @@ struct init {
 // clang-format off
 const struct option_row options_init[] = {
     [INIT_CLUSTER] = {"cluster", "NAME", "name of the cluster"},
-    [INIT_OUT] = {"out", "DIR", "directory to create; must be empty if it exists"},
+    [INIT_OUT] = {"out", "DIR", "directory in which to create the keys and one directory per member; must "
+                                "be empty if it exists"},
     [INIT_MEMBER] = {"member", "SPEC", "a member, as NAME,ROLE,SITE,ADDRESS[,...]; repeat the option for each member"},
     [INIT_MEMBERS] = {"members", "FILE", "read members from a file, one SPEC per line; # starts a comment"},
     [INIT_DURABILITY] = {"durability", "async|sync|strict",
@@ -67,10 +68,12 @@ const struct option_row options_init[] = {
     [INIT_RULE] = {"rule", "auto|majority|sites",
                    "how a quorum is counted. majority: more than half of all voters. sites: more "
                    "than half of the sites, each with a majority of its own voters. auto (default): "
-                   "sites if one of three sites has half of the voters, otherwise majority"},
+                   "use the sites rule if there are three sites and one has at least half of the voters, "
+                   "otherwise the majority rule"},
     [INIT_BOOTSTRAP] = {"bootstrap", "initdb|adopt|restore|follow",
-                        "source of the first primary's data: initdb (default), the existing data "
-                        "directory, a backup, or a server that is followed until \"pgmesh cutover\""},
+                        "source of the first primary's data: a new database (initdb, the default), an "
+                        "existing data directory (adopt), a backup (restore), or replication from another "
+                        "server until \"pgmesh cutover\" (follow)"},
     [INIT_ADOPT] = {"adopt", NULL,
                     "make the PostgreSQL server on this host the first primary, and copy its configuration"
                     " to every database server; if there are several, name one: --adopt 15/main"},
@@ -96,7 +99,8 @@ const struct option_row options_init[] = {
     [INIT_LEASE_MAX] = {"lease-max", "TIME", "largest value that the lease option in node.conf may have (default: 3s)"},
     [INIT_NO_VOTE] = {"no-vote", "NAME", "exclude this database server or witness from voting"},
     [INIT_NO_VOTE_FILE] = {"no-vote-file", NULL,
-                           "create the directories without vote files, for mounting into containers or keeping "
+                           "create the member directories without vote files, for mounting into containers "
+                           "or keeping "
                            "in images; the cluster then waits for \"pgmesh start\""},
     [INIT_SET] = {"set", "OPTION=VALUE", "set an option in every node.conf to which it applies"},
     [INIT_OPERATOR] = {"operator", "NAME", "name of the first operator (default: operator)"},
@@ -315,7 +319,8 @@ static void print_text(struct inspect *x, const struct init *in, const struct ma
     output_text(&x->out, 2, "Keep \"%s/root.key\" offline: anyone who has it%s can act as any member.",
                 p->out, made->passphrase ? " and its passphrase" : "");
     output_text(&x->out, 2,
-                "Commands are signed with the key in \"%s/operator\"%s; see pgmesh.conf there.", p->out,
+                "Commands are signed with the key in \"%s/operator\"%s. The file pgmesh.conf in that "
+                "directory configures the pgmesh command.", p->out,
                 made->operator_passphrase ? ", encrypted with the same passphrase" : "");
 }
 

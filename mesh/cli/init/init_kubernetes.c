@@ -87,7 +87,9 @@ void init_kubernetes_tell(struct output *out, const struct made *made, pid_t sta
     const char *folder = made->plan->out;
     char kube_namespace[PODS_NAMESPACE_SIZE];
     pods_find_namespace(c, kube_namespace);
-    output_text(out, 2, "Install the chart:");
+    output_text(out, 2,
+                "Install the Helm chart, replacing CHART with its location (packaging/kubernetes in "
+                "the pgmesh source):");
     output_blank(out);
     fprintf(out->to, "    helm install %s CHART --namespace %s --create-namespace --values %s\n", c->name,
             kube_namespace, next_steps_quote(text("%s/values.yaml", folder)));

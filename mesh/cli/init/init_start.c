@@ -46,8 +46,9 @@ int init_start_prepare(struct inspect *x, const struct cluster *c, struct door *
     if (code != EXIT_OK)
         return code;
     if (own == NULL)
-        return output_fail(&x->out, EXIT_REFUSED, "none of the members' addresses belongs to this host", NULL,
-                           "Run this on a member's host, or omit --start to create only the directories.");
+        return output_fail(
+            &x->out, EXIT_REFUSED, "none of the members' addresses belongs to this host", NULL,
+            "Run this on a member's host, or omit --start to create only the member directories.");
     return join_server_open(d, &own->mesh[0], &err) ? EXIT_OK : output_problem(&x->out, EXIT_REFUSED, &err);
 }
 
@@ -84,7 +85,7 @@ static void tell_rest(struct output *out, const struct cluster *c, const char *f
                 "To resume waiting for the other hosts with a new join token, run: pgmesh init --start "
                 "--out %s",
                 next_steps_quote(folder));
-    output_text(out, 0, "Or copy the remaining directories:");
+    output_text(out, 0, "Or install the remaining members by hand:");
     output_blank(out);
     next_steps_tell(out, rest, n);
 }

@@ -18,8 +18,8 @@ static int judge(const struct run *r, const char *url, struct problem *err)
         problem_fact(err, "the program curl is not installed");
         problem_hint(
             err,
-            "Install it (apt-get install curl), or create the directory with \"pgmesh member add\" and "
-            "copy it here.");
+            "Install it (apt-get install curl), or create this host's member directory with \"pgmesh member "
+            "add\" and copy it to this host.");
         return FETCH_IMPOSSIBLE;
     }
     if (r->status != 0 || r->output.lost > 0 || code < 100) {

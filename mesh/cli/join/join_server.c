@@ -54,7 +54,7 @@ bool join_server_open(struct door *d, const struct address *at, struct problem *
     join_server_close(d);
     return problem_hint(err, error == EADDRINUSE
                                  ? "Check whether a member is already using that port. To create only the "
-                                   "directories, omit --start."
+                                   "member directories, omit --start."
                                  : "The address must belong to this host.");
 }
 
@@ -173,7 +173,7 @@ json_t *join_server_answer(struct door *d, const json_t *request, const char *fr
         output_notice(
             out,
             text("%s requested the directory of %s, which %s has already fetched", from, g->name, g->from),
-            "Two hosts have the token. If one of them is not yours, stop here and create the cluster again.");
+            "Two hosts have the token. If one of them is not yours, press Ctrl-C and create the cluster again.");
         return build_refusal("another host has already fetched that member directory");
     }
     return send_bundle(d, g, taker, from, out);

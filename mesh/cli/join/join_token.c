@@ -118,8 +118,9 @@ static int open_answer(struct joining *g, const json_t *answer)
                 : output_fail(&g->x->out, EXIT_OTHER_CLUSTER,
                               "could not decrypt the downloaded member directory with this token",
                               "The download was modified in transit, or belongs to another token.",
-                              "Ask whoever invited this host to run pgmesh member remove NAME --root-key "
-                              "FILE.");
+                              "The token cannot be used again. Ask whoever invited this host to remove the "
+                              "member (pgmesh member remove NAME --root-key FILE) and to create a new "
+                              "invitation.");
 }
 
 static int fetch_folder(struct joining *g)
@@ -338,7 +339,7 @@ int join_by_word(struct inspect *x, const struct join *j, char *word)
     char *place = strchr(word, '@');
     g = (struct joining){.x = x, .j = j};
     if (place == NULL || !address_parse(&at, place + 1, strlen(place + 1), false))
-        return usage(x, "invalid join argument",
+        return usage(x, "the argument of \"pgmesh join\" is not of the form TOKEN@ADDRESS",
                      "Use TOKEN@ADDRESS, as printed by \"pgmesh init --start\". For a token from \"pgmesh "
                      "member invite\", use --from URL.");
     *place = '\0';

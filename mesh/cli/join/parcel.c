@@ -41,7 +41,8 @@ static bool append(uint8_t *to, size_t *n, const void *bytes, size_t more, struc
     if (more > INVITE_PARCEL_MAX - *n) {
         problem_fact(err, "the member directory is too large to be fetched with a token");
         problem_detail(err, "The maximum is %d bytes.", INVITE_PARCEL_MAX);
-        return problem_hint(err, "Create it with \"pgmesh member add --out DIR\", and copy it.");
+        return problem_hint(err, "Create the directory with \"pgmesh member add --out DIR\" instead, and "
+                                 "copy it to the new host.");
     }
     memcpy(to + *n, bytes, more);
     *n += more;

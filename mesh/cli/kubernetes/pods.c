@@ -86,7 +86,8 @@ bool pods_plan(struct plan *p, const char *kube_namespace, struct problem *err)
             problem_fact(err, "%s: an address cannot be specified for a database server in Kubernetes",
                          m->where);
             problem_detail(err, "Only a witness can be outside Kubernetes.");
-            return problem_hint(err, "Specify it as %s,database,%s.", m->name, m->site);
+            return problem_hint(err, "Specify the member without an address, as %s,database,%s.", m->name,
+                                m->site);
         }
         if (m->n_mesh == 0 && !plan_pod(p, m, kube_namespace, err))
             return false;

@@ -99,12 +99,17 @@ static int find_record(struct order *o, struct proof *p, const char *vouched)
         return code;
     if (ballot_epoch(p->shown.ballot) != cluster_reform(&o->cluster).epoch ||
         ballot_cmp(p->shown.ballot, o->cluster.attested.ballot) < 0)
-        return output_fail(&o->x->out, EXIT_REFUSED, "the member does not know the current cluster state",
+        return output_fail(&o->x->out, EXIT_REFUSED,
+                           "cannot compact the roster: the member that this "
+                           "command is connected to has an outdated cluster state",
                            NULL, "Run the command on the primary's host.");
     list_voters(voters, &o->cluster, &p->shown.record.voters);
     if (vouched != NULL && strcmp(vouched, voters) != 0)
         return output_fail(&o->x->out, EXIT_REFUSED, "--voters does not match the member's list of voters",
-                           text("The member lists %s.", voters), NULL);
+                           text("According to the member that this command is connected to, the voters are "
+                                "%s.",
+                                voters),
+                           NULL);
     if (ballot_cmp(p->shown.ballot, p->proven.ballot) == 0 ||
         (vouched != NULL && record_valid(&p->shown.record, &why)))
         return EXIT_OK;
@@ -169,7 +174,8 @@ void compaction_warn_of_hosts(struct order *o, const char *feature)
     if (has_hosts && !snapshot_exists(&o->roster))
         output_notice(
             &o->x->out, text("application hosts older than version 0.2 do not support %s", feature),
-            "Only running hosts are checked. Upgrade any that are switched off before they start again.");
+            "pgmesh can check the version of running application hosts only. Upgrade any that are switched "
+            "off before they start again.");
 }
 
 static int require_versions(struct order *o)

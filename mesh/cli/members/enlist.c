@@ -106,7 +106,7 @@ static void tell_next(struct order *o, const struct enlist *e, bool elsewhere)
     if (elsewhere)
         output_text(
             out, 2,
-            "Directory \"%s\" contains no secrets. Copy it to the host that has the key, and run "
+            "Directory \"%s\" contains no secrets. Copy it to the host that has the new member's key, and run "
             "there: pgmesh join --key FILE --folder DIR, then pgmesh-member add DIR --start",
             p->out);
     else
@@ -144,9 +144,9 @@ static char *read_pass(const struct enlist *e, enum role role, size_t *n, struct
 {
     if (e->like.folder != NULL)
         return inherit_read_pass(&e->like, role, n, err);
-    problem_fact(err, "a member with role %s needs the passwords of pgmesh's roles", cluster_role_name(role));
-    problem_hint(err, "Specify the directory of another database server with --like DIR, to copy its "
-                      "pg.pass.");
+    problem_fact(err, "a member with role %s needs the passwords of pgmesh's roles in PostgreSQL", cluster_role_name(role));
+    problem_hint(err, "Specify the member directory of an existing database server with --like DIR. The "
+                      "passwords are copied from its file pg.pass.");
     return NULL;
 }
 
@@ -295,7 +295,9 @@ static int hand_over(struct order *o, struct enlist *e)
     else
         output_text(out, 2, "%s is a member of cluster %s", m->name, o->cluster.name);
     bool open = find_place(&o->cluster, &at) ? join_server_open(&door, &at, &err)
-                                             : problem_fact(&err, "no member of the cluster is on this host");
+                                             : problem_fact(&err,
+                                                     "cannot offer a join token, because no member of the "
+                                                     "cluster is on this host");
     if (!open)
         output_problem(out, EXIT_REFUSED, &err);
     if (open) {

@@ -32,7 +32,9 @@ const struct option_row options_hosts[] = {
      "with \"key\": revoke the previous token; with --new, only the new token remains valid"},
     {"remove", NULL, "with \"key\": revoke all join tokens of the site"},
     {"set", "OPTION=VALUE", "with \"join\": set an option in host.conf, as for an observer; can be repeated"},
-    {"out", "DIR", "with \"join\": only write the directory, and start nothing"},
+    {"out", "DIR",
+     "with \"join\": write this host's configuration and key to DIR, instead of installing "
+     "and starting the pgmesh-hosts service"},
     {"local-port", "PORT",
      "with \"join\": port on localhost that always leads to the primary (0 disables "
      "it)"},
@@ -202,7 +204,8 @@ int command_hosts(struct inspect *x)
                      "host, \"hosts join TOKEN\".");
     if ((a.remove && (!key || a.new_key || a.revoke_former)) || (!key && (a.new_key || a.revoke_former)) ||
         (!join && (a.out || a.n_set > 0)) || (n > 0 && (a.state || a.after)) || (join && a.site))
-        return usage(x, "these options cannot be used together", NULL);
+        return usage(x, "these options cannot be used together",
+                     "\"pgmesh hosts --help\" shows which options belong to each subcommand.");
     return forget ? forget_relay(x)
            : key  ? hosts_key(x, &a)
            : join ? hosts_join(x, &a, x->argv[line])

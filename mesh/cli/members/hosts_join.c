@@ -303,8 +303,10 @@ static int find_service(struct joining *j)
 {
     char said[1024];
     if (geteuid() != 0)
-        return output_fail(&j->x->out, EXIT_PERMISSION, "only root may install a service", NULL,
-                           "Run this as root, or use --out DIR to create only the directory.");
+        return output_fail(&j->x->out, EXIT_PERMISSION, "only root may install the pgmesh-hosts service",
+                           NULL,
+                           "Run this as root, or use --out DIR to write this host's configuration to DIR "
+                           "without installing the service.");
     j->user = getpwnam("pgmesh");
     if (j->user == NULL || !call_tool("pgmesh-hosts", (const char *const[]){"--version", NULL}, said))
         return output_fail(&j->x->out, EXIT_REFUSED, "the program pgmesh-hosts is not installed", NULL,
@@ -326,7 +328,9 @@ static int start_service(struct joining *j)
         return EXIT_OK;
     return output_fail(
         &j->x->out, EXIT_REFUSED, text("could not start %s", service), *said ? said : NULL,
-        text("The directory \"%s\" is complete. See \"journalctl -u pgmesh-hosts\".", j->folder));
+        text("The configuration was written to \"%s\". See \"journalctl -u pgmesh-hosts\" for the cause, "
+             "fix it, and run the command again.",
+             j->folder));
 }
 
 /* Has a relay let us in, and told who the members are? */

@@ -136,7 +136,8 @@ void invitation_tell(struct order *o, struct invitation *v)
                                    until, "id", hex_text(v->ticket.id, HASH_SIZE), "token",
                                    v->token_file ? NULL : token));
     } else {
-        output_text(out, 2, "%s is a member of cluster %s, and can fetch its directory once from %s until %s",
+        output_text(out, 2, "%s is a member of cluster %s; its host can download the member directory from "
+                            "%s once, until %s",
                     v->ticket.name, o->cluster.name, v->keeper, until);
         output_blank(out);
         if (v->token_file != NULL)
@@ -221,8 +222,9 @@ static int find_waiting(struct order *o, const char *name, uint8_t id[static HAS
             &o->x->out, EXIT_UNKNOWN,
             text("there is no unused invitation for \"%s\" on %s", name, json_text(answer, "member")),
             "An invitation is stored only on the member on which it was created.",
-            "\"pgmesh member invite --list\" lists the invitations on this member. If the token has "
-            "been used, run \"pgmesh member remove NAME --root-key FILE\".");
+            "\"pgmesh member invite --list\" lists the invitations on this member. If the token has been "
+            "used, the host has already joined; to remove it, run \"pgmesh member remove NAME --root-key "
+            "FILE\".");
     json_decref(answer);
     return code;
 }

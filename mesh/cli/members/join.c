@@ -20,9 +20,10 @@ const struct option_row options_join[] = {
                    "fetch the member's directory from pgmesh-http at this URL; prompts for the token"},
     [JOIN_TOKEN_FILE] = {"token-file", "FILE", "file (mode 0600) or fd:N with the token (default: prompt)"},
     [JOIN_CA_FILE] = {"ca-file", "FILE", "CA certificates (PEM) for an https URL (default: the system's)"},
-    [JOIN_OUT] = {"out", "DIR", "where to create the fetched directory (default: the member's name)"},
+    [JOIN_OUT] = {"out", "DIR", "where to create the fetched member directory (default: the member's name)"},
     [JOIN_START] = {"start", NULL,
-                    "with --from, as root: install and start the member's service, and remove the directory"},
+                    "with --from, as root: install the fetched member directory as a service, start it, and "
+                    "remove the fetched copy"},
     [JOIN_MEMBER] = {"member", "NAME",
                      "with TOKEN@ADDRESS: which member this host is, if its addresses do"
                      " not identify it"},
@@ -53,7 +54,8 @@ static int make_request(struct inspect *x, const char *path, const char *request
                 "the key is in \"%s\" and must stay on this host; the signing request is in \"%s\"", path,
                 request);
     output_text(&x->out, 2,
-                "On the host with the root key: pgmesh member add SPEC --sign %s --root-key FILE --out "
+                "Copy the request to the host with the root key, and run there: pgmesh member add SPEC "
+                "--sign %s --root-key FILE --out "
                 "DIR",
                 request);
     return EXIT_OK;
@@ -161,8 +163,7 @@ int command_join(struct inspect *x)
         return usage(x, "--from cannot be used with --key, --request or --folder", NULL);
     if (token.token_file != NULL || token.ca_file != NULL || token.out != NULL || token.start)
         return usage(x, "--token-file, --ca-file, --out and --start require --from",
-                     "--from fetches a complete member directory, including the "
-                     "key.");
+                     "To join with a token, add --from URL. Otherwise omit these options.");
     if (path == NULL || (request == NULL) == (folder == NULL))
         return usage(x, "--key and either --request or --folder are required",
                      "To join with a token, use --from URL.");

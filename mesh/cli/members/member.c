@@ -103,7 +103,8 @@ int command_durability(struct inspect *x)
                              MEMBER_NONE);
     }
     if (n > 0 && strcmp(word[0], "sites") == 0)
-        return usage(x, "the number of sites must be 1 or 2", "pgmesh durability sites 1|2");
+        return usage(x, "the number of sites must be 1 or 2", "Use \"pgmesh durability sites 1\" or "
+                                                              "\"pgmesh durability sites 2\".");
     return usage(
         x, n == 1 ? text("invalid durability \"%s\"", word[0]) : "exactly one durability mode is required",
         "Specify async, sync, strict, near, any or \"sites 1|2\".");
@@ -146,7 +147,7 @@ static int vote(struct inspect *x, const char *name, const char *how, bool yes)
     bool on;
     if (!text_on_off(&on, how))
         return usage(x, text("invalid value \"%s\": must be on or off", how),
-                     "pgmesh member vote MEMBER on|off");
+                     "Use \"pgmesh member vote MEMBER on|off\".");
     int code = on ? EXIT_OK : warn_of_cost(x, name, false, yes);
     if (code != EXIT_OK)
         return code;
@@ -187,7 +188,7 @@ static int maintenance(struct inspect *x, const char *name, const char *how)
     bool on;
     if (!text_on_off(&on, how))
         return usage(x, text("invalid value \"%s\": must be on or off", how),
-                     "pgmesh member maintenance MEMBER on|off");
+                     "Use \"pgmesh member maintenance MEMBER on|off\".");
     int code = on_member(x, name, on ? COMMAND_REST : COMMAND_REST_END,
                          on ? "start maintenance of" : "end maintenance of");
     if (code == EXIT_OK && on && !await_left_set(x, name))
@@ -258,7 +259,7 @@ static int add(struct inspect *x, struct enlist *e, const char *spec)
         return output_problem(&x->out, EXIT_USAGE, &problem);
     if (e->start && (e->invitation.valid_s || e->sign != NULL || x->out.json))
         return usage(x, "--start works only with \"member add\"",
-                     "It cannot be used with --sign or --output json.");
+                     "Do not combine --start with \"member invite\", --valid, --sign or --output json.");
     if (e->plan.no_vote_file && (e->start || e->invitation.valid_s))
         return usage(x, "--no-vote-file cannot be used with --start or \"member invite\"", NULL);
     if (e->no_vote && !e->start)
@@ -366,7 +367,8 @@ static int take_out(struct inspect *x, const char *name)
     if (m != NULL && in_record(&order, m->member.id))
         return order_execute(&order, COMMAND_MEMBER_REMOVE, "remove", m->member.id);
     if (m != NULL)
-        output_tone(&x->out, TONE_FAINT, 2, "%s is not listed as a database server in the cluster state",
+        output_tone(&x->out, TONE_FAINT, 2, "%s is neither a voter nor a database server in the cluster "
+                                            "state, so the cluster state needs no change",
                     name);
     order_close(&order);
     return code;
@@ -380,13 +382,15 @@ static int removal(struct inspect *x, const char *name, const struct rootkey *ro
         code = take_out(x, name);
     if (code == EXIT_WAITS && root_key != NULL)
         output_notice(&x->out, "the member's certificate has not been revoked yet",
-                      "Run the same command again after it has been approved.");
+                      "After a second admin has approved the removal, run the command again with --root-key "
+                      "FILE to revoke the certificate.");
     if (code != EXIT_OK)
         return code;
     if (root_key->file != NULL)
         return enlist_revoke(&order, x, name, root_key);
     output_notice(&x->out, "the member's certificate is still valid: the member can connect, but cannot vote",
-                  "Use --root-key FILE to revoke the certificate as well.");
+                  "To lock the member out, run the command again with --root-key FILE, which revokes the "
+                  "certificate.");
     return EXIT_OK;
 }
 

@@ -20,7 +20,7 @@ static int addresses_read(struct inspect *x, struct cluster_member *m, const cha
         return output_problem(&x->out, EXIT_USAGE, &err);
     if (plan.members[0].n_values > 0)
         return usage(x, text("invalid address \"%s\"", plan.members[0].values[0].name),
-                     "Set the member's options in its node.conf.");
+                     "This command changes only addresses. Set the member's other options in its node.conf.");
     make_addresses(m, &plan.members[0]);
     return EXIT_OK;
 }
@@ -32,7 +32,9 @@ static int report_address(struct order *o, const char *name)
         output_json(
             out, json_pack("{s:s,s:s,s:s}", "cluster", o->cluster.name, "command", "member", "member", name));
     output_tone(out, TONE_GOOD, 2, "the new addresses of %s are being sent to all members", name);
-    output_text(out, 2, "They take effect when the services are reloaded. Reload %s first, then all others.",
+    output_text(out, 2,
+                "The new addresses take effect when the pgmesh services are reloaded. Reload the "
+                "service of %s first, then those of all other members.",
                 name);
     return EXIT_OK;
 }

@@ -135,7 +135,8 @@ static void print_persons(struct inspect *x, const json_t *answer)
         json_flag(answer, "two_persons")
             ? "Destructive commands require two admins (a failover with data loss, member remove, "
               "durability async)."
-            : "Destructive commands require one admin. Once there is a second admin, both admins must approve them.");
+            : "Destructive commands require one admin. By default, once the cluster has a second admin, one "
+              "admin submits such a command and another must approve it.");
 }
 
 static int list(struct inspect *x)
@@ -310,7 +311,7 @@ static int set_two_persons(struct inspect *x, const struct person *p)
         code = output_fail(
             &x->out, EXIT_REFUSED, "two-person approval requires at least two admins",
             text("There %s %d admin%s.", admins == 1 ? "is" : "are", admins, admins == 1 ? "" : "s"),
-            "Add another one first: pgmesh operator add NAME --role admin.");
+            "Add another admin first: pgmesh operator add NAME --role admin.");
     if (code == EXIT_OK && (code = rootkey_of(&order, &p->root, &root)) == EXIT_OK) {
         roster_sign_two_persons(line, &order.cluster, when, order.roster.version + 1, &root);
         if ((code = rootkey_tell_of_person(&order, line, &root)) == EXIT_OK)
@@ -446,7 +447,8 @@ static int check_order(struct order *o, const struct command *m)
     if (who == NULL || !right_reaches(who->member.role, right_role(m)) ||
         !sign_holds(m->signature, who->member.key, bytes, command_bytes(bytes, &o->cluster.id, m)))
         return output_fail(
-            &o->x->out, EXIT_REFUSED, "the first signature on the command is invalid",
+            &o->x->out, EXIT_REFUSED, "cannot approve the command: the signature of the operator who "
+                                      "submitted it is invalid",
             "The command was not signed by an operator who may run this command in this cluster.", NULL);
     if (m->who == o->who->member.id)
         return output_fail(&o->x->out, EXIT_PERMISSION, "permission denied: you cannot approve your own command",
@@ -473,7 +475,7 @@ int command_approve(struct inspect *x)
     if (option == ARGS_WORD || number == NULL || *number == '\0')
         return usage(x,
                      number == NULL ? "no command was specified" : text("unexpected argument \"%s\"", value),
-                     "Specify one number, as shown by \"pgmesh pending\".");
+                     "Specify the number of the command to approve, as shown by \"pgmesh pending\".");
     if ((code = order_look(&order, x)) != EXIT_OK)
         return code;
     if (parameter_approve_number(&order, number, &code)) {

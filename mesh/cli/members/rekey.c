@@ -39,8 +39,8 @@ static int ask_member(struct client *c, const char *name, struct request *q)
             &c->x->out, EXIT_REFUSED,
             text("this command is connected to member \"%s\" instead of \"%s\"", who, name),
             "A member creates its new key itself, so the command must run on its host.",
-            text("On that host, with --config or --control, run pgmesh member rotate %s --request FILE. "
-                 "Then sign the file here with --sign FILE.",
+            text("On that host, run pgmesh member rotate %s --request FILE, selecting the member with "
+                 "--config or --control. Then copy the file here, and repeat this command with --sign FILE.",
                  name));
     if (code == EXIT_OK &&
         (!json_hex(answer, "key", q->key, KEY_SIZE) || !json_hex(answer, "proof", q->proof, SIGNATURE_SIZE)))
@@ -136,7 +136,8 @@ static int write_request(struct inspect *x, const struct rekey *r)
                                        key, "request", r->request));
     output_text(&x->out, 2, "%s has created its new key; the signing request is in \"%s\" and is not secret",
                 r->name, r->request);
-    output_text(&x->out, 2, "On the host with the root key: pgmesh member rotate %s --sign %s --root-key "
+    output_text(&x->out, 2, "Copy the request to the host with the root key, and run there: pgmesh member "
+                            "rotate %s --sign %s --root-key "
                             "FILE",
                 r->name, r->request);
     return EXIT_OK;
@@ -199,8 +200,8 @@ static const struct cluster_member *target(struct order *o, const char *name, in
             output_fail(&o->x->out, EXIT_REFUSED, text("a rotation of the key of %s is in progress", name),
                         "The rotation finishes when every voter knows the new key and the member is "
                         "running.",
-                        "\"pgmesh members\" shows which members are down. Remove the vote of any that "
-                        "will stay down.");
+                        "\"pgmesh members\" shows which members are down. Start them, or run \"pgmesh "
+                        "member vote MEMBER off\" for any that will stay down.");
     return *code == EXIT_OK ? m : NULL;
 }
 

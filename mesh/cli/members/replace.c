@@ -68,7 +68,8 @@ static int check_cluster(struct order *o, const struct cluster_member *old, cons
     const struct view_member *primary = view_find(&o->view, o->view.primary);
     if (is_running(view_find(&o->view, name)))
         return output_fail(out, EXIT_REFUSED, text("cannot replace %s: it is running", name), NULL,
-                           text("%s first. To clone its data again, use \"pgmesh reinit\".",
+                           text("%s first. If you only want to clone its data again, use \"pgmesh reinit\" "
+                                "instead.",
                                 old->member.id == record->primary ? "Switch over and stop it" : "Stop it"));
     if (old->member.id == record->primary)
         return output_fail(
@@ -204,7 +205,7 @@ static int await_successor(struct order *o, const char *name)
         poll(NULL, 0, POLL_MS);
     }
     return output_fail(&o->x->out, EXIT_REFUSED, text("the replacement for %s is not up yet", name),
-                       "On its host, see journalctl -u 'pgmesh-*'.",
+                       "The new member's log may show why. On its host, see journalctl -u 'pgmesh-*'.",
                        "When \"pgmesh status\" shows it as up, repeat the command.");
 }
 
@@ -282,7 +283,7 @@ static int finish(struct order *o, const char *name, bool no_vote)
                       text("the new %s has been added, but removing the old member requires approval by a "
                            "second admin",
                            name),
-                      NULL);
+                      "After a second admin has approved the removal, repeat this command to finish.");
     if (code == EXIT_OK)
         output_tone(&o->x->out, TONE_GOOD, 2, "%s was replaced%s", name,
                     old.vote && !no_vote ? ", and is a voter" : "");

@@ -18,7 +18,8 @@ const struct option_row options_root[] = {
                                                          "(default: prompt)"},
     [ROOT_NEW] = {"new", "FILE", "rotate: where to write the new root key; must not exist"},
     [ROOT_NEW_PASSPHRASE_FILE] = {"new-passphrase-file", "FILE", "file with the new passphrase (default: prompt)"},
-    [ROOT_NO_PASSPHRASE] = {"no-passphrase", NULL, "do not encrypt the new file; only its permissions "
+    [ROOT_NO_PASSPHRASE] = {"no-passphrase", NULL, "do not encrypt the root key file that is written; only "
+                                                   "its permissions "
                                                    "protect it"},
     [ROOT_VOTERS] = {"voters", "NAME,...", "compact: list of the current voters; needed only if pgmesh cannot verify that list itself"},
     {NULL, NULL, NULL},

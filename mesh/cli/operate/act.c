@@ -117,8 +117,9 @@ static const char *propose_target(struct order *o, bool yes, int *code)
     if (yes || restart_agreed(o->x, text("Switch over from %s to %s?", o->view.primary, to)))
         return to;
     *code = isatty(STDIN_FILENO) && !o->x->out.json
-                ? output_fail(&o->x->out, EXIT_REFUSED, "nothing was changed", NULL,
-                              "Choose another standby with --to MEMBER.")
+                ? output_fail(&o->x->out, EXIT_REFUSED, "the switchover was not confirmed, so nothing was "
+                                                        "changed", NULL,
+                              "To switch over to a different standby, specify it with --to MEMBER.")
                 : usage(o->x, "no target was specified",
                         text("Specify the standby with --to MEMBER, or use --yes to switch over to the "
                              "best candidate, %s.",
@@ -159,7 +160,9 @@ int command_switchover(struct inspect *x)
     if (region != NULL && (to != NULL || at != NULL || cancel))
         return usage(x, "--region cannot be used with --to, --at or --cancel", NULL);
     if (cancel && (to != NULL || at != NULL))
-        return usage(x, "--cancel cannot be used with other arguments", "pgmesh switchover --cancel");
+        return usage(x, "--cancel cannot be used with other arguments",
+                "To cancel the scheduled switchover, run \"pgmesh switchover --cancel\" without --to or "
+                "--at.");
     if (cancel)
         return restart_cancel(&order, x);
     if (at != NULL)
@@ -279,7 +282,8 @@ int command_pause(struct inspect *x)
     if (permanent && *reason != '\0')
         return usage(x, "--permanent and --reason cannot be used together", NULL);
     if (strcmp(reason, PAUSE_PERMANENT) == 0)
-        return usage(x, "this --reason text is reserved for --permanent", NULL);
+        return usage(x, "this --reason text is reserved for --permanent",
+                     "Specify a different reason.");
     if (strlen(reason) >= TEXT_SIZE)
         return usage(x, "the reason is too long",
                      text("The text has %zu bytes, and the maximum is %d.", strlen(reason), TEXT_SIZE - 1));
