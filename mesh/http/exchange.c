@@ -98,8 +98,8 @@ static bool may(struct exchange *x, const char *why)
         return true;
     if (!h->tls && !x->local)
         return refuse_role(x, "tokens are accepted only over TLS or from this host",
-                           "The token would be sent unencrypted.",
-                           "Set http_tls_cert and http_tls_key.");
+                           "This request came from another host over an unencrypted connection.",
+                           "Set http_tls_cert and http_tls_key in node.conf, and connect with https.");
     if (role == TOKEN_NOBODY)
         return refuse_token(x, why != NULL ? why : "the request has no valid token");
     if (by_a_page(x))
@@ -114,7 +114,8 @@ static bool may(struct exchange *x, const char *why)
     return refuse_role(x,
                        x->request.user->certificate ? "this certificate's role does not permit the request"
                                                     : "this token's role does not permit the request",
-                       token_role_name(role), "The role is set in the http_tokens file.");
+                       token_role_name(role), "The role is set in the http_tokens file, and \"detail\" shows "
+                                              "yours. Ask for a role with more privileges.");
 }
 
 /* ---- what is asked ----------------------------------------------------------------------------------------------------- */

@@ -121,7 +121,7 @@ static bool read_tls(const struct config *c, struct server_options *o, struct pr
         return true;
     if (c->http_tls_cert[0] == '\0' || c->http_tls_key[0] == '\0') {
         problem_fact(err, "%s: only one of http_tls_cert and http_tls_key is set", c->file);
-        return problem_hint(err, "TLS needs both.");
+        return problem_hint(err, "TLS needs both. Set both options, or remove both to serve plain HTTP.");
     }
     o->http->tls = true;
     o->tls_cert = file_read(c->http_tls_cert, FILE_TEXT, FILE_TEXT_MAX, &n, err);
@@ -189,7 +189,7 @@ static bool check_ports(const struct config *c, struct problem *err)
     for (int i = 0; i < c->n_http_listen; i++)
         if (c->http_listen[i].port == 0) {
             problem_fact(err, "%s: \"http_listen\" has port 0, which is not valid", c->file);
-            return problem_hint(err, "The usual port is 8008.");
+            return problem_hint(err, "Specify a port from 1 to 65535. The usual port is 8008.");
         }
     return true;
 }

@@ -295,7 +295,7 @@ static bool claim(struct http *h, const struct request *r, struct reply *out, co
     struct order *o = h->order;
     if (h->signer == NULL)
         return refuse(out, 403, "commands are disabled on this server", "pgmesh-http has no operator key.",
-                      "Set http_operator_key, or use the pgmesh command.");
+                      "Set http_operator_key in node.conf, or use the pgmesh command instead of HTTP.");
     if (o->state != IDLE)
         return refuse(out, 409, "another command is in progress", o->deed, "Wait for that command to finish, "
                                                                            "and try again.");
@@ -367,7 +367,7 @@ static member_id find_target(struct http *h, const char *name, struct reply *out
         if (e.who != NULL)
             return e.who->id;
         refuse(out, 409, "no standby is eligible for promotion", e.blocked,
-               "Specify one with \"candidate\".");
+               "Fix the problem, or name a standby in the \"candidate\" field of the request.");
         return MEMBER_NONE;
     }
     /* h->cluster dates from the start of this process.  Since then, the name may have passed to a new member. */
@@ -451,7 +451,8 @@ bool order_switchover(struct http *h, const struct request *r, struct reply *out
                       "/failover/status shows the current state.");
     if (*leader != '\0' && strcmp(leader, h->snapshot.view.primary) != 0)
         return refuse(out, 409, "the member named in the request is not the current primary",
-                      h->snapshot.view.primary, "Check the current state before you try again.");
+                      h->snapshot.view.primary, "Set \"leader\" to the current primary, which \"detail\" names, "
+                                                "or check /cluster before you try again.");
     if (c.when != 0) {
         c.kind = COMMAND_SWITCHOVER_AT;
         if (!check_planned(h, out))
@@ -474,7 +475,8 @@ static bool check_loss(struct http *h, const struct request *r, struct reply *ou
         return true;
     return refuse(out, 400, "to allow data loss, \"cluster\" and \"term\" must be set to their current "
                             "values",
-                  "Nothing was done.", "/failover/status shows both.");
+                  "Nothing was done.", "Copy both values from /failover/status into the request, and send it "
+                                       "again.");
 }
 
 bool order_failover(struct http *h, const struct request *r, struct reply *out)

@@ -169,7 +169,8 @@ static void judge_reply(struct question *q, CURLcode code, char why[static 160])
     else if (status == 401 || status == 403)
         snprintf(why, 160, "the remote pgmesh-http requires a token: add one to the http_clusters file");
     else if (status == 404)
-        snprintf(why, 160, "the remote pgmesh-http is an older version");
+        snprintf(why, 160,
+                 "the remote pgmesh-http is an older version that cannot send an overview: upgrade it");
     else if (status == 503)
         snprintf(why, 160, "the remote pgmesh-http cannot reach its member");
     else if (status != 200 || q->text == NULL)

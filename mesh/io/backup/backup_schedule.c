@@ -33,7 +33,7 @@ bool backup_schedule_set_times(struct backup_schedule *s, bool every, const char
         return problem_fact(err, "\"%s\" is longer than %d bytes", when, BACKUP_WHEN_SIZE - 1);
     if (every && (ms < QUANTITY_S || ms > (long long)EVERY_MAX_DAYS * QUANTITY_D)) {
         problem_fact(err, "invalid interval \"%s\"", when);
-        return problem_hint(err, "Specify a time from 1s to %dd, such as 6h.", EVERY_MAX_DAYS);
+        return problem_hint(err, "Specify an interval between 1s and %dd, such as 6h.", EVERY_MAX_DAYS);
     }
     snprintf(s->when, sizeof s->when, "%s", when);
     s->every_s = (uint32_t)(ms / QUANTITY_S);

@@ -51,7 +51,7 @@ static const struct {
     [SLOTS] = {"slot_wal", false, false, "an inactive replication slot is retaining WAL"},
     [VACUUM] = {"slot_xmin", true, false,
                 "the replication slot of a disconnected standby prevents VACUUM from removing dead rows "
-                "(hot_standby_feedback): start that standby, or remove it"},
+                "(hot_standby_feedback): start that standby, or remove it from the cluster"},
     [CONFIGURATION] = {"configuration", false, false,
                        "PostgreSQL would not start again with its current configuration"},
     [RELOAD] = {"reload", false, false,
@@ -114,8 +114,8 @@ static void add_membership(json_t *list, const struct view *v, bool notes)
         const char *name = v->members[i].name;
         int length = (int)strcspn(name, "~");
         if (name[length] != '\0')
-            json_array_append_new(list, json_string(text("a member replacement is not finished: if the "
-                                                         "command is no longer running, repeat \"pgmesh "
+            json_array_append_new(list, json_string(text("a member replacement is not finished: unless it is "
+                                                         "still running, finish it by repeating \"pgmesh "
                                                          "member replace %.*s\"",
                                                          length, name)));
     }
@@ -140,10 +140,10 @@ json_t *status_warnings_list(const struct view *v, bool notes)
     for (int i = 0; i < v->n && !notes && strcmp(v->durability, "strict") == 0 && !v->joint; i++)
         if (v->members[i].in_sync && !v->members[i].confirms)
             json_array_append_new(
-                list,
-                json_string(text("%s is synchronous despite confirms = off, because "
-                                 "strict durability requires it while too few other standbys are available",
-                                 v->members[i].name)));
+                list, json_string(
+                          text("%s is synchronous despite confirms = off, because too few other standbys are "
+                               "available for strict durability",
+                               v->members[i].name)));
     return list;
 }
 

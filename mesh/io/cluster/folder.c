@@ -68,7 +68,8 @@ static bool check_certificate(const struct folder *f, struct problem *err)
             problem_fact(err, "\"%s\" is an old key of member \"%s\"", f->config.key_file, f->config.member);
             problem_detail(err, "The key was rotated. The current key is in file \"member.key\" in the "
                                 "state directory.");
-            return problem_hint(err, "If the state directory is lost, use \"pgmesh member replace\".");
+            return problem_hint(err, "Restore that file. If the state directory is lost, use \"pgmesh member "
+                                     "replace\".");
         }
     if (!certified(m, &f->key)) {
         problem_fact(err, "\"%s\" is not the key of member \"%s\"", f->config.key_file, f->config.member);
@@ -154,7 +155,8 @@ bool config_check_cluster(const struct config *c, const struct cluster *cluster,
     }
     if (c->core.lease_ms > cluster->first.lease_ms_max) {
         problem_fact_at(err, c->file, 0, "\"lease\" is longer than the cluster allows");
-        return problem_detail(err, "The lease is %u ms, and the cluster's maximum is %u ms.", c->core.lease_ms,
+        return problem_detail(err, "The lease is %u ms, and the cluster's maximum is %u ms. Lower \"lease\" to "
+                                   "that value or less.", c->core.lease_ms,
                               cluster->first.lease_ms_max);
     }
     if (c->n_listen == 0 && m->n_mesh == 0) {

@@ -351,7 +351,8 @@ static bool read_admins_line(struct reading *in, const struct roster_line *line,
     if (line->version > (door ? doors_version(in->r) : parameters_version(in->r)) + PARAMETERS_AHEAD_MAX)
         return bad(in, "the version number of a roster entry signed by an admin is too far ahead of the current "
                        "version",
-                   "Such a high version number would prevent later roster entries from replacing this entry.");
+                   "The entry was rejected, because its version number would prevent later changes from "
+                   "replacing it.");
     if (!admins_line_holds(in->c, line, in->r->judges, &why, &detail))
         return bad(in, why, detail);
     bool good = take(in, line, NULL, NULL);

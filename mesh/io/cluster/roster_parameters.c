@@ -212,19 +212,23 @@ bool parameter_line_holds(const struct cluster *c, const struct roster_line *lin
         return refuse_line(why, detail, "malformed entry for a cluster-wide parameter", NULL);
     if ((l.who != MEMBER_NONE && !may_set(cluster_member(c, l.who), judges)) ||
         (l.second != MEMBER_NONE && (l.second == l.who || !may_set(cluster_member(c, l.second), judges))))
-        return refuse_line(why, detail, "a parameter was set by an operator without permission",
-                           "The admin role is required.");
+        return refuse_line(why, detail,
+                           "rejected a parameter change that was signed by an operator without "
+                           "permission",
+                           "The admin role is required. Ask an admin to make this change.");
     put_words(words, &l);
     if (!hex_get(signature, SIGNATURE_SIZE, strchr(line->text, ' ') + 1, SIGNATURE_DIGITS) ||
         !signature_holds(c, l.who, signature, line->version, words) ||
         (l.second != MEMBER_NONE && !signature_holds(c, l.second, l.second_signature, line->version, words)))
-        return refuse_line(why, detail, "the signature on a parameter is invalid",
-                           "The line was modified, or belongs to another cluster.");
+        return refuse_line(
+            why, detail, "rejected a parameter change because its signature is invalid",
+            "The roster entry was modified after it was signed, or belongs to another cluster.");
     /* Released versions let one admin unset anything, and all members must take the same lines.  A snapshot has voided those. */
     bool compacted = c->attested.n_voters > 0;
     if (judges && !waits && (l.has_value || compacted) && parameter_lacks_approval(c, &l))
         return refuse_line(why, detail,
-                           "a parameter that requires two-person approval was changed by one admin",
+                           "rejected a parameter change that requires two-person approval but was signed by "
+                           "only one admin",
                            "Two admins must approve the change.");
     return true;
 }

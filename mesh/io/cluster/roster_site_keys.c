@@ -152,12 +152,16 @@ bool door_line_holds(const struct cluster *c, const struct roster_line *line, bo
         return refuse_line(why, detail, "malformed site key entry", NULL);
     const struct cluster_member *m = cluster_member(c, door.who);
     if (door.who != MEMBER_NONE && (!m || m->member.role != ROLE_ADMIN || (judges && m->member.revoked)))
-        return refuse_line(why, detail,
-                           "a site's key for application hosts was set by an operator without permission",
-                           "The admin role is required.");
+        return refuse_line(
+            why, detail,
+            "rejected a change to a site's key for application hosts, because it was signed by "
+            "an operator without permission",
+            "The key is unchanged. Only an admin can run \"pgmesh hosts key\" to change it.");
     return signature_holds(c, line, m ? m->member.key : c->root) ||
-           refuse_line(why, detail, "the signature on a site's key for application hosts is invalid",
-                       "The line was modified, or belongs to another cluster.");
+           refuse_line(why, detail,
+                       "rejected a change to a site's key for application hosts, because its "
+                       "signature is invalid",
+                       "The roster entry was modified after it was signed, or belongs to another cluster.");
 }
 
 uint64_t doors_version(const struct roster *r)

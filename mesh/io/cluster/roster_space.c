@@ -171,7 +171,7 @@ bool roster_space_explain(enum roster_limit limit, struct problem *err)
         problem_fact(err, "the roster is full");
         problem_detail(err,
                        "The roster is the signed list of members, operators and parameters, and is "
-                       "limited to %d kB. Keys can still be revoked.",
+                       "limited to %d kB. Keys can still be revoked while it is full.",
                        ROSTER_FRAME_MAX / 1024);
         return problem_hint(err, "Remove operators or unset parameters that are no longer needed, and run "
                                  "\"pgmesh root compact\".");
@@ -181,9 +181,9 @@ bool roster_space_explain(enum roster_limit limit, struct problem *err)
                        "The cluster can store %d parameter names in %d kB. Parameters that were unset "
                        "still count.",
                        ROSTER_PARAMETERS_MAX, ROSTER_PARAMETERS_TEXT / 1024);
-        return problem_hint(err,
-                            "Run \"pgmesh root compact\" to reclaim the space of unset parameters, or set "
-                            "this one in each server's node.conf: pg.NAME = VALUE.");
+        return problem_hint(
+            err, "Run \"pgmesh root compact\" to reclaim the space of unset parameters, or set this "
+                 "parameter in each server's node.conf: pg.NAME = VALUE.");
     case ROSTER_LIMIT_SITES:
         problem_fact(err, "too many site keys");
         problem_detail(err, "The cluster can store keys for at most %d sites.", HOST_SITES_MAX);

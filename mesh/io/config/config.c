@@ -337,7 +337,8 @@ static bool check_follow(const struct config *c, struct problem *err)
     if (from[0] || c->restore_from[0])
         return true;
     problem_fact_at(err, c->file, 0, "\"bootstrap = follow\" requires \"follow_from\" or \"restore_from\"");
-    return problem_hint(err, "Specify a connection string, or a base backup and pg.restore_command.");
+    return problem_hint(err, "Set follow_from to a connection string for the server to replicate from, or set "
+                             "restore_from to a base backup and also set pg.restore_command.");
 }
 
 static bool check_restore(const struct config *c, struct problem *err)
@@ -382,7 +383,8 @@ static bool check_tls(const struct config *c, struct problem *err)
                     c->pg_tls_ca[0] ? "pg_tls_ca"
                     : cert          ? "pg_tls_cert"
                                     : "pg_tls_names");
-    return problem_hint(err, "Set pg_tls = verify-full. Otherwise no certificate is verified.");
+    return problem_hint(err, "Set pg_tls = verify-full, or remove this option. Otherwise no certificate is "
+                             "verified.");
 }
 
 /* What no single option can say. */

@@ -133,7 +133,7 @@ bool config_check_parameters(const struct config *c, struct problem *err)
         }
         if (strcasecmp(name, "wal_level") == 0 && strcasecmp(c->parameters[i].value, "minimal") == 0) {
             problem_fact(err, "parameter \"pg.wal_level\" cannot be \"minimal\"");
-            problem_detail(err, "%s: standbys need at least \"replica\".", c->file);
+            problem_detail(err, "%s: standbys need at least \"replica\". Use \"replica\" or \"logical\".", c->file);
             return false;
         }
         bool on = false;

@@ -131,7 +131,8 @@ bool hba_rule_check_shared(const char *rule, struct problem *err)
 {
     static const char *const roles[] = {"pgmesh", "pgmesh_replication", "pgmesh_rewind", "pgmesh_observer",
                                         NULL};
-    static const char own_file[] = "Put this rule into each server's pg_hba_file.";
+    static const char own_file[] =
+        "Put this rule into the file that pg_hba_file names in each server's node.conf.";
     const char *fields[FIELDS_READ];
     size_t n = strlen(rule);
     if (!hba_rule_check(rule, err))
@@ -153,8 +154,8 @@ bool hba_rule_check_shared(const char *rule, struct problem *err)
                            "backslash.",
                            err);
     if (names_file(rule))
-        return refuse_rule(rule, "a cluster-wide rule cannot refer to a file", "List the names in the rule.",
-                           err);
+        return refuse_rule(rule, "a cluster-wide rule cannot refer to a file",
+                           "List the names in the rule itself, instead of referring to a file with @.", err);
     if (split_fields(rule, fields) > FIELD_USER && lists_any(fields[FIELD_USER], roles))
         return refuse_rule(rule, "a cluster-wide rule cannot apply to pgmesh's own roles",
                            "pgmesh's own rules for these roles take precedence. To allow "

@@ -87,7 +87,8 @@ bool host_credentials_read(const char *path, struct host_door *d, struct problem
     memset(d, 0, sizeof *d);
     if (!text)
         return err->hint[0] ? false
-                            : problem_hint(err, "Join with the token that \"pgmesh hosts key\" prints.");
+                            : problem_hint(err, "Run \"pgmesh hosts join\" on this host, with the token that "
+                                                "\"pgmesh hosts key\" prints.");
     bool good = strcmp(next_line(&rest), heading) == 0;
     for (char *line; good && (line = next_line(&rest));) {
         number++;
@@ -97,7 +98,8 @@ bool host_credentials_read(const char *path, struct host_door *d, struct problem
     free(text);
     if (!good) {
         problem_fact_at(err, path, number, "the file was not written by \"pgmesh hosts join\"");
-        return problem_hint(err, "Join again with the token that \"pgmesh hosts key\" prints.");
+        return problem_hint(err, "Run \"pgmesh hosts join\" again, with the token that \"pgmesh hosts key\" "
+                                 "prints.");
     }
     return seen == 0x1f || problem_fact_at(err, path, 0,
                                            "the file lacks one of the required lines: cluster, root, site, "

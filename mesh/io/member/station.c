@@ -348,12 +348,13 @@ static void submit(struct station *s, control_client client, const char *hex, in
     int64_t age_s = clock_wall_us() / 1000000 - (int64_t)(command.id >> 32); /* command_sign.h */
     if (command.approved && (age_s > APPROVAL_S || age_s < -APPROVAL_S)) {
         refuse(s, client, "the time limit for approving the command has expired",
-               "The second admin must approve within minutes. Run the original command again.", now);
+               "The second admin must approve within 15 minutes. Run the original command again.", now);
         return;
     }
     struct awaited *a = await(s, command.id, client);
     if (a == NULL) {
-        refuse(s, client, "too many commands are in progress", NULL, now);
+        refuse(s, client, "too many commands are in progress", "The command was not run. Try again in a "
+                                                               "moment.", now);
         return;
     }
     memcpy(before, s->core->rejected, sizeof before);
