@@ -10,19 +10,32 @@
 #include <sys/socket.h>
 #include <sys/timerfd.h>
 
-enum { BATCH_NS = 250 * 1000, NEARBY_RTT_US = 100, NEARBY_BUFFER_BYTES = 256 * 1024 };
+enum { BATCH_NS = 250 * 1000, NEARBY_RTT_US = 100, NEARBY_WINDOW_BYTES = 512 * 1024 };
 
-/* A sender that is briefly stopped by a full window joins its pieces into large packets, which saves it much
- * of its work.  The kernel would instead enlarge the window without need.  A distant sender does need a large
- * window to fill the path, so only a nearby one is limited. */
-void batch_limit_window(const struct endpoint *e)
+static bool is_nearby(int fd)
 {
-    static const int bytes = NEARBY_BUFFER_BYTES;
     struct tcp_info info = {.tcpi_min_rtt = UINT32_MAX};
     socklen_t size = sizeof info;
-    if (getsockopt(e->watch.fd, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 &&
-        info.tcpi_min_rtt < NEARBY_RTT_US)
-        setsockopt(e->watch.fd, SOL_SOCKET, SO_RCVBUF, &bytes, sizeof bytes);
+    return getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 && info.tcpi_min_rtt < NEARBY_RTT_US;
+}
+
+/* A sender that is briefly stopped by a full window joins its pieces into large packets, which saves it much
+ * of its work.  The kernel would instead keep enlarging the window.  A distant sender needs that to fill the
+ * path, so only a nearby one is limited.
+ *
+ * A buffer is never made smaller, because data within a window that was already offered would be dropped.
+ * Older kernels do not adapt the window to a new buffer size, so both are set. */
+void batch_limit_window(struct endpoint *e)
+{
+    static const int window = NEARBY_WINDOW_BYTES,
+                     half = NEARBY_WINDOW_BYTES / 2; /* SO_RCVBUF doubles its value */
+    int fd = e->watch.fd, present;
+    socklen_t size = sizeof present;
+    e->window_decided = true;
+    if (!is_nearby(fd) || getsockopt(fd, SOL_SOCKET, SO_RCVBUF, &present, &size) != 0 || present > window)
+        return;
+    setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &half, sizeof half);
+    setsockopt(fd, IPPROTO_TCP, TCP_WINDOW_CLAMP, &window, sizeof window);
 }
 
 /* If there is no timer or no free slot, the stream is simply forwarded as it arrives. */

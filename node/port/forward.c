@@ -127,11 +127,10 @@ static void tune_stream(struct port *p, struct endpoint *from, struct endpoint *
     uint64_t moved = from->streamed - before;
     if (moved > 0)
         to->streamed = 0;
-    if (from->streamed < STREAM_BYTES)
-        return;
-    if (before < STREAM_BYTES)
+    if (from->streamed >= SHORT_BYTES && !from->window_decided) /* before the kernel has enlarged it */
         batch_limit_window(from);
-    if (!from->readable && moved >= STREAM_PIECE_BYTES && moved < BULK_BYTES)
+    if (from->streamed >= STREAM_BYTES && !from->readable && moved >= STREAM_PIECE_BYTES &&
+        moved < BULK_BYTES)
         batch_start(p, from);
 }
 

@@ -8,7 +8,8 @@
 enum {
     SLOW_QUERY_MS = 5000, /* a request older than this was probably a long query, not a victim of the fault */
     RECONNECT_MS = 1000,  /* a client that takes longer to come back was not waiting for the primary */
-    RETRY_MS = 30000      /* a failed attempt within this time of the last one belongs to the same outage */
+    STUCK_MS = 500,       /* a connection that has waited this long shows that the primary is out of reach */
+    RETRY_MS = 30000      /* such a connection within this time of the last one belongs to the same outage */
 };
 
 void outage_note_change(struct port *p)
@@ -41,7 +42,7 @@ void outage_note_waiting(struct port *p, const struct connection *c)
         return;
     if (o->dialed_at == 0)
         o->dialed_at = c->since;
-    if (o->measuring && p->primary && p->primary->error != 0 && c->since - o->ready_at <= RETRY_MS)
+    if (o->measuring && p->now - c->since >= STUCK_MS && c->since - o->ready_at <= RETRY_MS)
         o->ready_at = p->now;
 }
 

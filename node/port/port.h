@@ -29,11 +29,12 @@ struct watch {
 struct endpoint {
     struct watch watch;
     bool readable, writable;
-    bool hung_up;  /* the peer has closed; data may still be unread */
-    bool broken;   /* nothing can be sent to it any more */
-    bool finished; /* nothing more will be read from it */
-    bool bulk;     /* the last read filled its buffer */
-    bool batching; /* arriving bytes raise no event until the batch timer expires */
+    bool hung_up;        /* the peer has closed; data may still be unread */
+    bool broken;         /* nothing can be sent to it any more */
+    bool finished;       /* nothing more will be read from it */
+    bool bulk;           /* the last read filled its buffer */
+    bool batching;       /* arriving bytes raise no event until the batch timer expires */
+    bool window_decided; /* batch_limit_window() has been called */
     bool is_unix;
     uint16_t unsent_at, unsent_end;
     uint8_t *unsent;   /* read from this socket and not yet accepted by the other one */
@@ -158,7 +159,7 @@ void outage_note_connected(struct port *p, const struct connection *c);
 
 /* batch.c */
 void batch_init(struct port *p);
-void batch_limit_window(const struct endpoint *e);
+void batch_limit_window(struct endpoint *e);
 void batch_start(struct port *p, struct endpoint *e);
 void batch_end_all(struct port *p);
 

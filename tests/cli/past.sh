@@ -19,6 +19,11 @@ for width in 30 50 80; do
     longest=$(COLUMNS=$width "$pgmesh" history "${conf[@]}" | wc -L)
     verdict "history fits $width columns" [ "$longest" -le "$width" ]
 done
+cp live/wit1/state/journal whole-journal
+grep -v ' +outage ' whole-journal >live/wit1/state/journal
+run history "${conf[@]}"
+verdict 'an outage that no host measured is not guessed' grep -Eq '^ +2 .*db1 → db2 .*not measured' <<<"$out"
+cat whole-journal >live/wit1/state/journal
 order='2026-11-21T12:40:00.000000Z event 2 +order anna (an admin) orders: pause, reason "moving racks"'
 echo "$order" >>live/wit1/state/journal
 expect 'orders' 0 '' history --orders "${conf[@]}"
@@ -74,6 +79,9 @@ verdict 'how long each phase took' grep -q 'collect seals 0.019 | vote 0.006 | p
 verdict 'why not the other' grep -q '^  skipped  db3 was not chosen' <<<"$out"
 run "${why[@]}" --output json
 holds 'measured' '.valid and .measured.outage_ms == 782 and .measured.nothing_lost_proven and .measured.phases.promote_ms == 88'
+jq 'del(.. | objects | select(.name == "+outage"))' "$saved/why.json" >unmeasured.json
+run why --from unmeasured.json --cluster-file "$saved/cluster"
+verdict 'why says when no host measured the outage' grep -q 'the outage was not measured' <<<"$out"
 expect 'an incident report' 0 '' "${why[@]}" --report
 verdict 'with real RTO and RPO' [ "$(grep -c '^| [A-Za-z ]* (R[TP]O) | .*\(0.78 s without a primary, measured by app\|proven by the seals\)' <<<"$out")" = 2 ]
 verdict 'every table row is whole' [ -z "$(grep '^|' <<<"$out" | sed 's/\\|//g' | grep -v '|$')" ]

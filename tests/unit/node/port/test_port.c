@@ -6,6 +6,7 @@
 
 #include <check.h>
 #include <errno.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -295,9 +296,9 @@ START_TEST(outage_lasts_while_the_new_primary_is_out_of_reach)
     advance_clock(WAIT_MS / 2);
     expect_error(refused, "C57P03", "db2");
     ck_assert(listen(servers[DB2], 16) == 0);
-    advance_clock(500);
+    advance_clock(_i == 0 ? 500 : 20000); /* a client that comes much later was not waiting */
     open_session(false, DB2);
-    ck_assert_uint_eq(port.report.outage_ms, 700 + WAIT_MS + 500);
+    ck_assert_uint_eq(port.report.outage_ms, 700 + WAIT_MS + (_i == 0 ? 500 : 0));
 }
 
 START_TEST(waiting_client_gets_57p03_with_the_reason)
@@ -462,6 +463,7 @@ static void stream_until_batched(struct session s)
     enum { PIECE = 10000, PIECES_MAX = 1000 };
     static uint8_t bytes[PIECE];
     size_t sent = 0, got = 0;
+    ck_assert(setsockopt(s.backend, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int)) == 0);
     for (int turns = 0; port.n_batched == 0 || got < sent; turns++) {
         ck_assert(sent < (size_t)PIECE * PIECES_MAX && turns < 1000 * TURNS_MAX);
         if (got == sent)
@@ -500,6 +502,20 @@ START_TEST(batching_delays_only_its_stream_and_delivers_the_end)
     ck_assert_int_eq(port.n_batched, 0);
 }
 
+START_TEST(large_receive_buffer_is_never_reduced)
+{
+    int before, after;
+    socklen_t size = sizeof before;
+    start_with_db1();
+    struct session s = open_session(false, DB1);
+    int fd = TAILQ_FIRST(&port.open)->upstream.watch.fd;
+    ck_assert(setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &(int){1 << 20}, sizeof(int)) == 0);
+    ck_assert(getsockopt(fd, SOL_SOCKET, SO_RCVBUF, &before, &size) == 0);
+    stream_until_batched(s);
+    ck_assert(getsockopt(fd, SOL_SOCKET, SO_RCVBUF, &after, &size) == 0);
+    ck_assert_int_ge(after, before);
+}
+
 START_TEST(new_primary_resets_a_stream_during_its_batch)
 {
     start_with_db1();
@@ -522,7 +538,7 @@ int main(void)
     tcase_add_test(t, forwarder_exits_when_unused_after_a_clean_stop);
     tcase_add_test(t, idle_host_reports_no_outage);
     tcase_add_test(t, closed_session_is_not_the_start_of_an_outage);
-    tcase_add_test(t, outage_lasts_while_the_new_primary_is_out_of_reach);
+    tcase_add_loop_test(t, outage_lasts_while_the_new_primary_is_out_of_reach, 0, 2);
     tcase_add_test(t, waiting_client_gets_57p03_with_the_reason);
     tcase_add_test(t, server_that_is_starting_up_is_tried_again);
     tcase_add_test(t, full_port_refuses_clearly_and_still_passes_cancel_requests);
@@ -532,6 +548,7 @@ int main(void)
     tcase_add_test(t, readers_prefer_the_local_site_and_leave_an_unfit_standby_when_idle);
     tcase_add_loop_test(t, slow_reader_stops_the_sender_and_loses_nothing, 0, 2);
     tcase_add_loop_test(t, batching_delays_only_its_stream_and_delivers_the_end, 0, 2);
+    tcase_add_test(t, large_receive_buffer_is_never_reduced);
     tcase_add_test(t, new_primary_resets_a_stream_during_its_batch);
     suite_add_tcase(suite, t);
     SRunner *runner = srunner_create(suite);
