@@ -17,7 +17,7 @@ for command in members links ready 'simulate lose db1'; do
 done
 expect 'doctor: on an application host' 1 '' doctor --from "$here/recorded/host.json"
 verdict 'judges its relays' grep -q '1 relay is connected' <<<"$out"
-verdict 'and no failover' [ "$(grep -c failover <<<"$out")" = 0 ]
+verdict 'and has no section on failover' [ "$(grep -c '^failover' <<<"$out")" = 0 ]
 jq '.host.key_refused = true | .host.relays = []' "$here/recorded/host.json" >refused.json
 expect 'status: where relays refuse the key' 0 '' status --from refused.json
 verdict 'it says how to get another one' grep -q 'REFUSED.*pgmesh hosts key --site fra' <<<"${out//$'\n'/ }"

@@ -43,7 +43,7 @@ expect '... and tells the size' says dry 'data: '
 expect '... and has left nothing' eval '[ ! -e "$work/db1/data.new" ] && [ ! -e "$work/mesh/db1/state/hand.upgrade" ]'
 install -D /dev/null "$work/db1/data.new/precious"
 expect "somebody else's data.new is refused" not upgrade foreign --to "$new" --dry-run
-expect '... by name' says foreign 'data.new" exists'
+expect '... by name' says foreign 'data.new" already exists'
 expect '... and left alone' rm "$work/db1/data.new/precious"
 rmdir "$work/db1/data.new"
 expect 'a version that no host has is refused' not upgrade none --to 39 --dry-run
