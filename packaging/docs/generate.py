@@ -60,7 +60,8 @@ def format_text(text: str) -> str:
     parts = re.split(r"(`[^`]*`)", text)
     for i in range(0, len(parts), 2):
         part = re.sub(r"([*<|])", r"\\\1", parts[i])
-        part = re.sub(r"(?<![^\s(])([a-z]+(?:_[a-z]+)+|--[a-z]+(?:-[a-z]+)*)(?=[,.;:)]*(?:\s|$))", r"`\1`", part)
+        option = r"--output json|--role (?:primary|replica)|--[a-z]+(?:-[a-z]+)*"
+        part = re.sub(rf"(?<![^\s(])([a-z]+(?:_[a-z]+)+|{option})(?=[,.;:)]*(?:\s|$))", r"`\1`", part)
         parts[i] = re.sub(r"docs/([A-Za-z/-]+\.md)(#[a-z-]+)?", r"[\1](../\1\2)", part)
     return "".join(parts)
 

@@ -408,8 +408,8 @@ static void hold_change(struct dossier *d, const struct record *before, const ch
               why);
     else if (before->term != r->term)
         doubt(d, DOUBT_KIND,
-              "could not verify whether this certificate describes a routine update or the failover "
-              "that started term %llu",
+              "could not verify that no failover happened: this certificate has no evidence of one, but the "
+              "previous certificate is from another term, so it may be the one that started term %llu",
               (unsigned long long)r->term);
 }
 

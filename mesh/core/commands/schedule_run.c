@@ -256,7 +256,7 @@ static void restart_primary(struct core *c, const struct work *k)
     if (decided(c)->joint || !c->hold.ready || (waits && c->tending.tries == 0)) { /* in a moment */
         if (took_too_long(c))
             stop_work(c, decided(c)->joint ? "the synchronous standbys kept changing"
-                                           : "the primary was not ready");
+                                           : "the primary was not accepting writes");
         return;
     }
     if (c->tending.tries == TRIES) {
