@@ -11,7 +11,7 @@ holds 'with the public part' '.key == "vera.key" and (.public | test("^[0-9a-f]{
 vera=$(jq -r .public <<<"$out")
 expect 'a key is never overwritten' 1 'never overwritten' operator key --out vera.key --no-passphrase
 expect 'a passphrase through a descriptor' 0 '' operator key --out bert.key --key-passphrase-file fd:9 9<pass
-expect 'a descriptor that is not open' 1 'is missing or shorter' operator key --out x.key --key-passphrase-file fd:77
+expect 'a descriptor that is not open' 1 'is empty or shorter' operator key --out x.key --key-passphrase-file fd:77
 chmod 644 pass
 expect 'a passphrase that others can read' 1 'is readable by other users' operator key --out x.key --key-passphrase-file pass
 chmod 600 pass

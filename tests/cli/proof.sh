@@ -23,7 +23,7 @@ look "$certificate" --output=text
 verdict 'and that is said beside the name' grep -q 'db2 (not proven) → db3' <<<"$out"
 verdict 'and in a sentence' grep -q ' caveat could not verify which member was the previous primary: .*no certificate of term 2 is available' <<<"$(tr -s ' \n' ' ' <<<"$out")"
 look "$certificate" --report
-verdict 'a term that was given up ended no grant' grep -q '^| db3 | released | – | valid |' <<<"$out"
+verdict 'a term that was given up ended no grant' grep -q '^| db3 | gave up its lease | – | valid |' <<<"$out"
 verdict 'in a report, too' grep -q '^| Caveat | could not verify which member was the previous primary' <<<"$out"
 
 # ---- each byte

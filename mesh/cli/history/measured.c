@@ -177,3 +177,28 @@ const char *why_kind(const struct why *w)
                                         [WHY_RETURN] = "return of the same primary"};
     return texts[why_classify(w)];
 }
+
+const char *why_skipped(const struct why *w, int i)
+{
+    const struct dossier *d = &w->dossier;
+    const struct sealed_statement *seals = d->certificate.proposal.why.seals;
+    const char *step = dossier_because(d, i, &w->cluster);
+    const char *chosen = why_name(w, d->certificate.proposal.record.primary);
+    lsn_t ahead = seals[d->chosen].sealed.lsn, behind = seals[i].sealed.lsn;
+    if (strcmp(step, "wal") == 0 && seals[i].sealed.wal_term == seals[d->chosen].sealed.wal_term &&
+        ahead >= behind)
+        return text("it was %s behind %s", text_bytes(ahead - behind), chosen);
+    if (strcmp(step, "wal") == 0)
+        return text("its WAL was from an older term than the WAL of %s", chosen);
+    if (strcmp(step, "backlog") == 0)
+        return text("it had more WAL to replay than %s (%s compared with %s)", chosen,
+                    text_bytes(seals[i].backlog_bytes), text_bytes(seals[d->chosen].backlog_bytes));
+    if (strcmp(step, "region") == 0)
+        return "it is not in the previous primary's region";
+    if (strcmp(step, "site") == 0)
+        return text("it is not in the previous primary's site%s",
+                    dossier_former_proven(d) ? "" : " (not proven)");
+    if (strcmp(step, "named") == 0)
+        return text("%s had as much WAL, and was requested or has a higher priority", chosen);
+    return text("it was equally suitable, but %s has a higher priority or a lower member ID", chosen);
+}

@@ -471,11 +471,10 @@ static void watch_backlog(struct archive *a, bool primary)
     if (late == atomic_exchange(&h->archive_late, late))
         return;
     if (late)
-        log_event(
-            LOG_LEVEL_WARNING, "archive_late",
-            "%u WAL files are waiting to be archived, the oldest for %lld s: archive_command fails or "
-            "hangs; see the PostgreSQL log",
-            (unsigned)n, (long long)wait_s);
+        log_event(LOG_LEVEL_WARNING, "archive_late",
+                  "%u WAL files are waiting to be archived, the oldest for %lld s: archive_command fails or "
+                  "hangs; see the PostgreSQL log",
+                  (unsigned)n, (long long)wait_s);
     else if (primary)
         log_event(LOG_LEVEL_INFO, "archive_current", "WAL archiving has caught up");
 }
