@@ -61,7 +61,7 @@ bool invite_token_read(struct invite_token *t, const char *text, struct problem 
 {
     enum { DIGITS = 2 * (BODY_SIZE + INVITE_CHECK_SIZE) };
     uint8_t bytes[BODY_SIZE + INVITE_CHECK_SIZE], check[INVITE_CHECK_SIZE];
-    char digits[DIGITS + 1];
+    char digits[DIGITS + 1] = "";
     const char *at = strstr(text, heading); /* "Token: ", quotes and the like may be before it */
     if (at == NULL) {
         problem_fact(err, "invalid join token");
