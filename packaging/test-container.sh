@@ -214,6 +214,11 @@ ended() { grep -q 'populated 0' "$cgroup/$1/cgroup.events"; }
 
 acks() { [ ! -e "$scratch/writer.acks" ] || grep -c '^ack' "$scratch/writer.acks" || :; }
 more_acks() { local now; now=$(acks); [ "${now:-0}" -gt "$1" ]; }
+# Every process is a zombie for a moment before its parent reaps it, so one look proves nothing.
+has_no_zombie() { # container
+    local states
+    states=$(on "$1" sh -c 'cat /proc/[0-9]*/status 2>/dev/null; :' | grep '^State:') && [[ $states != *zombie* ]]
+}
 nothing_lost() { # on that host
     mkdir -p "$scratch/$1/root/srv"
     cp "$bin/live/checker" "$scratch/writer.acks" "$scratch/$1/root/srv/"
@@ -250,8 +255,7 @@ failed_over() {
     expect 'every acknowledged row is there' nothing_lost db1
     kill -HUP "${INIT[db1]}"
     expect 'SIGHUP is handed on: the agent begins anew' await 10 grep -q ' reload ' "$scratch/db1.txt"
-    # shellcheck disable=SC2016
-    expect 'its first process buries the dead' empty "$(on db1 sh -c 'cat /proc/[0-9]*/status 2>/dev/null' | grep '^State:.*zombie')"
+    expect 'its first process buries the dead' await 10 has_no_zombie db1
     kill -KILL "$(guard_of db1)"
     expect 'the guard is killed: nothing is left in its container' await 10 ended db1
 }
