@@ -59,6 +59,8 @@ expect 'from the primary' eval 'grep " cloned " "$work/log/db3.log" | tail -n 1 
 # The primary refuses the session by which it is asked what it has; a base backup can be had all the same.
 limit() { sql db1 "SELECT rolconnlimit FROM pg_roles WHERE rolname = 'pgmesh_rewind'"; }
 refuse() { sql db1 'ALTER ROLE pgmesh_rewind CONNECTION LIMIT 0'; }
+# The primary checks its roles when it loses a standby, so it must have counted db3 first.
+must 'db3 is a synchronous standby again' await 60 settled 2
 refuse
 must 'db3 is lost' crash db3
 must 'the primary has put its roles right' await 60 eval '[ "$(limit)" = -1 ]'

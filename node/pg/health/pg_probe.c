@@ -488,8 +488,8 @@ static void count_cancels(struct status *s)
     if (!s->cancels_untold || hand_ms_since(s->cancels_told) < CANCELS_TOLD_EVERY_MS)
         return;
     log_event(LOG_LEVEL_WARNING, "commit_wait_cancelled",
-              "%u commits were canceled or terminated while waiting for a standby, and may not have "
-              "reached any standby",
+              "number of commits that were canceled or terminated while waiting for a standby: %u (they "
+              "may not have reached any standby)",
               (unsigned)s->cancels_untold);
     s->cancels_untold = 0;
     s->cancels_told = fence_now();
