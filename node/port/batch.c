@@ -9,8 +9,34 @@
 #include <sys/epoll.h>
 #include <sys/socket.h>
 #include <sys/timerfd.h>
+#include <unistd.h>
 
 enum { BATCH_NS = 250 * 1000, NEARBY_RTT_US = 100, NEARBY_WINDOW_BYTES = 512 * 1024 };
+
+static bool set_receive_buffer(int fd, int bytes)
+{
+    int half = bytes / 2; /* The kernel doubles the value. */
+    return setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &half, sizeof half) == 0;
+}
+
+/* Returns -1 if it is unknown. */
+static int get_receive_buffer(int fd)
+{
+    int bytes;
+    socklen_t size = sizeof bytes;
+    return getsockopt(fd, SOL_SOCKET, SO_RCVBUF, &bytes, &size) == 0 ? bytes : -1;
+}
+
+/* The kernel silently caps the buffer by net.core.rmem_max, whose default is below what is wanted here. */
+static int probe_nearby_window(void)
+{
+    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (fd < 0)
+        return -1;
+    int granted = set_receive_buffer(fd, NEARBY_WINDOW_BYTES) ? get_receive_buffer(fd) : -1;
+    close(fd);
+    return granted;
+}
 
 static bool is_nearby(int fd)
 {
@@ -25,17 +51,14 @@ static bool is_nearby(int fd)
  *
  * A buffer is never made smaller, because data within a window that was already offered would be dropped.
  * Older kernels do not adapt the window to a new buffer size, so both are set. */
-void batch_limit_window(struct endpoint *e)
+void batch_limit_window(const struct port *p, struct endpoint *e)
 {
-    static const int window = NEARBY_WINDOW_BYTES,
-                     half = NEARBY_WINDOW_BYTES / 2; /* SO_RCVBUF doubles its value */
-    int fd = e->watch.fd, present;
-    socklen_t size = sizeof present;
+    int fd = e->watch.fd, present = get_receive_buffer(fd);
     e->window_decided = true;
-    if (!is_nearby(fd) || getsockopt(fd, SOL_SOCKET, SO_RCVBUF, &present, &size) != 0 || present > window)
+    if (present < 0 || present > p->nearby_window || !is_nearby(fd))
         return;
-    setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &half, sizeof half);
-    setsockopt(fd, IPPROTO_TCP, TCP_WINDOW_CLAMP, &window, sizeof window);
+    set_receive_buffer(fd, p->nearby_window);
+    setsockopt(fd, IPPROTO_TCP, TCP_WINDOW_CLAMP, &p->nearby_window, sizeof p->nearby_window);
 }
 
 /* If there is no timer or no free slot, the stream is simply forwarded as it arrives. */
@@ -63,6 +86,7 @@ void batch_end_all(struct port *p)
 /* The timer is never read: it is edge-triggered, and setting it again clears it. */
 void batch_init(struct port *p)
 {
+    p->nearby_window = probe_nearby_window();
     p->batch_timer = (struct watch){WATCH_BATCH, timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC)};
     if (!watch_add(p, &p->batch_timer, EPOLLIN | EPOLLET))
         watch_close(&p->batch_timer);

@@ -128,7 +128,7 @@ static void tune_stream(struct port *p, struct endpoint *from, struct endpoint *
     if (moved > 0)
         to->streamed = 0;
     if (from->streamed >= SHORT_BYTES && !from->window_decided) /* before the kernel has enlarged it */
-        batch_limit_window(from);
+        batch_limit_window(p, from);
     if (from->streamed >= STREAM_BYTES && !from->readable && moved >= STREAM_PIECE_BYTES &&
         moved < BULK_BYTES)
         batch_start(p, from);

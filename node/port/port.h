@@ -115,6 +115,7 @@ struct port {
     struct watch batch_timer;
     struct endpoint *batched[BATCHED_MAX];
     int n_batched;
+    int nearby_window; /* the receive buffer for a stream from a nearby sender, in bytes; -1: no limit */
 
     struct server servers[SERVER_SLOTS];
     struct server *primary; /* NULL: none is known */
@@ -159,7 +160,7 @@ void outage_note_connected(struct port *p, const struct connection *c);
 
 /* batch.c */
 void batch_init(struct port *p);
-void batch_limit_window(struct endpoint *e);
+void batch_limit_window(const struct port *p, struct endpoint *e);
 void batch_start(struct port *p, struct endpoint *e);
 void batch_end_all(struct port *p);
 

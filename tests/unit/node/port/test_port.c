@@ -502,18 +502,27 @@ START_TEST(batching_delays_only_its_stream_and_delivers_the_end)
     ck_assert_int_eq(port.n_batched, 0);
 }
 
+static int get_receive_buffer(int fd)
+{
+    int bytes;
+    socklen_t size = sizeof bytes;
+    ck_assert(getsockopt(fd, SOL_SOCKET, SO_RCVBUF, &bytes, &size) == 0);
+    return bytes;
+}
+
+/* The sizes are below the default of net.core.rmem_max, so that every machine grants them. */
 START_TEST(large_receive_buffer_is_never_reduced)
 {
-    int before, after;
-    socklen_t size = sizeof before;
+    enum { BUFFER = 256 * 1024 };
     start_with_db1();
+    ck_assert_int_gt(port.nearby_window, 0);
+    port.nearby_window = BUFFER / 2;
     struct session s = open_session(false, DB1);
     int fd = TAILQ_FIRST(&port.open)->upstream.watch.fd;
-    ck_assert(setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &(int){1 << 20}, sizeof(int)) == 0);
-    ck_assert(getsockopt(fd, SOL_SOCKET, SO_RCVBUF, &before, &size) == 0);
+    ck_assert(setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &(int){BUFFER / 2}, sizeof(int)) == 0);
+    ck_assert_int_eq(get_receive_buffer(fd), BUFFER);
     stream_until_batched(s);
-    ck_assert(getsockopt(fd, SOL_SOCKET, SO_RCVBUF, &after, &size) == 0);
-    ck_assert_int_ge(after, before);
+    ck_assert_int_eq(get_receive_buffer(fd), BUFFER);
 }
 
 START_TEST(new_primary_resets_a_stream_during_its_batch)
