@@ -27,6 +27,11 @@ record() { # state, whose silence is waited for
         jq -c -n --slurpfile status "$work/status" --slurpfile history "$work/history" --slurpfile events "$work/events" \
             '{status: $status[0], history: $history[0], events: ($events[0] | .events |= .[-25:])}' >"$here/recorded/$1.json"
 }
+# The page is to show thousands of application hosts, which this cluster cannot have.
+add_hosts() { # state
+    jq -c '.status.hosts = [{site: "ams", up: 3412, connected: 2398, stalled: 1009, connecting: 5, poolers: 0, holding: 0}]' \
+        "$here/recorded/$1.json" >"$work/with-hosts" && cp "$work/with-hosts" "$here/recorded/$1.json"
+}
 serves_without() { local now && now=$(primary) && [ -n "$now" ] && [ "$now" != "$1" ]; } # name
 of_db() { field wit1 ".members[] | select(.name == \"$1\") | .state"; }
 is_silent() { [ "$(of_db "$1")" = silent ]; }
@@ -47,6 +52,7 @@ must 'healthy' record healthy
 must 'a host dies' crash db3
 must 'it is silent' await 30 is_silent db3
 must 'degraded' record degraded
+must 'with application hosts' add_hosts degraded
 start db3
 must 'it is back' await 60 whole 2
 
