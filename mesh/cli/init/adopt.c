@@ -336,7 +336,7 @@ static bool take_parameters(struct reading *r, struct problem *err)
 /* A pg_hba.conf in the data directory is read behind these lines, and was not in force before: it must let nobody in. */
 static char *end_hba(char *lines, size_t *n)
 {
-    static const char end[] = "\n# Nobody else: write new lines above this one.\n"
+    static const char end[] = "\n# Reject all other connections. Add new rules above this line.\n"
                               "local all,replication all reject\nhost all,replication all all reject\n";
     char *whole = realloc(lines, *n + sizeof end);
     if (whole == NULL)

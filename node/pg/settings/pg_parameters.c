@@ -33,7 +33,7 @@ static void save_parameters(struct hand *h, const char *file, const struct param
         free(room);
         return;
     }
-    text_put(&t, "# Written by pgmesh: what PostgreSQL takes here of the whole cluster's parameters.\n");
+    text_put(&t, "# Written by pgmesh: the cluster-wide parameters that this server has accepted.\n");
     for (unsigned i = 0; i < p->n; i++)
         config_quote_put(&t, QUOTE_PGMESH, p->of[i].name, p->of[i].value);
     if (!file_replace(path, room, text_length(&t), 0600, &why))
