@@ -18,14 +18,16 @@ root=$here/root
 triplet=aarch64-linux-gnu
 # The libraries of the group "build" in install-deps.sh.
 libraries=(libpq-dev libssl-dev libzmq3-dev libczmq-dev libsodium-dev libmsgpack-dev libjansson-dev libmicrohttpd-dev libgnutls28-dev libcurl4-gnutls-dev)
-include=make,debhelper,qemu-user,crossbuild-essential-arm64,pkgconf:arm64,check:arm64$(printf ',%s:arm64' "${libraries[@]}")
+include=make,debhelper,openssl,qemu-user,crossbuild-essential-arm64,pkgconf:arm64,check:arm64$(printf ',%s:arm64' "${libraries[@]}")
 
 fail() { # error, detail, hint
     printf 'arm64: ERROR:  %s\nDETAIL:  %s\nHINT:  %s\n' "$@" >&2
     exit 1
 }
+# Emulated tests are about ten times slower, so their limits are ten times higher.
 inside() {
-    in_root "$root" CC="$triplet-gcc" AR="$triplet-ar" PKG_CONFIG="$triplet-pkg-config" BUILDDIR=build/arm64 "$@"
+    in_root "$root" CC="$triplet-gcc" AR="$triplet-ar" PKG_CONFIG="$triplet-pkg-config" BUILDDIR=build/arm64 \
+        UNIT_EMULATED=1 CK_TIMEOUT_MULTIPLIER=10 UNIT_SECONDS=1800 "$@"
 }
 # For build and programs: nothing is asked of the kernel.
 emulated() { inside EMULATOR=qemu-aarch64 "$@"; }

@@ -7,6 +7,7 @@
 # EMULATOR is what runs them, where they are built for another processor.
 # The checks are read from libcheck's TAP log. A binary that is missing, dies, prints fewer checks than it
 # planned, or plans none, is a failure of its own: silence is never a pass.
+# A line `TESTS # SKIP why` that a binary prints is counted as a skipped check.
 set -euo pipefail
 
 [ $# -gt 0 ] || { echo 'not ok no unit test binary was named'; exit 1; }
@@ -50,6 +51,7 @@ run_binary() { # binary
         failed=1
         sed 's/^/    /' "$tmp/out" | tail -n 60
     fi
+    sed -n "/ # SKIP /s|^|ok $name/|p" "$tmp/out"
     print_duration "$began" "tests/run-unit.sh $binary"
     return "$failed"
 }

@@ -220,24 +220,30 @@ START_TEST(a_directory_has_many_names)
 }
 END_TEST
 
-/* A copy of this program, which waits when it is called postgres, as pg_ctl would start it. */
+/* A process called postgres, with the arguments that pg_ctl would give it. It is a copy of echo, which accepts
+ * any arguments and then waits for room in a full pipe. A copy of this program would not do, because under an
+ * emulator the kernel reports the emulator as the program. */
 static pid_t start_server(void)
 {
-    int begun[2];
+    int begun[2], full[2];
     char byte;
     const char *program = scratch_path("bin/postgres"), *data = scratch_path("data"),
                *etc = scratch_path("etc");
     mkdir(scratch_path("bin"), 0755);
-    int from = open("/proc/self/exe", O_RDONLY | O_CLOEXEC),
+    int from = open("/bin/echo", O_RDONLY | O_CLOEXEC),
         to = open(program, O_WRONLY | O_CREAT | O_CLOEXEC, 0755);
     while (sendfile(to, from, NULL, 1 << 20) > 0) {
     }
     close(from);
     close(to);
     ck_assert_int_eq(pipe2(begun, O_CLOEXEC), 0);
+    ck_assert_int_eq(pipe2(full, O_NONBLOCK), 0);
+    while (write(full[1], "........", 8) > 0) {
+    }
+    ck_assert_int_eq(fcntl(full[1], F_SETFL, 0), 0);
     pid_t pid = fork();
     if (pid == 0) {
-        if (chdir(data) == 0)
+        if (chdir(data) == 0 && dup2(full[1], STDOUT_FILENO) >= 0)
             execl(program, program, "-D", etc, "-c", "Work-Mem=4MB", "--cluster_name=a=b", "-N", "300",
                   "-B64", NULL);
         _exit(1);
@@ -298,11 +304,8 @@ START_TEST(the_repository_of_pgbackrest_is_writable)
 }
 END_TEST
 
-int main(int argc, char **argv)
+int main(void)
 {
-    const char *name = strrchr(argv[0], '/');
-    if (argc > 1 && name != NULL && strcmp(name, "/postgres") == 0)
-        return pause();
     Suite *suite = suite_create("adopt_take");
     TCase *all = suite_case(suite, "adopted");
     tcase_add_checked_fixture(all, set_up, tear_down);

@@ -1,6 +1,7 @@
 /* What the kernel tells of connections, of those that this test makes on the loopback device. */
 // LINK: node/hosts/client/sock_diag.c
 #include "node/hosts/client/sock_diag.h"
+#include "tests/unit/support/emulation.h"
 #include "tests/unit/support/suite.h"
 
 #include <arpa/inet.h>
@@ -90,8 +91,10 @@ int main(void)
 {
     Suite *s = suite_create("host_diag");
     TCase *t = suite_case(s, "host_diag");
-    tcase_add_loop_test(t, connections_are_seen_whatever_the_family, 0, 2);
-    tcase_add_test(t, attempts_are_seen);
+    if (!skip_if_emulated("real connections", "QEMU does not pass NETLINK_SOCK_DIAG on to the kernel")) {
+        tcase_add_loop_test(t, connections_are_seen_whatever_the_family, 0, 2);
+        tcase_add_test(t, attempts_are_seen);
+    }
     tcase_add_test(t, the_worst_of_open_connections_counts);
     return suite_run(s);
 }
