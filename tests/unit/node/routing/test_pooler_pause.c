@@ -12,6 +12,7 @@
 #include "tests/unit/support/suite.h"
 
 #include <arpa/inet.h>
+#include <fcntl.h>
 #include <grp.h>
 #include <libpq-fe.h>
 #include <poll.h>
@@ -59,15 +60,21 @@ static void write_ini(const char *before, const char *behind)
 /* PgBouncer refuses to run as root. */
 static void run_bouncer(void)
 {
+    int failure[2];
+    char byte;
+    ck_assert_int_eq(pipe2(failure, O_CLOEXEC), 0);
     bouncer = fork();
     ck_assert_int_ge(bouncer, 0);
-    if (bouncer > 0)
-        return;
-    if (geteuid() == 0 && (setgroups(0, NULL) != 0 || setgid(NOBODY) != 0 || setuid(NOBODY) != 0))
-        _exit(126);
-    prctl(PR_SET_PDEATHSIG, SIGKILL);
-    execlp("pgbouncer", "pgbouncer", "-q", scratch_path("pgbouncer.ini"), (char *)NULL);
-    _exit(127);
+    if (bouncer == 0) {
+        if (geteuid() != 0 || (setgroups(0, NULL) == 0 && setgid(NOBODY) == 0 && setuid(NOBODY) == 0)) {
+            prctl(PR_SET_PDEATHSIG, SIGKILL);
+            execlp("pgbouncer", "pgbouncer", "-q", scratch_path("pgbouncer.ini"), (char *)NULL);
+        }
+        _exit(write(failure[1], "!", 1) == 1 ? 127 : 126);
+    }
+    close(failure[1]);
+    ck_assert_msg(read(failure[0], &byte, 1) == 0, "could not start pgbouncer; is it in PATH?");
+    close(failure[0]);
 }
 
 static void end_bouncer(void)
