@@ -6,7 +6,13 @@
 . "$(dirname "$0")/lib.sh"
 live_begin delayed
 three_databases
-live_cluster --set pg.wal_keep_size=0 --set pg.min_wal_size=64MB
+live_network
+live_init --set pg.wal_keep_size=0 --set pg.min_wal_size=64MB
+# db1 must stay synchronous under db2 while the test holds its WAL receiver, or nobody could take over.
+echo 'standby_timeout = 1min' >>"$work/mesh/db2/node.conf"
+start_all
+must 'a cluster comes up from nothing' await 90 whole 2
+must 'the application makes its table' make_ledger "$(primary)"
 
 add() { sql "$1" "${3:-} INSERT INTO marks VALUES ($2, clock_timestamp())" app; } # server, number, [setting;]
 has() { [ "$(sql "$1" "SELECT count(*) FROM marks WHERE n = $2" app 2>/dev/null)" = 1 ]; }
