@@ -29,21 +29,45 @@ start_parts() {
     must 'the API server answers' await 120 eval 'kubectl get --raw /readyz >/dev/null 2>&1'
 }
 
-delete_primary() { # options of kubectl, parts of the control plane that are down...
+delete_primary() { # parts of the control plane that are down...
     begin_writing
-    stop_parts "${@:2}"
-    must "the primary's pod is deleted" quietly kubectl delete pod "$(pod_of "$was")" "$1"
+    stop_parts "$@"
+    must "the primary's pod is deleted" quietly kubectl delete pod "$(pod_of "$was")"
     expect_failover
     expect_failover rw
     must 'the member returns' await 120 healthy
-    [ "$1" = --force ] || expect_planned
-    start_parts "${@:2}"
+    expect_planned
+    start_parts "$@"
     end_writing
 }
-test_pod_deleted() { delete_primary --wait; }
-test_pod_deleted_no_dns() { delete_primary --wait dns; }
-test_pod_forced() { delete_primary --force; }
-test_pod_forced_no_dns() { delete_primary --force dns; }
+test_pod_deleted() { delete_primary; }
+test_pod_deleted_no_dns() { delete_primary dns; }
+
+# A forced deletion leaves only 2 s for the switchover. If it takes longer, the new pod may start within the lease and stay the
+# primary. The name of the pod already stands for the new one, so its answer shows that the old one is gone.
+leaves_old_pod() { # writer
+    writes_elsewhere "$1" "$was" || { [ "$(sql "$was" 'SELECT pg_is_in_recovery()' 2>/dev/null)" = f ] && writes "$1" 1 >/dev/null; }
+}
+force_primary_out() { # parts of the control plane that are down...
+    local writer
+    stop_parts "$@"
+    must "the primary's pod is deleted" quietly kubectl delete pod "$(pod_of "$was")" --force
+    for writer in port rw; do expect "$writer writes to another pod" within 20 leaves_old_pod "$writer"; done
+    must 'the member returns' await 120 healthy
+    say "the primary was $was in term $term_before, and is $(primary) in term $(term)"
+    start_parts "$@"
+    end_writing
+}
+test_pod_forced() { begin_writing; force_primary_out; }
+test_pod_forced_no_dns() { begin_writing; force_primary_out dns; }
+
+# A switchover waits for 3 s after the standby's agent has started.
+test_pod_forced_no_switchover() {
+    begin_writing
+    must "the standby's agent is killed" kubectl exec "$(pod_of "$(database_members | grep -vx "$was")")" -- \
+        sh -c 'kill -KILL "$(grep -lx pgmesh-node /proc/[0-9]*/comm 2>/dev/null | cut -d / -f 3)"'
+    force_primary_out
+}
 
 is_eviction_refused() { # member
     ! kubectl drain "$(node_of "$1")" --pod-selector "pgmesh/cluster=$cluster,pgmesh/member=$1" --delete-emptydir-data --timeout 4s >"$work/log/drain" 2>&1 &&

@@ -7,9 +7,9 @@
 . "$LIVE_ROOT/tests/kube/faults.sh"
 . "$LIVE_ROOT/tests/kube/operations.sh"
 
-scenarios=(refusals services settings monitoring pod_deleted pod_deleted_no_dns pod_forced pod_forced_no_dns node_drained node_drained_no_dns
-    node_dead node_dead_no_api node_cut node_cut_no_api port_node_dead sidecar every_node upgrade rollback backup reinstall one_volume
-    volume_and_node two_volumes outside_witness standby)
+scenarios=(refusals services settings monitoring pod_deleted pod_deleted_no_dns pod_forced pod_forced_no_dns pod_forced_no_switchover
+    node_drained node_drained_no_dns node_dead node_dead_no_api node_cut node_cut_no_api port_node_dead sidecar every_node upgrade
+    rollback backup reinstall one_volume volume_and_node two_volumes outside_witness standby)
 for scenario; do
     [[ " ${scenarios[*]} " == *" $scenario "* ]] || { echo "unknown scenario \"$scenario\"; there are: ${scenarios[*]}" >&2; exit 2; }
 done
