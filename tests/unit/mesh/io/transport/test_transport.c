@@ -5,6 +5,7 @@
 #include "mesh/io/transport/transport.h"
 #include "tests/unit/support/cluster_base.h"
 #include "tests/unit/support/suite.h"
+#include "tests/unit/support/transport_ends.h"
 
 #include <netinet/in.h>
 #include <poll.h>
@@ -12,116 +13,6 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 #include <zmq.h>
-
-enum { A, B, C, ENDS };
-
-/* Each end has a hub of its own, like processes have; `keys` are whom they are, the roster says whom they may be. */
-struct end {
-    struct transport_hub *hub;
-    struct transport *transport;
-    struct key key;
-    uint64_t got;
-    member_id from;
-    size_t len;
-    uint8_t first;
-};
-
-static struct end ends[ENDS];
-static int silence_ms;
-static struct problem problem;
-static instant held; /* the clock, where a test moves it itself */
-
-static instant time_now(void)
-{
-    return instant_is_never(held) ? clock_now() : held;
-}
-
-static member_id id_of(int i)
-{
-    return (member_id)(10 + i);
-}
-
-static void setup(void)
-{
-    keys_begin();
-    silence_ms = 200;
-    held = instant_never();
-    for (int i = 0; i < ENDS; i++) {
-        memset(&ends[i], 0, sizeof ends[i]);
-        keys_generate(&ends[i].key, NULL);
-        ends[i].hub = transport_hub_open(1, false, &problem);
-        ck_assert_msg(ends[i].hub != NULL, "%s", problem.fact);
-    }
-}
-
-static void teardown(void)
-{
-    for (int i = 0; i < ENDS; i++) {
-        transport_close(&ends[i].transport);
-        transport_hub_close(&ends[i].hub);
-    }
-}
-
-/* Opens end i with one peer: member `as` with this public key, at the port where end `at` listens (-1: nowhere). */
-static void open_end(int i, int as, const uint8_t *key, int at, uint32_t rate, uint32_t burst)
-{
-    struct transport_options o = {.key = &ends[i].key,
-                                  .n_listen = 1,
-                                  .n_peers = 1,
-                                  .silence = span_ms(silence_ms),
-                                  .frames_per_s = rate,
-                                  .burst = burst};
-    strcpy(o.listen[0].host, "127.0.0.1");
-    o.peers[0].id = id_of(as);
-    memcpy(o.peers[0].key, key, KEY_SIZE);
-    if (at >= 0) {
-        o.peers[0].n = 1;
-        strcpy(o.peers[0].addresses[0].host, "127.0.0.1");
-        o.peers[0].addresses[0].port = transport_port(ends[at].transport, 0);
-    }
-    ends[i].transport = transport_open(ends[i].hub, &o, &problem);
-    ck_assert_msg(ends[i].transport != NULL, "%s", problem.fact);
-}
-
-/* What a loop does: keys judged, packets taken in, links tended. */
-static void serve(void)
-{
-    struct packet p;
-    struct pollfd fds[2 * ENDS];
-    int n = 0;
-    for (int i = 0; i < ENDS; i++) {
-        struct end *e = &ends[i];
-        if (e->transport == NULL)
-            continue;
-        transport_hub_serve(e->hub);
-        for (enum transport_got got;
-             (got = transport_receive(e->transport, time_now(), &p)) != TRANSPORT_NOTHING;)
-            if (got == TRANSPORT_PACKET) {
-                e->got++;
-                e->from = p.from;
-                e->len = p.len;
-                e->first = p.bytes[0];
-            }
-        transport_tend(e->transport, time_now());
-        fds[n++] = (struct pollfd){.fd = transport_hub_fd(e->hub), .events = POLLIN};
-        fds[n++] = (struct pollfd){.fd = transport_fd(e->transport), .events = POLLIN};
-    }
-    poll(fds, (nfds_t)n, 5);
-}
-
-static struct transport_counters counted(int i)
-{
-    struct transport_counters c;
-    transport_count(ends[i].transport, &c);
-    return c;
-}
-
-/* Until it comes true; check's own time limit ends what never does. */
-#define AWAIT(condition, sender, to) \
-    while (!(condition)) { \
-        transport_send(ends[sender].transport, id_of(to), (const uint8_t *)"hello", 5, clock_now()); \
-        serve(); \
-    }
 
 START_TEST(a_known_key_speaks_for_its_member)
 {
@@ -425,24 +316,6 @@ START_TEST(few_frames_are_echoed)
 }
 END_TEST
 
-/* ---- other keys ---------------------------------------------------------------------------------------------------------- */
-
-static struct key next;
-
-static struct transport_peer peer_of(int i, int at, const struct key *key, const struct key *former)
-{
-    struct transport_peer p = {.id = id_of(i), .rotates = former != NULL};
-    memcpy(p.key, key->public, KEY_SIZE);
-    if (former)
-        memcpy(p.former, former->public, KEY_SIZE);
-    if (at >= 0) {
-        p.n = 1;
-        strcpy(p.addresses[0].host, "127.0.0.1");
-        p.addresses[0].port = transport_port(ends[at].transport, 0);
-    }
-    return p;
-}
-
 /* A frame that has arrived when this returns, unless a link is being made anew. */
 static void say_once(int from, int to)
 {
@@ -479,89 +352,6 @@ START_TEST(who_says_that_it_hears_us_need_not_echo)
     }
     ends[B].transport = deaf;
     ck_assert_int_eq(transport_link_up(ends[A].transport, id_of(B)), -1);
-}
-END_TEST
-
-static void renew(int i, const struct transport_peer *p)
-{
-    ck_assert_msg(transport_renew(ends[i].transport, p, &problem), "%s", problem.fact);
-}
-
-/* B's key is rotated, in the order in which its steps come, while it sends to A: the link is never down, and when A was told
- * that the former key is retired nothing that B still sends with it would pass. */
-START_TEST(a_peers_key_is_rotated_under_a_link)
-{
-    open_end(A, B, ends[B].key.public, -1, 0, 0);
-    open_end(B, A, ends[A].key.public, A, 0, 0);
-    AWAIT(transport_link_up(ends[B].transport, id_of(A)) == 0, B, A);
-    keys_generate(&next, NULL);
-    renew(A, &(struct transport_peer[]){peer_of(B, -1, &next, &ends[B].key)}[0]);
-    ck_assert(transport_rekey(ends[B].transport, &next, &problem) && !transport_renewed(ends[B].transport));
-    while (!transport_renewed(ends[B].transport)) {
-        transport_send(ends[B].transport, id_of(A), (const uint8_t *)"hello", 5, clock_now());
-        serve();
-        ck_assert_int_eq(transport_link_up(ends[B].transport, id_of(A)), 0);
-    }
-    renew(A, &(struct transport_peer[]){peer_of(B, -1, &next, NULL)}[0]);
-    ends[A].got = 0;
-    AWAIT(ends[A].got > 3, B, A);
-    ck_assert_uint_eq(counted(A).refused_key, 0);
-}
-END_TEST
-
-/* ... and what is sent by a connection of the retired key is refused, although its handshake was good at its time. */
-START_TEST(a_connection_of_a_retired_key_is_refused)
-{
-    open_end(A, B, ends[B].key.public, -1, 0, 0);
-    open_end(B, A, ends[A].key.public, A, 0, 0);
-    AWAIT(transport_link_up(ends[B].transport, id_of(A)) == 0, B, A);
-    keys_generate(&next, NULL);
-    renew(A, &(struct transport_peer[]){peer_of(B, -1, &next, NULL)}[0]);
-    while (transport_receive(ends[A].transport, clock_now(), &(struct packet){0}) == TRANSPORT_PACKET)
-        ck_abort_msg("what waited was let in");
-    ends[A].got = 0;
-    AWAIT(counted(A).refused_sender > 0 && counted(A).refused_key > 0, B, A);
-    ck_assert_uint_eq(ends[A].got, 0);
-}
-END_TEST
-
-/* A listens with a new key from some moment on; B, told of it before, has its next link at the door by then. */
-START_TEST(a_server_changes_its_key)
-{
-    open_end(A, B, ends[B].key.public, -1, 0, 0);
-    open_end(B, A, ends[A].key.public, A, 0, 0);
-    AWAIT(transport_link_up(ends[B].transport, id_of(A)) == 0, B, A);
-    keys_generate(&next, NULL);
-    ck_assert(transport_listens_anew(ends[A].transport));
-    ck_assert(transport_rekey(ends[A].transport, &next, &problem));
-    ck_assert(!transport_listens_anew(ends[A].transport));
-    renew(B, &(struct transport_peer[]){peer_of(A, A, &next, &ends[A].key)}[0]);
-    for (int i = 0; i < 40; i++) { /* nothing changes while it listens with the former one */
-        transport_send(ends[B].transport, id_of(A), (const uint8_t *)"hello", 5, clock_now());
-        serve();
-        ck_assert_int_eq(transport_link_up(ends[B].transport, id_of(A)), 0);
-    }
-    renew(B, &(struct transport_peer[]){peer_of(A, A, &next, NULL)}[0]);
-    for (int i = 0; i < 40; i++) {
-        transport_send(ends[B].transport, id_of(A), (const uint8_t *)"hello", 5, clock_now());
-        serve();
-        ck_assert_int_eq(transport_link_up(ends[B].transport, id_of(A)), 0);
-    }
-    transport_listen_anew(ends[A].transport);
-    AWAIT(transport_listens_anew(ends[A].transport) && transport_renewed(ends[B].transport), B, A);
-    ends[A].got = 0;
-    AWAIT(ends[A].got > 3 && transport_link_up(ends[B].transport, id_of(A)) == 0, B, A);
-}
-END_TEST
-
-/* B was away while A's key changed, and may have to try either. */
-START_TEST(either_key_of_a_server_is_found)
-{
-    open_end(A, B, ends[B].key.public, -1, 0, 0);
-    open_end(B, A, ends[A].key.public, A, 0, 0);
-    keys_generate(&next, NULL);
-    renew(B, &(struct transport_peer[]){peer_of(A, A, &next, &ends[A].key)}[0]);
-    AWAIT(transport_link_up(ends[B].transport, id_of(A)) == 0, B, A);
 }
 END_TEST
 
@@ -618,9 +408,5 @@ int main(void)
     tcase_add_test(tcase, descriptors_are_swept_once_for_all_clusters);
     tcase_add_test(tcase, any_address_of_both_families);
     tcase_add_test(tcase, an_address_in_use_is_told);
-    tcase_add_test(tcase, a_peers_key_is_rotated_under_a_link);
-    tcase_add_test(tcase, a_connection_of_a_retired_key_is_refused);
-    tcase_add_test(tcase, a_server_changes_its_key);
-    tcase_add_test(tcase, either_key_of_a_server_is_found);
     return suite_run(suite);
 }
