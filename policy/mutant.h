@@ -89,6 +89,7 @@
     X(BY_HAND_COUNTS, "I2", "the seal of a standby that was promoted by hand still counts") \
     X(ADMIT_AT_ONCE, "I2", "a new primary admits applications before its standbys have its WAL") \
     X(FOLLOW_UNCOMPARED, "I3", "a standby streams before its WAL is compared with the primary's") \
+    X(DIGEST_IGNORED, "I3", "a sealed standby streams although its last records are not those of the winner") \
     X(SHORT_PRIMARY_STAYS, "I2", "a restarted primary keeps its term although a standby has WAL that it lacks") \
     X(FOREIGN_WAL_WINS, "I2", "a server whose WAL is not the cluster's seals and may be promoted") \
     X(DRIFT_IGNORED, "I2", "the sync set still counts after synchronous_standby_names was changed from outside") \

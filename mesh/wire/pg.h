@@ -128,6 +128,7 @@ struct pg_goal {
     lsn_t reported;   /* of the record's primary: the most WAL of this term that a standby has reported; 0: none */
     bool replaceable; /* likewise: a takeover could do without this directory */
     bool defer;       /* FOLLOW: a standby that is not streaming does not begin to */
+    bool same_wal;    /* FOLLOW: the seals have shown that this directory has the same WAL as `upstream` */
     bool distrust;    /* the core has found that this directory's WAL is not the cluster's */
     bool checkpoint; /* PRIMARY: reached only after a CHECKPOINT, so that a stop that follows is quick */
     member_id successor; /* who takes over after that: what else it needs is waited for, too */
@@ -211,6 +212,7 @@ struct pg_sample {
     bool sealed; /* GOAL_SEAL: it receives nothing, and has acknowledged nothing beyond `lsn` */
     enum pg_replay replay;    /* if sealed; a delayed standby says DONE */
     uint32_t sealed_timeline; /* if sealed: the timeline of `lsn`, which replay may not reach; 0: `timeline` */
+    uint64_t sealed_digest;   /* if sealed: a digest of its last WAL records; 0: not known */
     dir_id rolled_back; /* the id under which the directory had WAL that it may now lack; 0: none */
     dir_id distrusted;  /* the id under which its WAL was found not to be the cluster's, until it is cloned; 0: none */
     uint64_t diverged_term; /* its WAL is no prefix of the WAL of this term's primary; 0: not known to be so */

@@ -288,6 +288,7 @@ struct heartbeat {
     uint64_t unheld_term; /* the latest term whose primary is known to have run without that library; 0: none is */
     char write_error[PG_DETAIL_SIZE]; /* databases: as in struct pg_sample; for people */
     uint32_t xid_age;                 /* likewise */
+    uint64_t sealed_digest;           /* databases: as in struct pg_sample; 0: not sealed, or not known */
 #if defined PGMESH_PROTOCOL_NEXT || defined PGMESH_MUTANTS
     uint32_t
         next; /* what the version to come adds: test builds alone; the simulator looks into cores of both versions */

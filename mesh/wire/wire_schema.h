@@ -152,7 +152,7 @@
     X(LATER, observe_only) X(LATER, max_loss) \
     X(ROWS, relay_report, relay) \
     X(LATER, library_state) X(LATER, library_installed) X(LATER, held_commits) X(LATER, unheld_term) \
-    X(WORDS, write_error) X(LATER, xid_age) \
+    X(WORDS, write_error) X(LATER, xid_age) X(LATER, sealed_digest) \
     HEARTBEAT_NEXT(X) X(REST, )
 /* What the neighbouring version to come adds: in the test build alone (docs/internals/testing.md, "Two versions"). */
 #ifdef PGMESH_PROTOCOL_NEXT

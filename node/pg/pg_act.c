@@ -142,7 +142,7 @@ static void idle(struct hand *h, enum pg_state state)
         pg_delayed_watch(h);
         pg_archive_keep_wal(h);
     }
-    if (state == STATE_RECOVERY && h->goal.kind == GOAL_SEAL && h->reached)
+    if (state == STATE_RECOVERY && (h->goal.kind == GOAL_SEAL || meaning(h) == GOAL_FOLLOW) && h->reached)
         pg_seal_calm(h);
     if (state == STATE_PRIMARY && commands_primary(h->goal.kind)) {
         pg_admission_open(h);          /* an order may take a second */

@@ -200,6 +200,7 @@ void plan_restored_host(struct world *w);
 void plan_unconfirmed_shown(struct world *w);
 void plan_short_primary(struct world *w);
 void plan_ran_alone(struct world *w);
+void plan_sealed_apart(struct world *w);
 void plan_region_lost(struct world *w);
 void plan_near_standby_behind(struct world *w);
 void plan_region_switchover(struct world *w);

@@ -163,6 +163,7 @@ static void fill_postgres(const struct core *c, struct heartbeat *h)
     snprintf(h->parameters_apart, sizeof h->parameters_apart, "%s", s->parameters_apart);
     h->restarted = c->directory.restarted;
     h->seal_replay = (uint8_t)(1 + (s->sealed ? s->replay : PG_REPLAY_DONE));
+    h->sealed_digest = s->sealed ? s->sealed_digest : 0;
     h->rewinding = c->goal.kind == GOAL_REWIND && c->disk.dir_next != 0;
     h->confirms_off = !c->set.confirms;
     h->readers_off = !c->set.readers;

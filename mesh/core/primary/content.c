@@ -74,6 +74,19 @@ bool content_is_awaited(const struct core *c, const struct sync_member *listed)
     return c->peers[i].beat.pg.dir == listed->dir;
 }
 
+/* The new timeline forks where the winner's sealed WAL ends, so an equal tail stays a prefix for the whole term.  That
+ * does not hold for WAL on the primary's own timeline, which it may lose in a crash. */
+bool content_standby_matches(const struct core *c)
+{
+    const struct record *r = decided(c);
+    const uint64_t ours = c->sample.sealed ? c->sample.sealed_digest : 0;
+    int i = member_index(c, r->primary);
+    if (ours == 0 || i < 0 || c->sample.timeline == r->timeline ||
+        !peer_fresh(c, i, span_ms(c->set.lease_ms)))
+        return false;
+    return c->peers[i].beat.sealed_digest == ours || MUTANT(DIGEST_IGNORED);
+}
+
 /* Returns how long this standby should let other synchronous standbys go first, in units of standby_timeout.  The
  * wait is longest for one that has more WAL, or that has not started yet and so may have more.  An unreachable one
  * gets one timeout, which is as long as the primary waits for it. */

@@ -99,6 +99,7 @@ void on_sample(struct core *c, const struct pg_sample *s)
     bool promoted = s->promoted_by_hand && !c->sample.promoted_by_hand && !MUTANT(BY_HAND_COUNTS);
     c->speech.beat_now |= c->sample.following.state != s->following.state;
     c->speech.beat_now |= c->sample.distrusted != s->distrusted || c->sample.diverged_term != s->diverged_term;
+    c->speech.beat_now |= s->sealed && (!c->sample.sealed || c->sample.sealed_digest != s->sealed_digest);
     c->sample = *s;
     c->sampled = c->now;
     if (pooler != s->pooler)
@@ -345,6 +346,7 @@ static void goal_standby(struct core *c, const struct record *r, struct pg_goal 
     if (g->kind == GOAL_FOLLOW) {
         g->feeder = cascade_choose_feeder(c, r);
         g->defer = content_standby_defers(c);
+        g->same_wal = content_standby_matches(c);
     }
 }
 

@@ -9,8 +9,6 @@
 #include "node/pg/state/hand_state.h"
 
 enum {
-    RECORDS = 16, /* how many records to compare; several, so that one is likely to have a timestamp */
-    WINDOW_BYTES = 8192,
     DATA_HEADER = 25, /* the size of an XLogData header: its type, two LSNs and a timestamp */
     TICK_MS = 100
 };
@@ -23,27 +21,6 @@ struct comparison {
     lsn_t at, to; /* what is left to compare */
     int timeout_ms;
 };
-
-/* Sets c->at and c->to to the range to compare: the record at `last` and a few before it.  Only intact records are
- * included, because damage to our WAL must not be mistaken for divergence. */
-static void choose_records(struct comparison *c, lsn_t last)
-{
-    struct wal_reader *r = c->reader;
-    struct wal_header header;
-    wal_reader_copy(r, last, &header, sizeof header);
-    c->at = last;
-    c->to = wal_reader_advance(r, last, header.length);
-    for (int n = 1; n < RECORDS; n++) {
-        lsn_t start = header.previous;
-        if (start < last - last % r->segment_bytes || last - start > WINDOW_BYTES)
-            return;
-        wal_reader_copy(r, start, &header, sizeof header);
-        if (header.length > c->at - start || !wal_reader_check_crc(r, start, &header) ||
-            wal_reader_skip_header(r, wal_reader_find_end(r, start, &header)) != c->at)
-            return;
-        c->at = start;
-    }
-}
 
 /* Compares the next `n` bytes of the stream.  Page headers are left out, because no checksum covers ours. */
 static bool compare_bytes(struct comparison *c, const char *theirs, size_t n)
@@ -124,8 +101,12 @@ static void read_own_wal(struct comparison *c, lsn_t limit)
     pthread_mutex_unlock(&h->lock);
     c->reader = wal_reader_open(h->config->data_dir, known);
     lsn_t last = c->reader ? wal_end_find_last_record(c->reader, near, limit) : 0;
-    if (last != 0)
-        choose_records(c, last);
+    if (last == 0)
+        return;
+    struct wal_header header;
+    wal_reader_copy(c->reader, last, &header, sizeof header);
+    c->at = wal_end_find_tail(c->reader, last);
+    c->to = wal_reader_advance(c->reader, last, header.length);
 }
 
 static enum wal_match compare_with(struct comparison *c, const PGresult *identity)

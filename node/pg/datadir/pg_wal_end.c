@@ -9,6 +9,8 @@ enum {
     ALIGNMENT = 8,
     UNCOPIED_BYTES = 3, /* this many zeros in a broken record suggest an unfinished insertion */
     PREDECESSOR_BYTES = 65536,
+    TAIL_RECORDS = 16, /* several, so that one is likely to have a timestamp */
+    TAIL_BYTES = 8192,
     COMMIT_BYTES_MAX = 1024, /* has_damaged_link() ignores longer commit records */
     BODY_PREFIX = 8,
     BLOCK_DATA_SHORT = 255,
@@ -102,6 +104,56 @@ lsn_t wal_end_find_last_record(struct wal_reader *r, lsn_t near, lsn_t limit)
     if (start == 0 && from > r->segment_bytes)
         start = search_backwards(r, from - r->segment_bytes, limit, &header);
     return start;
+}
+
+/* ---- the tail ---- */
+
+lsn_t wal_end_find_tail(struct wal_reader *r, lsn_t last)
+{
+    struct wal_header header;
+    lsn_t first = last;
+    wal_reader_copy(r, last, &header, sizeof header);
+    for (int n = 1; n < TAIL_RECORDS; n++) {
+        lsn_t start = header.previous;
+        if (start < last - last % r->segment_bytes || last - start > TAIL_BYTES)
+            break;
+        wal_reader_copy(r, start, &header, sizeof header);
+        if (header.length > first - start || !wal_reader_check_crc(r, start, &header) ||
+            wal_reader_skip_header(r, wal_reader_find_end(r, start, &header)) != first)
+            break;
+        first = start;
+    }
+    return first;
+}
+
+/* This is a step of FNV-1a, for each byte of `value`. */
+static uint64_t add_to_digest(uint64_t digest, uint64_t value)
+{
+    for (int shift = 0; shift < 64; shift += 8)
+        digest = (digest ^ ((value >> shift) & UINT8_MAX)) * 0x100000001B3U;
+    return digest;
+}
+
+uint64_t wal_end_digest_tail(struct wal_reader *r, lsn_t end)
+{
+    struct wal_header header;
+    if (end <= PREDECESSOR_BYTES || end % ALIGNMENT != 0)
+        return 0;
+    lsn_t last = search_backwards(r, end - PREDECESSOR_BYTES, end, &header);
+    if (last == 0 || wal_reader_find_end(r, last, &header) != end)
+        return 0;
+    uint64_t digest =
+        add_to_digest(add_to_digest(0xCBF29CE484222325U, end), wal_reader_find_timeline(r, end));
+
+    /* These records are intact, so each one's checksum stands for its contents. */
+    for (lsn_t at = wal_end_find_tail(r, last); at <= last;) {
+        wal_reader_copy(r, at, &header, sizeof header);
+        if (r->failed || header.length < WAL_RECORD_HEADER) /* The page could not be read a second time. */
+            return 0;
+        digest = add_to_digest(digest, header.crc);
+        at = wal_reader_skip_header(r, wal_reader_find_end(r, at, &header));
+    }
+    return digest;
 }
 
 /* ---- what follows the last intact record ---- */

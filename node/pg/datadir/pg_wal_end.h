@@ -28,6 +28,12 @@ bool wal_end_find(struct wal_reader *r, lsn_t replayed, lsn_t received, enum wal
 /* Returns the start of the last intact record that ends at or before `limit`, or 0 if there is none.  `near` is a
  * position that the WAL is known to reach. */
 lsn_t wal_end_find_last_record(struct wal_reader *r, lsn_t near, lsn_t limit);
+/* Returns the start of the WAL's tail, by which two servers are compared: the record at `last`, and a few before it.
+ * Only intact records are included, because damage must not be mistaken for a different history. */
+lsn_t wal_end_find_tail(struct wal_reader *r, lsn_t last);
+/* Returns a digest of the position, timeline and contents of the tail that ends at `end`.  Returns 0 if no intact
+ * record ends there, or if that record is too long to be found quickly. */
+uint64_t wal_end_digest_tail(struct wal_reader *r, lsn_t end);
 /* Tells whether replay up to `replayed` has covered all complete records before `lsn`.  That is also the case if
  * only the beginning of a single record lies between the two. */
 bool wal_end_is_reached(struct wal_reader *r, lsn_t replayed, lsn_t lsn);

@@ -24,7 +24,8 @@ enum {
     NO_SESSION_MS = 1500, /* A restart costs more than waiting this long for a session. */
     STOPPED_MS = 200,
     KILL_MS = 2000,
-    CALM_MS = 5000
+    CALM_MS = 5000,
+    CALM_FOLLOWING_MS = 500 /* If no election has begun by then, the primary is probably restarting. */
 };
 
 #define LSN_ARGS(lsn) (unsigned)((lsn) >> 32), (unsigned)(lsn)
@@ -90,10 +91,23 @@ static enum pg_outcome fail_reading(struct hand *h)
     return hand_fail(h, "could not read the files in pg_wal, so the end of the WAL is unknown");
 }
 
+/* Returns 0 unless replay has reached the end of the WAL, since only then has PostgreSQL accepted all of it. */
+static uint64_t digest_wal(struct hand *h, const struct pg_seal_proof *proof)
+{
+    if (proof->replay != PG_REPLAY_DONE || proof->replayed < proof->end.complete)
+        return 0;
+    struct wal_reader *r = wal_reader_open(h->config->data_dir, proof->end.timeline);
+    uint64_t digest = r ? wal_end_digest_tail(r, proof->replayed) : 0;
+    wal_reader_close(r);
+    return digest;
+}
+
 static void report_seal(struct hand *h, const struct pg_seal_proof *proof)
 {
     struct pg_sample *s = &h->sample;
+    const uint64_t digest = digest_wal(h, proof);
     hand_edit(h);
+    s->sealed_digest = digest;
     s->timeline = proof->replay == PG_REPLAY_DONE ? proof->end.timeline : proof->timeline;
     s->sealed_timeline = proof->end.timeline;
     s->lsn = proof->end.lsn;
@@ -440,10 +454,11 @@ bool pg_seal_leave(struct hand *h)
 void pg_seal_calm(struct hand *h)
 {
     struct pg_config_state s = h->conf;
-    if (!h->conf_known || !s.sealed || s.slow || hand_ms_since(h->sealed_at) < CALM_MS)
+    const int calm_ms = h->goal.kind == GOAL_SEAL ? CALM_MS : CALM_FOLLOWING_MS;
+    if (!h->conf_known || !s.sealed || s.slow || hand_ms_since(h->sealed_at) < calm_ms)
         return;
     s.slow = true;
-    h->sealed_at = fence_now(); /* If the write fails, wait CALM_MS before trying again. */
+    h->sealed_at = fence_now(); /* If the write fails, wait as long before trying again. */
     if (pg_config_write(h, &s, NULL))
         pg_process_reload(h);
 }

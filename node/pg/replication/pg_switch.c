@@ -45,16 +45,18 @@ enum pg_outcome pg_switch_follow(struct hand *h)
                                 .upstream = hand_member(h, h->goal.upstream)};
     if (!s.upstream)
         return hand_fail(h, "cannot follow unknown member %u", h->goal.upstream);
-    s.sealed = s.slow = !pg_upstream_may_stream(h);
+    s.sealed = !pg_upstream_may_stream(h);
+    /* A standby that has just lost its primary will probably be sealed next, which then needs no second reload. */
+    s.slow = s.sealed && (!h->conf_known || h->conf.sealed);
     if (atomic_load(&h->interrupt))
         return OUTCOME_AGAIN;
     s.way = s.sealed ? 0 : pg_upstream_way(h, s.upstream);
     bool same = h->conf_known && h->conf.sealed == s.sealed && h->conf.nobody && h->conf.dir == s.dir &&
                 h->conf.upstream == s.upstream && h->conf.feeder == s.feeder && h->conf.delay_ms == s.delay_ms;
-    if (same)
-        return OUTCOME_REACHED;
     if (!pg_seal_leave(h))
         return OUTCOME_AGAIN;
+    if (same)
+        return OUTCOME_REACHED;
     if (!pg_slots_leave(h)) { /* one that still starts lets nobody in: stopped, it needs nobody's leave */
         if (hand_phase_now(h) == PG_STARTING || atomic_load(&h->interrupt))
             return atomic_load(&h->interrupt) || pg_process_kill(h, ASK_MS) ? OUTCOME_AGAIN : OUTCOME_LATER;
@@ -66,6 +68,7 @@ enum pg_outcome pg_switch_follow(struct hand *h)
     if (!pg_config_write(h, &s, &why))
         return hand_fail(h, "%s", why.fact);
     pg_process_reload(h);
+    h->sealed_at = fence_now();
     if (s.delay_ms)
         pg_delayed_cut(h, s.upstream);
     h->upkeep_at = instant_add(fence_now(), span_ms(SLOTS_MS));

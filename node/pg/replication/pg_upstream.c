@@ -175,11 +175,12 @@ bool pg_upstream_may_stream(struct hand *h)
         return false;
     if (c->term != g->term || c->dir != g->dir || c->source != source) {
         bool just_copied = g->kind != GOAL_FOLLOW;
+        bool is_prefix = just_copied || g->same_wal;
         c->term = g->term;
         c->dir = g->dir;
         c->source = source;
-        c->may_stream = just_copied || !h->conf_known; /* The standby may already be streaming. */
-        c->due = instant_add(fence_now(), span_ms(just_copied ? KNOCK_EVERY_MS : 0));
+        c->may_stream = is_prefix || !h->conf_known; /* The standby may already be streaming. */
+        c->due = instant_add(fence_now(), span_ms(is_prefix ? KNOCK_EVERY_MS : 0));
         c->failing_since = instant_never();
     }
     if (c->may_stream && streams_from(h, source))

@@ -94,6 +94,7 @@ static const struct bias biases[] = {
     {.mutant = MUTANT_BY_HAND_COUNTS, SYNC, .databases = 3, .witnesses = 2, .k = 1, .directed = plan_promoted_by_hand},
     {.mutant = MUTANT_ADMIT_AT_ONCE, .durability = DURABILITY_STRICT + 1, .databases = 2, .witnesses = 1, .k = 1, .directed = plan_unconfirmed_shown},
     {.mutant = MUTANT_FOLLOW_UNCOMPARED, SYNC, .databases = 3, .witnesses = 2, .k = 1, .quiet = 1, .directed = plan_ran_alone},
+    {.mutant = MUTANT_DIGEST_IGNORED, SYNC, .databases = 3, .witnesses = 2, .k = 1, .quiet = 1, .directed = plan_sealed_apart},
     {.mutant = MUTANT_SHORT_PRIMARY_STAYS, SYNC, .witnesses = 2, .databases = 3, .k = 1, .quiet = 1, .directed = plan_short_primary},
     {.mutant = MUTANT_FOREIGN_WAL_WINS, SYNC, .databases = 3, .witnesses = 2, .k = 1, .quiet = 1, .directed = plan_ran_alone},
     {.mutant = MUTANT_DRIFT_IGNORED, SYNC, .databases = 3, .witnesses = 2, .k = 1, .directed = plan_altered_setting},

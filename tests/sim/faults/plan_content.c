@@ -44,6 +44,15 @@ void plan_short_primary(struct world *w)
     w->healed_at = MS(ms + 5600);
 }
 
+/* db3 runs alone, briefly and without a trace.  db1 is lost before db3 is back, so db3 is sealed before any comparison. */
+void plan_sealed_apart(struct world *w)
+{
+    int ms = draw_time(w);
+    add_fault(w, FAULT_RAN_ALONE, DB3, ms, 700, 0);
+    add_fault(w, FAULT_HOST_CRASH, DB1, ms + 400 + (int)rng_below(&w->rng, 200), 5000, 0);
+    w->healed_at = MS(ms + 5700);
+}
+
 /* db3 runs alone while its member is stopped.  Where its agent can notice that, db1 may be lost before db3 is back. */
 void plan_ran_alone(struct world *w)
 {

@@ -81,6 +81,9 @@ bool content_may_stream(struct world *w, int standby, struct content theirs)
     const struct pg *source = &w->m[s->upstream].pg;
     if (s->distrusted || s->goal.defer)
         return false;
+    /* The hand skips only its first comparison.  Here none is made until the standby is on the new timeline. */
+    if (s->goal.same_wal && w->branch[wal_normal(w, s->at).branch].timeline != s->goal.timeline)
+        return true;
     if (MUTANT(FOLLOW_UNCOMPARED) || wal_holds(w, theirs, wal_normal(w, s->at)) ||
         !has_hidden_fork(w, standby))
         return true;

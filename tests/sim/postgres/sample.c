@@ -49,6 +49,8 @@ void hand_sample(struct world *w, int i, struct pg_sample *s)
     s->rolled_back = m->stale_dir;
     s->sealed = p->sealed && p->goal.kind == GOAL_SEAL;
     s->replay = s->sealed ? seal_replay_state(p) : PG_REPLAY_DONE;
+    if (s->sealed && s->replay == PG_REPLAY_DONE)
+        s->sealed_digest = (uint64_t)wal_normal(w, p->at).branch << 48 | p->at.lsn;
     s->goal_seq = p->goal.seq;
     s->progress = p->progress;
     s->sync_seq = p->order.seq;

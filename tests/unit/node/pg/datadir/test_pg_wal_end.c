@@ -308,6 +308,51 @@ START_TEST(recovery_needs_no_record_before_the_redo_point)
 }
 END_TEST
 
+static uint64_t digest_directory(lsn_t end)
+{
+    for (int i = 0; i < SEGMENTS; i++)
+        write_segment(1, i);
+    struct wal_reader *r = wal_reader_open(data_dir, 1);
+    ck_assert_ptr_nonnull(r);
+    uint64_t digest = wal_end_digest_tail(r, end);
+    wal_reader_close(r);
+    return digest;
+}
+
+/* One of the last four records is filled with `letter`. */
+static uint64_t digest_history(bool recycled, int record, uint8_t letter)
+{
+    begin_wal(recycled);
+    put_transactions(FIRST + 3 * PAGE - 400);
+    for (int i = 0; i < 4; i++) {
+        filler = i == record ? letter : 'x';
+        put_record(RM_HEAP, 190);
+    }
+    filler = 'x';
+    return digest_directory(position);
+}
+
+START_TEST(the_digest_tells_histories_of_one_length_apart)
+{
+    const uint64_t digest = digest_history(false, _i, 'a');
+    const lsn_t end = position;
+    ck_assert_uint_ne(digest, 0);
+    ck_assert_uint_eq(digest_history(true, _i, 'a'), digest);
+    ck_assert_uint_ne(digest_history(false, _i, 'b'), digest);
+    ck_assert_uint_eq(position, end);
+}
+END_TEST
+
+START_TEST(only_the_end_of_an_intact_record_has_a_digest)
+{
+    digest_history(false, 0, 'a');
+    ck_assert_uint_eq(digest_directory(position - 8), 0);
+    ck_assert_uint_eq(digest_directory(position + 8), 0);
+    wal[position - base - 16] ^= 1;
+    ck_assert_uint_eq(digest_directory(position), 0);
+}
+END_TEST
+
 START_TEST(an_empty_pg_wal_has_no_end)
 {
     ck_assert_ptr_null(wal_reader_open(data_dir, 1));
@@ -329,6 +374,8 @@ int main(void)
     tcase_add_test(files, a_new_timeline_counts_from_its_fork_on);
     tcase_add_loop_test(files, copies_of_the_page_of_a_fork_are_not_wal, 0, 2);
     tcase_add_test(files, recovery_needs_no_record_before_the_redo_point);
+    tcase_add_loop_test(files, the_digest_tells_histories_of_one_length_apart, 0, 4);
+    tcase_add_test(files, only_the_end_of_an_intact_record_has_a_digest);
     tcase_add_test(files, an_empty_pg_wal_has_no_end);
     return suite_run(suite);
 }
