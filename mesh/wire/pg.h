@@ -232,6 +232,7 @@ struct pg_sample {
     uint64_t system_id;
     member_id upstream;       /* of the receiver, MEMBER_NONE when there is none */
     uint32_t upstream_age_ms; /* since its last message, EVIDENCE_NEVER without one */
+    uint32_t receiver_idle_ms; /* The same, but only up to PostgreSQL's last answer about it; 0: not known. */
     bool copies_slots;        /* as a standby it synchronizes failover slots */
     uint64_t preflight; /* enum preflight */
     uint32_t drift;           /* enum drift: what differs now */

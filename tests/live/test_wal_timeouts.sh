@@ -30,8 +30,11 @@ kill -STOP "$subscriber"
 signal_pg STOP db2 walreceiver
 expect 'a silent standby is cut off' await 15 eval '[ -z "$(sender_of pgmesh_2)" ]'
 expect 'a subscriber that was silent for longer is not' never 2 eval '[ "$(sender_of cdc)" != "$sender" ]'
-signal_pg CONT db2 walreceiver
 kill -CONT "$subscriber"
+is_streaming() { [ "$(field db1 '.members[] | select(.name == "db2") | .streaming | tostring')" = "$1" ]; } # true or false
+expect 'a suspended receiver is not said to stream' await 30 is_streaming false
+signal_pg CONT db2 walreceiver
+expect 'until it goes on' await 30 is_streaming true
 expect 'and goes on' arrives 2
 
 kill -STOP "$sender"

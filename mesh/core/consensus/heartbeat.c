@@ -133,7 +133,9 @@ static void fill_postgres(const struct core *c, struct heartbeat *h)
 {
     const struct pg_sample *s = &c->sample;
     h->pg = member_report(c, c->self_index);
-    if (!h->pg.ready && !h->pg.streaming)
+    if (receiver_hangs(s) && s->detail[0] == '\0')
+        snprintf(h->trouble, sizeof h->trouble, "the WAL receiver is suspended, or waits for the disk");
+    else if (!h->pg.ready && !h->pg.streaming)
         snprintf(h->trouble, sizeof h->trouble, "%s", s->detail);
     if (!instant_is_never(s->copy_paid)) {
         int64_t ms = span_to_ms(instant_elapsed_least(c->now, s->copy_paid));

@@ -250,6 +250,14 @@ bool seals_prove(const struct core *c, const struct record *base, const struct s
     return seals_suffice(&r, seals, n);
 }
 
+/* PostgreSQL shows a suspended or hung receiver as streaming for ever, because only the receiver changes its own status.
+ * One that runs ends itself after 5 s without a message (wal_receiver_timeout). */
+bool receiver_hangs(const struct pg_sample *s)
+{
+    enum { HANGS_MS = 7000 };
+    return s->upstream != MEMBER_NONE && s->receiver_idle_ms > HANGS_MS;
+}
+
 struct pg_report member_report(const struct core *c, int i)
 {
     const struct pg_sample *s = &c->sample;
@@ -262,10 +270,11 @@ struct pg_report member_report(const struct core *c, int i)
         findings |= PREFLIGHT_WAL_DISTRUSTED;
     if (s->diverged_term && s->diverged_term == decided(c)->term)
         findings |= PREFLIGHT_WAL_DIVERGED;
+    member_id upstream = receiver_hangs(s) ? MEMBER_NONE : s->upstream;
     return (struct pg_report){.phase = s->phase,
                               .ready = c->hold.ready,
-                              .streaming = s->phase == PG_RECOVERY && s->upstream != MEMBER_NONE,
-                              .upstream = s->upstream,
+                              .streaming = s->phase == PG_RECOVERY && upstream != MEMBER_NONE,
+                              .upstream = upstream,
                               .timeline = s->timeline,
                               .timeline_max = s->timeline_max,
                               .wal_term = record_term_of_timeline(decided(c), s->timeline),

@@ -359,6 +359,8 @@ static void status_standby(struct status *s, uint32_t top)
             h->receiver_known = true;
         }
         snprintf(s->heard, sizeof s->heard, "%s", heard);
+        int64_t idle_ms = heard[0] && h->receiver_known ? hand_ms_since(h->receiver_heard) : 0;
+        now->receiver_idle_ms = idle_ms < UINT32_MAX ? (uint32_t)idle_ms : UINT32_MAX;
         now->preflight &= ~(uint64_t)(PREFLIGHT_REPLAY_PAUSED | PREFLIGHT_CONFLICT | PREFLIGHT_REPLAY_FAR);
         now->preflight |= pg_conn_bool(r, 0, "paused") ? PREFLIGHT_REPLAY_PAUSED : 0;
         now->preflight |= pg_conn_bool(r, 0, "held_up") ? PREFLIGHT_CONFLICT : 0;

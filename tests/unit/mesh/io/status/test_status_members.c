@@ -109,11 +109,35 @@ START_TEST(the_reason_predicts_whether_it_tries_to_take_over)
 }
 END_TEST
 
+START_TEST(a_standby_whose_receiver_hangs_does_not_stream)
+{
+    static const struct {
+        uint32_t idle_ms;
+        bool streams;
+    } steps[] = {{0, true}, {5000, true}, {8000, false}, {UINT32_MAX, false}, {0, true}};
+    struct rig *self = start_db2(&rows[0]), *peer = rig_running(W1);
+    const struct status_view v = {.core = peer->core, .now = peer->core->now};
+    for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
+        self->pg.receiver_idle_ms = steps[i].idle_ms;
+        rig_sample(self);
+        peer->beat[DB2].trouble[0] = '\0';
+        heartbeat_describe_self(self->core, &peer->beat[DB2]);
+        rig_beat(peer, DB2);
+        json_t *seen = describe_db2(peer);
+        ck_assert(json_flag(seen, "streaming") == steps[i].streams);
+        ck_assert(json_is_null(json_object_get(seen, "trouble")) == steps[i].streams);
+        ck_assert(healthy(&v) == steps[i].streams);
+        json_decref(seen);
+    }
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("status of members");
     TCase *t = suite_case(s, "members");
     tcase_add_loop_test(t, a_member_and_its_peer_agree, 0, ROWS(rows));
     tcase_add_loop_test(t, the_reason_predicts_whether_it_tries_to_take_over, 0, ROWS(rows));
+    tcase_add_test(t, a_standby_whose_receiver_hangs_does_not_stream);
     return suite_run(s);
 }
