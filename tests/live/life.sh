@@ -64,6 +64,7 @@ live_through() { # name, plan
 
 fails_again() { # name, plan, judge
     [ $((tries_left--)) -gt 0 ] || return 1
+    echo "# shrinking, with: $(tail -n +2 "$2" | paste -sd';' | sed 's/;/; /g')"
     LIFE_UNTIL=$3 live_through "$1-shrunk" "$2" >"$scratch/output" 2>&1 || :
     grep -q "^$3 " "$scratch/objections"
 }

@@ -12,9 +12,9 @@ operate() { # words of the command...
         { sleep "${crash_during#* }" && crash_now "${crash_during% *}"; } &
         crasher=$!
     fi
-    output=$(in_net "$at" timeout 70 "$LIVE_BIN/pgmesh" "$@" --config "$work/mesh/operator/pgmesh.conf" \
-        --control "$work/mesh/$at/state/control.sock" 2>&1)
-    status=$?
+    in_net "$at" timeout "${OPERATE_SECONDS:-70}" "$LIVE_BIN/pgmesh" "$@" --config "$work/mesh/operator/pgmesh.conf" \
+        --control "$work/mesh/$at/state/control.sock" >"$work/output" 2>&1
+    status=$? output=$(<"$work/output")
     printf '$ pgmesh %s\n%s\nexit status %s\n' "$*" "$output" "$status" >>"$work/log/operator.txt"
     outcome=refused
     [[ $status != @(3|9|124) && $output != *@(unknown|not known|timed out|no reply|in time|may still|not yet)* && -z $crasher ]] || outcome=unknown

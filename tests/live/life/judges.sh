@@ -197,6 +197,7 @@ loss_is_counted() { # missing payments
     [ "$stated" -ge "$1" ]
 }
 list_missing() { comm -23 <(sort -u) <(sql "$1" "SELECT id FROM $2" "${3:-postgres}" | sort -u); } # server, table, [database] <ids
+list_set_aside() { grep -rahoE 'paid-[0-9]+-' "$work"/db?/data.* | tr -dc '0-9\n' | sort -u; }
 judge_payments() {
     local missing count kept
     touch "$work/lost-payments"
@@ -211,8 +212,29 @@ judge_payments() {
     else
         say 'UNSAFE: acknowledged rows are lost'
     fi
-    kept=$(grep -rahoE 'paid-[0-9]+-' "$work"/db?/data.* | tr -dc '0-9\n' | sort -u | comm -12 - <(echo "$missing") | wc -l)
+    kept=$(list_set_aside | comm -12 - <(echo "$missing") | wc -l)
     [ "$kept" = "$count" ] || object destroyed "of $count missing payments, only $kept are in the data that was set aside"
+}
+# After a restore the ledger holds up to the target. What the client was told later is missing with good reason, but must
+# be in the data that was set aside. $work/present has the payments from just before the command.
+judge_restore() { # file of the payments that must stay, a payment that must go, outcome of the command
+    local missing
+    list_payments >"$work/restored-payments" || return 1
+    if grep -qx "$2" "$work/restored-payments"; then
+        [ "$3" != 'done' ] || object restore "the restore exited with 0, but payment $2, which came after its target, is still there"
+        return 0
+    fi
+    [ "$3" != refused ] || object restore 'the restore was refused, but has discarded payments'
+    missing=$(grep -cvxFf "$work/restored-payments" "$1")
+    [ "$missing" = 0 ] || object restore "$missing payments from before the target of the restore are missing"
+    cut -d' ' -f1 "$work/log/told" >"$work/expected"
+    list_missing "$P" payments app <"$work/expected" >"$work/lost-payments"
+    say "  $(wc -l <"$work/lost-payments") payments are now discarded"
+    missing=$(grep -vxFf "$work/restored-payments" "$work/present" | sort -u | comm -23 - <(list_set_aside) | wc -l)
+    [ "$missing" = 0 ] || object destroyed "$missing payments that the restore discarded are not in the data that was set aside"
+    mv "$work/present" "$work/set-aside"
+    # A restore is never called proven, which must not excuse a later loss.
+    any_loss_stated=1 logical_is_broken=1 judged_term=$(term)
 }
 # With the commit library, no cancel ends the wait for a standby, so none can excuse a loss.
 judge_held() {
@@ -316,6 +338,7 @@ judge_repair() {
     fi
     judge_payments
     judge_held
+    mend_logical_replication >>"$work/log/steps.txt"
     judge_subscription
     judge_subscriber
     judge_promises

@@ -13,7 +13,7 @@ fi
 export PGMESH_LIVE_LOGS=$LIFE_LOGS WRITER_EVERY_MS=100
 
 . "$LIFE/../lib.sh"
-for part in faults arena drivers commit_library life/world life/judges life/commands life/mishaps; do
+for part in faults arena drivers commit_library life/world life/judges life/commands life/mishaps life/rebuilds; do
     # shellcheck source=/dev/null
     . "$LIVE_ROOT/tests/live/$part.sh"
 done

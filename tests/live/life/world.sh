@@ -9,7 +9,7 @@
 # version knows this PostgreSQL.
 
 YEAR_S=31536000
-P=db1 S='' T=''
+P=db1 S='' T='' next_bin=''
 
 # ---- asking ------------------------------------------------------------------------------------------------------------
 
@@ -73,12 +73,14 @@ configure_tls() {
         unique_subject=no '[p]' commonName=supplied >"$tls/openssl.cnf"
     issue_certificate authority
     cp "$tls/authority.crt" "$tls/clients-ca.crt"
-    for name in $(databases); do
-        issue_certificate "$name"
-        sed -i '/^pg\.ssl\b/d' "$work/mesh/$name/node.conf"
-        printf '%s\n' 'pg.ssl = on' "pg.ssl_cert_file = $tls/$name.crt" "pg.ssl_key_file = $tls/$name.key" >>"$work/mesh/$name/node.conf"
-    done
-    for name in $(databases) app; do printf '%s\n' 'pg_tls = verify-full' "pg_tls_ca = $tls/authority.crt" >>"$work/mesh/$name/node.conf"; done
+    for name in $(databases); do issue_certificate "$name"; done
+    for name in $(databases) app; do configure_host_tls "$name"; done
+}
+configure_host_tls() { # name
+    local tls=$work/tls file=$work/mesh/$1/node.conf
+    sed -i '/^\(pg\.ssl\(_cert_file\|_key_file\)\?\|pg_tls\(_ca\)\?\) *=/d' "$file"
+    [ "${ROLE[$1]}" != database ] || printf '%s\n' 'pg.ssl = on' "pg.ssl_cert_file = $tls/$1.crt" "pg.ssl_key_file = $tls/$1.key" >>"$file"
+    printf '%s\n' 'pg_tls = verify-full' "pg_tls_ca = $tls/authority.crt" >>"$file"
 }
 
 # ---- backups -----------------------------------------------------------------------------------------------------------
@@ -135,10 +137,15 @@ start_other_server() {
 feed_rows() {
     echo 'INSERT INTO feed DEFAULT VALUES \watch 0.2' | as_postgres "$PG_BIN/psql" -Xq -h "$work/other-server" -U postgres
 }
+# With the default of synchronous_commit no failover would be called proven, and every loss would be excused.
+subscribe_to_feed() {
+    sql "$P" "CREATE SUBSCRIPTION feed CONNECTION 'host=${ADDRESS[other-server]} user=postgres connect_timeout=2 tcp_user_timeout=2000'
+        PUBLICATION feed WITH (synchronous_commit = on)" app 2>>"$work/log/steps.txt"
+}
 # As docs/guides/logical-replication.md has it, both at first and after the slot was lost.
 subscribe_to_cluster() {
     local options=''
-    [ "$major" -lt 17 ] || options='WITH (failover = true)'
+    [ "$(<"$work/other-server/data/PG_VERSION")" -lt 17 ] || options='WITH (failover = true)'
     if is_true other-server 'SELECT count(*) > 0 FROM pg_subscription'; then
         sql other-server 'ALTER SUBSCRIPTION payments DISABLE; ALTER SUBSCRIPTION payments SET (slot_name = NONE)'
         sql other-server 'DROP SUBSCRIPTION payments; TRUNCATE payments'
@@ -178,6 +185,7 @@ make_world() { # name
     configure_tls
     echo 'http_listen = 127.0.0.1:8008' >>"$work/mesh/app/node.conf"
     ! grep -q '^programs-replaced' "$plan" || install_programs
+    ! grep -q '^upgrade' "$plan" || install_next_version
     [ "$backups" = 0 ] || configure_backups
     start_other_server
     arena_start
@@ -190,9 +198,7 @@ make_world() { # name
     sql "$P" 'ALTER ROLE app REPLICATION; CREATE TABLE feed (id int PRIMARY KEY); SET ROLE app;
         CREATE TABLE payments (id int PRIMARY KEY, note text); CREATE TABLE probes (x int); CREATE UNLOGGED TABLE cache (x int);
         CREATE PUBLICATION payments FOR TABLE payments' app
-    # With the default of synchronous_commit no failover would be called proven, and every loss would be excused.
-    sql "$P" "CREATE SUBSCRIPTION feed CONNECTION 'host=${ADDRESS[other-server]} user=postgres connect_timeout=2 tcp_user_timeout=2000'
-        PUBLICATION feed WITH (synchronous_commit = on)" app 2>>"$work/log/steps.txt"
+    subscribe_to_feed
     in_background feed feed_rows
     unset 'BACKGROUND[feed]' # It is no fault, so no repair ends it.
     [ -n "$cgroup" ] || WRITER_PIDS+=($!)

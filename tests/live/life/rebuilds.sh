@@ -1,0 +1,183 @@
+# shellcheck shell=bash disable=SC2154 # The variables belong to lib.sh, arena.sh, one.sh, world.sh and commands.sh.
+# rebuilds.sh: the steps that replace the cluster's data, its version or one of its hosts. steps.txt describes them.
+
+# These commands take long, and with a second admin they would wait for an approval that never comes.
+has_one_admin() { [[ ${AT_WHOLE[*]} != *'operator remove'* ]]; }
+operate_on_primary() { # words of the command...
+    last_command=()
+    OPERATOR_AT=$P OPERATE_SECONDS=300 operate "$@" --node "$work/mesh/$P/node.conf" --root-key "$work/mesh/root.key"
+}
+all_stream() { [ "$(list_streaming "$P" | wc -l)" -ge "$(hosts_of standbys | wc -l)" ]; }
+# The runbooks end with a wait for the standbys, because until then only the primary has the new data.
+await_standbys() { await 90 all_stream >/dev/null || :; }
+
+# Both runbooks leave logical replication to the operator, in both directions.
+copy_feed_again() {
+    sql "$P" 'ALTER SUBSCRIPTION feed DISABLE; ALTER SUBSCRIPTION feed SET (slot_name = NONE)' app
+    sql "$P" 'DROP SUBSCRIPTION IF EXISTS feed; TRUNCATE feed' app
+    sql other-server 'SELECT pg_terminate_backend(active_pid, 5000), pg_drop_replication_slot(slot_name) FROM pg_replication_slots'
+    subscribe_to_feed && await 30 is_true "$P" "SELECT bool_and(srsubstate = 'r') FROM pg_subscription_rel" app
+}
+logical_is_broken=0
+mend_logical_replication() {
+    [ "$logical_is_broken" = 1 ] || return 0
+    copy_feed_again && subscribe_to_cluster && logical_is_broken=0
+}
+
+# ---- restore -----------------------------------------------------------------------------------------------------------
+
+list_payments() { sql "$P" 'SELECT id FROM payments' app; }
+last_told() { tail -n 1 "$work/log/told" | cut -d' ' -f1; }
+is_told() { [ "$(last_told)" -ge "$1" ]; } # payment
+# Prints a payment that the client sends after now, once it is stored.
+await_later_payment() {
+    local later=$(($(last_told) + 3))
+    within 10 is_told "$later" >/dev/null && echo "$later"
+}
+may_restore() { has_one_admin && [[ ${AT_WHOLE[*]} != *judge_restore* ]]; }
+# Types a restore that discards payments. A command that is cut short may have taken effect, so the cluster is asked.
+go_back() { # file of the payments that must stay, a payment that must go, options...
+    local verdict=(judge_restore "$1" "$2") setting
+    judge_payments
+    list_payments >"$work/present" || return 1
+    operate_on_primary restore --confirm live "${@:3}"
+    # The data of that time may bring back the slips of that time.
+    for setting in synchronous_commit default_transaction_read_only hot_standby_feedback; do at_repair remove_setting "$setting"; done
+    if [ "$outcome" = 'done' ] && await 30 has_primary >/dev/null; then
+        "${verdict[@]}" 'done'
+        await_standbys
+    else
+        at_whole "${verdict[@]}" "$outcome"
+    fi
+}
+step_restore() { # time, position or latest
+    local target=latest later
+    may_restore && [ "$backups" = 1 ] && { [ -n "$(newest_backup)" ] || step_backup_run; } && sleep 1 || return 1
+    if [ "$1" = latest ]; then
+        # Nothing may be lost, so the judges stay as they are. An undo would discard only what comes later.
+        list_payments >"$work/present" || return 1
+        operate_on_primary restore --confirm live --to latest
+        [ "$outcome" = refused ] || { logical_is_broken=1; rm -f "$work/set-aside"; }
+        [ "$outcome" != 'done' ] || { mv "$work/present" "$work/set-aside"; await_standbys; }
+        return 0
+    fi
+    list_payments >"$work/kept" || return 1
+    # After a clock has jumped, a time no longer names one point in the WAL.
+    if [ "$1" = time ] && ! grep -q '^fault \(clock\|leap\)' "$plan"; then target='clock_timestamp()'; else target='pg_current_wal_insert_lsn()'; fi
+    target=$(sql "$P" "SELECT $target") && later=$(await_later_payment) && go_back "$work/kept" "$later" --to "$target"
+}
+step_restore_undo() {
+    local later
+    [ -e "$work/set-aside" ] || step_restore time
+    may_restore && all_stream && cp "$work/set-aside" "$work/kept" && later=$(await_later_payment) &&
+        go_back "$work/kept" "$later" --undo
+}
+
+# ---- major upgrade -----------------------------------------------------------------------------------------------------
+
+# Installs the next major version on each host, where pgmesh looks for it: in bin_dir with the number changed.
+install_next_version() {
+    local name next=$((major + 1)) bin why=''
+    if ! bin=$("$LIVE_ROOT/tests/postgresql.sh" "$next"); then
+        why='it is not at hand'
+    elif grep -qa pg_attver "$PG_BIN/postgres" && ! grep -qa pg_attver "$bin/postgres"; then
+        why='that build cannot read the dump of this one' # See side_by_side.
+    elif [ "$backups" = 1 ] && ! major=$next pgbackrest_knows_postgres; then
+        why='pgBackRest does not know it'
+    fi
+    [ -z "$why" ] || { say "there is no upgrade to PostgreSQL $next: $why"; return 0; }
+    local PG_BIN=$bin
+    [ "$library" = off ] || { rm -rf "$work/build"; use_commit_library; }
+    next_bin=$PG_BIN
+    for name in $(databases); do
+        wrap_postgres "$name-next"
+        mkdir -p "$work/versions/$name"
+        ln -s "$work/bin/$name" "$work/versions/$name/$major"
+        ln -s "$work/bin/$name-next" "$work/versions/$name/$next"
+        sed -i "s/$name-next\.clock/$name.clock/" "$work/bin/$name-next/postgres"
+        BIN_DIR["$name"]=$work/versions/$name/$major
+        sed -i "s|^bin_dir = .*|bin_dir = ${BIN_DIR[$name]}|" "$work/mesh/$name/node.conf"
+    done
+}
+runs_next_version() { is_true "$P" "SELECT current_setting('server_version_num')::int / 10000 = $major + 1"; }
+follow_upgrade() {
+    runs_next_version || return 0
+    major=$((major + 1)) PG_BIN=$next_bin next_bin=''
+    # From version 17 on, an upgrade keeps slots and subscriptions.
+    [ "$major" -gt 17 ] || logical_is_broken=1
+    [ "$backups" = 0 ] || { logged backrest.txt backrest_on "$P" stanza-upgrade && step_backup_run; }
+}
+step_upgrade() { # copy or link
+    local options=()
+    [ -n "$next_bin" ] && has_one_admin || return 1
+    [ "$1" = copy ] || options=(--link)
+    operate_on_primary upgrade --to $((major + 1)) "${options[@]}"
+    [ "$outcome" = 'done' ] || { at_whole follow_upgrade; return 0; }
+    evidence='"pgmesh upgrade" exited with 0, but the primary does not run the new version'
+    demand command 20 runs_next_version
+    await_standbys
+    follow_upgrade
+}
+
+# ---- a new host --------------------------------------------------------------------------------------------------------
+
+# The hosts share one file system and have no service manager, so a stand-in takes the directory from "pgmesh join".
+join_as() { # name, TOKEN@ADDRESS
+    local place=$work/new-host
+    rm -rf "$place" && mkdir "$place"
+    printf '#!/bin/sh\n[ "$1" != add ] || cp -a "$2" %s/arrived\n' "$place" >"$place/pgmesh-member"
+    chmod 755 "$place/pgmesh-member"
+    (cd "$place" && logged join.txt in_net "$1" env "PATH=$place:$PATH" "PGMESH_ETC=$place/etc" "PGMESH_VAR=$place/var" \
+        timeout 30 "$LIVE_BIN/pgmesh" join "$2")
+}
+# The old data stays under another name, where the judges look for payments that were lost with it.
+set_up_new_host() { # name
+    local folder=$work/mesh/$1
+    find "$folder" -mindepth 1 ! -path "$folder/state" -delete # The state may be a mount point.
+    cp -a "$work/new-host/arrived/." "$folder/"
+    sed -i '/^switchover_on_stop = on$/d' "$folder/node.conf"
+    [ "${ROLE[$1]}" = database ] || return 0
+    mv "$work/$1/data" "$work/$1/data.lost$line_number"
+    configure_host_tls "$1"
+}
+find_join_word() { word=$(grep -so 'pgmesh-join-1-[^ ]*@[^ ]*' "$work/output" | head -n 1) && [ -n "$word" ]; }
+greet_new_host() { # name
+    local word
+    within 60 eval 'find_join_word || [ ! -e "$work/replacing" ]' >/dev/null && [ -n "$word" ] && join_as "$1" "$word" &&
+        set_up_new_host "$1" && touch "$work/$1.is-new"
+}
+is_lost() { [ "$(field "$P" ".members[] | select(.name == \"$1\") | .heard_ms > 2500")" = true ]; }
+# As the runbook says, an interrupted command is repeated in the same directory.
+replace_member() { # name
+    local name=$1 options=() greeter=''
+    [ "${ROLE[$name]}" != database ] ||
+        options=(--set "data_dir=$work/$name/data" --set "socket_dir=$work/$name" --set "bin_dir=${BIN_DIR[$name]}")
+    if [ ! -e "$work/$name.is-new" ]; then
+        crash "$name"
+        await 10 eval 'has_primary && is_lost "$name"' >/dev/null
+        : >"$work/output" && touch "$work/replacing"
+        { greet_new_host "$name" && start "$name" && echo "${PID[$name]}" >"$work/$name.is-new"; } &
+        greeter=$!
+    fi
+    mkdir -p "$work/operator" && cd "$work/operator" || return 1
+    OPERATOR_AT=$P OPERATE_SECONDS=150 operate member replace "$name" --root-key "$work/mesh/root.key" "${options[@]}"
+    cd "$OLDPWD" && rm -f "$work/replacing"
+    [ -z "$greeter" ] || ! wait "$greeter" || PID["$name"]=$(<"$work/$name.is-new")
+    [ "$outcome" != 'done' ] || { rm "$work/$name.is-new"; return; }
+    # The hint allows it, because no member was started from that directory.
+    [[ -e $work/$name.is-new || $output != *'remove this one'* ]] || rm -r "$work/operator/$name.replacement"
+    return 1
+}
+has_new_id() { [ "$(field "$P" "[.members[] | select(.name == \"$1\" and .state == \"up\") | .id > $2] | any")" = true ]; } # name, old ID
+step_replace() {
+    local name id
+    name=$(hosts_of "$1")
+    id=$(field "$P" ".members[] | select(.name == \"$name\") | .id")
+    # The new member would inherit an option that the repair could not take back. Nobody could save the last copy of a commit.
+    [[ -n $id && ${AT_REPAIR[*]} != *remove_option* && ${AT_WHOLE[*]} != *replace_member* ]] && [ $((damaged++)) = 0 ] || return 1
+    last_command=()
+    unset "PROMISE[reinit $name]"
+    replace_member "$name" || { at_whole replace_member "$name"; return 0; }
+    evidence="\"pgmesh member replace $name\" exited with 0, but no new member of that name is up"
+    demand command 20 has_new_id "$name" "$id"
+}
