@@ -501,7 +501,7 @@ $(B)/man/made: $(PROGRAMS) $(wildcard packaging/man/*) packaging/deb/changelog M
 
 # ---- packages -------------------------------------------------------------------------------------------------
 
-.PHONY: deb rpm portable arm64 arm64-test repo release packages-check packages-test ansible-test
+.PHONY: deb rpm portable arm64 arm64-test repo release packages-check packages-test story-test ansible-test
 deb: ## Debian packages, in build/deb/
 	$(Q)packaging/install-deps.sh package
 	$(Q)packaging/deb/build.sh $(BUILDDIR)/deb
@@ -541,6 +541,10 @@ packages-test: ## boots hosts with systemd: install, upgrade under writes, purge
 	$(Q)tests/packages/test-adopted.sh
 	$(Q)tests/packages/test-upgrade.sh
 	$(Q)tests/packages/test-rpm.sh
+story-test: ## the manual's pages, typed one after another on one cluster of booted hosts, under writes
+	$(Q)packaging/install-deps.sh repo
+	+$(Q)$(MAKE) --no-print-directory live-build
+	$(Q)tests/packages/test-story.sh
 ansible-test: ## the Ansible role makes and upgrades a cluster on three hosts that boot Debian
 	$(Q)packaging/install-deps.sh ansible
 	$(Q)tests/packages/test-ansible.sh

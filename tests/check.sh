@@ -159,7 +159,7 @@ check_platforms() {
     stage debian-13 2400 tests/suite.sh trixie
     stage debian-next 2400 tests/suite.sh forky
     stage postgresql-16 900 tests/suite.sh 16
-    for target in packages-test container-test kube-test ansible-test appliance-test migrate-test arm64-test page-test runbooks; do
+    for target in packages-test story-test container-test kube-test ansible-test appliance-test migrate-test arm64-test page-test runbooks; do
         if grep -q "^$target:" Makefile; then
             root_stage "$target" 3600 "$make" "$target"
         else

@@ -7,7 +7,7 @@
 require_isolation "$@"
 prefix=pgmp$$
 declare -A INIT=() # of each host that runs: its first process, seen from here
-writer='' token=''
+writer='' token='' edit=''
 
 say() { printf '# %s\n' "$*"; }
 await() { # seconds, command...
@@ -44,6 +44,7 @@ prepare() { # [folder of the packages in /debs, folder of those in /next]
     cp "${2:-$work/next}"/pgmesh*.deb "$scratch/base/next/" # a later version
     (cd "$scratch/base/next" && dpkg-scanpackages -m . 2>/dev/null >Packages)
     echo 'APT::Get::Assume-Yes "true"; APT::Install-Recommends "false";' >"$scratch/base/etc/apt/apt.conf.d/99yes"
+    echo force-unsafe-io >"$scratch/base/etc/dpkg/dpkg.cfg.d/fast" # A host's loss of power never loses what it wrote.
     mkdir -p "$scratch/base/root/.ssh" # root of each host may log in on the others
     chmod 700 "$scratch/base/root/.ssh"
     chroot "$scratch/base" ssh-keygen -q -t ed25519 -N '' -f /root/.ssh/id_ed25519
@@ -56,9 +57,8 @@ prepare() { # [folder of the packages in /debs, folder of those in /next]
     ip -n "$prefix-net" link add bridge type bridge
     ip -n "$prefix-net" link set bridge up
     for name in "${hosts[@]}"; do
-        mkdir -p "$scratch/$name"/{upper,work,root} "$cgroup/$name"
-        mount -t overlay -o "lowerdir=$scratch/base,upperdir=$scratch/$name/upper,workdir=$scratch/$name/work" overlay "$scratch/$name/root"
-        echo "$name" >"$scratch/$name/root/etc/hostname" # or systemd gives it that of the machine on which the root was made
+        mkdir "$cgroup/$name"
+        make_disk "$name"
         ip netns add "$prefix-$name"
         ip -n "$prefix-net" link add "h-$name" type veth peer name eth0 netns "$prefix-$name"
         ip -n "$prefix-net" link set "h-$name" master bridge up
@@ -67,9 +67,22 @@ prepare() { # [folder of the packages in /debs, folder of those in /next]
     done
 }
 
+make_disk() { # name
+    mkdir -p "$scratch/$1"/{upper,work,root}
+    mount -t overlay -o "lowerdir=$scratch/base,upperdir=$scratch/$1/upper,workdir=$scratch/$1/work" overlay "$scratch/$1/root"
+    echo "$1" >"$scratch/$1/root/etc/hostname" # or systemd gives it that of the machine on which the root was made
+}
+replace_disk() { # name of a host that is off
+    umount --recursive "$scratch/$1/root" && rm -r --one-file-system "${scratch:?}/$1" && make_disk "$1"
+}
+
 share() { # name, folder of this machine: the host can read it, from its next boot on
     mkdir -p "$scratch/$1/root$2"
     mount --bind -o ro "$2" "$scratch/$1/root$2"
+}
+share_storage() { # name, folder of the host: it has the same files on every host that gets it, from the next boot on
+    mkdir -p "$scratch/storage$2" "$scratch/$1/root$2"
+    mount --bind "$scratch/storage$2" "$scratch/$1/root$2"
 }
 
 # The shell that is to become the host's first process is moved into the host's cgroup before that becomes its whole tree.
@@ -102,12 +115,12 @@ typed() { # name, command
     timeout --foreground 400 nsenter -t "${INIT[$1]}" -m -p -n -u -i -C -- env -i HOME=/root TERM=xterm PATH=/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C.UTF-8 \
         script -qec "$2" /dev/null <&"$silence"
 }
-# In place of the page's token stands the one that the first host has printed.
+# In place of the page's token stands the one that the first host has printed. The sed script $edit adapts other examples.
 step() { # block, folder, host...
     local name=$1 folder=$2 host page
     shift 2
     for page in "${pages[@]}"; do
-        block "$page" "$name" | unattended | sed "s/pgmesh-join-1-[^ @]*/${token:-&}/" >"$scratch/$name.sh"
+        block "$page" "$name" | unattended | sed -e "s/pgmesh-join-1-[^ @]*/${token:-&}/" -e "$edit" >"$scratch/$name.sh"
         [ ! -s "$scratch/$name.sh" ] || break
     done
     [ -s "$scratch/$name.sh" ] || { not_ok "some page has the block $name"; exit 1; }
@@ -170,7 +183,7 @@ whole() { # [standbys]: a primary, one standby in sync or as many as are named, 
 primary() { status "${1:-db1}" | jq -r .primary; }
 serves() { status "$1" | jq -e --arg n "$1" '.primary == $n and ([.members[] | select(.name == $n and .ready)] != [])' >/dev/null 2>&1; }
 as_postgres() { on "$1" setpriv --reuid=postgres --regid=postgres --init-groups "${@:2}"; }
-sql() { as_postgres "$1" psql -XAtqc "$2" "${@:3}"; }
+sql() { as_postgres "$1" psql -h /run/postgresql -XAtqc "$2" "${@:3}"; }
 prints() { [ "$("${@:2}" 2>/dev/null)" = "$1" ]; } # text, command...
 succeeds() { # name, command line: typed in /root
     typed "$1" "cd /root && $2" >"$scratch/last.txt" 2>&1 || { tail -n 25 "$scratch/last.txt" | sed 's/^/# /'; return 1; }
@@ -184,11 +197,16 @@ term() { status db1 | jq .term; }
 postmaster() { on "$1" head -n 1 /var/lib/postgresql/15/orders/postmaster.pid; }
 acks() { [ ! -e "$scratch/writer.acks" ] || grep -c '^ack' "$scratch/writer.acks" || :; }
 more_acks() { local now; now=$(acks); [ "${now:-0}" -gt "$1" ]; }
-writer_start() {
+writer_start() { # [options of the writer]
     PGPASSWORD='change me' nsenter --net="/run/netns/$prefix-app1" -- "${PGMESH_BUILD:-$builddir/default}/live/writer" --log "$scratch/writer.acks" \
-        db1="${ADDRESS[db1]}:5432" db2="${ADDRESS[db2]}:5432" </dev/null >"$scratch/writer.txt" 2>&1 &
+        "$@" db1="${ADDRESS[db1]}:5432" db2="${ADDRESS[db2]}:5432" </dev/null >"$scratch/writer.txt" 2>&1 &
     writer=$!
     await 20 more_acks 20
+}
+writer_stop() {
+    kill "$writer"
+    await 10 not kill -0 "$writer" 2>/dev/null
+    writer=
 }
 
 answers() { # name, path, code

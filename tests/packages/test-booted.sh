@@ -367,9 +367,7 @@ hurt() {
 
 purged() {
     local name
-    kill "$writer"
-    await 10 not kill -0 "$writer" 2>/dev/null
-    writer=
+    writer_stop
     expect 'no acknowledged row is missing' nothing_lost
     for name in db1 db2 wit1 app1; do # in this order a majority is there to the last, and so PostgreSQL is never fenced
         must "$name is purged" on "$name" sh -c 'apt-get -qq purge -y "pgmesh*" >/var/log/purge.log 2>&1 || { cat /var/log/purge.log; exit 1; }'
