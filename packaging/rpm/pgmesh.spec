@@ -110,6 +110,7 @@ Summary:        High-availability mesh for PostgreSQL: common files
 BuildArch:      noarch
 Requires(pre):  shadow-utils
 Requires:       systemd
+Conflicts:      pgmesh < 0.3
 
 %description common
 pgmesh keeps a PostgreSQL cluster writable: its members agree, by signed votes,

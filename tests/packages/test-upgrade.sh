@@ -10,7 +10,7 @@
 . "$(dirname "$0")/lib.sh"
 . tests/blocks.sh
 
-releases=(42651bc a36c648)
+releases=(42651bc a36c648 f3f98c50)
 pages=(docs/guides/upgrades.md docs/deploy/packages.md)
 hosts=(db1 db2 wit1 app1)
 members=(db1 db2 wit1)
@@ -64,12 +64,18 @@ upgrade_host() { # name
     must 'the cluster is whole again' await 30 whole
 }
 
+old_command_is_refused() { # name
+    ! on "$1" sh -c 'apt-get install --simulate --no-remove /next/pgmesh-common_*.deb /next/pgmesh-node_*.deb /next/pgmesh-http_*.deb' \
+        >"$scratch/partial.txt" 2>&1 && grep -A 1 'will be REMOVED' "$scratch/partial.txt" | grep -qx ' *pgmesh'
+}
+
 upgrade_under_writes() {
     local before servers count
     must 'writes flow' writer_start
     before=$(term) servers="$(postmaster db1) $(postmaster db2)"
+    expect 'the old pgmesh command, which "pgmesh-member leave" cannot use, may not stay behind' old_command_is_refused db2
     upgrade_host db2
-    expect 'members tells which host is done' await 20 prints "0.1 $version 0.1" versions_seen_by db2
+    expect 'members tells which host is done' await 20 prints "$earlier $version $earlier" versions_seen_by db2
     upgrade_host db1
     upgrade_host wit1
     expect 'members shows the new version everywhere' await 20 prints "$version $version $version" versions_seen_by db1
@@ -90,9 +96,7 @@ fail_over() {
     expect 'writes flow there' await 20 more_acks "$count"
     must 'db1 boots' boot db1
     must 'and follows' await 90 whole
-    kill "$writer"
-    await 10 not kill -0 "$writer" 2>/dev/null
-    writer=
+    writer_stop
     expect 'no acknowledged row is missing' nothing_lost db2
 }
 
@@ -137,6 +141,7 @@ fi
 say "from $1"
 version=$(dpkg-deb --field "$(deb "$work/cloned" pgmesh)" Version)
 quietly deb "$work/release-$1" pgmesh 2>/dev/null || must "the packages of $1 are built" build_from_clone "$1" "$work/release-$1"
+earlier=$(dpkg-deb --field "$(deb "$work/release-$1" pgmesh)" Version)
 prepare "$work/release-$1" "$work/cloned"
 create_cluster
 upgrade_under_writes
