@@ -20,13 +20,13 @@ enum { TICK_MS = 250, STAMP_MS = 1000, LOOK_MS = 500, WAIT_MS = 50, KILL_WAIT_MS
 
 static pthread_mutex_t stamping = PTHREAD_MUTEX_INITIALIZER;
 static _Atomic bool replaced; /* The directory was replaced under a server that still runs. */
-static bool resume_due;       /* Only the worker uses it. */
+static bool resume_due;       /* A swap or upgrade may need resuming.  Only the worker uses this. */
 
 /* ---- stamps ------------------------------------------------------------------------------------------ */
 
-/* Returns the directory id of the data directory's current contents, or 0 if they have none.  They have none until
- * the cluster's first primary is ready, because they may still be recreated.  During a clone or a rewind, the goal's
- * id belongs to the future contents. */
+/* Returns the directory id of the data directory's current contents, or 0 if there is no id yet.  There is none until
+ * the cluster's first primary is ready, because the data may still be recreated.  During a clone or a rewind, the
+ * goal's id belongs to the future contents. */
 static dir_id find_id(const struct hand *h)
 {
     bool rebuilds = h->goal.kind == GOAL_CLONE || h->goal.kind == GOAL_REWIND;
@@ -103,7 +103,7 @@ static void *write_stamps(void *hand)
         stamp_if_due(h, &last);
         pg_wal_trust_note_role(h, &role);
         if (poll(&end, 1, TICK_MS) > 0)
-            poll(NULL, 0, WAIT_MS); /* The agent is stopping, and PostgreSQL ends first. */
+            poll(NULL, 0, WAIT_MS); /* The agent is stopping; keep writing stamps until PostgreSQL exits. */
     }
     last.at = instant_never();
     stamp_if_due(h, &last);
@@ -152,7 +152,8 @@ pthread_t pg_datadir_begin(struct hand *h)
     if (error == 0)
         return stamper;
     log_event(LOG_LEVEL_ERROR, "fatal", "could not start a thread: %s", strerror(error));
-    abort(); /* Without stamps a restored directory would keep its id.  The guard starts another agent. */
+    /* Without stamps, a directory that was rolled back would keep its id.  The guard process starts a new agent. */
+    abort();
 }
 
 void pg_datadir_end(pthread_t stamper)

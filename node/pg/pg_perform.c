@@ -40,10 +40,12 @@ enum {
     STILLBORN_MAX = 3,
     CRASH_GIVE_UP_MS = 2000,
     PERMIT_TICK_MS = 10,
-    FORBIDDEN_MS = 10000 /* long enough for another candidate to be voted for; then we may ask again */
+    /* After a veto by promote_program, this server is not promoted for this long, so that another can be elected. */
+    FORBIDDEN_MS = 10000
 };
 
-/* A server that ended is not started again at once, and ever later if none gets as far as to answer. */
+/* Tells whether it is too early to restart a server that has exited.  The delay doubles with each start that fails
+ * before the server answers. */
 static bool crash_held(const struct hand *h)
 {
     int64_t hold = CRASH_HOLD_MS;
@@ -54,7 +56,7 @@ static bool crash_held(const struct hand *h)
 
 const char *pg_perform_read_failure(struct hand *h)
 {
-    static char text[PG_DETAIL_SIZE]; /* the worker's alone */
+    static char text[PG_DETAIL_SIZE]; /* used only by the worker thread */
     pg_log_read_cause(h, text, sizeof text);
     return text[0] ? text : "see the PostgreSQL log";
 }
@@ -65,7 +67,8 @@ static enum pg_outcome step_kill(struct hand *h)
     return pg_process_kill(h, KILL_WAIT_MS) ? OUTCOME_AGAIN : OUTCOME_LATER;
 }
 
-/* It runs: from the next reload on its log is as its owner wants it. */
+/* Restores the user's logging settings once the server is up.  After a failed start we override them, so that we can
+ * parse the log. */
 static void log_as_owner(struct hand *h)
 {
     if (!h->conf.plain)
@@ -76,7 +79,8 @@ static void log_as_owner(struct hand *h)
     atomic_store(&h->conf_news, true);
 }
 
-/* A failover needs no session, so a standby has started as soon as it could be promoted. */
+/* Tells whether a standby that accepts no session has started far enough to be promoted.  That counts as started,
+ * because a failover needs no session. */
 static bool is_up_without_sessions(struct hand *h, enum pg_conn_trouble trouble)
 {
     if (trouble == PG_CONN_STARTING)
@@ -84,7 +88,7 @@ static bool is_up_without_sessions(struct hand *h, enum pg_conn_trouble trouble)
     return pg_process_is_ready(h); /* A catalog lock can keep every session out. */
 }
 
-/* A server that comes up: does it answer, and as what? */
+/* Polls a starting server, and records whether it is a primary or a standby once it answers. */
 static enum pg_outcome step_wait(struct hand *h)
 {
     enum pg_conn_trouble trouble;
@@ -105,7 +109,7 @@ static enum pg_outcome step_wait(struct hand *h)
         if (trouble == PG_CONN_OK)
             standby = pg_conn_bool(r, 0, "recovery");
         if (trouble == PG_CONN_OK &&
-            !standby) { /* the first sample as a primary must not look like one without WAL */
+            !standby) { /* Otherwise our first report would show a primary without any WAL. */
             hand_edit(h);
             h->sample.lsn = pg_conn_lsn(r, 0, "flushed");
             pthread_mutex_unlock(&h->lock);
@@ -113,7 +117,7 @@ static enum pg_outcome step_wait(struct hand *h)
         PQclear(r);
     }
     bool answers = trouble == PG_CONN_OK || trouble == PG_CONN_REFUSED ||
-                   trouble == PG_CONN_LOCKED; /* our role may not exist yet */
+                   trouble == PG_CONN_LOCKED; /* A refused login counts, since our role may not exist yet. */
     if (answers || (standby && is_up_without_sessions(h, trouble))) {
         hand_set_finding(h, PREFLIGHT_ROLES, false);
         h->stillborn = 0;
@@ -203,7 +207,8 @@ static enum pg_outcome start_standby(struct hand *h, bool sealed)
                          (int)foreign);
     if (foreign)
         return pg_process_stop_foreign(h, foreign) ? OUTCOME_AGAIN : OUTCOME_LATER;
-    if (!sealed && pg_parameters_undecided(h)) /* or it would have to be restarted for them at once */
+    /* Wait for the check of new cluster-wide parameters, or the server might need another restart at once. */
+    if (!sealed && pg_parameters_undecided(h))
         return OUTCOME_LATER;
     pg_parameters_start(h, &s);
     pg_standby_limits_of_standby(h, &s);
@@ -225,7 +230,8 @@ static enum pg_outcome start_standby(struct hand *h, bool sealed)
     return OUTCOME_AGAIN;
 }
 
-/* Asks the operator's program, whose answer may take seconds: the goal is looked at meanwhile, and everybody's status tells what is waited for. */
+/* Promotes the standby if the operator's promote_program allows it.  The program may take seconds, so we poll it.  That
+ * lets the worker notice a new goal, and the status shows what we are waiting for. */
 static enum pg_outcome step_promote(struct hand *h)
 {
     static const char waits[] = "waiting for promote_program";
@@ -286,7 +292,7 @@ enum pg_outcome pg_perform_step(struct hand *h, enum pg_step step)
     case STEP_REST: return OUTCOME_LATER;
     case STEP_REACHED: return OUTCOME_REACHED;
     case STEP_FAIL:
-        if (hand_phase_now(h) == PG_BROKEN && hand_sample(h).detail[0]) /* which says why */
+        if (hand_phase_now(h) == PG_BROKEN && hand_sample(h).detail[0]) /* The detail gives the cause. */
             return hand_fail(h, "%s", hand_sample(h).detail);
         return hand_fail(h, "cannot bring PostgreSQL into the required state while it is %s",
                          pg_phase_name(hand_phase_now(h)));

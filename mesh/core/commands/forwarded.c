@@ -7,7 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
-/* If the table is full, the oldest command is forgotten, and its client has to wait for its own timeout. */
+/* Remembers a command that we have forwarded.  If the table is full, the oldest command is forgotten, and its client
+ * has to wait for its own timeout. */
 void forwarded_add(struct core *c, uint64_t command_id, member_id executor)
 {
     memmove(&c->forwarded[1], &c->forwarded[0], sizeof c->forwarded - sizeof c->forwarded[0]);

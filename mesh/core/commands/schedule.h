@@ -14,7 +14,7 @@ enum { WORK_LATE_S = 300 };
 
 /* Tells whether this module handles commands of this kind. */
 bool schedule_is_ordered_by(enum command_kind kind);
-/* Applies the command to the record `r`. schedule_barred() must have accepted the command. */
+/* Applies the command to the cluster state `r`, once schedule_barred() has accepted it. */
 void schedule_amend(const struct core *c, const struct command *m, struct record *r);
 bool schedule_is_fulfilled(const struct core *c, const struct command *m);
 /* Returns why the command is refused, or ANSWER_NONE. */

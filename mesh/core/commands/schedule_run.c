@@ -203,9 +203,9 @@ static bool took_too_long(const struct core *c)
     return instant_elapsed_least(c->now, c->tending.since).ns > span_ms(c->set.start_timeout_ms).ns;
 }
 
-/* Tells whether the whole restart has outlived its time window.  Each server takes at most two start
- * timeouts, one to get its turn and one to return.  A longer delay means that the cluster was down, and a
- * restart must not resume at an hour that nobody chose. */
+/* Tells whether the whole restart has outlived its time window.  Each server takes at most two start timeouts, one to
+ * get its turn and one to come back up.  A longer delay means that the cluster was down, and a restart must not resume
+ * at an hour that nobody chose. */
 static bool is_overdue(const struct core *c, const struct work *k)
 {
     uint64_t turns_s = 2 * (uint64_t)decided(c)->n_databases * c->set.start_timeout_ms / 1000;
@@ -242,8 +242,8 @@ static void end_turn(struct core *c, const struct work *k)
  * values. */
 static void restart_primary(struct core *c, const struct work *k)
 {
-    /* restart_here means that a parameter was lowered which standbys keep at the primary's value.  A switchover
-     * would not apply the lower value. */
+    /* restart_here means that a limit such as max_connections was lowered, which a standby must keep at least as high
+     * as its primary.  A switchover would not apply the lower value. */
     bool moves = k->target == MEMBER_NONE && decided(c)->n_databases > 1 && !decided(c)->paused &&
                  !c->sample.restart_here;
     member_id to = moves ? successor_choose(c) : MEMBER_NONE;

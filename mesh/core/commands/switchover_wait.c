@@ -11,8 +11,8 @@ enum {
     /* The unreplayed WAL that is tolerated if the target's replay is paused or blocked by a recovery conflict.
      * Such replay resumes only when the target stops receiving WAL for the election. */
     HELD_BYTES = 16 << 20,
-    /* The longest acceptable replay time.  About half of the measured time is only the age of the target's last
-     * heartbeat. */
+    /* A switchover waits until the target replays newly received WAL within this time.  We see its progress only in
+     * heartbeats, so about half of the time that we measure is reporting delay. */
     REPLAY_MS = 1000
 };
 

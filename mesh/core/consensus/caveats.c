@@ -69,8 +69,8 @@ static struct commit_risk find_risk(const struct core *c, member_id id)
     return (struct commit_risk){.drift = c->peers[i].beat.drift, .cancelled = c->peers[i].beat.cancelled};
 }
 
-/* Collects the unsafe settings that the synchronous standbys report.  Standbys see the defaults of roles and
- * databases too, so they can reveal a setting that the primary never reported. */
+/* Collects the unsafe settings that the synchronous standbys report.  Standbys also see settings made with ALTER ROLE
+ * and ALTER DATABASE, so they can reveal a setting that the primary never reported. */
 static uint32_t find_standby_drift(const struct core *c, const struct record *r)
 {
     uint32_t drift = 0;
@@ -107,8 +107,8 @@ void caveats_watch_term(struct core *c)
     if (i < 0 || i == c->self_index)
         return;
     const struct heartbeat *h = &c->peers[i].beat;
-    /* Only a ready primary can show that a risk has ended.  One that is still starting may not have found the
-     * risk yet. */
+    /* Only a primary that accepts writes can show that a risk has ended.  One that is still starting may not have found
+     * the risk yet. */
     if (h->pg.ready && h->decided_term == r->term) {
         s->heard = (struct commit_risk){0};
         if (standbys_stream(c, r))
@@ -215,8 +215,7 @@ void caveats_measure(struct core *c)
     if (past->own.term == 0 || s->phase != PG_RECOVERY || s->upstream != r->primary ||
         s->timeline != r->timeline)
         return;
-    /* This former primary follows the new timeline without a rewind or clone, so it had no WAL beyond the
-     * fork. */
+    /* This former primary streams on the new timeline without a rewind or clone, so it had no WAL beyond the fork. */
     if (c->disk.dir == past->own_dir)
         merge_caveat(c, &(struct caveat){.term = past->own.term, .measured = true});
     past->own.term = 0;

@@ -2,8 +2,9 @@
 
 #include <stdio.h>
 
-/* A primary that gave up its term has stated its final WAL position in its RELEASE message.  The position in a
- * heartbeat is ignored while PostgreSQL is stopped, because it is then only a lower bound. */
+/* Keeps the highest WAL position that the primary has reported in its term.  A primary that gave up the term states its
+ * final position in its RELEASE message.  A heartbeat's position is ignored while PostgreSQL is stopped, because it is
+ * then only a lower bound. */
 void data_loss_hear(struct core *c)
 {
     const struct record *r = decided(c);

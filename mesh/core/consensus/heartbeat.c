@@ -71,7 +71,7 @@ static void take_lease(struct core *c, const struct frame *f, const struct heart
         if (c->role != ROLE_OBSERVER)
             c->speech.answer |= mask_of(c, f->origin);
     }
-    /* The grant of a member that is about to become a voter counts under our proposal that adds it. */
+    /* A member that is not a voter yet may grant a lease too.  Its grant counts once we propose it as a voter. */
     bool newcomer = !record_voter(decided(c), f->origin) && !h->lost;
     bool grants_to_us = h->grant_term && h->grant_holder == c->self && h->grant_nonce == c->nonce;
     if (grants_to_us && (h->votes || newcomer))
@@ -290,7 +290,7 @@ void heartbeat_fill(struct core *c, struct heartbeat *h)
 void heartbeat_send(struct core *c, uint32_t to)
 {
     struct heartbeat h;
-    /* The primary's own grant is timed from the same instant as its request to the others. */
+    /* The primary grants itself a lease too, timed from the same instant as its request to the other voters. */
     if (c->hold.asking) {
         struct frame own = {.origin = c->self, .nonce = c->nonce, .seq = c->speech.seq + 1};
         struct heartbeat request = {.request_term = decided(c)->term, .request_ms = c->hold.ask_ms};

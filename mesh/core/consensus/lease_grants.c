@@ -35,8 +35,8 @@ void hold_granted(struct core *c, member_id voter, const struct heartbeat *h)
         c->hold.granted_own[i] = instant_max(c->hold.granted_own[i], until);
 }
 
-/* Moves grants from their positions in one list of voters to those in another.  A readmitted voter has a new
- * epoch and loses its grant, because it has forgotten that it gave one. */
+/* Copies lease grants, which are indexed by position in the list of voters, from the list `before` to the list `now`.
+ * A readmitted voter has a new epoch and loses its grant, because it has forgotten that it gave one. */
 static void move_by_voter(instant to[static VOTERS_MAX], const struct voters *now,
                           const instant from[static VOTERS_MAX], const struct voters *before)
 {

@@ -1,7 +1,7 @@
 #include "mesh/core/consensus/rollback.h"
 
-/* Remembers the replayed position, because that is the end of a flushed WAL record.  The received position
- * may lie inside a record, which an ordinary crash can remove, and that would look like a rollback. */
+/* Remembers how far a standby has replayed, because that position is the end of a flushed WAL record.  The received
+ * position may lie inside a record, which an ordinary crash can remove, and that would look like a rollback. */
 void rollback_hear(struct peer *p)
 {
     const struct pg_report *g = &p->beat.pg;

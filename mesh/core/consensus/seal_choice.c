@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-enum { SUCCESSOR_WAITS = 25 }; /* how long to wait for a named successor, in units of seal_wait */
+enum { SUCCESSOR_WAITS = 25 }; /* how long to wait for a switchover's target, in units of seal_wait */
 
 bool sealed_by(const struct proposer *p, member_id id)
 {
@@ -16,8 +16,8 @@ bool sealed_by(const struct proposer *p, member_id id)
     return false;
 }
 
-/* Earlier pgmesh versions, which report no seal_replay, seal only after they have finished replay.  Any backlog
- * that they report is a partly received WAL record, which will never be replayed. */
+/* A backlog counts only if the server reports seal_replay.  Older pgmesh versions do not, and seal only after replay
+ * has finished.  Any backlog that they report is a partly received WAL record, which will never be replayed. */
 bool seal_is_unfinished(const struct core *c, const struct sealed_statement *s)
 {
     int i = member_index(c, s->sealed.id);
@@ -231,9 +231,9 @@ static bool successor_awaited(const struct core *c)
                                                 span_ms(SUCCESSOR_WAITS * (int64_t)c->set.seal_wait_ms)));
 }
 
-/* Tells whether the takeover should wait for the seal of member i.  Under async any standby may have the most
- * WAL.  Otherwise the synchronous standbys have every acknowledged commit, and a hanging server that
- * acknowledges none must not delay the failover. */
+/* Tells whether the takeover should wait for the seal of member i.  Under durability async, any standby may have the
+ * most WAL.  Otherwise the synchronous standbys have every acknowledged commit, and a hanging server that acknowledges
+ * none must not delay the failover. */
 static bool is_awaited(const struct core *c, int i)
 {
     const struct record *r = decided(c);

@@ -6,8 +6,8 @@
 #include "mesh/core/state/core_state.h"
 
 enum reject on_seal(struct core *c, const struct seal *s, member_id origin);
-/* Tells whether the cluster's first start can be repeated in the next term.  This member must be the first
- * primary, must have released its term before any primary was ready, and must have stopped PostgreSQL. */
+/* Tells whether the cluster's first start can be repeated in the next term.  This member must be the first primary,
+ * must have given up its term before any primary accepted writes, and must have stopped PostgreSQL. */
 bool start_repeatable(const struct core *c);
 /* Begins to seal at the request of `origin`, which may be this member.  *refused is the reason for a refusal,
  * or 0. */

@@ -9,10 +9,11 @@ void takeover_consider(struct core *c);
 /* Tells whether a takeover could do without this server.  Enough other servers must be alive and able to sign
  * their final WAL positions to prove that no commit is lost. */
 bool takeover_possible(const struct core *c);
-/* Tells whether another server would take over automatically if we released our term now. */
+/* Tells whether another server would take over automatically if we gave up our term now. */
 bool takeover_expected(const struct core *c);
-/* Returns ANSWER_NONE if `target` could take over at once after we release the term.  Otherwise returns why
- * it, or a voter that it needs, would still refuse, for example during the quarantine after a start. */
+/* Returns ANSWER_NONE if `target` could take over as soon as we give up our term.  Otherwise returns why the target, or
+ * a member that it needs, would still refuse.  For example, a member takes no part in elections just after its
+ * start. */
 enum answer_code takeover_waits(const struct core *c, member_id target);
 instant takeover_deadline(const struct core *c);
 

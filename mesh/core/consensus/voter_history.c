@@ -21,10 +21,10 @@ void steps_keep(struct core *c)
         step_keep(c, &c->disk.chain[i]);
 }
 
-/* A member that is behind accepts a cluster state only if a quorum of the voters that it knows has signed that
- * state, so it needs every change of the voters in order.  The latest changes (the chain) are kept in the vote
- * file, and all changes in a history file beside it.  Readmitting a voter does not count as a change.  Any member
- * can verify a quorum recovery on its own, so a recovery starts a new chain and is never dropped from it. */
+/* Records a change of the voters.  A member that is behind accepts a cluster state only if a quorum of the voters that
+ * it knows has signed that state, so it needs every change of the voters in order.  The latest changes (the chain) are
+ * kept in the vote file, and all changes in a history file beside it.  Readmitting a voter does not count as a change.
+ * Any member can verify a quorum recovery on its own, so a recovery starts a new chain and is never dropped from it. */
 void voter_history_add(struct core *c, const struct certificate *cert)
 {
     struct durable *d = &c->disk;

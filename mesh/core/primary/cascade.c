@@ -4,7 +4,7 @@
 
 enum {
     FRESH_LEASES = 4,
-    STARVED_MS = 3000, /* how long a feeder may send nothing */
+    STARVED_MS = 3000, /* how long a feeder (an upstream standby) may send nothing */
     RETRY_MS = 60000,  /* how long to avoid feeders after one has failed */
     BEHIND_BYTES = 64 << 20,
     BEHIND_MS = 60000 /* how long a feeder may stay far behind */
@@ -89,8 +89,8 @@ static bool is_starved(struct core *c, const struct record *r)
            instant_elapsed_least(c->now, d->starved).ns < span_ms(RETRY_MS).ns;
 }
 
-/* Tells whether this standby must stream from the primary.  That holds for a delayed standby, and for one that
- * synchronizes failover slots, which PostgreSQL does only from a primary.  It also holds under a primary of pgmesh
+/* Tells whether this standby must stream from the primary.  That applies to a delayed standby, and to one that
+ * synchronizes failover slots, which PostgreSQL does only from a primary.  It also applies under a primary of pgmesh
  * 0.1, which ends the feeder's stream too early when it switches over to a cascading standby. */
 static bool must_stream_directly(const struct core *c, const struct record *r)
 {

@@ -3,7 +3,9 @@
 #include "mesh/core/state/members.h"
 #include "policy/durability.h"
 
-enum { DEFER_TIMEOUTS = 3 }; /* in units of standby_timeout; less than the primary waits for a standby */
+/* The longest time that a standby lets other standbys compare their WAL first, in units of standby_timeout.  It is
+ * shorter than the time that the primary waits for a standby. */
+enum { DEFER_TIMEOUTS = 3 };
 
 const char CONTENT_PRIMARY_IS_SHORT[] = "a standby has more WAL than this primary";
 
@@ -25,9 +27,9 @@ static void note_positions(struct core *c)
     }
 }
 
-/* A restarted primary may have lost WAL, so any standby's report counts against it.  A primary that was just promoted
- * has the WAL that the sync set sealed, and believes only members of that set.  Otherwise one standby with foreign WAL
- * could depose every good server in turn. */
+/* Tells whether a standby reports that its WAL differs from ours.  A restarted primary may have lost WAL, so it
+ * believes any standby.  A newly promoted primary has all the WAL that the synchronous standbys reported in the
+ * election, and believes only them.  Otherwise one standby with foreign WAL could depose every good server in turn. */
 static bool is_contradicted(const struct core *c)
 {
     for (int i = 0; i < c->n_members; i++) {
@@ -41,9 +43,10 @@ static bool is_contradicted(const struct core *c)
     return false;
 }
 
-/* Besides the contents of the WAL, this compares positions: standbys of earlier releases do not compare contents,
- * and under async the primary admits applications without waiting for a comparison.  The standbys' positions are
- * noted only while our PostgreSQL is not running, and are compared with the end of recovery of the next start. */
+/* Detects lost WAL by position as well as by content, because standbys of older pgmesh versions do not compare
+ * contents, and under durability async the primary admits applications without waiting for a comparison.  The standbys'
+ * positions are noted only while our PostgreSQL is not running, and are compared with the point where its next recovery
+ * ends. */
 bool content_primary_is_short(struct core *c)
 {
     struct hold *h = &c->hold;
@@ -74,8 +77,9 @@ bool content_is_awaited(const struct core *c, const struct sync_member *listed)
     return c->peers[i].beat.pg.dir == listed->dir;
 }
 
-/* The new timeline forks where the winner's sealed WAL ends, so an equal tail stays a prefix for the whole term.  That
- * does not hold for WAL on the primary's own timeline, which it may lose in a crash. */
+/* Compares digests of the last WAL that this standby and the new primary had at the election.  The new timeline forks
+ * where that WAL ends, so if the digests match, our WAL is a prefix of the primary's for the whole term.  This does not
+ * apply to WAL on the primary's own timeline, which the primary may lose in a crash. */
 bool content_standby_matches(const struct core *c)
 {
     const struct record *r = decided(c);
@@ -87,9 +91,9 @@ bool content_standby_matches(const struct core *c)
     return c->peers[i].beat.sealed_digest == ours || MUTANT(DIGEST_IGNORED);
 }
 
-/* Returns how long this standby should let other synchronous standbys go first, in units of standby_timeout.  The
- * wait is longest for one that has more WAL, or that has not started yet and so may have more.  An unreachable one
- * gets one timeout, which is as long as the primary waits for it. */
+/* Returns how long this standby should let other synchronous standbys compare their WAL with the primary's first, in
+ * units of standby_timeout.  The wait is longest for one that has more WAL, or that has not started yet and so may have
+ * more.  An unreachable one gets one timeout, which is as long as the primary waits for it. */
 static int count_timeouts(const struct core *c, const struct record *r)
 {
     int timeouts = 0;
@@ -106,9 +110,9 @@ static int count_timeouts(const struct core *c, const struct record *r)
     return timeouts;
 }
 
-/* A standby that is behind passes the comparison even if the primary has lost WAL.  It could then receive new WAL,
- * overtake the standby that has the lost commits, and win the election.  The standby with the most WAL must
- * therefore be compared first. */
+/* Lets the standby with the most WAL compare its WAL with a restarted primary's first.  A standby that is behind passes
+ * the comparison even if the primary has lost WAL.  It could then receive new WAL, overtake the standby that has the
+ * lost commits, and win the election. */
 bool content_standby_defers(struct core *c)
 {
     const struct record *r = decided(c);
@@ -120,7 +124,7 @@ bool content_standby_defers(struct core *c)
         *since = instant_never();
         return false;
     }
-    /* A primary of an earlier release does not wait for the comparison, and would drop us from the sync set. */
+    /* An older pgmesh on the primary does not wait for the comparison, and would drop us as a synchronous standby. */
     if (c->peers[i].heard && c->peers[i].beat.roster_reads < ROSTER_READS_RESTORE)
         return false;
     bool is_starting = primary->phase != PG_PRIMARY && peer_fresh(c, i, span_ms(c->set.lease_ms));
@@ -137,8 +141,8 @@ bool content_standby_gives_way(const struct core *c)
     if (c->sample.diverged_term != r->term || i < 0 || !peer_fresh(c, i, span_ms(c->set.lease_ms)))
         return false;
     const struct heartbeat *h = &c->peers[i].beat;
-    /* Under strict, a primary without synchronous standbys never becomes ready, and no standby could take over
-     * from it.  The standby must therefore give way to such a primary too. */
+    /* Under durability strict, a primary without synchronous standbys never accepts writes, and no standby could take
+     * over from it.  The standby must therefore give way to such a primary too. */
     bool alone = r->durability == DURABILITY_STRICT && !has_sync_set(r) && h->pg.phase == PG_PRIMARY;
     return h->request_term == r->term && (h->pg.ready || alone);
 }

@@ -3,7 +3,7 @@
 #include "mesh/core/consensus/rollback.h"
 #include "policy/lineage.h"
 
-enum { ORPHANED_LEASES = 4 }; /* longer than an ordinary failover, which should not abort a clone */
+enum { ORPHANED_LEASES = 4 }; /* longer than an ordinary failover, so that one does not abort a clone */
 
 void directory_id_check(struct core *c)
 {

@@ -80,8 +80,8 @@ bool drift_withdraw_set(struct core *c)
         return c->drift.withdraw;
     }
     want.version++;
-    /* Under strict, voters accept an empty sync set only after a joint state, which lists both an old and a new
-     * set.  Propose such a state first. */
+    /* Under durability strict, voters accept an empty set of synchronous standbys only after a joint state, which lists
+     * both an old and a new set.  Propose such a state first. */
     if (want.durability == DURABILITY_STRICT && !want.joint) {
         want.joint = true;
         want.sync[1] = want.sync[0];

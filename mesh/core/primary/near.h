@@ -13,8 +13,8 @@ unsigned near_keep(const struct core *c, struct sync_member *could, unsigned n);
 /* Tells whether a switchover into another region is being prepared.  The standbys there join the sync set
  * before writes stop. */
 bool near_moves(const struct core *c);
-/* Tells whether a standby in the target's region has yet to join the sync set.  A cascading standby must
- * first return to the primary. */
+/* Tells whether a standby in the target's region has yet to join the sync set.  A cascading standby must first
+ * reconnect to the primary. */
 bool near_awaits_standby(const struct core *c);
 
 #endif

@@ -16,9 +16,9 @@ static bool is_same_risk(struct commit_risk a, struct commit_risk b)
     return a.drift == b.drift && a.cancelled == b.cancelled;
 }
 
-/* Returns the risk to store for the current term.  A stored DRIFT_SYNC_NAMES means that synchronous_standby_names
- * was changed outside pgmesh, and that the sync set is still invalid or no commit has been seen to wait for a
- * standby since. */
+/* Returns the risk to store for the current term.  A stored DRIFT_SYNC_NAMES means that synchronous_standby_names was
+ * changed outside pgmesh, and that the recorded set of synchronous standbys is still invalid or no commit has been seen
+ * to wait for a standby since. */
 static struct commit_risk find_open_risk(const struct core *c)
 {
     const struct drift_state *d = &c->drift;
@@ -65,8 +65,8 @@ void risks_restore(struct core *c, const struct stored_risks *stored)
     s->past = stored->past;
     s->stored = open;
     s->stored_term = stored->term;
-    /* The agent stopped after it had stored a failover, but before it had turned the open risk into a
-     * caveat. */
+    /* If the stored risk is from an earlier term, the agent stopped after a failover but before it had noted that this
+     * failover may have lost commits.  Note that now. */
     if (stored->term != 0 && stored->term < decided(c)->term) {
         caveats_add_ending(c, stored->term, open);
         if (stored->primary != decided(c)->primary)

@@ -16,7 +16,7 @@ bool two_sites_same_site(const struct core *c, member_id a, member_id b)
     return one != NULL && other != NULL && strncmp(one->site, other->site, NAME_SIZE) == 0;
 }
 
-/* ---- the choice ------------------------------------------------------------------------------------------------ */
+/* ---- choosing the synchronous standbys --------------------------------------------------------------------------- */
 
 /* Adds up to `most` standbys from our own site (`near`) or from other sites.  Those already in the sync set
  * come first, so that the set does not change needlessly. */
@@ -52,7 +52,7 @@ bool two_sites_form(const struct core *c, const struct sync_member *could, unsig
     return s.far > 0 && s.k >= wanted;
 }
 
-/* ---- what holds now -------------------------------------------------------------------------------------------- */
+/* ---- checking the current standbys ------------------------------------------------------------------------------- */
 
 bool two_sites_set_holds(const struct core *c, const struct record *r, const struct sync_set *set)
 {

@@ -6,10 +6,9 @@
 #include "mesh/core/state/core_state.h"
 
 bool two_sites_same_site(const struct core *c, member_id a, member_id b);
-/* Chooses the synchronous standbys from the `n` candidates in `could`.  The two-site rule is applied if the
- * cluster state has it or a running command is introducing it.  Returns false if the set has fewer than
- * sync_standbys members, or none in another site although the rule needs one.  Under strict, the caller then keeps
- * the old set. */
+/* Chooses the synchronous standbys from the `n` candidates in `could`.  The two-site rule is applied if the cluster
+ * state has it or a running command is introducing it.  Returns false if the set has fewer than sync_standbys members,
+ * or none in another site although the rule needs one.  Under durability strict, the caller then keeps the old set. */
 bool two_sites_form(const struct core *c, const struct sync_member *could, unsigned n, struct sync_set *out);
 
 /* Tells whether every commit that this set acknowledges reaches a site other than the primary's. */

@@ -61,8 +61,8 @@ static inline const char *event_field_text(const struct emitted_event *e, const 
 
 /* Writes the event's display text, and returns `out`. */
 const char *event_format(char out[static EVENT_TEXT_SIZE], const struct emitted_event *e);
-/* Writes the event's text for the journal, and returns `out`.  That is the fixed sentence in EVENT_FROZEN_LIST if
- * released programs parse this event, and the display text otherwise. */
+/* Writes the event's text for the journal, and returns `out`.  That is the fixed sentence in EVENT_FROZEN_LIST if older
+ * versions of pgmesh parse this event, and the display text otherwise. */
 const char *event_format_stored(char out[static EVENT_TEXT_SIZE], const struct emitted_event *e);
 
 #endif

@@ -319,7 +319,7 @@
       "The voters that a quorum recovery excluded were still running, and their primary was on this host.", \
       "split brain: the voters excluded by a quorum recovery kept running, with {primary} on this host as their primary in term {term}; its diverged writes are set aside")
 
-/* X(code, sentence).  Released programs parse these sentences, so the journal and the field "text" keep them.
+/* X(code, sentence).  Older versions of pgmesh parse these sentences, so the journal and the field "text" keep them.
  * Never change them, and add none. */
 #define EVENT_FROZEN_LIST(X) \
     X(VERDICT, "primary {primary} of term {term}: {verdict} ({reason})") \

@@ -42,7 +42,7 @@ bool seals_prove(const struct core *c, const struct record *base, const struct s
 /* Returns a server's report on its PostgreSQL.  For a peer, this comes from its last heartbeat.  For this member,
  * it is the report that we would send now. */
 struct pg_report member_report(const struct core *c, int index);
-/* Tells whether our WAL receiver claims to stream, but has long done nothing. */
+/* Tells whether our WAL receiver claims to be streaming, but has been idle for so long that it must be hung. */
 bool receiver_hangs(const struct pg_sample *s);
 /* Tells whether the server's settings and preflight checks allow a promotion, whatever its PostgreSQL is doing
  * now. */

@@ -4,8 +4,8 @@
 
 #include "mesh/core/state/core_state.h"
 
-/* Updates the round-trip time to member i from a heartbeat that came directly from it.  `self` is what that
- * heartbeat says about ours, or NULL. */
+/* Updates the round-trip time to member i from a heartbeat that came directly from it.  `self` is that heartbeat's
+ * entry about the last heartbeat received from us, or NULL. */
 void notice_link(struct core *c, int i, const struct heard *self);
 /* Returns the round-trip time to member i, or 0 if our direct link to it is silent. */
 uint32_t notice_rtt_us(const struct core *c, int i);

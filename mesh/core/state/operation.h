@@ -16,12 +16,13 @@ void operation_refuse(struct core *c, member_id to, const struct command *m, enu
 /* Refuses with ANSWER_NO_PERMISSION, followed by the reason. */
 void operation_deny(struct core *c, member_id to, const struct command *m, const char *reason,
                     const char *detail, const char *hint);
-/* Hands an answer to the local caller of the command. */
+/* Delivers an answer to the local caller of the command. */
 void operation_deliver(struct core *c, const struct answer *a, enum answer_code code);
 /* Sends the final answer to the operator without ending the operation. */
 void operation_answer(struct core *c, member_id to, const struct command *m, bool done, enum answer_code code,
                       const char *detail, const char *hint);
-/* A switchover first needs a checkpoint, and then a clean shutdown of PostgreSQL. */
+/* These tell whether the operation now needs a checkpoint, or a clean shutdown of PostgreSQL.  A switchover needs both,
+ * in that order. */
 bool operation_wants_checkpoint(const struct core *c);
 bool operation_wants_stop(const struct core *c);
 /* Tells whether the primary's PostgreSQL is being restarted in place, without a new term. */
@@ -36,7 +37,7 @@ enum durability operation_durability(const struct core *c);
 /* Returns the number of sites that every commit must reach, according to the cluster state or the running command.
  * Returns 0 if there is no such rule. */
 uint8_t operation_commit_sites(const struct core *c);
-/* Returns the server that is being removed, which no sync set may list, or MEMBER_NONE. */
+/* Returns the server that is being removed and so must not be a synchronous standby, or MEMBER_NONE. */
 member_id operation_leaving_member(const struct core *c);
 
 #endif

@@ -21,7 +21,7 @@ struct belief {
 
 enum doubt {
     DOUBT_NONE,
-    DOUBT_REFORM,    /* the record is of another epoch, but is not the signed recovery */
+    DOUBT_REFORM,    /* the record implies a quorum recovery, but is not the one that was signed */
     DOUBT_RECORD,    /* the record is invalid in itself */
     DOUBT_CLUSTER,   /* the record belongs to another cluster */
     DOUBT_MEMBER,    /* an acceptance names an unknown member */

@@ -4,7 +4,7 @@
 
 #include "mesh/core/state/core_state.h"
 
-/* Returns the version for all frames except heartbeats, which always use the oldest. */
+/* Returns the protocol version for all frames except heartbeats, which always use the oldest version. */
 uint8_t version_spoken(const struct core *c);
 /* Returns the newest protocol version that the member is known to read.  A member that sends no frames, such as a
  * revoked one, does not keep the cluster on an older version. */

@@ -147,7 +147,7 @@ void address_book_trust(const struct address_book *b, const struct cluster_membe
         ips[1] = strchr(e->found.of[i], ':') ? e->found.of[i] : NULL;
 }
 
-/* ---- statements ---- */
+/* ---- addresses announced in heartbeats ---- */
 
 static void make_tag(char tag[static TAG_SIZE], const char *name)
 {
@@ -197,7 +197,7 @@ bool address_statement_read(const char *statement, const char *name, char ip[sta
     return false;
 }
 
-/* ---- the file ---- */
+/* ---- reading and writing state/addresses ---- */
 
 static void read_line(struct address_book *b, char *line)
 {

@@ -18,11 +18,11 @@ enum { ADDRESS_BOOK_MAX = 8 * MEMBERS_MAX };
 
 struct address_entry {
     struct address_entry *next;
-    member_id member; /* the name's owner, or MEMBER_NONE for a relay */
+    member_id member; /* the member with this name, or MEMBER_NONE for a relay */
     char name[ADDRESS_HOST_SIZE];
     char stated[ADDRESS_IP_SIZE];  /* the address that the member announces in its signed heartbeat */
     char reached[ADDRESS_IP_SIZE]; /* where a peer with the right key last answered */
-    struct ip_list found;          /* the name server's last answer, which proves nothing */
+    struct ip_list found;          /* the name server's last answer, which is not authenticated */
 
     /* The remaining fields are not written to the file. */
     bool used;     /* the cluster still has this name, so the entry is saved */

@@ -27,7 +27,7 @@ static bool has_key(const struct member *m, const uint8_t key[static KEY_SIZE])
     return false;
 }
 
-/* ---- the file ---- */
+/* ---- reading and writing the history file ---- */
 
 static char *read_file(char path[static FILE_PATH_SIZE], const char *state_dir, struct problem *err)
 {
@@ -121,7 +121,7 @@ bool key_history_check_new(const struct cluster *before, const struct cluster *a
     return problem_hint(err, "Create a new key.");
 }
 
-/* ---- in memory ---- */
+/* ---- former members and keys in memory ---- */
 
 static void add_entry(struct cluster *c, const struct cluster_member *m)
 {

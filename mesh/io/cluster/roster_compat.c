@@ -45,7 +45,7 @@ static bool brings_first_name(const struct cluster *c, const char *words)
                      mesh, address_parse_list(mesh, ADDRESSES_MAX, at + 6, strcspn(at + 6, " "), false));
 }
 
-/* Returns the words of a line, which follow its version and signature, or "" if there are none. */
+/* Returns the text that follows a roster line's version and signature, or "" if there is none. */
 static const char *words_of(const char *line)
 {
     const char *at = strchr(line, ' ');

@@ -145,7 +145,7 @@ void roster_hba_waiting(struct parameters *parts, const struct roster *r, uint64
             parts->of[parts->n++] = line.is;
 }
 
-/* ---- a list beside the roster ---- */
+/* ---- long rule lists, stored outside the roster ---- */
 
 void roster_hba_name_list(struct parameters *parts, const char *rules)
 {

@@ -20,7 +20,7 @@
 
 enum { HBA_PARTS_MAX = 9, HBA_TEXT_SIZE = HBA_PARTS_MAX * CONFIG_PARAMETER_SIZE };
 
-/* A list beside the roster has room for 1,000 rules of the greatest length. */
+/* A rule list that is stored outside the roster has room for 1,000 rules of the greatest length. */
 enum { HBA_LIST_RULES_MAX = 2000, HBA_LIST_SIZE = 512 * 1024 };
 
 /* The name under which a server reports that it refuses the rules. */
@@ -43,11 +43,12 @@ bool roster_hba_shrink(struct parameters *parts, const struct parameters *stored
  * parts, and the stored parts that they do not replace.  The result is empty if no such part is waiting. */
 void roster_hba_waiting(struct parameters *parts, const struct roster *r, uint64_t version);
 
-/* ---- a list beside the roster ---- */
+/* ---- long rule lists, stored outside the roster ---- */
 
 /* Makes `parts` the single part that names these rules by their hash. */
 void roster_hba_name_list(struct parameters *parts, const char *rules);
-/* These return false unless the parameters, or the line, name a list. */
+/* These extract the hash of a rule list that is stored outside the roster.  They return false if the parameters, or the
+ * roster line, refer to no such list. */
 bool roster_hba_find_list(uint8_t hash[static HASH_SIZE], const struct parameters *p);
 bool roster_hba_names_list(uint8_t hash[static HASH_SIZE], const struct roster_line *line);
 bool roster_hba_has_hash(const char *rules, const uint8_t hash[static HASH_SIZE]);

@@ -175,7 +175,7 @@ bool parameter_line_same(const struct roster_line *a, const struct roster_line *
            strcmp(x.is.name, y.is.name) == 0;
 }
 
-/* Writes the words that both the first and the second admin sign. */
+/* Writes the text that both the first and the second admin sign. */
 static void put_words(char words[static ROSTER_LINE_SIZE], const struct parameter_line *l)
 {
     snprintf(words, ROSTER_LINE_SIZE, "parameter %u %s%s%s", (unsigned)l->who, l->is.name,
@@ -228,7 +228,7 @@ bool parameter_line_holds(const struct cluster *c, const struct roster_line *lin
         return refuse_line(
             why, detail, "rejected a parameter change because its signature is invalid",
             "The roster entry was modified after it was signed, or belongs to another cluster.");
-    /* Released versions let a single admin unset any parameter, and all members must accept the same lines.
+    /* Older pgmesh versions let a single admin unset any parameter, and all members must accept the same lines.
      * Unsetting therefore needs two admins only once a roster snapshot has invalidated the old lines. */
     bool compacted = c->attested.n_voters > 0;
     bool may_need_approval = l.has_value || compacted;

@@ -66,8 +66,8 @@ bool parameter_line_same(const struct roster_line *a, const struct roster_line *
 
 /* Collects the parameters that are in force, sorted by name. */
 void parameters_of_roster(struct parameters *out, const struct roster *r);
-/* Regions are stored as parameters, because released members and application hosts accept those and would refuse a
- * new kind of line. */
+/* Regions are stored as parameters, because members and application hosts of older pgmesh versions accept those but
+ * would refuse a new kind of line. */
 #define PARAMETER_REGIONS "pgmesh.regions"
 #define PARAMETER_NEAR    "pgmesh.durability_near"
 void parameters_read_regions(struct regions *out, const struct roster *r);

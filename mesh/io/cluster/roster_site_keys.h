@@ -32,10 +32,10 @@ struct relay_line {
 bool relay_is_allowed(const struct cluster_member *m);
 /* Parses a relay line.  Returns false if it is malformed. */
 bool relay_line_read(struct relay_line *out, const char *text);
-/* Whether a relay line is signed by its member, and still counts. */
+/* The result of checking a relay line's signature. */
 enum relay_signed {
     RELAY_SIGNED_BY_NOBODY,
-    RELAY_SIGNED_BEFORE, /* void: the key was replaced, or the member may no longer have a relay */
+    RELAY_SIGNED_BEFORE, /* signed, but the key was replaced or the member may no longer have a relay */
     RELAY_SIGNED
 };
 enum relay_signed relay_line_signed(const struct cluster *c, const struct roster_line *line);
@@ -43,7 +43,7 @@ enum relay_signed relay_line_signed(const struct cluster *c, const struct roster
 void relay_sign(char line[static ROSTER_LINE_SIZE], const struct cluster *c, const struct roster *r,
                 member_id id, const struct address *at, const uint8_t relay[static KEY_SIZE],
                 const struct key *key);
-/* Collects up to `max` relays that listen, sorted by member id, and returns their number. */
+/* Collects up to `max` relays, sorted by member id, and returns their number.  Removed relays are left out. */
 int relays_of_roster(struct relay_line *out, int max, const struct roster *r);
 
 /* ---- site keys ("door" lines) ---- */

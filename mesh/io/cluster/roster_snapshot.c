@@ -119,7 +119,7 @@ bool snapshot_forget(struct snapshot *s, member_id first, member_id last)
     return true;
 }
 
-/* ---- several snapshots ---- */
+/* ---- comparing and merging snapshots ---- */
 
 static bool covers(const struct snapshot *a, const struct snapshot *b)
 {

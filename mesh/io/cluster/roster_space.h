@@ -35,7 +35,7 @@ size_t roster_space_free(const struct roster *r, const struct cluster *c);
 /* Tells whether the roster has revoked members, unset parameters, removed sites or outdated lines. */
 bool roster_space_can_shrink(const struct roster *r, const struct cluster *c);
 
-/* The status reports this gauge by name, and "pgmesh doctor" looks for it. */
+/* The name under which the status reports the number of root key rotations.  "pgmesh doctor" looks for this name. */
 #define ROSTER_GAUGE_ROTATIONS "root key rotations"
 
 struct roster_gauge {

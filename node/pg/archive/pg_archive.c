@@ -27,12 +27,12 @@ enum {
     ASK_MS = 1000,
     REST_MAX_MS = 10000, /* the longest pause between queries while the archive is stuck */
     STUCK_MS = 2000,     /* we retain WAL if the primary's archiver is stuck this long */
-    FAR = 8,             /* we also retain WAL if it is this many segments behind */
+    FAR = 8,             /* we also retain WAL if the archiver is this many segments behind */
     DOUBT_MS = 15000,    /* how long a new primary waits for the former one to return */
     WATCH_MS = 5000,
     LATE_S = 60,
     FAILS_S = 3,      /* by then PostgreSQL has tried a failing command three times */
-    KEPT_MARGIN = 2,  /* segments that PostgreSQL may write while we count */
+    KEPT_MARGIN = 2,  /* allows for segments that PostgreSQL writes during fetch_older() */
     DOUBTS_MAX = 256, /* the most files that one call of settle_doubts() handles */
     HISTORIES_SIZE = 256
 };
@@ -41,13 +41,13 @@ enum {
  * and the worker thread reads it before a promotion, both under answer_lock. */
 struct archived {
     member_id of;                   /* the primary that answered, or MEMBER_NONE */
-    uint32_t timeline;              /* its timeline at that time */
-    uint64_t open;                  /* the position of the first segment that it had not archived */
+    uint32_t timeline;              /* that primary's timeline when it answered */
+    uint64_t open;                  /* the position of its first unarchived segment */
     char histories[HISTORIES_SIZE]; /* unarchived history files and the gap marker, separated by spaces */
 };
 static pthread_mutex_t answer_lock = PTHREAD_MUTEX_INITIALIZER;
 static struct archived last_answer;
-static member_id followed; /* the latest upstream, whether or not it has answered */
+static member_id followed; /* our most recent primary, whether or not it has answered */
 
 /* The state of the archive thread, which no other thread touches. */
 struct archive {
@@ -66,7 +66,7 @@ struct archive {
     instant moved;    /* when the primary's archive was last seen to advance */
     bool holds;       /* our slot retains WAL */
     uint64_t held_to; /* the slot is dropped when the primary has archived up to here */
-    bool settled;     /* since our promotion, every file has got an archive status */
+    bool settled;     /* every WAL file has been given an archive status since our promotion */
     instant watched;
 };
 
@@ -243,8 +243,8 @@ static void follow_archiver(struct archive *a)
     struct hand *h = a->h;
     struct archived before = load_archived(h), now;
     pthread_mutex_lock(&h->lock);
-    bool cascades = h->sample.upstream != MEMBER_NONE &&
-                    h->sample.upstream == h->goal.feeder; /* A cascading standby does not archive. */
+    /* If we stream from another standby (the feeder), ask the primary, because the feeder does not archive. */
+    bool cascades = h->sample.upstream != MEMBER_NONE && h->sample.upstream == h->goal.feeder;
     const struct hand_member *up = hand_member(h, cascades ? h->goal.upstream : h->sample.upstream);
     lsn_t lsn = h->sample.lsn;
     pthread_mutex_unlock(&h->lock);
@@ -319,7 +319,8 @@ void pg_archive_doubt(struct hand *h)
     if (!bytes)
         return;
     bool answered = last.of != MEMBER_NONE && last.timeline == hand_sample(h).timeline;
-    if (!answered) { /* The lost primary never answered, so remember to ask it when it returns. */
+    /* The old primary never told us how far it had archived.  Save its id, so that we can ask it when it returns. */
+    if (!answered) {
         pthread_mutex_lock(&answer_lock);
         last.of = followed;
         pthread_mutex_unlock(&answer_lock);
@@ -354,7 +355,7 @@ bool pg_archive_waits(struct hand *h)
 
 void pg_archive_keep_wal(struct hand *h)
 {
-    static instant looked; /* used only by the worker */
+    static instant looked; /* Only the worker thread uses this. */
     if (!h->conf_known || hand_ms_since(looked) < WATCH_MS)
         return;
     looked = fence_now();
@@ -452,8 +453,8 @@ static void tell_far(struct hand *h, uint64_t waits, uint64_t kept)
               (unsigned long long)(waits >> 20), (unsigned long long)(kept >> 20));
 }
 
-/* Reports how much WAL waits for the archive.  This looks at the files, because PostgreSQL counts no failure
- * while archive_command hangs. */
+/* Reports how much WAL is waiting to be archived.  We count the files instead of reading pg_stat_archiver, because
+ * PostgreSQL records no failure while archive_command hangs. */
 static void watch_backlog(struct archive *a, bool primary)
 {
     struct hand *h = a->h;
@@ -507,7 +508,7 @@ static void run_turn(struct archive *a)
         pg_archive_timeline_look(a->h, phase == PG_PRIMARY);
         a->timelines_at = instant_add(fence_now(), span_ms(TIMELINES_MS));
     }
-    /* A primary needs no slot, because it never removes unarchived WAL. */
+    /* A primary needs no slot to retain WAL for the archive, because it never removes unarchived WAL. */
     if (phase == PG_PRIMARY || !a->archives)
         hold_wal(a, false);
     if (phase == PG_RECOVERY && a->archives)

@@ -26,8 +26,8 @@
 
 struct hand;
 
-/* The archive thread.  It is separate so that an archive or a former primary that hangs cannot delay a
- * failover. */
+/* The main function of the archive thread, whose argument is the struct hand.  This work has its own thread so that an
+ * archive or a former primary that hangs cannot delay a failover. */
 void *pg_archive_thread(void *hand);
 
 /* pg_archive_waits() tells whether a local segment waits for the archive.  While one does, pg_archive_keep_wal()

@@ -153,8 +153,8 @@ void pg_archive_check_watch(struct hand *h, bool archives)
         if (!good && strcmp(why.fact, told.fact) != 0)
             log_problem(LOG_LEVEL_ERROR, "archive_unusable", &why);
         told = why;
-        if (good ||
-            hand_ms_since(checked) > TEST_MS) /* A repository that hangs must not occupy this thread. */
+        /* After a slow check, wait the full interval, so that a repository that hangs cannot keep this thread busy. */
+        if (good || hand_ms_since(checked) > TEST_MS)
             every_ms = WATCH_MS;
     }
     PQclear(r);

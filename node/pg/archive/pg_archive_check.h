@@ -11,8 +11,8 @@
 
 struct hand;
 
-/* Checks the archive_command of a server that is to be adopted, while the adoption can still be refused without an
- * outage. */
+/* Checks the archive_command of an existing server that pgmesh is about to take over ("adopt"), while that can still be
+ * refused without an outage. */
 bool pg_archive_check_adoption(struct hand *h, struct problem *err);
 /* Checks archive_command periodically while PostgreSQL runs, sets h->archive_unusable, and logs each new problem
  * once.  Only the archive thread calls this. */

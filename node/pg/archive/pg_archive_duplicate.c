@@ -17,8 +17,8 @@
 
 enum {
     ASK_MS = 1000,
-    AGAIN_MS = 60000,  /* between two attempts to fetch the same file */
-    FETCH_MS = 120000, /* to fetch one file from the archive */
+    AGAIN_MS = 60000,  /* the pause between two attempts to fetch the same file */
+    FETCH_MS = 120000, /* the time limit for fetching one file from the archive */
     COMMAND_SIZE = 4096,
     BLOCK = 65536,
     NOTES_MAX = 4096 /* 16 GB in segments of 4 MB, which is more than a standby retains */
@@ -45,7 +45,7 @@ char *pg_archive_done_by(struct hand *h, const struct hand_member *former)
     return done;
 }
 
-/* The files that were marked as archived before a rewind.  Only the worker uses this. */
+/* The files that were marked as archived before a rewind.  Only the worker thread uses this. */
 static struct notes {
     int n;
     char names[NOTES_MAX][WAL_NAME_SIZE];

@@ -27,8 +27,8 @@ void pg_archive_duplicate_look(struct hand *h, const struct wal_folder *wal,
 bool pg_archive_duplicate_fetches(struct hand *h, const char *restore_command, const char *name,
                                   int limit_ms);
 
-/* Save and restore the "done" marks around a rewind, which replaces pg_wal with the source's.  Otherwise this
- * server would forget what it has archived.  Only the worker thread calls them. */
+/* These functions save and restore the "done" marks around a rewind, which replaces pg_wal with that of the source
+ * server.  Otherwise this server would forget what it has archived.  Only the worker thread calls them. */
 void pg_archive_duplicate_save(struct hand *h);
 void pg_archive_duplicate_restore(struct hand *h);
 

@@ -118,8 +118,8 @@ static void report_gap(struct hand *h, const struct gap *g, uint32_t segment_byt
         first, last);
 }
 
-/* Returns the number of the first segment that the former primary has not archived, or 0 if unknown.  After a
- * clean shutdown its statistics survive, and may be ahead of its last answer to us. */
+/* Returns the number of the first segment that the former primary has not archived, or 0 if unknown.  Its
+ * pg_stat_archiver survives a clean shutdown, and may show more progress than it last reported to us as the primary. */
 static uint64_t ask_archived(struct hand *h, const struct hand_member *former, uint32_t segment_bytes)
 {
     enum pg_conn_trouble trouble;

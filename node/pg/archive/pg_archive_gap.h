@@ -11,7 +11,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define PG_ARCHIVE_LACKS "pgmesh-lacks-" /* the marker's name continues with the two positions */
+#define PG_ARCHIVE_LACKS "pgmesh-lacks-" /* the prefix of the marker file's name, followed by FROM-TO */
 
 struct hand;
 struct hand_member;
@@ -21,7 +21,7 @@ struct wal_folder;
 struct wal_gap {
     uint64_t from, to;
 };
-/* Reads the gap from a marker file in this list of names.  Returns false if the list has none. */
+/* Finds the name of a marker file in the list `names`, and parses the gap from it.  Returns false if there is none. */
 bool pg_archive_gap_named(const char *names, struct wal_gap *out);
 
 /* Saves the gap in state_dir and creates its marker file, or removes both if `gap` is empty.  The worker thread

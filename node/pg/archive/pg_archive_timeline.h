@@ -1,5 +1,5 @@
-/* pg_archive_timeline.h: handles foreign timelines, which the cluster never had.  A trial restore, for example,
- * can leave one in the archive.
+/* pg_archive_timeline.h: handles "foreign" timelines, which were never part of this cluster's history.  A test restore
+ * of a backup, for example, can leave one in the archive.
  *
  * Standbys must not follow a foreign timeline (pg_restore_filter.h).  A promotion must not reuse its number
  * either, or the archive would mix the WAL of two histories under the same file names. */

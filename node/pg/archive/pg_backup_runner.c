@@ -18,9 +18,9 @@
 
 enum { STATUS_FD = 3, KILL_AFTER_MS = 5000, OUTPUT_WAIT_S = 3, LOG_END = 4096, VARIABLES = 5 };
 
-/* The shell script that runs the backup command.  It ignores SIGTERM, so that it holds the lock until the command
- * has ended.  It keeps only the end of the output, which could otherwise fill the disk that holds the vote
- * file. */
+/* The shell script that runs the backup command.  It ignores SIGTERM, so that backup.status stays locked until the
+ * command has ended.  It keeps only the end of the output, which could otherwise fill the disk on which this member
+ * saves its votes. */
 static const char WRAPPER[] = "trap : TERM; { trap : TERM; /bin/sh -c \"$1\" 2>&1 3>&-; echo $? >&3; } |"
                               " { trap '' TERM; exec tail -c 65536 3>&-; }";
 

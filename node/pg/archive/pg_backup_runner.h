@@ -21,14 +21,14 @@ struct hand;
 /* The runner's state, which starts as all zeros. */
 struct pg_backup_runner {
     bool loaded;
-    char run[64];          /* the run whose command was started, or "" if none or stopped */
+    char run[64];          /* identifies the backup run that was started; "" if none or stopped */
     pid_t group;           /* the command's process group, or 0 if no process is left */
-    pid_t child;           /* the wrapper, if this agent started it and has yet to reap it */
+    pid_t child;           /* the wrapper shell, if this agent started it and has not reaped it */
     long long stopping_ms; /* when the command was sent SIGTERM, or 0 */
 };
 
-/* Starts or stops the command as `order` requires, and reports its state in *result.  A NULL `order` stops
- * it. */
+/* Starts or stops the backup command so that the run described by `order` is the one in progress, and reports the
+ * command's state in *result.  If `order` is NULL, any running command is stopped. */
 void pg_backup_runner_drive(struct pg_backup_runner *r, struct hand *h, const struct backup_order *order,
                             struct backup_result *result);
 

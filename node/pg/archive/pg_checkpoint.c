@@ -8,7 +8,7 @@
 #include "node/pg/state/hand_state.h"
 
 enum {
-    DELAY_MS = 1000, /* The clients that are reconnecting after the promotion go first. */
+    DELAY_MS = 1000, /* Let clients reconnect after the promotion before the checkpoint begins. */
     RETRY_MS = 5000,
     CONNECT_MS = 500
 };
@@ -38,7 +38,7 @@ uint32_t pg_checkpoint_read_timeline(const struct hand *h)
 
 void pg_checkpoint_request_first(struct hand *h)
 {
-    static uint64_t requested_in; /* Only the worker uses these. */
+    static uint64_t requested_in; /* Only the worker thread uses these two. */
     static instant retry_at;
     enum pg_conn_trouble trouble;
     if (requested_in == h->goal.term || hand_ms_since(h->phase_since) < DELAY_MS ||
@@ -48,7 +48,7 @@ void pg_checkpoint_request_first(struct hand *h)
     if (pg_checkpoint_read_timeline(h) >= h->goal.timeline)
         return;
     PGconn *c = pg_conn_open(h, PG_CONN_LOCAL, NULL, CONNECT_MS, true, &trouble, NULL, 0);
-    /* The server runs the command before it notices that we have left. */
+    /* We disconnect without waiting for the result.  The server runs CHECKPOINT before it notices that. */
     if (!c || !PQsendQuery(c, "CHECKPOINT") || PQflush(c) != 0) {
         requested_in = 0;
         retry_at = instant_add(fence_now(), span_ms(RETRY_MS));

@@ -16,8 +16,8 @@ struct hand;
  * archive thread calls this while WAL is waiting to be archived. */
 void pg_sandbox_watch(struct hand *h);
 
-/* Finds the last quoted path in `log` that lies in a read-only directory, and returns the highest such
- * directory with the same owner.  Returns false if there is none. */
+/* Finds the last quoted path in `log` that lies in a read-only directory.  Sets `folder` to the topmost read-only
+ * directory above that path with the same owner as the nearest one.  Returns false if there is no such path. */
 bool pg_sandbox_find(const char *log, bool (*is_read_only)(const char *folder),
                      char folder[static FILE_PATH_SIZE]);
 

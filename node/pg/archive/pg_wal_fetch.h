@@ -19,9 +19,9 @@ struct wal_range {
 };
 
 /* Fetches the segments of the range that are missing here, the newest first, and marks them as ready to archive.
- * `archived_it` says that the source was the primary for this range, so that its "done" marks can be trusted.  The
- * fetch stops early if the disk fills, our server's phase changes, or the agent stops.  Returns the lowest segment
- * number from which the rest of the range is complete, which is range->from on full success. */
+ * `archived_it` means that `source` was the primary for this range, so segments that it has marked "done" are skipped.
+ * The fetch stops early if the disk fills, our server's phase changes (as in a promotion), or the agent stops.  Returns
+ * the lowest segment number from which the rest of the range is complete, which is range->from on full success. */
 uint64_t pg_wal_fetch(struct hand *h, const struct wal_folder *wal, const struct hand_member *source,
                       bool archived_it, const struct wal_range *range);
 

@@ -1,7 +1,7 @@
 /* pg_bundle.h: the format of the file in which an upgraded primary offers its catalogs to the standbys.
  *
  * The bundle begins with two lines, PG_BUNDLE_HEADER and the reason why no standby can use it, which is usually empty.
- * Each entry is then a line "KIND SIZE STORED PATH", followed by the first STORED bytes of a file whose rest is zeros. */
+ * Each entry is then a line "KIND SIZE STORED PATH", followed by the file's first STORED bytes.  The rest is zeros. */
 #ifndef PGMESH_NODE_PG_BOOTSTRAP_PG_BUNDLE_H
 #define PGMESH_NODE_PG_BOOTSTRAP_PG_BUNDLE_H
 
@@ -12,11 +12,11 @@
 
 /* Base backups, pg_rewind and pg_checksums skip this name. */
 #define PG_BUNDLE_FILE   "global/pgsql_tmp.pgmesh.bundle"
-/* The first word, and then the fields of struct pg_bundle_header in decimal. */
+/* The first line is this word, followed by the fields of struct pg_bundle_header in decimal. */
 #define PG_BUNDLE_HEADER "pgmesh-bundle-1"
 
 struct pg_bundle_header {
-    uint64_t from, to;      /* the identifiers of the old and the new data */
+    uint64_t from, to;      /* the system identifiers before and after the upgrade */
     uint64_t timeline, end; /* the old primary's shutdown checkpoint */
     uint64_t start;         /* the checkpoint from which a standby replays the new WAL */
     uint64_t keeper;        /* the member that must keep its old data for a rollback, or 0 */
@@ -26,7 +26,7 @@ struct pg_bundle_header {
 enum pg_bundle_kind {
     PG_BUNDLE_DIRECTORY = 'd',
     PG_BUNDLE_CONTENTS = 'f',
-    PG_BUNDLE_RELATION = 'r', /* the standby links all its own files of this relation */
+    PG_BUNDLE_RELATION = 'r', /* the standby hard-links its existing files of this relation */
     PG_BUNDLE_END = 'e'
 };
 

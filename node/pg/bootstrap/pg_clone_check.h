@@ -23,7 +23,7 @@ struct pg_source {
     bool standby;
     bool receives; /* A standby that receives no WAL may have WAL that differs from the primary's. */
     bool delayed;  /* a delayed standby, which is never cloned */
-    lsn_t lsn;     /* the position that it has written, or as a standby replayed */
+    lsn_t lsn;     /* its WAL write position, or a standby's replay position */
     int free_slots, free_senders;
     bool has_our_slot;
     bool idle; /* it has written almost no WAL since its last checkpoint */

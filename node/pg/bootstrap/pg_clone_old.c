@@ -37,7 +37,7 @@ static void format_saved(char out[static SAVED_SIZE], const struct pg_control *c
 bool pg_clone_note_saved(struct hand *h, const struct pg_fork *fork)
 {
     char text[SAVED_SIZE];
-    struct pg_control control; /* It is read anew, because pg_rewind may have run crash recovery. */
+    struct pg_control control; /* Read it again, because pg_rewind may have run crash recovery. */
     if (fork->same_timeline)
         return true;
     if (!pg_process_control(h, &control, NULL))
@@ -46,8 +46,8 @@ bool pg_clone_note_saved(struct hand *h, const struct pg_fork *fork)
     return pg_process_note(h, PG_CLONE_WAL_SAVED, text);
 }
 
-/* The note no longer holds if another failover has moved the fork, or if the server has run since.  An older version
- * notes only the timeline. */
+/* Tells whether an earlier rewind has saved the WAL past this fork.  Its note is outdated if another failover has moved
+ * the fork, or if the server has run since.  Older versions of pgmesh record only the timeline. */
 static bool is_noted_saved(struct hand *h, const struct pg_control *control, const struct pg_fork *fork)
 {
     char noted[SAVED_SIZE], now[SAVED_SIZE];
@@ -57,7 +57,8 @@ static bool is_noted_saved(struct hand *h, const struct pg_control *control, con
     return strchr(noted, ' ') ? strcmp(noted, now) == 0 : strtoul(noted, NULL, 10) == fork->timeline;
 }
 
-/* A standby that has merely fallen behind the WAL that the primary keeps has nothing of its own. */
+/* Tells whether we may have WAL that the primary never had.  That is not the case for a standby that has merely fallen
+ * so far behind that the primary no longer has the WAL to compare. */
 static bool has_own_wal(struct hand *h, const struct hand_member *from)
 {
     enum wal_match match = pg_wal_compare(h, from, UINT64_MAX, COMPARE_MS);
@@ -73,7 +74,8 @@ struct pg_clone_old pg_clone_old_judge(struct hand *h, const struct hand_member 
                              .keep = pg_clone_old_is_precious(h)};
     if (pg_dir_is_empty(h))
         return (struct pg_clone_old){.ours = false};
-    /* The old data are a way back if they can be renamed.  Otherwise they go, unless no other server ever had them. */
+    /* After a major upgrade, keep the old data for a rollback if the directory can be renamed.  Otherwise they are
+     * discarded, unless they include changes that no other server ever had. */
     if (h->goal.replaced)
         return (struct pg_clone_old){.ours = true,
                                      .keep = !pg_dir_is_fixed(h) ||
@@ -85,7 +87,8 @@ struct pg_clone_old pg_clone_old_judge(struct hand *h, const struct hand_member 
     bool saved = o.ours && is_noted_saved(h, &control, &fork);
     if (o.ours && !o.torn && !saved && !fork.same_timeline)
         pg_diverged_measure(h, &control, &fork);
-    if (!o.torn && !saved) /* after one that was cut short its note is all that can be known */
+    /* After an interrupted rewind the directory cannot be examined, so only the note "keep_old" decides. */
+    if (!o.torn && !saved)
         o.keep = o.keep || !known || pg_diverged_matters(h, &control, &fork) ||
                  pg_wal_trust_ran_alone(h, &control) || has_own_wal(h, from);
     o.serves = o.ours && !o.torn && !saved && !o.keep && !hand_sample(h).distrusted;

@@ -1,7 +1,7 @@
-/* pg_clone_old.h: judges the data directory that a clone is about to replace.
+/* pg_clone_old.h: decides what happens to the data directory that a clone is about to replace.
  *
- * A directory that may hold commits which exist nowhere else must be kept.  A rewind leaves notes on disk for this
- * judgement, because an interrupted rewind destroys the evidence. */
+ * A directory that may hold commits which exist nowhere else must be kept.  A rewind records what it knows about that
+ * in "notes", small files in state_dir, because an interrupted rewind destroys the evidence. */
 #ifndef PGMESH_NODE_PG_BOOTSTRAP_PG_CLONE_OLD_H
 #define PGMESH_NODE_PG_BOOTSTRAP_PG_CLONE_OLD_H
 
@@ -10,10 +10,11 @@
 /* The note that says which WAL is in DATA.diverged: its timeline, the fork, and the position in pg_control. */
 #define PG_CLONE_WAL_SAVED "wal_saved"
 
-/* The note "keep_old" has this text once the directory has been kept.  An agent of version 0.1 that takes our place
- * would remove DATA.old if there were no such note. */
+/* The note "keep_old" has this text once the directory has been kept.  After a downgrade, pgmesh 0.1 would remove
+ * DATA.old if there were no such note. */
 #define PG_CLONE_OLD_KEPT  "DATA.old is the operator's\n"
-/* This note says that a clone was refused, because the data directory has WAL of its own and cannot be renamed. */
+/* This note says that a clone was refused, because the data directory has WAL that the cluster lacks, and cannot be
+ * renamed to preserve it. */
 #define PG_CLONE_UNIQUE    "unique"
 
 struct hand;
@@ -28,7 +29,8 @@ struct pg_clone_old {
 };
 
 struct pg_clone_old pg_clone_old_judge(struct hand *h, const struct hand_member *from);
-/* Notes that the WAL past the fork could not be saved, so that a clone keeps the old directory, or withdraws that note. */
+/* Sets or clears the note that the diverged WAL could not be saved.  While it is set, a clone keeps the old
+ * directory. */
 bool pg_clone_note_precious(struct hand *h, bool precious);
 bool pg_clone_old_is_precious(struct hand *h);
 /* Notes that the WAL past the fork is in DATA.diverged, so that a clone need not keep the old directory. */

@@ -21,16 +21,16 @@ enum {
     CHECKPOINT_BYTES = 256 /* more than a checkpoint record with a page header */
 };
 
-/* This note exists while the new directory may hold links to the current one. */
+/* This state file exists while the new directory may contain hard links into the current one. */
 #define NOTE "relink"
 
 struct relink {
     struct hand *h;
     PGconn *primary;
     FILE *bundle;
-    uint64_t offset; /* of the next piece of the bundle */
+    uint64_t offset; /* where the next piece of the bundle begins */
     int old, fresh;  /* the two data directories */
-    mode_t mode;     /* of a directory; a backup tool may need group access */
+    mode_t mode;     /* the mode for new directories; a backup tool may need group access */
 };
 
 /* ---- reading the bundle -------------------------------------------------------------------------------- */
@@ -57,8 +57,9 @@ static ssize_t fetch_piece(void *cookie, char *out, size_t size)
 
 /* ---- deciding ------------------------------------------------------------------------------------------ */
 
-/* A standby that lacks even one change would stream afterwards without any error, and return wrong rows for ever.  Its
- * last restartpoint proves which changes are in its files, because the server has been killed since. */
+/* Checks that our table files are exactly at the old primary's shutdown checkpoint.  A standby that lacks even one
+ * change would stream afterwards without any error, and return wrong rows for ever.  The server has been killed, so
+ * only its last restartpoint proves which changes are in its files. */
 static bool check_position(struct hand *h, const struct pg_bundle_header *b, struct problem *why)
 {
     struct pg_control own;
@@ -66,7 +67,7 @@ static bool check_position(struct hand *h, const struct pg_bundle_header *b, str
         return false;
     if (own.data_id != b->from || b->to != h->goal.system_id)
         return problem_fact(why, "its data is not the data that was upgraded");
-    if (own.checksums != (b->checksums != 0)) /* Its pages would fail their checks once they are read. */
+    if (own.checksums != (b->checksums != 0)) /* Reading our pages would cause checksum failures. */
         return problem_fact(why, "data checksums are enabled on only one of it and the primary");
     bool is_at_end =
         own.timeline == b->timeline && own.redo == b->end && own.lsn <= b->end + CHECKPOINT_BYTES;
@@ -123,7 +124,8 @@ static bool write_file(struct relink *r, const char *path, uint64_t size, uint64
     return fd >= 0 && close(fd) == 0 && ok;
 }
 
-/* Which maps and how many segments a relation has may differ between servers, so only its first file is required. */
+/* Hard-links all files of a relation into the new directory.  Only the first segment of the main fork is required,
+ * because the other forks and the number of segments may differ between servers. */
 static bool link_relation(struct relink *r, const char *relation)
 {
     static const char *const forks[] = {"", "_fsm", "_vm"};

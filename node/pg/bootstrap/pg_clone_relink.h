@@ -16,7 +16,7 @@ struct hand_member;
  * behind and returns false with the reason, and the standby must be cloned. */
 bool pg_clone_relink(struct hand *h, const struct hand_member *primary, struct pg_dir_copy *copy,
                      struct problem *why);
-/* Removes the links that a crash has left, so that no later program can write to the data through them. */
+/* Removes a new directory left by an interrupted relink, so that no program can write to the data through its links. */
 void pg_clone_relink_forget(struct hand *h);
 
 #endif

@@ -30,7 +30,7 @@ enum { COMMAND_SIZE = 4 * FILE_PATH_SIZE, KILL_WAIT_MS = 5000, TELL_MS = 1000, P
 #define MARK   "pgmesh.restored"
 /* This file in the restored directory lists the backup's tablespaces.  Any other was created by WAL replay. */
 #define SPACES "pgmesh.restore.spaces"
-/* This file marks a restore beside data that a server may be using. */
+/* This file marks a restore within a running cluster, where a server may be using the current data directory. */
 #define BESIDE "pgmesh.restore.beside"
 
 /* Only the worker thread uses these variables. */
@@ -178,9 +178,10 @@ static char *write_text(struct pg_restore_job *r)
     return NULL;
 }
 
-/* Writes recovery.signal and the configuration for the replay.  Fails if the replay could write into the present data or
- * into the backup itself: through a link, through tablespace_map, from which PostgreSQL makes the links anew, or by
- * replaying the creation of a tablespace that is in use.  The WAL of data that were set aside creates no such tablespace. */
+/* Writes recovery.signal and the configuration for the replay.  Fails if the replay could write into the current data
+ * or into the backup itself: through a link, through tablespace_map, from which PostgreSQL recreates the links, or by
+ * replaying the creation of a tablespace that is in use.  The last check is skipped when an old data directory is
+ * replayed (r->own_wal), because its WAL creates no such tablespace. */
 static bool prepare_replay(struct pg_restore_job *r)
 {
     static const char script[] =
@@ -290,36 +291,35 @@ static bool replay_wal(struct pg_restore_job *r)
     snprintf(to, sizeof to, "--recovery_target_%s=%s", r->by_position ? "lsn" : "time", r->to);
     snprintf(named, sizeof named, "--recovery_target_timeline=%u", r->timeline);
     const char *timeline = r->timeline ? named : pg_restore_timeline_choose(r->h, r->copy.fresh, conf, &run);
-    run =
-        (struct pg_run){.program = "postgres",
-                        .progress = watch_replay,
-                        .args = {"-D",
-                                 r->copy.fresh,
-                                 data,
-                                 conf,
-                                 hba,
-                                 "--listen_addresses=",
-                                 "--unix_socket_directories=.",
-                                 "--ssl=off",
-                                 "--hot_standby=off",
-                                 "--archive_mode=off",
-                                 "--autovacuum=off",
-                                 "--max_worker_processes=0",
-                                 "--logging_collector=off",
-                                 "--log_destination=stderr",
-                                 "--log_min_messages=warning",
-                                 "--lc_messages=C",
-                                 "--recovery_target=",
-                                 "--recovery_target_lsn=",
-                                 "--recovery_target_name=",
-                                 "--recovery_target_time=",
-                                 "--recovery_target_xid=",
-                                 "--recovery_target_action=promote",
-                                 to,
-                                 timeline,
-                                 r->own_wal ? "--restore_command=false" : NULL,
-                                 "--wal_keep_size=2000000", /* Some of its own WAL may not be archived yet. */
-                                 NULL}};
+    run = (struct pg_run){.program = "postgres",
+                          .progress = watch_replay,
+                          .args = {"-D",
+                                   r->copy.fresh,
+                                   data,
+                                   conf,
+                                   hba,
+                                   "--listen_addresses=",
+                                   "--unix_socket_directories=.",
+                                   "--ssl=off",
+                                   "--hot_standby=off",
+                                   "--archive_mode=off",
+                                   "--autovacuum=off",
+                                   "--max_worker_processes=0",
+                                   "--logging_collector=off",
+                                   "--log_destination=stderr",
+                                   "--log_min_messages=warning",
+                                   "--lc_messages=C",
+                                   "--recovery_target=",
+                                   "--recovery_target_lsn=",
+                                   "--recovery_target_name=",
+                                   "--recovery_target_time=",
+                                   "--recovery_target_xid=",
+                                   "--recovery_target_action=promote",
+                                   to,
+                                   timeline,
+                                   r->own_wal ? "--restore_command=false" : NULL,
+                                   "--wal_keep_size=2000000", /* Old data may have WAL not yet archived. */
+                                   NULL}};
     tell(r->h, true, r->own_wal ? "preparing the data from before the restore" : "replaying the WAL archive",
          "");
     replays_in = r->copy.fresh;
@@ -361,10 +361,13 @@ static bool put_in_place(struct pg_restore_job *r, bool keep)
            fail_restore(r, "could not move the restored data to \"%s\": %s", r->copy.root, strerror(errno));
 }
 
-/* Where the links lead that a tool has put there is not ours to remove: it may be the backup.  What a replay that failed has put into
- * a tablespace goes, for the next one may end earlier.  Where the old data have that tablespace, prepare_replay() has seen that they keep
- * nothing there.  Elsewhere another server may: only a folder that was made after the replay began is the replay's.  Within a
- * cluster, the running server may have created the tablespace since, so nothing that it links to is removed. */
+/* The targets of links that the restore tool created are left alone, because they may be the backup itself.  But what a
+ * failed replay has written into a new tablespace is removed, because the next replay may stop earlier.
+ *
+ * If the old data directory links to the same tablespace, prepare_replay() has checked that it has no files there.  Any
+ * other location may be in use by another server, so only directories created after the replay began are removed.  In a
+ * restore within a cluster, the running server may have created the tablespace since that check, so nothing that it
+ * links to is removed. */
 void pg_restore_backup_cut_links(struct hand *h, const struct pg_dir_copy *c)
 {
     static const char script[] =
@@ -453,7 +456,7 @@ bool pg_restore_backup_for_standby(struct hand *h, bool keep, char why[static PG
     r = (struct pg_restore_job){.h = h, .from = h->config->restore_from};
     dir_id name = pg_dir_is_empty(h)
                       ? h->goal.dir
-                      : (dir_id)clock_wall_us(); /* A second copy needs a WAL directory of its own. */
+                      : (dir_id)clock_wall_us(); /* A second restore needs a WAL directory of its own. */
     if (make_room(&r, name) && pg_restore_backup_fetch(&r) && make_standby(&r) && put_in_place(&r, keep))
         return true;
     if (!pg_dir_is_between(h)) {

@@ -21,10 +21,10 @@ struct pg_restore_job {
     struct pg_dir_copy copy;
     const char *from;          /* a directory or a command, as in the setting restore_from */
     char to[MOMENT_TEXT_SIZE]; /* the target time or LSN, or "" for the end of the archive */
-    int64_t to_us;             /* the target time in microseconds, or 0 if `to` is no time */
+    int64_t to_us;             /* the target time in microseconds, or 0 if `to` is not a time */
     bool by_position;
     uint32_t timeline;        /* the target timeline, or 0 for a new cluster, which takes the latest */
-    bool own_wal;             /* The directory is not a backup, and has all the WAL that it needs. */
+    bool own_wal;             /* The source is an old data directory, which has all the WAL it needs. */
     char commit[64];          /* the time of the last replayed transaction, or "" if there was none */
     char why[PG_DETAIL_SIZE]; /* the error message, after a failure */
 };

@@ -32,13 +32,13 @@ enum {
     CHECKPOINT_MS = 120000,
     AGAIN_MS = 1000,
     TRIES = 8,
-    ORDER_MS = 250, /* how long the core may take to order a rewind */
+    ORDER_MS = 250, /* how long we wait for the core to request a rewind */
     HELD_MAX = 512,
     MARGIN_MB =
         512 /* A clone needs more disk space than a rewind, so it must save at least this much work. */
 };
 
-static struct pg_run run; /* the worker's alone */
+static struct pg_run run; /* used only by the worker thread */
 
 /* ---- before the server is started ---- */
 
@@ -67,7 +67,8 @@ static lsn_t find_wal_end(struct hand *h, const struct pg_sample *s)
     return known ? end : 0;
 }
 
-/* The core would turn an ordered rewind into a clone if a restarted agent reported only the last checkpoint. */
+/* Saves the end of the WAL in state_dir.  Otherwise a restarted agent would report only the last checkpoint, and the
+ * core would turn the requested rewind into a clone. */
 static void note_wal_end(struct hand *h, const struct pg_sample *s, lsn_t end)
 {
     char text[64];
@@ -88,7 +89,8 @@ bool pg_rewind_await_order(struct hand *h)
         return false;
     note_wal_end(h, &s, end);
     hand_edit(h);
-    /* A primary has applied all its WAL.  The core judges a server with a delay by what it has applied. */
+    /* Set the replay position too, because the core uses it for a delayed standby.  A primary has applied all its
+     * WAL. */
     h->sample.lsn = h->sample.replay_lsn = end;
     hand_post(h);
     return !wait_ms(h, ORDER_MS);
@@ -138,10 +140,10 @@ static bool checkpoint_source(struct hand *h, const struct hand_member *from, ch
 
 /* ---- rewind or clone ---- */
 
-/* Estimates a rewind as the size of a clone that takes as long.  pg_rewind copies the source's whole pg_wal, and each
- * block that has changed since the last common checkpoint; those are about as large as their images in the WAL.  It
- * needs half as long again for a byte as pg_basebackup.  That WAL is replayed after the rewind, and also before it
- * unless the server was stopped cleanly. */
+/* Estimates the cost of a rewind, as the size in MB of a clone that takes equally long.  pg_rewind copies the source's
+ * whole pg_wal, and each block that has changed since the last common checkpoint; those blocks are about as large as
+ * their images in the WAL.  It takes 1.5 times as long per byte as pg_basebackup.  The WAL since that checkpoint is
+ * replayed after the rewind, and also before it unless the server was stopped cleanly. */
 static uint64_t estimate_rewind_mb(const struct source *s, const struct pg_control *control,
                                    const struct pg_fork *fork)
 {
@@ -150,11 +152,12 @@ static uint64_t estimate_rewind_mb(const struct source *s, const struct pg_contr
     return (copied + copied / 2 + replayed) >> 20;
 }
 
-/* The cost of a clone is unknown if it is throttled, or made by the operator's command. */
+/* Tells whether a clone would be much faster than the rewind.  Returns false if the clone's speed is unknown, because
+ * it is throttled or made by copy_command. */
 static bool is_clone_faster(struct hand *h, const struct hand_member *from, uint64_t rewind_mb, char *why,
                             size_t size)
 {
-    static struct pg_source source; /* the worker's alone */
+    static struct pg_source source; /* used only by the worker thread */
     bool is_cost_unknown = h->config->copy_rate || h->config->copy_command[0];
     if (rewind_mb <= MARGIN_MB || is_cost_unknown || !pg_clone_check_ask(h, from, NULL, &source, why, size) ||
         source.bytes == 0)
@@ -215,7 +218,7 @@ static void hold_wal(struct hand *h, const struct pg_control *control, const str
     wal_reader_close(r);
 }
 
-/* A segment that cannot be put back is left to restore_command. */
+/* Copies a segment that we kept open back into pg_wal.  If that fails, recovery has to use restore_command. */
 static void put_back_segment(struct hand *h, int from, const char *name)
 {
     char path[FILE_PATH_SIZE];
@@ -263,7 +266,7 @@ static int run_rewind(struct hand *h, const struct hand_member *from)
      * settings would remove WAL that the rewind needs. */
     if (!hand_path(conf, h->config->data_dir, "pgmesh.conf"))
         return -1;
-    /* Crash recovery would refuse to run if another process now has the number of the dead postmaster. */
+    /* Crash recovery would refuse to run if another process now has the PID of the dead postmaster. */
     if (!pg_process_server(h) && hand_path(pid_file, h->config->data_dir, "postmaster.pid"))
         unlink(pid_file);
     text_put(&info, "port=%u user=pgmesh_rewind dbname=postgres application_name=pgmesh connect_timeout=5",
@@ -319,7 +322,7 @@ static bool note_untouched(struct hand *h, const struct pg_fork *fork)
  * which would be wasted if the source is merely being replaced in a switchover. */
 static enum pg_outcome await_source(struct hand *h, const struct hand_member *from, const char *why)
 {
-    static dir_id tried_for; /* the worker's alone */
+    static dir_id tried_for; /* used only by the worker thread */
     static int tries;
     tries = tried_for == h->goal.dir ? tries + 1 : 1;
     tried_for = h->goal.dir;
@@ -332,12 +335,12 @@ static enum pg_outcome await_source(struct hand *h, const struct hand_member *fr
     return OUTCOME_AGAIN;
 }
 
-/* `lost` is the size of the WAL past the fork, which has been saved. */
+/* Runs pg_rewind, and falls back to a clone if it fails.  `lost` is the size of the saved WAL past the fork. */
 static enum pg_outcome rewind_from(struct hand *h, const struct hand_member *from,
                                    const struct pg_control *control, const struct pg_fork *fork,
                                    uint64_t lost)
 {
-    static struct held_wal held; /* the worker's alone */
+    static struct held_wal held; /* used only by the worker thread */
     static const char undetected[] = "pg_rewind did not detect that the WAL has diverged";
     struct problem why = {0};
     char text[PG_DETAIL_SIZE];
@@ -382,7 +385,7 @@ static enum pg_outcome rewind_from(struct hand *h, const struct hand_member *fro
     return pg_clone_finished(h);
 }
 
-/* Clones beside a directory whose WAL exists nowhere else. */
+/* Clones instead of rewinding, and keeps the old directory, because some of its WAL exists nowhere else. */
 static enum pg_outcome clone_beside(struct hand *h, const char *why)
 {
     return pg_clone_note_precious(h, true)
@@ -392,7 +395,7 @@ static enum pg_outcome clone_beside(struct hand *h, const char *why)
 
 enum pg_outcome pg_rewind_directory(struct hand *h)
 {
-    static dir_id clone_tried_for; /* the worker's alone */
+    static dir_id clone_tried_for; /* used only by the worker thread */
     enum pg_outcome o;
     struct pg_control control;
     struct source source;

@@ -16,7 +16,7 @@ enum {
     /* The repair is rarely needed, so it waits this long after a promotion rather than delay the failover. */
     SETTLED_MS = 1000,
     CHECK_EVERY_MS = 5000,
-    SUSPICION_EVERY_MS = 30000 /* limits repairs, since logins also fail for other reasons */
+    SUSPICION_EVERY_MS = 30000 /* limits repairs after refused logins, which may have other causes */
 };
 
 /* pgmesh_observer is left out because a failover does not need it, so a DBA may keep it locked for a while. */

@@ -207,7 +207,7 @@ bool pg_dir_is_fixed(struct hand *h)
 
 /* ---- removing ------------------------------------------------------------------------------------------ */
 
-/* pgmesh's own files are listed one by one, because a later clone's directory also begins with "pgmesh-". */
+/* Tells whether `name` belongs in pg_wal.  Matching "pgmesh-" alone would include a later clone's directory. */
 static bool is_wal(const char *name)
 {
     static const char *const others[] = {"archive_status",      "summaries",          "xlogtemp.",
@@ -533,7 +533,7 @@ bool pg_dir_remove_old(const struct pg_dir_copy *c)
     return room;
 }
 
-/* ---- what is not needed any more ----------------------------------------------------------------------- */
+/* ---- removing the replaced directory ------------------------------------------------------------------- */
 
 static _Atomic bool removing;
 static _Atomic int64_t refused = -1; /* the creation time of a directory that could not be removed */

@@ -83,7 +83,7 @@ bool pg_dir_settle(const struct hand *h, const struct pg_dir_copy *c);
 bool pg_dir_sync(const struct pg_dir_copy *c);
 /* Flushes a data directory to disk, with its WAL and its tablespaces. */
 bool pg_dir_sync_server(const char *data_dir);
-/* Flushes the directory that holds `path`, so that a rename or a removal of it lasts. */
+/* Flushes the directory that contains `path`, so that a rename or removal of `path` survives a crash. */
 bool pg_dir_sync_parent(const char *path);
 /* Replaces the old directory with the clone, which must be complete and flushed.  With `keep`, the old one is kept
  * as DATA.old.  The caller removes the file hand.swap from state_dir once it has recorded the new directory id.
@@ -97,9 +97,9 @@ bool pg_dir_resume(struct hand *h, dir_id *id);
 /* Gives up a swap whose directories are both gone.  Returns false if either still exists. */
 bool pg_dir_abandon_swap(struct hand *h);
 
-/* Removes a copy that was not completed. */
+/* Removes a clone that was not completed. */
 void pg_dir_discard(const struct pg_dir_copy *c);
-/* The same for one that an earlier agent has begun. */
+/* Removes an incomplete clone without its pg_dir_copy, for example one that an earlier agent process began. */
 void pg_dir_discard_unfinished(struct hand *h);
 /* Starts to remove, in the background, the directory that a clone has replaced.  This is cheap if there is
  * none. */

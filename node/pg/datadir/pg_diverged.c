@@ -60,7 +60,7 @@ static lsn_t left_at(const char *history, uint32_t timeline)
 }
 
 /* Finds the newest timeline that both servers were on, and the position at which the first of them left it.
- * `our_history` is that of out->timeline, and `their_history` that of `theirs`. */
+ * `our_history` is the history file of out->timeline, and `their_history` is that of timeline `theirs`. */
 static void find_fork(struct pg_fork *out, const char *our_history, uint32_t theirs,
                       const char *their_history)
 {
@@ -243,7 +243,7 @@ uint64_t pg_diverged_measure(struct hand *h, const struct pg_control *control, c
     return end - fork->at;
 }
 
-/* ---- what is kept -------------------------------------------------------------------------------------- */
+/* ---- saving the diverged WAL --------------------------------------------------------------------------- */
 
 static bool copy_file(const char *from, const char *to)
 {

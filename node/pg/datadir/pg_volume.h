@@ -1,4 +1,4 @@
-/* pg_volume.h: tells a data directory that was deleted from one whose volume is not mounted.
+/* pg_volume.h: distinguishes a deleted data directory from one whose volume is not mounted.
  *
  * A deleted directory is cloned again.  If the volume is merely not mounted, a clone would fill the underlying
  * file system, and be hidden once the volume is mounted. */

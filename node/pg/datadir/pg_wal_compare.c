@@ -22,7 +22,8 @@ struct comparison {
     int timeout_ms;
 };
 
-/* Compares the next `n` bytes of the stream.  Page headers are left out, because no checksum covers ours. */
+/* Compares the next `n` bytes of the stream with our WAL.  Page headers are skipped, because no checksum protects
+ * them. */
 static bool compare_bytes(struct comparison *c, const char *theirs, size_t n)
 {
     uint8_t ours[512];
@@ -129,7 +130,7 @@ enum wal_match pg_wal_compare(struct hand *h, const struct hand_member *primary,
         return WAL_UNANSWERED;
     const char *standby = PQparameterStatus(c.conn, "in_hot_standby");
     bool writable = standby && strcmp(standby, "off") == 0;
-    /* Our receiver may be running, so the primary is asked for its position after we have found ours. */
+    /* Our WAL receiver may be running, so ask the primary for its position only after we have found ours. */
     read_own_wal(&c, limit);
     PGresult *identity = pg_conn_query(h, c.conn, "IDENTIFY_SYSTEM", timeout_ms, true);
     if (PQresultStatus(identity) == PGRES_TUPLES_OK)

@@ -158,8 +158,8 @@ uint64_t wal_end_digest_tail(struct wal_reader *r, lsn_t end)
 
 /* ---- what follows the last intact record ---- */
 
-/* A transaction's record refers to no block, so its body states the record's length once more.  Returns that
- * length, or 0 if the body is of another shape. */
+/* Returns the length of a transaction record as derived from its body, or 0 if the body has another layout.  Such a
+ * record has no block references, so the length of its main data determines its total length. */
 static uint64_t read_stated_length(struct wal_reader *r, lsn_t start)
 {
     uint8_t body[BODY_PREFIX];

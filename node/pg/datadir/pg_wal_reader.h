@@ -90,8 +90,8 @@ bool wal_reader_is_linked(struct wal_reader *r, lsn_t start, lsn_t previous, lsn
 /* Follows the records after position `from` as recovery would, and returns the end of the last good one.
  * It stops at the first record that ends at or after `until`. */
 lsn_t wal_reader_walk(struct wal_reader *r, lsn_t from, lsn_t until);
-/* Like wal_reader_walk(), from the redo point of a checkpoint.  The control file vouches for the first record, whose
- * predecessor may lie in a segment that has been removed. */
+/* Like wal_reader_walk(), but starts at the redo point of a checkpoint.  The first record's xl_prev is not checked,
+ * because the control file names that record, and its predecessor may lie in a segment that has been removed. */
 lsn_t wal_reader_walk_from_redo(struct wal_reader *r, lsn_t redo, lsn_t until);
 
 #endif

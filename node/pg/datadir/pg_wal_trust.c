@@ -26,7 +26,7 @@ static struct wal_role find_role(struct hand *h)
     struct wal_role role = {0};
     pthread_mutex_lock(&h->lock);
     bool serves = h->goal.system_id != 0 && h->goal.dir != 0;
-    /* The two positions are equal once the probe has read the server's own flush position. */
+    /* lsn and replay_lsn are equal once the monitoring thread has read the primary's own flush position. */
     if (serves && s->phase == PG_PRIMARY && s->timeline == h->goal.timeline && s->lsn == s->replay_lsn)
         role = (struct wal_role){true, h->goal.dir, s->timeline, s->lsn};
     else if (serves && s->phase == PG_RECOVERY && h->goal.kind == GOAL_FOLLOW)

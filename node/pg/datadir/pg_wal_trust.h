@@ -18,7 +18,7 @@ struct pg_control;
 /* The role in which the server was last seen running.  It is saved in the state file hand.wal. */
 struct wal_role {
     bool primary;
-    dir_id dir;        /* a primary's directory id; for a standby, whose id may change, hand.dir_done */
+    dir_id dir;        /* a primary's directory id; for a standby, whose id may change, h->dir_done */
     uint32_t timeline; /* 0: nothing is known */
     lsn_t flushed;     /* a primary's WAL flush position */
 };

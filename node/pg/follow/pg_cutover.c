@@ -16,7 +16,7 @@ enum {
     WATCH_GAP_MS = 5000,
     PROOF_MS = 10000,
     NOTE_SIZE = 64,
-    /* If the source is promoted again, its next timelines must not collide with ours. */
+    /* Skip timeline numbers, so that a later promotion among the source's servers does not reuse ours. */
     TIMELINES_SKIPPED = 16,
     CHECKPOINT_BYTES_MAX = 256,
     RECORD_ALIGNMENT = 8,
@@ -113,7 +113,8 @@ const char *pg_cutover_find_obstacle(const struct follower *f)
     if (f->others.timeline > f->source.timeline && f->others.timeline > f->local.timeline)
         snprintf(text, sizeof text, "the standby %s is on a later timeline: add its primary to follow_from",
                  f->others.standby);
-    /* Refuse now, because once the source is stopped, this host would prevent the proof that no WAL is lost. */
+    /* Another host in follow_from may be a primary.  Report that while the source is still running, because once it has
+     * stopped, that host would keep us from proving that no WAL is lost. */
     else if (f->source.verdict == SOURCE_PRIMARY && f->others.doubt[0])
         snprintf(text, sizeof text, "%.180s: repair or stop it, or remove it from follow_from",
                  f->others.doubt);
@@ -146,9 +147,9 @@ bool pg_cutover_read_note(struct hand *h, const char *name, struct cutover_note 
     return true;
 }
 
-/* We never resume an interrupted promotion, because the source may have been restarted since the cutover command.  If
- * the new history file already exists, PostgreSQL can no longer follow the source's timeline.  The state file
- * "stranded" records that, so that the source is copied again. */
+/* Undoes the preparations for a promotion.  We never resume an interrupted promotion, because the source may have been
+ * restarted since the cutover command.  If the new history file already exists, PostgreSQL can no longer follow the
+ * source's timeline.  The state file "stranded" records that, so that the source is cloned again. */
 bool pg_cutover_abandon(struct hand *h)
 {
     struct cutover_note note;
@@ -237,7 +238,8 @@ const char *pg_cutover_begin(struct follower *f)
     /* A command that allows data loss does not wait for the source to stop, so it never counts as proven. */
     bool proven = !h->goal.cutover_with_loss;
     if ((refusal = prepare_promotion(f, proven)) != NULL || (refusal = request_promotion(h)) != NULL) {
-        pg_process_kill(h, SETTLE_MS); /* The next start undoes the preparation. */
+        /* Kill the server.  start_standby() undoes the preparations before it starts the server again. */
+        pg_process_kill(h, SETTLE_MS);
         return refusal;
     }
     f->promoting = true;

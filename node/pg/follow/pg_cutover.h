@@ -20,9 +20,10 @@ bool pg_cutover_read_note(struct hand *h, const char *name, struct cutover_note 
  * state files cannot be updated. */
 bool pg_cutover_abandon(struct hand *h);
 
-/* Tracks whether the source has been monitored without interruption (f->watched).  Call this after each probe. */
+/* Updates f->watched, which tells whether the source has been monitored without interruption.  Call this after each
+ * probe of the source. */
 void pg_cutover_watch(struct follower *f);
-/* Returns why a cutover could lose data now, as a clause, or NULL if it cannot. */
+/* Returns the reason why a cutover could lose data now, worded to fit into a message, or NULL if it is safe. */
 const char *pg_cutover_find_doubt(struct follower *f);
 /* Returns what the operator must change before any cutover, or NULL if there is nothing. */
 const char *pg_cutover_find_obstacle(const struct follower *f);

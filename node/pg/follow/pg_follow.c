@@ -53,7 +53,7 @@ static bool has_note(struct hand *h, const char *name)
     return pg_process_noted(h, name, text, sizeof text);
 }
 
-/* Publishes the follower's state in h->sample.  This runs at every tick, so it wakes the core only on a change. */
+/* Publishes our state in h->sample.  This runs at every tick, so it wakes the consensus core only on a change. */
 static void report_state(struct follower *f, enum follow_state state, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 static void report_state(struct follower *f, enum follow_state state, const char *format, ...)
@@ -142,7 +142,7 @@ static bool clone_source(struct follower *f, char why[static PG_DETAIL_SIZE])
     }
     if (!pg_copy_prepare(h, &copy, &source, is_first ? 0 : PG_DIR_OURS, places, why))
         return false;
-    /* The core sets a new goal whenever the lease changes.  A clone needs no lease, so it is not interrupted. */
+    /* Set `lasting`, or every change of the lease would interrupt the clone, although a clone needs no lease. */
     run = (struct pg_run){.progress = show_copy, .environment = no_more, .lasting = true};
     if (pg_copy_fetch(h, &copy, &source, f->source.conninfo, &run) != 0) {
         problem_fact(&problem, "%s", pg_run_first_error(&run));
@@ -182,7 +182,7 @@ static bool may_copy(struct follower *f, bool from_backup)
     return false;
 }
 
-/* Clones the source or restores the backup.  A repeated copy prefers the source, as the backup may be unusable. */
+/* Clones the source or restores the backup.  When replacing a copy we prefer to clone: the backup may be unusable. */
 static void copy_source(struct follower *f)
 {
     struct hand *h = f->h;
@@ -205,7 +205,8 @@ static void copy_source(struct follower *f)
         f->copy = COPY_NOT_NEEDED;
     } else {
         report_state(f, FOLLOW_WAITING, "%s", why);
-        postpone_retry(f, RETRY_MS + hand_ms_since(began)); /* Each attempt costs a checkpoint. */
+        /* Wait longer after a long attempt, because each clone forces a checkpoint on the source. */
+        postpone_retry(f, RETRY_MS + hand_ms_since(began));
     }
     pg_process_look(h);
 }
@@ -221,7 +222,7 @@ static void discard_copy(struct follower *f, bool keep, const char *reason)
 
 /* ---- the standby ---- */
 
-/* Builds the settings for following the source.  They leave no permanent slot on it, and never touch its archive. */
+/* Builds our standby settings, which leave no permanent slot on the source and never touch the source's archive. */
 static void write_lines(struct follower *f, char *out, size_t size)
 {
     char mode[CONFIG_PARAMETER_SIZE];
@@ -279,7 +280,7 @@ static void close_session(struct follower *f)
     f->local.known = f->local.streaming = f->local.paused = false;
 }
 
-/* An archive command from a file in the data directory, other than pgmesh.conf, is the source's own. */
+/* shares_archive detects the source's archive command: one set by a file in the data directory, except pgmesh.conf. */
 static const char POSITION_SQL[] =
     "SELECT pg_is_in_recovery() AS recovery, pg_last_wal_receive_lsn() AS received, pg_last_wal_replay_lsn() AS replayed,"
     " date_trunc('second', pg_last_xact_replay_timestamp()) AS replayed_at,"
@@ -337,8 +338,8 @@ static bool read_position(struct follower *f)
     return f->local.known;
 }
 
-/* Tells whether replay has paused because the source raised a limit such as max_connections.  A restart takes
- * the new value from the control file. */
+/* Tells whether the source has raised a limit such as max_connections above ours, which pauses replay until a restart.
+ * The restart takes the new value from the control file. */
 static bool lacks_limits(struct follower *f)
 {
     const struct follower_position *p = &f->local;
@@ -432,9 +433,9 @@ static void follow_source(struct follower *f)
         examine_stall(f);
 }
 
-/* ---- the end ---- */
+/* ---- leaving the source and joining the cluster ---- */
 
-/* Stops following and hands the data directory to the cluster.  Returns false if a state file cannot be written. */
+/* Makes this server an ordinary member of the cluster.  Returns false if a state file cannot be written. */
 static bool finish_following(struct follower *f, bool promoted)
 {
     struct hand *h = f->h;
@@ -478,8 +479,8 @@ static void judge_promotion(struct follower *f)
         discard_copy(f, true, "this server was promoted outside pgmesh");
 }
 
-/* Streams from the cluster's first primary until this server reaches its timeline or replay stalls.  Commits do not
- * wait for us, because we connect with directory id 0.  If we are past the fork, PostgreSQL refuses the timeline. */
+/* Streams from the cluster's first primary until we reach its timeline or replay stalls, as it does if we have replayed
+ * past that timeline's start.  Commits do not wait for us, because our application_name has directory id 0. */
 static void join_cluster(struct follower *f)
 {
     struct hand *h = f->h;
@@ -497,8 +498,6 @@ static void join_cluster(struct follower *f)
         (hand_ms_since(f->moved) > JOIN_MS && hand_ms_since(f->joining_since) > JOIN_MS))
         finish_following(f, false);
 }
-
-/* ---- the step ---- */
 
 static void stop_standby(struct follower *f)
 {
@@ -578,7 +577,7 @@ bool pg_follow_step(struct hand *h)
         pg_process_look(h);
     if (stops)
         return false;
-    if (decided && !waits) { /* The core has accepted our data, or an operator has ordered a clone. */
+    if (decided && !waits) { /* The cluster has accepted our data, or an operator requested a clone. */
         if (finish_following(f, false))
             return true;
     } else if (h->postmaster && !has_file(h, PG_RESTORE_STANDBY_MARK)) {

@@ -1,11 +1,12 @@
-/* pg_follower.h: the state that the files of this directory share.  Only the worker thread uses it. */
+/* pg_follower.h: the state of a server that replicates from a primary outside the cluster (pg_follow.h).  Only the
+ * worker thread uses it. */
 #ifndef PGMESH_NODE_PG_FOLLOW_PG_FOLLOWER_H
 #define PGMESH_NODE_PG_FOLLOW_PG_FOLLOWER_H
 
 #include "node/pg/follow/pg_source.h"
 
 /* Names of state files, for pg_process_note(). */
-#define FOLLOWER_NOTE_DONE    "followed" /* This member no longer follows an outside server. */
+#define FOLLOWER_NOTE_DONE    "followed" /* Replication from the outside server has ended. */
 #define FOLLOWER_NOTE_CUTOVER "cutover"  /* pgmesh began a promotion; see struct cutover_note. */
 #define FOLLOWER_NOTE_STRANDED \
     "stranded" /* Our promotion was interrupted after it had begun a new timeline. */
@@ -31,8 +32,8 @@ struct follower {
     bool lines_written;
     enum { COPY_NOT_NEEDED, COPY_REPLACES, COPY_KEEPS_OLD } copy;
 
-    /* True if the source has been probed without interruption since it last answered as a primary, at
-     * source.flushed. */
+    /* True if the source has been probed without interruption since it last answered as a primary.  Its WAL position at
+     * that time is source.flushed. */
     bool watched;
     instant watched_at;
     instant answered; /* when the source last answered, if only to say that it is shutting down */

@@ -39,7 +39,7 @@ static int count_items(const char *list)
     return n;
 }
 
-/* Picks one item from a comma-separated list of libpq.  A list of one item applies to every host. */
+/* Picks item `index` from a comma-separated libpq option, such as port.  A single item applies to every host. */
 static const char *pick_item(char out[static CONFIG_PARAMETER_SIZE], const char *list, int index)
 {
     for (; index > 0 && strchr(list, ','); index--)
@@ -53,8 +53,8 @@ static void name_application(char out[static APPLICATION_SIZE], const struct han
     snprintf(out, APPLICATION_SIZE, "pgmesh_follow_%s", h->config->member);
 }
 
-/* Builds the connection string for one host of follow_from.  It names the password file of PostgreSQL's user,
- * because the agent may run as root and would read root's. */
+/* Builds the connection string for one host of follow_from.  It names the .pgpass of PostgreSQL's user, because the
+ * agent may run as root, and libpq would then read root's password file. */
 static void describe_host(const struct hand *h, const PQconninfoOption *options, int index,
                           struct source *out)
 {
@@ -172,7 +172,7 @@ static void note_other(struct source_others *others, const struct source *s, con
 static void probe_others(struct hand *h, const PQconninfoOption *options, struct source *s,
                          struct source_others *others)
 {
-    static struct source other; /* used only by the worker */
+    static struct source other; /* Only the worker thread uses this. */
     int hosts = count_items(find_option(options, "host")),
         addresses = count_items(find_option(options, "hostaddr"));
     *others = (struct source_others){.asked = instant_never()};
@@ -180,13 +180,13 @@ static void probe_others(struct hand *h, const PQconninfoOption *options, struct
         other = (struct source){0};
         describe_host(h, options, i, &other);
         if (strcmp(other.name, s->name) == 0) {
-            s->host = i; /* A reload may have changed the list. */
+            s->host = i; /* A reload may have changed the order of follow_from. */
             continue;
         }
         other.verdict = probe_host(h, &other);
         if (other.verdict == SOURCE_PRIMARY && s->verdict != SOURCE_PRIMARY) {
             *s = other;
-            return; /* The next probe asks all the others. */
+            return; /* This host is now the source.  The next probe checks the other hosts. */
         }
         pg_source_disconnect(&other);
         /* Until a primary has been found, report on a host that is down, which is more likely to be the
@@ -228,7 +228,7 @@ void pg_source_disconnect(struct source *s)
     s->link = NULL;
 }
 
-/* ---- why there is no stream ---- */
+/* ---- finding out why streaming has stopped ---- */
 
 bool pg_source_has_diverged(struct hand *h, struct source *s, uint32_t timeline, lsn_t lsn)
 {
@@ -286,7 +286,7 @@ bool pg_source_lacks_wal(struct hand *h, struct source *s, uint32_t timeline, ls
     return lacks;
 }
 
-/* ---- what a copy needs ---- */
+/* ---- the sizes and tablespaces that a clone needs ---- */
 
 static bool read_tablespaces(struct source *s, const PGresult *r, struct pg_source *out)
 {

@@ -1,6 +1,7 @@
-/* pg_source.h: the foreign primary that a new cluster follows, as seen over the replication protocol.
+/* pg_source.h: queries the "source", the outside primary from which a new cluster replicates.
  *
- * follow_from may list several hosts, of which the primary is followed.  Nothing is changed on any of them. */
+ * follow_from may list several hosts, and the source is the one that is a primary.  We use only the replication
+ * protocol, and change nothing on any of them. */
 #ifndef PGMESH_NODE_PG_FOLLOW_PG_SOURCE_H
 #define PGMESH_NODE_PG_FOLLOW_PG_SOURCE_H
 
@@ -34,15 +35,15 @@ struct source {
     uint32_t timeline;
     lsn_t flushed;
     int major;
-    bool counts_us;            /* The source's synchronous_standby_names would match us. */
-    uint32_t standby_timeline; /* with standby_lsn, the end of the WAL of a SOURCE_STANDBY */
+    bool counts_us;            /* synchronous_standby_names on the source would match our name. */
+    uint32_t standby_timeline; /* These two give the end of the host's WAL if it is a standby. */
     lsn_t standby_lsn;
 };
 
 /* The result of probing the other hosts in follow_from. */
 struct source_others {
     instant asked;
-    char doubt[PG_DETAIL_SIZE]; /* why one of them may be a primary, or "" */
+    char doubt[PG_DETAIL_SIZE]; /* why one of these hosts may be a primary, or "" */
     char standby[TEXT_SIZE];    /* the standby with the most WAL, or "" */
     uint32_t timeline;
     lsn_t lsn;
@@ -51,12 +52,13 @@ struct source_others {
 /* Probes the hosts in follow_from.  Updates `s` for the source and `others` for the remaining hosts.  Both must be
  * zeroed before the first call. */
 void pg_source_probe(struct hand *h, struct source *s, struct source_others *others);
-/* Asks the primary for its tablespaces and sizes.  That costs it a checkpoint.  On failure, s->why has the reason. */
+/* Asks the source for its tablespaces and their sizes, which forces a checkpoint there.  On failure, s->why has the
+ * reason. */
 bool pg_source_describe(struct hand *h, struct source *s, struct pg_source *out);
-/* Tells whether the position is known not to be in the source's history.  The position must have been read
- * before the last probe, or the source could merely appear to be behind. */
+/* Tells whether `lsn` on `timeline` is known not to be in the source's history.  That position must have been read
+ * before the last probe, or it could be ahead of the source merely because our view of the source is older. */
 bool pg_source_has_diverged(struct hand *h, struct source *s, uint32_t timeline, lsn_t lsn);
-/* Is the primary known to have removed the WAL at that position? */
+/* Tells whether the source is known to have removed the WAL at `lsn` on `timeline`. */
 bool pg_source_lacks_wal(struct hand *h, struct source *s, uint32_t timeline, lsn_t lsn);
 void pg_source_disconnect(struct source *s);
 

@@ -15,8 +15,8 @@ enum { PG_CANCEL_LONGEST = 96 };
 /* Counts the warnings, in stderr, csvlog or jsonlog format, that end after the first `known` bytes of
  * `text`. */
 uint32_t pg_cancel_count(const char *text, size_t n, size_t known);
-/* Like pg_cancel_count(), but counts the commit library's warnings.  Each stands for a commit that the library kept
- * waiting despite a cancellation, and that therefore cannot be lost. */
+/* Like pg_cancel_count(), but counts the warnings of the commit library (pgmesh_commit.so).  Each stands for a commit
+ * that the library kept waiting despite a cancellation, and that therefore cannot be lost. */
 uint32_t pg_cancel_count_held(const char *text, size_t n, size_t known);
 
 /* Does a server with these settings write the warning to a file, and in English?  `lang` is its LANG, or NULL. */

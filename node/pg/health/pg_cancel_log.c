@@ -82,8 +82,8 @@ static void seek_file(struct pg_followed_log *f, off_t offset)
     }
 }
 
-/* Reads the open file to its end, and then moves to the one at `path` if the log was rotated.  `path` is ""
- * if there is none. */
+/* Reads the open file to its end, and then moves to the file at `path` if the log was rotated.  `path` is "" if no log
+ * is being written.  Returns false if some of the log could not be read. */
 static bool follow(struct hand *h, struct pg_cancel_log *log, struct pg_followed_log *f, const char *path)
 {
     struct stat st;

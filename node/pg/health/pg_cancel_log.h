@@ -1,7 +1,7 @@
-/* pg_cancel_log.h: follows PostgreSQL's log and counts cancelled waits for synchronous replication.
+/* pg_cancel_log.h: reads PostgreSQL's log as it grows, and counts cancelled waits for synchronous replication.
  *
- * Two files are followed: state/postgresql.log, and the logging collector's current file.  How far they were read is
- * kept in the state directory, so that what was logged while no agent ran is counted too. */
+ * Two files are read: state/postgresql.log, and the logging collector's current file.  How far they were read is kept
+ * in the state directory, so that what was logged while no agent ran is counted too. */
 #ifndef PGMESH_NODE_PG_HEALTH_PG_CANCEL_LOG_H
 #define PGMESH_NODE_PG_HEALTH_PG_CANCEL_LOG_H
 
@@ -16,8 +16,8 @@
 struct hand;
 
 struct pg_followed_log {
-    int fd;         /* -1: none is open */
-    uint64_t inode; /* 0: none is known */
+    int fd;         /* -1 if no file is open */
+    uint64_t inode; /* 0 if unknown */
     off_t offset;
     char path[FILE_PATH_SIZE];
     char tail[PG_CANCEL_LONGEST]; /* the bytes before `offset` */
@@ -33,7 +33,7 @@ struct pg_cancel_log {
      * are saved only when the two are equal, because a restart would otherwise skip unrecorded warnings. */
     const _Atomic uint32_t *taken;
     bool behind;   /* a file could not be read to its end */
-    bool unsaved;  /* an offset has moved */
+    bool unsaved;  /* an offset has moved since the last save */
     instant saved; /* when the offsets were last written */
 };
 

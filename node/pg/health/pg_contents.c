@@ -9,7 +9,8 @@
 
 enum { ASK_MS = 1000 };
 
-/* Returns the first database from the given OID on, or else the first of all. */
+/* Selects the first database from the given OID on, wrapping around to the lowest OID.  The column "sorts" is true if
+ * the collation version of any database differs from this host's. */
 #define DATABASES_SQL \
     "SELECT oid, datname, bool_or(datcollversion <> pg_database_collation_actual_version(oid)) OVER () AS sorts" \
     " FROM pg_database WHERE datallowconn AND NOT datistemplate AND datconnlimit <> -2" \
@@ -37,7 +38,7 @@ static void check_extensions(struct hand *h, const char *database)
 
 void pg_contents_check(struct hand *h)
 {
-    static unsigned long long next_oid; /* Only the worker uses it. */
+    static unsigned long long next_oid; /* used only by the worker thread */
     char sql[sizeof DATABASES_SQL + 20];
     snprintf(sql, sizeof sql, DATABASES_SQL, next_oid);
     PGresult *r = pg_conn_query(h, pg_conn_cache_control(h), sql, ASK_MS, true);

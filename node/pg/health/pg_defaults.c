@@ -66,7 +66,7 @@ static bool track_weak_override(struct hand *h, const PGresult *r, struct pg_def
         defaults->weak_until = 0;
         return true;
     }
-    defaults->safe_at = now - 1; /* The answer is a moment old. */
+    defaults->safe_at = now - 1; /* The query ran slightly before `now`. */
     if (pg_conn_bool(r, 0, "weak_session")) {
         if (!defaults->weak_until) {
             defaults->weak_until = now + 1;
@@ -94,7 +94,9 @@ void pg_defaults_read(struct hand *h, const PGconn *session, const PGresult *r, 
     bool is_primary = hand_phase_now(h) == PG_PRIMARY;
     defaults->weak_commits =
         track_weak_override(h, r, defaults) || defaults->weak_server || weak_subscription;
-    /* pg_hba cannot keep an apply worker out, and a new one confirms to its publisher all that it finds applied. */
+    /* A subscription is a risk while the primary still rejects applications (pg_admission.h).  pg_hba cannot keep an
+     * apply worker out, and a new worker confirms to its publisher all that it finds applied, even if no standby has
+     * it. */
     defaults->early_subscription = is_primary && h->closed && pg_conn_bool(r, 0, "subscribes");
     bool logged = pg_cancel_is_logged(pg_conn_text(r, 0, "log_to"), pg_conn_text(r, 0, "log_level"),
                                       pg_conn_text(r, 0, "log_locale"), getenv("LANG"));

@@ -12,10 +12,12 @@
 
 struct hand;
 
-/* Reads the settings for pg_defaults_read().  Some columns need an explanation.
+/* Reads the settings for pg_defaults_read().  A synchronous_commit that does not wait for a standby's flush is called
+ * "weak".  Some columns need an explanation.
  *
  * commit_library: a parameter whose library is not loaded is a placeholder, which PostgreSQL flags NO_SHOW_ALL.
- * logical_ahead: the expression must also work before version 17, which lacks failover slots.
+ * logical_ahead: logical replication could get ahead of the standbys.  The expression must also work before version 17,
+ * which lacks failover slots.
  * hidden: a setting of our own role or database hides the server's synchronous_commit from this session.
  * read_only: false if any role or database sets default_transaction_read_only, because the administrator has then
  * chosen who may write.
@@ -45,16 +47,17 @@ struct hand;
 
 struct pg_defaults {
     bool weak_server; /* the server's default synchronous_commit waits for no standby */
-    bool
-        weak_commits; /* the server, a role, a database, a subscription or an open session has such a default */
+    /* The server, a role, a database, a subscription or an open session has a weak default. */
+    bool weak_commits;
     bool early_subscription; /* a subscription runs on a primary that is still closed to applications */
     bool cancels_logged;     /* every canceled wait for a standby can be found in the log */
     bool commit_library;     /* pgmesh_commit.so is loaded, so no such wait can be canceled */
 
-    /* A session keeps the default that its role or database had at login.  These are wall-clock times in seconds. */
-    int64_t safe_at;    /* when none of those defaults was last seen to be weak */
-    int64_t weak_from;  /* sessions that began since then may have a weak one; 0: none can */
-    int64_t weak_until; /* later sessions cannot; 0: the default is still in force */
+    /* A session keeps the default that its role or database had at login, so we track the period in which such a
+     * default was weak.  These are wall-clock times in seconds. */
+    int64_t safe_at;    /* when all role and database defaults were last seen to be safe */
+    int64_t weak_from;  /* the start of the period, or 0 if no session can have a weak default */
+    int64_t weak_until; /* the end of the period, or 0 if a weak default is still in force */
     bool loaded;        /* an earlier agent's weak_from has been read */
 };
 

@@ -17,7 +17,7 @@ int pg_file_events_open(struct hand *h)
         close(fd);
         fd = -1;
     }
-    pg_drift_observe_auto(h); /* The file may have been written before the watch began. */
+    pg_drift_observe_auto(h); /* postgresql.auto.conf may have been written before the watch began. */
     return fd;
 }
 

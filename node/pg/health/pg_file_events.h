@@ -11,8 +11,8 @@ struct hand;
 /* Starts to watch the data directory, and returns the descriptor, or -1 without inotify.  Call this whenever
  * the server begins to answer, because the directory may have been replaced. */
 int pg_file_events_open(struct hand *h);
-/* Sleeps for `ms`, and reports files that are written meanwhile.  Returns true if the probe was woken
- * early. */
+/* Sleeps for `ms`, and handles changes to configuration files meanwhile.  Returns true if another thread woke the
+ * status probe early. */
 bool pg_file_events_rest(struct hand *h, int fd, int ms);
 
 #endif

@@ -134,7 +134,7 @@ static PGconn *probe_once(struct hand *h, PGconn *c, enum pg_phase phase)
         if (c)
             trouble = ask_once(h, &c, sql, why, sizeof why);
     }
-    /* Give up a session whose answer is late, rather than wait for it. */
+    /* Close a session whose query timed out, rather than wait for the result. */
     if (trouble == PG_CONN_FAILED && c) {
         PQfinish(c);
         c = NULL;

@@ -14,8 +14,8 @@ static const struct hand_member *member_named(const struct hand *h, const char *
     return NULL;
 }
 
-/* Adds a standby to the sample, at most once.  While one reconnects over another network, PostgreSQL also
- * shows a second connection that waits for the slot, and that must not hide the streaming one. */
+/* Adds a standby to the sample, at most once.  While a standby reconnects over another network, PostgreSQL also shows a
+ * second connection that waits for the slot, and that row must not hide the streaming one. */
 static void put_standby(struct pg_sample *s, const struct pg_standby *row)
 {
     unsigned i = 0;

@@ -36,7 +36,8 @@ static void report(struct hand *h, enum source source, const char *error)
         log_event(LOG_LEVEL_INFO, "writes_accepted", "PostgreSQL accepts writes again");
 }
 
-/* A missing privilege (class 42), a lock (55) or a canceled statement (57) says nothing about other sessions. */
+/* Tells whether an error says nothing about other sessions: a missing privilege (class 42), a lock (55) or a canceled
+ * statement (57). */
 static bool concerns_only_us(const char *sqlstate)
 {
     return strncmp(sqlstate, "42", 2) == 0 || strncmp(sqlstate, "55", 2) == 0 ||

@@ -17,7 +17,7 @@ static const char NOTE[] = "promoted";
 void pg_by_hand_observe(struct hand *h, pid_t postmaster)
 {
     hand_edit(h);
-    /* pgmesh leaves PG_RECOVERY before it promotes a server, so in that phase someone else has promoted it. */
+    /* pgmesh leaves phase PG_RECOVERY before it promotes a server, so in that phase someone else has promoted it. */
     bool foreign = h->sample.phase == PG_RECOVERY;
     if (foreign) {
         h->by_hand.seen = postmaster;

@@ -2,9 +2,9 @@
  * file.
  *
  * We kill the server at once.  The cluster does not know its new timeline, and may later use the same number for
- * another one.  The state file hand.promoted therefore keeps the directory from following any primary until it has
- * been rewound or cloned.  The core also gives it a new directory id, so that no failover counts it as a synchronous
- * standby. */
+ * another one.  The state file hand.promoted therefore keeps the server from replicating from any primary until it has
+ * been rewound or cloned.  The core also gives its data directory a new id, so that no failover counts it as a
+ * synchronous standby. */
 #ifndef PGMESH_NODE_PG_REPLICATION_PG_BY_HAND_H
 #define PGMESH_NODE_PG_REPLICATION_PG_BY_HAND_H
 

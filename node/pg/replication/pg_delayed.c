@@ -256,8 +256,8 @@ static void pause_again(struct hand *h)
     PQfinish(c);
 }
 
-/* Makes the primary retain WAL from our newest segment on.  A delayed standby streams again only after it has
- * replayed everything here, and the primary could remove the following WAL meanwhile. */
+/* Makes the primary retain WAL from our newest segment on.  A delayed standby streams again only after it has replayed
+ * all its local WAL, and the primary could remove the later WAL meanwhile. */
 static void hold_wal(struct hand *h)
 {
     struct newest n = {.h = h};

@@ -98,9 +98,9 @@ uint32_t pg_promote_identify(struct hand *h)
     return timeline;
 }
 
-/* Checks that the goal's timeline is unused, and that replay has reached the position that this server reported in
- * its election (goal.certified).  Finished replay always has, because that position counts as received WAL.  Stuck
- * replay passes only if an operator has accepted the loss of the WAL beyond it. */
+/* Checks that the goal's timeline is unused, and that replay has reached the position that this server reported in its
+ * election (goal.certified).  Replay that has finished is always that far, because the position counts as received WAL.
+ * Stuck replay passes only if an operator has accepted the loss of the WAL beyond it. */
 static enum pg_outcome check_replay(struct hand *h, const struct pg_seal_proof *proof, uint32_t timeline)
 {
     uint32_t top = pg_process_timeline_max(h);
@@ -172,8 +172,8 @@ bool pg_promote_signal(struct hand *h)
 static enum pg_outcome request_promotion(struct hand *h)
 {
     enum pg_outcome o;
-    while ((o = hand_in_time(h)) ==
-           OUTCOME_LATER) /* The election is decided, but the lease is not here yet. */
+    /* The election may be decided before the lease has arrived, so wait for the lease. */
+    while ((o = hand_in_time(h)) == OUTCOME_LATER)
         if (!hand_wait(h, -1, 0, POLL_MS))
             return OUTCOME_AGAIN;
     if (o != OUTCOME_AGAIN)
@@ -205,7 +205,7 @@ static bool read_primary_control(struct hand *h, struct pg_control *control)
  * 30 s.  PostgreSQL does not wake it, but a reload does. */
 static void wake_summarizer(struct hand *h)
 {
-    static instant woken; /* Only the worker uses it. */
+    static instant woken; /* used only by the worker thread */
     if (hand_ms_since(woken) < WAKE_MS)
         return;
     woken = fence_now();

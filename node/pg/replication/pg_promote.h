@@ -25,7 +25,8 @@ uint32_t pg_promote_find_timeline(struct hand *h);
 void pg_promote_clean_history(struct hand *h);
 /* Creates placeholder history files for timelines `from` to `to` - 1, so that a promotion chooses timeline `to`. */
 bool pg_promote_fill_history(struct hand *h, uint32_t from, uint32_t to, struct problem *err);
-/* Asks the server to promote itself.  The caller must have armed the guard to fence it when the lease expires. */
+/* Asks the server to promote itself.  The caller must have armed the guard process, which fences the server when the
+ * lease expires. */
 bool pg_promote_signal(struct hand *h);
 
 #endif

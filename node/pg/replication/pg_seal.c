@@ -18,14 +18,15 @@ enum {
     SLOW_AFTER_MS = 500,
     DELAYED_POLL_MS = 200,
     CONFIRM_MS = 4,       /* how long no WAL receiver must be seen, as one may be about to start */
-    EARLY_MS = 10,        /* If replay takes longer, the end of the WAL is reported first. */
+    EARLY_MS = 10,        /* If replay takes longer, we report the end of the WAL without waiting for it. */
     STUCK_MS = 500,       /* time for a hundred attempts to read the next record */
     RELOAD_MS = 500,      /* A reload that shows no effect by then has applied nothing. */
     NO_SESSION_MS = 1500, /* A restart costs more than waiting this long for a session. */
     STOPPED_MS = 200,
     KILL_MS = 2000,
     CALM_MS = 5000,
-    CALM_FOLLOWING_MS = 500 /* If no election has begun by then, the primary is probably restarting. */
+    /* If no election has begun this long after we lost the primary, the primary is probably restarting. */
+    CALM_FOLLOWING_MS = 500
 };
 
 #define LSN_ARGS(lsn) (unsigned)((lsn) >> 32), (unsigned)(lsn)
@@ -91,7 +92,8 @@ static enum pg_outcome fail_reading(struct hand *h)
     return hand_fail(h, "could not read the files in pg_wal, so the end of the WAL is unknown");
 }
 
-/* Returns 0 unless replay has reached the end of the WAL, since only then has PostgreSQL accepted all of it. */
+/* Returns a digest of the last part of the WAL.  Returns 0 unless replay has reached the end of the WAL, since only
+ * then has PostgreSQL accepted all of it. */
 static uint64_t digest_wal(struct hand *h, const struct pg_seal_proof *proof)
 {
     if (proof->replay != PG_REPLAY_DONE || proof->replayed < proof->end.complete)
@@ -238,7 +240,7 @@ static enum pg_outcome await_cut(struct hand *h, struct pg_seal_view *v, bool *a
             repeated = true;
             reloaded = fence_now();
         }
-        /* The postmaster may have told our session of the reload, and not yet the startup process. */
+        /* The postmaster may have signalled the reload to our session but not yet to the startup process. */
         if (!v->has_source && !signalled)
             pg_seal_view_signal(h, v->startup, SIGHUP);
         signalled = !v->has_source;
@@ -408,7 +410,8 @@ enum pg_outcome pg_seal_standby(struct hand *h)
 
 /* ---- before and after ---- */
 
-/* A server that has just started reports the timeline of its last restart point, which may be an older one. */
+/* We trust the timeline only while the standby streams, or if it is the one that we already know.  A server that has
+ * just started reports the timeline of its last restart point, which may be an older one. */
 void pg_seal_note_received(struct hand *h)
 {
     pthread_mutex_lock(&h->lock);

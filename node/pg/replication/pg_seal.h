@@ -17,7 +17,7 @@ struct hand;
 
 struct pg_seal_proof {
     struct wal_end end;
-    lsn_t replayed;    /* Without a session, this is how far replay will get. */
+    lsn_t replayed;    /* the replay position; without a session, how far replay will get */
     uint32_t timeline; /* the timeline of `replayed` */
     enum pg_replay replay;
     pid_t startup; /* the startup process, or 0 if unknown */
@@ -45,7 +45,8 @@ void pg_seal_note_start(struct hand *h, bool sealed);
 /* Resets the seal's state.  Call this before giving a running standby an upstream again.  If replay was stuck, this
  * stops the server and returns false, because PostgreSQL fetches unreadable WAL again only after a restart. */
 bool pg_seal_leave(struct hand *h);
-/* Makes a server that has long been sealed look for WAL only once a second, because it logs each attempt. */
+/* Makes a standby that has long been without a WAL source look for WAL only once a second, because PostgreSQL logs each
+ * attempt. */
 void pg_seal_calm(struct hand *h);
 
 #endif

@@ -106,9 +106,8 @@ bool pg_seal_view_identify(struct hand *h, uint32_t *timeline)
     return true;
 }
 
-/* Forces the WAL receiver to exit.  The startup process normally stops it, but may be busy, and either may
- * have been suspended by SIGSTOP.  Killing the receiver crashes the server, which is then restarted
- * sealed. */
+/* Forces the WAL receiver to exit.  The startup process normally stops it, but may be busy, and either may have been
+ * suspended by SIGSTOP.  Killing the receiver crashes the server, which is then restarted without a WAL source. */
 static void press_receiver(struct hand *h, const struct pg_seal_view *v, int64_t waited_ms)
 {
     bool hard = waited_ms >= PRESS_HARD_MS;
@@ -132,8 +131,8 @@ void pg_seal_view_push(struct hand *h, const struct pg_seal_view *v, struct pg_s
                            "could block WAL replay");
         push->terminated_sessions = true;
     }
-    /* Kill a restore_command that began before the seal, because it could deliver WAL afterwards.  PostgreSQL
-     * then stops, and is restarted sealed. */
+    /* Kill a restore_command that is still running, because it could deliver WAL after we have reported the end of the
+     * WAL.  PostgreSQL then stops, and is restarted without a WAL source. */
     if (v->restoring && waited_ms >= RESTORE_MS && pg_stop_commands(h, v->startup) > 0)
         log_event(LOG_LEVEL_WARNING, "restore_ended",
                   "restore_command did not finish within %d ms and is being killed", (int)waited_ms);

@@ -1,4 +1,5 @@
-/* pg_seal_view.h: queries a standby that is being sealed, and removes whatever delays the seal. */
+/* pg_seal_view.h: queries a standby that is being sealed (cut off from all WAL sources for a failover, see pg_seal.h),
+ * and removes whatever delays that. */
 #ifndef PGMESH_NODE_PG_REPLICATION_PG_SEAL_VIEW_H
 #define PGMESH_NODE_PG_REPLICATION_PG_SEAL_VIEW_H
 

@@ -2,12 +2,12 @@
  *
  * Every database server has a physical slot for each of the others, so that a promotion need not create them.
  *
- * A logical slot belongs to the primary on which it was created.  Once that server follows another one,
- * nothing retains the catalog rows that decoding needs.  The new primary removes them, and after a switch
- * back, reading the slot fails permanently or crashes the server.  hot_standby_feedback does not help,
- * because rows may be removed before the former primary streams.  PostgreSQL 16 and later invalidate such a
- * slot; on 15 it is dropped before the server follows another.  From 17 on, a slot that the new primary has
- * too is dropped at once, because it would block the synchronized copy. */
+ * A logical slot belongs to the primary on which it was created.  Once that server becomes a standby, nothing retains
+ * the catalog rows that decoding needs.  The new primary removes them, and after a switch back, reading the slot fails
+ * permanently or crashes the server.  hot_standby_feedback does not help, because rows may be removed before the former
+ * primary streams.  PostgreSQL 16 and later invalidate such a slot; on 15 we drop it before the server begins to
+ * stream.  From 17 on, a slot that the new primary has too is dropped at once, because it would block the synchronized
+ * copy. */
 #ifndef PGMESH_NODE_PG_REPLICATION_PG_SLOTS_H
 #define PGMESH_NODE_PG_REPLICATION_PG_SLOTS_H
 
@@ -19,8 +19,8 @@ struct hand;
  * removed member's slot is dropped, and one that holds VACUUM back for an absent standby is reported. */
 void pg_slots_keep(struct hand *h);
 
-/* Drops the logical slots that would do harm once our server follows another primary.  The server may be stopped or
- * running.  Returns false if such a slot remains; the server must then not begin to follow. */
+/* Drops the logical slots that would do harm once our server replicates from another primary.  The server may be
+ * stopped or running.  Returns false if such a slot remains; the server must then not begin to replicate. */
 bool pg_slots_leave(struct hand *h);
 
 #endif

@@ -73,8 +73,8 @@ static void create_slot(struct hand *h, const char *name, bool anew)
         log_event(LOG_LEVEL_INFO, "slot_made", "created replication slot \"%s\"", name);
 }
 
-/* Advances a standby's slot to the position of the primary's, as far as we have replayed.  That needs the
- * superuser. */
+/* Advances a standby's slot to `to`, the position of the same slot on the primary, but no further than we have
+ * replayed.  Only the superuser may do that. */
 static void advance_slot(struct hand *h, const char *name, lsn_t to)
 {
     char sql[NAME_BYTES + 96];

@@ -1,12 +1,12 @@
 /* pg_slots_named.h: keeps the slots of other programs usable after a failover.
  *
- * The physical slots that the option `slots` names, as for Barman or pg_receivewal, exist on every database
- * server.  On a standby they have no reader, so each is advanced to the position of the primary's.  A standby
- * thus has the WAL that the reader will ask for, and little more.
+ * The physical slots that the option `slots` names, as for Barman or pg_receivewal, exist on every database server.  On
+ * a standby they have no reader, so each is advanced to the position of the same slot on the primary.  A standby thus
+ * has the WAL that the reader will ask for, and little more.
  *
  * From version 17 on, PostgreSQL synchronizes logical slots that were created with failover = true
- * (node/pg/state/pg_config.c turns that on if wal_level is logical).  It skips a slot whose name already
- * exists, as on a former primary, so that one is dropped once the new primary has it too. */
+ * (node/pg/state/pg_config.c turns that on if wal_level is logical).  It skips a slot whose name already exists, as on
+ * a former primary, so we drop the local slot once the new primary has it too. */
 #ifndef PGMESH_NODE_PG_REPLICATION_PG_SLOTS_NAMED_H
 #define PGMESH_NODE_PG_REPLICATION_PG_SLOTS_NAMED_H
 

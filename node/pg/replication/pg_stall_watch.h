@@ -5,8 +5,8 @@
 
 struct hand;
 
-/* The worker calls this repeatedly while a standby follows its primary.  To request a new clone, it reports
- * the current goal as failed. */
+/* Checks for stalled replay.  The worker thread calls this repeatedly on a replicating standby.  To request a new
+ * clone, it reports the current goal as failed. */
 void pg_stall_watch(struct hand *h);
 
 #endif

@@ -12,8 +12,8 @@ void *pg_conn_cache_control(struct hand *h);   /* for SQL */
 void *pg_conn_cache_walsender(struct hand *h); /* for replication commands */
 /* Begins to open the replication connection, without waiting for it. */
 void pg_conn_cache_begin_walsender(struct hand *h);
-/* Closes the SQL connection if our role has lost a privilege, so that the next one is the superuser's.  A
- * superuser's connection is closed too, so that our role is tried again. */
+/* Closes the SQL connection if role pgmesh has lost a privilege, so that the next login falls back to the superuser.  A
+ * superuser connection is closed too, so that role pgmesh is tried again. */
 void pg_conn_cache_check(struct hand *h);
 void pg_conn_cache_forget(struct hand *h);
 

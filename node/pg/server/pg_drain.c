@@ -42,7 +42,7 @@ enum activity { ACTIVITY_BUSY, ACTIVITY_IDLE_IN_TRANSACTION, ACTIVITY_IDLE };
 enum standing {
     STANDING_LOGIN, /* The session is still logging in. */
     STANDING_AWAITED,
-    STANDING_HOPELESS, /* Its transaction is too old to wait for. */
+    STANDING_HOPELESS, /* The session's transaction is too old to wait for. */
     STANDING_DONE      /* The process has exited, was sent SIGTERM, or serves no application. */
 };
 
@@ -205,7 +205,8 @@ static int count_sessions(const struct drain *d, enum standing standing)
     return n;
 }
 
-/* Returns true if it is worth waiting for any of the remaining sessions. */
+/* Surveys the sessions once, and terminates those that become idle.  Returns true if it is worth waiting for any of the
+ * remaining ones. */
 static bool watch_sessions(struct drain *d, int64_t hopeless_ms)
 {
     d->is_over = d->is_over || atomic_load(&d->hand->interrupt) || !survey_sessions(d, hopeless_ms);
@@ -237,8 +238,8 @@ void pg_drain_transactions(struct hand *h)
     while (hand_ms_since(h->checkpointed) < most)
         if (!watch_sessions(&d, HOPELESS_MS + hand_ms_since(began)))
             break;
-    /* Waiting for poolers may have used up that time while TLS sessions kept working, so give recent transactions a
-     * little longer. */
+    /* Waiting for poolers may have used up the time limit while TLS sessions kept working, so give recent transactions
+     * a little longer. */
     while (hand_ms_since(began) < most / 4)
         if (!watch_sessions(&d, most / 4 + hand_ms_since(began)))
             break;

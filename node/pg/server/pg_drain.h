@@ -29,7 +29,8 @@ struct hand;
  * new goal interrupts the wait. */
 void pg_drain_transactions(struct hand *h);
 
-/* Resumes the sessions that an agent has left suspended by dying during a drain.  Their clients would hang. */
+/* Resumes the sessions that an earlier agent left suspended by dying during a drain.  Their clients would hang
+ * otherwise. */
 void pg_drain_resume_sessions(struct hand *h);
 
 #endif

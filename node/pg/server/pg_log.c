@@ -57,9 +57,9 @@ int pg_log_open(struct hand *h)
     return fd;
 }
 
-/* A running server can log without end, as a standby without a primary does, and fill the disk that holds the vote
- * file.  We copy and then truncate the log, so lines written in between are lost.  The server writes with O_APPEND,
- * so it continues at the new end. */
+/* A running server can log without end, as a standby without a primary does, and fill the disk that holds pgmesh's own
+ * state.  We copy and then truncate the log, so lines written in between are lost.  The server writes with O_APPEND, so
+ * it continues at the new end. */
 void pg_log_trim(struct hand *h)
 {
     char path[FILE_PATH_SIZE], old[FILE_PATH_SIZE + 4];

@@ -78,7 +78,7 @@ static void end_sessions(struct hand *h)
         " AND pid <> pg_backend_pid() AS is_application"
         " FROM pg_stat_get_activity(NULL)"
         " WHERE backend_type NOT IN ('client backend', 'walsender') OR datid IS NOT NULL";
-    static pid_t pids[PROCESSES_MAX]; /* Only the worker thread uses it. */
+    static pid_t pids[PROCESSES_MAX]; /* Only the worker thread uses this. */
     PGresult *r = h->seal.sessionless ? NULL : pg_conn_query(h, pg_conn_cache_control(h), sql, ASK_MS, true);
     int n = fence_list(&h->setup.fence, pids, PROCESSES_MAX);
     for (int i = 0; i < n; i++) {
@@ -94,8 +94,9 @@ static void end_sessions(struct hand *h)
     PQclear(r);
 }
 
-/* Adds the rejecting rules to the file that the server has read.  The owner's file may since have gained an error, or
- * vanished, and PostgreSQL would then keep the rules that admit applications. */
+/* Adds the rules that reject applications to the existing pgmesh_hba.conf, without regenerating it.  The user's pg_hba
+ * file may since have gained an error or vanished, and PostgreSQL would then keep the old rules, which admit
+ * applications. */
 static bool close_present_file(struct hand *h)
 {
     struct problem ignored = {0};

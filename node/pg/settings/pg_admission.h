@@ -12,8 +12,8 @@
 /* Decides whether a server that starts with configuration `s` must reject applications, and sets h->closed.
  * The worker thread calls this before it writes the configuration files. */
 void pg_admission_prepare(struct hand *h, const struct pg_config_state *s);
-/* Closes a standby to applications and terminates their sessions, if its promotion with h->conf requires that.
- * Returns false if pg_hba could not be written; the worker thread must not promote the standby then. */
+/* Before a promotion, makes a standby reject applications and terminates their sessions, if the configuration in
+ * h->conf requires that.  Returns false if pg_hba could not be written; the standby must not be promoted then. */
 bool pg_admission_close(struct hand *h);
 /* Sets h->closed from pgmesh_hba.conf, because an earlier agent may have closed the server to applications.
  * The worker thread calls this when a server first accepts a connection. */

@@ -51,7 +51,8 @@ static uint64_t sum_of_all(const struct hand *h)
     uint64_t sum = sum_of_files(h->config->data_dir) + sum_of_file(AT_FDCWD, h->config->pg_hba_file) +
                    sum_of_file(AT_FDCWD, h->config->pg_ident_file) +
                    sum_of_file(AT_FDCWD, h->config->pg_conf_file) +
-                   /* Only the worker thread's check notices errors in included files. */
+                   /* Add the result of the worker thread's validation, because the checksums above
+                    * miss an error in an included file. */
                    (h->files.verdict >= FILES_BAD_VALUE);
     return hand_path(below, h->config->data_dir, "conf.d") ? sum * 3 + sum_of_files(below) : sum;
 }
@@ -82,7 +83,8 @@ static void await_next_turn(struct hand *h, struct pg_hazards *hazards)
     eventfd_t count;
     for (int64_t ms = 0; ms < TURN_MS && !atomic_load(&h->closing) && !pg_parameters_due(h);
          ms = hand_ms_since(began)) {
-        /* A change of phase wakes us, so a restarted agent knows these before the next switchover is typed. */
+        /* Check for hazards at every wakeup.  A change of the server's phase wakes us, so a restarted agent has these
+         * warnings before an operator can request a switchover. */
         pg_hazards_watch(h, hazards);
         if (poll(&p, 1, (int)(TURN_MS - ms)) > 0)
             eventfd_read(p.fd, &count);

@@ -96,7 +96,8 @@ static void tell_changes(unsigned was, unsigned is, const struct pg_guarded_valu
 {
     for (int i = 0; i < GUARDED_COUNT; i++) {
         const char *name = pg_drift_name((enum pg_guarded)i);
-        bool secret = i == GUARDED_PRIMARY_CONNINFO || i == GUARDED_RESTORE_COMMAND; /* may hold a password */
+        /* These two values may contain a password, so they are not logged. */
+        bool secret = i == GUARDED_PRIMARY_CONNINFO || i == GUARDED_RESTORE_COMMAND;
         if (is & ~was & 1u << i && secret)
             log_event(LOG_LEVEL_WARNING, "setting_drift", "%s was changed outside pgmesh", name);
         else if (is & ~was & 1u << i)
@@ -193,7 +194,7 @@ void pg_drift_observe_auto(struct hand *h)
 
 /* ---- repairing ------------------------------------------------------------------------------------------------ */
 
-/* Has the file been replaced, written to or removed since *known? */
+/* Tells whether the file has been replaced, modified or removed since its status was *known.  Sets *now. */
 static bool has_changed(struct hand *h, const char *name, const struct stat *known, struct stat *now)
 {
     char path[FILE_PATH_SIZE];
@@ -260,14 +261,16 @@ void pg_drift_repair(struct hand *h)
     bool altered = has_changed(h, "postgresql.auto.conf", &w->auto_conf, &auto_conf);
     bool edited = has_changed(h, "pgmesh.conf", &w->own_conf, &own_conf);
     bool owners_changed = check_owners_files(h);
-    /* If a saved copy stands in for the user's invalid files, a change may have corrected them. */
+    /* If pgmesh.conf uses a saved copy in place of the user's invalid files, rewrite it when those files change,
+     * because they may be valid again. */
     bool write = (owners_changed && h->files.replaced) || asked || edited;
     if (owners_changed && !write)
         refresh_restore_command(h);
     if (!write && !altered)
         return;
     if (edited && !w->failure_told) {
-        report_found(h, STANDBY_NAMES | FSYNC | FULL_PAGE_WRITES); /* any of them may have been changed */
+        /* We do not know what the edit changed, so assume that it affected all of these settings. */
+        report_found(h, STANDBY_NAMES | FSYNC | FULL_PAGE_WRITES);
         log_event(LOG_LEVEL_WARNING, "setting_removed",
                   "pgmesh.conf was changed outside pgmesh; rewriting it");
     }
@@ -295,7 +298,8 @@ void pg_drift_review(struct hand *h)
         return;
     h->drift.auto_conf = auto_conf;
     unsigned found = find_overrides(h, STANDBY_NAMES | FSYNC | FULL_PAGE_WRITES);
-    /* In a server that pgmesh is adopting, such lines are not drift: pgmesh never relied on those settings. */
+    /* Overrides in an existing server that pgmesh is just taking over are not drift, because pgmesh has never relied on
+     * that server's settings. */
     if (!found || pg_process_adopts(h))
         return;
     bool primary = !pg_process_control(h, &control, NULL) || !control.standby;
@@ -343,8 +347,8 @@ void pg_drift_flush(struct hand *h)
         return;
     if (owed & FSYNC && !sync_file_systems(h))
         return;
-    if (owed & FULL_PAGE_WRITES && phase == PG_PRIMARY &&
-        !run_checkpoint(h)) /* A standby needs no checkpoint, because it writes no WAL. */
+    /* Only a primary needs a checkpoint, because a standby writes no WAL. */
+    if (owed & FULL_PAGE_WRITES && phase == PG_PRIMARY && !run_checkpoint(h))
         return;
     hand_edit(h);
     if (w->unflushed_at.boot_ns == found_at.boot_ns)

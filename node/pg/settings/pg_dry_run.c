@@ -186,7 +186,7 @@ bool pg_dry_run_judge(const struct config *c, const char *folder, const char *ou
             char line[LINE_SIZE];
             const char *next = copy_line(line, log);
             bool ident = strstr(line, "pgmesh_ident.conf") ||
-                         /* Version 15 does not name the file in this message. */
+                         /* PostgreSQL 15 does not name the file in this message. */
                          strncmp(line, "invalid regular expression", 26) == 0 ||
                          (next && strncmp(next, "CONTEXT:", 8) == 0 && copy_line(line, next) != NULL &&
                           strstr(line, "pgmesh_ident.conf"));
@@ -317,7 +317,7 @@ static bool start_server(struct hand *h, const char *folder, enum pg_trial_place
                          struct problem *err)
 {
     struct problem unused;
-    /* For another host, which may have more memory, skip the dry run rather than fail if memory is short. */
+    /* If we lack the memory to test another host's configuration, let it pass, because that host may have more. */
     bool elsewhere = where == TRIAL_ELSEWHERE;
     if (!pg_requirements_check_trial(h, folder, run, elsewhere ? &unused : err))
         return elsewhere;

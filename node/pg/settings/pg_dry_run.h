@@ -27,7 +27,8 @@ bool pg_dry_run(struct hand *h, const struct pg_config_state *s, enum pg_trial_p
  * (node/pg/settings/pg_host_check.h), and then the configuration. */
 bool pg_dry_run_start(struct hand *h, const struct pg_config_state *s, struct problem *err);
 
-/* Judges the `output` of a dry run in `folder`. On failure, `err` quotes the line at fault from its file. */
+/* Tells from the `output` of a dry run in `folder` whether PostgreSQL accepted the configuration.  If not, `err` has
+ * the message, and quotes the offending line of the configuration file. */
 bool pg_dry_run_judge(const struct config *c, const char *folder, const char *output, struct problem *err);
 
 #endif

@@ -29,7 +29,7 @@ static bool is_empty(const char *path)
         n++;
     if (dir)
         closedir(dir);
-    return n < 3; /* . and .. */
+    return n < 3; /* Every directory contains "." and "..". */
 }
 
 /* Removes the directories of dry runs that were killed.  It acts as PostgreSQL's user, and only on that

@@ -13,9 +13,9 @@
  * time, unless that would delay the next search beyond SEARCH_PAUSE_MAX_MS. */
 enum { SEARCH_SHARE = 50, SEARCH_PAUSE_MAX_MS = 60000 };
 
-/* Tells whether the postmaster's executable has been replaced on disk, as by a package upgrade.  The running
- * server would then load libraries of another version, which can fail during a failover: a standby must load
- * one to start its WAL receiver. */
+/* Tells whether the postmaster's executable has been replaced on disk, as by a package upgrade.  The running server
+ * would then load libraries of another version.  That can fail during a failover, because a standby must load a library
+ * to start its WAL receiver. */
 static bool is_program_replaced(struct hand *h, pid_t postmaster)
 {
     static const char mark[] = " (deleted)";

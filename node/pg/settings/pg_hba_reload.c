@@ -27,8 +27,8 @@ bool pg_hba_reload_write(struct hand *h, bool *relevant, struct problem *err)
     return current || pg_config_write_hba(h, err);
 }
 
-/* Only rules without a type count as errors.  A valid rule that can never match, such as hostssl without TLS,
- * has an error text too, but keeps its type. */
+/* Searches pg_hba_file_rules for an invalid rule, which is one whose type is NULL.  The error column is not enough,
+ * because it is also set for a valid rule that can never match, such as hostssl without TLS. */
 bool pg_hba_reload_verify(struct hand *h, struct problem *err)
 {
     static const char sql[] =

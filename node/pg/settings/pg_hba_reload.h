@@ -6,8 +6,8 @@
 
 struct hand;
 
-/* Rewrites pgmesh_hba.conf unless it has exactly the cluster-wide rules that passed this host's dry run.
- * Call this before a reload.  *relevant is set if there are such rules, or if the file had some. */
+/* Rewrites pgmesh_hba.conf unless it has exactly the cluster-wide rules that passed this host's dry run.  Call this
+ * before a reload.  *relevant is set to false only if there are no cluster-wide rules and the file had none. */
 bool pg_hba_reload_write(struct hand *h, bool *relevant, struct problem *err);
 /* Returns false if the server reports an error in pgmesh_hba.conf, which means that the preceding reload has
  * left the old rules in force. */

@@ -70,8 +70,8 @@ static bool answers_at(const char *list, const char *host)
     return false;
 }
 
-/* Checks that the server will be reachable at `at`. Another machine's address, or a port that another program
- * serves, is assumed to forward to us. */
+/* Checks that the server will be reachable at the address `at`.  If that address belongs to another machine, or another
+ * program listens on its port, we assume that connections are forwarded to our server. */
 static bool check_reach_at(struct hand *h, const struct address *at, const char *who_looks,
                            struct problem *err)
 {
@@ -108,9 +108,10 @@ static bool check_reach(struct hand *h, struct problem *err)
     return check_reach_at(h, &self->app, "applications", err);
 }
 
-/* ---- folders ------------------------------------------------------------------------------------------- */
+/* ---- directories --------------------------------------------------------------------------------------- */
 
-/* This creates a file rather than read the mode, because groups, ACLs and a read-only mount matter too. */
+/* Tests write access by creating a temporary file.  The mode bits would not show the effect of groups, ACLs or a
+ * read-only mount. */
 bool pg_host_check_may_write(struct hand *h, const char *folder)
 {
     hand_files_as_postgres(h, true);

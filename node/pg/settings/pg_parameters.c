@@ -86,7 +86,8 @@ void pg_parameters_ask(struct hand *h, const struct parameters *asked)
     bool same = parameters_digest(&p->asked) == parameters_digest(asked);
     if (!same)
         p->asked = *asked;
-    bool refused = p->refused; /* A list of pg_hba rules that was missing may have arrived. */
+    /* After a refusal, try even unchanged parameters again, because a missing list of pg_hba rules may have arrived. */
+    bool refused = p->refused;
     pthread_mutex_unlock(&h->lock);
     if (same && !refused)
         return;
@@ -131,7 +132,7 @@ static bool has_other_tls(const struct parameters *a, const struct parameters *b
     return false;
 }
 
-/* Makes a dry run with `p`. If that changes the TLS settings, they are checked too, because the standbys
+/* Makes a dry run with the parameters `p`.  If they change the TLS settings, TLS is checked too, because the standbys
  * might no longer be able to connect. */
 static bool try_parameters(struct trial *t, const struct parameters *p, struct problem *why)
 {
@@ -210,8 +211,9 @@ static bool has_rules(const struct hand *h, const struct parameters *p)
     return found;
 }
 
-/* A long list arrives a moment after the roster line that names it.  A refusal in that moment would make the
- * command undo the change. */
+/* Waits for a long list of pg_hba rules to reach this member.  The parameters contain only the hash of such a list, and
+ * the list itself arrives a moment later (hba_store.h).  If we rejected the rules in the meantime, the operator's
+ * command would undo the change. */
 static void await_list(const struct trial *t)
 {
     uint8_t hash[HASH_SIZE];
@@ -272,7 +274,8 @@ static void keep_result(struct trial *t)
     bool other = parameters_digest(&p->taken) != parameters_digest(&t->taken);
     p->taken = t->taken;
     p->tried = t->digest;
-    p->told_us = INT64_MAX; /* The result is not reported until the worker has written it. */
+    /* Do not report the result until the worker thread has written the parameters to pgmesh.conf. */
+    p->told_us = INT64_MAX;
     p->tried_at = fence_now();
     p->refused = t->refused;
     p->apart = t->apart;
@@ -336,7 +339,9 @@ void pg_parameters_start(struct hand *h, struct pg_config_state *s)
     uint8_t hash[HASH_SIZE];
     bool has_list = roster_hba_find_list(hash, &p->taken);
     pthread_mutex_unlock(&h->lock);
-    /* Old lists of pg_hba rules are not kept forever, and a server does not start without a long list. */
+    /* When falling back to the parameters of the last successful start, keep the current pg_hba rules if they are a
+     * long list, stored in its own file, or if the old rules are gone.  Old lists are not kept forever, and a server
+     * must not start without its long list. */
     if (p->goes_back && (has_list || !has_rules(h, &p->started))) {
         pthread_mutex_lock(&h->lock);
         copy_rules(&p->started, &p->taken);
@@ -384,7 +389,8 @@ void pg_parameters_write(struct hand *h)
         parameter_results_add(&h->parameters.apart, PARAMETER_REFUSED, HBA_RESULT_NAME, why.fact);
         h->parameters.refused = true;
     }
-    if (!atomic_load(&h->conf_news)) /* otherwise a newer result has not been written yet */
+    /* If conf_news is set, a newer dry run has finished, and its result must not be reported until it is written. */
+    if (!atomic_load(&h->conf_news))
         h->parameters.told_us = told_us;
     bool refused = h->parameters.refused;
     pthread_mutex_unlock(&h->lock);

@@ -20,7 +20,7 @@ struct pg_config_state;
 
 /* Loads the parameters that were accepted before, when the agent starts. */
 void pg_parameters_open(struct hand *h, const struct parameters *asked);
-/* Tells the manager that the cluster-wide parameters have changed.  For the event loop's thread. */
+/* Stores the requested cluster-wide parameters, and schedules a dry run if needed.  The event loop calls this. */
 void pg_parameters_ask(struct hand *h, const struct parameters *asked);
 /* Tells whether new parameters, or rejected ones after a pause, are due for a dry run. */
 bool pg_parameters_due(struct hand *h);
@@ -31,8 +31,8 @@ bool pg_parameters_undecided(const struct hand *h);
  * accepts connections, pg_parameters_started() saves them as `proven`.  Only the worker thread may call these. */
 void pg_parameters_start(struct hand *h, struct pg_config_state *s);
 void pg_parameters_started(struct hand *h);
-/* Makes dry runs of the requested parameters, and has the worker write those that pass.  This is too slow for
- * the worker itself. */
+/* Makes dry runs of the requested parameters, and has the worker thread write those that pass.  The worker thread must
+ * not call this, because dry runs are slow. */
 void pg_parameters_try(struct hand *h);
 /* Rewrites pgmesh.conf with the accepted parameters, and reloads PostgreSQL.  Only the worker thread calls this. */
 void pg_parameters_write(struct hand *h);

@@ -88,8 +88,8 @@ bool pg_requirements_check_trial(struct hand *h, const char *folder, struct pg_r
     return problem_hint(err, "Lower max_connections or max_locks_per_transaction.");
 }
 
-/* With huge_pages = on, PostgreSQL starts only if the kernel has reserved enough huge pages, or may allocate
- * them. */
+/* Checks that the kernel has reserved enough huge pages, or may allocate them.  Otherwise PostgreSQL would not start
+ * with huge_pages = on. */
 static bool check_huge_pages(struct hand *h, const char *folder, struct pg_run *r, struct problem *err)
 {
     unsigned long long there = read_meminfo("HugePages_Total"), more = 0, wanted;
@@ -148,8 +148,8 @@ static unsigned count_prepared(const char *data_dir)
     return n;
 }
 
-/* Checks that `parameter` allows for the `there` objects that exist, because PostgreSQL would otherwise
- * refuse to start. */
+/* Checks that `parameter` is at least `there`, the number of existing objects, because PostgreSQL would otherwise
+ * refuse to start.  `what` names the objects for the message. */
 static bool has_room(struct hand *h, const char *folder, const char *parameter, unsigned there,
                      const char *what, struct pg_run *r, struct problem *err)
 {

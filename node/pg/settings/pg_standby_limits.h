@@ -3,9 +3,9 @@
  * A standby whose limits are lower than its primary's refuses to start, or pauses replay.  So we override the
  * configured values:
  *
- *   - A primary starts with a raised limit only after its running standbys have it.
- *   - A standby keeps its primary's value of a lowered limit, until its first restart after the primary's.
- *   - A standby with lower limits than a new primary is restarted with the primary's, as its replay has paused.
+ *   - When a limit is raised, a primary starts with the new value only after its running standbys have it.
+ *   - When a limit is lowered, a standby keeps the old value until it restarts after the primary has restarted.
+ *   - If a new primary has higher limits than a standby, replay pauses, so we restart the standby with those limits.
  *
  * A standby finds the primary's values in its own pg_control, because they are WAL-logged. */
 #ifndef PGMESH_NODE_PG_SETTINGS_PG_STANDBY_LIMITS_H
@@ -20,8 +20,8 @@ void pg_standby_limits_of_primary(struct hand *h, struct pg_config_state *s);
 /* Updates a running standby's overrides before pgmesh.conf is rewritten, so that the file has the values that
  * a restart would use. */
 void pg_standby_limits_settle(struct hand *h);
-/* Drops an override once a restart would use the configured value, so that PostgreSQL shows the restart as
- * pending.  The worker calls this periodically. */
+/* Drops an override once a restart would use the configured value, so that PostgreSQL shows the restart as pending.
+ * The worker thread calls this periodically. */
 void pg_standby_limits_watch(struct hand *h);
 
 #endif

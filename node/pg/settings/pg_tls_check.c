@@ -162,8 +162,8 @@ static bool is_in_force(const struct hand *h)
     return same;
 }
 
-/* Tells whether a connection failed because of TLS.  Other failures are ignored, because the server may be
- * down or may not know us yet. */
+/* Tells whether a connection failed because of TLS.  Other failures are ignored, because the other server may be down,
+ * or its pg_hba may not admit us yet. */
 static bool is_of_tls(const char *why)
 {
     return (strstr(why, "SSL") || strstr(why, "certificate")) && !strstr(why, "pg_hba");

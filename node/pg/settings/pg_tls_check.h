@@ -1,5 +1,5 @@
-/* pg_tls_check.h: checks that TLS between the database servers would work with a new configuration.  It
- * covers the files, our certificate as the others will verify it, and theirs as we will. */
+/* pg_tls_check.h: checks that TLS between the database servers would work with a new configuration.  It checks the
+ * files, that the other servers would accept our certificate, and that we would accept their certificates. */
 #ifndef PGMESH_NODE_PG_SETTINGS_PG_TLS_CHECK_H
 #define PGMESH_NODE_PG_SETTINGS_PG_TLS_CHECK_H
 

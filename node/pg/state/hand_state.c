@@ -83,8 +83,8 @@ static void judge_answering(struct hand *h)
     }
 }
 
-/* Reports how late the guard process has been scheduled.  The delay uses up part of the `fence` setting, the
- * time within which the guard must stop PostgreSQL. */
+/* Reports how late the guard process has been scheduled.  The delay uses up part of the `fence` setting, the time
+ * within which the guard must stop PostgreSQL when the lease expires. */
 static void judge_guard(struct hand *h)
 {
     uint32_t late = (uint32_t)(atomic_load(&h->setup.page->late_ns) / 1000000);

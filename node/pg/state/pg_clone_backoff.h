@@ -29,7 +29,7 @@ enum pg_failure {
 struct pg_patience { /* all zeros if nothing has failed */
     uint64_t term;
     uint32_t orders; /* the number of clones that operators had requested, as of the last goal */
-    bool ordered;    /* an operator has ordered the next clone, so it does not wait */
+    bool ordered;    /* an operator has requested the next clone, so it does not wait */
     /* Consecutive failures of checks, of clones without the primary, and of clones of the primary. */
     int looks, asides, copies;
     bool link_broke; /* the only failed clone so far lost its connection */

@@ -1,8 +1,7 @@
 /* pg_hba_gate.h: the rules in pgmesh_hba.conf that reject all applications (node/pg/settings/pg_admission.h).
  *
- * They follow pgmesh's own rules and precede the user's.  The user's rules stay in the file, so that an error
- * in them shows at the start and not when the server is opened.  "all" does not match physical
- * replication. */
+ * These rules come after pgmesh's own and before the user's.  The user's rules stay in the file, so that an error in
+ * them shows at startup and not only when applications are admitted.  "all" does not match physical replication. */
 #ifndef PGMESH_NODE_PG_STATE_PG_HBA_GATE_H
 #define PGMESH_NODE_PG_STATE_PG_HBA_GATE_H
 

@@ -14,8 +14,8 @@ static inline bool pg_network_is_choice(const struct hand_member *m)
 {
     return m->pg_other.host[0] != '\0';
 }
-/* Returns the index of the address to use, which is `preferred` unless only the other one answers.  It takes
- * at most a second, and no time if there is only one.  Any thread may call it. */
+/* Returns the index of the address to use, which is `preferred` unless only the other one answers.  The call takes at
+ * most a second, and returns at once if the member has only one address.  Any thread may call it. */
 unsigned pg_network_find(struct hand *h, const struct hand_member *to, unsigned preferred);
 /* Returns the member's address that answers, preferring the first. */
 const struct address *pg_network_address(struct hand *h, const struct hand_member *to);

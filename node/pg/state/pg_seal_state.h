@@ -11,7 +11,7 @@
 
 struct pg_seal_state {
     /* These four describe the running server. */
-    bool started_sealed;  /* It has had no primary_conninfo and no restore_command since its start. */
+    bool started_sealed;  /* The server has had no primary_conninfo or restore_command since its start. */
     bool sessionless;     /* The last attempt got no SQL session, and read the files instead. */
     instant silent_since; /* when queries began to fail, or "never" if the last succeeded */
     lsn_t stuck_at;       /* the position that replay was found unable to pass, or 0 */

@@ -24,7 +24,7 @@ enum pg_stall_cause {
 struct pg_stall {
     lsn_t replayed;
     instant since;   /* when replay stopped at `replayed` */
-    instant next;    /* when the primary is next asked */
+    instant next;    /* when to query the primary next */
     unsigned idle;   /* how often the startup process was seen to wait for WAL that it could not get */
     lsn_t restarted; /* the replay position at the last restart that a stall caused */
     bool told;

@@ -23,7 +23,7 @@
 
 enum { COMMAND_SIZE = 4 * FILE_PATH_SIZE, ENVIRONMENT_SIZE = 65536 };
 
-/* These need no lock: only the agent's worker thread uses them, or a command that runs without that thread. */
+/* These need no lock: they are used either by the agent's worker thread or by a command that has no such thread. */
 static struct pg_restore_job job;
 static struct pg_run run;
 
@@ -233,7 +233,8 @@ bool pg_restore_record(struct hand *h, const struct pg_dir_copy *c, const struct
     if (!pg_upgrade_settings_carry(h, c->fresh))
         return problem_fact(err, "could not copy the settings to the new data directory: %s",
                             strerror(errno));
-    /* What an interrupted undo has left would make every later undo to these data look interrupted too. */
+    /* Remove any files left by an interrupted undo.  Otherwise pg_restore_undo_was_cut_short() would take every later
+     * undo to this directory for an interrupted one. */
     run = (struct pg_run){.program = "/bin/sh",
                           .steady = true,
                           .args = {"-c", "rm -f \"$1\"/pgmesh.restore.*", "sh", c->fresh, NULL}};

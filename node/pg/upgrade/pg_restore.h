@@ -25,14 +25,16 @@ bool pg_restore_prepare(struct hand *h, const struct pg_restore_wish *wish, cons
  * h->goal.timeline.  `stopped` is the control file of the current data directory. */
 bool pg_restore_make(struct hand *h, const struct pg_dir_copy *c, const char *to, uint32_t timeline,
                      const struct pg_control *stopped, struct problem *err);
-/* Like pg_restore_make(), but for the data that an earlier restore set aside.  It replays their own WAL,
- * which must reach `end` on `timeline`. */
+/* Undoes a restore.  This is like pg_restore_make(), but for the old data directory that the restore set aside.  It
+ * replays the WAL in that directory, which must reach `end` on `timeline`. */
 bool pg_restore_undo(struct hand *h, const struct pg_dir_copy *c, uint32_t timeline, lsn_t end,
                      struct problem *err);
-/* Tells whether an earlier undo to these data, which ended on `ended_on`, was interrupted.  It may have begun a timeline that
- * the archive never got, and whose number the cluster has used since. */
+/* Tells whether an earlier pg_restore_undo() of the directory c->fresh was interrupted.  `ended_on` is the timeline on
+ * which that directory was set aside, and `timeline` is its current one.  An interrupted undo may have begun a timeline
+ * that was never archived, and whose number the cluster has used since. */
 bool pg_restore_undo_was_cut_short(const struct pg_dir_copy *c, uint32_t ended_on, uint32_t timeline);
-/* Records in the new data which data they are, and which they replace. */
+/* Copies this host's settings to the new data directory, and writes its pgmesh.restores file (pg_restores.h).  That
+ * file gives the restored data their own identifier, and records where the WAL of the replaced data ended. */
 bool pg_restore_record(struct hand *h, const struct pg_dir_copy *c, const struct pg_control *stopped,
                        struct problem *err);
 

@@ -44,7 +44,8 @@ static void give_control_back(struct hand *h)
     if (hand_path(away, h->config->data_dir, "global/pg_control.old") &&
         hand_path(place, h->config->data_dir, "global/pg_control") && access(place, F_OK) < 0 &&
         rename(away, place) == 0)
-        pg_process_sync_tree(h->config->data_dir); /* A crash after the note is removed must not undo this. */
+        /* Make the rename durable before the record of the upgrade (hand.upgrade) is removed. */
+        pg_process_sync_tree(h->config->data_dir);
 }
 
 /* Kills the servers that pg_upgrade started.  They are in sessions of their own, so they survive when it is killed. */
@@ -67,7 +68,8 @@ static bool find_made(struct hand *h, struct pg_dir_copy *c, const struct pg_upg
     return ok;
 }
 
-/* After --link the old data are unusable, and a mount point cannot be renamed. */
+/* Tells whether this host keeps its old data directory for a rollback.  It cannot after --link, which makes the old
+ * data unusable, or if the directory cannot be renamed, as with a mount point. */
 static bool keeps_old_data(const struct pg_upgrade_note *n, const struct pg_dir_copy *c)
 {
     return n->how != PG_UPGRADE_LINK && !c->fixed;
@@ -93,7 +95,8 @@ static void forget_upgrade(struct hand *h, const struct pg_upgrade_note *n)
                   "could not move the data from before the upgrade out of "
                   "\"%s\": %s",
                   c.fresh, strerror(errno));
-    pg_dir_sync_parent(c.fresh); /* The rename must be durable before the mark and the note are removed. */
+    /* Make the rename durable before we remove hand.upgrade and the mark that shows c.fresh to be ours. */
+    pg_dir_sync_parent(c.fresh);
     if (n->how == PG_UPGRADE_BACK && (stays || access(c.fresh, F_OK) < 0))
         pg_dir_mark(&c, NULL);
     else if (there)
@@ -123,7 +126,8 @@ uint64_t pg_upgrade_resume(struct hand *h)
         return n.step == NOTE_MADE ? n.system_id : 0;
     if (n.how != PG_UPGRADE_BACK || n.step != NOTE_READY)
         pg_dir_mark_inherited(h);
-    /* The agent died in mid-upgrade.  Clean up, or a server left by pg_upgrade would be taken for a foreign one. */
+    /* The previous agent died during the upgrade.  Clean up, or a server that pg_upgrade left running would be mistaken
+     * for one that was started outside pgmesh. */
     if (n.step == NOTE_UNDER_WAY)
         forget_upgrade(h, &n);
     return n.step == NOTE_MADE ? n.system_id : 0;
@@ -280,7 +284,9 @@ static bool fetch_backup(struct hand *h, const struct pg_upgrade_wish *w, struct
     if (!make_room(h, n, &c, err) ||
         !pg_restore_prepare(h, &w->restore, &c, w->forget, &n->timeline, found, err))
         return false;
-    n->system_id = n->id; /* This cannot equal a real system identifier, whose upper half is a Unix time. */
+    /* Identify the restored data by n->id.  It cannot equal a real system identifier, whose upper half is a Unix
+     * time. */
+    n->system_id = n->id;
     return save_note(h, n, err);
 }
 
@@ -317,11 +323,13 @@ bool pg_upgrade_prepare(struct hand *h, const struct pg_upgrade_wish *w, struct 
     if (hand_ends(h)) {
         *err = (struct problem){0};
         ok = problem_fact(err, "the command was interrupted");
-        h->end = -1; /* Otherwise the programs that clean up would be interrupted too. */
+        /* Stop watching for the interrupt, or it would also end the programs that clean up. */
+        h->end = -1;
     }
     if (ok) {
         char id[24];
-        snprintf(id, sizeof id, "%" PRIu64, n.system_id); /* too large for a JSON number */
+        /* The identifier is sent as a string, because it is too large for a JSON number. */
+        snprintf(id, sizeof id, "%" PRIu64, n.system_id);
         json_object_set_new(*found, "system_id", json_string(id));
     }
     if (!ok || w->forget)
@@ -362,7 +370,8 @@ static bool begin_timeline(struct hand *h, const struct pg_dir_copy *c, const st
     return ok || problem_fact(err, "could not write \"%s\": %s", path, strerror(errno));
 }
 
-/* Replays the old data's WAL in single-user mode, because they may be those of a standby that was killed. */
+/* Recovers the old data directory in single-user mode for a rollback.  Its WAL may not have been replayed, because the
+ * directory may come from a standby that was killed. */
 static bool wake_kept(struct hand *h, const struct pg_upgrade_note *n, const struct pg_dir_copy *c,
                       struct pg_run *run, struct problem *err)
 {
@@ -438,7 +447,8 @@ static bool upgrade_data(struct hand *h, const struct pg_upgrade_note *n, const 
             pg_upgrade_server_renew_slots(h, t, c->fresh, run, err) &&
             (pg_upgrade_settings_carry(h, c->fresh) ||
              problem_fact(err, "could not copy the settings to the new data directory: %s", strerror(errno)));
-        pg_upgrade_logs_keep(h, c->fresh, t->work, t->output); /* This removes them from the new data. */
+        /* Save pg_upgrade's logs, which also removes them from the new data directory. */
+        pg_upgrade_logs_keep(h, c->fresh, t->work, t->output);
         ok = ok && pg_upgrade_bundle_make(h, t, c->fresh, stopped, !keeps_old_data(n, c) && !n->no_rollback,
                                           run, err);
         pg_dry_run_dir_remove(&work);
@@ -474,7 +484,7 @@ static enum pg_outcome report_made(struct hand *h, const struct pg_upgrade_note 
                    timeline >= atomic_load(&h->archive_timeline);
     if (highest) {
         h->sample.renewed = n->system_id;
-        h->sample.timeline_max = timeline; /* The core copies this into the cluster state. */
+        h->sample.timeline_max = timeline; /* This value is copied into the cluster state. */
     }
     hand_post(h);
     return highest ? OUTCOME_REACHED
@@ -543,7 +553,8 @@ enum pg_outcome pg_upgrade_settle(struct hand *h)
     pg_clone_relink_forget(h);
     if (!pg_upgrade_note_read(h, &n))
         return OUTCOME_REACHED;
-    /* A backup tool may still be writing to the new directory.  A start can proceed, but a clone needs that path. */
+    /* A restore's backup tool may still be writing to the new directory.  The server can start regardless, but a clone
+     * or rewind needs that path, so it stops the restore command and waits. */
     bool copies = h->goal.kind == GOAL_CLONE || h->goal.kind == GOAL_REWIND;
     if (n.step == NOTE_READY && pg_upgrade_note_is_locked(h, copies))
         return copies ? OUTCOME_LATER : OUTCOME_REACHED;

@@ -2,14 +2,14 @@
  *
  *   1. While the server runs, `pgmesh-node --upgrade` creates an empty cluster of the new version, runs
  *      pg_upgrade --check, and tests the schema on a copy of the empty cluster.
- *   2. After a clean shutdown, GOAL_UPGRADE runs pg_upgrade.  The current data remain usable.
+ *   2. In the target state GOAL_UPGRADE, we run pg_upgrade after a clean shutdown.  The current data remain usable.
  *   3. Once the cluster has agreed on the new system identifier, the next start moves the new data into place.
  *
- * Step 2 also prepares what lets the standbys keep their table files (pg_upgrade_bundle.h).
+ * Step 2 also prepares a file that lets the standbys keep their table files (pg_upgrade_bundle.h).
  *
- * If a goal names the current data instead, the new directory is removed.  The "note", the file hand.upgrade in
- * state_dir, records the progress (pg_upgrade_note.h).  A rollback takes the same steps with the DATA.old that an
- * upgrade has left, and a restore takes them with a base backup (pg_restore.h). */
+ * If the server is instead told to start with the current system identifier, the new directory is removed.  The
+ * "note", the file hand.upgrade in state_dir, records the progress (pg_upgrade_note.h).  A rollback takes the same
+ * steps with the DATA.old that an upgrade has left, and a restore takes them with a base backup (pg_restore.h). */
 #ifndef PGMESH_NODE_PG_UPGRADE_PG_UPGRADE_H
 #define PGMESH_NODE_PG_UPGRADE_PG_UPGRADE_H
 
@@ -26,7 +26,7 @@ struct pg_upgrade_wish {
     int major;        /* the version to upgrade to; 0 in a rollback, which takes the old data's version */
     bool forget;      /* a dry run: remove everything that was prepared */
     bool undo;        /* with PG_UPGRADE_BACK: roll back a restore, not an upgrade */
-    bool no_rollback; /* no standby needs to keep the old data, even if the primary does not */
+    bool no_rollback; /* no standby has to keep the old data for a rollback, even if the primary cannot */
     struct pg_restore_wish restore;
 };
 
@@ -37,13 +37,14 @@ bool pg_upgrade_prepare(struct hand *h, const struct pg_upgrade_wish *wish, stru
 /* Removes what pg_upgrade_prepare() created, unless the upgrade has begun or a command is still fetching a backup. */
 void pg_upgrade_forget(struct hand *h);
 
-/* Tells whether the data that GOAL_UPGRADE names were prepared here.  If not, the server need not be stopped. */
+/* Tells whether this host has prepared the data whose system identifier is in h->goal.  If not, GOAL_UPGRADE cannot
+ * succeed, so the server need not be stopped. */
 #define PG_UPGRADE_NOT_READY "the new data was not prepared on this host"
 bool pg_upgrade_is_ready(struct hand *h);
 /* Builds the new data directory for GOAL_UPGRADE.  The worker thread calls this after stopping the server. */
 enum pg_outcome pg_upgrade_run(struct hand *h);
-/* Finishes or abandons a pending upgrade before the server starts.  Returns OUTCOME_REACHED once the data
- * that the goal names, old or new, are in the data directory. */
+/* Finishes or abandons a pending upgrade before the server starts, depending on whether h->goal has the new system
+ * identifier.  Returns OUTCOME_REACHED once the right data are in the data directory. */
 enum pg_outcome pg_upgrade_settle(struct hand *h);
 /* Cleans up after an interrupted upgrade.  The agent calls this at startup, before it looks for a running server.
  * Returns the system identifier of upgraded data that wait to be moved into place, or 0 if there are none. */

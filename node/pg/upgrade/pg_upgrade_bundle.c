@@ -21,11 +21,11 @@
 #include "node/pg/upgrade/pg_upgrade_program.h"
 #include "node/pg/upgrade/pg_upgrade_server.h"
 
-/* Writes are stopped meanwhile, so CHECKPOINTS_MS is the limit for all standbys together. */
+/* CHECKPOINTS_MS is the limit for all standbys together, because the cluster accepts no writes while we wait. */
 enum { CONNECT_MS = 2000, CHECKPOINTS_MS = 5000, ASK_MS = 1000, EXPIRY_S = 3600 };
 
-/* A standby has this file if it could keep its old data.  The file is empty if the standby cannot be promoted as it
- * is configured, which a rollback there would need. */
+/* A standby has this file if it could keep its old data directory through an upgrade.  The file is empty if the
+ * standby's configuration prevents its promotion, which a rollback on that standby would require. */
 #define KEEPER_FILE "global/pgsql_tmp.pgmesh.keeper"
 
 /* ---- the standbys -------------------------------------------------------------------------------------- */
@@ -49,9 +49,10 @@ void pg_upgrade_bundle_announce(struct hand *h)
     }
 }
 
-/* Returns the members whose last restartpoint is the old primary's shutdown checkpoint.  The request is repeated,
- * because a standby may not have replayed that checkpoint the first time.  *keeper is set to the index of the one
- * that is best fit to keep the old data, or to -1. */
+/* Lists in `out` the standbys whose last restartpoint is the old primary's shutdown checkpoint, and returns their
+ * number.  We request a restartpoint again, because a standby may not have replayed that checkpoint at the time of
+ * pg_upgrade_bundle_announce().  *keeper is set to the index in `out` of the standby that is best suited to keep the
+ * old data, or to -1. */
 static int find_complete(struct hand *h, const struct pg_control *stopped, member_id out[static MEMBERS_MAX],
                          int *keeper)
 {
@@ -88,7 +89,7 @@ struct bundle {
     size_t n_carried;
 };
 
-/* Returns a key for the relation to which the file `path` belongs, or 0 if it is no file of a database's relation.
+/* Returns a key for the relation to which the file `path` belongs, or 0 if it is not a relation file below base/.
  * *suffix is set to what follows the relation's number, such as "_vm" or ".1". */
 static uint64_t parse_relation(const char *path, char **suffix)
 {
@@ -130,7 +131,7 @@ static bool put_entry(struct bundle *b, enum pg_bundle_kind kind, size_t size, s
     return fprintf(b->out, "%c %zu %zu %s\n", kind, size, stored, path) > 0;
 }
 
-/* The zeros at the end are left out, because the WAL segment consists of little else. */
+/* Adds a file's contents to the bundle.  Trailing zeros are omitted, because the WAL segment is mostly zeros. */
 static bool put_contents(struct bundle *b, const char *path, size_t size)
 {
     if (size == 0)
@@ -158,13 +159,14 @@ static bool put_file(struct bundle *b, const char *path, const struct stat *file
     uint64_t key = parse_relation(path, &suffix);
     if (key == 0 || strcmp(suffix, "_init") == 0)
         return put_contents(b, path, (size_t)file->st_size);
-    /* A standby has no rows of an unlogged relation, and makes it from the init fork when it is promoted. */
+    /* Skip the data of an unlogged relation.  A standby has none, and creates them from the init fork at promotion. */
     snprintf(init, sizeof init, "%.*s_init", (int)(suffix - path), path);
     if (fstatat(b->fresh, init, &other, 0) == 0)
         return true;
     if (!bsearch(&key, b->carried, b->n_carried, sizeof key, compare_keys))
         return put_contents(b, path, (size_t)file->st_size);
-    /* The list imitates pg_upgrade's, so check on disk that the file was carried over under the same name. */
+    /* Our list of relations only imitates the one that pg_upgrade uses, so check that the old data directory has a file
+     * of the same name and size. */
     errno = ESTALE;
     return *suffix != '\0' || (fstatat(b->old, path, &other, 0) == 0 && other.st_size == file->st_size &&
                                put_entry(b, PG_BUNDLE_RELATION, 0, 0, path));
@@ -176,7 +178,8 @@ static bool is_left_out(const char *name)
            strcmp(name, "postmaster.opts") == 0 || strncmp(name, "pgsql_tmp", strlen("pgsql_tmp")) == 0;
 }
 
-/* Like a base backup, this leaves out replication slots, and all symbolic links but pg_wal. */
+/* Adds a directory tree to the bundle.  Like a base backup, this omits replication slots, and all symbolic links except
+ * pg_wal. */
 static bool put_directory(struct bundle *b, const char *folder)
 {
     char path[FILE_PATH_SIZE];
@@ -207,7 +210,8 @@ static bool put_directory(struct bundle *b, const char *folder)
     return ok && error == 0;
 }
 
-/* With a `reason`, the bundle only tells the standbys why they are cloned.  Returns false with errno on failure. */
+/* Writes the bundle file into `fresh`.  If `reason` is not empty, the file has only the header and that text, which
+ * tells the standbys why they must be cloned.  Returns false with errno on failure. */
 static bool write_bundle(struct hand *h, const char *work, const char *fresh,
                          const struct pg_bundle_header *head, const char *reason)
 {

@@ -97,8 +97,9 @@ static const char *find_message(const char *line)
     return NULL;
 }
 
-/* The failed statement follows its error and can be megabytes long, so we read the whole file and not just its
- * tail.  We take the last error, because pg_upgrade's initial test for a running server logs a harmless one. */
+/* Finds the last error in a log file.  Earlier ones may be harmless, like that from pg_upgrade's initial test for a
+ * running server.  We read the whole file and not just its tail, because the failed statement follows its error and can
+ * be megabytes long. */
 bool pg_upgrade_logs_find_error(const char *path, char *out, size_t size)
 {
     char line[1024], object[128] = "";

@@ -17,8 +17,8 @@ enum note_step {
 struct pg_upgrade_note {
     enum pg_upgrade_how how;
     enum note_step step;
-    uint64_t system_id;     /* of the new data */
-    dir_id id;              /* names the new data's directories on other disks */
+    uint64_t system_id;     /* the system identifier of the new data */
+    dir_id id;              /* part of the names of the new directories on other disks */
     char kept[PG_DIR_PATH]; /* BACK: the original path of the old data */
     unsigned tables;        /* COPY, LINK: the number of tables that pg_upgrade will lock */
     bool no_rollback;       /* COPY, LINK: as in struct pg_upgrade_wish */

@@ -47,9 +47,10 @@ static void put_option(struct text *t, const char *name, const char *value)
     text_put(t, "'");
 }
 
-/* The parameters whose configured values pg_upgrade's old server gets, and with `new_too` its new server as well.  The
- * old data return to service if the upgrade fails.  So the old server must retain the WAL that standbys and the archive
- * need, and must not change the settings that PostgreSQL records in pg_control and sends to standbys. */
+/* The parameters whose configured values we pass to the old server that pg_upgrade starts, and with `new_too` also to
+ * the new server.  The old data return to service if the upgrade fails.  So the old server must retain the WAL that
+ * standbys and the archive need, and must not change the settings that PostgreSQL records in pg_control and sends to
+ * standbys. */
 static const struct {
     const char *name;
     bool new_too;
@@ -68,8 +69,8 @@ static void put_locks(struct text *t, unsigned tables, unsigned long connections
         text_put(t, " -c max_locks_per_transaction=%lu", needed);
 }
 
-/* The options keep subscriptions from applying changes during the upgrade.  The servers do not read
- * pgmesh.conf, so their commits wait for no standby. */
+/* Builds the options for pg_upgrade's two servers.  They keep subscriptions from applying changes during the upgrade.
+ * The servers do not read pgmesh.conf, so their commits wait for no standby. */
 bool pg_upgrade_ask_options(struct hand *h, struct pg_upgrade_program *t, unsigned tables, struct pg_run *run)
 {
     struct text old = {t->old_options, sizeof t->old_options, 0};
@@ -77,7 +78,8 @@ bool pg_upgrade_ask_options(struct hand *h, struct pg_upgrade_program *t, unsign
     unsigned long connections = 0, locks = 0;
     text_put(&old, "-c " PG_UPGRADE_NO_CONF " -c hba_file=%s/hba -c max_logical_replication_workers=0",
              t->work);
-    text_put(&old, " -c ssl=off"); /* ALTER SYSTEM may have turned it on, and no certificate is named here. */
+    /* ALTER SYSTEM may have turned ssl on, but the certificate may be set in a file that these servers do not read. */
+    text_put(&old, " -c ssl=off");
     text_put(&new, "%s -c archive_mode=off -c max_replication_slots=%d", t->old_options, SLOTS_MAX);
     text_put(&old, " -c archive_command= -c archive_library=");
     if (t->to >= PG_UPGRADE_FIRST_WITH_ORIGINS)
@@ -103,7 +105,7 @@ bool pg_upgrade_ask_options(struct hand *h, struct pg_upgrade_program *t, unsign
     return text_length(&old) > 0 && text_length(&new) > 0;
 }
 
-/* The directory also gets the pg_hba file for pg_upgrade's servers, which allows only local peer logins. */
+/* Creates the work directory, and in it a pg_hba file for pg_upgrade's servers that allows only local peer logins. */
 bool pg_upgrade_open_work(struct hand *h, struct pg_upgrade_program *t, struct pg_trial_folder *work)
 {
     char path[64];
@@ -123,7 +125,7 @@ bool pg_upgrade_open_work(struct hand *h, struct pg_upgrade_program *t, struct p
     return ok;
 }
 
-/* Reports a step that pg_upgrade prints, such as "Copying user relation files", as the progress of the goal. */
+/* Reports a step that pg_upgrade prints, such as "Copying user relation files", as the progress of the upgrade. */
 static int show_line(struct hand *h, const char *line)
 {
     if (line[0] >= 'A' && line[0] <= 'Z')
@@ -180,8 +182,9 @@ static bool run_vacuumdb(struct hand *h, const char *mode, const char *filter, s
     return ok;
 }
 
-/* From version 18 on, pg_upgrade preserves statistics, which --analyze-in-stages must not replace with coarse
- * ones.  It does not preserve autovacuum's counters, so a second, full ANALYZE restores them. */
+/* Collects planner statistics after an upgrade.  From PostgreSQL 18 on, pg_upgrade preserves statistics, which
+ * --analyze-in-stages must not replace with coarse ones.  pg_upgrade does not preserve autovacuum's counters, so a
+ * second, full ANALYZE restores them. */
 bool pg_upgrade_analyze(struct hand *h, struct problem *err)
 {
     if (pg_install_version_of(h->config->data_dir) < FIRST_WITH_STATISTICS)

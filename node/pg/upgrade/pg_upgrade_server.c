@@ -72,8 +72,9 @@ static const char SLOTS[] = SERVER_FUNCTIONS
     "done <\"$work/databases\"\n"
     "stop fast\n";
 
-/* The query selects the relations whose files pg_upgrade transfers, as its get_rel_infos() does.  It needs no test for
- * invalid indexes, which do not exist in the new cluster.  The settings of a database or role must not affect it. */
+/* The script of pg_upgrade_server_prepare_standbys().  Its query selects the relations whose files pg_upgrade
+ * transfers, as pg_upgrade's get_rel_infos() does, but need not exclude invalid indexes, because the new cluster has
+ * none.  PGOPTIONS keeps the settings of a database or role from affecting the query. */
 static const char STANDBYS[] = SERVER_FUNCTIONS
     "data=$fresh options=\"$options $8\"\n"
     "export PGOPTIONS='-c search_path=pg_catalog -c role=none -c statement_timeout=0'\n"
@@ -98,15 +99,15 @@ static const char STANDBYS[] = SERVER_FUNCTIONS
     "done\n"
     "stop fast\n";
 
-/* Runs a shell script, which logs to `name`.log in t->work.  `more` is NULL, or its eighth and ninth argument.  Returns
- * its exit status, and sets `why` unless that is 0. */
+/* Runs a shell script, which logs to `name`.log in t->work.  `more` is NULL, or an array of two further arguments ($8
+ * and $9).  Returns the script's exit status, and sets `why` unless that is 0. */
 static int run_script(struct hand *h, const struct pg_upgrade_program *t, const char *fresh,
                       const char *script, const char *name, const char *const *more, struct pg_run *run,
                       struct problem *why)
 {
     char port[8], log[FILE_PATH_SIZE];
     snprintf(port, sizeof port, "%u", (unsigned)h->config->pg_port);
-    /* A rehearsal stays in the command's process group, so that an interrupt from the terminal reaches it. */
+    /* The schema test (REHEARSAL) stays in our process group, so that an interrupt from the terminal reaches it. */
     *run = (struct pg_run){.program = "/bin/sh",
                            .steady = script == REHEARSAL,
                            .in_fence = script != REHEARSAL,

@@ -1,4 +1,4 @@
-/* pg_upgrade_space.h: checks that each file system of the data has room for a second copy of them. */
+/* pg_upgrade_space.h: checks that each file system that stores the data has enough space for a second copy. */
 #ifndef PGMESH_NODE_PG_UPGRADE_PG_UPGRADE_SPACE_H
 #define PGMESH_NODE_PG_UPGRADE_PG_UPGRADE_SPACE_H
 

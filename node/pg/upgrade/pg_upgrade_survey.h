@@ -14,7 +14,7 @@ struct json_t;
 
 struct pg_upgrade_survey {
     unsigned tables; /* the number of tables in all databases; pg_upgrade locks them all */
-    bool may_dump;   /* The server has room for the locks of a dump beside those of its clients. */
+    bool may_dump;   /* The lock table is large enough for a schema dump while clients are connected. */
 };
 
 /* Adds the notices for an upgrade to `found`, and fills *out.  Returns false if the upgrade would fail after
