@@ -13,8 +13,8 @@ struct refusal {
     const char *hint;
 };
 
-/* Tells whether member i has accepted nothing beyond the initial cluster state.  Only that state has ballot round
- * 0, and a primary accepts writes only under a later one. */
+/* Tells whether member i has voted for no cluster state after the initial one, which alone has Paxos round 0.  A
+ * primary accepts writes only under a later cluster state. */
 static bool knows_only_first_record(const struct core *c, int i)
 {
     return (i == c->self_index ? c->disk.accepted.ballot : c->peers[i].beat.accepted).round == 0;

@@ -9,7 +9,7 @@
 #include "mesh/core/state/core_state.h"
 
 /* Tells whether member i waits for "pgmesh start": it has no vote file, and both it and this member know only the
- * initial cluster state.  Sets *nonce to the nonce of member i's process. */
+ * initial cluster state.  Sets *nonce to the random number that identifies member i's running process. */
 bool first_start_is_awaited(const struct core *c, int i, uint64_t *nonce);
 /* Executes COMMAND_START and answers it. m->why holds the nonce as 16 hexadecimal digits, followed by " adopt" if
  * the database servers may have data already. */

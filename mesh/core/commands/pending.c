@@ -54,7 +54,7 @@ enum reject on_pending(struct core *c, const struct command *m)
     case RIGHT_REVOKED: return REJECT_REVOKED;
     case RIGHT_EXPIRED:
     case RIGHT_ROLE: return REJECT_ROLE;
-    case RIGHT_GIVEN: /* The sender's roster may require a second admin although ours does not. */
+    case RIGHT_GIVEN: /* The sender may know of a need for a second admin that our roster lacks. */
     case RIGHT_SECOND: break;
     }
     pending_keep(c, m);

@@ -206,7 +206,8 @@ enum answer_code schedule_barred(const struct core *c, const struct command *m, 
                                  const char **hint)
 {
     bool heard = false;
-    /* Scheduled operations need the same protocol version as the two-site rule, so its check applies here. */
+    /* All members must support scheduled operations.  These need the same protocol version as the rule that commits
+     * reach two sites, so we reuse that rule's version check. */
     const struct member *unread = two_sites_unread_by(c, &heard);
     *hint = "";
     detail[0] = '\0';
@@ -231,8 +232,8 @@ enum answer_code schedule_done_answer(enum command_kind kind)
                                       : ANSWER_PLANNED;
 }
 
-/* A host in maintenance mode will probably be switched off, so the warning assumes that all such hosts are
- * down. */
+/* Warns if the cluster would lack a quorum or a standby to promote without the members in maintenance mode, whose hosts
+ * will probably be switched off. */
 const char *schedule_warning(const struct core *c, enum command_kind kind)
 {
     const struct record *r = decided(c);

@@ -17,7 +17,8 @@ enum { TROUBLE_MS = 20000 };
 /* SUCCESSOR_MS is how long the primary waits for a standby to switch over to, before it restarts in place.  TRIES
  * limits the attempts to restart the primary; the second attempt is always in place. */
 enum { SUCCESSOR_MS = 10000, TRIES = 2 };
-/* An operation that is first seen within this time after it is due counts as immediate, not as scheduled. */
+/* If the primary first sees an operation at most this many seconds after it is due, the operation counts as requested
+ * for now, not scheduled in advance.  It then runs even while failover is paused. */
 enum { AT_ONCE_S = 2 };
 
 static const char *kind_name(const struct work *k)
@@ -43,7 +44,7 @@ static void stop_work(struct core *c, const char *why)
     struct work k = decided(c)->care.work;
     bool begun = k.state == WORK_GOES;
     k.state = WORK_STOPPED;
-    snprintf(k.why, sizeof k.why, "%.*s", (int)sizeof k.why - 1, why); /* The event gets the full text. */
+    snprintf(k.why, sizeof k.why, "%.*s", (int)sizeof k.why - 1, why); /* Only this copy is truncated. */
     event_emit(c, begun ? EV_SCHEDULE_STOPPED : EV_SCHEDULE_SKIPPED, .operation = kind_name(&k),
                .reason = why);
     propose_work(c, &k);
@@ -145,7 +146,7 @@ static void await_time(struct core *c, const struct work *k)
     char lacks[TEXT_SIZE];
     if (c->wall_s < k->at)
         return;
-    /* The target has become the primary by other means. */
+    /* We are the switchover's target and have already become the primary by other means, so nothing is left to do. */
     if (k->kind == WORK_SWITCHOVER && k->target == c->self) {
         finish_work(c);
         return;
@@ -159,7 +160,7 @@ static void await_time(struct core *c, const struct work *k)
         return;
     }
     bool alone = k->target != MEMBER_NONE && k->kind != WORK_SWITCHOVER;
-    /* A pause blocks an operation that was scheduled in advance, because someone may be working on the cluster. */
+    /* While failover is paused, someone may be working on the cluster, so do not start work scheduled in advance. */
     const char *why = c->tending.ahead && decided(c)->paused ? "failover is paused"
                       : alone                                ? NULL
                                                              : schedule_lacks(c, lacks, sizeof lacks);
@@ -242,14 +243,15 @@ static void end_turn(struct core *c, const struct work *k)
  * values. */
 static void restart_primary(struct core *c, const struct work *k)
 {
-    /* restart_here means that a limit such as max_connections was lowered, which a standby must keep at least as high
-     * as its primary.  A switchover would not apply the lower value. */
+    /* restart_here means that a limit such as max_connections was lowered.  A standby must keep such a limit at least
+     * as high as its primary, so a switchover would not apply the lower value, and the primary must restart in
+     * place. */
     bool moves = k->target == MEMBER_NONE && decided(c)->n_databases > 1 && !decided(c)->paused &&
                  !c->sample.restart_here;
     member_id to = moves ? successor_choose(c) : MEMBER_NONE;
     bool waits = moves && to == MEMBER_NONE &&
                  instant_elapsed_least(c->now, c->tending.since).ns < span_ms(SUCCESSOR_MS).ns;
-    /* These conditions normally pass soon, so try again in a later step. */
+    /* Wait while the synchronous standbys are changing, writes are not accepted yet, or no standby can take over. */
     if (decided(c)->joint || !c->hold.ready || (waits && c->tending.tries == 0)) {
         if (took_too_long(c))
             stop_work(c, decided(c)->joint ? "the synchronous standbys kept changing"

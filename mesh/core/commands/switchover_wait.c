@@ -8,8 +8,8 @@
 
 enum {
     SMALL_BYTES = 1 << 20,
-    /* The unreplayed WAL that is tolerated if the target's replay is paused or blocked by a recovery conflict.
-     * Such replay resumes only when the target stops receiving WAL for the election. */
+    /* How much unreplayed WAL the switchover's target may have if its replay is paused or blocked by a recovery
+     * conflict.  Waiting would not help, because such replay resumes only when the election stops its WAL receiver. */
     HELD_BYTES = 16 << 20,
     /* A switchover waits until the target replays newly received WAL within this time.  We see its progress only in
      * heartbeats, so about half of the time that we measure is reporting delay. */

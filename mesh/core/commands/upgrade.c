@@ -77,7 +77,7 @@ void upgrade_begin(struct core *c, const struct command *m, member_id from)
         c->operation.timeline = timeline_next(c, decided(c)->timeline);
         c->disk.dir_next = (c->entropy * 0x9E3779B97F4A7C15u) | 1;
         state_store(c);
-        if (!command_is_restore(m)) /* A restore is already reported by the command's "+order" event. */
+        if (!command_is_restore(m)) /* For a restore, the "+order" event that logs the command is enough. */
             event_emit(c, m->allow_data_loss ? EV_UPGRADE_BACK : EV_UPGRADE);
         operation_answer(c, from, m, true, ANSWER_UPGRADE_BEGUN, "", "");
     }
@@ -128,7 +128,7 @@ void upgrade_drive(struct core *c)
         event_emit(c, done ? EV_UPGRADED : EV_UPGRADE_OVERTAKEN, .term = decided(c)->term);
         memset(&c->operation, 0, sizeof c->operation);
     } else if (upgrade_undecided(c)) {
-        return; /* The primary repeats its proposal until that, or a failover, is decided. */
+        return; /* Wait until the voters have decided on our upgrade proposal or on a failover. */
     } else if (told && s->progress == PG_GOAL_FAILED) {
         give_up(c, s->detail);
     } else if (s->phase == PG_ABSENT) {

@@ -1,7 +1,7 @@
 #include "mesh/core/consensus/caveats.h"
 
-/* Returns the entry for `term`, and creates it if necessary.  In a full list it replaces the oldest entry, or
- * returns NULL if all entries are newer. */
+/* Returns the caveat (the reasons to suspect lost commits) of the failover that began `term`, and creates it if
+ * necessary.  In a full list it replaces the oldest entry, or returns NULL if all entries are newer. */
 static struct caveat *find_entry(struct past_caveats *list, uint64_t term)
 {
     struct caveat *oldest = &list->known[0];
@@ -22,8 +22,8 @@ static struct caveat *find_entry(struct past_caveats *list, uint64_t term)
 static void merge_caveat(struct core *c, const struct caveat *more)
 {
     uint32_t drift = more->drift & DRIFT_BARS_PROOF;
-    /* A caveat about a term that is not decided here yet is ignored, because the journal must record the
-     * failover first. */
+    /* Ignore a report of possibly lost commits if we have not learned of its failover yet, because the journal must
+     * record the failover first. */
     if (more->term > decided(c)->term || (!drift && !more->cancelled && !more->measured))
         return;
     struct caveat *known = find_entry(&c->caveats.past, more->term);
@@ -107,8 +107,8 @@ void caveats_watch_term(struct core *c)
     if (i < 0 || i == c->self_index)
         return;
     const struct heartbeat *h = &c->peers[i].beat;
-    /* Only a primary that accepts writes can show that a risk has ended.  One that is still starting may not have found
-     * the risk yet. */
+    /* Forget the risks to commits that the primary reported earlier only if it now accepts writes.  A primary that is
+     * still starting may report none merely because it has not found them yet. */
     if (h->pg.ready && h->decided_term == r->term) {
         s->heard = (struct commit_risk){0};
         if (standbys_stream(c, r))
@@ -162,8 +162,8 @@ void caveats_note_failover(struct core *c, const struct record *before)
         s->past.own_dir = before->primary_dir;
         s->changed = true;
     }
-    /* Keep the risks if the same primary was elected again, because it still has the commits that no standby
-     * has. */
+    /* Forget the risks to commits only if the primary has changed.  A primary that was elected again still has the
+     * commits that no standby has. */
     if (before->primary != decided(c)->primary) {
         c->drift = (struct drift_state){.sync_drifts = c->drift.sync_drifts,
                                         .cancelled_waits = c->drift.cancelled_waits};
@@ -240,7 +240,7 @@ void caveats_fill(const struct core *c, struct heartbeat *h)
     const struct past_caveats *past = &c->caveats.past;
     if (past->n == 0)
         return;
-    /* A heartbeat has room for two caveats, so send the newest and a random one of the others. */
+    /* A heartbeat can warn of lost commits for only two failovers, so send the newest and a random other one. */
     int newest = 0;
     for (int i = 1; i < past->n; i++)
         if (past->known[i].term > past->known[newest].term)

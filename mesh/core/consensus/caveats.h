@@ -10,16 +10,18 @@
 
 #include "mesh/core/state/core_state.h"
 
-/* Notes the risks that the primary and its synchronous standbys report for the current term. */
+/* Notes the unsafe settings and canceled commit waits that the primary and its synchronous standbys now report. */
 void caveats_watch_term(struct core *c);
-/* Adds `risk`, which still applied when `term` ended, to the caveat of the failover that ended that term. */
+/* Records that the failover that ended `term` may have lost commits.  `risk` gives the reasons (unsafe settings,
+ * canceled waits for a standby) that still applied when the term ended. */
 void caveats_add_ending(struct core *c, uint64_t term, struct commit_risk risk);
-/* Turns the risks of the term that has just ended into a caveat.  `before` is the cluster state of that term. */
+/* After a failover, records whether it may have lost commits, given the unsafe settings and canceled commit waits that
+ * were reported before it.  `before` is the cluster state of the term that has ended. */
 void caveats_note_failover(struct core *c, const struct record *before);
-/* Adds a risk that this member, a former primary, found only after its term had ended. */
+/* On a former primary, records a further reason, found only later, why the failover from it may have lost commits. */
 void caveats_add_own(struct core *c, struct commit_risk risk);
-/* On a former primary, adds to the caveat how much of its WAL the failover left behind, according to the latest
- * observation of PostgreSQL. */
+/* On a former primary, records how much of its WAL the new primary lacks, according to the latest observation of
+ * PostgreSQL. */
 void caveats_measure(struct core *c);
 
 void caveats_hear(struct core *c, const struct heartbeat *h);

@@ -71,7 +71,7 @@ static void take_lease(struct core *c, const struct frame *f, const struct heart
         if (c->role != ROLE_OBSERVER)
             c->speech.answer |= mask_of(c, f->origin);
     }
-    /* A member that is not a voter yet may grant a lease too.  Its grant counts once we propose it as a voter. */
+    /* A member that is not a voter yet may grant us a lease too.  That counts once we propose to make it a voter. */
     bool newcomer = !record_voter(decided(c), f->origin) && !h->lost;
     bool grants_to_us = h->grant_term && h->grant_holder == c->self && h->grant_nonce == c->nonce;
     if (grants_to_us && (h->votes || newcomer))
@@ -226,7 +226,7 @@ void heartbeat_describe_self(const struct core *c, struct heartbeat *h)
     h->roster = c->roster.digest;
     h->reads = FRAME_VERSION;
     h->roster_reads = ROSTER_READS;
-/* The simulator is built without a version string, so that a release does not change its runs. */
+/* The simulator is built without a version string, so that a new version number does not change its results. */
 #ifdef PGMESH_VERSION
     snprintf(h->program_version, sizeof h->program_version, "%s", PGMESH_VERSION);
 #endif

@@ -36,7 +36,8 @@ void hold_granted(struct core *c, member_id voter, const struct heartbeat *h)
 }
 
 /* Copies lease grants, which are indexed by position in the list of voters, from the list `before` to the list `now`.
- * A readmitted voter has a new epoch and loses its grant, because it has forgotten that it gave one. */
+ * The grant of a voter that was readmitted after losing its vote file (it has a new epoch) is dropped, because the
+ * voter has forgotten it. */
 static void move_by_voter(instant to[static VOTERS_MAX], const struct voters *now,
                           const instant from[static VOTERS_MAX], const struct voters *before)
 {
@@ -68,7 +69,7 @@ void hold_own(struct core *c)
         int m = member_index(c, own->v[i].id);
         if (m < 0 || record_voter(decided(c), own->v[i].id))
             continue;
-        /* Count the grant that a new voter has already given to our request. */
+        /* This member is a voter only in our proposal.  Count a lease that it has already granted us. */
         const struct heartbeat *h = m == c->self_index ? &ours : &c->peers[m].beat;
         bool grants_to_us = h->grant_holder == c->self && h->grant_nonce == c->nonce;
         if ((h == &ours || c->peers[m].heard) && !h->lost && grants_to_us)

@@ -11,7 +11,8 @@ void hold_granted(struct core *c, member_id voter, const struct heartbeat *h);
 /* Rearranges the grants after a new cluster state was decided, because they are stored by position in the list of
  * voters.  `before` lists the voters of the previous state, and `own` those of our own proposal. */
 void hold_voters(struct core *c, const struct voters *before, const struct voters *own);
-/* Fills in the grants of the voters that our own proposal lists.  Call this after storing the proposal. */
+/* Collects the leases granted by the voters of the cluster state that we are proposing.  Call this after storing the
+ * proposal. */
 void hold_own(struct core *c);
 
 #endif

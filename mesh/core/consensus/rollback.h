@@ -12,7 +12,7 @@
 /* Updates the peer's highest replayed position from the heartbeat that has just arrived. */
 void rollback_hear(struct peer *p);
 void rollback_fill(const struct core *c, struct heartbeat *h);
-/* Tells whether our final WAL position is lower than a position that a voter saw this data directory replay. */
+/* Tells whether our data directory has gone back in time: its WAL ends before a position that a voter saw it replay. */
 bool rollback_is_proven(const struct core *c);
 
 #endif

@@ -6,7 +6,8 @@
 
 #include <string.h>
 
-enum { SUCCESSOR_WAITS = 25 }; /* how long to wait for a switchover's target, in units of seal_wait */
+/* How long an election waits for a switchover's target to state its final WAL position, in units of seal_wait. */
+enum { SUCCESSOR_WAITS = 25 };
 
 bool sealed_by(const struct proposer *p, member_id id)
 {
@@ -16,8 +17,9 @@ bool sealed_by(const struct proposer *p, member_id id)
     return false;
 }
 
-/* A backlog counts only if the server reports seal_replay.  Older pgmesh versions do not, and seal only after replay
- * has finished.  Any backlog that they report is a partly received WAL record, which will never be replayed. */
+/* Tells whether the server has yet to replay WAL that it received before the election.  Older pgmesh versions, which do
+ * not report seal_replay, finish replay before they state their final position.  Any backlog that they report is a
+ * partly received WAL record, which will never be replayed. */
 bool seal_is_unfinished(const struct core *c, const struct sealed_statement *s)
 {
     int i = member_index(c, s->sealed.id);
@@ -51,7 +53,7 @@ struct sealed seal_find_fork(const struct core *c, const struct sealed_statement
     return fork;
 }
 
-/* Tells whether the server has sealed, and has either finished its replay or found that it cannot. */
+/* Tells whether the server has stated its final WAL position, and has replayed that far or found that it cannot. */
 static bool has_finished(const struct core *c, member_id id)
 {
     const struct proposer *p = &c->proposer;
@@ -86,8 +88,8 @@ static struct candidate as_candidate(const struct core *c, const struct record *
     return k;
 }
 
-/* Tells whether seal x is better than y.  If their WAL ends at the same position, a server that may be
- * promoted is better. */
+/* Tells whether the server that signed x is a better choice for promotion than the one that signed y.  If their WAL
+ * ends at the same position, a server that may be promoted is better. */
 static bool seal_is_better(const struct core *c, const struct record *base, const struct sealed_statement *x,
                            const struct sealed_statement *y)
 {
@@ -102,10 +104,10 @@ static bool seal_is_usable(const struct record *base, const struct sealed_statem
     return record_is_database(base, s->sealed.id) && seal_counts(base, &s->sealed);
 }
 
-/* Chooses the best server that may be promoted, and puts the seals that justify the choice into `use`.  Only seals
- * that are not ahead of the chosen server count, and they must prove that it has every acknowledged commit.  Seals
- * of servers that must not be promoted are included only if the proof needs them.  Returns the number of seals, or
- * 0 if no server can be chosen. */
+/* Chooses the best server that may be promoted, and puts into `use` the seals (signed final WAL positions) that justify
+ * the choice.  Only seals that are not ahead of the chosen server count, and they must prove that it has every
+ * acknowledged commit.  Seals of servers that must not be promoted are included only if the proof needs them.  Returns
+ * the number of seals, or 0 if no server can be chosen. */
 static int choose_seals(const struct core *c, const struct record *base, struct sealed_statement *use,
                         int *best)
 {
@@ -186,8 +188,8 @@ bool seals_are_expected(const struct core *c, const struct record *base, member_
     return n > p->n_seals && seals_prove(c, base, all, n);
 }
 
-/* Only for the simulator's mutants, which break the sealing rule on purpose: a member proposes itself without
- * a seal, at the last WAL position that it saw. */
+/* Injects a deliberate bug (a mutant) to test the simulator: a member proposes itself for promotion at the last WAL
+ * position that it saw, without having stopped receiving WAL.  Otherwise this function does nothing. */
 static int add_unsealed(const struct core *c, struct sealed_statement *use, int *best, int n)
 {
     if (!(MUTANT(NO_SEALING) || (MUTANT(PROPOSED_NOT_SEALED) && n > 0)))
@@ -217,8 +219,8 @@ int seals_choose(const struct core *c, const struct record *base, struct sealed_
     return add_unsealed(c, use, best, n);
 }
 
-/* Tells whether to keep waiting for the seal of a switchover's named successor, which may be this member.  The
- * successor has all the WAL, so it is worth a longer wait than any other server. */
+/* Tells whether to keep waiting for the final WAL position of a switchover's target, which may be this member.  The
+ * target has all the WAL, so it is worth a longer wait than any other server. */
 static bool successor_awaited(const struct core *c)
 {
     const struct release *r = &c->disk.release;
@@ -231,9 +233,9 @@ static bool successor_awaited(const struct core *c)
                                                 span_ms(SUCCESSOR_WAITS * (int64_t)c->set.seal_wait_ms)));
 }
 
-/* Tells whether the takeover should wait for the seal of member i.  Under durability async, any standby may have the
- * most WAL.  Otherwise the synchronous standbys have every acknowledged commit, and a hanging server that acknowledges
- * none must not delay the failover. */
+/* Tells whether a failover should wait for member i's final WAL position.  Under durability async, any standby may have
+ * the most WAL.  Otherwise the synchronous standbys have every acknowledged commit, and a hanging server that
+ * acknowledges none must not delay the failover. */
 static bool is_awaited(const struct core *c, int i)
 {
     const struct record *r = decided(c);
@@ -247,8 +249,8 @@ bool seals_are_complete(const struct core *c)
     const struct proposer *p = &c->proposer;
     if (successor_awaited(c))
         return false;
-    /* The seals of others may suffice before our own is complete, but this member may be the better
-     * candidate. */
+    /* Wait for our own final WAL position and replay even if those of the other servers suffice, because this member
+     * may be the better one to promote. */
     bool all = has_finished(c, c->self) || !may_be_promoted(c);
     for (int i = 0; i < c->n_members; i++)
         all = all && (i == c->self_index || !database_eligible(c, i) || !is_awaited(c, i) ||

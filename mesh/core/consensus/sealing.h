@@ -9,15 +9,15 @@ enum reject on_seal(struct core *c, const struct seal *s, member_id origin);
 /* Tells whether the cluster's first start can be repeated in the next term.  This member must be the first primary,
  * must have given up its term before any primary accepted writes, and must have stopped PostgreSQL. */
 bool start_repeatable(const struct core *c);
-/* Begins to seal at the request of `origin`, which may be this member.  *refused is the reason for a refusal,
- * or 0. */
+/* Begins to stop receiving WAL for the failover that `origin`, which may be this member, is running.  *refused is the
+ * reason for a refusal, or 0. */
 enum reject sealing_begin(struct core *c, const struct seal *s, member_id origin, enum nack_reason *refused);
-/* Signs the seal once PostgreSQL is ready for it.  Returns true if this member had asked for the seal itself,
- * and puts the statement into *own. */
+/* Signs our final WAL position once PostgreSQL has stopped receiving WAL.  Returns true if this member is itself
+ * running the failover, and puts the statement into *own. */
 bool sealing_drive(struct core *c, struct sealed_statement *own);
 
-/* During a failover, sets g->fetch_from and g->fetch_to if another sealed standby has a little more WAL than we do
- * but has not replayed it.  We then copy the missing WAL instead of waiting for that standby's replay. */
+/* During a failover, sets g->fetch_from and g->fetch_to if another standby's WAL ends a little after ours, but that
+ * standby has not replayed it.  We then copy the missing WAL instead of waiting for that standby's replay. */
 void sealing_choose_source(const struct core *c, struct pg_goal *g);
 
 #endif

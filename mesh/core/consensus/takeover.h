@@ -6,7 +6,7 @@
 #include "mesh/core/state/core_state.h"
 
 void takeover_consider(struct core *c);
-/* Tells whether a takeover could do without this server.  Enough other servers must be alive and able to sign
+/* Tells whether a failover could succeed without this server.  Enough other servers must be alive and able to sign
  * their final WAL positions to prove that no commit is lost. */
 bool takeover_possible(const struct core *c);
 /* Tells whether another server would take over automatically if we gave up our term now. */

@@ -62,10 +62,9 @@ static int chain_find(const struct core *c, struct ballot known)
     return -1;
 }
 
-/* Sends the next certificate to a member that knows the cluster state of ballot `known`.  That is the first later
- * change of the voters, or else the current state.  If `step` is false, sending such a change did not help, and
- * the current state is sent instead.  The member may be able to verify that state although it cannot verify the
- * change. */
+/* Helps a member whose newest cluster state has ballot `known` to catch up.  Sends it, with the voters' signatures, the
+ * first later state that changed the voters, or else the current state.  If `step` is false, sending such a change did
+ * not help, so the current state is sent, which the member may be able to verify even so. */
 static void push_next(struct core *c, member_id to, struct ballot known, bool step)
 {
     const struct durable *d = &c->disk;
@@ -74,7 +73,7 @@ static void push_next(struct core *c, member_id to, struct ballot known, bool st
         send_to(c, FRAME_DECIDED, to, wire_put_decided(body_find_room(c), &d->decided));
         return;
     }
-    /* A full chain may have dropped earlier changes, so search the history file, which has them all. */
+    /* The vote file's list of voter changes is full and may have dropped earlier ones, so search the history file. */
     if (d->n_chain == CHAIN_MAX && k == ballot_reforms(d->chain[0].ballot))
         effect_add(c, EFFECT_STEP_FIND)->search = (struct step_search){.to = to, .after = known};
     else

@@ -6,7 +6,7 @@
 
 /* Adds to the history a decided cluster state that changes the voters. */
 void voter_history_add(struct core *c, const struct certificate *cert);
-/* Sends the member at `index`, whose cluster state is out of date, the next certificate that it can verify. */
+/* Sends the member at `index`, whose cluster state is out of date, the next newer state that it can verify. */
 void push_decided(struct core *c, int index);
 /* At startup, copies the changes of the voters from the vote file to the history file, which may lack them. */
 void steps_keep(struct core *c);

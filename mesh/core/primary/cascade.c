@@ -4,10 +4,10 @@
 
 enum {
     FRESH_LEASES = 4,
-    STARVED_MS = 3000, /* how long a feeder (an upstream standby) may send nothing */
-    RETRY_MS = 60000,  /* how long to avoid feeders after one has failed */
+    STARVED_MS = 3000, /* how long our upstream standby (the feeder) may send no WAL before we leave it */
+    RETRY_MS = 60000,  /* how long to stream from the primary after a feeder has failed */
     BEHIND_BYTES = 64 << 20,
-    BEHIND_MS = 60000 /* how long a feeder may stay far behind */
+    BEHIND_MS = 60000 /* how long a feeder may lag the primary by more than BEHIND_BYTES */
 };
 
 /* Tells whether the member reports that it streams from the primary of cluster state `r`, in that state's term. */
@@ -75,8 +75,8 @@ static bool has_followed(const struct core *c, const struct record *r)
            (c->goal.feeder != MEMBER_NONE || (s->upstream == r->primary && s->timeline == r->timeline));
 }
 
-/* Tells whether a feeder failed us within the last RETRY_MS, by sending nothing or by staying far behind the
- * primary.  Being behind is tolerated for longer, because a bulk load puts every standby behind for a while. */
+/* Tells whether our upstream standby (the feeder) failed within the last RETRY_MS, by sending nothing or by lagging far
+ * behind the primary.  Lag is tolerated for longer, because a bulk load makes every standby lag for a while. */
 static bool is_starved(struct core *c, const struct record *r)
 {
     struct directory *d = &c->directory;
@@ -122,8 +122,9 @@ bool cascade_doubts_divergence(const struct core *c, const struct record *r)
         return false;
     if (c->goal.feeder != MEMBER_NONE)
         return true;
-    /* If we are on a later timeline than the cluster state, it may belong to a new primary whose certificate has
-     * not arrived.  We can rule that out once we have heard from the known primary after leaving the feeder. */
+    /* If our timeline is later than that of the cluster state, our former upstream standby may have led us onto the
+     * timeline of a new primary that we have not learned of yet.  We can rule that out once we have heard from the
+     * known primary after leaving that standby. */
     return c->sample.timeline > r->timeline &&
            c->peers[member_index(c, r->primary)].at.boot_ns <= c->goal_set.boot_ns;
 }

@@ -9,11 +9,10 @@
 
 #include "mesh/core/state/core_state.h"
 
-/* Returns the feeder from which this standby should stream, or MEMBER_NONE if it should stream from the
- * primary. */
+/* Returns the standby from which this standby should stream, or MEMBER_NONE if it should stream from the primary. */
 member_id cascade_choose_feeder(struct core *c, const struct record *r);
-/* Tells whether it is too early to rewind a standby whose WAL seems to have diverged.  A leaf follows its feeder
- * onto a new timeline, perhaps before it learns of the failover.  Also, the exact end of its WAL is known only
+/* Tells whether it is too early to rewind a standby whose WAL seems to have diverged.  A cascading standby follows its
+ * upstream onto a new timeline, perhaps before it learns of the failover.  Also, the exact end of its WAL is known only
  * after it has stopped receiving WAL. */
 bool cascade_doubts_divergence(const struct core *c, const struct record *r);
 

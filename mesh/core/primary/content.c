@@ -3,8 +3,9 @@
 #include "mesh/core/state/members.h"
 #include "policy/durability.h"
 
-/* The longest time that a standby lets other standbys compare their WAL first, in units of standby_timeout.  It is
- * shorter than the time that the primary waits for a standby. */
+/* After the primary restarts, standbys check that their WAL matches its WAL, and those with more WAL go first.  This is
+ * the longest that a standby waits for the others, in units of standby_timeout.  It is shorter than the time that the
+ * primary waits for a standby. */
 enum { DEFER_TIMEOUTS = 3 };
 
 const char CONTENT_PRIMARY_IS_SHORT[] = "a standby has more WAL than this primary";
@@ -43,10 +44,10 @@ static bool is_contradicted(const struct core *c)
     return false;
 }
 
-/* Detects lost WAL by position as well as by content, because standbys of older pgmesh versions do not compare
- * contents, and under durability async the primary admits applications without waiting for a comparison.  The standbys'
- * positions are noted only while our PostgreSQL is not running, and are compared with the point where its next recovery
- * ends. */
+/* Detects that this primary has lost WAL: a standby reports that its WAL differs from ours, or had more than our crash
+ * recovery found.  Positions are compared too because standbys of older pgmesh versions do not compare contents, and
+ * under durability async the primary admits applications without waiting for that.  The standbys' positions are noted
+ * only while our PostgreSQL is not running. */
 bool content_primary_is_short(struct core *c)
 {
     struct hold *h = &c->hold;
@@ -124,7 +125,8 @@ bool content_standby_defers(struct core *c)
         *since = instant_never();
         return false;
     }
-    /* An older pgmesh on the primary does not wait for the comparison, and would drop us as a synchronous standby. */
+    /* Do not delay streaming if the primary runs an older pgmesh.  It does not wait for standbys to compare their WAL
+     * with its own, and would drop us as a synchronous standby. */
     if (c->peers[i].heard && c->peers[i].beat.roster_reads < ROSTER_READS_RESTORE)
         return false;
     bool is_starting = primary->phase != PG_PRIMARY && peer_fresh(c, i, span_ms(c->set.lease_ms));
@@ -141,8 +143,8 @@ bool content_standby_gives_way(const struct core *c)
     if (c->sample.diverged_term != r->term || i < 0 || !peer_fresh(c, i, span_ms(c->set.lease_ms)))
         return false;
     const struct heartbeat *h = &c->peers[i].beat;
-    /* Under durability strict, a primary without synchronous standbys never accepts writes, and no standby could take
-     * over from it.  The standby must therefore give way to such a primary too. */
+    /* Normally a standby whose WAL differs yields only to a primary that accepts writes.  Under durability strict, a
+     * primary without synchronous standbys never does, and no standby could take over, so yield to that one too. */
     bool alone = r->durability == DURABILITY_STRICT && !has_sync_set(r) && h->pg.phase == PG_PRIMARY;
     return h->request_term == r->term && (h->pg.ready || alone);
 }

@@ -18,7 +18,7 @@ bool content_primary_is_short(struct core *c);
 /* Tells whether the standby `listed` must remain synchronous because its WAL has yet to be compared with ours. */
 bool content_is_awaited(const struct core *c, const struct sync_member *listed);
 /* Tells whether this standby and the newly elected primary had the same last WAL records at the election.  The standby
- * then needs no connection for its first comparison, for which commits would otherwise wait. */
+ * then need not connect to the primary to compare their WAL before streaming, which would delay commits. */
 bool content_standby_matches(const struct core *c);
 /* Tells whether this standby must wait until another one has compared its WAL with that of a restarted primary. */
 bool content_standby_defers(struct core *c);

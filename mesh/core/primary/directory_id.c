@@ -3,7 +3,9 @@
 #include "mesh/core/consensus/rollback.h"
 #include "policy/lineage.h"
 
-enum { ORPHANED_LEASES = 4 }; /* longer than an ordinary failover, so that one does not abort a clone */
+/* How many lease periods the primary must be gone before a standby abandons an unfinished clone or rewind.  An ordinary
+ * failover takes less time, and so does not abort a clone. */
+enum { ORPHANED_LEASES = 4 };
 
 void directory_id_check(struct core *c)
 {

@@ -3,8 +3,9 @@
 #include "mesh/core/consensus/caveats.h"
 #include "mesh/core/consensus/proposer.h"
 
-/* How long to wait, after finding a risk, before noting the WAL position that the standbys must flush.  We can see
- * the log line or setting that shows the risk before we have read a position that covers the affected commits. */
+/* Commits that may not have reached a standby count as safe once the standbys have flushed our WAL position.  We wait
+ * this long before noting that position, because the log line or setting that reveals such commits can reach us before
+ * a position that covers them. */
 enum { POSITION_LAG_MS = 1000 };
 
 static bool set_has_flushed(const struct core *c, const struct sync_set *set, lsn_t lsn)
@@ -18,8 +19,9 @@ static bool set_has_flushed(const struct core *c, const struct sync_set *set, ls
     return set->n == 0 || flushed >= set->k;
 }
 
-/* Forgets the risks whose commits the synchronous standbys have flushed.  This works in batches, because a
- * steady trickle of new risks would otherwise keep the old ones counted. */
+/* Stops reporting commits as at risk (from unsafe settings or canceled waits) once the synchronous standbys have
+ * flushed them.  This works in batches, because a steady trickle of new ones would otherwise keep the old ones
+ * counted. */
 static void clear_confirmed(struct core *c)
 {
     struct drift_state *d = &c->drift;

@@ -13,13 +13,13 @@
 
 #include "mesh/core/state/core_state.h"
 
-/* Collects the risks to commits that a new observation of PostgreSQL shows.  This is called on standbys too,
- * because they may be former primaries. */
+/* Notes the unsafe settings and canceled commit waits that a new observation of PostgreSQL shows.  This is called on
+ * standbys too, because they may be former primaries. */
 void drift_take_sample(struct core *c);
 
-/* Proposes the empty sync set if synchronous_standby_names was changed.  Call this only on a primary that may
- * propose a change.  Returns true while the sync set must not be maintained as usual, because it is being emptied
- * or the setting is still wrong. */
+/* Proposes a cluster state without synchronous standbys if synchronous_standby_names was changed outside pgmesh.  Call
+ * this only on a primary that may propose a change.  Returns true while no synchronous standbys may be chosen, because
+ * they are being removed or the setting is still wrong. */
 bool drift_withdraw_set(struct core *c);
 
 #endif

@@ -3,8 +3,8 @@
 #include "mesh/core/state/members.h"
 #include "mesh/core/state/operation.h"
 
-/* Tells whether "durability near" applies.  The rule that commits must reach two sites overrides it, because that
- * rule is the stronger guarantee. */
+/* Tells whether synchronous standbys should be kept in the primary's region ("durability near").  The rule that commits
+ * must reach two sites overrides that, because it is the stronger guarantee. */
 static bool is_in_force(const struct core *c)
 {
     return c->roster.regions.near && operation_commit_sites(c) != 2;

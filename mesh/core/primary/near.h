@@ -10,11 +10,11 @@
 /* Removes the standbys of other regions from the `n` candidates in `could`, provided that enough candidates
  * remain.  Returns the new number of candidates. */
 unsigned near_keep(const struct core *c, struct sync_member *could, unsigned n);
-/* Tells whether a switchover into another region is being prepared.  The standbys there join the sync set
- * before writes stop. */
+/* Tells whether a switchover into another region is being prepared.  The standbys there become synchronous before
+ * writes stop. */
 bool near_moves(const struct core *c);
-/* Tells whether a standby in the target's region has yet to join the sync set.  A cascading standby must first
- * reconnect to the primary. */
+/* Tells whether a standby in the region of the switchover's target has yet to become synchronous.  A cascading standby
+ * must first reconnect to the primary. */
 bool near_awaits_standby(const struct core *c);
 
 #endif

@@ -2,8 +2,8 @@
 
 #include "mesh/core/consensus/caveats.h"
 
-/* How long we may delay storing that a risk has ended, or that a count has changed.  Without this delay, a stream
- * of canceled waits would cause a stream of disk writes. */
+/* How long we may delay writing to disk that commits are no longer at risk, or that the number of canceled waits for a
+ * standby has changed.  Without this delay, a stream of canceled waits would cause a stream of disk writes. */
 enum { STORE_EVERY_MS = 2000 };
 
 static bool adds_kind(struct commit_risk before, struct commit_risk now)
@@ -16,9 +16,9 @@ static bool is_same_risk(struct commit_risk a, struct commit_risk b)
     return a.drift == b.drift && a.cancelled == b.cancelled;
 }
 
-/* Returns the risk to store for the current term.  A stored DRIFT_SYNC_NAMES means that synchronous_standby_names was
- * changed outside pgmesh, and that the recorded set of synchronous standbys is still invalid or no commit has been seen
- * to wait for a standby since. */
+/* Returns the reasons why a failover might now lose commits, for storing on disk.  DRIFT_SYNC_NAMES means that
+ * synchronous_standby_names was changed outside pgmesh, and that the recorded set of synchronous standbys is still
+ * invalid or no commit has been seen to wait for a standby since. */
 static struct commit_risk find_open_risk(const struct core *c)
 {
     const struct drift_state *d = &c->drift;

@@ -1,9 +1,9 @@
-/* risks.h: keeps the known risks to commits on disk, so that a restart cannot make a doubtful failover look
- * proven.
+/* risks.h: keeps on disk the known reasons why a failover may lose commits (risks), such as unsafe settings.  After a
+ * restart of the agent, such a failover would otherwise be reported as free of loss.
  *
- * These are the primary's own risks (drift.h), those that other members have heard from it, and the caveats
- * of past failovers (caveats.h).  A new kind of risk is stored in the step that finds it, before any
- * heartbeat or status reports it. */
+ * The stored risks are the primary's own (drift.h), those that other members have heard from it, and those of past
+ * failovers (caveats.h).  A new kind of risk is stored in the step that finds it, before any heartbeat or status
+ * reports it. */
 #ifndef PGMESH_MESH_CORE_PRIMARY_RISKS_H
 #define PGMESH_MESH_CORE_PRIMARY_RISKS_H
 

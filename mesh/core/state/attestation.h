@@ -9,23 +9,23 @@
 #include "policy/reform.h"
 
 struct attestation {
-    struct ballot ballot;    /* zero: nothing is attested beyond the first record */
-    uint64_t reform_nonce;   /* the nonce of the recovery that began the ballot's epoch, or 0 */
+    struct ballot ballot;    /* the ballot of the signed record; zero for the initial one */
+    uint64_t reform_nonce;   /* identifies the last quorum recovery before `ballot`, or 0 */
     uint8_t hash[HASH_SIZE]; /* record_hash() of the record */
     enum voter_rule rule;
     uint8_t n_voters;
     member_id voters[VOTERS_MAX];
 };
 
-/* Tells whether the attested record is newer than `known` within the same epoch, that is, with no quorum recovery
- * between them.  An attestation cannot skip a recovery, because a member must adopt the recovery's own record. */
+/* Tells whether the cluster state that the root key signed is newer than ballot `known`, with no quorum recovery
+ * between them.  A member cannot skip a recovery, because it must adopt the cluster state that the recovery created. */
 static inline bool attestation_is_ahead(const struct attestation *a, struct ballot known)
 {
     return ballot_epoch(known) == ballot_epoch(a->ballot) && ballot_cmp(known, a->ballot) < 0;
 }
 
-/* Returns the ballot after which to search for records to send to a member that knows `known`.  If the attested
- * record is newer, the result is just below its ballot, so that the search skips all older records. */
+/* Returns the ballot after which to search for cluster states to send to a member whose newest is `known`.  If the
+ * state that the root key signed is newer, the result is just below its ballot, so that the search skips older ones. */
 static inline struct ballot attestation_skip_steps(const struct attestation *a, struct ballot known)
 {
     struct ballot below = a->ballot;

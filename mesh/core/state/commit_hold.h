@@ -1,10 +1,9 @@
-/* commit_hold.h: tracks whether the primary has had the commit library (pgmesh_commit.so) loaded for its whole
- * term.
+/* commit_hold.h: tracks whether the primary has had the commit library (pgmesh_commit.so) loaded for its whole term.
  *
- * A term counts only if the primary's latest report in that term says that the library is loaded, and no member
- * has heard otherwise.  Members pass a negative report on, because a primary can restart without the library while
- * some of them cannot hear it.  Such a primary still needs a lease from a quorum, so the next election includes a
- * voter that heard the report.  The result is only shown to operators, and no decision depends on it. */
+ * That is assumed only if the primary's latest report in the term says that the library is loaded, and no member has
+ * heard otherwise.  Members pass a report of a missing library on, because a primary can restart without it while some
+ * of them cannot hear that primary.  It still needs a lease from a quorum, so the next election includes a voter that
+ * heard the report.  The result is only shown to operators, and no decision depends on it. */
 #ifndef PGMESH_MESH_CORE_STATE_COMMIT_HOLD_H
 #define PGMESH_MESH_CORE_STATE_COMMIT_HOLD_H
 

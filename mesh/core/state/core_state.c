@@ -153,8 +153,8 @@ uint8_t *arena_find_room(struct core *c, size_t n)
     return c->out->arena + c->out->used;
 }
 
-/* Every write of the vote file includes the counters of the other members, so that we can later tell a member
- * that its own file has gone back in time. */
+/* Copies the newest counter that we have heard from each member into our vote file, so that we can later tell a member
+ * whose counter has decreased that its own vote file was rolled back. */
 static void keep_generations(struct core *c)
 {
     c->disk.n_known = 0;

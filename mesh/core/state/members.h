@@ -15,10 +15,10 @@ void members_keep(struct core *c);
  * our vote file.  Until then we must not vote, because the file may have been rolled back. */
 void members_vouch(struct core *c);
 bool peer_fresh(const struct core *c, int index, span within);
-/* Checks what another member has heard from us.  If it heard another run of this member with a counter at least as
- * high as the one that we started with, our vote file is out of date and is treated as lost. */
+/* Detects from another member's report `h` that our vote file is out of date, and then treats the file as lost.  That
+ * is so if the member heard another process of ours whose vote file counter was at least the one we started with. */
 void members_heard_of_self(struct core *c, const struct heard *h);
-/* If our vote file was lost, learns from a quorum which voter epoch we had at that time. */
+/* If our vote file was lost, learns from a quorum our voter epoch, a counter that each readmission increases. */
 void members_find_epoch(struct core *c);
 /* Returns what the sender of `h` had last heard from `who`, or NULL if it had heard nothing. */
 const struct heard *heard_find(const struct heartbeat *h, member_id who);
@@ -28,9 +28,9 @@ span heard_age(const struct heartbeat *h, member_id who);
  * there was none, or if it came from another process than the one with this nonce. */
 uint64_t heard_seq(const struct heartbeat *h, member_id who, uint64_t nonce);
 void lost_store(struct core *c, uint64_t at_least, const char *why);
-/* The next four functions report the roles that a server's configuration gives it
- * (docs/guides/replication.md#standby-roles).  A server that we have never heard has the default roles.  Roles say
- * only what is wanted from now on; which servers a failover needs depends on the sync set alone. */
+/* The next four functions report what a server's configuration allows: promotion, acknowledging commits, serving
+ * readers, and delayed replay (docs/guides/replication.md#standby-roles).  A server that we have never heard has the
+ * defaults.  Which servers a failover needs depends not on this, but only on the recorded synchronous standbys. */
 /* Tells whether our configuration, the cluster state and our WAL allow this server to be promoted. */
 bool may_be_promoted(const struct core *c);
 bool database_confirms(const struct core *c, int index);

@@ -10,9 +10,9 @@ void notice_link(struct core *c, int i, const struct heard *self);
 /* Returns the round-trip time to member i, or 0 if our direct link to it is silent. */
 uint32_t notice_rtt_us(const struct core *c, int i);
 void notice_sample(struct core *c);
-/* Returns the outage before the decided term, as this observer measured it, or EVIDENCE_NEVER. */
+/* Returns how long no primary answered before that of the current term did, or EVIDENCE_NEVER if not measured here. */
 uint32_t notice_outage_ms(const struct core *c);
-/* Adopts the outage that our relay's application hosts measured, unless we measured one ourselves. */
+/* Takes the duration of the last outage from the application hosts connected to us, unless we measured it ourselves. */
 void notice_hosts_outage(struct core *c);
 void notice_outage(struct core *c, int i);
 /* Emits an event when this voter would agree to a failover (`would`) but no quorum does (`agree` is false), and
@@ -20,7 +20,7 @@ void notice_outage(struct core *c, int i);
 void notice_considered(struct core *c, bool would, bool agree);
 void notice_decided(struct core *c, const struct record *before);
 void notice_followers(struct core *c);
-/* Returns the name of a refusal for counters, such as "grant_runs". */
+/* Returns the label under which statistics count a voter's refusals for this reason, such as "grant_runs". */
 const char *nack_name(enum nack_reason r);
 /* Returns the reason for a refusal as a clause for messages. */
 const char *nack_clause(enum nack_reason r);

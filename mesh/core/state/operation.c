@@ -74,8 +74,8 @@ void operation_readmit(struct core *c)
     o->phase = OPERATION_WAIT_RECORD;
     o->command.kind = COMMAND_READMIT;
     o->version = decided(c)->version;
-    /* Delay the next proposal, because the member must first learn which voter epoch it had when it lost its vote
-     * file. */
+    /* Delay proposing the readmission.  The member has lost its vote file, and must first learn its voter epoch (the
+     * counter that the readmission increases) from the other voters. */
     o->proposed = c->now;
 }
 

@@ -40,9 +40,9 @@ static enum doubt accepted_judge(const struct belief *b, struct ballot ballot,
     return member_signed(m, a->ballot.round, bytes, n, a->signature) ? DOUBT_NONE : DOUBT_SIGNATURE;
 }
 
-/* Tells whether the record that the roster's snapshot attests can be used to verify `ballot`.  The nonce is
- * compared because both sides of a partition may have run a quorum recovery with the same epoch number, and
- * neither may trust the other's attestation. */
+/* Tells whether the cluster state that the root key signed into the roster's snapshot can be used to verify `ballot`.
+ * Both sides of a partition may have run a quorum recovery with the same number (epoch), and neither may trust the
+ * other's snapshot, so the recovery's random nonce is compared too. */
 static bool attestation_applies(const struct belief *b, struct ballot ballot)
 {
     const struct attestation *a = b->attested;
@@ -50,8 +50,8 @@ static bool attestation_applies(const struct belief *b, struct ballot ballot)
            ballot_epoch(a->ballot) == b->reform->epoch && a->reform_nonce == b->reform->nonce;
 }
 
-/* Tells whether the acceptances, which the caller has verified, include a quorum of the attested record's
- * voters. */
+/* Tells whether the acceptances, which the caller has verified, include a quorum of the voters that the roster's
+ * snapshot names. */
 static bool attested_voters_accept(const struct belief *b, const struct accepted *accepted, int n)
 {
     struct voters voters = {.rule = b->attested->rule, .n = b->attested->n_voters};

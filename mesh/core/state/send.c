@@ -11,7 +11,7 @@
 static void send_frame(struct core *c, enum frame_kind kind, member_id addressee, uint32_t to,
                        size_t body_len)
 {
-    /* The time is noted even if there is no recipient, because our own lease grant is timed from it. */
+    /* Note the time even if there is no recipient, because the lease that a primary grants itself starts then. */
     c->speech.sent_at[++c->speech.seq % SENT_RING] = c->now;
     if (!to)
         return;

@@ -9,8 +9,8 @@ bool frame_holds(const struct member *m, const uint8_t *bytes, size_t n)
     return frame_verify(bytes, n, m->key) || (member_rotates(m) && frame_verify(bytes, n, m->former[0].key));
 }
 
-/* The round for a statement that arrives on its own.  Such a statement is new, so a retired key must not be
- * accepted. */
+/* Pass this as the ballot round when verifying a newly made statement, as opposed to one quoted in a certificate or a
+ * proposal.  Signatures by retired keys are then refused. */
 #define FRESH KEY_OPEN
 static bool statement_holds(const struct core *c, member_id who, uint64_t round, const uint8_t *bytes,
                             size_t n, const uint8_t signature[static SIGNATURE_SIZE])

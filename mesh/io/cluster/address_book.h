@@ -21,7 +21,7 @@ struct address_entry {
     member_id member; /* the member with this name, or MEMBER_NONE for a relay */
     char name[ADDRESS_HOST_SIZE];
     char stated[ADDRESS_IP_SIZE];  /* the address that the member announces in its signed heartbeat */
-    char reached[ADDRESS_IP_SIZE]; /* where a peer with the right key last answered */
+    char reached[ADDRESS_IP_SIZE]; /* the last address at which a peer with the right key answered */
     struct ip_list found;          /* the name server's last answer, which is not authenticated */
 
     /* The remaining fields are not written to the file. */
@@ -51,7 +51,7 @@ struct address_book *address_book_open(const char *state_dir);
 struct address_entry *address_book_find(const struct address_book *b, member_id member, const char *name);
 /* Finds or adds the entry, and marks it as used.  Returns NULL if `host` is an IP address or the book is full. */
 struct address_entry *address_book_use(struct address_book *b, member_id member, const char *host);
-/* Calls address_book_use() for every name in mesh= and pg= of the members that are not revoked. */
+/* Calls address_book_use() for every host name in the mesh and PostgreSQL addresses of all unrevoked members. */
 void address_book_use_all(struct address_book *b, const struct cluster *c);
 /* Sets `field`, which is `stated` or `reached` of an entry, to `ip`.  Returns true if the value changed. */
 bool address_book_set(struct address_book *b, char field[static ADDRESS_IP_SIZE], const char *ip);
@@ -64,8 +64,8 @@ bool address_entry_refresh(struct address_entry *e, int every_ms, instant now);
  * stated, reached and resolved addresses in that order, leaving out `except`. */
 const char *address_entry_choose(const struct address_entry *e, const char *except);
 
-/* Writes the statement that the member's heartbeat carries: TAG=IP for each of its host names, where TAG is a
- * hash of the name. */
+/* Writes the text in which the member's heartbeat announces its addresses: TAG=IP for each of its host names, where TAG
+ * is a hash of the name. */
 void address_book_state(const struct address_book *b, member_id member, char *out, size_t size);
 /* Reads the address of `name` from a statement made by address_book_state().  Returns false if the statement
  * has no valid address for that name. */

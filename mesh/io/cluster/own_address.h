@@ -8,7 +8,7 @@
 #include "mesh/io/cluster/address_book.h"
 #include "mesh/io/cluster/folder.h"
 
-/* Updates `stated` and `settled` in one of the member's own entries, and returns true if `stated` has changed.
+/* Chooses the address to announce (e->stated), updates e->settled, and returns true if the address has changed.
  *
  * 1. An address that the name server has confirmed is kept for as long as the host has it.
  * 2. Otherwise we take an address of this host from the name server's answer.  If there are several, we take the one

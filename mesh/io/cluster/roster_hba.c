@@ -116,7 +116,7 @@ bool roster_hba_shrink(struct parameters *parts, const struct parameters *stored
     while (parts->n < count) {
         const char *old = find_part(stored, parts->n);
         struct text t = begin_part(parts);
-        /* Only the header of the first part is ever checked, so the other parts keep their old headers. */
+        /* Only the first part's DIGEST/PARTS header is ever checked, so the other parts keep their old headers. */
         memcpy(t.at, parts->n == 1 ? header : old, HEADER_LENGTH);
         for (const char *p = old + HEADER_LENGTH; *p == '#';) {
             size_t n = measure_rule(++p);

@@ -20,10 +20,11 @@
 
 enum { HBA_PARTS_MAX = 9, HBA_TEXT_SIZE = HBA_PARTS_MAX * CONFIG_PARAMETER_SIZE };
 
-/* A rule list that is stored outside the roster has room for 1,000 rules of the greatest length. */
+/* Limits for a pg_hba rule list that is stored outside the roster.  The size in bytes suffices for 1,000 rules of the
+ * greatest length. */
 enum { HBA_LIST_RULES_MAX = 2000, HBA_LIST_SIZE = 512 * 1024 };
 
-/* The name under which a server reports that it refuses the rules. */
+/* The parameter name that a server reports when it refuses the cluster-wide pg_hba rules. */
 #define HBA_RESULT_NAME "pg_hba"
 
 bool roster_hba_is_part(const char *name);
@@ -39,13 +40,13 @@ bool roster_hba_split(struct parameters *parts, const char *rules);
 /* Splits `rules` at the same boundaries as the complete list `stored`, so that no part grows and most parts stay
  * unchanged.  Returns false unless `rules` is the stored list with some rules left out. */
 bool roster_hba_shrink(struct parameters *parts, const struct parameters *stored, const char *rules);
-/* Collects the list that would result if a second admin approved the waiting change with this version: the waiting
- * parts, and the stored parts that they do not replace.  The result is empty if no such part is waiting. */
+/* Collects the pg_hba rules that would apply if a second admin approved the pending change numbered `version`: its
+ * parts, and the stored parts that it does not replace.  The result is empty if no such change awaits approval. */
 void roster_hba_waiting(struct parameters *parts, const struct roster *r, uint64_t version);
 
 /* ---- long rule lists, stored outside the roster ---- */
 
-/* Makes `parts` the single part that names these rules by their hash. */
+/* Sets `parts` to the single parameter "list:HASH", which refers to these pg_hba rules by their hash. */
 void roster_hba_name_list(struct parameters *parts, const char *rules);
 /* These extract the hash of a rule list that is stored outside the roster.  They return false if the parameters, or the
  * roster line, refer to no such list. */

@@ -39,8 +39,8 @@ static bool ends_in(const char *name, const char *end)
     return n >= length && strcasecmp(name + n - length, end) == 0;
 }
 
-/* external_pid_file and log_filename are included because they let PostgreSQL write and remove files wherever
- * its user may.  The server log could then overwrite postgresql.auto.conf. */
+/* Tells whether the parameter can make PostgreSQL run code.  external_pid_file and log_filename count, because they let
+ * PostgreSQL write and remove files wherever its user may.  The server log could overwrite postgresql.auto.conf. */
 bool parameter_runs_program(const char *name)
 {
     static const char *const ends[] = {"_command", "_library", "_libraries", "_program", "_script",

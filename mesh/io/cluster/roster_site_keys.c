@@ -71,7 +71,7 @@ enum relay_signed relay_line_signed(const struct cluster *c, const struct roster
     const struct cluster_member *m = cluster_member(c, line->id);
     if (m == NULL || role_is_person(m->member.role))
         return RELAY_SIGNED_BY_NOBODY;
-    /* A database server may have lost its host name since it signed, and with it the right to a relay. */
+    /* A database server may run a relay only while it has a host name, which it may have lost since it signed. */
     bool counts = !m->member.revoked && relay_is_allowed(m);
     if (signature_holds(c, line, m->member.key))
         return counts ? RELAY_SIGNED : RELAY_SIGNED_BEFORE;

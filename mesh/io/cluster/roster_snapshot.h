@@ -14,7 +14,7 @@
 
 #include "mesh/io/cluster/roster.h"
 
-/* Two ranges are separated by at least one member id that is in use, which bounds their number. */
+/* The most ranges of forgotten member ids.  Between any two ranges lies an id that is in use, hence this bound. */
 enum { SNAPSHOT_RANGES_MAX = CLUSTER_ENTRIES_MAX + 2 };
 
 struct snapshot {
@@ -45,10 +45,11 @@ bool snapshot_exists(const struct roster *r);
 
 /* Tells whether the roster's snapshots void this line, so that it is neither kept nor accepted again. */
 bool snapshot_voids(const struct roster *r, const struct roster_line *line);
-/* Tells whether the line is the root key's copy of a parameter or site key, made for the current snapshot. */
+/* Tells whether the line is a parameter or site key that the root key signed again to keep it valid under the current
+ * snapshot. */
 bool snapshot_has_copied(const struct roster *r, const struct roster_line *line);
-/* Applies the roster's snapshots: removes the forgotten members from `c`, and sets c->attested and the version
- * floors in `r`. */
+/* Applies the roster's snapshots: removes the members that they drop from `c`, sets c->attested, and stores in `r` the
+ * versions below which parameter and site key lines are void. */
 void snapshot_apply(struct roster *r, struct cluster *c);
 
 /* The input and result of roster_compact(), which drops the roster entries that are no longer in use. */

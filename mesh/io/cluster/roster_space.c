@@ -12,8 +12,8 @@ enum {
     SIGNATURE_TEXT = 1 + 2 * SIGNATURE_SIZE + 1,
     REVOCATION_MAX = VERSION_DIGITS_MAX + SIGNATURE_TEXT + sizeof "revoke 65535",
     RETIREMENT_MAX = VERSION_DIGITS_MAX + SIGNATURE_TEXT + sizeof "retire 65535 " + 18,
-    /* The extra 1 kB is for changes that two members admitted concurrently, and for the line that "pgmesh recover"
-     * adds. */
+    /* The size limit for all lines but revocations, key retirements and snapshots.  The extra 1 kB is for changes that
+     * two members admitted concurrently, and for the line that "pgmesh recover" adds. */
     ORDINARY_MAX = ROSTER_FRAME_MAX + 1024,
     /* New operators and parameters must leave this many bytes free, so that a lost server can be replaced. */
     SERVER_RESERVE = 1024

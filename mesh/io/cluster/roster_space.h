@@ -44,7 +44,7 @@ struct roster_gauge {
     size_t removed; /* the part of `used` that compaction can free */
 };
 enum { ROSTER_GAUGES = 6 };
-/* Measures every limit except the total size. */
+/* Fills `gauges` with the usage and the maximum for each of the roster's limits, except its total size. */
 void roster_space_measure(struct roster_gauge gauges[static ROSTER_GAUGES], const struct roster *r,
                           const struct cluster *c);
 
