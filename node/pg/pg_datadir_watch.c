@@ -24,9 +24,9 @@ static bool resume_due;       /* A swap or upgrade may need resuming.  Only the 
 
 /* ---- stamps ------------------------------------------------------------------------------------------ */
 
-/* Returns the directory id of the data directory's current contents, or 0 if there is no id yet.  There is none until
- * the cluster's first primary is ready, because the data may still be recreated.  During a clone or a rewind, the
- * goal's id belongs to the future contents. */
+/* Returns the id by which the cluster knows the data directory's current contents, or 0 if there is none yet.  There is
+ * none until the cluster's first primary is ready, because the data may still be recreated.  During a clone or a
+ * rewind, h->goal.dir is the id of the future contents. */
 static dir_id find_id(const struct hand *h)
 {
     bool rebuilds = h->goal.kind == GOAL_CLONE || h->goal.kind == GOAL_REWIND;
@@ -152,7 +152,8 @@ pthread_t pg_datadir_begin(struct hand *h)
     if (error == 0)
         return stamper;
     log_event(LOG_LEVEL_ERROR, "fatal", "could not start a thread: %s", strerror(error));
-    /* Without stamps, a directory that was rolled back would keep its id.  The guard process starts a new agent. */
+    /* We cannot run without the thread that writes the stamps, or a data directory that was replaced by an older copy
+     * would go unnoticed.  The guard process starts a new agent. */
     abort();
 }
 

@@ -17,7 +17,7 @@ pthread_t pg_datadir_begin(struct hand *h);
 void pg_datadir_end(pthread_t stamper);
 /* Checks the data directory before each of the worker's steps.  Returns false if no step may be taken now. */
 bool pg_datadir_check(struct hand *h);
-/* Writes a stamp.  The worker calls this just before it starts PostgreSQL. */
+/* Increments the data directory's counter (the stamp).  The worker calls this just before it starts PostgreSQL. */
 void pg_datadir_stamp(struct hand *h);
 /* Checks whether the data directory's volume is merely unmounted.  Call this before reporting the directory as
  * absent, because the core would otherwise discard its id and order a clone. */

@@ -85,7 +85,7 @@ static bool is_up_without_sessions(struct hand *h, enum pg_conn_trouble trouble)
 {
     if (trouble == PG_CONN_STARTING)
         return pg_consistency_is_reached(h);
-    return pg_process_is_ready(h); /* A catalog lock can keep every session out. */
+    return pg_process_is_ready(h); /* The server may be up although a catalog lock blocks every session. */
 }
 
 /* Polls a starting server, and records whether it is a primary or a standby once it answers. */
@@ -109,15 +109,15 @@ static enum pg_outcome step_wait(struct hand *h)
         if (trouble == PG_CONN_OK)
             standby = pg_conn_bool(r, 0, "recovery");
         if (trouble == PG_CONN_OK &&
-            !standby) { /* Otherwise our first report would show a primary without any WAL. */
+            !standby) { /* Record the position now, or our first report would show a primary without WAL. */
             hand_edit(h);
             h->sample.lsn = pg_conn_lsn(r, 0, "flushed");
             pthread_mutex_unlock(&h->lock);
         }
         PQclear(r);
     }
-    bool answers = trouble == PG_CONN_OK || trouble == PG_CONN_REFUSED ||
-                   trouble == PG_CONN_LOCKED; /* A refused login counts, since our role may not exist yet. */
+    /* A refused login also shows that the server is up.  Our role may not exist yet. */
+    bool answers = trouble == PG_CONN_OK || trouble == PG_CONN_REFUSED || trouble == PG_CONN_LOCKED;
     if (answers || (standby && is_up_without_sessions(h, trouble))) {
         hand_set_finding(h, PREFLIGHT_ROLES, false);
         h->stillborn = 0;
@@ -207,7 +207,8 @@ static enum pg_outcome start_standby(struct hand *h, bool sealed)
                          (int)foreign);
     if (foreign)
         return pg_process_stop_foreign(h, foreign) ? OUTCOME_AGAIN : OUTCOME_LATER;
-    /* Wait for the check of new cluster-wide parameters, or the server might need another restart at once. */
+    /* Delay the start until this host has checked newly set cluster-wide parameters, or the server might need another
+     * restart at once. */
     if (!sealed && pg_parameters_undecided(h))
         return OUTCOME_LATER;
     pg_parameters_start(h, &s);

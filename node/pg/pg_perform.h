@@ -1,6 +1,7 @@
-/* pg_perform.h: carries out one step of the table in node/pg/state/pg_step.h.  Only the worker calls these functions.
+/* pg_perform.h: carries out one step, such as a start or a promotion, that brings PostgreSQL toward its target state.
  *
- * The table knows nothing of leases, timelines or directories, so a step checks them just before it depends on them. */
+ * The table in node/pg/state/pg_step.h chooses the step.  It knows nothing of leases, timelines or directories, so a
+ * step checks them just before it depends on them.  Only the worker thread calls these functions. */
 #ifndef PGMESH_NODE_PG_PG_PERFORM_H
 #define PGMESH_NODE_PG_PG_PERFORM_H
 

@@ -28,11 +28,11 @@ enum {
     REST_MAX_MS = 10000, /* the longest pause between queries while the archive is stuck */
     STUCK_MS = 2000,     /* we retain WAL if the primary's archiver is stuck this long */
     FAR = 8,             /* we also retain WAL if the archiver is this many segments behind */
-    DOUBT_MS = 15000,    /* how long a new primary waits for the former one to return */
+    DOUBT_MS = 15000,    /* how long a new primary waits to ask the former one what it had archived */
     WATCH_MS = 5000,
     LATE_S = 60,
-    FAILS_S = 3,      /* by then PostgreSQL has tried a failing command three times */
-    KEPT_MARGIN = 2,  /* allows for segments that PostgreSQL writes during fetch_older() */
+    FAILS_S = 3,     /* an archiving delay that counts as failure; PostgreSQL has tried three times by then */
+    KEPT_MARGIN = 2, /* segments by which fetch_older() stays below the slot's limit, as WAL keeps arriving */
     DOUBTS_MAX = 256, /* the most files that one call of settle_doubts() handles */
     HISTORIES_SIZE = 256
 };
@@ -43,7 +43,7 @@ struct archived {
     member_id of;                   /* the primary that answered, or MEMBER_NONE */
     uint32_t timeline;              /* that primary's timeline when it answered */
     uint64_t open;                  /* the position of its first unarchived segment */
-    char histories[HISTORIES_SIZE]; /* unarchived history files and the gap marker, separated by spaces */
+    char histories[HISTORIES_SIZE]; /* names of unarchived history files and any WAL gap marker file */
 };
 static pthread_mutex_t answer_lock = PTHREAD_MUTEX_INITIALIZER;
 static struct archived last_answer;
@@ -66,7 +66,7 @@ struct archive {
     instant moved;    /* when the primary's archive was last seen to advance */
     bool holds;       /* our slot retains WAL */
     uint64_t held_to; /* the slot is dropped when the primary has archived up to here */
-    bool settled;     /* every WAL file has been given an archive status since our promotion */
+    bool settled;     /* since our promotion, every complete WAL file has been marked .ready or .done */
     instant watched;
 };
 
@@ -280,8 +280,8 @@ static void put_in_doubt(void *arg, const struct wal_file *f)
         m->n += wal_status_set(m->wal, f->name, WAL_STATUS_NONE);
 }
 
-/* Returns the range of WAL that neither the archive nor this server has.  `first` is our oldest segment.  An
- * earlier gap that is still open is included. */
+/* Returns the range of WAL that neither the archive nor this server has.  `first` is our oldest segment.  The range
+ * includes any earlier gap that the primary still reported in `last`. */
 static struct wal_gap gap_of(const struct archived *last, uint64_t first)
 {
     struct wal_gap gap = {last->open, first}, older;
@@ -293,7 +293,7 @@ static struct wal_gap gap_of(const struct archived *last, uint64_t first)
     return gap;
 }
 
-/* Returns the size of a segment if the server will archive as a primary, and otherwise 0. */
+/* Returns the WAL segment size if this server will archive once it is promoted, and otherwise 0. */
 static uint32_t find_archived_bytes(struct hand *h)
 {
     struct pg_config_state s = {.nobody = true};

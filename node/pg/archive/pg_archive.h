@@ -30,7 +30,7 @@ struct hand;
  * archive or a former primary that hangs cannot delay a failover. */
 void *pg_archive_thread(void *hand);
 
-/* pg_archive_waits() tells whether a local segment waits for the archive.  While one does, pg_archive_keep_wal()
+/* pg_archive_waits() tells whether a local segment is still waiting to be archived.  If so, pg_archive_keep_wal()
  * raises a standby's wal_keep_size, because the standby may be promoted before the archive works again.  Only the
  * worker thread calls them. */
 bool pg_archive_waits(struct hand *h);

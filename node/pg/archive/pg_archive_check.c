@@ -77,8 +77,8 @@ static bool check_setup(struct archive_check *c, struct problem *err)
     return true;
 }
 
-/* Checks that the repository contains the stanza, without which it accepts no WAL.  A timeout counts as a
- * failure. */
+/* Checks that the pgBackRest repository contains the configured stanza, without which it accepts no WAL.  A timeout
+ * counts as a failure. */
 static bool check_stanza(struct archive_check *c, int limit_ms, struct problem *err)
 {
     static const char *const inherited[] = {NULL};

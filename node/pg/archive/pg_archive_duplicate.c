@@ -21,7 +21,9 @@ enum {
     FETCH_MS = 120000, /* the time limit for fetching one file from the archive */
     COMMAND_SIZE = 4096,
     BLOCK = 65536,
-    NOTES_MAX = 4096 /* 16 GB in segments of 4 MB, which is more than a standby retains */
+    /* The most WAL files whose "done" archive status we remember across a rewind.  Even with 4 MB segments this covers
+     * 16 GB, which is more than a standby retains. */
+    NOTES_MAX = 4096
 };
 
 #define FETCHED "pg_wal/pgmesh-from-archive"
@@ -141,7 +143,7 @@ bool pg_archive_duplicate_fetches(struct hand *h, const char *restore_command, c
     return ask_archive(h, restore_command, name, limit_ms) != LACKS_IT;
 }
 
-/* ---- the file that is refused -------------------------------------------------------------------------- */
+/* ---- the file on which archive_command fails ---- */
 
 /* Finds the file for which archive_command last failed, and the server's restore_command.  Returns false if
  * archiving has succeeded since. */

@@ -19,11 +19,11 @@ enum { LOOK_MS = 10000, TELL_MS = 15000, ASK_MS = 1000, TOLD_S = 7 * 86400 };
 
 struct gap {
     uint32_t timeline;
-    uint64_t from, to; /* segment positions; `to` is the first that is not missing */
+    uint64_t from, to; /* the missing range of WAL positions; `to` is exclusive */
     int64_t since;     /* when the gap was found, in Unix time */
 };
 
-/* ---- what standbys are told ---------------------------------------------------------------------------- */
+/* ---- the marker file that tells standbys about the gap ---- */
 
 bool pg_archive_gap_named(const char *names, struct wal_gap *out)
 {

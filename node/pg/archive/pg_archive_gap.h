@@ -17,11 +17,11 @@ struct hand;
 struct hand_member;
 struct wal_folder;
 
-/* A range of segment positions.  `to` is the first that is not missing. */
+/* A range of missing WAL segments, as WAL positions.  `to` is the start of the first segment after the gap. */
 struct wal_gap {
     uint64_t from, to;
 };
-/* Finds the name of a marker file in the list `names`, and parses the gap from it.  Returns false if there is none. */
+/* Parses a gap from the name of its marker file, if the list `names` has one.  Returns false otherwise. */
 bool pg_archive_gap_named(const char *names, struct wal_gap *out);
 
 /* Saves the gap in state_dir and creates its marker file, or removes both if `gap` is empty.  The worker thread

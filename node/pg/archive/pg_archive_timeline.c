@@ -45,7 +45,8 @@ void pg_archive_timeline_look(struct hand *h, bool primary)
     }
     if (newest > own && newest > atomic_load(&h->archive_timeline))
         atomic_store(&h->archive_timeline, newest);
-    /* Only a primary reports a later timeline as foreign, because a standby may merely be behind. */
+    /* A later timeline in the archive is foreign (not this cluster's) only if we are the primary.  A standby may merely
+     * be behind. */
     bool foreign = primary && newest > own;
     if (!atomic_exchange(&h->archive_foreign, foreign) && foreign)
         log_event(

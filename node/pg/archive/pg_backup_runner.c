@@ -196,7 +196,7 @@ void pg_backup_runner_drive(struct pg_backup_runner *r, struct hand *h, const st
         return;
     }
     stop_command(r, h);
-    /* Forget the run, because a schedule that is removed and set again reuses its run numbers. */
+    /* No backup is wanted, so forget the last run's id.  A schedule that is removed and set again reuses those ids. */
     if (order == NULL && r->run[0] != '\0') {
         r->run[0] = '\0';
         save_run(r, h);

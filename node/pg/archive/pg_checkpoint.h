@@ -1,4 +1,4 @@
-/* pg_checkpoint.h: the first checkpoint after a promotion.
+/* pg_checkpoint.h: speeds up the first checkpoint after a promotion.
  *
  * PostgreSQL spreads it over most of checkpoint_timeout.  Until it is complete, pg_rewind and backup tools take the
  * server to be on its old timeline, and a crash is followed by a replay from the standby's last restartpoint. */

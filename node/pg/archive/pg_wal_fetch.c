@@ -13,7 +13,7 @@
 #include "node/pg/server/pg_wal_status.h"
 
 enum {
-    PIECE_BYTES = 1 << 20, /* the smallest possible segment size */
+    PIECE_BYTES = 1 << 20, /* the bytes read per query; no WAL segment is smaller */
     CONNECT_MS = 1000,
     LIST_MS = 5000,
     PIECE_MS = 10000,

@@ -10,7 +10,7 @@
 
 #include "mesh/io/util/file.h"
 
-/* Base backups, pg_rewind and pg_checksums skip this name. */
+/* The bundle's path in the data directory.  Base backups, pg_rewind and pg_checksums skip names with pgsql_tmp. */
 #define PG_BUNDLE_FILE   "global/pgsql_tmp.pgmesh.bundle"
 /* The first line is this word, followed by the fields of struct pg_bundle_header in decimal. */
 #define PG_BUNDLE_HEADER "pgmesh-bundle-1"

@@ -124,9 +124,9 @@ bool pg_clone_check_has_spaces(struct hand *h)
     return found;
 }
 
-/* Identifies the source over a replication connection.  A base backup is possible even if all ordinary
- * connections are taken or our role is refused, so that must not prevent a clone.  With tablespaces it does:
- * the clone must put them in other locations, which requires an SQL session to list them on the source. */
+/* Identifies the source over a replication connection, for when it refuses an SQL session.  A base backup still works
+ * if all ordinary connections are taken or our role is refused.  Returns false if we have tablespaces, because the
+ * clone must relocate them, and needs an SQL session to list them on the source. */
 static bool ask_walsender(struct hand *h, const struct hand_member *from, struct pg_source *out)
 {
     enum pg_conn_trouble trouble;
@@ -198,8 +198,8 @@ bool pg_clone_check_reads(struct hand *h, const struct hand_member *from, char *
     const char *where = PQresultErrorField(r, PG_DIAG_SOURCE_FUNCTION),
                *what = PQresultErrorField(r, PG_DIAG_MESSAGE_PRIMARY);
     const char *code = PQresultErrorField(r, PG_DIAG_SQLSTATE);
-    /* Only a file that the server cannot read counts.  If our role may not call the functions, nothing is
-     * known, and the clone is tried. */
+    /* Fail only if the server was denied access to a file.  If instead our role may not call the file functions, we
+     * have learned nothing, and the clone is tried. */
     bool refused = code && strcmp(code, "42501") == 0 && where && !strstr(where, "aclcheck");
     if (refused)
         snprintf(why, why_size, "%s: %s", from->name,

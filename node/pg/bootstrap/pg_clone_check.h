@@ -21,7 +21,7 @@ struct pg_source {
     uint32_t timeline; /* the timeline of its last checkpoint */
     int major;         /* its major version, or 0 if unknown */
     bool standby;
-    bool receives; /* A standby that receives no WAL may have WAL that differs from the primary's. */
+    bool receives; /* it has a WAL receiver; without one, a standby's WAL may differ from the primary's */
     bool delayed;  /* a delayed standby, which is never cloned */
     lsn_t lsn;     /* its WAL write position, or a standby's replay position */
     int free_slots, free_senders;

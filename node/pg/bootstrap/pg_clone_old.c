@@ -13,7 +13,7 @@
 #include "node/pg/datadir/pg_wal_trust.h"
 
 enum { COMPARE_MS = 5000, SAVED_SIZE = 64 };
-/* The note "keep_old" has this text while the directory holds the only copy of its WAL past the fork. */
+/* The text of the state file "keep_old" while the data directory has the only copy of its diverged WAL. */
 #define NOT_KEPT "its WAL was not put aside\n"
 
 bool pg_clone_old_is_precious(struct hand *h)
@@ -37,7 +37,7 @@ static void format_saved(char out[static SAVED_SIZE], const struct pg_control *c
 bool pg_clone_note_saved(struct hand *h, const struct pg_fork *fork)
 {
     char text[SAVED_SIZE];
-    struct pg_control control; /* Read it again, because pg_rewind may have run crash recovery. */
+    struct pg_control control; /* pg_control is read afresh, because pg_rewind may have run crash recovery. */
     if (fork->same_timeline)
         return true;
     if (!pg_process_control(h, &control, NULL))
@@ -46,8 +46,8 @@ bool pg_clone_note_saved(struct hand *h, const struct pg_fork *fork)
     return pg_process_note(h, PG_CLONE_WAL_SAVED, text);
 }
 
-/* Tells whether an earlier rewind has saved the WAL past this fork.  Its note is outdated if another failover has moved
- * the fork, or if the server has run since.  Older versions of pgmesh record only the timeline. */
+/* Tells whether an earlier rewind has saved our diverged WAL.  Its record in state_dir is outdated if another failover
+ * has moved the fork point, or if the server has run since.  Older versions of pgmesh record only the timeline. */
 static bool is_noted_saved(struct hand *h, const struct pg_control *control, const struct pg_fork *fork)
 {
     char noted[SAVED_SIZE], now[SAVED_SIZE];
@@ -83,11 +83,11 @@ struct pg_clone_old pg_clone_old_judge(struct hand *h, const struct hand_member 
     bool known = pg_process_control(h, &control, NULL) &&
                  pg_diverged_fork(h, from, &control, &fork, text, sizeof text);
     o.ours = known && fork.same_cluster;
-    /* A rewind that failed before it wrote anything has saved the WAL past the fork. */
+    /* An earlier rewind may have saved our diverged WAL, and then failed before it changed the directory. */
     bool saved = o.ours && is_noted_saved(h, &control, &fork);
     if (o.ours && !o.torn && !saved && !fork.same_timeline)
         pg_diverged_measure(h, &control, &fork);
-    /* After an interrupted rewind the directory cannot be examined, so only the note "keep_old" decides. */
+    /* After an interrupted rewind the directory cannot be examined, so the state file "keep_old" alone decides. */
     if (!o.torn && !saved)
         o.keep = o.keep || !known || pg_diverged_matters(h, &control, &fork) ||
                  pg_wal_trust_ran_alone(h, &control) || has_own_wal(h, from);

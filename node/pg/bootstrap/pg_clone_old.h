@@ -7,14 +7,14 @@
 
 #include <stdbool.h>
 
-/* The note that says which WAL is in DATA.diverged: its timeline, the fork, and the position in pg_control. */
+/* This state file identifies the WAL saved in DATA.diverged by its timeline, fork point and pg_control position. */
 #define PG_CLONE_WAL_SAVED "wal_saved"
 
-/* The note "keep_old" has this text once the directory has been kept.  After a downgrade, pgmesh 0.1 would remove
- * DATA.old if there were no such note. */
+/* The text of the state file "keep_old" once the old directory has been kept as DATA.old.  The file must stay, because
+ * after a downgrade pgmesh 0.1 would remove DATA.old without it. */
 #define PG_CLONE_OLD_KEPT  "DATA.old is the operator's\n"
-/* This note says that a clone was refused, because the data directory has WAL that the cluster lacks, and cannot be
- * renamed to preserve it. */
+/* This state file records that a clone was refused, because the data directory has WAL that the cluster lacks, and
+ * cannot be renamed to preserve it. */
 #define PG_CLONE_UNIQUE    "unique"
 
 struct hand;
@@ -22,18 +22,18 @@ struct hand_member;
 struct pg_fork;
 
 struct pg_clone_old {
-    bool ours;   /* It belongs to this cluster. */
+    bool ours;   /* The old data directory belongs to this cluster. */
     bool torn;   /* A rewind of it was interrupted. */
     bool keep;   /* It may have data that the cluster lacks. */
-    bool serves; /* A standby can continue with it. */
+    bool serves; /* The standby can still run on it if the clone fails. */
 };
 
 struct pg_clone_old pg_clone_old_judge(struct hand *h, const struct hand_member *from);
-/* Sets or clears the note that the diverged WAL could not be saved.  While it is set, a clone keeps the old
- * directory. */
+/* Records in state_dir whether the data directory has diverged WAL that could not be saved.  If it has, a clone keeps
+ * the old directory. */
 bool pg_clone_note_precious(struct hand *h, bool precious);
 bool pg_clone_old_is_precious(struct hand *h);
-/* Notes that the WAL past the fork is in DATA.diverged, so that a clone need not keep the old directory. */
+/* Records that our diverged WAL is saved in DATA.diverged, so that a clone need not keep the old directory. */
 bool pg_clone_note_saved(struct hand *h, const struct pg_fork *fork);
 
 #endif

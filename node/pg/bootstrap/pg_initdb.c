@@ -13,8 +13,8 @@
 #include "node/pg/server/pg_version.h"
 
 #define NO_CHECKSUMS "--no-data-checksums"
-/* Small segments make a failover faster.  A promotion copies the current segment, and each standby requests
- * it again from its first byte, which takes about 50 ms more with PostgreSQL's 16 MB. */
+/* 4 MB WAL segments make a failover faster.  A promotion copies the current segment, and each standby requests it again
+ * from its first byte, which takes about 50 ms more with PostgreSQL's 16 MB. */
 #define SEGMENTS     "--wal-segsize=4"
 enum { FIRST_WITH_CHECKSUMS = 18 };
 

@@ -74,7 +74,8 @@ static int run_long(struct hand *h)
     static const char *const nothing_more[] = {NULL};
     run.environment = nothing_more;
     run.in_fence = true;
-    run.lasting = h->goal.kind != GOAL_UPGRADE; /* A failover interrupts "pgmesh restore". */
+    /* During "pgmesh restore" (GOAL_UPGRADE), a failover must be able to interrupt the command. */
+    run.lasting = h->goal.kind != GOAL_UPGRADE;
     return pg_run(h, &run);
 }
 
@@ -318,7 +319,7 @@ static bool replay_wal(struct pg_restore_job *r)
                                    to,
                                    timeline,
                                    r->own_wal ? "--restore_command=false" : NULL,
-                                   "--wal_keep_size=2000000", /* Old data may have WAL not yet archived. */
+                                   "--wal_keep_size=2000000", /* Keep WAL, which may not be archived yet. */
                                    NULL}};
     tell(r->h, true, r->own_wal ? "preparing the data from before the restore" : "replaying the WAL archive",
          "");
@@ -361,8 +362,9 @@ static bool put_in_place(struct pg_restore_job *r, bool keep)
            fail_restore(r, "could not move the restored data to \"%s\": %s", r->copy.root, strerror(errno));
 }
 
-/* The targets of links that the restore tool created are left alone, because they may be the backup itself.  But what a
- * failed replay has written into a new tablespace is removed, because the next replay may stop earlier.
+/* Removes the pg_wal and tablespace links of a restored directory.  The targets of links that the restore tool created
+ * are left alone, because they may be the backup itself.  But what a failed replay has written into a new tablespace is
+ * removed, because the next replay may stop earlier.
  *
  * If the old data directory links to the same tablespace, prepare_replay() has checked that it has no files there.  Any
  * other location may be in use by another server, so only directories created after the replay began are removed.  In a
@@ -418,7 +420,8 @@ bool pg_restore_backup_fetch(struct pg_restore_job *r)
 
 bool pg_restore_backup_replay(struct pg_restore_job *r, struct pg_control *control)
 {
-    /* Within a cluster, the server has run since the backup was fetched, and may have created a tablespace. */
+    /* In a restore within a running cluster (r->timeline != 0), repeat the checks of prepare_replay(), because the
+     * server may have created a tablespace since the backup was fetched. */
     if ((r->timeline != 0 && !prepare_replay(r)) || !replay_wal(r))
         return false;
     last_named(r->commit, LAST_COMMIT);

@@ -32,10 +32,10 @@ enum {
     CHECKPOINT_MS = 120000,
     AGAIN_MS = 1000,
     TRIES = 8,
-    ORDER_MS = 250, /* how long we wait for the core to request a rewind */
+    ORDER_MS = 250, /* how long we wait for the consensus core to request a rewind */
     HELD_MAX = 512,
     MARGIN_MB =
-        512 /* A clone needs more disk space than a rewind, so it must save at least this much work. */
+        512 /* A clone replaces a rewind only if it saves copying this much, as it needs more disk space. */
 };
 
 static struct pg_run run; /* used only by the worker thread */
@@ -68,7 +68,7 @@ static lsn_t find_wal_end(struct hand *h, const struct pg_sample *s)
 }
 
 /* Saves the end of the WAL in state_dir.  Otherwise a restarted agent would report only the last checkpoint, and the
- * core would turn the requested rewind into a clone. */
+ * consensus core would turn the requested rewind into a clone. */
 static void note_wal_end(struct hand *h, const struct pg_sample *s, lsn_t end)
 {
     char text[64];
@@ -89,8 +89,8 @@ bool pg_rewind_await_order(struct hand *h)
         return false;
     note_wal_end(h, &s, end);
     hand_edit(h);
-    /* Set the replay position too, because the core uses it for a delayed standby.  A primary has applied all its
-     * WAL. */
+    /* Report the end of the WAL as the replay position too, because the consensus core uses that position for a delayed
+     * standby.  This server was a primary, so it has applied all its WAL. */
     h->sample.lsn = h->sample.replay_lsn = end;
     hand_post(h);
     return !wait_ms(h, ORDER_MS);
@@ -179,7 +179,7 @@ static enum pg_outcome skip_rewind(struct hand *h, const char *why, bool may_rew
 
 static enum pg_outcome try_clone(struct hand *h, const struct pg_fork *fork, const char *why)
 {
-    pg_clone_note_saved(h, fork); /* Without the note, the clone keeps the old directory. */
+    pg_clone_note_saved(h, fork); /* Unless this is recorded, the clone keeps the old directory. */
     enum pg_outcome o = skip_rewind(h, why, true);
     pg_process_note(h, PG_CLONE_WAL_SAVED, NULL);
     if (hand_phase_now(h) == PG_BUSY)
@@ -189,8 +189,8 @@ static enum pg_outcome try_clone(struct hand *h, const struct pg_fork *fork, con
 
 /* ---- the WAL that is replayed after a rewind ---- */
 
-/* pg_rewind removes the segments that the source no longer has, including those between the redo point of the last
- * checkpoint and its record, where recovery must begin.  So the segments before the fork are held open meanwhile. */
+/* The WAL segments from our last redo point up to the fork, which we keep open during pg_rewind to copy them back
+ * afterwards.  pg_rewind removes segments that the source no longer has, although recovery must begin in them. */
 struct held_wal {
     int n;
     struct {

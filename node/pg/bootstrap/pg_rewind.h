@@ -14,8 +14,9 @@
 
 struct hand;
 
-/* Reports where the WAL of a crashed former primary ends, and waits briefly for the core to request a rewind.  The core
- * would otherwise learn that position only after all that WAL was replayed.  Returns true if a new goal has arrived. */
+/* Reports where the WAL of a crashed former primary ends, and waits briefly for the consensus core to request a rewind.
+ * The core would otherwise learn that position only after all that WAL was replayed.  Returns true if a new target
+ * state (h->goal) has arrived. */
 bool pg_rewind_await_order(struct hand *h);
 enum pg_outcome pg_rewind_directory(struct hand *h);
 

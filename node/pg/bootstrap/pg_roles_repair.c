@@ -16,7 +16,8 @@ enum {
     /* The repair is rarely needed, so it waits this long after a promotion rather than delay the failover. */
     SETTLED_MS = 1000,
     CHECK_EVERY_MS = 5000,
-    SUSPICION_EVERY_MS = 30000 /* limits repairs after refused logins, which may have other causes */
+    /* A refused login triggers a repair at most this often, because it may have other causes. */
+    SUSPICION_EVERY_MS = 30000
 };
 
 /* pgmesh_observer is left out because a failover does not need it, so a DBA may keep it locked for a while. */
@@ -98,7 +99,7 @@ void pg_roles_repair(struct hand *h)
 {
     struct problem why = {0};
 
-    /* Suspect the roles when a standby disconnects, because is_locked_out() cannot see a changed password. */
+    /* A standby that disconnects may mean that a role's password was changed, which is_locked_out() cannot see. */
     pthread_mutex_lock(&h->lock);
     unsigned standbys = h->sample.n_standbys;
     pthread_mutex_unlock(&h->lock);

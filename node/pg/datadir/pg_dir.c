@@ -58,8 +58,8 @@ static bool is_fixed(const char *root)
 
 static bool is_vacant(const char *path);
 
-/* Chooses a name among NAME, NAME.2 and so on, where NAME is c->root plus `suffix`.  It takes the directory that
- * `mark` identifies as pgmesh's own, or else the first free name.  Any other directory belongs to someone else. */
+/* Chooses a name among NAME, NAME.2 and so on, where NAME is c->root plus `suffix`.  Prefers the directory that the
+ * state file `mark` records as pgmesh's own, and otherwise takes the first free name.  Others are not ours to use. */
 static void choose_name(const struct pg_dir_copy *c, const char *suffix, const char *mark,
                         char out[static PG_DIR_PATH])
 {
@@ -282,8 +282,8 @@ static bool remove_server(const struct pg_used *used, const char *path, int64_t 
     return pg_remove_unused(used, path);
 }
 
-/* Removes a directory if pgmesh has marked it.  The mark is cleared even if that fails, and what remains is
- * left to the operator. */
+/* Removes a directory if the state file `mark` records it as pgmesh's own.  The record is cleared even if the removal
+ * fails, and what remains is left to the operator. */
 static bool remove_marked(const struct pg_dir_copy *c, const char *mark, const char *path)
 {
     if (access(path, F_OK) < 0 || !is_ours(c, mark, path))
@@ -552,8 +552,8 @@ static void *remove_dropped(void *copy)
     return NULL;
 }
 
-/* Warns once about a DATA.old.drop without our mark.  An older version may have left it, but that cannot be
- * proven, so it is not removed. */
+/* Warns once about a DATA.old.drop that is not recorded as pgmesh's own.  An older version may have left it, but that
+ * cannot be proven, so it is not removed. */
 static void report_unmarked(const struct pg_dir_copy *c)
 {
     static bool told;

@@ -45,7 +45,7 @@ struct pg_dir_copy {
     char state_dir[FILE_PATH_SIZE], data_dir[FILE_PATH_SIZE]; /* as configured */
     int n_spaces;
     char spaces[PG_DIR_SPACES][PG_DIR_PATH]; /* the clone's directory for each tablespace */
-    struct pg_dir_inner { /* the final location of a tablespace inside the data directory, or "" */
+    struct pg_dir_inner { /* for each tablespace, its final location if inside the data directory, or "" */
         uint32_t oid;
         char location[PG_DIR_PATH];
     } inner[PG_DIR_SPACES];
@@ -64,7 +64,7 @@ bool pg_dir_is_empty(struct hand *h);
 /* Tells whether the data directory cannot be renamed, and so cannot be kept beside a clone. */
 bool pg_dir_is_fixed(struct hand *h);
 
-/* Tells whether there is a DATA.new that pgmesh has not marked, and puts its path into `out`. */
+/* Tells whether there is a DATA.new that is not recorded as pgmesh's own, and puts its path into `out`. */
 bool pg_dir_find_foreign(struct hand *h, char out[static PG_DIR_PATH]);
 /* Marks the directory at `path` as the clone, which allows pgmesh to remove it.  Call this before renaming it
  * to c->fresh, or after a command has recreated it.  NULL clears the mark. */
@@ -94,7 +94,7 @@ bool pg_dir_is_between(struct hand *h);
 /* Finishes a swap that was interrupted.  Returns true if the clone is now in place, and its directory id in
  * *id. */
 bool pg_dir_resume(struct hand *h, dir_id *id);
-/* Gives up a swap whose directories are both gone.  Returns false if either still exists. */
+/* Abandons an interrupted swap if both the old and the new directory are gone.  Returns false if either exists. */
 bool pg_dir_abandon_swap(struct hand *h);
 
 /* Removes a clone that was not completed. */

@@ -36,7 +36,7 @@ bool pg_dir_sync_server(const char *data_dir)
     return ok;
 }
 
-/* pg_upgrade writes into tablespaces that `c` does not list, so the links are followed as well. */
+/* Flushes the clone.  We also follow its tablespace links, as pg_upgrade writes into some that `c` does not list. */
 bool pg_dir_sync(const struct pg_dir_copy *c)
 {
     bool ok = pg_dir_sync_server(c->fresh) && (!c->wal[0] || sync_file_system(c->wal));

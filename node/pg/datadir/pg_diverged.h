@@ -20,8 +20,8 @@ struct pg_control;
 /* The point at which our WAL and another member's diverged. */
 struct pg_fork {
     uint32_t timeline, ancestor; /* our newest timeline, and the newest that both share */
-    lsn_t at;                    /* the fork, or 0 if there is none or it is unknown */
-    lsn_t began;                 /* where `timeline` began, if it is not the ancestor */
+    lsn_t at;                    /* the LSN at which they diverged, or 0 if there is none or it is unknown */
+    lsn_t began;                 /* the LSN at which `timeline` began, if it differs from `ancestor` */
     uint32_t theirs;             /* the other member's timeline */
     bool same_timeline, same_cluster;
 };

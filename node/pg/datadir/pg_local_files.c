@@ -16,8 +16,8 @@
 #include "node/pg/state/hand_state.h"
 #include "node/pg/server/pg_process.h"
 
-/* Configuration files and certificates are small.  A larger file is probably a dump, and copying it could fill the disk
- * of state_dir, where this member must be able to record its votes. */
+/* Limits on the host's files that we save.  Configuration files and certificates are small.  A larger file is probably
+ * a dump, and could fill the disk of state_dir, where this member must be able to record its votes. */
 enum { FILE_MAX = 1024 * 1024, TOTAL_MAX = 8 * 1024 * 1024, DEPTH_MAX = 4, SEARCH_MAX = 32 };
 
 /* ---- which files belong to the host -------------------------------------------------------------------- */

@@ -96,8 +96,8 @@ static struct node *add_node(struct pg_used *used, const struct stat *st)
     return &node[used->n++];
 }
 
-/* Fails the search, unless errno shows a path that PostgreSQL could not use either.  Any other error may hide
- * something that is in use. */
+/* Marks the search for files in use as failed, because the error in errno may hide one.  Errors that show a path that
+ * PostgreSQL could not use either are ignored. */
 static void note_error(struct pg_used *used)
 {
     if (errno != ENOENT && errno != ENOTDIR && errno != EACCES && errno != ELOOP)
@@ -267,8 +267,8 @@ bool pg_used_includes(const struct pg_used *used, const char *path)
     slash[1] = '\0';
     if (!realpath(parent, real))
         return true;
-    /* Check the ancestors, but stop at one that pgmesh has named.  Such a directory may lie inside one that is in
-     * use without being part of it. */
+    /* The path is also in use if it lies below a directory that is wholly in use.  Stop at an ancestor with one of
+     * pgmesh's own names, such as pgmesh-ID, which may lie inside such a directory without being part of it. */
     for (; (slash = strrchr(real, '/')); *slash = '\0') {
         if (stat(real, &st) < 0)
             return true;

@@ -34,7 +34,7 @@ bool pg_remove_is_own_name(const char *path);
  * the directory is renamed.  A NULL `path` clears it. */
 bool pg_remove_mark(const char *state_dir, const char *mark, const char *path);
 bool pg_remove_is_marked(const char *state_dir, const char *mark, const char *path);
-/* Tells whether `mark` has ever been set or cleared.  Older versions of pgmesh do neither. */
+/* Tells whether the state file `mark` has ever been set or cleared, which older versions of pgmesh never do. */
 bool pg_remove_knows_mark(const char *state_dir, const char *mark);
 
 /* Returns a file's creation time in nanoseconds, or 0 if the file system does not record it. */

@@ -20,8 +20,8 @@
 struct hand;
 
 struct pg_stamp_finding {
-    dir_id dir;   /* the directory id in the last stamp, or 0 if there is none */
-    bool running; /* the server was running at the last stamp */
+    dir_id dir;   /* the data directory's id when the counter was last written, or 0 if it never was */
+    bool running; /* the server was running when the counter was last written */
     bool stale;   /* the directory may lack WAL that it had under that id */
     bool unknown; /* the data or the WAL cannot be read now, perhaps because a volume is not mounted */
 };

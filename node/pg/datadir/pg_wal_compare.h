@@ -16,7 +16,7 @@ enum wal_match {
     WAL_UNANSWERED, /* The server did not answer, or is not yet the primary on h->goal.timeline. */
     WAL_PREFIX,
     WAL_DIVERGED, /* We have a record that the primary lacks, although it was on the same timeline there. */
-    WAL_INCOMPARABLE /* One side has no WAL there: it was removed, or lies beyond a fork. */
+    WAL_INCOMPARABLE /* One server has no WAL to compare: it was removed, or is past a timeline fork. */
 };
 
 /* Compares our last WAL records with the primary's, ignoring records that end after `limit`.  Only the worker

@@ -7,9 +7,10 @@ enum {
     MISSING_SEGMENTS_MAX = 64, /* the search gives up after this many missing segments in a row */
     SECTOR_BYTES = 512,        /* A write that is interrupted ends at a multiple of this. */
     ALIGNMENT = 8,
-    UNCOPIED_BYTES = 3, /* this many zeros in a broken record suggest an unfinished insertion */
+    UNCOPIED_BYTES = 3, /* this many zeros in a broken record suggest a crash while it was inserted */
     PREDECESSOR_BYTES = 65536,
-    TAIL_RECORDS = 16, /* several, so that one is likely to have a timestamp */
+    /* How many of the last records are compared between servers.  With several, one is likely to have a timestamp. */
+    TAIL_RECORDS = 16,
     TAIL_BYTES = 8192,
     COMMIT_BYTES_MAX = 1024, /* has_damaged_link() ignores longer commit records */
     BODY_PREFIX = 8,
@@ -199,7 +200,8 @@ static lsn_t find_damaged_record(struct wal_reader *r, lsn_t at)
     if (!wal_reader_is_linked(r, start, header.previous, at))
         return has_damaged_link(r, at, header) ? wal_reader_find_end(r, start, &header) : at;
     uint64_t stated = header.rmid == WAL_RM_XACT ? read_stated_length(r, start) : 0;
-    if (stated && stated != header.length) { /* One length is damaged; use the smaller valid one. */
+    /* The header and the body disagree on the record's length.  Use the smaller valid one. */
+    if (stated && stated != header.length) {
         if (stated < header.length || header.length < WAL_RECORD_HEADER)
             header.length = (uint32_t)stated;
         return wal_reader_find_end(r, start, &header);
@@ -213,7 +215,7 @@ static lsn_t find_damaged_record(struct wal_reader *r, lsn_t at)
     return wal_reader_find_end(r, start, &header);
 }
 
-/* Does the record after position `at`, which is not intact, extend beyond `received`? */
+/* Tells whether the broken record after position `at` extends beyond `received`, so only part of it has arrived. */
 static bool is_cut_short(struct wal_reader *r, lsn_t at, lsn_t received)
 {
     struct wal_header header;

@@ -85,7 +85,7 @@ static bool read_page(struct wal_reader *r, uint32_t timeline, lsn_t page, uint8
     return header.address == page;
 }
 
-/* Reads a page from the right timeline's file, and applies the overlay.  The segment that contains a timeline switch
+/* Reads a page from the right timeline's file, or from r->overlay in memory.  The segment with a timeline switch
  * exists under both timelines' names, and either copy may be incomplete.  Pages before the switch may come from
  * either file; the page of the switch and later ones must come from the newer timeline's. */
 static void fetch_page(struct wal_reader *r, lsn_t page, uint8_t *out, size_t n)
@@ -208,11 +208,12 @@ bool wal_reader_is_linked(struct wal_reader *r, lsn_t start, lsn_t previous, lsn
     struct wal_header before;
     if (previous == 0 || previous >= start || previous % sizeof(uint64_t) != 0)
         return false;
-    if (previous >= start - start % r->page_bytes) /* A stale record would point to an earlier page. */
+    /* An xl_prev on the same page is accepted, because a leftover record would point to an earlier page. */
+    if (previous >= start - start % r->page_bytes)
         return true;
     if (previous < known && start != wal_reader_skip_header(r, known))
         return false;
-    if (previous < known && !wal_reader_is_current(r, previous)) /* That segment has been removed. */
+    if (previous < known && !wal_reader_is_current(r, previous)) /* The previous record's segment is gone. */
         return start - previous < r->segment_bytes && start % r->segment_bytes < r->page_bytes;
     wal_reader_copy(r, previous, &before, sizeof before);
     bool fits = before.length <= start - previous;

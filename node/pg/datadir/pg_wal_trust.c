@@ -26,7 +26,7 @@ static struct wal_role find_role(struct hand *h)
     struct wal_role role = {0};
     pthread_mutex_lock(&h->lock);
     bool serves = h->goal.system_id != 0 && h->goal.dir != 0;
-    /* lsn and replay_lsn are equal once the monitoring thread has read the primary's own flush position. */
+    /* Record a primary only once the monitoring thread has read its flush position, making lsn equal replay_lsn. */
     if (serves && s->phase == PG_PRIMARY && s->timeline == h->goal.timeline && s->lsn == s->replay_lsn)
         role = (struct wal_role){true, h->goal.dir, s->timeline, s->lsn};
     else if (serves && s->phase == PG_RECOVERY && h->goal.kind == GOAL_FOLLOW)
@@ -83,8 +83,8 @@ static void report_distrust(struct hand *h, dir_id id)
     hand_post(h);
 }
 
-/* Marks the data directory as distrusted.  Even if the state file cannot be written, the core withdraws the
- * directory's id, so no failover relies on the WAL position that this server reports. */
+/* Marks the data directory as distrusted (pg_wal_trust.h).  Even if the state file cannot be written, the consensus
+ * core withdraws the directory's id, so no failover relies on the WAL position that this server reports. */
 static void distrust(struct hand *h, const char *why)
 {
     char text[NOTE_SIZE];
@@ -115,7 +115,7 @@ void pg_wal_trust_keep(struct hand *h)
     const struct pg_sample seen = hand_sample(h);
     if (h->postmaster)
         h->content.examined = false;
-    /* If a failover has elected this directory under its new id, its WAL is now the cluster's WAL. */
+    /* A distrusted directory is trusted again if a failover elects it under a new id: its WAL is then the cluster's. */
     bool elected = h->goal.kind == GOAL_PROMOTE && h->goal.dir != seen.distrusted;
     bool outdated = h->dir_done != h->content.dir_done || elected;
     if (outdated && (seen.distrusted || seen.diverged_term) && pg_process_note(h, DISTRUST_NOTE, NULL))
@@ -163,8 +163,8 @@ static void examine_primary(struct hand *h, const struct pg_control *control, ls
                   why);
 }
 
-/* A standby that was promoted would be on a new timeline.  This function detects one that was started without
- * standby.signal, which keeps its timeline. */
+/* Detects a standby that somebody started as a primary by removing standby.signal.  Unlike a promoted standby, such a
+ * server keeps its timeline. */
 bool pg_wal_trust_ran_alone(struct hand *h, const struct pg_control *control)
 {
     const struct wal_role role = read_role(h);

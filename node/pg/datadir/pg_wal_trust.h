@@ -18,8 +18,8 @@ struct pg_control;
 /* The role in which the server was last seen running.  It is saved in the state file hand.wal. */
 struct wal_role {
     bool primary;
-    dir_id dir;        /* a primary's directory id; for a standby, whose id may change, h->dir_done */
-    uint32_t timeline; /* 0: nothing is known */
+    dir_id dir;        /* the data directory's id; for a standby, the id from its last clone or rewind */
+    uint32_t timeline; /* the server's timeline, or 0 if no role is known */
     lsn_t flushed;     /* a primary's WAL flush position */
 };
 

@@ -16,7 +16,8 @@ enum {
     WATCH_GAP_MS = 5000,
     PROOF_MS = 10000,
     NOTE_SIZE = 64,
-    /* Skip timeline numbers, so that a later promotion among the source's servers does not reuse ours. */
+    /* The promotion skips this many timeline numbers, so that a later failover in the old cluster does not reuse
+     * ours. */
     TIMELINES_SKIPPED = 16,
     CHECKPOINT_BYTES_MAX = 256,
     RECORD_ALIGNMENT = 8,
@@ -235,7 +236,7 @@ const char *pg_cutover_begin(struct follower *f)
         return refusal;
     if (doubt && (!h->goal.cutover_with_loss || f->source.verdict == SOURCE_PRIMARY))
         return doubt;
-    /* A command that allows data loss does not wait for the source to stop, so it never counts as proven. */
+    /* A cutover that accepts data loss does not wait for the source to stop, so we cannot prove we have all WAL. */
     bool proven = !h->goal.cutover_with_loss;
     if ((refusal = prepare_promotion(f, proven)) != NULL || (refusal = request_promotion(h)) != NULL) {
         /* Kill the server.  start_standby() undoes the preparations before it starts the server again. */

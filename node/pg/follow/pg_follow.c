@@ -30,7 +30,7 @@ enum {
     TICK_MS = 100,
     QUICK_MS = 5,
     PROBE_MS = 1000,
-    EAGER_MS = 10000, /* how long the source is probed at every tick after replay has stopped */
+    EAGER_MS = 10000, /* after replay stops, we probe the source at every tick for this long */
     ASK_MS = 3000,
     STALLED_MS = 3000,
     RETRY_MS = 2000,
@@ -142,7 +142,7 @@ static bool clone_source(struct follower *f, char why[static PG_DETAIL_SIZE])
     }
     if (!pg_copy_prepare(h, &copy, &source, is_first ? 0 : PG_DIR_OURS, places, why))
         return false;
-    /* Set `lasting`, or every change of the lease would interrupt the clone, although a clone needs no lease. */
+    /* `lasting` keeps changes of the primary's lease from interrupting the clone, which needs no lease. */
     run = (struct pg_run){.progress = show_copy, .environment = no_more, .lasting = true};
     if (pg_copy_fetch(h, &copy, &source, f->source.conninfo, &run) != 0) {
         problem_fact(&problem, "%s", pg_run_first_error(&run));
@@ -182,7 +182,7 @@ static bool may_copy(struct follower *f, bool from_backup)
     return false;
 }
 
-/* Clones the source or restores the backup.  When replacing a copy we prefer to clone: the backup may be unusable. */
+/* Clones the source or restores the backup.  To replace existing data we prefer a clone, as the backup may be bad. */
 static void copy_source(struct follower *f)
 {
     struct hand *h = f->h;
@@ -280,7 +280,7 @@ static void close_session(struct follower *f)
     f->local.known = f->local.streaming = f->local.paused = false;
 }
 
-/* shares_archive detects the source's archive command: one set by a file in the data directory, except pgmesh.conf. */
+/* Queries our standby.  shares_archive tells whether it took over the source's archive command with the data. */
 static const char POSITION_SQL[] =
     "SELECT pg_is_in_recovery() AS recovery, pg_last_wal_receive_lsn() AS received, pg_last_wal_replay_lsn() AS replayed,"
     " date_trunc('second', pg_last_xact_replay_timestamp()) AS replayed_at,"

@@ -38,7 +38,7 @@ struct follower {
     instant watched_at;
     instant answered; /* when the source last answered, if only to say that it is shutting down */
 
-    uint32_t order; /* the last cutover command that was handled */
+    uint32_t order; /* identifies the operator's last cutover command that was handled */
     bool promoting;
     struct pg_following report;
 };

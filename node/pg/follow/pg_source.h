@@ -35,7 +35,7 @@ struct source {
     uint32_t timeline;
     lsn_t flushed;
     int major;
-    bool counts_us;            /* synchronous_standby_names on the source would match our name. */
+    bool counts_us;            /* the source's synchronous_standby_names would match our standby's name */
     uint32_t standby_timeline; /* These two give the end of the host's WAL if it is a standby. */
     lsn_t standby_lsn;
 };

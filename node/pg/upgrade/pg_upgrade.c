@@ -34,7 +34,7 @@
 
 enum { CHECKSUMS_DEFAULT = 18, KILL_WAIT_MS = 5000 };
 
-/* ---- cleaning up (the "note" records the progress; see pg_upgrade_note.h) ------------------------------ */
+/* ---- cleaning up after an unfinished upgrade ---- */
 
 /* Restores the old cluster's pg_control, which pg_upgrade --link renames so that nobody starts both clusters.
  * This is safe because the new cluster has not been put into service, so the linked files are unchanged. */
@@ -284,8 +284,8 @@ static bool fetch_backup(struct hand *h, const struct pg_upgrade_wish *w, struct
     if (!make_room(h, n, &c, err) ||
         !pg_restore_prepare(h, &w->restore, &c, w->forget, &n->timeline, found, err))
         return false;
-    /* Identify the restored data by n->id.  It cannot equal a real system identifier, whose upper half is a Unix
-     * time. */
+    /* A restore keeps PostgreSQL's system identifier, so we identify the restored data by n->id instead.  That cannot
+     * equal a real system identifier, whose upper half is a Unix time. */
     n->system_id = n->id;
     return save_note(h, n, err);
 }

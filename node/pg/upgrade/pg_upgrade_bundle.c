@@ -21,7 +21,7 @@
 #include "node/pg/upgrade/pg_upgrade_program.h"
 #include "node/pg/upgrade/pg_upgrade_server.h"
 
-/* CHECKPOINTS_MS is the limit for all standbys together, because the cluster accepts no writes while we wait. */
+/* CHECKPOINTS_MS limits the total wait for the standbys' restartpoints, as the cluster accepts no writes meanwhile. */
 enum { CONNECT_MS = 2000, CHECKPOINTS_MS = 5000, ASK_MS = 1000, EXPIRY_S = 3600 };
 
 /* A standby has this file if it could keep its old data directory through an upgrade.  The file is empty if the

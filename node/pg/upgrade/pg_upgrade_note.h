@@ -18,12 +18,12 @@ struct pg_upgrade_note {
     enum pg_upgrade_how how;
     enum note_step step;
     uint64_t system_id;     /* the system identifier of the new data */
-    dir_id id;              /* part of the names of the new directories on other disks */
-    char kept[PG_DIR_PATH]; /* BACK: the original path of the old data */
-    unsigned tables;        /* COPY, LINK: the number of tables that pg_upgrade will lock */
-    bool no_rollback;       /* COPY, LINK: as in struct pg_upgrade_wish */
-    uint32_t timeline;      /* RESTORE: the timeline to replay */
-    char to[48];            /* RESTORE: the recovery target */
+    dir_id id;              /* the ID in pgmesh-ID, the name of the new WAL and tablespace directories */
+    char kept[PG_DIR_PATH]; /* for a rollback: the original path of the old data */
+    unsigned tables;        /* for an upgrade: the number of tables that pg_upgrade will lock */
+    bool no_rollback;       /* for an upgrade: no standby has to keep the old data for a rollback */
+    uint32_t timeline;      /* for a restore: the timeline to replay */
+    char to[48];            /* for a restore: the recovery target */
 };
 
 bool pg_upgrade_note_write(struct hand *h, const struct pg_upgrade_note *n);

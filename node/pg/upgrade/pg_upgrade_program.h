@@ -13,8 +13,8 @@ struct pg_trial_folder;
 
 /* PG_UPGRADE_FIRST_WITH_ORIGINS is the first major version that has max_active_replication_origins. */
 enum { PG_UPGRADE_OPTIONS = 2048, PG_UPGRADE_FIRST_WITH_ORIGINS = 18 };
-/* Both servers run without the host's configuration file, which may be outside the data directory, or may
- * name the other version's directories. */
+/* The two servers that pg_upgrade starts run without the host's configuration file, which may be outside the data
+ * directory, or may name the other version's directories. */
 #define PG_UPGRADE_NO_CONF "config_file=/dev/null"
 
 /* The versions, paths and options for a run of pg_upgrade. */

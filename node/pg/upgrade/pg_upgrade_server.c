@@ -72,7 +72,7 @@ static const char SLOTS[] = SERVER_FUNCTIONS
     "done <\"$work/databases\"\n"
     "stop fast\n";
 
-/* The script of pg_upgrade_server_prepare_standbys().  Its query selects the relations whose files pg_upgrade
+/* This script creates the standbys' slots.  Its query lists the relations whose files pg_upgrade
  * transfers, as pg_upgrade's get_rel_infos() does, but need not exclude invalid indexes, because the new cluster has
  * none.  PGOPTIONS keeps the settings of a database or role from affecting the query. */
 static const char STANDBYS[] = SERVER_FUNCTIONS
