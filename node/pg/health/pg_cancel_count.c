@@ -11,8 +11,8 @@ static bool ends_with(const char *text, const char *end, const char *suffix)
     return (size_t)(end - text) >= n && memcmp(end - n, suffix, n) == 0;
 }
 
-/* Tells whether the words at `at` begin a warning, rather than appear in a logged statement. 57P01 is the
- * code that the warning has when the session is terminated. */
+/* Tells whether the text at `at` is the start of a logged WARNING, and not part of a logged statement.  The warning has
+ * SQLSTATE 57P01 if the session is being terminated. */
 static bool begins_message(const char *text, const char *at)
 {
     static const char *const before[] = {"WARNING:  ",       "WARNING:  01000: ", "WARNING:  57P01: ",

@@ -9,11 +9,11 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* The maximum length of a warning, including the prefix that identifies it. */
+/* The maximum length in bytes of a log warning that we search for, including a prefix such as "WARNING:  ". */
 enum { PG_CANCEL_LONGEST = 96 };
 
-/* Counts the warnings, in stderr, csvlog or jsonlog format, that end after the first `known` bytes of
- * `text`. */
+/* Counts the warnings about a canceled wait in the log excerpt `text` (stderr, csvlog or jsonlog format).  Warnings
+ * that end within the first `known` bytes were counted earlier, and are skipped. */
 uint32_t pg_cancel_count(const char *text, size_t n, size_t known);
 /* Like pg_cancel_count(), but counts the warnings of the commit library (pgmesh_commit.so).  Each stands for a commit
  * that the library kept waiting despite a cancellation, and that therefore cannot be lost. */

@@ -66,7 +66,7 @@ static bool open_file(struct hand *h, struct pg_followed_log *f, const char *pat
     if (fd < 0 || fstat(fd, &st) < 0 || !S_ISREG(st.st_mode)) {
         if (fd >= 0)
             close(fd);
-        return missing && !collected; /* Our own log is missing only if no server has been started yet. */
+        return missing && !collected; /* postgresql.log is missing until the server's first start. */
     }
     *f = (struct pg_followed_log){.fd = fd, .inode = st.st_ino};
     snprintf(f->path, sizeof f->path, "%s", path);

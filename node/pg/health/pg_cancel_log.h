@@ -29,8 +29,8 @@ struct pg_cancel_log {
     uint32_t count;
     uint32_t held; /* commits that the commit library kept waiting despite a cancellation */
     uint32_t saved_count;
-    /* Points to the part of `count` that the core has durably recorded, or is NULL if nobody records it.  The offsets
-     * are saved only when the two are equal, because a restart would otherwise skip unrecorded warnings. */
+    /* Points to the number of warnings that the consensus core has saved to disk, or is NULL.  We save the read offsets
+     * only when that number equals `count`, because a restarted agent would otherwise skip unsaved warnings. */
     const _Atomic uint32_t *taken;
     bool behind;   /* a file could not be read to its end */
     bool unsaved;  /* an offset has moved since the last save */

@@ -4,7 +4,8 @@
 #include <string.h>
 
 enum {
-    /* A longer gap between two samples means that the primary itself stalled, and does not count in full. */
+    /* The most that one interval between samples adds to a commit's waiting time.  A longer interval means that the
+     * primary itself stalled, which is not the fault of a standby. */
     STEP_MAX_MS = 1000,
     NEAR_MS = 500
 };

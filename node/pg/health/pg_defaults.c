@@ -51,8 +51,8 @@ void pg_defaults_write_command(struct hand *h, struct pg_defaults *defaults,
              defaults->weak_from, defaults->weak_until ? defaults->weak_until : INT64_MAX);
 }
 
-/* Tells whether a role or database has a weak default, or had one when a session that is still open began.  The
- * beginning of that period is stored, because sessions outlive the agent. */
+/* Tells whether a role or database has a "weak" synchronous_commit, which does not wait for a standby's flush, or had
+ * one when a session that is still open began.  We save when that period began, because sessions outlive the agent. */
 static bool track_weak_override(struct hand *h, const PGresult *r, struct pg_defaults *defaults)
 {
     char text[32];
@@ -94,9 +94,9 @@ void pg_defaults_read(struct hand *h, const PGconn *session, const PGresult *r, 
     bool is_primary = hand_phase_now(h) == PG_PRIMARY;
     defaults->weak_commits =
         track_weak_override(h, r, defaults) || defaults->weak_server || weak_subscription;
-    /* A subscription is a risk while the primary still rejects applications (pg_admission.h).  pg_hba cannot keep an
-     * apply worker out, and a new worker confirms to its publisher all that it finds applied, even if no standby has
-     * it. */
+    /* A logical subscription is a risk while a new primary still rejects applications because its standbys lag
+     * (pg_admission.h).  pg_hba cannot keep the apply worker out, and a new worker confirms to its publisher all rows
+     * that it finds applied, even those that no standby has. */
     defaults->early_subscription = is_primary && h->closed && pg_conn_bool(r, 0, "subscribes");
     bool logged = pg_cancel_is_logged(pg_conn_text(r, 0, "log_to"), pg_conn_text(r, 0, "log_level"),
                                       pg_conn_text(r, 0, "log_locale"), getenv("LANG"));

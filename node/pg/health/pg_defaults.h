@@ -47,18 +47,18 @@ struct hand;
 
 struct pg_defaults {
     bool weak_server; /* the server's default synchronous_commit waits for no standby */
-    /* The server, a role, a database, a subscription or an open session has a weak default. */
+    /* The server, a role, a database, a subscription or an open session has a synchronous_commit that is too weak. */
     bool weak_commits;
     bool early_subscription; /* a subscription runs on a primary that is still closed to applications */
     bool cancels_logged;     /* every canceled wait for a standby can be found in the log */
     bool commit_library;     /* pgmesh_commit.so is loaded, so no such wait can be canceled */
 
-    /* A session keeps the default that its role or database had at login, so we track the period in which such a
-     * default was weak.  These are wall-clock times in seconds. */
+    /* A session keeps the synchronous_commit that its role or database had at login, so we track the period in which
+     * such a default did not wait for a standby's flush (was "weak").  These are wall-clock times in seconds. */
     int64_t safe_at;    /* when all role and database defaults were last seen to be safe */
     int64_t weak_from;  /* the start of the period, or 0 if no session can have a weak default */
     int64_t weak_until; /* the end of the period, or 0 if a weak default is still in force */
-    bool loaded;        /* an earlier agent's weak_from has been read */
+    bool loaded;        /* weak_from has been loaded from the state directory */
 };
 
 enum { PG_DEFAULTS_COMMAND_SIZE = 80 };

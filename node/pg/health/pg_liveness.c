@@ -15,7 +15,7 @@ enum {
     KEEP_EVERY_MS = 5000, /* how often a standby checks that it has a session ready for a promotion */
     FRESH_EVERY_MS = 3000,
     FRESH_AGAIN_MS = 1000,
-    FRESH_KNOCKS = 3, /* cheap connection tests between two full logins */
+    FRESH_KNOCKS = 3, /* how many connection tests without a login follow each full login */
     DEADLINE_MIN_MS = 250,
 };
 
@@ -78,8 +78,8 @@ void pg_liveness_note(struct hand *h, bool *ok, enum pg_conn_trouble trouble, ui
         h->halt.looks = 0;
         h->sample.halted = false;
     }
-    /* A refusal must not clear a failed write test, because a server that hangs also runs out of
-     * connections. */
+    /* A refused connection must not cancel an earlier failure of the write test, because a server that hangs also runs
+     * out of connections. */
     if (trouble == PG_CONN_REFUSED && ok == &h->writer_ok) {
         pthread_mutex_unlock(&h->lock);
         return;

@@ -13,7 +13,8 @@ struct pg_place {
     uint32_t received_on; /* the timeline being received, or 0 if there is no stream */
 };
 
-/* Tells whether the server must be asked for its timeline before this position can be used. */
+/* Tells whether we must query the standby's timeline before storing position `p` in `s`.  That is so if the position
+ * has moved and no WAL receiver shows its timeline. */
 bool pg_position_is_open(const struct pg_sample *s, const struct pg_place *p);
 /* Stores position `p` in `s`, unless its timeline is still unknown.  `told` means that s->timeline was read after the
  * position. */

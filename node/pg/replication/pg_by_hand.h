@@ -13,7 +13,8 @@
 
 struct hand;
 
-/* The probe calls this when `postmaster` has answered that it is not in recovery. */
+/* Detects a promotion outside pgmesh, and wakes the worker thread to handle it.  The status probe calls this when the
+ * server with process id `postmaster` has answered that it is not in recovery. */
 void pg_by_hand_observe(struct hand *h, pid_t postmaster);
 /* Detects a promotion that happened while no agent ran.  The worker calls this when a server first answers as
  * a primary. */

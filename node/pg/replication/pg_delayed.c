@@ -198,8 +198,8 @@ void pg_delayed_drop(struct hand *h)
 
 /* ---- a running server ---- */
 
-/* Waiting for the apply delay counts as halted, because the startup process checks for a pause before it
- * continues. */
+/* Asks whether replay has halted, and where.  Waiting for recovery_min_apply_delay counts as halted, because the
+ * startup process checks for a requested pause before it continues. */
 static const char HALTED_SQL[] =
     "SELECT pg_get_wal_replay_pause_state() = 'paused' OR wait_event = 'RecoveryApplyDelay' AS halted,"
     " pg_last_wal_replay_lsn() AS replayed FROM pg_stat_activity WHERE backend_type = 'startup'";

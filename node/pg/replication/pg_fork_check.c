@@ -34,8 +34,8 @@ static bool read_note(struct hand *h, struct pg_shortfall *out)
     return *at == '\n';
 }
 
-/* We do not fsync the state file here, because clients are waiting for the promotion.  If the check fails,
- * pg_fork_check_primary() writes the file again durably. */
+/* Saves the WAL position that the coming promotion must reach.  We do not fsync the file, because clients are waiting.
+ * If the new timeline begins too early, pg_fork_check_primary() writes the file again durably. */
 bool pg_fork_check_expect(struct hand *h, const struct pg_shortfall *expected)
 {
     char path[FILE_PATH_SIZE], text[NOTE_SIZE];

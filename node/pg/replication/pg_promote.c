@@ -98,9 +98,9 @@ uint32_t pg_promote_identify(struct hand *h)
     return timeline;
 }
 
-/* Checks that the goal's timeline is unused, and that replay has reached the position that this server reported in its
- * election (goal.certified).  Replay that has finished is always that far, because the position counts as received WAL.
- * Stuck replay passes only if an operator has accepted the loss of the WAL beyond it. */
+/* Checks before a promotion that the new timeline is unused, and that replay has reached the WAL position with which
+ * this server was elected (goal.certified).  Finished replay is always that far.  If replay is stuck before the end of
+ * the WAL, this passes only after an operator has accepted the loss of the rest. */
 static enum pg_outcome check_replay(struct hand *h, const struct pg_seal_proof *proof, uint32_t timeline)
 {
     uint32_t top = pg_process_timeline_max(h);
@@ -130,7 +130,7 @@ static enum pg_outcome prepare_promotion(struct hand *h)
     if (!pg_config_write(h, &s, &why))
         return hand_fail(h, "%s", why.fact);
     pg_process_reload(h);
-    pg_admission_close(h); /* Lock applications out early. pg_promote_signal() ends late logins. */
+    pg_admission_close(h); /* Reject applications now; pg_promote_signal() ends any that slip in. */
     enum pg_outcome o = pg_seal_prove(h, &proof);
     if (o != OUTCOME_REACHED)
         return o;
@@ -141,7 +141,7 @@ static enum pg_outcome prepare_promotion(struct hand *h)
     h->sample.timeline = timeline;
     h->sample.lsn = proof.end.lsn;
     pthread_mutex_unlock(&h->lock);
-    if (!h->seal.sessionless) /* Otherwise the slots are created once the server is the primary. */
+    if (!h->seal.sessionless) /* Without an SQL session, the slots are created after the promotion. */
         pg_slots_keep(h);
     pg_archive_doubt(h);
     pg_seal_view_signal(h, proof.startup, SIGCONT); /* A suspended startup process cannot promote. */

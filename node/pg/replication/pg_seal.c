@@ -17,15 +17,18 @@ enum {
     SLOW_POLL_MS = 10,
     SLOW_AFTER_MS = 500,
     DELAYED_POLL_MS = 200,
-    CONFIRM_MS = 4,       /* how long no WAL receiver must be seen, as one may be about to start */
-    EARLY_MS = 10,        /* If replay takes longer, we report the end of the WAL without waiting for it. */
-    STUCK_MS = 500,       /* time for a hundred attempts to read the next record */
-    RELOAD_MS = 500,      /* A reload that shows no effect by then has applied nothing. */
-    NO_SESSION_MS = 1500, /* A restart costs more than waiting this long for a session. */
+    CONFIRM_MS = 4,  /* how long the WAL receiver must stay absent before we trust that none is starting */
+    EARLY_MS = 10,   /* how long we wait for replay to finish before reporting the end of the WAL anyway */
+    STUCK_MS = 500,  /* Replay is stuck after failing this long (100 tries) to read the next record. */
+    RELOAD_MS = 500, /* If the WAL source is still set this long after a reload, the reload has failed. */
+    /* How long a standby may fail to answer queries before we cut off its WAL by restarting it without a WAL source.  A
+     * restart costs more than this wait. */
+    NO_SESSION_MS = 1500,
     STOPPED_MS = 200,
     KILL_MS = 2000,
     CALM_MS = 5000,
-    /* If no election has begun this long after we lost the primary, the primary is probably restarting. */
+    /* How long a standby that has lost its primary polls rapidly for WAL if no election begins.  After that the primary
+     * is probably just restarting, so pg_seal_calm() slows the polling to keep the log small. */
     CALM_FOLLOWING_MS = 500
 };
 
@@ -137,9 +140,9 @@ static enum pg_outcome restart_sealed(struct hand *h, const char *why)
     return pg_process_kill(h, KILL_MS) ? OUTCOME_AGAIN : OUTCOME_LATER;
 }
 
-/* Seals a standby that answers no query, by restarting it without a WAL source and reading pg_wal.  Waiting for a
- * session may not help, because a catalog lock that the failed primary held stays in force on a standby until its
- * promotion. */
+/* Stops a standby that answers no query from receiving WAL, by restarting it without a WAL source, and then finds the
+ * end of its WAL in pg_wal.  Waiting for a session may not help, because a catalog lock that the failed primary held
+ * stays in force on a standby until its promotion. */
 static enum pg_outcome prove_without_session(struct hand *h, struct pg_seal_proof *proof)
 {
     struct pg_seal_state *s = &h->seal;
@@ -410,8 +413,8 @@ enum pg_outcome pg_seal_standby(struct hand *h)
 
 /* ---- before and after ---- */
 
-/* We trust the timeline only while the standby streams, or if it is the one that we already know.  A server that has
- * just started reports the timeline of its last restart point, which may be an older one. */
+/* Remembers how much WAL the standby has received.  We trust the reported timeline only while the standby streams, or
+ * if we already know it, because a server that has just started reports that of its last restart point. */
 void pg_seal_note_received(struct hand *h)
 {
     pthread_mutex_lock(&h->lock);

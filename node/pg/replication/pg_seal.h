@@ -26,13 +26,14 @@ struct pg_seal_proof {
 /* Clears primary_conninfo and restore_command and reloads, even if the server is still starting.  Returns
  * OUTCOME_AGAIN on success. */
 enum pg_outcome pg_seal_cut(struct hand *h);
-/* Seals a running standby for GOAL_SEAL.  Sets h->sample.sealed as soon as the end of the WAL is known.  The goal is
- * reached when replay arrives at that position, and fails if it cannot. */
+/* Stops a running standby from receiving WAL (GOAL_SEAL).  Sets h->sample.sealed as soon as the end of its WAL is
+ * known.  The goal is reached when replay arrives at that position, and fails if it cannot. */
 enum pg_outcome pg_seal_standby(struct hand *h);
 /* Proves again before a promotion that the standby is sealed, and fills *proof.  The caller must have written a
  * configuration without a WAL source.  Returns OUTCOME_REACHED when replay is done or stuck. */
 enum pg_outcome pg_seal_prove(struct hand *h, struct pg_seal_proof *proof);
-/* Reports the end of the WAL from the files if a server that we restarted to seal it is slow to start, or fails to. */
+/* Reads the end of the WAL from pg_wal and reports it, if a standby that we restarted without a WAL source is slow to
+ * start, or fails to start. */
 void pg_seal_report_stopped(struct hand *h);
 
 /* Reads the WAL position of a running standby from its files into h->sample, for a server that accepts no session. */
@@ -40,7 +41,7 @@ void pg_seal_read_position(struct hand *h);
 
 /* Remembers how much WAL a streaming standby has received, because PostgreSQL forgets that at a restart. */
 void pg_seal_note_received(struct hand *h);
-/* Records whether the standby starts sealed.  Call this before each start. */
+/* Records whether the standby starts without a WAL source (`sealed`).  Call this before each start. */
 void pg_seal_note_start(struct hand *h, bool sealed);
 /* Resets the seal's state.  Call this before giving a running standby an upstream again.  If replay was stuck, this
  * stops the server and returns false, because PostgreSQL fetches unreadable WAL again only after a restart. */

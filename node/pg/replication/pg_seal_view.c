@@ -14,14 +14,14 @@
 enum {
     ASK_MS = 2000,
     BLOCKED_MS = 20,
-    PRESS_MS = 100, /* The WAL receiver should have exited by then. */
+    PRESS_MS = 100, /* how long the WAL receiver may take to exit before we signal it */
     PRESS_AGAIN_MS = 500,
     PRESS_HARD_MS = 3000,
-    RESTORE_MS = 300 /* how long a running restore_command may still take */
+    RESTORE_MS = 300 /* how long we wait for a running restore_command before killing it */
 };
 
-/* The view pg_stat_activity would lock pg_authid and pg_database, and pg_stat_wal_receiver hides a receiver
- * that is still connecting. */
+/* Reads the standby's WAL sources and replay state.  It avoids the view pg_stat_activity, which would lock pg_authid
+ * and pg_database, and pg_stat_wal_receiver, which hides a receiver that is still connecting. */
 static const char VIEW_SQL[] =
     "SET LOCAL lock_timeout = 500;"
     "WITH a AS (SELECT pid, backend_type, wait_event, wait_event_type FROM pg_stat_get_activity(NULL))"
@@ -81,7 +81,7 @@ void pg_seal_view_prepare(struct hand *h)
 bool pg_seal_view_identify(struct hand *h, uint32_t *timeline)
 {
     struct pg_control control = {0};
-    /* Free a replication connection if all are in use.  No standby needs to stream from a sealed server. */
+    /* Free a replication connection if all are in use.  No standby needs to stream from us during a failover. */
     if (!pg_conn_cache_walsender(h))
         terminate_sessions(h,
                            "backend_type = 'walsender' AND current_setting('max_wal_senders')::int"

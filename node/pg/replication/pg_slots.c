@@ -60,9 +60,9 @@ static bool abandon_slot(struct hand *h, int slots, const char *name, bool copie
     return dropped;
 }
 
-/* Waits briefly until a starting server accepts connections, so that the slot can be dropped before
- * PostgreSQL tries to synchronize it.  Otherwise that is retried only 10 s later.  The wait is bounded,
- * because after a crash the start may need WAL from the upstream. */
+/* Waits briefly until a starting standby accepts connections, so that we can drop its old logical slot before
+ * PostgreSQL tries to copy the primary's slot of that name.  A failed copy is retried only 10 s later.  The wait is
+ * bounded, because after a crash the start may need WAL from the upstream. */
 static void await_start(struct hand *h)
 {
     while (h->postmaster && hand_phase_now(h) == PG_STARTING && hand_ms_since(h->phase_since) < START_MS &&

@@ -95,7 +95,7 @@ static void keep_physical(struct hand *h, const PGresult *ours, const PGresult *
         lsn_t read = there < 0 ? 0 : pg_conn_lsn(theirs, there, "restart_lsn");
         if (row < 0)
             create_slot(h, name, false);
-        /* The slot's reader is connected here, and advances it. */
+        /* The slot's client is connected to this server, and advances the slot itself. */
         else if (pg_conn_bool(ours, row, "active"))
             continue;
         else if (pg_conn_bool(ours, row, "lost"))
@@ -195,8 +195,8 @@ static int count_own(const PGresult *slots)
     return n;
 }
 
-/* Lists the successor's synchronized slots.  A reload first wakes its synchronization, which otherwise sleeps
- * for up to 30 s when idle. */
+/* Lists the synchronized logical slots on the next primary.  A reload first wakes its slot synchronization worker,
+ * which otherwise sleeps for up to 30 s when idle. */
 static PGresult *ask_successor(struct hand *h, PGconn *to)
 {
     pg_conn_command(h, to, "SELECT pg_reload_conf()", ASK_MS, true);

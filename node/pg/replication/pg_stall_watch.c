@@ -11,7 +11,7 @@
 #include "node/pg/state/hand_state.h"
 
 enum {
-    /* Replay that has not advanced for this long is suspect, because a primary writes WAL several times a second. */
+    /* How long replay may stand still before we look for the cause.  A primary writes WAL several times a second. */
     LOOK_MS = 3000,
     TELL_MS = 5000,
     ASK_EVERY_MS = 1000,

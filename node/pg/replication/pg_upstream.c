@@ -19,9 +19,9 @@ enum {
     COMPARE_MOST_MS = 3000,
     RETRY_LEAST_MS = 20,
     RETRY_MOST_MS = 500,
-    GRACE_MS = 100, /* A receiver pauses briefly when it changes timelines. */
+    GRACE_MS = 100, /* how long streaming may pause, as at a timeline switch, before we recheck our WAL */
     ASK_MS = 1000,
-    SILENT_MS = 700 /* A primary writes WAL at least every 250 ms. */,
+    SILENT_MS = 700, /* The upstream counts as silent after this long; a primary writes WAL every 250 ms. */
     WAY_EVERY_MS = 500
 };
 

@@ -35,8 +35,8 @@ static void find_until(void *arg, const struct wal_file *f)
         u->end = f->place + 1;
 }
 
-/* The position is encoded in the name of an empty file.  If that file already exists we leave it alone, so that the
- * directory of a server that accepted no writes stays unchanged. */
+/* Records how far `timeline` is archived, in the name of an empty file in pg_wal.  If that file already exists we leave
+ * it alone, so that the directory of a server that accepted no writes stays unchanged. */
 void pg_archive_mark_write(struct hand *h, uint32_t timeline)
 {
     char folder[FILE_PATH_SIZE], name[sizeof WAL_ARCHIVED + WAL_NAME_SIZE];

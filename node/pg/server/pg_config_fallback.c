@@ -94,7 +94,7 @@ static void keep_accepted(struct hand *h, const char *text)
 {
     char path[FILE_PATH_SIZE], *kept = read_accepted(h);
     if ((!kept || strcmp(kept, text) != 0) && hand_path(path, h->config->state_dir, ACCEPTED))
-        /* A failure is tolerable, because the fallback then comments the rejected lines out. */
+        /* A failed write is tolerable: without this copy, we use the user's files minus the rejected lines. */
         file_replace(path, text, strlen(text), 0600, NULL);
     free(kept);
 }
@@ -160,7 +160,8 @@ char *pg_config_fallback_choose(struct hand *h, const struct pg_config_state *s)
     bool starts = h->postmaster == 0;
     check_files(h, s);
     bool refused = h->files.verdict == FILES_REFUSED || (starts && h->files.verdict == FILES_BAD_VALUE);
-    /* An ordinary start is allowed to fail, so that the operator sees the error. */
+    /* Replace rejected files for a reload, or for a start during a failover.  Any other start is allowed to fail, so
+     * that the operator sees the error. */
     bool replaces = refused && (!starts || s->sealed);
     if (replaces && !h->files.replaced)
         log_event(LOG_LEVEL_WARNING, "configuration_fallback",

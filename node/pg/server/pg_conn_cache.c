@@ -44,7 +44,7 @@ void *pg_conn_cache_walsender(struct hand *h)
     if (!h->walsender || PQstatus(h->walsender) == CONNECTION_OK)
         return h->walsender;
     h->walsender = pg_conn_finish(h, h->walsender, OPEN_MS, true, &trouble, NULL, 0);
-    if (trouble == PG_CONN_REFUSED) /* Only pg_conn_open() goes on to try the superuser. */
+    if (trouble == PG_CONN_REFUSED) /* Retry with pg_conn_open(), which falls back to the superuser. */
         h->walsender = pg_conn_open(h, PG_CONN_WALSENDER, NULL, OPEN_MS, true, &trouble, NULL, 0);
     return h->walsender;
 }

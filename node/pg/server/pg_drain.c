@@ -17,7 +17,7 @@
 
 enum {
     DRAIN_MS = 2000,
-    HOPELESS_MS = 5000, /* A transaction this old is unlikely to end in two more seconds. */
+    HOPELESS_MS = 5000, /* We do not wait for a transaction this old, as it is unlikely to end in DRAIN_MS. */
     LOGIN_MS = 1000,    /* We do not wait for a login that takes longer. */
     LAST_CALL_MS = 100,
     SUSPEND_MS = 100, /* how long a process may take to act on SIGSTOP */
@@ -28,7 +28,8 @@ enum {
     TITLE_SIZE = 512
 };
 
-/* Our own sessions may run as the superuser, so they are also excluded by application_name. */
+/* Lists the server's processes, and what each is doing.  pgmesh's own sessions do not count as clients; they may run as
+ * the superuser, so they are also recognized by application_name. */
 static const char SURVEY_SQL[] =
     "SELECT a.pid, a.state, (extract(epoch FROM now() - a.xact_start) * 1000)::bigint AS transaction_ms,"
     " c.pid IS NOT NULL AS is_client, a.state IS NULL OR a.state = 'starting' AS is_starting,"
@@ -238,8 +239,8 @@ void pg_drain_transactions(struct hand *h)
     while (hand_ms_since(h->checkpointed) < most)
         if (!watch_sessions(&d, HOPELESS_MS + hand_ms_since(began)))
             break;
-    /* Waiting for poolers may have used up the time limit while TLS sessions kept working, so give recent transactions
-     * a little longer. */
+    /* The wait for connection poolers to pause may have used up the time limit, while TLS sessions kept starting
+     * transactions.  Give such recent transactions a little longer. */
     while (hand_ms_since(began) < most / 4)
         if (!watch_sessions(&d, most / 4 + hand_ms_since(began)))
             break;

@@ -57,9 +57,9 @@ int pg_log_open(struct hand *h)
     return fd;
 }
 
-/* A running server can log without end, as a standby without a primary does, and fill the disk that holds pgmesh's own
- * state.  We copy and then truncate the log, so lines written in between are lost.  The server writes with O_APPEND, so
- * it continues at the new end. */
+/* Truncates the log if it is too large.  A standby without a primary, for example, logs without end, and could fill the
+ * disk that holds pgmesh's own state.  Lines written between our copy and the truncation are lost.  The server writes
+ * with O_APPEND, so it continues at the new end. */
 void pg_log_trim(struct hand *h)
 {
     char path[FILE_PATH_SIZE], old[FILE_PATH_SIZE + 4];
@@ -206,9 +206,9 @@ static const char *find_death(const char *text)
     return found;
 }
 
-/* If postmaster.pid remains, the postmaster itself was killed.  Otherwise we require a log message from the last
- * server that names the dead process.  The user controls the log's language, level and destination, so that message
- * may be missing, and we then return false. */
+/* Tells whether the server exited because a backend or background worker died.  If postmaster.pid remains, the
+ * postmaster itself was killed.  Otherwise the log must name the dead process.  The user's log settings may hide that
+ * message, and we then return false. */
 bool pg_log_blames_session(struct hand *h)
 {
     static char text[PG_LOG_NEWEST]; /* used only by the worker */

@@ -25,8 +25,8 @@ struct wal_file {
 bool wal_file_parse(struct wal_file *out, const char *name);
 /* Returns the position, as in struct wal_file, of the segment that contains `lsn`. */
 uint64_t wal_place(uint64_t lsn, uint32_t segment_bytes);
-/* Convert between a segment's position and its number.  Positions skip values, so only numbers are fit for
- * arithmetic. */
+/* Convert between a segment's position (the last 16 hex digits of its name) and its sequential number.  Positions skip
+ * values, so only numbers are fit for arithmetic. */
 uint64_t wal_number(uint64_t place, uint32_t segment_bytes);
 uint64_t wal_place_of(uint64_t number, uint32_t segment_bytes);
 

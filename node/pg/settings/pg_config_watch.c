@@ -48,12 +48,12 @@ static uint64_t sum_of_files(const char *folder)
 static uint64_t sum_of_all(const struct hand *h)
 {
     char below[FILE_PATH_SIZE];
-    uint64_t sum = sum_of_files(h->config->data_dir) + sum_of_file(AT_FDCWD, h->config->pg_hba_file) +
-                   sum_of_file(AT_FDCWD, h->config->pg_ident_file) +
-                   sum_of_file(AT_FDCWD, h->config->pg_conf_file) +
-                   /* Add the result of the worker thread's validation, because the checksums above
-                    * miss an error in an included file. */
-                   (h->files.verdict >= FILES_BAD_VALUE);
+    uint64_t sum =
+        sum_of_files(h->config->data_dir) + sum_of_file(AT_FDCWD, h->config->pg_hba_file) +
+        sum_of_file(AT_FDCWD, h->config->pg_ident_file) + sum_of_file(AT_FDCWD, h->config->pg_conf_file) +
+        /* Add whether PostgreSQL rejected the files at the worker thread's last check, because the checksums
+                    * above miss an error in an included file. */
+        (h->files.verdict >= FILES_BAD_VALUE);
     return hand_path(below, h->config->data_dir, "conf.d") ? sum * 3 + sum_of_files(below) : sum;
 }
 

@@ -14,7 +14,7 @@
 
 enum {
     PENDING_MS = 1000, /* a reload that has not taken effect by then is repeated */
-    VOID_MS = 3000,    /* reloads count as ineffective after this time and VOID_PROBES probes */
+    VOID_MS = 3000,    /* Reloads count as failed if a setting is wrong this long, in VOID_PROBES queries. */
     VOID_PROBES = 5,
     RETRY_MS = 1000,
     CHECK_FILES_MS = 5000,
@@ -235,9 +235,8 @@ static char *read_own_conf(struct hand *h)
     return pg_config_read_file(h, "pgmesh.conf", NULL);
 }
 
-/* Updates the copy of the user's restore_command in a standby's pgmesh.conf, which would otherwise hide a new
- * value.  The server is reloaded only if the copy changes, because the user may not want other edits applied
- * yet. */
+/* A standby's pgmesh.conf repeats the user's restore_command, and would hide a new value, so this updates the copy.
+ * The server is reloaded only if the copy changes, because the user may not want other edits applied yet. */
 static void refresh_restore_command(struct hand *h)
 {
     if (!h->conf.upstream || h->conf.sealed || h->files.verdict != FILES_ACCEPTED)

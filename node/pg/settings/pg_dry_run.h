@@ -16,7 +16,7 @@
 enum { PG_TRIAL_MS = 60000 /* the time limit for each program in a dry run */ };
 enum pg_trial_place {
     TRIAL_HERE,
-    TRIAL_RUNNING,     /* for a running server, whose certificates pg_tls_watch.h checks */
+    TRIAL_RUNNING,     /* for a running server; skips the TLS checks, which pg_tls_watch.h makes */
     TRIAL_RUNNING_TLS, /* for a running server whose TLS settings are to change */
     TRIAL_ELSEWHERE    /* for another host, so libraries, certificates and locales are skipped */
 };

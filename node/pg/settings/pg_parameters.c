@@ -86,7 +86,8 @@ void pg_parameters_ask(struct hand *h, const struct parameters *asked)
     bool same = parameters_digest(&p->asked) == parameters_digest(asked);
     if (!same)
         p->asked = *asked;
-    /* After a refusal, try even unchanged parameters again, because a missing list of pg_hba rules may have arrived. */
+    /* If the last dry run rejected a parameter, repeat it even for unchanged parameters, because the pg_hba rules that
+     * it lacked may have arrived from another member since. */
     bool refused = p->refused;
     pthread_mutex_unlock(&h->lock);
     if (same && !refused)
@@ -116,7 +117,7 @@ struct trial {
     struct hand *h;
     struct pg_config_state state;
     struct parameters asked, taken, next;
-    struct parameter_results apart, before; /* the results of this dry run, and of the previous one */
+    struct parameter_results apart, before; /* rejected or overridden parameters, in this run and the last */
     uint32_t digest;                        /* the digest of all requested parameters */
     bool refused;
 };
@@ -339,9 +340,9 @@ void pg_parameters_start(struct hand *h, struct pg_config_state *s)
     uint8_t hash[HASH_SIZE];
     bool has_list = roster_hba_find_list(hash, &p->taken);
     pthread_mutex_unlock(&h->lock);
-    /* When falling back to the parameters of the last successful start, keep the current pg_hba rules if they are a
-     * long list, stored in its own file, or if the old rules are gone.  Old lists are not kept forever, and a server
-     * must not start without its long list. */
+    /* When falling back to the parameters of the last successful start, keep the current pg_hba rules in two cases.
+     * The old rules may have been deleted.  Or the current rules are so many that they are stored in a separate file,
+     * and a server must not start without those. */
     if (p->goes_back && (has_list || !has_rules(h, &p->started))) {
         pthread_mutex_lock(&h->lock);
         copy_rules(&p->started, &p->taken);

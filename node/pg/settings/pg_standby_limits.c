@@ -38,8 +38,8 @@ static struct least read_configured(struct hand *h, const struct pg_config_state
     return out;
 }
 
-/* Sets s->least to the primary's value for each limit that is configured lower here.  Returns true if there
- * is any. */
+/* Sets s->least to the primary's value for each limit, such as max_connections, that is configured lower on this
+ * standby.  Returns true if there is any. */
 static bool raise_to_primary(struct hand *h, struct pg_config_state *s)
 {
     struct least primary, wants = read_configured(h, s);
@@ -56,8 +56,8 @@ static bool raise_to_primary(struct hand *h, struct pg_config_state *s)
     return raised;
 }
 
-/* Reports whether a primary's configured limits are below those that it runs with.  Applying them takes a
- * restart and not a switchover, because the promoted standby would keep the old values. */
+/* Reports whether a limit such as max_connections has been lowered since this primary started.  Applying the new value
+ * takes a restart and not a switchover, because the promoted standby would keep the old one. */
 static void tell_lowered(struct hand *h)
 {
     struct least runs, wants = read_configured(h, &h->conf);

@@ -20,8 +20,8 @@ void pg_standby_limits_of_primary(struct hand *h, struct pg_config_state *s);
 /* Updates a running standby's overrides before pgmesh.conf is rewritten, so that the file has the values that
  * a restart would use. */
 void pg_standby_limits_settle(struct hand *h);
-/* Drops an override once a restart would use the configured value, so that PostgreSQL shows the restart as pending.
- * The worker thread calls this periodically. */
+/* Stops overriding a limit in pgmesh.conf once a restart could use the configured value, so that PostgreSQL shows the
+ * restart as pending.  The worker thread calls this periodically. */
 void pg_standby_limits_watch(struct hand *h);
 
 #endif

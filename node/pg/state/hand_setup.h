@@ -1,4 +1,5 @@
-/* hand_setup.h: what the PostgreSQL manager is given when it starts. */
+/* hand_setup.h: the startup arguments of the PostgreSQL manager (struct hand), the part of the agent that runs the
+ * local server. */
 #ifndef PGMESH_NODE_PG_STATE_HAND_SETUP_H
 #define PGMESH_NODE_PG_STATE_HAND_SETUP_H
 

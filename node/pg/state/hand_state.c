@@ -61,8 +61,8 @@ void hand_edit(struct hand *h)
     pthread_mutex_lock(&h->lock);
 }
 
-/* Derives from the probes whether PostgreSQL answers.  Time during which the guard has frozen it does not
- * count as silence. */
+/* Sets sample.answering from the latest liveness tests.  While the guard process has frozen PostgreSQL, the previous
+ * value is kept, because a frozen server cannot answer. */
 static void judge_answering(struct hand *h)
 {
     struct pg_sample *s = &h->sample;
@@ -249,8 +249,8 @@ enum pg_outcome hand_fail(struct hand *h, const char *fmt, ...)
 
 enum pg_outcome hand_in_time(struct hand *h)
 {
-    /* A lease for the goal's term overrides not_after.  The core has renewed it since it set the goal, and
-     * would have interrupted a goal that it no longer wants. */
+    /* While we hold the lease for the goal's term, ignore the goal's deadline (not_after).  The core has renewed the
+     * lease since it set the goal, and would have interrupted a goal that it no longer wants. */
     if (fence_page_held(h->setup.page, h->goal.term) && !atomic_load(&h->interrupt))
         return OUTCOME_AGAIN;
     bool late = !instant_is_never(h->goal.not_after) && instant_due_any(fence_now(), h->goal.not_after);

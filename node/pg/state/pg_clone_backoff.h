@@ -1,8 +1,8 @@
 /* pg_clone_backoff.h: decides when a failed clone is tried again.
  *
- * A failed check before the clone costs nothing, so it is repeated within a minute, or within seconds if no
- * server answered.  A clone from a standby, or by the operator's clone command, may have moved a terabyte, so
- * its pauses grow to ten minutes.  A clone of the primary costs the primary a checkpoint and a WAL segment.
+ * If a check fails before any data is copied, we try again within a minute, or within seconds if no server answered.
+ * A failed clone from a standby, or by the operator's clone command, may have moved a terabyte, so the pause before
+ * each retry grows to ten minutes.  A clone of the primary costs the primary a checkpoint and a WAL segment.
  * It is retried once without delay if only the connection broke, and otherwise after ten minutes.
  *
  * While any clone fails, an idle primary is cloned at most once in ten minutes by all standbys together.
@@ -21,16 +21,16 @@ enum { PG_PATIENCE_REACH_S = 5, PG_PATIENCE_LOOK_S = 60, PG_PATIENCE_COPY_S = 60
 enum pg_failure {
     PG_FAILED_REACH, /* no server answered, and one may return at any moment */
     PG_FAILED_LOOK,  /* a check failed before the clone began */
-    PG_FAILED_ASIDE, /* a clone failed that did not involve the primary */
+    PG_FAILED_ASIDE, /* a clone from a standby, or by copy_command, failed */
     PG_FAILED_COPY,
     PG_FAILED_LINK, /* the connection broke during a clone of the primary */
 };
 
 struct pg_patience { /* all zeros if nothing has failed */
     uint64_t term;
-    uint32_t orders; /* the number of clones that operators had requested, as of the last goal */
+    uint32_t orders; /* how many clones operators have requested so far */
     bool ordered;    /* an operator has requested the next clone, so it does not wait */
-    /* Consecutive failures of checks, of clones without the primary, and of clones of the primary. */
+    /* Consecutive failures of pre-clone checks, of clones from other sources, and of clones of the primary. */
     int looks, asides, copies;
     bool link_broke; /* the only failed clone so far lost its connection */
     instant not_before;
@@ -50,7 +50,8 @@ void pg_clone_backoff_begin(struct pg_patience *p, uint64_t term, instant now, i
  * need not delay the clones of other members. */
 instant pg_clone_backoff_paid(const struct pg_patience *p, uint64_t term);
 
-/* Returns the seconds until the next check, or 0 if it is due. */
+/* Returns the seconds left in the pause after a failed clone or a failed pre-clone check, or 0 if there is no pause.
+ * After the pause, pg_clone_backoff_may() still decides whether the primary may be cloned. */
 int pg_clone_backoff_wait(const struct pg_patience *p, uint64_t term, instant now);
 /* Tells whether a clone of the primary may begin.  `idle` says whether the primary was found idle.  `turn` is the
  * earliest time at which the core allows this member's clone, or "never" if no member's clone is failing. */

@@ -13,8 +13,8 @@
 
 enum { STRIP_TRIES = 5 };
 
-/* The file is not fsynced.  It is rewritten before every start, so it need not survive a crash, and an fsync
- * would delay a failover. */
+/* Atomically replaces one of pgmesh's configuration files.  We do not fsync it, because it is rewritten before every
+ * start, and an fsync would delay a failover. */
 bool pg_config_file_write(struct hand *h, const char *folder, const char *name, const char *text, size_t n,
                           struct problem *err)
 {
@@ -58,8 +58,8 @@ bool pg_config_same_file(const struct stat *a, const struct stat *b)
            a->st_mtim.tv_nsec == b->st_mtim.tv_nsec;
 }
 
-/* ALTER SYSTEM may be running and using postgresql.auto.conf.tmp, so our temporary file has another name.
- * The file holds the user's settings, so it is fsynced. */
+/* Replaces postgresql.auto.conf with `text`, and fsyncs it, because it holds the user's settings.  Our temporary file
+ * is not named postgresql.auto.conf.tmp, which a concurrent ALTER SYSTEM may be using. */
 bool pg_config_replace_auto(struct hand *h, const char *text, const struct stat *read, struct problem *err)
 {
     static const char next_name[] = "pgmesh.auto.conf";
@@ -82,7 +82,7 @@ bool pg_config_replace_auto(struct hand *h, const char *text, const struct stat 
     return ok;
 }
 
-/* Included files are merged into the new postgresql.auto.conf, as ALTER SYSTEM does too. */
+/* Removes the settings in `set` from postgresql.auto.conf.  Like ALTER SYSTEM, this merges included files into it. */
 bool pg_config_strip_guarded(struct hand *h, unsigned set, struct problem *err)
 {
     char path[FILE_PATH_SIZE];

@@ -11,7 +11,7 @@
 #include "node/pg/state/hand_state.h"
 #include "node/connect/pg_tls.h"
 
-enum { LEAD_MS = 300 /* for the preferred address */, GIVE_UP_MS = 1000, TURN_MS = 50 };
+enum { LEAD_MS = 300 /* head start of the preferred address */, GIVE_UP_MS = 1000, TURN_MS = 50 };
 
 struct knock {
     int fd;

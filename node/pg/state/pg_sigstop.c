@@ -14,7 +14,7 @@ bool pg_sigstop_due(struct pg_halt *s, instant now)
         int64_t ms = span_to_ms(instant_elapsed_least(now, s->looked));
         if (ms < PG_HALT_EVERY_MS)
             return false;
-        /* The checks were not consecutive: no probe was waiting, or the agent itself was suspended. */
+        /* After a long gap, count from zero again.  PostgreSQL answered meanwhile, or the agent was suspended. */
         if (ms > INT64_C(3) * PG_HALT_EVERY_MS)
             s->looks = 0;
     }

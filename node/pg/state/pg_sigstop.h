@@ -10,7 +10,8 @@
 #include "node/fence/fence.h"
 #include "policy/instant.h"
 
-/* Several checks in a row must agree, because a host that was paused resumes its processes one by one. */
+/* PostgreSQL counts as suspended only after this many checks in a row, this far apart, because a host that was paused
+ * resumes its processes one by one. */
 enum { PG_HALT_LOOKS = 3, PG_HALT_EVERY_MS = 100 };
 
 struct pg_halt {
@@ -18,8 +19,8 @@ struct pg_halt {
     int looks; /* consecutive checks that found every process suspended */
 };
 
-/* Tells whether another check is due, and counts it as made, so that only one of the waiting threads makes
- * it. */
+/* Tells whether it is time to check again for a suspended PostgreSQL.  If so, it records the time, so that only one of
+ * the threads that wait for the server makes the check. */
 bool pg_sigstop_due(struct pg_halt *s, instant now);
 /* Records the result of a check.  Returns true once enough consecutive ones have found PostgreSQL
  * suspended. */

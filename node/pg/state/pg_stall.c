@@ -6,7 +6,7 @@
 
 enum {
     REPAIR_MS = 10000,
-    ARCHIVE_MS = 30000, /* a longer wait, because an unreachable archive may return */
+    ARCHIVE_MS = 30000, /* how long replay may wait for restore_command before we clone the standby again */
     NEAR_LINES = 12     /* more log lines than one attempt to fetch WAL produces */
 };
 
@@ -73,8 +73,8 @@ static const char *find_message(const char *line, const char *end)
     return NULL;
 }
 
-/* PostgreSQL logs the normal end of the WAL with the same messages as damaged WAL.  So we ignore such a
- * message within NEAR_LINES after an error of the WAL receiver. */
+/* Finds the newest log message that explains why replay has stopped.  PostgreSQL logs the normal end of the WAL like
+ * damaged WAL, so we ignore such a message within NEAR_LINES after an error of the WAL receiver. */
 enum pg_stall_cause pg_stall_find_cause(const char *log, char *out, size_t size)
 {
     const char *found = "";

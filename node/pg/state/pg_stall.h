@@ -20,7 +20,7 @@ enum pg_stall_cause {
     STALL_LIBRARY /* the WAL receiver's library on disk does not fit the running server */
 };
 
-/* The worker's memory of the present stall. */
+/* What the worker thread remembers about a standby whose replay has stopped advancing. */
 struct pg_stall {
     lsn_t replayed;
     instant since;   /* when replay stopped at `replayed` */
