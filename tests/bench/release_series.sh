@@ -25,15 +25,20 @@ harm_host_cut() { unplug "$was"; }
 harm_postmaster_kill() { kill_postmaster "$was"; }
 harm_switchover() { logged switchover.txt pgmesh_as app switchover --to "$(other_than "$was")"; }
 has_changed() { [ "$(term)" -gt "$before" ] && [ -n "$(primary)" ]; }
+# Our questions and the other cluster's writer would take the processors from the failover that is being timed. So we
+# ask nothing for a second after the fault, and a writer runs only during its cluster's turn.
+pause_writer() { kill -STOP "${WRITER_PIDS[0]}"; }
+resume_writer() { kill -CONT "${WRITER_PIDS[0]}" && await 30 acks_after "${WRITER_LOGS[0]}" "$(clock)"; }
+start_paused_writer() { writer_start && pause_writer; }
 measure_outage() { # fault
     local since ms
-    await 60 settled 2 || return 1
+    resume_writer && await 60 settled 2 || return 1
     was=$(primary) before=$(term) since=$(clock)
-    "harm_$1" && await 30 has_changed && await 30 acks_after "${WRITER_LOGS[0]}" "$(clock)" || return 1
+    "harm_$1" && sleep 1 && await 30 has_changed && await 30 acks_after "${WRITER_LOGS[0]}" "$(clock)" || return 1
     read -r ms _ < <(outage "$since" "$(clock)")
     record "$1, ms without writes" "$ms"
     heal "$was"
-    await 90 whole 2 && last_start_us=$(clock)
+    await 90 whole 2 && last_start_us=$(clock) && pause_writer
 }
 
 three_databases
@@ -44,10 +49,11 @@ must 'pgbench makes its tables' logged pgbench-init.txt run_pgbench -i -q -s 2
 # Neither build is measured while the other one is still being set up.
 [ $# -gt 1 ] || echo >&8
 must 'the other cluster is ready' in_turn true
-for run in $(seq $((4 * runs))); do must "pgbench, run $run" in_turn measure_throughput; done
-must 'the writer starts' in_turn writer_start
+for run in $(seq "${BENCH_PGBENCH_N:-$((4 * runs))}"); do must "pgbench, run $run" in_turn measure_throughput; done
+must 'the writer starts' in_turn start_paused_writer
 for run in $(seq "$runs"); do
-    for fault in host_cut postmaster_kill switchover; do must "$fault, run $run" in_turn measure_outage "$fault"; done
+    for fault in ${BENCH_FAULTS:-host_cut postmaster_kill switchover}; do must "$fault, run $run" in_turn measure_outage "$fault"; done
 done
 [ $# -eq 1 ] || read -rt 600 -u 7
+must 'the writer goes on' resume_writer
 prove
