@@ -110,7 +110,7 @@ static void *write_stamps(void *hand)
     return NULL;
 }
 
-/* ---- a directory that appears ------------------------------------------------------------------------ */
+/* ---- waiting for a missing data directory, and checking it before a start ---- */
 
 static void report_volume(struct hand *h, bool absent)
 {

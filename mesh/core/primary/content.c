@@ -44,10 +44,10 @@ static bool is_contradicted(const struct core *c)
     return false;
 }
 
-/* Detects that this primary has lost WAL: a standby reports that its WAL differs from ours, or had more than our crash
- * recovery found.  Positions are compared too because standbys of older pgmesh versions do not compare contents, and
- * under durability async the primary admits applications without waiting for that.  The standbys' positions are noted
- * only while our PostgreSQL is not running. */
+/* Tells whether this primary has lost WAL.  There are two signs: a standby reports that its WAL differs from ours, or
+ * our crash recovery ended before a position that a standby reported while our PostgreSQL was not running.  The first
+ * sign is not enough, because standbys of older pgmesh versions do not compare their WAL with ours, and under
+ * durability async we admit applications without waiting for the comparison. */
 bool content_primary_is_short(struct core *c)
 {
     struct hold *h = &c->hold;

@@ -9,7 +9,8 @@ enum {
     ALIGNMENT = 8,
     UNCOPIED_BYTES = 3, /* this many zeros in a broken record suggest a crash while it was inserted */
     PREDECESSOR_BYTES = 65536,
-    /* How many of the last records are compared between servers.  With several, one is likely to have a timestamp. */
+    /* How many of the last records are compared between servers.  Servers with different histories can write an identical
+ * record, but one of several is likely to contain a timestamp, which tells them apart. */
     TAIL_RECORDS = 16,
     TAIL_BYTES = 8192,
     COMMIT_BYTES_MAX = 1024, /* has_damaged_link() ignores longer commit records */
