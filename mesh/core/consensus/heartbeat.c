@@ -105,6 +105,10 @@ enum reject heartbeat_hear(struct core *c, const struct frame *f, const uint8_t 
     p->heard = true;
     p->at = c->now;
     p->beat = h;
+    if (h.sealed_digest != 0) {
+        p->sealed_digest = h.sealed_digest;
+        p->sealed_at = c->now;
+    }
     rollback_hear(p);
     pass_on_heartbeat(c, f->origin, bytes, n, from);
     const struct heard *self = heard_find(&h, c->self);

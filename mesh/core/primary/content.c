@@ -86,10 +86,12 @@ bool content_standby_matches(const struct core *c)
     const struct record *r = decided(c);
     const uint64_t ours = c->sample.sealed ? c->sample.sealed_digest : 0;
     int i = member_index(c, r->primary);
-    if (ours == 0 || i < 0 || c->sample.timeline == r->timeline ||
-        !peer_fresh(c, i, span_ms(c->set.lease_ms)))
+    if (ours == 0 || i < 0 || c->sample.timeline == r->timeline)
         return false;
-    return c->peers[i].beat.sealed_digest == ours || MUTANT(DIGEST_IGNORED);
+    const struct peer *winner = &c->peers[i];
+    bool is_recent = winner->sealed_digest != 0 &&
+                     instant_elapsed_most(c->now, winner->sealed_at).ns <= span_ms(c->set.lease_ms).ns;
+    return is_recent && (winner->sealed_digest == ours || MUTANT(DIGEST_IGNORED));
 }
 
 /* Returns how long this standby should let other synchronous standbys compare their WAL with the primary's first, in
