@@ -3,7 +3,7 @@
 # machine drifts, so each build has a cluster of its own (release_series.sh) and the two take turns.
 #
 #     BENCH_RELEASE_N=10           runs of each fault
-#     BENCH_FAULTS                 some of host_cut, postmaster_kill and switchover; by default all three
+#     BENCH_RELEASE_FAULTS         some of host_cut, postmaster_kill and switchover; by default all three
 #     BENCH_PGBENCH_N              runs of pgbench; by default four times BENCH_RELEASE_N
 #     PGMESH_RELEASED=DIRECTORY    the release's programs, compiled as this tree's were; by default they are built
 #     BENCH_DIR=build/bench        gets the table, release.txt, and each figure in release.tsv

@@ -52,7 +52,7 @@ must 'the other cluster is ready' in_turn true
 for run in $(seq "${BENCH_PGBENCH_N:-$((4 * runs))}"); do must "pgbench, run $run" in_turn measure_throughput; done
 must 'the writer starts' in_turn start_paused_writer
 for run in $(seq "$runs"); do
-    for fault in ${BENCH_FAULTS:-host_cut postmaster_kill switchover}; do must "$fault, run $run" in_turn measure_outage "$fault"; done
+    for fault in ${BENCH_RELEASE_FAULTS:-host_cut postmaster_kill switchover}; do must "$fault, run $run" in_turn measure_outage "$fault"; done
 done
 [ $# -eq 1 ] || read -rt 600 -u 7
 must 'the writer goes on' resume_writer
