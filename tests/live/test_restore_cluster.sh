@@ -120,4 +120,20 @@ must 'the whole archive is restored' restores --to latest
 must '... with every row' await 90 all_have '1 2 5 6 7'
 expect 'archiving goes on' await 30 archived "$(segment "$(primary)")"
 expect '... without a failure' [ "$(sql "$(primary)" 'SELECT failed_count FROM pg_stat_archiver')" = 0 ]
+
+# ---- with two admins ----------------------------------------------------------------------------------------------------
+
+expect 'one admin is not told of an approval' not grep -q 'second admin' "$work/log/restore.txt"
+seventh=$(now)
+insert 8
+(umask 077 && echo 'a long passphrase' >"$work/pass")
+must 'a second admin is added' logged operator.txt pgmesh_as "$(primary)" operator add anna --role admin --out "$work/anna.key" \
+    --key-passphrase-file "$work/pass" --root-key "$work/mesh/root.key"
+expect 'the approval is announced before the fetch' refuses 'a second admin must approve' --to "$seventh" --from 'false %d'
+waits() { local code=0; restore "$@" || code=$?; [ "$code" = 9 ]; }
+must 'a restore by one of them waits' waits --to "$seventh"
+must '... and the cluster has its data' all_have '1 2 5 6 7 8'
+must 'the other approves' logged approve.txt pgmesh_as wit1 approve "$(grep -oP 'pgmesh approve \K[0-9a-f]+' "$work/log/restore.txt")" \
+    --key "$work/anna.key" --key-passphrase-file "$work/pass"
+must '... and the cluster is restored' await 90 all_have '1 2 5 6 7'
 exit "$failed"

@@ -6,10 +6,12 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <time.h>
 
 #include "mesh/cli/common/problems.h"
 #include "mesh/cli/upgrade/upgrade.h"
 #include "mesh/core/state/restore.h"
+#include "mesh/io/cluster/roster_parameters.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/util/timestamp.h"
 #include "mesh/io/system/json_fields.h"
@@ -167,6 +169,19 @@ static int fetch_backup(struct upgrade *u)
     return code;
 }
 
+/* The approval can be requested only after the fetch, and a request that expires costs another fetch. */
+static void warn_of_approval(struct upgrade *u)
+{
+    cluster_judge_persons(&u->order.cluster, time(NULL));
+    if (!parameters_take_two(&u->order.cluster))
+        return;
+    fflush(u->x->out.to);
+    output_notice(
+        &u->x->out, "a second admin must approve the restore within ten minutes after the backup is fetched",
+        "Have that admin ready to run \"pgmesh approve\". If the request expires, you must run this "
+        "command again, and it fetches the backup again.");
+}
+
 /* An undo is prepared at once, so the operator sees which data it takes before being asked. */
 static int report_plan(struct upgrade *u)
 {
@@ -177,6 +192,7 @@ static int report_plan(struct upgrade *u)
         if (!u->dry)
             output_text(out, 2,
                         "  writes stop once the base backup is fetched, and resume when the WAL is replayed");
+        warn_of_approval(u);
         return EXIT_OK;
     }
     int code = upgrade_ask_agent(u, u->dry ? "undo-check" : "undo");
