@@ -9,6 +9,7 @@
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/cluster/listen_check.h"
 #include "mesh/io/member/service_user.h"
+#include "node/connect/pg_conninfo.h"
 #include "node/pg/replication/pg_slots_named.h"
 #include "node/routing/promote_program.h"
 #include "node/routing/local_port.h"
@@ -138,7 +139,7 @@ bool agent_check_whole(const struct folder *f, int cut, struct problem *err)
         return false;
     if (f->self->member.role != ROLE_DATABASE)
         return true;
-    if (!agent_check_network(c, err))
+    if (!agent_check_network(c, err) || !pg_conninfo_check_follow(c, err))
         return false;
     struct hand_setup setup = {.config = c, .self = f->self->member.id};
     setup.n_members = (uint8_t)hand_member_resolved(f, setup.members);
@@ -168,6 +169,8 @@ enum agent_opinion agent_check_settings(const struct config *c, bool with_hba_fi
 {
     char bin[FILE_PATH_SIZE];
     static struct config apart;
+    if (!pg_conninfo_check_follow(c, err))
+        return AGENT_BAD;
     if (!pg_install_programs(bin, c->bin_dir, c->data_dir) && !pg_install_programs(bin, "auto", "")) {
         problem_fact(err, "could not validate the settings: PostgreSQL is not installed on this host");
         return AGENT_UNKNOWN;

@@ -20,6 +20,21 @@ expect 'init wants a source' init_refuses 'requires --from'
 expect 'a backup needs its archive' init_refuses 'no restore_command is set' --from "$work/backup/base"
 expect 'a password is refused' init_refuses 'must not contain a password' --from "host=${ADDRESS[old]} password=x"
 expect 'also in a URI' init_refuses 'must not contain a password' --from "postgresql://mover:x@${ADDRESS[old]}"
+expect 'a malformed URI is refused' init_refuses 'is not a valid connection string' --from "postgresql://${ADDRESS[old]}?usr=r"
+init_plain() { # source: without parameters and rules, which would have PostgreSQL asked anyway
+    logged plain.txt "$LIVE_BIN/pgmesh" init --open-root-key --cluster plain --out "$work/plain" --bootstrap follow --from "$1" \
+        --member "db1,database,fra,${ADDRESS[db1]},data=$work/backup/plain,socket_dir=$work/backup,bin_dir=$PG_BIN"
+}
+names_slip() { not "$@" && grep -qF 'invalid connection option "username"' "$work/log/plain.txt"; }
+check_plain() { logged plain.txt "$@" "$LIVE_BIN/pgmesh" config check "$work/plain/db1/node.conf"; } # [in_net HOST]
+expect 'so is an unknown keyword' names_slip init_plain username=r
+must 'a correct source is accepted' init_plain 'user=r'
+sed -i '/^follow_from/s/user=/username=/' "$work/plain/db1/node.conf"
+expect 'config check finds the slip on another host' names_slip check_plain
+expect "... and on the member's own" names_slip check_plain in_net db1
+cp -a "$work/backup/base" "$work/backup/plain"
+expect 'a server with data may have made its cutover, and passes' check_plain in_net db1
+rm -r "$work/backup/plain"
 
 live_init --bootstrap follow --from "$work/backup/base" --set "pg.restore_command=cp $work/archive/%f %p"
 start_all

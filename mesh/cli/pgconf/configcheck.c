@@ -209,7 +209,8 @@ static bool check_start(struct inspect *x, const char *file, const struct folder
         return !here || listen_check_mesh(f, p);
     if (!here && role == ROLE_DATABASE && !check_conf_file(f, p))
         return false;
-    if (!here && (role != ROLE_DATABASE || f->config.n_parameters + f->config.n_hba == 0))
+    bool has_settings = f->config.n_parameters + f->config.n_hba > 0 || f->config.follow_from[0];
+    if (!here && (role != ROLE_DATABASE || !has_settings))
         return true;
     enum node_answer answer = node_check_config(file, here, NULL, p);
     if (answer == NODE_UNKNOWN)

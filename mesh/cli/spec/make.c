@@ -141,8 +141,9 @@ static bool ask_postgres(const struct made *made, int i, const struct config *c,
 {
     static struct config last;
     char file[] = "/tmp/pgmesh-node.conf-XXXXXX";
-    if (c->n_parameters + c->n_hba == 0 ||
+    if ((c->n_parameters + c->n_hba == 0 && !c->follow_from[0]) ||
         (c->n_parameters == last.n_parameters && c->n_hba == last.n_hba &&
+         strcmp(c->follow_from, last.follow_from) == 0 &&
          memcmp(c->parameters, last.parameters, sizeof last.parameters) == 0 &&
          memcmp(c->hba, last.hba, sizeof last.hba) == 0))
         return true;
