@@ -59,6 +59,10 @@ target=$(sql "$now" 'SELECT clock_timestamp()')
 sql "$now" 'DROP TABLE orders'
 must 'the mistake is archived' await 60 is_archived "$now" "$(sql "$now" 'SELECT pg_walfile_name(pg_switch_wal())')"
 
+rule='host all all 10.0.0.0/8 scram-sha-256'
+must 'a rule is added' logged hba.txt at db1 pgmesh hba add "$rule" --key orders/operator/operator.key
+step save db1
+expect 'the parameters are saved' at db1 grep -q 'archive-push %p' parameters.before
 step stop "$(other_than "$now")" "$now"
 step stop-witness wit1
 sed "s/2026-11-21 18:04:00+00/$target/" "$GUIDE" >"$work/guide.md"
@@ -68,6 +72,11 @@ join_others restore $!
 for name in db1 db2; do
     expect "$name has the table as it was at that time" [ "$(sql "$name" 'SELECT count(*), max(id) FROM orders')" = '200|200' ]
 done
+step set-again db1
+step unset db1 db2
+expect 'the rule is cluster-wide again' [ "$(at wit1 pgmesh hba --output json | jq -r '.rules[]')" = "$rule" ]
+is_cluster_wide() { at wit1 pgmesh show --output json | jq -e '[.parameters[].hosts[].state] | length == 4 and all(. == "in force")' >/dev/null; }
+expect 'no server overrides a parameter' await 30 is_cluster_wide
 step schedule db1
 expect 'the restored cluster is backed up' await 90 status_says 'Last good backup: .* \(full, on db1\)'
 expect 'into the same stanza' [ "$(list_backups)" = 'full full' ]

@@ -193,7 +193,8 @@ static int check_request(struct order *o, const struct hosts_asked *a)
             &o->x->out, EXIT_REFUSED, "the cluster has no relay that application hosts could connect to",
             NULL,
             "On the host of a witness or an observer, install the package pgmesh-hosts and run \"systemctl enable --now "
-            "pgmesh-relay@MEMBER\". If a relay is already running, see \"journalctl -u pgmesh-relay@MEMBER\".");
+            "pgmesh-relay@MEMBER\". If a relay is already running, it may serve a former cluster: run \"systemctl "
+            "restart pgmesh-relay@MEMBER\", and see \"journalctl -u pgmesh-relay@MEMBER\".");
     return k.known ? EXIT_OK : check_new_site(&k, a);
 }
 
