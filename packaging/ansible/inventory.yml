@@ -14,5 +14,7 @@ pgmesh:
       pgmesh_role: witness
   vars:
     pgmesh_cluster: orders
+    # This rule goes into each server's node.conf, where "pgmesh hba remove" cannot remove it. For
+    # cluster-wide rules, delete it here and run "pgmesh hba add" after the play.
     pgmesh_settings:
       - pg_hba=host all all 10.0.0.0/8 scram-sha-256
