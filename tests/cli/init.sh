@@ -33,6 +33,8 @@ expect 'without a port it is 7400' 0 '' init --cluster o --out port --open-root-
     --member 'wit1,witness,c,[fd00::3]' --member wit2,witness,c,10.0.0.4:7401 --output json
 holds 'for each kind of address' '[.members[].addresses[0]] == ["10.0.0.1:7400", "[fd00::2]:7400", "[fd00::3]:7400", "10.0.0.4:7401"]'
 expect 'a word behind an IP address is not taken for a name' 2 'invalid address' init --cluster o --out x --member db1,database,a,10.0.0.1,readers
+expect 'a host name that is too long' 2 'invalid address' init --cluster o --out x --member "db1,database,a,$(printf 'example.%.0s' {1..16})org"
+verdict 'the limit is named' grep -qF 'at most 127 bytes' <(tr -s '\n ' ' ' <<<"$err")
 expect 'options for everybody' 0 '' init --cluster orders --out set "${three[@]}" --set lease=800ms --set pg_port=6000 --set slots=barman --durability strict --lease-max 5s
 expect 'typed with blanks and double quotes' 0 '' init --cluster orders --out typed "${three[@]}" --set 'lease = "800ms"' --set 'pg_port= 6000'
 verdict 'they are the same' [ "$(grep -E '^(lease|pg_port) ' typed/db1/node.conf)" = "$(grep -E '^(lease|pg_port) ' set/db1/node.conf)" ]

@@ -10,6 +10,8 @@ expect 'set: the option in its place' 1 'pgmesh durability' set synchronous_stan
 expect 'set: a file of one host' 1 'refers to a file on a single host' set include=/etc/more.conf
 expect 'set: no name at all' 1 'not a valid parameter name' set 'work mem=1MB'
 expect 'set: a parameter that is gone' 1 'wal_keep_size' set wal_keep_segments=10
+expect 'region: a name that is too long' 2 'invalid name' region set "$(printf 'a%.0s' {1..32})" fra
+verdict 'the limit is named' grep -qF 'up to 31 characters' <(tr -s '\n ' ' ' <<<"$err")
 
 host() { printf '{"name":"%s","heard":%s,"runs":true,"current":true,"apart":%s}' "$1" "$2" "$3"; }
 jq -n --slurpfile status "$here/recorded/healthy.json" --argjson db1 "$(host db1 true '[]')" \

@@ -6,7 +6,7 @@ member db1 database fra
 member db2 database ams
 member wit1 witness lux
 live_network
-must 'the folders are made' live_init --set 'initdb_options=--locale-provider=icu --icu-locale=de-DE --wal-segsize=2 --encoding=UTF8'
+must 'the folders are made' live_init --set 'initdb_options=--locale-provider=icu --icu-locale=de-DE --locale=C.UTF-8 --wal-segsize=2 --encoding=UTF8'
 conf=$work/mesh/db1/node.conf
 names=$(printf ',somebody%s' $(seq 60)) # a line of 700 characters
 for i in $(seq 300); do echo "host all user$i$names 10.0.0.0/8 scram-sha-256"; done >"$work/hba"
@@ -41,6 +41,7 @@ kill -HUP "$(guard_of db1)"
 must 'the cluster is whole once it is mended' await 90 whole 1
 for name in db1 db2; do
     expect "$name has the locale" [ "$(sql "$name" "SELECT datlocprovider::text || ' ' || pg_encoding_to_char(encoding) FROM pg_database WHERE datname = 'postgres'")" = 'i UTF8' ]
+    expect "$name does not take lc_messages from the locale" [ "$(sql "$name" 'SHOW lc_messages')" = C ]
     expect "$name has the segment size" [ "$(sql "$name" 'SHOW wal_segment_size')" = 2MB ]
     expect "$name has its WAL in the folder" [ "$(readlink "$work/$name/17/data/pg_wal")" = "$work/$name/wal" ]
 done

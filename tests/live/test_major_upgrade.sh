@@ -20,7 +20,14 @@ member db3 database ams
 member wit1 witness lux
 member wit2 witness lux
 member app observer -
-live_cluster
+live_network
+live_init
+# As on Debian, the path of db1's data names the old version.
+ln -s . "$work/db1/$old"
+sed -i "s|^data_dir.*|data_dir = $work/db1/$old/data|" "$work/mesh/db1/node.conf"
+start_all
+must 'a cluster comes up from nothing' await 90 whole 2
+must 'the application makes its table' make_ledger "$(primary)"
 writer_start
 begin_with_db1 2
 root=$work/mesh/root.key
@@ -28,7 +35,7 @@ root=$work/mesh/root.key
 upgrade() { # log, options: typed on the primary's host
     logged "upgrade-$1.txt" pgmesh_as "$(primary)" upgrade --node "$work/mesh/$(primary)/node.conf" "${@:2}"
 }
-says() { grep -qF -- "$2" "$work/log/upgrade-$1.txt"; } # log, words
+says() { grep -qF -- "$2" <(tr -s '\n ' ' ' <"$work/log/upgrade-$1.txt"); } # log, words
 version_of() { sql "$1" 'SHOW server_version_num' 2>/dev/null | sed 's/....$//'; }
 all_run() { # major version
     local name
@@ -80,6 +87,9 @@ before=$(term)
 old_timeline=$(sql db1 'SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)')
 from=$(clock)
 must "it is upgraded to PostgreSQL $new" upgrade made --to "$new" --root-key "$root"
+expect 'the command names the real path of the old data' says made "the old data is in $work/db1/data.old:"
+expect '... which is there' [ "$(cat "$work/db1/data.old/PG_VERSION")" = "$old" ]
+expect '... and warns of the path that names the old version' says made "do not delete $work/db1/$old/data:"
 expect 'the primary is the same' primary_is db1
 expect '... of a new term' eval '[ "$(term)" -gt "$before" ]'
 expect 'writes flow' await 30 writes_flow
