@@ -195,6 +195,8 @@ static void failed(struct hand *h)
     int64_t pause = RETRY_MS;
     for (int i = 1; i < h->act.failures && pause < RETRY_MAX_MS; i++)
         pause *= 2;
+    if (pause > RETRY_MAX_MS)
+        pause = RETRY_MAX_MS;
     /* A primary's goal is given up: the core decides what comes next. */
     h->act.retry_at = commands_primary(h->goal.kind) ? instant_never() : instant_add(fence_now(), span_ms(pause));
 }
