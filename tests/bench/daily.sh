@@ -4,7 +4,8 @@
 # standby is back.  The rollback between the two upgrades clones every standby, so it shows what relinking saves.
 #
 #     BENCH_N=5        restarts
-#     BENCH_GB=3       size of the database that is upgraded, such as 0.3; 0: none is
+#     BENCH_GB=3       size of the database that is upgraded under pgbench (load.sh), such as 0.3; 0: none is
+#     BENCH_LINK=1     0: ends after the first upgrade, which needs half the disk space
 #
 # One line of JSON for each job goes to BENCH_OUT (build/bench/daily.txt).
 . "$(dirname "$0")/../live/lib.sh"
@@ -12,6 +13,7 @@ out=${BENCH_OUT:-$LIVE_BIN/../bench/daily.txt}
 mkdir -p "$(dirname "$out")"
 out=$(cd "$(dirname "$out")" && pwd)/$(basename "$out")
 live_begin daily
+. "$(dirname "$0")/load.sh"
 side_by_side || { say "$SKIP"; BENCH_GB=0; }
 member db1 database fra
 member db2 database ams
@@ -58,13 +60,16 @@ for run in $(seq "${BENCH_N:-5}"); do must "all restart in turn, run $run" job '
 gb=${BENCH_GB:-3}
 if [ "$gb" != 0 ]; then
     primary_is db1 || pgmesh_as db1 switchover --to db1 >/dev/null
-    must "pgbench makes tables of $gb GB" logged pgbench.txt in_net app "$PG_BIN/pgbench" -h "${ADDRESS[db1]}" -U app -i -q -s "$(jq -n "$gb * 68 | ceil")" app
+    must "pgbench makes tables of $gb GB" make_tables "$gb"
     must 'all have settled' await 600 settled 2
+    start_load
     must 'upgraded by copies' job "upgrade from $PG_OLD to $PG_NEW, copies" upgrade --to "$PG_NEW"
-    must 'the way back' job "rollback from $PG_NEW to $PG_OLD, standbys cloned" upgrade --back --confirm live
-    must 'all have settled' await 600 settled 2
-    primary_is db1 || pgmesh_as db1 switchover --to db1 >/dev/null
-    must 'all have settled' await 600 settled 2
-    must 'upgraded by links' job "upgrade from $PG_OLD to $PG_NEW, links" upgrade --to "$PG_NEW" --link
+    if [ "${BENCH_LINK:-1}" != 0 ]; then
+        must 'the way back' job "rollback from $PG_NEW to $PG_OLD, standbys cloned" upgrade --back --confirm live
+        primary_is db1 || pgmesh_as db1 switchover --to db1 >/dev/null
+        must 'all have settled' await 600 settled 2
+        must 'upgraded by links' job "upgrade from $PG_OLD to $PG_NEW, links" upgrade --to "$PG_NEW" --link
+    fi
+    stop_load
 fi
 exit "$failed"

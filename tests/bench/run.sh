@@ -11,6 +11,7 @@
 #     BENCH_REGIONS='80 150'            round trips between two regions, for switchovers and the loss of one; '' for none
 #     BENCH_CUTOVERS=3                  cutovers from Patroni to new hosts (cutover.sh); 0: none
 #     BENCH_REJOIN_MB='1500'            sizes of a database whose primary crashes under pgbench and rejoins (rejoin.sh); '' for none
+#     BENCH_RESTORE_GB='1.5'            sizes of a database that is restored, beside pgBackRest alone (restore.sh); '' for none
 #     BENCH_PEERS='fastest default'     '' for none
 #     BENCH_PEER_N=5                    runs of each fault for a peer (a cut host costs it half a minute)
 #     BENCH_ROUNDS=30                   runs of pgbench for the price; 0: none
@@ -66,6 +67,7 @@ for megabytes in ${BENCH_REJOIN_MB-1500}; do
     [ -n "${BENCH_PEERS-fastest}" ] && systems='pgmesh patroni' || systems=pgmesh
     BENCH_MB=$megabytes BENCH_N=3 BENCH_SYSTEMS=$systems tests/bench/rejoin.sh || failed=1
 done
+for gb in ${BENCH_RESTORE_GB-1.5}; do BENCH_GB=$gb BENCH_N=3 BENCH_OUT=$dir/restore.txt tests/bench/restore.sh || failed=1; done
 unset BENCH_IDLE
 for peer in ${BENCH_PEERS-fastest default}; do
     BENCH_PEER=$peer BENCH_N=${BENCH_PEER_N:-5} tests/bench/patroni.sh || failed=1
