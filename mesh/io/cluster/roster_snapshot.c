@@ -187,7 +187,8 @@ static bool is_forgotten(const struct roster *r, member_id id)
 
 static uint64_t read_epoch(const struct roster_line *line)
 {
-    return strtoull(find_words(line->text) + strlen("reform "), NULL, 10);
+    const char *epoch = strchr(find_words(line->text), ' '); /* It follows the word "reform". */
+    return epoch ? strtoull(epoch, NULL, 10) : 0;
 }
 
 /* Tells whether newer lines have displaced `line`, which describes a quorum recovery or a major upgrade.  Members
