@@ -36,3 +36,41 @@ bool pg_bundle_read_entry(FILE *in, struct pg_bundle_entry *e)
     snprintf(e->path, sizeof e->path, "%s", at);
     return true;
 }
+
+uint64_t pg_bundle_parse_relation(const char *path, char **suffix)
+{
+    if (strncmp(path, "base/", strlen("base/")) != 0)
+        return 0;
+    uint64_t database = strtoul(path + strlen("base/"), suffix, 10);
+    uint64_t number = **suffix == '/' ? strtoul(*suffix + 1, suffix, 10) : 0;
+    return number ? database << 32 | number : 0;
+}
+
+static int compare_keys(const void *a, const void *b)
+{
+    uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
+    return (x > y) - (x < y);
+}
+
+bool pg_bundle_read_relations(const char *text, struct pg_bundle_relations *out)
+{
+    char *suffix;
+    size_t lines = 0;
+    for (const char *at = text; *at; at++)
+        lines += *at == '\n';
+    *out = (struct pg_bundle_relations){.keys = calloc(lines + 1, sizeof *out->keys)};
+    if (!out->keys)
+        return false;
+    for (const char *line = text, *end; (end = strchr(line, '\n')); line = end + 1) {
+        uint64_t key = pg_bundle_parse_relation(line, &suffix);
+        if (key != 0)
+            out->keys[out->n++] = key;
+    }
+    qsort(out->keys, out->n, sizeof *out->keys, compare_keys);
+    return true;
+}
+
+bool pg_bundle_has_relation(const struct pg_bundle_relations *relations, uint64_t key)
+{
+    return bsearch(&key, relations->keys, relations->n, sizeof key, compare_keys) != NULL;
+}

@@ -42,4 +42,17 @@ bool pg_bundle_read_header(FILE *in, struct pg_bundle_header *b, char reason[sta
 /* Reads the line of the next entry.  Returns false if it is malformed, or if its path leads out of the directory. */
 bool pg_bundle_read_entry(FILE *in, struct pg_bundle_entry *e);
 
+/* The relations whose files pg_upgrade has carried over.  The bundle only names them, and omits their contents. */
+struct pg_bundle_relations {
+    uint64_t *keys; /* sorted; the caller frees them */
+    size_t n;
+};
+
+/* Returns a key for the relation to which the file `path` belongs, or 0 if it is not a relation file below base/.
+ * *suffix is set to what follows the relation's number, such as "_vm" or ".1". */
+uint64_t pg_bundle_parse_relation(const char *path, char **suffix);
+/* Reads a list with one relation's path on each line.  Returns false if there is no memory. */
+bool pg_bundle_read_relations(const char *text, struct pg_bundle_relations *out);
+bool pg_bundle_has_relation(const struct pg_bundle_relations *relations, uint64_t key);
+
 #endif

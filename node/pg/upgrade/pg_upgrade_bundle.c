@@ -84,45 +84,20 @@ static int find_complete(struct hand *h, const struct pg_control *stopped, membe
 
 struct bundle {
     FILE *out;
-    int old, fresh;    /* the two data directories */
-    uint64_t *carried; /* sorted keys of the relations that pg_upgrade has carried over */
-    size_t n_carried;
+    int old, fresh; /* the two data directories */
+    struct pg_bundle_relations carried;
 };
-
-/* Returns a key for the relation to which the file `path` belongs, or 0 if it is not a relation file below base/.
- * *suffix is set to what follows the relation's number, such as "_vm" or ".1". */
-static uint64_t parse_relation(const char *path, char **suffix)
-{
-    if (strncmp(path, "base/", strlen("base/")) != 0)
-        return 0;
-    uint64_t database = strtoul(path + strlen("base/"), suffix, 10);
-    uint64_t number = **suffix == '/' ? strtoul(*suffix + 1, suffix, 10) : 0;
-    return number ? database << 32 | number : 0;
-}
-
-static int compare_keys(const void *a, const void *b)
-{
-    uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
-    return (x > y) - (x < y);
-}
 
 /* Reads the paths that pg_upgrade_server_prepare_standbys() has listed. */
 static bool read_carried(struct bundle *b, const char *work)
 {
-    char path[64], *line_end, *suffix;
+    char path[64];
     size_t n = 0;
     snprintf(path, sizeof path, "%s/" PG_UPGRADE_CARRIED, work);
     char *text = file_read(path, FILE_TEXT | FILE_ANYBODYS, 1 << 30, &n, NULL);
-    b->carried = text ? calloc(n / strlen("base/1/1\n") + 1, sizeof *b->carried) : NULL;
-    for (char *line = text; b->carried && (line_end = strchr(line, '\n')); line = line_end + 1) {
-        uint64_t key = parse_relation(line, &suffix);
-        if (key != 0)
-            b->carried[b->n_carried++] = key;
-    }
+    bool ok = text && pg_bundle_read_relations(text, &b->carried);
     free(text);
-    if (b->carried)
-        qsort(b->carried, b->n_carried, sizeof *b->carried, compare_keys);
-    return b->carried != NULL;
+    return ok;
 }
 
 static bool put_entry(struct bundle *b, enum pg_bundle_kind kind, size_t size, size_t stored,
@@ -156,14 +131,14 @@ static bool put_file(struct bundle *b, const char *path, const struct stat *file
 {
     char init[FILE_PATH_SIZE + 8], *suffix;
     struct stat other;
-    uint64_t key = parse_relation(path, &suffix);
+    uint64_t key = pg_bundle_parse_relation(path, &suffix);
     if (key == 0 || strcmp(suffix, "_init") == 0)
         return put_contents(b, path, (size_t)file->st_size);
     /* Skip the data of an unlogged relation.  A standby has none, and creates them from the init fork at promotion. */
     snprintf(init, sizeof init, "%.*s_init", (int)(suffix - path), path);
     if (fstatat(b->fresh, init, &other, 0) == 0)
         return true;
-    if (!bsearch(&key, b->carried, b->n_carried, sizeof key, compare_keys))
+    if (!pg_bundle_has_relation(&b->carried, key))
         return put_contents(b, path, (size_t)file->st_size);
     /* Our list of relations only imitates the one that pg_upgrade uses, so check that the old data directory has a file
      * of the same name and size. */
@@ -236,7 +211,7 @@ static bool write_bundle(struct hand *h, const char *work, const char *fresh,
         close(b.old);
     if (b.fresh >= 0)
         close(b.fresh);
-    free(b.carried);
+    free(b.carried.keys);
     errno = error;
     return ok;
 }
