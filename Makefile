@@ -128,7 +128,7 @@ FLAGS_node         := -pthread $(IO_CFLAGS) $(PQ_CFLAGS) $(TELLS_VERSION)
 FLAGS_node/hosts   := -pthread $(IO_CFLAGS) $(call cflags_of,libczmq) $(TELLS_VERSION)
 FLAGS_witness      := -pthread $(IO_CFLAGS) $(TELLS_VERSION)
 FLAGS_tests/unit   := -pthread $(HTTP_CFLAGS) $(MESH_CFLAGS) $(IO_CFLAGS) $(PQ_CFLAGS) $(CHECK_CFLAGS)
-FLAGS_tests/fuzz   := -pthread $(MESH_CFLAGS) $(IO_CFLAGS) $(TELLS_VERSION)
+FLAGS_tests/fuzz   := -pthread $(MESH_CFLAGS) $(IO_CFLAGS) $(PQ_CFLAGS) $(TELLS_VERSION)
 FLAGS_tests/live   := $(PQ_CFLAGS)
 FLAGS_tests/bench  := -pthread $(MESH_CFLAGS) $(IO_CFLAGS)
 

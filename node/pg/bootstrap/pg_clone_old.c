@@ -46,9 +46,7 @@ bool pg_clone_note_saved(struct hand *h, const struct pg_fork *fork)
     return pg_process_note(h, PG_CLONE_WAL_SAVED, text);
 }
 
-/* Tells whether an earlier rewind has saved our diverged WAL.  Its record in state_dir is outdated if another failover
- * has moved the fork point, or if the server has run since.  Older versions of pgmesh record only the timeline. */
-static bool is_noted_saved(struct hand *h, const struct pg_control *control, const struct pg_fork *fork)
+bool pg_clone_is_noted_saved(struct hand *h, const struct pg_control *control, const struct pg_fork *fork)
 {
     char noted[SAVED_SIZE], now[SAVED_SIZE];
     if (!pg_process_noted(h, PG_CLONE_WAL_SAVED, noted, sizeof noted))
@@ -84,7 +82,7 @@ struct pg_clone_old pg_clone_old_judge(struct hand *h, const struct hand_member 
                  pg_diverged_fork(h, from, &control, &fork, text, sizeof text);
     o.ours = known && fork.same_cluster;
     /* An earlier rewind may have saved our diverged WAL, and then failed before it changed the directory. */
-    bool saved = o.ours && is_noted_saved(h, &control, &fork);
+    bool saved = o.ours && pg_clone_is_noted_saved(h, &control, &fork);
     if (o.ours && !o.torn && !saved && !fork.same_timeline)
         pg_diverged_measure(h, &control, &fork);
     /* After an interrupted rewind the directory cannot be examined, so the state file "keep_old" alone decides. */

@@ -19,6 +19,7 @@
 
 struct hand;
 struct hand_member;
+struct pg_control;
 struct pg_fork;
 
 struct pg_clone_old {
@@ -35,5 +36,8 @@ bool pg_clone_note_precious(struct hand *h, bool precious);
 bool pg_clone_old_is_precious(struct hand *h);
 /* Records that our diverged WAL is saved in DATA.diverged, so that a clone need not keep the old directory. */
 bool pg_clone_note_saved(struct hand *h, const struct pg_fork *fork);
+/* Tells whether an earlier rewind has saved our diverged WAL.  Its record in state_dir is outdated if another failover
+ * has moved the fork point, or if the server has run since.  Older versions of pgmesh record only the timeline. */
+bool pg_clone_is_noted_saved(struct hand *h, const struct pg_control *control, const struct pg_fork *fork);
 
 #endif

@@ -1,4 +1,4 @@
-/* pg_dir_parts.h: what pg_dir.c provides to pg_swap.c.  Nothing else includes it. */
+/* pg_dir_parts.h: what pg_dir.c and pg_swap.c share.  No other part of the agent includes it. */
 #ifndef PGMESH_NODE_PG_DATADIR_PG_DIR_PARTS_H
 #define PGMESH_NODE_PG_DATADIR_PG_DIR_PARTS_H
 
@@ -17,5 +17,14 @@ void pg_dir_unmark_old(const struct pg_dir_copy *c);
  * still blocks the next swap. */
 bool pg_dir_remove_old(const struct pg_dir_copy *c);
 bool pg_dir_remove_unused(const struct pg_dir_copy *c, const char *path);
+
+struct pg_swap {
+    bool out;  /* The old directory has yet to be moved away. */
+    bool keep; /* The old directory is kept for the operator. */
+    dir_id id;
+};
+
+/* Reads hand.swap, which describes an interrupted swap.  Returns false if it is missing or incomplete. */
+bool pg_swap_read_note(const struct hand *h, struct pg_dir_copy *c, struct pg_swap *s);
 
 #endif

@@ -21,16 +21,10 @@
 
 enum { NOTE_SIZE = 2 * PG_DIR_PATH + 64 };
 
-struct swap {
-    bool out;  /* The old directory has yet to be moved away. */
-    bool keep; /* The old directory is kept for the operator. */
-    dir_id id;
-};
-
 /* ---- the file hand.swap ---- */
 
 /* Writes the swap's state and paths to hand.swap.  Older versions of pgmesh use only the first line. */
-static bool write_note(const struct hand *h, const struct pg_dir_copy *c, const struct swap *s)
+static bool write_note(const struct hand *h, const struct pg_dir_copy *c, const struct pg_swap *s)
 {
     char path[FILE_PATH_SIZE], text[NOTE_SIZE];
     snprintf(text, sizeof text, "%s %d %016" PRIx64 "\n%s\n%s\n", s->out ? "out" : "in", s->keep, s->id,
@@ -63,7 +57,7 @@ static void find_paths(const struct hand *h, struct pg_dir_copy *c)
         snprintf(c->fresh, sizeof c->fresh, "%.*s.new", FILE_PATH_SIZE, c->root);
 }
 
-static bool read_note(const struct hand *h, struct pg_dir_copy *c, struct swap *s)
+bool pg_swap_read_note(const struct hand *h, struct pg_dir_copy *c, struct pg_swap *s)
 {
     char path[FILE_PATH_SIZE], text[NOTE_SIZE], *rest = NULL;
     FILE *f = hand_path(path, h->config->state_dir, "hand.swap") ? fopen(path, "re") : NULL;
@@ -76,7 +70,7 @@ static bool read_note(const struct hand *h, struct pg_dir_copy *c, struct swap *
     const char *fresh = strtok_r(NULL, "\n", &rest);
     if (!id)
         return false;
-    *s = (struct swap){strcmp(step, "out") == 0, strcmp(keep, "0") != 0, strtoull(id, NULL, 16)};
+    *s = (struct pg_swap){strcmp(step, "out") == 0, strcmp(keep, "0") != 0, strtoull(id, NULL, 16)};
     find_paths(h, c);
     if (fresh) {
         snprintf(c->root, sizeof c->root, "%s", root);
@@ -152,7 +146,7 @@ static bool move_in(const struct hand *h, const struct pg_dir_copy *c)
            pg_dir_sync_parent(c->fresh);
 }
 
-static bool finish_swap(const struct hand *h, const struct pg_dir_copy *c, struct swap s)
+static bool finish_swap(const struct hand *h, const struct pg_dir_copy *c, struct pg_swap s)
 {
     if (s.out) {
         s.out = false;
@@ -164,7 +158,7 @@ static bool finish_swap(const struct hand *h, const struct pg_dir_copy *c, struc
 
 bool pg_dir_replace(struct hand *h, const struct pg_dir_copy *c, bool keep, dir_id id)
 {
-    const struct swap s = {.out = true, .keep = keep, .id = id};
+    const struct pg_swap s = {.out = true, .keep = keep, .id = id};
     if (keep && c->fixed) {
         errno = EBUSY;
         return false;
@@ -184,8 +178,8 @@ bool pg_dir_resume(struct hand *h, dir_id *id)
 {
     static struct pg_dir_copy c; /* Only the worker uses it. */
     static int told;
-    struct swap s;
-    if (!read_note(h, &c, &s))
+    struct pg_swap s;
+    if (!pg_swap_read_note(h, &c, &s))
         return false;
     *id = s.id;
     bool waits = access(c.fresh, F_OK) == 0;
@@ -216,8 +210,8 @@ bool pg_dir_resume(struct hand *h, dir_id *id)
 bool pg_dir_abandon_swap(struct hand *h)
 {
     static struct pg_dir_copy c; /* Only the worker uses it. */
-    struct swap s;
-    if (read_note(h, &c, &s) && (access(c.fresh, F_OK) == 0 || !pg_dir_is_empty_at(c.root)))
+    struct pg_swap s;
+    if (pg_swap_read_note(h, &c, &s) && (access(c.fresh, F_OK) == 0 || !pg_dir_is_empty_at(c.root)))
         return false;
     remove_note(h);
     return true;

@@ -347,8 +347,7 @@ void pg_process_find(struct hand *h)
     pg_process_look(h);
 }
 
-/* Returns the end that pg_rewind_await_order() has noted if pg_control is unchanged, or else its position. */
-static lsn_t recall_wal_end(struct hand *h, const struct pg_control *c)
+lsn_t pg_process_recall_wal_end(struct hand *h, const struct pg_control *c)
 {
     char text[64], *at = text;
     if (c->clean || c->standby || !pg_process_noted(h, "wal_end", text, sizeof text))
@@ -370,7 +369,7 @@ void pg_process_look(struct hand *h)
     bool known = present && pg_process_control(h, &control, &why);
     pid_t foreign = pg_process_foreign(h);
     uint32_t top = pg_process_timeline_max(h);
-    lsn_t end = known ? recall_wal_end(h, &control) : 0;
+    lsn_t end = known ? pg_process_recall_wal_end(h, &control) : 0;
     if (known && control.clean && !control.standby && !foreign && !pg_process_adopts(h)) /* those are not ours yet */
         pg_archive_mark_write(h, control.timeline);
 

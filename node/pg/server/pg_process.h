@@ -39,6 +39,8 @@ bool pg_process_check(struct hand *h, struct problem *err);
 void pg_process_find(struct hand *h);
 /* Looks at the directory again: ABSENT, DOWN or BROKEN, with all the sample says of a stopped server. */
 void pg_process_look(struct hand *h);
+/* Returns the end of WAL that pg_rewind_await_order() has noted if pg_control is unchanged, or else its position. */
+lsn_t pg_process_recall_wal_end(struct hand *h, const struct pg_control *c);
 
 /* The live postmaster of this directory, whoever started it; 0: none. */
 pid_t pg_process_server(struct hand *h);

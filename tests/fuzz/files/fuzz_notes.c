@@ -4,32 +4,108 @@
 #include "mesh/io/hba/hba_store.h"
 #include "mesh/io/storage/risk_file.h"
 #include "mesh/io/system/postmaster_pid.h"
+#include "node/pg/archive/pg_archive.h"
+#include "node/pg/archive/pg_archive_gap.h"
+#include "node/pg/bootstrap/pg_clone_old.h"
+#include "node/pg/datadir/pg_dir_parts.h"
+#include "node/pg/datadir/pg_diverged.h"
+#include "node/pg/datadir/pg_stamp.h"
 #include "node/pg/datadir/pg_wal_trust.h"
+#include "node/pg/follow/pg_cutover.h"
+#include "node/pg/health/pg_cancel_log.h"
+#include "node/pg/replication/pg_fork_check.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/state/pg_restores.h"
+#include "node/pg/upgrade/pg_upgrade_end.h"
 #include "node/pg/upgrade/pg_upgrade_note.h"
 #include "tests/fuzz/support/temporary.h"
 
 #include <stdio.h>
 #include <string.h>
 
-static void read_agent_notes(const char *directory)
+/* The stored inputs describe this directory, or they would be discarded at their first field. */
+enum { DIRECTORY = 0xab, SYSTEM = 7001, TIMELINE = 3, CHECKPOINT = 0x5000028 };
+
+static void ignore_sample(void *arg, const struct pg_sample *sample)
 {
-    static struct config config;
-    static struct hand h = {.config = &config};
-    struct pg_upgrade_note note;
+    (void)arg;
+    (void)sample;
+}
+
+static struct hand *start_agent(const char *directory)
+{
+    static struct config config = {.core.fence_ms = 100};
+    static struct fence_page page;
+    static struct hand h;
     snprintf(config.state_dir, sizeof config.state_dir, "%s", directory);
     snprintf(config.data_dir, sizeof config.data_dir, "%s", directory);
-    if (pg_upgrade_note_read(&h, &note))
+    h = (struct hand){.config = &config,
+                      .lock = PTHREAD_MUTEX_INITIALIZER,
+                      .setup = {.page = &page, .post = ignore_sample},
+                      .seal.sessionless = true,
+                      .goal.dir = DIRECTORY,
+                      .dir_done = DIRECTORY};
+    return &h;
+}
+
+/* No note may change what is known about a directory other than the one that it describes. */
+static void read_wal_notes(struct hand *h)
+{
+    struct pg_shortfall shortfall;
+    struct pg_control control = {.system_id = SYSTEM, .timeline = TIMELINE, .lsn = CHECKPOINT};
+    lsn_t end = pg_process_recall_wal_end(h, &control);
+    bool saved = pg_clone_is_noted_saved(h, &control, &(struct pg_fork){.timeline = TIMELINE});
+    control.timeline++;
+    assert(end == CHECKPOINT || pg_process_recall_wal_end(h, &control) == CHECKPOINT);
+    assert(!saved || !pg_clone_is_noted_saved(h, &control, &(struct pg_fork){.timeline = TIMELINE + 1}));
+    assert(!pg_wal_trust_ran_alone(h, &(struct pg_control){.standby = true}));
+    pg_wal_trust_keep(h);
+    assert(!h->sample.distrusted || h->content.dir_done == DIRECTORY);
+    assert(!pg_fork_check_find(h, &shortfall)); /* No history file shows where the timeline began. */
+}
+
+static void read_other_notes(struct hand *h)
+{
+    static struct pg_dir_copy copy;
+    struct pg_upgrade_note note;
+    struct cutover_note cutover;
+    struct pg_swap swap;
+    if (pg_upgrade_note_read(h, &note))
         assert(note.how <= PG_UPGRADE_RESTORE && note.step <= NOTE_UNDER_WAY && !strchr(note.kept, '\n'));
-    assert(!pg_wal_trust_ran_alone(&h, &(struct pg_control){.standby = true}));
+    if (pg_swap_read_note(h, &copy, &swap))
+        assert(copy.root[0] && copy.fresh[0]);
+    assert(pg_cutover_read_note(h, "cutover", &cutover));
+    pg_upgrade_end_read(h, SYSTEM);
+    pg_stamp_check(h);
+    pg_archive_doubt(h);
+    pg_archive_gap_forget(h);
+}
+
+/* These files name a log that is then opened.  Without a slash, the input cannot name a device. */
+static void read_logs(struct hand *h, const uint8_t *data, size_t size)
+{
+    static const char *const names[] = {"log.offsets", "current_logfiles", "postgresql.log"};
+    static struct pg_cancel_log log;
+    char path[FILE_PATH_SIZE];
+    if (size == 0 || memchr(data, '/', size))
+        return;
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+        assert(file_path(path, h->config->state_dir, names[i]) &&
+               file_replace_at_once(path, data, size, 0600, NULL));
+    pg_cancel_log_open(h, &log);
+    pg_cancel_log_read(h, &log);
+    assert(log.own.offset >= 0 && (size_t)log.own.offset <= size);
+    pg_cancel_log_close(h, &log);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static const char *const names[] = {"hand.upgrade",   "hand.wal",       "risks",
-                                        "postmaster.pid", PG_RESTORES_FILE, HBA_ACCEPTED_FILE};
+    static const char *const names[] = {"hand.archived",   "hand.archive_gap", "hand.cutover",
+                                        "hand.distrusted", "hand.promotion",   "hand.stamp",
+                                        "hand.swap",       "hand.upgrade",     "hand.wal",
+                                        "hand.wal_end",    "hand.wal_saved",   "risks",
+                                        "postmaster.pid",  PG_RESTORES_FILE,   HBA_ACCEPTED_FILE};
     const char *directory = temporary_open();
     char path[FILE_PATH_SIZE];
     uint8_t hash[HASH_SIZE];
@@ -39,7 +115,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     for (size_t i = 0; i < sizeof names / sizeof *names; i++)
         assert(file_path(path, directory, names[i]) && file_replace_at_once(path, data, size, 0600, NULL));
 
-    read_agent_notes(directory);
+    struct hand *h = start_agent(directory);
+    read_wal_notes(h);
+    read_other_notes(h);
+    read_logs(h, data, size);
     /* A damaged file must not be taken to say that there is no risk. */
     assert(risk_file_load(directory, &risks, NULL) || risks.drift != 0);
     assert(risks.past.n <= CAVEATS_KEPT);
