@@ -4,7 +4,7 @@
 #   - A file includes and calls only its own directory and the layers that the list below allows it.
 #   - The pure layers need nothing from the linker that allocates, reads a clock or does I/O.
 #   - No files call each other in a cycle.
-#   - A directory holds at most 15 sources.
+#   - A directory holds at most 15 sources, and a source or script has at most 600 lines.
 #   - The readers of the status name keys and state words through json_fields.h, and some program writes each key.
 #
 #   tests/layers.sh               checks this tree, and builds the objects that it needs first
@@ -16,6 +16,7 @@ set -euo pipefail
 
 objects=${BUILDDIR:-build}/default/obj
 sources_max=15
+lines_max=600
 status=0
 
 # The directories from the lowest layer to the highest, each after its group. A directory may use earlier ones of its own
@@ -87,6 +88,8 @@ report() { # what was checked, violations
 check_sizes() {
     find policy mesh node witness tests -name '*.c' -printf '%h\n' | sort | uniq -c |
         awk -v most="$sources_max" '$1 > most { print $2 " has " $1 " sources; split it by subject" }'
+    find policy mesh node witness tests \( -name '*.[ch]' -o -name '*.sh' \) -exec grep -cH '' {} + |
+        awk -F: -v most="$lines_max" '$2 > most { print $1 " has " $2 " lines; split it by job" }'
 }
 
 check_includes() {
@@ -177,7 +180,7 @@ find_unbuilt() {
 
 check_tree() {
     local references built=false jobs=()
-    report "at most $sources_max sources in a directory" "$(check_sizes)"
+    report "at most $sources_max sources in a directory, and $lines_max lines in a file" "$(check_sizes)"
     report 'includes point down' "$(check_includes)"
     report 'the compiler checks the keys and words of the status' "$(check_fields)"
     [ ! -d "$objects" ] || built=true
@@ -329,6 +332,11 @@ ROWS
     plant tests/many/more.c ''
     expect_outcome reported 'tests/many has' 'one source too many'
     rm -r "$copy/tests/many"
+    plant tests/long.sh "$(seq "$lines_max")"
+    expect_outcome silent '' "$lines_max lines in a file"
+    echo >>"$copy/tests/long.sh"
+    expect_outcome reported 'tests/long.sh has' 'one line too many'
+    rm "$copy/tests/long.sh"
 
     plant_object mesh/cli/a.c 'int b(void); int a(void) { return b(); }'
     plant_object mesh/cli/b.c 'int c(void); int b(void) { return c(); }'
