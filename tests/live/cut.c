@@ -1,4 +1,4 @@
-/* cut.so: stops the agent just before each rename or removal that a major upgrade consists of, the first time that it comes.
+/* cut.so: stops the agent just before each rename or removal of a major upgrade or a restore, the first time that it comes.
  *
  * Loaded by LD_PRELOAD.  Nothing happens until the directory named by CUT_STEPS exists.  Each step leaves a file there, so an agent that
  * is started again gets one step further.  CUT_ALSO has more names to stop at, such as ",hand.relink,data.old.drop,". */
@@ -25,10 +25,10 @@ static bool is_step(const char *name)
     return also && strstr(also, word);
 }
 
-/* The first bytes of a note tell its steps apart. */
+/* The first bytes of a note tell its steps apart: six, or nine if it begins with the long word "restore". */
 static void stop_before(const char *verb, const char *content, const char *target)
 {
-    char head[7] = "", path[512];
+    char head[10] = "", path[512];
     const char *steps = getenv("CUT_STEPS"), *name = strrchr(target, '/');
     if (!steps || !name || !is_step(name + 1) || !strstr(program_invocation_name, "pgmesh-node"))
         return;
@@ -37,6 +37,8 @@ static void stop_before(const char *verb, const char *content, const char *targe
         return;
     ssize_t n = read(fd, head, sizeof head - 1);
     close(fd);
+    if (strncmp(head, "restore", 7) != 0)
+        head[6] = '\0';
     head[strcspn(head, "\n")] = '\0';
     snprintf(path, sizeof path, "%s/%s %s %s", steps, verb, name + 1, n > 0 ? head : "");
     fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
