@@ -27,10 +27,11 @@ timeline() { echo $((16#$(sql "$(primary)" 'SELECT left(pg_walfile_name(pg_curre
 now() { sql "$(primary)" 'SELECT clock_timestamp()'; }
 archived() { [ "$(sql "$(primary)" "SELECT last_archived_wal >= '$1' FROM pg_stat_archiver")" = t ]; }
 is_clean() { [ ! -e "$work/$1/data.new" ] && [ ! -e "$work/mesh/$1/state/hand.upgrade" ]; }
-by_pgbackrest='pgbackrest --stanza=orders --pg1-path=%d restore'
+back_up() { logged backrest.txt as_postgres env "PGBACKREST_CONFIG=$work/$1/pgbackrest.conf" pgbackrest --stanza=orders --type=diff backup; }
 
 must 'the stanza is created' backrest stanza-create
 must 'a backup is taken' backrest backup --compress-type=lz4
+by_pgbackrest="pgbackrest --stanza=orders --pg1-path=%d --set=$(cd "$work/repository/backup/orders" && echo 2*F) restore"
 sleep 1 # pgBackRest selects a backup that ended in an earlier second than the target.
 insert 1
 crash db1
@@ -44,6 +45,7 @@ sql db2 'ALTER ROLE pgmesh_replication LOGIN'
 insert 3
 third=$(now)
 insert 4
+must 'a backup is taken of rows that will be discarded' back_up db2
 must 'a parameter is set' logged set.txt pgmesh_as db2 set work_mem=7MB
 
 # ---- nothing changes ----------------------------------------------------------------------------------------------------
@@ -51,7 +53,7 @@ must 'a parameter is set' logged set.txt pgmesh_as db2 set work_mem=7MB
 expect 'there is nothing to undo yet' refuses 'no data that a restore has set aside' --undo
 expect 'a dry run reaches the target' restores --to "$second" --dry-run
 expect '... and names the last transaction' grep -q 'last transaction: 2' "$work/log/restore.txt"
-expect 'a target before every backup is refused' refuses 'unable to find backup set' --to '2020-01-01 00:00+00'
+expect 'a target before every backup is refused' refuses 'The oldest usable backup' --to '2020-01-01 00:00+00'
 expect 'a target beyond the archive is refused' refuses 'does not reach the recovery target' --to FF/0
 must '... and the cluster has its data' await 60 all_have '1 2 3 4'
 expect '... and nothing else is left' is_clean db2
@@ -79,6 +81,9 @@ expect 'the timeline is a new one' [ "$(timeline)" -gt "$foreign" ]
 expect 'the parameter is still set' [ "$(sql db1 'SHOW work_mem')" = 7MB ]
 expect 'no recovery setting is left' not grep -q 'recovery_target\|restore_command' "$work/db2/data/postgresql.auto.conf"
 insert 5
+expect 'a backup of the discarded rows is refused before writes stop' refuses 'It was taken at' --to latest \
+    --from 'pgbackrest --stanza=orders --pg1-path=%d restore'
+expect 'pgmesh itself passes over that backup' restores --to "$(now)" --dry-run
 agent=$(agent_of db2)
 kill_agent db2
 must 'a new agent knows the restored data' await 60 eval 'has_other_agent db2 "$agent" && settled 1'

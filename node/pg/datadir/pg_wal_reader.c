@@ -346,6 +346,23 @@ lsn_t wal_reader_find_fork(const char *data_dir, uint32_t timeline)
     return history[n - 1].begin;
 }
 
+bool wal_reader_is_abandoned(const char *data_dir, uint32_t target, uint32_t timeline, lsn_t lsn)
+{
+    struct wal_timeline history[WAL_TIMELINES_MAX];
+    if (timeline >= target)
+        return timeline > target;
+    int dir = open_wal_directory(data_dir);
+    if (dir < 0)
+        return false;
+    int n = read_history(dir, target, history);
+    close(dir);
+    for (int i = 0; i + 1 < n; i++)
+        if (history[i].id == timeline)
+            return lsn > history[i + 1].begin;
+    bool may_be_omitted = n == WAL_TIMELINES_MAX && timeline < history[0].id;
+    return n > 1 && !may_be_omitted;
+}
+
 /* Fills r->timelines with the history of the newest timeline that descends from `known` and whose first page is in
  * pg_wal.  A standby that switches timelines fetches the whole segment again, and until it reaches the switch point,
  * its WAL still ends on the old timeline. */

@@ -64,6 +64,8 @@ void wal_reader_set_overlay(struct wal_reader *r, const uint8_t *bytes, lsn_t fr
 uint32_t wal_reader_find_timeline(const struct wal_reader *r, lsn_t end);
 /* Returns the position at which `timeline` forked from its parent, or 0 if its history file cannot be read. */
 lsn_t wal_reader_find_fork(const char *data_dir, uint32_t timeline);
+/* Tells whether WAL that reaches `lsn` on `timeline` is known not to be in the history of the timeline `target`. */
+bool wal_reader_is_abandoned(const char *data_dir, uint32_t target, uint32_t timeline, lsn_t lsn);
 void wal_reader_name_segment(const struct wal_reader *r, char out[static WAL_SEGMENT_NAME_SIZE],
                              uint32_t timeline, lsn_t at);
 bool wal_reader_has_segment(struct wal_reader *r, lsn_t at);

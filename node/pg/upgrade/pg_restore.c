@@ -16,6 +16,7 @@
 #include "node/pg/server/pg_process.h"
 #include "node/pg/server/pg_run.h"
 #include "node/pg/state/hand_state.h"
+#include "node/pg/upgrade/pg_restore_choice.h"
 #include "node/pg/upgrade/pg_upgrade_end.h"
 #include "node/pg/upgrade/pg_upgrade_settings.h"
 #include "node/pg/upgrade/pg_upgrade_space.h"
@@ -100,13 +101,12 @@ static void put_word(struct text *t, const char *word)
 {
     text_put(t, "'");
     for (const char *p = word; *p; p++)
-        text_put(t, *p == '\'' ? "'\\''" : *p == '%' ? "%%%%" : "%c", *p);
+        text_put(t, *p == '\'' ? "'\\''" : "%c", *p);
     text_put(t, "' ");
 }
 
-/* Builds a "pgbackrest restore" command from archive_command.  Its options override any in pgbackrest.conf
- * that could make it write into a directory that is in use. */
-static bool derive_command(char out[static COMMAND_SIZE], const char *archive_command, struct problem *err)
+/* Builds the beginning of a pgBackRest command line, with the repository and the stanza of archive_command. */
+static bool derive_tool(char out[static COMMAND_SIZE], const char *archive_command, struct problem *err)
 {
     static struct pgbackrest tool;
     struct text t = {out, COMMAND_SIZE, 0};
@@ -121,8 +121,26 @@ static bool derive_command(char out[static COMMAND_SIZE], const char *archive_co
         put_word(&t, tool.arguments[i]);
     text_put(&t, "--stanza=");
     put_word(&t, tool.stanza);
+    return text_length(&t) > 0 || problem_fact(err, "archive_command is too long");
+}
+
+/* Builds a "pgbackrest restore" command from archive_command.  Its options override any in pgbackrest.conf
+ * that could make it write into a directory that is in use. */
+static bool derive_command(char out[static COMMAND_SIZE], const char *archive_command, struct problem *err)
+{
+    static char tool[COMMAND_SIZE];
+    char label[PG_RESTORE_LABEL_SIZE];
+    struct text t = {out, COMMAND_SIZE, 0};
+    if (!derive_tool(tool, archive_command, err) || !pg_restore_choose_backup(&job, tool, label, err))
+        return false;
+    for (const char *p = tool; *p; p++)
+        text_put(&t, *p == '%' ? "%%%%" : "%c", *p);
     text_put(&t, "'--pg1-path=%%d' --no-delta --no-link-all --log-level-console=detail --target-timeline=%u ",
              job.timeline);
+    if (label[0]) {
+        text_put(&t, "--set=");
+        put_word(&t, label);
+    }
     if (job.to[0])
         text_put(&t, "--type=%s '--target=%%t' ", job.by_position ? "lsn" : "time");
     text_put(&t, "restore");
@@ -148,10 +166,16 @@ static bool fetch(const struct pg_control *present, struct problem *err)
         return problem_fact(err, "%s", job.why);
     if (!pg_process_control_of(job.h, job.copy.fresh, &backup, err))
         return false;
-    if (backup.system_id == present->system_id)
+    if (backup.system_id != present->system_id) {
+        problem_fact(err, "the base backup belongs to another cluster, or was taken before a major upgrade");
+        return problem_hint(err, "Restore it into a new cluster. See docs/runbooks/restore.md.");
+    }
+    if (!wal_reader_is_abandoned(job.copy.root, job.timeline, backup.timeline, backup.lsn))
         return true;
-    problem_fact(err, "the base backup belongs to another cluster, or was taken before a major upgrade");
-    return problem_hint(err, "Restore it into a new cluster. See docs/runbooks/restore.md.");
+    problem_fact(err, "the base backup is not in the history of timeline %u", job.timeline);
+    problem_detail(err, "It was taken at %X/%X on timeline %u.", (unsigned)(backup.lsn >> 32),
+                   (unsigned)backup.lsn, backup.timeline);
+    return problem_hint(err, "Specify another backup with --from.");
 }
 
 static bool prepare(const struct pg_restore_wish *wish, bool rehearse, json_t *found, struct problem *err)
