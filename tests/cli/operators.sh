@@ -42,6 +42,7 @@ expect 'not the root key' 5 'is not the root key' operator add vera --role viewe
 expect 'a viewer is added' 0 '' operator add vera --role viewer --public "$vera" "${root[@]}" "${one[@]}"
 expect 'an operator is added' 0 '' operator add otto --role operator --out otto.key --no-passphrase --valid 30 "${root[@]}" "${one[@]}" --output json
 holds 'the rule is off still' '.role == "operator" and .two_persons == false'
+expect 'a lost key leads to its runbook' 5 'lost-key.md' pause --key absent.key "${one[@]}"
 expect 'a viewer pauses' 5 'permission denied: vera is a viewer' pause --key vera.key "${one[@]}"
 expect 'an operator pauses, without a primary' 4 'no member can execute' pause --key otto.key "${one[@]}"
 expect 'an operator changes durability' 5 'permission denied: otto is an operator' durability strict --key otto.key "${one[@]}"

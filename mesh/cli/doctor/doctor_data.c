@@ -58,11 +58,13 @@ static void tell_kept(struct doctor *d, const char *path, const char *rest, bool
                        "remove what you do "
                        "not need.");
     } else if (is_kept_directory(rest)) {
-        doctor_say(d, "disk", level,
-                   text("%s is an old data directory, kept after a re-clone because it has data that the "
-                        "cluster lacks (%s)",
-                        path, text_bytes((long long)tree_size(path))),
-                   "pgmesh never deletes it. Remove it when you no longer need it.");
+        doctor_say(
+            d, "disk", level,
+            text("%s is an old data directory, kept by a clone, an upgrade or a restore because it has "
+                 "data that the cluster lacks (%s)",
+                 path, text_bytes((long long)tree_size(path))),
+            "pgmesh never deletes it. Remove it when you no longer need it. On the primary, \"pgmesh restore "
+            "--undo --dry-run\" names the directory that an undo needs.");
     }
 }
 

@@ -139,8 +139,8 @@ static void print_persons(struct inspect *x, const json_t *answer)
         FIELD_FLAG(answer, two_persons)
             ? "Destructive commands require two admins (a failover with data loss, member remove, "
               "durability async)."
-            : "Destructive commands require one admin. By default, once the cluster has a second admin, one "
-              "admin submits such a command and another must approve it.");
+            : "Destructive commands require one admin. They require two if the cluster has a second admin, "
+              "unless \"pgmesh operator two-persons\" is off.");
 }
 
 static int list(struct inspect *x)

@@ -431,7 +431,8 @@ static int await_upgrade(struct upgrade *u)
             const struct view_member *self = view_find(&v, v.self);
             const char *now = self ? self->trouble : "";
             if (*now && strcmp(now, last) != 0 && !u->x->out.json)
-                output_tone(&u->x->out, TONE_FAINT, 2, "%s", now);
+                output_tone(&u->x->out, TONE_FAINT, 2, "%s%s",
+                            strncmp(now, "is ", 3) == 0 ? "PostgreSQL " : "", now);
             snprintf(last, sizeof last, "%s", now);
             fflush(u->x->out.to);
             bool done = v.serving && v.term > term && strcmp(FIELD_TEXT(status, system_id), wanted) == 0;

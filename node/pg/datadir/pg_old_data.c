@@ -78,7 +78,7 @@ bool pg_old_data_find(struct hand *h, enum pg_old_data_kind kind, char path[stat
         return true;
     bool restore = kind == PG_OLD_DATA_RESTORE;
     problem_fact(err, restore ? "this host has no data that a restore has set aside"
-                              : "this host no longer has the data from before the last upgrade");
+                              : "this host has no data that an upgrade has set aside");
     return problem_hint(err,
                         "If another database server still has the old data, switch over to it and %s there.",
                         restore ? "undo the restore" : "roll back the upgrade");
