@@ -30,8 +30,9 @@ write() { rows=$((rows + 1)) && sql "$(primary)" "INSERT INTO t VALUES ($rows)" 
 has_all() { [ "$(sql app 'SELECT count(*) || $$ $$ || max(n) FROM t')" = "$rows $rows" ]; }
 goes_on() { write && await 30 has_all; }
 switch() { pgmesh_as app switchover --to "$1" >"$work/log/switchover-$1.txt" && await 60 settled 2; }
-has_copy() { # standby; a copy is good once its reader has gone past where it began
-    write && [ "$(sql "$1" "SELECT synced AND NOT temporary FROM pg_replication_slots WHERE slot_name = 'cdc'")" = t ]
+has_copy() { # standby; a copy is good once its reader has passed where it began, and a switchover can invalidate it
+    write && [ "$(sql "$1" "SELECT synced AND NOT temporary AND invalidation_reason IS NULL
+        FROM pg_replication_slots WHERE slot_name = 'cdc'")" = t ]
 }
 
 must 'rows arrive' goes_on
