@@ -22,10 +22,10 @@ record() { # system, run, milliseconds until writes, milliseconds without writes
 }
 on_db1() { in_net db1 setpriv --reuid=postgres --regid=postgres --init-groups env -C / "PGBACKREST_CONFIG=$work/db1/pgbackrest.conf" "$@"; }
 
-# The copy has pgmesh's settings, under which it would archive, wait for a standby and use the cluster's files.
+# The copy runs without pgmesh's settings. Like pgmesh's own replay, it accepts no queries before it is promoted.
 start_alone() {
-    printf '%s\n' "listen_addresses = ''" "unix_socket_directories = '$work/alone'" 'archive_mode = off' 'ssl = off' \
-        "synchronous_standby_names = ''" "primary_conninfo = ''" >>"$work/alone/data/postgresql.auto.conf"
+    printf '%s\n' "listen_addresses = ''" "unix_socket_directories = '$work/alone'" 'hot_standby = off' \
+        >>"$work/alone/data/postgresql.auto.conf"
     on_db1 "$PG_BIN/pg_ctl" start -s -W -D "$work/alone/data" -l "$work/alone/server.log"
 }
 measure_alone() { # run
