@@ -31,7 +31,7 @@ possible() {
 
 prepare() { # [folder of the packages in /debs, folder of those in /next]
     local base name
-    base=$(root host systemd,systemd-sysv,dbus,iproute2,procps,jq,curl,openssh-server,openssh-client,libcurl3-gnutls,libczmq4,libjansson4,libmicrohttpd12,libpq5,libsodium23,libzmq5 postgresql needrestart unattended-upgrades pgbackrest) ||
+    base=$(root host systemd,systemd-sysv,dbus,iproute2,procps,jq,curl,openssh-server,openssh-client,libcurl3-gnutls,libczmq4,libjansson4,libmicrohttpd12,libpq5,libsodium23,libzmq5 postgresql postgresql-client needrestart unattended-upgrades pgbackrest) ||
         { skip booted "no Debian 12 root can be made: apt's sources cannot be reached"; exit 0; }
     scratch=$(mktemp -d "$work/booted.XXXXXX")
     cgroup=$(cgroup_mount)/$prefix
@@ -76,9 +76,9 @@ replace_disk() { # name of a host that is off
     umount --recursive "$scratch/$1/root" && rm -r --one-file-system "${scratch:?}/$1" && make_disk "$1"
 }
 
-share() { # name, folder of this machine: the host can read it, from its next boot on
-    mkdir -p "$scratch/$1/root$2"
-    mount --bind -o ro "$2" "$scratch/$1/root$2"
+share() { # name, folder of this machine, [its path on the host]: the host can read it, from its next boot on
+    mkdir -p "$scratch/$1/root${3:-$2}"
+    mount --bind -o ro "$2" "$scratch/$1/root${3:-$2}"
 }
 share_storage() { # name, folder of the host: it has the same files on every host that gets it, from the next boot on
     mkdir -p "$scratch/storage$2" "$scratch/$1/root$2"
@@ -162,6 +162,7 @@ keep_logs() {
     mkdir "$work/logs"
     for name in "${!INIT[@]}"; do
         on "$name" journalctl --no-pager -o short-precise >"$work/logs/$name.journal" 2>&1
+        cat "$scratch/$name"/root/var/log/postgresql/*.log >"$work/logs/$name.postgresql" 2>/dev/null
     done
     cp "$scratch"/*.txt "$scratch"/*.acks "$work/logs/" 2>/dev/null
     say "logs are kept in $work/logs"
@@ -197,7 +198,7 @@ term() { status db1 | jq .term; }
 postmaster() { on "$1" head -n 1 /var/lib/postgresql/15/orders/postmaster.pid; }
 acks() { [ ! -e "$scratch/writer.acks" ] || grep -c '^ack' "$scratch/writer.acks" || :; }
 more_acks() { local now; now=$(acks); [ "${now:-0}" -gt "$1" ]; }
-writer_start() { # [options of the writer]
+writer_start() { # [options of the writer, and further servers]
     PGPASSWORD='change me' nsenter --net="/run/netns/$prefix-app1" -- "${PGMESH_BUILD:-$builddir/default}/live/writer" --log "$scratch/writer.acks" \
         "$@" db1="${ADDRESS[db1]}:5432" db2="${ADDRESS[db2]}:5432" </dev/null >"$scratch/writer.txt" 2>&1 &
     writer=$!
@@ -216,7 +217,10 @@ make_ledger() {
     sql db1 'SET ROLE app; CREATE TABLE ledger (id bigint, server text, timeline text)' -d app
 }
 
-longest_silence() { awk '$1 == "ack" { if (last && $5 - last > most) most = $5 - last; last = $5 } END { printf "%d", most / 1000 }' "$scratch/writer.acks"; }
+longest_silence() { # [pattern of the writer's servers]
+    awk -v servers="${1:-.}" '$1 == "ack" && $3 ~ servers { if (last && $5 - last > most) most = $5 - last; last = $5 }
+        END { printf "%d", most / 1000 }' "$scratch/writer.acks"
+}
 # Through the host's socket, from within its namespaces; the checker is ours, so it goes there for the while.
 nothing_lost() { # [name]
     local name=${1:-db1}

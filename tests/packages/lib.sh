@@ -46,7 +46,8 @@ apt_sources() {
 # A clean Debian 12 root as a tar file, made once: root NAME PACKAGE,... [PACKAGE...]  Prints its path. The packages named last are not
 # installed, but apt can install them there without a network.
 root() {
-    local file=$work/root-$1.tar sources later=()
+    local file sources later=()
+    file=$work/root-$1-$(cksum <<<"$*" | cut -d ' ' -f 1).tar # Another list of packages needs another root.
     if [ ! -s "$file" ]; then
         mapfile -t sources < <(apt_sources)
         [ $# -lt 3 ] || later=(--skip=cleanup/apt --customize-hook="APT_CONFIG=\$MMDEBSTRAP_APT_CONFIG apt-get --yes --no-install-recommends install --download-only ${*:3}")

@@ -389,7 +389,7 @@ ordinary() {
         [ "$(sql db2 'SELECT count(*) > 0 FROM ledger' -d app)" = t ]
 }
 for page in "${pages[@]}"; do
-    expect "every block of $page is run" blocks_run "$page" "$0"
+    expect "every block of $page is run" blocks_run "$page" "$0" tests/packages/test-story.sh
 done
 if ! why=$(possible); then
     skip booted "$why"
