@@ -12,6 +12,7 @@
 
 enum {
     WRITE_EVERY_MS = 250,
+    LATE_EVERY_MS = 100,  /* how often we look for the answer to a test that is overdue */
     KEEP_EVERY_MS = 5000, /* how often a standby checks that it has a session ready for a promotion */
     FRESH_EVERY_MS = 3000,
     FRESH_AGAIN_MS = 1000,
@@ -98,68 +99,122 @@ void pg_liveness_note(struct hand *h, bool *ok, enum pg_conn_trouble trouble, ui
         log_event(LOG_LEVEL_WARNING, "postgres_silent", "PostgreSQL does not answer (%s): %s", what, why);
 }
 
-/* Runs the test query once.  If the session has broken, it is closed and *c becomes NULL. */
-static enum pg_conn_trouble ask_once(struct hand *h, PGconn **c, const char *sql, char *why, size_t why_size)
+struct test_session {
+    PGconn *conn;
+    instant sent; /* when its latest query was sent */
+};
+
+/* A test that is not answered within its time is repeated in a new session, in case only its backend is stuck.  We go
+ * on listening to the oldest such test.  Otherwise a disk whose flushes all took a little longer than that time would
+ * never be seen to answer, although each write ended well within answer_timeout. */
+struct test_sessions {
+    struct test_session current, late;
+};
+
+static void close_session(struct test_session *s)
 {
-    instant before = fence_now();
-    PGresult *r = pg_conn_query(h, *c, sql, pg_liveness_within_ms(h), false);
+    PQfinish(s->conn);
+    s->conn = NULL;
+}
+
+static void swap_sessions(struct test_sessions *t)
+{
+    *t = (struct test_sessions){.current = t->late, .late = t->current};
+}
+
+static bool has_answer(struct test_session *s)
+{
+    if (s->conn && !PQconsumeInput(s->conn))
+        close_session(s);
+    return s->conn && !PQisBusy(s->conn);
+}
+
+/* Returns the first answer of either session, which then becomes the current one, or NULL if there is none in time.
+ * Unless the late session has answered already, `sql` is sent to the current one first. */
+static PGresult *await_first_answer(struct hand *h, struct test_sessions *t, const char *sql)
+{
+    if (has_answer(&t->late)) {
+        close_session(&t->current);
+        swap_sessions(t);
+        return pg_conn_answer(h, t->current.conn, LATE_EVERY_MS);
+    }
+    int within_ms = pg_liveness_within_ms(h);
+    t->current.sent = fence_now();
+    PGresult *r = pg_conn_query(h, t->current.conn, sql, t->late.conn ? LATE_EVERY_MS : within_ms, false);
+    if (r)
+        close_session(&t->late);
+    while (!r && PQtransactionStatus(t->current.conn) == PQTRANS_ACTIVE && !atomic_load(&h->closing)) {
+        if (has_answer(&t->late))
+            swap_sessions(t);
+        else if (hand_ms_since(t->current.sent) >= within_ms)
+            break;
+        r = pg_conn_answer(h, t->current.conn, LATE_EVERY_MS);
+    }
+    return r;
+}
+
+/* Runs the test query once.  If the current session has broken, it is closed. */
+static enum pg_conn_trouble ask_once(struct hand *h, struct test_sessions *t, const char *sql, char *why,
+                                     size_t why_size)
+{
+    PGresult *r = await_first_answer(h, t, sql);
     enum pg_conn_trouble trouble = pg_conn_result(h, r, why, why_size);
     if (trouble == PG_CONN_OK) {
         hand_edit(h);
-        h->sample.flush_us = (uint32_t)span_to_us(instant_elapsed_most(fence_now(), before));
+        h->sample.flush_us = (uint32_t)span_to_us(instant_elapsed_most(fence_now(), t->current.sent));
         pthread_mutex_unlock(&h->lock);
     }
     if (hand_phase_now(h) == PG_PRIMARY)
         pg_write_test_judge(h, r);
-    if (PQstatus(*c) != CONNECTION_OK) {
-        PQfinish(*c);
-        *c = NULL;
-    }
+    if (PQstatus(t->current.conn) != CONNECTION_OK)
+        close_session(&t->current);
     PQclear(r);
     return trouble;
 }
 
-static PGconn *probe_once(struct hand *h, PGconn *c, enum pg_phase phase)
+static void probe_once(struct hand *h, struct test_sessions *t, enum pg_phase phase)
 {
     const char *sql = phase == PG_PRIMARY ? "SELECT pg_logical_emit_message(true, 'pgmesh', '')"
                                           : "SELECT pg_last_wal_replay_lsn()";
     uint32_t epoch = atomic_load(&h->setup.page->freezes);
     enum pg_conn_trouble trouble = PG_CONN_FAILED;
     char why[PG_DETAIL_SIZE] = "timed out waiting for a response";
-    if (c)
-        trouble = ask_once(h, &c, sql, why, sizeof why);
+    if (t->current.conn)
+        trouble = ask_once(h, t, sql, why, sizeof why);
     /* Connect again at once.  A session that was terminated does not show that the server is unresponsive. */
-    if (!c) {
-        c = pg_conn_open(h, PG_CONN_LOCAL, NULL, pg_liveness_within_ms(h), false, &trouble, why, sizeof why);
-        if (c)
-            trouble = ask_once(h, &c, sql, why, sizeof why);
+    if (!t->current.conn) {
+        t->current.conn =
+            pg_conn_open(h, PG_CONN_LOCAL, NULL, pg_liveness_within_ms(h), false, &trouble, why, sizeof why);
+        if (t->current.conn)
+            trouble = ask_once(h, t, sql, why, sizeof why);
     }
-    /* Close a session whose query timed out, rather than wait for the result. */
-    if (trouble == PG_CONN_FAILED && c) {
-        PQfinish(c);
-        c = NULL;
+    if (trouble == PG_CONN_FAILED) {
+        bool unanswered = PQtransactionStatus(t->current.conn) == PQTRANS_ACTIVE;
+        if (unanswered && phase == PG_PRIMARY && !t->late.conn)
+            swap_sessions(t);
+        close_session(&t->current);
     }
     pg_liveness_note(h, &h->writer_ok, trouble, epoch, phase, "write test", why);
-    return c;
 }
 
 void *pg_probe_writer(void *hand)
 {
     struct hand *h = hand;
-    PGconn *c = NULL;
+    struct test_sessions t = {0};
     while (!atomic_load(&h->closing)) {
         enum pg_phase phase = hand_phase_now(h);
-        if (phase != PG_PRIMARY)
+        if (phase != PG_PRIMARY) {
             pg_write_test_forget(h);
-        if (phase == PG_PRIMARY || (phase == PG_RECOVERY && !c)) {
-            c = probe_once(h, c, phase);
-        } else if (c && phase != PG_RECOVERY) { /* A standby keeps its session for a promotion. */
-            PQfinish(c);
-            c = NULL;
+            close_session(&t.late);
         }
+        if (phase == PG_PRIMARY || (phase == PG_RECOVERY && !t.current.conn))
+            probe_once(h, &t, phase);
+        else if (phase != PG_RECOVERY) /* A standby keeps its session for a promotion. */
+            close_session(&t.current);
         pg_liveness_rest(h, HAND_NUDGE_WRITER, phase == PG_RECOVERY ? KEEP_EVERY_MS : WRITE_EVERY_MS);
     }
-    PQfinish(c);
+    close_session(&t.current);
+    close_session(&t.late);
     return NULL;
 }
 

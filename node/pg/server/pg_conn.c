@@ -459,6 +459,11 @@ PGresult *pg_conn_query(struct hand *h, PGconn *c, const char *sql, int timeout_
     return pg_link_query(c, sql, within(h, timeout_ms, worker));
 }
 
+PGresult *pg_conn_answer(struct hand *h, PGconn *c, int timeout_ms)
+{
+    return pg_link_answer(c, within(h, timeout_ms, false));
+}
+
 PGresult *pg_conn_query_bytes(struct hand *h, PGconn *c, const char *sql, int timeout_ms, bool worker)
 {
     return pg_link_query_bytes(c, sql, within(h, timeout_ms, worker));

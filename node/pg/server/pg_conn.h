@@ -65,7 +65,9 @@ enum pg_conn_knock { PG_KNOCK_ANSWERED, PG_KNOCK_SILENT, PG_KNOCK_UNSURE };
 enum pg_conn_knock pg_conn_knock(struct hand *h, int timeout_ms);
 /* The last result of the command (to be PQclear'ed), or NULL: time is up, interrupted, or the connection broke. */
 PGresult *pg_conn_query(struct hand *h, PGconn *c, const char *sql, int timeout_ms, bool worker);
-/* The same with its values in binary, for the contents of files. */
+/* Waits longer for the answer to a query whose time was up. */
+PGresult *pg_conn_answer(struct hand *h, PGconn *c, int timeout_ms);
+/* As pg_conn_query(), with its values in binary, for the contents of files. */
 PGresult *pg_conn_query_bytes(struct hand *h, PGconn *c, const char *sql, int timeout_ms, bool worker);
 /* Does the session still have the rights that its role was given?  They can be taken while it is open. */
 bool pg_conn_may(struct hand *h, PGconn *c, int timeout_ms, bool worker);
