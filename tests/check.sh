@@ -8,6 +8,7 @@
 #
 # A stage's limit, in seconds of an idle machine (tests/patience.sh), only ends one that hangs, and that is a failure.
 # Live tests mostly wait. What only computes runs beside them at idle priority, so it takes no processor that they want.
+# With CHECK_DEADLINE, a time as `date +%s` prints it, check-more skips the live tests that would not end by then.
 # tests/tally.sh counts the results and prints the closing lines.
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit 1
@@ -115,7 +116,6 @@ check_more() {
     stage next 600 "$make" "${parallel[@]}" CFLAGS=-O0 HARDEN= next next-test
     in_idle_time compute_more
     stage runners-self-test 120 tests/runners-test.sh
-    LIVE_RETRY=1 stage live 3600 tests/live/run.sh --rest
     LIVE_RETRY=1 stage postgresql-18 900 tests/suite.sh 18
     until tests/tally.sh has san-build || [ -z "$(jobs -pr)" ]; do sleep 1; done
     stage san-unit 900 "$make" "${sanitized[@]}" unit-run
@@ -123,6 +123,8 @@ check_more() {
     until tests/tally.sh has races-build || [ -z "$(jobs -pr)" ]; do sleep 1; done
     LIVE_RETRY=1 stage races 700 tests/live/run.sh test_races.sh
     wait
+    # These tests keep every processor busy, so nothing runs beside them. They come last, for only they have a deadline.
+    LIVE_RETRY=1 LIVE_DEADLINE=${CHECK_DEADLINE:-} stage live 3600 tests/live/run.sh --rest
 }
 
 # ---- make check-long -----------------------------------------------------------------------------------------------

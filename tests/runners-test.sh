@@ -74,4 +74,10 @@ for said in 'not ok x: every acknowledged row is there' 'not ok x: there are nev
     plant 1 "$said"
     counted '0 passed, 1 failed' "never retried: ${said##*: }" "${live[@]}"
 done
+plant 1 'not ok x: too slow'
+LIVE_DEADLINE=$((EPOCHSECONDS + 100)) counted '0 passed, 0 failed, 1 skipped' 'a test that might miss the deadline' "${live[@]}"
+expect 'it is not started' [ ! -s "$work/runs" ]
+expect 'it is listed' ends_with 'no time was left for these live tests (x)'
+plant 2 'not ok x: too slow'
+LIVE_DEADLINE=$((EPOCHSECONDS + 1000)) counted '0 passed, 1 failed' 'a test that fits before the deadline' "${live[@]}"
 exit "$failed"

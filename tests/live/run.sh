@@ -11,6 +11,8 @@
 # LIVE_TIMEOUT     seconds of an idle machine for each test; by default what its line `# LIMIT: N` says, or 150
 # LIVE_RETRY=1     a test that fails is run once more alone, and is listed as FLAKY if it then passes;
 #                  a failure that concerns rows or two primaries is never retried
+# LIVE_DEADLINE    with LIVE_RETRY=1, a time as `date +%s` prints it; a test whose limit would reach beyond it is not
+#                  started, and is reported as skipped
 # PGMESH_LIVE_TMP  where the files lie; by default /dev/shm if it has room, and /tmp for a test that says `# DISK`
 #
 # Logs of a test that failed are kept in build/default/live-logs/.
@@ -62,6 +64,10 @@ run_test() { # file
 # The output of a failure that may be retried is held back until the second run has shown how it counts.
 try_first() { # file
     local output=$held/${1##*/} status=0
+    if [ -n "${LIVE_DEADLINE:-}" ] && [ $((EPOCHSECONDS + $(limit_of "$1"))) -gt "$LIVE_DEADLINE" ]; then
+        echo "ok $(name_of "$1") # SKIP no time was left for these live tests"
+        return
+    fi
     run_test "$1" >"$output" 2>&1 || status=1
     ! grep -q '^not ok ' "$output" || status=1
     [ "$status" = 0 ] || grep -qE "$NEVER_RETRIED" "$output" || return 0
@@ -93,13 +99,15 @@ set_of() { # file
     esac
 }
 
+# Tests with the same limit start in an order that depends on the commit, so a deadline does not always leave out the same.
 choose_set() { # all, core, long or rest
-    local test
+    local test commit
+    commit=$(git rev-parse HEAD 2>/dev/null)
     for test in tests/live/test_*.sh; do
         ! grep -q '^# ONLY WHEN NAMED' "$test" || continue
         [ "$1" = all ] || [ "$1" = "$(set_of "$test")" ] || continue
-        echo "$(limit_of "$test") $test"
-    done | sort -s -k 1,1nr | cut -d ' ' -f 2
+        echo "$(limit_of "$test") $test $(md5sum <<<"$commit $test")"
+    done | sort -k 1,1nr -k 3 | cut -d ' ' -f 2
 }
 
 chosen=()
