@@ -30,6 +30,18 @@ expect 'slow flushes: the primary stays' never 15 is_logged primary-failing
 rm "$work/flush-ms"
 must 'all have settled once the disk is quick' await 60 settled 1
 
+# The test cannot be repeated now, so only the late answer shows that the server works.
+count_late() { grep -c 'postgres_silent.*write test' "$work/log/db1.log"; }
+is_late_again() { [ "$(count_late)" -gt "$1" ]; } # count before
+before=$(count_late)
+sql db1 'ALTER DATABASE postgres CONNECTION LIMIT 0'
+echo 3200 >"$work/flush-ms"
+must 'the write test is late again' await 15 is_late_again "$before"
+expect 'slow flushes and refused logins: the primary stays' never 12 is_logged primary-failing
+rm "$work/flush-ms"
+sql db1 'ALTER DATABASE postgres CONNECTION LIMIT -1'
+must 'all have settled once logins are accepted' await 60 settled 1
+
 must 'the session of the write test is found' await 10 find_tester
 kill -STOP "$tester"
 expect 'only that session is suspended: the primary stays' never 11 is_logged primary-failing

@@ -129,6 +129,12 @@ static bool has_answer(struct test_session *s)
     return s->conn && !PQisBusy(s->conn);
 }
 
+/* The answer to a late test can be read even while the server refuses new sessions. */
+static bool can_ask(struct test_sessions *t)
+{
+    return t->current.conn || has_answer(&t->late);
+}
+
 /* Returns the first answer of either session, which then becomes the current one, or NULL if there is none in time.
  * Unless the late session has answered already, `sql` is sent to the current one first. */
 static PGresult *await_first_answer(struct hand *h, struct test_sessions *t, const char *sql)
@@ -141,15 +147,17 @@ static PGresult *await_first_answer(struct hand *h, struct test_sessions *t, con
     int within_ms = pg_liveness_within_ms(h);
     t->current.sent = fence_now();
     PGresult *r = pg_conn_query(h, t->current.conn, sql, t->late.conn ? LATE_EVERY_MS : within_ms, false);
-    if (r)
-        close_session(&t->late);
     while (!r && PQtransactionStatus(t->current.conn) == PQTRANS_ACTIVE && !atomic_load(&h->closing)) {
-        if (has_answer(&t->late))
+        if (has_answer(&t->late)) {
             swap_sessions(t);
-        else if (hand_ms_since(t->current.sent) >= within_ms)
+            return pg_conn_answer(h, t->current.conn, LATE_EVERY_MS);
+        }
+        if (hand_ms_since(t->current.sent) >= within_ms)
             break;
         r = pg_conn_answer(h, t->current.conn, LATE_EVERY_MS);
     }
+    if (r) /* The older test has been overtaken, so its answer would say nothing about the present. */
+        close_session(&t->late);
     return r;
 }
 
@@ -179,13 +187,13 @@ static void probe_once(struct hand *h, struct test_sessions *t, enum pg_phase ph
     uint32_t epoch = atomic_load(&h->setup.page->freezes);
     enum pg_conn_trouble trouble = PG_CONN_FAILED;
     char why[PG_DETAIL_SIZE] = "timed out waiting for a response";
-    if (t->current.conn)
+    if (can_ask(t))
         trouble = ask_once(h, t, sql, why, sizeof why);
     /* Connect again at once.  A session that was terminated does not show that the server is unresponsive. */
     if (!t->current.conn) {
         t->current.conn =
             pg_conn_open(h, PG_CONN_LOCAL, NULL, pg_liveness_within_ms(h), false, &trouble, why, sizeof why);
-        if (t->current.conn)
+        if (can_ask(t))
             trouble = ask_once(h, t, sql, why, sizeof why);
     }
     if (trouble == PG_CONN_FAILED) {
