@@ -3,8 +3,12 @@
 #
 #     BENCH_RATE=1000      the most transactions a second
 
+# All servers share one disk, which stalls for seconds while each of them writes the same bulk load.
+# shellcheck disable=SC2034 # for live_cluster
+shared_disk=(--set answer_timeout=1min)
+
 run_pgbench() { in_net app "$PG_BIN/pgbench" -h "${ADDRESS[db1]}" -U app "$@" app; } # options
-make_tables() { logged pgbench.txt run_pgbench -i -q -I dtGvp -s "$(jq -n "$1 * 68 | ceil")"; } # gigabytes
+make_tables() { logged pgbench.txt run_pgbench -i -q -s "$(jq -n "$1 * 68 | ceil")"; } # gigabytes
 
 # pgbench ends when the server does, so it is started again. Short runs also let stop_load return soon.
 start_load() {
