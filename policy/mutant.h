@@ -61,6 +61,7 @@
     X(SEALED_FOREVER, "I6", "nobody raises the record above a sealed ballot") \
     X(JOINT_NO_WAY_BACK, "I6", "a joint cannot be left backwards") \
     X(AMNESIAC_VOTES, "I7", "a voter that lost its store votes") \
+    X(RENEWED_ON_OLD_RECORD, "I7", "a lost store is renewed on an outdated record with one voter") \
     X(NO_INCARNATION_CHECK, "I7", "a rolled-back voter is not noticed") \
     X(NEXT_AT_ONCE, "I6", "an upgraded member speaks the next version before every member reads it") \
     X(REFORM_IGNORED, "I6", "the old voters still count after a quorum recovery") \

@@ -90,23 +90,14 @@ expect 'and there is still no new database' not has_data
 
 recover() { logged recover.txt at db2 pgmesh recover --root-key "$work/mounted/root.key" --confirm orders --fenced ''; }
 must 'the cluster is recovered from db2' await 30 recover
+expect 'without an operator key, db1 and the witness vote again' await 20 shows db2 '[.members[] | select(.vote)] | length == 3'
 must 'db1 clones its data' await 60 mesh_whole db2 1
 must 'writes flow again' await 20 writes_flow
-writers_stop
-expect 'every acknowledged row is there, one primary at a time' nothing_lost db2
+expect 'no temporary admin is left' eval 'logged operators.txt at db2 pgmesh operator list && ! grep root-key "$work/log/operators.txt" | grep -qv revoked'
 
-# A single voter cannot readmit another, so the second one is a replacement.
-crash wit1
-lose_volumes wit1
-must 'the witness is down' await 20 shows db2 'any(.members[]; .name == "wit1" and .heard_ms > 2000)'
-at db2 pgmesh member replace wit1 --no-vote --root-key "$work/mounted/root.key" "${key[@]}" >"$work/log/replace.txt" 2>&1 &
-command=$!
-find_token() { token=$(grep -so 'pgmesh-join-1-[^ ]*' "$work/log/replace.txt"); }
-must 'its replacement gets a token' await 20 find_token
-at wit1 env PGMESH_CONTAINER=1 pgmesh-container join "$token" </dev/null >>"$work/log/wit1.log" 2>&1 &
-disown
-must 'and joins' wait "$command"
-give_vote() { logged vote.txt at db2 pgmesh member vote "$1" on "${key[@]}"; }
-must 'it gets a vote' await 20 give_vote wit1
-must 'and so does db1' await 20 give_vote db1
-expect 'three members vote again' await 20 shows db2 '[.members[] | select(.vote)] | length == 3'
+must 'a failover is possible again' await 30 logged ready.txt at db2 pgmesh ready
+crash db2
+must 'the readmitted members elect db1' await 30 shows db1 '.primary == "db1"'
+must 'which accepts writes' await 30 writes_flow
+writers_stop
+expect 'every acknowledged row is there, one primary at a time' nothing_lost db1

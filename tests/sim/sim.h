@@ -82,6 +82,7 @@ struct sim_member {
     uint8_t roster_text[SIM_ROSTER];
     dir_id stale_dir;         /* the id under which its data went back in time */
     bool dir_lost, ever_lost; /* its data: at this moment; at any time in this seed */
+    bool renewable; /* another member has been the only voter at some time since the loss */
     uint32_t lost_epoch;
     struct ballot sealed_for; /* highest SEALED that left this member */
     bool ready;

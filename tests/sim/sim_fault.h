@@ -181,6 +181,7 @@ void plan_new_key(struct world *w);
 void plan_sealed_alone(struct world *w);
 void plan_rolling_upgrade(struct world *w);
 void plan_majority_lost(struct world *w);
+void plan_stores_lost(struct world *w);
 void plan_recover_early(struct world *w);
 void plan_votes(struct world *w);
 void plan_site_lost(struct world *w);

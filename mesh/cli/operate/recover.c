@@ -154,10 +154,12 @@ static int confirm(const struct recovery *r)
                            "For an unattended run, use --confirm CLUSTER --fenced MEMBER,...");
     output_blank(&r->x->out);
     tty_show();
-    fprintf(
-        stderr,
-        "  To confirm that %s are down and that \"%s\" should continue without them, type the cluster name: ",
-        recover_silent(r), r->cluster.name);
+    if (*recover_silent(r))
+        fprintf(stderr, "  To confirm that %s are down and that \"%s\" should continue without them, ",
+                recover_silent(r), r->cluster.name);
+    else
+        fprintf(stderr, "  To confirm the recovery of \"%s\", ", r->cluster.name);
+    fputs("type the cluster name: ", stderr);
     if (fgets(typed, sizeof typed, stdin) == NULL)
         typed[0] = '\0';
     typed[strcspn(typed, " \t\r\n")] = '\0';
@@ -200,32 +202,20 @@ static int submit(struct recovery *r, const struct certificate *cert, const char
     return code;
 }
 
-/* Somebody is primary, and writable: the takeover that follows by itself. */
-static int await_primary(struct recovery *r, uint64_t term)
+/* Somebody is primary, and writable: the takeover that follows by itself.  *status is then a new reference. */
+static int await_primary(struct recovery *r, uint64_t term, json_t **status, struct view *v)
 {
     for (int i = 0; i < SERVES_TRIES; i++) {
-        struct view v;
-        json_t *status = NULL;
+        *status = NULL;
         r->x->out.quiet = true;
-        int code = client_ask(&r->client, json_pack("{s:s}", "command", "status"), &status);
+        int code = client_ask(&r->client, json_pack("{s:s}", "command", "status"), status);
         r->x->out.quiet = false;
-        bool serves = false;
         if (code == EXIT_OK) {
-            view_read(&v, status);
-            serves = v.serving && v.term > term;
+            view_read(v, *status);
+            if (v->serving && v->term > term)
+                return EXIT_OK;
         }
-        if (serves && r->x->out.json) {
-            json_t *out = recover_json(r);
-            json_object_set_new(out, "done", json_true());
-            json_object_set_new(out, "new_term", json_integer((json_int_t)v.term));
-            json_object_set_new(out, "new_primary", json_string(v.primary));
-            output_json(&r->x->out, out);
-        } else if (serves) {
-            output_tone(&r->x->out, TONE_GOOD, 2, "%s is primary of term %llu", v.primary, v.term);
-        }
-        json_decref(status);
-        if (serves)
-            return EXIT_OK;
+        json_decref(*status);
         poll(NULL, 0, SERVES_MS);
     }
     return output_fail(&r->x->out, EXIT_NO_PRIMARY,
@@ -234,10 +224,35 @@ static int await_primary(struct recovery *r, uint64_t term)
                        "\"pgmesh status\" and \"pgmesh why-not\" show what the cluster is waiting for.");
 }
 
-static int recover(struct recovery *r)
+static int reform_voters(struct recovery *r, const struct key *root)
 {
     static struct certificate cert;
+    static struct view v;
     char line[ROSTER_LINE_SIZE];
+    json_t *status;
+    int code = confirm(r);
+    if (code != EXIT_OK || (code = sign(r, root, &cert, line)) != EXIT_OK ||
+        (code = submit(r, &cert, line)) != EXIT_OK)
+        return code;
+    output_text(&r->x->out, 2, "%s; a failover follows to choose the primary",
+                r->old.system_id ? "the cluster returns to its old data" : "the quorum has been restored");
+    if ((code = await_primary(r, cert.proposal.record.term, &status, &v)) != EXIT_OK)
+        return code;
+    output_tone(&r->x->out, TONE_GOOD, 2, "%s is primary of term %llu", v.primary, v.term);
+    recover_readmit(r, root);
+    if (r->x->out.json) {
+        json_t *out = recover_json(r);
+        json_object_set_new(out, "done", json_true());
+        json_object_set_new(out, "new_term", json_integer((json_int_t)v.term));
+        json_object_set_new(out, "new_primary", json_string(v.primary));
+        output_json(&r->x->out, out);
+    }
+    json_decref(status);
+    return EXIT_OK;
+}
+
+static int recover(struct recovery *r)
+{
     struct key root;
     int code = recover_judge(r);
     if (code != EXIT_OK)
@@ -252,16 +267,9 @@ static int recover(struct recovery *r)
     }
     if ((code = rootkey_for(r->x, &r->cluster, &r->roster, &r->root, &root)) != EXIT_OK)
         return code;
-    if ((code = confirm(r)) == EXIT_OK)
-        code = sign(r, &root, &cert, line);
+    code = reform_voters(r, &root);
     keys_wipe(&root, sizeof root);
-    if (code == EXIT_OK)
-        code = submit(r, &cert, line);
-    if (code != EXIT_OK)
-        return code;
-    output_text(&r->x->out, 2, "%s; a failover follows to choose the primary",
-                r->old.system_id ? "the cluster returns to its old data" : "the quorum has been restored");
-    return await_primary(r, cert.proposal.record.term);
+    return code;
 }
 
 int command_recover(struct inspect *x)

@@ -17,6 +17,8 @@ struct remnant {
     const struct cluster_member *m;
     bool voter, heard, whole, knows_more, database;
     bool votes;                          /* afterwards */
+    bool emptied;                        /* a running voter without its vote file, which is to vote again */
+    bool readmitted;                     /* it does */
     bool counted;                        /* in a sync set, with the directory that it has now */
     long long heard_ms;                  /* -1: never */
     unsigned long long promised, sealed; /* rounds of ballots */
@@ -58,6 +60,8 @@ int recover_judge(struct recovery *r);
 /* What the operator should know before confirming. */
 void recover_report(const struct recovery *r);
 json_t *recover_json(const struct recovery *r);
+/* Once there is a primary, gives the emptied voters their votes back.  A failure is only a notice. */
+void recover_readmit(struct recovery *r, const struct key *root);
 /* Who must be dead, "db1, wit1": everybody with a say in the last record who is not heard. */
 const char *recover_silent(const struct recovery *r);
 

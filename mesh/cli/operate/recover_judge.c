@@ -127,6 +127,19 @@ static void add_voter(struct recovery *r, struct remnant *m)
     v->epoch = (uint32_t)base(r)->version + 1; /* higher than any that it may have voted under before */
 }
 
+/* Two voters stop when either is down, so one is not readmitted beside a single survivor. */
+static void choose_emptied(struct recovery *r)
+{
+    int n = r->left.n;
+    for (int i = 0; i < r->n; i++) {
+        struct remnant *m = &r->all[i];
+        m->emptied = m->voter && m->heard && !m->whole;
+        n += m->emptied;
+    }
+    for (int i = 0; i < r->n && n == 2; i++)
+        r->all[i].emptied = false;
+}
+
 /* As named, or all voters that are left. */
 static int choose_voters(struct recovery *r)
 {
@@ -164,6 +177,8 @@ static int choose_voters(struct recovery *r)
         if (r->all[i].voter && r->all[i].heard && r->all[i].whole)
             have |= 1u << record_voter_index(base(r), r->all[i].m->member.id);
     r->majority = quorum_reached(&base(r)->voters, have);
+    if (r->voters == NULL && !r->majority)
+        choose_emptied(r);
     return code;
 }
 

@@ -45,6 +45,15 @@ static const char *voters_text(const struct recovery *r)
     return names;
 }
 
+static const char *list_emptied(const struct recovery *r)
+{
+    const char *names = "";
+    for (int i = 0; i < r->n; i++)
+        if (r->all[i].emptied)
+            names = text("%s%s%s", names, *names ? ", " : "", r->all[i].m->member.name);
+    return names;
+}
+
 /* ---- the table ---------------------------------------------------------------------------------------------------------- */
 
 static void wal_cells(struct table *t, const struct recovery *r, const struct remnant *m)
@@ -163,6 +172,11 @@ void recover_report(const struct recovery *r)
     tell_dead(r);
     if (r->old.system_id != 0 && voters_equal(&r->left, &b->voters))
         output_text(o, 2, "The voters remain unchanged.");
+    else if (*list_emptied(r))
+        output_text(o, 2,
+                    "After the recovery, the voters are: %s. These members have lost their vote files, and are "
+                    "then readmitted: %s.",
+                    voters_text(r), list_emptied(r));
     else
         output_text(o, 2,
                     "After the recovery, the voters are: %s%s%s. Add more voters as soon as they are "
@@ -187,6 +201,11 @@ json_t *recover_json(const struct recovery *r)
     for (int i = 0; i < r->left.n; i++)
         json_array_append_new(voters, json_string(name_of(r, r->left.v[i].id)));
     json_object_set_new(out, "voters", voters);
+    json_t *readmitted = json_array();
+    for (int i = 0; i < r->n; i++)
+        if (r->dry ? r->all[i].emptied : r->all[i].readmitted)
+            json_array_append_new(readmitted, json_string(r->all[i].m->member.name));
+    json_object_set_new(out, "readmitted", readmitted);
     json_object_set_new(out, "majority", json_boolean(r->majority));
     json_object_set_new(out, "undoes_upgrade", json_boolean(r->old.system_id != 0));
     json_object_set(out, "members", FIELD(r->survey, members));

@@ -120,6 +120,7 @@ enum reject heartbeat_hear(struct core *c, const struct frame *f, const uint8_t 
     if (self)
         members_heard_of_self(c, self);
     members_find_epoch(c);
+    members_renew_store(c);
     members_vouch(c);
     roster_heard(c, member_index(c, f->origin), h.roster);
     round_see(c, h.promised);

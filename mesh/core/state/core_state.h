@@ -112,6 +112,8 @@ struct vouching {
     bool twin;
     instant kept; /* when the others' generations were last written for their own sake */
     int losses;   /* how often others have known a newer generation of our store */
+    bool renewable; /* our store is lost, and the only voter has confirmed the record ever since `renewable_since` */
+    instant renewable_since;
 };
 
 /* What we hold of the primary that the decided record names. */

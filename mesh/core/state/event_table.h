@@ -73,6 +73,9 @@
     X(STORE_LOST, "+store-lost", WARNING, "reason", \
       "The vote file is missing, damaged or out of date, so the member stops voting.", \
       "{reason}: this member does not vote until it is readmitted") \
+    X(STORE_RENEWED, "+store-renewed", INFO, "member", \
+      "The member has begun a new vote file, which is safe while the cluster has only one voter.", \
+      "this member has a new vote file and can be given a vote, because {member} is the only voter") \
     X(VOTER_ADMITTED, "+voter-admitted", INFO, "epoch", \
       "The member was readmitted as a voter.", \
       "this member was readmitted and votes again (epoch {epoch})") \

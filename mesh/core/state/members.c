@@ -129,16 +129,12 @@ const struct heard *heard_find(const struct heartbeat *h, member_id who)
     return NULL;
 }
 
-/* A lost member learns which epoch was in force when it was lost: the one in a record that a quorum without it, heard in
- * this start and answering it, has decided and accepted nothing above.  A record from one member alone may be older than
- * an admission that this member has since been given, and has forgotten. */
-void members_find_epoch(struct core *c)
+/* Tells whether a quorum without us, heard since our loss and answering us, has decided our record and accepted nothing
+ * above it.  A record from one member alone may be older than an admission that we have since been given, and forgotten. */
+static bool record_is_current(const struct core *c)
 {
     const struct record *r = decided(c);
-    const struct voter *v = record_voter(r, c->self);
     uint32_t have = 0;
-    if (!c->disk.lost || c->disk.epoch != EPOCH_UNKNOWN || !v)
-        return;
     for (int i = 0; i < r->voters.n; i++) {
         int m = member_index(c, r->voters.v[i].id);
         if (m < 0 || m == c->self_index || !c->peers[m].heard)
@@ -147,13 +143,47 @@ void members_find_epoch(struct core *c)
         const struct heard *us = heard_find(h, c->self);
         bool level =
             ballot_cmp(h->decided, decided_ballot(c)) == 0 && ballot_cmp(h->accepted, decided_ballot(c)) == 0;
-        if (h->votes && level && us && us->nonce == (uint32_t)c->nonce)
+        /* A loss that is noticed while we run keeps the nonce, but raises the counter. */
+        bool since_loss = us && us->nonce == (uint32_t)c->nonce && us->counter >= c->vouching.start_counter;
+        if (h->votes && level && since_loss)
             have |= 1u << i;
     }
-    if (!quorum_reached(&r->voters, have))
+    return quorum_reached(&r->voters, have);
+}
+
+void members_find_epoch(struct core *c)
+{
+    const struct voter *v = record_voter(decided(c), c->self);
+    if (!c->disk.lost || c->disk.epoch != EPOCH_UNKNOWN || !v || !record_is_current(c))
         return;
     c->disk.epoch = v->epoch;
     state_store(c);
+}
+
+static bool store_is_renewable(const struct core *c)
+{
+    const struct record *r = decided(c);
+    bool started = decided_ballot(c).round != 0; /* Until then, only "pgmesh start" creates a store. */
+    return c->disk.lost && !c->vouching.twin && started && !reform_awaited(c) && r->voters.n == 1 &&
+           !record_voter(r, c->self) && (record_is_current(c) || MUTANT(RENEWED_ON_OLD_RECORD));
+}
+
+void members_renew_store(struct core *c)
+{
+    struct vouching *v = &c->vouching;
+    const struct record *r = decided(c);
+    if (!v->renewable)
+        v->renewable_since = c->now;
+    v->renewable = store_is_renewable(c);
+    /* A single voter that a recovery has replaced believes in itself until it reaches the others, so it gets time to. */
+    bool settled = instant_elapsed_least(c->now, v->renewable_since).ns >= span_ms(c->disk.lease_ms_max).ns;
+    if (!v->renewable || (!settled && !MUTANT(RENEWED_ON_OLD_RECORD)))
+        return;
+    v->renewable = false;
+    c->disk.lost = false;
+    c->disk.epoch = 0;
+    state_store(c);
+    event_emit(c, EV_STORE_RENEWED, .member = member_name(c, r->voters.v[0].id));
 }
 
 /* ---- hearing --------------------------------------------------------------------------------------------------- */

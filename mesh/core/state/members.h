@@ -20,6 +20,9 @@ bool peer_fresh(const struct core *c, int index, span within);
 void members_heard_of_self(struct core *c, const struct heard *h);
 /* If our vote file was lost, learns from a quorum our voter epoch, a counter that each readmission increases. */
 void members_find_epoch(struct core *c);
+/* If our vote file was lost and another member is the only voter, begins a new file.  That voter is in every quorum until
+ * we have a vote again, so nothing can depend on what we have forgotten. */
+void members_renew_store(struct core *c);
 /* Returns what the sender of `h` had last heard from `who`, or NULL if it had heard nothing. */
 const struct heard *heard_find(const struct heartbeat *h, member_id who);
 /* Returns how long the sender of `h` had not heard from `who` when it sent that heartbeat. */

@@ -200,6 +200,7 @@ static void roll_back(struct world *w, int i)
         return;
     }
     m->rolled_back = true;
+    m->renewable = inv_i7_is_renewable(world_record(w), m->id);
     if (wire_get_durable(&d, as_it_was.bytes, as_it_was.len) && d.epoch != EPOCH_UNKNOWN)
         m->lost_epoch = d.epoch; /* it may have voted under that one; unknown: it was lost already */
     lemma_forgets(w, i);
@@ -239,6 +240,7 @@ static void lose_store(struct world *w, int i)
     const struct voter *v = record_voter(world_record(w), m->id);
     m->lost_epoch = v ? v->epoch : 0;
     m->amnesiac = true;
+    m->renewable = inv_i7_is_renewable(world_record(w), m->id);
     disk_lose(w, i);
     lemma_forgets(w, i);
 }

@@ -335,6 +335,21 @@ void plan_majority_lost(struct world *w)
     w->healed_at = MS(1900 + back);
 }
 
+/* Two of three voters lose their stores, and get their votes back after a recovery.  One of them then loses its store again,
+ * and hears of the record with one voter on its way to the current one. */
+void plan_stores_lost(struct world *w)
+{
+    int left = (int)rng_below(&w->rng, 2), emptied[] = {1 - left, 2};
+    int ms = 4500 + (int)w->first.lease_ms_max;
+    for (int i = 0; i < 2; i++)
+        add(w, at(w, FAULT_STORE_LOST, emptied[i], 1500, 200, 20));
+    add(w, at(w, FAULT_CMD_RECOVER, left, 2200, 600, 0));
+    for (int i = 0; i < 4; i++, ms += (int)w->first.lease_ms_max + 200)
+        add(w, at(w, FAULT_CMD_VOTE_GIVE, emptied[i / 2], ms, 100, 0));
+    add(w, at(w, FAULT_STORE_LOST, emptied[rng_below(&w->rng, 2)], ms, 300, 20));
+    w->healed_at = MS(ms + 2000);
+}
+
 /* A standby is cut off, and has long stopped granting; then all but it and the primary are lost, and the operator goes to it
  * at once: the primary, which nobody reaches, holds a lease that those lost have granted. */
 void plan_recover_early(struct world *w)

@@ -24,6 +24,7 @@ void inv_i5_links(struct world *w);
 void inv_i6_alive(struct world *w);
 bool inv_i6_recoverable(struct world *w);
 void inv_i7_frame(struct world *w, int i, const struct frame *f);
+bool inv_i7_is_renewable(const struct record *r, member_id id);
 void inv_i8_confirm(struct world *w, int standby, int from, uint64_t term);
 void inv_i8_sealed(struct world *w, int i, const struct frame *f);
 void inv_i9_ack(struct world *w, int i);

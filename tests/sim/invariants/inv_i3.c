@@ -93,6 +93,7 @@ static void decide(struct world *w, struct decided *d)
         const struct voter *v = record_voter(&d->record, w->m[i].id);
         if (v && v->epoch > w->m[i].lost_epoch)
             w->m[i].amnesiac = w->m[i].rolled_back = false;
+        w->m[i].renewable = w->m[i].renewable || inv_i7_is_renewable(&d->record, w->m[i].id);
     }
     TELL(w, "decided: version %llu, term %llu, primary %s, timeline %u%s",
          (unsigned long long)d->record.version, (unsigned long long)d->record.term,

@@ -2,6 +2,7 @@
  * lost its store, or runs twice, does not vote. */
 // LINK: tests/unit/support/rig.c tests/unit/support/rig_word.c
 #include "mesh/core/core.h"
+#include "mesh/core/state/members.h"
 #include "tests/unit/support/rig_rows.h"
 #include "tests/unit/support/suite.h"
 
@@ -335,6 +336,52 @@ START_TEST(an_old_record_does_not_admit)
 }
 END_TEST
 
+static void one_voter(struct durable *d)
+{
+    d->decided.proposal.record.voters.n = 1;
+    d->accepted = d->decided.proposal;
+}
+
+static struct rig *start_lost_beside_one_voter(void)
+{
+    struct rig *r = rig_new(W1);
+    one_voter(&r->disk);
+    lost_whole(&r->disk);
+    rig_start(r);
+    return r;
+}
+
+START_TEST(the_only_voter_lets_a_lost_store_be_renewed)
+{
+    struct rig *r = start_lost_beside_one_voter();
+    rig_run(r, 1500);
+    ck_assert(r->core->disk.lost); /* A voter that was replaced may not have heard of it yet. */
+    rig_run(r, 1500);
+    ck_assert(may_join(r->core) && rig_said(r, "+store-renewed"));
+}
+END_TEST
+
+/* The record that it has accepted may name us as a voter. */
+START_TEST(but_not_if_it_has_accepted_more)
+{
+    struct rig *r = start_lost_beside_one_voter();
+    r->beat[DB1].accepted = rig_ballot(20, DB1);
+    rig_run(r, 5000);
+    ck_assert(r->core->disk.lost);
+}
+END_TEST
+
+/* A host is reverted to a snapshot with its memory, in which the only voter has just confirmed the record. */
+START_TEST(nor_by_a_heartbeat_from_before_the_loss)
+{
+    struct rig *r = rig_running_with(W1, one_voter);
+    r->alive &= ~(1u << (DB1 - 1));
+    lost_store(r->core, r->core->disk.counter + 5, "reverted");
+    rig_run(r, 5000);
+    ck_assert(r->core->disk.lost);
+}
+END_TEST
+
 static const struct rolled_row {
     const char *name;
     int counter; /* of another start of ours, as a peer heard it, above our own */
@@ -452,6 +499,9 @@ int main(void)
     tcase = suite_case(suite, "stores");
     tcase_add_test(tcase, without_a_store_it_says_so_and_does_not_vote);
     tcase_add_test(tcase, admitted_again_by_a_new_epoch_only);
+    tcase_add_test(tcase, the_only_voter_lets_a_lost_store_be_renewed);
+    tcase_add_test(tcase, but_not_if_it_has_accepted_more);
+    tcase_add_test(tcase, nor_by_a_heartbeat_from_before_the_loss);
     tcase_add_test(tcase, an_old_record_does_not_admit);
     tcase_add_loop_test(tcase, rolled_back, 0, ROWS(rolled_rows));
     tcase_add_test(tcase, a_copy_of_a_lost_store_is_not_admitted_by_an_old_record);
