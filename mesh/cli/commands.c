@@ -290,7 +290,8 @@ const struct command_row commands[] = {
      "    pgmesh readmit wit1",
      options_none, command_readmit},
     {"restore", "--to TARGET | --undo", "restore the data to a point in time, or undo the restore",
-     "Run this as root on the primary's host. It fetches a base backup while PostgreSQL is still running.\n"
+     "Run this as root on the primary's host, or through a control_command that leads there.\n"
+     "It fetches a base backup while PostgreSQL is still running.\n"
      "Then writes stop, the WAL archive is replayed up to the target, and the cluster resumes with the\n"
      "same keys, members and settings. The standbys are re-cloned. If a step fails, the cluster keeps its\n"
      "current data. See docs/runbooks/restore.md.\n"
@@ -472,8 +473,9 @@ const struct command_row commands[] = {
      "    pgmesh hosts key --site fra --new --revoke-former",
      options_hosts, command_hosts},
     {"upgrade", "--to VERSION | --back", "upgrade PostgreSQL to a new major version, or undo the upgrade",
-     "Run this as root on the primary's host, after installing the new version's packages on every\n"
-     "database server. While PostgreSQL is still running, it checks programs, disk space and settings,\n"
+     "Run this as root on the primary's host, or through a control_command that leads there.\n"
+     "First install the new version's packages on every database server.\n"
+     "While PostgreSQL is still running, it checks programs, disk space and settings,\n"
      "and runs pg_upgrade --check. Then writes stop, the data is upgraded, and the cluster resumes with\n"
      "the same keys, members and journal. The standbys keep their table files if they can, and are\n"
      "re-cloned otherwise. If a step fails before the cluster resumes, the old version keeps running.\n"
@@ -551,7 +553,7 @@ const struct command_row commands[] = {
      "Example:\n"
      "    pgmesh control --config /etc/pgmesh/db1/node.conf\n"
      "    control_command = ssh root@db1.example.org pgmesh control      in pgmesh.conf",
-     options_none, command_control},
+     options_control, command_control},
     {"completion", "bash | zsh", "print a completion script for bash or zsh",
      "Prints a shell script that completes commands, options and member names. Member names are fetched\n"
      "from the member that the configuration names.\n"

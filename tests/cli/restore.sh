@@ -6,12 +6,7 @@ expect 'a time without a zone' 2 'invalid recovery target "2020-01-01 10:00"' re
 expect 'half a position' 2 'invalid recovery target "0/"' restore --to 0/ --dry-run
 expect 'a time in the future' 2 'is in the future' restore --to '2099-01-01 10:00+00' --dry-run
 expect 'no timeline' 2 'invalid timeline "0"' restore --to latest --timeline 0 --dry-run
-for source in '' backup /nonexistent /bin/sh 'pgbackrest restore' 'tool %%d' 'tool %'; do
-    expect "the source '$source'" 2 'invalid backup source' restore --to latest --from "$source" --dry-run
-done
-for source in / 'tool %t %d'; do
-    expect "the source '$source' is accepted" 2 'the root key is required' restore --to latest --from "$source"
-done
+expect 'an empty source' 2 'the value of --from is empty' restore --to latest --from '' --dry-run
 expect 'an undo with a target' 2 '--undo cannot be used with --to' restore --undo --to latest --dry-run
 expect 'no root key' 2 'the root key is required' restore --to latest
 

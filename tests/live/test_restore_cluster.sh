@@ -51,6 +51,9 @@ must 'a parameter is set' logged set.txt pgmesh_as db2 set work_mem=7MB
 # ---- nothing changes ----------------------------------------------------------------------------------------------------
 
 expect 'there is nothing to undo yet' refuses 'no data that a restore has set aside' --undo
+for source in backup /nonexistent /bin/sh 'pgbackrest restore' 'tool %%d' 'tool %'; do
+    expect "the source '$source' is refused" refuses 'invalid backup source' --to latest --from "$source" --dry-run
+done
 expect 'a dry run reaches the target' restores --to "$second" --dry-run
 expect '... and names the last transaction' grep -q 'last transaction: 2' "$work/log/restore.txt"
 expect 'a target before every backup is refused' refuses 'The oldest usable backup' --to '2020-01-01 00:00+00'
@@ -65,6 +68,26 @@ must 'a backup is being fetched' await 30 test -e "$work/db2/data.new/begun"
 kill -TERM "$(cat "$work/db2/data.new/preparer")"
 expect 'an interrupt ends the command' not wait $!
 expect '... and leaves nothing' is_clean db2
+
+# ---- from the operator's machine ----------------------------------------------------------------------------------------
+
+remote=$work/mesh/operator/remote.conf
+reach() { # command...: one for each member
+    { grep -v '^control' "$work/mesh/operator/pgmesh.conf" && printf 'control_command = %s\n' "$@"; } >"$remote"
+    chmod 644 "$remote"
+}
+beside() { echo "$LIVE_BIN/pgmesh control --config $work/mesh/$1/node.conf"; } # member
+restore_remotely=("$LIVE_BIN/pgmesh" restore --config "$remote" --root-key "$work/mesh/root.key" --confirm live)
+is_unreached() { ! logged restore.txt "${restore_remotely[@]}" --to latest && grep -q 'no control_command leads' "$work/log/restore.txt"; }
+reach "$(beside db1)" "$(beside wit1)"
+expect 'a restore needs a command that leads to the primary' is_unreached
+reach "sh -c '$(beside db2)' forced"
+expect '... and a forced command does not allow it' is_unreached
+reach "$(beside wit1)" "$(beside db1)" "$(beside db2)"
+"${restore_remotely[@]}" --to latest --from 'touch %d/begun; sleep 1000' >"$work/log/restore.txt" 2>&1 &
+must 'a backup is being fetched for it' await 30 test -e "$work/db2/data.new/begun"
+kill -KILL $!
+expect 'the end of the connection leaves nothing' await 20 is_clean db2
 
 # ---- restored, twice ----------------------------------------------------------------------------------------------------
 
@@ -88,7 +111,7 @@ agent=$(agent_of db2)
 kill_agent db2
 must 'a new agent knows the restored data' await 60 eval 'has_other_agent db2 "$agent" && settled 1'
 
-must 'it is restored to a time on the abandoned timeline' restores --to "$third"
+must 'it is restored from afar, to a time on the abandoned timeline' logged restore.txt "${restore_remotely[@]}" --to "$third"
 must '... with the rows of that time' await 90 all_have '1 2 3'
 
 # ---- undone, from the data of a former standby --------------------------------------------------------------------------

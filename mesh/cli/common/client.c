@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include "mesh/cli/common/client.h"
 
+#include "mesh/cli/common/node_step.h"
 #include "mesh/cli/common/problems.h"
 #include "mesh/cli/common/systemd_unit.h"
 #include "mesh/io/util/clock.h"
@@ -358,7 +359,7 @@ static int dial_any(struct client *c)
     bool denied = false;
     if (c->commands.n > 0) {
         c->answering = 0;
-        return control_command_dial(&c->commands);
+        return control_command_dial(&c->commands, NULL);
     }
     if (c->answering >= 0)
         return dial(c->sockets[c->answering]);
@@ -503,16 +504,26 @@ int client_stream(struct client *c, json_t *request, bool is_order, unsigned tim
     return code;
 }
 
+const struct option_row options_control[] = {
+    {"prepare", "MEMBER", "internal; used by \"pgmesh upgrade\" and \"pgmesh restore\""},
+    {NULL, NULL, NULL},
+};
+
 int command_control(struct inspect *x)
 {
     static struct client c;
-    int code = EXIT_OK;
-    if (!args_none(x, &code))
-        return code;
+    const char *value, *prepare = NULL;
+    int code = EXIT_OK, option;
+    while ((option = args_next(x, &value, &code)) >= 0)
+        prepare = value;
+    if (option != ARGS_END)
+        return option == ARGS_WORD ? usage(x, text("unexpected argument \"%s\"", value), NULL) : code;
     if (x->from != NULL || x->out.json)
         return usage(x, "\"control\" cannot be used with --from or --output json", NULL);
     if ((code = client_open(&c, x)) != EXIT_OK)
         return code;
+    if (prepare != NULL)
+        return node_step_serve(&c, prepare);
     int fd = dial_any(&c);
     if (fd < 0)
         return no_contact(&c);

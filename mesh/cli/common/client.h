@@ -58,6 +58,7 @@ int client_roster_await(struct client *c, json_t **answer);
 
 /* pgmesh control: the far end of a control_command. */
 int command_control(struct inspect *x);
+extern const struct option_row options_control[];
 
 /* A member's {"error": ...} as a complaint; EXIT_OK when there is none. */
 int client_refused(struct inspect *x, const json_t *answer);

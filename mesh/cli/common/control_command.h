@@ -19,10 +19,15 @@ struct control_commands {
     char why[300]; /* of the last failure: what the first command that failed said */
 };
 
-/* A connection through the first command that reaches a member, or -1.  One that hangs does not hold up the others. */
-int control_command_dial(struct control_commands *c);
+/* A connection through the first command that reaches a member, or -1.  One that hangs does not hold up the others.
+ * Unless `prepare` is NULL, the connection leads to pgmesh-node on the host of that member instead (node_step.h). */
+int control_command_dial(struct control_commands *c, const char *prepare);
+/* Drops all commands but the one that answered last. */
+void control_command_keep_preferred(struct control_commands *c);
 /* Ends the command of the connection, if there is one. */
 void control_command_end(struct control_commands *c);
+/* The other end tells the caller that it is ready, either for a request or for a step to prepare. */
+bool control_command_greet(bool prepare);
 /* The other end: copies between standard input and output and the connected socket, until either side closes. */
 void control_command_serve(int socket);
 

@@ -3,8 +3,7 @@
 #define PGMESH_MESH_CLI_COMMON_NODE_CHECK_H
 
 #include "mesh/io/cluster/folder.h"
-
-struct json_t;
+#include "mesh/io/util/file.h"
 
 enum node_answer {
     NODE_GOOD,
@@ -18,9 +17,7 @@ enum node_answer node_check_config(const char *file, bool here, const char *show
 /* As without `here`, but the file that pg_hba_file names is checked too. */
 enum node_answer node_check_rules(const char *file, struct problem *p);
 
-/* A step of an upgrade or a restore (node/pg/hand.h, hand_upgrade), for as long as that takes.  `print`, unless it is NULL, gets its
- * progress.  *found: a new object, or NULL; false: the problem says why it would not work. */
-bool node_check_upgrade(const char *file, const char *what, void (*print)(void *arg, const char *line),
-                        void *arg, struct json_t **found, struct problem *p);
+/* Finds pgmesh-node beside this program, where a build and the packages have it; otherwise leaves it to PATH. */
+void node_check_find_program(char path[static FILE_PATH_SIZE]);
 
 #endif

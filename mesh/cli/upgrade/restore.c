@@ -2,10 +2,8 @@
  *
  * pgmesh-node fetches the base backup while PostgreSQL runs, and an interrupt ends that.  From the order on, the members go on by
  * themselves, as in a major upgrade. */
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <time.h>
 
 #include "mesh/cli/common/problems.h"
@@ -78,29 +76,6 @@ static int check_target(struct upgrade *u)
     return EXIT_OK;
 }
 
-static bool names_new_directory(const char *command)
-{
-    for (const char *p = command; (p = strchr(p, '%')) != NULL && p[1] != '\0'; p += 2)
-        if (p[1] == 'd')
-            return true;
-    return false;
-}
-
-/* Whatever is not a directory is run by the shell, and a backup tool that is given no directory may restore over the
- * present data.  A directory that this user may not examine is left to pgmesh-node. */
-static int check_source(struct upgrade *u)
-{
-    struct stat st;
-    const char *from = source.from;
-    if (from == NULL || names_new_directory(from))
-        return EXIT_OK;
-    if (from[0] == '/' && (stat(from, &st) == 0 ? S_ISDIR(st.st_mode) : errno == EACCES))
-        return EXIT_OK;
-    return output_fail(&u->x->out, EXIT_USAGE, text("invalid backup source \"%.200s\"", from),
-                       "It is neither the absolute path of a directory, nor a command that contains %d.",
-                       "Use --from /backup/2026-11-21, or a command that restores the backup into %d.");
-}
-
 /* false: return *code. */
 static bool read_options(struct upgrade *u, int *code)
 {
@@ -126,7 +101,9 @@ static bool read_options(struct upgrade *u, int *code)
     else if (u->back && (u->to_text || source.from || source.timeline))
         *code = usage(u->x, "--undo cannot be used with --to, --from or --timeline",
                       "--undo returns to the data that the last restore set aside.");
-    else if (u->back || ((*code = check_target(u)) == EXIT_OK && (*code = check_source(u)) == EXIT_OK))
+    else if (source.from && *source.from == '\0')
+        *code = usage(u->x, "the value of --from is empty", "Omit --from to use pgBackRest.");
+    else if (u->back || (*code = check_target(u)) == EXIT_OK)
         *code = upgrade_check_root_key(u);
     return *code == EXIT_OK;
 }
@@ -153,7 +130,7 @@ static int check_cluster(struct upgrade *u)
                                text("%s runs a version of pgmesh that does not support restores", m->name),
                                NULL, "Upgrade pgmesh on every member first.");
     }
-    return upgrade_find_node_conf(u);
+    return upgrade_locate_primary(u);
 }
 
 static int fetch_backup(struct upgrade *u)

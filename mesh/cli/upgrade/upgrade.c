@@ -1,6 +1,6 @@
 /* upgrade.c: pgmesh upgrade: another major version of PostgreSQL, and the way back (docs/internals/protocol.md, "A major upgrade").
  *
- * It is typed on the primary's host.  pgmesh-node makes an empty cluster of the new version beside the data there and asks pg_upgrade;
+ * On the primary's host, pgmesh-node makes an empty cluster of the new version beside the data and asks pg_upgrade;
  * the root key allows data of that system identifier; then one order is given, and the members do the rest by themselves: whoever ends
  * this program ends no upgrade. */
 #define _GNU_SOURCE
@@ -13,9 +13,9 @@
 #include <unistd.h>
 
 #include "mesh/cli/init/adopt_find.h"
-#include "mesh/cli/common/node_check.h"
 #include "mesh/cli/common/problems.h"
 #include "mesh/io/client/answer_code.h"
+#include "mesh/io/cluster/folder.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/system/json_fields.h"
@@ -124,28 +124,31 @@ static bool read_options(struct upgrade *u, int *code)
 
 /* ---- what is there ----------------------------------------------------------------------------------------------------- */
 
-/* The asked member's own: it was named, or it is in the folder around the control socket's. */
-int upgrade_find_node_conf(struct upgrade *u)
+static void print_progress(void *out, const char *line)
 {
-    static struct config c;
-    struct problem unused;
-    const struct client *client = &u->order.client;
-    char folder[FILE_PATH_SIZE];
-    const char *candidates[3] = {u->node ? u->node : client->source, u->x->config, folder};
-    snprintf(folder, sizeof folder, "%s", client->answering >= 0 ? client->sockets[client->answering] : "");
-    for (int i = 0; i < 2 && strrchr(folder, '/'); i++)
-        *strrchr(folder, '/') = '\0';
-    size_t n = strlen(folder);
-    snprintf(folder + n, sizeof folder - n, "/node.conf");
-    for (int i = 0; i < 3; i++)
-        if (candidates[i] && *candidates[i] == '/' && config_load(candidates[i], &c, &unused) &&
-            strcmp(c.member, u->order.view.primary) == 0) {
-            snprintf(u->file, sizeof u->file, "%s", candidates[i]);
-            return EXIT_OK;
-        }
+    output_tone(out, TONE_FAINT, 2, "%s", line);
+    fflush(((struct output *)out)->to);
+}
+
+int upgrade_locate_primary(struct upgrade *u)
+{
+    struct order *o = &u->order;
+    const struct control_commands *commands = &o->client.commands;
+    /* The name may pass through a remote shell, so it is taken from the verified list of members. */
+    const struct cluster_member *primary = cluster_find(&o->cluster, o->view.primary);
+    u->step = (struct node_step){.client = &o->client, .print = print_progress, .arg = &u->x->out};
+    snprintf(u->step.member, sizeof u->step.member, "%s", primary ? primary->member.name : "");
+    if (primary != NULL && node_step_locate(&u->step, u->node))
+        return EXIT_OK;
+    if (primary != NULL && commands->n > 0 && u->node == NULL)
+        return output_fail(
+            &u->x->out, EXIT_REFUSED, text("no control_command leads to the primary, %s", u->step.member),
+            *commands->why ? text("%s.", commands->why) : NULL,
+            "One must run \"pgmesh control\" on the primary's host, in this version of pgmesh, and allow "
+            "options to be added. Otherwise, run the command as root on that host.");
     return output_fail(
         &u->x->out, EXIT_REFUSED, "this is not the primary's host, or its node.conf could not be found",
-        text("The current primary is %s.", *u->order.view.primary ? u->order.view.primary : "unknown"),
+        text("The current primary is %s.", *o->view.primary ? o->view.primary : "unknown"),
         "Run the command as root on the primary's host. If you already did, specify the primary's node.conf"
         " with --node FILE.");
 }
@@ -221,19 +224,13 @@ static int check_hosts(struct upgrade *u, int major)
                        "minute.");
 }
 
-static void print_progress(void *out, const char *line)
-{
-    output_tone(out, TONE_FAINT, 2, "%s", line);
-    fflush(((struct output *)out)->to);
-}
-
 int upgrade_ask_agent(struct upgrade *u, const char *what)
 {
     struct problem p = {0};
     json_decref(u->found);
     u->found = NULL;
     fflush(u->x->out.to);
-    if (node_check_upgrade(u->file, what, print_progress, &u->x->out, &u->found, &p))
+    if (node_step_run(&u->step, what, &u->found, &p))
         return EXIT_OK;
     return output_problem(&u->x->out, EXIT_REFUSED, &p);
 }
@@ -244,7 +241,7 @@ static void warn_of_debian(const struct upgrade *u)
     static struct config c;
     struct problem unused;
     char cluster[FILE_PATH_SIZE];
-    if (config_load(u->file, &c, &unused) && adopt_find_debian_owner(c.data_dir, cluster))
+    if (config_load(u->step.file, &c, &unused) && adopt_find_debian_owner(c.data_dir, cluster))
         output_notice(
             &u->x->out,
             text("Debian's cluster %s still points to %s: pg_dropcluster or purging its package would delete "
@@ -265,7 +262,7 @@ static int inspect_data(struct upgrade *u)
             " to return to the data that the standbys had before the upgrade.");
     int code = u->back ? EXIT_OK : check_newer(u);
     if (code == EXIT_OK)
-        code = upgrade_find_node_conf(u);
+        code = upgrade_locate_primary(u);
     if (code == EXIT_OK)
         warn_of_debian(u);
     if (code == EXIT_OK && !u->back)
@@ -462,7 +459,7 @@ const char *upgrade_find_kept(struct upgrade *u)
 {
     struct problem unused;
     json_t *found = NULL;
-    node_check_upgrade(u->file, "kept", NULL, NULL, &found, &unused);
+    node_step_run(&u->step, "kept", &found, &unused);
     const char *path = text("%s", FIELD_TEXT(found, kept));
     json_decref(found);
     return path;
@@ -471,18 +468,14 @@ const char *upgrade_find_kept(struct upgrade *u)
 /* The data directory keeps its path, which often names the old version. */
 static void report_directories(struct upgrade *u)
 {
-    static struct config c;
-    struct problem unused;
-    const char *kept = upgrade_find_kept(u);
+    const char *kept = upgrade_find_kept(u), *data_dir = FIELD_TEXT(u->found, data_dir);
     if (*kept && !u->back)
         output_text(&u->x->out, 4,
                     "  the old data is in %s: delete it when you no longer need \"pgmesh upgrade --back\"; "
                     "\"pgmesh doctor\" lists it on the other hosts",
                     kept);
-    if (config_load(u->file, &c, &unused) &&
-        strstr(c.data_dir, text("/%lld/", (long long)FIELD_NUMBER(u->found, from, 0))))
-        output_text(&u->x->out, 4, "  do not delete %s: despite its name, it has the current data",
-                    c.data_dir);
+    if (strstr(data_dir, text("/%lld/", (long long)FIELD_NUMBER(u->found, from, 0))))
+        output_text(&u->x->out, 4, "  do not delete %s: despite its name, it has the current data", data_dir);
 }
 
 static int finish_upgrade(struct upgrade *u)
@@ -496,7 +489,7 @@ static int finish_upgrade(struct upgrade *u)
     if (!u->back) {
         output_tone(out, TONE_FAINT, 2, "collecting statistics for the planner");
         fflush(out->to);
-        if (!node_check_upgrade(u->file, "analyze", NULL, NULL, &unused, &p))
+        if (!node_step_run(&u->step, "analyze", &unused, &p))
             output_notice(
                 out, text("the planner statistics are incomplete: %s", p.fact),
                 "Queries may be slow until you run, as PostgreSQL's user: vacuumdb --all --analyze-only");

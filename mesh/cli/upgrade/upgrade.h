@@ -3,8 +3,8 @@
 #ifndef PGMESH_MESH_CLI_UPGRADE_UPGRADE_H
 #define PGMESH_MESH_CLI_UPGRADE_UPGRADE_H
 
+#include "mesh/cli/common/node_step.h"
 #include "mesh/cli/common/rootkey.h"
-#include "mesh/io/util/file.h"
 
 struct upgrade {
     struct inspect *x;
@@ -14,7 +14,7 @@ struct upgrade {
     const char *node, *confirm;
     struct rootkey root;
     struct key root_key;
-    char file[FILE_PATH_SIZE]; /* the primary's node.conf */
+    struct node_step step; /* on the primary's host */
     struct order order;
     json_t *found;     /* what pgmesh-node has found out */
     long long from_us; /* when the order was given */
@@ -22,7 +22,7 @@ struct upgrade {
 
 /* Checks that --root-key was given where it is needed, and can be read. */
 int upgrade_check_root_key(const struct upgrade *u);
-int upgrade_find_node_conf(struct upgrade *u);
+int upgrade_locate_primary(struct upgrade *u);
 /* Runs pgmesh-node --upgrade, whose answer becomes u->found. */
 int upgrade_ask_agent(struct upgrade *u, const char *what);
 void upgrade_report_plan(const struct upgrade *u);

@@ -21,8 +21,8 @@ typedef void *field_mixed;   /* The type depends on the object. */
 // clang-format off
 struct json_keys {
     field_text address, approved_by, area, at, built, by, certificate, certificate_before, certificate_until,
-        claim, closed, cluster, cluster_id, code, collation_version, commit_library, contact, cron, database,
-        database_system_identifier, detail, dir, durability, error, every, fact, failed_wal, file,
+        claim, closed, cluster, cluster_id, code, collation_version, commit_library, contact, cron, data_dir,
+        database, database_system_identifier, detail, dir, durability, error, every, fact, failed_wal, file,
         finished_at, follower, goal, help, here, hint, how, kept, key, kind, last_transaction, leader, level,
         listen, logs, long_transactions, lost_names, message, name, news, next_at, nonce, not_proven, number,
         observer, old_system_id, on, order, outcome, own_digest, own_hba_digest, paused_why, pg_address,

@@ -5,6 +5,7 @@
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "mesh/io/config/pgbackrest.h"
@@ -145,6 +146,27 @@ static bool derive_command(char out[static COMMAND_SIZE], const char *archive_co
         text_put(&t, "--type=%s '--target=%%t' ", job.by_position ? "lsn" : "time");
     text_put(&t, "restore");
     return text_length(&t) > 0 || problem_fact(err, "archive_command is too long");
+}
+
+static bool names_new_directory(const char *command)
+{
+    for (const char *p = command; (p = strchr(p, '%')) != NULL && p[1] != '\0'; p += 2)
+        if (p[1] == 'd')
+            return true;
+    return false;
+}
+
+bool pg_restore_check_source(const char *from, struct problem *err)
+{
+    struct stat st;
+    if (from[0] == '\0' || names_new_directory(from) ||
+        (from[0] == '/' && stat(from, &st) == 0 && S_ISDIR(st.st_mode)))
+        return true;
+    problem_fact(err, "invalid backup source \"%.200s\"", from);
+    problem_detail(err, "It is neither the absolute path of a directory on the primary's host, nor a command "
+                        "that contains %%d.");
+    return problem_hint(err,
+                        "Use --from /backup/2026-11-21, or a command that restores the backup into %%d.");
 }
 
 static bool check_present(struct hand *h, const struct pg_dir_copy *c, json_t *found, struct problem *err)

@@ -17,6 +17,9 @@ struct pg_restore_wish {
     uint32_t timeline; /* the timeline to replay, or 0 for the one the cluster was on at the target */
 };
 
+/* Checks a wish's `from`.  Whatever is not a directory is run by the shell, and a backup tool that is given no
+ * directory may restore over the present data. */
+bool pg_restore_check_source(const char *from, struct problem *err);
 /* Fetches the base backup into c->fresh.  With `rehearse`, it also replays the archive there.  Sets *timeline
  * to the timeline to replay, or to 0 for the one on which the server will stop. */
 bool pg_restore_prepare(struct hand *h, const struct pg_restore_wish *wish, const struct pg_dir_copy *c,

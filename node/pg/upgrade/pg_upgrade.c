@@ -311,6 +311,9 @@ bool pg_upgrade_prepare(struct hand *h, const struct pg_upgrade_wish *w, struct 
 {
     struct pg_upgrade_note other, n = {.how = w->how, .id = (dir_id)time(NULL) << 20 | (dir_id)getpid()};
     *found = json_object();
+    json_object_set_new(*found, "data_dir", json_string(h->config->data_dir));
+    if (w->how == PG_UPGRADE_RESTORE && !pg_restore_check_source(w->restore.from, err))
+        return false;
     pg_upgrade_forget(h);
     if (pg_upgrade_note_is_locked(h, false) || pg_upgrade_note_read(h, &other))
         return problem_fact(
