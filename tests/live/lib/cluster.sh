@@ -48,6 +48,10 @@ live_init() { # options of pgmesh init
     done
     "$LIVE_BIN/pgmesh" init --open-root-key --cluster live --out "$work/mesh" "${options[@]}" "$@" >"$work/log/init.txt" 2>&1 ||
         { cat "$work/log/init.txt"; return 1; }
+    if [ "${STATE_IN_MEMORY:-0}" = 1 ]; then
+        mv "$work/mesh" "$work/mesh.new" && mkdir "$work/mesh" && mount -t tmpfs none "$work/mesh"
+        cp -a "$work/mesh.new/." "$work/mesh" && rm -r "$work/mesh.new"
+    fi
     # A test stops a primary to see what the others do about it, unless it asks for the switchover.
     [[ "${options[*]} $*" == *switchover_on_stop* ]] || sed -i '/^switchover_on_stop = on$/d' "$work"/mesh/*/node.conf
 }
