@@ -36,15 +36,17 @@ set_password() {
 applied='' told=''
 while sleep 3; do
     password=$(cat "$file" 2>/dev/null)
-    [ "${password:-$applied}" != "$applied" ] || continue
-    curl --silent --fail --noproxy '*' --max-time 2 --output /dev/null http://127.0.0.1:8008/primary || continue
+    [ -n "$password" ] && primary=$(curl --silent --fail --noproxy '*' --max-time 2 http://127.0.0.1:8008/primary) || continue
+    # A restore brings back the password of its target time, and begins a new timeline.
+    wanted="$(printf '%s' "$primary" | jq .timeline) $password"
+    [ "$wanted" != "$applied" ] || continue
     # The server's warnings come before the answer.
     if said=$(create_objects) && said=$(printf '%s\n' "$said" | sed '/^\(WARNING\|DETAIL\|HINT\): /d') && [ "$said" != "$mark" ]; then
         say "role \"$owner\" was not created by the chart, so its password is not changed"
-        applied=$password
+        applied=$wanted
     elif [ "$said" = "$mark" ] && said=$(set_password); then
         say "role \"$owner\" has the password of the application's Secret"
-        applied=$password
+        applied=$wanted
     elif [ "$said" != "$told" ]; then
         say "could not set up role \"$owner\" and database \"$database\", and will keep trying: $said"
         told=$said

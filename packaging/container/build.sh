@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
 # `make container`: what the image for databases and witnesses is built from, with podman or docker.
 #
-#     [PG=VERSION] [WITH='PACKAGE...'] packaging/container/build.sh [FOLDER [PACKAGES]]     default: build/container build/deb
+#     [PG='VERSION...'] [WITH='PACKAGE...'] packaging/container/build.sh [FOLDER [PACKAGES]]     default: build/container build/deb
 #
-# PG is PostgreSQL's major version (default: 15). It comes from apt's sources if they have it, and otherwise from conda-forge.
+# PG is PostgreSQL's major version (default: 15), or two for a major upgrade. Each comes from apt's sources if they have it, and
+# otherwise from conda-forge.
 # WITH names more Debian packages, such as extensions.
 #
 #     root.tar         Debian 12 with PostgreSQL, pgBackRest and our packages
@@ -19,11 +20,13 @@ mkdir -p "$out"
 out=$(cd "$out" && pwd)
 
 fail() { printf 'container: ERROR:  %s\nDETAIL:  %s\nHINT:  %s\n' "$@" >&2; exit 1; }
-version=${PG:-15}
+read -ra versions <<<"${PG:-15}"
 read -ra extra <<<"${WITH:-}"
-if ! [[ $version =~ ^[1-9][0-9]$ ]] || [ "$version" -lt 15 ]; then
-    fail "invalid PostgreSQL version \"$version\"" 'PG must be a major version, 15 or later.' 'For example: make container PG=17'
-fi
+for version in "${versions[@]:-}"; do
+    if ! [[ $version =~ ^[1-9][0-9]$ ]] || [ "$version" -lt 15 ]; then
+        fail "invalid PostgreSQL version \"$version\"" 'PG must list major versions, 15 or later.' 'For example: make container PG=17'
+    fi
+done
 ls "$packages"/pgmesh-node_*.deb >/dev/null 2>&1 || fail 'the packages are not built' "There is no $packages/pgmesh-node_*.deb." 'Run make deb first.'
 
 repository=$(mktemp -d)
@@ -35,15 +38,18 @@ rm -f "$repository"/*-dbgsym_*
 
 include=(systemd-standalone-sysusers systemd-standalone-tmpfiles libnss-cache ca-certificates curl jq pgbackrest
     pgmesh-node pgmesh-witness pgmesh-http pgmesh-hosts pgmesh "${extra[@]}")
-if ls "$packages/pgmesh-pg${version}_"*.deb >/dev/null 2>&1; then
-    include+=("pgmesh-pg$version")
-else
-    echo "container: WARNING:  the image will have no commit library, because postgresql-server-dev-$version is not installed" >&2
-fi
 hooks=()
-if apt-cache show "postgresql-$version" 2>/dev/null | grep '^Package:' >/dev/null; then
-    include+=("postgresql-$version")
-else
+add_postgresql() { # version
+    local version=$1
+    if ls "$packages/pgmesh-pg${version}_"*.deb >/dev/null 2>&1; then
+        include+=("pgmesh-pg$version")
+    else
+        echo "container: WARNING:  the image will have no commit library, because postgresql-server-dev-$version is not installed" >&2
+    fi
+    if apt-cache show "postgresql-$version" 2>/dev/null | grep '^Package:' >/dev/null; then
+        include+=("postgresql-$version")
+        return
+    fi
     command -v micromamba >/dev/null || fail "PostgreSQL $version is not available" "apt's sources have no postgresql-$version." \
         "Add the PostgreSQL project's apt repository, or install micromamba to get it from conda-forge."
     micromamba create --yes --quiet --prefix "$repository/$version" --relocate-prefix "/usr/lib/postgresql/$version" --always-copy \
@@ -54,7 +60,8 @@ else
     include+=(postgresql-common) # its wrappers find psql and the other clients
     # shellcheck disable=SC2016
     hooks+=(--customize-hook='mkdir -p "$1/usr/lib/postgresql"' --customize-hook="copy-in $repository/$version /usr/lib/postgresql")
-fi
+}
+for version in "${versions[@]}"; do add_postgresql "$version"; done
 
 sources=()
 for file in /etc/apt/sources.list /etc/apt/sources.list.d/*.list /etc/apt/sources.list.d/*.sources; do

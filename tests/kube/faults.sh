@@ -105,6 +105,26 @@ lose_node() { # how, how it returns, parts of the control plane that are down...
 }
 test_node_dead() { lose_node crash boot; }
 test_node_dead_no_api() { lose_node crash boot apiserver dns; }
+# The standby's Service still has the address of its previous pod when the primary's node dies.
+test_node_dead_lagging() {
+    local standby
+    must 'the cluster is healthy at first' await 120 healthy
+    standby=$(database_members | grep -vx "$(primary)")
+    kubectl get pod "$(pod_of "$standby")" -o json | jq 'del(.status, .metadata.uid, .metadata.resourceVersion)' >"$admin/pod.json"
+    begin_writing
+    stop_parts controllers
+    must "the standby's pod gets a new address" quietly eval 'kubectl delete -f pod.json && kubectl create -f pod.json'
+    must 'pgmesh is ready for a failover' await 120 eval 'is_streaming "$standby" && pgmesh ready >/dev/null 2>&1'
+    expect 'the Service is out of date' [ "$(pod_field "$standby" .status.podIP)" != \
+        "$(kubectl get endpointslices -l "kubernetes.io/service-name=$cluster-$standby" -o 'jsonpath={..addresses[0]}')" ]
+    since=$(clock)
+    kube crash "$node"
+    expect_failover
+    say "the port's longest wait with lagging controllers, in ms: $(longest_wait port "$since")"
+    start_parts controllers
+    kube boot "$node"
+    end_writing
+}
 test_node_cut() { lose_node cut heal; }
 test_node_cut_no_api() { lose_node cut heal apiserver dns; }
 
@@ -197,9 +217,6 @@ test_two_volumes() {
     must 'all three are in contact' await 60 eval '[ "$(field "[.members[] | select(.state == \"up\")] | length")" -ge 3 ]'
     step recover 's/pgmesh recover .*/& --confirm orders --fenced ""/'
     expect 'applications write again' writes port 120
-    step spare 's/192.0.2.7/10.200.0.1/; $a echo $! >spare.pid'
-    must 'the temporary witness is up' await 60 eval '[ "$(field ".members[] | select(.name == \"spare\") | .state")" = up ]'
-    step votes
-    kube in -- kill "$(cat "$admin/spare.pid")" || : # it may have ended when its key was revoked
+    expect 'all three vote again' [ "$(field '[.members[] | select(.vote)] | length')" = 3 ]
     end_writing
 }

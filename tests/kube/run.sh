@@ -7,11 +7,13 @@
 . "$LIVE_ROOT/tests/kube/faults.sh"
 . "$LIVE_ROOT/tests/kube/operations.sh"
 . "$LIVE_ROOT/tests/kube/platform.sh"
+. "$LIVE_ROOT/tests/kube/data.sh"
 
 scenarios=(refusals rendering services application settings refused_settings namespace_copy monitoring zone_dead
     development gitops released_chart pod_deleted pod_deleted_no_dns pod_forced pod_forced_no_dns pod_forced_no_switchover
-    node_drained node_drained_no_dns node_dead node_dead_no_api node_cut node_cut_no_api port_node_dead sidecar every_node upgrade
-    rollback backup reinstall one_volume volume_and_node two_volumes outside_witness standby)
+    node_drained node_drained_no_dns node_dead node_dead_no_api node_dead_lagging node_cut node_cut_no_api port_node_dead
+    sidecar every_node upgrade rollback major_upgrade backup restore reinstall one_volume volume_and_node two_volumes
+    outside_witness standby)
 for scenario; do
     [[ " ${scenarios[*]} " == *" $scenario "* ]] || { echo "unknown scenario \"$scenario\"; there are: ${scenarios[*]}" >&2; exit 2; }
 done

@@ -1,0 +1,50 @@
+# shellcheck shell=bash disable=SC2154
+# The scenarios of run.sh that replace the cluster's data. To be sourced after operations.sh.
+
+all_run() { # major version
+    local member
+    for member in $(database_members); do
+        [[ $(sql "$member" 'SHOW server_version_num' 2>/dev/null) == "$1"???? ]] || return 1
+    done
+}
+# The later scenarios need the first image, so this one ends with the way back.
+test_major_upgrade() {
+    kube load pgmesh:15-17 "${image%/*}/15-17/root.tar"
+    begin_writing
+    step both-versions
+    expect 'the new image alone changes no version' all_run 15
+    step major-upgrade
+    expect 'both servers run the new version' await 180 all_run 17
+    end_writing
+    step major-rollback 's/--back/& --confirm orders/'
+    expect 'both run the old version again' await 180 all_run 15
+    must 'the cluster is healthy on it' await 180 healthy
+    must 'the first image works again' change_values --set image=localhost/pgmesh:1
+    begin_writing
+    end_writing
+}
+
+count_rows() { ask_service orders "$1" 'SELECT count(*) FROM dropped'; } # port
+all_count() { [ "$(count_rows 5432) $(count_rows 5433)" = "$1 $1" ]; }
+test_restore() {
+    local target
+    has_backup db1 2>/dev/null || test_backup
+    must 'a table is created' quietly sql "$(primary)" 'SET ROLE app; CREATE TABLE dropped AS SELECT generate_series(1, 3)' app
+    must 'the primary moves' quietly pgmesh switchover --yes
+    begin_writing
+    quietly sql "$(primary)" "ALTER ROLE app PASSWORD 'of that time'"
+    target="s/2026-11-21 18:04:00+00/$(sql "$(primary)" 'SELECT clock_timestamp()')/"
+    quietly sql "$(primary)" "ALTER ROLE app PASSWORD 'app'; DELETE FROM dropped" app
+    step restore "$target; s/--root-key/--confirm orders &/"
+    expect "both servers have the table's rows, under the Secret's password" await 180 all_count 3
+    must 'the cluster is healthy again' await 180 healthy
+    expect 'applications write to the restored data' eval 'writes port && writes rw'
+    stop_writers && LOG_OF=()
+    must 'the restore is undone' quietly pgmesh restore --undo --root-key orders/root.key --confirm orders
+    expect 'the rows are gone again' await 180 all_count 0
+    step old-data
+    expect 'only the current data is left' [ "$(kubectl exec orders-db1-0 -- ls /var/lib/pgmesh/postgresql)" = orders ]
+    begin_writing
+    end_writing
+    quietly sql "$(primary)" 'DROP TABLE dropped' app
+}
