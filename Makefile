@@ -561,7 +561,8 @@ container-test: container ## a cluster of containers: made, joined, its primary'
 kube-test: container ## the Helm chart in a real Kubernetes: its guide, and lost pods, nodes and volumes under writes
 	$(Q)packaging/install-deps.sh test
 	+$(Q)$(MAKE) --no-print-directory all live-build
-	$(Q)PG='15 17' packaging/container/build.sh $(BUILDDIR)/container/15-17 $(BUILDDIR)/deb
+	$(Q)PG=17 packaging/container/build.sh $(BUILDDIR)/container/17 $(BUILDDIR)/deb
+	$(Q)PG='17 18' packaging/container/build.sh $(BUILDDIR)/container/17-18 $(BUILDDIR)/deb
 	$(Q)KUBE_IMAGE=$(abspath $(BUILDDIR))/container/root.tar tests/kube/run.sh
 
 .PHONY: appliance appliance-test

@@ -7,21 +7,24 @@ all_run() { # major version
         [[ $(sql "$member" 'SHOW server_version_num' 2>/dev/null) == "$1"???? ]] || return 1
     done
 }
-# The later scenarios need the first image, so this one ends with the way back.
 test_major_upgrade() {
-    kube load pgmesh:15-17 "${image%/*}/15-17/root.tar"
+    local name renamed=s/orders/books/g
+    cluster=books
+    for name in 17 17-18; do kube load "pgmesh:$name" "${image%/*}/$name/root.tar"; done
+    step install "$renamed; s|--wait|--set image=localhost/pgmesh:17 &|"
+    must 'the cluster is healthy' await 120 healthy
+    must 'the application creates its table' quietly create_ledger
     begin_writing
-    step both-versions
-    expect 'the new image alone changes no version' all_run 15
-    step major-upgrade
-    expect 'both servers run the new version' await 180 all_run 17
+    step both-versions "$renamed"
+    expect 'the new image alone changes no version' all_run 17
+    step major-upgrade "$renamed"
+    expect 'both servers run the new version' await 180 all_run 18
     end_writing
-    step major-rollback 's/--back/& --confirm orders/'
-    expect 'both run the old version again' await 180 all_run 15
-    must 'the cluster is healthy on it' await 180 healthy
-    must 'the first image works again' change_values --set image=localhost/pgmesh:1
+    step major-rollback "$renamed; s/--back/& --confirm books/"
+    expect 'both run the old version again' await 180 all_run 17
     begin_writing
     end_writing
+    quietly as_admin helm uninstall books -n shop --wait
 }
 
 count_rows() { ask_service orders "$1" 'SELECT count(*) FROM dropped'; } # port
