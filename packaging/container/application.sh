@@ -36,7 +36,8 @@ set_password() {
 applied='' told=''
 while sleep 3; do
     password=$(cat "$file" 2>/dev/null)
-    [ -n "$password" ] && primary=$(curl --silent --fail --noproxy '*' --max-time 2 http://127.0.0.1:8008/primary) || continue
+    [ -n "$password" ] || continue
+    primary=$(curl --silent --fail --noproxy '*' --max-time 2 http://127.0.0.1:8008/primary) || continue
     # A restore brings back the password of its target time, and begins a new timeline.
     wanted="$(printf '%s' "$primary" | jq .timeline) $password"
     [ "$wanted" != "$applied" ] || continue

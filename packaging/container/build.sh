@@ -82,7 +82,7 @@ mmdebstrap --format=tar --variant=minbase \
     --customize-hook='mkdir -p "$1/usr/share/pgmesh"' --customize-hook="copy-in $here/pod.sh $here/services.sh $here/application.sh /usr/share/pgmesh" \
     --customize-hook='chmod 755 "$1"/usr/share/pgmesh/*.sh; chown 0:0 "$1"/usr/share/pgmesh/*.sh' \
     --customize-hook='sed -i "s/^passwd:.*/passwd: cache files/" "$1/etc/nsswitch.conf" && ln -s /run/pgmesh-user/passwd "$1/etc/passwd.cache"' \
-    --customize-hook='chmod 644 "$1/etc/pgbackrest.conf"' \
+    --customize-hook='chmod 644 "$1/etc/pgbackrest.conf" && chmod 755 "$1/var/spool/pgbackrest"' \
     --customize-hook='rmdir "$1/etc/pgmesh" && ln -s /var/lib/pgmesh/.etc "$1/etc/pgmesh"' \
     --customize-hook='rm -f "$1"/etc/hostname "$1"/etc/resolv.conf "$1"/etc/ssl/private/* "$1"/etc/ssl/certs/ssl-cert-snakeoil.pem "$1"/var/cache/ldconfig/aux-cache "$1"/etc/apt/sources.list.d/*' \
     --customize-hook='printf "deb http://deb.debian.org/debian%s main\n" " bookworm" "-security bookworm-security" >"$1/etc/apt/sources.list"' \

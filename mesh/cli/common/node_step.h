@@ -11,7 +11,7 @@
 struct node_step {
     struct client *client;
     char member[NAME_SIZE];
-    char file[FILE_PATH_SIZE]; /* the member's node.conf; "" if it is on another host */
+    char file[FILE_PATH_SIZE];                  /* the member's node.conf; "" if it is on another host */
     void (*print)(void *arg, const char *line); /* gets the progress */
     void *arg;
 };
