@@ -29,6 +29,7 @@ test_major_upgrade() {
 
 count_rows() { ask_service orders "$1" 'SELECT count(*) FROM dropped'; } # port
 all_count() { [ "$(count_rows 5432) $(count_rows 5433)" = "$1 $1" ]; }
+has_old_data() { [[ $(kubectl exec "$(pod_of "$1")" -- ls /var/lib/pgmesh/postgresql) == *orders.old* ]]; } # member
 test_restore() {
     local target
     has_backup db1 2>/dev/null || test_backup
@@ -45,8 +46,10 @@ test_restore() {
     stop_writers && LOG_OF=()
     must 'the restore is undone' quietly pgmesh restore --undo --root-key orders/root.key --confirm orders
     expect 'the rows are gone again' await 180 all_count 0
+    must 'the cluster is healthy after the undo' await 180 healthy
+    expect 'both servers have kept the replaced data' eval 'has_old_data db1 && has_old_data db2'
     step old-data
-    expect 'only the current data is left' [ "$(kubectl exec orders-db1-0 -- ls /var/lib/pgmesh/postgresql)" = orders ]
+    expect 'neither has it any more' eval '! has_old_data db1 && ! has_old_data db2'
     begin_writing
     end_writing
     quietly sql "$(primary)" 'DROP TABLE dropped' app
