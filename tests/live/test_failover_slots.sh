@@ -53,10 +53,14 @@ must 'its own slot has made room for a copy' await 90 has_copy db1
 must 'db1 takes over' switch db1
 must 'rows arrive from db1 again' goes_on
 
-# A slot that nobody reads gets no copy.
+# A slot that nobody reads usually gets no copy. It does if the standby still has everything that the slot needs.
 sql db1 "SELECT pg_create_logical_replication_slot('late', 'test_decoding', false, false, true)" app >/dev/null
 must 'db2 takes over once more' switch db2
-expect 'who ordered it hears what was left' grep -q '1 logical replication slot of db1 did not move to the new primary' "$work/log/switchover-db2.txt"
-expect 'the log of db1 names it' grep -q 'slots_not_copied.*db2 has no copy of logical replication slot "late"' "$work/log/db1.log"
+if [ "$(sql db2 "SELECT count(*) FROM pg_replication_slots WHERE slot_name = 'late' AND NOT temporary")" = 1 ]; then
+    expect 'a slot that has moved is not reported' not grep 'did not move to the new primary' "$work/log/switchover-db2.txt"
+else
+    expect 'who ordered it hears what was left' grep -q '1 logical replication slot of db1 did not move to the new primary' "$work/log/switchover-db2.txt"
+    expect 'the log of db1 names it' grep -q 'slots_not_copied.*db2 has no copy of logical replication slot "late"' "$work/log/db1.log"
+fi
 expect 'rows arrive all the same' goes_on
 exit "$failed"
