@@ -110,7 +110,8 @@ arena_make() { # name, options of pgmesh init...
     : >"$record"
     [ "$layout" != two ] || standbys=1
     command -v pgbouncer >/dev/null || pooler=0
-    [ "$layout" != six ] || standbys=4 sites=(--sites 2) # that confirm commits
+    [ "$layout" != six ] || standbys=4 # that confirm commits
+    [ "$layout" != six ] || [ "$durability" = async ] || sites=(--sites 2)
     if [ "$pooler" = 1 ]; then "${layout}_databases" "$(POOLER_OPTIONS)"; else "${layout}_databases"; fi
     mkdir "$work/disk" "$work/bin"
     cp "$LIVE_BIN"/live/{wallclock,fserror}.so "$work/bin/"
