@@ -371,6 +371,16 @@ START_TEST(but_not_if_it_has_accepted_more)
 }
 END_TEST
 
+/* The only voter may be one that the recovery has replaced. */
+START_TEST(nor_while_a_recovery_is_awaited)
+{
+    struct rig *r = start_lost_beside_one_voter();
+    r->core->reform.epoch = 1;
+    rig_run(r, 5000);
+    ck_assert(r->core->disk.lost);
+}
+END_TEST
+
 /* A host is reverted to a snapshot with its memory, in which the only voter has just confirmed the record. */
 START_TEST(nor_by_a_heartbeat_from_before_the_loss)
 {
@@ -501,6 +511,7 @@ int main(void)
     tcase_add_test(tcase, admitted_again_by_a_new_epoch_only);
     tcase_add_test(tcase, the_only_voter_lets_a_lost_store_be_renewed);
     tcase_add_test(tcase, but_not_if_it_has_accepted_more);
+    tcase_add_test(tcase, nor_while_a_recovery_is_awaited);
     tcase_add_test(tcase, nor_by_a_heartbeat_from_before_the_loss);
     tcase_add_test(tcase, an_old_record_does_not_admit);
     tcase_add_loop_test(tcase, rolled_back, 0, ROWS(rolled_rows));
