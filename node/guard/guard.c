@@ -23,6 +23,7 @@
 #include <sys/syscall.h>
 #include <sys/timerfd.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 
 enum {
@@ -83,6 +84,7 @@ struct guard {
     struct fence_page *page;
     struct guard_watch watch;
     int page_fd, bell, self, signals, timer, watchdog, life[2], told[2];
+    timer_t resume_timer;
     int postmaster; /* a pidfd, once it was told to stop; -1 */
     pid_t agent, anchor, address; /* address: who keeps the virtual addresses; 0: nobody */
     instant anchor_started, agent_started, agent_due; /* agent_due: when to start the next one */
@@ -138,8 +140,8 @@ static void perform(struct guard *g, enum guard_order order)
     }
 }
 
-/* Sets the timer to the next deadline by the boot clock, so that a suspended machine wakes into it. */
-static void set_timer(struct guard *g, instant next)
+/* Timers run on the boot clock, so that a suspended machine wakes into their deadline. */
+static struct itimerspec convert_deadline(instant next)
 {
     struct itimerspec t = {0};
     if (!instant_is_never(next)) {
@@ -151,7 +153,20 @@ static void set_timer(struct guard *g, instant next)
         t.it_value.tv_sec = at / 1000000000LL;
         t.it_value.tv_nsec = at % 1000000000LL;
     }
+    return t;
+}
+
+static void set_timer(struct guard *g, instant next)
+{
+    struct itimerspec t = convert_deadline(next);
     timerfd_settime(g->timer, TFD_TIMER_ABSTIME, &t, NULL);
+}
+
+/* A guard that SIGSTOP has suspended would let PostgreSQL outlive its lease, so the kernel sends it SIGCONT in time. */
+static void set_resume_timer(struct guard *g, instant deadline)
+{
+    struct itimerspec t = convert_deadline(deadline);
+    timer_settime(g->resume_timer, TIMER_ABSTIME, &t, NULL);
 }
 
 static instant watch_lease(struct guard *g)
@@ -164,6 +179,7 @@ static instant watch_lease(struct guard *g)
         enum guard_order order =
             guard_judge(&g->watch, armed, whole ? &lease : NULL, g->o->lease_ms, fence_now(), &next);
         perform(g, order);
+        set_resume_timer(g, next);
         atomic_store(&g->page->seen_term, armed);
         if (order == GUARD_ORDER_NONE)
             return next;
@@ -366,7 +382,9 @@ static bool open_all(struct guard *g)
         g->watchdog = watchdog_open(g->o->watchdog, note, sizeof note);
         guard_log("%s", note);
     }
-    if (!g->page || g->bell < 0 || g->self < 0 || g->timer < 0 || g->signals < 0) {
+    struct sigevent resume = {.sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGCONT};
+    bool has_timers = g->timer >= 0 && timer_create(CLOCK_BOOTTIME, &resume, &g->resume_timer) == 0;
+    if (!g->page || g->bell < 0 || g->self < 0 || !has_timers || g->signals < 0) {
         guard_log("could not initialize the guard: %s", strerror(errno));
         return false;
     }

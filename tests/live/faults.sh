@@ -53,6 +53,16 @@ anchor_of() { # name
     done
 }
 watchers_of() { echo "$(guard_of "$1" || :) $(agent_of "$1" || :) $(anchor_of "$1" || :)"; }
+# SIGSTOP holds a guard only until its lease ends. A frozen cgroup holds it as a debugger or a paused machine would.
+freeze_guard() { # name
+    local frozen=$cgroup/$1/frozen-guard
+    [ -z "$cgroup" ] || { mkdir -p "$frozen" && echo 1 >"$frozen/cgroup.freeze" && guard_of "$1" >"$frozen/cgroup.procs"; }
+}
+thaw_guard() { # name
+    local guard
+    [ -n "$cgroup" ] && read -r guard <"$cgroup/$1/frozen-guard/cgroup.procs" || return 0
+    echo "$guard" >"$cgroup/$1/cgroup.procs"
+}
 revive() { # name...: start those of which nothing runs any more; others are crashed first
     local name
     for name in "$@"; do

@@ -3,4 +3,4 @@
 # LONG
 # LIMIT: 300
 exec "$(dirname "$0")/life.sh" --each --faults \
-    host-crash,cable-cut,mesh-cut,watchers-stop,postmaster-kill,walreceiver-stop-crash,data-stall,state-stall,vote-older,clock-1970,switchover-mid-crash
+    host-crash,cable-cut,mesh-cut,watchers-freeze,postmaster-kill,walreceiver-stop-crash,data-stall,state-stall,vote-older,clock-1970,switchover-mid-crash

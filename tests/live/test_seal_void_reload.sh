@@ -4,6 +4,7 @@
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/faults.sh"
 live_begin seal_void_reload
+! why=$(lacks_watchers_freeze) || { echo "ok $live_name # SKIP $why"; exit 0; }
 member db1 database fra
 member db2 database ams priority=200
 member db3 database ams
@@ -15,7 +16,7 @@ echo 'work_memm = 64MB' >>"$work/db3/data/postgresql.conf"
 
 in_net db1 iptables -A INPUT -p tcp --dport 5432 -j REJECT --reject-with tcp-reset
 signal_pg TERM db1 walsender
-signal_host STOP db1
+begin_host_stop db1
 is_writable() { [ "$(sql "$1" 'SELECT pg_is_in_recovery()' 2>/dev/null)" = f ]; }
 has_successor() { is_writable db2 || is_writable db3; }
 must 'a standby takes over' await 40 has_successor
@@ -32,4 +33,4 @@ acknowledges() {
         -c "INSERT INTO ledger VALUES (1, 'db1', '')" 2>&1) && [ -z "$said" ]
 }
 expect 'the former primary acknowledges nothing' not acknowledges
-signal_host CONT db1
+end_host_stop db1

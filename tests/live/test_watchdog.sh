@@ -4,6 +4,7 @@
 . "$(dirname "$0")/lib.sh"
 . "$LIVE_ROOT/tests/live/faults.sh"
 live_begin watchdog
+! why=$(lacks_watchers_freeze) || { echo "ok $live_name # SKIP $why"; exit 0; }
 three_databases
 timeout_s=$(sed -n 's/.*WATCHDOG_TIMEOUT_S = \([0-9]*\),.*/\1/p' "$LIVE_ROOT/node/fence/watchdog.h")
 must 'its time is known' [ "${timeout_s:-0}" -gt 0 ]
@@ -29,7 +30,7 @@ writer_start
 primary=$(primary)
 has_reset() { [ -s "$work/$1.reset" ]; }
 begun=$(clock)
-begin_watchers_stop "$primary"
+begin_watchers_freeze "$primary"
 must 'guard, anchor and agent stopped: another primary serves' await 5 primary_is_not "$primary"
 expect 'the host that nobody fences is reset' await $((timeout_s + 3)) has_reset "$primary"
 expect 'and nothing of it is left' await 5 is_dead "$primary"

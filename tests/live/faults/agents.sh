@@ -31,10 +31,13 @@ begin_watchers_kill() {
 }
 end_watchers_kill() { revive "$1"; }
 # shellcheck disable=SC2046
-begin_watchers_stop() { blind "$1"; kill -STOP $(watchers_of "$1"); }
-end_watchers_stop() { signal_host CONT "$1"; sees "$1"; }
-begin_host_stop() { blind "$1"; signal_host STOP "$1"; }
-end_host_stop() { signal_host CONT "$1"; sees "$1"; }
+begin_watchers_stop() { kill -STOP $(watchers_of "$1"); }
+end_watchers_stop() { signal_host CONT "$1"; }
+lacks_watchers_freeze() { [ -z "$cgroup" ] && echo 'only cgroup v2 can keep a guard from running'; }
+begin_watchers_freeze() { blind "$1"; freeze_guard "$1" && begin_watchers_stop "$1"; }
+end_watchers_freeze() { end_host_stop "$1"; }
+begin_host_stop() { blind "$1"; freeze_guard "$1" && signal_host STOP "$1"; }
+end_host_stop() { signal_host CONT "$1"; thaw_guard "$1"; sees "$1"; }
 begin_host_stop_short() { begin_host_stop "$@"; sleep 0.4; end_host_stop "$@"; }
 end_host_stop_short() { :; }
 begin_standby_agent_kill() { kill_agent "$2"; }
@@ -100,7 +103,7 @@ begin_oom_session() {
 }
 end_oom_session() { until_over session; open_cage; }
 
-# A server whose guard, anchor and agent are all stopped is fenced by nobody: what it answers to reads proves nothing
+# A server whose guard is frozen while its agent is stopped is fenced by nobody: what it answers to reads proves nothing
 # (README, limits). Its acknowledgements are judged all the same.
 EXCUSES=()
 declare -A BLIND=()

@@ -35,6 +35,8 @@ step_wait() { sleep "$1"; }
 step_fault() {
     ! cannot_be_made "$1" >/dev/null || return 1
     case $1 in *wal-crash | *rolled-back | vote-* | *no-vote) [ $((damaged++)) = 0 ] || return 1 ;; esac
+    # In async mode only the guard keeps two servers from acknowledging. The manual states that limit.
+    case $1 in watchers-freeze | host-stop) [ "$(field "$P" .durability)" != async ] || return 1 ;; esac
     at_repair end_fault "$1" "$P" "$S" "$T"
     begin_fault "$1" "$P" "$S" "$T" >>"$work/log/steps.txt"
 }

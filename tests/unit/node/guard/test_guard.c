@@ -231,6 +231,19 @@ START_TEST(freezes_thaws_and_kills)
 }
 END_TEST
 
+START_TEST(fences_although_it_is_suspended)
+{
+    struct trial *t = &trial;
+    start(kinds[_i]);
+    lease_for(1000, 1);
+    ck_assert(fence_page_arm(t->page, t->bell, 1, 1000));
+    kill(t->guard, SIGSTOP);
+    AWAIT(t->page->freezes == 1);
+    AWAIT(fence_is_empty(&t->fence));
+    stop();
+}
+END_TEST
+
 START_TEST(takes_the_lease_back_at_once)
 {
     struct trial *t = &trial;
@@ -468,6 +481,7 @@ int main(int argc, char **argv)
     Suite *suite = suite_create("guard");
     TCase *real = suite_case(suite, "real");
     tcase_add_loop_test(real, freezes_thaws_and_kills, 0, 2);
+    tcase_add_loop_test(real, fences_although_it_is_suspended, 0, 2);
     tcase_add_loop_test(real, takes_the_lease_back_at_once, 0, 2);
     tcase_add_loop_test(real, holds_the_deadline_for_a_dead_agent_and_starts_another, 0, 2);
     tcase_add_loop_test(real, guard_and_agent_killed_at_once, 0, 2);
