@@ -6,7 +6,7 @@
 
 enum { BACKUP_SCHEDULES_MAX = 4 };
 
-/* Within one run the state only increases. */
+/* Within one run the state only increases, unless its success is withdrawn. */
 enum backup_state {
     BACKUP_NEVER,
     BACKUP_ASSIGNED,
@@ -35,6 +35,8 @@ struct backup_run {
     uint8_t attempt;
     uint8_t exit_status;
     struct backup_success success;
+    uint32_t success_timeline; /* That backup needs no WAL beyond this timeline and position; 0: not known. */
+    lsn_t success_lsn;
 };
 
 struct backup_runs {

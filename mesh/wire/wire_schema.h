@@ -124,7 +124,8 @@
     X(NUM, serial) X(NUM, finished_at) X(NUM, duration_s) X(NUM, member)
 #define BACKUP_RUN(X) \
     X(NUM, schedule) X(NUM, term) X(NUM, serial) X(NUM, assigned_at) X(NUM, member) X(FLAG, on_primary) X(NUM, state) \
-    X(NUM, attempt) X(NUM, exit_status) X(PART, backup_success, success) X(REST, )
+    X(NUM, attempt) X(NUM, exit_status) X(PART, backup_success, success) \
+    X(LATER, success_timeline) X(LATER, success_lsn) X(REST, )
 #define HEARTBEAT(X) \
     X(PART, ballot, decided) X(PART, ballot, accepted) X(PART, ballot, promised) X(PART, ballot, sealed_for) \
     X(NUM, decided_term) X(NUM, accepted_term) X(FLAG, votes) X(FLAG, lost) X(NUM, request_term) X(NUM, request_ms) \

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "mesh/io/util/text.h"
+#include "policy/lineage.h"
 
 enum { START_GRACE_S = 600, RUN_GRACE_S = 86400, RETRY_FIRST_S = 60, RETRY_FACTOR = 5, COLUMNS = 13 };
 
@@ -25,9 +26,21 @@ static bool is_newer_run(const struct backup_run *a, const struct backup_run *b)
     return a->serial != b->serial ? a->serial > b->serial : a->state > b->state;
 }
 
-static bool is_newer_success(const struct backup_success *a, const struct backup_success *b)
+static bool has_newer_success(const struct backup_run *a, const struct backup_run *b)
 {
-    return a->serial != b->serial ? a->serial > b->serial : a->finished_at > b->finished_at;
+    if (a->success.serial != b->success.serial)
+        return a->success.serial > b->success.serial;
+    if (a->success.finished_at != b->success.finished_at)
+        return a->success.finished_at > b->success.finished_at;
+    /* Version 0.2 passes a success on without its position. */
+    return a->success_timeline > b->success_timeline;
+}
+
+static void copy_success(struct backup_run *to, const struct backup_run *from)
+{
+    to->success = from->success;
+    to->success_timeline = from->success_timeline;
+    to->success_lsn = from->success_lsn;
 }
 
 /* Times beyond the year 2106 are refused, so that arithmetic on them cannot overflow. */
@@ -46,12 +59,11 @@ void backup_ledger_merge(struct backup_runs *runs, const struct backup_runs *hea
             const struct backup_run *other = &heard->of[k];
             if (other->schedule != own->schedule || other->term > term || !is_plausible(other))
                 continue;
-            struct backup_success success =
-                is_newer_success(&other->success, &own->success) ? other->success : own->success;
+            struct backup_run latest = has_newer_success(other, own) ? *other : *own;
             bool starts = other->state == BACKUP_ASSIGNED && other->term == term;
             if (is_newer_run(other, own) && (from_primary || !starts))
                 *own = *other;
-            own->success = success;
+            copy_success(own, &latest);
         }
 }
 
@@ -115,7 +127,9 @@ void backup_ledger_assign(const struct backup_schedule *s, struct backup_run *ru
         .assigned_at = now,
         .state = BACKUP_ASSIGNED,
         .attempt = repeats ? (uint8_t)(run->attempt + 1) : 1,
-        .success = run->success};
+        .success = run->success,
+        .success_timeline = run->success_timeline,
+        .success_lsn = run->success_lsn};
 }
 
 void backup_ledger_finish(struct backup_run *run, uint8_t exit_status, uint64_t now)
@@ -128,6 +142,18 @@ void backup_ledger_finish(struct backup_run *run, uint8_t exit_status, uint64_t 
             .finished_at = now,
             .duration_s = now > run->assigned_at ? (uint32_t)(now - run->assigned_at) : 0,
             .member = run->member};
+}
+
+bool backup_ledger_withdraw_discarded(struct backup_run *run, const struct record *record)
+{
+    /* A later timeline than the record's only means that this member has not learned of it yet. */
+    if (run->success_timeline > record->timeline ||
+        lineage_join(record, run->success_timeline, run->success_lsn) != JOIN_REWIND)
+        return false;
+    if (run->state == BACKUP_SUCCEEDED && run->serial == run->success.serial)
+        run->state = BACKUP_INTERRUPTED;
+    copy_success(run, &(struct backup_run){0});
+    return true;
 }
 
 /* A run that is in progress, of any schedule, is a reason to be late, but not for ever: it may hang. */
@@ -151,19 +177,30 @@ void backup_ledger_print(char out[static BACKUP_LEDGER_TEXT], const struct backu
         for (int k = 0; k < COLUMNS; k++)
             text_put(&t, "%llu%c", (unsigned long long)row[k], k + 1 < COLUMNS ? ' ' : '\n');
     }
+    for (int i = 0; i < runs->n; i++)
+        text_put(&t, "%u %llu\n", (unsigned)runs->of[i].success_timeline,
+                 (unsigned long long)runs->of[i].success_lsn);
+}
+
+/* Advances `*text` only if its first line has exactly so many numbers. */
+static bool read_row(const char **text, uint64_t *row, int columns)
+{
+    const char *at = *text;
+    for (int k = 0; k < columns; k++) {
+        char *end;
+        row[k] = strtoull(at, &end, 10);
+        if (end == at || *end != (k + 1 < columns ? ' ' : '\n'))
+            return false;
+        at = end + 1;
+    }
+    *text = at;
+    return true;
 }
 
 void backup_ledger_parse(struct backup_runs *runs, const char *text)
 {
-    for (runs->n = 0; runs->n < BACKUP_SCHEDULES_MAX; runs->n++) {
-        uint64_t row[COLUMNS];
-        for (int k = 0; k < COLUMNS; k++) {
-            char *end;
-            row[k] = strtoull(text, &end, 10);
-            if (end == text || *end != (k + 1 < COLUMNS ? ' ' : '\n'))
-                return;
-            text = end + 1;
-        }
+    uint64_t row[COLUMNS];
+    for (runs->n = 0; runs->n < BACKUP_SCHEDULES_MAX && read_row(&text, row, COLUMNS); runs->n++) {
         runs->of[runs->n] =
             (struct backup_run){.schedule = (uint32_t)row[0],
                                 .term = row[1],
@@ -177,5 +214,9 @@ void backup_ledger_parse(struct backup_runs *runs, const char *text)
                                 .success = {row[9], row[10], (uint32_t)row[11], (member_id)row[12]}};
         if (!is_plausible(&runs->of[runs->n]))
             return;
+    }
+    for (int i = 0; i < runs->n && read_row(&text, row, 2); i++) {
+        runs->of[i].success_timeline = (uint32_t)row[0];
+        runs->of[i].success_lsn = row[1];
     }
 }

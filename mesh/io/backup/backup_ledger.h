@@ -7,6 +7,7 @@
 #define PGMESH_MESH_IO_BACKUP_BACKUP_LEDGER_H
 
 #include "mesh/io/backup/backup_schedule.h"
+#include "policy/record.h"
 
 enum {
     BACKUP_ATTEMPTS_MAX = 5,
@@ -32,11 +33,15 @@ int backup_ledger_find_due(const struct backup_runs *runs, const struct backup_s
 void backup_ledger_assign(const struct backup_schedule *s, struct backup_run *run, uint64_t term,
                           uint64_t now);
 void backup_ledger_finish(struct backup_run *run, uint8_t exit_status, uint64_t now);
+/* A backup that ends in WAL which a failover has discarded does not lead to the cluster's present data.  This forgets such a
+ * success and marks its run as interrupted, so that it is repeated.  Returns whether it did. */
+bool backup_ledger_withdraw_discarded(struct backup_run *run, const struct record *record);
 /* Should there be a newer successful backup by now? */
 bool backup_ledger_is_overdue(const struct backup_runs *runs, const struct backup_schedules *schedules,
                               int index, uint64_t now);
 
-/* The contents of state/backups.  A line that cannot be read ends the list. */
+/* The contents of state/backups.  A line that cannot be read ends the list.  The WAL positions follow the runs in lines of
+ * their own, because version 0.2 stops at a line of any other length. */
 void backup_ledger_print(char out[static BACKUP_LEDGER_TEXT], const struct backup_runs *runs);
 void backup_ledger_parse(struct backup_runs *runs, const char *text);
 

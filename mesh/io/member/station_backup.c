@@ -13,8 +13,9 @@
  * time, because its backup survives a short loss of the network, while a primary's does not survive its fencing. */
 enum {
     TEND_MS = 250,
-    LISTEN_MS = 2000, /* a new primary first learns what the others know */
-    SPREAD_MS = 2000, /* the standbys confirm a new roster within this time */
+    LISTEN_MS = 2000,    /* a new primary first learns what the others know */
+    SPREAD_MS = 2000,    /* the standbys confirm a new roster within this time */
+    SAMPLE_AGE_MS = 600, /* the WAL position in a sample of a server that answers is no older than this */
     PRIMARY_STOPS_MS = 3000,
     PRIMARY_LOST_MS = 12000,
     STANDBY_STOPS_MS = 60000,
@@ -75,11 +76,20 @@ static void update_ledger(struct station *s)
         b->roster_since = instant_never();
         backup_ledger_align(&b->runs, &b->schedules);
     }
+    for (int i = 0; i < b->runs.n; i++)
+        if (backup_ledger_withdraw_discarded(&b->runs.of[i], decided(c)))
+            log_event(LOG_LEVEL_WARNING, "backup_interrupted",
+                      "backup \"%s\" no longer counts: it ends in WAL that the new primary does not have",
+                      b->schedules.of[i].name);
     for (int i = 0; b->runs.n > 0 && i < c->n_members; i++) {
         const struct member *m = &c->members[i];
-        if (i != c->self_index && m->role == ROLE_DATABASE && !m->revoked && is_heard(c, i))
-            backup_ledger_merge(&b->runs, &c->peers[i].beat.backups, m->id == decided(c)->primary,
-                                decided(c)->term);
+        if (i == c->self_index || m->role != ROLE_DATABASE || m->revoked || !is_heard(c, i))
+            continue;
+        /* The other member may not know of the failover yet. */
+        struct backup_runs heard = c->peers[i].beat.backups;
+        for (int k = 0; k < heard.n; k++)
+            backup_ledger_withdraw_discarded(&heard.of[k], decided(c));
+        backup_ledger_merge(&b->runs, &heard, m->id == decided(c)->primary, decided(c)->term);
     }
 }
 
@@ -187,6 +197,8 @@ static void finish_run(struct station *s, const struct backup_result *result)
     struct problem why = {0};
     backup_ledger_finish(run, result->exit_status, result->finished_at);
     if (result->exit_status == 0) {
+        run->success_timeline = s->core->sample.timeline;
+        run->success_lsn = s->core->sample.lsn;
         log_event(LOG_LEVEL_INFO, "backup_succeeded", "backup \"%s\" succeeded after %u s", name,
                   (unsigned)run->success.duration_s);
         return;
@@ -211,9 +223,12 @@ static void drive_own_run(struct station *s, instant now)
     struct backup_result result;
     track_condition(&b->unfit_since, !fit, now);
     s->hand.backup(s->hand.arg, &order, &result);
-    if (result.state == BACKUP_COMMAND_EXITED && (fit || result.exit_status == 0)) {
+    bool exited = result.state == BACKUP_COMMAND_EXITED, failed = exited && result.exit_status != 0;
+    track_condition(&b->succeeded_since, exited && !failed, now);
+    /* A success is recorded with a WAL position, which must have been read after the backup ended. */
+    if (fit && (failed || has_lasted(b->succeeded_since, c->sampled, SAMPLE_AGE_MS))) {
         finish_run(s, &result);
-    } else if (result.state == BACKUP_COMMAND_EXITED ||
+    } else if (failed ||
                has_lasted(b->unfit_since, now, run->on_primary ? PRIMARY_STOPS_MS : STANDBY_STOPS_MS)) {
         interrupt_run(s, b->active,
                       "the server stopped, was promoted or demoted, or lost contact with the "
@@ -237,7 +252,7 @@ static void track_active_run(struct station_backups *b, instant now)
     b->active = active;
     b->active_serial = serial;
     b->active_since = now;
-    b->unfit_since = instant_never();
+    b->unfit_since = b->succeeded_since = instant_never();
 }
 
 void station_tend_backups(struct station *s, instant now)

@@ -22,7 +22,8 @@ struct station_backups {
     instant active_since;  /* when the active run was first seen */
     uint64_t active_serial;
     int active;
-    instant unfit_since; /* this member cannot run its backup; never: it can */
+    instant unfit_since;     /* this member cannot run its backup; never: it can */
+    instant succeeded_since; /* when its command was first seen to have succeeded */
 };
 
 void station_start_backups(struct station *s);

@@ -291,7 +291,9 @@ judge_promises() {
 
 backup_has_ended() {
     evidence='a backup neither succeeds nor fails'
-    case $(field "$P" '.backup.schedules[]? | select(.name == "full") | .last_run.state') in starting | running) return 1 ;; esac
+    case $(field "$P" '.backup.schedules[]? | select(.name == "full") | .last_run | "\(.state) \(.attempt)"') in
+        starting* | running* | 'interrupted '[1-4]) return 1 ;;
+    esac
 }
 newest_backup() { readlink "$work/repository/backup/orders/latest"; }
 restored_is_open() {
@@ -301,7 +303,7 @@ restored_is_open() {
 restored_label=''
 judge_backup() {
     local place=$work/restored told
-    [ "$backups" = 1 ] && [ -n "$(field "$P" .backup.last_success.schedule)" ] && demand backup 90 backup_has_ended || return
+    [ "$backups" = 1 ] && demand backup 90 backup_has_ended && [ -n "$(field "$P" .backup.last_success.schedule)" ] || return
     [ -n "$(newest_backup)" ] || { object backup 'a backup is said to have succeeded, and the repository has none'; return; }
     [ "$(newest_backup)" != "$restored_label" ] || return 0
     restored_label=$(newest_backup)

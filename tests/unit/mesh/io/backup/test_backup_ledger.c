@@ -155,6 +155,38 @@ START_TEST(survives_a_restart_and_a_removed_schedule)
 }
 END_TEST
 
+/* Timeline 3 forks from timeline 1 at position 500. */
+static const struct {
+    uint32_t timeline;
+    lsn_t lsn;
+    bool discarded;
+} ends[] = {{1, 500, false}, {1, 501, true}, {2, 400, true}, {3, 900, false}, {4, 900, false}, {0, 0, false}};
+
+START_TEST(a_backup_beyond_the_fork_is_repeated)
+{
+    const struct record record = {.timeline = 3, .n_history = 2, .history = {{1, 0, 1}, {3, 500, 3}}};
+    char text[BACKUP_LEDGER_TEXT];
+    ck_assert(assign_due(&db1, 1, FIRST));
+    backup_ledger_finish(&db1.of[0], 0, FIRST + 9);
+    db1.of[0].success_timeline = ends[_i].timeline;
+    db1.of[0].success_lsn = ends[_i].lsn;
+    backup_ledger_print(text, &db1);
+    backup_ledger_parse(&db2, text);
+    ck_assert(backup_ledger_withdraw_discarded(&db2.of[0], &record) == ends[_i].discarded);
+    ck_assert((db2.of[0].success.serial == 0) == ends[_i].discarded);
+    ck_assert(assign_due(&db2, 3, FIRST + 10) == ends[_i].discarded);
+}
+END_TEST
+
+START_TEST(reads_the_file_of_version_0_2)
+{
+    backup_ledger_parse(&db1, "1 7 2 1003600 1 1 5 1 0 2 1003609 9 1\n");
+    ck_assert_int_eq(db1.n, 1);
+    ck_assert_uint_eq(db1.of[0].success.finished_at, FIRST + 9);
+    ck_assert_uint_eq(db1.of[0].success_timeline, 0);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("backup_ledger");
@@ -170,5 +202,7 @@ int main(void)
     tcase_add_test(all, a_wrong_clock_does_not_stop_later_backups);
     tcase_add_test(all, is_overdue_unless_it_runs_or_succeeds);
     tcase_add_test(all, survives_a_restart_and_a_removed_schedule);
+    tcase_add_loop_test(all, a_backup_beyond_the_fork_is_repeated, 0, sizeof ends / sizeof *ends);
+    tcase_add_test(all, reads_the_file_of_version_0_2);
     return suite_run(suite);
 }
