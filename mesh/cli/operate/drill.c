@@ -88,8 +88,11 @@ static int begin(struct drill *d)
     snprintf(d->home, sizeof d->home, "%s", v.primary);
     snprintf(d->away, sizeof d->away, "%s", away);
     snprintf(d->cluster, sizeof d->cluster, "%s", v.cluster);
+    bool refused = r == READY_NOT || (r == READY_DEGRADED && !d->even_degraded);
+    if (!refused)
+        restart_notice_unlogged(d->x, &v);
     json_decref(answer);
-    if (r == READY_NOT || (r == READY_DEGRADED && !d->even_degraded))
+    if (refused)
         return output_fail(&d->x->out, EXIT_REFUSED,
                            text("cannot start the drill: the cluster is %s",
                                 r == READY_NOT ? "not ready for a failover" : "degraded"),
@@ -97,7 +100,6 @@ static int begin(struct drill *d)
                            r == READY_NOT
                                ? "Run \"pgmesh ready\" for details."
                                : "Run \"pgmesh ready\" for details, or use --even-degraded to start anyway.");
-    restart_notice_unlogged(d->x, &v);
     return EXIT_OK;
 }
 
