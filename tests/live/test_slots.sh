@@ -60,6 +60,7 @@ expect 'who orders it is told before' grep -q 'db1 has logical replication slots
 expect 'who ordered it hears what was left' grep -q '^ *2 logical replication slots of db1 did not move to the new primary' "$work/log/switchover.txt"
 expect 'the physical slots stay on the former primary, the logical ones go' [ "$(slots db1)" = 'barman mine' ]
 expect 'its log names them' eval '[ "$(grep -c "logical_slot_dropped.*\"\(cdc\|2nd\)\"" "$work/log/db1.log")" = 2 ]'
+expect 'it was restarted at most once to drop them' [ "$(grep -c 'logical_slot_left.*"cdc"' "$work/log/db1.log")" -le 1 ]
 expect 'doctor tells of the one that nobody reads there' eval 'doctor db1 | grep -q "\"mine\" is retaining .* on this standby"'
 expect 'and not of the named one' eval 'doctor db1 | grep -q . && ! doctor db1 | grep -q barman'
 new_segments db2

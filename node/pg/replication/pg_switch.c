@@ -58,9 +58,14 @@ enum pg_outcome pg_switch_follow(struct hand *h)
     if (same)
         return OUTCOME_REACHED;
     if (!pg_slots_leave(h)) { /* one that still starts lets nobody in: stopped, it needs nobody's leave */
-        if (hand_phase_now(h) == PG_STARTING || atomic_load(&h->interrupt))
-            return atomic_load(&h->interrupt) || pg_process_kill(h, ASK_MS) ? OUTCOME_AGAIN : OUTCOME_LATER;
-        return hand_fail(h, "could not drop a logical replication slot");
+        if (atomic_load(&h->interrupt))
+            return OUTCOME_AGAIN;
+        bool starting = hand_phase_now(h) == PG_STARTING;
+        if (starting && !pg_process_kill(h, ASK_MS))
+            return OUTCOME_LATER;
+        /* The next start may be a sealed one, which keeps the slots and would lead here again. */
+        return starting && pg_slots_leave(h) ? OUTCOME_AGAIN
+                                             : hand_fail(h, "could not drop a logical replication slot");
     }
     hand_edit(h);
     h->sample.sealed = false;
