@@ -70,6 +70,15 @@ lacks() { status db2 | jq -r '.server.archive.missing // [] | @tsv'; }
 say "missing: $(lacks)"
 expect 'with its names' eval '[[ $(lacks) = "${first:0:16}"*"${first:0:16}"* ]]'
 expect 'and what to do' said db2 status 'take a base backup'
-must 'a base backup is made' as_postgres "$PG_BIN/pg_basebackup" -h "$work/db2" -U postgres -D "$archive/base" -c fast -X none
-expect 'then nothing is missing any more' await 30 not found db2 archive_gap
+
+# ---- the gap outlives a switchover, although the former primary's archiver is far beyond it
+
+rm -r "$work/db1/data"
+start db1
+must 'db1 returns without its WAL' await 90 settled 1
+must 'and learns of the gap' await 30 grep -qs pgmesh-lacks "$work/mesh/db1/state/hand.archived"
+must 'the primary is moved again' await 30 eval 'primary_is db1 || pgmesh_as db2 switchover --to db1 >/dev/null'
+expect 'the new primary reports the gap' await 60 found db1 archive_gap
+must 'a base backup is made' as_postgres "$PG_BIN/pg_basebackup" -h "$work/db1" -U postgres -D "$archive/base" -c fast -X none
+expect 'then nothing is missing any more' await 30 not found db1 archive_gap
 exit "$failed"

@@ -284,12 +284,13 @@ static void put_in_doubt(void *arg, const struct wal_file *f)
  * includes any earlier gap that the primary still reported in `last`. */
 static struct wal_gap gap_of(const struct archived *last, uint64_t first)
 {
-    struct wal_gap gap = {last->open, first}, older;
+    struct wal_gap gap = {.from = last->open, .to = first}, older;
     if (!pg_archive_gap_named(last->histories, &older))
         return gap;
     if (first <= last->open)
         gap.to = older.to < first ? older.to : first;
     gap.from = older.from;
+    gap.inherited = true;
     return gap;
 }
 

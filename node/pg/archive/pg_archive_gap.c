@@ -21,6 +21,7 @@ struct gap {
     uint32_t timeline;
     uint64_t from, to; /* the missing range of WAL positions; `to` is exclusive */
     int64_t since;     /* when the gap was found, in Unix time */
+    bool inherited;
 };
 
 /* ---- the marker file that tells standbys about the gap ---- */
@@ -58,16 +59,18 @@ static bool write_note(struct hand *h, const struct gap *g)
 {
     mark_gap(h, g);
     char text[96];
-    snprintf(text, sizeof text, "%u %016" PRIX64 " %016" PRIX64 " %" PRId64 "\n", (unsigned)g->timeline,
-             g->from, g->to, g->since);
+    snprintf(text, sizeof text, "%u %016" PRIX64 " %016" PRIX64 " %" PRId64 "%s\n", (unsigned)g->timeline,
+             g->from, g->to, g->since, g->inherited ? " inherited" : "");
     return pg_process_note(h, "archive_gap", text);
 }
 
 static bool read_note(struct hand *h, struct gap *g)
 {
     char text[96];
-    return pg_process_noted(h, "archive_gap", text, sizeof text) &&
-           sscanf(text, "%" SCNu32 " %" SCNx64 " %" SCNx64 " %" SCNd64, &g->timeline, &g->from, &g->to,
+    if (!pg_process_noted(h, "archive_gap", text, sizeof text))
+        return false;
+    g->inherited = strstr(text, " inherited") != NULL;
+    return sscanf(text, "%" SCNu32 " %" SCNx64 " %" SCNx64 " %" SCNd64, &g->timeline, &g->from, &g->to,
                   &g->since) == 4;
 }
 
@@ -79,7 +82,11 @@ static void drop_note(struct hand *h)
 
 void pg_archive_gap_note(struct hand *h, uint32_t timeline, struct wal_gap gap)
 {
-    struct gap g = {.timeline = timeline, .from = gap.from, .to = gap.to, .since = (int64_t)time(NULL)};
+    struct gap g = {.timeline = timeline,
+                    .from = gap.from,
+                    .to = gap.to,
+                    .since = (int64_t)time(NULL),
+                    .inherited = gap.inherited};
     if (g.to > g.from)
         write_note(h, &g);
     else
@@ -146,7 +153,7 @@ static void look_for(struct hand *h, const struct wal_folder *wal, uint32_t segm
 {
     struct wal_range range = {wal_number(g->from, segment_bytes), wal_number(g->to, segment_bytes),
                               segment_bytes};
-    uint64_t archived = former ? ask_archived(h, former, segment_bytes) : 0;
+    uint64_t archived = former && !g->inherited ? ask_archived(h, former, segment_bytes) : 0;
     if (archived > range.from)
         range.from = archived < range.to ? archived : range.to;
     if (former && range.to > range.from)

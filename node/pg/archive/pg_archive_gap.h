@@ -20,6 +20,7 @@ struct wal_folder;
 /* A range of missing WAL segments, as WAL positions.  `to` is the start of the first segment after the gap. */
 struct wal_gap {
     uint64_t from, to;
+    bool inherited; /* The former primary lacked this WAL too, and its archiver has gone on without it. */
 };
 /* Parses a gap from the name of its marker file, if the list `names` has one.  Returns false otherwise. */
 bool pg_archive_gap_named(const char *names, struct wal_gap *out);

@@ -6,6 +6,7 @@
 
 #include "mesh/io/system/pg_install.h"
 #include "node/pg/datadir/pg_local_files.h"
+#include "node/pg/server/pg_wal_status.h"
 #include "node/pg/state/hand_state.h"
 
 /* Returns the directory that pg_dir_prepare() tried to create last, for the error message. */
@@ -62,6 +63,7 @@ int pg_copy_fetch(struct hand *h, const struct pg_dir_copy *copy, const struct p
                                  "-c", "fast",      "-P", "--no-password", "--no-sync"};
     for (size_t i = 0; i < sizeof fixed / sizeof *fixed; i++)
         run->args[n++] = fixed[i];
+    run->args[n++] = "--label=" WAL_CLONE_LABEL;
     /* Without a free slot, rely on wal_keep_size to retain the WAL. */
     if (source->free_slots < 1 + !source->has_our_slot)
         run->args[n++] = "--no-slot";

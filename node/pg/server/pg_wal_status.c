@@ -131,6 +131,17 @@ void wal_each(const struct wal_folder *w, void (*visit)(void *arg, const struct 
         closedir(dir);
 }
 
+static bool describes_clone(DIR *dir, const char *history_file)
+{
+    char text[1024] = "";
+    int fd = openat(dirfd(dir), history_file, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+    if (fd < 0)
+        return false;
+    ssize_t n = read(fd, text, sizeof text - 1);
+    close(fd);
+    return n > 0 && strstr(text, "\nLABEL: " WAL_CLONE_LABEL "\n") != NULL;
+}
+
 uint64_t wal_last_backup(const struct wal_folder *w)
 {
     uint64_t last = 0;
@@ -138,7 +149,8 @@ uint64_t wal_last_backup(const struct wal_folder *w)
     DIR *dir = open_folder(w, "pg_wal");
     for (struct dirent *d; dir && (d = readdir(dir));) {
         const char *dot = strchr(d->d_name, '.'); /* SEGMENT.OFFSET.backup */
-        if (!dot || dot - d->d_name != WAL_NAME_SIZE - 1 || !strstr(dot + 1, ".backup"))
+        if (!dot || dot - d->d_name != WAL_NAME_SIZE - 1 || !strstr(dot + 1, ".backup") ||
+            describes_clone(dir, d->d_name))
             continue;
         d->d_name[WAL_NAME_SIZE - 1] = '\0';
         if (wal_file_parse(&file, d->d_name) && file.place > last)

@@ -53,8 +53,10 @@ bool wal_status_set(const struct wal_folder *w, const char *name, enum wal_statu
 /* Calls `visit` for each segment and history file in pg_wal. */
 void wal_each(const struct wal_folder *w, void (*visit)(void *arg, const struct wal_file *file), void *arg);
 
+#define WAL_CLONE_LABEL "pgmesh clone" /* the label of the base backups that become standbys */
+
 /* Returns the segment position at which this server's newest base backup began, from its backup history file,
- * or 0 if there is none. */
+ * or 0 if there is none.  A clone does not count, because nobody can restore it later. */
 uint64_t wal_last_backup(const struct wal_folder *w);
 
 /* Counts the files that wait for the archive.  *since is when the oldest became ready, in Unix time, or 0 if
