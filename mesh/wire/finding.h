@@ -132,6 +132,9 @@ enum finding_effect {
       "The server's [WAL is not the cluster's](../guides/replication.md#when-a-server-has-different-wal), and it will be re-cloned") \
     X(WAL_DIVERGED, 57, "wal_diverged", FINDING_WARNS, \
       "it has WAL that the primary lacks, and does not stream", "", "") \
+    X(CERTIFICATE_EXPIRED, 37, "certificate_expired", FINDING_UNHEALTHY | FINDING_DEFECT | FINDING_WARNS, \
+      "a TLS certificate has expired, so new connections that verify it fail", "see \"certificate_ends\" in its log", \
+      "With `pg_tls = verify-full`, a TLS certificate has [expired](../security/tls.md#renewal)") \
     /* Add new rows above this line. */
 
 #define FINDING_BIT(code, bit, ...) PREFLIGHT_##code = 1ULL << (bit),

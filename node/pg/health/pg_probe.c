@@ -443,7 +443,7 @@ static void preflight(struct status *s, enum pg_phase phase)
     bits |= phase == PG_PRIMARY && pg_conn_number(r, 0, "xid_age") > XID_AGE_OLD ? PREFLIGHT_XID_AGE : 0;
     int64_t until = pg_tls_watch(h, &s->tls, pg_conn_text(r, 0, "cert"), pg_conn_text(r, 0, "key"),
                                  pg_conn_text(r, 0, "ca"));
-    bits |= pg_tls_ends_soon(until) ? PREFLIGHT_CERTIFICATE : 0;
+    bits |= pg_tls_judge_expiry(h, until);
     s->preflight = bits;
     hand_edit(h);
     h->sample.ssl = !pg_conn_text(r, 0, "cert")[0]     ? PG_SSL_OFF

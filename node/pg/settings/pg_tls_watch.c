@@ -23,9 +23,18 @@ static uint64_t sum_of(const char *path)
            (uint64_t)s.st_mtim.tv_nsec;
 }
 
-bool pg_tls_ends_soon(int64_t until)
+static bool ends_soon(int64_t until)
 {
     return until != 0 && until - (int64_t)time(NULL) < SOON;
+}
+
+uint64_t pg_tls_judge_expiry(const struct hand *h, int64_t until)
+{
+    if (!ends_soon(until))
+        return 0;
+    /* In the other modes, nobody is known to verify the certificate. */
+    bool fails = h->config->pg_tls == CONFIG_TLS_VERIFY && until < (int64_t)time(NULL);
+    return PREFLIGHT_CERTIFICATE | (fails ? PREFLIGHT_CERTIFICATE_EXPIRED : 0);
 }
 
 struct server_files {
@@ -95,7 +104,7 @@ int64_t pg_tls_watch(struct hand *h, struct pg_tls_watch *w, const char *cert, c
     if (c->pg_tls == CONFIG_TLS_VERIFY && w->until != 0)
         w->lacks_app = !pg_tls_check_applications(h, f.cert, &unused);
     hand_files_as_postgres(h, false);
-    if (pg_tls_ends_soon(w->until) && w->told_until != w->until) {
+    if (ends_soon(w->until) && w->told_until != w->until) {
         log_event(LOG_LEVEL_WARNING, "certificate_ends",
                   "certificate \"%s\" expires on %.10s and must be renewed", w->file,
                   clock_print(when, w->until * 1000000));

@@ -23,7 +23,7 @@ struct pg_tls_watch {
  * expiry in Unix time, or 0 if there is no certificate to watch. */
 int64_t pg_tls_watch(struct hand *h, struct pg_tls_watch *w, const char *cert, const char *key,
                      const char *client_ca);
-/* Tells whether an expiry is near enough for a warning. */
-bool pg_tls_ends_soon(int64_t until);
+/* Returns the findings for a certificate that expires at this time. */
+uint64_t pg_tls_judge_expiry(const struct hand *h, int64_t until);
 
 #endif
