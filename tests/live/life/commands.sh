@@ -12,8 +12,9 @@ operate() { # words of the command...
         { sleep "${crash_during#* }" && crash_now "${crash_during% *}"; } &
         crasher=$!
     fi
-    in_net "$at" timeout "${OPERATE_SECONDS:-70}" "$LIVE_BIN/pgmesh" "$@" --config "$work/mesh/operator/pgmesh.conf" \
-        --control "$work/mesh/$at/state/control.sock" >"$work/output" 2>&1
+    # With these settings glibc overwrites freed memory, so a command that still uses it goes wrong every time.
+    MALLOC_PERTURB_=165 GLIBC_TUNABLES=glibc.malloc.tcache_count=0 in_net "$at" timeout "${OPERATE_SECONDS:-70}" "$LIVE_BIN/pgmesh" "$@" \
+        --config "$work/mesh/operator/pgmesh.conf" --control "$work/mesh/$at/state/control.sock" >"$work/output" 2>&1
     status=$? output=$(<"$work/output")
     printf '$ pgmesh %s\n%s\nexit status %s\n' "$*" "$output" "$status" >>"$work/log/operator.txt"
     outcome=refused
@@ -121,6 +122,17 @@ step_recover() {
     OPERATOR_AT=$S with_root_key recover --confirm live --fenced "$P,wit1,wit2" --allow-data-loss
     last_command=()
     for name in "${lost[@]}"; do at_whole operate member vote "$name" on; done
+}
+step_votes_lost() {
+    local name lost=("$P" wit1 wit2)
+    # The operator must know that no other member is only cut off. Six servers would keep their quorum.
+    [ "$layout" != six ] && is_undisturbed && [ -z "$crash_during" ] && [ $((damaged++)) = 0 ] || return 1
+    crash "${lost[@]}"
+    for name in "${lost[@]}"; do rm "$(store_of "$name")"; done
+    start "${lost[@]}"
+    await 10 primary_is_gone && sleep 4
+    OPERATOR_AT=$S order_now "is_voter wit1 && is_voter $P" recover --confirm live --fenced '' --allow-data-loss --root-key "$work/mesh/root.key"
+    last_command=()
 }
 
 # ---- settings ----------------------------------------------------------------------------------------------------------

@@ -5,6 +5,7 @@
 # pgmesh needs a moment to notice a fault, so a statement is false only if it stays false, and is not withdrawn, for NOTICE_S.
 
 NOTICE_S=15
+TIMELINE_SQL="('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::int"
 episode='' any_loss_stated=0 evidence=''
 declare -A OBJECTED=()
 
@@ -37,10 +38,14 @@ has_received_commit() { # standby; one that admits no session is known to its se
 # ---- after every step --------------------------------------------------------------------------------------------------
 
 list_streaming() { field "$1" '.members[] | select(.streaming and .state == "up") | .name'; } # member to ask
-healthy_is_true() {
-    local name said
+says_healthy() {
+    local said
     said=$(ask "$P" status)
-    [[ ${said%%$'\n'*} == *healthy* ]] || return 0
+    [[ ${said%%$'\n'*} == *healthy* ]]
+}
+healthy_is_true() {
+    local name
+    says_healthy || return 0
     commit_through_port || { evidence="status says healthy, but $evidence"; return 1; }
     for name in $(list_streaming "$P"); do
         evidence="status says healthy, but a commit does not reach $name"
@@ -61,7 +66,7 @@ numbers_are_true() {
         (.members[] | select(.name == $p) | "\(.timeline) \(.server_version_num) \(.connections_max)"),
         (.members[] | select(.streaming and .lag_ms != null) | "\(.name) \(.lag_ms) \(.lag_bytes)")')
     [ -n "$said" ] || return 0
-    truth=$(sql "$P" "SELECT ('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::int || ' ' ||
+    truth=$(sql "$P" "SELECT $TIMELINE_SQL || ' ' ||
         current_setting('server_version_num') || ' ' || current_setting('max_connections')") || return 0
     evidence="status gives timeline, version and max_connections as ${said%%$'\n'*}, and PostgreSQL as $truth"
     [ "${said%%$'\n'*}" = "$truth" ] || return 1
@@ -92,11 +97,18 @@ judge_statements() {
     demand numbers "$NOTICE_S" numbers_are_true
     demand certificates "$NOTICE_S" certificates_are_watched
 }
+# Just after a step the cluster is often degraded, and claims nothing. So it is judged again when it has had time to settle.
+judge_settled() {
+    guarded "$P" && within 6 says_healthy >/dev/null || return 0
+    find_roles
+    judge_statements
+}
 
 # ---- ready -------------------------------------------------------------------------------------------------------------
 
+# A former primary that nobody has fenced is a primary too, but on an earlier timeline.
 find_successor() { # sets `successor`
-    for successor in $(hosts_of standbys); do ! is_primary "$successor" || return 0; done
+    for successor in $(hosts_of standbys); do ! is_true "$successor" "SELECT $TIMELINE_SQL > $timeline WHERE NOT pg_is_in_recovery()" || return 0; done
     evidence='no standby is promoted'
     return 1
 }
@@ -126,10 +138,10 @@ ask_ready() { # seconds
     done
 }
 judge_ready() {
-    local answer code open successor fit try said way=port
+    local answer code open successor fit try said timeline way=port
     for try in 1 2 3 0; do
         open=$(list_open_standbys)
-        ! ask_ready 4 || ! is_primary "$P" || ! ask_ready 0 || break
+        ! ask_ready 4 || ! timeline=$(sql "$P" "SELECT $TIMELINE_SQL") || ! ask_ready 0 || break
     done
     crash_now "$P"
     [ "$try" != 0 ] || { say '  ready has no steady answer'; return; }

@@ -74,7 +74,7 @@ reload() { # name...: as systemctl reload
     local name
     for name in "$@"; do
         guarded "$name" || continue
-        if [ "${ROLE[$name]}" = witness ]; then kill -HUP "${PID[$name]}"; else timeout 20 "$LIVE_BIN/pgmesh-guard" --reload "${PID[$name]}"; fi
+        if [ "${ROLE[$name]}" != database ]; then kill -HUP "${PID[$name]}"; else timeout 20 "$LIVE_BIN/pgmesh-guard" --reload "${PID[$name]}"; fi
     done >>"$work/log/steps.txt"
 }
 # shellcheck disable=SC2046
