@@ -422,7 +422,8 @@ const struct command_row commands[] = {
      "\"remove\" takes away a member's vote. A database server first stops being synchronous, then leaves\n"
      "the cluster state and stops PostgreSQL. You cannot remove the primary, or a member without which\n"
      "too few voters would be reachable. With the root key, the member's certificate is revoked as well,\n"
-     "so that no member accepts its key.\n"
+     "so that no member accepts its key. With --kubernetes, the root key is taken from DIR, and the\n"
+     "chart's values there are rewritten. --chart then deletes the member's pod, but keeps its volume.\n"
      "\n"
      "\"rotate\" replaces a member's key while it runs. The member creates the key and the root key signs\n"
      "it. Both keys are valid until every voter knows the new one; then the old one is refused. Run this\n"
@@ -445,7 +446,8 @@ const struct command_row commands[] = {
      "    pgmesh member address db1 10.0.1.1,pg=10.1.1.1,10.2.1.1,app=10.0.1.1 --root-key root.key\n"
      "    pgmesh member maintenance db3 on\n"
      "    pgmesh member replace db2 --root-key root.key\n"
-     "    pgmesh member remove db3 --root-key root.key",
+     "    pgmesh member remove db3 --root-key root.key\n"
+     "    pgmesh member remove db3 --kubernetes orders --chart packaging/kubernetes",
      options_member, command_member},
     {"hosts", "[--site SITE] [--state STATE] | key --site SITE | join TOKEN | relay off",
      "list or add application hosts",

@@ -51,9 +51,23 @@ PATH=$PWD/bare expect 'without kubectl nobody could start the cluster' 1 'kubect
     "${init[@]}" "${witness_pod[@]}" --kubernetes --out no
 verdict 'none of these has written anything' test ! -e no
 
+# ---- member remove ----
+expect '--chart needs --kubernetes' 2 '--chart only with --kubernetes' member remove db2 --chart chart
+expect "the directory must be a cluster's" 2 'Specify the directory' member remove db2 --kubernetes bare
+expect "helm's output is not JSON" 2 '' member remove db2 --kubernetes shop --output json
+mkdir absent
+printf '#!/bin/sh\necho "$5" >>tried\n' >absent/kubectl
+chmod +x absent/kubectl
+cp shop/values.yaml values.before
+PATH=$PWD/absent:$PATH expect 'a removal needs a running member' 3 'could not reach any member' member remove db1 --kubernetes shop
+verdict 'other than the one that leaves' test "$(sort -u tried | xargs)" = 'orders-db2-0 orders-wit1-0'
+verdict 'and the values are unchanged' cmp shop/values.yaml values.before
+
 # ---- control_command ----
 cluster_made orders
 witnesses_started
+expect 'the values of another cluster are not rewritten' 1 'belongs to another cluster' \
+    member remove wit1 --kubernetes shop --config orders/wit1/node.conf
 remote() { # commands
     printf 'cluster_file = orders/wit1/cluster\n' >remote.conf
     printf 'control_command = %s\n' "$@" >>remote.conf

@@ -276,6 +276,8 @@ int client_open(struct client *c, struct inspect *x)
             return code;
         snprintf(c->source, sizeof c->source, "%s", file);
     }
+    if (x->avoided_command != NULL)
+        control_command_drop(&c->commands, x->avoided_command);
     if (x->control != NULL) {
         c->n_sockets = 1;
         c->commands.n = 0;

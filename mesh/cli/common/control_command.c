@@ -150,6 +150,17 @@ void control_command_keep_preferred(struct control_commands *c)
     c->preferred = 0;
 }
 
+void control_command_drop(struct control_commands *c, const char *part)
+{
+    for (int i = c->n - 1; i >= 0 && c->n > 1; i--) {
+        if (strstr(c->of[i], part) == NULL)
+            continue;
+        c->n--;
+        memmove(c->of + i, c->of + i + 1, (size_t)(c->n - i) * sizeof c->of[0]);
+    }
+    c->preferred = 0;
+}
+
 void control_command_end(struct control_commands *c)
 {
     if (c->running != 0)

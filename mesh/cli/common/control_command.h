@@ -24,6 +24,8 @@ struct control_commands {
 int control_command_dial(struct control_commands *c, const char *prepare);
 /* Drops all commands but the one that answered last. */
 void control_command_keep_preferred(struct control_commands *c);
+/* Drops the commands that contain `part`, but never the only one that is left. */
+void control_command_drop(struct control_commands *c, const char *part);
 /* Ends the command of the connection, if there is one. */
 void control_command_end(struct control_commands *c);
 /* The other end tells the caller that it is ready, either for a request or for a step to prepare. */

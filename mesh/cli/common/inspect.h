@@ -31,6 +31,7 @@ struct inspect {
     const char *config;               /* --config, or NULL */
     const char *from;                 /* --from, or NULL: a document with answers instead of a member */
     const char *key, *key_passphrase; /* --key, --key-passphrase-file, or NULL (secret.h) */
+    const char *avoided_command;      /* part of a control_command that is not to be used, or NULL */
     unsigned timeout_ms;              /* for a member's answer */
     int argc, at;
     char **argv;

@@ -17,6 +17,7 @@ static const char hosts_site[] = "kubernetes";
 struct source {
     const char *folder;
     const struct cluster *cluster;
+    const struct view *view;
     char kube_namespace[PODS_NAMESPACE_SIZE];
     char roster[ROSTER_MAX];
     size_t roster_len;
@@ -102,21 +103,45 @@ static bool put_secret(FILE *f, const char *value, const char *path, struct prob
     return true;
 }
 
+/* A revoked member is listed as external, because Helm would keep the pod of one that is left out. */
+bool chart_values_include(const struct cluster *c, const struct cluster_member *m)
+{
+    return cluster_find(c, m->member.name) == m &&
+           (m->member.role == ROLE_DATABASE || m->member.role == ROLE_WITNESS);
+}
+
+static bool has_first_voters(const struct cluster *c)
+{
+    for (int i = 0; i < c->first.voters.n; i++) {
+        const struct cluster_member *m = cluster_member(c, c->first.voters.v[i].id);
+        if (m == NULL || m->member.revoked)
+            return false;
+    }
+    return true;
+}
+
+/* Other voters in the values would replace the proxy pods, so the first ones stay for as long as they are all members. */
+bool chart_values_votes(const struct cluster *c, const struct view *view, const struct cluster_member *m)
+{
+    if (view == NULL || has_first_voters(c))
+        return record_voter(&c->first, m->member.id) != NULL;
+    const struct view_member *seen = view_find(view, m->member.name);
+    return !m->member.revoked && seen != NULL && seen->voter;
+}
+
 static bool put_cluster(FILE *f, const struct source *s, bool with_keys, struct problem *err)
 {
     const struct cluster *c = s->cluster;
     fprintf(f,
-            "# \"pgmesh member add --kubernetes\" rewrites this file: put your own values in a second file.\n"
+            "# Adding or removing a member rewrites this file: put your own values in a second file.\n"
             "cluster: \"%s\"\nnamespace: \"%s\"\nrule: \"%s\"\nmembers:\n",
             c->name, s->kube_namespace, c->first.voters.rule == RULE_SITES ? "sites" : "majority");
     for (int i = 0; i < c->n; i++) {
         const struct cluster_member *m = &c->members[i];
         bool pod = pods_include(c, m, s->kube_namespace);
-        /* A revoked member is listed as external, because Helm would keep the pod of one that is left out. */
-        if (cluster_find(c, m->member.name) != m ||
-            (m->member.role != ROLE_DATABASE && m->member.role != ROLE_WITNESS))
+        if (!chart_values_include(c, m))
             continue;
-        bool votes = !m->member.revoked && record_voter(&c->first, m->member.id) != NULL;
+        bool votes = chart_values_votes(c, s->view, m);
         fprintf(f, "  \"%s\":\n    role: \"%s\"\n    site: \"%s\"\n    votes: %s\n    external: %s\n",
                 m->member.name, cluster_role_name(m->member.role), m->member.site, votes ? "true" : "false",
                 pod ? "false" : "true");
@@ -150,6 +175,21 @@ static bool put_public_values(FILE *f, const struct source *s, struct problem *e
 
 /* ---- pgmesh.conf ---- */
 
+static bool leads_to_removed_pod(const struct cluster *c, const char *line, size_t length)
+{
+    static const char option[] = "control_command";
+    if (strncmp(line, option, sizeof option - 1) != 0)
+        return false;
+    for (const struct cluster_member *m = c->members; m < c->members + c->n; m++) {
+        if (!m->member.revoked || !chart_values_include(c, m))
+            continue;
+        const char *pod = text(" %s-%s-0 ", c->name, m->member.name);
+        if (memmem(line, length, pod, strlen(pod)) != NULL)
+            return true;
+    }
+    return false;
+}
+
 /* Whatever else the operator has written there stays, and so does the command of a pod that has one. */
 static bool put_commands(FILE *f, const struct source *s, struct problem *err)
 {
@@ -158,7 +198,12 @@ static bool put_commands(FILE *f, const struct source *s, struct problem *err)
     char *former = file_read(text("%s/operator/pgmesh.conf", s->folder), FILE_TEXT, FILE_TEXT_MAX, &n, err);
     if (former == NULL)
         return false;
-    fprintf(f, "%s%s", former, n > 0 && former[n - 1] != '\n' ? "\n" : "");
+    for (const char *line = former; *line != '\0';) {
+        size_t length = strcspn(line, "\n");
+        if (!leads_to_removed_pod(c, line, length))
+            fprintf(f, "%.*s\n", (int)length, line);
+        line += length + (line[length] == '\n');
+    }
     for (int i = 0; i < c->n; i++) {
         const char *pod = text(" %s-%s-0 ", c->name, c->members[i].member.name);
         if (pods_include(c, &c->members[i], s->kube_namespace) && strstr(former, pod) == NULL)
@@ -286,11 +331,12 @@ bool chart_values_create(const char *folder, const struct made *made, struct pro
 }
 
 bool chart_values_update(const char *folder, const struct cluster *c, const struct roster *roster,
-                         struct problem *err)
+                         const struct view *view, struct problem *err)
 {
     static struct source s;
     if (!open_source(&s, folder, c, err))
         return false;
+    s.view = view;
     s.roster_len = roster_text(roster, s.roster);
     for (int i = 0; i < c->n; i++) {
         const struct cluster_member *m = &c->members[i];

@@ -10,12 +10,17 @@
 #define PGMESH_MESH_CLI_KUBERNETES_CHART_VALUES_H
 
 #include "mesh/cli/spec/make.h"
+#include "mesh/io/client/view.h"
 #include "mesh/io/cluster/roster.h"
 
 /* Adds all of these to the directory of a new cluster. */
 bool chart_values_create(const char *folder, const struct made *made, struct problem *err);
-/* Brings them up to date with the roster, after a member was added. */
+/* Brings them up to date with the roster, after a member was added or removed. */
 bool chart_values_update(const char *folder, const struct cluster *c, const struct roster *roster,
-                         struct problem *err);
+                         const struct view *view, struct problem *err);
+/* Tells whether the values list this member. */
+bool chart_values_include(const struct cluster *c, const struct cluster_member *m);
+/* Tells whether they list it as a voter.  `view` is NULL for a new cluster. */
+bool chart_values_votes(const struct cluster *c, const struct view *view, const struct cluster_member *m);
 
 #endif

@@ -37,3 +37,24 @@ bool helm_upgrade(const struct cluster *c, const char *chart, const char *folder
         values,    "--timeout", "30m", NULL};
     return run_program(&(struct run){.program = "helm", .args = args});
 }
+
+bool helm_rehearse(const struct cluster *c, const char *chart, const char *folder, const char *changes,
+                   struct problem *err)
+{
+    char kube_namespace[PODS_NAMESPACE_SIZE] = "", said[512] = "";
+    char discarded[2]; /* The output contains the Secrets. */
+    pods_find_namespace(c, kube_namespace);
+    const char *values = text("%s/values.yaml", folder);
+    const char *const args[] = {"upgrade",          c->name,    chart,  "--namespace", kube_namespace,
+                                "--reuse-values",   "--values", values, "--set",       changes,
+                                "--dry-run=server", NULL};
+    if (run_program(&(struct run){.program = "helm",
+                                  .args = args,
+                                  .output = {.at = discarded, .size = sizeof discarded},
+                                  .errors = {.at = said, .size = sizeof said}}))
+        return true;
+    const char *error = strstr(said, "Error: "); /* Warnings can precede it. */
+    error = error != NULL ? error : said;
+    problem_fact(err, "helm would refuse the new values of release %s", c->name);
+    return problem_detail(err, "%.*s", (int)strcspn(error, "\n"), error);
+}

@@ -95,10 +95,15 @@ bool pods_plan(struct plan *p, const char *kube_namespace, struct problem *err)
     return true;
 }
 
+bool pods_match_address(const struct cluster *c, const struct cluster_member *m, const char *kube_namespace)
+{
+    return m->n_mesh > 0 &&
+           strcmp(m->mesh[0].host, text("%s-%s.%s.svc", c->name, m->member.name, kube_namespace)) == 0;
+}
+
 bool pods_include(const struct cluster *c, const struct cluster_member *m, const char *kube_namespace)
 {
-    return m->n_mesh > 0 && !m->member.revoked &&
-           strcmp(m->mesh[0].host, text("%s-%s.%s.svc", c->name, m->member.name, kube_namespace)) == 0;
+    return !m->member.revoked && pods_match_address(c, m, kube_namespace);
 }
 
 bool pods_find_namespace(const struct cluster *c, char out[static PODS_NAMESPACE_SIZE])

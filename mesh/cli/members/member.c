@@ -7,6 +7,7 @@
 
 #include "mesh/cli/kubernetes/chart_values.h"
 #include "mesh/cli/kubernetes/helm.h"
+#include "mesh/cli/kubernetes/pod_removal.h"
 #include "mesh/cli/kubernetes/pods.h"
 #include "mesh/cli/members/enlist.h"
 #include "mesh/cli/spec/make.h"
@@ -243,9 +244,9 @@ const struct option_row options_member[] = {
                       "add: print the join command for the new host, wait for it, and give the member a "
                       "vote; repeat to resume"},
     [MEMBER_YES] = {"yes", NULL, "remove, vote off: do not ask before reducing fault tolerance"},
-    [MEMBER_KUBERNETES] = {"kubernetes", "DIR", "add: add a pod (SPEC is NAME,ROLE,ZONE) to the cluster that \"init "
+    [MEMBER_KUBERNETES] = {"kubernetes", "DIR", "add, remove: add a pod (SPEC is NAME,ROLE,ZONE) or remove one, in the cluster that \"init "
                                                    "--kubernetes\" created in DIR; repeat to resume"},
-    [MEMBER_CHART] = {"chart", "CHART", "add --kubernetes: run helm upgrade with this chart (default: only rewrite the values)"},
+    [MEMBER_CHART] = {"chart", "CHART", "with --kubernetes: run helm upgrade with this chart (default: only rewrite the values)"},
     [MEMBER_NO_VOTE] = {"no-vote", NULL, "add --start, replace: do not make the new member a voter"},
     [MEMBER_NO_VOTE_FILE] = {"no-vote-file", NULL, "add: create the directory without a vote file, for mounting "
                                                    "into a container"},
@@ -280,7 +281,7 @@ static int deploy_pod(struct order *o, struct enlist *e)
     int code = client_roster(&o->client, &o->roster, &o->cluster);
     if (code != EXIT_OK)
         return code;
-    if (!chart_values_update(e->kubernetes, &o->cluster, &o->roster, &err))
+    if (!chart_values_update(e->kubernetes, &o->cluster, &o->roster, &o->view, &err))
         return output_problem(&o->x->out, EXIT_REFUSED, &err);
     output_text(&o->x->out, 2, "%s is a member of cluster %s; %s", name, o->cluster.name,
                 e->chart != NULL ? "running helm upgrade" : text("now deploy the new values in \"%s\"", e->kubernetes));
@@ -312,9 +313,20 @@ static bool plan_pod(struct order *o, struct enlist *e, struct problem *err)
            plan_check_one(&e->plan, err);
 }
 
+/* The directory of --kubernetes supplies the configuration and the root key, unless options name others. */
+static bool use_directory(struct inspect *x, struct enlist *e)
+{
+    static char config[FILE_PATH_SIZE], root_key[FILE_PATH_SIZE];
+    x->config = x->config != NULL ? x->config : config;
+    x->key_passphrase = x->key_passphrase != NULL ? x->key_passphrase : e->root_key.passphrase_file;
+    e->root_key.file = e->root_key.file != NULL ? e->root_key.file : root_key;
+    return file_path(config, e->kubernetes, "operator/pgmesh.conf") &&
+           file_path(root_key, e->kubernetes, "root.key");
+}
+
 static int add_pod(struct order *o, struct enlist *e, const char *spec)
 {
-    static char config[FILE_PATH_SIZE], root_key[FILE_PATH_SIZE], out[FILE_PATH_SIZE];
+    static char out[FILE_PATH_SIZE];
     struct inspect *x = o->x;
     struct problem err = {0};
     if (e->plan.out != NULL || e->sign != NULL || x->out.json)
@@ -325,12 +337,8 @@ static int add_pod(struct order *o, struct enlist *e, const char *spec)
     if (e->plan.members[0].n_mesh > 0)
         return usage(x, "an address cannot be specified for a pod",
                      "Omit --kubernetes to add a witness outside Kubernetes.");
-    if (!file_path(config, e->kubernetes, "operator/pgmesh.conf") || !file_path(root_key, e->kubernetes, "root.key") ||
-        !file_path(out, e->kubernetes, e->plan.members[0].name))
+    if (!use_directory(x, e) || !file_path(out, e->kubernetes, e->plan.members[0].name))
         return usage(x, "the directory path is too long", NULL);
-    x->config = x->config != NULL ? x->config : config;
-    x->key_passphrase = x->key_passphrase != NULL ? x->key_passphrase : e->root_key.passphrase_file;
-    e->root_key.file = e->root_key.file != NULL ? e->root_key.file : root_key;
     e->plan.out = out;
     e->deliver = deploy_pod;
     int code = order_look(o, x);
@@ -394,6 +402,19 @@ static int removal(struct inspect *x, const char *name, const struct rootkey *ro
                   "To lock the member out, run the command again with --root-key FILE, which revokes the "
                   "certificate.");
     return EXIT_OK;
+}
+
+static int remove_pod(struct inspect *x, struct enlist *e, const char *name, bool yes)
+{
+    const struct pod_removal r = {.name = name, .folder = e->kubernetes, .chart = e->chart};
+    if (x->out.json)
+        return usage(x, "--kubernetes cannot be used with --output json", NULL);
+    if (!use_directory(x, e))
+        return usage(x, "the directory path is too long", NULL);
+    int code = pod_removal_prepare(&order, x, &r);
+    if (code == EXIT_OK)
+        code = removal(x, name, &e->root_key, yes);
+    return code == EXIT_OK ? pod_removal_finish(&order, x, &r) : code;
 }
 
 static bool take_days(int64_t *valid_s, const char *value, struct problem *err)
@@ -483,8 +504,11 @@ int command_member(struct inspect *x)
     a.rekey.name = n == 2 ? word[1] : NULL;
     if (a.enlist.kubernetes != NULL && n == 2 && strcmp(word[0], "add") == 0 && !a.enlist.invitation.valid_s)
         return add_pod(&order, &a.enlist, word[1]);
+    if (a.enlist.kubernetes != NULL && n == 2 && strcmp(word[0], "remove") == 0)
+        return remove_pod(x, &a.enlist, word[1], a.yes);
     if (a.enlist.kubernetes != NULL || a.enlist.chart != NULL)
-        return usage(x, "--kubernetes works only with \"member add SPEC\", and --chart only with --kubernetes", NULL);
+        return usage(x, "--kubernetes works only with \"member add SPEC\" and \"member remove MEMBER\", "
+                        "and --chart only with --kubernetes", NULL);
     if ((n == 1 || n == 2) && strcmp(word[0], "invite") == 0)
         return invite(x, &a, a.rekey.name);
     if (a.list || a.withdraw || a.enlist.invitation.valid_s || a.enlist.invitation.token_file)
