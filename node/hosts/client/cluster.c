@@ -33,8 +33,10 @@ static void find_relays(struct followed *f, instant now)
         memcpy(r->site, m->member.site, sizeof r->site);
         memcpy(r->key, lines[i].key, KEY_SIZE);
         r->at = lines[i].at;
-        f->n_relays++;
+        f->relay_members[f->n_relays++] = m->member.id;
     }
+    for (int i = f->n_relays; i < RELAYS_MAX; i++)
+        f->relay_members[i] = MEMBER_NONE;
     /* The stored roster may be older than the token, as when a relay has a new key. */
     bool roster_is_current = f->n_relays > 0 && f->roster_renewed;
     for (int i = 0; !roster_is_current && i < f->door.n_relays && f->n_relays < RELAYS_MAX; i++)
@@ -264,6 +266,15 @@ static void take_member_news(struct followed *f, const struct member_answer *ans
         members_ask_again(f->members, answer->from);
 }
 
+/* The primary's own relay dies with it, and its silence takes longer to notice than a failover takes.  A cluster's only
+ * relay is relied on anyway, or all hosts would ask the members for as long as that server is the primary. */
+static bool can_rely_on(const struct followed *f, int slot)
+{
+    int relay = f->choice.slot[slot].relay;
+    member_id beside = relay == CHOICE_NONE ? MEMBER_NONE : f->relay_members[relay];
+    return f->n_relays == 1 || beside == MEMBER_NONE || beside != f->follow.route.primary;
+}
+
 /* During an election the members are left alone, unless no relay is there to tell its result. */
 static bool needs_members(struct followed *f, instant now)
 {
@@ -273,7 +284,7 @@ static bool needs_members(struct followed *f, instant now)
         if (followed_is_confirmed(f, slot, now))
             f->relay_confirmed = now;
         has_relay = has_relay || (s->counter != 0 && !s->stale && !instant_is_never(f->valid_until[slot]) &&
-                                  !instant_due_any(now, f->valid_until[slot]));
+                                  !instant_due_any(now, f->valid_until[slot]) && can_rely_on(f, slot));
     }
     return !has_relay || instant_elapsed_least(now, f->relay_confirmed).ns > span_ms(RELAY_DOUBT_MS).ns;
 }

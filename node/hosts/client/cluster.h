@@ -29,6 +29,7 @@ struct followed {
     struct choice choice;
     int n_relays;
     struct host_relay relays[RELAYS_MAX]; /* as in choice.relay */
+    member_id relay_members[RELAYS_MAX];  /* beside which each runs; MEMBER_NONE: only the token names it */
     struct link *links[CHOICE_SLOTS];     /* to the relays of choice.slot; NULL: none */
     struct members *members;
     /* How long the word of each source that it is the primary lets writers reach the believed record's primary. */

@@ -1,7 +1,8 @@
 /* members.h: a host's direct questions to the members of one cluster (mesh/io/join/host_query.h).
  *
- * While no relay confirms the primary, the members are asked in turn and are the source of news.  Otherwise they are
- * asked rarely, so that the host knows whether that would work, and learns the addresses that they announce. */
+ * While no relay confirms the primary, or only its own does, the members are asked in turn and are the source of news.
+ * Otherwise they are asked rarely, so that the host knows whether that would work, and learns the addresses that they
+ * announce. */
 #ifndef PGMESH_NODE_HOSTS_CLIENT_MEMBERS_H
 #define PGMESH_NODE_HOSTS_CLIENT_MEMBERS_H
 
@@ -15,7 +16,7 @@ struct members;
 struct members *members_open(struct folder *folder, const struct host_door *door, int epoll, void *mark);
 void members_close(struct members **members);
 
-/* Sends the questions that are due, and returns when to call again.  `needed`: no relay confirms the primary. */
+/* Sends the questions that are due, and returns when to call again.  `needed`: they are the source of news. */
 instant members_ask(struct members *m, const struct hosts_known *known, bool needed, instant now);
 /* Asks that member again at the next call, because it knows more than it has told. */
 void members_ask_again(struct members *m, member_id id);
