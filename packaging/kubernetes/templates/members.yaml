@@ -67,9 +67,8 @@ spec:
       labels:
         {{- include "pgmesh.podLabels" (list $ $member.role $role.podLabels) | nindent 8 }}
         pgmesh/member: {{ quote $name }}
-      {{- with $role.podAnnotations }}
-      annotations: {{ toJson . }}
-      {{- end }}
+      # kubectl would choose the first container, which may be an injected sidecar.
+      annotations: {{ merge dict ($role.podAnnotations | default dict) (dict "kubectl.kubernetes.io/default-container" "member") | toJson }}
     spec:
       {{- include "pgmesh.pod" $ | nindent 6 }}
       serviceAccountName: {{ $cluster }}-member
