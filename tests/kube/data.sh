@@ -54,3 +54,21 @@ test_restore() {
     end_writing
     quietly sql "$(primary)" 'DROP TABLE dropped' app
 }
+
+test_restore_new() {
+    local member target segment
+    has_backup db1 2>/dev/null || test_backup
+    member=$(primary)
+    must 'a table is created' quietly sql "$member" 'SET ROLE app; CREATE TABLE copied AS SELECT generate_series(1, 3)' app
+    target=$(sql "$member" 'SELECT clock_timestamp()')
+    quietly sql "$member" 'DROP TABLE copied' app
+    segment=$(sql "$member" 'SELECT pg_walfile_name(pg_switch_wal())')
+    must 'its WAL is archived' await 60 eval '[ -n "$(find "$work/backups" -name "$segment-*")" ]'
+    cluster=copy
+    step restore-new "s/2026-11-21 18:04:00+00/$target/"
+    must 'the new cluster is healthy' await 180 healthy
+    expect "it has the table's rows" [ "$(ask_service copy 5432 'SELECT count(*) FROM copied')" = 3 ]
+    expect 'it does not archive' eval 'shows db1 archive_mode off && shows db2 archive_mode off'
+    quietly as_admin helm uninstall copy -n shop
+    remove_cluster
+}

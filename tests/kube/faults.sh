@@ -19,6 +19,8 @@ end_writing() {
 }
 # Kubernetes notices a dead node only after 40 s or more, so this bound shows that nothing waited for it.
 expect_failover() { expect "${1:-port} follows the new primary" within 20 writes_elsewhere "${1:-port}" "$was"; } # [writer]
+# The probe bypasses the port, so the difference between the two is the port's share.
+report_outage() { say "outage in ms: port $(longest_wait port "$since"), probe $(longest_wait probe "$since")"; }
 expect_planned() { expect 'the change of primary was planned' eval 'pgmesh history 2>/dev/null | tail -n 1 | grep -E switchover >/dev/null'; }
 
 stop_parts() { local part; for part; do kube stop "$part"; done; }
@@ -89,6 +91,29 @@ drain_primary() { # parts of the control plane that are down...
 test_node_drained() { drain_primary; }
 test_node_drained_no_dns() { drain_primary dns; }
 
+has_crashed() { [ "$(pod_field "$1" '.status.containerStatuses[?(@.name=="member")].restartCount' 2>/dev/null)" -gt 1 ] 2>/dev/null; } # member
+# The entry point finds no programs, so the first pod that the Job replaces keeps crashing. Sets "$broken" to its member.
+break_standby() {
+    broken=$(database_members | grep -vx "$(primary)")
+    expect 'an upgrade whose pods crash fails' \
+        eval '! change_values --set "database.env[0].name=PATH,database.env[0].value=/none,upgrade.timeoutSeconds=30" >/dev/null'
+    must 'the standby keeps crashing' await 120 has_crashed "$broken"
+}
+test_node_drained_broken() {
+    begin_writing
+    break_standby
+    node=$(node_of "$broken")
+    expect 'the budget refuses to evict it' is_eviction_refused "$broken"
+    step drain-broken "s/NODE/$node/; s/db2/$broken/"
+    step drain "s/NODE/$node --timeout 60s/"
+    expect 'its new pod is on no node' [ -z "$(node_of "$broken")" ]
+    expect 'the budget still protects the primary' is_eviction_refused "$was"
+    quietly kubectl uncordon "$node"
+    step rollback
+    end_writing
+    expect 'there was no failover' [ "$(term)" = "$term_before" ]
+}
+
 lose_node() { # how, how it returns, parts of the control plane that are down...
     begin_writing
     [ "$1" != cut ] || must "an application writes on the primary's node" start_probe beside "$node"
@@ -96,6 +121,7 @@ lose_node() { # how, how it returns, parts of the control plane that are down...
     [ $# = 2 ] || expect 'writes continue without the API server and DNS' eval 'writes port && ! writes_elsewhere port "$was"'
     kube "$1" "$node"
     expect_failover
+    report_outage
     [ $# != 2 ] || expect_failover rw
     [ "$1" != cut ] || expect 'the old primary acknowledges nothing' never 5 acks_after "${LOG_OF[beside]}" "$(clock)"
     start_parts "${@:3}"
@@ -115,13 +141,44 @@ test_node_dead_lagging() {
     stop_parts controllers
     must "the standby's pod gets a new address" quietly eval 'kubectl delete -f pod.json && kubectl create -f pod.json'
     must 'pgmesh is ready for a failover' await 120 eval 'is_streaming "$standby" && pgmesh ready >/dev/null 2>&1'
+    # A member that has just started does not vote for 3 s. "pgmesh ready" only adds that to its estimate, but the pod waits for it.
+    say "the standby can vote in $(field '[.members[].quarantine_ms] | max') ms"
+    must "the standby's pod is ready" quietly kubectl wait "pod/$(pod_of "$standby")" --for condition=Ready --timeout 60s
     expect 'the Service is out of date' [ "$(pod_field "$standby" .status.podIP)" != \
         "$(kubectl get endpointslices -l "kubernetes.io/service-name=$cluster-$standby" -o 'jsonpath={..addresses[0]}')" ]
     since=$(clock)
     kube crash "$node"
     expect_failover
-    say "the port's longest wait with lagging controllers, in ms: $(longest_wait port "$since")"
+    report_outage
     start_parts controllers
+    kube boot "$node"
+    end_writing
+}
+# The proxy pods reach only the relay that dies with the primary, as while they try one behind a stale Service.
+filter_relays() { # -I or -D
+    local member
+    for member in $(members); do
+        [ "$member" = "$was" ] || kube in "$(node_of "$member")" -- \
+            iptables -t mangle "$1" FORWARD -d "$(pod_field "$member" .status.podIP)" -p tcp --dport 7410 -j DROP || return
+    done
+}
+count_hosts() { kubectl exec "$(pod_of "$1")" -- cat /proc/net/tcp{,6} | grep -cE ':1CF2 [0-9A-F:]+ 01 '; } # member; 1CF2 is 7410
+# A rule without a target only counts. No member runs on the application's node, so the datagrams are those of its proxy pod.
+questions=(FORWARD -i pods -p udp --dport 7400)
+mangle() { kube in "$application_node" -- iptables -t mangle "$@"; }
+count_questions() { mangle -nvxL FORWARD | awk '/dpt:7400/ { print $1 }'; }
+test_node_dead_one_relay() {
+    begin_writing
+    must 'the other relays are unreachable' filter_relays -I
+    expect "the proxy pods use the primary's relay" await 60 eval '[ "$(count_hosts "$was")" -ge 2 ]'
+    mangle -I "${questions[@]}"
+    expect 'they keep asking the members' within 20 eval '[ "$(count_questions)" -ge 40 ]'
+    mangle -D "${questions[@]}"
+    since=$(clock)
+    kube crash "$node"
+    expect_failover
+    report_outage
+    filter_relays -D
     kube boot "$node"
     end_writing
 }
@@ -162,7 +219,7 @@ END
     step sidecar
     must 'the application starts' quietly kubectl rollout status deployment/web --timeout 180s
     address=$(kubectl get pods -l app=web -o 'jsonpath={.items[0].status.podIP}')
-    network=$(kube in "$application_node" -- sh -c 'for n in /run/netns/*; do ! nsenter --net="$n" ip -o address | grep -q " $0/" || echo "$n"; done' "$address")
+    network=$(network_of "$application_node" "$address")
     begin_writing
     must "a driver writes to localhost in the application's pod" start_writer sidecar "$application_node" \
         nsenter --net="$network" /usr/bin/python3 "$admin/bin/driver.py" LOG sidecar FIRST_ID 127.0.0.1

@@ -12,7 +12,7 @@ image=${KUBE_IMAGE:-$LIVE_ROOT/build/container/root.tar}
 kube() { "$LIVE_ROOT/tests/kube/kube.sh" "$@"; }
 work=$(kube work)
 admin=$work/admin
-cluster=orders application_node=n4 checker=$LIVE_BIN/live/checker
+namespace=shop cluster=orders application_node=n4 application_network='' checker=$LIVE_BIN/live/checker
 declare -A LOG_OF=()
 
 # ---- the administrator ---------------------------------------------------------------------------------------------
@@ -21,7 +21,7 @@ as_admin() { # command...
     kube in -- sh -c 'cd "$0" && PATH=$0/bin:$PATH PGMESH_CONFIG=$1/operator/pgmesh.conf && export PGMESH_CONFIG && shift && exec "$@"' \
         "$admin" "$cluster" "$@"
 }
-kubectl() { as_admin kubectl --namespace shop "$@"; }
+kubectl() { as_admin kubectl --namespace "$namespace" "$@"; }
 pgmesh() { as_admin pgmesh "$@"; }
 quietly() { # command...: shows the output only if it fails
     "$@" >"$work/log/last" 2>&1 </dev/null || { tail -n 15 "$work/log/last" | sed 's/^/# /'; return 1; }
@@ -32,7 +32,7 @@ type_block() { # name, [sed script for the reader's own names]
     [ -n "$commands" ] && as_admin bash -ec "$commands"
 }
 step() { must "the guide's block $1 works" quietly type_block "$@"; }
-change_values() { quietly as_admin helm upgrade "$cluster" packaging/kubernetes -n shop --reuse-values "$@"; }
+change_values() { quietly as_admin helm upgrade "$cluster" packaging/kubernetes -n "$namespace" --reuse-values "$@"; }
 
 # ---- the cluster ---------------------------------------------------------------------------------------------------
 
@@ -67,7 +67,7 @@ copy_tools() {
     mkdir -p "$admin"/{bin,packaging}
     rm -rf "$admin"/packaging/*
     cp -a "$LIVE_ROOT/packaging/kubernetes" "$admin/packaging/"
-    cp --remove-destination "$LIVE_BIN"/{pgmesh,pgmesh-witness,live/writer} "$LIVE_ROOT/tests/kube/driver.py" "$admin/bin/"
+    cp --remove-destination "$LIVE_BIN"/{pgmesh,pgmesh-witness,live/writer} "$LIVE_ROOT"/tests/kube/*.{py,pl} "$admin/bin/"
 }
 
 kube_end() {
@@ -114,18 +114,23 @@ install_cluster() { # [more lines for site.yaml]
 
 # ---- applications --------------------------------------------------------------------------------------------------
 
-# It outlives the node whose network it uses, so that its log ends in order.
+network_of() { # node, address of a pod
+    kube in "$1" -- sh -c 'for n in /run/netns/*; do ! nsenter --net="$n" ip -o address | grep -q " $0/" || echo "$n"; done' "$2"
+}
+
+# It outlives the node whose network it uses, so that its log ends in order. With "$application_network", it uses a pod's.
 start_writer() { # name, node, command...: the command gets the words LOG and FIRST_ID replaced
     local log=$work/log/$1.acks words=("${@:3}")
     words=("${words[@]/#LOG/$log}")
     words=("${words[@]/#FIRST_ID/$((${#LOG_OF[@]} * 100000000 + 1))}")
+    [ -z "$application_network" ] || words=(nsenter --net="$application_network" "${words[@]}")
     rm -f "$log"
     kube in "$2" -- env PGPASSWORD=app setsid --fork sh -c 'echo $$ >"$0" && exec "$@"' "$log.pid" "${words[@]}" </dev/null &>"$log.txt"
     LOG_OF[$1]=$log
     await 60 acks_in "$log"
 }
 start_driver() { # name, Service, [connection options]
-    start_writer "$1" "$application_node" /usr/bin/python3 "$admin/bin/driver.py" LOG "$1" FIRST_ID "$2.shop.svc.cluster.local" "${3:-}"
+    start_writer "$1" "$application_node" /usr/bin/python3 "$admin/bin/driver.py" LOG "$1" FIRST_ID "$2.$namespace.svc.cluster.local" "${3:-}"
 }
 # This writer tries all database servers at once, so a second primary cannot hide from it.
 start_probe() { # name, node

@@ -103,10 +103,17 @@ replaced_one_at_a_time() { # events of a watch
         | .down[$pod.metadata.name] = ($pod.metadata.deletionTimestamp != null or $pod.status.containerStatuses[0].state.running == null)
         | .most = ([.most, ([.down[] | select(.)] | length)] | max)) | .most == 1' "$1" >/dev/null
 }
-test_upgrade() {
-    local watch=$work/log/watch
+load_second_image() {
     echo 2 >"$work/log/version" && tar -C "$work/log" -cf "$work/log/version.tar" version
     kube load pgmesh:2 "$image" "$work/log/version.tar"
+}
+all_run_second_image() {
+    local member
+    for member in $(members); do kubectl exec "$(pod_of "$member")" -- test -e /version || return; done
+}
+test_upgrade() {
+    local watch=$work/log/watch
+    load_second_image
     quietly eval '[ "$(primary)" = db1 ] || pgmesh switchover --to db1' # which would be the first by its name
     begin_writing
     as_admin setsid --fork sh -c 'echo $$ >"$0.pid" && exec "$@" >"$0"' "$watch" \
@@ -114,7 +121,7 @@ test_upgrade() {
     await 30 test -s "$watch"
     step upgrade
     kubectl logs job/orders-upgrade | sed 's/^/# /'
-    expect 'all members run the new image' eval '(for member in $(members); do kubectl exec "$(pod_of "$member")" -- test -e /version || exit; done)'
+    expect 'all members run the new image' all_run_second_image
     kube in -- kill "$(cat "$watch.pid")"
     expect 'they were replaced one at a time' replaced_one_at_a_time "$watch"
     expect 'the primary was the last' [ "$(jq -rs 'map(select(.type == "DELETED"))[-1].object.metadata.name' "$watch")" = orders-db1-0 ]
@@ -171,6 +178,45 @@ test_standby() {
     step remove
     end_writing
     expect 'the same pods run as before' [ "$(pod_ids)" = "$pods" ]
+    expect 'no values file would bring db3 back' is_out_of_values db3
+}
+
+is_out_of_values() { # member
+    local file
+    for file in values public-values; do
+        as_admin helm template "$cluster" packaging/kubernetes -n shop -f "$cluster/$file.yaml" -f site.yaml >"$work/log/rendered" &&
+            ! grep -q "$cluster-$1" "$work/log/rendered" || return
+    done
+}
+remove_member() { pgmesh member remove "$1" --kubernetes "$cluster" "${@:2}" >"$work/log/removal" 2>&1 </dev/null; } # member, options...
+is_removal_refused() { ! remove_member "$1" --chart packaging/kubernetes && tr -s ' \n' ' ' <"$work/log/removal" | grep "$2" >/dev/null; } # member, words
+# db1 has a vote in the values, and is the first pod through which commands reach the cluster.
+test_first_member() {
+    cluster=moved
+    step install "s/orders/$cluster/g"
+    must 'the cluster is healthy' await 120 healthy
+    must 'the application creates its table' quietly create_ledger
+    quietly eval '[ "$(primary)" = db1 ] || pgmesh switchover --to db1'
+    begin_writing
+    expect 'a member that the layout needs is not removed' is_removal_refused db2 'loss of one site'
+    expect 'it keeps its vote' [ "$(field '[.members[] | select(.vote)] | length')" = 3 ]
+    step standby "s/orders/$cluster/g"
+    must 'the cluster is healthy with db3' await 180 healthy
+    must 'db3 has a vote' quietly pgmesh member vote db3 on
+    expect 'the primary is not removed' is_removal_refused db1 primary
+    must 'db2 takes over' await 60 quietly pgmesh switchover --to db2
+    must 'db1 follows' await 120 healthy
+    expect 'without --chart, only the values change' eval 'remove_member db1 && is_out_of_values db1 && [ -n "$(node_of db1)" ]'
+    expect 'commands no longer go through its pod' not grep -q "$(pod_of db1)" "$admin/$cluster/operator/pgmesh.conf"
+    step remove "s/orders/$cluster/g; s/db3/db1/"
+    expect 'the removal can be repeated' remove_member db1 --chart packaging/kubernetes
+    expect 'the others remain' [ "$(members)" = 'db2 db3 wit1' ]
+    step standby "s/orders/$cluster/g; s/db3,database,zone-4/wit2,witness,zone-1/"
+    expect 'a member can also be removed without --kubernetes' eval 'quietly pgmesh member remove wit2 --root-key "$cluster/root.key" &&
+        change_values --set members.wit2.external=true,members.wit2.votes=false'
+    end_writing
+    quietly as_admin helm uninstall "$cluster" -n shop
+    remove_cluster
 }
 
 # The witness runs beside the control plane, from where no Service can be reached.

@@ -110,7 +110,7 @@ test_zone_dead() {
 
 test_development() {
     cluster=dev
-    step development 's/--set development=true/&,application.password=/'
+    step development
     expect 'the generated password connects to the only server' await 120 connects_by_secret
     must 'its pod is replaced by an upgrade' change_values --set database.podLabels.round=second
     expect 'and it is back' eval '[ "$(pod_field db1 .metadata.labels.round)" = second ] && await 60 connects_by_secret'

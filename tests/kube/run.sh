@@ -8,12 +8,14 @@
 . "$LIVE_ROOT/tests/kube/operations.sh"
 . "$LIVE_ROOT/tests/kube/platform.sh"
 . "$LIVE_ROOT/tests/kube/data.sh"
+. "$LIVE_ROOT/tests/kube/restricted.sh"
 
 scenarios=(refusals rendering services application settings refused_settings namespace_copy monitoring zone_dead
-    development gitops released_chart pod_deleted pod_deleted_no_dns pod_forced pod_forced_no_dns pod_forced_no_switchover
-    node_drained node_drained_no_dns node_dead node_dead_no_api node_dead_lagging node_cut node_cut_no_api port_node_dead
-    sidecar every_node upgrade rollback major_upgrade backup restore reinstall one_volume volume_and_node two_volumes
-    outside_witness standby)
+    development gitops restricted released_chart pod_deleted pod_deleted_no_dns pod_forced pod_forced_no_dns pod_forced_no_switchover
+    node_drained node_drained_no_dns node_drained_broken node_dead node_dead_no_api node_dead_lagging node_dead_one_relay
+    node_cut node_cut_no_api port_node_dead
+    sidecar every_node upgrade rollback major_upgrade backup restore restore_new reinstall one_volume volume_and_node two_volumes
+    outside_witness standby first_member)
 for scenario; do
     [[ " ${scenarios[*]} " == *" $scenario "* ]] || { echo "unknown scenario \"$scenario\"; there are: ${scenarios[*]}" >&2; exit 2; }
 done
@@ -24,7 +26,7 @@ expect 'every block of the guide is typed' blocks_run "$guide" "$LIVE_ROOT"/test
 # This user has no entry in the image's /etc/passwd.
 install_cluster 'podSecurityContext: {runAsUser: 1000770000, runAsGroup: 0, fsGroup: 1000770000}'
 for scenario in "${scenarios[@]}"; do
-    live_name="kube $scenario" began=$SECONDS cluster=orders
+    live_name="kube $scenario" began=$SECONDS namespace=shop cluster=orders application_network=''
     "test_$scenario"
     say "took $((SECONDS - began)) s: tests/kube/run.sh $scenario"
 done
