@@ -328,10 +328,11 @@ START_TEST(guard_killed_and_the_agent_takes_over)
 {
     struct trial *t = &trial;
     start(kinds[_i]);
-    lease_for(50, 1);
+    lease_for(3600000, 1);
     ck_assert(fence_page_arm(t->page, t->bell, 1, 1000));
     atomic_store(&t->page->dismissed, 1);
     kill_guard(true);
+    lease_for(0, 1);
     poll(NULL, 0, 150);                    /* nothing comes that could be awaited */
     ck_assert(!fence_is_empty(&t->fence)); /* what runs now belongs to the next guard */
     clean_up();
