@@ -51,6 +51,7 @@ void port_run_turn(struct port *p, bool wait)
         standby_run_timers(p);
         startup_run_timers(p);
         connections_run_timers(p);
+        outage_run_timers(p);
         control_run_timers(p);
     }
     if (!TAILQ_EMPTY(&p->closed)) /* the batch must not point to freed memory */

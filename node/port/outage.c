@@ -8,6 +8,7 @@
 enum {
     SLOW_QUERY_MS = 5000, /* a request older than this was probably a long query, not a victim of the fault */
     RECONNECT_MS = 1000,  /* a client that takes longer to come back was not waiting for the primary */
+    ELSEWHERE_MS = 400,   /* clients that are not back by then may be using another host's port */
     STUCK_MS = 500,       /* a connection that has waited this long shows that the primary is out of reach */
     LOGIN_MS = 2000,      /* a server that refuses a connection does so within this time */
     RETRY_MS = 30000      /* such a connection within this time of the last one belongs to the same outage */
@@ -16,9 +17,11 @@ enum {
 void outage_note_change(struct port *p)
 {
     struct outage *o = &p->outage;
-    if (o->measuring && (p->promoting || o->dialed_at != 0)) /* the last successor never answered */
+    if (o->measuring && !o->reported &&
+        (p->promoting || o->dialed_at != 0)) /* the last successor never answered */
         return;
     o->measuring = true;
+    o->reported = false;
     o->began_at = o->dialed_at;
     bool recent = o->asked_at != 0 && p->now - o->asked_at <= SLOW_QUERY_MS;
     if (recent && (o->began_at == 0 || o->asked_at < o->began_at))
@@ -33,6 +36,27 @@ void outage_note_ready(struct port *p)
         o->began_at = o->dialed_at;
     o->asked_at = o->dialed_at = 0; /* connections that still wait set it again */
     o->measuring = o->measuring && o->began_at != 0;
+    port_schedule(p, p->now + ELSEWHERE_MS);
+}
+
+static void report_until(struct port *p, port_time end)
+{
+    p->report.outage_term = p->report.term;
+    p->report.outage_ms = (uint64_t)(end - p->outage.began_at);
+    p->outage.reported = true;
+}
+
+/* Behind a load balancer, the clients may reconnect through a port that saw only the end of the outage.  This port must
+ * then report the beginning while the relay still collects reports (RELAY_OUTAGE_MS). */
+void outage_run_timers(struct port *p)
+{
+    const struct outage *o = &p->outage;
+    if (!o->measuring || p->primary == NULL || p->promoting || o->dialed_at != 0)
+        return;
+    if (p->now - o->ready_at < ELSEWHERE_MS)
+        port_schedule(p, o->ready_at + ELSEWHERE_MS);
+    else if (!o->reported)
+        report_until(p, o->ready_at);
 }
 
 /* The new primary may be ready and still out of this host's reach.  For its applications it is then not ready. */
@@ -61,8 +85,6 @@ void outage_note_connected(struct port *p, const struct connection *c)
     struct outage *o = &p->outage;
     if (!o->measuring || c->for_replicas)
         return;
-    port_time end = c->since - o->ready_at > RECONNECT_MS ? o->ready_at : p->now;
-    p->report.outage_term = p->report.term;
-    p->report.outage_ms = (uint64_t)(end - o->began_at);
+    report_until(p, c->since - o->ready_at > RECONNECT_MS ? o->ready_at : p->now);
     *o = (struct outage){0};
 }

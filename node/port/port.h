@@ -103,7 +103,7 @@ struct listener {
 struct outage {
     port_time asked_at, dialed_at; /* the first request, and the first attempt to connect */
     port_time began_at, ready_at;  /* of the change of primary that is being measured */
-    bool measuring;
+    bool measuring, reported;
 };
 
 /* The questions to the primary's member, by their numbers. */
@@ -194,6 +194,7 @@ void confirm_read(struct port *p);
 /* outage.c */
 void outage_note_change(struct port *p);
 void outage_note_ready(struct port *p);
+void outage_run_timers(struct port *p);
 void outage_note_waiting(struct port *p, const struct connection *c);
 void outage_note_answer(struct port *p, const struct connection *c);
 void outage_note_connected(struct port *p, const struct connection *c);

@@ -92,6 +92,20 @@ START_TEST(closed_session_is_not_the_start_of_an_outage)
     ck_assert_uint_eq(port.report.outage_ms, 700);
 }
 
+START_TEST(outage_is_reported_although_the_clients_reconnect_elsewhere)
+{
+    start_with_db1();
+    put_bytes(open_session(false, DB1).client, BYTES("query"));
+    advance_clock(700);
+    send_route(make_route(6, DB2));
+    advance_clock(400);
+    ck_assert_uint_eq(port.report.outage_term, 6);
+    ck_assert_uint_eq(port.report.outage_ms, 700);
+    send_route(make_route(7, DB1));
+    advance_clock(400);
+    ck_assert_uint_eq(port.report.outage_term, 6);
+}
+
 START_TEST(outage_lasts_while_the_new_primary_is_out_of_reach)
 {
     start_with_db1();
@@ -457,5 +471,6 @@ int main(void)
     tcase_add_test(t, drain_pauses_an_encrypted_session_after_each_answer);
     tcase_add_test(t, outage_includes_connections_that_were_refused_under_tls);
     tcase_add_test(t, forwarder_of_a_removed_cluster_frees_its_addresses);
+    tcase_add_test(t, outage_is_reported_although_the_clients_reconnect_elsewhere);
     return suite_run(suite);
 }
