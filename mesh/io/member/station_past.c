@@ -1,6 +1,7 @@
 /* station_past.c: questions about the past, beside the work: the loop serves packets and deadlines between two pieces of the
  * journal, so that a lease waits for no reader. */
 #include "mesh/io/member/loop_state.h"
+#include "mesh/core/state/core_state.h"
 #include "mesh/io/status/status.h"
 #include "mesh/io/status/journal_rollup.h"
 
@@ -9,6 +10,9 @@
 struct status_view station_view(const struct station *s, instant now)
 {
     const struct loop *l = s->loop;
+    /* The core may have taken heartbeats since the caller read the clock, and a negative age would mean "never heard". */
+    if (s->running)
+        now = instant_max(now, s->core->now);
     return (struct status_view){.cluster = &s->folder->cluster,
                                 .core = s->core,
                                 .transport = s->transport,

@@ -60,6 +60,12 @@ true_lag_s() { # standby
     is_true "$P" "SELECT count(*) > 0 FROM payments WHERE id = $newest + 1" app || return 1
     awk -v id="$newest" -v now="$EPOCHSECONDS" '$1 == id + 1 { print now - $2 }' "$work/log/told" | grep .
 }
+# A member is up because it was heard. Unlike a fault, that takes no time to notice.
+judge_presence() {
+    local unheard
+    unheard=$(ask "$P" status --output json | jq -r '.members[] | select(.state == "up" and .heard_ms == null) | .name')
+    [ -z "$unheard" ] || object numbers "status says that $unheard is up, and has never been heard"
+}
 numbers_are_true() {
     local said name lag_ms lag_bytes lag_s metric truth
     said=$(ask "$P" status --output json | jq -r 'select(.healthy) | .primary as $p |
@@ -94,6 +100,7 @@ certificates_are_watched() {
 }
 judge_statements() {
     demand healthy "$NOTICE_S" healthy_is_true
+    judge_presence
     demand numbers "$NOTICE_S" numbers_are_true
     demand certificates "$NOTICE_S" certificates_are_watched
 }
