@@ -77,6 +77,8 @@ answering="$pgmesh control --config orders/wit2/node.conf"
 remote false 'sleep 600' "$pgmesh control --config orders/db1/node.conf" "$answering"
 expect 'commands that fail or hang are passed over' 0 '' members --config remote.conf --output json
 holds 'and the member behind the next one answers' '.self == "wit2"'
+remote "sh -c 'sleep 21; exec $answering'"
+expect '--timeout also waits for a slow command' 0 '' members --config remote.conf --timeout 60
 remote 'ls /no-such-pod'
 expect "the command's own complaint is shown" 3 no-such-pod status --config remote.conf
 remote 'echo Welcome to this host'

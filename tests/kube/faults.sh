@@ -20,7 +20,11 @@ end_writing() {
 # Kubernetes notices a dead node only after 40 s or more, so this bound shows that nothing waited for it.
 expect_failover() { expect "${1:-port} follows the new primary" within 20 writes_elsewhere "${1:-port}" "$was"; } # [writer]
 # The probe bypasses the port, so the difference between the two is the port's share.
-report_outage() { say "outage in ms: port $(longest_wait port "$since"), probe $(longest_wait probe "$since")"; }
+report_outage() {
+    local probe=''
+    ! writes_elsewhere probe "$was" || probe=", probe $(longest_wait probe "$since")"
+    say "outage in ms: port $(longest_wait port "$since")$probe"
+}
 expect_planned() { expect 'the change of primary was planned' eval 'pgmesh history 2>/dev/null | tail -n 1 | grep -E switchover >/dev/null'; }
 
 stop_parts() { local part; for part; do kube stop "$part"; done; }

@@ -276,6 +276,7 @@ int client_open(struct client *c, struct inspect *x)
             return code;
         snprintf(c->source, sizeof c->source, "%s", file);
     }
+    c->commands.timeout_ms = x->timeout_ms;
     if (x->avoided_command != NULL)
         control_command_drop(&c->commands, x->avoided_command);
     if (x->control != NULL) {
@@ -328,7 +329,7 @@ static int no_contact(struct client *c)
             text("could not reach any member with the control_command settings in \"%s\"", c->source),
             text("First failure: %s", c->commands.why),
             "Check that the members are running, and that each control_command works "
-            "when you run it in a shell.");
+            "when you run it in a shell. If it is slow, add --timeout 60.");
     int error = errno, last = c->n_sockets - 1;
     const char *path = c->sockets[last],
                *why = error == EAGAIN ? "The member is not accepting connections" : strerror(error);

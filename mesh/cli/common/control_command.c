@@ -99,7 +99,7 @@ static struct attempt *await_greeting(struct control_commands *c, struct attempt
                                       const char *prepare)
 {
     struct pollfd fds[MEMBERS_MAX];
-    long long until = clock_ms() + DIAL_MS, next = 0;
+    long long until = clock_ms() + (c->timeout_ms > DIAL_MS ? c->timeout_ms : DIAL_MS), next = 0;
     int running = 0;
     for (long long now; (now = clock_ms()) < until && (running > 0 || *begun < c->n);) {
         if (*begun < c->n && (running == 0 || now >= next)) {

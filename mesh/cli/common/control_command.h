@@ -14,9 +14,10 @@
 struct control_commands {
     int n;
     char of[MEMBERS_MAX][CONFIG_LINE_VALUE_SIZE];
-    int preferred; /* the one that answered last */
-    pid_t running; /* 0: no connection is open */
-    char why[300]; /* of the last failure: what the first command that failed said */
+    int preferred;       /* the one that answered last */
+    unsigned timeout_ms; /* --timeout, which can only lengthen the wait for a command to connect */
+    pid_t running;       /* 0: no connection is open */
+    char why[300];       /* of the last failure: what the first command that failed said */
 };
 
 /* A connection through the first command that reaches a member, or -1.  One that hangs does not hold up the others.

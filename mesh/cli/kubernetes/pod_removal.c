@@ -40,6 +40,10 @@ static bool check_values(const struct order *o, const struct pod_removal *r, con
         problem_fact(err, "directory \"%s\" belongs to another cluster", r->folder);
         return problem_hint(err, "Omit --config, or specify the directory of that cluster.");
     }
+    if (strcmp(o->view.primary, r->name) == 0) {
+        problem_fact(err, "cannot remove %s: it is the primary", r->name);
+        return problem_hint(err, "Run \"pgmesh switchover\" first.");
+    }
     return chart_values_update(r->folder, &o->cluster, &o->roster, &o->view, err) &&
            (r->chart == NULL || check_chart(o, r, err));
 }
@@ -56,6 +60,8 @@ int pod_removal_prepare(struct order *o, struct inspect *x, const struct pod_rem
     /* A revoked member is cut off from the others, so it cannot tell whether they know of the revocation. */
     snprintf(pod, sizeof pod, " %s-%s-0 ", of_folder.name, r->name);
     x->avoided_command = pod;
+    output_text(&x->out, 2, "checking whether %s can be removed", r->name);
+    fflush(x->out.to);
     int code = order_look(o, x);
     if (code != EXIT_OK)
         return code;
