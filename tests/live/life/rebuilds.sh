@@ -9,7 +9,8 @@ operate_on_primary() { # words of the command...
 }
 all_stream() { [ "$(list_streaming "$P" | wc -l)" -ge "$(hosts_of standbys | wc -l)" ]; }
 # The runbooks end with a wait for the standbys, because until then only the primary has the new data.
-await_standbys() { await 90 all_stream >/dev/null || :; }
+# A fault can keep them away until the repair, so this wait does not stretch.
+await_standbys() { within 90 all_stream >/dev/null || :; }
 
 # Both runbooks leave logical replication to the operator, in both directions.
 copy_feed_again() {
