@@ -359,7 +359,8 @@ static void take_report(struct local_port *p, const struct port_report *r)
     pthread_mutex_unlock(&p->lock);
     if (p->listening)
         p->retry_ms = FIRST_RETRY_MS;
-    if (was.kind == 0 || r->drained != was.drained || r->outage_term != was.outage_term)
+    if (was.kind == 0 || r->drained != was.drained || r->outage_term != was.outage_term ||
+        r->outage_ms != was.outage_ms)
         p->setup.changed(p->setup.arg);
     if (p->metrics_at == 0)
         p->metrics_at = clock_ms() + METRICS_MS;

@@ -32,7 +32,7 @@ void port_report_log(const struct port_report *was, const struct port_report *r,
     if (r->drained && !was->drained)
         log_event(LOG_LEVEL_INFO, "port_drained",
                   "no transaction is running through the local port, so the switchover can proceed");
-    if (r->outage_term != was->outage_term && r->outage_term != 0)
+    if ((r->outage_term != was->outage_term || r->outage_ms != was->outage_ms) && r->outage_term != 0)
         log_event(LOG_LEVEL_INFO, "port_outage",
                   "applications on this host had no primary for %" PRIu64 " ms before term %" PRIu64,
                   r->outage_ms, r->outage_term);
