@@ -151,12 +151,14 @@ on_each_standby() { # function: is called for db2, and for db1 while db2 is the 
 
 last_backup() { as_postgres db2 pgbackrest --stanza=orders --output=json info | jq -r '.[0].backup[-1].label'; }
 has_backup_after() { [ "$(last_backup)" != "$1" ]; }
+is_backup_recorded() { on db2 pgmesh backup --output json | jq -e 'all(.schedules[]; .last_run.state != "running")' >/dev/null; }
 take_backup() { # block
     local before
     before=$(last_backup)
     open_page guides/backup
     step "$1" /root db2
     must 'pgBackRest has a new backup' await 180 has_backup_after "$before"
+    must 'pgmesh has recorded it' await 30 is_backup_recorded
 }
 
 # ---- the chapters --------------------------------------------------------------------------------------------------------

@@ -150,8 +150,10 @@ bool backup_ledger_withdraw_discarded(struct backup_run *run, const struct recor
     if (run->success_timeline > record->timeline ||
         lineage_join(record, run->success_timeline, run->success_lsn) != JOIN_REWIND)
         return false;
-    if (run->state == BACKUP_SUCCEEDED && run->serial == run->success.serial)
+    if (run->state == BACKUP_SUCCEEDED && run->serial == run->success.serial) {
         run->state = BACKUP_INTERRUPTED;
+        run->attempt = 1;
+    }
     copy_success(run, &(struct backup_run){0});
     return true;
 }

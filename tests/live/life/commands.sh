@@ -69,7 +69,7 @@ step_again() {
     [[ -n ${PROMISE[$subject]} && ${last_command[*]} != *--now* && -z $crash_during ]] && is_undisturbed &&
         await 10 promise_is_kept "$subject" >/dev/null && before=$(list_settings)
     order "${last_command[@]}"
-    [ -z "$before" ] || never 3 eval '[ "$(list_settings || echo "$before")" != "$before" ]' >/dev/null ||
+    [ -z "$before" ] || never 8 eval '[ "$(list_settings || echo "$before")" != "$before" ]' >/dev/null ||
         object repeated "the same \"pgmesh ${last_command[*]:2}\" changed the settings again: $(diff <(echo "$before") <(list_settings) | grep '^[<>]' | xargs)"
 }
 

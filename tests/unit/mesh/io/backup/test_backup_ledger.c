@@ -168,6 +168,7 @@ START_TEST(a_backup_beyond_the_fork_is_repeated)
     char text[BACKUP_LEDGER_TEXT];
     ck_assert(assign_due(&db1, 1, FIRST));
     backup_ledger_finish(&db1.of[0], 0, FIRST + 9);
+    db1.of[0].attempt = BACKUP_ATTEMPTS_MAX;
     db1.of[0].success_timeline = ends[_i].timeline;
     db1.of[0].success_lsn = ends[_i].lsn;
     backup_ledger_print(text, &db1);
