@@ -96,6 +96,7 @@ from healthy "$(lost db2)" status
 verdict 'one must confirm, and one is there' not_told 'commits are \(blocked\|waiting\)'
 from healthy ".durability = \"async\" | $both" status
 verdict 'async: nothing waits' not_told 'commits are \(blocked\|waiting\)'
+shows 'status: strict mode with one standby' 0 'strict mode' healthy '.durability = "strict" | del(.members[] | select(.name == "db3")) | del(.. | select(. == "db3"))' status
 shows 'ready: async tells what is at risk' 1 'a failover could lose .* of WAL \(async mode\)' healthy '.durability = "async" | (.members[] | select(.role == "database" and .name != "db1")).lsn = "0/01000000"' ready
 shows 'ready: an observer that was never started is missed by nobody' 0 '^ready' healthy '(.members[] | select(.name == "app")) |= (.state = "never" | .heard_ms = null | .hears = [])' ready
 found() { printf '(.members[] | select(.name == "%s")).preflight = ["%s"]' "$1" "$2"; } # member, pre-flight finding

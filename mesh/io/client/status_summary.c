@@ -216,6 +216,15 @@ static const char *under_way(const struct view *v, const struct view_estimate *e
     return NULL;
 }
 
+/* In strict mode, a takeover brings no writes back unless the new primary has a standby. */
+static bool would_lack_standby(const struct view *v, const struct view_member *successor)
+{
+    for (const struct view_member *m = v->members; m < v->members + v->n; m++)
+        if (m->is_database && m->heard && !m->is_primary && m != successor)
+            return false;
+    return v->durability == DURABILITY_STRICT;
+}
+
 const char *view_estimate_text(const struct view *v, const struct view_estimate *e)
 {
     if (!e->known)
@@ -231,12 +240,13 @@ const char *view_estimate_text(const struct view *v, const struct view_estimate 
                     v->primary, e->blocked);
     if (!v->serving)
         return text("%s is not accepting writes; %s is next in line to take over.", v->primary, e->who->name);
-    return text("If %s died now: %s takes over in about %.1f s%s, %s at risk.", v->primary, e->who->name,
+    return text("If %s died now: %s takes over in about %.1f s%s, %s at risk.%s", v->primary, e->who->name,
                 (double)e->ms / 1000,
                 e->replay_bytes ? text(" or more, after replaying %s", text_bytes(e->replay_bytes)) : "",
                 e->bytes_at_risk < 0    ? "an unknown number of bytes"
                 : e->bytes_at_risk == 0 ? "0 bytes"
-                                        : text_bytes(e->bytes_at_risk));
+                                        : text_bytes(e->bytes_at_risk),
+                would_lack_standby(v, e->who) ? " Commits then wait until a standby returns (strict mode)." : "");
 }
 
 /* ---- one member ------------------------------------------------------------------------------------------------------ */
