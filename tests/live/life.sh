@@ -23,6 +23,9 @@ LIFE=$(cd "$(dirname "$0")/life" && pwd)
 . "$LIFE/plan.sh"
 
 usage() { sed -n '2,/^set /{/^set /d;s/^# \{0,1\}//;p}' "$0" >&2; exit 2; }
+refuse() { echo "life.sh: $1" >&2; exit 2; }
+# Without a trap, bash goes on if the command that it was waiting for survives the signal.
+trap 'echo "life.sh: interrupted" >&2; exit 130' INT
 seed=$(date +%s) lives=1 seconds='' episodes=8 tries=12 mode=draw file='' only='' fixed=()
 while [ $# -gt 0 ]; do
     case $1 in --print | --list) ;; *) [ $# -ge 2 ] || usage ;; esac
@@ -34,18 +37,27 @@ while [ $# -gt 0 ]; do
         --tries) tries=$2; shift ;;
         --with) fixed+=("$2"); shift ;;
         --replay | --shrink) mode=${1#--} file=$2; shift ;;
-        --programs) LIFE_PROGRAMS=$(cd "$2" && pwd) && export LIFE_PROGRAMS; shift ;;
+        --programs)
+            [ -x "$2/pgmesh" ] || refuse "there is no program \"$2/pgmesh\""
+            LIFE_PROGRAMS=$(cd "$2" && pwd) && export LIFE_PROGRAMS
+            shift
+            ;;
         --ignore) export LIFE_IGNORED=$2; shift ;;
         --only) only=$2; shift ;;
         --print) mode=print ;;
-        --list) grep -hv '^#\|^$' "$LIFE/steps.txt" "$LIFE/../faults.txt"; exit ;;
+        --list) grep -h '^[a-z]\|^# *NAME |' "$LIFE/steps.txt" "$LIFE/../faults.txt"; exit ;;
         *) usage ;;
     esac
     shift
 done
-[[ $seed$lives$seconds$episodes$tries =~ ^[0-9]+$ ]] || usage
+[[ $seed$lives$seconds$episodes$tries =~ ^[0-9]+$ ]] || refuse '--seed, --lives, --seconds, --episodes and --tries take a whole number'
+wrong=$(find_bad_setting "${fixed[@]}")
+[ -z "$wrong" ] || refuse "$wrong"
+for name in $(tr , ' ' <<<"${LIFE_IGNORED:-}"); do
+    grep -qE "(object|demand) $name " "$LIFE"/*.sh || refuse "there is no judge \"$name\""
+done
 for name in ${only//,/ }; do
-    grep -q "^$name *| [1-9]" "$LIFE/steps.txt" || { echo "life.sh: there is no step \"$name\" to draw (--list shows them)" >&2; exit 2; }
+    grep -q "^$name *| [1-9]" "$LIFE/steps.txt" || refuse "there is no step \"$name\" to draw (--list shows them)"
 done
 [ "$mode" != print ] || { draw_plan "$seed" "$episodes" "${fixed[@]}"; exit; }
 

@@ -45,6 +45,12 @@ draw_plan 7 100 >"$plan"
 expect 'what is drawn can be replayed' check_plan "$plan"
 printf 'cluster\nswitchoverr S\nrepair\n' >"$plan"
 expect 'a mistyped step is refused' not check_plan "$plan" 2>/dev/null
+for step in switchover 'switchover db9' 'wait abc' 'backup now' cable-cut fault $'backup\r'; do
+    printf 'cluster\n%s\nrepair\n' "$step" >"$plan"
+    expect "so is ${step@Q}" not check_plan "$plan" 2>/dev/null
+done
+printf 'cluster\nrepair' >"$plan"
+expect 'the last line needs no newline' check_plan "$plan"
 for kept in "$LIFE"/kept/*.steps; do
     expect "${kept##*/} can be replayed" check_plan "$kept"
 done

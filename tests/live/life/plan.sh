@@ -65,27 +65,50 @@ draw_plan() { # seed, episodes, KEY=VALUE...; `only` may list the steps to draw 
     done
 }
 
+# Each of these two prints what is wrong, or nothing.
+find_bad_setting() { # KEY=VALUE...
+    local word choices
+    for word in "$@"; do
+        [[ $word == ?*=?* ]] && choices=${CLUSTER_CHOICES[${word%%=*}]:-} && [ -n "$choices" ] ||
+            { echo "no cluster has $word; the keys are: ${CLUSTER_KEYS[*]}"; return; }
+        [[ " $choices " == *" ${word#*=} "* ]] || { echo "no cluster has $word; the values are: $(xargs -n 1 <<<"$choices" | uniq | xargs)"; return; }
+    done
+}
+find_bad_step() { # name, arguments; `arguments_of` and `faults` have the tables
+    if [[ " $faults " == *" $1 "* && ! -v arguments_of[$1] ]]; then
+        echo "there is no step \"$1\"; write \"fault $1\""
+    elif [[ ! -v arguments_of[$1] ]]; then
+        echo "there is no step \"$1\" (--list shows them)"
+    elif [ "$1" = fault ]; then
+        [[ -n $2 && " $faults " == *" $2 "* ]] || echo "there is no fault \"$2\" (--list shows them)"
+    elif [ "$1" = wait ]; then
+        [[ $2 =~ ^[0-9]+$ ]] || echo 'step "wait" takes a number of seconds'
+    else
+        [[ ", ${arguments_of[$1]}," == *", $2,"* ]] || echo "step \"$1\" takes: ${arguments_of[$1]:-no argument}"
+    fi
+}
+
 check_plan() { # file: says what is wrong with it
-    local file=$1 name words word number=0 steps clusters=0 last=''
+    local name words number=0 last='' wrong='' faults
+    local -A arguments_of=()
     [ -r "$1" ] || { echo "life.sh: cannot read $1" >&2; return 1; }
-    steps=$(rows_of "$LIFE/steps.txt" | cut -d'|' -f1)
-    refuse() { echo "life.sh: $file, line $number: $1" >&2; }
-    while read -r name words; do
+    while IFS='|' read -r name _ words _; do arguments_of[$name]=$words; done < <(rows_of "$LIFE/steps.txt")
+    faults=$(rows_of "$LIFE/../faults.txt" | cut -d'|' -f1 | xargs)
+    while [ -z "$wrong" ] && { read -r name words || [ -n "$name" ]; }; do
         number=$((number + 1))
         case $name in '' | \#*) continue ;; esac
-        last=$name
-        if [ $((clusters++)) = 0 ]; then
-            [ "$name" = cluster ] || { refuse 'the first line must be "cluster"'; return 1; }
-            for word in $words; do
-                [[ " ${CLUSTER_CHOICES[${word%%=*}]:-} " == *" ${word#*=} "* ]] || { refuse "no cluster has $word"; return 1; }
-            done
-        elif ! grep -qx -e "$name" <<<"$steps"; then
-            refuse "there is no step \"$name\" (--list shows them)"
-            return 1
-        elif [ "$name" = fault ] && ! grep -q "^$words *|" "$LIFE/../faults.txt"; then
-            refuse "there is no fault \"$words\" (--list shows them)"
-            return 1
+        if [[ $name$words == *$'\r'* ]]; then
+            wrong='the file has Windows line ends'
+        elif [ -n "$last" ]; then
+            wrong=$(find_bad_step "$name" "$words")
+        elif [ "$name" = cluster ]; then
+            # shellcheck disable=SC2086
+            wrong=$(find_bad_setting $words)
+        else
+            wrong='the first line must be "cluster"'
         fi
+        last=$name
     done <"$1"
-    [ "$last" = repair ] || { refuse 'the last line must be "repair"'; return 1; }
+    [ -n "$wrong" ] || [ "$last" = repair ] || wrong='the last line must be "repair"'
+    [ -z "$wrong" ] || { echo "life.sh: $1, line $number: $wrong" >&2; return 1; }
 }
