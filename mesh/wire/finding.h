@@ -135,6 +135,9 @@ enum finding_effect {
     X(CERTIFICATE_EXPIRED, 37, "certificate_expired", FINDING_UNHEALTHY | FINDING_DEFECT | FINDING_WARNS, \
       "a TLS certificate has expired, so new connections that verify it fail", "see \"certificate_ends\" in its log", \
       "With `pg_tls = verify-full`, a TLS certificate has [expired](../security/tls.md#renewal)") \
+    X(CLONE_ABANDONED, 38, "clone_abandoned", FINDING_WARNS | FINDING_CAN_WAIT, \
+      "a re-clone failed, so it has kept its old data", "see \"goal_failed\" in its log, and run \"pgmesh reinit\" again", \
+      "Its last re-clone failed, and it resumed with its old data. A reload clears this") \
     /* Add new rows above this line. */
 
 #define FINDING_BIT(code, bit, ...) PREFLIGHT_##code = 1ULL << (bit),

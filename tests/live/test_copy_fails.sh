@@ -25,6 +25,7 @@ before=$(requested) wal=$(segment)
 pgmesh_as "$p" reinit db3 >/dev/null
 expect 'the log says how much is missing' await 20 grep -q 'goal_failed.*a clone needs [0-9]* MB in addition to the current data, but only [0-9]* MB is free' "$work/log/db3.log"
 expect 'the old data serve again' await 30 is_standby db3
+expect 'and status says so' await 20 eval '[[ $(pgmesh_as "$p" status) == *"db3: a re-clone failed"* ]]'
 expect 'the primary has paid nothing' eval '[ "$(requested)|$(segment)" = "$before|$wal" ]'
 
 # All slots are taken, and a standby that is copied from nothing has nothing to go on with.

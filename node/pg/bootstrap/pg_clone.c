@@ -90,6 +90,7 @@ enum pg_outcome pg_clone_finished(struct hand *h)
     pg_local_files_forget(h);
     pg_archive_forget(h);
     pg_clone_backoff_done(&h->patience);
+    hand_set_finding(h, PREFLIGHT_CLONE_ABANDONED, false);
     pthread_mutex_lock(&h->lock); /* The thread that writes the stamps reads it. */
     h->dir_done = h->goal.dir;
     pthread_mutex_unlock(&h->lock);
@@ -121,6 +122,7 @@ static enum pg_outcome serve_old(struct hand *h)
     struct pg_patience kept = h->patience;
     enum pg_outcome o = pg_clone_finished(h);
     h->patience = kept;
+    hand_set_finding(h, PREFLIGHT_CLONE_ABANDONED, true);
     if (o == OUTCOME_AGAIN)
         hand_progress(h, PG_GOAL_RUNNING, "resuming with the existing data directory");
     return o;

@@ -101,8 +101,10 @@ step_restart() {
     [ "$1" = all ] || name=${!1} target=("${!1}")
     order_now "was_restarted $name '$(postmaster_of "$name")'" restart "${target[@]}" --yes
 }
+# The command only begins the clone. If a fault makes that fail, status must say so, which ends the promise.
+admits_old_data() { [[ $(ask "$P" status) == *"$1: a re-clone failed"* ]] && unset "PROMISE[reinit $1]"; } # name
 step_reinit() {
-    order "reinit ${!1}" "was_cloned ${!1} '$(data_inode "${!1}")'" reinit "${!1}"
+    order "reinit ${!1}" "was_cloned ${!1} '$(data_inode "${!1}")' || admits_old_data ${!1}" reinit "${!1}"
     last_command=(now true reinit "${!1}")
 }
 step_pause() { order_now true pause --reason life; at_whole operate resume; }
