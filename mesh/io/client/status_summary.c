@@ -246,7 +246,8 @@ const char *view_estimate_text(const struct view *v, const struct view_estimate 
                 e->bytes_at_risk < 0    ? "an unknown number of bytes"
                 : e->bytes_at_risk == 0 ? "0 bytes"
                                         : text_bytes(e->bytes_at_risk),
-                would_lack_standby(v, e->who) ? " Commits then wait until a standby returns (strict mode)." : "");
+                would_lack_standby(v, e->who) ? " Commits then wait until a standby returns (strict mode)."
+                                              : "");
 }
 
 /* ---- one member ------------------------------------------------------------------------------------------------------ */

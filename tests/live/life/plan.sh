@@ -69,18 +69,18 @@ draw_plan() { # seed, episodes, KEY=VALUE...; `only` may list the steps to draw 
 find_bad_setting() { # KEY=VALUE...
     local word choices
     for word in "$@"; do
-        [[ $word == ?*=?* ]] && choices=${CLUSTER_CHOICES[${word%%=*}]:-} && [ -n "$choices" ] ||
-            { echo "no cluster has $word; the keys are: ${CLUSTER_KEYS[*]}"; return; }
+        [[ " ${CLUSTER_KEYS[*]} " == *" ${word%%=*} "* ]] || { echo "no cluster has $word; the keys are: ${CLUSTER_KEYS[*]}"; return; }
+        choices=${CLUSTER_CHOICES[${word%%=*}]}
         [[ " $choices " == *" ${word#*=} "* ]] || { echo "no cluster has $word; the values are: $(xargs -n 1 <<<"$choices" | uniq | xargs)"; return; }
     done
 }
-find_bad_step() { # name, arguments; `arguments_of` and `faults` have the tables
-    if [[ " $faults " == *" $1 "* && ! -v arguments_of[$1] ]]; then
+find_bad_step() { # name, arguments; `arguments_of` and `fault_names` have the tables
+    if [[ " $fault_names " == *" $1 "* && ! -v arguments_of[$1] ]]; then
         echo "there is no step \"$1\"; write \"fault $1\""
     elif [[ ! -v arguments_of[$1] ]]; then
         echo "there is no step \"$1\" (--list shows them)"
     elif [ "$1" = fault ]; then
-        [[ -n $2 && " $faults " == *" $2 "* ]] || echo "there is no fault \"$2\" (--list shows them)"
+        [[ -n $2 && " $fault_names " == *" $2 "* ]] || echo "there is no fault \"$2\" (--list shows them)"
     elif [ "$1" = wait ]; then
         [[ $2 =~ ^[0-9]+$ ]] || echo 'step "wait" takes a number of seconds'
     else
@@ -89,11 +89,11 @@ find_bad_step() { # name, arguments; `arguments_of` and `faults` have the tables
 }
 
 check_plan() { # file: says what is wrong with it
-    local name words number=0 last='' wrong='' faults
+    local name words number=0 last='' wrong='' fault_names
     local -A arguments_of=()
     [ -r "$1" ] || { echo "life.sh: cannot read $1" >&2; return 1; }
     while IFS='|' read -r name _ words _; do arguments_of[$name]=$words; done < <(rows_of "$LIFE/steps.txt")
-    faults=$(rows_of "$LIFE/../faults.txt" | cut -d'|' -f1 | xargs)
+    fault_names=$(rows_of "$LIFE/../faults.txt" | cut -d'|' -f1 | xargs)
     while [ -z "$wrong" ] && { read -r name words || [ -n "$name" ]; }; do
         number=$((number + 1))
         case $name in '' | \#*) continue ;; esac
