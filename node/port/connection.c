@@ -153,6 +153,7 @@ bool connection_dial(struct port *p, struct connection *c, struct server *s)
     s->connections++;
     c->phase = PHASE_DIALING;
     c->dialed_at = p->now;
+    c->address = s->address;
     return true;
 }
 

@@ -10,6 +10,7 @@ enum {
     RECONNECT_MS = 1000,  /* a client that takes longer to come back was not waiting for the primary */
     ELSEWHERE_MS = 400,   /* clients that are not back by then may be using another host's port */
     STUCK_MS = 500,       /* a connection that has waited this long shows that the primary is out of reach */
+    DEPARTED_MS = 5000,   /* clients that leave a ready primary alone for this long have gone elsewhere */
     LOGIN_MS = 2000,      /* a server that refuses a connection does so within this time */
     RETRY_MS = 30000      /* such a connection within this time of the last one belongs to the same outage */
 };
@@ -46,11 +47,26 @@ static void report_until(struct port *p, port_time end)
     p->outage.reported = true;
 }
 
+/* Without this, the failed attempts of clients that never came back would count for the next change of primary. */
+static void forget_departed(struct port *p)
+{
+    struct outage *o = &p->outage;
+    if (o->dialed_at == 0)
+        return;
+    if (p->primary == NULL || p->promoting || p->doubted)
+        o->wanted_at = p->now;
+    else if (p->now - o->wanted_at < DEPARTED_MS)
+        port_schedule(p, o->wanted_at + DEPARTED_MS);
+    else
+        o->dialed_at = 0;
+}
+
 /* Behind a load balancer, the clients may reconnect through a port that saw only the end of the outage.  This port must
  * then report the beginning while the relay still collects reports (RELAY_OUTAGE_MS). */
 void outage_run_timers(struct port *p)
 {
     const struct outage *o = &p->outage;
+    forget_departed(p);
     if (!o->measuring || p->primary == NULL || p->promoting || o->dialed_at != 0)
         return;
     if (p->now - o->ready_at < ELSEWHERE_MS)
@@ -65,6 +81,7 @@ void outage_note_waiting(struct port *p, const struct connection *c)
     struct outage *o = &p->outage;
     if (c->for_replicas)
         return;
+    o->wanted_at = p->now;
     if (o->dialed_at == 0)
         o->dialed_at = c->since;
     if (o->measuring && p->now - c->since >= STUCK_MS && c->since - o->ready_at <= RETRY_MS)

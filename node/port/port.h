@@ -87,6 +87,7 @@ struct connection {
     uint8_t *packet;
     port_time since; /* the start of its wait for a server; once open, of its last transaction */
     port_time dialed_at;
+    unsigned address;                 /* which of the server's addresses was dialed */
     port_time active_at, answered_at; /* of the last bytes in either direction, and from the server */
     port_time paused_until;           /* during a drain, the next request stays unread until then */
     struct in6_addr origin;           /* the address of a remote client; zero for all others */
@@ -102,6 +103,7 @@ struct listener {
 /* What applications have been waiting for since the primary last sent anything. */
 struct outage {
     port_time asked_at, dialed_at; /* the first request, and the first attempt to connect */
+    port_time wanted_at;           /* when a client last waited, or there was no primary to connect to */
     port_time began_at, ready_at;  /* of the change of primary that is being measured */
     bool measuring, reported;
 };
@@ -217,7 +219,7 @@ port_time route_count_wait(const struct port *p, const struct connection *c);
 void route_forget(struct port *p);
 /* The server for a new connection; NULL: it has to wait. */
 struct server *route_choose(struct port *p, const struct connection *c);
-void route_note_failure(struct port *p, struct server *s, int error);
+void route_note_failure(struct port *p, struct server *s, unsigned address, int error);
 void route_run_timers(struct port *p);
 
 /* standby.c */

@@ -113,6 +113,8 @@ void route_apply(struct port *p, const struct port_route *route)
     if (primary && !p->promoting && (changed || !was_ready)) {
         outage_note_ready(p);
         p->delay_until = p->primary ? p->now + route->delay_ms : 0;
+        if (primary->error != 0) /* failures from before it was ready say nothing about its addresses */
+            primary->address = 0;
         primary->error = 0;
     }
     p->primary = primary;
@@ -167,9 +169,11 @@ struct server *route_choose(struct port *p, const struct connection *c)
     return s;
 }
 
-void route_note_failure(struct port *p, struct server *s, int error)
+/* The next address may be a stale name that swallows packets, so an address is left only for a failure of its own, and
+ * not if PostgreSQL has answered there. */
+void route_note_failure(struct port *p, struct server *s, unsigned address, int error)
 {
-    if (s->error == 0 || p->now >= s->retry_at - RETRY_MS)
+    if (address == s->address && error != SERVER_NOT_ACCEPTING)
         s->address++;
     s->error = error;
     bool unreachable = error == ETIMEDOUT || error == EHOSTUNREACH;

@@ -57,7 +57,7 @@ static void refuse_client(struct port *p, struct connection *c, enum refusal why
 static void fail_attempt(struct port *p, struct connection *c, int error)
 {
     c->rejections = 0;
-    route_note_failure(p, c->server, error);
+    route_note_failure(p, c->server, c->address, error);
     connection_detach(c);
     port_schedule(p, p->now + (c->for_replicas ? 0 : TICK_MS));
 }
@@ -126,7 +126,7 @@ static void dial_server(struct port *p, struct connection *c)
 {
     struct server *s = route_choose(p, c);
     if (s && !connection_dial(p, c, s))
-        route_note_failure(p, s, errno);
+        route_note_failure(p, s, s->address, errno);
     port_schedule(p, p->now + TICK_MS);
 }
 

@@ -125,6 +125,79 @@ START_TEST(outage_lasts_while_the_new_primary_is_out_of_reach)
     ck_assert_uint_eq(port.report.outage_ms, 700 + WAIT_MS + (_i == 0 ? 500 : 0));
 }
 
+START_TEST(clients_that_have_left_do_not_lengthen_the_next_outage)
+{
+    start_with_db1();
+    put_bytes(open_session(false, DB1).client, BYTES("query"));
+    close(servers[DB2]);
+    advance_clock(700);
+    send_route(make_route(6, DB2));
+    int refused = connect_client(false, BYTES(STARTUP));
+    advance_clock(WAIT_MS);
+    expect_error(refused, "C57P03", "db2");
+    advance_clock(5000);
+    advance_clock(400);
+    ck_assert_uint_eq(port.report.outage_term, 6);
+    ck_assert_uint_eq(port.report.outage_ms, 700 + WAIT_MS);
+    int client = connect_client(false, BYTES(STARTUP));
+    advance_clock(300);
+    send_route(make_route(7, DB1));
+    put_bytes(accept_packet(DB1, BYTES(STARTUP)), BYTES(IDLE));
+    expect_bytes(client, BYTES(IDLE));
+    ck_assert_uint_eq(port.report.outage_term, 7);
+    ck_assert_uint_eq(port.report.outage_ms, 300);
+}
+
+/* DB3 stands for a stale name of DB2. */
+static struct port_route make_route_with_name(uint64_t term)
+{
+    struct port_route r = make_route(term, DB2);
+    r.servers[0].addresses[r.servers[0].n_addresses++] = server_at[DB3];
+    return r;
+}
+
+START_TEST(address_at_which_postgresql_answers_is_kept)
+{
+    start_with_db1();
+    send_route(make_route_with_name(6));
+    connect_client(false, BYTES(STARTUP));
+    put_bytes(accept_packet(DB2, BYTES(STARTUP)), BYTES("E\0\0\0\x14SFATAL\0C57P03\0\0"));
+    advance_clock(100);
+    accept_packet(DB2, BYTES(STARTUP));
+    ck_assert(stays_silent(servers[DB3]));
+}
+
+START_TEST(late_failure_does_not_lead_back_to_its_address)
+{
+    start_with_db1();
+    send_route(make_route_with_name(6));
+    connect_client(false, BYTES(STARTUP));
+    int first = accept_packet(DB2, BYTES(STARTUP));
+    connect_client(false, BYTES(STARTUP));
+    int second = accept_packet(DB2, BYTES(STARTUP));
+    close(first);
+    close(second);
+    advance_clock(100);
+    accept_packet(DB3, BYTES(STARTUP));
+    ck_assert(stays_silent(servers[DB2]));
+}
+
+START_TEST(new_primary_is_tried_at_its_announced_address_first)
+{
+    start_with_db1();
+    send_route(make_route_with_name(6));
+    connect_client(false, BYTES(STARTUP));
+    close(accept_packet(DB2, BYTES(STARTUP)));
+    run_turns();
+    struct port_route r = make_route(7, DB1);
+    r.promoting = true;
+    send_route(r);
+    send_route(make_route_with_name(8));
+    advance_clock(100);
+    accept_packet(DB2, BYTES(STARTUP));
+    ck_assert(stays_silent(servers[DB3]));
+}
+
 START_TEST(waiting_client_gets_57p03_with_the_reason)
 {
     start_with_db1();
@@ -453,6 +526,10 @@ int main(void)
     tcase_add_test(t, idle_host_reports_no_outage);
     tcase_add_test(t, closed_session_is_not_the_start_of_an_outage);
     tcase_add_loop_test(t, outage_lasts_while_the_new_primary_is_out_of_reach, 0, 2);
+    tcase_add_test(t, clients_that_have_left_do_not_lengthen_the_next_outage);
+    tcase_add_test(t, address_at_which_postgresql_answers_is_kept);
+    tcase_add_test(t, late_failure_does_not_lead_back_to_its_address);
+    tcase_add_test(t, new_primary_is_tried_at_its_announced_address_first);
     tcase_add_test(t, waiting_client_gets_57p03_with_the_reason);
     tcase_add_loop_test(t, client_waits_through_an_upgrade, 0, 3);
     tcase_add_test(t, server_that_is_starting_up_is_tried_again);
