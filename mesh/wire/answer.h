@@ -100,6 +100,9 @@
     X(NO_EXECUTOR, "no_executor", \
       "no member can execute this command now", \
       "no member can execute this command now") \
+    X(FAILOVER_OFF, "failover_off", \
+      "automatic failover is off", \
+      "automatic failover is off") \
     X(NO_PERMISSION, "no_permission", \
       "no permission:", \
       "permission denied:") \

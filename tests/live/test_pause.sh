@@ -9,6 +9,12 @@ was=$(primary)
 must 'pause is accepted' pgmesh_as app pause --reason 'works on the network'
 shown() { status "$1" | jq -e '.paused and (.paused_why | test("works on the network"))' >/dev/null; }
 for name in db1 db2 db3 wit1 wit2 app; do expect "$name shows the pause and its reason" await 5 shown "$name"; done
+a_standby() { printf '%s\n' db1 db2 db3 | grep -vx -m 1 "$was"; }
+is_refused() { # words of the hint
+    local said
+    ! said=$(pgmesh_as app switchover --to "$(a_standby)" 2>&1) && grep -qF "$1" <<<"$said" && primary_is "$was"
+}
+expect 'a switchover is refused, since nobody would take over' is_refused 'pgmesh resume'
 crash "$was"
 expect 'nobody takes over while paused' never 4 primary_is_not "$was"
 # The one whose WAL ends last: the other one may lack what this one has confirmed.
@@ -30,4 +36,29 @@ crash "$(primary)"
 must 'after resume a failover happens by itself' await 20 primary_is_not "$to"
 start "$to"
 must 'and the lost one comes back' await 60 whole 2
+
+# The member outlives its PostgreSQL and gives up the term, so it answers but cannot end the pause.
+was=$(primary)
+must 'failover is paused again' pgmesh_as app pause
+chmod 0 "$work/$was/data/global/pg_control"
+kill_postmaster "$was"
+must 'the primary gives up its term' await 60 grep -q "+released  $was gave up" "$work/log/app.log"
+must 'resume starts the failover' await 10 pgmesh_as app resume
+must 'a standby takes over' await 20 primary_is_not "$was"
+chmod 600 "$work/$was/data/global/pg_control"
+must 'the cluster is whole again' await 90 whole 2
+
+was=$(primary)
+for name in db1 db2 db3; do
+    echo 'observe_only = on' >>"$work/mesh/$name/node.conf"
+    must "$name only observes" await 30 logged reload.txt "$LIVE_BIN/pgmesh-guard" --reload "$(guard_of "$name")"
+done
+all_observe() { [ "$(field "$was" '[.members[] | select(.observe_only)] | length')" = 3 ]; }
+must 'the primary knows that' await 10 all_observe
+expect 'observe_only bars a switchover too' is_refused 'observe_only = off'
+term=$(field app .term) postmaster=$(postmaster_of "$was")
+kill_postmaster "$was"
+is_restarted() { [ "$(postmaster_of "$was")" != "$postmaster" ] && whole 2; }
+expect 'a crashed PostgreSQL is then restarted in place' await 60 is_restarted
+expect 'in the same term' [ "$(field app .term)" = "$term" ]
 prove

@@ -121,7 +121,7 @@ static const char *propose_target(struct order *o, bool yes, int *code)
     if (e.who == NULL) {
         *code = output_fail(&o->x->out, *o->view.primary == '\0' ? EXIT_NO_PRIMARY : EXIT_REFUSED,
                             "there is no standby to switch over to", e.blocked[0] ? text("%s.", e.blocked) : NULL,
-                            "Run \"pgmesh ready\" for details.");
+                            o->view.paused ? "Run \"pgmesh resume\" first." : "Run \"pgmesh ready\" for details.");
         return NULL;
     }
     snprintf(to, sizeof to, "%s", e.who->name);

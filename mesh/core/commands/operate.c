@@ -298,22 +298,35 @@ static bool hears_us(const struct core *c, member_id to)
     return i >= 0 && heard_seq(&c->peers[i].beat, c->self, c->nonce) != 0;
 }
 
-static member_id executor(const struct core *c, const struct command *m)
+/* The database server that starts an ordered election.  One that cannot is the last choice, and can at least say why. */
+static member_id choose_elector(const struct core *c)
 {
-    if ((m->kind == COMMAND_FAILOVER || m->kind == COMMAND_REINIT || m->kind == COMMAND_START) &&
-        m->target != MEMBER_NONE)
-        return m->target;
-    bool primary = is_primary(c) ? lease_held(c) : reaches(c, decided(c)->primary);
-    if (primary && m->kind != COMMAND_FAILOVER)
-        return decided(c)->primary;
-    if (m->kind != COMMAND_FAILOVER && m->kind != COMMAND_RESUME)
-        return MEMBER_NONE;
-    if (c->role == ROLE_DATABASE && c->sample.phase == PG_RECOVERY)
+    bool is_standby = c->role == ROLE_DATABASE && c->sample.phase == PG_RECOVERY;
+    if (is_standby && database_is_willing(c, c->self_index))
         return c->self;
     for (int k = 0; k < c->n_members; k++)
         if (k != c->self_index && database_eligible(c, k))
             return c->members[k].id;
-    return MEMBER_NONE;
+    return is_standby ? c->self : MEMBER_NONE;
+}
+
+static member_id executor(const struct core *c, const struct command *m)
+{
+    const struct record *r = decided(c);
+    if ((m->kind == COMMAND_FAILOVER || m->kind == COMMAND_REINIT || m->kind == COMMAND_START) &&
+        m->target != MEMBER_NONE)
+        return m->target;
+    if (m->kind == COMMAND_FAILOVER)
+        return choose_elector(c);
+    bool is_heard = is_primary(c) || reaches(c, r->primary);
+    /* The member of a primary that has given up its term still answers, but only an election can end the pause. */
+    if (m->kind == COMMAND_RESUME && r->paused && verdict_promises(c->judged.verdict, r->durability)) {
+        member_id elector = choose_elector(c);
+        return elector == MEMBER_NONE && is_heard ? r->primary : elector;
+    }
+    if (is_primary(c) ? lease_held(c) : is_heard)
+        return r->primary;
+    return m->kind == COMMAND_RESUME ? choose_elector(c) : MEMBER_NONE;
 }
 
 static void reinit(struct core *c, const struct command *m, member_id from)
@@ -375,7 +388,7 @@ static void execute(struct core *c, const struct command *m, member_id from)
     case COMMAND_PAUSE: pause_begin(c, m, from); break;
     case COMMAND_READMIT: readmit_begin(c, m, from); break;
     case COMMAND_RESUME:
-        if (is_primary(c))
+        if (lease_held(c))
             pause_begin(c, m, from);
         else
             failover(c, m, from);

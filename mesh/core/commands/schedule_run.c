@@ -4,6 +4,7 @@
 #include "mesh/core/state/members.h"
 #include "mesh/core/state/operation.h"
 #include "mesh/core/consensus/proposer.h"
+#include "mesh/core/consensus/takeover.h"
 #include "mesh/core/commands/successor.h"
 #include "mesh/core/commands/switchover.h"
 #include "mesh/core/commands/schedule.h"
@@ -246,7 +247,7 @@ static void restart_primary(struct core *c, const struct work *k)
     /* restart_here means that a limit such as max_connections was lowered.  A standby must keep such a limit at least
      * as high as its primary, so a switchover would not apply the lower value, and the primary must restart in
      * place. */
-    bool moves = k->target == MEMBER_NONE && decided(c)->n_databases > 1 && !decided(c)->paused &&
+    bool moves = k->target == MEMBER_NONE && decided(c)->n_databases > 1 && !takeover_needs_order(c) &&
                  !c->sample.restart_here;
     member_id to = moves ? successor_choose(c) : MEMBER_NONE;
     bool waits = moves && to == MEMBER_NONE &&

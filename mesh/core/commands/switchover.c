@@ -44,6 +44,11 @@ static enum answer_code unfit(const struct core *c, member_id target, char *deta
         snprintf(detail, size, "%s", barred);
         return ANSWER_TARGET_UNFIT;
     }
+    if (takeover_needs_order(c)) {
+        snprintf(detail, size, "A switchover ends with an election, which no server starts while %s.",
+                 decided(c)->paused ? "failover is paused" : "observe_only is on");
+        return ANSWER_FAILOVER_OFF;
+    }
     if (g->lsn + FAR_BYTES < c->sample.lsn) {
         snprintf(detail, size, "The target is %llu MB of WAL behind, and the limit is %d MB.",
                  (unsigned long long)((c->sample.lsn - g->lsn) >> 20), FAR_BYTES >> 20);
@@ -90,6 +95,12 @@ void switchover_begin(struct core *c, const struct command *m, member_id from)
     char detail[TEXT_SIZE * 2];
     const char *moment;
     enum answer_code why = unfit(c, m->target, detail, sizeof detail);
+    if (why == ANSWER_FAILOVER_OFF) {
+        operation_refuse(c, from, m, why, detail,
+                         decided(c)->paused ? "Run \"pgmesh resume\" first, and pause again after the switchover."
+                                            : "Set observe_only = off on the target, and reload it.");
+        return;
+    }
     if (why) {
         operation_refuse(c, from, m, why, detail,
                          "Try again when \"pgmesh status\" shows the target as streaming, or choose "
@@ -241,7 +252,7 @@ static void handover(struct core *c)
 {
     int i = member_index(c, c->operation.command.target);
     if (!peer_fresh(c, i, span_ms(c->set.lease_ms)) || c->peers[i].beat.pg.lsn < c->operation.stop_lsn ||
-        takeover_waits(c, c->operation.command.target))
+        takeover_waits(c, c->operation.command.target) || takeover_needs_order(c))
         return;
     char reason[TEXT_SIZE];
     snprintf(reason, sizeof reason, RELEASE_PLANNED "%s",

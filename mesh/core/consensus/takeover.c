@@ -167,8 +167,22 @@ bool takeover_possible(const struct core *c)
     return others_suffice(c, UINT32_MAX);
 }
 
+bool takeover_needs_order(const struct core *c)
+{
+    bool starts = !c->set.observe_only && database_is_willing(c, c->self_index);
+    for (int i = 0; i < c->n_members && !starts; i++) {
+        const struct heartbeat *h = &c->peers[i].beat;
+        /* Version 0.2 reports neither setting, and usually has the same as we do. */
+        bool observes = h->max_loss != 0 ? h->observe_only : c->set.observe_only;
+        starts = i != c->self_index && database_eligible(c, i) && !observes;
+    }
+    return decided(c)->paused || !starts;
+}
+
 bool takeover_expected(const struct core *c)
 {
+    if (takeover_needs_order(c))
+        return false;
     if (c->drift.withdraw && decided(c)->durability != DURABILITY_ASYNC)
         return false; /* The standbys may lack acknowledged commits. */
     for (int i = 0; i < c->n_members; i++) {
@@ -250,7 +264,9 @@ void takeover_consider(struct core *c)
     tell_rest(c);
     if (!could_start(c) || !instant_due_any(c->now, c->tilt) || !instant_due_any(c->now, c->proposer.backoff))
         return;
-    if ((r->paused || c->set.observe_only) && !c->failover.armed) {
+    /* "pgmesh recover" and "pgmesh start" are orders too. */
+    bool observes = c->set.observe_only && !reform_in_force(c) && !start_repeatable(c);
+    if ((r->paused || observes) && !c->failover.armed) {
         if (first)
             event_emit(c, EV_WOULD_TAKE_OVER, .term = r->term,
                        .reason = r->paused ? "automatic failover is paused" : "observe_only is set on this member");

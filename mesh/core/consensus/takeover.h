@@ -9,6 +9,8 @@ void takeover_consider(struct core *c);
 /* Tells whether a failover could succeed without this server.  Enough other servers must be alive and able to sign
  * their final WAL positions to prove that no commit is lost. */
 bool takeover_possible(const struct core *c);
+/* Tells whether no server would start an election if we gave up our term, because of a pause or of observe_only. */
+bool takeover_needs_order(const struct core *c);
 /* Tells whether another server would take over automatically if we gave up our term now. */
 bool takeover_expected(const struct core *c);
 /* Returns ANSWER_NONE if `target` could take over as soon as we give up our term.  Otherwise returns why the target, or

@@ -82,8 +82,7 @@ static void lease_length(struct core *c)
  * quick. */
 static bool rather_another(const struct core *c)
 {
-    return c->set.on_crash != ON_CRASH_RESTART && !decided(c)->paused && !c->hold.ever_ready &&
-           c->hold.restarted && takeover_expected(c);
+    return c->set.on_crash != ON_CRASH_RESTART && !c->hold.ever_ready && c->hold.restarted && takeover_expected(c);
 }
 
 static uint32_t patience_ms(const struct core *c)
@@ -140,7 +139,7 @@ static void crash_decide(struct core *c)
     bool all = decided(c)->durability == DURABILITY_ASYNC && c->set.max_loss_kb == 0;
     bool over = c->set.on_crash == ON_CRASH_FAILOVER ||
                 (c->set.on_crash == ON_CRASH_AUTO && !all && takeover_expected(c));
-    if (decided(c)->paused)
+    if (takeover_needs_order(c))
         over = false;
     if (over && c->set.on_crash == ON_CRASH_AUTO && crash_follows_client(c)) {
         over = false;
@@ -184,7 +183,7 @@ static bool halted(const struct core *c)
     const struct pg_sample *s = &c->sample;
     if (s->phase != PG_PRIMARY || (s->frozen && !MUTANT(FROZEN_IS_HALTED)))
         return false;
-    return (s->halted || (!s->answering && MUTANT(BUSY_IS_HALTED))) && !decided(c)->paused && takeover_expected(c);
+    return (s->halted || (!s->answering && MUTANT(BUSY_IS_HALTED))) && takeover_expected(c);
 }
 
 static void health(struct core *c)
@@ -219,7 +218,7 @@ static void health(struct core *c)
         fail(c, "the data directory belongs to another cluster");
     else if (halted(c))
         fail(c, "all PostgreSQL processes were suspended by a signal");
-    else if (silent_ms(c) > patience_ms(c))
+    else if (silent_ms(c) > patience_ms(c) && !takeover_needs_order(c))
         fail(c, "PostgreSQL does not answer");
     if (h->failing && (s->phase == PG_DOWN || s->phase == PG_ABSENT || s->phase == PG_BROKEN) &&
         s->confirmed_dead) {

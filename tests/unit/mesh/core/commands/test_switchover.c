@@ -80,6 +80,19 @@ static void far_behind(struct rig *r)
     r->pg.lsn += 64 << 20;
 }
 
+static void observe_everywhere(struct rig *r)
+{
+    r->core->set.observe_only = true;
+    for (member_id id = DB2; id <= DB3; id++)
+        r->beat[id].observe_only = r->beat[id].max_loss = 1;
+}
+static void only_a_retired_primary_acts(struct rig *r)
+{
+    observe_everywhere(r);
+    r->core->set.observe_only = false;
+    r->core->set.priority = 0;
+}
+
 static const struct barred_row {
     const char *name;
     void (*event)(struct rig *);
@@ -96,6 +109,10 @@ static const struct barred_row {
      "On the target, WAL is applied with a delay (recovery_min_apply_delay)."},
     {"its disk is full", disk_full, "On the target, the WAL disk is almost full."},
     {"it lacks WAL", far_behind, "The target is 64 MB of WAL behind, and the limit is 16 MB."},
+    {"all only observe", observe_everywhere,
+     "A switchover ends with an election, which no server starts while observe_only is on."},
+    {"the primary could not start the election either", only_a_retired_primary_acts,
+     "A switchover ends with an election, which no server starts while observe_only is on."},
 };
 
 START_TEST(what_bars_the_target_is_said)
@@ -113,6 +130,18 @@ START_TEST(what_bars_the_target_is_said)
 END_TEST
 
 /* ---- step by step ----------------------------------------------------------------------------------------------------------- */
+
+START_TEST(the_term_is_kept_if_nobody_would_start_the_election)
+{
+    struct rig *r = switching();
+    observe_everywhere(r);
+    rig_run(r, 100);
+    stopped(r, true, RIG_LSN);
+    r->beat[DB2].pg.lsn = RIG_LSN;
+    rig_run(r, 1000);
+    ck_assert(rig_count(r, FRAME_RELEASE) == 0 && lease_held(r->core));
+}
+END_TEST
 
 START_TEST(step_by_step)
 {
@@ -551,6 +580,7 @@ int main(void)
     TCase *tcase = suite_case(suite, "steps");
     tcase_add_loop_test(tcase, what_bars_the_target_is_said, 0, ROWS(barred_rows));
     tcase_add_test(tcase, step_by_step);
+    tcase_add_test(tcase, the_term_is_kept_if_nobody_would_start_the_election);
     tcase_add_test(tcase, a_lost_ballot_is_cast_again);
     tcase_add_test(tcase, a_checkpoint_that_takes_too_long_changes_nothing);
     tcase_add_test(tcase, a_target_that_dies_during_the_checkpoint_is_not_waited_for);

@@ -208,6 +208,29 @@ static void halted_alone(struct rig *r)
 {
     r->alive &= ~6u, rig_run(r, 1000), halted_by_somebody(r);
 }
+static void observe_everywhere(struct rig *r)
+{
+    r->core->set.observe_only = true;
+    for (member_id id = DB2; id <= DB3; id++)
+        r->beat[id].observe_only = r->beat[id].max_loss = 1;
+    rig_run(r, 100);
+}
+static void crash_observed(struct rig *r)
+{
+    observe_everywhere(r), crash(r);
+}
+static void crash_observed_here(struct rig *r)
+{
+    observe_everywhere(r), r->beat[DB2].observe_only = 0, rig_run(r, 100), crash(r);
+}
+static void crash_observed_beside_0_2(struct rig *r)
+{
+    r->core->set.observe_only = true, crash(r);
+}
+static void hangs_observed(struct rig *r)
+{
+    observe_everywhere(r), hangs(r);
+}
 static void hangs_then_dead(struct rig *r)
 {
     hangs(r), dead(r);
@@ -246,6 +269,11 @@ static const struct outcome_row {
     {"a crash, and restarts are wanted", NULL, crash_restart, STARTS_AGAIN},
     {"a crash, and failovers are wanted", NULL, crash_alone_failover, GIVES_UP},
     {"a crash while paused: started again", paused, crash, STARTS_AGAIN},
+    {"a crash, and all only observe: started again", NULL, crash_observed, STARTS_AGAIN},
+    {"a crash, and one standby does more than observe: released", NULL, crash_observed_here, GIVES_UP},
+    {"a crash, and the standbys do not say whether they only observe", NULL, crash_observed_beside_0_2, STARTS_AGAIN},
+    {"no answer while paused: nobody would replace it", paused, hangs, GOES_ON},
+    {"no answer, and all only observe", NULL, hangs_observed, GOES_ON},
     {"it is down, but processes may be left: nothing is sworn", NULL, crash_not_reaped, GOES_ON},
     {"no answer for less than the timeout", NULL, hangs_shortly, GOES_ON},
     {"no answer: stopped first", NULL, hangs, STOPS_FIRST},
