@@ -26,6 +26,16 @@ says() { grep -qF -- "$2" "$work/log/recover-$1.txt"; } # log, words
 expect 'with a majority there it is refused' not recover majority --confirm live --fenced ''
 expect '... with the reason' says majority 'a majority of the voters is reachable'
 
+# A recovery is an order, so it must also lead to a primary where the servers otherwise only observe.
+set_observe_only() { # on or off
+    local name
+    for name in "${left[@]}"; do
+        sed -i '/^observe_only = /d' "$work/mesh/$name/node.conf"
+        echo "observe_only = $1" >>"$work/mesh/$name/node.conf"
+        await 30 logged reload.txt "$LIVE_BIN/pgmesh-guard" --reload "$(guard_of "$name")" || return 1
+    done
+}
+must 'the standbys only observe' set_observe_only on
 crash "${lost[@]}"
 must 'nobody serves' await 20 not writes_flow 2000
 must 'it is seen that a majority is silent' await 20 eval 'recover dry --dry-run && says dry "These members must be down: $dead"'
@@ -42,11 +52,13 @@ new=$(primary)
 expect 'in a term far above' eval '[ "$(term)" = 1000001 ]'
 expect 'writes flow' await 20 writes_flow
 expect 'a second time it is refused' not recover again --confirm live --fenced "$dead"
-in_history() { pgmesh_as "$asked" history | grep -q re-formed; }
-expect 'the history tells it' in_history
+pgmesh_as "$asked" history >"$work/log/history.txt" 2>&1
+expect 'the history tells it' grep -q re-formed "$work/log/history.txt"
+expect 'and misses none of the terms that were skipped' not grep -q 'no entries' "$work/log/history.txt"
 explained() { pgmesh_as "$asked" why 1000000 >"$work/log/why.txt" 2>&1; }
 expect 'so does "why", and the root'"'"'s word holds' explained
 
+must 'they fail over by themselves again' set_observe_only off
 start "${lost[@]}"
 must 'the old primary follows' await 60 is_standby "$old"
 expect 'the primary is the same' primary_is "$new"

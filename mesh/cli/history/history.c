@@ -6,6 +6,7 @@
 #include "mesh/cli/history/audit.h"
 #include "mesh/io/client/status_summary.h"
 #include "mesh/io/system/json_fields.h"
+#include "policy/reform.h"
 
 enum { HISTORY_ORDERS, HISTORY_SINCE, HISTORY_VERIFY, HISTORY_CLUSTER_FILE, HISTORY_ROSTER };
 const struct option_row options_history[] = {
@@ -52,6 +53,9 @@ static unsigned long long term_of(const json_t *one)
 static void notice_missing(struct inspect *x, const char *self, unsigned long long first,
                            unsigned long long last)
 {
+    /* "pgmesh recover" skips terms, which then never existed. */
+    unsigned long long recovered = (last + 1) / REFORM_JUMP * REFORM_JUMP;
+    first = recovered > first ? recovered : first;
     if (first <= last)
         output_notice(&x->out,
                       text("the journal of %s has no entries for %s %llu%s", self,
