@@ -140,7 +140,9 @@ lose_node() { # how, how it returns, parts of the control plane that are down...
 }
 test_node_dead() { lose_node crash boot; }
 test_node_dead_no_api() { lose_node crash boot apiserver dns; }
-# The standby's Service still has the address of its previous pod when the primary's node dies.
+# The standby's Service still has the address of its previous pod when the primary's node dies. The proxy pods' first
+# questions about the new address are lost.
+lose_questions() { kube in "$2" -- iptables -t mangle "$1" FORWARD -o pods -p udp --dport 7400 -j DROP; } # -I or -D, node
 test_node_dead_lagging() {
     local standby
     must 'the cluster is healthy at first' await 120 healthy
@@ -148,6 +150,7 @@ test_node_dead_lagging() {
     kubectl get pod "$(pod_of "$standby")" -o json | jq 'del(.status, .metadata.uid, .metadata.resourceVersion)' >"$admin/pod.json"
     begin_writing
     stop_parts controllers
+    must 'datagrams to the standby are lost' lose_questions -I "$(node_of "$standby")"
     must "the standby's pod gets a new address" quietly eval 'kubectl delete -f pod.json && kubectl create -f pod.json'
     must 'pgmesh is ready for a failover' await 120 eval 'is_streaming "$standby" && pgmesh ready >/dev/null 2>&1'
     # A member that has just started does not vote for 3 s. "pgmesh ready" only adds that to its estimate, but the pod waits for it.
@@ -155,6 +158,7 @@ test_node_dead_lagging() {
     must "the standby's pod is ready" quietly kubectl wait "pod/$(pod_of "$standby")" --for condition=Ready --timeout 60s
     expect 'the Service is out of date' [ "$(pod_field "$standby" .status.podIP)" != \
         "$(kubectl get endpointslices -l "kubernetes.io/service-name=$cluster-$standby" -o 'jsonpath={..addresses[0]}')" ]
+    must 'they arrive again' lose_questions -D "$(node_of "$standby")"
     since=$(clock)
     kube crash "$node"
     expect_failover

@@ -36,12 +36,12 @@ static struct hosts_service service_of(const struct core *c)
 }
 
 /* A member that is not heard may have moved since, so its statement is left out. */
-static void add_address(const struct core *c, int i, char out[static HOSTS_ADDRESSES_SIZE])
+static void add_address(const struct core *c, int i, enum role role, char out[static HOSTS_ADDRESSES_SIZE])
 {
     bool self = i == c->self_index;
     const char *stated = self ? c->addresses : c->peers[i].beat.addresses;
     size_t used = strlen(out), length = strlen(stated);
-    if (length == 0 || used + 1 + length >= HOSTS_ADDRESSES_SIZE || c->members[i].role != ROLE_DATABASE ||
+    if (length == 0 || used + 1 + length >= HOSTS_ADDRESSES_SIZE || c->members[i].role != role ||
         !(self || peer_fresh(c, i, span_ms(4 * (int64_t)c->set.lease_ms))))
         return;
     if (used > 0)
@@ -49,17 +49,19 @@ static void add_address(const struct core *c, int i, char out[static HOSTS_ADDRE
     memcpy(out + used, stated, length + 1);
 }
 
-/* Not all may fit, so our own and the primary's come first. */
+/* Not all may fit, so our own and the primary's come first, and the witnesses' last. */
 static void list_addresses(const struct core *c, char out[static HOSTS_ADDRESSES_SIZE])
 {
     int primary = member_index(c, decided(c)->primary);
     out[0] = '\0';
-    add_address(c, c->self_index, out);
+    add_address(c, c->self_index, ROLE_DATABASE, out);
     if (primary >= 0 && primary != c->self_index)
-        add_address(c, primary, out);
+        add_address(c, primary, ROLE_DATABASE, out);
     for (int i = 0; i < c->n_members; i++)
         if (i != c->self_index && i != primary)
-            add_address(c, i, out);
+            add_address(c, i, ROLE_DATABASE, out);
+    for (int i = 0; i < c->n_members; i++)
+        add_address(c, i, ROLE_WITNESS, out);
 }
 
 /* Of all that an answer tells; never 0. */

@@ -198,6 +198,10 @@ bool followed_news(struct followed *f, int slot, const struct hosts_news *news, 
     uint64_t term = f->follow.record.term;
     const struct follow_outcome out = follow_news(&f->follow, slot, news);
     *behind = out.behind;
+    if (f->follow.record.term > term) {
+        members_need_address(f->members, f->follow.record.primary);
+        f->wake = now;
+    }
     if (out.routed) {
         routes_set(f->routes, &f->follow.route, now);
         f->wake = now;

@@ -3,6 +3,7 @@
 
 #include "mesh/io/cluster/address_book.h"
 #include "mesh/io/join/host_query.h"
+#include "mesh/io/system/log.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -13,7 +14,9 @@ enum {
     NEEDED_MS = 250, /* between two questions to anybody, while they are the source of news */
     SELDOM_MS = 30000,
     RETRY_MS = 1000, /* for a member that has not answered; doubled up to SELDOM_MS */
-    SILENT_MS = 3000
+    SILENT_MS = 3000,
+    URGENT_QUESTIONS =
+        40 /* one every NEEDED_MS, to a server whose new address the local port is waiting for */
 };
 
 struct asked_member {
@@ -28,6 +31,8 @@ struct asked_member {
     unsigned turn;        /* selects the address to try */
     bool again;
     char rumor[ADDRESS_IP_SIZE]; /* where others say that it is */
+    bool has_moved;              /* it has not answered since they began to say so */
+    unsigned urgent;             /* how many more questions do not wait for RETRY_MS */
 };
 
 struct members {
@@ -145,6 +150,8 @@ static void send_question(struct members *m, struct asked_member *a, const struc
     a->turn += a->misses > 0;
     if (a->misses++ == 0)
         a->silent_since = now;
+    if (a->urgent > 0 && --a->urgent == 0)
+        a->misses = 1; /* A distant member has had too little time to answer. */
     a->again = false;
     a->asked = now;
     a->number = keys_random_u64();
@@ -161,7 +168,9 @@ static void send_question(struct members *m, struct asked_member *a, const struc
 
 static bool is_due(const struct asked_member *a, instant now)
 {
-    int64_t ms = a->misses == 0 || a->misses > 5 ? SELDOM_MS : RETRY_MS << (a->misses - 1);
+    int64_t ms = a->urgent > 0                     ? NEEDED_MS
+                 : a->misses == 0 || a->misses > 5 ? SELDOM_MS
+                                                   : RETRY_MS << (a->misses - 1);
     return a->again || instant_is_never(a->asked) || instant_elapsed_most(now, a->asked).ns >= span_ms(ms).ns;
 }
 
@@ -177,10 +186,28 @@ instant members_ask(struct members *m, const struct hosts_known *known, bool nee
         }
         m->of[m->turn].again = true;
     }
-    for (struct asked_member *a = m->of; a < m->of + MEMBERS_MAX; a++)
+    instant next = needed ? m->next_turn : instant_add(now, span_ms(RETRY_MS));
+    for (struct asked_member *a = m->of; a < m->of + MEMBERS_MAX; a++) {
         if (a->id != MEMBER_NONE && is_due(a, now))
             send_question(m, a, known, now);
-    return needed ? m->next_turn : instant_add(now, span_ms(RETRY_MS));
+        if (a->urgent > 0)
+            next = instant_min(next, instant_add(a->asked, span_ms(NEEDED_MS)));
+    }
+    return next;
+}
+
+static void ask_urgently(struct asked_member *a)
+{
+    a->turn = a->misses = 0;
+    a->urgent = URGENT_QUESTIONS;
+    a->again = true;
+}
+
+void members_need_address(struct members *m, member_id id)
+{
+    int i = id == MEMBER_NONE ? -1 : find_place(m, id);
+    if (i >= 0 && m->of[i].has_moved)
+        ask_urgently(&m->of[i]);
 }
 
 void members_ask_again(struct members *m, member_id id)
@@ -228,10 +255,13 @@ static bool take_address(struct members *m, struct asked_member *a, const char *
     struct address_entry *named = address_book_use(book, a->id, name);
     if (named == NULL || !address_statement_read(addresses, name, ip))
         return false;
-    if (from_itself)
-        return address_book_set(book, named->stated, ip);
     if (strcmp(ip, named->stated) == 0)
         return false;
+    if (from_itself) {
+        log_event(LOG_LEVEL_INFO, "address_stated", "%s reports that its host name \"%s\" has the address %s",
+                  find_source(m, a->id)->member.name, name, ip);
+        return address_book_set(book, named->stated, ip);
+    }
     /* The former address may belong to another server by now, so the name serves until the member has answered. */
     bool was_stated = address_book_set(book, named->stated, "");
     a->again = a->again || was_stated;
@@ -245,14 +275,19 @@ bool members_take_addresses(struct members *m, member_id from, const char *addre
     follow_roster(m);
     for (struct asked_member *a = m->of; a < m->of + MEMBERS_MAX; a++) {
         const struct cluster_member *c = find_source(m, a->id);
-        if (c == NULL || c->member.role != ROLE_DATABASE)
+        if (c == NULL)
             continue;
         if (address_statement_read(addresses, c->mesh[0].host, ip) && strcmp(ip, a->rumor) != 0) {
             strcpy(a->rumor, ip);
-            a->turn = a->misses = 0;
-            a->again = true;
+            a->has_moved = true;
+            ask_urgently(a);
         }
-        changed = take_address(m, a, c->app.host, from == a->id, addresses) || changed;
+        if (from == a->id) {
+            a->has_moved = false;
+            a->urgent = 0;
+        }
+        if (c->member.role == ROLE_DATABASE)
+            changed = take_address(m, a, c->app.host, from == a->id, addresses) || changed;
     }
     return changed;
 }

@@ -20,6 +20,8 @@ void members_close(struct members **members);
 instant members_ask(struct members *m, const struct hosts_known *known, bool needed, instant now);
 /* Asks that member again at the next call, because it knows more than it has told. */
 void members_ask_again(struct members *m, member_id id);
+/* That member has been elected.  If it has not confirmed its new address yet, it is asked without delay. */
+void members_need_address(struct members *m, member_id id);
 
 struct member_answer {
     member_id from;
