@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Installs what is missing from Debian's own packages (12 or later), and nothing else.
 #
-#   packaging/install-deps.sh [build|demo|live|test|package|repo|release|arm64|ansible|container|appliance|peers|bench|fuzz|format|lint|all]      (default: build)
+#   packaging/install-deps.sh [build|demo|live|test|package|repo|release|arm64|ansible|container|pgbackrest|appliance|peers|bench|fuzz|format|lint|all]      (default: build)
 #
 # Each group holds the one before it where that makes sense: build < demo < live < test. When every package is
 # there already, nothing is asked of apt and no privilege is needed, so it may stand before every target.
@@ -26,6 +26,9 @@ repository=(apt-utils createrepo-c gnupg rpm)
 arm64=(mmdebstrap qemu-user)
 ansible=(ansible ansible-lint openssh-client)
 container=(podman crun netavark docker-compose python3-yaml)
+# What builds pgBackRest for the images of PostgreSQL 16 and later.
+pgbackrest=(debhelper dpkg-dev gcc libbz2-dev liblz4-dev libpq-dev libssh2-1-dev libssl-dev libxml-checker-perl libxml2-dev libyaml-dev
+            libyaml-libyaml-perl libzstd-dev meson pkgconf python3 txt2man zlib1g-dev)
 # The image, and the machine that boots it.
 appliance=(busybox-static grub-common grub-pc-bin grub-efi-amd64-bin xorriso mtools zstd cpio kmod e2fsprogs
            qemu-system-x86 ovmf skopeo)
@@ -63,15 +66,16 @@ case $group in
     arm64)  wanted=("${build[@]}" "${demo[@]}" "${arm64[@]}") ;;
     ansible) wanted=("${build[@]}" "${demo[@]}" "${packaging[@]}" "${repository[@]}" "${ansible[@]}") ;;
     container) wanted=("${build[@]}" "${demo[@]}" "${packaging[@]}" "${container[@]}") ;;
+    pgbackrest) wanted=("${pgbackrest[@]}") ;;
     appliance) wanted=("${build[@]}" "${demo[@]}" "${appliance[@]}") ;;
     peers)  wanted=("${build[@]}" "${demo[@]}" "${peers[@]}") ;;
     bench)  wanted=("${build[@]}" "${demo[@]}" "${peers[@]}" "${routes[@]}" "${drivers[@]}") ;;
     fuzz)   wanted=("${build[@]}" "${fuzz[@]}") ;;
     format) wanted=("${format[@]}") ;;
     lint)   wanted=("${lint[@]}") ;;
-    all)    wanted=("${build[@]}" "${demo[@]}" "${check[@]}" "${routes[@]}" "${packaging[@]}" "${repository[@]}" "${arm64[@]}" "${ansible[@]}" "${container[@]}" "${appliance[@]}" "${peers[@]}" "${drivers[@]}" "${fuzz[@]}" "${lint[@]}") ;;
+    all)    wanted=("${build[@]}" "${demo[@]}" "${check[@]}" "${routes[@]}" "${packaging[@]}" "${repository[@]}" "${arm64[@]}" "${ansible[@]}" "${container[@]}" "${pgbackrest[@]}" "${appliance[@]}" "${peers[@]}" "${drivers[@]}" "${fuzz[@]}" "${lint[@]}") ;;
     -h | --help) sed -n '2,/^set /{/^set /d;s/^# \{0,1\}//;p}' "$0"; exit 0 ;;
-    *) fail "unknown group \"$group\"" "The groups are build, demo, live, test, page, package, repo, release, arm64, ansible, container, appliance, peers, bench, fuzz, format, lint and all." \
+    *) fail "unknown group \"$group\"" "The groups are build, demo, live, test, page, package, repo, release, arm64, ansible, container, pgbackrest, appliance, peers, bench, fuzz, format, lint and all." \
             "Try: packaging/install-deps.sh test" ;;
 esac
 

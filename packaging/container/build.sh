@@ -4,7 +4,7 @@
 #     [PG='VERSION...'] [WITH='PACKAGE...'] packaging/container/build.sh [FOLDER [PACKAGES]]     default: build/container build/deb
 #
 # PG is PostgreSQL's major version (default: 15), or two for a major upgrade. Each comes from apt's sources if they have it, and
-# otherwise from conda-forge.
+# otherwise from conda-forge. If apt's pgBackRest is too old for it, a newer one is built (pgbackrest.sh).
 # WITH names more Debian packages, such as extensions.
 #
 #     root.tar         Debian 12 with PostgreSQL, pgBackRest and our packages
@@ -34,6 +34,12 @@ trap 'rm -rf "$repository"' EXIT
 chmod 755 "$repository"
 cp "$packages"/pgmesh*.deb "$repository/"
 rm -f "$repository"/*-dbgsym_*
+# Version 2.55 is the first that knows PostgreSQL 18.
+pgbackrest=$(apt-cache policy pgbackrest | sed -n 's/^ *Candidate: \([0-9]\)/\1/p')
+if [ "$(printf '%s\n' "${versions[@]}" | sort -n | tail -n 1)" -gt 15 ] && dpkg --compare-versions "$pgbackrest" lt 2.55; then
+    pgbackrest=$("$here/pgbackrest.sh" "${BUILDDIR:-build}/pgbackrest")
+    cp "$pgbackrest" "$repository/"
+fi
 (cd "$repository" && dpkg-scanpackages -m . 2>/dev/null >Packages)
 
 include=(systemd-standalone-sysusers systemd-standalone-tmpfiles libnss-cache ca-certificates curl jq pgbackrest

@@ -7,21 +7,32 @@ all_run() { # major version
         [[ $(sql "$member" 'SHOW server_version_num' 2>/dev/null) == "$1"???? ]] || return 1
     done
 }
+has_backup_of() { # major version
+    kubectl exec "$(pod_of db1)" -- pgbackrest info --output json |
+        jq -e --arg version "$1" '.[0] | (.db[] | select(.version == $version).id) as $id | any(.backup[]; .database.id == $id)' >/dev/null
+}
 test_major_upgrade() {
-    local name renamed=s/orders/books/g
+    local name renamed='s/orders/books/g; s/backup.yaml/books.yaml/'
     cluster=books
     for name in 17 17-18; do kube load "pgmesh:$name" "${image%/*}/$name/root.tar"; done
     step install "$renamed; s|--wait|--set image=localhost/pgmesh:17 &|"
     must 'the cluster is healthy' await 120 healthy
     must 'the application creates its table' quietly create_ledger
+    create_backup_volume
+    step backup-values "$renamed"
+    step backup-schedule "$renamed"
+    expect "the image's pgBackRest backs up the old version" await 180 has_backup_of 17
     begin_writing
     step both-versions "$renamed"
     expect 'the new image alone changes no version' all_run 17
     step major-upgrade "$renamed"
     expect 'both servers run the new version' await 180 all_run 18
+    step stanza-upgrade "$renamed"
+    expect 'and the new version' await 180 has_backup_of 18
     end_writing
     step major-rollback "$renamed; s/--back/& --confirm books/"
     expect 'both run the old version again' await 180 all_run 17
+    step stanza-upgrade "$renamed"
     begin_writing
     end_writing
     quietly as_admin helm uninstall books -n shop --wait

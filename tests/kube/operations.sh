@@ -151,7 +151,7 @@ test_rollback() {
 }
 
 has_backup() { kubectl exec "$(pod_of "$1")" -- pgbackrest info --output json | jq -e '.[0].backup | length > 0' >/dev/null; } # member
-test_backup() {
+create_backup_volume() {
     mkdir -p "$work/backups" && chmod 777 "$work/backups"
     kubectl apply -f - >/dev/null <<END
 ---
@@ -161,6 +161,9 @@ test_backup() {
 {apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: backups}, spec: {accessModes: [ReadWriteMany], storageClassName: "",
  volumeName: backups, resources: {requests: {storage: 1Gi}}}}
 END
+}
+test_backup() {
+    create_backup_volume
     begin_writing
     step backup-values
     step backup-schedule
