@@ -80,10 +80,12 @@ test_refused_settings() {
         step rollback
         expect 'then the warning is gone' await 30 not warns_of_refusal
     done
-    expect 'a refused option of the proxy pods fails an upgrade that waits' \
-        eval '! change_values --set port.settings.local_port_wait=soon --wait --timeout 15s >/dev/null'
-    expect 'the new pod names the option' await 60 port_has_logged local_port_wait
+    expect 'a refused option of the proxy pods fails the upgrade' eval '! change_values --set port.settings.local_port_wait=soon >/dev/null'
+    expect 'the Job names the option' has_logged job/orders-upgrade local_port_wait
+    expect 'so does the new pod' await 60 port_has_logged local_port_wait
     expect 'applications still write through the old pods' writes port
+    step rollback
+    expect 'a valid option passes' quietly change_values --set port.settings.local_port_wait=10s --wait
     step rollback
     end_writing
     expect 'there was no failover' [ "$(term)" = "$term_before" ]

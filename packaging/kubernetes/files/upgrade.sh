@@ -1,8 +1,9 @@
 #!/bin/sh
 # Replaces the members' pods that differ from their StatefulSets, one at a time, and the primary last. Then asks the members
-# whether they have accepted their settings, and exits with status 3 if they have not.
+# whether they have accepted their settings, checks those of the proxy pods, and exits with status 3 if any are refused.
 #
 #     upgrade.sh NAMESPACE CLUSTER POD=SHA256...        the sum is that of the pod's settings.conf
+#     PORT_SETTINGS                                     the proxy pods' options, one OPTION=VALUE per line
 #
 # Each round decides from the present state alone, so the Job can be interrupted and run again.
 set -u
@@ -106,6 +107,18 @@ check_settings() { # POD=SHA256...
     [ -z "$waiting" ] || echo "WARNING:  these pods have not confirmed their settings:$(echo "$waiting" | sed 's/=[^ ]*//g')"
 }
 
+# A proxy pod that refuses its options only stalls its own rollout, which Helm does not wait for by default.
+check_port_settings() {
+    set -- --local-port 5432 --set local_port_replicas=5433
+    while IFS= read -r setting; do set -- "$@" --set "$setting"; done <<END
+$PORT_SETTINGS
+END
+    answer=$(pgmesh hosts join - "$@" --out /scratch/host </token/token 2>&1) &&
+        answer=$(pgmesh-hosts --config /scratch/host/host.conf --check 2>&1) && return
+    printf 'ERROR:  port.settings is refused, so the previous proxy pods keep running\n%s\n' "$answer"
+    exit 3
+}
+
 replaced=no
 # shellcheck disable=SC2046,SC2086 # A member's line is split into its words.
 while :; do
@@ -127,4 +140,5 @@ while :; do
 done
 # This Job runs the members' image, and that of version 0.2 does not answer.
 if grep -q answer_request /usr/share/pgmesh/pod.sh; then check_settings "$@"; fi
+[ -z "${PORT_SETTINGS:-}" ] || check_port_settings
 echo 'all members are up to date'

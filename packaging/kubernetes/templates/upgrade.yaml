@@ -1,6 +1,12 @@
 {{- if .Values.cluster }}
 {{- $name := printf "%s-upgrade" .Values.cluster }}
 {{- $pods := include "pgmesh.podNames" (list . "database" "witness") }}
+{{- $portSettings := list }}
+{{- if .Values.port.enabled }}
+{{- range $option, $value := .Values.port.settings }}
+{{- $portSettings = append $portSettings (printf "%s=%s" $option (include "pgmesh.text" $value)) }}
+{{- end }}
+{{- end }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -64,4 +70,13 @@ spec:
             {{- end }}
             {{- end }}
           resources: {{ .Values.upgrade.resources | default (dict "requests" (dict "cpu" "10m" "memory" "32Mi")) | toJson }}
+          {{- with $portSettings }}
+          env: [{name: PORT_SETTINGS, value: {{ join "\n" . | replace "$" "$$" | toJson }}}]
+          volumeMounts:
+            - {name: scratch, mountPath: /scratch}
+            - {name: token, mountPath: /token, readOnly: true}
+      volumes:
+        - {name: scratch, emptyDir: {}}
+        - {name: token, secret: {secretName: {{ $.Values.cluster }}.token, defaultMode: 288}}
+          {{- end }}
 {{- end }}
