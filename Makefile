@@ -501,7 +501,7 @@ $(B)/man/made: $(PROGRAMS) $(wildcard packaging/man/*) packaging/deb/changelog M
 
 # ---- packages -------------------------------------------------------------------------------------------------
 
-.PHONY: deb rpm portable arm64 arm64-test repo release packages-check packages-test story-test ansible-test
+.PHONY: deb rpm portable arm64 arm64-test repo release release-test packages-check packages-test story-test ansible-test
 deb: ## Debian packages, in build/deb/
 	$(Q)packaging/install-deps.sh package
 	$(Q)packaging/deb/build.sh $(BUILDDIR)/deb
@@ -531,6 +531,10 @@ repo: ## all these packages, as a signed repository for apt and dnf in build/rep
 release: ## everything to publish, from the tag of this version, in build/release/; needs REPO_URL and REPO_KEY
 	$(Q)packaging/install-deps.sh release
 	$(Q)packaging/release.sh '$(or $(TAG),v$(VERSION))' '$(REPO_URL)' $(BUILDDIR)/release
+release-test: ## builds a release twice, compares the bytes, and opens it with podman, Helm and GnuPG
+	$(Q)packaging/install-deps.sh release
+	$(Q)packaging/install-deps.sh container
+	$(Q)tests/packages/test-release.sh
 packages-check: ## builds the packages, reads and installs them in a clean root
 	$(Q)packaging/install-deps.sh repo
 	$(Q)tests/packages/test-packages.sh

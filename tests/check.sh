@@ -103,6 +103,7 @@ compute_more() {
         "$san/pgmesh" "$san/pgmesh-witness" "$san/pgmesh-http" "$san/pgmesh-hosts"
     stage races-build 900 "$make" "${parallel[@]}" "${sanitized[@]}" SAN=thread "$BUILDDIR/san-thread/pgmesh-node"
     root_stage packages 1200 "$make" packages-check
+    needs portable rpmbuild patchelf && stage portable 1200 tests/packages/test-portable.sh
     needs lint clang-format clang-tidy shellcheck && stage lint-self-test 120 tests/lint.sh --self-test && stage lint 1500 "$make" lint
     stage layers-self-test 120 tests/layers.sh --self-test
     stage manual-self-test 60 tests/manual.sh --self-test
@@ -137,12 +138,10 @@ compute_long() {
     stage san-sim-scenarios 300 "$san/sim" --scenarios tests/sim/scenarios
     stage san-sim-seeds 300 "$san/sim" --seeds 2000 --jobs 0
     needs model spin && stage model 1200 tests/model/run.sh --rest
-    needs portable rpmbuild patchelf && stage portable 1200 tests/packages/test-portable.sh
 }
 
 check_long() {
     install_dependencies test
-    install_dependencies package
     stage build 900 "$make" "${parallel[@]}" all live-build bench-build sim-build
     in_idle_time compute_long
     LIVE_RETRY=1 stage live-long 2400 tests/live/run.sh --long
@@ -161,7 +160,7 @@ check_platforms() {
     stage debian-13 2400 tests/suite.sh trixie
     stage debian-next 2400 tests/suite.sh forky
     stage postgresql-16 900 tests/suite.sh 16
-    for target in packages-test story-test container-test kube-test ansible-test appliance-test migrate-test arm64-test page-test runbooks; do
+    for target in release-test packages-test story-test container-test kube-test ansible-test appliance-test migrate-test arm64-test page-test runbooks; do
         if grep -q "^$target:" Makefile; then
             root_stage "$target" 3600 "$make" "$target"
         else
