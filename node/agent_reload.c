@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/eventfd.h>
 
+#include "mesh/io/config/objection.h"
 #include "mesh/io/cluster/folder.h"
 #include "mesh/io/system/process.h"
 #include "node/agent_check.h"
@@ -21,26 +22,12 @@ bool agent_reload_open(struct agent_reload *r, const struct config *now, const c
     return r->answered >= 0 && r->cut >= 0;
 }
 
-/* A container installs only valid files, so the agent never sees invalid ones.  It leaves its objection to them in the state
- * directory instead (packaging/container/pod.sh). */
-static bool check_no_objection(const struct config *c, struct problem *why)
-{
-    char path[FILE_PATH_SIZE];
-    size_t n;
-    char *objection = file_path(path, c->state_dir, "reload.objection")
-                          ? file_read(path, FILE_PUBLIC, FILE_TEXT_MAX, &n, NULL)
-                          : NULL;
-    bool good = objection == NULL || problem_fact(why, "%s", objection);
-    free(objection);
-    return good;
-}
-
 static void *check_reload(void *arg)
 {
     struct agent_reload *r = arg;
     struct folder *f = folder_open(r->path, 1u << ROLE_DATABASE | 1u << ROLE_OBSERVER, &r->why);
-    r->good = f && check_no_objection(r->now, &r->why) && agent_check_reload(r->now, &f->config, &r->why) &&
-              agent_check_whole(f, r->cut, &r->why);
+    r->good = f && objection_check_none(r->now->state_dir, &r->why) &&
+              agent_check_reload(r->now, &f->config, &r->why) && agent_check_whole(f, r->cut, &r->why);
     folder_close(&f);
     eventfd_write(r->answered, 1);
     return NULL;

@@ -89,7 +89,7 @@ static int serve(struct loop_options *options, char *const *argv, bool *again, s
         log_refusal(program, first->file, false, problem);
         return 1;
     }
-    if (!signals_watch(loop, argv)) {
+    if (!signals_watch(loop, argv, first->state_dir)) {
         log_event(LOG_LEVEL_ERROR, "start", "could not start a thread: %s", strerror(errno));
         return 1;
     }

@@ -4,9 +4,11 @@
 #include <errno.h>
 #include <pthread.h>
 #include <signal.h>
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "mesh/io/config/objection.h"
 #include "mesh/io/system/reexec.h"
 #include "mesh/io/util/file.h"
 #include "mesh/io/system/log.h"
@@ -20,6 +22,7 @@ enum {
 static struct {
     struct loop *loop;
     char *const *argv;
+    const char *state_dir;
     pthread_t thread;
     bool again;
 } watched;
@@ -53,7 +56,10 @@ static bool check_files(void)
                         .timeout_ms = CHECK_MS,
                         .output = {.at = good, .size = sizeof good}, /* a line for each file that is right */
                         .errors = {.at = errors, .size = sizeof errors, .newest = true}};
-    if (reexec_find_program(program) && run_program(&check))
+    struct problem objection = {0};
+    if (!objection_check_none(watched.state_dir, &objection))
+        snprintf(errors, sizeof errors, "%s", objection.fact);
+    else if (reexec_find_program(program) && run_program(&check))
         return true;
     for (char *end = strchr(errors, '\n'); end; end = strchr(end, '\n'))
         *end = ' ';
@@ -80,10 +86,11 @@ static void *watch_signals(void *arg)
     return NULL;
 }
 
-bool signals_watch(struct loop *loop, char *const *argv)
+bool signals_watch(struct loop *loop, char *const *argv, const char *state_dir)
 {
     watched.loop = loop;
     watched.argv = argv;
+    watched.state_dir = state_dir;
     errno = pthread_create(&watched.thread, NULL, watch_signals, NULL);
     return errno == 0;
 }

@@ -10,8 +10,8 @@
 
 /* Before any other thread is started: they are to inherit what is blocked. */
 void signals_block(void);
-/* `argv`: of main(), to be run with --check.  False: see errno. */
-bool signals_watch(struct loop *loop, char *const *argv);
+/* `argv`: of main(), to be run with --check.  `state_dir`: where a container leaves its objection.  False: see errno. */
+bool signals_watch(struct loop *loop, char *const *argv, const char *state_dir);
 /* Once the loop has ended; it is not used any more.  True: it ended for SIGHUP. */
 bool signals_leave(void);
 

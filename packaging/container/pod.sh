@@ -143,7 +143,7 @@ write_command_config() {
         say "could not write \"$etc/pgmesh.conf\"; starting the member anyway"
 }
 
-# The agent refuses to reload while reload.objection exists, which makes the refusal show in the status. Sets "$refusal".
+# The member refuses to reload while reload.objection exists, which makes the refusal show in the status. Sets "$refusal".
 reload_member() {
     refusal=$objection
     if [ -n "$objection" ]; then
@@ -154,7 +154,7 @@ reload_member() {
         kill -USR1 $$
     fi
     if [ "$role" = witness ]; then
-        [ -n "$objection" ] || kill -HUP "$child" || :
+        kill -HUP "$child" || :
     elif ! said=$(pgmesh-guard --reload "$child" 2>&1); then
         refusal=${objection:-$(printf '%s' "$said" | tr -s '\n' ' ')}
     fi
@@ -167,10 +167,15 @@ answer_request() {
 
 sum_files() { cksum "$source"/* "$source/.request" 2>/dev/null || :; }
 
+# Until then, SIGHUP would end the member. The agent writes a file, and a witness blocks that signal to wait for it.
+takes_signals() {
+    [ -e "$volume/$member/reload" ] || [ "$(grep -csE '^(Name:.pgmesh-witness|SigBlk:.*[13579bdf])$' "/proc/$child/status")" = 2 ]
+}
+
 watch_files() { # their sums when they were last read
     seen=$1 turns=0 refusal=''
-    for _ in $(seq 60); do # The agent writes this file once it can take a signal.
-        if [ "$role" = witness ] || [ -e "$volume/$member/reload" ]; then break; fi
+    for _ in $(seq 60); do
+        if takes_signals; then break; fi
         sleep 1
     done
     [ -z "$objection" ] || reload_member
