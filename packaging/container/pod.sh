@@ -154,7 +154,8 @@ reload_member() {
         kill -USR1 $$
     fi
     if [ "$role" = witness ]; then
-        kill -HUP "$child" || :
+        # Without the file, the witness would restart with the files that it already has.
+        if [ -z "$objection" ] || [ -e "$volume/$member/reload.objection" ]; then kill -HUP "$child" || :; fi
     elif ! said=$(pgmesh-guard --reload "$child" 2>&1); then
         refusal=${objection:-$(printf '%s' "$said" | tr -s '\n' ' ')}
     fi

@@ -87,7 +87,7 @@ port:
   # Runs one pod on every node instead of the replicas. Applications then use only the pod on their own node.
   # To change this on a running cluster, first upgrade with "prepare", which runs both kinds of pod.
   everyNode: false
-  # Options of host.conf, such as local_port_wait. Change them with "helm upgrade --wait", or a refused one goes unnoticed.
+  # Options of host.conf, such as local_port_wait.
   settings: {}
   resources:
     requests: {cpu: 50m, memory: 32Mi}

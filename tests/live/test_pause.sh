@@ -61,4 +61,11 @@ kill_postmaster "$was"
 is_restarted() { [ "$(postmaster_of "$was")" != "$postmaster" ] && whole 2; }
 expect 'a crashed PostgreSQL is then restarted in place' await 60 is_restarted
 expect 'in the same term' [ "$(field app .term)" = "$term" ]
+
+chmod 0 "$work/$was/data/global/pg_control"
+kill_postmaster "$was"
+must 'one that cannot start gives up its term' await 60 grep -q "+released  $was gave up term $term:" "$work/log/app.log"
+chmod 600 "$work/$was/data/global/pg_control"
+expect 'once it is repaired, an operator can name it as the next primary' await 60 pgmesh_as app failover --to "$was"
+must 'the cluster is whole in the end' await 90 whole 2
 prove

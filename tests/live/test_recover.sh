@@ -54,7 +54,7 @@ expect 'writes flow' await 20 writes_flow
 expect 'a second time it is refused' not recover again --confirm live --fenced "$dead"
 pgmesh_as "$asked" history >"$work/log/history.txt" 2>&1
 expect 'the history tells it' grep -q re-formed "$work/log/history.txt"
-expect 'and misses none of the terms that were skipped' not grep -q 'no entries' "$work/log/history.txt"
+expect 'and does not call the skipped terms missing' not grep -q 'no entries' "$work/log/history.txt"
 explained() { pgmesh_as "$asked" why 1000000 >"$work/log/why.txt" 2>&1; }
 expect 'so does "why", and the root'"'"'s word holds' explained
 

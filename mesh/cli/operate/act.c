@@ -54,7 +54,8 @@ static int check_takeover(struct order *o, const struct cluster_member *to, cons
     /* Distrusted WAL may be the last copy, even on the member that the record still names as the primary. */
     if (loss && m != NULL && (m->findings & PREFLIGHT_BARS) == PREFLIGHT_WAL_DISTRUSTED)
         return EXIT_OK;
-    if (strcmp(o->view.primary, to->member.name) == 0)
+    /* A primary that has given up its term can be elected again. */
+    if (strcmp(o->view.primary, to->member.name) == 0 && strcmp(o->view.verdict_text, "released") != 0)
         return output_fail(&o->x->out, EXIT_REFUSED, text("cannot %s to %s", what, to->member.name),
                            text("That member is already the primary of term %llu.", o->view.term), NULL);
     if (m != NULL && *view_barred(m) != '\0')

@@ -15,8 +15,7 @@ enum {
     SELDOM_MS = 30000,
     RETRY_MS = 1000, /* for a member that has not answered; doubled up to SELDOM_MS */
     SILENT_MS = 3000,
-    URGENT_QUESTIONS =
-        40 /* one every NEEDED_MS, to a server whose new address the local port is waiting for */
+    URGENT_QUESTIONS = 40 /* one every NEEDED_MS, to a member that has a new address */
 };
 
 struct asked_member {

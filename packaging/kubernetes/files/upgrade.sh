@@ -109,7 +109,7 @@ check_settings() { # POD=SHA256...
 
 # A proxy pod that refuses its options only stalls its own rollout, which Helm does not wait for by default.
 check_port_settings() {
-    set -- --local-port 5432 --set local_port_replicas=5433
+    set -- --local-port 5432 --set local_port_replicas=5433 --set 'local_port_listen=*'
     while IFS= read -r setting; do set -- "$@" --set "$setting"; done <<END
 $PORT_SETTINGS
 END

@@ -8,6 +8,13 @@ static inline void nothing(struct rig *r)
 {
     (void)r;
 }
+static inline void observe_everywhere(struct rig *r)
+{
+    r->core->set.observe_only = true;
+    for (member_id id = DB2; id <= DB3; id++)
+        r->beat[id].observe_only = r->beat[id].max_loss = 1;
+    rig_run(r, 100);
+}
 
 /* ---- disks, for rig_running_with() --------------------------------------------------------------------------------- */
 

@@ -80,12 +80,6 @@ static void far_behind(struct rig *r)
     r->pg.lsn += 64 << 20;
 }
 
-static void observe_everywhere(struct rig *r)
-{
-    r->core->set.observe_only = true;
-    for (member_id id = DB2; id <= DB3; id++)
-        r->beat[id].observe_only = r->beat[id].max_loss = 1;
-}
 static void only_a_retired_primary_acts(struct rig *r)
 {
     observe_everywhere(r);
@@ -135,7 +129,6 @@ START_TEST(the_term_is_kept_if_nobody_would_start_the_election)
 {
     struct rig *r = switching();
     observe_everywhere(r);
-    rig_run(r, 100);
     stopped(r, true, RIG_LSN);
     r->beat[DB2].pg.lsn = RIG_LSN;
     rig_run(r, 1000);

@@ -208,13 +208,6 @@ static void halted_alone(struct rig *r)
 {
     r->alive &= ~6u, rig_run(r, 1000), halted_by_somebody(r);
 }
-static void observe_everywhere(struct rig *r)
-{
-    r->core->set.observe_only = true;
-    for (member_id id = DB2; id <= DB3; id++)
-        r->beat[id].observe_only = r->beat[id].max_loss = 1;
-    rig_run(r, 100);
-}
 static void crash_observed(struct rig *r)
 {
     observe_everywhere(r), crash(r);
