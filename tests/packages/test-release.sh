@@ -29,14 +29,16 @@ has_all_checksums() {
 
 # podman keeps its images in the scratch directory, and checks every digest while it loads one.
 podman() { command podman --root "$scratch/podman" --runroot "$scratch/podman-run" --storage-driver vfs "$@"; }
+# The loader needs /proc to find the libraries of conda-forge's PostgreSQL.
+in_image() { unshare --mount --pid --fork --root="$1" --mount-proc "${@:2}"; } # root, command...
 check_image() { # major version
     local name=pgmesh-$version-pg$1.oci.tar id root
     must "podman loads the image for PostgreSQL $1" quietly podman load --quiet --input "$first/$name"
     id=$(podman images --quiet "pgmesh:$version-pg$1")
     expect 'it has the entry point' [ "$(podman image inspect --format '{{.Config.Entrypoint}}' "$id")" = '[/usr/bin/pgmesh-container]' ]
     root=$(podman image mount "$id")
-    expect 'its pgmesh is of this version' grep -qF " $version" <<<"$(chroot "$root" pgmesh-node --version)"
-    expect 'its PostgreSQL starts' grep -qF ") $1." <<<"$(chroot "$root" "/usr/lib/postgresql/$1/bin/postgres" --version)"
+    expect 'its pgmesh is of this version' grep -qF " $version" <<<"$(in_image "$root" pgmesh-node --version)"
+    expect 'its PostgreSQL starts' grep -qF ") $1." <<<"$(in_image "$root" "/usr/lib/postgresql/$1/bin/postgres" --version)"
     expect 'it has the commit library' [ -s "$root/usr/lib/postgresql/$1/lib/pgmesh_commit.so" ]
     expect 'its pgBackRest is listed' lists_component "$name" pgbackrest
     quietly podman image unmount "$id"
