@@ -1,10 +1,9 @@
 """An application with an ordinary driver, psycopg 3. It logs its rows as tests/live/acklog.h describes.
 
-    driver.py LOG NAME FIRST_ID HOST [CONNINFO]
+    driver.py LOG NAME FIRST_ID ADDRESS [CONNINFO]
 """
 
 import signal
-import socket
 import sys
 import time
 from types import FrameType
@@ -23,10 +22,9 @@ def now_us() -> int:
 
 
 class Driver:
-    def __init__(self, log: TextIO, name: str, first_id: int, host: str, conninfo: str) -> None:
+    def __init__(self, log: TextIO, name: str, first_id: int, address: str, conninfo: str) -> None:
         self.log, self.name, self.next_id, self.conninfo = log, name, first_id, conninfo
-        # The name is resolved only once, because the tests stop DNS.
-        self.address = socket.gethostbyname(host)
+        self.address = address
         self.stopping = False
 
     def stop(self, _number: int, _frame: FrameType | None) -> None:

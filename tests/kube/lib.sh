@@ -129,8 +129,9 @@ start_writer() { # name, node, command...: the command gets the words LOG and FI
     LOG_OF[$1]=$log
     await 60 acks_in "$log"
 }
+# For 30 s after a reinstallation, the name server may still give the former address of the Service.
 start_driver() { # name, Service, [connection options]
-    start_writer "$1" "$application_node" /usr/bin/python3 "$admin/bin/driver.py" LOG "$1" FIRST_ID "$2.$namespace.svc.cluster.local" "${3:-}"
+    start_writer "$1" "$application_node" /usr/bin/python3 "$admin/bin/driver.py" LOG "$1" FIRST_ID "$(service_address "$2")" "${3:-}"
 }
 # This writer tries all database servers at once, so a second primary cannot hide from it.
 start_probe() { # name, node
