@@ -36,6 +36,11 @@ crash "$(primary)"
 must 'after resume a failover happens by itself' await 20 primary_is_not "$to"
 start "$to"
 must 'and the lost one comes back' await 60 whole 2
+names_newest_term() { # member
+    local said
+    said=$(pgmesh_as "$1" why 2>&1) && grep -qE "now in term $(term)\$|term [0-9]+ [^ ]+ $(term) " <<<"$said"
+}
+expect 'it does not pass off an earlier election as the last one' names_newest_term "$to"
 
 # The member outlives its PostgreSQL and gives up the term, so it answers but cannot end the pause.
 was=$(primary)

@@ -61,8 +61,8 @@ static void notice_missing(struct inspect *x, const char *self, unsigned long lo
                       text("the journal of %s has no entries for %s %llu%s", self,
                            first == last ? "term" : "terms", first,
                            first == last ? "" : text(" to %llu", last)),
-                      "The member was down at the time, or its journal does not go back that far. Query "
-                      "another member with --control.");
+                      "The member was down at the time, or its journal does not go back that far. Run the "
+                      "command on another member.");
 }
 
 int command_history(struct inspect *x)
@@ -126,7 +126,7 @@ int command_history(struct inspect *x)
         if (FIELD_IS(one, kind, WORD(takeover, change)) && term_of(one) > 1)
             output_notice(&x->out,
                           text("%s did not see how term %llu began", FIELD_TEXT(answer, self), term_of(one)),
-                          "The member was down or cut off at the time. Query another member with --control.");
+                          "The member was down or cut off at the time. Run the command on another member.");
         notice_missing(x, FIELD_TEXT(answer, self), term_of(one) + 1,
                        next == NULL ? term_of(answer) : term_of(next) - 1);
     }

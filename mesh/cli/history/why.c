@@ -430,9 +430,16 @@ static int from_member(struct why *w)
             &w->x->out, EXIT_REFUSED, error, NULL,
             w->term == NULL
                 ? "\"pgmesh why 1\" shows the initial cluster state. If this member's journal is "
-                  "incomplete, query another member with --control."
-                : "\"pgmesh history\" lists the terms. If this member's journal is incomplete, query "
-                  "another member with --control.");
+                  "incomplete, run the command on another member."
+                : "\"pgmesh history\" lists the terms. If this member's journal is incomplete, run the "
+                  "command on another member.");
+    long long newest = FIELD_NUMBER(w->answer, through, 0);
+    if (newest > FIELD_NUMBER(w->answer, term, 0))
+        output_notice(&w->x->out,
+                      text("this is the last election that %s saw, but the cluster is now in term %lld",
+                           FIELD_TEXT(w->answer, self), newest),
+                      text("Run \"pgmesh why %lld\". If this member missed that change, run it on another member.",
+                           newest));
     return read_hex(w, FIELD_TEXT(w->answer, certificate), FIELD_TEXT(w->answer, certificate_before));
 }
 

@@ -55,7 +55,7 @@ static int check_takeover(struct order *o, const struct cluster_member *to, cons
     if (loss && m != NULL && (m->findings & PREFLIGHT_BARS) == PREFLIGHT_WAL_DISTRUSTED)
         return EXIT_OK;
     /* A primary that has given up its term can be elected again. */
-    if (strcmp(o->view.primary, to->member.name) == 0 && strcmp(o->view.verdict_text, "released") != 0)
+    if (strcmp(o->view.primary, to->member.name) == 0 && o->view.verdict != VERDICT_RELEASED)
         return output_fail(&o->x->out, EXIT_REFUSED, text("cannot %s to %s", what, to->member.name),
                            text("That member is already the primary of term %llu.", o->view.term), NULL);
     if (m != NULL && *view_barred(m) != '\0')
@@ -121,7 +121,8 @@ static const char *propose_target(struct order *o, bool yes, int *code)
     view_estimate(&o->view, &e);
     if (e.who == NULL) {
         *code = output_fail(&o->x->out, *o->view.primary == '\0' ? EXIT_NO_PRIMARY : EXIT_REFUSED,
-                            "there is no standby to switch over to", e.blocked[0] ? text("%s.", e.blocked) : NULL,
+                            o->view.paused ? "cannot switch over now" : "there is no standby to switch over to",
+                            e.blocked[0] ? text("%s.", e.blocked) : NULL,
                             o->view.paused ? "Run \"pgmesh resume\" first." : "Run \"pgmesh ready\" for details.");
         return NULL;
     }

@@ -159,6 +159,19 @@ static bool has_settled(struct order *o, struct follow *f, const struct view *v)
     return true;
 }
 
+/* Over a slow connection, a whole turn can pass between two looks. */
+static void add_unseen(const struct order *o, struct follow *f, const struct view *v)
+{
+    for (const struct view_member *m = v->members; m < v->members + v->n; m++) {
+        const struct view_member *was = view_find(&o->view, m->name);
+        bool is_known = false;
+        for (size_t i = 0; i < json_array_size(f->done); i++)
+            is_known = is_known || strcmp(json_string_value(json_array_get(f->done, i)), m->name) == 0;
+        if (!is_known && was != NULL && was->pending_restart && m->heard && !m->pending_restart)
+            json_array_append_new(f->done, json_string(m->name));
+    }
+}
+
 static int tell_end(struct order *o, struct follow *f, const struct view *v)
 {
     if (json_array_size(f->left) > 1) /* the last one's turn ends with the work itself */
@@ -166,6 +179,7 @@ static int tell_end(struct order *o, struct follow *f, const struct view *v)
                            text("These servers had not been restarted yet: %s.", summary_names(f->left, "")),
                            NULL);
     tell_turn(o, f, "");
+    add_unseen(o, f, v);
     if (o->x->out.json)
         output_json(&o->x->out, json_pack("{s:s,s:s,s:b,s:s,s:O}", "cluster", o->cluster.name, "command",
                                           "restart", "done", 1, "primary", v->primary, "restarted", f->done));

@@ -382,6 +382,8 @@ static json_t *found_json(const struct status_view *v, const struct search *s)
         FIELD_SET(out, certificate_before, before_json(s));
     FIELD_SET(out, cluster, json_string(v->cluster->name));
     FIELD_SET(out, self, json_string(cluster_member_name(v->cluster, v->core->self)));
+    if (s->term == 0)
+        FIELD_SET(out, through, json_integer((json_int_t)s->last_term));
     FIELD_SET(out, promises, promises_json(v->cluster, &p->why));
     FIELD_SET(out, seals, seals_json(v->cluster, &p->why));
     FIELD_SET(out, accepted, accepted_json(v->cluster, &s->cert));
