@@ -17,6 +17,13 @@ is_refused() { # words of the hint
 expect 'a switchover is refused, since nobody would take over' is_refused 'pgmesh resume'
 crash "$was"
 expect 'nobody takes over while paused' never 4 primary_is_not "$was"
+keeps_words_together() {
+    local width
+    for width in $(seq 60 4 120); do
+        grep -q 'NOT SERVING' <<<"$(COLUMNS=$width pgmesh_as app status 2>&1 || :)" || return 1
+    done
+}
+expect 'the status says so at any width' keeps_words_together
 # The one whose WAL ends last: the other one may lack what this one has confirmed.
 furthest() {
     local name

@@ -153,7 +153,9 @@ static void put_wrapped(const struct output *o, FILE *to, enum tone tone, int at
         hang = INDENT;
     tone_on(o, to, tone);
     while (*s != '\0') {
-        size_t n = strcspn(s, " "), spaces = strspn(s + n, " ");
+        /* A line that began with "SERVING" would say the opposite. */
+        size_t negation = strncmp(s, "NOT ", 4) == 0 ? 4 : 0;
+        size_t n = negation + strcspn(s + negation, " "), spaces = strspn(s + n, " ");
         char word[TEXT_ROOM];
         snprintf(word, sizeof word, "%.*s", (int)n, s);
         int cells = text_cells(word);
