@@ -172,7 +172,7 @@ bool takeover_needs_order(const struct core *c)
     bool starts = !c->set.observe_only && database_is_willing(c, c->self_index);
     for (int i = 0; i < c->n_members && !starts; i++) {
         const struct heartbeat *h = &c->peers[i].beat;
-        /* Version 0.2 reports neither setting, and usually has the same as we do. */
+        /* Version 0.2 sends neither max_loss nor observe_only, so assume that its setting is the same as ours. */
         bool observes = h->max_loss != 0 ? h->observe_only : c->set.observe_only;
         starts = i != c->self_index && database_eligible(c, i) && !observes;
     }
