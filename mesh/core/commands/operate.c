@@ -174,6 +174,25 @@ void operate_decided(struct core *c)
 
 /* ---- failover by an operator, when there is no primary ------------------------------------------------------------------ */
 
+/* The operator must hear of a way that keeps the data before accepting its loss. */
+static void refuse_loss(struct core *c, const struct command *m, member_id from)
+{
+    static const char accept[] = "To accept the loss, fail over with --allow-data-loss.";
+    char missing[TEXT_SIZE * 2 - 1], detail[TEXT_SIZE * 2], hint[TEXT_SIZE * 2];
+    member_id standby = data_loss_find_standby(c);
+    data_loss_describe(c, missing, sizeof missing);
+    snprintf(detail, sizeof detail, "%s.", missing);
+    if (standby != MEMBER_NONE)
+        snprintf(hint, sizeof hint, "Another standby is within the limit. Run \"pgmesh failover --to %s\".",
+                 member_name(c, standby));
+    else if (c->disk.has_release && c->disk.release.term == decided(c)->term)
+        snprintf(hint, sizeof hint, "To lose nothing, repair the former primary and run \"pgmesh failover --to %s\". %s",
+                 member_name(c, decided(c)->primary), accept);
+    else
+        snprintf(hint, sizeof hint, "To lose nothing, bring the primary back. %s", accept);
+    operation_refuse(c, from, m, ANSWER_LOSS_TOO_LARGE, detail, hint);
+}
+
 static void failover(struct core *c, const struct command *m, member_id from)
 {
     verdict_update(c);
@@ -187,11 +206,7 @@ static void failover(struct core *c, const struct command *m, member_id from)
     }
     const struct sealed self = {.id = c->self, .dir = c->disk.dir, .lsn = c->sample.lsn};
     if (!m->allow_data_loss && data_loss_is_too_large(c, &self)) {
-        char missing[TEXT_SIZE * 2 - 1], detail[TEXT_SIZE * 2];
-        data_loss_describe(c, missing, sizeof missing);
-        snprintf(detail, sizeof detail, "%s.", missing);
-        operation_refuse(c, from, m, ANSWER_LOSS_TOO_LARGE, detail,
-                         "To accept the loss, run \"pgmesh failover --allow-data-loss\".");
+        refuse_loss(c, m, from);
         return;
     }
     if (c->proposer.phase == PROPOSER_PREPARE && c->proposer.takeover)

@@ -1,5 +1,7 @@
 #include "mesh/core/consensus/data_loss.h"
 
+#include "mesh/core/state/members.h"
+
 #include <stdio.h>
 
 /* Keeps the highest WAL position that the primary has reported in its term.  A primary that gave up the term states its
@@ -40,6 +42,17 @@ bool data_loss_is_too_large(const struct core *c, const struct sealed *s)
         /* Nothing is lost if the old primary itself returns, or if no primary has written anything. */
         return false;
     return c->written.lsn == 0 || count_missing(c, s->lsn) > (uint64_t)c->set.max_loss_kb * 1024;
+}
+
+member_id data_loss_find_standby(const struct core *c)
+{
+    for (int i = 0; i < c->n_members; i++) {
+        const struct pg_report *g = &c->peers[i].beat.pg;
+        const struct sealed s = {.id = c->members[i].id, .dir = g->dir, .lsn = g->lsn};
+        if (i != c->self_index && database_eligible(c, i) && !data_loss_is_too_large(c, &s))
+            return s.id;
+    }
+    return MEMBER_NONE;
 }
 
 void data_loss_describe(const struct core *c, char *text, size_t size)

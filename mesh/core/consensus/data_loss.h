@@ -15,6 +15,8 @@ void data_loss_hear(struct core *c);
 /* Tells whether promoting the server whose final WAL position is `s` would lose more than max_loss.  Always
  * returns false if the durability is sync or strict. */
 bool data_loss_is_too_large(const struct core *c, const struct sealed *s);
+/* Returns another standby that can be promoted without losing more than max_loss, or MEMBER_NONE. */
+member_id data_loss_find_standby(const struct core *c);
 /* Describes, as a clause for a message, how much WAL this member lacks and what max_loss allows. */
 void data_loss_describe(const struct core *c, char *text, size_t size);
 /* Emits the event which tells the operator that max_loss prevents a failover. */

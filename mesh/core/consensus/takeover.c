@@ -185,13 +185,7 @@ bool takeover_expected(const struct core *c)
         return false;
     if (c->drift.withdraw && decided(c)->durability != DURABILITY_ASYNC)
         return false; /* The standbys may lack acknowledged commits. */
-    for (int i = 0; i < c->n_members; i++) {
-        const struct pg_report *g = &c->peers[i].beat.pg;
-        const struct sealed s = {.id = c->members[i].id, .dir = g->dir, .lsn = g->lsn};
-        if (i != c->self_index && database_eligible(c, i) && !data_loss_is_too_large(c, &s))
-            return takeover_possible(c);
-    }
-    return false;
+    return data_loss_find_standby(c) != MEMBER_NONE && takeover_possible(c);
 }
 
 static bool quorum_may_promise(const struct core *c)

@@ -505,6 +505,31 @@ START_TEST(an_order_starts_where_a_pause_bars)
 }
 END_TEST
 
+static void paused_async(struct durable *d)
+{
+    paused(d), async(d);
+}
+
+START_TEST(a_refused_loss_names_a_way_to_keep_the_data)
+{
+    static const char *const ways[] = {"failover --to db3", "bring the primary back", "failover --to db1"};
+    struct rig *r = rig_running_with(DB2, paused_async);
+    r->core->set.max_loss_kb = 1;
+    r->beat[DB1].pg.lsn = r->pg.lsn + 4096;
+    r->beat[DB3].pg.lsn = r->pg.lsn + (_i == 0 ? 4096 : 0);
+    rig_run(r, 200);
+    if (_i == 2)
+        rig_release(r, DB1, RIG_TERM, DB1);
+    else
+        rig_silence(r);
+    struct command m = rig_command(r, COMMAND_RESUME, MEMBER_NONE);
+    rig_submit(r, &m);
+    ck_assert_str_eq(r->answer.text, answer_sentence(ANSWER_LOSS_TOO_LARGE));
+    ck_assert_ptr_nonnull(strstr(r->answer.hint, ways[_i]));
+    ck_assert(!r->core->failover.armed);
+}
+END_TEST
+
 /* Decided is not done: who asks for a primary writes to it next. */
 START_TEST(a_failover_is_done_when_the_new_primary_is_ready)
 {
@@ -557,6 +582,7 @@ int main(void)
     tcase_add_test(tcase, a_change_that_is_not_decided_is_said_to_be_late);
     tcase_add_test(tcase, done_means_this_change);
     tcase_add_test(tcase, an_order_starts_where_a_pause_bars);
+    tcase_add_loop_test(tcase, a_refused_loss_names_a_way_to_keep_the_data, 0, 3);
     tcase_add_test(tcase, a_failover_is_done_when_the_new_primary_is_ready);
     return suite_run(suite);
 }
