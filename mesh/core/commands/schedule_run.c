@@ -120,8 +120,11 @@ static void begin_switchover(struct core *c, const struct work *k)
 {
     member_id to = k->target != MEMBER_NONE ? k->target : successor_choose(c);
     char detail[TEXT_SIZE * 2] = "";
-    enum answer_code barred =
-        to == MEMBER_NONE ? ANSWER_NONE : switchover_barred(c, to, detail, sizeof detail);
+    enum answer_code barred = ANSWER_NONE;
+    if (to != MEMBER_NONE)
+        barred = switchover_barred(c, to, detail, sizeof detail);
+    else if (takeover_possible(c) && takeover_needs_order(c))
+        barred = ANSWER_FAILOVER_OFF;
     /* Remember why the switchover cannot begin.  await_time() reports that reason if it finally gives up. */
     if (to == MEMBER_NONE || barred != ANSWER_NONE) {
         snprintf(c->tending.why, sizeof c->tending.why, "%s",

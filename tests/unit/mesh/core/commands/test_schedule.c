@@ -274,6 +274,16 @@ START_TEST(not_while_somebody_is_missing)
 }
 END_TEST
 
+START_TEST(observe_only_is_named_as_the_reason)
+{
+    struct rig *r = order(running(), COMMAND_SWITCHOVER_AT, _i ? DB2 : MEMBER_NONE, 4);
+    observe_everywhere(r);
+    wait(r, 310000);
+    ck_assert_int_eq(work(r)->state, WORK_STOPPED);
+    ck_assert_str_eq(work(r)->why, "automatic failover is off");
+}
+END_TEST
+
 /* A server that does not start again would be replaced by nobody, and the one who ordered it sleeps. */
 START_TEST(not_while_failover_is_paused)
 {
@@ -506,6 +516,7 @@ static Suite *suite(void)
     tcase_add_test(turn, a_standby_leaves_the_sync_set_first);
     tcase_add_test(time, it_waits_for_its_time);
     tcase_add_test(time, not_while_somebody_is_missing);
+    tcase_add_loop_test(time, observe_only_is_named_as_the_reason, 0, 2);
     tcase_add_test(time, not_while_failover_is_paused);
     tcase_add_test(time, the_target_is_the_primary_already);
     tcase_add_test(time, another_one_than_was_meant);
