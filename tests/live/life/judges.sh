@@ -120,7 +120,7 @@ judge_settled() {
 
 # A former primary that nobody has fenced is a primary too, but on an earlier timeline.
 find_successor() { # sets `successor`
-    for successor in $(hosts_of standbys); do ! is_true "$successor" "SELECT $TIMELINE_SQL > $timeline WHERE NOT pg_is_in_recovery()" || return 0; done
+    for successor in $(hosts_of standbys) $removed; do ! is_true "$successor" "SELECT $TIMELINE_SQL > $timeline WHERE NOT pg_is_in_recovery()" || return 0; done
     evidence='no standby is promoted'
     return 1
 }
@@ -134,8 +134,9 @@ commits_return() { # port, or direct: a degraded cluster may have said that its 
     fi
     [ "$(field "$successor" .durability)" = strict ] && [ -z "$(list_streaming "$successor")" ]
 }
-list_open_standbys() { # those that admit sessions
+list_open_standbys() { # those that admit sessions, and one that was removed: none of them is still starting
     local name
+    [ -z "$removed" ] || echo "$removed"
     for name in $(hosts_of standbys); do ! is_true "$name" 'SELECT pg_is_in_recovery()' || echo "$name"; done
 }
 # Sets `answer` and `code`. False unless the primary's member gives the same answer for so many seconds.

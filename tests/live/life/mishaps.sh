@@ -14,7 +14,7 @@ is_undisturbed() {
 has_primary() { find_roles && is_primary "$P" && [ -n "$(primary)" ]; }
 step_repair() {
     local undo
-    crash_during=''
+    crash_during='' removed=''
     note_history
     for undo in "${AT_REPAIR[@]}"; do eval "$undo" >>"$work/log/steps.txt"; done
     heal_all
@@ -32,12 +32,15 @@ step_wait() { sleep "$1"; }
 
 # ---- faults ------------------------------------------------------------------------------------------------------------
 
+# These faults are taken back with SQL on the standbys, which must therefore run.
+NEEDS_STANDBYS='@(archive-refuses-crash|fewer-connections-crash)'
 step_fault() {
     ! cannot_be_made "$1" >/dev/null || return 1
     case $1 in *wal-crash | *rolled-back | vote-* | *no-vote) [ $((damaged++)) = 0 ] || return 1 ;; esac
     # In async mode only the guard keeps two servers from acknowledging. The manual states that limit.
     case $1 in watchers-freeze | host-stop) [ "$(field "$P" .durability)" != async ] || return 1 ;; esac
     at_repair end_fault "$1" "$P" "$S" "$T"
+    [[ $1 != *$NEEDS_STANDBYS* ]] || at_repair start_again "$S" "$T"
     begin_fault "$1" "$P" "$S" "$T" >>"$work/log/steps.txt"
 }
 boot() { # name...

@@ -166,12 +166,10 @@ greet_new_host() { # name
     within 60 eval 'find_join_word || [ ! -e "$work/replacing" ]' >/dev/null && [ -n "$word" ] && join_as "$1" "$word" &&
         set_up_new_host "$1" && touch "$work/$1.is-new"
 }
-is_lost() { [ "$(field "$P" ".members[] | select(.name == \"$1\") | .heard_ms > 2500")" = true ]; }
+is_lost() { [ "$(field "$P" "all(.members[] | select(.name == \"$1\"); .heard_ms > 2500)")" = true ]; }
 # As the runbook says, an interrupted command is repeated in the same directory.
-replace_member() { # name
-    local name=$1 options=() greeter=''
-    [ "${ROLE[$name]}" != database ] ||
-        options=(--set "data_dir=$work/$name/data" --set "socket_dir=$work/$name" --set "bin_dir=${BIN_DIR[$name]}")
+install_member() { # name, words of the command that prints an invitation...
+    local name=$1 greeter=''
     if [ ! -e "$work/$name.is-new" ]; then
         crash "$name"
         await 10 eval 'has_primary && is_lost "$name"' >/dev/null
@@ -180,7 +178,7 @@ replace_member() { # name
         greeter=$!
     fi
     mkdir -p "$work/operator" && cd "$work/operator" || return 1
-    OPERATOR_AT=$P OPERATE_SECONDS=150 operate member replace "$name" --root-key "$work/mesh/root.key" "${options[@]}"
+    OPERATOR_AT=$P OPERATE_SECONDS=150 operate "${@:2}" --root-key "$work/mesh/root.key"
     cd "$OLDPWD" && rm -f "$work/replacing"
     [ -z "$greeter" ] || ! wait "$greeter" || PID["$name"]=$(<"$work/$name.is-new")
     [ "$outcome" != 'done' ] || { rm "$work/$name.is-new"; return; }
@@ -188,16 +186,42 @@ replace_member() { # name
     [[ -e $work/$name.is-new || $output != *'remove this one'* ]] || rm -r "$work/operator/$name.replacement"
     return 1
 }
+replace_member() { # name
+    local options=()
+    [ "${ROLE[$1]}" != database ] || options=(--set "data_dir=$work/$1/data" --set "socket_dir=$work/$1" --set "bin_dir=${BIN_DIR[$1]}")
+    install_member "$1" member replace "$1" "${options[@]}"
+}
+# The new member would inherit an option that the repair could not take back. Nobody could save the last copy of a commit.
+may_lose_host() { [[ ${AT_REPAIR[*]} != *remove_option* && ${AT_WHOLE[*]} != *@(replace_member|refill_place)* ]] && [ $((damaged++)) = 0 ]; }
 has_new_id() { [ "$(field "$P" "[.members[] | select(.name == \"$1\" and .state == \"up\") | .id > $2] | any")" = true ]; } # name, old ID
 step_replace() {
     local name id
     name=$(hosts_of "$1")
     id=$(field "$P" ".members[] | select(.name == \"$name\") | .id")
-    # The new member would inherit an option that the repair could not take back. Nobody could save the last copy of a commit.
-    [[ -n $id && ${AT_REPAIR[*]} != *remove_option* && ${AT_WHOLE[*]} != *replace_member* ]] && [ $((damaged++)) = 0 ] || return 1
+    [ -n "$id" ] && may_lose_host || return 1
     last_command=()
     unset "PROMISE[reinit $name]"
     replace_member "$name" || { at_whole replace_member "$name"; return 0; }
     evidence="\"pgmesh member replace $name\" exited with 0, but no new member of that name is up"
     demand command 20 has_new_id "$name" "$id"
+}
+# A removed member's name can be added again once the roster is compacted, and can be replaced only until then.
+refill_place() { # name, add or replace
+    ! is_primary "$1" || return 0 # The removal was cut short before it took effect.
+    if [ "$2" = replace ] && [ "$(field "$P" "any(.members[]; .name == \"$1\")")" = true ]; then replace_member "$1"; return; fi
+    operate root compact --root-key "$work/mesh/root.key" && install_member "$1" member add "$(spec_of "$1")" --like "$work/mesh/$P" --start
+}
+step_remove_standby() { # S or T, add or replace
+    local name=${!1} undisturbed=''
+    [[ $S != "$T" && ${AT_REPAIR[*]} != *$NEEDS_STANDBYS* ]] && has_one_admin && may_lose_host || return 1
+    ! is_undisturbed || [ -n "$crash_during" ] || undisturbed=1
+    last_command=()
+    unset "PROMISE[reinit $name]"
+    operate member remove "$name" --yes --root-key "$work/mesh/root.key"
+    case $outcome in
+        done) removed=$name && at_whole refill_place "$name" "$2" ;;
+        unknown) at_whole refill_place "$name" replace ;;
+    esac
+    evidence="\"pgmesh member remove $name\" exited with 0, but its PostgreSQL still runs"
+    [[ $outcome != 'done' || -z $undisturbed ]] || demand command 20 not is_true "$name" 'SELECT true'
 }

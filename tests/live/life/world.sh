@@ -9,7 +9,7 @@
 # version knows this PostgreSQL.
 
 YEAR_S=31536000
-P=db1 S='' T='' next_bin='' previous_bin=''
+P=db1 S='' T='' removed='' next_bin='' previous_bin=''
 
 # ---- asking ------------------------------------------------------------------------------------------------------------
 
@@ -29,13 +29,13 @@ find_roles() {
         found=$(ask "$name" status --output json | read_view primary) || :
         [ -z "$found" ] || { P=$found; break; }
     done
-    mapfile -t others < <(databases | grep -vx "$P")
+    mapfile -t others < <(hosts_of standbys)
     S=${others[0]} T=${others[-1]}
 }
 hosts_of() { # P, S, T, standbys, all, or a member
     case $1 in
         P | S | T) echo "${!1}" ;;
-        standbys) databases | grep -vx "$P" ;;
+        standbys) databases | grep -vx -e "$P" -e "$removed" ;;
         all) printf '%s\n' "${MEMBERS[@]}" ;;
         *) echo "$1" ;;
     esac
