@@ -137,8 +137,9 @@ enum finding_effect {
       "a TLS certificate has expired, so new connections that verify it fail", "see \"certificate_ends\" in its log", \
       "With `pg_tls = verify-full`, a TLS certificate has [expired](../security/tls.md#renewal)") \
     X(CLONE_ABANDONED, 38, "clone_abandoned", FINDING_WARNS | FINDING_CAN_WAIT, \
-      "a re-clone failed, so it has kept its old data", "see \"goal_failed\" in its log, and run \"pgmesh reinit\" again", \
-      "Its last re-clone failed, and it resumed with its old data. A reload clears this") \
+      "a re-clone failed or was interrupted, so it has kept its old data", \
+      "see its log, and run \"pgmesh reinit\" again while it is a standby", \
+      "Its last [re-clone failed](../runbooks/troubleshooting.md#a-standby-cannot-be-cloned) or was interrupted, and it resumed with its old data") \
     X(PARAMETERS_PUT_BACK, 39, "parameters_put_back", FINDING_WARNS, \
       "PostgreSQL did not start with the current cluster-wide parameters, and was started with earlier ones", \
       "see \"postgres_ended\" in its log, and correct them", \

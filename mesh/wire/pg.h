@@ -136,6 +136,7 @@ struct pg_goal {
     bool replaced;   /* CLONE: our data are the cluster's own of before an upgrade */
     bool delayed;    /* a standby's: replay stays behind by the configured delay, for nobody waits for it */
     uint32_t copy_orders; /* CLONE: how many copies operators have ordered in this start; with one more nothing is waited for */
+    uint32_t reinit_order; /* A standby's: the number of an order to re-clone that is not carried out yet, or 0. */
     instant copy_turn;    /* CLONE: an idle primary is copied no sooner; never: at once */
     member_id remote[DATABASES_MAX]; /* CLONE: the databases in other regions, which are copied last */
     lsn_t certified;      /* PROMOTE, and SEAL of the same directory: where the record has `timeline` begin */

@@ -21,6 +21,7 @@
 #include "node/pg/settings/pg_standby_limits.h"
 #include "node/pg/settings/pg_parameters.h"
 #include "node/pg/server/pg_process.h"
+#include "node/pg/bootstrap/pg_clone_old.h"
 #include "node/pg/bootstrap/pg_roles_repair.h"
 #include "node/pg/health/pg_contents.h"
 #include "node/pg/replication/pg_retain_wal.h"
@@ -61,7 +62,7 @@ static bool commands_primary(enum pg_goal_kind k)
 
 static void take_goal(struct hand *h)
 {
-    bool fresh = false, again = false;
+    bool taken = false, fresh = false, again = false;
     pthread_mutex_lock(&h->lock);
     atomic_store(&h->interrupt, false);
     if (h->stop) {
@@ -76,6 +77,7 @@ static void take_goal(struct hand *h)
         again = same && h->sample.progress == PG_GOAL_FAILED;
         fresh = !same || again || (commands_primary(h->wanted.kind) && !h->postmaster);
         h->goal = h->wanted;
+        taken = true;
         h->has_wanted = false;
         h->sample.goal_seq = h->goal.seq;
         h->sample.copy_paid = pg_clone_backoff_paid(&h->patience, h->goal.term);
@@ -95,6 +97,8 @@ static void take_goal(struct hand *h)
             h->sample.sealed = false;
     }
     hand_post(h);
+    if (taken)
+        pg_clone_track_reinit(h, h->goal.kind == GOAL_FOLLOW || h->goal.kind == GOAL_PRIMARY);
     if (fresh && !again)
         log_event(LOG_LEVEL_INFO, "goal", "working toward target state: %s, term %llu",
                   pg_goal_name(h->goal.kind),

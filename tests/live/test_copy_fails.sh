@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Copies that cannot be made: what can be known beforehand is seen before the primary pays for it, the old data serve again, the cause is told,
 # and an idle primary is left alone.
-# LIMIT: 240
+# LIMIT: 300
 . "$(dirname "$0")/lib.sh"
 live_begin copy_fails
 three_databases
@@ -25,8 +25,35 @@ before=$(requested) wal=$(segment)
 pgmesh_as "$p" reinit db3 >/dev/null
 expect 'the log says how much is missing' await 20 grep -q 'goal_failed.*a clone needs [0-9]* MB in addition to the current data, but only [0-9]* MB is free' "$work/log/db3.log"
 expect 'the old data serve again' await 30 is_standby db3
-expect 'and status says so' await 20 eval '[[ $(pgmesh_as "$p" status) == *"db3: a re-clone failed"* ]]'
+admits_old_data() { [[ $(pgmesh_as "$p" status) == *"db3: a re-clone failed"* ]]; }
+expect 'and status says so' await 20 admits_old_data
 expect 'the primary has paid nothing' eval '[ "$(requested)|$(segment)" = "$before|$wal" ]'
+crash db3
+start db3
+must 'db3 returns from a power loss' await 60 whole 2
+expect 'status still says that it has its old data' await 20 admits_old_data
+mount -o remount,size=800m "$work/db3"
+clones() { grep -c 'cloned the data directory' "$work/log/db3.log" || :; }
+before=$(clones)
+pgmesh_as "$p" reinit db3 >/dev/null
+must 'with enough room it is cloned' await 60 eval '[ "$(clones)" -gt "$before" ] && whole 2'
+crash db3
+start db3
+must 'db3 returns again' await 60 whole 2
+expect 'the warning is gone for good' never 2 admits_old_data
+
+# Without a primary the clone cannot begin, and the order is only in the member's memory.
+must 'failover is paused' pgmesh_as "$p" pause
+crash "$p"
+misses_primary() { [ "$(field db3 ".members[] | select(.name == \"$p\") | .heard_ms > 3000")" = true ]; }
+must 'db3 misses the primary' await 20 misses_primary
+must 'a re-clone is ordered' pgmesh_as db3 reinit db3
+must 'the order is recorded' await 10 test -e "$work/mesh/db3/state/hand.reinit"
+crash db3
+start "$p" db3
+must 'both return' await 60 whole 2
+expect 'status says that this re-clone did not happen' await 20 admits_old_data
+must 'failover is resumed' pgmesh_as "$p" resume
 
 # All slots are taken, and a standby that is copied from nothing has nothing to go on with.
 other=$(for n in db1 db2; do [ "$n" = "$p" ] || echo "$n"; done)

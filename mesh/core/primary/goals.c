@@ -286,6 +286,7 @@ static void goal_standby(struct core *c, const struct record *r, struct pg_goal 
     for (int i = 0; i < r->n_history; i++)
         g->lineage.timelines[g->lineage.n++] = r->history[i].timeline;
     g->distrust = content_standby_gives_way(c);
+    g->reinit_order = c->directory.reclone ? c->directory.orders : 0;
     bool unusable = s->phase == PG_ABSENT || torn || c->directory.reclone || s->distrusted;
     g->delayed = c->set.delay_ms != 0 && !directory_is_listed(c, r);
     if (s->phase == PG_NONE || r->primary == MEMBER_NONE || r->system_id == 0) {
@@ -356,7 +357,7 @@ static bool same_goal(const struct pg_goal *a, const struct pg_goal *b)
            a->system_id == b->system_id && a->back == b->back && a->replaced == b->replaced && a->upstream == b->upstream && a->checkpoint == b->checkpoint && a->successor == b->successor &&
            a->delayed == b->delayed && a->fetch_from == b->fetch_from && a->fetch_to == b->fetch_to &&
            a->copy_orders == b->copy_orders && clone_turn_same(a->copy_turn, b->copy_turn) &&
-           a->may_follow == b->may_follow && a->cutover == b->cutover &&
+           a->may_follow == b->may_follow && a->cutover == b->cutover && a->reinit_order == b->reinit_order &&
            a->distrust == b->distrust && a->defer == b->defer && a->feeder == b->feeder && a->n_slots == b->n_slots &&
            memcmp(a->slots, b->slots, sizeof a->slots) == 0;
 }

@@ -98,6 +98,12 @@ enum pg_outcome pg_clone_finished(struct hand *h)
     return OUTCOME_AGAIN;
 }
 
+static enum pg_outcome finish_replacement(struct hand *h)
+{
+    pg_clone_forget_reinit(h);
+    return pg_clone_finished(h);
+}
+
 void pg_clone_resume(struct hand *h)
 {
     dir_id id;
@@ -105,7 +111,10 @@ void pg_clone_resume(struct hand *h)
         return;
     if (!id) { /* initdb's */
         pg_process_note(h, "swap", NULL);
-    } else if (note_directory(h, id)) {
+        return;
+    }
+    pg_clone_forget_reinit(h);
+    if (note_directory(h, id)) {
         pg_local_files_forget(h);
         log_event(LOG_LEVEL_INFO, "cloned", "replaced the old data directory with a completed clone");
     }
@@ -122,7 +131,7 @@ static enum pg_outcome serve_old(struct hand *h)
     struct pg_patience kept = h->patience;
     enum pg_outcome o = pg_clone_finished(h);
     h->patience = kept;
-    hand_set_finding(h, PREFLIGHT_CLONE_ABANDONED, true);
+    pg_clone_abandon_reinit(h);
     if (o == OUTCOME_AGAIN)
         hand_progress(h, PG_GOAL_RUNNING, "resuming with the existing data directory");
     return o;
@@ -481,7 +490,7 @@ enum pg_outcome pg_clone_backup(struct hand *h)
     if (pg_clone_waits(h, &o))
         return o;
     if (pg_dir_is_between(h) && pg_dir_resume(h, &id) && id == h->goal.dir)
-        return pg_clone_finished(h);
+        return finish_replacement(h);
     if (pg_dir_is_between(h))
         pg_clone_resume(h);
     if (pg_dir_is_between(h) && !pg_dir_abandon_swap(h))
@@ -516,7 +525,7 @@ enum pg_outcome pg_clone_backup(struct hand *h)
     if (old.keep)
         pg_process_note(h, "keep_old", PG_CLONE_OLD_KEPT);
     log_event(LOG_LEVEL_INFO, "cloned", "cloned the data directory from %s", from->name);
-    return pg_clone_finished(h);
+    return finish_replacement(h);
 }
 
 enum pg_outcome pg_clone_instead(struct hand *h, const char *why, bool may_rewind)

@@ -1,10 +1,12 @@
 #include "node/pg/bootstrap/pg_clone_old.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "mesh/io/system/log.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/datadir/pg_dir.h"
 #include "node/pg/datadir/pg_diverged.h"
@@ -13,6 +15,13 @@
 #include "node/pg/datadir/pg_wal_trust.h"
 
 enum { COMPARE_MS = 5000, SAVED_SIZE = 64 };
+static const char REINIT_NOTE[] = "reinit";
+/* Only the worker uses this. */
+static struct {
+    uint32_t last_order;
+    dir_id cloned;
+} reinit;
+
 /* The text of the state file "keep_old" while the data directory has the only copy of its diverged WAL. */
 #define NOT_KEPT "its WAL was not put aside\n"
 
@@ -91,4 +100,37 @@ struct pg_clone_old pg_clone_old_judge(struct hand *h, const struct hand_member 
                  pg_wal_trust_ran_alone(h, &control) || has_own_wal(h, from);
     o.serves = o.ours && !o.torn && !saved && !o.keep && !hand_sample(h).distrusted;
     return o;
+}
+
+static void note_reinit(struct hand *h)
+{
+    if (!pg_process_note(h, REINIT_NOTE, "1\n"))
+        log_event(LOG_LEVEL_WARNING, "reinit_not_saved",
+                  "could not record the re-clone in the state directory, so a restart would forget it: %s",
+                  strerror(errno));
+}
+
+void pg_clone_track_reinit(struct hand *h, bool serves)
+{
+    char text[8];
+    if (h->goal.reinit_order > reinit.last_order) {
+        reinit.last_order = h->goal.reinit_order;
+        /* A clone that is only just complete satisfies a repeated order too. */
+        if (h->goal.kind != GOAL_CLONE || h->goal.dir != reinit.cloned)
+            note_reinit(h);
+    }
+    if (serves && pg_process_noted(h, REINIT_NOTE, text, sizeof text))
+        hand_set_finding(h, PREFLIGHT_CLONE_ABANDONED, true);
+}
+
+void pg_clone_abandon_reinit(struct hand *h)
+{
+    note_reinit(h);
+    hand_set_finding(h, PREFLIGHT_CLONE_ABANDONED, true);
+}
+
+void pg_clone_forget_reinit(struct hand *h)
+{
+    reinit.cloned = h->goal.dir;
+    pg_process_note(h, REINIT_NOTE, NULL);
 }

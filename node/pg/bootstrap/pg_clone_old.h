@@ -40,4 +40,12 @@ bool pg_clone_note_saved(struct hand *h, const struct pg_fork *fork);
  * has moved the fork point, or if the server has run since.  Older versions of pgmesh record only the timeline. */
 bool pg_clone_is_noted_saved(struct hand *h, const struct pg_control *control, const struct pg_fork *fork);
 
+/* Called with each new goal.  An order to re-clone is recorded in state_dir until a clone has replaced the data, because
+ * the core forgets it in a restart.  A server that returns to service before that reports "clone_abandoned". */
+void pg_clone_track_reinit(struct hand *h, bool serves);
+/* The clone has failed, whether or not an operator ordered it, and the server resumes with its old data. */
+void pg_clone_abandon_reinit(struct hand *h);
+/* A clone has replaced the data. */
+void pg_clone_forget_reinit(struct hand *h);
+
 #endif
