@@ -16,6 +16,7 @@ enum {
     SILENT_MS = 60000, /* PostgreSQL's default authentication_timeout */
     REFUSE_MS = 2000,  /* for a client to send the packet that an error can answer */
     DIAL_MS = 1500,
+    SLOW_DIAL_MS = 3000,
     TICK_MS = 20,
     REJECTIONS_MAX = 3,
     SLOW_TICK_MS = 500,
@@ -116,6 +117,7 @@ static void send_packet(struct port *p, struct connection *c)
     ssize_t n = send(c->upstream.watch.fd, c->packet, c->packet_size, MSG_NOSIGNAL);
     if (n == c->packet_size) {
         c->phase = PHASE_SENT;
+        c->server->is_slow = p->now - c->dialed_at >= DIAL_MS / 2;
         confirm_begin(p, c);
     } else if (n >= 0 || errno != EAGAIN) {
         fail_attempt(p, c, n < 0 ? errno : ENOBUFS);
@@ -274,6 +276,16 @@ static bool has_given_up(const struct port *p, const struct connection *c)
     return c->client.hung_up && (has_waited || p->now - c->since >= DIAL_MS);
 }
 
+/* A short limit finds another address or standby quickly.  But the primary has no substitute, and it can keep its
+ * lease over a link on which no handshake meets that limit. */
+static bool dial_is_overdue(const struct port *p, const struct connection *c)
+{
+    if (c->phase != PHASE_DIALING)
+        return false;
+    bool is_patient = c->server == p->primary && c->server->is_slow;
+    return p->now - c->dialed_at >= (is_patient ? SLOW_DIAL_MS : DIAL_MS);
+}
+
 static void check_starting(struct port *p, struct connection *c)
 {
     port_time waited = p->now - c->since;
@@ -283,14 +295,15 @@ static void check_starting(struct port *p, struct connection *c)
         return;
     }
     if (c->kind == PACKET_CANCEL) {
-        if (c->phase == PHASE_WAITING || waited >= SILENT_MS ||
-            (c->phase == PHASE_DIALING && p->now - c->dialed_at >= DIAL_MS))
+        if (c->phase == PHASE_WAITING || waited >= SILENT_MS || dial_is_overdue(p, c))
             connection_close(p, c);
         return;
     }
     outage_note_waiting(p, c);
-    if (c->phase == PHASE_DIALING && p->now - c->dialed_at >= DIAL_MS)
+    if (dial_is_overdue(p, c)) {
+        c->server->is_slow = true;
         fail_attempt(p, c, ETIMEDOUT);
+    }
     if (c->server && !c->server->listed)
         connection_detach(c);
     bool unconfirmed = c->phase == PHASE_SENT && !confirm_admits(p, c);
