@@ -11,6 +11,7 @@
 #include "mesh/core/consensus/certify.h"
 #include "mesh/core/consensus/voter_history.h"
 #include "mesh/core/state/members.h"
+#include "mesh/core/state/pace.h"
 #include "mesh/core/state/send.h"
 #include "mesh/core/state/statement.h"
 
@@ -329,6 +330,10 @@ static void accepted_say(struct core *c)
     record_hash(a.record_hash, &c->disk.accepted.record);
     sign_make(a.signature, &c->secret, bytes, accepted_bytes(bytes, &c->cluster, &a));
     send_all(c, FRAME_ACCEPTED, mask_core(c), wire_put_accepted(body_find_room(c), &a));
+    /* A proposer that reaches the voters only through other members would otherwise never count a quorum. */
+    int proposer = member_index(c, a.ballot.member);
+    if (proposer >= 0 && proposer != c->self_index && link_is_bad(c, proposer))
+        send_to(c, FRAME_ACCEPTED, a.ballot.member, wire_put_accepted(body_find_room(c), &a));
     on_accepted(c, &a);
 }
 

@@ -391,7 +391,7 @@ START_TEST(accepts)
     rig_clear(r);
     rig_accept(r, row->make(r));
     EXPECT_INT(rig_nack(r), row->nack, row);
-    EXPECT_INT(rig_count(r, FRAME_ACCEPTED), row->nack == 0, row);
+    EXPECT_INT(rig_count(r, FRAME_ACCEPTED) > 0, row->nack == 0, row);
     EXPECT(ballot_cmp(r->core->disk.accepted.ballot, before) >= 0, row);
     EXPECT((ballot_cmp(r->core->disk.accepted.ballot, before) > 0) == (row->nack == 0), row);
     if (!row->nack)
