@@ -6,6 +6,10 @@ pooler_folder() { echo "$work/pooler${POOLER_AT:+-$POOLER_AT}"; }
 POOLER_OPTIONS() { # the observer's options
     printf '%s' "route_pgbouncer='host=127.0.0.1 port=6432 user=pgmesh_route dbname=pgbouncer',route_pgbouncer_file=$(pooler_folder)/pgmesh.ini,route_pgbouncer_databases=app"
 }
+# The SCRAM secret of the password "route". Given the password itself, PgBouncer would derive the secret at every login,
+# and serve nobody meanwhile.
+# shellcheck disable=SC2016
+ROUTE_SECRET='SCRAM-SHA-256$4096:cGdtZXNoLXRlc3Qtc2FsdA==$0LoQBGuddDotUC/Law/1jERNl1M5szOwT/GBSZf1EDg=:Kb08bhBMykXSZ+W8PJqr11faCkGhKutZ+i8ii0TmyP0='
 # Before live_cluster.
 pooler_prepare() {
     local folder
@@ -13,7 +17,7 @@ pooler_prepare() {
     mkdir -p "$folder"
     sed -e "s,/etc/pgmesh/app1/state/pgbouncer.ini,$folder/pgmesh.ini,; s,/etc/pgbouncer,$folder,; s,/var/log/postgresql,$work/log,; s,/var/run/postgresql,$folder," \
         "$LIVE_ROOT/packaging/pgbouncer/pgbouncer.ini" >"$folder/pgbouncer.ini"
-    printf '"pgmesh_route" "route"\n"app" "app"\n' >"$folder/userlist.txt"
+    printf '"pgmesh_route" "%s"\n"app" "app"\n' "$ROUTE_SECRET" >"$folder/userlist.txt"
     touch "$work/log/pgbouncer.log"
     chown -R postgres: "$folder" "$work/log/pgbouncer.log"
 }

@@ -36,19 +36,31 @@ expect '* leads every other database to the primary' leads_to "$guest" "$(primar
 
 # ---- planned: pgbench goes on as if nothing had happened -----------------------------------------------------------------
 
-bench() { # database, options of pgbench
-    PGPASSWORD=app in_net app env "PATH=$PG_BIN:$PATH" pgbench -h 127.0.0.1 -p 6432 -U app -n "${@:2}" "$1"
+bench() { # database, options of pgbench; replaces the shell
+    PGPASSWORD=app exec nsenter --net="/run/netns/$prefix-app" -- env "PATH=$PG_BIN:$PATH" pgbench -h 127.0.0.1 -p 6432 -U app -n "${@:2}" "$1"
 }
-must 'pgbench makes its tables' logged pgbench-init.txt bench app -i -s 2 -q
+make_tables() (bench app -i -s 2 -q)
+must 'pgbench makes its tables' logged pgbench-init.txt make_tables
 must 'a writer goes through the pooler' pooled_writer
 must 'and one past it' writer_start app --every-ms 20
-# One run after the other until all switchovers are done, however long they take; the first one that fails ends it.
-bench_on() { while [ ! -e "$work/bench.over" ]; do bench "$@" || return; done; }
+# Each pgbench logs in only once. On a slow machine, logins can keep PgBouncer busy for longer than a switchover waits for
+# its pause. SIGALRM tells pgbench that its time is up.
 echo 'INSERT INTO notes DEFAULT VALUES' >"$work/note.sql"
-bench_on app -c 8 -j 2 -T 4 >"$work/log/pgbench.txt" 2>&1 &
+bench app -c 8 -j 2 -T 3600 >"$work/log/pgbench.txt" 2>&1 &
 pgbench=$!
-bench_on "$guest" -c 2 -T 4 -f "$work/note.sql" >"$work/log/pgbench-guest.txt" 2>&1 &
+bench "$guest" -c 2 -T 3600 -f "$work/note.sql" >"$work/log/pgbench-guest.txt" 2>&1 &
 guest_bench=$!
+has_rows() { [ "$(sql "$(primary)" "SELECT count(*) >= 100 FROM $1" "$2")" = t ]; } # table, database
+must 'pgbench runs' await 60 has_rows pgbench_history app
+must 'in both databases' await 60 has_rows notes "$guest"
+log_in_repeatedly() { # one login at a time, until the first that fails
+    until [ -e "$work/bench.over" ]; do
+        PGPASSWORD=app in_net app psql -XAtq "host=127.0.0.1 port=6432 user=app dbname='$guest'" -c 'SELECT 1' || return
+        sleep 0.5
+    done
+}
+log_in_repeatedly >"$work/log/logins.txt" 2>&1 &
+logins=$!
 figures=() past=()
 for round in 1 2 3 4 5; do
     was=$(primary)
@@ -66,15 +78,16 @@ done
 under_load() { kill -0 "$pgbench" && kill -0 "$guest_bench"; }
 expect 'pgbench ran all the time' under_load
 touch "$work/bench.over"
+logins_succeeded() { wait "$logins" || { say "$(tail -n 2 "$work/log/logins.txt")"; false; }; }
+expect 'no new login failed' logins_succeeded
+kill -ALRM "$pgbench" "$guest_bench" || :
 ended=true
 for process in "$pgbench" "$guest_bench"; do wait "$process" || ended=false; done
 expect 'and ended well' "$ended"
-of_runs() { sed -n "s/^number of $2: \([0-9]*\).*/\1/p" "$1" | awk '{ n += $1; runs++ } END { print n + 0, runs + 0 }'; } # log, words: sum, runs
 none_failed() { # log, rows
-    local processed runs
-    read -r processed runs < <(of_runs "$1" 'transactions actually processed')
-    say "pgbench: $processed transactions in $runs runs"
-    ! grep -qiE 'aborted|error|fatal' "$1" && [ "$(of_runs "$1" 'failed transactions')" = "0 $runs" ] && [ "$2" = "$processed" ]
+    say "pgbench: $(grep -iE -m 3 'aborted|error|fatal|^number of (failed )?transactions' "$1" | paste -sd ';')"
+    ! grep -qiE 'aborted|error|fatal' "$1" && grep -q '^number of failed transactions: 0 ' "$1" &&
+        grep -qx "number of transactions actually processed: $2" "$1"
 }
 say "stalls of a writer through the pooler, in ms: ${figures[*]}; of one past it: ${past[*]}"
 expect 'of all transactions none failed, and each is there once' none_failed "$work/log/pgbench.txt" \
