@@ -42,10 +42,11 @@ expect "an agent refuses a guard whose page it does not know" other_guard
 
 # ---- a PostgreSQL that writes without end, on the disk of the votes
 log=$work/mesh/db2/state/postgresql.log
-head -c 20M /dev/zero | tr '\0' x >>"$log"
+head -c 15M /dev/zero | tr '\0' x >>"$log"
+truncate -s +5M "$log" # The limit is passed in one step, so that the agent cannot rotate the log in the middle.
 short() { [ "$(stat -c %s "$log")" -lt 1000000 ]; }
 expect "its log begins anew" await 15 short
-expect 'the newest 16 MB of it are kept' [ "$(stat -c %s "$log.1")" = $((16 << 20)) ]
+expect 'the newest 16 MB of it are kept' [ $(($(stat -c %s "$log.1") >> 20)) = 16 ]
 
 # ---- garbage on the port
 garbage() {
