@@ -34,12 +34,15 @@ step_wait() { sleep "$1"; }
 
 # These faults are taken back with SQL on the standbys, which must therefore run.
 NEEDS_STANDBYS='@(archive-refuses-crash|fewer-connections-crash)'
+# These faults need no repair. Their ends only wait for the cluster, which other faults may still keep from recovering.
+ENDS_BY_ITSELF='@(alter-system|promoted-by-hand|volume-rolled-back)'
 step_fault() {
     ! cannot_be_made "$1" >/dev/null || return 1
     case $1 in *wal-crash | *rolled-back | vote-* | *no-vote) [ $((damaged++)) = 0 ] || return 1 ;; esac
     # In async mode only the guard keeps two servers from acknowledging. The manual states that limit.
     case $1 in watchers-freeze | host-stop) [ "$(field "$P" .durability)" != async ] || return 1 ;; esac
-    at_repair end_fault "$1" "$P" "$S" "$T"
+    # shellcheck disable=SC2053 # It is a pattern.
+    if [[ $1 == $ENDS_BY_ITSELF ]]; then at_repair true; else at_repair end_fault "$1" "$P" "$S" "$T"; fi
     [[ $1 != *$NEEDS_STANDBYS* ]] || at_repair start_again "$S" "$T"
     begin_fault "$1" "$P" "$S" "$T" >>"$work/log/steps.txt"
 }
