@@ -31,7 +31,8 @@ static bool could_pass_on(const struct core *c, int y, int o, int q)
     const struct peer *p = &c->peers[y];
     return p->heard && !heartbeat_is_late(c, y, c->self_index, instant_elapsed_most(c->now, p->at).ns) &&
            !heartbeat_is_late(c, o, y, heard_age(&p->beat, c->members[o].id).ns) &&
-           !heartbeat_is_late(c, y, q, heard_age(&c->peers[q].beat, c->members[y].id).ns);
+           !heartbeat_is_late(c, y, q, heard_age(&c->peers[q].beat, c->members[y].id).ns) &&
+           heard_directly(&p->beat, c->members[o].id) && heard_directly(&c->peers[q].beat, c->members[y].id);
 }
 
 /* Forwards a heartbeat to the members that report not hearing its sender, so that one broken link does not

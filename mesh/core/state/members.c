@@ -194,6 +194,12 @@ bool peer_fresh(const struct core *c, int i, span within)
     return p->heard && !c->members[i].revoked && instant_elapsed_most(c->now, p->at).ns <= within.ns;
 }
 
+bool heard_directly(const struct heartbeat *h, member_id who)
+{
+    const struct heard *e = heard_find(h, who);
+    return e && e->rtt_us != 0;
+}
+
 span heard_age(const struct heartbeat *h, member_id who)
 {
     const struct heard *e = heard_find(h, who);

@@ -27,6 +27,8 @@ void members_renew_store(struct core *c);
 const struct heard *heard_find(const struct heartbeat *h, member_id who);
 /* Returns how long the sender of `h` had not heard from `who` when it sent that heartbeat. */
 span heard_age(const struct heartbeat *h, member_id who);
+/* Tells whether the sender of `h` hears `who` over their own link, and not only through other members. */
+bool heard_directly(const struct heartbeat *h, member_id who);
 /* Returns the sequence number of the last heartbeat that the sender of `h` had received from `who`.  Returns 0 if
  * there was none, or if it came from another process than the one with this nonce. */
 uint64_t heard_seq(const struct heartbeat *h, member_id who, uint64_t nonce);

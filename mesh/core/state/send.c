@@ -39,23 +39,32 @@ void send_all(struct core *c, enum frame_kind kind, uint32_t to, size_t body_len
     send_frame(c, kind, MEMBER_NONE, to & ~(1u << c->self_index), body_len);
 }
 
-/* If our link to the addressee is bad, copies also go through up to two members that we can reach. */
+/* Chooses up to two members that we can reach, to pass a frame on to the member with index `to`.  Those that report a
+ * working link to it come first.  The others may still succeed, because such a report can be out of date. */
+static uint32_t choose_relays(const struct core *c, int to)
+{
+    uint32_t mask = 0;
+    int n = 0;
+    for (int linked = 1; linked >= 0; linked--)
+        for (int k = 0; k < c->n_members && n < 2; k++) {
+            if (k == to || k == c->self_index || !peer_fresh(c, k, span_ms(c->set.lease_ms)) ||
+                link_is_bad(c, k))
+                continue;
+            if (heard_directly(&c->peers[k].beat, c->members[to].id) == linked) {
+                mask |= 1u << k;
+                n++;
+            }
+        }
+    return mask;
+}
+
+/* If our link to the addressee is bad, copies also go through other members. */
 void send_to(struct core *c, enum frame_kind kind, member_id to, size_t body_len)
 {
     int i = member_index(c, to);
     if (i < 0 || i == c->self_index || c->members[i].revoked)
         return;
-    uint32_t mask = 1u << i;
-    if (link_is_bad(c, i)) {
-        int relays = 0;
-        for (int k = 0; k < c->n_members && relays < 2; k++)
-            if (k != i && k != c->self_index && peer_fresh(c, k, span_ms(c->set.lease_ms)) &&
-                !link_is_bad(c, k)) {
-                mask |= 1u << k;
-                relays++;
-            }
-    }
-    send_frame(c, kind, to, mask, body_len);
+    send_frame(c, kind, to, 1u << i | (link_is_bad(c, i) ? choose_relays(c, i) : 0), body_len);
 }
 
 void frame_pass_on(struct core *c, const uint8_t *bytes, size_t n, uint32_t to)
