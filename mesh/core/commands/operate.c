@@ -313,6 +313,15 @@ static bool hears_us(const struct core *c, member_id to)
     return i >= 0 && heard_seq(&c->peers[i].beat, c->self, c->nonce) != 0;
 }
 
+/* Heartbeats may travel through other members, but a command needs our own link.  A short silence is normal on a busy
+ * host, so the link counts as down only if both ends find it so. */
+static bool has_link_to(const struct core *c, member_id to)
+{
+    const struct peer *p = &c->peers[member_index(c, to)];
+    return heard_directly(&p->beat, c->self) ||
+           instant_elapsed_least(c->now, p->direct).ns <= span_ms(2 * (int64_t)c->set.lease_ms).ns;
+}
+
 /* The database server that starts an ordered election.  One that cannot is the last choice, and can at least say why. */
 static member_id choose_elector(const struct core *c)
 {
@@ -470,7 +479,9 @@ static void not_heard(struct core *c, const struct command *m, member_id to)
     int i = member_index(c, to);
     const char *self = member_name(c, c->self);
     char detail[TEXT_SIZE * 2];
-    if (reaches(c, to))
+    if (reaches(c, to) && !has_link_to(c, to))
+        snprintf(detail, sizeof detail, "%s reaches %s only through other members.", self, member_name(c, to));
+    else if (reaches(c, to))
         snprintf(detail, sizeof detail, "%s has received no messages from %s since %s started.",
                  member_name(c, to), self, self);
     else if (i >= 0 && c->peers[i].heard)
@@ -516,7 +527,7 @@ enum reject on_command(struct core *c, const struct command *m, const uint8_t *b
         operation_refuse(c, from, m, ANSWER_NO_EXECUTOR,
                          "This member cannot reach a primary.",
                          "\"pgmesh status\" shows which members are up.");
-    else if (!reaches(c, to) || !hears_us(c, to))
+    else if (!reaches(c, to) || !hears_us(c, to) || !has_link_to(c, to))
         not_heard(c, m, to);
     else {
         forwarded_add(c, m->id, to);
