@@ -53,7 +53,7 @@ struct server {
     uint32_t connections;
     unsigned address; /* which of its addresses is in use */
     int error;        /* of the last attempt to connect; 0: it succeeded */
-    bool is_slow;     /* the last TCP handshake took long, or timed out */
+    bool is_slow;     /* the last TCP handshake took long, or timed out after all addresses were tried */
     port_time retry_at;
 };
 /* In place of an errno: PostgreSQL answered "the database system is starting up", or the like. */

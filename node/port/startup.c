@@ -117,7 +117,6 @@ static void send_packet(struct port *p, struct connection *c)
     ssize_t n = send(c->upstream.watch.fd, c->packet, c->packet_size, MSG_NOSIGNAL);
     if (n == c->packet_size) {
         c->phase = PHASE_SENT;
-        c->server->is_slow = p->now - c->dialed_at >= DIAL_MS / 2;
         confirm_begin(p, c);
     } else if (n >= 0 || errno != EAGAIN) {
         fail_attempt(p, c, n < 0 ? errno : ENOBUFS);
@@ -231,6 +230,7 @@ void startup_advance(struct port *p, struct connection *c)
     } else if (c->kind == PACKET_CANCEL) {
         advance_cancel(p, c);
     } else if (c->phase == PHASE_DIALING && c->upstream.writable) {
+        c->server->is_slow = p->now - c->dialed_at >= DIAL_MS / 2;
         send_packet(p, c);
     } else if (c->phase == PHASE_SENT && c->upstream.readable) {
         read_answer(p, c);
@@ -277,12 +277,12 @@ static bool has_given_up(const struct port *p, const struct connection *c)
 }
 
 /* A short limit finds another address or standby quickly.  But the primary has no substitute, and it can keep its
- * lease over a link on which no handshake meets that limit. */
+ * lease over a link on which no handshake meets that limit.  A cancel request has only one attempt. */
 static bool dial_is_overdue(const struct port *p, const struct connection *c)
 {
     if (c->phase != PHASE_DIALING)
         return false;
-    bool is_patient = c->server == p->primary && c->server->is_slow;
+    bool is_patient = c->kind == PACKET_CANCEL || (c->server == p->primary && c->server->is_slow);
     return p->now - c->dialed_at >= (is_patient ? SLOW_DIAL_MS : DIAL_MS);
 }
 
@@ -301,7 +301,7 @@ static void check_starting(struct port *p, struct connection *c)
     }
     outage_note_waiting(p, c);
     if (dial_is_overdue(p, c)) {
-        c->server->is_slow = true;
+        c->server->is_slow |= c->address + 1 >= c->server->is.n_addresses;
         fail_attempt(p, c, ETIMEDOUT);
     }
     if (c->server && !c->server->listed)

@@ -26,6 +26,12 @@ reaches_primary() {
 must 'its port leads to the primary' await 30 reaches_primary
 must 'the round trip of the host becomes 1.6 s' bad_cable web --delay-ms 800
 expect 'a session still opens through the port' reaches_primary
+is_asleep() { [ "$(sql db1 "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'")" = 1 ]; }
+nsenter --net="/run/netns/$prefix-web" -- psql -XAtq "host=127.0.0.1 user=app dbname=app" -c 'SELECT pg_sleep(600)' >>"$work/log/psql.txt" 2>&1 &
+sleeper=$!
+must 'a statement runs' await 60 is_asleep
+kill -INT "$sleeper"
+expect 'its cancel request arrives' await 20 not is_asleep
 good_cable web
 expect 'and so does one after the link has recovered' await 20 reaches_primary
 exit "$failed"
