@@ -58,6 +58,21 @@ const char *summary_names(const json_t *list, const char *empty)
     return used == 0 ? empty : text("%s", joined);
 }
 
+/* After a failover the recorded set still lists the new primary, which cannot confirm its own commits. */
+static const char *name_standbys(const struct view *v, const json_t *set)
+{
+    json_t *standbys = json_array(), *name;
+    size_t i;
+    json_array_foreach((json_t *)FIELD(set, members), i, name)
+    {
+        if (!v->primary || !json_is_string(name) || strcmp(json_string_value(name), v->primary) != 0)
+            json_array_append(standbys, name);
+    }
+    const char *names = summary_names(standbys, "nobody");
+    json_decref(standbys);
+    return names;
+}
+
 const char *summary_sync(const struct view *v)
 {
     const json_t *sync = FIELD(v->json, sync), *joint = FIELD(v->json, joint);
@@ -66,11 +81,10 @@ const char *summary_sync(const struct view *v)
     if (json_array_size(FIELD(sync, members)) == 0 && !v->joint)
         return text("%s, no synchronous standby", v->durability_text);
     const char *first = text("%s%s ANY %lld (%s)", v->durability_text, v->near ? " near," : "", v->sync_k,
-                             summary_names(FIELD(sync, members), "nobody"));
+                             name_standbys(v, sync));
     if (!json_is_object(joint))
         return first;
-    return text("%s, changing to ANY %lld (%s)", first, FIELD_NUMBER(joint, k, 0),
-                summary_names(FIELD(joint, members), "nobody"));
+    return text("%s, changing to ANY %lld (%s)", first, FIELD_NUMBER(joint, k, 0), name_standbys(v, joint));
 }
 
 const char *summary_hosts(const struct view_hosts *h)

@@ -166,6 +166,21 @@ START_TEST(the_past)
 }
 END_TEST
 
+START_TEST(primary_is_not_its_own_standby)
+{
+    static struct view v;
+    json_t *pair = answer_of("{\"sync\":{\"k\":1,\"members\":[\"db1\",\"db2\"]}}", "{}", "{}");
+    json_t *alone =
+        answer_of("{\"durability\":\"strict\",\"sync\":{\"k\":1,\"members\":[\"db1\"]}}", "{}", "{}");
+    view_read(&v, pair);
+    ck_assert_str_eq(summary_sync(&v), "sync ANY 1 (db2)");
+    view_read(&v, alone);
+    ck_assert_str_eq(summary_sync(&v), "strict ANY 1 (nobody)");
+    json_decref(pair);
+    json_decref(alone);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("telling");
@@ -174,5 +189,6 @@ int main(void)
     tcase_add_test(suite_case(suite, "lines"), lines_worst_first);
     tcase_add_test(suite_case(suite, "quorum"), what_to_do_without_a_quorum);
     tcase_add_loop_test(suite_case(suite, "past"), the_past, 0, ROWS(past_rows));
+    tcase_add_test(suite_case(suite, "sync"), primary_is_not_its_own_standby);
     return suite_run(suite);
 }
