@@ -16,6 +16,8 @@ sql db1 'ALTER ROLE pgmesh_replication NOREPLICATION'
 expect 'a right is put back while the standby still streams, and the log names it' \
     await 20 logs db1 'pgmesh_replication .*put back: REPLICATION$'
 expect 'PostgreSQL agrees' [ "$(sql db1 "SELECT rolreplication FROM pg_roles WHERE rolname = 'pgmesh_replication'")" = t ]
+sql db1 "ALTER ROLE pgmesh_replication NOREPLICATION; ALTER ROLE pgmesh_replication SET work_mem = '1MB'"
+expect 'so is a setting' await 20 logs db1 'pgmesh_replication .*put back: REPLICATION, settings$'
 expect 'roles that nobody touched are not named' not logs db1 'role pgmesh\(_rewind\|_observer\|\) '
 
 # The primary's host is lost as soon as the standby has the change, so the repair falls to the new primary. In strict

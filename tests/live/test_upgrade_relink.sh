@@ -70,6 +70,9 @@ expect '... and has no old data that could be started' await 30 eval '! compgen 
 expect '... and no rows of the unlogged table' [ ! -s "$work/$one/data/$(sql "$(primary)" "SELECT pg_relation_filepath('scratch')" app)" ]
 expect 'the standby that lagged was cloned' was_cloned "$two" 'its last checkpoint is at'
 expect 'all have the last change' all_have "$rows"
+has_new_setting() { [ "$(sql "$(primary)" "SELECT rolconfig @> '{transaction_timeout=0}' FROM pg_roles WHERE rolname = 'pgmesh'")" = t ]; }
+expect "pgmesh's roles get the settings of the new version" await 20 has_new_setting
+expect '... and are not reported as altered' not grep -q role_repaired "$work"/log/db?.log
 
 # ---- again, by links, and back --------------------------------------------------------------------------------------------
 

@@ -171,9 +171,8 @@ static const char SETTINGS[] =
     " FOR s IN SELECT v.name, v.value FROM (VALUES ('log_statement', 'none'), ('log_duration', 'off'),"
     "  ('log_min_duration_statement', '-1'), ('log_min_duration_sample', '-1'), ('log_transaction_sample_rate', '0'),"
     "  ('log_statement_stats', 'off'), ('log_parser_stats', 'off'), ('log_planner_stats', 'off'), ('log_executor_stats', 'off'),"
-    "  ('auto_explain.log_min_duration', '-1'), ('pgaudit.log', 'none'),"
     /* No empty list: pg_dumpall writes it as SQL that fails.  This library is there, for what you read runs in it. */
-    "  ('session_preload_libraries', 'plpgsql'), ('transaction_timeout', '0'), ('event_triggers', 'off'))"
+    "  ('session_preload_libraries', 'plpgsql'), " PG_ROLES_OPTIONAL_SETTINGS ")"
     " v(name, value) JOIN pg_settings USING (name)"
     /* The next primary may have the commit library even if this one does not. */
     " UNION ALL VALUES ('" COMMIT_LIBRARY_ALWAYS_WAIT "', 'off') LOOP\n"

@@ -17,6 +17,12 @@
 
 struct hand;
 
+/* The roles' settings that exist only in newer versions of PostgreSQL, or with an extension, as SQL rows of name and
+ * value.  Roles lack them after an upgrade, although nobody has altered the roles. */
+#define PG_ROLES_OPTIONAL_SETTINGS \
+    "('auto_explain.log_min_duration', '-1'), ('pgaudit.log', 'none'), ('transaction_timeout', '0')," \
+    " ('event_triggers', 'off')"
+
 /* GOAL_INIT without data. */
 enum pg_outcome pg_roles_initdb(struct hand *h);
 /* GOAL_INIT with data: REACHED when it may be started. */
