@@ -68,8 +68,10 @@ static void lease_length(struct core *c)
     int64_t left = instant_elapsed_least(h->until, c->now).ns / 1000000;
     uint32_t max = decided(c)->lease_ms_max;
     if (left < h->ask_ms / 3 && h->ask_ms < max) {
+        bool was_near_limit = h->ask_ms > max - max / 20; /* There it falls and rises all the time. */
         h->ask_ms = h->ask_ms * 5 / 4 < max ? h->ask_ms * 5 / 4 : max;
-        event_emit(c, EV_LEASE_LONGER, .lease_ms = h->ask_ms);
+        if (!was_near_limit)
+            event_emit(c, EV_LEASE_LONGER, .lease_ms = h->ask_ms);
     } else if (h->ask_ms > c->set.lease_ms) {
         h->ask_ms--;
     }
