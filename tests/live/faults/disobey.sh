@@ -39,7 +39,7 @@ begin_volume_rolled_back() {
     rm -rf "$work/$2/snapshot"
     cp -a "$work/$2/data" "$work/$2/snapshot"
     start "$2"
-    await 30 settled "$standbys" || :
+    within 30 settled "$standbys" || :
     crash "$2" || return 1
     rm -rf "$work/$2/data"
     mv "$work/$2/snapshot" "$work/$2/data"

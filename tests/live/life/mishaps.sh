@@ -49,7 +49,7 @@ step_fault() {
 boot() { # name...
     start_again "$@"
     relay_runs || [[ ${AT_REPAIR[*]} == *start_the_relay* ]] || start_the_relay
-    await 15 eval 'has_primary && is_true "$S" "SELECT true"' >/dev/null || :
+    within 45 eval 'has_primary && is_true "$S" "SELECT true"' >/dev/null || :
 }
 step_power_loss() {
     local names
