@@ -314,12 +314,12 @@ static bool hears_us(const struct core *c, member_id to)
 }
 
 /* Heartbeats may travel through other members, but a command needs our own link.  A short silence is normal on a busy
- * host, so the link counts as down only if both ends find it so. */
+ * host. */
 static bool has_link_to(const struct core *c, member_id to)
 {
-    const struct peer *p = &c->peers[member_index(c, to)];
-    return heard_directly(&p->beat, c->self) ||
-           instant_elapsed_least(c->now, p->direct).ns <= span_ms(2 * (int64_t)c->set.lease_ms).ns;
+    instant reached = c->peers[member_index(c, to)].reached;
+    return !instant_is_never(reached) &&
+           instant_elapsed_least(c->now, reached).ns <= span_ms(2 * (int64_t)c->set.lease_ms).ns;
 }
 
 /* The database server that starts an ordered election.  One that cannot is the last choice, and can at least say why. */
@@ -479,7 +479,7 @@ static void not_heard(struct core *c, const struct command *m, member_id to)
     int i = member_index(c, to);
     const char *self = member_name(c, c->self);
     char detail[TEXT_SIZE * 2];
-    if (reaches(c, to) && !has_link_to(c, to))
+    if (reaches(c, to) && hears_us(c, to))
         snprintf(detail, sizeof detail, "%s reaches %s only through other members.", self, member_name(c, to));
     else if (reaches(c, to))
         snprintf(detail, sizeof detail, "%s has received no messages from %s since %s started.",

@@ -106,6 +106,8 @@ enum reject heartbeat_hear(struct core *c, const struct frame *f, const uint8_t 
     p->heard = true;
     p->at = c->now;
     p->beat = h;
+    if (heard_directly(&h, c->self))
+        p->reached = c->now;
     if (h.sealed_digest != 0) {
         p->sealed_digest = h.sealed_digest;
         p->sealed_at = c->now;

@@ -67,6 +67,7 @@ struct peer {
     uint64_t counter, nonce, seq;
     instant at;              /* of its newest heartbeat, by any path */
     instant direct;          /* over our own link */
+    instant reached;         /* when it last reported that our frames reach it directly */
     struct heartbeat beat;   /* that heartbeat */
     instant pushed;          /* when we last sent it a certificate that it lacked */
     struct ballot pushed_at; /* and which record it knew then */

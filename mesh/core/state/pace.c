@@ -159,5 +159,6 @@ bool link_is_bad(const struct core *c, int i)
     int64_t limit = 3 * beat_interval(c).ns;
     if (!p->heard || instant_elapsed_most(c->now, p->direct).ns > limit + pace_slack(c, i, c->self_index).ns)
         return true;
-    return heard_age(&p->beat, c->self).ns > limit + pace_slack(c, c->self_index, i).ns;
+    return !heard_directly(&p->beat, c->self) ||
+           heard_age(&p->beat, c->self).ns > limit + pace_slack(c, c->self_index, i).ns;
 }

@@ -39,8 +39,17 @@ void send_all(struct core *c, enum frame_kind kind, uint32_t to, size_t body_len
     send_frame(c, kind, MEMBER_NONE, to & ~(1u << c->self_index), body_len);
 }
 
-/* Chooses up to two members that we can reach, to pass a frame on to the member with index `to`.  Those that report a
- * working link to it come first.  The others may still succeed, because such a report can be out of date. */
+/* Tells whether the frames of member k reach member `to` directly.  Only `to` knows that.  If it is silent, we go by
+ * the opposite direction. */
+static bool has_link(const struct core *c, int k, int to)
+{
+    if (peer_fresh(c, to, span_ms(c->set.lease_ms)))
+        return heard_directly(&c->peers[to].beat, c->members[k].id);
+    return heard_directly(&c->peers[k].beat, c->members[to].id);
+}
+
+/* Chooses up to two members that we can reach, to pass a frame on to the member with index `to`.  Those with a working
+ * link to it come first.  The others may still succeed, because what we know can be out of date. */
 static uint32_t choose_relays(const struct core *c, int to)
 {
     uint32_t mask = 0;
@@ -50,7 +59,7 @@ static uint32_t choose_relays(const struct core *c, int to)
             if (k == to || k == c->self_index || !peer_fresh(c, k, span_ms(c->set.lease_ms)) ||
                 link_is_bad(c, k))
                 continue;
-            if (heard_directly(&c->peers[k].beat, c->members[to].id) == linked) {
+            if (has_link(c, k, to) == linked) {
                 mask |= 1u << k;
                 n++;
             }

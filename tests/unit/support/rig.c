@@ -391,6 +391,7 @@ void rig_beat(struct rig *r, member_id from)
         if (id == from)
             continue;
         h.heard[h.n_heard++] = (struct heard){.who = id,
+                                              .rtt_us = 1,
                                               .counter = self ? r->core->disk.counter : r->counter[id],
                                               .nonce = (uint32_t)(self ? r->core->nonce : r->nonce[id]),
                                               .seq = self ? r->core->speech.seq : r->seq[id] + 1};
