@@ -51,9 +51,10 @@ struct server {
     port_time probe_connected_at;
     uint32_t rank; /* differs from host to host, so that hosts spread over standbys that are equally good */
     uint32_t connections;
-    unsigned address; /* which of its addresses is in use */
-    int error;        /* of the last attempt to connect; 0: it succeeded */
-    bool is_slow;     /* the last TCP handshake took long, or timed out after all addresses were tried */
+    unsigned address;  /* which of its addresses is in use */
+    int error;         /* of the last attempt to connect; 0: it succeeded */
+    unsigned timeouts; /* since the last TCP handshake that ended in time */
+    bool is_slow;      /* the last TCP handshake took long, or all addresses have timed out */
     port_time retry_at;
 };
 /* In place of an errno: PostgreSQL answered "the database system is starting up", or the like. */

@@ -230,6 +230,7 @@ void startup_advance(struct port *p, struct connection *c)
     } else if (c->kind == PACKET_CANCEL) {
         advance_cancel(p, c);
     } else if (c->phase == PHASE_DIALING && c->upstream.writable) {
+        c->server->timeouts = 0;
         c->server->is_slow = p->now - c->dialed_at >= DIAL_MS / 2;
         send_packet(p, c);
     } else if (c->phase == PHASE_SENT && c->upstream.readable) {
@@ -301,7 +302,8 @@ static void check_starting(struct port *p, struct connection *c)
     }
     outage_note_waiting(p, c);
     if (dial_is_overdue(p, c)) {
-        c->server->is_slow |= c->address + 1 >= c->server->is.n_addresses;
+        c->server->timeouts += c->address == c->server->address; /* Concurrent attempts count once. */
+        c->server->is_slow |= c->server->timeouts >= c->server->is.n_addresses;
         fail_attempt(p, c, ETIMEDOUT);
     }
     if (c->server && !c->server->listed)
