@@ -24,7 +24,7 @@ plug db1
 must 'the rewind of db1 begins' await 60 test -e "$work/db1/rewinds"
 now=$(primary) next=db2
 [ "$now" != db2 ] || next=db3
-confirms_alone() { [[ $(pgmesh_as "$now" status) == *"sync ANY 1 ($next) · "* ]]; }
+confirms_alone() { [ "$(field "$now" 'select(.joint == null) | .sync.members | join(",")')" = "$next" ]; }
 must 'the other standby confirms commits' await 30 confirms_alone
 crash "$now"
 must 'it takes over' await 60 primary_is "$next"
