@@ -10,7 +10,7 @@ spoil() { # name, command on its store: the host crashes, and comes back with th
 flip() { printf '\377' | dd of="$1" bs=1 seek=$(($(stat -c %s "$1") / 2)) conv=notrunc 2>/dev/null; }
 halve() { truncate -s $(($(stat -c %s "$1") / 2)) "$1"; }
 empty() { : >"$1"; }
-go_back() { cp "$work/older" "$1"; }
+put_older_store() { cp "$work/older" "$1"; }
 readmitted() { # name: votes again
     pgmesh_as "$(primary)" readmit "$1" >/dev/null 2>&1 || :
     status "$(primary)" | jq -e --arg n "$1" '.members[] | select(.name == $n) | .vote' >/dev/null 2>&1
@@ -33,7 +33,7 @@ begin_vote_older() { # what it remembered before a change of the primary
     pgmesh_as "$1" pause --reason 'so that something is remembered' >/dev/null
     pgmesh_as "$1" resume >/dev/null
     await 10 not cmp -s "$work/older" "$(store_of wit1)" || return 1 # a majority without wit1 may have decided
-    begin_vote go_back
+    begin_vote put_older_store
 }
 end_vote_older() { end_vote; }
 begin_standby_rolled_back() { # an image, taken while the host was down; then it lived on
