@@ -11,6 +11,9 @@ is_undisturbed() {
     [ "${#AT_REPAIR[@]}" = 0 ]
 }
 
+# Another fault can make the waits of a fault hopeless, so a busy machine stretches them only threefold.
+impatiently() { PGMESH_SLOWNESS=300 "$@"; }
+
 has_primary() { find_roles && is_primary "$P" && [ -n "$(primary)" ]; }
 step_repair() {
     local undo
@@ -42,9 +45,9 @@ step_fault() {
     # In async mode only the guard keeps two servers from acknowledging. The manual states that limit.
     case $1 in watchers-freeze | host-stop) [ "$(field "$P" .durability)" != async ] || return 1 ;; esac
     # shellcheck disable=SC2053 # It is a pattern.
-    if [[ $1 == $ENDS_BY_ITSELF ]]; then at_repair true; else at_repair end_fault "$1" "$P" "$S" "$T"; fi
+    if [[ $1 == $ENDS_BY_ITSELF ]]; then at_repair true; else at_repair impatiently end_fault "$1" "$P" "$S" "$T"; fi
     [[ $1 != *$NEEDS_STANDBYS* ]] || at_repair start_again "$S" "$T"
-    begin_fault "$1" "$P" "$S" "$T" >>"$work/log/steps.txt"
+    impatiently begin_fault "$1" "$P" "$S" "$T" >>"$work/log/steps.txt"
 }
 boot() { # name...
     start_again "$@"
