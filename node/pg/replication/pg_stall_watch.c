@@ -23,17 +23,26 @@ enum {
 
 #define STANDS "replay is stuck at "
 
-/* Tells whether the startup process waits for WAL that it could not get.  Replay that is paused, delayed,
- * blocked by a query or running restore_command is not a stall. */
-static bool waits_for_wal(struct hand *h)
+enum startup_wait { WAIT_OTHER, WAIT_FOR_WAL, WAIT_FOR_CLOCK };
+
+/* Finds out what the startup process waits for.  Replay that is paused, delayed, blocked by a query or running
+ * restore_command is not a stall.
+ *
+ * If the delay is removed while PostgreSQL waits to apply a commit, it still waits until the time of that commit.
+ * That can take hours if the primary's clock was ahead of ours. */
+static enum startup_wait ask_startup_wait(struct hand *h)
 {
-    PGresult *r = pg_conn_query(h, pg_conn_cache_control(h),
-                                "SELECT wait_event = 'RecoveryRetrieveRetryInterval' AS waits"
-                                " FROM pg_stat_activity WHERE backend_type = 'startup'",
-                                ASK_MS, true);
-    bool waits = pg_conn_bool(r, 0, "waits");
+    PGresult *r = pg_conn_query(
+        h, pg_conn_cache_control(h),
+        "SELECT wait_event = 'RecoveryRetrieveRetryInterval' AS for_wal,"
+        " wait_event = 'RecoveryApplyDelay' AND current_setting('recovery_min_apply_delay') = '0' AS for_clock"
+        " FROM pg_stat_activity WHERE backend_type = 'startup'",
+        ASK_MS, true);
+    enum startup_wait wait = pg_conn_bool(r, 0, "for_wal")     ? WAIT_FOR_WAL
+                             : pg_conn_bool(r, 0, "for_clock") ? WAIT_FOR_CLOCK
+                                                               : WAIT_OTHER;
     PQclear(r);
-    return waits;
+    return wait;
 }
 
 /* Asks whether the primary has WAL beyond `at`, and can still send that segment.  Returns false if it does not
@@ -151,17 +160,19 @@ static void start_over(struct hand *h, lsn_t replayed)
     h->stall = (struct pg_stall){.replayed = replayed, .since = fence_now(), .restarted = h->stall.restarted};
 }
 
+static void restart_standby(struct hand *h, const char *why)
+{
+    log_event(LOG_LEVEL_WARNING, "replay_restarted", "WAL replay is stuck: restarting PostgreSQL %s", why);
+    h->stall.restarted = h->stall.replayed;
+    start_over(h, 0);
+    pg_process_kill(h, KILL_MS);
+}
+
 static void repair(struct hand *h, const struct pg_stall_facts *f, const char *cause)
 {
     switch (pg_stall_judge(f)) {
     case STALL_WAIT: break;
-    case STALL_RESTART:
-        log_event(LOG_LEVEL_WARNING, "replay_restarted",
-                  "WAL replay is stuck: restarting PostgreSQL to fetch its WAL again");
-        h->stall.restarted = h->stall.replayed;
-        start_over(h, 0);
-        pg_process_kill(h, KILL_MS);
-        break;
+    case STALL_RESTART: restart_standby(h, "to fetch its WAL again"); break;
     case STALL_COPY:
         if (f->gone)
             hand_fail(h, "the primary no longer has the WAL that this standby needs");
@@ -186,11 +197,15 @@ void pg_stall_watch(struct hand *h)
     }
     if (!reached || hand_ms_since(s->since) < LOOK_MS)
         return;
-    bool waits = waits_for_wal(h);
-    s->idle += waits;
-    if (!waits || s->idle < IDLE_LEAST || hand_ms_since(s->since) < TELL_MS ||
+    enum startup_wait wait = ask_startup_wait(h);
+    s->idle += wait != WAIT_OTHER;
+    if (wait == WAIT_OTHER || s->idle < IDLE_LEAST || hand_ms_since(s->since) < TELL_MS ||
         !instant_due_any(fence_now(), s->next))
         return;
+    if (wait == WAIT_FOR_CLOCK) {
+        restart_standby(h, "because it waits for the time of a commit, although replay is no longer delayed");
+        return;
+    }
     struct pg_stall_facts f = {.ms = hand_ms_since(s->since), .restarted = s->restarted == replayed};
     s->next = instant_add(fence_now(), span_ms(ASK_EVERY_MS));
     if (!ask_primary(h, replayed, &f)) {

@@ -23,7 +23,7 @@ setting() { # name, setting, value: '' takes it back
     sql "$1" "ALTER SYSTEM $change" && sql "$1" 'SELECT pg_reload_conf()' >/dev/null
 }
 begin_clock_ahead_delayed() {
-    setting "$2" recovery_min_apply_delay 1h && step_clock "$1" 7200 && await 10 barred "$2" delayed
+    step_clock "$1" 7200 && setting "$2" recovery_min_apply_delay 1h && await 10 barred "$2" delayed
 }
 end_clock_ahead_delayed() { step_clock "$1" 0; await 30 setting "$2" recovery_min_apply_delay ''; }
 # A leap second, told to nobody; and a database moves to another time zone.
