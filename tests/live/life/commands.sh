@@ -80,11 +80,11 @@ was_promoted() { is_primary "$1" || [ "$(count_promotions "$1")" -gt "$2" ]; } #
 was_restarted() { [ "$(postmaster_of "$1")" != "$2" ]; }                       # name, postmaster before
 data_inode() { stat -c %i.%W "$work/$1/data/PG_VERSION"; }
 was_cloned() { [ "$(data_inode "$1")" != "$2" ]; }                             # name, inode before
-# A planned change of primary empties unlogged tables, and must say so.
+# A planned change of primary empties unlogged tables, and must say so. The manual allows a minute to notice a new one.
 order_planned() { # as order_now
     local filled=''
     ! is_undisturbed || ! sql "$P" 'INSERT INTO cache VALUES (1)' app || filled=1
-    [ -z "$crash_during" ] || filled=''
+    [ -z "$crash_during" ] && [ $((SECONDS - cache_created)) -gt 60 ] || filled=''
     order_now "$@"
     [ -n "$filled" ] && [ "$outcome" = 'done' ] && [[ $output != *nlogged* && $2 != restart ]] || return 0
     find_roles

@@ -198,6 +198,7 @@ make_world() { # name
     sql "$P" 'ALTER ROLE app REPLICATION; CREATE TABLE feed (id int PRIMARY KEY); SET ROLE app;
         CREATE TABLE payments (id int PRIMARY KEY, note text); CREATE TABLE probes (x int); CREATE UNLOGGED TABLE cache (x int);
         CREATE PUBLICATION payments FOR TABLE payments' app
+    cache_created=$SECONDS
     subscribe_to_feed
     in_background feed feed_rows
     unset 'BACKGROUND[feed]' # It is no fault, so no repair ends it.
