@@ -168,7 +168,7 @@ static void start_with(const char *cgroup, bool watched, const char *server)
                                   .name = name,
                                   .data_dir = t->data,
                                   .lease_ms = 1000, /* as long a test has between freeze and kill */
-                                  .stop_ms = 200,
+                                  .stop_ms = server && strcmp(server, "orderly") == 0 ? 10000 : 200,
                                   .realtime = false,
                                   .watchdog = watched ? device : NULL,
                                   .agent = agent};
