@@ -295,18 +295,6 @@ static int run_basebackup(struct hand *h, const struct hand_member *from, const 
     return status;
 }
 
-static enum pg_failure kind_of_failure(const char *output)
-{
-    static const char *const link[] = {"could not read COPY data", "could not receive data",
-                                       "closed the connection", "terminating connection"};
-    if (strstr(output, "connection to server") && strstr(output, " failed: "))
-        return PG_FAILED_REACH;
-    for (size_t i = 0; i < sizeof link / sizeof *link; i++)
-        if (strstr(output, link[i]))
-            return PG_FAILED_LINK;
-    return PG_FAILED_COPY;
-}
-
 /* Everything that can be known before the primary pays for it. */
 static bool look_ahead(struct hand *h, const struct hand_member *from, struct pg_source *s, struct pg_clone_old *old,
                        char *why, size_t size)
@@ -408,7 +396,7 @@ static bool make_copy(struct hand *h, const struct hand_member *from, const stru
     if (own) /* it may have made the directory anew */
         pg_dir_mark(c, c->fresh);
     if (status != 0) {
-        *what = own || s->standby ? PG_FAILED_ASIDE : kind_of_failure(run.output);
+        *what = own || s->standby ? PG_FAILED_ASIDE : pg_clone_backoff_classify(run.output);
         snprintf(why, size, "%s: %s", own ? "copy_command" : "pg_basebackup", pg_run_first_error(&run));
         return false;
     }

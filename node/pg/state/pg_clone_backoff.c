@@ -1,6 +1,7 @@
 #include "node/pg/state/pg_clone_backoff.h"
 
 #include <stdio.h>
+#include <string.h>
 
 enum { FIRST_S = 5, AGAIN_S = 10 };
 
@@ -15,6 +16,21 @@ static int double_wait(int first, int times, int most)
 static void forget_failures(struct pg_patience *p, uint64_t term)
 {
     *p = (struct pg_patience){.term = term, .orders = p->orders, .ordered = p->ordered};
+}
+
+enum pg_failure pg_clone_backoff_classify(const char *output)
+{
+    /* With TLS, libpq has other words for a lost connection. */
+    static const char *const link[] = {"could not read COPY data", "could not receive data",
+                                       "could not send data",      "closed the connection",
+                                       "terminating connection",   "SSL SYSCALL error",
+                                       "unexpected eof",           "SSL connection has been closed"};
+    if (strstr(output, "connection to server") && strstr(output, " failed: "))
+        return PG_FAILED_REACH;
+    for (size_t i = 0; i < sizeof link / sizeof *link; i++)
+        if (strstr(output, link[i]))
+            return PG_FAILED_LINK;
+    return PG_FAILED_COPY;
 }
 
 void pg_clone_backoff_failed(struct pg_patience *p, uint64_t term, instant now, enum pg_failure what,

@@ -132,6 +132,19 @@ START_TEST(done)
 }
 END_TEST
 
+START_TEST(a_lost_connection_is_recognized_with_and_without_tls)
+{
+    ck_assert_int_eq(pg_clone_backoff_classify("error: server closed the connection unexpectedly"),
+                     PG_FAILED_LINK);
+    ck_assert_int_eq(
+        pg_clone_backoff_classify("could not send replication command \"SHOW data_directory_mode\": "
+                                  "SSL SYSCALL error: EOF detected"),
+        PG_FAILED_LINK);
+    ck_assert_int_eq(pg_clone_backoff_classify("could not open file \"./x\": Permission denied"),
+                     PG_FAILED_COPY);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("patience");
@@ -143,5 +156,6 @@ int main(void)
     tcase_add_test(tcase, an_order_waits_for_nothing);
     tcase_add_test(tcase, who_does_not_answer_is_asked_again_soon);
     tcase_add_test(tcase, done);
+    tcase_add_test(tcase, a_lost_connection_is_recognized_with_and_without_tls);
     return suite_run(suite);
 }
