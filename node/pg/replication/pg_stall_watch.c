@@ -35,7 +35,8 @@ static enum startup_wait ask_startup_wait(struct hand *h)
     PGresult *r = pg_conn_query(
         h, pg_conn_cache_control(h),
         "SELECT wait_event = 'RecoveryRetrieveRetryInterval' AS for_wal,"
-        " wait_event = 'RecoveryApplyDelay' AND current_setting('recovery_min_apply_delay') = '0' AS for_clock"
+        " wait_event = 'RecoveryApplyDelay' AND current_setting('recovery_min_apply_delay') = '0'"
+        " AND NOT pg_is_wal_replay_paused() AS for_clock"
         " FROM pg_stat_activity WHERE backend_type = 'startup'",
         ASK_MS, true);
     enum startup_wait wait = pg_conn_bool(r, 0, "for_wal")     ? WAIT_FOR_WAL
