@@ -45,6 +45,8 @@ sql db2 'ALTER ROLE pgmesh_replication LOGIN'
 insert 3
 third=$(now)
 insert 4
+# Recovery reads ahead, so it fetches these segments although they come after its target.
+for _ in 1 2 3 4; do sql db2 "SELECT pg_logical_emit_message(false, '', ''); SELECT pg_switch_wal()" >/dev/null; done
 must 'a backup is taken of rows that will be discarded' back_up db2
 must 'a parameter is set' logged set.txt pgmesh_as db2 set work_mem=7MB
 
@@ -101,6 +103,15 @@ must 'both servers and the port have the rows of that time' await 90 all_have '1
 expect 'the command names the replaced data' grep -qE "$work/db2/data.old( |$)" "$work/log/restore.txt"
 expect 'the standby has kept its data too' test -s "$work/db1/data.old/pgmesh.replaced"
 expect 'the timeline is a new one' [ "$(timeline)" -gt "$foreign" ]
+# After a crash, such a segment would look like WAL behind a damaged record.
+has_no_discarded_segment() {
+    local file id address
+    for file in $(compgen -G "$work/db2/data/pg_wal/$(printf %08X "$(timeline)")????????????????" | sort | tail -n +2); do
+        read -r _ id address _ < <(od -An -tu4 -N 16 "$file")
+        [ $((address >> 24)) != $((16#${file: -8})) ] || [ "$id" = "$(timeline)" ] || return 1
+    done
+}
+expect 'no discarded segment has the name of the new timeline' has_no_discarded_segment
 expect 'the parameter is still set' [ "$(sql db1 'SHOW work_mem')" = 7MB ]
 expect 'no recovery setting is left' not grep -q 'recovery_target\|restore_command' "$work/db2/data/postgresql.auto.conf"
 insert 5

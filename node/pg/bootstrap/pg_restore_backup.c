@@ -310,6 +310,8 @@ static bool replay_wal(struct pg_restore_job *r)
                                    "--log_destination=stderr",
                                    "--log_min_messages=warning",
                                    "--lc_messages=C",
+                                   /* Recycled, a discarded segment would pass for WAL of the new timeline. */
+                                   "--wal_recycle=off",
                                    "--recovery_target=",
                                    "--recovery_target_lsn=",
                                    "--recovery_target_name=",

@@ -71,21 +71,8 @@ static bool open_segment(struct wal_reader *r, uint32_t timeline, lsn_t at)
     return true;
 }
 
-/* Tells whether a page was written on a timeline that had ended before it.  A promotion recycles the later segments of
- * the old timeline under the new one's name, where they keep their contents and their positions. */
-static bool is_abandoned_page(const struct wal_reader *r, const struct page_header *header)
-{
-    for (int i = 0; i < r->n_timelines; i++) {
-        const struct wal_timeline *t = &r->timelines[i];
-        if (t->begin != 0 && t->begin <= header->address && header->timeline != 0 && header->timeline < t->id)
-            return true;
-    }
-    return false;
-}
-
 /* Reads the first `n` bytes of the page at WAL position `page` into `out`, and returns whether the page header
- * carries that position.  If the segment file cannot be opened, `out` is left unchanged.  An abandoned page reads
- * as zeros. */
+ * carries that position.  If the segment file cannot be opened, `out` is left unchanged. */
 static bool read_page(struct wal_reader *r, uint32_t timeline, lsn_t page, uint8_t *out, size_t n)
 {
     struct page_header header = {0};
@@ -95,10 +82,6 @@ static bool read_page(struct wal_reader *r, uint32_t timeline, lsn_t page, uint8
     if (pread(r->file, out, n, (off_t)(page % r->segment_bytes)) < 0)
         r->failed = true;
     memcpy(&header, out, SHORT_HEADER);
-    if (header.address == page && is_abandoned_page(r, &header)) {
-        memset(out, 0, n);
-        return false;
-    }
     return header.address == page;
 }
 

@@ -17,7 +17,6 @@ static uint8_t wal[SEGMENTS * SEGMENT];
 static lsn_t base, position, previous;
 static char data_dir[64];
 static uint8_t filler = 'x';
-static uint32_t page_timeline; /* of the pages that are written next */
 
 static uint32_t add_crc(uint32_t crc, const uint8_t *bytes, size_t n)
 {
@@ -32,10 +31,10 @@ static void put_page_header(uint32_t remaining)
 {
     bool is_long = position % SEGMENT == 0;
     const uint16_t head[] = {0xD110, (uint16_t)((remaining ? 1 : 0) | (is_long ? 2 : 0))};
-    const uint32_t rest[] = {remaining, 0, 7, 7, SEGMENT, PAGE};
+    const uint32_t timeline = 1, rest[] = {remaining, 0, 7, 7, SEGMENT, PAGE};
     uint8_t *at = wal + (position - base);
     memcpy(at, head, sizeof head);
-    memcpy(at + 4, &page_timeline, sizeof page_timeline);
+    memcpy(at + 4, &timeline, sizeof timeline);
     memcpy(at + 8, &position, sizeof position);
     memcpy(at + 16, rest, is_long ? 24 : 8);
     position += is_long ? 40 : 24;
@@ -74,7 +73,6 @@ static void put_transactions(lsn_t until)
 /* Recycled segments hold the same records of an earlier time, at the very same offsets. */
 static void begin_wal(bool recycled)
 {
-    page_timeline = 1;
     memset(wal, 0, sizeof wal);
     for (int round = recycled ? 0 : 1; round < 2; round++) {
         position = base = round == 0 ? FIRST - SEGMENTS * SEGMENT : FIRST;
@@ -260,36 +258,11 @@ START_TEST(a_new_timeline_counts_from_its_fork_on)
     ck_assert_uint_eq(f.end.lsn, fork);
     ck_assert_uint_eq(f.end.timeline, 1);
 
-    page_timeline = 2;
     put_transactions(FIRST + 5 * PAGE);
     write_segment(2, 0);
     f = read_directory(0);
     ck_assert_uint_eq(f.readable, position);
     ck_assert_uint_eq(f.end.timeline, 2);
-}
-END_TEST
-
-/* After a restore to an earlier time, the discarded WAL is still in a segment that has the new timeline's name. */
-START_TEST(a_recycled_segment_of_the_old_timeline_is_not_wal)
-{
-    char history[64];
-    begin_wal(false);
-    put_transactions(FIRST + 3 * PAGE);
-    lsn_t fork = position, last = previous;
-    put_transactions(FIRST + SEGMENT + 3 * PAGE);
-    write_segment(2, 1);
-    write_file("00000002.history", history,
-               (size_t)snprintf(history, sizeof history, "1\t0/%X\tbefore a time\n", (unsigned)fork));
-
-    memset(wal + (fork - base), 0, sizeof wal - (fork - base));
-    position = fork;
-    previous = last;
-    page_timeline = 2;
-    put_transactions(FIRST + 5 * PAGE);
-    write_segment(2, 0);
-    struct found f = read_directory(0);
-    ck_assert_uint_eq(f.readable, position);
-    ck_assert_uint_eq(f.end.lsn, position);
 }
 END_TEST
 
@@ -399,7 +372,6 @@ int main(void)
     tcase_add_loop_test(files, a_gap_of_any_size_does_not_hide_what_follows, 0, 4);
     tcase_add_loop_test(files, wal_that_was_received_and_is_gone_still_counts, 0, 2);
     tcase_add_test(files, a_new_timeline_counts_from_its_fork_on);
-    tcase_add_test(files, a_recycled_segment_of_the_old_timeline_is_not_wal);
     tcase_add_loop_test(files, copies_of_the_page_of_a_fork_are_not_wal, 0, 2);
     tcase_add_test(files, recovery_needs_no_record_before_the_redo_point);
     tcase_add_loop_test(files, the_digest_tells_histories_of_one_length_apart, 0, 4);
