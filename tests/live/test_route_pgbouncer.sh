@@ -175,9 +175,18 @@ was=$(primary)
 to=$(other_than "$was")
 await 10 settled 2 || :
 must 'a transaction runs' prolong_pause
+# On a busy machine, starting psql can take longer than the pause. So the test reads the log, and starts no program
+# before it has stopped the agent.
+earlier=$(<"$work/log/pgbouncer.log")
+has_logged_pause() {
+    local log
+    log=$(<"$work/log/pgbouncer.log")
+    [[ ${log:${#earlier}} == *"PAUSE 'app'"* ]]
+}
 pgmesh_as db1 switchover --to "$to" >"$work/log/switchover-cut.txt" 2>&1 &
 switchover=$!
-must 'PgBouncer is paused' await 10 paused
+must 'PgBouncer is paused' await 10 has_logged_pause
+kill -STOP "${PID[app]}"
 crash app
 expect 'PgBouncer is left paused' paused
 wait "$switchover"
