@@ -292,6 +292,7 @@ static bool replay_wal(struct pg_restore_job *r)
     snprintf(to, sizeof to, "--recovery_target_%s=%s", r->by_position ? "lsn" : "time", r->to);
     snprintf(named, sizeof named, "--recovery_target_timeline=%u", r->timeline);
     const char *timeline = r->timeline ? named : pg_restore_timeline_choose(r->h, r->copy.fresh, conf, &run);
+    /* wal_recycle is off because a discarded segment, once renamed, would pass for WAL of the new timeline. */
     run = (struct pg_run){.program = "postgres",
                           .progress = watch_replay,
                           .args = {"-D",
@@ -310,7 +311,6 @@ static bool replay_wal(struct pg_restore_job *r)
                                    "--log_destination=stderr",
                                    "--log_min_messages=warning",
                                    "--lc_messages=C",
-                                   /* Recycled, a discarded segment would pass for WAL of the new timeline. */
                                    "--wal_recycle=off",
                                    "--recovery_target=",
                                    "--recovery_target_lsn=",
