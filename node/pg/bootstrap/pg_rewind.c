@@ -301,13 +301,8 @@ static bool has_written(void)
 
 static bool lost_source(void)
 {
-    static const char *const signs[] = {"connection to server",   "closed the connection",
-                                        "terminating connection", "could not receive data",
-                                        "could not send data",    "no connection to"};
-    for (size_t i = 0; i < sizeof signs / sizeof *signs; i++)
-        if (strstr(run.output, signs[i]))
-            return true;
-    return false;
+    return strstr(run.output, "connection to server") || strstr(run.output, "no connection to") ||
+           pg_clone_backoff_classify(run.output) == PG_FAILED_LINK;
 }
 
 /* Undoes our preparations after pg_rewind has failed without writing anything, and removes the state file
