@@ -38,7 +38,7 @@ struct pg_patience { /* all zeros if nothing has failed */
     char cause[200];
 };
 
-/* Tells from the output of pg_basebackup why a clone of the primary failed. */
+/* Tells from the output of pg_basebackup or pg_rewind why it failed. */
 enum pg_failure pg_clone_backoff_classify(const char *output);
 void pg_clone_backoff_failed(struct pg_patience *p, uint64_t term, instant now, enum pg_failure what,
                              const char *cause);
