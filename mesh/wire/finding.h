@@ -144,6 +144,10 @@ enum finding_effect {
       "PostgreSQL did not start with the current cluster-wide parameters, and was started with earlier ones", \
       "see \"postgres_ended\" in its log, and correct them", \
       "Its last start needed earlier cluster-wide parameters. Setting those again, a successful restart or a reload clears this") \
+    X(READ_ONLY, 40, "read_only", FINDING_DEFECT | FINDING_WARNS_STANDBY, \
+      "default_transaction_read_only is on, so it would refuse writes as the primary", \
+      "remove that setting there, and reload PostgreSQL", \
+      "The server makes [every session read-only](../runbooks/cannot-write.md#read-only-by-default), and would do so as the primary") \
     /* Add new rows above this line. */
 
 #define FINDING_BIT(code, bit, ...) PREFLIGHT_##code = 1ULL << (bit),

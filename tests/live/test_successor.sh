@@ -52,6 +52,13 @@ ln -s "/usr/share/postgresql/$major"/extension/citext* "$extensions"
 expect 'and ends when the extension is installed' await 30 not has_finding db2 extension
 begin_with_db1 2
 
+alter_system() { sql "$1" "ALTER SYSTEM $2" && sql "$1" 'SELECT pg_reload_conf()' >/dev/null; } # name, clause
+alter_system db3 'SET default_transaction_read_only = on'
+expect '"ready" warns of a standby that would refuse writes' await 20 ready_says 'db3: default_transaction_read_only is on'
+expect '... and is not "ready"' not logged ready.txt pgmesh_as app ready
+alter_system db3 'RESET default_transaction_read_only'
+expect 'the finding ends with the setting' await 20 not has_finding db3 read_only
+
 logged set.txt pgmesh_as db1 set shared_preload_libraries=auth_delay || :
 must 'db2 refuses a library that it lacks' await 30 has_finding db2 parameter_refused
 expect '"ready" names the setting' await 10 ready_says 'db2: PostgreSQL rejects the cluster-wide value of shared_preload_libraries'

@@ -105,5 +105,7 @@ void pg_defaults_read(struct hand *h, const PGconn *session, const PGresult *r, 
     hand_set_finding(h, PREFLIGHT_CANCELS_UNCOUNTED, !defaults->cancels_logged);
     hand_set_finding(h, PREFLIGHT_SUBSCRIPTION, is_primary && weak_subscription);
     hand_set_finding(h, PREFLIGHT_LOGICAL_AHEAD, is_primary && pg_conn_bool(r, 0, "logical_ahead"));
-    pg_write_test_observe_default(h, is_primary && pg_conn_bool(r, 0, "read_only"));
+    bool read_only = pg_conn_bool(r, 0, "read_only");
+    hand_set_finding(h, PREFLIGHT_READ_ONLY, read_only);
+    pg_write_test_observe_default(h, is_primary && read_only);
 }

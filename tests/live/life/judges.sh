@@ -124,13 +124,17 @@ find_successor() { # sets `successor`
     evidence='no standby is promoted'
     return 1
 }
+# After this warning, only a session that overrides the default is promised a commit.
+warned_of_read_only() { [[ $answer == *"$successor: default_transaction_read_only"* ]]; }
 # In strict mode commits wait, by design, for as long as no standby is left.
 commits_return() { # port, or direct: a degraded cluster may have said that its port will not follow
+    local begin=BEGIN
     if [ "$1" = port ]; then
         commit_through_port && return
     else
         evidence='a commit on it does not return'
-        SQL_SECONDS=5 sql "$successor" 'INSERT INTO probes VALUES (1)' app && return
+        ! warned_of_read_only || begin='BEGIN READ WRITE'
+        SQL_SECONDS=5 sql "$successor" "$begin; INSERT INTO probes VALUES (1); COMMIT" app && return
     fi
     [ "$(field "$successor" .durability)" = strict ] && [ -z "$(list_streaming "$successor")" ]
 }
