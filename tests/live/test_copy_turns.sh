@@ -23,6 +23,8 @@ expect 'db3 waits for its turn' await 60 grep -q 'goal_failed.*delaying the clon
 looks() { status "$1" | jq -e '.server.goal_failures >= 3' >/dev/null; }
 must 'both have looked again' await 60 eval 'looks db2 && looks db3'
 expect 'the primary has paid for one copy' [ "$(checkpoints_requested db1)" -eq "$before" ]
+names_remedy() { [[ $(pgmesh_as wit1 status 2>&1 | tr -s ' \n' ' ') == *'"pgmesh reinit db2" ends the wait'*checksum* ]]; }
+expect 'status gives the cause, and the command that ends the wait' await 20 names_remedy
 dd if="$work/whole" of="$page" bs=1 skip=12000 seek=12000 count=7 conv=notrunc status=none
 for name in db3 db2; do
     pgmesh_as db1 reinit "$name" >/dev/null

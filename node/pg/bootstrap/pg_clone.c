@@ -178,7 +178,11 @@ bool pg_clone_waits(struct hand *h, enum pg_outcome *o)
     int s = pg_clone_backoff_wait(&h->patience, h->goal.term, fence_now());
     if (s == 0)
         return false;
-    hand_progress(h, PG_GOAL_RUNNING, "waiting to retry: %s", h->patience.cause);
+    if (pg_clone_backoff_is_long(&h->patience, h->goal.term))
+        hand_progress(h, PG_GOAL_RUNNING, "waiting to retry (\"pgmesh reinit %s\" ends the wait): %s",
+                      h->config->member, h->patience.cause);
+    else
+        hand_progress(h, PG_GOAL_RUNNING, "waiting to retry: %s", h->patience.cause);
     hand_wait(h, -1, 0, WAIT_MS);
     *o = OUTCOME_AGAIN;
     return true;

@@ -93,6 +93,11 @@ int pg_clone_backoff_wait(const struct pg_patience *p, uint64_t term, instant no
     return (int)(span_to_ms(instant_elapsed_most(p->not_before, now)) / 1000) + 1;
 }
 
+bool pg_clone_backoff_is_long(const struct pg_patience *p, uint64_t term)
+{
+    return p->term == term && p->copies > 0 && !p->link_broke;
+}
+
 bool pg_clone_backoff_may(const struct pg_patience *p, uint64_t term, instant now, bool idle, instant turn)
 {
     bool failed = p->term == term && p->copies > 0;

@@ -55,6 +55,8 @@ instant pg_clone_backoff_paid(const struct pg_patience *p, uint64_t term);
 /* Returns the seconds left in the pause after a failed clone or a failed pre-clone check, or 0 if there is no pause.
  * After the pause, pg_clone_backoff_may() still decides whether the primary may be cloned. */
 int pg_clone_backoff_wait(const struct pg_patience *p, uint64_t term, instant now);
+/* Tells whether a clone of the primary has failed in a way that delays the next one by ten minutes. */
+bool pg_clone_backoff_is_long(const struct pg_patience *p, uint64_t term);
 /* Tells whether a clone of the primary may begin.  `idle` says whether the primary was found idle.  `turn` is the
  * earliest time at which the core allows this member's clone, or "never" if no member's clone is failing. */
 bool pg_clone_backoff_may(const struct pg_patience *p, uint64_t term, instant now, bool idle, instant turn);
