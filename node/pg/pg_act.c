@@ -169,6 +169,8 @@ static void idle(struct hand *h, enum pg_state state)
         h->upkeep_at = instant_add(fence_now(), span_ms(UPKEEP_MS));
         if (h->members_unwritten)
             admit_members(h);
+        if (h->parameters.unwritten)
+            pg_parameters_write(h);
         pg_commit_library_find_installed(h);
         pg_conn_cache_check(h);
         if (state == STATE_RECOVERY && hand_has_finding(h, PREFLIGHT_NO_SESSIONS)) /* The probe cannot ask. */

@@ -37,6 +37,17 @@ expect 'which ends the warning' await 20 not warns
 logged set.txt pgmesh_as wit1 set min_wal_size=4MB || :
 expect "a size that is too small for the cluster's WAL segments is refused" said 'at least twice'
 
+# A directory in the place of the temporary file makes the write fail, as a full disk does.
+standby=$(other_than "$was")
+mkdir "$work/$standby/data/pgmesh.conf.tmp"
+logged set.txt pgmesh_as wit1 set work_mem=5MB &
+setter=$!
+expect 'the command says for which server it waits' await 40 said "NOTICE: waiting .* for $standby"
+expect "that server's log gives the reason" grep -q 'configuration_failed.*File exists' "$work/log/$standby.log"
+rmdir "$work/$standby/data/pgmesh.conf.tmp"
+expect 'the command succeeds once the server can write again' wait "$setter"
+expect '... and the value is in force there' [ "$(sql "$standby" 'SHOW work_mem')" = 5MB ]
+
 # Whoever is asked need not have heard everybody, once there are parameters.
 away=$(other_than "$was")
 stop "$away"

@@ -7,7 +7,7 @@
 #include "mesh/cli/operate/parameter.h"
 #include "mesh/io/util/clock.h"
 
-enum { LOOK_MS = 200, WAIT_MS = 120000 };
+enum { LOOK_MS = 200, NOTICE_MS = 10000, WAIT_MS = 120000 };
 
 static int refresh_roster(struct order *o)
 {
@@ -51,8 +51,13 @@ static int await_servers(struct order *o, json_t **answer)
 {
     int code;
     for (int waited = 0; (code = parameter_ask(&o->client, answer)) == EXIT_OK; waited += LOOK_MS) {
-        if (parameter_change_is_tried(*answer) || waited >= WAIT_MS)
+        const char *pending = parameter_change_find_pending(*answer);
+        if (pending == NULL || waited >= WAIT_MS)
             return EXIT_OK;
+        if (waited == NOTICE_MS && !o->x->out.quiet)
+            output_notice(&o->x->out,
+                          text("waiting up to %d s for %s to apply the change", WAIT_MS / 1000, pending),
+                          "That server's log may give the reason.");
         json_decref(*answer);
         poll(NULL, 0, LOOK_MS);
     }

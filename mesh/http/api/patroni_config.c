@@ -91,7 +91,7 @@ static bool take_changed(void *arg, json_t *answer, const char *why)
     if (is_refused(answer, why))
         return true;
     const char *reason, *refused = parameter_change_find_refused(&change.parameters, answer, &reason);
-    if (!parameter_change_is_tried(answer) && !instant_due_any(clock_now(), change.deadline)) {
+    if (parameter_change_find_pending(answer) && !instant_due_any(clock_now(), change.deadline)) {
         order_rest(change.http, ask_parameters);
     } else if (change.refusal[0] != '\0') {
         refuse_all(400, "usage", change.refusal,

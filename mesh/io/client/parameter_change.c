@@ -72,15 +72,15 @@ char *parameter_change_undo(struct parameter_change *c, const struct roster *r,
     return lines;
 }
 
-bool parameter_change_is_tried(const json_t *answer)
+const char *parameter_change_find_pending(const json_t *answer)
 {
     const json_t *hosts = FIELD(answer, hosts);
     for (size_t i = 0; i < json_array_size(hosts); i++) {
         const json_t *host = json_array_get(hosts, i);
         if (FIELD_FLAG(host, runs) && !FIELD_FLAG(host, current))
-            return false;
+            return FIELD_TEXT(host, name);
     }
-    return true;
+    return NULL;
 }
 
 static const json_t *find_result(const json_t *host, const char *name)

@@ -34,8 +34,8 @@ char *parameter_change_undo(struct parameter_change *c, const struct roster *r,
 
 /* In the rest, `answer` is a member's answer to {"command":"parameters"}. */
 
-/* Has every running server tried the current parameters? */
-bool parameter_change_is_tried(const json_t *answer);
+/* Returns the name of a running server that has not tried the current parameters yet, or NULL. */
+const char *parameter_change_find_pending(const json_t *answer);
 /* Returns a parameter of the change that a running server refuses and none applies, or NULL. */
 const char *parameter_change_find_refused(const struct parameter_change *c, const json_t *answer,
                                           const char **reason);

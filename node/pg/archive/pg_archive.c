@@ -370,6 +370,8 @@ void pg_archive_keep_wal(struct hand *h)
     pthread_mutex_unlock(&h->lock);
     if (pg_config_write(h, &s, NULL))
         pg_process_reload(h);
+    else
+        atomic_store(&h->conf_news, true); /* That write is logged if it fails, and is repeated. */
 }
 
 /* ---- the new primary ----------------------------------------------------------------------------------- */

@@ -386,8 +386,11 @@ void pg_parameters_write(struct hand *h)
 {
     struct problem why = {0};
     pg_standby_limits_settle(h);
-    if (!pg_config_write(h, &h->conf, &why)) {
-        log_problem(LOG_LEVEL_ERROR, "configuration_failed", &why);
+    bool is_retry = h->parameters.unwritten;
+    h->parameters.unwritten = !pg_config_write(h, &h->conf, &why);
+    if (h->parameters.unwritten) {
+        if (!is_retry)
+            log_problem(LOG_LEVEL_ERROR, "configuration_failed", &why);
         return;
     }
     bool relevant = false, written = pg_hba_reload_write(h, &relevant, &why);

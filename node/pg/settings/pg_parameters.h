@@ -34,7 +34,8 @@ void pg_parameters_started(struct hand *h);
 /* Makes dry runs of the requested parameters, and has the worker thread write those that pass.  The worker thread must
  * not call this, because dry runs are slow. */
 void pg_parameters_try(struct hand *h);
-/* Rewrites pgmesh.conf with the accepted parameters, and reloads PostgreSQL.  Only the worker thread calls this. */
+/* Rewrites pgmesh.conf with the accepted parameters, and reloads PostgreSQL.  Only the worker thread calls this.
+ * A failure sets h->parameters.unwritten, and the caller must try again later. */
 void pg_parameters_write(struct hand *h);
 /* Copies the results of the dry runs into h->sample, once PostgreSQL has loaded the accepted parameters.
  * `loaded_us` is when it last read its configuration.  The caller must hold h->lock. */

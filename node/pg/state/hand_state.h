@@ -97,6 +97,7 @@ struct pg_parameters {
     struct parameters proven, started; /* `started`: those of the last start, */
     bool has_proven, starts;           /* which has not answered yet */
     bool goes_back;                    /* it was made with `proven` */
+    bool unwritten;                    /* pgmesh.conf could not be written, so it is tried again */
 };
 
 /* The worker's loop (pg_act.h). */
