@@ -129,6 +129,17 @@ warned() {
 expect 'one that ends soon is told' await 30 warned
 certificate db1 ours 365
 expect 'until it is renewed' await 30 not warned
+issue_early_certificate() { # member; the authority's clock is ahead
+    : >"$tls/index"
+    printf '%s\n' '[ca]' default_ca=c '[c]' "database=$tls/index" "new_certs_dir=$tls" rand_serial=yes default_md=sha256 policy=p \
+        '[p]' commonName=supplied >"$tls/ca.cnf"
+    openssl req -new -subj "/CN=$1.example.org" -key "$tls/$1.key" -out "$tls/new.csr" &&
+        openssl ca -batch -notext -config "$tls/ca.cnf" -cert "$tls/ours.crt" -keyfile "$tls/ours.key" -in "$tls/new.csr" \
+            -startdate "$(date -u -d '+15 seconds' +%Y%m%d%H%M%SZ)" -days 365 -out "$tls/new.crt" \
+            -extfile <(echo "subjectAltName=DNS:$1.example.org,DNS:$1") 2>/dev/null && mv "$tls/new.crt" "$tls/$1.crt"
+}
+must 'a certificate is issued that is not valid yet' issue_early_certificate db2
+expect 'it is loaded once it is valid' await 40 shows_its_new_one db2
 before=$(shown db1)
 certificate db1 strangers 365
 expect 'one that the others would refuse is told' await 30 grep -q 'certificate_refused' "$work/log/db1.log"

@@ -42,8 +42,9 @@ struct server_files {
 };
 
 /* Reloads PostgreSQL when its certificate files have changed.  Certificate and key are replaced one after the
- * other, so this waits until they match.  A certificate that the other servers would reject is only reported.
- * Returns true if the files are new and PostgreSQL uses them. */
+ * other, so this waits until they match.  A certificate that the other servers would reject is reported, and
+ * checked again each time, because it may merely not be valid yet.  Returns true if the files are new and
+ * PostgreSQL uses them. */
 static bool take_renewed(struct hand *h, struct pg_tls_watch *w, const struct server_files *f)
 {
     struct problem why = {0};
@@ -52,13 +53,16 @@ static bool take_renewed(struct hand *h, struct pg_tls_watch *w, const struct se
                                      sum_of(c->pg_tls_cert) * 3 + sum_of(c->pg_tls_ca);
     if (now == before || (before && !pg_tls_cert_fits(f->cert, f->key, NULL)))
         return false;
-    w->seen = now;
-    if (!before)
-        return true;
-    if (c->pg_tls == CONFIG_TLS_VERIFY && !pg_tls_check_server(h, f->cert, &why)) {
-        log_problem(LOG_LEVEL_ERROR, "certificate_refused", &why);
+    if (before && c->pg_tls == CONFIG_TLS_VERIFY && !pg_tls_check_server(h, f->cert, &why)) {
+        if (now != w->refused)
+            log_problem(LOG_LEVEL_ERROR, "certificate_refused", &why);
+        w->refused = now;
         return false;
     }
+    w->seen = now;
+    w->refused = 0;
+    if (!before)
+        return true;
     log_event(LOG_LEVEL_INFO, "certificate_renewed", "reloading PostgreSQL's certificate \"%s\"", f->cert);
     atomic_store(&h->reload, true);
     return true;

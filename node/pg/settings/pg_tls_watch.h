@@ -12,6 +12,7 @@ struct hand;
 
 struct pg_tls_watch {
     uint64_t seen;             /* a checksum of the files that PostgreSQL has read, or 0 at first */
+    uint64_t refused;          /* likewise, of files whose refusal has been logged */
     int64_t until;             /* when the first of the certificates expires */
     char file[FILE_PATH_SIZE]; /* the file of that certificate */
     int64_t told_until;        /* the expiry time for which a warning has been logged */
