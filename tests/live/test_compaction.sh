@@ -98,6 +98,13 @@ must 'a member restarts on the compacted roster' await 60 settled 1
 must 'it gets its vote back' await 20 run member vote db1 on
 must 'and takes over' await 30 run switchover --to db1
 expect 'the host follows' await 30 leads_to db1
+
+host_roster=$work/h1-host/state/roster
+rm "$host_roster" && mkdir "$host_roster" # No file can replace a directory.
+must 'an admin is added' signed operator add bea --role admin --no-passphrase --out "$work/bea.key"
+expect 'a host that cannot save its roster says so' await 30 grep -q roster-refused "$work/log/h1.log"
+rmdir "$host_roster"
+expect '... and saves it when it can' await 30 grep -qs ' bea ' "$host_roster"
 writes=$(clock)
 expect 'writes flow' await 20 acks_after "${WRITER_LOGS[0]}" "$writes"
 prove

@@ -72,6 +72,23 @@ static bool path_of(const struct followed *f, const char *name, char path[static
            problem_fact(err, "the path of the state directory is too long");
 }
 
+enum { SAVE_AGAIN_MS = 5000 };
+
+static bool save_roster(struct followed *f, struct problem *err)
+{
+    f->roster_unsaved = !roster_save(&f->folder.roster, f->folder.config.state_dir, err);
+    return !f->roster_unsaved;
+}
+
+void followed_tend_roster(struct followed *f, instant now)
+{
+    struct problem already_logged = {0};
+    if (!f->roster_unsaved || !instant_due_any(now, f->save_again_at))
+        return;
+    f->save_again_at = instant_add(now, span_ms(SAVE_AGAIN_MS));
+    save_roster(f, &already_logged);
+}
+
 /* The cluster file is for ever the same; lines of the roster are only added to, so nobody who shows us an old one brings back a revoked
  * member. */
 static bool take_members(struct followed *f, const struct hosts_members *m, struct problem *err)
@@ -82,7 +99,7 @@ static bool take_members(struct followed *f, const struct hosts_members *m, stru
     if (f->known)
         return roster_merge(&to->roster, &to->cluster, (const char *)m->roster_text, m->roster_text_len,
                             "a relay's roster", &news, err) &&
-               (news == 0 || roster_save(&to->roster, to->config.state_dir, err));
+               (news == 0 || save_roster(f, err));
     roster_clear(&to->roster);
     if (!cluster_parse((const char *)m->cluster_file, m->cluster_file_len, "a relay's cluster file",
                        &to->cluster, err) ||

@@ -25,6 +25,8 @@ struct followed {
     bool known;          /* the cluster's members are: without them nothing can be believed */
     bool damaged;        /* the files that tell of them could not be read */
     bool roster_renewed; /* a source has shown since the start that it has the same roster */
+    bool roster_unsaved; /* the roster in memory is newer than the file */
+    instant save_again_at;
     struct follow follow;
     struct choice choice;
     int n_relays;
@@ -87,5 +89,7 @@ uint8_t followed_evidence(const struct followed *f);
 void followed_add_outage(const struct followed *f, uint16_t position, struct hosts_ping *ping);
 /* Routes that are due; questions at the control socket. */
 void followed_drive(struct followed *f, instant now);
+/* Repeats a failed write of the roster.  No relay sends it again, because the one in memory is current. */
+void followed_tend_roster(struct followed *f, instant now);
 
 #endif

@@ -76,8 +76,10 @@ static void run_turn(struct host *h, bool *more)
     log_as(NULL, NULL);
     relays_leave_silent(h, now);
     relays_choose(h, now);
-    for (int i = 0; i < h->n; i++)
+    for (int i = 0; i < h->n; i++) {
         names_tend(h->of[i], now);
+        followed_tend_roster(h->of[i], now);
+    }
     for (int i = 0; i < h->n_links; i++)
         names_connect(h->of[h->links[i]->door], h->links[i]);
     relays_settle_first(h);
