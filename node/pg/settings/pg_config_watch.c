@@ -17,7 +17,8 @@
 #include "node/pg/settings/pg_drift_watch.h"
 #include "node/pg/settings/pg_dry_run.h"
 
-enum { TURN_MS = 2000 };
+/* A dry run can fail for a reason outside the files, such as a full disk, so a refusal is checked again. */
+enum { TURN_MS = 2000, REFUSED_AGAIN_MS = 30000 };
 
 static uint64_t sum_of_file(int folder, const char *name)
 {
@@ -98,19 +99,26 @@ void *pg_config_watch_thread(void *hand)
      * once. */
     bool found = atomic_load(&h->postmaster) != 0;
     uint64_t judged = 0, before = 0;
+    instant judged_at = fence_now();
     struct pg_hazards hazards = {0};
     while (!atomic_load(&h->closing)) {
         if (pg_parameters_due(h))
             pg_parameters_try(h);
         pg_drift_flush(h);
         enum pg_phase phase = hand_phase_now(h);
-        uint64_t now = phase == PG_PRIMARY || phase == PG_RECOVERY ? sum_of_all(h) : before;
+        bool runs = phase == PG_PRIMARY || phase == PG_RECOVERY;
+        uint64_t now = runs ? sum_of_all(h) : before;
         if (judged == 0 && !found)
             judged = now;                     /* The server has just started with these files. */
         if (now != judged && now == before) { /* The files have changed, but not in the last TURN_MS. */
             judge_config(h);
             pg_parameters_try(h); /* The change may override a cluster-wide parameter on this host. */
             judged = now;
+            judged_at = fence_now();
+        } else if (runs && now == judged && atomic_load(&h->conf_refused) &&
+                   hand_ms_since(judged_at) >= REFUSED_AGAIN_MS) {
+            judge_config(h);
+            judged_at = fence_now();
         }
         before = now;
         await_next_turn(h, &hazards);
