@@ -88,6 +88,10 @@ struct station {
 
     struct station_backups backups;
 
+    struct stored_risks risks; /* what the core last asked to have stored */
+    bool risks_unsaved;        /* that has failed, and is tried again at risks_retry_at */
+    instant risks_retry_at;
+
     struct invites invites;
     instant invites_at;     /* when they are looked at next */
     instant invite_told_at; /* when a token that was shown twice was last told of */
@@ -168,6 +172,8 @@ bool station_may_tell(instant *told, instant now);
 void station_perform(struct station *s, bool may_flush);
 /* Ends the flush, then the same for the effects that waited for it. */
 void station_perform_held(struct station *s);
+/* Tries again to store the risks to commits, if that has failed. */
+void station_tend_risks(struct station *s, instant now);
 
 /* ---- station_roster.c ---- */
 struct json_t;

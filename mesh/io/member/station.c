@@ -306,6 +306,7 @@ void station_tick(struct station *s, instant now)
         station_tend_hosts(s, now);
         station_tend_names(s, now);
         station_tend_backups(s, now);
+        station_tend_risks(s, now);
         s->more = s->more || transport_unsure(s->transport);
         mention_refused(s, now);
         station_past_go(s, now);

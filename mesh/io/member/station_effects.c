@@ -14,6 +14,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+enum { RISKS_RETRY_MS = 5000 };
+
 /* ---- one effect ---------------------------------------------------------------------------------------------------------- */
 
 static void halt_station(struct station *s, enum loop_end end)
@@ -102,15 +104,23 @@ static void store_effect(struct station *s, const struct effect *e)
 }
 
 /* The member goes on after a failure, because the others can only store a risk that it tells them of. */
-static void store_risks(struct station *s, const struct effect *e)
+static void store_risks(struct station *s, instant now)
 {
     struct problem problem;
-    bool saved = risk_file_save(s->store.dir, &e->risks, &problem);
+    bool saved = risk_file_save(s->store.dir, &s->risks, &problem);
     if (!saved && errno == ENOSPC && store_reserve_release(s->store.dir_fd))
-        saved = risk_file_save(s->store.dir, &e->risks, &problem);
+        saved = risk_file_save(s->store.dir, &s->risks, &problem);
     store_reserve_refill(s->store.dir_fd);
-    if (!saved)
+    if (!saved && !s->risks_unsaved)
         log_problem(LOG_LEVEL_ERROR, "risks-failed", &problem);
+    s->risks_unsaved = !saved;
+    s->risks_retry_at = instant_add(now, span_ms(RISKS_RETRY_MS));
+}
+
+void station_tend_risks(struct station *s, instant now)
+{
+    if (s->risks_unsaved && instant_due_any(now, s->risks_retry_at))
+        store_risks(s, now);
 }
 
 /* Without it the member goes on: others may have to lead who is far behind. */
@@ -132,8 +142,9 @@ static void perform_effect(struct station *s, const struct effect *e, instant no
             store_effect(s, e);
         break;
     case EFFECT_STORE_RISKS:
+        s->risks = e->risks;
         if (good)
-            store_risks(s, e);
+            store_risks(s, now);
         break;
     case EFFECT_STEP_KEEP:
         if (good)
