@@ -146,7 +146,7 @@ enum finding_effect {
       "Its last start needed earlier cluster-wide parameters. Setting those again, a successful restart or a reload clears this") \
     X(READ_ONLY, 40, "read_only", FINDING_DEFECT | FINDING_WARNS_STANDBY, \
       "default_transaction_read_only is on, so it would refuse writes as the primary", \
-      "remove that setting there, and reload PostgreSQL", \
+      "see docs/runbooks/cannot-write.md", \
       "The server makes [every session read-only](../runbooks/cannot-write.md#read-only-by-default), and would do so as the primary") \
     /* Add new rows above this line. */
 

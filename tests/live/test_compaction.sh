@@ -100,10 +100,10 @@ must 'and takes over' await 30 run switchover --to db1
 expect 'the host follows' await 30 leads_to db1
 
 host_roster=$work/h1-host/state/roster
-rm "$host_roster" && mkdir "$host_roster" # No file can replace a directory.
+await 5 mkdir "$host_roster.tmp" # In the place of the temporary file, this makes every write fail.
 must 'an admin is added' signed operator add bea --role admin --no-passphrase --out "$work/bea.key"
 expect 'a host that cannot save its roster says so' await 30 grep -q roster-refused "$work/log/h1.log"
-rmdir "$host_roster"
+rmdir "$host_roster.tmp"
 expect '... and saves it when it can' await 30 grep -qs ' bea ' "$host_roster"
 writes=$(clock)
 expect 'writes flow' await 20 acks_after "${WRITER_LOGS[0]}" "$writes"

@@ -43,7 +43,7 @@ mkdir "$work/$standby/data/pgmesh.conf.tmp"
 logged set.txt pgmesh_as wit1 set work_mem=5MB &
 setter=$!
 expect 'the command says for which server it waits' await 40 said "NOTICE: waiting .* for $standby"
-expect "that server's log gives the reason" grep -q 'configuration_failed.*File exists' "$work/log/$standby.log"
+expect "that server's log gives the reason" await 40 grep -q 'configuration_failed.*File exists' "$work/log/$standby.log"
 rmdir "$work/$standby/data/pgmesh.conf.tmp"
 expect 'the command succeeds once the server can write again' wait "$setter"
 expect '... and the value is in force there' [ "$(sql "$standby" 'SHOW work_mem')" = 5MB ]

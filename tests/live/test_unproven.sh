@@ -38,10 +38,11 @@ must 'the primary returns' bring_back db1
 expect 'the commit is there' [ "$(sql db1 "SELECT count(*) FROM ledger WHERE server = 'altered'" app)" -ge 1 ]
 
 risks=$work/mesh/db2/state/risks
-rm -f "$risks" && mkdir "$risks" # No file can replace a directory.
+await 5 mkdir "$risks.tmp" # In the place of the temporary file, this makes every write fail.
+rm -f "$risks"
 sql db1 'ALTER ROLE app SET synchronous_commit = local'
 expect 'a member that cannot store the risk says so' await 20 has_logged db2 risks-failed
-rmdir "$risks"
+rmdir "$risks.tmp"
 has_stored_risk() { jq -e '.drift != 0' "$risks" &>/dev/null; }
 expect '... and stores it when it can' await 20 has_stored_risk
 expect 'status does not say that nothing is at risk' await 20 prints wit1 status 'an unknown number of bytes at risk'

@@ -2,7 +2,9 @@
 #include "mesh/cli/operate/parameter_submit.h"
 
 #include <poll.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "mesh/cli/operate/parameter.h"
 #include "mesh/io/util/clock.h"
@@ -50,14 +52,18 @@ int parameter_unlock_root(struct order *o, const struct rootkey *root)
 static int await_servers(struct order *o, json_t **answer)
 {
     int code;
+    char named[NAME_SIZE] = "";
     for (int waited = 0; (code = parameter_ask(&o->client, answer)) == EXIT_OK; waited += LOOK_MS) {
         const char *pending = parameter_change_find_pending(*answer);
         if (pending == NULL || waited >= WAIT_MS)
             return EXIT_OK;
-        if (waited == NOTICE_MS && !o->x->out.quiet)
-            output_notice(&o->x->out,
-                          text("waiting up to %d s for %s to apply the change", WAIT_MS / 1000, pending),
-                          "That server's log may give the reason.");
+        if (waited >= NOTICE_MS && !o->x->out.quiet && strcmp(pending, named) != 0) {
+            snprintf(named, sizeof named, "%s", pending);
+            output_notice(
+                &o->x->out,
+                text("waiting up to %d s for %s to apply the change", (WAIT_MS - waited) / 1000, pending),
+                "That server's log may give the reason.");
+        }
         json_decref(*answer);
         poll(NULL, 0, LOOK_MS);
     }

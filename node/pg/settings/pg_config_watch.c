@@ -17,7 +17,6 @@
 #include "node/pg/settings/pg_drift_watch.h"
 #include "node/pg/settings/pg_dry_run.h"
 
-/* A dry run can fail for a reason outside the files, such as a full disk, so a refusal is checked again. */
 enum { TURN_MS = 2000, REFUSED_AGAIN_MS = 30000 };
 
 static uint64_t sum_of_file(int folder, const char *name)
@@ -75,6 +74,15 @@ static void judge_config(struct hand *h)
         log_problem(LOG_LEVEL_ERROR, "configuration_refused", &why);
 }
 
+/* Judges the configuration, and returns when to do so again if it was refused, because the reason can lie outside the
+ * files, as a full disk does.  A dry run that hangs must take only a small share of this thread's time. */
+static instant judge_and_reschedule(struct hand *h)
+{
+    instant began = fence_now();
+    judge_config(h);
+    return instant_add(fence_now(), span_ms(REFUSED_AGAIN_MS + 10 * hand_ms_since(began)));
+}
+
 /* Sleeps for TURN_MS, even if woken, so that a file which is being written has time to become complete.  The
  * wait ends early only at shutdown, or if cluster-wide parameters are due for a dry run. */
 static void await_next_turn(struct hand *h, struct pg_hazards *hazards)
@@ -99,7 +107,7 @@ void *pg_config_watch_thread(void *hand)
      * once. */
     bool found = atomic_load(&h->postmaster) != 0;
     uint64_t judged = 0, before = 0;
-    instant judged_at = fence_now();
+    instant again_at = fence_now();
     struct pg_hazards hazards = {0};
     while (!atomic_load(&h->closing)) {
         if (pg_parameters_due(h))
@@ -111,14 +119,12 @@ void *pg_config_watch_thread(void *hand)
         if (judged == 0 && !found)
             judged = now;                     /* The server has just started with these files. */
         if (now != judged && now == before) { /* The files have changed, but not in the last TURN_MS. */
-            judge_config(h);
+            again_at = judge_and_reschedule(h);
             pg_parameters_try(h); /* The change may override a cluster-wide parameter on this host. */
             judged = now;
-            judged_at = fence_now();
         } else if (runs && now == judged && atomic_load(&h->conf_refused) &&
-                   hand_ms_since(judged_at) >= REFUSED_AGAIN_MS) {
-            judge_config(h);
-            judged_at = fence_now();
+                   instant_due_any(fence_now(), again_at)) {
+            again_at = judge_and_reschedule(h);
         }
         before = now;
         await_next_turn(h, &hazards);
