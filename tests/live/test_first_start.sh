@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # A server at work is to be adopted, and a line of node.conf is wrong: it goes on serving until that is mended. So it is
 # for a line that PostgreSQL alone understands, and its pg_hba.conf is as long as people's are.
+# LIMIT: 220
 . "$(dirname "$0")/lib.sh"
 live_begin first_start
 member db1 database fra
@@ -121,6 +122,13 @@ told_again() { [ "$(grep -c 'configuration_refused.*64 MByte' "$work/log/db1.log
 expect 'and finds the slip, too' await 20 told_again
 cat "$work/postgresql.conf" >"$data/postgresql.conf"
 expect 'it is not told any more once that is mended' await 20 answers_without db2 'db1: PostgreSQL would not start again' status
+
+echo "shared_preload_libraries = '$work/db1/late.so'" >>"$data/postgresql.conf"
+must 'a missing library is reported' await 20 tells status
+ln -s "$(sql db1 "SELECT setting FROM pg_config WHERE name = 'PKGLIBDIR'")/auto_explain.so" "$work/db1/late.so"
+expect 'the warning ends when it is installed, although no configuration file changes' \
+    await 70 answers_without db2 'db1: PostgreSQL would not start again' status
+cat "$work/postgresql.conf" >"$data/postgresql.conf"
 
 # ---- a library that never ends loading: the trial hangs, and nothing waits for it
 hang=$work/db1/hang
