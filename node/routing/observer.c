@@ -29,6 +29,7 @@ enum {
 
 struct observer {
     struct observer_setup setup;
+    member_id self;
     struct route_pgbouncer *pooler; /* NULL: none is configured */
     struct local_port *port;        /* NULL: none is configured */
     pthread_t thread;
@@ -148,6 +149,7 @@ static void ask(struct observer *o, int i, const struct routing *route)
     bool primary = m->id == route->primary;
     instant asked = clock_now(); /* an answer proves life since the question at least */
     struct pg_observer_question q = {.config = o->setup.config,
+                                     .self = o->self,
                                      .to = m,
                                      .write = primary && o->confirmed != route->term,
                                      .end = instant_add(asked, span_ms(ASK_MS)),
@@ -224,6 +226,7 @@ struct observer *observer_open(const struct observer_setup *setup, struct proble
         return NULL;
     }
     o->setup = *setup;
+    o->self = setup->folder->cluster.self;
     o->route.term = route_file_term(setup->config); /* of nobody yet: only a term as high is believed */
     pthread_mutex_init(&o->lock, NULL);
     o->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);

@@ -32,16 +32,22 @@ static PGconn *dial(const struct pg_observer_question *q, const char *database)
     return no_database && strcmp(database, "template1") != 0 ? dial(q, "template1") : c;
 }
 
-/* The row comes once its transaction is committed, which waits for synchronous standbys. */
+/* "pgmh".  With a member's ID, this is the key of an advisory lock. */
+enum { WRITE_LOCK_CLASS = 0x70676d68 };
+
+/* The row comes once its transaction is committed, which waits for synchronous standbys.  A session that waits for them
+ * outlives its client.  The lock therefore allows each observer one such session, or they would use up
+ * max_connections while commits are blocked. */
 static enum pg_observer_answer ask(PGconn *c, const struct pg_observer_question *q)
 {
-    char sql[320];
+    char sql[400], write[300] = "NULL";
     int64_t nonce = (int64_t)(q->nonce >> 1);
-    snprintf(sql, sizeof sql, "SELECT %" PRId64 "::bigint, pg_is_in_recovery(), %s", nonce,
-             q->write
-                 ? "CASE WHEN NOT pg_is_in_recovery() AND current_setting('transaction_read_only') = 'off'"
-                   " THEN pg_logical_emit_message(true, 'pgmesh', 'observer') END"
-                 : "NULL");
+    if (q->write)
+        snprintf(write, sizeof write,
+                 "CASE WHEN pg_is_in_recovery() OR current_setting('transaction_read_only') = 'on' THEN NULL"
+                 " WHEN pg_try_advisory_xact_lock(%d, %u) THEN pg_logical_emit_message(true, 'pgmesh', 'observer') END",
+                 WRITE_LOCK_CLASS, (unsigned)q->self);
+    snprintf(sql, sizeof sql, "SELECT %" PRId64 "::bigint, pg_is_in_recovery(), %s", nonce, write);
     PGresult *r = pg_link_query(c, sql, (struct pg_link_wait){.end = q->end, .wake = q->wake});
     enum pg_observer_answer answer = PG_OBSERVER_SILENT;
     if (PQresultStatus(r) == PGRES_TUPLES_OK && strtoll(PQgetvalue(r, 0, 0), NULL, 10) == nonce)

@@ -11,6 +11,7 @@ enum pg_observer_answer { PG_OBSERVER_SILENT, PG_OBSERVER_STANDBY, PG_OBSERVER_P
 
 struct pg_observer_question {
     const struct config *config; /* the observer's */
+    member_id self;
     const struct hand_member *to;
     uint64_t nonce;
     bool write; /* a WAL message in a transaction of its own: needs no table and no privilege */
