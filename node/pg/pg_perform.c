@@ -27,6 +27,7 @@
 #include "node/pg/replication/pg_promote.h"
 #include "node/pg/replication/pg_seal.h"
 #include "node/pg/replication/pg_slots.h"
+#include "node/pg/replication/pg_stall_watch.h"
 #include "node/pg/server/pg_stop.h"
 #include "node/pg/replication/pg_switch.h"
 #include "node/pg/upgrade/pg_upgrade.h"
@@ -136,6 +137,18 @@ static enum pg_outcome step_wait(struct hand *h)
     }
     hand_wait(h, h->postmaster_fd, POLLIN, STARTING_MS);
     return OUTCOME_AGAIN;
+}
+
+static enum pg_outcome step_follow(struct hand *h)
+{
+    enum pg_outcome o = pg_switch_follow(h);
+    if (o != OUTCOME_REACHED || hand_phase_now(h) != PG_STARTING)
+        return o;
+    if (pg_stall_watch_start(h))
+        return step_wait(h);
+    if (h->goal.kind == GOAL_REWIND && pg_process_kill(h, KILL_WAIT_MS))
+        pg_rewind_abandon(h);
+    return OUTCOME_FAILED;
 }
 
 static enum pg_outcome step_start_primary(struct hand *h)
@@ -312,10 +325,7 @@ enum pg_outcome pg_perform_step(struct hand *h, enum pg_step step)
     case STEP_PRIMARY: return pg_switch_primary(h);
     case STEP_PROMOTE: return step_promote(h);
     case STEP_PROMOTED: return pg_promote_finish(h);
-    case STEP_FOLLOW: {
-        enum pg_outcome o = pg_switch_follow(h);
-        return o == OUTCOME_REACHED && hand_phase_now(h) == PG_STARTING ? step_wait(h) : o;
-    }
+    case STEP_FOLLOW: return step_follow(h);
     case STEP_SEAL: {
         if (hand_phase_now(h) != PG_STARTING)
             return pg_seal_standby(h);

@@ -434,3 +434,14 @@ enum pg_outcome pg_rewind_directory(struct hand *h)
     clone_tried_for = h->goal.dir;
     return try_clone(h, &fork, text);
 }
+
+void pg_rewind_abandon(struct hand *h)
+{
+    if (!pg_process_note(h, "directory", NULL))
+        return;
+    hand_edit(h);
+    h->dir_done = 0;
+    pthread_mutex_unlock(&h->lock);
+    pg_process_note(h, "rewinding", "abandoned");
+    pg_process_look(h);
+}

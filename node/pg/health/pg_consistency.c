@@ -1,10 +1,12 @@
 #include "node/pg/health/pg_consistency.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "mesh/io/system/procfs.h"
 #include "node/pg/datadir/pg_wal_reader.h"
 #include "node/pg/server/pg_process.h"
+#include "node/pg/state/pg_config.h"
 #include "node/pg/state/hand_state.h"
 
 enum { USUAL_START_MS = 1000, LOOKS = 50, LOOK_MS = 10, BUSY_LOOKS_MAX = LOOKS / 4, PIDS_MAX = 256 };
@@ -63,4 +65,32 @@ static bool has_wal_for_consistency(struct hand *h)
 bool pg_consistency_is_reached(struct hand *h)
 {
     return hand_ms_since(h->phase_since) >= USUAL_START_MS && replay_is_idle(h) && has_wal_for_consistency(h);
+}
+
+/* Returns where replay begins.  PostgreSQL renames backup_label once it has read the checkpoint that the label names,
+ * and only from then on does pg_control have that position. */
+static lsn_t find_redo(struct hand *h, const struct pg_control *control)
+{
+    static const char KEY[] = "START WAL LOCATION: ";
+    char *label = pg_config_read_file(h, "backup_label", NULL), *slash;
+    lsn_t redo = control->redo;
+    if (label && strncmp(label, KEY, strlen(KEY)) == 0) {
+        lsn_t high = strtoull(label + strlen(KEY), &slash, 16);
+        redo = *slash == '/' ? high << 32 | strtoull(slash + 1, NULL, 16) : redo;
+    }
+    free(label);
+    return redo;
+}
+
+lsn_t pg_consistency_find_awaited(struct hand *h, const struct pg_control *control, lsn_t known)
+{
+    struct wal_reader *r = replay_is_idle(h) ? wal_reader_open(h->config->data_dir, control->timeline) : NULL;
+    if (!r)
+        return 0;
+    lsn_t redo = find_redo(h, control);
+    lsn_t end =
+        known > redo ? wal_reader_walk(r, known, UINT64_MAX) : wal_reader_walk_from_redo(r, redo, UINT64_MAX);
+    bool failed = r->failed;
+    wal_reader_close(r);
+    return failed ? 0 : end;
 }

@@ -8,10 +8,16 @@
 
 #include <stdbool.h>
 
+#include "policy/base.h"
+
 struct hand;
+struct pg_control;
 
 /* Tells whether the starting standby has replayed all its WAL, and whether that makes it consistent.  This
  * blocks the worker for up to half a second. */
 bool pg_consistency_is_reached(struct hand *h);
+/* Returns the position at which the starting standby waits for more WAL, or 0 if it is not known to wait.  `known` is an
+ * earlier result since this start, or 0.  This blocks the worker likewise. */
+lsn_t pg_consistency_find_awaited(struct hand *h, const struct pg_control *control, lsn_t known);
 
 #endif

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "mesh/io/system/log.h"
+#include "node/pg/health/pg_consistency.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/server/pg_conn_cache.h"
 #include "node/pg/server/pg_log.h"
@@ -21,7 +22,8 @@ enum {
     CAUSE_SIZE = 216
 };
 
-#define STANDS "replay is stuck at "
+#define STANDS   "replay is stuck at "
+#define WAL_GONE "the primary no longer has the WAL that this standby needs"
 
 enum startup_wait { WAIT_OTHER, WAIT_FOR_WAL, WAIT_FOR_CLOCK };
 
@@ -51,19 +53,12 @@ static enum startup_wait ask_startup_wait(struct hand *h)
  *
  * A primary sends the last segment of a timeline from the next timeline's file.  If that timeline ended in the same
  * segment, a promotion with archiving has renamed the file to *.partial, where the WAL sender does not look. */
-static bool ask_primary(struct hand *h, lsn_t at, struct pg_stall_facts *f)
+static bool ask_primary(struct hand *h, lsn_t at, uint64_t segment_bytes, struct pg_stall_facts *f)
 {
     char sql[640];
     enum pg_conn_trouble trouble;
     const struct hand_member *up = hand_member(h, h->goal.upstream);
-    PGresult *r = pg_conn_query(h, pg_conn_cache_control(h),
-                                "SELECT pg_size_bytes(current_setting('wal_segment_size')) AS bytes,"
-                                " current_setting('restore_command') <> '' AS restores",
-                                ASK_MS, true);
-    uint64_t bytes = pg_conn_number(r, 0, "bytes");
-    f->restores = pg_conn_bool(r, 0, "restores");
-    PQclear(r);
-    if (!up || bytes == 0)
+    if (!up || segment_bytes == 0)
         return false;
     snprintf(
         sql, sizeof sql,
@@ -72,15 +67,28 @@ static bool ask_primary(struct hand *h, lsn_t at, struct pg_stall_facts *f)
         " SELECT pg_current_wal_lsn() > '%X/%X' AS ahead, NOT EXISTS (SELECT FROM files WHERE length(f) = 24)"
         " OR EXISTS (SELECT FROM files WHERE f LIKE '%%.partial' AND left(f, 8) > '%08X'"
         "  AND left(f, 24) NOT IN (TABLE files)) AS gone",
-        (unsigned)(at >> 32), (unsigned)((uint32_t)at / bytes), (unsigned)(at >> 32), (unsigned)at,
+        (unsigned)(at >> 32), (unsigned)((uint32_t)at / segment_bytes), (unsigned)(at >> 32), (unsigned)at,
         (unsigned)hand_sample(h).timeline);
     PGconn *c = pg_conn_open(h, PG_CONN_REWIND, up, ASK_MS, true, &trouble, NULL, 0);
-    r = c ? pg_conn_query(h, c, sql, ASK_MS, true) : NULL;
+    PGresult *r = c ? pg_conn_query(h, c, sql, ASK_MS, true) : NULL;
     bool ahead = pg_conn_bool(r, 0, "ahead");
     f->gone = pg_conn_bool(r, 0, "gone");
     PQclear(r);
     PQfinish(c);
     return ahead;
+}
+
+/* Finds out whether there is a restore_command, and returns the size of a WAL segment, or 0 without an answer. */
+static uint64_t ask_wal_settings(struct hand *h, struct pg_stall_facts *f)
+{
+    PGresult *r = pg_conn_query(h, pg_conn_cache_control(h),
+                                "SELECT pg_size_bytes(current_setting('wal_segment_size')) AS bytes,"
+                                " current_setting('restore_command') <> '' AS restores",
+                                ASK_MS, true);
+    uint64_t bytes = pg_conn_number(r, 0, "bytes");
+    f->restores = pg_conn_bool(r, 0, "restores");
+    PQclear(r);
+    return bytes;
 }
 
 enum log_state { LOG_NOT_YET, LOG_PLAIN, LOG_OVERRIDDEN };
@@ -176,7 +184,7 @@ static void repair(struct hand *h, const struct pg_stall_facts *f, const char *c
     case STALL_RESTART: restart_standby(h, "to fetch its WAL again"); break;
     case STALL_COPY:
         if (f->gone)
-            hand_fail(h, "the primary no longer has the WAL that this standby needs");
+            hand_fail(h, WAL_GONE);
         else
             hand_fail(h, "could not replay WAL: %s", cause);
         break;
@@ -209,7 +217,7 @@ void pg_stall_watch(struct hand *h)
     }
     struct pg_stall_facts f = {.ms = hand_ms_since(s->since), .restarted = s->restarted == replayed};
     s->next = instant_add(fence_now(), span_ms(ASK_EVERY_MS));
-    if (!ask_primary(h, replayed, &f)) {
+    if (!ask_primary(h, replayed, ask_wal_settings(h, &f), &f)) {
         if (!atomic_load(&h->interrupt))
             start_over(h, replayed);
         return;
@@ -225,4 +233,28 @@ void pg_stall_watch(struct hand *h)
     f.cause = read_cause(h, cause);
     explain(h, &f, cause);
     repair(h, &f, cause);
+}
+
+bool pg_stall_watch_start(struct hand *h)
+{
+    struct pg_stall *s = &h->stall;
+    struct pg_control control;
+    if (hand_ms_since(h->phase_since) < hand_ms_since(s->since))
+        start_over(h, 0);
+    if (h->conf.sealed || hand_ms_since(h->phase_since) < LOOK_MS || !instant_due_any(fence_now(), s->next))
+        return true;
+    lsn_t awaited =
+        pg_process_control(h, &control, NULL) ? pg_consistency_find_awaited(h, &control, s->replayed) : 0;
+    if (awaited != 0 && awaited != s->replayed)
+        start_over(h, awaited);
+    s->next = instant_add(fence_now(), span_ms(LOOK_MS));
+    struct pg_stall_facts f = {.ms = hand_ms_since(s->since)};
+    if (awaited == 0 || f.ms < TELL_MS || !ask_primary(h, awaited, control.segment_bytes, &f) || !f.gone)
+        return true;
+    explain(h, &f, "");
+    f.restores = true; /* No session can tell us that there is no restore_command to wait for. */
+    if (pg_stall_judge(&f) != STALL_COPY)
+        return true;
+    hand_fail(h, WAL_GONE);
+    return false;
 }
