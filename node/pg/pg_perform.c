@@ -22,7 +22,7 @@
 #include "node/pg/server/pg_process.h"
 #include "node/pg/bootstrap/pg_rewind.h"
 #include "node/pg/bootstrap/pg_roles.h"
-#include "node/pg/health/pg_consistency.h"
+#include "node/pg/replication/pg_consistency.h"
 #include "node/pg/replication/pg_fork_check.h"
 #include "node/pg/replication/pg_promote.h"
 #include "node/pg/replication/pg_seal.h"
@@ -139,16 +139,26 @@ static enum pg_outcome step_wait(struct hand *h)
     return OUTCOME_AGAIN;
 }
 
+/* Tells whether to discard a rewind or a clone that cannot become consistent.  A restarted agent calls an unfinished rewind a
+ * clone.  copy_command would probably restore the same old backup again, so it runs again only on an operator's command. */
+static bool should_copy_again(const struct hand *h)
+{
+    bool is_ordered = h->goal.copy_orders != h->patience.orders;
+    return h->goal.kind == GOAL_REWIND ||
+           (h->goal.kind == GOAL_CLONE && (!h->config->copy_command[0] || is_ordered));
+}
+
 static enum pg_outcome step_follow(struct hand *h)
 {
     enum pg_outcome o = pg_switch_follow(h);
     if (o != OUTCOME_REACHED || hand_phase_now(h) != PG_STARTING)
         return o;
-    if (pg_stall_watch_start(h))
+    const char *hopeless = pg_stall_watch_start(h);
+    if (!hopeless)
         return step_wait(h);
-    if (h->goal.kind == GOAL_REWIND && pg_process_kill(h, KILL_WAIT_MS))
+    if (should_copy_again(h) && pg_process_kill(h, KILL_WAIT_MS))
         pg_rewind_abandon(h);
-    return OUTCOME_FAILED;
+    return hand_fail(h, "%s", hopeless);
 }
 
 static enum pg_outcome step_start_primary(struct hand *h)

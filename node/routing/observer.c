@@ -47,6 +47,7 @@ struct observer {
     void *conn[MEMBERS_MAX];
     struct route_file_state files;
     uint64_t confirmed; /* the term in which a write went through */
+    instant writable;   /* when the primary of that term last answered */
     uint64_t tried;     /* the term in which writes are tried, since `trying` */
     instant trying;
 };
@@ -112,9 +113,7 @@ static void set_doubted(struct observer *o, bool doubted)
  * answered last began it. */
 static void confirm(struct observer *o, const struct hand_member *m, uint64_t term)
 {
-    int64_t ms = o->answered_term && o->answered_term < term
-                     ? span_to_ms(instant_elapsed_least(clock_now(), o->answered))
-                     : -1;
+    int64_t ms = o->confirmed && o->confirmed < term ? span_to_ms(instant_elapsed_least(clock_now(), o->writable)) : -1;
     o->confirmed = term;
     if (ms < 0)
         log_event(LOG_LEVEL_INFO, "write_confirmed", "%s accepts writes in term %llu", m->name,
@@ -172,6 +171,8 @@ static void ask(struct observer *o, int i, const struct routing *route)
         o->answered = asked;
         o->answered_term = route->term;
         pthread_mutex_unlock(&o->lock);
+        if (o->confirmed == route->term)
+            o->writable = asked;
     }
 }
 

@@ -42,5 +42,5 @@ names_cause() { [[ $(pgmesh_as wit1 status 2>&1 | tr -s ' \n' ' ') == *'db1: rep
 expect 'status says why it does not start' await 30 names_cause
 must 'it is a standby again without help' await 90 whole 1
 expect 'it was cloned' [ "$(copies db1)" != "$before" ]
-expect 'the observer confirms a write' await 20 grep -q 'write_confirmed.*db2' "$work/log/app.log"
+expect 'the observer measures the whole outage' await 20 grep -q 'write_confirmed.*db2.* [0-9]\{5,\} ms after' "$work/log/app.log"
 expect 'every database holds the same rows' await 30 same_everywhere

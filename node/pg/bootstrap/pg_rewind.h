@@ -19,7 +19,7 @@ struct hand;
  * state (h->goal) has arrived. */
 bool pg_rewind_await_order(struct hand *h);
 enum pg_outcome pg_rewind_directory(struct hand *h);
-/* Marks a rewound data directory that cannot become consistent as unusable, like one whose rewind has failed.  The
+/* Marks a rewound or cloned data directory that cannot become consistent as unusable, like one whose rewind has failed.  The
  * clone that follows has the same directory ID, and would otherwise count as done. */
 void pg_rewind_abandon(struct hand *h);
 

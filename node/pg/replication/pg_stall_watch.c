@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "mesh/io/system/log.h"
-#include "node/pg/health/pg_consistency.h"
+#include "node/pg/replication/pg_consistency.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/server/pg_conn_cache.h"
 #include "node/pg/server/pg_log.h"
@@ -235,14 +235,14 @@ void pg_stall_watch(struct hand *h)
     repair(h, &f, cause);
 }
 
-bool pg_stall_watch_start(struct hand *h)
+const char *pg_stall_watch_start(struct hand *h)
 {
     struct pg_stall *s = &h->stall;
     struct pg_control control;
     if (hand_ms_since(h->phase_since) < hand_ms_since(s->since))
         start_over(h, 0);
     if (h->conf.sealed || hand_ms_since(h->phase_since) < LOOK_MS || !instant_due_any(fence_now(), s->next))
-        return true;
+        return NULL;
     lsn_t awaited =
         pg_process_control(h, &control, NULL) ? pg_consistency_find_awaited(h, &control, s->replayed) : 0;
     if (awaited != 0 && awaited != s->replayed)
@@ -250,11 +250,8 @@ bool pg_stall_watch_start(struct hand *h)
     s->next = instant_add(fence_now(), span_ms(LOOK_MS));
     struct pg_stall_facts f = {.ms = hand_ms_since(s->since)};
     if (awaited == 0 || f.ms < TELL_MS || !ask_primary(h, awaited, control.segment_bytes, &f) || !f.gone)
-        return true;
+        return NULL;
     explain(h, &f, "");
     f.restores = true; /* No session can tell us that there is no restore_command to wait for. */
-    if (pg_stall_judge(&f) != STALL_COPY)
-        return true;
-    hand_fail(h, WAL_GONE);
-    return false;
+    return pg_stall_judge(&f) == STALL_COPY ? WAL_GONE : NULL;
 }

@@ -3,15 +3,13 @@
 #ifndef PGMESH_NODE_PG_REPLICATION_PG_STALL_WATCH_H
 #define PGMESH_NODE_PG_REPLICATION_PG_STALL_WATCH_H
 
-#include <stdbool.h>
-
 struct hand;
 
 /* Checks for stalled replay.  The worker thread calls this repeatedly on a replicating standby.  To request a new
  * clone, it reports the current goal as failed. */
 void pg_stall_watch(struct hand *h);
-/* Does the same for a standby that is still starting, and may lack the WAL that it needs to become consistent.  That
- * happens when the primary removes a segment while pg_rewind copies it.  Returns false if it has failed the goal. */
-bool pg_stall_watch_start(struct hand *h);
+/* Checks a standby that is still starting, and may lack the WAL that it needs to become consistent.  That happens when
+ * the primary removes a segment while pg_rewind copies it.  Returns why the standby needs a clone, or NULL. */
+const char *pg_stall_watch_start(struct hand *h);
 
 #endif

@@ -198,10 +198,7 @@ bool pg_process_control_of(struct hand *h, const char *data_dir, struct pg_contr
     out->clean = strncmp(state, "shut down", 9) == 0;
     out->standby = strcmp(state, "in archive recovery") == 0 || strcmp(state, "shut down in recovery") == 0;
     out->redo = lsn_of(t, "Latest checkpoint's REDO location");
-    /* Until PostgreSQL has found the checkpoint that backup_label names, pg_control describes the source. */
-    char label[FILE_PATH_SIZE];
-    out->in_backup = lsn_of(t, "Backup start location") != 0 ||
-                     (hand_path(label, data_dir, "backup_label") && access(label, F_OK) == 0);
+    out->in_backup = lsn_of(t, "Backup start location") != 0;
     out->checksums = number_of(t, "Data page checksum version") > 0;
     out->rewindable = strcmp(value_of(t, "wal_log_hints setting"), "on") == 0 || out->checksums;
     out->checkpoint_s = seconds_of(t, "Time of latest checkpoint");

@@ -3,8 +3,8 @@
  * PostgreSQL admits sessions on a standby only once it knows all of the primary's running transactions.  After a
  * restart it cannot know them while one with more than 64 subtransactions is open.  Such a standby still streams and
  * acknowledges commits, so a failover has to be able to use it. */
-#ifndef PGMESH_NODE_PG_HEALTH_PG_CONSISTENCY_H
-#define PGMESH_NODE_PG_HEALTH_PG_CONSISTENCY_H
+#ifndef PGMESH_NODE_PG_REPLICATION_PG_CONSISTENCY_H
+#define PGMESH_NODE_PG_REPLICATION_PG_CONSISTENCY_H
 
 #include <stdbool.h>
 
@@ -17,7 +17,8 @@ struct pg_control;
  * blocks the worker for up to half a second. */
 bool pg_consistency_is_reached(struct hand *h);
 /* Returns the position at which the starting standby waits for more WAL, or 0 if it is not known to wait.  `known` is an
- * earlier result since this start, or 0.  This blocks the worker likewise. */
+ * earlier result since this start, or 0.  To block the worker only briefly, one call reads at most 64 MB of WAL, so the
+ * result is final only when two calls agree. */
 lsn_t pg_consistency_find_awaited(struct hand *h, const struct pg_control *control, lsn_t known);
 
 #endif

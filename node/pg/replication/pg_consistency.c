@@ -1,4 +1,4 @@
-#include "node/pg/health/pg_consistency.h"
+#include "node/pg/replication/pg_consistency.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -10,6 +10,7 @@
 #include "node/pg/state/hand_state.h"
 
 enum { USUAL_START_MS = 1000, LOOKS = 50, LOOK_MS = 10, BUSY_LOOKS_MAX = LOOKS / 4, PIDS_MAX = 256 };
+enum { WALK_BYTES = 64 << 20 };
 
 /* Returns the startup process, or 0 if there is none or if it is waiting for its restore_command.  PostgreSQL puts the
  * type of a process into its title whatever update_process_title says. */
@@ -46,12 +47,28 @@ static bool replay_is_idle(struct hand *h)
     return startup && find_startup(h) == startup;
 }
 
+/* Returns the position at which backup_label makes replay begin, or 0 if there is no label.  PostgreSQL renames the label
+ * once it has read the checkpoint that it names.  Until then, pg_control describes the source of the copy. */
+static lsn_t read_backup_label(struct hand *h)
+{
+    static const char KEY[] = "START WAL LOCATION: ";
+    char *label = pg_config_read_file(h, "backup_label", NULL), *slash;
+    lsn_t redo = 0;
+    if (label && strncmp(label, KEY, strlen(KEY)) == 0) {
+        lsn_t high = strtoull(label + strlen(KEY), &slash, 16);
+        redo = *slash == '/' ? high << 32 | strtoull(slash + 1, NULL, 16) : 0;
+    }
+    free(label);
+    return redo;
+}
+
 /* Tells whether pg_wal has all the WAL that the standby needs to become consistent.  Idle replay does not prove that,
  * because replay also sleeps when such WAL is missing, as after a clone or a rewind. */
 static bool has_wal_for_consistency(struct hand *h)
 {
     struct pg_control control;
-    if (!pg_process_control(h, &control, NULL) || !control.standby || control.in_backup)
+    if (read_backup_label(h) || !pg_process_control(h, &control, NULL) || !control.standby ||
+        control.in_backup)
         return false;
     struct wal_reader *r = wal_reader_open(h->config->data_dir, control.timeline);
     if (!r)
@@ -67,29 +84,14 @@ bool pg_consistency_is_reached(struct hand *h)
     return hand_ms_since(h->phase_since) >= USUAL_START_MS && replay_is_idle(h) && has_wal_for_consistency(h);
 }
 
-/* Returns where replay begins.  PostgreSQL renames backup_label once it has read the checkpoint that the label names,
- * and only from then on does pg_control have that position. */
-static lsn_t find_redo(struct hand *h, const struct pg_control *control)
-{
-    static const char KEY[] = "START WAL LOCATION: ";
-    char *label = pg_config_read_file(h, "backup_label", NULL), *slash;
-    lsn_t redo = control->redo;
-    if (label && strncmp(label, KEY, strlen(KEY)) == 0) {
-        lsn_t high = strtoull(label + strlen(KEY), &slash, 16);
-        redo = *slash == '/' ? high << 32 | strtoull(slash + 1, NULL, 16) : redo;
-    }
-    free(label);
-    return redo;
-}
-
 lsn_t pg_consistency_find_awaited(struct hand *h, const struct pg_control *control, lsn_t known)
 {
     struct wal_reader *r = replay_is_idle(h) ? wal_reader_open(h->config->data_dir, control->timeline) : NULL;
     if (!r)
         return 0;
-    lsn_t redo = find_redo(h, control);
-    lsn_t end =
-        known > redo ? wal_reader_walk(r, known, UINT64_MAX) : wal_reader_walk_from_redo(r, redo, UINT64_MAX);
+    lsn_t labeled = read_backup_label(h), redo = labeled ? labeled : control->redo;
+    lsn_t end = known > redo ? wal_reader_walk(r, known, known + WALK_BYTES)
+                             : wal_reader_walk_from_redo(r, redo, redo + WALK_BYTES);
     bool failed = r->failed;
     wal_reader_close(r);
     return failed ? 0 : end;
