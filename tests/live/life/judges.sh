@@ -174,7 +174,7 @@ judge_ready() {
     await 25 find_successor >/dev/null || { object ready "$said, but $evidence"; return; }
     # The clients go on writing, so any standby that was called fit may have the most WAL in the end.
     fit=$(jq -r '.candidates[] | select(.fit) | .name' <<<"$answer")
-    [ -z "$(comm -13 <(echo "$fit") <(echo "$successor"))" ] || ! grep -qx "$successor" <<<"$open" || object ready "$said, but $successor took over, which it called unfit"
+    grep -qx "$successor" <<<"$fit" || ! grep -qx "$successor" <<<"$open" || object ready "$said, but $successor took over, which it called unfit"
     [ "$code" = 0 ] || way=direct
     await 25 commits_return "$way" >/dev/null || object ready "$said, and $successor took over, but $evidence"
 }
