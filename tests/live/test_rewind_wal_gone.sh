@@ -29,9 +29,11 @@ in_net db1 iptables -A OUTPUT -p tcp --sport 5432 -j DROP
 sql db1 "SET synchronous_commit = local; INSERT INTO ledger VALUES (-1, 'db1', '')" app
 crash db1
 must 'db2 takes over' await 30 eval '[ "$(sql db2 "SELECT pg_is_in_recovery()" 2>/dev/null)" = f ]'
-observer_waits() { [ "$(sql db2 "SELECT count(*) FROM pg_stat_activity WHERE usename = 'pgmesh_observer' AND wait_event = 'SyncRep'")" "$@" ]; }
-must "the observer's test write waits for a standby" await 20 observer_waits -ge 1
-expect '... and no further one joins it' never 5 observer_waits -gt 1
+observer_waits() { # at least so many sessions
+    [ "$(sql db2 "SELECT count(*) >= $1 FROM pg_stat_activity WHERE usename = 'pgmesh_observer' AND wait_event = 'SyncRep'")" = t ]
+}
+must "the observer's test write waits for a standby" await 20 observer_waits 1
+expect '... and no further one joins it' never 5 observer_waits 2
 
 sql db2 'SELECT pg_switch_wal()' >/dev/null
 sql db2 CHECKPOINT
