@@ -126,6 +126,8 @@ shows 'a standby that has stopped streaming keeps its warnings' 0 "^db2: Postgre
 from healthy "$(found db2 program_replaced) | $(of db2 '{streaming: false, postgres: "down"}')" status
 verdict 'a stopped one does not' not_told 'programs were replaced'
 shows 'a witness that refused a reload degrades' 1 'wit1: the last reload' healthy "$(found wit1 reload_refused)" ready
+shows 'status says that paused replay keeps a standby from streaming' 0 'db2: WAL replay is paused, so the standby does not reconnect' healthy \
+    "$(found db2 replay_paused)"' | (.members[] | select(.name == "db2")).streaming = false' status
 shows 'status names paused replay' 0 'db2 .* standby, replay paused' healthy "$(found db2 replay_paused)" status
 shows 'connections run out' 1 'db1: almost all of max_connections is in use' healthy "$(found db1 connections)" ready
 shows 'status says so, too' 0 '^db1: almost all of max_connections is in use' healthy "$(found db1 connections)" status

@@ -8,6 +8,12 @@
 #include "mesh/io/system/json_fields.h"
 #include "mesh/io/util/format.h"
 
+/* PostgreSQL starts a WAL receiver only when replay has run out of WAL, which never happens during a pause. */
+static bool keeps_from_streaming(const struct view_member *m, const struct finding_row *f)
+{
+    return f->bit == PREFLIGHT_REPLAY_PAUSED && !m->is_primary && !view_follows(m);
+}
+
 /* The member that was asked knows more of its own server. */
 const char *status_warnings_describe(const struct view *v, const struct view_member *m,
                                      const struct finding_row *f)
@@ -28,6 +34,8 @@ const char *status_warnings_describe(const struct view *v, const struct view_mem
                     f->hint);
     if (f->bit == PREFLIGHT_CANNOT_WRITE && *FIELD_TEXT(m->json, write_error) != '\0')
         return text("%s: %s", f->text, FIELD_TEXT(m->json, write_error));
+    if (keeps_from_streaming(m, f))
+        return text("WAL replay is paused, so the standby does not reconnect to the primary: %s", f->hint);
     if (f->bit == PREFLIGHT_RESTART && *m->restart_for != '\0')
         return text("PostgreSQL must be restarted to apply the new value of %s", m->restart_for);
     if (f->bit == PREFLIGHT_CERTIFICATE && *FIELD_TEXT(server, certificate_until) != '\0')
@@ -42,7 +50,8 @@ const char *status_warnings_describe(const struct view *v, const struct view_mem
 
 bool status_warnings_tells(const struct view_member *m, const struct finding_row *f)
 {
-    return f->effects & (m->is_primary ? FINDING_WARNS_PRIMARY : FINDING_WARNS_STANDBY);
+    return keeps_from_streaming(m, f) ||
+           f->effects & (m->is_primary ? FINDING_WARNS_PRIMARY : FINDING_WARNS_STANDBY);
 }
 
 static void add_drift(json_t *list, const struct view_member *m)

@@ -84,7 +84,9 @@ begin_paused_replay_crash() {
     await 5 acks_after "${WRITER_LOGS[0]}" "$(clock)" || return 1 # it is received and waits to be replayed
     crash_now "$1"
 }
-end_paused_replay_crash() { start_again "$1"; }
+# Only a failover ends the pause by itself, and another step of a life may have prevented that.
+resume_replay() { sql "$1" 'SELECT pg_wal_replay_resume() WHERE pg_is_in_recovery()' >/dev/null || :; }
+end_paused_replay_crash() { on_both resume_replay "$2" "$3"; start_again "$1"; }
 holds_up() { [ "$(sql "$1" "SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'startup' AND wait_event_type = 'Lock'")" = 1 ]; }
 query_held() {
     await 5 sql "$1" 'TABLE held' app >/dev/null 2>&1 || return 1
