@@ -31,7 +31,7 @@ begin_unreadable_wal_crash() {
     printf 'damaged!' | dd of="$work/$2/data/pg_wal/$segment" bs=1 seek="$offset" conv=notrunc,nocreat status=none
     crash_now "$1"
 }
-end_unreadable_wal_crash() { start_again "$1"; }
+end_unreadable_wal_crash() { resume_replay "$2"; start_again "$1"; }
 
 # Unlike standby-rolled-back, the state directory is left as it is.
 begin_volume_rolled_back() {
