@@ -102,6 +102,8 @@ void outage_note_connected(struct port *p, const struct connection *c)
     struct outage *o = &p->outage;
     if (!o->measuring || c->for_replicas)
         return;
-    report_until(p, c->since - o->ready_at > RECONNECT_MS ? o->ready_at : p->now);
+    /* The same server may have begun another term since the report, and this outage is not that term's. */
+    if (!o->reported || p->report.outage_term == p->report.term)
+        report_until(p, c->since - o->ready_at > RECONNECT_MS ? o->ready_at : p->now);
     *o = (struct outage){0};
 }

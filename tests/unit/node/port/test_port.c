@@ -125,6 +125,18 @@ START_TEST(outage_lasts_while_the_new_primary_is_out_of_reach)
     ck_assert_uint_eq(port.report.outage_ms, 700 + WAIT_MS + (_i == 0 ? 500 : 0));
 }
 
+START_TEST(outage_is_not_repeated_for_the_next_term_of_the_same_primary)
+{
+    start_with_db1();
+    put_bytes(open_session(false, DB1).client, BYTES("query"));
+    advance_clock(700);
+    send_route(make_route(6, DB2));
+    advance_clock(400);
+    send_route(make_route(7, DB2));
+    open_session(false, DB2);
+    ck_assert_uint_eq(port.report.outage_term, 6);
+}
+
 START_TEST(clients_that_have_left_do_not_lengthen_the_next_outage)
 {
     start_with_db1();
@@ -526,6 +538,7 @@ int main(void)
     tcase_add_test(t, idle_host_reports_no_outage);
     tcase_add_test(t, closed_session_is_not_the_start_of_an_outage);
     tcase_add_loop_test(t, outage_lasts_while_the_new_primary_is_out_of_reach, 0, 2);
+    tcase_add_test(t, outage_is_not_repeated_for_the_next_term_of_the_same_primary);
     tcase_add_test(t, clients_that_have_left_do_not_lengthen_the_next_outage);
     tcase_add_test(t, address_at_which_postgresql_answers_is_kept);
     tcase_add_test(t, late_failure_does_not_lead_back_to_its_address);
