@@ -279,6 +279,7 @@ struct pg_sample {
     /* observers */
     uint64_t sql_term;   /* the term whose primary answered, 0 none */
     uint32_t sql_age_ms; /* since it answered, EVIDENCE_NEVER if never */
+    bool sql_unwritten;  /* it answers, but has not yet committed the observer's write */
     enum pooler_state pooler;
 };
 

@@ -40,6 +40,7 @@ struct observer {
     struct routing route; /* all four: under lock */
     uint64_t answered_term;
     instant answered;
+    bool unwritten; /* under lock: no write has gone through in answered_term */
     enum pooler_state pooler_state;
     bool doubted; /* under lock: the primary did not answer our last question */
     long long vouched_until; /* under lock; as in struct local_port_route */
@@ -47,6 +48,7 @@ struct observer {
     void *conn[MEMBERS_MAX];
     struct route_file_state files;
     uint64_t confirmed; /* the term in which a write went through */
+    uint32_t timeline;  /* the timeline of that write */
     instant writable;   /* when the primary of that term last answered */
     uint64_t tried;     /* the term in which writes are tried, since `trying` */
     instant trying;
@@ -60,6 +62,7 @@ static void post(struct observer *o)
     if (o->answered_term) {
         int64_t age = span_to_ms(instant_elapsed_most(clock_now(), o->answered));
         s.sql_term = o->answered_term;
+        s.sql_unwritten = o->unwritten;
         s.sql_age_ms = age < 3600000 ? (uint32_t)age : EVIDENCE_NEVER;
     }
     s.pooler = local_port_pooler_state(o->port, o->pooler_state);
@@ -126,11 +129,18 @@ static void confirm(struct observer *o, const struct hand_member *m, uint64_t te
 }
 
 /* A term counts as answered once a write went through.  If none does, an answer alone is evidence too, after a while:
- * the mesh must know that this server is reached. */
-static bool counts(struct observer *o, const struct hand_member *m, enum pg_observer_answer a, uint64_t term)
+ * the mesh must know that this server is reached.
+ *
+ * After a restore, an upgrade or a new election, the same server can answer long before it accepts writes.  The route
+ * still has the former term then, so only the timeline shows that the answer does not belong to that term. */
+static bool counts(struct observer *o, const struct hand_member *m, enum pg_observer_answer a, uint64_t term,
+                   uint32_t timeline)
 {
     instant now = clock_now();
+    if (o->confirmed == term && timeline != o->timeline)
+        return false;
     if (a == PG_OBSERVER_WRITTEN) {
+        o->timeline = timeline;
         confirm(o, m, term);
         return true;
     }
@@ -156,7 +166,8 @@ static void ask(struct observer *o, int i, const struct routing *route)
     if (getrandom(&q.nonce, sizeof q.nonce, 0) != sizeof q.nonce)
         return;
     long long asked_ms = clock_ms();
-    enum pg_observer_answer a = pg_observer_ask(&o->conn[i], &q);
+    uint32_t timeline;
+    enum pg_observer_answer a = pg_observer_ask(&o->conn[i], &q, &timeline);
     if (primary && (a == PG_OBSERVER_PRIMARY || a == PG_OBSERVER_WRITTEN))
         vouch_for_primary(o, route->term, asked_ms);
     if (primary)
@@ -166,10 +177,11 @@ static void ask(struct observer *o, int i, const struct routing *route)
             log_event(LOG_LEVEL_WARNING, "second_primary", "%s reports that it is a primary, although "
                                                            "another server is the cluster's primary",
                       m->name);
-    } else if (counts(o, m, a, route->term)) {
+    } else if (counts(o, m, a, route->term, timeline)) {
         pthread_mutex_lock(&o->lock);
         o->answered = asked;
         o->answered_term = route->term;
+        o->unwritten = o->confirmed != route->term;
         pthread_mutex_unlock(&o->lock);
         if (o->confirmed == route->term)
             o->writable = asked;

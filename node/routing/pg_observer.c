@@ -38,33 +38,39 @@ enum { WRITE_LOCK_CLASS = 0x70676d68 };
 /* The row comes once its transaction is committed, which waits for synchronous standbys.  A session that waits for them
  * outlives its client.  The lock therefore allows each observer one such session, or they would use up
  * max_connections while commits are blocked. */
-static enum pg_observer_answer ask(PGconn *c, const struct pg_observer_question *q)
+static enum pg_observer_answer ask(PGconn *c, const struct pg_observer_question *q, uint32_t *timeline)
 {
-    char sql[400], write[300] = "NULL";
+    char sql[500], write[300] = "NULL";
     int64_t nonce = (int64_t)(q->nonce >> 1);
     if (q->write)
         snprintf(write, sizeof write,
                  "CASE WHEN pg_is_in_recovery() OR current_setting('transaction_read_only') = 'on' THEN NULL"
                  " WHEN pg_try_advisory_xact_lock(%d, %u) THEN pg_logical_emit_message(true, 'pgmesh', 'observer') END",
                  WRITE_LOCK_CLASS, (unsigned)q->self);
-    snprintf(sql, sizeof sql, "SELECT %" PRId64 "::bigint, pg_is_in_recovery(), %s", nonce, write);
+    snprintf(sql, sizeof sql,
+             "SELECT %" PRId64 "::bigint, pg_is_in_recovery(), %s,"
+             " CASE WHEN NOT pg_is_in_recovery() THEN pg_walfile_name(pg_current_wal_lsn()) END",
+             nonce, write);
     PGresult *r = pg_link_query(c, sql, (struct pg_link_wait){.end = q->end, .wake = q->wake});
     enum pg_observer_answer answer = PG_OBSERVER_SILENT;
     if (PQresultStatus(r) == PGRES_TUPLES_OK && strtoll(PQgetvalue(r, 0, 0), NULL, 10) == nonce)
         answer = PQgetvalue(r, 0, 1)[0] == 't' ? PG_OBSERVER_STANDBY
                  : PQgetisnull(r, 0, 2)        ? PG_OBSERVER_PRIMARY
                                                : PG_OBSERVER_WRITTEN;
+    if (answer == PG_OBSERVER_SILENT || sscanf(PQgetvalue(r, 0, 3), "%8" SCNx32, timeline) != 1)
+        *timeline = 0;
     PQclear(r);
     return answer;
 }
 
-enum pg_observer_answer pg_observer_ask(void **conn, const struct pg_observer_question *q)
+enum pg_observer_answer pg_observer_ask(void **conn, const struct pg_observer_question *q, uint32_t *timeline)
 {
-    enum pg_observer_answer answer = *conn ? ask(*conn, q) : PG_OBSERVER_SILENT;
+    *timeline = 0;
+    enum pg_observer_answer answer = *conn ? ask(*conn, q, timeline) : PG_OBSERVER_SILENT;
     if (PQstatus(*conn) != CONNECTION_OK) { /* none yet, or one that has ended since the last question */
         pg_observer_hang_up(conn);
         *conn = dial(q, "postgres");
-        answer = *conn ? ask(*conn, q) : PG_OBSERVER_SILENT;
+        answer = *conn ? ask(*conn, q, timeline) : PG_OBSERVER_SILENT;
     }
     if (answer == PG_OBSERVER_SILENT)
         pg_observer_hang_up(conn);

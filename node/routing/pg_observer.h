@@ -18,8 +18,8 @@ struct pg_observer_question {
     instant end;
     int wake; /* an eventfd that ends the wait early; -1: none */
 };
-/* Asks over *conn (opened when NULL, closed and NULL after a failure). */
-enum pg_observer_answer pg_observer_ask(void **conn, const struct pg_observer_question *q);
+/* Asks over *conn (opened when NULL, closed and NULL after a failure).  Sets *timeline to 0 unless a primary answers. */
+enum pg_observer_answer pg_observer_ask(void **conn, const struct pg_observer_question *q, uint32_t *timeline);
 void pg_observer_hang_up(void **conn);
 
 #endif

@@ -97,12 +97,19 @@ expect 'the end of the connection leaves nothing' await 20 is_clean db2
 foreign=$(($(timeline) + 1))
 printf '1\t0/1000000\tforeign\n' >"$work/$(printf %08X.history "$foreign")"
 must 'the archive has a foreign timeline' backrest archive-push "$work/$(printf %08X.history "$foreign")"
+# In this mode the restored server answers the observer for a while before it accepts writes.
+must 'commits always wait for the standby' logged set.txt pgmesh_as db2 durability strict
 must 'the cluster is restored' restores --to "$second"
 sed 's/^/# /' "$work/log/restore.txt"
 must 'both servers and the port have the rows of that time' await 90 all_have '1 2'
 expect 'the command names the replaced data' grep -qE "$work/db2/data.old( |$)" "$work/log/restore.txt"
 expect 'the standby has kept its data too' test -s "$work/db1/data.old/pgmesh.replaced"
 expect 'the timeline is a new one' [ "$(timeline)" -gt "$foreign" ]
+logged_at_ms() { date -d "$(grep -a "$1" "$work/mesh/db2/state/postgresql.log" | tail -n 1 | cut -d' ' -f1-3)" +%s%3N; } # message
+down_ms=$(($(logged_at_ms 'ready to accept connections') - $(logged_at_ms 'database system is shut down')))
+covers_downtime() { pgmesh_as db2 history --output json | jq -e "$down_ms > 0 and .history[-1].outage_ms >= $down_ms" >/dev/null; }
+expect 'the outage includes the time in which PostgreSQL was down' await 20 covers_downtime
+must 'commits may go on without the standby again' logged set.txt pgmesh_as db2 durability sync
 # After a crash, such a segment would look like WAL behind a damaged record.
 has_no_discarded_segment() {
     local file id address

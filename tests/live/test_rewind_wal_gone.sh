@@ -45,4 +45,6 @@ expect 'status says why it does not start' await 30 names_cause
 must 'it is a standby again without help' await 90 whole 1
 expect 'it was cloned' [ "$(copies db1)" != "$before" ]
 expect 'the observer measures the whole outage' await 20 grep -q 'write_confirmed.*db2.* [0-9]\{5,\} ms after' "$work/log/app.log"
+shows_long_outage() { pgmesh_as db2 history --output json | jq -e '.history[-1].outage_ms >= 10000' >/dev/null; }
+expect '... and history shows it' await 20 shows_long_outage
 expect 'every database holds the same rows' await 30 same_everywhere

@@ -33,7 +33,7 @@ sql "$was" "
     REVOKE pg_monitor, pg_checkpoint FROM pgmesh;
     REVOKE SELECT ON pg_stat_wal_receiver, pg_replication_slots, pg_database, pg_tablespace FROM PUBLIC;
     DO \$\$ DECLARE f regprocedure; BEGIN
-        FOR f IN SELECT oid FROM pg_proc WHERE proname = 'pg_logical_emit_message' LOOP
+        FOR f IN SELECT oid FROM pg_proc WHERE proname IN ('pg_logical_emit_message', 'pg_walfile_name') LOOP
             EXECUTE format('REVOKE EXECUTE ON FUNCTION %s FROM PUBLIC', f);
         END LOOP;
     END \$\$"
@@ -72,7 +72,8 @@ as_made() {
         AND rolvaliduntil = 'infinity' AND has_database_privilege(rolname, 'postgres', 'CONNECT')" app)" = \
         pgmesh,pgmesh_observer,pgmesh_replication,pgmesh_rewind ] &&
         [ "$(sql "$now" "SELECT pg_has_role('pgmesh', 'pg_monitor', 'USAGE')" app)" = t ] &&
-        [ "$(PGOPTIONS+=' -c session_preload_libraries=' sql "$now" "SELECT has_table_privilege('pgmesh_rewind', 'pg_replication_slots', 'SELECT')")" = t ]
+        [ "$(PGOPTIONS+=' -c session_preload_libraries=' sql "$now" "SELECT has_table_privilege('pgmesh_rewind', 'pg_replication_slots', 'SELECT')
+            AND has_function_privilege('pgmesh_observer', 'pg_walfile_name(pg_lsn)', 'EXECUTE')")" = t ]
 }
 expect 'the new primary puts the roles right' await 20 as_made
 start "$was"

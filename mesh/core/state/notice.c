@@ -54,12 +54,12 @@ static void say_outage(struct core *c, member_id observer, uint32_t ms)
     event_emit(c, EV_OUTAGE, .outage_ms = ms, .term = decided(c)->term, .observer = relayed ? "application hosts" : member_name(c, observer));
 }
 
-/* An observer: the first answer of a new term's primary ends an outage that began with the last answer of the old one. */
+/* An observer: the first commit on a new term's primary ends an outage that began with the last answer of the old one. */
 void notice_sample(struct core *c)
 {
     struct notice *n = &c->notice;
     const struct pg_sample *s = &c->sample;
-    if (c->role != ROLE_OBSERVER || s->sql_term == 0 || s->sql_age_ms == EVIDENCE_NEVER)
+    if (c->role != ROLE_OBSERVER || s->sql_term == 0 || s->sql_age_ms == EVIDENCE_NEVER || s->sql_unwritten)
         return;
     instant at = instant_sub(c->now, span_ms(s->sql_age_ms));
     if (n->served_term && s->sql_term > n->served_term) {
@@ -91,15 +91,17 @@ uint32_t notice_outage_ms(const struct core *c)
     return n->outage_term && n->outage_term == decided(c)->term ? n->outage_ms : EVIDENCE_NEVER;
 }
 
-/* What an observer measured goes into every member's journal, once. */
+/* What an observer measured goes into every member's journal, once.  If it runs a relay, its own figure can follow a
+ * shorter one from the hosts. */
 void notice_outage(struct core *c, int i)
 {
     struct peer *p = &c->peers[i];
     uint64_t term = decided(c)->term;
     if (c->members[i].role == ROLE_DATABASE || p->beat.outage_ms == EVIDENCE_NEVER ||
-        p->beat.decided_term != term || p->outage_term == term)
+        p->beat.decided_term != term || (p->outage_term == term && p->beat.outage_ms <= p->outage_ms))
         return;
     p->outage_term = term;
+    p->outage_ms = p->beat.outage_ms;
     say_outage(c, c->members[i].id, p->beat.outage_ms);
 }
 

@@ -206,8 +206,8 @@ static const char GRANTS[] =
     "FOR g IN SELECT p.oid::regprocedure AS function, v.role FROM (SELECT unnest(ARRAY[" PG_CONN_FUNCTIONS
     "]), 'pgmesh'"
     " UNION ALL SELECT unnest(ARRAY[" REWIND_FUNCTIONS "]), 'pgmesh_rewind'"
-    " UNION ALL SELECT unnest(ARRAY['pg_logical_emit_message', 'pg_is_in_recovery', 'pg_try_advisory_xact_lock']),"
-    " 'pgmesh_observer')"
+    " UNION ALL SELECT unnest(ARRAY['pg_logical_emit_message', 'pg_is_in_recovery', 'pg_try_advisory_xact_lock',"
+    " 'pg_current_wal_lsn', 'pg_walfile_name']), 'pgmesh_observer')"
     " v(name, role) JOIN pg_proc p ON p.proname = v.name AND p.pronamespace = 'pg_catalog'::regnamespace"
     " WHERE NOT has_function_privilege(v.role, p.oid, 'EXECUTE') LOOP\n"
     " EXECUTE format('GRANT EXECUTE ON FUNCTION %s TO %I', g.function, g.role); END LOOP;\n"

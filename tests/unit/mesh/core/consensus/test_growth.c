@@ -136,7 +136,8 @@ START_TEST(a_server_that_is_not_there)
                                          .write = true,
                                          .end = instant_add(clock_now(), span_ms(500)),
                                          .wake = wake};
-        ck_assert_int_eq(pg_observer_ask(&connection, &q), PG_OBSERVER_SILENT);
+        uint32_t timeline;
+        ck_assert_int_eq(pg_observer_ask(&connection, &q, &timeline), PG_OBSERVER_SILENT);
         if (i == WARM) {
             bytes = mallinfo2().uordblks;
             fds = descriptors();

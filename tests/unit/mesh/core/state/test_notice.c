@@ -63,8 +63,11 @@ START_TEST(an_observer_measures_an_outage)
     r->pg.sql_age_ms = 720; /* the old primary's last answer */
     rig_sample(r);
     ck_assert(!rig_said(r, "+outage"));
+    r->pg.sql_term = RIG_TERM + 1, r->pg.sql_age_ms = 10, r->pg.sql_unwritten = true;
+    rig_sample(r);
+    ck_assert(!rig_said(r, "+outage"));
     rig_run(r, 100);
-    r->pg.sql_term = RIG_TERM + 1, r->pg.sql_age_ms = 10;
+    r->pg.sql_unwritten = false;
     rig_sample(r);
     ck_assert_msg(rig_said(r, "+outage: outage_ms=810 term=4 observer=app1"), "%s",
                   r->events);
@@ -84,6 +87,9 @@ START_TEST(what_an_observer_measured_is_noted_once)
     rig_clear(r);
     rig_run(r, 300);
     ck_assert(!rig_said(r, "+outage"));
+    r->beat[APP1].outage_ms = 9000;
+    rig_run(r, 300);
+    ck_assert(rig_said(r, "+outage: outage_ms=9000 term=3"));
 }
 END_TEST
 
