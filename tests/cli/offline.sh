@@ -168,6 +168,18 @@ verdict 'the primary is fenced' grep -q 'db1 cannot renew its lease' <<<"$out"
 shows 'simulate: the site of the standbys is cut off' 0 'Writes continue' healthy . simulate cut ams
 verdict 'the set shrinks' grep -q '0 of the 1 synchronous standbys that are normally required' <<<"$out"
 shows 'simulate: under strict commits wait' 0 'Writes stop until' healthy '.durability = "strict"' simulate cut ams
+strict='.durability = "strict"'
+db3='(.members[] | select(.name == "db3"))'
+for change in "$db3.confirms = false | .sync.members = [\"db2\"]" "$db3.delay_ms = 60000 | .sync.members = [\"db2\"]" \
+    '.sync.k = 2 | .settings.sync_standbys = 2' '.commit_sites = {wanted: 2, now: 2}'; do
+    shows "status: commits wait after a failover with $change" 0 'Commits then wait' healthy "$strict | $change" status
+    shows '... and in JSON' 0 '"commits_wait": true' healthy "$strict | $change" status --output json
+    shows '... and simulate agrees' 0 'Writes stop until' healthy "$strict | $change" simulate lose db1
+done
+only_db2="$strict | .near = true | .sync.members = [\"db2\"]"
+shows 'simulate: a standby of another region steps in' 0 'Writes continue' healthy "$only_db2" simulate lose db2
+shows '... unless it has confirms = off' 0 'Writes stop until' healthy "$only_db2 | $db3.confirms = false" simulate lose db2
+shows 'ready: with a second standby they do not' 0 '"commits_wait": false' healthy "$strict" ready --output json
 shows 'simulate: who confirms nothing does not bring commits to another site' 0 'Commits are stored in site fra only' healthy \
     '.commit_sites = {wanted: 2, now: 2} | (.members[] | select(.site == "ams")).confirms = false' simulate lose wit1
 shows 'simulate: the primary is lost' 0 'becomes the primary of term 2' healthy . simulate lose db1

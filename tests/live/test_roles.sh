@@ -52,4 +52,19 @@ start db1
 must 'db1 confirms commits' await 60 set_is db1
 confirmers() { sql db2 "SELECT string_agg(split_part(application_name, '_', 2) || ' ' || (sync_state <> 'async'), ', ' ORDER BY application_name) FROM pg_stat_replication"; }
 expect 'db3 streams, and PostgreSQL waits for db1 alone' await 10 eval '[[ $(confirmers) == "db1 true, db3 false" ]]'
+
+# In strict mode, such a server leaves too few synchronous standbys. The forecasts must say so.
+predicts_wait() { pgmesh_as app ready --output json | grep -q "\"commits_wait\": $1"; } # true or false
+expect 'in sync mode, commits would continue after a failover' await 10 predicts_wait false
+must 'durability becomes strict' await 30 logged durability.txt pgmesh_as app durability strict
+expect 'in strict mode, they would wait' await 10 predicts_wait true
+echo 'confirms = off' >>"$work/mesh/db2/node.conf"
+must 'db2 is no longer to be a synchronous standby' "$LIVE_BIN/pgmesh-guard" --reload "$(guard_of db2)"
+must '... which the others know' await 20 eval '[ "$(field app ".members[] | select(.name == \"db2\") | .confirms | tostring")" = false ]'
+must 'the primary moves to db1' await 30 logged switchover.txt pgmesh_as app switchover --to db1
+expect '... with a warning' grep -q 'commits will be blocked once db1 is the primary' "$work/log/switchover.txt"
+must 'db2 follows' await 60 streams db2
+expect 'commits are blocked' never 3 writes_flow
+must 'durability becomes sync' await 30 logged durability.txt pgmesh_as app durability sync
+must '... and they continue' await 20 writes_flow
 prove

@@ -88,7 +88,12 @@ static bool accept_defects(struct order *o, const struct view_member *target, bo
 {
     uint64_t noticed = PREFLIGHT_SLOTS | PREFLIGHT_COLLATION;
     bool has_defects = restart_notice_defects(o->x, &o->view, target, noticed);
-    bool asks = has_defects && !yes && isatty(STDIN_FILENO) && !o->x->out.json;
+    bool blocks = target != NULL && view_would_wait(&o->view, view_up(&o->view), target);
+    if (blocks)
+        output_notice(&o->x->out, text("commits will be blocked once %s is the primary", target->name),
+                      "Too few of the other servers can be synchronous standbys for strict mode. Start them, and "
+                      "check their \"confirms\" option.");
+    bool asks = (has_defects || blocks) && !yes && isatty(STDIN_FILENO) && !o->x->out.json;
     return !asks || restart_agreed(o->x, text("Switch over to %s anyway?", target->name));
 }
 

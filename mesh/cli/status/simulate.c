@@ -89,33 +89,29 @@ static void stays(const struct simulation *m, const struct view_side *s, json_t 
     const struct view *v = &m->view;
     step(steps, "%s remains the primary of term %llu, because it can still reach a quorum.", v->primary,
          v->term);
-    if (s->wanted == 0)
+    bool strict = v->durability == DURABILITY_STRICT;
+    int wanted = strict && s->wanted == 0 ? 1 : s->wanted;
+    if (wanted == 0)
         step(steps, "Commits do not wait for a standby (%s).",
              v->durability == DURABILITY_ASYNC ? "async" : "there is no synchronous standby");
-    else if (s->confirming >= s->wanted)
+    else if (s->confirming >= wanted)
         step(steps,
              "Commits continue: this side has %d of the synchronous standbys, and each commit needs %d.",
-             s->confirming, s->wanted);
-    else if (v->near && view_best(v, s->there) != NULL)
-        step(steps, "Commits wait for about a second, then standbys in other regions become synchronous.");
-    else if (v->durability == DURABILITY_STRICT)
+             s->confirming, wanted);
+    else if (view_would_wait(v, s->there, view_find(v, v->primary)))
         step(steps,
              "Commits are blocked: this side has %d of the synchronous standbys, and strict durability "
              "requires %d.",
-             s->confirming, s->wanted);
+             s->confirming, wanted);
+    else if (strict || (v->near && view_best(v, s->there) != NULL))
+        step(steps, "Commits wait for about a second, then %s become synchronous.",
+             v->near ? "standbys in other regions" : "other standbys");
     else
         step(steps,
              "Commits wait for about a second, and then continue with %d of the %d synchronous standbys "
              "that are normally required%s.",
              s->confirming, s->wanted,
              s->confirming == 0 ? "; from then on, there is no automatic failover" : "");
-}
-
-static bool writes_wait(const struct simulation *m, const struct view_side *s)
-{
-    return m->view.durability == DURABILITY_STRICT &&
-           ((s->confirming < s->wanted && !(m->view.near && view_best(&m->view, s->there) != NULL)) ||
-            in_one_site(m, s, view_find(&m->view, m->view.primary)));
 }
 
 static void is_fenced(const struct simulation *m, json_t *steps)
@@ -153,6 +149,10 @@ static void takes_over(struct simulation *m, const struct view_side *s, json_t *
     tell_sites(m, s, who, steps);
     if (in_one_site(m, s, who) && v->durability == DURABILITY_STRICT)
         return;
+    if (view_would_wait(v, s->there, who)) {
+        step(steps, "Commits are blocked: this side has too few synchronous standbys for strict durability.");
+        return;
+    }
     step(steps, "Writes resume after about %.1f s.", (double)ms / 1000);
     m->writes = "interrupted";
     m->interruption_ms = ms;
@@ -178,7 +178,7 @@ static void side(struct simulation *m, const char *title, uint32_t there)
     if (s.primary && s.quorum) {
         stays(m, &s, steps);
         tell_sites(m, &s, view_find(&m->view, m->view.primary), steps);
-        m->writes = writes_wait(m, &s) ? "stop" : "go_on";
+        m->writes = view_would_wait(&m->view, there, view_find(&m->view, m->view.primary)) ? "stop" : "go_on";
     } else if (s.primary) {
         is_fenced(m, steps);
     } else if (s.quorum && *m->view.primary != '\0') {

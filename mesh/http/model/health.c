@@ -104,8 +104,9 @@ static bool writes_without(const struct view *v, int member)
     view_side(v, view_up(v) & ~(1u << member), &s);
     if (!s.quorum || (!s.primary && s.who == NULL))
         return false;
-    int standbys = s.confirming - (!s.primary && s.who->in_sync);
-    return v->durability != DURABILITY_STRICT || standbys >= (s.wanted > 1 ? s.wanted : 1);
+    if (!s.primary)
+        return !view_would_wait(v, s.there, s.who);
+    return v->durability != DURABILITY_STRICT || s.confirming >= (s.wanted > 1 ? s.wanted : 1);
 }
 
 /* Every member fails this together, rather than only the one that cannot be spared.  Kubernetes evicts a single unready pod

@@ -190,10 +190,10 @@ json_t *view_estimate_json(const struct view_estimate *e)
 {
     if (!e->known)
         return json_null();
-    return json_pack("{s:s?,s:o,s:o,s:s?}", "takes_over", e->who == NULL ? NULL : e->who->name,
+    return json_pack("{s:s?,s:o,s:o,s:b,s:s?}", "takes_over", e->who == NULL ? NULL : e->who->name,
                      "estimated_ms", e->who == NULL ? json_null() : json_integer(e->ms), "bytes_at_risk",
                      e->who == NULL || e->bytes_at_risk < 0 ? json_null() : json_integer(e->bytes_at_risk),
-                     "blocked", e->blocked[0] == '\0' ? NULL : e->blocked);
+                     "commits_wait", e->commits_wait, "blocked", e->blocked[0] == '\0' ? NULL : e->blocked);
 }
 
 const char *view_second(const struct view *v, const struct view_member *m, const struct view_member *best)
@@ -236,15 +236,6 @@ static const char *under_way(const struct view *v, const struct view_estimate *e
     return NULL;
 }
 
-/* In strict mode, a takeover brings no writes back unless the new primary has a standby. */
-static bool would_lack_standby(const struct view *v, const struct view_member *successor)
-{
-    for (const struct view_member *m = v->members; m < v->members + v->n; m++)
-        if (m->is_database && m->heard && !m->is_primary && m != successor)
-            return false;
-    return v->durability == DURABILITY_STRICT;
-}
-
 const char *view_estimate_text(const struct view *v, const struct view_estimate *e)
 {
     if (!e->known)
@@ -266,8 +257,7 @@ const char *view_estimate_text(const struct view *v, const struct view_estimate 
                 e->bytes_at_risk < 0    ? "an unknown number of bytes"
                 : e->bytes_at_risk == 0 ? "0 bytes"
                                         : text_bytes(e->bytes_at_risk),
-                would_lack_standby(v, e->who) ? " Commits then wait until a standby returns (strict mode)."
-                                              : "");
+                e->commits_wait ? " Commits then wait until a standby returns (strict mode)." : "");
 }
 
 /* ---- one member ------------------------------------------------------------------------------------------------------ */

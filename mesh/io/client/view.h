@@ -91,6 +91,8 @@ struct view_side {
     char blocked[200];             /* why nobody */
 };
 void view_side(const struct view *v, uint32_t there, struct view_side *s);
+/* Tells whether strict mode would block commits with `successor` as the primary, for lack of standbys in `there`. */
+bool view_would_wait(const struct view *v, uint32_t there, const struct view_member *successor);
 
 /* Whether this database could be promoted at all; else why not, as a clause ("it is silent").  NULL: it could. */
 const char *view_unfit(const struct view *v, const struct view_member *m, uint32_t there);
@@ -114,6 +116,7 @@ struct view_estimate {
     const struct view_member *who; /* takes over, NULL: nobody by itself */
     long long ms, bytes_at_risk;
     long long replay_bytes; /* that it has to replay first, if that takes noticeably long; else 0 */
+    bool commits_wait;      /* see view_would_wait() */
     char blocked[200]; /* why nobody */
 };
 /* The WAL that a standby has received and not replayed, if that would delay its promotion noticeably; else 0. */

@@ -274,6 +274,25 @@ void view_side(const struct view *v, uint32_t there, struct view_side *s)
     }
 }
 
+/* In strict mode, a standby that is synchronous remains so even with confirms = off.  A former primary that is still
+ * there becomes a standby.  Only the two-site rule makes a commit wait for more standbys than are configured. */
+bool view_would_wait(const struct view *v, uint32_t there, const struct view_member *successor)
+{
+    bool sites_suffice = v->sites_wanted != 2;
+    long long needed = sites_suffice ? v->sync_k : FIELD_NUMBER(FIELD(v->json, settings), sync_standbys, v->sync_k);
+    int standbys = 0;
+    for (int i = 0; i < v->n; i++) {
+        const struct view_member *m = &v->members[i];
+        bool acknowledges = m->in_sync || (m->confirms && m->delay_ms <= 0);
+        bool runs = there >> i & 1 && (m->postgres == PG_RECOVERY || m->is_primary);
+        if (!runs || m == successor || !acknowledges)
+            continue;
+        standbys++;
+        sites_suffice = sites_suffice || strcmp(m->site, successor->site) != 0;
+    }
+    return v->durability == DURABILITY_STRICT && (standbys == 0 || standbys < needed || !sites_suffice);
+}
+
 bool view_quorum(const struct view *v)
 {
     struct view_side all;
@@ -343,6 +362,7 @@ void view_estimate(const struct view *v, struct view_estimate *e)
     long long quarantine_ms = view_quarantine_ms(v, others.there, &e->who);
     e->ms = (quarantine_ms > lease_ms ? quarantine_ms : lease_ms) + VIEW_DECIDE_AND_PROMOTE_MS;
     e->ms += view_distance_ms(v, e->who, others.there);
+    e->commits_wait = view_would_wait(v, others.there, e->who);
     e->replay_bytes = view_backlog(e->who);
     e->ms += e->replay_bytes / REPLAY_BYTES_PER_MS;
     if (v->durability == DURABILITY_ASYNC)

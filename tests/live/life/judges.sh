@@ -176,6 +176,7 @@ judge_ready() {
     fit=$(jq -r '.candidates[] | select(.fit) | .name' <<<"$answer")
     grep -qx "$successor" <<<"$fit" || ! grep -qx "$successor" <<<"$open" || object ready "$said, but $successor took over, which it called unfit"
     [ "$code" = 0 ] || way=direct
+    [[ $answer != *'"commits_wait": true'* ]] || return 0
     await 25 commits_return "$way" >/dev/null || object ready "$said, and $successor took over, but $evidence"
 }
 
