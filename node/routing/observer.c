@@ -37,10 +37,10 @@ struct observer {
     int wake;
     _Atomic bool closing;
     pthread_mutex_t lock;
-    struct routing route; /* all four: under lock */
+    struct routing route; /* this and the next four: under lock */
     uint64_t answered_term;
     instant answered;
-    bool unwritten; /* under lock: no write has gone through in answered_term */
+    bool unwritten; /* no write has been committed in answered_term */
     enum pooler_state pooler_state;
     bool doubted; /* under lock: the primary did not answer our last question */
     long long vouched_until; /* under lock; as in struct local_port_route */

@@ -179,6 +179,9 @@ done
 only_db2="$strict | .near = true | .sync.members = [\"db2\"]"
 shows 'simulate: a standby of another region steps in' 0 'Writes continue' healthy "$only_db2" simulate lose db2
 shows '... unless it has confirms = off' 0 'Writes stop until' healthy "$only_db2 | $db3.confirms = false" simulate lose db2
+shows 'simulate: strict mode keeps a synchronous standby with confirms = off' 0 'Writes continue' healthy \
+    "$strict"' | .commit_sites = {wanted: 2, now: 2} | (.members[] | select(.site == "ams")).confirms = false' simulate lose wit1
+verdict '... so commits still reach two sites' not_told 'Commits are blocked'
 shows 'ready: with a second standby they do not' 0 '"commits_wait": false' healthy "$strict" ready --output json
 shows 'simulate: who confirms nothing does not bring commits to another site' 0 'Commits are stored in site fra only' healthy \
     '.commit_sites = {wanted: 2, now: 2} | (.members[] | select(.site == "ams")).confirms = false' simulate lose wit1

@@ -61,7 +61,7 @@ expect 'in strict mode, they would wait' await 10 predicts_wait true
 echo 'confirms = off' >>"$work/mesh/db2/node.conf"
 must 'db2 is no longer to be a synchronous standby' "$LIVE_BIN/pgmesh-guard" --reload "$(guard_of db2)"
 must '... which the others know' await 20 eval '[ "$(field app ".members[] | select(.name == \"db2\") | .confirms | tostring")" = false ]'
-must 'the primary moves to db1' await 30 logged switchover.txt pgmesh_as app switchover --to db1
+must 'the primary moves to db1' await 30 logged switchover.txt pgmesh_as app switchover --to db1 --yes
 expect '... with a warning' grep -q 'commits will be blocked once db1 is the primary' "$work/log/switchover.txt"
 must 'db2 follows' await 60 streams db2
 expect 'commits are blocked' never 3 writes_flow

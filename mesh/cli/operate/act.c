@@ -92,7 +92,7 @@ static bool accept_defects(struct order *o, const struct view_member *target, bo
     if (blocks)
         output_notice(&o->x->out, text("commits will be blocked once %s is the primary", target->name),
                       "Too few of the other servers can be synchronous standbys for strict mode. Start them, and "
-                      "check their \"confirms\" option.");
+                      "check their sites and their \"confirms\" option.");
     bool asks = (has_defects || blocks) && !yes && isatty(STDIN_FILENO) && !o->x->out.json;
     return !asks || restart_agreed(o->x, text("Switch over to %s anyway?", target->name));
 }

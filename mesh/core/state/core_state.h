@@ -77,7 +77,7 @@ struct peer {
     uint32_t rtt_us;         /* over our own link, smoothed; 0: not measured */
     struct replayed replayed; /* the most that it has reported as a standby */
     uint64_t outage_term;    /* of the newest outage that it told of */
-    uint32_t outage_ms;      /* the longest that it told of in that term */
+    uint32_t outage_ms;      /* the longest outage that it reported in that term */
     uint64_t sealed_digest;  /* the newest nonzero one in its heartbeats, which omit it once a promotion begins */
     instant sealed_at;       /* when that digest arrived */
 };

@@ -312,10 +312,17 @@ const char *view_one_site(const struct view *v)
                  "them";
 }
 
+/* In strict mode, a standby that is synchronous remains so, whatever its options, until another can replace it. */
+bool view_may_acknowledge(const struct view *v, const struct view_member *m)
+{
+    return m->is_database &&
+           ((m->confirms && m->delay_ms == 0) || (m->in_sync && v->durability == DURABILITY_STRICT));
+}
+
 bool view_elsewhere(const struct view *v, uint32_t there, const struct view_member *than)
 {
     for (int i = 0; i < v->n; i++)
-        if (there >> i & 1 && v->members[i].is_database && v->members[i].confirms && v->members[i].delay_ms == 0 &&
+        if (there >> i & 1 && view_may_acknowledge(v, &v->members[i]) &&
             strcmp(v->members[i].site, than->site) != 0)
             return true;
     return false;

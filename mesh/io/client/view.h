@@ -91,8 +91,10 @@ struct view_side {
     char blocked[200];             /* why nobody */
 };
 void view_side(const struct view *v, uint32_t there, struct view_side *s);
-/* Tells whether strict mode would block commits with `successor` as the primary, for lack of standbys in `there`. */
-bool view_would_wait(const struct view *v, uint32_t there, const struct view_member *successor);
+/* Tells whether this member can be a synchronous standby. */
+bool view_may_acknowledge(const struct view *v, const struct view_member *m);
+/* Tells whether strict mode would block commits on `primary`, for lack of standbys in `there`. */
+bool view_would_wait(const struct view *v, uint32_t there, const struct view_member *primary);
 
 /* Whether this database could be promoted at all; else why not, as a clause ("it is silent").  NULL: it could. */
 const char *view_unfit(const struct view *v, const struct view_member *m, uint32_t there);

@@ -274,21 +274,21 @@ void view_side(const struct view *v, uint32_t there, struct view_side *s)
     }
 }
 
-/* In strict mode, a standby that is synchronous remains so even with confirms = off.  A former primary that is still
- * there becomes a standby.  Only the two-site rule makes a commit wait for more standbys than are configured. */
-bool view_would_wait(const struct view *v, uint32_t there, const struct view_member *successor)
+/* A former primary that is still there becomes a standby.  The two-site rule can raise sync_k above sync_standbys for
+ * the present primary alone, so we use the setting then. */
+bool view_would_wait(const struct view *v, uint32_t there, const struct view_member *primary)
 {
     bool sites_suffice = v->sites_wanted != 2;
-    long long needed = sites_suffice ? v->sync_k : FIELD_NUMBER(FIELD(v->json, settings), sync_standbys, v->sync_k);
+    long long needed =
+        sites_suffice ? v->sync_k : FIELD_NUMBER(FIELD(v->json, settings), sync_standbys, v->sync_k);
     int standbys = 0;
     for (int i = 0; i < v->n; i++) {
         const struct view_member *m = &v->members[i];
-        bool acknowledges = m->in_sync || (m->confirms && m->delay_ms <= 0);
         bool runs = there >> i & 1 && (m->postgres == PG_RECOVERY || m->is_primary);
-        if (!runs || m == successor || !acknowledges)
+        if (!runs || m == primary || !view_may_acknowledge(v, m))
             continue;
         standbys++;
-        sites_suffice = sites_suffice || strcmp(m->site, successor->site) != 0;
+        sites_suffice = sites_suffice || strcmp(m->site, primary->site) != 0;
     }
     return v->durability == DURABILITY_STRICT && (standbys == 0 || standbys < needed || !sites_suffice);
 }
