@@ -23,7 +23,7 @@ chmod 755 "$archive/take"
 sed -i "2i env >$archive/environment" "$archive/take"
 HOST_ENV[db1]='ARCHIVE_TOOL=at-work PGAPPNAME=stranger' # as a unit's Environment= does
 HOST_ENV[db2]=${HOST_ENV[db1]}
-live_cluster --set pg.wal_keep_size=32MB --set pg.archive_mode=on --set "pg.archive_command=$archive/take %p %f"
+live_cluster --set on_crash=failover --set pg.wal_keep_size=32MB --set pg.archive_mode=on --set "pg.archive_command=$archive/take %p %f"
 await 15 settled 1 || :
 
 archived() { [ -e "$archive/$1" ]; }
@@ -120,6 +120,25 @@ there_and_back() {
 expect 'after a crash, and a second one of the successor' there_and_back
 keeps_more() { grep -q '^wal_keep_size.*waits for the archive' "$work/$(other_than "$(primary)")/data/pgmesh.conf"; }
 expect 'the standby keeps no more than usual in the end' await 60 not keeps_more
+
+# The standby is the former primary, and has marked as done all WAL that it has received since.
+elected_again() {
+    local now standby first last before
+    now=$(primary) standby=$(other_than "$(primary)") before=$(term)
+    echo 'candidate = off' >>"$work/mesh/$standby/node.conf"
+    "$LIVE_BIN/pgmesh-guard" --reload "$(guard_of "$standby")" && await 30 settled 1 || return 1
+    touch "$archive/down"
+    first=$(segment "$now")
+    for _ in 1 2 3; do last=$(segment "$now"); done
+    await 20 test -e "$work/$standby/data/pg_wal/archive_status/$last.done" || return 1
+    kill_postmaster "$now"
+    await 60 eval '[ "$(term)" -gt "$before" ] && whole 1' && [ "$(primary)" = "$now" ] || return 1
+    never 8 test -e "$work/$now/data/pg_wal/archive_status/$last.done" || return 1
+    rm "$archive/down"
+    sed -i '/^candidate = off/d' "$work/mesh/$standby/node.conf"
+    "$LIVE_BIN/pgmesh-guard" --reload "$(guard_of "$standby")" && gone_on "$now" && await 40 without_hole "$first" "$last"
+}
+expect 'after a crash of the primary that is then elected again' elected_again
 
 expect 'no timeline is missing' await 30 histories
 

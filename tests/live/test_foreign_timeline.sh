@@ -8,7 +8,7 @@ member db2 database ams
 member wit1 witness lux
 archive=$work/archive trial=$work/trial
 install -d -o postgres "$archive" "$trial"
-live_cluster --set pg.archive_mode=on --set "pg.restore_command=cp $archive/%f %p" \
+live_cluster --set pg.archive_mode=on --set "pg.restore_command=pwd >>$archive/asked-%f; cp $archive/%f %p" \
     --set "pg.archive_command=cmp -s %p $archive/%f || { test ! -f $archive/%f && cp %p $archive/%f; }"
 begin_with_db1 1
 writer_start wit1
@@ -50,4 +50,17 @@ stop db1
 start db1
 expect 'also after a restart' await 30 whole 1
 expect 'the warning has ended' not tells db2
+is_placeholder() { grep -qs 'never used' "$archive/$1.history"; } # timeline
+expect 'the foreign history file is still in the archive' not is_placeholder 00000002
+expect '... and did not make the archiver fail' [ "$(sql db2 'SELECT failed_count FROM pg_stat_archiver')" = 0 ]
+
+# A foreign timeline is removed, as the manual advises, but its number is skipped all the same. A restore would stop at that gap.
+cp -p "$archive/00000002.history" "$archive/00000004.history"
+must 'db1 finds another foreign timeline' await 40 grep -qs "$work/db1" "$archive/asked-00000005.history"
+rm "$archive/00000004.history"
+await 30 settled 1
+must 'db1 takes over' logged switchover.txt pgmesh_as db2 switchover --to db1
+must '... and skips that number' [ "$(field db1 .timeline)" = 5 ]
+expect 'a placeholder fills the gap in the archive' await 30 is_placeholder 00000004
+expect 'db2 follows' await 30 whole 1
 prove

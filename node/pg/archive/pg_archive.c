@@ -33,8 +33,8 @@ enum {
     LATE_S = 60,
     FAILS_S = 3,     /* an archiving delay that counts as failure; PostgreSQL has tried three times by then */
     KEPT_MARGIN = 2, /* segments by which fetch_older() stays below the slot's limit, as WAL keeps arriving */
-    DOUBTS_MAX = 256, /* the most files that one call of settle_doubts() handles */
-    HISTORIES_SIZE = 256
+    DOUBTS_MAX = 256,     /* the most files that one call of settle_doubts() handles */
+    HISTORIES_SIZE = 4096 /* room for 240 names; a quorum recovery alone adds 17 */
 };
 
 /* The primary's last answer to ask_primary(), which tells how far it has archived.  The archive thread writes it,
@@ -312,6 +312,21 @@ static uint32_t find_archived_bytes(struct hand *h)
     return archives && pg_process_control(h, &control, NULL) ? control.segment_bytes : 0;
 }
 
+/* Tells whether this server was the primary of that timeline. */
+static bool was_archiver(struct hand *h, uint32_t timeline)
+{
+    char text[16];
+    return pg_process_noted(h, "archiver", text, sizeof text) && strtoul(text, NULL, 10) == timeline;
+}
+
+static void note_archiver(struct hand *h, uint32_t timeline)
+{
+    char text[16];
+    snprintf(text, sizeof text, "%u\n", (unsigned)timeline);
+    if (!was_archiver(h, timeline))
+        pg_process_note(h, "archiver", text);
+}
+
 void pg_archive_doubt(struct hand *h)
 {
     struct wal_folder wal = pg_archive_wal_folder(h);
@@ -319,6 +334,13 @@ void pg_archive_doubt(struct hand *h)
     uint32_t bytes = find_archived_bytes(h);
     if (!bytes)
         return;
+    /* A primary that is elected again knows best what it has archived.  Its predecessor must not be asked, because
+     * as our standby it has marked all our WAL as done. */
+    if (was_archiver(h, hand_sample(h).timeline)) {
+        last.of = MEMBER_NONE;
+        save_archived(h, &last);
+        return;
+    }
     bool answered = last.of != MEMBER_NONE && last.timeline == hand_sample(h).timeline;
     /* The old primary never told us how far it had archived.  Save its id, so that we can ask it when it returns. */
     if (!answered) {
@@ -404,6 +426,12 @@ static void settle_doubts(struct archive *a)
     bool known = h->sample.lsn > 0 && d.timeline > 0;
     pthread_mutex_unlock(&h->lock);
     if (!known) /* The agent has just started, and has not queried PostgreSQL yet. */
+        return;
+    note_archiver(h, d.timeline);
+    if (hand_ms_since(a->since) <
+        TURN_MS) /* A promoted server needs a moment to get its restore_command back. */
+        return;
+    if (!pg_archive_timeline_queue_fillers(h, &a->wal, d.timeline))
         return;
     wal_each(&a->wal, collect_doubt, &d);
     char *done = d.n > 0 ? pg_archive_done_by(h, former) : NULL;

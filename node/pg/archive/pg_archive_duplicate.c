@@ -184,6 +184,8 @@ void pg_archive_duplicate_look(struct hand *h, const struct wal_folder *wal, con
     if (!known && !again)
         return;
     int has = known ? HAS_IT : ask_archive(h, command, file.name, FETCH_MS);
+    if (has == HAS_ANOTHER && file.history && wal_is_filler(wal->data_dir, file.timeline))
+        has = HAS_IT; /* Any file of that name serves a placeholder's purpose. */
     if (has == HAS_ANOTHER && strcmp(asked, file.name) != 0)
         log_event(LOG_LEVEL_WARNING, "archive_differs",
                   "archive_command fails for %s, because the archive has a different file of that name: if "

@@ -10,6 +10,7 @@
 #include "node/pg/archive/pg_archive_duplicate.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/server/pg_log.h"
+#include "node/pg/server/pg_wal_status.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/state/pg_restore_filter.h"
 
@@ -29,17 +30,24 @@ static uint32_t find_newest(struct hand *h, const char *command, uint32_t own)
     return newest;
 }
 
-void pg_archive_timeline_look(struct hand *h, bool primary)
+/* Returns the result of SHOW restore_command, or NULL. */
+static PGresult *show_restore_command(struct hand *h)
 {
     enum pg_conn_trouble trouble;
+    PGconn *c = pg_conn_open(h, PG_CONN_LOCAL, NULL, ASK_MS, false, &trouble, NULL, 0);
+    PGresult *r = c ? pg_conn_query(h, c, "SHOW restore_command", ASK_MS, false) : NULL;
+    PQfinish(c);
+    return r;
+}
+
+void pg_archive_timeline_look(struct hand *h, bool primary)
+{
     pthread_mutex_lock(&h->lock);
     uint32_t own = h->sample.timeline, newest = own;
     bool may_restore = h->sample.preflight & PREFLIGHT_RESTORE_SLOW;
     pthread_mutex_unlock(&h->lock);
     if (may_restore && own != 0) {
-        PGconn *c = pg_conn_open(h, PG_CONN_LOCAL, NULL, ASK_MS, false, &trouble, NULL, 0);
-        PGresult *r = c ? pg_conn_query(h, c, "SHOW restore_command", ASK_MS, false) : NULL;
-        PQfinish(c);
+        PGresult *r = show_restore_command(h);
         newest = find_newest(h, pg_restore_filter_skip(pg_conn_text(r, 0, "restore_command")), own);
         PQclear(r);
     }
@@ -54,6 +62,36 @@ void pg_archive_timeline_look(struct hand *h, bool primary)
             "the archive contains timeline %u, which does not belong to this cluster: another server is "
             "writing to the archive; find that server and turn its archiving off",
             newest);
+}
+
+/* We do not ask the former primary, because as our standby it marks every history file that it receives as done. */
+static bool queue_filler(struct hand *h, const struct wal_folder *wal, const char *name)
+{
+    PGresult *r = show_restore_command(h);
+    bool known = PQresultStatus(r) == PGRES_TUPLES_OK;
+    if (known) {
+        const char *command = pg_restore_filter_skip(pg_conn_text(r, 0, "restore_command"));
+        bool archived = pg_archive_duplicate_fetches(h, command, name, FETCH_MS);
+        known = wal_status_set(wal, name, archived ? WAL_STATUS_DONE : WAL_STATUS_READY);
+    }
+    PQclear(r);
+    return known;
+}
+
+bool pg_archive_timeline_queue_fillers(struct hand *h, const struct wal_folder *wal, uint32_t own)
+{
+    bool any = false, ok = true;
+    for (uint32_t timeline = 2; ok && timeline < own; timeline++) {
+        char name[WAL_NAME_SIZE];
+        snprintf(name, sizeof name, "%08X.history", timeline);
+        if (!wal_is_filler(wal->data_dir, timeline) || wal_status(wal, name) != WAL_STATUS_NONE)
+            continue;
+        ok = hand_phase_now(h) == PG_PRIMARY && !atomic_load(&h->closing) && queue_filler(h, wal, name);
+        any = any || ok;
+    }
+    if (any)
+        atomic_store(&h->reload, true); /* A reload wakes the archiver. */
+    return ok;
 }
 
 void pg_archive_timeline_set_aside(struct hand *h)

@@ -15,6 +15,7 @@
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/server/pg_conn_cache.h"
 #include "node/pg/server/pg_process.h"
+#include "node/pg/server/pg_wal_status.h"
 #include "node/pg/settings/pg_admission.h"
 #include "node/pg/state/hand_state.h"
 
@@ -22,29 +23,20 @@ enum { POLL_MS = 1, WAKE_MS = 50, ASK_MS = 2000, GUARD_MS = 1000 };
 
 /* ---- timelines ---- */
 
-#define FILLER_TEXT "1\t0/1\tmade by pgmesh: this timeline was never used\n"
-
 static bool history_path(struct hand *h, char out[static FILE_PATH_SIZE], uint32_t id)
 {
     return hand_path(out, h->config->data_dir, "pg_wal/%08X.history", id);
-}
-
-static bool is_filler(const char *path)
-{
-    char text[sizeof FILLER_TEXT + 1] = "";
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    ssize_t n = fd >= 0 ? read(fd, text, sizeof text - 1) : -1;
-    if (fd >= 0)
-        close(fd);
-    return n == (ssize_t)strlen(FILLER_TEXT) && strcmp(text, FILLER_TEXT) == 0;
 }
 
 void pg_promote_clean_history(struct hand *h)
 {
     char path[FILE_PATH_SIZE];
     for (uint32_t top; (top = pg_process_timeline_max(h)) > 0;) {
-        if (!history_path(h, path, top) || !is_filler(path) || unlink(path) < 0)
+        if (!history_path(h, path, top) || !wal_is_filler(h->config->data_dir, top) || unlink(path) < 0)
             return;
+        /* A later placeholder of that name must not inherit the mark. */
+        if (hand_path(path, h->config->data_dir, "pg_wal/archive_status/%08X.history.done", top))
+            unlink(path);
     }
 }
 
@@ -55,7 +47,8 @@ static bool write_filler(struct hand *h, const char *path)
     unlink(path);
     int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
     bool ok = fd >= 0 && (!h->drop || fchown(fd, h->uid, h->gid) == 0) &&
-              write(fd, FILLER_TEXT, strlen(FILLER_TEXT)) == (ssize_t)strlen(FILLER_TEXT) && fsync(fd) == 0;
+              write(fd, WAL_FILLER_TEXT, strlen(WAL_FILLER_TEXT)) == (ssize_t)strlen(WAL_FILLER_TEXT) &&
+              fsync(fd) == 0;
     if (fd >= 0)
         close(fd);
     return ok;

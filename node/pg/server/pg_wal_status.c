@@ -46,6 +46,17 @@ uint64_t wal_place_of(uint64_t number, uint32_t segment_bytes)
     return number / segments_per_id(segment_bytes) << 32 | number % segments_per_id(segment_bytes);
 }
 
+bool wal_is_filler(const char *data_dir, uint32_t timeline)
+{
+    char path[FILE_PATH_SIZE], text[sizeof WAL_FILLER_TEXT + 1] = "";
+    int length = snprintf(path, sizeof path, "%s/pg_wal/%08X.history", data_dir, timeline);
+    int fd = length > 0 && length < FILE_PATH_SIZE ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+    ssize_t n = fd >= 0 ? read(fd, text, sizeof text - 1) : -1;
+    if (fd >= 0)
+        close(fd);
+    return n == (ssize_t)strlen(WAL_FILLER_TEXT) && strcmp(text, WAL_FILLER_TEXT) == 0;
+}
+
 /* ---- archive status files ------------------------------------------------------------------------------ */
 
 static bool status_path(const struct wal_folder *w, char out[static FILE_PATH_SIZE], const char *name,

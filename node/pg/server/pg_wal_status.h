@@ -30,6 +30,10 @@ uint64_t wal_place(uint64_t lsn, uint32_t segment_bytes);
 uint64_t wal_number(uint64_t place, uint32_t segment_bytes);
 uint64_t wal_place_of(uint64_t number, uint32_t segment_bytes);
 
+/* The contents of a placeholder ("filler") history file, which stands for a timeline that a promotion skipped. */
+#define WAL_FILLER_TEXT "1\t0/1\tmade by pgmesh: this timeline was never used\n"
+bool wal_is_filler(const char *data_dir, uint32_t timeline);
+
 enum wal_status { WAL_STATUS_NONE, WAL_STATUS_READY, WAL_STATUS_DONE };
 
 /* A data directory, and the owner for new status files.  A uid of -1 leaves them to the creating user. */
