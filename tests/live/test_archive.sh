@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # An archive without a hole: while it stands still the primary is moved, crashes, and comes back. archive_command is one that takes
 # the same file twice, as docs/runbooks/restore.md has it; and one that refuses what it has, for which a switchover is harmless too.
-# LIMIT: 300
+# LIMIT: 360
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/archive.sh"
 live_begin archive

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # A trial restore writes its timeline into the cluster's archive. No standby follows it, and no promotion takes its number.
+# LIMIT: 200
 # shellcheck disable=SC2016 # What is in single quotes is expanded by eval.
 . "$(dirname "$0")/lib.sh"
 live_begin foreign_timeline

@@ -63,10 +63,11 @@ struct archive {
     uint64_t kept_bytes; /* the most WAL that a slot retains; 0 means no limit */
     instant asked;
     int64_t rest_ms;
-    instant moved;    /* when the primary's archive was last seen to advance */
-    bool holds;       /* our slot retains WAL */
-    uint64_t held_to; /* the slot is dropped when the primary has archived up to here */
-    bool settled;     /* since our promotion, every complete WAL file has been marked .ready or .done */
+    instant moved;         /* when the primary's archive was last seen to advance */
+    bool holds;            /* our slot retains WAL */
+    uint64_t held_to;      /* the slot is dropped when the primary has archived up to here */
+    bool settled;          /* since our promotion, every complete WAL file has been marked .ready or .done */
+    uint32_t tenure_first; /* see struct tenure; valid once settled */
     instant watched;
 };
 
@@ -106,8 +107,42 @@ static struct archived load_archived(struct hand *h)
     return a;
 }
 
+/* The first and the last timeline of which this server was the primary without a break.  Its predecessor knows nothing
+ * about their files: as our standby, it marks them as done when it receives them. */
+struct tenure {
+    unsigned first, last;
+};
+
+static struct tenure load_tenure(struct hand *h)
+{
+    char text[32], *end = text;
+    if (!pg_process_noted(h, "tenure", text, sizeof text))
+        return (struct tenure){0};
+    unsigned first = (unsigned)strtoul(text, &end, 10);
+    return (struct tenure){.first = first, .last = (unsigned)strtoul(end, NULL, 10)};
+}
+
+/* Adds the present timeline to the tenure, and returns its first one. */
+static uint32_t extend_tenure(struct hand *h, unsigned timeline)
+{
+    char text[32];
+    struct tenure t = load_tenure(h);
+    unsigned first = t.first != 0 && t.last <= timeline ? t.first : timeline;
+    snprintf(text, sizeof text, "%u %u\n", first, timeline);
+    if (t.last != timeline)
+        pg_process_note(h, "tenure", text);
+    return first;
+}
+
+static void end_tenure(struct hand *h)
+{
+    if (load_tenure(h).last != 0) /* A promotion should not wait for a needless flush. */
+        pg_process_note(h, "tenure", NULL);
+}
+
 void pg_archive_forget(struct hand *h)
 {
+    end_tenure(h);
     pthread_mutex_lock(&answer_lock);
     last_answer = (struct archived){.of = MEMBER_NONE};
     pthread_mutex_unlock(&answer_lock);
@@ -251,6 +286,7 @@ static void follow_archiver(struct archive *a)
     bool same = up && before.of == up->id && !instant_is_never(a->asked);
     bool late = before.open < wal_place(lsn, a->segment_bytes);
     if (up) {
+        end_tenure(h);
         pthread_mutex_lock(&answer_lock);
         followed = up->id;
         pthread_mutex_unlock(&answer_lock);
@@ -312,21 +348,6 @@ static uint32_t find_archived_bytes(struct hand *h)
     return archives && pg_process_control(h, &control, NULL) ? control.segment_bytes : 0;
 }
 
-/* Tells whether this server was the primary of that timeline. */
-static bool was_archiver(struct hand *h, uint32_t timeline)
-{
-    char text[16];
-    return pg_process_noted(h, "archiver", text, sizeof text) && strtoul(text, NULL, 10) == timeline;
-}
-
-static void note_archiver(struct hand *h, uint32_t timeline)
-{
-    char text[16];
-    snprintf(text, sizeof text, "%u\n", (unsigned)timeline);
-    if (!was_archiver(h, timeline))
-        pg_process_note(h, "archiver", text);
-}
-
 void pg_archive_doubt(struct hand *h)
 {
     struct wal_folder wal = pg_archive_wal_folder(h);
@@ -334,13 +355,13 @@ void pg_archive_doubt(struct hand *h)
     uint32_t bytes = find_archived_bytes(h);
     if (!bytes)
         return;
-    /* A primary that is elected again knows best what it has archived.  Its predecessor must not be asked, because
-     * as our standby it has marked all our WAL as done. */
-    if (was_archiver(h, hand_sample(h).timeline)) {
-        last.of = MEMBER_NONE;
-        save_archived(h, &last);
+    /* A primary that is elected again knows best what it has archived, up to its own timeline. */
+    const struct archived own = {.timeline = hand_sample(h).timeline, .open = UINT64_MAX};
+    if (load_tenure(h).last == own.timeline) {
+        wal_each(&wal, put_in_doubt, &(struct marking){.wal = &wal, .answer = &own, .end = UINT64_MAX});
         return;
     }
+    end_tenure(h);
     bool answered = last.of != MEMBER_NONE && last.timeline == hand_sample(h).timeline;
     /* The old primary never told us how far it had archived.  Save its id, so that we can ask it when it returns. */
     if (!answered) {
@@ -403,15 +424,16 @@ struct doubts {
     uint32_t timeline;
     uint64_t end;
     int n;
-    char names[DOUBTS_MAX][WAL_NAME_SIZE];
+    struct wal_file files[DOUBTS_MAX];
 };
 
 static void collect_doubt(void *arg, const struct wal_file *f)
 {
     struct doubts *d = arg;
     bool complete = f->history ? f->timeline < d->timeline : f->place < d->end;
-    if (complete && d->n < DOUBTS_MAX && wal_status(d->wal, f->name) == WAL_STATUS_NONE)
-        memcpy(d->names[d->n++], f->name, WAL_NAME_SIZE);
+    if (complete && d->n < DOUBTS_MAX && wal_status(d->wal, f->name) == WAL_STATUS_NONE &&
+        !(f->history && wal_is_filler(d->wal->data_dir, f->timeline)))
+        d->files[d->n++] = *f;
 }
 
 static void settle_doubts(struct archive *a)
@@ -423,27 +445,27 @@ static void settle_doubts(struct archive *a)
     pthread_mutex_lock(&h->lock);
     d = (struct doubts){
         .wal = &a->wal, .timeline = h->sample.timeline, .end = wal_place(h->sample.lsn, a->segment_bytes)};
-    bool known = h->sample.lsn > 0 && d.timeline > 0;
+    bool known = h->sample.lsn > 0 && d.timeline > 0, elected = d.timeline == h->goal.timeline;
     pthread_mutex_unlock(&h->lock);
     if (!known) /* The agent has just started, and has not queried PostgreSQL yet. */
         return;
-    note_archiver(h, d.timeline);
-    if (hand_ms_since(a->since) <
-        TURN_MS) /* A promoted server needs a moment to get its restore_command back. */
+    a->tenure_first = elected ? extend_tenure(h, d.timeline) : d.timeline;
+    /* A promoted server needs a moment to get its restore_command back. */
+    if (hand_ms_since(a->since) < TURN_MS)
         return;
-    if (!pg_archive_timeline_queue_fillers(h, &a->wal, d.timeline))
-        return;
+    bool queued = pg_archive_timeline_queue_fillers(h, &a->wal, d.timeline);
     wal_each(&a->wal, collect_doubt, &d);
     char *done = d.n > 0 ? pg_archive_done_by(h, former) : NULL;
     if (d.n > 0 && !done && hand_ms_since(a->since) < DOUBT_MS)
         return;
     for (int i = 0; i < d.n; i++) {
-        bool archived = done && wal_is_done_in(done, d.names[i]);
-        wal_status_set(&a->wal, d.names[i], archived ? WAL_STATUS_DONE : WAL_STATUS_READY);
+        const struct wal_file *f = &d.files[i];
+        bool archived = done && f->timeline < a->tenure_first && wal_is_done_in(done, f->name);
+        wal_status_set(&a->wal, f->name, archived ? WAL_STATUS_DONE : WAL_STATUS_READY);
         here += !archived;
     }
     free(done);
-    a->settled = d.n < DOUBTS_MAX;
+    a->settled = queued && d.n < DOUBTS_MAX;
     if (here == 0)
         return;
     log_event(LOG_LEVEL_INFO, "archive_taken_over", "archiving %d WAL files that %s %s archived", here,
@@ -502,7 +524,7 @@ static void watch_backlog(struct archive *a, bool primary)
     if (wait_s >= FAILS_S)
         pg_sandbox_watch(h);
     if (wait_s >= FAILS_S && a->archives && a->settled)
-        pg_archive_duplicate_look(h, &a->wal, hand_member(h, load_archived(h).of));
+        pg_archive_duplicate_look(h, &a->wal, hand_member(h, load_archived(h).of), a->tenure_first);
     tell_far(h, (uint64_t)n * a->segment_bytes, a->archives ? a->kept_bytes : 0);
     bool late = wait_s >= LATE_S;
     if (late == atomic_exchange(&h->archive_late, late))

@@ -164,7 +164,8 @@ static bool find_refused(struct hand *h, struct wal_file *file, char command[sta
     return found;
 }
 
-void pg_archive_duplicate_look(struct hand *h, const struct wal_folder *wal, const struct hand_member *former)
+void pg_archive_duplicate_look(struct hand *h, const struct wal_folder *wal, const struct hand_member *former,
+                               uint32_t timeline)
 {
     static char asked[WAL_NAME_SIZE]; /* These two are used only by the archive thread. */
     static instant asked_at;
@@ -172,9 +173,6 @@ void pg_archive_duplicate_look(struct hand *h, const struct wal_folder *wal, con
     struct wal_file file;
     if (!find_refused(h, &file, command) || wal_status(wal, file.name) != WAL_STATUS_READY)
         return;
-    pthread_mutex_lock(&h->lock);
-    uint32_t timeline = h->sample.timeline;
-    pthread_mutex_unlock(&h->lock);
     /* Ask the former primary only about segments of earlier timelines.  As a standby it also marks as done what it
      * received from us, such as history files and the WAL of our timeline. */
     char *done = file.history || file.timeline >= timeline ? NULL : pg_archive_done_by(h, former);

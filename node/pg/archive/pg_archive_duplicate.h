@@ -19,9 +19,10 @@ struct wal_folder;
 char *pg_archive_done_by(struct hand *h, const struct hand_member *former);
 
 /* Marks the file for which archive_command last failed as archived, if the archive already has it.  The
- * archive thread calls this on a primary whose archive is stuck.  `former` may be NULL. */
-void pg_archive_duplicate_look(struct hand *h, const struct wal_folder *wal,
-                               const struct hand_member *former);
+ * archive thread calls this on a primary whose archive is stuck.  `former` may be NULL.  `timeline` is
+ * the one on which we took over from it. */
+void pg_archive_duplicate_look(struct hand *h, const struct wal_folder *wal, const struct hand_member *former,
+                               uint32_t timeline);
 
 /* Tells whether restore_command fetches the file within the time limit.  Only the archive thread calls this. */
 bool pg_archive_duplicate_fetches(struct hand *h, const char *restore_command, const char *name,

@@ -81,12 +81,13 @@ static bool queue_filler(struct hand *h, const struct wal_folder *wal, const cha
 bool pg_archive_timeline_queue_fillers(struct hand *h, const struct wal_folder *wal, uint32_t own)
 {
     bool any = false, ok = true;
+    instant began = fence_now();
     for (uint32_t timeline = 2; ok && timeline < own; timeline++) {
         char name[WAL_NAME_SIZE];
         snprintf(name, sizeof name, "%08X.history", timeline);
         if (!wal_is_filler(wal->data_dir, timeline) || wal_status(wal, name) != WAL_STATUS_NONE)
             continue;
-        ok = hand_phase_now(h) == PG_PRIMARY && !atomic_load(&h->closing) && queue_filler(h, wal, name);
+        ok = hand_ms_since(began) < FETCH_MS && !atomic_load(&h->closing) && queue_filler(h, wal, name);
         any = any || ok;
     }
     if (any)
