@@ -270,7 +270,8 @@ step_second_admin() {
     unset 'PROMISE[hba]'
     number=$(sed -n 's/.*pgmesh approve \([0-9a-f]\+\).*/\1/p' <<<"$output" | head -n 1)
     [ -z "$number" ] || order hba 'has_rule 0' approve "$number" --key "$key"
-    SECOND_ADMINS+=("$name")
+    # While there are two admins, other steps wait for an approval that never comes.
+    at_whole operate operator remove "$name" --root-key "$work/mesh/root.key"
     last_command=()
 }
 step_root_key() {

@@ -2,7 +2,7 @@
 # mishaps.sh: the steps that are faults or slips, and the repair. steps.txt describes them.
 
 # What takes a step back: commands for the repair, and commands that need the cluster to have a primary again.
-AT_REPAIR=() AT_WHOLE=() SECOND_ADMINS=() damaged=0
+AT_REPAIR=() AT_WHOLE=() damaged=0
 at_repair() { AT_REPAIR=("$(printf '%q ' "$@")" "${AT_REPAIR[@]}"); }
 at_whole() { AT_WHOLE=("$(printf '%q ' "$@")" "${AT_WHOLE[@]}"); }
 is_undisturbed() {
@@ -15,21 +15,23 @@ is_undisturbed() {
 impatiently() { PGMESH_SLOWNESS=300 "$@"; }
 
 has_primary() { find_roles && is_primary "$P" && [ -n "$(primary)" ]; }
+take_back() { # command
+    for _ in 1 2 3; do eval "$1" >>"$work/log/steps.txt" && return; sleep 2; find_roles; done
+    return 1
+}
 step_repair() {
-    local undo admin
+    local undo refused=()
     crash_during='' removed=''
     note_history
     for undo in "${AT_REPAIR[@]}"; do eval "$undo" >>"$work/log/steps.txt"; done
     heal_all
-    # These go first, because with two admins other commands wait for an approval that never comes.
-    for admin in "${SECOND_ADMINS[@]}"; do at_whole operate operator remove "$admin" --root-key "$work/mesh/root.key"; done
     # An operator who has paused failover resumes it, also while there is no primary.
     [[ ${AT_WHOLE[*]} != *resume* ]] || await 10 operate resume >/dev/null
     [ "${#AT_WHOLE[@]}" = 0 ] || await 30 has_primary >/dev/null
-    for undo in "${AT_WHOLE[@]}"; do
-        for _ in 1 2 3; do eval "$undo" >>"$work/log/steps.txt" && break; sleep 2; find_roles; done
-    done
-    AT_REPAIR=() AT_WHOLE=() SECOND_ADMINS=() damaged=0 last_command=()
+    # One step can stand in the way of another's repair, as a second admin or a silent member does.
+    for undo in "${AT_WHOLE[@]}"; do take_back "$undo" || refused+=("$undo"); done
+    for undo in "${refused[@]}"; do take_back "$undo"; done
+    AT_REPAIR=() AT_WHOLE=() damaged=0 last_command=()
     judge_repair
 }
 step_kill_primary() { judge_ready; return 0; }

@@ -2,7 +2,7 @@
 # rebuilds.sh: the steps that replace the cluster's data, its version or one of its hosts. steps.txt describes them.
 
 # These commands take long, and with a second admin they would wait for an approval that never comes.
-has_one_admin() { [ "${#SECOND_ADMINS[@]}" = 0 ]; }
+has_one_admin() { [[ ${AT_WHOLE[*]} != *'operator remove'* ]]; }
 operate_on_primary() { # words of the command...
     last_command=()
     OPERATOR_AT=$P OPERATE_SECONDS=300 operate "$@" --node "$work/mesh/$P/node.conf" --root-key "$work/mesh/root.key"
