@@ -192,7 +192,7 @@ replace_member() { # name
     install_member "$1" member replace "$1" "${options[@]}"
 }
 # The new member would inherit an option that the repair could not take back. Nobody could save the last copy of a commit.
-may_lose_host() { [[ ${AT_REPAIR[*]} != *remove_option* && ${AT_WHOLE[*]} != *@(replace_member|refill_place)* ]] && [ $((damaged++)) = 0 ]; }
+may_lose_host() { [[ ${AT_REPAIR[*]} != *remove_option* && ${AT_WHOLE[*]} != *refill_place* ]] && [ $((damaged++)) = 0 ]; }
 has_new_id() { [ "$(field "$P" "[.members[] | select(.name == \"$1\" and .state == \"up\") | .id > $2] | any")" = true ]; } # name, old ID
 step_replace() {
     local name id
@@ -201,13 +201,13 @@ step_replace() {
     [ -n "$id" ] && may_lose_host || return 1
     last_command=()
     unset "PROMISE[reinit $name]"
-    replace_member "$name" || { at_whole replace_member "$name"; return 0; }
+    replace_member "$name" || { at_whole refill_place "$name" replace; return 0; }
     evidence="\"pgmesh member replace $name\" exited with 0, but no new member of that name is up"
     demand command 20 has_new_id "$name" "$id"
 }
 # A removed member's name can be added again once the roster is compacted, and can be replaced only until then.
 refill_place() { # name, add or replace
-    ! is_primary "$1" || return 0 # The removal was cut short before it took effect.
+    ! is_primary "$1" || return 0 # The command took no effect, and the cluster has come to need this server.
     if [ "$2" = replace ] && [ "$(field "$P" "any(.members[]; .name == \"$1\")")" = true ]; then replace_member "$1"; return; fi
     operate root compact --root-key "$work/mesh/root.key" && install_member "$1" member add "$(spec_of "$1")" --like "$work/mesh/$P" --start
 }
