@@ -112,8 +112,12 @@ HARDEN   ?= $(if $(SAN),,-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2 -fstack-protector
 SANITIZERS := $(subst $(space),$(comma),$(patsubst fuzzer,fuzzer-no-link,$(subst $(comma), ,$(SAN))))
 SANITIZE   := $(if $(SAN),-fsanitize=$(SANITIZERS) -fno-sanitize-recover=all)
 
+# Every flavor and every clone compiles the same files again.  Paths are relative, so clones can share their objects.
+CCACHE ?= $(shell command -v ccache)
+export CCACHE_NOHASHDIR := 1
+
 # -I. and nothing but: an include names its ring.
-COMPILE = $(CC) -std=gnu11 $(CFLAGS) -fPIE -fno-omit-frame-pointer $(WARNINGS) $(HARDEN) $(SANITIZE) $(CPPFLAGS) $(if $(NEXT),-DPGMESH_PROTOCOL_NEXT) -I. -MMD -MP
+COMPILE = $(CCACHE) $(CC) -std=gnu11 $(CFLAGS) -fPIE -fno-omit-frame-pointer $(WARNINGS) $(HARDEN) $(SANITIZE) $(CPPFLAGS) $(if $(NEXT),-DPGMESH_PROTOCOL_NEXT) -I. -MMD -MP
 LINK    = $(CC) $(CFLAGS) -fPIE -pie $(SANITIZE) -Wl,-z,relro -Wl,-z,now -Wl,--as-needed $(LDFLAGS)
 
 TELLS_VERSION := -DPGMESH_VERSION='"$(VERSION)"'
