@@ -113,6 +113,16 @@
     X(LEAF_TRUSTS_STREAM, "L26", "a leaf keeps a feeder that is cut off from the primary for as long as it streams") \
     X(FEEDER_KEEPALIVES, "L26", "a feeder's keepalives are taken for the primary's") \
     X(LEAF_REWOUND, "L27", "a leaf is rewound because its timeline is not in the record yet") \
+    X(FROZEN_KILLED, "I13", "a primary without a lease is killed although nobody has taken over") \
+    X(DEAF_ACCUSES, "I5", "a standby that heard nobody starts a takeover as soon as it hears a quorum") \
+    X(ONLY_COPY_KILLED, "I13", "a silent primary is killed although it has no successor") \
+    X(SLOW_SUCCESSOR, "I13", "a silent primary gives up although the disks that an election needs are stalled too") \
+    X(WORK_IGNORED, "I13", "a silent primary gives up although it makes progress") \
+    X(UNDAMPED, "I13", "the next primary gives up for silence as quickly as the last one") \
+    X(LEASE_WAITS_FOR_DISK, "I13", "a member sends no heartbeat while it writes its vote file") \
+    X(GRANT_UNSETTLED, "L28", "a voter states a grant that only its stored or only its pending vote allows") \
+    X(PENDING_ANNOUNCED, "L29", "a heartbeat announces a generation that is not on disk yet") \
+    X(UNSTORED_VOTE_COUNTS, "I3", "a voter counts its own acceptance before it is on disk") \
     X(FORMER_DATA_SERVED, "L22", "a directory from before an upgrade keeps its id and stays in use")
 
 enum mutant {

@@ -26,6 +26,7 @@
 #include "mesh/core/state/statement.h"
 #include "mesh/core/primary/syncset.h"
 #include "mesh/core/consensus/takeover.h"
+#include "mesh/core/state/trouble_news.h"
 #include "mesh/core/state/version.h"
 #include "mesh/core/commands/schedule_run.h"
 
@@ -208,6 +209,7 @@ bool core_start(struct core *c, const struct core_setup *s, struct effects *out,
     steps_keep(c);
     state_store(c);
     c->vouching.start_counter = c->disk.counter;
+    c->vote_file.stores_later = s->stores_later;
     hold_reset(c, false);
     event_emit(c, EV_START, .term = decided(c)->term, .primary = member_name(c, decided(c)->primary));
     core_check(c);
@@ -319,6 +321,7 @@ static void react(struct core *c)
     verdict_update(c);
     data_loss_hear(c);
     primary_drive(c);
+    trouble_news_drive(c);
     struct sealed_statement own;
     if (sealing_drive(c, &own))
         on_sealed(c, &own); /* we had asked ourselves */
@@ -356,6 +359,7 @@ void core_step(struct core *c, const struct event *e, struct effects *out)
     core_check(c);
     if (instant_elapsed_most(e->now, c->stepped).ns > span_ms(c->set.lease_ms).ns)
         c->tilt = instant_add(e->now, span_ms(c->set.lease_ms));
+    trouble_news_note_step(c, e->now);
     c->now = c->stepped = e->now;
     c->wall_s = e->wall_s;
     c->entropy = e->entropy;
@@ -369,6 +373,8 @@ void core_step(struct core *c, const struct event *e, struct effects *out)
     case EVENT_ADDRESSES: heartbeat_take_addresses(c, e->addresses); break;
     case EVENT_DEPARTURE: departure_begin(c); break;
     case EVENT_RELOAD_REFUSED: c->reload_refused = true; break;
+    case EVENT_STORED: on_stored(c, e->stored); break;
+    case EVENT_FAREWELL: c->has_said_farewell = c->speech.beat_now = true; break;
     case EVENT_STEP: on_step(c, &e->search, e->bytes, e->len); break;
     }
     tell_decision(c);

@@ -129,6 +129,7 @@ struct pg_goal {
     bool replaceable; /* likewise: a takeover could do without this directory */
     bool defer;       /* FOLLOW: a standby that is not streaming does not begin to */
     bool same_wal;    /* FOLLOW: the seals have shown that this directory has the same WAL as `upstream` */
+    bool gently;      /* DOWN: the server is frozen and nobody can have taken over, so shut it down cleanly if that is safe */
     bool distrust;    /* the core has found that this directory's WAL is not the cluster's */
     bool checkpoint; /* PRIMARY: reached only after a CHECKPOINT, so that a stop that follows is quick */
     member_id successor; /* who takes over after that: what else it needs is waited for, too */
@@ -203,6 +204,8 @@ struct pg_sample {
         answering; /* the kept session wrote and flushed within its deadline, and a fresh one could be opened */
     bool frozen;   /* by the guard: its silence means nothing */
     bool halted;   /* a question is unanswered, and every process was seen halted by a signal: no answer can come */
+    bool busy;     /* it does not answer or is not up yet, but its disk or its processors were just seen to work */
+    uint32_t disk_test_ms;  /* how long the last test flush of the data's disk took, or the current one has waited; 0: not known */
     uint32_t unanswered_ms; /* not answering: since its last good answer; 0: not known */
     uint32_t guard_late_ms; /* the latest that its timer was in the last hour or two */
     bool confirmed_dead; /* DOWN, and no process is left but a postmaster that is exiting after a clean shutdown */

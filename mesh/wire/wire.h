@@ -289,6 +289,12 @@ struct heartbeat {
     char write_error[PG_DETAIL_SIZE]; /* databases: as in struct pg_sample; for people */
     uint32_t xid_age;                 /* likewise */
     uint64_t sealed_digest;           /* databases: as in struct pg_sample; 0: not sealed, or not known */
+    uint32_t disk_ms;                 /* how long its disks need for a write; 0: quick, or not known */
+    uint8_t ailing;                   /* the primary: PostgreSQL is late, so the voters should test their disks */
+    char failing[TEXT_SIZE];          /* the primary: why it gives up its term */
+    uint64_t paused_term;             /* a former primary: the term that it lost while it was paused; 0: none */
+    uint32_t paused_ms;
+    uint8_t farewell;                 /* its process is being shut down */
 #if defined PGMESH_PROTOCOL_NEXT || defined PGMESH_MUTANTS
     uint32_t
         next; /* what the version to come adds: test builds alone; the simulator looks into cores of both versions */

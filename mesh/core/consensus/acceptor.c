@@ -14,6 +14,7 @@
 #include "mesh/core/state/pace.h"
 #include "mesh/core/state/send.h"
 #include "mesh/core/state/statement.h"
+#include "mesh/core/state/vote_file.h"
 
 #include <assert.h>
 #include <string.h>
@@ -323,18 +324,32 @@ static enum nack_reason accept_barred(struct core *c, const struct accept *a, me
     return accept_illegal(c, p, origin);
 }
 
-static void accepted_say(struct core *c)
+static struct accepted sign_acceptance(const struct core *c)
 {
     struct accepted a = {.who = c->self, .ballot = c->disk.accepted.ballot};
     uint8_t bytes[STATEMENT_MAX];
     record_hash(a.record_hash, &c->disk.accepted.record);
     sign_make(a.signature, &c->secret, bytes, accepted_bytes(bytes, &c->cluster, &a));
+    return a;
+}
+
+/* Our own vote counts only when it is on disk.  A crash could otherwise take back a decision that we have shown. */
+static bool acceptance_is_stored(const struct core *c)
+{
+    return !vote_file_is_pending(c) || ballot_cmp(c->vote_file.stored.accepted, c->disk.accepted.ballot) == 0 ||
+           MUTANT(UNSTORED_VOTE_COUNTS);
+}
+
+static void accepted_say(struct core *c)
+{
+    struct accepted a = sign_acceptance(c);
     send_all(c, FRAME_ACCEPTED, mask_core(c), wire_put_accepted(body_find_room(c), &a));
     /* A proposer that reaches the voters only through other members would otherwise never count a quorum. */
     int proposer = member_index(c, a.ballot.member);
     if (proposer >= 0 && proposer != c->self_index && link_is_bad(c, proposer))
         send_to(c, FRAME_ACCEPTED, a.ballot.member, wire_put_accepted(body_find_room(c), &a));
-    on_accepted(c, &a);
+    if (acceptance_is_stored(c))
+        on_accepted(c, &a);
 }
 
 static void lease_max_see(struct core *c, const struct record *r)
@@ -348,6 +363,17 @@ static void lease_max_see(struct core *c, const struct record *r)
 static bool accepts(const struct core *c, const struct record *r)
 {
     return may_vote(c) || (may_join(c) && record_voter(r, c->self));
+}
+
+void on_stored(struct core *c, const struct vote_summary *stored)
+{
+    bool counted = acceptance_is_stored(c);
+    vote_file_note_stored(c, stored);
+    bool is_open = ballot_cmp(c->disk.accepted.ballot, decided_ballot(c)) > 0;
+    if (counted || !is_open || !acceptance_is_stored(c) || !accepts(c, &c->disk.accepted.record))
+        return;
+    struct accepted a = sign_acceptance(c);
+    on_accepted(c, &a);
 }
 
 enum nack_reason proposal_accept(struct core *c, const struct accept *a, member_id origin)

@@ -20,6 +20,8 @@ enum nack_reason proposal_accept(struct core *c, const struct accept *a, member_
 /* These handle the frames that arrive from other members. */
 enum reject on_prepare(struct core *c, const struct prepare *p, member_id origin);
 enum reject on_accept(struct core *c, const struct accept *a, member_id origin);
+/* A STORE is on disk. */
+void on_stored(struct core *c, const struct vote_summary *stored);
 enum reject on_accepted(struct core *c, const struct accepted *a);
 enum reject on_decided(struct core *c, const struct certificate *cert);
 enum reject on_release(struct core *c, const struct release *r);

@@ -12,6 +12,8 @@
 #include "mesh/core/state/pace.h"
 #include "mesh/core/consensus/roster.h"
 #include "mesh/core/state/send.h"
+#include "mesh/core/state/trouble_news.h"
+#include "mesh/core/state/vote_file.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -132,6 +134,7 @@ enum reject heartbeat_hear(struct core *c, const struct frame *f, const uint8_t 
     if (ballot_cmp(h.decided, decided_ballot(c)) < 0)
         push_decided(c, member_index(c, f->origin));
     take_lease(c, f, &h);
+    trouble_news_hear(c, f->origin, &h);
     return REJECT_NONE;
 }
 
@@ -268,6 +271,7 @@ void heartbeat_describe_self(const struct core *c, struct heartbeat *h)
     }
     caveats_fill(c, h);
     rollback_fill(c, h);
+    trouble_news_fill(c, h);
     if (c->role == ROLE_DATABASE)
         fill_postgres(c, h);
     if (c->reload_refused)
@@ -282,6 +286,10 @@ void heartbeat_describe_self(const struct core *c, struct heartbeat *h)
 void heartbeat_fill(struct core *c, struct heartbeat *h)
 {
     heartbeat_describe_self(c, h);
+    if (vote_file_is_pending(c)) {
+        h->decided = c->vote_file.stored.decided;
+        h->accepted = c->vote_file.stored.accepted;
+    }
     grant_fill(c, h);
     for (int i = 0; i < c->n_members; i++) {
         const struct peer *p = &c->peers[i];
@@ -300,6 +308,10 @@ void heartbeat_fill(struct core *c, struct heartbeat *h)
 void heartbeat_send(struct core *c, uint32_t to)
 {
     struct heartbeat h;
+    if (!vote_file_is_settled(c)) {
+        c->vote_file.heartbeat_owed = true;
+        return;
+    }
     /* The primary grants itself a lease too, timed from the same instant as its request to the other voters. */
     if (c->hold.asking) {
         struct frame own = {.origin = c->self, .nonce = c->nonce, .seq = c->speech.seq + 1};

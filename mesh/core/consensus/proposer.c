@@ -13,9 +13,11 @@
 #include "mesh/core/state/members.h"
 #include "mesh/core/state/notice.h"
 #include "mesh/core/consensus/seal_choice.h"
+#include "mesh/core/consensus/seal_shortage.h"
 #include "mesh/core/consensus/sealing.h"
 #include "mesh/core/state/send.h"
 #include "mesh/core/state/statement.h"
+#include "mesh/core/state/vote_file.h"
 
 #include <assert.h>
 #include <string.h>
@@ -487,63 +489,6 @@ static void change_found(struct core *c)
     accept_begin(c);
 }
 
-/* The seal that is furthest ahead has not been replayed.  Returns whether that explains the wait. */
-static bool tell_replay(struct core *c, member_id ahead)
-{
-    struct proposer *p = &c->proposer;
-    const struct sealed_statement *s = p->seals;
-    while (s < p->seals + p->n_seals && s->sealed.id != ahead)
-        s++;
-    if (s == p->seals + p->n_seals || !seal_is_unfinished(c, s))
-        return false;
-    if (seal_is_stuck(c, ahead)) {
-        p->told_short = true;
-        event_emit(c, EV_WAL_UNREADABLE, .member = member_name(c, ahead), .backlog_bytes = s->backlog_bytes,
-                   .primary = member_name(c, decided(c)->primary));
-    } else if (!p->told_replay) {
-        p->told_replay = true;
-        event_emit(c, EV_REPLAY_AWAITED, .member = member_name(c, ahead), .backlog_bytes = s->backlog_bytes);
-    }
-    return true;
-}
-
-/* The missing seals are of databases that are reachable.  One may have to be restarted first, and one of an older version seals only after
- * its replay.  Returns whether it is too early to ask for an operator. */
-static bool await_seals(struct core *c)
-{
-    enum { RESTART_MS = 8000 };
-    struct proposer *p = &c->proposer;
-    member_id slow;
-    uint64_t backlog = 0;
-    if (!seals_are_expected(c, base_record(c), &slow, &backlog))
-        return false;
-    if (slow != MEMBER_NONE && !p->told_replay) {
-        p->told_replay = true;
-        event_emit(c, EV_REPLAY_AWAITED, .member = member_name(c, slow), .backlog_bytes = backlog);
-    }
-    return slow != MEMBER_NONE || instant_elapsed_most(c->now, p->started).ns < span_ms(RESTART_MS).ns;
-}
-
-/* The voters agree, and yet nobody may be promoted: the one case that waits for a person (or for the databases that
- * are missing). */
-static void seals_short(struct core *c)
-{
-    struct proposer *p = &c->proposer;
-    if (p->told_short ||
-        instant_elapsed_most(c->now, p->started).ns < span_ms(2 * (int64_t)c->set.lease_ms).ns)
-        return;
-    member_id barred = seals_barred(c, base_record(c));
-    if (tell_replay(c, barred) || (barred == MEMBER_NONE && await_seals(c)))
-        return;
-    p->told_short = true;
-    if (barred != MEMBER_NONE) {
-        event_emit(c, EV_NEEDS_CANDIDATE, .barred = member_name(c, barred),
-                   .primary = member_name(c, decided(c)->primary));
-        return;
-    }
-    event_emit(c, EV_NEEDS_SEALS, .sealed = (uint64_t)p->n_seals);
-}
-
 static void takeover_accept(struct core *c)
 {
     struct proposer *p = &c->proposer;
@@ -561,7 +506,7 @@ static void takeover_accept(struct core *c)
     int best = 0, n = seals_choose(c, base_record(c), use, &best);
     if (n == 0) {
         p->enough = instant_never();
-        seals_short(c);
+        seal_shortage_tell(c, base_record(c));
         return;
     }
     if (instant_is_never(p->enough))
@@ -595,6 +540,7 @@ void proposer_drive(struct core *c)
         else
             change_accept(c);
     }
-    if (p->phase != PROPOSER_IDLE && instant_elapsed_most(c->now, p->sent).ns >= beat_interval(c).ns)
+    bool has_left = !vote_file_is_pending(c); /* Otherwise the last frames may still wait for our own disk. */
+    if (p->phase != PROPOSER_IDLE && has_left && instant_elapsed_most(c->now, p->sent).ns >= beat_interval(c).ns)
         send_phase(c);
 }

@@ -5,6 +5,7 @@
 #include "mesh/core/consensus/takeover.h"
 
 #include "mesh/core/consensus/data_loss.h"
+#include "mesh/core/consensus/deafness.h"
 #include "mesh/core/state/members.h"
 #include "mesh/core/state/notice.h"
 #include "mesh/core/consensus/proposer.h"
@@ -150,13 +151,13 @@ instant takeover_deadline(const struct core *c)
     return !instant_is_never(at) && instant_due_all(c->now, at) ? instant_never() : at;
 }
 
-/* Do those of the others suffice that are fit, and in quarantine no longer than that? */
-static bool others_suffice(const struct core *c, uint32_t quarantine_max_ms)
+/* Do those of the others in the mask suffice that are fit, and in quarantine no longer than that? */
+static bool others_suffice(const struct core *c, uint32_t members, uint32_t quarantine_max_ms)
 {
     struct sealed alive[DATABASES_MAX];
     size_t n = 0;
     for (int i = 0; i < c->n_members && n < DATABASES_MAX; i++)
-        if (i != c->self_index && database_eligible(c, i) &&
+        if (i != c->self_index && (members >> i & 1) && database_eligible(c, i) &&
             c->peers[i].beat.quarantine_ms <= quarantine_max_ms)
             alive[n++] = (struct sealed){.id = c->members[i].id, .dir = c->peers[i].beat.pg.dir};
     return n && seals_suffice(decided(c), alive, n);
@@ -164,7 +165,20 @@ static bool others_suffice(const struct core *c, uint32_t quarantine_max_ms)
 
 bool takeover_possible(const struct core *c)
 {
-    return others_suffice(c, UINT32_MAX);
+    return others_suffice(c, UINT32_MAX, UINT32_MAX);
+}
+
+bool takeover_is_open_to(const struct core *c, uint32_t members)
+{
+    const struct voters *v = &decided(c)->voters;
+    uint32_t have = 0;
+    for (int i = 0; i < v->n; i++) {
+        int m = member_index(c, v->v[i].id);
+        bool votes = m == c->self_index ? may_vote(c)
+                                        : m >= 0 && peer_fresh(c, m, span_ms(c->set.lease_ms)) && c->peers[m].beat.votes;
+        have |= votes && (members >> m & 1) ? 1u << i : 0;
+    }
+    return quorum_reached(v, have) && others_suffice(c, members, UINT32_MAX);
 }
 
 bool takeover_needs_order(const struct core *c)
@@ -209,7 +223,7 @@ enum answer_code takeover_waits(const struct core *c, member_id target)
         return ANSWER_TARGET_STARTED;
     if (!quorum_may_promise(c))
         return ANSWER_VOTERS_STARTED;
-    return others_suffice(c, 0) ? ANSWER_NONE : ANSWER_STANDBYS_STARTED;
+    return others_suffice(c, UINT32_MAX, 0) ? ANSWER_NONE : ANSWER_STANDBYS_STARTED;
 }
 
 /* Too much would be lost here.  Another database may take over meanwhile; if none does, a person has to know why. */
@@ -221,7 +235,7 @@ static bool loss_bars(struct core *c)
         return false;
     bool long_enough =
         instant_elapsed_most(c->now, c->quorum_since).ns >= span_ms(2 * (int64_t)c->set.lease_ms).ns;
-    if (long_enough && !c->written.told) {
+    if (long_enough && !c->written.told && !primary_is_recovering(c)) {
         data_loss_emit(c);
         c->written.told = true;
     }
@@ -245,6 +259,7 @@ static void tell_rest(struct core *c)
 void takeover_consider(struct core *c)
 {
     const struct record *r = decided(c);
+    deafness_observe(c);
     bool would = c->role == ROLE_DATABASE && verdict_promises(c->judged.verdict, r->durability) && may_vote(c);
     bool agree = c->role == ROLE_DATABASE && verdict_promises(c->judged.verdict, r->durability) && quorum_agrees(c);
     notice_considered(c, would, agree);
@@ -266,6 +281,8 @@ void takeover_consider(struct core *c)
                        .reason = r->paused ? "automatic failover is paused" : "observe_only is set on this member");
         return;
     }
+    if (deafness_excuses_primary(c) && !c->failover.armed)
+        return;
     if (loss_bars(c) || !instant_due_any(c->now, start_at(c)))
         return;
     propose_takeover(c, c->failover.armed ? &c->failover.command : NULL);

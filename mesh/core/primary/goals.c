@@ -180,9 +180,10 @@ static void goal_primary(struct core *c, const struct record *r, struct pg_goal 
     } else if (operation_wants_stop(c)) {
         g->kind = GOAL_SHUTDOWN;
         g->upstream = operation_successor(c);
-    } else if (!allowed)
-        g->kind = GOAL_KEEP;
-    else if (r->system_id == 0)
+    } else if (!allowed) {
+        g->gently = c->hold.watch.shuts_down;
+        g->kind = g->gently ? GOAL_DOWN : GOAL_KEEP;
+    } else if (r->system_id == 0)
         g->kind = GOAL_INIT;
     else if (c->disk.served_term == r->term || renewed ||
              (c->sample.timeline == r->timeline && c->sample.phase != PG_RECOVERY &&
@@ -358,7 +359,7 @@ static bool same_goal(const struct pg_goal *a, const struct pg_goal *b)
            a->delayed == b->delayed && a->fetch_from == b->fetch_from && a->fetch_to == b->fetch_to &&
            a->copy_orders == b->copy_orders && clone_turn_same(a->copy_turn, b->copy_turn) &&
            a->may_follow == b->may_follow && a->cutover == b->cutover && a->reinit_order == b->reinit_order &&
-           a->distrust == b->distrust && a->defer == b->defer && a->feeder == b->feeder && a->n_slots == b->n_slots &&
+           a->gently == b->gently && a->distrust == b->distrust && a->defer == b->defer && a->feeder == b->feeder && a->n_slots == b->n_slots &&
            memcmp(a->slots, b->slots, sizeof a->slots) == 0;
 }
 
@@ -423,7 +424,9 @@ static void goal_update(struct core *c)
         event_emit(c, EV_UPSTREAM, .member = member_name(c, g.feeder != MEMBER_NONE ? g.feeder : g.upstream));
     c->goal = g;
     c->goal_set = c->now;
-    effect_add(c, EFFECT_GOAL)->goal = g;
+    struct effect *e = effect_add(c, EFFECT_GOAL);
+    e->goal = g;
+    e->at_once = g.kind == GOAL_DOWN && !upgrade_undecided(c); /* Clients must not hang on a server whose disk has stalled. */
 }
 
 void goals_drive(struct core *c)

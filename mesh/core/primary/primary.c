@@ -8,11 +8,14 @@
 
 #include "mesh/core/consensus/acceptor.h"
 #include "mesh/core/primary/content.h"
+#include "mesh/core/primary/trouble.h"
 #include "mesh/core/state/members.h"
 #include "mesh/core/state/operation.h"
 #include "mesh/core/state/pace.h"
 #include "mesh/core/consensus/proposer.h"
 #include "mesh/core/state/send.h"
+#include "mesh/core/state/trouble_news.h"
+#include "mesh/core/state/vote_file.h"
 #include "mesh/core/consensus/takeover.h"
 
 #include <stdio.h>
@@ -43,6 +46,8 @@ static void lease_count(struct core *c)
     instant until = quorum_until(&decided(c)->voters, h->granted);
     if (c->disk.has_own)
         until = instant_min(until, quorum_until(&c->disk.own.record.voters, h->granted_own));
+    if (!vote_file_is_settled(c))
+        until = instant_min(until, h->until);
     h->until = until;
     bool rises = until.boot_ns > h->told.boot_ns && until.raw_ns > h->told.raw_ns;
     if (!rises || instant_due_any(c->now, until))
@@ -161,14 +166,6 @@ static void crash_decide(struct core *c)
     event_emit(c, EV_RESTART, .reason = why_down(c), .term = decided(c)->term);
 }
 
-static void fail(struct core *c, const char *why)
-{
-    if (c->hold.failing)
-        return;
-    c->hold.failing = why;
-    event_emit(c, EV_PRIMARY_FAILING, .reason = why, .term = decided(c)->term);
-}
-
 /* A question is given time before its answer counts as missing; what counts is the last one that came. */
 static int64_t silent_ms(const struct core *c)
 {
@@ -178,14 +175,23 @@ static int64_t silent_ms(const struct core *c)
     return longer ? s->unanswered_ms : ms;
 }
 
-/* No answer can come, and another would take over: waiting for one is time lost.  What is busy, starved or waits for its disk is given
- * its time; so is what nobody would replace, for it may go on in a moment. */
+/* Gives up the term for that reason, if killing PostgreSQL helps against the trouble. */
+static void consider_giving_up(struct core *c, enum trouble trouble, const char *why)
+{
+    if (c->hold.failing || !trouble_needs_kill(c, trouble, silent_ms(c), patience_ms(c)))
+        return;
+    c->hold.failing = why;
+    c->speech.beat_now = true;
+    event_emit(c, EV_PRIMARY_FAILING, .reason = why, .term = decided(c)->term);
+}
+
+/* No answer can come.  What is busy, starved or waits for its disk is not halted. */
 static bool halted(const struct core *c)
 {
     const struct pg_sample *s = &c->sample;
     if (s->phase != PG_PRIMARY || (s->frozen && !MUTANT(FROZEN_IS_HALTED)))
         return false;
-    return (s->halted || (!s->answering && MUTANT(BUSY_IS_HALTED))) && takeover_expected(c);
+    return s->halted || (!s->answering && MUTANT(BUSY_IS_HALTED));
 }
 
 static void health(struct core *c)
@@ -206,22 +212,25 @@ static void health(struct core *c)
         h->fine = c->now;
     if (s->phase == PG_PRIMARY && s->answering)
         h->seen_up = true;
+    trouble_observe(c, silent_ms(c));
     if (content_primary_is_short(c))
-        fail(c, CONTENT_PRIMARY_IS_SHORT);
+        consider_giving_up(c, TROUBLE_UNFIT, CONTENT_PRIMARY_IS_SHORT);
     bool forbidden = goal_failed && c->goal.kind == GOAL_PROMOTE && (s->preflight & PREFLIGHT_FORBIDDEN);
     if (forbidden && !h->failing) /* what the operator's program said goes to everybody, with the release */
         snprintf(h->forbidden, sizeof h->forbidden, "%s", s->detail);
     if (goal_failed)
-        fail(c, forbidden ? h->forbidden : "PostgreSQL did not reach the state that the cluster requires");
-    else if (s->phase == PG_BROKEN)
-        fail(c, "PostgreSQL could not be started");
-    else if (s->system_id != 0 && decided(c)->system_id != 0 && s->system_id != decided(c)->system_id &&
-             s->renewed != decided(c)->system_id) /* else they are about to change places */
-        fail(c, "the data directory belongs to another cluster");
-    else if (halted(c))
-        fail(c, "all PostgreSQL processes were suspended by a signal");
-    else if (silent_ms(c) > patience_ms(c) && !takeover_needs_order(c))
-        fail(c, "PostgreSQL does not answer");
+        consider_giving_up(c, TROUBLE_UNFIT,
+                           forbidden ? h->forbidden : "PostgreSQL did not reach the state that the cluster requires");
+    if (s->phase == PG_BROKEN)
+        consider_giving_up(c, TROUBLE_UNFIT, "PostgreSQL could not be started");
+    if (s->system_id != 0 && decided(c)->system_id != 0 && s->system_id != decided(c)->system_id &&
+        s->renewed != decided(c)->system_id) /* else they are about to change places */
+        consider_giving_up(c, TROUBLE_UNFIT, "the data directory belongs to another cluster");
+    if (halted(c))
+        consider_giving_up(c, TROUBLE_HALTED, "all PostgreSQL processes were suspended by a signal");
+    if (silent_ms(c) > patience_ms(c))
+        consider_giving_up(c, s->phase == PG_PRIMARY || s->phase == PG_NONE ? TROUBLE_SILENT : TROUBLE_STARTING,
+                           TROUBLE_NO_ANSWER);
     if (h->failing && (s->phase == PG_DOWN || s->phase == PG_ABSENT || s->phase == PG_BROKEN) &&
         s->confirmed_dead) {
         if (h->failing != CONTENT_PRIMARY_IS_SHORT) /* That directory must first lose its id. */
@@ -423,6 +432,7 @@ void primary_drive(struct core *c)
     record_read(c);
     lease_count(c);
     lease_length(c);
+    trouble_await_lease(c);
     repropose(c);
     report(c);
     readiness(c);

@@ -137,6 +137,31 @@ struct commit_risk commits_at_risk(const struct core *c)
 
 /* ---- effects --------------------------------------------------------------------------------------------------- */
 
+/* Tells whether such an effect never rests on a write of the vote file.  A decision does not, because our own vote counts
+ * only when it is stored. */
+static bool is_independent(enum effect_kind kind)
+{
+    switch (kind) {
+    case EFFECT_LEASE:
+    case EFFECT_STAY_FROZEN:
+    case EFFECT_STEP_FIND:
+    case EFFECT_ROUTE:
+    case EFFECT_DECIDED:
+    case EFFECT_EVENT:
+    case EFFECT_ROSTER:
+    case EFFECT_FATAL: return true;
+    case EFFECT_STORE:
+    case EFFECT_STORE_RISKS:
+    case EFFECT_STEP_KEEP:
+    case EFFECT_SEND:
+    case EFFECT_GOAL:
+    case EFFECT_SYNC:
+    case EFFECT_ANSWER:
+    case EFFECT_KEY: break;
+    }
+    return false;
+}
+
 struct effect *effect_add(struct core *c, enum effect_kind kind)
 {
     struct effects *out = c->out;
@@ -144,6 +169,7 @@ struct effect *effect_add(struct core *c, enum effect_kind kind)
     struct effect *e = &out->e[out->n++];
     memset(e, 0, offsetof(struct effect, goal));
     e->kind = kind;
+    e->at_once = is_independent(kind);
     return e;
 }
 
@@ -164,8 +190,26 @@ static void keep_generations(struct core *c)
                 .who = c->members[i].id, .counter = c->peers[i].counter, .nonce = c->peers[i].nonce};
 }
 
+static struct vote_summary summarize_vote(const struct durable *d, uint64_t number)
+{
+    return (struct vote_summary){.number = number,
+                                 .counter = d->counter,
+                                 .decided = d->decided.proposal.ballot,
+                                 .accepted = d->accepted.ballot,
+                                 .promised_takeover = d->promised_takeover,
+                                 .sealed_for = d->sealed_for,
+                                 .decided_term = d->decided.proposal.record.term,
+                                 .accepted_term = d->accepted.record.term,
+                                 .accepted_primary = d->accepted.record.primary,
+                                 .epoch = d->epoch,
+                                 .lease_ms_max = d->lease_ms_max,
+                                 .lost = d->lost,
+                                 .dir = d->dir};
+}
+
 void state_store(struct core *c)
 {
+    struct vote_file *f = &c->vote_file;
     c->disk.counter++;
     keep_generations(c);
     uint8_t *bytes = arena_find_room(c, DURABLE_MAX);
@@ -174,6 +218,11 @@ void state_store(struct core *c)
     struct effect *e = effect_add(c, EFFECT_STORE);
     e->bytes = bytes;
     e->len = n;
+    if (f->stored.number == f->newest.number)
+        f->since = c->now;
+    e->vote = f->newest = summarize_vote(&c->disk, f->newest.number + 1);
+    if (!f->stores_later)
+        f->stored = f->newest;
 }
 
 void event_add(struct core *c, enum event_code code, const struct event_values *values,

@@ -5,6 +5,8 @@
  *   file         what it does with the state
  *   core.c       the door: start, step, deadline, check; dispatch of packets; what a decision means for the others
  *   core_state.c looking up, what this member may do, the list of effects, STORE         (out, disk.known)
+ *   vote_file.c  which STORE is on disk; how quick the disks are                         (vote_file)
+ *   trouble_news.c the primary's account of its trouble; damping                         (news, pause)
  *   members.c    who is heard, in which incarnation; who could be promoted               (peers, vouching)
  *   heartbeat.c  heartbeats in and out; which are passed on                              (peers, speech.answer, hosts)
  *   version.c    in which version of the protocol we speak                               (speech.version)
@@ -17,6 +19,7 @@
  *   seal_choice.c which seals a takeover shows, and whom it proposes                    (reads only)
  *   data_loss.c       how much a takeover under async would lose                              (written)
  *   takeover.c   when a database starts a takeover                                       (quorum_since)
+ *   deafness.c   who heard nobody accuses nobody                                         (deafness)
  *   upgrade.c    other data in the place of the primary's: a major upgrade
  *   reform.c     the voters re-formed by the root's word                                 (reform)
  *   statement.c  is a statement signed by its speaker?                                   (reads only)
@@ -25,6 +28,7 @@
  *   sealing.c    a database's seal                                                       (disk.sealed_for, sealing)
  *   lease_grants.c       what the voters have granted to us                                      (hold.granted)
  *   primary.c    the lease, health, release, readiness                                   (hold)
+ *   trouble.c    whether stopping PostgreSQL would help                                  (hold.watch)
  *   spread.c     commits on two sites: which standbys confirm                            (upkeep.one_site)
  *   drift.c      PostgreSQL did not wait for the sync set                                (drift)
  *   caveats.c    what is in doubt about the latest failovers                             (caveats)
@@ -180,6 +184,41 @@ struct proposer {
     struct proposal proposal; /* PROPOSER_ACCEPT */
 };
 
+struct vote_file {
+    bool stores_later;
+    bool heartbeat_owed;                /* One was due while the two states below disagreed. */
+    struct vote_summary stored, newest; /* on disk; last handed to the caller */
+    instant since;                      /* when the current write began, or the last one ended */
+    uint32_t took_ms;                   /* the last write */
+};
+
+struct deafness {
+    uint64_t term;
+    instant quorum_heard; /* when a quorum without the primary was last heard */
+    instant ends, limit;  /* of the primary's excuse; no further gap extends it beyond the limit */
+};
+
+struct trouble_news {
+    uint64_t failing_term, paused_term; /* the last ones that were logged */
+    uint64_t silent_term;               /* the last one that was given up for silence */
+    instant silent_at;
+    unsigned repeats;
+};
+
+struct own_pause {
+    bool ended_now; /* This step is the first after a pause of more than a lease. */
+    uint64_t term;  /* in which this member was paused while it held the lease; 0: it was not */
+    uint32_t ms;
+    instant cost_term; /* when it learned that the term was over */
+};
+
+/* When each thing was last seen; never: not in this term. */
+struct trouble_watch {
+    instant worked, own_disk_slow, successor_slow;
+    instant lapsed, guard_told; /* since when there is no lease; the last EFFECT_STAY_FROZEN */
+    bool is_ailing, shuts_down;
+};
+
 /* The primary's side of its lease. */
 struct hold {
     uint64_t term;                   /* what `until` counts for */
@@ -202,6 +241,7 @@ struct hold {
     lsn_t standbys;         /* the furthest that a standby of this term was before that */
     const char *failing;    /* why PostgreSQL is being killed and the term given up; NULL: it is not */
     char forbidden[TEXT_SIZE]; /* room for one that an operator's program gave */
+    struct trouble_watch watch;
 };
 
 enum operation_phase {
@@ -387,7 +427,8 @@ struct core {
     instant started;
     instant votes_from; /* quarantine: no takeover is promised or accepted, nothing sealed before */
 
-    struct durable disk; /* as last stored */
+    struct durable disk; /* as last handed over to be stored */
+    struct vote_file vote_file;
 
     /* memory */
     instant now; /* of the running step */
@@ -396,6 +437,10 @@ struct core {
     struct speech speech;
     instant stepped;        /* the last step */
     instant tilt;           /* after an unexplained gap: start nothing before */
+    struct own_pause pause;
+    struct deafness deafness;
+    struct trouble_news news;
+    bool has_said_farewell;
     struct vouching vouching;
     struct peer peers[MEMBERS_MAX];
     struct grant grant;

@@ -127,6 +127,19 @@ struct core_setup {
     struct stored_risks risks; /* of the last STORE_RISKS; all 0: there was none */
     uint64_t nonce; /* random, of this start */
     instant now;
+    bool stores_later; /* After the start, the caller writes in the background, and reports each STORE with EVENT_STORED. */
+};
+
+/* What a STORE contains, as far as heartbeats and grants depend on it (mesh/core/state/vote_file.h). */
+struct vote_summary {
+    uint64_t number; /* of the STORE in this start */
+    uint64_t counter;
+    struct ballot decided, accepted, promised_takeover, sealed_for;
+    uint64_t decided_term, accepted_term;
+    member_id accepted_primary;
+    uint32_t epoch, lease_ms_max;
+    bool lost;
+    dir_id dir;
 };
 
 /* The first change of who votes above `after`, for one who knows the record of that ballot. */
@@ -136,7 +149,7 @@ struct step_search {
 };
 
 enum event_kind { EVENT_TICK, EVENT_PACKET, EVENT_SAMPLE, EVENT_ROSTER, EVENT_HOSTS, EVENT_ADDRESSES, EVENT_BACKUPS, EVENT_STEP, EVENT_DEPARTURE,
-                  EVENT_RELOAD_REFUSED };
+                  EVENT_RELOAD_REFUSED, EVENT_STORED, EVENT_FAREWELL /* the last step before the process ends */ };
 struct event {
     enum event_kind kind;
     instant now;
@@ -151,17 +164,22 @@ struct event {
     const struct host_sites *hosts;   /* HOSTS: what the relay beside us sums up by now */
     const char *addresses;            /* ADDRESSES: what our heartbeats state from now on */
     const struct backup_runs *backups; /* BACKUPS: the scheduled backups that this member knows of */
+    const struct vote_summary *stored; /* STORED: of the STORE that is on disk now */
     struct step_search search;        /* STEP: what EFFECT_STEP_FIND asked for; `bytes` is what was found, NULL: nothing */
 };
 
+/* Effects are performed in order, and each waits until the STOREs before it are on disk.  A caller that writes in the
+ * background performs those marked `at_once` without waiting.  Such a GOAL replaces any GOAL that still waits.  A STORE
+ * that waits may be skipped in favor of a later one, and a SEND that waits may be dropped. */
 enum effect_kind {
-    EFFECT_STORE, /* `bytes`: write, sync, rename, sync the directory; only then go on */
+    EFFECT_STORE, /* `bytes`: write, sync, rename, sync the directory; `vote` is for EVENT_STORED */
     EFFECT_STORE_RISKS, /* `risks`: likewise, in a file of their own */
     EFFECT_STEP_KEEP, /* `bytes`: a change of who votes (wire "step").  Append it to those that were kept before, unless it is there; one of
                          a re-formation takes the place of all */
     EFFECT_STEP_FIND, /* `search` among them, and come back with EVENT_STEP */
     EFFECT_SEND,  /* `bytes` to every member of `to` (bit i: members[i] of the core); loss is expected */
     EFFECT_LEASE, /* the guard's deadline is now `until` (instant_never(): none is held); may only rise within a term */
+    EFFECT_STAY_FROZEN, /* the guard is not to kill the frozen primary of `term` before `until` */
     EFFECT_GOAL,    /* `goal` for the hand on PostgreSQL */
     EFFECT_SYNC,    /* `sync` for the hand */
     EFFECT_ROUTE,   /* `route`: where applications should go */
@@ -194,6 +212,7 @@ void routing_follow(struct routing *to, const struct record *r, bool ready);
 
 struct effect {
     enum effect_kind kind;
+    bool at_once;
     uint32_t to;
     const uint8_t *bytes; /* in the effects' arena, valid until the next core_step */
     size_t len;
@@ -211,6 +230,7 @@ struct effect {
         struct answer answer;
         struct emitted_event event;
         struct stored_risks risks;
+        struct vote_summary vote;
     };
 };
 enum { EFFECTS_MAX = 96, EFFECTS_ARENA = 512 * 1024 };

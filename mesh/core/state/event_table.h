@@ -41,6 +41,7 @@
     X(order,           TEXT,   "the command") \
     X(ordered_by,      TEXT,   "the operator who requested the switchover") \
     X(outage_ms,       NUMBER, "how long no primary accepted writes") \
+    X(paused_ms,       NUMBER, "how long the member's agent did not run") \
     X(postgres,        TEXT,   "the observed state of PostgreSQL") \
     X(primary,         TEXT,   "the primary") \
     X(reason,          TEXT,   "the cause, in words") \
@@ -140,6 +141,15 @@
     X(REPLAY_AWAITED, "+replay-awaited", INFO, "member backlog_bytes", \
       "A failover waits until the standby with the last commits has replayed them.", \
       "{member} has {backlog_bytes} bytes of WAL to replay; the failover continues when it is done") \
+    X(RECOVERY_AWAITED, "+recovery-awaited", INFO, "member", \
+      "A failover waits for a server that has the last commits and is still starting.", \
+      "{member} has the last commits and is recovering; the failover continues when it is done") \
+    X(PRIMARY_GIVES_UP, "+gives-up", INFO, "primary term reason", \
+      "The primary reports that it is giving up its term. It cannot release the term while its disk is stalled.", \
+      "{primary} is giving up term {term}: {reason}") \
+    X(PRIMARY_PAUSED, "+was-paused", WARNING, "primary term paused_ms lease_ms", \
+      "A former primary lost its term while its host or its agent was paused.", \
+      "{primary} lost term {term} while it was paused for {paused_ms} ms; a lease of {lease_ms} ms would have avoided the failover") \
     X(DECIDED, "+decided", INFO, "term primary timeline", \
       "The voters have elected a primary for a new term.", \
       "term {term}: primary {primary} on timeline {timeline}") \
@@ -177,6 +187,9 @@
     X(PRIMARY_FAILING, "+primary-failing", WARNING, "reason term", \
       "The primary is failing, so pgmesh stops PostgreSQL and lets a standby be promoted.", \
       "{reason}: stopping PostgreSQL and giving up term {term}") \
+    X(VOTERS_LEFT, "+voters-left", INFO, "term", \
+      "The primary has no lease because other voters were shut down, so PostgreSQL is shut down too.", \
+      "shutting down PostgreSQL in term {term}, because too many voters were shut down; it starts again when they return") \
     X(RESTART, "+restart", INFO, "reason term", \
       "PostgreSQL has stopped and is started again in the same term.", \
       "{reason}: restarting PostgreSQL as the primary of term {term}") \

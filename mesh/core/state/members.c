@@ -374,6 +374,15 @@ bool report_can_seal(const struct pg_report *g)
            !(g->preflight & PREFLIGHT_WAL_DISTRUSTED);
 }
 
+bool primary_is_recovering(const struct core *c)
+{
+    int i = member_index(c, decided(c)->primary);
+    if (i < 0 || (i != c->self_index && !peer_fresh(c, i, span_ms(c->set.lease_ms))))
+        return false;
+    struct pg_report g = member_report(c, i);
+    return g.phase == PG_STARTING && g.dir == decided(c)->primary_dir && report_can_seal(&g);
+}
+
 bool member_is_remote(const struct core *c, member_id id, member_id other)
 {
     const struct member *a = member_of(c, id), *b = member_of(c, other);

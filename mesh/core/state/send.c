@@ -15,13 +15,18 @@ static void send_frame(struct core *c, enum frame_kind kind, member_id addressee
     c->speech.sent_at[++c->speech.seq % SENT_RING] = c->now;
     if (!to)
         return;
+    uint64_t counter = c->vouching.done ? c->disk.counter : c->vouching.start_counter;
+    /* A heartbeat does not wait for the vote file.  If it announced a generation that a crash then lost, the member
+     * would be taken for rolled back. */
+    if (kind == FRAME_HEARTBEAT && counter > c->vote_file.stored.counter && !MUTANT(PENDING_ANNOUNCED))
+        counter = c->vote_file.stored.counter;
     uint8_t *bytes = arena_find_room(c, FRAME_MAX);
     struct frame f = {.version = kind == FRAME_HEARTBEAT ? FRAME_VERSION_MIN : version_spoken(c),
                       .kind = kind,
                       .origin = c->self,
                       .addressee = addressee,
                       .cluster = c->cluster,
-                      .counter = c->vouching.done ? c->disk.counter : c->vouching.start_counter,
+                      .counter = counter,
                       .nonce = c->nonce,
                       .seq = c->speech.seq,
                       .body = bytes + FRAME_HEADER,
@@ -29,6 +34,7 @@ static void send_frame(struct core *c, enum frame_kind kind, member_id addressee
     size_t n = frame_seal(bytes, &f, &c->secret);
     c->out->used += (n + 15) & ~(size_t)15;
     struct effect *e = effect_add(c, EFFECT_SEND);
+    e->at_once = kind == FRAME_HEARTBEAT;
     e->bytes = bytes;
     e->len = n;
     e->to = to;
@@ -82,6 +88,7 @@ void frame_pass_on(struct core *c, const uint8_t *bytes, size_t n, uint32_t to)
     memcpy(copy, bytes, n);
     c->out->used += (n + 15) & ~(size_t)15;
     struct effect *e = effect_add(c, EFFECT_SEND);
+    e->at_once = true;
     e->bytes = copy;
     e->len = n;
     e->to = to;

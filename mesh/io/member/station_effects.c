@@ -159,6 +159,10 @@ static void perform_effect(struct station *s, const struct effect *e, instant no
         if (good && h->lease)
             h->lease(h->arg, e->until, e->term);
         break;
+    case EFFECT_STAY_FROZEN:
+        if (good && h->stay_frozen)
+            h->stay_frozen(h->arg, e->until, e->term);
+        break;
     case EFFECT_GOAL:
         if (good && h->goal)
             h->goal(h->arg, &e->goal);

@@ -235,6 +235,7 @@ static void gather(struct rig *r)
             r->lease = e->until;
             r->leases++;
             break;
+        case EFFECT_STAY_FROZEN: r->stay_frozen = e->until; break;
         case EFFECT_GOAL:
             r->goal = e->goal;
             r->goals++;

@@ -71,6 +71,7 @@ struct rig {
     int goals;
     struct pg_sync_order sync;
     int syncs;
+    instant stay_frozen;
     instant lease;
     int leases;
     member_id route;

@@ -1,0 +1,16 @@
+/* trouble.h: gathers the facts for the rule of policy/give_up.h, and carries out its decision for a primary that has no
+ * lease. */
+#ifndef PGMESH_MESH_CORE_PRIMARY_TROUBLE_H
+#define PGMESH_MESH_CORE_PRIMARY_TROUBLE_H
+
+#include "mesh/core/state/core_state.h"
+#include "policy/give_up.h"
+
+/* Notes whether PostgreSQL works, and which disks are slow.  Call it in every step, before the functions below. */
+void trouble_observe(struct core *c, int64_t silent_ms);
+/* Tells whether killing PostgreSQL would help against a trouble that has lasted so long. */
+bool trouble_needs_kill(const struct core *c, enum trouble trouble, int64_t lasted_ms, int64_t patience_ms);
+/* Asks the guard to keep PostgreSQL frozen instead of killing it, for as long as the rule allows. */
+void trouble_await_lease(struct core *c);
+
+#endif

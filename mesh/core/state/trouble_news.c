@@ -1,0 +1,113 @@
+/* trouble_news.c: see trouble_news.h. */
+#include "mesh/core/state/trouble_news.h"
+
+#include "mesh/core/state/vote_file.h"
+#include "policy/give_up.h"
+
+#include <stdio.h>
+#include <string.h>
+
+enum { PAUSE_TOLD_MS = 60000, LEASE_STEP_MS = 100 };
+
+const char TROUBLE_NO_ANSWER[] = "PostgreSQL does not answer";
+
+static bool is_within(const struct core *c, instant since, int64_t ms)
+{
+    return !instant_is_never(since) && instant_elapsed_least(c->now, since).ns < span_ms(ms).ns;
+}
+
+/* ---- terms that are given up ----------------------------------------------------------------------------------- */
+
+unsigned trouble_news_count_repeats(const struct core *c)
+{
+    return is_within(c, c->news.silent_at, GIVE_UP_DAMPED_MS) ? c->news.repeats : 0;
+}
+
+static void note_reason(struct core *c, uint64_t term, const char *reason)
+{
+    if (term <= c->news.silent_term || strcmp(reason, TROUBLE_NO_ANSWER) != 0)
+        return;
+    c->news.repeats = trouble_news_count_repeats(c) + 1;
+    c->news.silent_term = term;
+    c->news.silent_at = c->now;
+}
+
+/* ---- pauses ---------------------------------------------------------------------------------------------------- */
+
+void trouble_news_note_step(struct core *c, instant now)
+{
+    int64_t gap_ms = span_to_ms(instant_elapsed_most(now, c->stepped));
+    c->pause.ended_now = gap_ms > c->set.lease_ms;
+    /* The grants were renewed at most two beats before the pause, so a shorter one cannot have ended them. */
+    if (!lease_held(c) || gap_ms < (int64_t)c->hold.ask_ms - 2 * span_to_ms(beat_interval(c)))
+        return;
+    c->pause.term = decided(c)->term;
+    c->pause.ms = (uint32_t)(gap_ms < INT32_MAX ? gap_ms : INT32_MAX);
+    c->pause.cost_term = instant_never();
+}
+
+static void tell_pause(struct core *c, member_id who, uint64_t term, uint32_t ms)
+{
+    if (term <= c->news.paused_term)
+        return;
+    c->news.paused_term = term;
+    /* The lease must outlast the pause, the two beats before it, and the time to fence. */
+    uint64_t lease_ms = ((uint64_t)ms + c->set.fence_ms) * BEATS_PER_LEASE / (BEATS_PER_LEASE - 2);
+    event_emit(c, EV_PRIMARY_PAUSED, .primary = member_name(c, who), .term = term, .paused_ms = ms,
+               .lease_ms = (lease_ms / LEASE_STEP_MS + 1) * LEASE_STEP_MS);
+}
+
+/* A pause explains a failover only if the lease did not return in between. */
+static void judge_pause(struct core *c)
+{
+    struct own_pause *p = &c->pause;
+    if (p->term == 0 || !instant_is_never(p->cost_term))
+        return;
+    if (decided(c)->term > p->term) {
+        p->cost_term = c->now;
+        tell_pause(c, c->self, p->term, p->ms);
+    } else if (lease_held(c)) {
+        p->term = 0;
+    }
+}
+
+/* ---- heartbeats ------------------------------------------------------------------------------------------------ */
+
+void trouble_news_fill(const struct core *c, struct heartbeat *h)
+{
+    h->disk_ms = vote_file_measure_disks(c);
+    h->farewell = c->has_said_farewell;
+    if (is_primary(c) && !term_is_released(c))
+        h->ailing = c->hold.watch.is_ailing && !c->hold.failing;
+    if (is_primary(c) && c->hold.failing)
+        snprintf(h->failing, sizeof h->failing, "%s", c->hold.failing);
+    if (is_within(c, c->pause.cost_term, PAUSE_TOLD_MS)) {
+        h->paused_term = c->pause.term;
+        h->paused_ms = c->pause.ms;
+    }
+}
+
+void trouble_news_hear(struct core *c, member_id from, const struct heartbeat *h)
+{
+    if (h->paused_term != 0 && h->paused_term < decided(c)->term)
+        tell_pause(c, from, h->paused_term, h->paused_ms);
+    if (from != decided(c)->primary || h->decided_term != decided(c)->term)
+        return;
+    if (h->ailing && may_vote(c))
+        vote_file_test(c);
+    if (h->failing[0] == '\0' || h->decided_term <= c->news.failing_term)
+        return;
+    c->news.failing_term = h->decided_term;
+    note_reason(c, h->decided_term, h->failing);
+    event_emit(c, EV_PRIMARY_GIVES_UP, .primary = member_name(c, from), .term = h->decided_term,
+               .reason = h->failing);
+}
+
+void trouble_news_drive(struct core *c)
+{
+    if (is_primary(c) && c->hold.failing)
+        note_reason(c, decided(c)->term, c->hold.failing);
+    if (c->disk.has_release && c->disk.release.term == decided(c)->term)
+        note_reason(c, decided(c)->term, c->disk.release.reason);
+    judge_pause(c);
+}

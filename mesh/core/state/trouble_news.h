@@ -1,0 +1,22 @@
+/* trouble_news.h: spreads the primary's own account of its trouble through heartbeats.
+ *
+ * A primary whose disk has stalled cannot store a RELEASE, and one that was paused learns of that only afterwards.
+ * Its heartbeats say both, so that the others can explain the failover, test their disks before it, and damp the next
+ * one. */
+#ifndef PGMESH_MESH_CORE_STATE_TROUBLE_NEWS_H
+#define PGMESH_MESH_CORE_STATE_TROUBLE_NEWS_H
+
+#include "mesh/core/state/core_state.h"
+
+/* The reason for giving up a term after silence.  Released versions use the same words, and members compare them. */
+extern const char TROUBLE_NO_ANSWER[];
+
+/* Looks for a pause of this process between the last step and `now`.  Call it before c->now advances. */
+void trouble_news_note_step(struct core *c, instant now);
+void trouble_news_fill(const struct core *c, struct heartbeat *h);
+void trouble_news_hear(struct core *c, member_id from, const struct heartbeat *h);
+void trouble_news_drive(struct core *c);
+/* Returns the number of terms in the current series of those that were given up for silence. */
+unsigned trouble_news_count_repeats(const struct core *c);
+
+#endif

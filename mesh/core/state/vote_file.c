@@ -1,0 +1,70 @@
+/* vote_file.c: see vote_file.h. */
+#include "mesh/core/state/vote_file.h"
+
+enum { TEST_EVERY_MS = 400, REMEMBER_MS = 2 * TEST_EVERY_MS };
+
+static uint32_t count_ms(const struct core *c, instant since)
+{
+    int64_t ms = span_to_ms(instant_elapsed_least(c->now, since));
+    return ms < 0 ? 0 : (uint32_t)(ms < INT32_MAX ? ms : INT32_MAX);
+}
+
+void vote_file_note_stored(struct core *c, const struct vote_summary *stored)
+{
+    struct vote_file *f = &c->vote_file;
+    if (f->heartbeat_owed || ballot_cmp(stored->decided, f->stored.decided) != 0)
+        c->speech.beat_now = true;
+    f->heartbeat_owed = false;
+    f->stored = *stored;
+    f->took_ms = count_ms(c, f->since);
+    f->since = c->now;
+}
+
+bool vote_file_is_pending(const struct core *c)
+{
+    return c->vote_file.stored.number != c->vote_file.newest.number;
+}
+
+static bool is_below_promise(const struct vote_summary *v)
+{
+    return ballot_cmp(v->accepted, v->promised_takeover) < 0;
+}
+
+static bool is_below_seal(const struct vote_summary *v)
+{
+    return ballot_cmp(v->decided, v->sealed_for) < 0;
+}
+
+bool vote_file_is_settled(const struct core *c)
+{
+    const struct vote_summary *a = &c->vote_file.stored;
+    const struct vote_summary *b = &c->vote_file.newest;
+    bool same_primary = a->decided_term == b->decided_term && a->accepted_term == b->accepted_term &&
+                        a->accepted_primary == b->accepted_primary &&
+                        ballot_epoch(a->decided) == ballot_epoch(b->decided);
+    bool same_election = ballot_cmp(a->promised_takeover, b->promised_takeover) == 0 &&
+                         ballot_cmp(a->sealed_for, b->sealed_for) == 0 &&
+                         is_below_promise(a) == is_below_promise(b) && is_below_seal(a) == is_below_seal(b);
+    bool same_member =
+        a->lost == b->lost && a->epoch == b->epoch && a->dir == b->dir && a->lease_ms_max == b->lease_ms_max;
+    if (MUTANT(LEASE_WAITS_FOR_DISK))
+        return !vote_file_is_pending(c);
+    return (same_primary && same_election && same_member) || MUTANT(GRANT_UNSETTLED);
+}
+
+void vote_file_test(struct core *c)
+{
+    if (!c->vote_file.stores_later || vote_file_is_pending(c) || count_ms(c, c->vote_file.since) < TEST_EVERY_MS)
+        return;
+    c->disk.counter--; /* A new generation would make every other voter write too. */
+    state_store(c);
+}
+
+uint32_t vote_file_measure_disks(const struct core *c)
+{
+    uint32_t since_ms = count_ms(c, c->vote_file.since);
+    uint32_t ms = since_ms < REMEMBER_MS ? c->vote_file.took_ms : 0;
+    if (vote_file_is_pending(c) && since_ms > ms)
+        ms = since_ms;
+    return c->sample.disk_test_ms > ms ? c->sample.disk_test_ms : ms;
+}

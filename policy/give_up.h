@@ -1,0 +1,47 @@
+/* give_up.h: the one rule that decides whether pgmesh stops the primary's PostgreSQL.
+ *
+ * PostgreSQL is killed only if another server has taken over, or is shown to be able to do better.  Otherwise it waits,
+ * frozen if it has no lease, for a bounded time.  A kill ends every session and costs a crash recovery, so it must cure
+ * something.  See docs/internals/protocol.md, "Giving up". */
+#ifndef PGMESH_POLICY_GIVE_UP_H
+#define PGMESH_POLICY_GIVE_UP_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum {
+    /* Clients that connect directly hang on a frozen server, because its kernel still acknowledges their packets. */
+    GIVE_UP_FROZEN_MS = 10000,
+    /* What looks like work may be a livelock, or another program's use of the same disk. */
+    GIVE_UP_SILENT_MS = 60000,
+    GIVE_UP_DAMPED_MS = 600000
+};
+
+enum trouble {
+    TROUBLE_UNFIT,    /* The server cannot be this term's primary, however long it waits. */
+    TROUBLE_HALTED,   /* A signal has suspended all its processes. */
+    TROUBLE_SILENT,   /* It does not complete the test write. */
+    TROUBLE_STARTING, /* It is not writable yet. */
+    TROUBLE_NO_LEASE
+};
+
+struct trouble_facts {
+    enum trouble trouble;
+    int64_t lasted_ms;
+    int64_t patience_ms; /* the configured time limit for this trouble */
+    int64_t idle_ms;     /* since its disk or its processors were last seen to work */
+    int64_t own_disk_ms; /* for how long its own disk has completed test writes quickly */
+    bool has_successor;  /* Another server would take over, and every disk that the election needs is quick. */
+    bool needs_order;    /* No election would follow, because of a pause or of observe_only. */
+    bool voters_left;    /* So many voters were shut down that no election is possible. */
+    unsigned repeats;    /* recent terms that were given up for silence */
+};
+
+enum remedy { REMEDY_WAIT, REMEDY_SHUT_DOWN, REMEDY_KILL };
+
+enum remedy give_up_choose_remedy(const struct trouble_facts *f);
+/* Tells whether a disk that needs `write_ms` for a test write does clearly better than a primary that has been silent
+ * for `silent_ms`. */
+bool give_up_disk_is_quick(int64_t write_ms, int64_t silent_ms, int64_t patience_ms);
+
+#endif
