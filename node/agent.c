@@ -116,6 +116,12 @@ static void on_lease(void *arg, instant until, uint64_t term)
     hand_lease(a->hand, until, term);
 }
 
+static void on_stay_frozen(void *arg, instant until, uint64_t term)
+{
+    struct agent *a = arg;
+    fence_page_stay_frozen(a->page, until, term);
+}
+
 /* Is this the order to be the primary, or the end of it?  GOAL_SHUTDOWN is neither: it may be undone. */
 static bool leads(const struct pg_goal *g, bool before)
 {
@@ -421,6 +427,7 @@ static bool open_hand(struct agent *a, struct loop_hand *calls, struct problem *
     a->hand = hand_open(&setup, err);
     *calls = (struct loop_hand){.arg = a,
                                 .lease = on_lease,
+                                .stay_frozen = on_stay_frozen,
                                 .goal = on_goal,
                                 .sync = on_sync,
                                 .taken = on_taken,

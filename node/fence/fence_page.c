@@ -75,6 +75,20 @@ void fence_page_lease(struct fence_page *page, int bell, instant until, uint64_t
         ring(bell);
 }
 
+/* The guard reads this before it kills, so it need not be woken. */
+void fence_page_stay_frozen(struct fence_page *page, instant until, uint64_t term)
+{
+    atomic_store(&page->stay_boot_ns, until.boot_ns);
+    atomic_store(&page->stay_raw_ns, until.raw_ns);
+    atomic_store(&page->stay_term, term);
+}
+
+struct fence_lease fence_page_read_stay(struct fence_page *page)
+{
+    return (struct fence_lease){.term = atomic_load(&page->stay_term),
+                                .until = {atomic_load(&page->stay_boot_ns), atomic_load(&page->stay_raw_ns)}};
+}
+
 bool fence_page_held(struct fence_page *page, uint64_t term)
 {
     struct fence_lease l;

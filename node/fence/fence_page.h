@@ -39,6 +39,10 @@ struct fence_page {
     _Atomic uint32_t freezes, thaws, kills;
     _Atomic int64_t thawed_boot_ns; /* when it thawed last */
     _Atomic int64_t late_ns;        /* the latest that its timer was in the last hour or two; 0 from an older guard */
+    /* By the agent: until when a frozen server of that term should not be killed.  A frozen server is safe for any length
+     * of time, so a torn read does no harm and these need no lock. */
+    _Atomic uint64_t stay_term;
+    _Atomic int64_t stay_boot_ns, stay_raw_ns;
 };
 
 _Static_assert(offsetof(struct fence_page, layout) == 4 && offsetof(struct fence_page, late_ns) == 80,
@@ -60,9 +64,13 @@ bool fence_page_known(const struct fence_page *page);
 
 /* The guard's read; false: the page is being written, *out is untouched. */
 bool fence_page_read(struct fence_page *page, struct fence_lease *out);
+/* Returns the last request of fence_page_stay_frozen().  Its term is 0 if there was none. */
+struct fence_lease fence_page_read_stay(struct fence_page *page);
 
 /* The agent's side.  `bell` is an eventfd that wakes the guard; -1: nobody to wake. */
 void fence_page_lease(struct fence_page *page, int bell, instant until, uint64_t term);
+/* Asks the guard not to kill a frozen server of that term before `until`.  A guard of an older release ignores this. */
+void fence_page_stay_frozen(struct fence_page *page, instant until, uint64_t term);
 /* Is a deadline for that term still ahead? */
 bool fence_page_held(struct fence_page *page, uint64_t term);
 /* Arms for `term`; true once the guard acts on it (at most `wait_ms` later), or at once without a guard. */

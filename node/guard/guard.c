@@ -38,6 +38,13 @@ enum {
 
 /* ---- what to do ------------------------------------------------------------------------------------------------ */
 
+static instant find_kill_time(const struct guard_watch *w, uint32_t lease_ms)
+{
+    instant soonest = instant_add(w->frozen_at, span_ms(lease_ms));
+    instant asked = instant_min(w->stay.until, instant_add(w->frozen_at, span_ms(GUARD_FROZEN_MAX_MS)));
+    return w->stay.term == w->term && !instant_due_any(soonest, asked) ? asked : soonest;
+}
+
 enum guard_order guard_judge(struct guard_watch *w, uint64_t armed_term, const struct fence_lease *lease,
                              uint32_t lease_ms, instant now, instant *next)
 {
@@ -65,10 +72,10 @@ enum guard_order guard_judge(struct guard_watch *w, uint64_t armed_term, const s
     if (w->state == GUARD_WATCH) {
         w->state = GUARD_FROZEN;
         w->frozen_at = now;
-        *next = instant_add(now, span_ms(lease_ms));
+        *next = find_kill_time(w, lease_ms);
         return GUARD_ORDER_FREEZE;
     }
-    *next = instant_add(w->frozen_at, span_ms(lease_ms));
+    *next = find_kill_time(w, lease_ms);
     if (!instant_due_any(now, *next))
         return GUARD_ORDER_NONE;
     w->state = GUARD_KILLED;
@@ -175,6 +182,7 @@ static instant watch_lease(struct guard *g)
         struct fence_lease lease;
         bool whole = fence_page_read(g->page, &lease);
         uint64_t armed = atomic_load(&g->page->armed_term);
+        g->watch.stay = fence_page_read_stay(g->page);
         instant next;
         enum guard_order order =
             guard_judge(&g->watch, armed, whole ? &lease : NULL, g->o->lease_ms, fence_now(), &next);

@@ -5,7 +5,7 @@
  *
  *   deadline passed while armed      freeze PostgreSQL
  *   deadline of that term raised     thaw it (clients saw a stall)
- *   one lease later, still none      kill it (clients get a reset, not a hang)
+ *   one lease later, still none      kill it (clients get a reset, not a hang), unless the agent keeps asking for more time
  *   agent dead                       start it again at once; with a growing pause only after several quick deaths
  *
  * Told to stop, it has the agent stop PostgreSQL; where no agent runs it tells PostgreSQL itself, and watches the deadline on.
@@ -27,6 +27,9 @@
 #include "node/fence/fence_page.h"
 #include "node/fence/virtual_address.h"
 
+/* Each new agent asks for its full waiting time, so one that keeps restarting could leave clients hanging for ever. */
+enum { GUARD_FROZEN_MAX_MS = 30000 };
+
 enum guard_state { GUARD_IDLE, GUARD_WATCH, GUARD_FROZEN, GUARD_KILLED };
 
 /* What the guard keeps between two looks at the page. */
@@ -34,6 +37,7 @@ struct guard_watch {
     enum guard_state state;
     uint64_t term;           /* armed */
     struct fence_lease last; /* the last whole deadline read */
+    struct fence_lease stay; /* the agent's request not to kill yet, which the caller copies from the page */
     instant frozen_at;
 };
 enum guard_order { GUARD_ORDER_NONE, GUARD_ORDER_FREEZE, GUARD_ORDER_THAW, GUARD_ORDER_KILL };
@@ -46,7 +50,7 @@ struct guard_options {
     const char *cgroup; /* "auto", "none" or a path */
     const char *name;   /* of the child cgroup */
     const char *data_dir;
-    uint32_t lease_ms; /* from freeze to kill */
+    uint32_t lease_ms; /* the least time from freeze to kill */
     uint32_t stop_ms;  /* how long an orderly stop may take before everything is killed */
     bool realtime;
     const char

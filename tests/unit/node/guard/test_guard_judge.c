@@ -55,6 +55,47 @@ START_TEST(judges)
 }
 END_TEST
 
+/* The server of term 1 was frozen at 5000. */
+static const struct stay_row {
+    const char *name;
+    uint64_t stay_term;
+    int64_t stay_ms, kill_ms;
+} stay_rows[] = {
+    {"an older agent asks for nothing", 0, 0, 5600},
+    {"the agent asks for more time", 1, 14000, 14000},
+    {"a request does not shorten the wait", 1, 5100, 5600},
+    {"a request from an earlier freeze", 1, 2000, 5600},
+    {"a request for another term", 2, 14000, 5600},
+    {"requests that never end", 1, 99000, 5000 + GUARD_FROZEN_MAX_MS},
+};
+
+START_TEST(stays_frozen_on_request)
+{
+    const struct stay_row *row = &stay_rows[_i];
+    struct guard_watch w = {.state = GUARD_FROZEN, .term = 1, .frozen_at = at(5000)};
+    struct fence_lease lease = {.term = 1, .until = at(5000)};
+    struct fence_page page = {0};
+    instant next;
+    fence_page_stay_frozen(&page, at(row->stay_ms), row->stay_term);
+    w.stay = fence_page_read_stay(&page);
+    EXPECT_INT(guard_judge(&w, 1, &lease, LEASE_MS, at(row->kill_ms - 1), &next), GUARD_ORDER_NONE, row);
+    EXPECT_INT(next.boot_ns, at(row->kill_ms).boot_ns, row);
+    struct guard_watch renewed = w;
+    EXPECT_INT(guard_judge(&w, 1, &lease, LEASE_MS, at(row->kill_ms), &next), GUARD_ORDER_KILL, row);
+    lease.until = at(row->kill_ms + LEASE_MS);
+    EXPECT_INT(guard_judge(&renewed, 1, &lease, LEASE_MS, at(row->kill_ms), &next), GUARD_ORDER_THAW, row);
+}
+END_TEST
+
+START_TEST(a_request_to_stay_is_no_lease)
+{
+    struct guard_watch w = {.state = GUARD_WATCH, .term = 1, .stay = {.term = 1, .until = at(9000)}};
+    struct fence_lease lease = {.term = 1, .until = at(5000)};
+    instant next;
+    ck_assert_int_eq(guard_judge(&w, 1, &lease, LEASE_MS, at(5000), &next), GUARD_ORDER_FREEZE);
+}
+END_TEST
+
 static const struct anchor_row {
     const char *name;
     bool alone, dismissed;
@@ -125,6 +166,8 @@ int main(void)
     Suite *suite = suite_create("guard_judge");
     TCase *judge = suite_case(suite, "judge");
     tcase_add_loop_test(judge, judges, 0, ROWS(judge_rows));
+    tcase_add_loop_test(judge, stays_frozen_on_request, 0, ROWS(stay_rows));
+    tcase_add_test(judge, a_request_to_stay_is_no_lease);
     tcase_add_loop_test(judge, the_anchor_judges, 0, ROWS(anchor_rows));
     tcase_add_test(judge, either_clock_ends_the_lease);
     tcase_add_test(judge, half_written_deadline_leaves_the_last_one);
