@@ -64,8 +64,7 @@ static void refusal_tell(struct hand *h, unsigned probe, bool refused, const cha
 void pg_liveness_note(struct hand *h, bool *ok, enum pg_conn_trouble trouble, uint32_t epoch,
                       enum pg_phase asked, const char *what, const char *why)
 {
-    struct fence_page *page = h->setup.page;
-    if (atomic_load(&page->frozen) || atomic_load(&page->freezes) != epoch)
+    if (atomic_load(&h->setup.page->frozen) || hand_read_epoch(h) != epoch)
         return;
     bool writer = ok == &h->writer_ok;
     bool refuses_us = trouble == PG_CONN_REFUSED && !(writer && pg_write_test_fails(h));
@@ -184,7 +183,7 @@ static void probe_once(struct hand *h, struct test_sessions *t, enum pg_phase ph
 {
     const char *sql = phase == PG_PRIMARY ? "SELECT pg_logical_emit_message(true, 'pgmesh', '')"
                                           : "SELECT pg_last_wal_replay_lsn()";
-    uint32_t epoch = atomic_load(&h->setup.page->freezes);
+    uint32_t epoch = hand_read_epoch(h);
     enum pg_conn_trouble trouble = PG_CONN_FAILED;
     char why[PG_DETAIL_SIZE] = "timed out waiting for a response";
     if (can_ask(t))
@@ -277,7 +276,7 @@ void *pg_probe_fresh(void *hand)
         enum pg_conn_trouble trouble = PG_CONN_OK;
         if (pg_liveness_check(phase)) {
             char why[PG_DETAIL_SIZE] = "";
-            uint32_t epoch = atomic_load(&h->setup.page->freezes);
+            uint32_t epoch = hand_read_epoch(h);
             trouble = come_in(h, &knocks, why, sizeof why);
             pg_liveness_note(h, &h->fresh_ok, trouble, epoch, phase, "connection test", why);
         }

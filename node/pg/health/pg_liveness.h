@@ -12,9 +12,9 @@ bool pg_liveness_check(enum pg_phase phase);
 int pg_liveness_within_ms(const struct hand *h);
 /* Sleeps between two tests.  Returns true if the thread was woken early. */
 bool pg_liveness_rest(struct hand *h, int nudge, int ms);
-/* Records the result of a test in `ok`, which points to h->writer_ok or h->fresh_ok.  `epoch` is how often the guard
- * process had frozen PostgreSQL when the test began, and `asked` is the server's phase at that time.  The result is
- * ignored if PostgreSQL has been frozen since, because that makes a healthy server look unresponsive. */
+/* Records the result of a test in `ok`, which points to h->writer_ok or h->fresh_ok.  `epoch` is the result of
+ * hand_read_epoch() when the test began, and `asked` is the server's phase at that time.  The result is ignored if
+ * PostgreSQL was frozen or paused meanwhile, because that makes a healthy server look unresponsive. */
 void pg_liveness_note(struct hand *h, bool *ok, enum pg_conn_trouble trouble, uint32_t epoch,
                       enum pg_phase asked, const char *what, const char *why);
 

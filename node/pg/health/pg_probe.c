@@ -315,7 +315,7 @@ static member_id upstream_of(const struct hand *h, const PGresult *r)
 static void status_standby(struct status *s, uint32_t top)
 {
     struct hand *h = s->h;
-    uint32_t epoch = atomic_load(&h->setup.page->freezes);
+    uint32_t epoch = hand_read_epoch(h);
     instant asked = fence_now();
     pid_t postmaster = h->postmaster;
     PGresult *r = ask_with_settings(s, s->replay_stands ? "EXECUTE as_standby_and_conflict" : "EXECUTE as_standby");

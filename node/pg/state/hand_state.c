@@ -11,6 +11,8 @@
 
 /* hand_in_time() stops waiting for the lease, and fails the goal, this long after the goal's deadline. */
 enum { LATE_MS = 2000 };
+/* This process has stood still if hand_note_awake() was not called for so long. */
+enum { PAUSE_MS = 600 };
 
 /* ---- utilities ----------------------------------------------------------------------------------------- */
 
@@ -61,6 +63,35 @@ void hand_edit(struct hand *h)
     pthread_mutex_lock(&h->lock);
 }
 
+/* Any thread may be the first to run after a pause, so each one checks before it reports a duration. */
+static void discount_pause(struct hand *h)
+{
+    if (instant_is_never(h->awake))
+        return;
+    instant now = fence_now();
+    span gap = instant_elapsed_most(now, h->awake);
+    h->awake = now;
+    if (span_to_ms(gap) < PAUSE_MS)
+        return;
+    h->paused_ms += span_to_ms(gap);
+    h->answered = instant_min(instant_add(h->answered, gap), now);
+}
+
+void hand_note_awake(struct hand *h)
+{
+    discount_pause(h);
+    h->awake = fence_now();
+}
+
+uint32_t hand_read_epoch(struct hand *h)
+{
+    pthread_mutex_lock(&h->lock);
+    discount_pause(h);
+    uint32_t paused_ms = (uint32_t)h->paused_ms;
+    pthread_mutex_unlock(&h->lock);
+    return paused_ms + atomic_load(&h->setup.page->freezes) + atomic_load(&h->setup.page->thaws);
+}
+
 /* Sets sample.answering from the latest liveness tests.  While the guard process has frozen PostgreSQL, the previous
  * value is kept, because a frozen server cannot answer. */
 static void judge_answering(struct hand *h)
@@ -106,6 +137,7 @@ static void judge_forbidden(struct hand *h)
 
 void hand_post(struct hand *h)
 {
+    discount_pause(h);
     judge_answering(h);
     judge_forbidden(h);
     judge_guard(h);

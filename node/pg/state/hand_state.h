@@ -23,7 +23,15 @@
 #include "node/pg/state/pg_restores.h"
 
 enum { HAND_THREADS = 6, HAND_GROUPS = 64, HAND_HOME_SIZE = 256 };
-enum { HAND_NUDGE_WRITER, HAND_NUDGE_FRESH, HAND_NUDGE_STATUS, HAND_NUDGE_ARCHIVE, HAND_NUDGE_WATCH, HAND_NUDGES };
+enum {
+    HAND_NUDGE_WRITER,
+    HAND_NUDGE_FRESH,
+    HAND_NUDGE_STATUS,
+    HAND_NUDGE_ARCHIVE,
+    HAND_NUDGE_WATCH,
+    HAND_NUDGE_WORK,
+    HAND_NUDGES
+};
 
 /* The settings that safety rests on (pg_drift_watch.h). */
 struct pg_drift_watch {
@@ -254,6 +262,8 @@ struct hand {
     bool receiver_known;
     bool writer_ok, fresh_ok;
     instant answered; /* the writer, last; or since when it could */
+    instant awake;     /* when this process was last seen to run; never: no thread keeps track of that */
+    int64_t paused_ms; /* for how long it has stood still in all, as on a paused host */
     struct pg_halt halt;
     unsigned refused; /* bits of those probes whose questions PostgreSQL refuses: it lives, and more is not known */
     struct hand_told told;
@@ -264,6 +274,12 @@ struct hand {
 /* ---- samples: change fields of h->sample between these two; the second posts */
 void hand_edit(struct hand *h);
 void hand_post(struct hand *h);
+/* Notes that this process runs, and adds the time for which it did not to h->paused_ms.  One thread calls this at least
+ * four times a second, with the lock held. */
+void hand_note_awake(struct hand *h);
+/* Returns a number that changes whenever the guard freezes or thaws PostgreSQL, and after a pause of this process.  A
+ * measurement during which it changed says nothing about PostgreSQL.  The caller does not hold the lock. */
+uint32_t hand_read_epoch(struct hand *h);
 /* Raises or clears a finding (mesh/wire/finding.h), which then stays so.  Any thread may call this, without the lock. */
 void hand_set_finding(struct hand *h, uint64_t finding, bool found);
 /* Phase, and all that goes with leaving the old one. */
