@@ -380,7 +380,7 @@ $(B)/live/test_hand: $(call object,tests/live/test_hand.c $(NODE_SRC)) $(LIBIO) 
 $(call object,tests/live/test_hand.c): FLAGS_tests/live += -pthread $(IO_CFLAGS)
 
 # Loaded into other programs: position independent, and with no library of its own.
-PRELOADED := $(addprefix $(B)/live/,wallclock.so fserror.so borrowed.so cut.so slow_flush.so)
+PRELOADED := $(addprefix $(B)/live/,wallclock.so fserror.so borrowed.so cut.so slow_flush.so jq_start.so)
 $(PRELOADED): $(B)/live/%.so: tests/live/%.c $(B)/flags
 	$(call say,LINK,$@)
 	$(Q)mkdir -p $(@D)

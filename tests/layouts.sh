@@ -37,7 +37,7 @@ members() { # layout: lines for init
 }
 
 answer() { # what init says, the primary, 1 or 2 sites: a member's answer to "status", as if all were well
-    command jq --arg primary "$2" --argjson sites "$3" '
+    run_jq --arg primary "$2" --argjson sites "$3" '
         (.members | map(select(.role == "database" and .name != $primary))) as $standbys
         | (.members[] | select(.name == $primary) | .site) as $site
         | [$standbys[] | select(.site == $site) | .name] as $near
@@ -57,17 +57,17 @@ answer() { # what init says, the primary, 1 or 2 sites: a member's answer to "st
 
 outcomes() { # init's answer, sites wanted, which: host, own (the primary'\''s site) or other
     local primary site lost all
-    for primary in $(command jq -r '.members[] | select(.role == "database") | .name' <<<"$1"); do
+    for primary in $(run_jq -r '.members[] | select(.role == "database") | .name' <<<"$1"); do
         answer "$1" "$primary" "$2" >"$work/status.json"
-        site=$(command jq -r --arg p "$primary" '.members[] | select(.name == $p) | .site' <<<"$1")
+        site=$(run_jq -r --arg p "$primary" '.members[] | select(.name == $p) | .site' <<<"$1")
         while read -r lost; do
             # shellcheck disable=SC2086
             "$pgmesh" simulate lose $lost --from "$work/status.json" --output json
-        done < <(command jq -r --arg site "$site" --arg which "$3" '
+        done < <(run_jq -r --arg site "$site" --arg which "$3" '
             if $which == "host" then .members[].name
             else .members | group_by(.site)[] | select((.[0].site == $site) == ($which == "own")) | map(.name) | join(" ")
             end' <<<"$1")
-    done | command jq -r .writes >"$work/outcomes"
+    done | run_jq -r .writes >"$work/outcomes"
     all=$(sort -u "$work/outcomes")
     case $all in
         *stop*) echo 'stops' ;;
@@ -77,7 +77,7 @@ outcomes() { # init's answer, sites wanted, which: host, own (the primary'\''s s
 }
 
 drawing() { # init's answer
-    command jq -r '[.members | group_by(.site)[] | "\(.[0].site): " + (map(.name) | join(" "))] | join(" · ")' <<<"$1"
+    run_jq -r '[.members | group_by(.site)[] | "\(.[0].site): " + (map(.name) | join(" "))] | join(" · ")' <<<"$1"
 }
 
 table() {
