@@ -10,10 +10,18 @@ enum {
     NEAR_MS = 500
 };
 
+void pg_commit_wait_excuse(struct pg_commits *c, uint32_t epoch, bool primary_is_silent, instant now)
+{
+    if (epoch != c->epoch)
+        *c = (struct pg_commits){.epoch = epoch};
+    if (primary_is_silent)
+        c->seen = now;
+}
+
 void pg_commit_wait_note(struct pg_commits *c, const char *oldest, lsn_t flushed, instant now)
 {
     if (!oldest[0] || strcmp(oldest, c->oldest) != 0) {
-        *c = (struct pg_commits){.seen = now, .lsn = flushed};
+        *c = (struct pg_commits){.seen = now, .lsn = flushed, .epoch = c->epoch};
         snprintf(c->oldest, sizeof c->oldest, "%s", oldest);
         return;
     }

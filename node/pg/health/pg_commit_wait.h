@@ -26,7 +26,11 @@ struct pg_commits {
     instant seen;       /* the time of that sample */
     uint32_t waited_ms; /* how long that commit has been seen waiting */
     lsn_t lsn;          /* an upper bound for the end of its commit record */
+    uint32_t epoch;     /* as last given to pg_commit_wait_excuse() */
 };
+/* Discounts the time that is no standby's fault; call this before each pg_commit_wait_note().  The wait begins again if
+ * `epoch` has changed, because the primary was frozen or paused.  It does not grow while the primary cannot write. */
+void pg_commit_wait_excuse(struct pg_commits *c, uint32_t epoch, bool primary_is_silent, instant now);
 /* Updates how long the oldest commit has waited.  `oldest` is the result of PG_COMMITS_SQL ("" for NULL), and
  * `flushed` is the primary's WAL flush position. */
 void pg_commit_wait_note(struct pg_commits *c, const char *oldest, lsn_t flushed, instant now);

@@ -18,6 +18,7 @@ enum {
     FRESH_AGAIN_MS = 1000,
     FRESH_KNOCKS = 3, /* how many connection tests without a login follow each full login */
     DEADLINE_MIN_MS = 250,
+    STALLED_AGAIN_MS = 10000, /* how often a session that timed out is replaced while the disk is stalled */
 };
 
 int pg_liveness_within_ms(const struct hand *h)
@@ -31,6 +32,24 @@ bool pg_liveness_rest(struct hand *h, int which, int ms)
     struct pollfd p = {.fd = h->nudge[which], .events = POLLIN};
     eventfd_t count;
     return !atomic_load(&h->closing) && poll(&p, 1, ms) > 0 && eventfd_read(h->nudge[which], &count) == 0;
+}
+
+static bool is_disk_stalled(struct hand *h)
+{
+    pthread_mutex_lock(&h->lock);
+    bool stalled =
+        pg_liveness_check(h->sample.phase) && h->sample.disk_test_ms > h->config->core.answer_timeout_ms;
+    pthread_mutex_unlock(&h->lock);
+    return stalled;
+}
+
+void pg_liveness_await_disk(struct hand *h, int fd)
+{
+    struct pollfd p = {.fd = fd, .events = POLLIN};
+    instant began = fence_now();
+    while (!atomic_load(&h->closing) && is_disk_stalled(h) && hand_ms_since(began) < STALLED_AGAIN_MS)
+        if (poll(&p, 1, LATE_EVERY_MS) > 0)
+            return;
 }
 
 bool pg_liveness_check(enum pg_phase p)
@@ -92,10 +111,24 @@ void pg_liveness_note(struct hand *h, bool *ok, enum pg_conn_trouble trouble, ui
         return;
     }
     hand_post(h);
+    if (good && writer) /* The connection test may have failed for the same reason. */
+        eventfd_write(h->nudge[HAND_NUDGE_FRESH], 1);
     if (good)
         log_event(LOG_LEVEL_INFO, "postgres_answers", "PostgreSQL answers again (%s)", what);
     else
         log_event(LOG_LEVEL_WARNING, "postgres_silent", "PostgreSQL does not answer (%s): %s", what, why);
+}
+
+void pg_liveness_check_overdue(struct hand *h)
+{
+    uint32_t epoch = hand_read_epoch(h);
+    pthread_mutex_lock(&h->lock);
+    bool overdue =
+        h->writer_ok && hand_ms_since(h->answered) > 3 * (int64_t)pg_liveness_within_ms(h) + WRITE_EVERY_MS;
+    pthread_mutex_unlock(&h->lock);
+    if (overdue)
+        pg_liveness_note(h, &h->writer_ok, PG_CONN_FAILED, epoch, PG_PRIMARY, "write test",
+                         "timed out waiting for a response");
 }
 
 struct test_session {
@@ -121,6 +154,14 @@ static void swap_sessions(struct test_sessions *t)
     *t = (struct test_sessions){.current = t->late, .late = t->current};
 }
 
+/* A backend that waits for the disk stays after its session is closed.  So each repetition of a test gets as much time
+ * as all before it, and a stall of a minute leaves about six of them behind. */
+static bool deserves_more_time(const struct test_sessions *t)
+{
+    return t->late.conn && PQtransactionStatus(t->current.conn) == PQTRANS_ACTIVE &&
+           2 * hand_ms_since(t->current.sent) < hand_ms_since(t->late.sent);
+}
+
 static bool has_answer(struct test_session *s)
 {
     if (s->conn && !PQconsumeInput(s->conn))
@@ -135,7 +176,7 @@ static bool can_ask(struct test_sessions *t)
 }
 
 /* Returns the first answer of either session, which then becomes the current one, or NULL if there is none in time.
- * Unless the late session has answered already, `sql` is sent to the current one first. */
+ * Unless the late session has answered already, `sql` is sent to the current one first, if that is idle. */
 static PGresult *await_first_answer(struct hand *h, struct test_sessions *t, const char *sql)
 {
     if (has_answer(&t->late)) {
@@ -144,14 +185,18 @@ static PGresult *await_first_answer(struct hand *h, struct test_sessions *t, con
         return pg_conn_answer(h, t->current.conn, LATE_EVERY_MS);
     }
     int within_ms = pg_liveness_within_ms(h);
-    t->current.sent = fence_now();
-    PGresult *r = pg_conn_query(h, t->current.conn, sql, t->late.conn ? LATE_EVERY_MS : within_ms, false);
+    instant began = fence_now();
+    PGresult *r = NULL;
+    if (PQtransactionStatus(t->current.conn) != PQTRANS_ACTIVE) {
+        t->current.sent = began;
+        r = pg_conn_query(h, t->current.conn, sql, t->late.conn ? LATE_EVERY_MS : within_ms, false);
+    }
     while (!r && PQtransactionStatus(t->current.conn) == PQTRANS_ACTIVE && !atomic_load(&h->closing)) {
         if (has_answer(&t->late)) {
             swap_sessions(t);
             return pg_conn_answer(h, t->current.conn, LATE_EVERY_MS);
         }
-        if (hand_ms_since(t->current.sent) >= within_ms)
+        if (hand_ms_since(began) >= within_ms)
             break;
         r = pg_conn_answer(h, t->current.conn, LATE_EVERY_MS);
     }
@@ -199,9 +244,12 @@ static void probe_once(struct hand *h, struct test_sessions *t, enum pg_phase ph
         bool unanswered = PQtransactionStatus(t->current.conn) == PQTRANS_ACTIVE;
         if (unanswered && phase == PG_PRIMARY && !t->late.conn)
             swap_sessions(t);
-        close_session(&t->current);
+        if (!deserves_more_time(t))
+            close_session(&t->current);
     }
     pg_liveness_note(h, &h->writer_ok, trouble, epoch, phase, "write test", why);
+    if (trouble == PG_CONN_FAILED && !t->current.conn)
+        pg_liveness_await_disk(h, PQsocket(t->late.conn));
 }
 
 void *pg_probe_writer(void *hand)
@@ -282,6 +330,8 @@ void *pg_probe_fresh(void *hand)
         }
         tell_locked(h, trouble == PG_CONN_LOCKED);
         hand_set_finding(h, PREFLIGHT_NO_SESSIONS, phase == PG_RECOVERY && trouble == PG_CONN_STARTING);
+        if (trouble == PG_CONN_FAILED)
+            pg_liveness_await_disk(h, -1);
         if (pg_liveness_rest(h, HAND_NUDGE_FRESH, trouble == PG_CONN_OK ? FRESH_EVERY_MS : FRESH_AGAIN_MS))
             knocks = 0;
     }

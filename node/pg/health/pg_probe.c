@@ -1,16 +1,14 @@
 #include "node/pg/health/pg_probe.h"
 
-#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/eventfd.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "mesh/io/system/log.h"
 #include "mesh/wire/wire.h"
 #include "node/pg/health/pg_cancel_log.h"
 #include "node/pg/health/pg_defaults.h"
+#include "node/pg/health/pg_disk_test.h"
 #include "node/pg/health/pg_file_events.h"
 #include "node/pg/replication/pg_by_hand.h"
 #include "node/pg/server/pg_lock_wait.h"
@@ -27,6 +25,7 @@
 #include "node/pg/settings/pg_parameters.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/health/pg_standbys.h"
+#include "node/pg/health/pg_work_watch.h"
 #include "node/pg/replication/pg_seal_view.h"
 #include "node/pg/settings/pg_tls_watch.h"
 #include "node/pg/state/pg_network.h"
@@ -47,7 +46,6 @@ enum {
     TRIM_EVERY_MS = 5000,
     SLOW_TURNS = 4,
     REPLAY_FAR_BYTES = 256 * 1024 * 1024,
-    DISK_FREE_BYTES = 64 * 1024 * 1024,
     XID_AGE_OLD = 1500000000, /* PostgreSQL stops accepting writes at about 2.1 billion. */
     SLOW_FLUSH_US = 100000
 };
@@ -146,6 +144,8 @@ static const char PREPARE_SQL[] =
 
 static PGresult *ask(struct status *s, PGconn **c, enum pg_conn_kind kind, const char *sql)
 {
+    if (!*c && s->trouble == PG_CONN_FAILED)
+        pg_liveness_await_disk(s->h, -1);
     s->trouble = PG_CONN_OK;
     if (!*c) {
         *c = pg_conn_open(s->h, kind, NULL, pg_liveness_within_ms(s->h), false, &s->trouble, s->why, sizeof s->why);
@@ -238,6 +238,7 @@ static void put_identity(struct pg_sample *s, const PGresult *id)
 static void judge_commits(struct status *s, const PGresult *r)
 {
     uint32_t most_ms = s->h->config->core.standby_timeout_ms;
+    pg_commit_wait_excuse(&s->commits, hand_read_epoch(s->h), hand_sample(s->h).unanswered_ms > 0, fence_now());
     pg_commit_wait_note(&s->commits, pg_conn_text(r, 0, "oldest"), pg_conn_lsn(r, 0, "flushed"), fence_now());
     bool wait = s->commits.waited_ms > most_ms;
     if (wait && !s->commits_wait)
@@ -375,15 +376,6 @@ static void status_standby(struct status *s, uint32_t top)
 
 /* ---- pre-flight -------------------------------------------------------------------------------------------------------- */
 
-static uint64_t preflight_disk(struct hand *h)
-{
-    struct statvfs v;
-    char path[FILE_PATH_SIZE];
-    if (!hand_path(path, h->config->data_dir, "pg_wal") || statvfs(path, &v) < 0)
-        return 0;
-    return (uint64_t)v.f_bavail * v.f_frsize < DISK_FREE_BYTES ? PREFLIGHT_DISK_FULL : 0;
-}
-
 static void look_at_versions(struct status *s)
 {
     PGresult *r = ask(s, &s->sql, PG_CONN_PROBE, "EXECUTE versions");
@@ -410,7 +402,7 @@ static void preflight(struct status *s, enum pg_phase phase)
     PGresult *r = ask(s, &s->sql, PG_CONN_PROBE, "EXECUTE preflight");
     if (!r)
         return;
-    uint64_t bits = preflight_disk(h);
+    uint64_t bits = pg_disk_test_is_full(h->config->data_dir) ? PREFLIGHT_DISK_FULL : 0;
     /* On a standby pg_control carries the primary's settings as WAL told them.  Where they are higher than ours, PostgreSQL pauses its
      * replay (xlogrecovery.c, RecoveryRequiresIntParameter): only then is it worth starting a program to read them. */
     if (phase == PG_RECOVERY && pg_conn_bool(r, 0, "paused") && pg_process_control(h, &control, NULL) &&
@@ -546,11 +538,13 @@ static int calm_pace_ms(const struct hand *h)
 void *pg_probe_status(void *hand)
 {
     struct status s = {.h = hand, .defaults.cancels_logged = true, .file_events = -1};
+    struct pg_work_watch *watch = pg_work_watch_start(s.h);
     pg_cancel_log_open(s.h, &s.cancels);
     s.cancels.taken = &s.h->cancels_taken;
     uint32_t top = 0;
     instant trim_at = instant_never();
     for (enum pg_phase phase, last = PG_NONE; !atomic_load(&s.h->closing); s.turn++, last = phase) {
+        watch = watch ? watch : pg_work_watch_start(s.h);
         phase = hand_phase_now(s.h);
         if (phase != last) {
             s.turn = 0;
@@ -595,5 +589,6 @@ void *pg_probe_status(void *hand)
     pg_cancel_log_close(s.h, &s.cancels);
     if (s.file_events >= 0)
         close(s.file_events);
+    pg_work_watch_join(watch);
     return NULL;
 }

@@ -39,11 +39,30 @@ START_TEST(a_pause_of_the_primary_is_not_held_against_a_standby)
 }
 END_TEST
 
+START_TEST(a_freeze_or_a_stall_of_the_primary_is_excused)
+{
+    static const struct {
+        uint32_t epoch;
+        bool silent;
+        uint32_t waited_ms;
+    } steps[] = {{0, false, 0},   {0, false, 400}, {0, true, 400}, {0, true, 400},
+                 {0, false, 800}, {2, false, 0},   {2, false, 400}};
+    struct pg_commits c = {0};
+    instant now = {.boot_ns = 1000000000, .raw_ns = 1000000000};
+    for (int i = 0; i < ROWS(steps); i++, now = instant_add(now, span_ms(400))) {
+        pg_commit_wait_excuse(&c, steps[i].epoch, steps[i].silent, now);
+        pg_commit_wait_note(&c, "1/10", 100, now);
+        ck_assert_uint_eq(c.waited_ms, steps[i].waited_ms);
+    }
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("pg_commits");
     TCase *tcase = suite_case(suite, "pg_commits");
     tcase_add_loop_test(tcase, the_same_one_has_waited, 0, ROWS(looks));
     tcase_add_test(tcase, a_pause_of_the_primary_is_not_held_against_a_standby);
+    tcase_add_test(tcase, a_freeze_or_a_stall_of_the_primary_is_excused);
     return suite_run(suite);
 }

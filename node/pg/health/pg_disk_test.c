@@ -1,0 +1,189 @@
+/* pg_disk_test.c: see pg_disk_test.h. */
+#define _GNU_SOURCE /* O_TMPFILE */
+#include "node/pg/health/pg_disk_test.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "node/fence/fence_page.h"
+
+enum { DISK_WAL, DISK_DATA, BLOCK_BYTES = 4096, FREE_BYTES = 64 * 1024 * 1024 };
+
+bool pg_disk_test_is_full(const char *data_dir)
+{
+    char path[PATH_MAX];
+    struct statvfs space;
+    snprintf(path, sizeof path, "%s/pg_wal", data_dir);
+    return statvfs(path, &space) == 0 && (uint64_t)space.f_bavail * space.f_frsize < FREE_BYTES;
+}
+
+void pg_disk_test_init(struct pg_disk_test *t, const char *data_dir)
+{
+    *t = (struct pg_disk_test){.data_dir = data_dir, .files = {-1, -1}};
+    pthread_mutex_init(&t->lock, NULL);
+    pthread_cond_init(&t->changed, NULL);
+}
+
+void pg_disk_test_destroy(struct pg_disk_test *t)
+{
+    pthread_cond_destroy(&t->changed);
+    pthread_mutex_destroy(&t->lock);
+}
+
+/* ---- the testing thread ---------------------------------------------------------------------------------- */
+
+static void close_file(struct pg_disk_test *t, int disk)
+{
+    if (t->files[disk] >= 0)
+        close(t->files[disk]);
+    t->files[disk] = -1;
+}
+
+/* Returns 0 or an error number.  The data directory gets no file if it is on the WAL's file system. */
+static int open_file(struct pg_disk_test *t, int disk)
+{
+    char path[PATH_MAX];
+    struct stat directory;
+    snprintf(path, sizeof path, "%s%s", t->data_dir, disk == DISK_WAL ? "/pg_wal" : "");
+    if (stat(path, &directory) != 0)
+        return errno;
+    pthread_mutex_lock(&t->lock);
+    bool is_covered = disk == DISK_DATA && directory.st_dev == t->results[DISK_WAL].device;
+    t->results[disk].device = is_covered ? 0 : directory.st_dev;
+    pthread_mutex_unlock(&t->lock);
+    if (is_covered)
+        return EEXIST;
+    t->files[disk] = open(path, O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
+    return t->files[disk] >= 0 ? 0 : errno;
+}
+
+/* Returns 0 or an error number.  The file stays open, because overwriting a block costs the file system's journal
+ * nothing, whereas a new file would force a commit each time. */
+static int write_and_flush(struct pg_disk_test *t, int disk)
+{
+    char block[BLOCK_BYTES];
+    int error = t->files[disk] < 0 ? open_file(t, disk) : 0;
+    if (error != 0)
+        return error;
+    memset(block, 'x', sizeof block); /* Some file systems do not store zeros. */
+    if (pwrite(t->files[disk], block, sizeof block, 0) >= 0 && fdatasync(t->files[disk]) == 0)
+        return 0;
+    error = errno;
+    close_file(t, disk);
+    return error;
+}
+
+/* The lock is held on entry and on return. */
+static void test_disk(struct pg_disk_test *t, int disk)
+{
+    struct pg_disk_result *result = &t->results[disk];
+    t->began = fence_now();
+    result->is_tested = true;
+    pthread_mutex_unlock(&t->lock);
+    int error = write_and_flush(t, disk);
+    pthread_mutex_lock(&t->lock);
+    result->is_tested = false;
+    result->tests++;
+    result->has_failed = error == EIO || error == EROFS || error == EUCLEAN;
+    result->took_ms = error == 0 ? span_to_ms(instant_elapsed_least(fence_now(), t->began)) : 0;
+}
+
+static void close_files(struct pg_disk_test *t)
+{
+    for (int disk = 0; disk < PG_WORK_DISKS; disk++)
+        close_file(t, disk);
+}
+
+void pg_disk_test_serve(struct pg_disk_test *t)
+{
+    pthread_mutex_lock(&t->lock);
+    while (!t->must_end) {
+        if (t->must_release) {
+            t->must_release = false;
+            memset(t->results, 0, sizeof t->results);
+            /* Closing a file without a name frees its block, which may wait for the disk like a test. */
+            t->began = fence_now();
+            t->results[DISK_WAL].is_tested = true;
+            pthread_mutex_unlock(&t->lock);
+            close_files(t);
+            pthread_mutex_lock(&t->lock);
+            t->results[DISK_WAL].is_tested = false;
+        } else if (t->is_requested) {
+            t->is_requested = false;
+            for (int disk = 0; disk < PG_WORK_DISKS; disk++)
+                test_disk(t, disk);
+        } else {
+            pthread_cond_wait(&t->changed, &t->lock);
+        }
+    }
+    pthread_mutex_unlock(&t->lock);
+    close_files(t);
+}
+
+/* ---- other threads --------------------------------------------------------------------------------------- */
+
+static void give_order(struct pg_disk_test *t, bool *order)
+{
+    pthread_mutex_lock(&t->lock);
+    t->is_requested = false;
+    *order = true;
+    pthread_mutex_unlock(&t->lock);
+    pthread_cond_signal(&t->changed);
+}
+
+void pg_disk_test_request(struct pg_disk_test *t)
+{
+    give_order(t, &t->is_requested);
+}
+
+void pg_disk_test_release(struct pg_disk_test *t)
+{
+    give_order(t, &t->must_release);
+}
+
+void pg_disk_test_end(struct pg_disk_test *t)
+{
+    give_order(t, &t->must_end);
+}
+
+void pg_disk_test_discount(struct pg_disk_test *t, int64_t paused_ms, instant now)
+{
+    pthread_mutex_lock(&t->lock);
+    t->began = instant_min(instant_add(t->began, span_ms(paused_ms)), now);
+    for (int disk = 0; disk < PG_WORK_DISKS; disk++) {
+        int64_t *took_ms = &t->results[disk].took_ms;
+        *took_ms = *took_ms > paused_ms ? *took_ms - paused_ms : 0;
+    }
+    pthread_mutex_unlock(&t->lock);
+}
+
+uint32_t pg_disk_test_measure_ms(struct pg_disk_test *t, instant now)
+{
+    int64_t most_ms = 0;
+    pthread_mutex_lock(&t->lock);
+    for (int disk = 0; disk < PG_WORK_DISKS; disk++) {
+        const struct pg_disk_result *result = &t->results[disk];
+        int64_t took_ms = result->has_failed ? PG_DISK_TEST_FAILED_MS : result->took_ms;
+        int64_t waited_ms = result->is_tested ? span_to_ms(instant_elapsed_least(now, t->began)) : 0;
+        most_ms = took_ms > most_ms ? took_ms : most_ms;
+        most_ms = waited_ms > most_ms ? waited_ms : most_ms;
+    }
+    pthread_mutex_unlock(&t->lock);
+    return most_ms < PG_DISK_TEST_FAILED_MS ? (uint32_t)most_ms : PG_DISK_TEST_FAILED_MS;
+}
+
+dev_t pg_disk_test_describe(struct pg_disk_test *t, int disk, struct pg_work_disk *out)
+{
+    pthread_mutex_lock(&t->lock);
+    struct pg_disk_result result = t->results[disk];
+    pthread_mutex_unlock(&t->lock);
+    *out = (struct pg_work_disk){
+        .tests = result.tests, .is_tested = result.is_tested, .has_failed = result.has_failed};
+    return result.device;
+}

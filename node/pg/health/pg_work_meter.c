@@ -1,0 +1,104 @@
+/* pg_work_meter.c: see pg_work_meter.h. */
+#include "node/pg/health/pg_work_meter.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
+
+#include "mesh/io/system/procfs.h"
+#include "node/fence/fence.h"
+
+enum { TEXT_BYTES = 4096, SECTOR_BYTES = 512, CHILDREN_MAX = 4096 };
+/* The columns of a block device's stat file. */
+enum { STAT_READS = 0, STAT_SECTORS_READ = 2, STAT_WRITES = 4, STAT_SECTORS_WRITTEN = 6, STAT_COLUMNS };
+
+/* Reads the beginning of a file.  `text` is empty if that fails. */
+static bool read_text(const char *directory, const char *name, char text[static TEXT_BYTES])
+{
+    char path[FENCE_PATH + 32];
+    snprintf(path, sizeof path, "%s/%s", directory, name);
+    FILE *file = directory[0] ? fopen(path, "re") : NULL;
+    size_t n = file ? fread(text, 1, TEXT_BYTES - 1, file) : 0;
+    if (file)
+        fclose(file);
+    text[n] = '\0';
+    return n > 0;
+}
+
+/* Adds up the numbers that follow `key`. */
+static uint64_t sum_values(const char *text, const char *key)
+{
+    uint64_t sum = 0;
+    for (const char *at = strstr(text, key); at; at = strstr(at + 1, key))
+        sum += strtoull(at + strlen(key), NULL, 10);
+    return sum;
+}
+
+void pg_work_meter_read_disk(struct pg_work_disk *disk, dev_t device, const char *cgroup)
+{
+    char directory[64], text[TEXT_BYTES];
+    snprintf(directory, sizeof directory, "/sys/dev/block/%u:%u", major(device), minor(device));
+    if (read_text(directory, "stat", text)) {
+        uint64_t columns[STAT_COLUMNS];
+        char *at = text;
+        for (int i = 0; i < STAT_COLUMNS; i++)
+            columns[i] = strtoull(at, &at, 10);
+        disk->writes = columns[STAT_WRITES];
+        disk->operations = columns[STAT_READS] + disk->writes;
+        disk->bytes = (columns[STAT_SECTORS_READ] + columns[STAT_SECTORS_WRITTEN]) * SECTOR_BYTES;
+        return;
+    }
+    read_text(cgroup, "io.stat", text);
+    disk->writes = sum_values(text, " wios=");
+    disk->operations = sum_values(text, " rios=") + disk->writes;
+    disk->bytes = sum_values(text, " rbytes=") + sum_values(text, " wbytes=");
+}
+
+static char read_state(pid_t pid)
+{
+    struct procfs_stat stat = {0};
+    procfs_read_stat(pid, &stat);
+    return stat.state;
+}
+
+static void read_children(struct pg_work_reading *reading, pid_t postmaster)
+{
+    char path[64], word[16], times[96];
+    snprintf(path, sizeof path, "/proc/%d/task/%d/children", (int)postmaster, (int)postmaster);
+    FILE *children = fopen(path, "re");
+    if (!children) {
+        reading->awaits_disk = true;
+        return;
+    }
+    long runnable = 0;
+    for (int i = 0; i < CHILDREN_MAX && fscanf(children, "%15s", word) == 1; i++) {
+        pid_t pid = (pid_t)strtol(word, NULL, 10);
+        char state = read_state(pid);
+        runnable += state == 'R';
+        reading->awaits_disk |= state == 'D';
+        procfs_read(pid, "schedstat", times, sizeof times);
+        reading->run_us += strtoull(times, NULL, 10) / 1000;
+    }
+    fclose(children);
+    reading->is_crowded = runnable > sysconf(_SC_NPROCESSORS_ONLN);
+}
+
+void pg_work_meter_read_processes(struct pg_work_reading *reading, pid_t postmaster, const char *cgroup)
+{
+    char text[TEXT_BYTES];
+    read_text(cgroup, "cpu.pressure", text);
+    text[strcspn(text, "\n")] = '\0'; /* The first line is about "some" processes, the second about all. */
+    reading->queued_us = sum_values(text, "total=");
+    /* Only the first of these files includes the quotas of parent cgroups, but older kernels lack it. */
+    if (!read_text(cgroup, "cpu.stat.local", text))
+        read_text(cgroup, "cpu.stat", text);
+    reading->throttled_us = sum_values(text, "throttled_usec ");
+    char state = read_state(postmaster);
+    reading->is_suspended = state == 'T';
+    reading->awaits_disk = state == 'D';
+    reading->is_crowded = false;
+    reading->run_us = 0;
+    read_children(reading, postmaster);
+}

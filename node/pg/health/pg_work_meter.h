@@ -1,0 +1,16 @@
+/* pg_work_meter.h: reads the kernel's counters for pg_work.h.  It uses only /proc and /sys, so it never waits for a
+ * stalled disk. */
+#ifndef PGMESH_NODE_PG_HEALTH_PG_WORK_METER_H
+#define PGMESH_NODE_PG_HEALTH_PG_WORK_METER_H
+
+#include <sys/types.h>
+
+#include "node/pg/health/pg_work.h"
+
+/* Sets the counters of `disk` from a block device or, if `device` is none, from the cgroup.  `cgroup` is "" if
+ * PostgreSQL has no cgroup. */
+void pg_work_meter_read_disk(struct pg_work_disk *disk, dev_t device, const char *cgroup);
+/* Sets everything in `reading` but its disks. */
+void pg_work_meter_read_processes(struct pg_work_reading *reading, pid_t postmaster, const char *cgroup);
+
+#endif

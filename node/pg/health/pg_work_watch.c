@@ -1,0 +1,185 @@
+/* pg_work_watch.c: see pg_work_watch.h. */
+#include "node/pg/health/pg_work_watch.h"
+
+#include <stdlib.h>
+
+#include "node/pg/health/pg_disk_test.h"
+#include "node/pg/health/pg_liveness.h"
+#include "node/pg/health/pg_work_meter.h"
+#include "node/pg/state/hand_state.h"
+
+enum {
+    CALM_TICK_MS = 250,
+    ALERT_TICK_MS = 125,
+    WINDOW_MS = 240,        /* two alert ticks */
+    STANDBY_EVERY_MS = 490, /* two calm ticks */
+    SLOW_TEST_MS = 100,
+    STACK_BYTES = 128 * 1024
+};
+
+struct pg_work_watch {
+    struct hand *h;
+    pthread_t tester, watcher;
+    struct pg_disk_test test;
+
+    /* Only the watching thread uses these. */
+    pid_t tested_server; /* the postmaster for which the test files are open; 0: they are closed */
+    instant requested;   /* the last test */
+    int64_t paused_ms;   /* the part of h->paused_ms that has been discounted */
+    instant read_at;     /* never: there is no reading since PostgreSQL became late */
+    struct pg_work_reading reading;
+    bool is_busy;
+};
+
+/* The caller holds the lock. */
+static enum pg_late find_lateness(const struct hand *h)
+{
+    if (atomic_load(&h->setup.page->frozen))
+        return PG_LATE_NOTHING;
+    switch (h->sample.phase) {
+    case PG_PRIMARY:
+        if (!h->writer_ok || hand_ms_since(h->answered) > PG_LIVENESS_LATE_MS)
+            return PG_LATE_WRITE;
+        return h->fresh_ok ? PG_LATE_NOTHING : PG_LATE_LOGIN;
+    case PG_RECOVERY: return h->goal.kind == GOAL_PROMOTE ? PG_LATE_START : PG_LATE_NOTHING;
+    case PG_STARTING:
+    case PG_PROMOTING: return PG_LATE_START;
+    case PG_NONE:
+    case PG_ABSENT:
+    case PG_DOWN:
+    case PG_STOPPING:
+    case PG_BUSY:
+    case PG_BROKEN: break;
+    }
+    return PG_LATE_NOTHING;
+}
+
+/* Ends the current window and begins the next, if it is time.  Returns true if it has. */
+static bool advance_window(struct pg_work_watch *w, enum pg_late late, pid_t server)
+{
+    if (hand_ms_since(w->read_at) < WINDOW_MS)
+        return false;
+    const char *cgroup = w->h->setup.fence.cgroup;
+    struct pg_work_reading reading = {0};
+    for (int i = 0; i < PG_WORK_DISKS; i++) {
+        dev_t device = pg_disk_test_describe(&w->test, i, &reading.disks[i]);
+        if (device != 0)
+            pg_work_meter_read_disk(&reading.disks[i], device, cgroup);
+    }
+    pg_work_meter_read_processes(&reading, server, cgroup);
+    w->is_busy = !instant_is_never(w->read_at) &&
+                 pg_work_is_seen(late, &w->reading, &reading, hand_ms_since(w->read_at));
+    w->reading = reading;
+    w->read_at = fence_now();
+    return true;
+}
+
+/* `server` is the postmaster whose disks are to be tested, or 0. */
+static void observe_server(struct pg_work_watch *w, enum pg_late late, pid_t server)
+{
+    if (w->tested_server != 0 && server != w->tested_server)
+        pg_disk_test_release(&w->test);
+    if (late == PG_LATE_NOTHING || server != w->tested_server) {
+        w->read_at = instant_never();
+        w->is_busy = false;
+    }
+    w->tested_server = server;
+    if (server == 0)
+        return;
+    if (late == PG_LATE_NOTHING ? hand_ms_since(w->requested) >= STANDBY_EVERY_MS
+                                : advance_window(w, late, server)) {
+        w->requested = fence_now();
+        pg_disk_test_request(&w->test);
+    }
+}
+
+/* Returns true if the sample was posted, which happens for as long as anything is late or slow. */
+static bool report(struct pg_work_watch *w, enum pg_late late)
+{
+    struct hand *h = w->h;
+    instant now =
+        fence_now(); /* A pause after this moment is not measured, and one before it is discounted. */
+    hand_edit(h);
+    hand_note_awake(h);
+    if (h->paused_ms != w->paused_ms)
+        pg_disk_test_discount(&w->test, h->paused_ms - w->paused_ms, fence_now());
+    w->paused_ms = h->paused_ms;
+    uint32_t test_ms = pg_disk_test_measure_ms(&w->test, now);
+    bool is_news = late != PG_LATE_NOTHING || h->sample.busy || test_ms >= SLOW_TEST_MS ||
+                   h->sample.disk_test_ms >= SLOW_TEST_MS || h->sample.frozen ||
+                   atomic_load(&h->setup.page->frozen);
+    h->sample.disk_test_ms = test_ms;
+    h->sample.busy = w->is_busy;
+    if (is_news)
+        hand_post(h);
+    else
+        pthread_mutex_unlock(&h->lock);
+    return is_news;
+}
+
+static void *watch_work(void *watch)
+{
+    struct pg_work_watch *w = watch;
+    struct hand *h = w->h;
+    while (!atomic_load(&h->closing)) {
+        pthread_mutex_lock(&h->lock);
+        hand_note_awake(h);
+        enum pg_late late = find_lateness(h);
+        bool is_tested = late != PG_LATE_NOTHING || h->sample.phase == PG_RECOVERY;
+        pthread_mutex_unlock(&h->lock);
+        if (late == PG_LATE_WRITE)
+            pg_liveness_check_overdue(h);
+        observe_server(w, late, is_tested ? atomic_load(&h->postmaster) : 0);
+        pg_liveness_rest(h, HAND_NUDGE_WORK, report(w, late) ? ALERT_TICK_MS : CALM_TICK_MS);
+    }
+    return NULL;
+}
+
+static void *test_disks(void *watch)
+{
+    struct pg_work_watch *w = watch;
+    hand_files_as_postgres(w->h, true);
+    pg_disk_test_serve(&w->test);
+    return NULL;
+}
+
+static bool start_thread(struct pg_work_watch *w, pthread_t *thread, void *(*body)(void *))
+{
+    pthread_attr_t attributes;
+    pthread_attr_init(&attributes);
+    pthread_attr_setstacksize(&attributes, STACK_BYTES);
+    bool started = pthread_create(thread, &attributes, body, w) == 0;
+    pthread_attr_destroy(&attributes);
+    return started;
+}
+
+static void free_watch(struct pg_work_watch *w, bool has_tester)
+{
+    pg_disk_test_end(&w->test);
+    if (has_tester)
+        pthread_join(w->tester, NULL);
+    pg_disk_test_destroy(&w->test);
+    free(w);
+}
+
+struct pg_work_watch *pg_work_watch_start(struct hand *h)
+{
+    struct pg_work_watch *w = calloc(1, sizeof *w);
+    if (!w)
+        return NULL;
+    w->h = h;
+    pg_disk_test_init(&w->test, h->config->data_dir);
+    bool has_tester = start_thread(w, &w->tester, test_disks);
+    if (has_tester && start_thread(w, &w->watcher, watch_work))
+        return w;
+    free_watch(w, has_tester);
+    return NULL;
+}
+
+void pg_work_watch_join(struct pg_work_watch *watch)
+{
+    if (!watch)
+        return;
+    pthread_join(watch->watcher, NULL);
+    free_watch(watch, true);
+}

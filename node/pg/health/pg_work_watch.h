@@ -1,0 +1,17 @@
+/* pg_work_watch.h: reports `disk_test_ms` and `busy`, by which the core tells a slow server from a dead one.
+ *
+ * One thread tests the disks (pg_disk_test.h).  Another, which never touches them, posts the samples, so that these
+ * keep arriving while every other thread waits for a stalled disk.  A standby is tested twice a second, and a primary
+ * only while it is late or starting. */
+#ifndef PGMESH_NODE_PG_HEALTH_PG_WORK_WATCH_H
+#define PGMESH_NODE_PG_HEALTH_PG_WORK_WATCH_H
+
+struct hand;
+struct pg_work_watch;
+
+/* Starts both threads.  Returns NULL if that fails. */
+struct pg_work_watch *pg_work_watch_start(struct hand *h);
+/* Waits for the threads, which end once h->closing is set, and frees the watch.  `watch` may be NULL. */
+void pg_work_watch_join(struct pg_work_watch *watch);
+
+#endif
