@@ -295,8 +295,11 @@ model: ## model checker (spin): the protocol in a small scope, exhaustively; and
 # ---- unit tests ---------------------------------------------------------------------------------------------
 
 # What a test's LINK lines name, and libio when the test or one of those includes it.
-linked   = $(wildcard $(shell sed -n 's,^// LINK:,,p' $(1)))
-wants_io = $(shell grep -lsE '^[[:space:]]*\#[[:space:]]*include "(mesh/io|node|witness|mesh/cli|mesh/http)/' $(1) | head -n 1)
+# The sources are searched once, because a search for each test would add seconds to every make.
+LINKS    := $(shell grep -r --include='*.c' '^// LINK:' tests | awk -F ':// LINK:' '{ n = split($$2, w, " "); for (i = 1; i <= n; i++) print $$1 "=" w[i] }')
+IO_USERS := $(shell grep -rlE --include='*.c' '^[[:space:]]*.[[:space:]]*include "(mesh/io|node|witness|mesh/cli|mesh/http)/' policy mesh node witness tests)
+linked    = $(wildcard $(patsubst $(1)=%,%,$(filter $(1)=%,$(LINKS))))
+wants_io  = $(filter $(1),$(IO_USERS))
 
 define test_binary # directory of the binary, source, more objects
 $(B)/$(1)/$(basename $(notdir $(2))): $$(call object,$(2) $(call linked,$(2))) $(3) \
@@ -380,7 +383,7 @@ $(B)/live/test_hand: $(call object,tests/live/test_hand.c $(NODE_SRC)) $(LIBIO) 
 $(call object,tests/live/test_hand.c): FLAGS_tests/live += -pthread $(IO_CFLAGS)
 
 # Loaded into other programs: position independent, and with no library of its own.
-PRELOADED := $(addprefix $(B)/live/,wallclock.so fserror.so borrowed.so cut.so slow_flush.so jq_start.so)
+PRELOADED := $(addprefix $(B)/live/,wallclock.so fserror.so borrowed.so cut.so slow_flush.so jq_start.so cheap_hash.so)
 $(PRELOADED): $(B)/live/%.so: tests/live/%.c $(B)/flags
 	$(call say,LINK,$@)
 	$(Q)mkdir -p $(@D)
