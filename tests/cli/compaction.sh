@@ -1,5 +1,6 @@
 # shellcheck shell=bash disable=SC2154
 # Renewal of operators' keys, and the limits of a roster that cannot be compacted because db1's version is unknown.
+hash_cheaply
 unset PGMESH_OPERATOR_KEY
 cluster_made orders
 witnesses_started

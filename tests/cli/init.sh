@@ -1,4 +1,5 @@
 # pgmesh init: unattended, complete or not at all.
+hash_cheaply
 three=(--open-root-key --member db1,database,fra,10.0.0.1:7400 --member db2,database,ams,10.0.0.2:7400 --member wit1,witness,lux,10.0.0.3:7400)
 
 expect 'three members are made' 0 '' init --cluster orders --out orders "${three[@]}"

@@ -1,4 +1,5 @@
 # Root keys under a passphrase, a host that makes its own key, and rotation as far as it needs no quorum.
+hash_cheaply
 not() { ! "$@"; }
 cluster_made orders
 witnesses_started

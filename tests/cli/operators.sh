@@ -1,4 +1,5 @@
 # Persons and their keys, the second signature: against real witnesses on the loopback, without a database.
+hash_cheaply
 unset PGMESH_OPERATOR_KEY
 export HOME=$PWD
 printf 'correct horse\n' >pass && chmod 600 pass

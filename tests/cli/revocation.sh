@@ -1,5 +1,6 @@
 # shellcheck shell=bash disable=SC2154
 # A revocation is in force on every reachable member, or the command fails: against two real witnesses.
+hash_cheaply
 unset PGMESH_OPERATOR_KEY
 cluster_made orders
 witnesses_started

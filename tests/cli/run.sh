@@ -82,6 +82,10 @@ typed() {
     code=$(cat code.txt)
     out=$(tr -d '\r' <shown.txt)
 }
+# From here on, passphrases are hashed at a small fraction of their real cost.
+hash_cheaply() {
+    [[ ! -r $build/live/cheap_hash.so || $build = *[\ :]* ]] || export LD_PRELOAD=$build/live/cheap_hash.so
+}
 # Width, arguments: prints the length of the longest line that pgmesh writes to a terminal of that width.
 longest_at() {
     NO_COLOR=1 COLUMNS=$1 script -qc "COLUMNS=$1 $(printf '%q ' "$pgmesh" "${@:2}") 2>/dev/null" /dev/null </dev/null | tr -d '\r' | wc -L
