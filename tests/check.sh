@@ -7,8 +7,8 @@
 #   tests/check.sh platforms    make check-platforms: other systems, booted hosts, and other people's tools
 #
 # A stage's limit, in seconds of an idle machine (tests/patience.sh), only ends one that hangs, and that is a failure.
-# Live tests mostly wait. What only computes runs beside them at idle priority, so it takes no processor that they want.
-# With CHECK_DEADLINE, a time as `date +%s` prints it, check-more skips the live tests that would not end by then.
+# What only computes runs beside the live tests at idle priority, so it takes no processor that they want.
+# With CHECK_DEADLINE, a time as `date +%s` prints it, check-more skips what would not end by then, but no safety test.
 # tests/tally.sh counts the results and prints the closing lines.
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit 1
@@ -35,6 +35,15 @@ stage() { # name, limit in seconds, command...
     run_interruptibly tests/tally.sh run "${priority[@]}" "$@" || :
 }
 skip() { tests/tally.sh skip "$@"; } # name, why
+# True if there is time for a stage that may be skipped; otherwise it is counted as skipped. None needs nine minutes.
+# Once it is false it stays so, and therefore a stage never runs without an earlier one that it needs.
+has_time() { # stage
+    [ -z "${CHECK_DEADLINE:-}" ] || [ $((EPOCHSECONDS + 9 * 60)) -le "$CHECK_DEADLINE" ] || { skip "$1" 'no time was left'; return 1; }
+}
+skippable_stage() { ! has_time "$1" || stage "$@"; } # as stage
+await_stage() { # stage of the other lane
+    until tests/tally.sh has "$1" || [ -z "$(jobs -pr)" ]; do sleep 1; done
+}
 root_stage() { # as stage
     if [ "$(id -u)" -eq 0 ]; then stage "$@"; else skip "$1" 'it needs root'; fi
 }
@@ -92,22 +101,18 @@ check_main() {
 # The unit tests measure time here and there, so they run at normal priority, as soon as the other lane has built them.
 await_unit_tests() {
     pkg-config --exists check || { skip unit 'the library check is not installed (packaging/install-deps.sh test)'; return; }
-    until tests/tally.sh has build-unit || [ -z "$(jobs -pr)" ]; do sleep 1; done
+    await_stage build-unit
     stage unit 900 "$make" unit-run
 }
 
 # ---- make check-more -----------------------------------------------------------------------------------------------
 
 compute_more() {
-    stage san-build 1500 "$make" "${parallel[@]}" "${sanitized[@]}" unit-build fuzz-build \
+    skippable_stage san-build 1500 "$make" "${parallel[@]}" "${sanitized[@]}" unit-build fuzz-build \
         "$san/pgmesh" "$san/pgmesh-witness" "$san/pgmesh-http" "$san/pgmesh-hosts"
-    stage races-build 900 "$make" "${parallel[@]}" "${sanitized[@]}" SAN=thread "$BUILDDIR/san-thread/pgmesh-node"
-    root_stage packages 1200 "$make" packages-check
-    needs portable rpmbuild patchelf && stage portable 1200 tests/packages/test-portable.sh
-    needs lint clang-format clang-tidy shellcheck && stage lint-self-test 120 tests/lint.sh --self-test && stage lint 1500 "$make" lint
-    stage layers-self-test 120 tests/layers.sh --self-test
-    stage manual-self-test 60 tests/manual.sh --self-test
-    stage fuzz-corpus 300 "$make" "${sanitized[@]}" fuzz-corpus
+    skippable_stage races-build 900 "$make" "${parallel[@]}" "${sanitized[@]}" SAN=thread "$BUILDDIR/san-thread/pgmesh-node"
+    has_time packages && root_stage packages 1200 "$make" packages-check
+    needs portable rpmbuild patchelf && skippable_stage portable 1200 tests/packages/test-portable.sh
 }
 
 check_more() {
@@ -115,17 +120,28 @@ check_more() {
     install_dependencies repo
     stage build 900 "$make" "${parallel[@]}" all live-build bench-build
     stage next 600 "$make" "${parallel[@]}" CFLAGS=-O0 HARDEN= next next-test
+    # The two large sets of live tests keep every processor busy, so nothing runs beside them.
+    LIVE_RETRY=1 stage live-safety 3600 tests/live/run.sh --safety
+
     in_idle_time compute_more
-    stage runners-self-test 120 tests/runners-test.sh
-    LIVE_RETRY=1 stage postgresql-18 900 tests/suite.sh 18
-    until tests/tally.sh has san-build || [ -z "$(jobs -pr)" ]; do sleep 1; done
-    stage san-unit 900 "$make" "${sanitized[@]}" unit-run
-    stage san-http 300 env PGMESH_BUILD="$san" tests/cli/run.sh http
-    until tests/tally.sh has races-build || [ -z "$(jobs -pr)" ]; do sleep 1; done
-    LIVE_RETRY=1 stage races 700 tests/live/run.sh test_races.sh
+    skippable_stage runners-self-test 120 tests/runners-test.sh
+    LIVE_RETRY=1 skippable_stage postgresql-18 900 tests/suite.sh 18
+    await_stage san-build
+    skippable_stage san-unit 900 "$make" "${sanitized[@]}" unit-run
+    skippable_stage san-http 300 env PGMESH_BUILD="$san" tests/cli/run.sh http
+    await_stage races-build
+    LIVE_RETRY=1 skippable_stage races 700 tests/live/run.sh test_races.sh
+    # The other lane now checks packages, which mostly takes one processor.
+    skippable_stage fuzz-corpus 300 "$make" "${sanitized[@]}" fuzz-corpus
+    skippable_stage layers-self-test 120 tests/layers.sh --self-test
+    skippable_stage manual-self-test 60 tests/manual.sh --self-test
+    if needs lint clang-format clang-tidy shellcheck; then
+        skippable_stage lint-self-test 120 tests/lint.sh --self-test
+        skippable_stage lint 1500 "$make" lint
+    fi
     wait
-    # These tests keep every processor busy, so nothing runs beside them. They come last, for only they have a deadline.
-    LIVE_RETRY=1 LIVE_DEADLINE=${CHECK_DEADLINE:-} stage live 3600 tests/live/run.sh --rest
+
+    LIVE_RETRY=1 LIVE_DEADLINE=${CHECK_DEADLINE:-} stage live 3600 tests/live/run.sh --skippable
 }
 
 # ---- make check-long -----------------------------------------------------------------------------------------------

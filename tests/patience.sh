@@ -5,7 +5,8 @@
 #   tests/patience.sh                                      prints how slow the machine is now, in percent of that
 #
 # The exit status is that of the command; 124 when its time ran out. With --idle the command gets a processor only when nothing
-# else wants it. PGMESH_SLOWNESS (percent) stands in for what is measured.
+# else wants it. PGMESH_SLOWNESS (percent) stands in for what is measured. CHECK_END, a time as `date +%s` prints it,
+# ends the command however slow the machine is.
 set -uo pipefail
 
 # What this loop takes on an idle machine of 2 GHz or more, in microseconds.
@@ -37,6 +38,11 @@ fi
 left=$(($1 * 100)) # in hundredths, so that a division by the slowness loses little
 shift
 
+has_run_out() {
+    [ -n "${CHECK_END:-}" ] && [ "$EPOCHSECONDS" -ge "$CHECK_END" ] && echo 'not ok the time for the whole run is over (CHECK_END)'
+}
+! has_run_out || exit 124
+
 # timeout makes a process group of the command's and hands on to it what we send; its own limit is never reached.
 timeout -k 20 30d "$@" <&0 &
 command=$!
@@ -62,6 +68,7 @@ while :; do
     fi
     kill -0 "$nap" 2>/dev/null && continue # a signal woke us, and the command has been told
     nap=
+    ! has_run_out || stop 124
     measure_slowness
     left=$((left - step * 10000 / slowness))
     [ "$left" -gt 0 ] || stop 124

@@ -5,7 +5,7 @@ cd "$(dirname "$0")/.." || exit 1
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 export PGMESH_RESULTS=$work/results.txt PGMESH_SLOWNESS=100 PGMESH_STRICT_CHECK=0
-unset LIVE_RETRY LIVE_REPEAT PGMESH_LIVE_LOGS
+unset CHECK_END LIVE_RETRY LIVE_REPEAT PGMESH_LIVE_LOGS
 failed=0
 
 expect() { # name, command...
@@ -36,6 +36,10 @@ expect 'the reason is told' ends_with 'SKIPPED s: no b (b)'
 PGMESH_STRICT_CHECK=1 counted '0 passed, 1 failed' 'the same where nothing may be skipped' s 9 echo 'ok b # SKIP no b'
 counted '0 passed, 1 failed' 'a stage that hangs' s 1 sleep 60
 PGMESH_SLOWNESS=1000 counted '1 passed, 0 failed' 'the same on a slow machine' s 1 sleep 3
+CHECK_END=$EPOCHSECONDS counted '0 passed, 2 failed' 'a stage after the end of the run' s 9 true
+CHECK_END=$((EPOCHSECONDS + 2)) PGMESH_SLOWNESS=1000 counted '0 passed, 2 failed' 'one that reaches beyond it' s 3 sleep 20
+counted '1 passed, 0 failed' 'a test with hosts' s 9 printf 'ok a\n# its hosts used 3.5 s of it\n# took 9.1 s (2.0 s of it): again\n'
+expect 'its times are listed' grep -qE '^ +9.1 +2.0 +3.5  s: again$' "$work/logs/times.txt"
 counted '0 passed, 1 failed' 'a failure at idle priority' --idle s 60 false
 
 names_all() { # number of tests
@@ -74,10 +78,16 @@ for said in 'not ok x: every acknowledged row is there' 'not ok x: there are nev
     plant 1 "$said"
     counted '0 passed, 1 failed' "never retried: ${said##*: }" "${live[@]}"
 done
+plant 0 ''
+LIVE_DEADLINE=$EPOCHSECONDS counted '1 passed, 0 failed' 'a safety test runs after the deadline' "${live[@]}" --safety
+printf 'test_%s.sh\n' x y >"$work/tree/tests/live/skippable.txt"
 plant 1 'not ok x: too slow'
 LIVE_DEADLINE=$((EPOCHSECONDS + 100)) counted '0 passed, 0 failed, 1 skipped' 'a test that might miss the deadline' "${live[@]}"
 expect 'it is not started' [ ! -s "$work/runs" ]
 expect 'it is listed' ends_with 'no time was left for these live tests (x)'
 plant 2 'not ok x: too slow'
 LIVE_DEADLINE=$((EPOCHSECONDS + 1000)) counted '0 passed, 1 failed' 'a test that fits before the deadline' "${live[@]}"
+plant 1 'not ok x: too slow'
+cp "$work/tree/tests/live"/test_{x,y}.sh
+LIVE_DEADLINE=$((EPOCHSECONDS + 290)) counted '1 passed, 0 failed, 1 skipped' 'time is kept for a retry' "${live[@]}" x y
 exit "$failed"

@@ -16,8 +16,8 @@
 #   tests/tally.sh close [RESULTS...]             the summary (tests/summary.awk), and the closing line
 #
 # SECONDS are those of an idle machine (tests/patience.sh).
-# Results go to $PGMESH_RESULTS (build/results.txt), each stage's output to logs/ beside it. With
-# PGMESH_STRICT_CHECK=1 whatever is skipped is a failure.
+# Results go to $PGMESH_RESULTS (build/results.txt), each stage's output to logs/ beside it. `close` lists the seconds of
+# every test and stage in logs/times.txt. With PGMESH_STRICT_CHECK=1 whatever is skipped is a failure.
 set -euo pipefail
 
 here=$(dirname "$0")
@@ -31,15 +31,17 @@ start() {
 }
 
 # Turns a stage's output into records of four fields, separated by tabs: kind, stage, the command that repeats it, text.
-record() { # stage, limit, exit status, seconds taken, command; the output on stdin
-    COMMAND=$5 awk -v stage="$1" -v limit="$2" -v status="$3" -v took="$4" -v strict="$strict" '
+record() { # stage, limit, exit status, seconds taken, command, [processor seconds]; the output on stdin
+    COMMAND=$5 awk -v stage="$1" -v limit="$2" -v status="$3" -v took="$4" -v used="${6:-0}" -v strict="$strict" '
         function hold(kind, text) { kinds[++held] = kind; texts[held] = text; bad += kind == "failed" }
         function release(command,    i) {
             for (i = 1; i <= held; i++) print kinds[i] "\t" stage "\t" command "\t" texts[i]
             held = notes = 0
         }
         { sub(/\r$/, ""); gsub(/\t/, " ") }
-        /^# took [0-9.]+ s.*: / { hold("took", $3); tests++; release(substr($0, index($0, ": ") + 2)); next }
+        /^# its hosts used /  { hosts += $5 }
+        /^# took [0-9.]+ s.*: / { hold("took", $3); hold("cost", $3 " " (substr($5, 2) + 0) " " (hosts + 0)); hosts = 0
+                                tests++; release(substr($0, index($0, ": ") + 2)); next }
         /^FLAKY /             { hold("flaky", $0); next }
         /^ok .*# SKIP/        { hold(strict ? "failed" : "skipped", substr($0, 4)); lines++; next }
         /^ok /                { hold("passed", substr($0, 4)); lines++; notes = 0 }
@@ -57,6 +59,7 @@ record() { # stage, limit, exit status, seconds taken, command; the output on st
             else if (status == 0 && !lines)
                 hold("passed", stage)
             if (!tests) hold("took", took)
+            if (!tests) hold("cost", took " " used " " (hosts + 0))
             hold("ended", took)
             release(ENVIRON["COMMAND"])
         }'
@@ -73,7 +76,7 @@ run() { # [--idle] stage, seconds, command...
         idle=("$1")
         shift
     fi
-    local stage=$1 seconds=$2 log=$logs/$1.log status=0 pid began=$SECONDS word command=''
+    local stage=$1 seconds=$2 log=$logs/$1.log status=0 pid began=$SECONDS word command='' stat
     shift 2
     mkdir -p "$logs"
     for word in "$@"; do
@@ -97,7 +100,8 @@ run() { # [--idle] stage, seconds, command...
     [ "${#idle[@]}" = 0 ] || printf '== %s\n%s\n' "$stage" "$(<"$log")"
 
     printf '== %s: %d s, exit status %d\n' "$stage" $((SECONDS - began)) "$status"
-    append "$(record "$stage" "$seconds" "$status" $((SECONDS - began)) "$command" <"$log")"
+    read -ra stat <"/proc/$$/stat"
+    append "$(record "$stage" "$seconds" "$status" $((SECONDS - began)) "$command" $(((stat[15] + stat[16]) / 100)) <"$log")"
 }
 
 skip() { # stage, why
@@ -107,9 +111,16 @@ skip() { # stage, why
 
 has() { grep -q "^ended"$'\t'"$1"$'\t' "$results"; } # stage
 
+# A test's own processor time includes those processes of its hosts that it has waited for, so the two columns overlap.
+list_times() { # results...
+    printf '%8s %8s %8s  %s\n' wall own hosts 'stage: command'
+    awk -F '\t' '$1 == "cost" { split($4, s, " "); printf "%8.1f %8.1f %8.1f  %s: %s\n", s[1], s[2], s[3], $2, $3 }' "$@" | sort -nr
+}
+
 # The last line printed is the one a machine reads; nothing may follow it.
 close() { # [results...]
     local file
+    { list_times "${@:-$results}" >"$logs/times.txt"; } 2>/dev/null || :
     for file in "${@:-$results}"; do
         cat "$file" 2>/dev/null || printf 'failed\tresults\tmake check\tthere is no %s\n' "$file"
     done | awk -F '\t' -v logs="$logs" -f "$here/summary.awk"

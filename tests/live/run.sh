@@ -4,15 +4,15 @@
 #     tests/live/run.sh              all but those that say `# ONLY WHEN NAMED`, several at a time, the longest first
 #     tests/live/run.sh --core       only those that say `# CORE`: what every release of PostgreSQL and Debian must pass
 #     tests/live/run.sh --long       only those that say `# LONG`, which take minutes of processor time
-#     tests/live/run.sh --rest       all the others
+#     tests/live/run.sh --rest       all the others; --skippable those of them in skippable.txt, and --safety the remainder
 #     tests/live/run.sh NAME...      test_copies.sh, or every test with `copies` in its name, one after another
 #
-# LIVE_JOBS        tests at a time; by default two for each processor and one more, since they mostly wait
+# LIVE_JOBS        tests at a time; by default two for each processor and one more
 # LIVE_TIMEOUT     seconds of an idle machine for each test; by default what its line `# LIMIT: N` says, or 150
 # LIVE_RETRY=1     a test that fails is run once more alone, and is listed as FLAKY if it then passes;
 #                  a failure that concerns rows or two primaries is never retried
-# LIVE_DEADLINE    with LIVE_RETRY=1, a time as `date +%s` prints it; a test whose limit would reach beyond it is not
-#                  started, and is reported as skipped
+# LIVE_DEADLINE    with LIVE_RETRY=1, a time as `date +%s` prints it; a test of skippable.txt is reported as skipped
+#                  if its limit, and those of the tests that wait for their retry, would reach beyond that time
 # PGMESH_LIVE_TMP  where the files lie; by default /dev/shm if it has room, and /tmp for a test that says `# DISK`
 #
 # Logs of a test that failed are kept in build/default/live-logs/.
@@ -61,16 +61,26 @@ run_test() { # file
     return "$status"
 }
 
+is_skippable() { grep -qsxF "${1##*/}" tests/live/skippable.txt; } # file
+has_time_for() { # file
+    local needed
+    needed=$({ limit_of "$1"; cat "$held/retries"; } | paste -sd +)
+    [ -z "${LIVE_DEADLINE:-}" ] || [ $((EPOCHSECONDS + needed)) -le "$LIVE_DEADLINE" ]
+}
+
 # The output of a failure that may be retried is held back until the second run has shown how it counts.
 try_first() { # file
     local output=$held/${1##*/} status=0
-    if [ -n "${LIVE_DEADLINE:-}" ] && [ $((EPOCHSECONDS + $(limit_of "$1"))) -gt "$LIVE_DEADLINE" ]; then
+    if is_skippable "$1" && ! has_time_for "$1"; then
         echo "ok $(name_of "$1") # SKIP no time was left for these live tests"
         return
     fi
     run_test "$1" >"$output" 2>&1 || status=1
     ! grep -q '^not ok ' "$output" || status=1
-    [ "$status" = 0 ] || grep -qE "$NEVER_RETRIED" "$output" || return 0
+    if [ "$status" != 0 ] && ! grep -qE "$NEVER_RETRIED" "$output"; then
+        limit_of "$1" >>"$held/retries"
+        return 0
+    fi
     cat "$output"
     rm "$output"
     return "$status"
@@ -91,28 +101,28 @@ try_again() { # file
     echo "FLAKY $(repeat_command "$1"): $(sed -n 's/^not ok //p' "$first" | head -n 1) (logs: $logs.first)"
 }
 
-set_of() { # file
+sets_of() { # file
     case $(grep -m 1 -xE '# (CORE|LONG)' "$1") in
         '# CORE') echo core ;;
         '# LONG') echo long ;;
-        *) echo rest ;;
+        *) if is_skippable "$1"; then echo rest skippable; else echo rest safety; fi ;;
     esac
 }
 
 # Tests with the same limit start in an order that depends on the commit, so a deadline does not always leave out the same.
-choose_set() { # all, core, long or rest
+choose_set() { # all, core, long, rest, safety or skippable
     local test commit
     commit=$(git rev-parse HEAD 2>/dev/null)
     for test in tests/live/test_*.sh; do
         ! grep -q '^# ONLY WHEN NAMED' "$test" || continue
-        [ "$1" = all ] || [ "$1" = "$(set_of "$test")" ] || continue
+        [[ " all $(sets_of "$test") " = *" $1 "* ]] || continue
         echo "$(limit_of "$test") $test $(md5sum <<<"$commit $test")"
     done | sort -k 1,1nr -k 3 | cut -d ' ' -f 2
 }
 
 chosen=()
 case ${1:---all} in
-    --all | --core | --long | --rest)
+    --all | --core | --long | --rest | --safety | --skippable)
         set=${1:---all}
         mapfile -t chosen < <(choose_set "${set#--}")
         jobs=${LIVE_JOBS:-$(default_jobs)}
@@ -148,6 +158,7 @@ fi
 failed=0
 held=$(mktemp -d) || exit 1
 trap 'rm -rf "$held"' EXIT
+: >"$held/retries"
 run_jobs "$jobs" try_first "${chosen[@]}" || failed=1
 for test in "${chosen[@]}"; do
     [ ! -e "$held/${test##*/}" ] || try_again "$test" || failed=1
