@@ -62,7 +62,7 @@ below = $(sort $(shell find $(1) -name '*.c'))
 
 CORE_SRC    := $(call below,policy mesh/wire mesh/core mesh/hosts)
 IO_SRC      := $(call below,mesh/io)
-GUARD_SRC   := $(call below,node/guard) node/fence/watchdog.c
+GUARD_SRC   := $(call below,node/guard) node/fence/fence_shutdown.c node/fence/watchdog.c
 FENCE_SRC   := $(filter-out $(GUARD_SRC),$(call below,node/fence))
 NODE_SRC    := $(wildcard node/*.c) $(FENCE_SRC) $(call below,node/connect node/routing node/pg) node/port/protocol.c
 PORT_SRC    := $(call below,node/port)

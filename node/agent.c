@@ -260,11 +260,19 @@ static void on_post(void *arg, const struct pg_sample *sample)
 
 /* ---- signals, and the guard's death ------------------------------------------------------------------------------------------ */
 
+/* Tells whether the guard of a stopping member has given up waiting for the lease, and ends PostgreSQL itself. */
+static bool is_lease_lost(const struct agent *a)
+{
+    struct fence_lease lease;
+    return atomic_load(&a->page->frozen) && fence_page_read(a->page, &lease) &&
+           instant_due_any(fence_now(), instant_add(lease.until, span_ms(a->folder->config.core.lease_ms)));
+}
+
 /* Leaves most of the time that the guard allows for stopping PostgreSQL cleanly. */
 static void switch_over(struct agent *a, struct loop *loop)
 {
     struct pollfd guard = {.fd = a->guard, .events = POLLIN};
-    for (int ms = 0; !loop_depart(loop) && ms < DEPART_MS; ms += STOP_TICK_MS)
+    for (int ms = 0; !is_lease_lost(a) && !loop_depart(loop) && ms < DEPART_MS; ms += STOP_TICK_MS)
         if (poll(&guard, 1, STOP_TICK_MS) > 0)
             return;
 }

@@ -83,6 +83,12 @@ void fence_page_stay_frozen(struct fence_page *page, instant until, uint64_t ter
     atomic_store(&page->stay_term, term);
 }
 
+void fence_page_shut_down(struct fence_page *page, int bell, uint64_t term)
+{
+    if (atomic_exchange(&page->shutdown_term, term) != term)
+        ring(bell);
+}
+
 struct fence_lease fence_page_read_stay(struct fence_page *page)
 {
     return (struct fence_lease){.term = atomic_load(&page->stay_term),

@@ -43,6 +43,7 @@ struct fence_page {
      * of time, so a torn read does no harm and these need no lock. */
     _Atomic uint64_t stay_term;
     _Atomic int64_t stay_boot_ns, stay_raw_ns;
+    _Atomic uint64_t shutdown_term; /* by the agent: a frozen server of that term is to be shut down cleanly */
 };
 
 _Static_assert(offsetof(struct fence_page, layout) == 4 && offsetof(struct fence_page, late_ns) == 80,
@@ -71,6 +72,8 @@ struct fence_lease fence_page_read_stay(struct fence_page *page);
 void fence_page_lease(struct fence_page *page, int bell, instant until, uint64_t term);
 /* Asks the guard not to kill a frozen server of that term before `until`.  A guard of an older release ignores this. */
 void fence_page_stay_frozen(struct fence_page *page, instant until, uint64_t term);
+/* Asks the guard to shut a frozen server of that term down cleanly; 0 withdraws the request.  An older guard kills it. */
+void fence_page_shut_down(struct fence_page *page, int bell, uint64_t term);
 /* Is a deadline for that term still ahead? */
 bool fence_page_held(struct fence_page *page, uint64_t term);
 /* Arms for `term`; true once the guard acts on it (at most `wait_ms` later), or at once without a guard. */

@@ -5,6 +5,7 @@
 #include "node/guard/guard_address.h"
 #include "node/guard/guard_anchor.h"
 #include "node/guard/guard_log.h"
+#include "node/fence/fence_shutdown.h"
 #include "node/fence/watchdog.h"
 
 #include <errno.h>
@@ -38,11 +39,14 @@ enum {
 
 /* ---- what to do ------------------------------------------------------------------------------------------------ */
 
-static instant find_kill_time(const struct guard_watch *w, uint32_t lease_ms)
+/* Returns when the guard stops waiting for the lease, or for the end of a shutdown. */
+static instant find_end_of_wait(const struct guard_watch *w, uint32_t lease_ms)
 {
+    if (w->state == GUARD_SHUTTING_DOWN)
+        return instant_add(w->thawed_at, span_ms(GUARD_SHUTDOWN_MAX_MS));
     instant soonest = instant_add(w->frozen_at, span_ms(lease_ms));
     instant asked = instant_min(w->stay.until, instant_add(w->frozen_at, span_ms(GUARD_FROZEN_MAX_MS)));
-    return w->stay.term == w->term && !instant_due_any(soonest, asked) ? asked : soonest;
+    return !w->wants_shutdown && w->stay.term == w->term && !instant_due_any(soonest, asked) ? asked : soonest;
 }
 
 enum guard_order guard_judge(struct guard_watch *w, uint64_t armed_term, const struct fence_lease *lease,
@@ -52,7 +56,7 @@ enum guard_order guard_judge(struct guard_watch *w, uint64_t armed_term, const s
         w->last = *lease;
     *next = instant_never();
     if (armed_term != w->term) { /* armed anew, or disarmed: what was frozen belongs to no term any more */
-        bool was_frozen = w->state == GUARD_FROZEN || w->state == GUARD_KILLED;
+        bool was_frozen = w->state != GUARD_IDLE && w->state != GUARD_WATCH;
         w->term = armed_term;
         w->state = armed_term ? GUARD_WATCH : GUARD_IDLE;
         if (was_frozen)
@@ -62,7 +66,7 @@ enum guard_order guard_judge(struct guard_watch *w, uint64_t armed_term, const s
         return GUARD_ORDER_NONE;
 
     bool held = w->last.term == w->term && !instant_due_any(now, w->last.until);
-    if (held) {
+    if (held && w->state != GUARD_SHUTTING_DOWN) {
         *next = w->last.until;
         if (w->state == GUARD_WATCH)
             return GUARD_ORDER_NONE;
@@ -72,12 +76,18 @@ enum guard_order guard_judge(struct guard_watch *w, uint64_t armed_term, const s
     if (w->state == GUARD_WATCH) {
         w->state = GUARD_FROZEN;
         w->frozen_at = now;
-        *next = find_kill_time(w, lease_ms);
+        *next = find_end_of_wait(w, lease_ms);
         return GUARD_ORDER_FREEZE;
     }
-    *next = find_kill_time(w, lease_ms);
+    *next = find_end_of_wait(w, lease_ms);
     if (!instant_due_any(now, *next))
         return GUARD_ORDER_NONE;
+    if (w->state == GUARD_FROZEN && w->wants_shutdown) {
+        w->state = GUARD_SHUTTING_DOWN;
+        w->thawed_at = now;
+        *next = find_end_of_wait(w, lease_ms);
+        return GUARD_ORDER_SHUT_DOWN;
+    }
     w->state = GUARD_KILLED;
     *next = instant_never();
     return GUARD_ORDER_KILL;
@@ -118,6 +128,30 @@ static void freeze(struct guard *g)
               frozen ? "is frozen (its processes are suspended)" : "cannot be frozen and is killed");
 }
 
+static void kill_postgres(struct guard *g)
+{
+    if (!fence_kill(&g->fence, 0))
+        fence_kill(&g->fence, 100);
+    g->watch.state = GUARD_KILLED;
+    atomic_store(&g->page->frozen, 0);
+    atomic_fetch_add(&g->page->kills, 1);
+    guard_log("the primary's lease for term %llu was not renewed: PostgreSQL is killed",
+              (unsigned long long)g->watch.term);
+}
+
+/* The page goes on saying "frozen", because the server can answer nobody and must not get the virtual address back. */
+static void shut_down(struct guard *g)
+{
+    const char *failure = fence_shutdown_begin(&g->fence);
+    if (!failure) {
+        guard_log("shutting PostgreSQL down without a lease, after disconnecting all its clients");
+        return;
+    }
+    guard_log("cannot shut PostgreSQL down cleanly without a lease: %s%s%s", failure, errno ? ": " : "",
+              errno ? strerror(errno) : "");
+    kill_postgres(g);
+}
+
 static void perform(struct guard *g, enum guard_order order)
 {
     switch (order) {
@@ -136,14 +170,8 @@ static void perform(struct guard *g, enum guard_order order)
         atomic_fetch_add(&g->page->thaws, 1);
         guard_log("resumed the frozen PostgreSQL processes");
         return;
-    case GUARD_ORDER_KILL:
-        if (!fence_kill(&g->fence, 0))
-            fence_kill(&g->fence, 100);
-        atomic_store(&g->page->frozen, 0);
-        atomic_fetch_add(&g->page->kills, 1);
-        guard_log("the primary's lease for term %llu was not renewed: PostgreSQL is killed",
-                  (unsigned long long)g->watch.term);
-        return;
+    case GUARD_ORDER_SHUT_DOWN: shut_down(g); return;
+    case GUARD_ORDER_KILL: kill_postgres(g); return;
     }
 }
 
@@ -183,9 +211,10 @@ static instant watch_lease(struct guard *g)
         bool whole = fence_page_read(g->page, &lease);
         uint64_t armed = atomic_load(&g->page->armed_term);
         g->watch.stay = fence_page_read_stay(g->page);
+        g->watch.wants_shutdown = g->stopping || atomic_load(&g->page->shutdown_term) == armed;
+        uint32_t wait_ms = g->stopping && !g->agent ? 0 : g->o->lease_ms; /* Only an agent can renew the lease. */
         instant next;
-        enum guard_order order =
-            guard_judge(&g->watch, armed, whole ? &lease : NULL, g->o->lease_ms, fence_now(), &next);
+        enum guard_order order = guard_judge(&g->watch, armed, whole ? &lease : NULL, wait_ms, fence_now(), &next);
         perform(g, order);
         set_resume_timer(g, next);
         atomic_store(&g->page->seen_term, armed);
@@ -478,8 +507,8 @@ static void live(struct guard *g)
             start_address(g);
         if (!instant_is_never(g->agent_due) && instant_due_any(now, g->agent_due))
             start_agent(g);
-        if (g->stopping && !g->agent && (g->watch.state == GUARD_FROZEN || g->watch.state == GUARD_KILLED)) {
-            g->status = 0; /* nobody will renew the lease */
+        if (g->stopping && !g->agent && g->watch.state == GUARD_KILLED) {
+            g->status = 0;
             break;
         }
         if (g->stopping && instant_due_any(now, g->stop_by)) {

@@ -9,6 +9,7 @@
  *   agent dead                       start it again at once; with a growing pause only after several quick deaths
  *
  * Told to stop, it has the agent stop PostgreSQL; where no agent runs it tells PostgreSQL itself, and watches the deadline on.
+ * A server that is to stop and has no lease goes from FROZEN to SHUTTING_DOWN (node/fence/fence_shutdown.h), and never back.
  *
  * When it is killed itself, the agent fences and becomes the next guard; when both are, the anchor does
  * (node/guard/guard_anchor.h).
@@ -29,8 +30,10 @@
 
 /* Each new agent asks for its full waiting time, so one that keeps restarting could leave clients hanging for ever. */
 enum { GUARD_FROZEN_MAX_MS = 30000 };
+/* The last checkpoint can take long, and no client waits for it. */
+enum { GUARD_SHUTDOWN_MAX_MS = 60000 };
 
-enum guard_state { GUARD_IDLE, GUARD_WATCH, GUARD_FROZEN, GUARD_KILLED };
+enum guard_state { GUARD_IDLE, GUARD_WATCH, GUARD_FROZEN, GUARD_SHUTTING_DOWN, GUARD_KILLED };
 
 /* What the guard keeps between two looks at the page. */
 struct guard_watch {
@@ -38,9 +41,11 @@ struct guard_watch {
     uint64_t term;           /* armed */
     struct fence_lease last; /* the last whole deadline read */
     struct fence_lease stay; /* the agent's request not to kill yet, which the caller copies from the page */
+    bool wants_shutdown;     /* set by the caller: the member is stopping, or the agent asks for a clean shutdown */
     instant frozen_at;
+    instant thawed_at; /* for the shutdown */
 };
-enum guard_order { GUARD_ORDER_NONE, GUARD_ORDER_FREEZE, GUARD_ORDER_THAW, GUARD_ORDER_KILL };
+enum guard_order { GUARD_ORDER_NONE, GUARD_ORDER_FREEZE, GUARD_ORDER_THAW, GUARD_ORDER_SHUT_DOWN, GUARD_ORDER_KILL };
 
 /* Pure: what to do now.  `next` is when to look again if nothing changes (instant_never(): on a bell only). */
 enum guard_order guard_judge(struct guard_watch *w, uint64_t armed_term, const struct fence_lease *lease,

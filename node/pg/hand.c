@@ -68,6 +68,7 @@ void hand_parameters(struct hand *h, const struct parameters *parameters)
 
 void hand_goal(struct hand *h, const struct pg_goal *goal)
 {
+    fence_page_shut_down(h->setup.page, h->setup.bell, goal->kind == GOAL_DOWN && goal->gently ? goal->term : 0);
     pthread_mutex_lock(&h->lock);
     const struct pg_goal *last = h->has_wanted ? &h->wanted : &h->goal;
     bool same = pg_step_same(last, goal);

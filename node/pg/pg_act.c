@@ -116,6 +116,8 @@ static bool has_news(struct hand *h)
 /* A copy or a rewind that is done for this directory id is never done twice: the goal then means "follow". */
 static enum pg_goal_kind meaning(const struct hand *h)
 {
+    if (h->goal.kind == GOAL_DOWN && h->goal.gently) /* The guard thaws the server for this, or else kills it. */
+        return GOAL_SHUTDOWN;
     bool copied = (h->goal.kind == GOAL_REWIND || h->goal.kind == GOAL_CLONE) && h->goal.dir &&
                   h->dir_done == h->goal.dir;
     return copied ? GOAL_FOLLOW : h->goal.kind;

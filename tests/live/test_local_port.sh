@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# An unmodified psycopg pool says host=localhost, and gets through a crash of its agent, a switchover and the loss of the
-# primary's host. The port of an application host and that of an observer pass TLS, SCRAM, COPY, LISTEN and cancel requests.
+# An unmodified psycopg pool says host=localhost, and gets through a crash of its agent, a blackout, a switchover and
+# the loss of the primary. The port of an application host and that of an observer pass TLS, SCRAM, COPY, LISTEN and cancel requests.
 # CORE
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/drivers.sh"
@@ -99,6 +99,21 @@ expect 'psycopg saw no error' test "$(driver_errors_since psycopg "$began")" = 0
 must 'all have settled' await 30 settled 1
 expect "the observer's connection survived its crash" not has_ended "$observed"
 
+# ---- a blackout ----------------------------------------------------------------------------------------------------------
+
+began=$(wall_ms) before=$(term)
+for seconds in 1.5 8; do
+    for name in db1 db2 wit1 app web; do unplug "$name"; done
+    sleep "$seconds"
+    heal db1 db2 wit1 app web
+    must "psycopg writes again after a blackout of $seconds s" await 30 driver_writes_since psycopg "$(wall_ms)"
+    must 'all have settled after it' await 30 settled 1
+done
+expect 'the primary was frozen meanwhile' grep -q 'resumed the frozen' "$work/log/db1.log"
+expect 'there was no failover' test "$(term)" = "$before"
+expect 'psycopg kept its sessions' test "$(driver_errors_since psycopg "$began")" = 0
+expect "and so did the observer's client" not has_ended "$observed"
+
 # ---- a switchover --------------------------------------------------------------------------------------------------------
 
 # These transactions commit only once the switchover has been announced, which the hook of the host reports.
@@ -119,13 +134,15 @@ must 'psycopg writes again' await 30 driver_writes_since psycopg "$(wall_ms)"
 expect 'it cost at most one error for each open connection' test "$(driver_errors_since psycopg "$began")" -le 4
 expect 'the observer leads to the new primary' await 20 reaches app db2
 
-# ---- the primary's host is cut off ---------------------------------------------------------------------------------------
+# ---- the primary is cut off from the other members, but not from the application host ------------------------------------
 
 must 'all have settled again' await 60 settled 1
 start_session web waiting '' 'SELECT pg_sleep(600)'
 began=$(wall_ms)
-unplug db2
+for name in db1 wit1 app; do deafen db2 "$name" && deafen "$name" db2; done
 expect 'a connection that only waits is reset' await 20 has_ended "$session"
+expect 'while the old primary is still frozen' logged frozen.txt postmaster_of db2
+unplug db2
 must 'psycopg writes again after the failover' await 20 driver_writes_since psycopg "$(wall_ms)"
 say "the slowest insert took $(driver_slowest_since psycopg "$began") ms"
 expect 'that cost at most one error for each open connection' test "$(driver_errors_since psycopg "$began")" -le 4

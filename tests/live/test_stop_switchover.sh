@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # With switchover_on_stop, SIGTERM to the primary is a planned switchover, which a local port drains. /readiness?whole allows
-# one member to be taken down, and never a second.
+# one member to be taken down, and never a second. Stopping all members is a clean shutdown in any order.
 . "$(dirname "$0")/lib.sh"
 live_begin stop_switchover
 member db1 database fra switchover_on_stop=on
@@ -61,4 +61,48 @@ start db2
 must 'it serves again' await 60 primary_is db2
 must 'failover is resumed' await 30 logged resume.txt pgmesh_as db1 resume
 must 'writes flow' await 60 writes_flow 2000
+
+# ---- all members stop ----------------------------------------------------------------------------------------------------
+
+is_shut_down() { "$PG_BIN/pg_controldata" "$work/$1/data" | grep -q 'cluster state: *shut down'; } # name
+is_frozen() { grep -E 'is frozen|resumed the frozen' "$work/log/$1.log" | tail -n 1 | grep -q 'is frozen'; } # name
+is_asleep() { [ "$(sql "$was" "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep' AND usename = 'app'")" = 1 ]; }
+prepare_stop() {
+    must 'all have settled' await 60 settled 1
+    was=$(primary)
+    standby=$(other_than "$was")
+}
+stop_voters() {
+    sql "$was" 'CREATE UNLOGGED TABLE IF NOT EXISTS volatile (n int); TRUNCATE volatile; INSERT INTO volatile VALUES (1)' 2>/dev/null
+    in_net app timeout 90 psql -XAtq "host=${ADDRESS[$was]} user=app dbname=app" -c 'SELECT pg_sleep(80)' >"$work/log/asleep.txt" 2>&1 &
+    must 'a session is open' await 20 is_asleep
+    must 'the standby and the witness stop' stop "$standby" wit1
+    must 'the primary is frozen' await 10 is_frozen "$was"
+}
+start_again() {
+    expect 'both servers were shut down cleanly' eval 'is_shut_down db1 && is_shut_down db2'
+    start db1 db2 wit1
+    must 'the cluster comes up again' await 60 whole 1
+}
+was_cut_off() { grep -q 'connection to server was lost' "$work/log/asleep.txt" && ! grep -q FATAL "$work/log/asleep.txt"; }
+check_quiet_stop() {
+    expect 'the server said nothing more to its client' was_cut_off
+    expect 'the same server is the primary, and has kept its unlogged table' test "$(sql "$was" 'TABLE volatile')" = 1
+}
+# A host counts as stopped only when its pgmesh-http has ended, too.
+for pid in $(pids_of db1) $(pids_of wit1); do
+    [ "$(cat "/proc/$pid/comm" 2>/dev/null)" != pgmesh-http ] || kill "$pid"
+done
+
+prepare_stop
+stop_voters
+must 'the frozen primary stops' stop "$was"
+expect 'its data directory is left as that of a primary' test ! -e "$work/$was/data/standby.signal"
+start_again
+check_quiet_stop
+
+prepare_stop
+must 'all members stop at once' stop db1 db2 wit1
+start_again
+must 'writes flow again' await 60 writes_flow
 prove

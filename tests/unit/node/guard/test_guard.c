@@ -7,6 +7,7 @@
 // LINK: node/fence/watchdog.c
 // LINK: node/fence/fence.c
 // LINK: node/fence/fence_page.c
+// LINK: node/fence/fence_shutdown.c
 #define _GNU_SOURCE
 #include "node/guard/guard.h"
 #include "node/guard/guard_anchor.h"

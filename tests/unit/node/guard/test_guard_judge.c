@@ -7,6 +7,7 @@
 // LINK: node/fence/watchdog.c
 // LINK: node/fence/fence.c
 // LINK: node/fence/fence_page.c
+// LINK: node/fence/fence_shutdown.c
 #include "node/guard/guard.h"
 #include "node/guard/guard_anchor.h"
 #include "tests/unit/support/suite.h"
@@ -96,6 +97,30 @@ START_TEST(a_request_to_stay_is_no_lease)
 }
 END_TEST
 
+START_TEST(shuts_down_in_place_of_the_kill)
+{
+    struct guard_watch w = {.state = GUARD_WATCH, .term = 1, .wants_shutdown = true};
+    struct fence_lease lease = {.term = 1, .until = at(5000)};
+    instant next;
+    w.stay = (struct fence_lease){.term = 1, .until = at(9000)};
+    ck_assert_int_eq(guard_judge(&w, 1, &lease, LEASE_MS, at(4999), &next), GUARD_ORDER_NONE);
+    ck_assert_int_eq(guard_judge(&w, 1, &lease, LEASE_MS, at(5000), &next), GUARD_ORDER_FREEZE);
+    ck_assert_int_eq(guard_judge(&w, 1, &lease, LEASE_MS, at(5599), &next), GUARD_ORDER_NONE);
+    ck_assert_int_eq(guard_judge(&w, 1, &lease, LEASE_MS, at(5600), &next), GUARD_ORDER_SHUT_DOWN);
+
+    struct guard_watch ended = w;
+    ck_assert_int_eq(guard_judge(&ended, 0, &lease, LEASE_MS, at(5700), &next), GUARD_ORDER_THAW);
+    ck_assert_int_eq(ended.state, GUARD_IDLE);
+
+    /* Its sockets are gone, so a new lease neither brings it back nor gives it more time. */
+    instant limit = at(5600 + GUARD_SHUTDOWN_MAX_MS);
+    lease.until = at(999000);
+    ck_assert_int_eq(guard_judge(&w, 1, &lease, LEASE_MS, at(5700), &next), GUARD_ORDER_NONE);
+    ck_assert_int_eq(next.boot_ns, limit.boot_ns);
+    ck_assert_int_eq(guard_judge(&w, 1, &lease, LEASE_MS, limit, &next), GUARD_ORDER_KILL);
+}
+END_TEST
+
 static const struct anchor_row {
     const char *name;
     bool alone, dismissed;
@@ -168,6 +193,7 @@ int main(void)
     tcase_add_loop_test(judge, judges, 0, ROWS(judge_rows));
     tcase_add_loop_test(judge, stays_frozen_on_request, 0, ROWS(stay_rows));
     tcase_add_test(judge, a_request_to_stay_is_no_lease);
+    tcase_add_test(judge, shuts_down_in_place_of_the_kill);
     tcase_add_loop_test(judge, the_anchor_judges, 0, ROWS(anchor_rows));
     tcase_add_test(judge, either_clock_ends_the_lease);
     tcase_add_test(judge, half_written_deadline_leaves_the_last_one);
