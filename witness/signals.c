@@ -80,9 +80,12 @@ static void *watch_signals(void *arg)
         }
     } while (number == SIGHUP && !check_files());
     watched.again = number == SIGHUP;
-    if (number == SIGHUP)
+    if (number == SIGHUP) {
         log_event(LOG_LEVEL_INFO, "reload", "restarting to reload the configuration");
-    loop_stop(watched.loop);
+        loop_stop_for_reload(watched.loop);
+    } else {
+        loop_stop(watched.loop);
+    }
     return NULL;
 }
 

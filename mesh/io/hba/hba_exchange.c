@@ -90,34 +90,56 @@ static void ask_for_piece(struct hba_exchange *x, const struct hba_member *m, me
     send_piece(m, whom, &question, now);
 }
 
-static bool is_missing(const struct folder *f, const uint8_t hash[static HASH_SIZE])
+struct hba_search {
+    char state_dir[FILE_PATH_SIZE];
+    unsigned turn, n_named;
+    uint8_t named[ROSTER_PARAMETERS_MAX][HASH_SIZE];
+    bool has_found;
+    uint8_t missing[HASH_SIZE];
+};
+
+static bool is_missing(const char *state_dir, const uint8_t hash[static HASH_SIZE])
 {
-    char *rules = hba_store_read(f->config.state_dir, hash);
+    char *rules = hba_store_read(state_dir, hash);
     bool missing = rules == NULL;
     free(rules);
     return missing;
 }
 
-static bool find_missing(uint8_t hash[static HASH_SIZE], const struct folder *f, unsigned turn)
+struct hba_search *hba_exchange_plan_search(struct hba_exchange *x, const struct hba_member *m, instant now)
 {
-    uint8_t missing[ROSTER_PARAMETERS_MAX][HASH_SIZE];
-    unsigned n = hba_store_find_accepted(missing[0], f->config.state_dir) && is_missing(f, missing[0]);
-    for (int i = 0; i < f->roster.n && n < ROSTER_PARAMETERS_MAX; i++)
-        if (roster_hba_names_list(missing[n], &f->roster.line[i]) && is_missing(f, missing[n]))
-            n++;
-    if (n > 0)
-        memcpy(hash, missing[turn % n], HASH_SIZE);
-    return n > 0;
+    const struct roster *r = &m->folder->roster;
+    if (x->roster == r->digest && !instant_due_any(now, x->due))
+        return NULL;
+    struct hba_search *s = calloc(1, sizeof *s);
+    if (s == NULL)
+        return NULL;
+    x->roster = r->digest;
+    s->turn = x->turn++;
+    snprintf(s->state_dir, sizeof s->state_dir, "%s", m->folder->config.state_dir);
+    for (int i = 0; i < r->n && s->n_named < ROSTER_PARAMETERS_MAX; i++)
+        s->n_named += roster_hba_names_list(s->named[s->n_named], &r->line[i]);
+    return s;
 }
 
-void hba_exchange_tend(struct hba_exchange *x, const struct hba_member *m, instant now)
+void hba_search_run(struct hba_search *s)
+{
+    uint8_t missing[ROSTER_PARAMETERS_MAX + 1][HASH_SIZE];
+    unsigned n = hba_store_find_accepted(missing[0], s->state_dir) && is_missing(s->state_dir, missing[0]);
+    for (unsigned i = 0; i < s->n_named; i++)
+        if (is_missing(s->state_dir, s->named[i]))
+            memcpy(missing[n++], s->named[i], HASH_SIZE);
+    s->has_found = n > 0;
+    if (n > 0)
+        memcpy(s->missing, missing[s->turn % n], HASH_SIZE);
+}
+
+void hba_exchange_fetch(struct hba_exchange *x, const struct hba_member *m, const struct hba_search *s,
+                        instant now)
 {
     const struct core *c = m->core;
-    uint8_t hash[HASH_SIZE];
-    if (x->roster == m->folder->roster.digest && !instant_due_any(now, x->due))
-        return;
-    x->roster = m->folder->roster.digest;
-    x->fetching = find_missing(hash, m->folder, x->turn++);
+    const uint8_t *hash = s->missing;
+    x->fetching = s->has_found;
     x->due = instant_add(now, span_ms(x->fetching ? ASK_AGAIN_MS : CHECK_EVERY_MS));
     /* After a lost packet the same list is continued, or a lossy link would never deliver a long one. */
     if (!x->fetching || memcmp(hash, x->fetched.hash, HASH_SIZE) != 0)

@@ -44,8 +44,12 @@ struct hba_member {
     struct transport *transport;
 };
 
-/* Asks for a list that the roster names or the server uses, if it is missing.  To be called on every tick. */
-void hba_exchange_tend(struct hba_exchange *x, const struct hba_member *m, instant now);
+/* These three look for a list that this member lacks, and ask the others for it.  The first returns NULL if no search is
+ * due, and otherwise a search that the caller frees.  Only the second reads files, and it may run on another thread. */
+struct hba_search *hba_exchange_plan_search(struct hba_exchange *x, const struct hba_member *m, instant now);
+void hba_search_run(struct hba_search *s);
+void hba_exchange_fetch(struct hba_exchange *x, const struct hba_member *m, const struct hba_search *s,
+                        instant now);
 bool hba_exchange_is_packet(const struct packet *p);
 /* Handles such a packet.  Returns true if it completed a list, which is stored by then. */
 bool hba_exchange_hear(struct hba_exchange *x, const struct hba_member *m, const struct packet *p,

@@ -19,8 +19,12 @@
 #include <unistd.h>
 
 enum { WAIT_MAX_MS = 1000, RETRY_MS = 10000, WINDOW_MS = 10000 };
+/* At a stop: how long the members go on while the disk is busy, how long the last heartbeat may take to leave, and how long the disk
+ * has after that. */
+enum { STOP_SERVE_MS = 1000, LINGER_MS = 100, STOP_WAIT_MS = 500 };
+enum { CHORES_READY = 1, CHORES_MOST = 16 };
 /* What a descriptor in the set belongs to: of the loop itself, or two for each cluster. */
-enum { KEY_HUB, KEY_WAKE, KEY_FLUSHED, KEY_STATIONS, EVENTS_PER_TURN = 512 };
+enum { KEY_HUB, KEY_WAKE, KEY_WRITERS, KEY_CHORES, KEY_STATIONS, EVENTS_PER_TURN = 512 };
 
 /* ---- opening and closing --------------------------------------------------------------------------------------------- */
 
@@ -34,16 +38,6 @@ static bool watch(struct loop *l, int fd, uint32_t key)
 {
     struct epoll_event e = {.events = EPOLLIN, .data.u32 = key};
     return fd >= 0 && epoll_ctl(l->epoll, EPOLL_CTL_ADD, fd, &e) == 0;
-}
-
-/* What comes for a flushing station stays in its sockets, and must not keep the loop awake. */
-static void listen_for(struct loop *l, int i, bool listens)
-{
-    const int fds[] = {transport_fd(l->stations[i].transport), control_fd(l->stations[i].control)};
-    for (int k = 0; k < 2; k++) {
-        struct epoll_event e = {.events = listens ? EPOLLIN : 0, .data.u32 = (uint32_t)(KEY_STATIONS + 2 * i + k)};
-        epoll_ctl(l->epoll, EPOLL_CTL_MOD, fds[k], &e);
-    }
 }
 
 /* ZeroMQ closes its descriptor some time after the socket; the control socket's leaves the set by being closed. */
@@ -77,6 +71,7 @@ static bool begin(struct loop *l, int i, struct problem *err)
     problem_fact(err, "could not watch the sockets of cluster \"%s\": %s", s->folder->cluster.name,
                  strerror(errno));
     finish(l, s);
+    station_close_files(s);
     return false;
 }
 
@@ -125,8 +120,8 @@ struct loop *loop_open(const struct loop_options *o, struct problem *err)
     }
     mutex_init_inheriting(&l->lock);
     l->wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-    if (pipe2(l->flushed, O_CLOEXEC | O_NONBLOCK) != 0)
-        l->flushed[0] = l->flushed[1] = -1;
+    l->writers = workers_open(1, o->n, true);
+    l->chores = workers_open(CHORES_READY, CHORES_MOST, false);
     l->effects = malloc(sizeof *l->effects);
     l->stations = calloc((size_t)o->n, sizeof *l->stations);
     l->called = calloc((size_t)o->n, sizeof *l->called);
@@ -136,10 +131,11 @@ struct loop *loop_open(const struct loop_options *o, struct problem *err)
     l->window = clock_now();
     l->notify_ms = watchdog ? atoll(watchdog) / 1000 / 3 : 0;
     if (!timer_heap_open(&l->agenda, o->n) || l->wake_fd < 0 || l->effects == NULL || l->stations == NULL ||
-        l->called == NULL)
+        l->called == NULL || l->writers == NULL || l->chores == NULL)
         problem_fact(err, "could not start: %s", strerror(errno));
     else if (l->hub && (!watch(l, transport_hub_fd(l->hub), KEY_HUB) || !watch(l, l->wake_fd, KEY_WAKE) ||
-                        !watch(l, l->flushed[0], KEY_FLUSHED)))
+                        !watch(l, workers_get_fd(l->writers), KEY_WRITERS) ||
+                        !watch(l, workers_get_fd(l->chores), KEY_CHORES)))
         problem_fact(err, "could not start: %s", strerror(errno));
     else if (l->hub && open_stations(l, o, err))
         return l;
@@ -152,17 +148,20 @@ void loop_close(struct loop **at)
     struct loop *l = *at;
     if (l == NULL)
         return;
+    bool is_idle = true;
     for (int i = 0; i < l->n; i++) {
         speak_for(l, &l->stations[i]);
-        station_close_queries(&l->stations[i]);
-        station_stop(&l->stations[i]);
+        finish(l, &l->stations[i]);
+        is_idle = station_close_files(&l->stations[i]) && is_idle;
     }
     transport_hub_close(&l->hub);
+    *at = NULL;
+    if (!is_idle)
+        return; /* A worker hangs on the disk, and needs the memory and the lock until the process ends. */
+    workers_close(&l->writers);
+    workers_close(&l->chores);
     if (l->wake_fd >= 0)
         close(l->wake_fd);
-    for (int i = 0; i < 2; i++)
-        if (l->flushed[i] >= 0)
-            close(l->flushed[i]);
     if (l->epoll >= 0)
         close(l->epoll);
     pthread_mutex_destroy(&l->lock);
@@ -170,9 +169,7 @@ void loop_close(struct loop **at)
     free(l->called);
     free(l->stations);
     free(l->effects);
-    free(l->spare);
     free(l);
-    *at = NULL;
 }
 
 /* ---- from other threads ----------------------------------------------------------------------------------------------- */
@@ -212,6 +209,12 @@ void loop_stop(struct loop *l)
     wake(l);
 }
 
+void loop_stop_for_reload(struct loop *l)
+{
+    atomic_store(&l->reloads, true);
+    loop_stop(l);
+}
+
 /* ---- a turn -------------------------------------------------------------------------------------------------------------- */
 
 /* How long nothing is due; at most a second. */
@@ -231,13 +234,10 @@ static void call(struct loop *l, int i)
     l->stations[i].called = true;
 }
 
-static void call_flushed(struct loop *l)
+static void call_for_jobs(struct loop *l, struct workers *pool)
 {
-    int numbers[LOOP_CLUSTERS_MAX];
-    ssize_t got = read(l->flushed[0], numbers, sizeof numbers);
-    for (ssize_t i = 0; i < got / (ssize_t)sizeof *numbers; i++)
-        if (l->stations[numbers[i]].flush)
-            call(l, numbers[i]);
+    for (const struct job *job; (job = workers_collect(pool)) != NULL;)
+        call(l, job->mark);
 }
 
 /* epoll_wait() counts in milliseconds, ppoll() does not.  Calls whose descriptors are ready, and all when something was posted. */
@@ -253,8 +253,8 @@ static void await(struct loop *l, span wait)
         int station = (int)(key - KEY_STATIONS) / 2;
         if (key == KEY_HUB) {
             l->hub_more = true;
-        } else if (key == KEY_FLUSHED) {
-            call_flushed(l);
+        } else if (key == KEY_WRITERS || key == KEY_CHORES) {
+            call_for_jobs(l, key == KEY_WRITERS ? l->writers : l->chores);
         } else if (key == KEY_WAKE) {
             bool posted = read(l->wake_fd, &count, sizeof count) > 0;
             for (station = 0; posted && station < l->n; station++)
@@ -280,14 +280,26 @@ static void measure(struct loop *l, instant wanted, instant now)
         l->late_us = (uint64_t)late;
 }
 
-/* Closes what has halted; with several clusters it starts anew after a while. */
+static bool starts_again(const struct loop *l, const struct station *s)
+{
+    return l->n > 1 && s->end == LOOP_FAILED;
+}
+
+/* With several clusters, one that has failed starts anew a while after its files are closed. */
+static void tend_closing(struct loop *l, int i)
+{
+    struct station *s = &l->stations[i];
+    bool again = station_close_files(s) && starts_again(l, s);
+    timer_heap_set(&l->agenda, i, again ? instant_add(clock_now(), span_ms(RETRY_MS)) : instant_never());
+}
+
+/* Closes what has halted. */
 static void put_away(struct loop *l, int i)
 {
     struct station *s = &l->stations[i];
-    bool again = l->n > 1 && s->end == LOOP_FAILED;
     finish(l, s);
-    timer_heap_set(&l->agenda, i, again ? instant_add(clock_now(), span_ms(RETRY_MS)) : instant_never());
-    if (again)
+    tend_closing(l, i);
+    if (starts_again(l, s))
         return;
     l->left--;
     l->end = s->end;
@@ -305,7 +317,7 @@ static void begin_anew(struct loop *l, int i)
 static void tend_departure(struct loop *l, struct station *s)
 {
     if (s->core->departure.phase == DEPARTURE_NONE)
-        station_take_event(s, &(struct event){.kind = EVENT_DEPARTURE, .now = clock_now()}, false);
+        station_take_event(s, &(struct event){.kind = EVENT_DEPARTURE, .now = clock_now()});
     atomic_store(&l->may_depart, s->core->departure.phase == DEPARTURE_READY);
 }
 
@@ -318,32 +330,29 @@ static void serve(struct loop *l, int i)
     bool control = s->asked || (!instant_is_never(s->control_wake) && instant_due_any(now, s->control_wake));
     s->called = s->asked = false;
     speak_for(l, s);
+    if (s->is_closing) {
+        tend_closing(l, i);
+        return;
+    }
     if (!s->running) {
         begin_anew(l, i);
         return;
     }
-    if (s->flush) {
-        if (!store_flush_is_over(s->flush))
-            return;
-        listen_for(l, i, true);
-        station_resume(s);
-    }
-    if (station_is_ready(s))
+    station_resume(s);
+    if (s->running)
         station_drain(s);
-    if (station_is_ready(s) && atomic_load(&l->departing))
+    if (s->running && atomic_load(&l->departing))
         tend_departure(l, s);
-    if (station_is_ready(s) && atomic_load(&l->reload_refused) && !s->core->reload_refused)
-        station_take_event(s, &(struct event){.kind = EVENT_RELOAD_REFUSED, .now = clock_now()}, false);
-    if (station_is_ready(s))
+    if (s->running && atomic_load(&l->reload_refused) && !s->core->reload_refused)
+        station_take_event(s, &(struct event){.kind = EVENT_RELOAD_REFUSED, .now = clock_now()});
+    if (s->running)
         station_tick(s, clock_now());
-    if (station_is_ready(s) && control)
+    if (s->running && control)
         station_control(s, now);
-    if (station_is_ready(s))
+    if (s->running)
         station_answer_queries(s, now);
-    if (s->flush) {
-        listen_for(l, i, false);
-        timer_heap_set(&l->agenda, i, instant_never());
-    } else if (s->running)
+    station_tend_files(s, clock_now());
+    if (s->running)
         timer_heap_set(&l->agenda, i, s->more ? now : station_wake(s));
     else
         put_away(l, i);
@@ -358,19 +367,77 @@ static void turn(struct loop *l, instant now)
     l->n_called = 0;
 }
 
+static void run_turn(struct loop *l)
+{
+    instant before = clock_now();
+    span wait = until_due(l, before);
+    await(l, wait);
+    instant now = clock_now();
+    measure(l, instant_add(before, wait), now);
+    if (l->hub_more)
+        l->hub_more = transport_hub_serve(l->hub);
+    turn(l, now);
+    notify(l, now);
+}
+
+/* ---- the end ------------------------------------------------------------------------------------------------------------- */
+
+static bool is_busy(const struct loop *l)
+{
+    for (int i = 0; i < l->n; i++)
+        if (station_is_busy(&l->stations[i]))
+            return true;
+    return false;
+}
+
+static void close_links(struct loop *l)
+{
+    for (struct station *s = l->stations; s < l->stations + l->n; s++) {
+        speak_for(l, s);
+        if (s->running && !atomic_load(&l->reloads))
+            station_take_event(s, &(struct event){.kind = EVENT_FAREWELL, .now = clock_now()});
+        if (s->transport)
+            transport_linger(s->transport, LINGER_MS);
+        s->running = false;
+        effect_queue_clear(&s->waiting);
+        transport_close(&s->transport);
+    }
+    transport_hub_close(&l->hub);
+}
+
+static void await_files(struct loop *l)
+{
+    struct pollfd pools[] = {{.fd = workers_get_fd(l->writers), .events = POLLIN},
+                             {.fd = workers_get_fd(l->chores), .events = POLLIN}};
+    instant until = instant_add(clock_now(), span_ms(STOP_WAIT_MS));
+    for (;;) {
+        while (workers_collect(l->writers) != NULL || workers_collect(l->chores) != NULL) {
+        }
+        for (struct station *s = l->stations; s < l->stations + l->n; s++) {
+            speak_for(l, s);
+            station_resume(s);
+            station_tend_files(s, clock_now());
+        }
+        int64_t left_ms = -span_to_ms(instant_elapsed_most(clock_now(), until));
+        if (!is_busy(l) || left_ms <= 0)
+            return;
+        poll(pools, 2, (int)left_ms);
+    }
+}
+
 enum loop_end loop_run(struct loop *l)
 {
     process_notify("READY=1");
-    while (!atomic_load(&l->stop) && l->left > 0) {
-        instant before = clock_now();
-        span wait = until_due(l, before);
-        await(l, wait);
-        instant now = clock_now();
-        measure(l, instant_add(before, wait), now);
-        if (l->hub_more)
-            l->hub_more = transport_hub_serve(l->hub);
-        turn(l, now);
-        notify(l, now);
-    }
+    log_write_later();
+    while (!atomic_load(&l->stop) && l->left > 0)
+        run_turn(l);
+    /* The lease is still renewed while the last writes finish, because a reload must not cost it. */
+    instant until = instant_add(clock_now(), span_ms(STOP_SERVE_MS));
+    wake(l);
+    while (l->left > 0 && is_busy(l) && !instant_due_any(clock_now(), until))
+        run_turn(l);
+    close_links(l);
+    await_files(l);
+    log_drain(STOP_WAIT_MS);
     return atomic_load(&l->stop) ? LOOP_STOPPED : l->end;
 }

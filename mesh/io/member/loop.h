@@ -5,10 +5,9 @@
  * deadlines with EVENT_TICK, so that one's own lateness is never a peer's death (libzmq and czmq both run
  * timers before they read).
  *
- * With several clusters a vote is written by a thread of its own (store_flush.h).  That cluster stands still meanwhile, as a process with one
- * cluster does, and the others go on: when a site is lost all of them vote at once, and one after the other they would outlast a lease.
- * What is rare or needs no flush stays on the loop's thread: a cluster's start, its journal and roster, the steps that an order causes.  And
- * loop_close() waits for every flush.
+ * Workers (workers.h) write and read the files, and the core is stepped meanwhile, so that a stalled disk costs no lease.  The effects
+ * that rest on a write wait for it (effect_queue.h).  The votes of several clusters are written in parallel: when a site is lost all of
+ * them vote at once, and one after the other they would outlast a lease.  mesh/io/README.md lists what stays on the loop's thread.
  *
  * A STORE that fails drops the SENDs after it and halts that cluster: a voter that cannot write does not vote.  A
  * process with one cluster then returns from loop_run(); a witness with several goes on with the others and tries the
@@ -55,7 +54,7 @@ struct loop;
  * hands included).  NULL and a problem when the only cluster cannot start; of several, one that cannot is logged and tried
  * again like one that halted. */
 struct loop *loop_open(const struct loop_options *options, struct problem *err);
-/* Until loop_stop(), or until no cluster runs. */
+/* Until loop_stop(), or until no cluster runs.  It then waits a bounded time for the disk, and closes the links. */
 enum loop_end loop_run(struct loop *loop);
 void loop_close(struct loop **loop);
 
@@ -66,7 +65,9 @@ void loop_post_sample(struct loop *loop, int cluster, const struct pg_sample *sa
 bool loop_depart(struct loop *loop);
 /* From any thread: every member of this process reports a refused reload, until the process is replaced. */
 void loop_note_refused_reload(struct loop *loop);
-/* From any thread or a signal handler. */
+/* From any thread or a signal handler.  The last heartbeat tells the other members that this one has stopped. */
 void loop_stop(struct loop *loop);
+/* The same without that heartbeat, for a process that is replaced at once. */
+void loop_stop_for_reload(struct loop *loop);
 
 #endif

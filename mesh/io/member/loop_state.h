@@ -7,7 +7,8 @@
 #include "mesh/io/member/station_backup.h"
 #include "mesh/io/util/timer_heap.h"
 #include "mesh/io/system/control.h"
-#include "mesh/io/storage/store_flush.h"
+#include "mesh/io/system/workers.h"
+#include "mesh/io/storage/effect_queue.h"
 #include "mesh/io/join/invites.h"
 #include "mesh/io/storage/journal.h"
 #include "mesh/io/member/loop.h"
@@ -24,10 +25,23 @@ struct awaited {
     control_client client; /* 0: free */
 };
 
-/* A question about the past: the journal is read for it a piece a turn. */
-struct looking_back {
-    struct past *past; /* NULL: free */
+/* A question whose answer is in files. */
+struct question {
+    struct json_t *request; /* NULL: free */
     control_client client;
+    uint64_t after_batch; /* It waits until so many batches of the journal are written, */
+    instant latest;       /* but no longer than this. */
+};
+
+struct station_past {
+    struct job write, flush, read;
+    struct journal_batch batch;  /* what `write` writes */
+    uint64_t n_taken, n_written; /* batches */
+    struct reader *counter;      /* with which `write` counts the terms of journal.2; NULL: it does not */
+    struct reader *reader;       /* of `read` */
+    instant unflushed_since;     /* never: all that was written is flushed, or is being flushed */
+    struct question questions[CONTROL_CLIENTS_MAX];
+    int next_question;
 };
 
 /* A relay for application hosts that waits until this member knows more than it has told (station_follow.c). */
@@ -43,36 +57,40 @@ struct follower {
 
 /* One cluster's member at work.
  *   running      everything below is open, the core takes events
- *   flushing     running, in the middle of a step: the store belongs to `flush`, and nothing is taken in, sent or answered until
- *                station_resume()
+ *   closing      not running, but the workers still use its files
  *   not running  everything is closed; `end` says why; with several clusters the loop's agenda has when it starts anew */
 struct station {
     struct loop *loop;
     struct folder *folder;
     struct loop_hand hand;
-    bool running;
+    bool running, is_closing;
     enum loop_end end;
 
-    struct store store;
+    struct store store; /* After the start, only `write` uses this and `steps`. */
     struct steps steps;
+    struct step_cache step_cache;
+    uint64_t worst_save_us;
+    char *cluster_text; /* the cluster file, for relays; NULL: it could not be read */
     struct journal journal;
     struct transport *transport;
     struct control *control;
     struct core *core;
-    struct flush *flush;        /* NULL: not flushing */
-    struct effects *held;       /* while it is: the step's effects, */
-    int next_held;              /* and the first one that has to wait */
+    bool writes_later;             /* the start is over */
+    struct job write;
+    struct queued_effect *writing; /* what `write` writes; NULL: nothing, and then no effect waits */
+    bool is_written;               /* its result */
+    struct problem write_problem;
+    struct effect_queue waiting;
     bool asked;                 /* in this turn the control socket's did */
     bool called;                /* it is in the loop's list of this turn */
     bool more;                  /* packets may be waiting: the loop must not sleep */
     instant tend, control_wake; /* when transport_tend() and control_serve() want to be called again */
     struct awaited awaited[CONTROL_CLIENTS_MAX];
-    struct looking_back back[CONTROL_CLIENTS_MAX];
-    int next_back;         /* whose turn it is */
+    struct station_past past;
+    control_client recoverer; /* gets the survey when the recovered state is on disk; 0: nobody */
     struct follower followers[FOLLOWERS_MAX];
     struct query_server *queries;
     struct json_t *kept;   /* what pgmesh-http counted, for the next one; NULL: nothing */
-    struct past *counting; /* the history, read before journal.2 is removed; NULL: not now */
     uint64_t refused_logged;
     instant refused_at;
 
@@ -81,6 +99,8 @@ struct station {
     size_t told_len;
     struct roster_parts parts;
     struct hba_exchange rules;
+    struct job rules_job;
+    struct hba_search *rules_search; /* of that job */
     const struct certificate
         *reformed;             /* while a line "reform" is taken: the record that belongs to it; else NULL */
     instant roster_refused_at; /* when a wrong line was last told of */
@@ -118,8 +138,8 @@ struct loop {
     struct transport_hub *hub;
     bool hub_more;
     struct effects *effects; /* of the running step, whichever cluster's */
-    struct effects *spare;   /* takes their place when a station holds them; NULL: none yet */
-    int flushed[2];          /* a pipe: the numbers of the stations whose flush is over */
+    struct workers *writers; /* for the files that effects wait for */
+    struct workers *chores;  /* for all other files */
     int n_entropy;           /* randomness for so many steps is left */
     uint64_t entropy[ENTROPY_KEPT];
     struct station *stations;
@@ -129,7 +149,7 @@ struct loop {
     enum loop_end end;     /* why the last one stopped that will not */
     pthread_mutex_t lock;
     int wake_fd;
-    atomic_bool stop;
+    atomic_bool stop, reloads;
     atomic_bool departing, may_depart; /* loop_depart() was called; the core has nothing more to wait for */
     atomic_bool reload_refused;
     /* own lateness: the worst of this window and of the one before */
@@ -139,15 +159,18 @@ struct loop {
     instant notified;
 };
 
-static inline bool station_is_ready(const struct station *s)
-{
-    return s->running && s->flush == NULL;
-}
-
 /* Opens everything and starts the core; its first effects are performed. */
 bool station_start(struct station *s, struct problem *err);
+/* Leaves it closing. */
 void station_stop(struct station *s);
-/* Everything that waits: packets (a bounded number: `more`), then the sample.  This and station_tick() may leave it flushing. */
+/* Closes the files of a station that is closing, unless the workers still have work on them.  Returns whether it did. */
+bool station_close_files(struct station *s);
+/* Goes on after the write that effects wait for, if it has ended. */
+void station_resume(struct station *s);
+/* Takes the results of the other jobs, and starts new ones.  This ends each turn, also of a station that does not run. */
+void station_tend_files(struct station *s, instant now);
+bool station_is_busy(const struct station *s);
+/* Everything that waits: packets (a bounded number: `more`), then the sample. */
 void station_drain(struct station *s);
 /* Deadlines: the core's, the links'. */
 void station_tick(struct station *s, instant now);
@@ -156,22 +179,23 @@ void station_control(struct station *s, instant now);
 instant station_wake(const struct station *s);
 /* One event into the core, and what comes of it. */
 void station_step(struct station *s, struct event *e);
-/* The same, but follow-up work waits for the next step.  `may_flush`: a STORE may be left to another thread. */
-void station_take_event(struct station *s, struct event *e, bool may_flush);
+/* The same, but follow-up work waits for the next step. */
+void station_take_event(struct station *s, struct event *e);
 /* The roster's line for our own relay, or NULL; and a new such line, signed and taken in. */
 const struct roster_line *station_find_relay(const struct station *s);
 bool station_sign_relay(struct station *s, const struct address *at, const uint8_t relay[static KEY_SIZE],
                         struct problem *err);
-/* Waits for the flush, and goes on with its step, which may begin another one. */
-void station_resume(struct station *s);
 /* For the log, of what others can make happen as often as they like: true once a minute, and then *told is `now`. */
 bool station_may_tell(instant *told, instant now);
 
 /* ---- station_effects.c ---- */
-/* The loop's effects; with `may_flush` only those before a STORE, for which a flush is begun. */
-void station_perform(struct station *s, bool may_flush);
-/* Ends the flush, then the same for the effects that waited for it. */
-void station_perform_held(struct station *s);
+/* Performs the loop's effects, or queues those that have to wait for a write. */
+void station_perform(struct station *s);
+/* If the write has ended, performs the effects that waited for it.  Returns true, with *stored, if it was a STORE and
+ * the station still runs. */
+bool station_finish_write(struct station *s, struct vote_summary *stored);
+/* Tells the hand that the sample is taken, as soon as all effects so far are performed. */
+void station_confirm_sample(struct station *s, const struct pg_sample *sample);
 /* Tries again to store the risks to commits, if that has failed. */
 void station_tend_risks(struct station *s, instant now);
 
@@ -213,10 +237,9 @@ void station_tend_names(struct station *s, instant now);
 struct status_view;
 struct status_view station_view(const struct station *s, instant now);
 void station_past_ask(struct station *s, control_client client, const struct json_t *request, instant now);
-/* One piece for one of those who ask. */
-void station_past_go(struct station *s, instant now);
-bool station_past_waits(const struct station *s);
-void station_past_stop(struct station *s);
+void station_tend_past(struct station *s, instant now);
+instant station_past_wake(const struct station *s);
+bool station_past_is_busy(const struct station *s);
 
 /* ---- station_follow.c ---- */
 /* {"command":"follow"} */

@@ -7,7 +7,6 @@
 #include "mesh/io/storage/store_reserve.h"
 #include "mesh/io/system/log.h"
 #include "mesh/io/member/loop_state.h"
-#include "mesh/io/status/status_hba.h"
 #include "mesh/io/status/recover.h"
 #include "mesh/io/status/status.h"
 #include "mesh/io/system/status_text.h"
@@ -36,11 +35,9 @@ static instant earlier(instant a, instant b)
 static void step_search(struct station *s, instant now)
 {
     struct event found = {.kind = EVENT_STEP, .now = now, .search = s->search};
-    uint8_t *bytes = steps_find(&s->steps, s->search.after, &found.len);
+    found.bytes = step_cache_find(&s->step_cache, s->search.after, &found.len);
     s->search.to = MEMBER_NONE;
-    found.bytes = bytes;
-    station_take_event(s, &found, false);
-    free(bytes);
+    station_take_event(s, &found);
 }
 
 /* What the effects have left to do, once all of them are performed. */
@@ -72,23 +69,26 @@ static void step_finish(struct station *s, instant now)
 
 void station_step(struct station *s, struct event *e)
 {
-    station_take_event(s, e, false);
+    station_take_event(s, e);
     step_finish(s, e->now);
-}
-
-/* The same, but where other clusters are served too, a STORE is left to a flush. */
-static void step_begin(struct station *s, struct event *e)
-{
-    station_take_event(s, e, s->loop->n > 1);
-    if (s->flush == NULL)
-        step_finish(s, e->now);
 }
 
 void station_resume(struct station *s)
 {
-    station_perform_held(s);
-    if (s->flush == NULL)
-        step_finish(s, clock_now());
+    struct vote_summary stored;
+    if (!s->write.is_collected)
+        return;
+    if (station_finish_write(s, &stored))
+        station_take_event(s, &(struct event){.kind = EVENT_STORED, .now = clock_now(), .stored = &stored});
+    if (!s->running)
+        return;
+    instant now = clock_now();
+    step_finish(s, now);
+    if (s->recoverer != 0 && s->writing == NULL) {
+        const struct status_view view = station_view(s, now);
+        control_answer(s->control, s->recoverer, recover_survey(&view), true, now);
+        s->recoverer = 0;
+    }
 }
 
 /* ---- starting and stopping ------------------------------------------------------------------------------------------- */
@@ -129,6 +129,7 @@ static void set_up(const struct station *s, struct core_setup *setup)
     setup->first = f->cluster.first;
     setup->nonce = keys_random_u64();
     setup->now = clock_now();
+    setup->stores_later = true;
 }
 
 static bool start_core(struct station *s, struct problem *err)
@@ -167,7 +168,7 @@ static bool start_core(struct station *s, struct problem *err)
         return false;
     }
     s->running = true;
-    station_perform(s, false);
+    station_perform(s);
     return s->running ||
            problem_fact(err, "could not write the vote file in directory \"%s\"", s->folder->config.state_dir);
 }
@@ -177,6 +178,7 @@ static bool steps_start(struct station *s, const char *state_dir)
     struct problem problem;
     if (!steps_open(&s->steps, state_dir, &problem))
         log_problem(LOG_LEVEL_WARNING, "steps-failed", &problem);
+    step_cache_load(&s->step_cache, &s->steps);
     return true;
 }
 
@@ -185,7 +187,15 @@ static control_handler on_request;
 bool station_start(struct station *s, struct problem *err)
 {
     const struct config *c = &s->folder->config;
-    s->running = false;
+    int number = (int)(s - s->loop->stations);
+    size_t n;
+    s->running = s->writes_later = s->risks_unsaved = false;
+    s->recoverer = 0;
+    s->worst_save_us = 0;
+    s->write.mark = s->rules_job.mark = number;
+    s->past = (struct station_past){.write.mark = number, .flush.mark = number, .read.mark = number};
+    s->past.unflushed_since = instant_never();
+    s->cluster_text = file_read(c->cluster_file, FILE_TEXT, FILE_TEXT_MAX, &n, NULL);
     s->store = (struct store){.dir_fd = -1, .lock_fd = -1};
     s->journal = (struct journal){.fd = -1};
     memset(s->awaited, 0, sizeof s->awaited);
@@ -201,8 +211,10 @@ bool station_start(struct station *s, struct problem *err)
         station_invites_start(s);
     if (good && c->data_dir[0])
         store_reserve_create(s->store.dir_fd);
+    s->writes_later = s->journal.writes_later = good;
     if (!good) {
         station_stop(s);
+        station_close_files(s);
         s->end = LOOP_FAILED;
     }
     return good;
@@ -210,16 +222,16 @@ bool station_start(struct station *s, struct problem *err)
 
 void station_stop(struct station *s)
 {
-    while (s->flush) /* the journal still gets what the step has decided */
-        station_resume(s);
     s->running = false;
+    s->is_closing = true;
+    effect_queue_clear(&s->waiting);
+    step_cache_clear(&s->step_cache);
+    free(s->cluster_text);
+    s->cluster_text = NULL;
     transport_close(&s->transport);
-    station_past_stop(s);
     control_close(&s->control);
     json_decref(s->kept);
     s->kept = NULL;
-    journal_close(&s->journal);
-    store_close(&s->store);
     if (s->core)
         keys_wipe(s->core, core_size());
     free(s->core);
@@ -228,6 +240,24 @@ void station_stop(struct station *s)
     hba_exchange_clear(&s->rules);
     s->core = NULL;
     s->told = NULL;
+}
+
+bool station_is_busy(const struct station *s)
+{
+    return s->write.is_busy || s->rules_job.is_busy || s->backups.save.is_busy || station_past_is_busy(s);
+}
+
+/* The lock is kept while a write runs, so that no later start can be overtaken by it. */
+bool station_close_files(struct station *s)
+{
+    station_resume(s);
+    station_tend_files(s, clock_now());
+    if (station_is_busy(s))
+        return false;
+    journal_close(&s->journal);
+    store_close(&s->store);
+    s->is_closing = false;
+    return true;
 }
 
 /* ---- a turn ------------------------------------------------------------------------------------------------------------ */
@@ -255,30 +285,56 @@ static void hear_rules(struct station *s, const struct packet *p, instant now)
         s->hand.roster(s->hand.arg);
 }
 
+static void search_rules(void *arg)
+{
+    hba_search_run(arg);
+}
+
+static void tend_rules(struct station *s, instant now)
+{
+    struct hba_member member = hba_member_of(s);
+    if (job_finish(&s->rules_job)) {
+        if (s->running)
+            hba_exchange_fetch(&s->rules, &member, s->rules_search, now);
+        free(s->rules_search);
+        s->rules_search = NULL;
+    }
+    if (!s->running || s->rules_job.is_busy)
+        return;
+    s->rules_search = hba_exchange_plan_search(&s->rules, &member, now);
+    if (s->rules_search != NULL)
+        workers_submit(s->loop->chores, &s->rules_job, search_rules, s->rules_search);
+}
+
+void station_tend_files(struct station *s, instant now)
+{
+    station_tend_past(s, now);
+    station_save_backups(s);
+    tend_rules(s, now);
+}
+
 void station_drain(struct station *s)
 {
     struct packet p;
     struct pg_sample sample;
     instant now = clock_now();
     enum transport_got got = TRANSPORT_PACKET;
-    for (int i = 0; i < PACKETS_PER_TURN && station_is_ready(s) && got != TRANSPORT_NOTHING; i++) {
+    for (int i = 0; i < PACKETS_PER_TURN && s->running && got != TRANSPORT_NOTHING; i++) {
         got = transport_receive(s->transport, now, &p);
         if (got != TRANSPORT_PACKET)
             continue;
         if (hba_exchange_is_packet(&p))
             hear_rules(s, &p, now);
         else
-            step_begin(s,
-                       &(struct event){
-                           .kind = EVENT_PACKET, .now = now, .from = p.from, .bytes = p.bytes, .len = p.len});
+            station_step(s, &(struct event){
+                                .kind = EVENT_PACKET, .now = now, .from = p.from, .bytes = p.bytes, .len = p.len});
         now = clock_now();
     }
     s->more = s->running && got != TRANSPORT_NOTHING;
-    if (!station_is_ready(s) || !take_sample(s, &sample))
+    if (!s->running || !take_sample(s, &sample))
         return;
     station_step(s, &(struct event){.kind = EVENT_SAMPLE, .now = now, .sample = &sample});
-    if (s->running && s->hand.taken)
-        s->hand.taken(s->hand.arg, &sample);
+    station_confirm_sample(s, &sample);
 }
 
 static void mention_refused(struct station *s, instant now)
@@ -296,10 +352,8 @@ static void mention_refused(struct station *s, instant now)
 void station_tick(struct station *s, instant now)
 {
     if (instant_due_any(now, core_deadline(s->core)))
-        step_begin(s, &(struct event){.kind = EVENT_TICK, .now = now});
-    if (station_is_ready(s)) {
-        struct hba_member member = hba_member_of(s);
-        hba_exchange_tend(&s->rules, &member, now);
+        station_step(s, &(struct event){.kind = EVENT_TICK, .now = now});
+    if (s->running) {
         s->tend = transport_tend(s->transport, now);
         station_tend_persons(s, now);
         station_tend_invites(s, now);
@@ -309,7 +363,6 @@ void station_tick(struct station *s, instant now)
         station_tend_risks(s, now);
         s->more = s->more || transport_unsure(s->transport);
         mention_refused(s, now);
-        station_past_go(s, now);
     }
 }
 
@@ -321,7 +374,7 @@ void station_control(struct station *s, instant now)
 instant station_wake(const struct station *s)
 {
     instant due = earlier(earlier(core_deadline(s->core), s->tend), s->control_wake);
-    return station_past_waits(s) ? earlier(clock_now(), due) : due;
+    return earlier(due, station_past_wake(s));
 }
 
 /* ---- requests ----------------------------------------------------------------------------------------------------------- */
@@ -418,12 +471,20 @@ static void reform_take(struct station *s, const struct status_view *view, const
     free(cert);
 }
 
-static json_t *recover_answer(struct station *s, const struct status_view *view, const json_t *request)
+/* Returns NULL if the answer has to wait until the recovered state is on disk. */
+static json_t *recover_answer(struct station *s, control_client client, const struct status_view *view,
+                              const json_t *request)
 {
     struct problem p = {0};
-    if (json_object_get(request, "line") != NULL)
+    bool changes = json_object_get(request, "line") != NULL;
+    if (changes)
         reform_take(s, view, request, &p);
-    return p.fact[0] == '\0' ? recover_survey(view) : status_refusal(&p);
+    if (p.fact[0] != '\0')
+        return status_refusal(&p);
+    if (!changes || s->writing == NULL)
+        return recover_survey(view);
+    s->recoverer = client;
+    return NULL;
 }
 
 /* {"command":"keep","kept":{...}}: something small that pgmesh-http wants to find again; without `kept` it asks for it. */
@@ -462,19 +523,17 @@ static void on_request(void *arg, control_client client, struct json_t *request,
                            command ? "the member has stopped" : "the request does not contain a command");
     else if (strcmp(command, "status") == 0)
         answer = answer_status(s, &view);
-    else if (strcmp(command, "history") == 0 || strcmp(command, "why") == 0 || strcmp(command, "events") == 0)
+    else if (strcmp(command, "history") == 0 || strcmp(command, "why") == 0 || strcmp(command, "events") == 0 ||
+             strcmp(command, "parameters") == 0)
         station_past_ask(s, client, request, now);
     else if (strcmp(command, "persons") == 0)
         answer = status_persons(&view);
-    else if (strcmp(command, "parameters") == 0)
-        answer = status_hba_with_file(status_parameters(&view, &s->folder->roster, s->folder->config.state_dir),
-                                      s->folder->config.data_dir);
     else if (strcmp(command, "rules") == 0)
         answer = hba_exchange_answer(&s->rules, &member, request);
     else if (strcmp(command, "roster") == 0)
         answer = station_roster_answer(s, request);
     else if (strcmp(command, "recover") == 0)
-        answer = recover_answer(s, &view, request);
+        answer = recover_answer(s, client, &view, request);
     else if (strcmp(command, "key") == 0)
         answer = station_key_answer(s);
     else if (strcmp(command, "invite") == 0)

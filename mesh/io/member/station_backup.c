@@ -52,12 +52,11 @@ static bool is_leading(const struct core *c)
 void station_start_backups(struct station *s)
 {
     struct station_backups *b = &s->backups;
-    char path[FILE_PATH_SIZE];
     size_t n;
-    *b = (struct station_backups){.active = -1};
+    *b = (struct station_backups){.active = -1, .save.mark = s->write.mark};
     b->tended = b->roster_since = b->leads_since = b->active_since = b->unfit_since = instant_never();
-    char *text = file_path(path, s->folder->config.state_dir, "backups")
-                     ? file_read(path, FILE_TEXT | FILE_ITSELF, BACKUP_LEDGER_TEXT, &n, NULL)
+    char *text = file_path(b->path, s->folder->config.state_dir, "backups")
+                     ? file_read(b->path, FILE_TEXT | FILE_ITSELF, BACKUP_LEDGER_TEXT, &n, NULL)
                      : NULL;
     if (text != NULL)
         backup_ledger_parse(&b->runs, text);
@@ -93,18 +92,34 @@ static void update_ledger(struct station *s)
     }
 }
 
-/* The file is not flushed, since that could delay a lease.  After a crash the other members still know its contents. */
+/* The file is not flushed, because after a crash the other members still know its contents. */
+static void write_ledger(void *arg)
+{
+    const struct station_backups *b = arg;
+    file_replace_at_once(b->path, b->saving, strlen(b->saving), 0600, NULL);
+}
+
+void station_save_backups(struct station *s)
+{
+    struct station_backups *b = &s->backups;
+    job_finish(&b->save);
+    if (!b->is_unsaved || b->save.is_busy)
+        return;
+    b->is_unsaved = false;
+    memcpy(b->saving, b->saved, sizeof b->saving);
+    workers_submit(s->loop->chores, &b->save, write_ledger, b);
+}
+
 static void publish_ledger(struct station *s, instant now)
 {
     struct station_backups *b = &s->backups;
-    char text[BACKUP_LEDGER_TEXT], path[FILE_PATH_SIZE];
+    char text[BACKUP_LEDGER_TEXT];
     backup_ledger_print(text, &b->runs);
     if (strcmp(text, b->saved) == 0)
         return;
     memcpy(b->saved, text, sizeof text);
-    if (file_path(path, s->folder->config.state_dir, "backups"))
-        file_replace_at_once(path, text, strlen(text), 0600, NULL);
-    station_take_event(s, &(struct event){.kind = EVENT_BACKUPS, .now = now, .backups = &b->runs}, false);
+    b->is_unsaved = true;
+    station_take_event(s, &(struct event){.kind = EVENT_BACKUPS, .now = now, .backups = &b->runs});
 }
 
 static void interrupt_run(struct station *s, int index, const char *reason)

@@ -4,6 +4,8 @@
 #define PGMESH_MESH_IO_MEMBER_STATION_BACKUP_H
 
 #include "mesh/io/backup/backup_ledger.h"
+#include "mesh/io/system/workers.h"
+#include "mesh/io/util/file.h"
 #include "policy/instant.h"
 
 struct station;
@@ -14,7 +16,10 @@ struct station_backups {
     instant roster_since; /* when that roster was first seen */
     struct backup_schedules schedules;
     struct backup_runs runs;
-    char saved[BACKUP_LEDGER_TEXT]; /* the runs as the core and the disk have them */
+    char saved[BACKUP_LEDGER_TEXT]; /* the runs as the core has them */
+    bool is_unsaved;                /* the disk does not have them yet */
+    struct job save;
+    char saving[BACKUP_LEDGER_TEXT], path[FILE_PATH_SIZE]; /* of that job */
     instant tended;
     uint64_t term;
     uint64_t postponed_in; /* the last term in which a postponed run was logged */
@@ -28,6 +33,8 @@ struct station_backups {
 
 void station_start_backups(struct station *s);
 void station_tend_backups(struct station *s, instant now);
+/* Has a worker write the ledger, if it has changed. */
+void station_save_backups(struct station *s);
 /* The field "backup" of the status. */
 struct json_t *station_describe_backups(struct station *s);
 

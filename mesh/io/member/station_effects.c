@@ -22,6 +22,7 @@ static void halt_station(struct station *s, enum loop_end end)
 {
     s->running = false;
     s->end = end;
+    effect_queue_clear(&s->waiting);
 }
 
 static void send_effect(struct station *s, const struct effect *e, instant now)
@@ -90,46 +91,53 @@ static void roster_effect(struct station *s, const struct effect *e)
     s->told = (uint8_t *)roster_parts_add(&s->parts, &s->folder->roster, &part, &s->told_len);
 }
 
-static void store_failed(struct station *s, const struct problem *problem)
+/* ---- writes ------------------------------------------------------------------------------------------------------ */
+
+static bool save_risks(struct store *store, const struct stored_risks *risks, struct problem *problem)
 {
-    log_problem(LOG_LEVEL_ERROR, "store-failed", problem);
-    halt_station(s, LOOP_FAILED);
+    bool saved = risk_file_save(store->dir, risks, problem);
+    if (!saved && errno == ENOSPC && store_reserve_release(store->dir_fd))
+        saved = risk_file_save(store->dir, risks, problem);
+    store_reserve_refill(store->dir_fd);
+    return saved;
 }
 
-static void store_effect(struct station *s, const struct effect *e)
+static void write_effect(struct station *s, const struct effect *e)
 {
-    struct problem problem;
-    if (!store_save(&s->store, e->bytes, e->len, &problem))
-        store_failed(s, &problem);
+    if (e->kind == EFFECT_STORE)
+        s->is_written = store_save(&s->store, e->bytes, e->len, &s->write_problem);
+    else if (e->kind == EFFECT_STORE_RISKS)
+        s->is_written = save_risks(&s->store, &e->risks, &s->write_problem);
+    else
+        s->is_written = steps_keep_one(&s->steps, e->bytes, e->len, &s->write_problem);
 }
 
-/* The member goes on after a failure, because the others can only store a risk that it tells them of. */
-static void store_risks(struct station *s, instant now)
+static void write_in_background(void *arg)
 {
-    struct problem problem;
-    bool saved = risk_file_save(s->store.dir, &s->risks, &problem);
-    if (!saved && errno == ENOSPC && store_reserve_release(s->store.dir_fd))
-        saved = risk_file_save(s->store.dir, &s->risks, &problem);
-    store_reserve_refill(s->store.dir_fd);
-    if (!saved && !s->risks_unsaved)
-        log_problem(LOG_LEVEL_ERROR, "risks-failed", &problem);
-    s->risks_unsaved = !saved;
-    s->risks_retry_at = instant_add(now, span_ms(RISKS_RETRY_MS));
+    struct station *s = arg;
+    write_effect(s, &s->writing->effect);
 }
 
-void station_tend_risks(struct station *s, instant now)
+/* Only the vote file stops the member.  The others can store a risk only if it tells them of it, and they can lead a
+ * member that is far behind in its place. */
+static void judge_write(struct station *s, const struct effect *e)
 {
-    if (s->risks_unsaved && instant_due_any(now, s->risks_retry_at))
-        store_risks(s, now);
+    s->worst_save_us = s->store.worst_save_us;
+    if (e->kind == EFFECT_STORE_RISKS) {
+        if (!s->is_written && !s->risks_unsaved)
+            log_problem(LOG_LEVEL_ERROR, "risks-failed", &s->write_problem);
+        s->risks_unsaved = !s->is_written;
+        s->risks_retry_at = instant_add(clock_now(), span_ms(RISKS_RETRY_MS));
+    } else if (!s->is_written && e->kind == EFFECT_STEP_KEEP) {
+        log_problem(LOG_LEVEL_WARNING, "steps-failed", &s->write_problem);
+    } else if (!s->is_written) {
+        log_problem(LOG_LEVEL_ERROR, "store-failed", &s->write_problem);
+        if (s->running)
+            halt_station(s, LOOP_FAILED);
+    }
 }
 
-/* Without it the member goes on: others may have to lead who is far behind. */
-static void step_effect(struct station *s, const struct effect *e)
-{
-    struct problem problem;
-    if (!steps_keep_one(&s->steps, e->bytes, e->len, &problem))
-        log_problem(LOG_LEVEL_WARNING, "steps-failed", &problem);
-}
+/* ---- any effect -------------------------------------------------------------------------------------------------- */
 
 /* Once a STORE has failed, only words are left: whatever else follows in the list may rest on it. */
 static void perform_effect(struct station *s, const struct effect *e, instant now)
@@ -138,17 +146,12 @@ static void perform_effect(struct station *s, const struct effect *e, instant no
     bool good = s->running;
     switch (e->kind) {
     case EFFECT_STORE:
-        if (good)
-            store_effect(s, e);
-        break;
     case EFFECT_STORE_RISKS:
-        s->risks = e->risks;
-        if (good)
-            store_risks(s, now);
-        break;
     case EFFECT_STEP_KEEP:
-        if (good)
-            step_effect(s, e);
+        if (good) {
+            write_effect(s, e);
+            judge_write(s, e);
+        }
         break;
     case EFFECT_STEP_FIND: s->search = e->search; break;
     case EFFECT_SEND:
@@ -196,49 +199,80 @@ static void perform_effect(struct station *s, const struct effect *e, instant no
 
 /* ---- the list ------------------------------------------------------------------------------------------------------------ */
 
-static bool flush_begins(struct station *s, const struct effect *e)
+/* Performs what waits, up to the next write, and starts that. */
+static void release_effects(struct station *s)
 {
-    const struct loop *l = s->loop;
-    s->flush = store_flush_begin(&s->store, e->bytes, e->len, l->flushed[1], (int)(s - l->stations));
-    return s->flush != NULL;
-}
-
-/* In order, from `first` on.  Returns where to go on when the flush is over, if one was begun. */
-static int perform_list(struct station *s, const struct effects *list, int first, bool may_flush)
-{
-    instant now = clock_now();
-    for (int i = first; i < list->n; i++) {
-        const struct effect *e = &list->e[i];
-        if (e->kind == EFFECT_STORE && may_flush && s->running && flush_begins(s, e))
-            return i + 1;
-        perform_effect(s, e, now);
-        if (e->kind == EFFECT_STORE)
-            now = clock_now();
+    while (s->writing == NULL && s->waiting.first != NULL) {
+        struct queued_effect *next = effect_queue_take(&s->waiting);
+        if (next->is_sample) {
+            s->hand.taken(s->hand.arg, (const struct pg_sample *)next->bytes);
+        } else if (effect_is_write(&next->effect)) {
+            s->writing = next;
+            workers_submit(s->loop->writers, &s->write, write_in_background, s);
+            return;
+        } else {
+            perform_effect(s, &next->effect, clock_now());
+        }
+        free(next);
     }
-    return list->n;
 }
 
-void station_perform(struct station *s, bool may_flush)
+static void queue_effect(struct station *s, const struct effect *e)
 {
-    struct loop *l = s->loop;
-    if (may_flush && l->spare == NULL)
-        l->spare = malloc(sizeof *l->spare);
-    s->next_held = perform_list(s, l->effects, 0, may_flush && l->spare != NULL);
-    if (s->flush == NULL)
+    if (!s->running || effect_queue_add(&s->waiting, e))
         return;
-    s->held = l->effects; /* the thread reads from it, so the next step needs another list */
-    l->effects = l->spare;
-    l->spare = NULL;
+    log_event(LOG_LEVEL_ERROR, "store-failed", "could not write the vote file: out of memory");
+    halt_station(s, LOOP_FAILED);
 }
 
-void station_perform_held(struct station *s)
+void station_perform(struct station *s)
 {
-    struct problem problem;
-    if (!store_flush_end(&s->flush, &problem))
-        store_failed(s, &problem);
-    s->next_held = perform_list(s, s->held, s->next_held, true);
-    if (s->flush != NULL)
+    const struct effects *list = s->loop->effects;
+    for (const struct effect *e = list->e; e < list->e + list->n; e++) {
+        bool must_wait = s->writing != NULL || s->waiting.first != NULL || effect_is_write(e);
+        if (e->kind == EFFECT_STORE_RISKS)
+            s->risks = e->risks;
+        else if (e->kind == EFFECT_STEP_KEEP)
+            step_cache_add(&s->step_cache, e->bytes, e->len);
+        else if (e->kind == EFFECT_GOAL && e->at_once)
+            effect_queue_discard(&s->waiting, EFFECT_GOAL);
+        if (s->writes_later && must_wait && !e->at_once)
+            queue_effect(s, e);
+        else
+            perform_effect(s, e, clock_now());
+    }
+    release_effects(s);
+}
+
+bool station_finish_write(struct station *s, struct vote_summary *stored)
+{
+    if (!job_finish(&s->write))
+        return false;
+    const struct effect *e = &s->writing->effect;
+    bool is_vote = e->kind == EFFECT_STORE;
+    if (is_vote)
+        *stored = e->vote;
+    judge_write(s, e);
+    free(s->writing);
+    s->writing = NULL;
+    release_effects(s);
+    return is_vote && s->running;
+}
+
+void station_confirm_sample(struct station *s, const struct pg_sample *sample)
+{
+    if (!s->running || s->hand.taken == NULL)
         return;
-    free(s->held);
-    s->held = NULL;
+    if (s->writing == NULL)
+        s->hand.taken(s->hand.arg, sample);
+    else
+        effect_queue_add_sample(&s->waiting, sample); /* Without memory, the next sample makes up for it. */
+}
+
+void station_tend_risks(struct station *s, instant now)
+{
+    if (!s->risks_unsaved || s->writing != NULL || !instant_due_any(now, s->risks_retry_at))
+        return;
+    queue_effect(s, &(struct effect){.kind = EFFECT_STORE_RISKS, .risks = s->risks});
+    release_effects(s);
 }

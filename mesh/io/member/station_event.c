@@ -3,6 +3,7 @@
  * What the effects leave to do later, such as a roster to verify, is finished by station.c after its next step.
  * The files that react to such work can therefore raise events without calling back into station.c. */
 #include "mesh/core/core.h"
+#include "mesh/core/state/core_state.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/member/loop_state.h"
 
@@ -26,10 +27,26 @@ static uint64_t draw_entropy(struct loop *l)
     return l->entropy[--l->n_entropy];
 }
 
-void station_take_event(struct station *s, struct event *e, bool may_flush)
+/* A frame that waits names its recipients by their positions among the members, which a new roster can change. */
+static void step_with_roster(struct station *s, const struct event *e)
+{
+    member_id before[MEMBERS_MAX];
+    int n = s->core->n_members;
+    for (int i = 0; i < n; i++)
+        before[i] = s->core->members[i].id;
+    core_step(s->core, e, s->loop->effects);
+    for (int i = 0; i < n; i++)
+        if (i >= s->core->n_members || s->core->members[i].id != before[i])
+            effect_queue_discard(&s->waiting, EFFECT_SEND);
+}
+
+void station_take_event(struct station *s, struct event *e)
 {
     e->entropy = draw_entropy(s->loop);
     e->wall_s = (uint64_t)(clock_wall_us() / 1000000);
-    core_step(s->core, e, s->loop->effects);
-    station_perform(s, may_flush);
+    if (e->kind == EVENT_ROSTER)
+        step_with_roster(s, e);
+    else
+        core_step(s->core, e, s->loop->effects);
+    station_perform(s);
 }

@@ -102,7 +102,7 @@ static void fill_steps(const struct station *s, struct ballot above, struct host
     const struct proposal *now = &d->decided.proposal;
     struct step last = {.ballot = now->ballot, .record = now->record, .n_accepted = d->decided.n_accepted};
     memcpy(last.accepted, d->decided.accepted, sizeof last.accepted);
-    news->n_steps = (uint8_t)steps_read(&s->steps, above, news->steps, NEWS_STEPS_MAX);
+    news->n_steps = (uint8_t)step_cache_read(&s->step_cache, above, news->steps, NEWS_STEPS_MAX);
     for (int i = 0; i < d->n_chain; i++)
         if (ballot_cmp(d->chain[i].ballot, above) > 0)
             add_step(news, &d->chain[i]);
@@ -117,22 +117,18 @@ void station_fill_news(const struct station *s, struct ballot above, struct host
     news->n_steps = 0;
     news->more = false;
     list_addresses(s->core, news->addresses);
-    if (ballot_cmp(decided_ballot(s->core), above) > 0) /* the usual question must not wait for the disk */
+    if (ballot_cmp(decided_ballot(s->core), above) > 0)
         fill_steps(s, above, news);
 }
 
-static bool add_members(json_t *out, const struct folder *f)
+static bool add_members(json_t *out, const struct folder *f, const char *cluster)
 {
-    struct problem problem;
     char digest[17], *roster = malloc(ROSTER_MAX);
-    size_t n = 0;
-    char *cluster = roster ? file_read(f->config.cluster_file, FILE_TEXT, FILE_TEXT_MAX, &n, &problem) : NULL;
     snprintf(digest, sizeof digest, "%016llx", (unsigned long long)f->roster.digest);
     bool good =
-        cluster && json_object_set_new(out, "cluster_file", json_stringn(cluster, n)) == 0 &&
+        cluster && roster && json_object_set_new(out, "cluster_file", json_string(cluster)) == 0 &&
         json_object_set_new(out, "roster", json_stringn(roster, roster_text(&f->roster, roster))) == 0 &&
         json_object_set_new(out, "roster_digest", json_string(digest)) == 0;
-    free(cluster);
     free(roster);
     return good;
 }
@@ -149,7 +145,7 @@ static json_t *answer_now(const struct station *s, const struct follower *w)
         snprintf(digest, sizeof digest, "%016llx", (unsigned long long)digest_now(s));
         out = json_pack("{s:s, s:s, s:b}", "digest", digest, "news", hex, "more", (int)news->more);
         if (out && (!w->has_roster || w->roster != s->folder->roster.digest) &&
-            !add_members(out, s->folder)) {
+            !add_members(out, s->folder, s->cluster_text)) {
             json_decref(out);
             out = json_pack("{s:s}", "error", "could not read the cluster file");
         }

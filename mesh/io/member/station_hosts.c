@@ -69,7 +69,7 @@ json_t *station_relay_answer(struct station *s, const json_t *request)
 
 static void tell_core(struct station *s, const struct host_sites *hosts, instant now)
 {
-    station_take_event(s, &(struct event){.kind = EVENT_HOSTS, .now = now, .hosts = hosts}, false);
+    station_take_event(s, &(struct event){.kind = EVENT_HOSTS, .now = now, .hosts = hosts});
 }
 
 static bool has_relay(const struct station *s)

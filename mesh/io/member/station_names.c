@@ -45,7 +45,7 @@ static void state_addresses(struct station *s, instant now)
     char text[OWN_ADDRESSES_SIZE];
     address_book_state(s->folder->addresses, s->folder->self->member.id, text, sizeof text);
     if (strcmp(text, s->core->addresses) != 0)
-        station_take_event(s, &(struct event){.kind = EVENT_ADDRESSES, .now = now, .addresses = text}, false);
+        station_take_event(s, &(struct event){.kind = EVENT_ADDRESSES, .now = now, .addresses = text});
 }
 
 static void warn_unstated(const struct cluster_member *self, struct address_entry *e)

@@ -60,7 +60,7 @@ void station_news(const struct station *s, struct roster_news *news, char text[s
 static void news_step(struct station *s, struct roster_news *news, char room[static ROSTER_MAX])
 {
     station_news(s, news, room);
-    station_take_event(s, &(struct event){.kind = EVENT_ROSTER, .now = clock_now(), .roster = news}, false);
+    station_take_event(s, &(struct event){.kind = EVENT_ROSTER, .now = clock_now(), .roster = news});
 }
 
 /* As it is, to the core. */
@@ -324,7 +324,7 @@ static bool use_next(struct station *s, struct problem *err)
         news->secret = &f->key.secret;
         log_event(LOG_LEVEL_INFO, "key-used", "%s now uses its new key, which every voter has received",
                   f->config.member);
-        station_take_event(s, &(struct event){.kind = EVENT_ROSTER, .now = clock_now(), .roster = news}, false);
+        station_take_event(s, &(struct event){.kind = EVENT_ROSTER, .now = clock_now(), .roster = news});
     } else
         good = false;
     keys_wipe(&next, sizeof next);

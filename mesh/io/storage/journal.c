@@ -10,6 +10,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <libgen.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -69,6 +70,7 @@ static void rotate(struct journal *j)
     char previous[FILE_PATH_SIZE], leaving[FILE_PATH_SIZE];
     if (!path_of(previous, j, ".1") || !path_of(leaving, j, ".2"))
         return;
+    fdatasync(j->fd); /* journal_flush() knows only the current file */
     if (rename(previous, leaving) == 0)
         j->leaving = true;
     if (rename(j->path, previous) != 0)
@@ -77,11 +79,8 @@ static void rotate(struct journal *j)
     open_file(j);
 }
 
-static void append(struct journal *j, const struct iovec *parts, int n)
+static void write_parts(struct journal *j, const struct iovec *parts, int n, size_t size)
 {
-    size_t size = 0;
-    for (int i = 0; i < n; i++)
-        size += parts[i].iov_len;
     if (j->fd < 0)
         open_file(j);
     if (j->fd >= 0 && j->size + size > JOURNAL_SIZE_MAX)
@@ -89,6 +88,56 @@ static void append(struct journal *j, const struct iovec *parts, int n)
     ssize_t done = j->fd >= 0 ? writev(j->fd, parts, n) : -1;
     if (done > 0)
         j->size += (uint64_t)done;
+}
+
+static void append(struct journal *j, const struct iovec *parts, int n)
+{
+    struct journal_batch *b = &j->waiting;
+    size_t size = 0;
+    for (int i = 0; i < n; i++)
+        size += parts[i].iov_len;
+    if (!j->writes_later) {
+        write_parts(j, parts, n, size);
+        return;
+    }
+    char *grown = b->size + size <= JOURNAL_BATCH_MAX ? realloc(b->text, b->size + size) : NULL;
+    if (grown == NULL)
+        return;
+    b->text = grown;
+    for (int i = 0; i < n; b->size += parts[i++].iov_len)
+        memcpy(b->text + b->size, parts[i].iov_base, parts[i].iov_len);
+}
+
+struct journal_batch journal_take_batch(struct journal *j)
+{
+    struct journal_batch batch = j->waiting;
+    j->waiting = (struct journal_batch){0};
+    return batch;
+}
+
+void journal_write_batch(struct journal *j, struct journal_batch *batch)
+{
+    if (batch->size > 0)
+        write_parts(j, &(struct iovec){batch->text, batch->size}, 1, batch->size);
+    free(batch->text);
+    *batch = (struct journal_batch){0};
+}
+
+static void flush_path(const char *path)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return;
+    fdatasync(fd);
+    close(fd);
+}
+
+void journal_flush(const struct journal *j)
+{
+    char dir[FILE_PATH_SIZE];
+    flush_path(j->path);
+    memcpy(dir, j->path, sizeof dir);
+    flush_path(dirname(dir)); /* the file may be new */
 }
 
 /* One line: `head`, then the bytes in hex. */

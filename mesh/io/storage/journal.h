@@ -31,7 +31,17 @@ struct journal_recent {
     uint64_t term;
     char name[JOURNAL_NAME_SIZE], text[JOURNAL_TEXT_SIZE], notes[JOURNAL_NOTES_SIZE];
 };
+/* Lines that are not in the file yet. */
+enum { JOURNAL_BATCH_MAX = 1024 * 1024 };
+struct journal_batch {
+    char *text;
+    size_t size;
+};
 struct journal {
+    /* With `writes_later`, lines wait here, and are lost when there are too many.  `fd`, `size` and `leaving` then belong to the
+     * thread that calls journal_write_batch(). */
+    bool writes_later;
+    struct journal_batch waiting;
     char path[FILE_PATH_SIZE];
     int fd;
     uint64_t size;
@@ -43,6 +53,11 @@ struct journal {
 
 bool journal_open(struct journal *j, const char *state_dir, struct problem *err);
 void journal_close(struct journal *j);
+struct journal_batch journal_take_batch(struct journal *j);
+/* Appends the lines to the file, and frees them. */
+void journal_write_batch(struct journal *j, struct journal_batch *batch);
+/* Makes what was written survive a loss of power.  It may run beside journal_write_batch(). */
+void journal_flush(const struct journal *j);
 /* Removes journal.2. */
 void journal_drop(struct journal *j);
 void journal_decided(struct journal *j, uint64_t term, uint64_t version, const uint8_t *certificate,

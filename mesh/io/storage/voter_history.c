@@ -133,47 +133,79 @@ bool steps_keep_one(struct steps *s, const uint8_t *bytes, size_t n, struct prob
     return true;
 }
 
-/* Where the first one above that ballot begins; false: there is none. */
-static bool above_find(const struct steps *s, int fd, struct ballot after, uint64_t *at, size_t *n)
-{
-    struct ballot b;
-    for (*at = FILE_HEAD; *at < s->end && head_read(fd, *at, n, &b); *at += STEP_HEAD + *n + STEP_HASH)
-        if (ballot_cmp(b, after) > 0)
-            return true;
-    return false;
-}
+struct cached_step {
+    struct cached_step *next;
+    struct ballot ballot;
+    size_t n;
+    uint8_t bytes[];
+};
 
-uint8_t *steps_find(const struct steps *s, struct ballot after, size_t *n)
-{
-    uint64_t at;
-    int fd = file_open(s, O_RDONLY);
-    uint8_t *out = fd >= 0 && above_find(s, fd, after, &at, n) ? malloc(STEP_ROOM) : NULL;
-    bool good = out && whole_read(fd, at, *n, out);
-    if (fd >= 0)
-        close(fd);
-    if (good) {
-        memmove(out, out + STEP_HEAD, *n);
-        return out;
-    }
-    free(out);
-    return NULL;
-}
-
-int steps_read(const struct steps *s, struct ballot after, struct step *out, int max)
+void step_cache_load(struct step_cache *cache, const struct steps *s)
 {
     uint8_t *room = malloc(STEP_ROOM);
-    int fd = file_open(s, O_RDONLY), count = 0;
+    int fd = file_open(s, O_RDONLY);
+    uint64_t at = FILE_HEAD;
     struct ballot b;
-    uint64_t at;
-    size_t n;
-    bool good = room && fd >= 0 && above_find(s, fd, after, &at, &n);
-    while (good && count < max && at < s->end && head_read(fd, at, &n, &b) && whole_read(fd, at, n, room) &&
-           wire_get_step(&out[count], room + STEP_HEAD, n)) {
+    size_t n = 0;
+    step_cache_clear(cache);
+    while (room && fd >= 0 && at < s->end && head_read(fd, at, &n, &b) && whole_read(fd, at, n, room)) {
+        step_cache_add(cache, room + STEP_HEAD, n);
         at += STEP_HEAD + n + STEP_HASH;
-        count++;
     }
     if (fd >= 0)
         close(fd);
     free(room);
+}
+
+void step_cache_add(struct step_cache *cache, const uint8_t *bytes, size_t n)
+{
+    struct step step;
+    struct cached_step **end = &cache->first;
+    if (!wire_get_step(&step, bytes, n))
+        return;
+    for (; *end != NULL; end = &(*end)->next)
+        if (ballot_cmp(step.ballot, (*end)->ballot) <= 0)
+            return;
+    struct cached_step *added = malloc(sizeof *added + n);
+    if (added == NULL)
+        return;
+    if (ballot_reforms(step.ballot)) {
+        step_cache_clear(cache);
+        end = &cache->first;
+    }
+    *added = (struct cached_step){.ballot = step.ballot, .n = n};
+    memcpy(added->bytes, bytes, n);
+    *end = added;
+}
+
+static const struct cached_step *find_above(const struct step_cache *cache, struct ballot after)
+{
+    const struct cached_step *at = cache->first;
+    while (at != NULL && ballot_cmp(at->ballot, after) <= 0)
+        at = at->next;
+    return at;
+}
+
+const uint8_t *step_cache_find(const struct step_cache *cache, struct ballot after, size_t *n)
+{
+    const struct cached_step *found = find_above(cache, after);
+    *n = found ? found->n : 0;
+    return found ? found->bytes : NULL;
+}
+
+int step_cache_read(const struct step_cache *cache, struct ballot after, struct step *out, int max)
+{
+    int count = 0;
+    for (const struct cached_step *at = find_above(cache, after); at != NULL && count < max; at = at->next)
+        count += wire_get_step(&out[count], at->bytes, at->n);
     return count;
+}
+
+void step_cache_clear(struct step_cache *cache)
+{
+    while (cache->first != NULL) {
+        struct cached_step *next = cache->first->next;
+        free(cache->first);
+        cache->first = next;
+    }
 }

@@ -29,9 +29,17 @@ bool steps_open(struct steps *s, const char *state_dir, struct problem *err);
 /* EFFECT_STEP_KEEP: durable when it returns true.  One that is there already is left out; one of a re-formation takes the place of all. */
 bool steps_keep_one(struct steps *s, const uint8_t *bytes, size_t n, struct problem *err);
 
+/* A copy of the file in memory, so that looking for a change never waits for the disk.  All zero is an empty one. */
+struct step_cache {
+    struct cached_step *first;
+};
+void step_cache_load(struct step_cache *cache, const struct steps *s);
+/* Follows the rules of steps_keep_one(). */
+void step_cache_add(struct step_cache *cache, const uint8_t *bytes, size_t n);
 /* The first ones above that ballot, `max` at most; how many. */
-int steps_read(const struct steps *s, struct ballot after, struct step *out, int max);
-/* The first one's bytes (wire "step"), to be freed; NULL: there is none. */
-uint8_t *steps_find(const struct steps *s, struct ballot after, size_t *n);
+int step_cache_read(const struct step_cache *cache, struct ballot after, struct step *out, int max);
+/* The first one's bytes (wire "step"), valid until the cache changes; NULL: there is none. */
+const uint8_t *step_cache_find(const struct step_cache *cache, struct ballot after, size_t *n);
+void step_cache_clear(struct step_cache *cache);
 
 #endif

@@ -1,17 +1,20 @@
 #define _GNU_SOURCE
 #include "mesh/io/system/log.h"
 
+#include "mesh/io/system/workers.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/config/config_line.h"
 #include "mesh/io/util/text.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <jansson.h>
 #include <poll.h>
 #include <stdarg.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/eventfd.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -131,10 +134,79 @@ static void put_field(struct line *l, const char *name, const char *value)
     put(l, "\"");
 }
 
+/* ---- a log that is a file --------------------------------------------------------------------------------------- */
+
+/* A file always polls writable, even if its disk has stalled.  The lines of one thread therefore go through a pipe to
+ * a thread that copies them. */
+enum { COPY_WAIT_MS = 2 };
+static struct {
+    int pipe[2], caught_up;
+    atomic_long behind; /* bytes */
+} copier;
+static _Thread_local bool writes_later;
+
+static void *copy_lines(void *arg)
+{
+    char text[LINE_SIZE];
+    (void)arg;
+    for (;;) {
+        ssize_t n = read(copier.pipe[0], text, sizeof text);
+        if (n < 0 && errno == EINTR)
+            continue;
+        if (n <= 0)
+            return NULL;
+        if (!file_write_all(STDERR_FILENO, text, (size_t)n))
+            atomic_fetch_add(&settings.lost, 1);
+        if (atomic_fetch_sub(&copier.behind, n) == n)
+            eventfd_write(copier.caught_up, 1);
+    }
+}
+
+void log_write_later(void)
+{
+    struct stat st;
+    if (copier.caught_up > 0 || fstat(STDERR_FILENO, &st) != 0 || !S_ISREG(st.st_mode))
+        return;
+    copier.caught_up = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    /* O_DIRECT makes each read return one line, so that no line of another thread lands inside it. */
+    writes_later = copier.caught_up >= 0 && pipe2(copier.pipe, O_CLOEXEC | O_DIRECT) == 0 &&
+                   fcntl(copier.pipe[1], F_SETFL, O_NONBLOCK | O_DIRECT) == 0 &&
+                   workers_start_thread(copy_lines, NULL, true);
+    if (writes_later)
+        fcntl(copier.pipe[1], F_SETPIPE_SZ, 256 * LINE_SIZE);
+}
+
+void log_drain(int ms)
+{
+    eventfd_t count = 0;
+    if (!writes_later)
+        return;
+    eventfd_read(copier.caught_up, &count);
+    if (atomic_load(&copier.behind) > 0)
+        poll(&(struct pollfd){.fd = copier.caught_up, .events = POLLIN}, 1, ms);
+}
+
+/* While the copier keeps up, the caller waits a moment for it, so that a crash does not take the last line away. */
+static bool emit_later(const char *text, size_t n)
+{
+    bool keeps_up = atomic_fetch_add(&copier.behind, (long)n) == 0;
+    if (write(copier.pipe[1], text, n) != (ssize_t)n) {
+        atomic_fetch_sub(&copier.behind, (long)n);
+        return false;
+    }
+    if (keeps_up)
+        log_drain(COPY_WAIT_MS);
+    return true;
+}
+
+/* ---- writing a line --------------------------------------------------------------------------------------------- */
+
 /* Whether the other end took it; never waits for it. */
 static bool emit(const char *text, size_t n)
 {
     struct pollfd fd = {.fd = STDERR_FILENO, .events = POLLOUT};
+    if (writes_later)
+        return emit_later(text, n);
     if (settings.socket)
         return send(STDERR_FILENO, text, n, MSG_DONTWAIT | MSG_NOSIGNAL) == (ssize_t)n;
     return poll(&fd, 1, 0) == 1 && (fd.revents & POLLOUT) && write(STDERR_FILENO, text, n) == (ssize_t)n;

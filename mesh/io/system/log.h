@@ -30,4 +30,10 @@ void log_problem(enum log_level level, const char *name, const struct problem *p
 void log_refusal(const char *program, const char *node_conf, bool check, const struct problem *p);
 void log_checked(const char *program, const char *node_conf, const char *good);
 
+/* If the log is a regular file, another thread writes the calling thread's lines from now on.  Only one thread of a
+ * process can ask for this. */
+void log_write_later(void);
+/* Waits at most so long until those lines are written. */
+void log_drain(int ms);
+
 #endif

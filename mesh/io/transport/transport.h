@@ -72,6 +72,8 @@ struct transport;
 struct transport *transport_open(struct transport_hub *hub, const struct transport_options *options,
                                  struct problem *err);
 void transport_close(struct transport **t);
+/* Gives the frames that were sent so much time to leave after transport_close().  transport_hub_close() waits for them. */
+void transport_linger(struct transport *t, int ms);
 /* One more peer, with which links begin at the first thing sent; or one less: its links end, its key is refused. */
 bool transport_add(struct transport *t, const struct transport_peer *peer, struct problem *err);
 void transport_drop(struct transport *t, member_id id);

@@ -86,6 +86,16 @@ void transport_send(struct transport *t, member_id to, const uint8_t *bytes, siz
         t->counters.sent_back++;
 }
 
+void transport_linger(struct transport *t, int ms)
+{
+    for (int i = 0; i < t->n_peers; i++)
+        for (int j = 0; j < ADDRESSES_MAX; j++)
+            if (t->peers[i].links[j].socket != NULL)
+                zmq_setsockopt(t->peers[i].links[j].socket, ZMQ_LINGER, &ms, sizeof ms);
+    if (t->router != NULL)
+        zmq_setsockopt(t->router, ZMQ_LINGER, &ms, sizeof ms);
+}
+
 /* A link that is being made: its connection gets the shorter retransmission timeout before the handshake, not after it. */
 static bool young(const struct link *l, instant now)
 {

@@ -7,12 +7,11 @@
 #include "tests/unit/support/suite.h"
 
 #include <fcntl.h>
-
-enum { NUMBER = 1 };
+#include <poll.h>
 
 static struct loop loop;
-static struct station stations[NUMBER + 1], *const station = &stations[NUMBER];
-static char seen[8]; /* for each effect that reached the hand, the last byte of the store at that time */
+static struct station the_station, *const station = &the_station;
+static char seen[16]; /* for each effect that reached the hand, the last byte of the store at that time */
 static int n_seen;
 
 static void look_at_store(void *arg, const struct routing *route)
@@ -23,26 +22,36 @@ static void look_at_store(void *arg, const struct routing *route)
     seen[n_seen++] = bytes[n - 1];
 }
 
-/* A letter is a STORE of that letter, a dot something that others see. */
+static void look_at_sample(void *arg, const struct pg_sample *sample)
+{
+    (void)sample;
+    look_at_store(arg, NULL);
+}
+
+/* A letter is a STORE of that letter, a dot is something that others see, and "!" is the same without waiting. */
 static void step_with(const char *effects)
 {
     loop.effects->n = 0;
     for (const char *at = effects; *at; at++) {
         uint8_t *bytes = &loop.effects->arena[at - effects];
         *bytes = (uint8_t)*at;
-        loop.effects->e[loop.effects->n++] =
-            (struct effect){.kind = *at == '.' ? EFFECT_ROUTE : EFFECT_STORE, .bytes = bytes, .len = 1};
+        loop.effects->e[loop.effects->n++] = (struct effect){.kind = *at < 'a' ? EFFECT_ROUTE : EFFECT_STORE,
+                                                             .at_once = *at == '!',
+                                                             .bytes = bytes,
+                                                             .len = 1,
+                                                             .vote.number = *bytes};
     }
-    station_perform(station, true);
+    station_perform(station);
     memset(loop.effects, 0xff, sizeof *loop.effects); /* the step of another cluster */
 }
 
-static void await_flush(void)
+/* Returns the number that the core would be told, or 0. */
+static uint64_t finish_write(void)
 {
-    int number = 0;
-    ck_assert_int_eq(read(loop.flushed[0], &number, sizeof number), sizeof number);
-    ck_assert_int_eq(number, NUMBER);
-    ck_assert(store_flush_is_over(station->flush));
+    struct vote_summary stored;
+    while (workers_collect(loop.writers) == NULL)
+        poll(&(struct pollfd){.fd = workers_get_fd(loop.writers), .events = POLLIN}, 1, -1);
+    return station_finish_write(station, &stored) ? stored.number : 0;
 }
 
 static void setup(void)
@@ -52,9 +61,11 @@ static void setup(void)
     scratch_open();
     n_seen = 0;
     memset(seen, 0, sizeof seen);
-    loop = (struct loop){.n = NUMBER + 1, .stations = stations, .effects = malloc(sizeof *loop.effects)};
-    *station = (struct station){.loop = &loop, .running = true, .hand = {.route = look_at_store}};
-    ck_assert_int_eq(pipe(loop.flushed), 0);
+    loop = (struct loop){.effects = malloc(sizeof *loop.effects), .writers = workers_open(1, 1, true)};
+    *station = (struct station){.loop = &loop,
+                                .running = true,
+                                .writes_later = true,
+                                .hand = {.route = look_at_store, .taken = look_at_sample}};
     ck_assert(store_open(&station->store, scratch_path("state"), &problem));
     ck_assert(store_save(&station->store, (const uint8_t *)"0", 1, &problem));
 }
@@ -63,22 +74,23 @@ static void teardown(void)
 {
     store_close(&station->store);
     free(loop.effects);
-    free(loop.spare);
+    workers_close(&loop.writers);
     scratch_close();
 }
 
-START_TEST(effects_keep_their_order_around_flushes)
+START_TEST(effects_wait_for_the_newest_of_the_stores_that_wait)
 {
-    step_with(".a.b..");
-    await_flush();
+    step_with(".a.");
+    step_with("b.");
+    step_with("c.");
+    station_confirm_sample(station, &(struct pg_sample){0});
     ck_assert_str_eq(seen, "0");
-    ck_assert(!station_is_ready(station));
-    station_perform_held(station);
-    await_flush();
+    ck_assert_uint_eq(finish_write(), 'a');
     ck_assert_str_eq(seen, "0a");
-    station_perform_held(station);
-    ck_assert_str_eq(seen, "0abb");
-    ck_assert(station_is_ready(station));
+    ck_assert_uint_eq(finish_write(), 'c');
+    step_with(".");
+    ck_assert_str_eq(seen, "0acccc");
+    ck_assert_ptr_null(station->writing);
 }
 END_TEST
 
@@ -86,16 +98,46 @@ END_TEST
 START_TEST(a_vote_that_hangs_and_then_fails_is_never_given)
 {
     ck_assert_int_eq(mkfifo(scratch_path("state/store.tmp"), 0600), 0);
-    step_with("a.b.");
-    ck_assert(!store_flush_is_over(station->flush));
-    int reader = open(scratch_path("state/store.tmp"), O_RDONLY);
-    await_flush();
-    close(reader);
-    station_perform_held(station);
-    ck_assert_str_eq(seen, "");
-    ck_assert(!station->running && station->end == LOOP_FAILED && station->flush == NULL);
-    look_at_store(NULL, NULL);
+    step_with("a.");
+    step_with("b.!");
     ck_assert_str_eq(seen, "0");
+    int reader = open(scratch_path("state/store.tmp"), O_RDONLY);
+    ck_assert_uint_eq(finish_write(), 0);
+    close(reader);
+    ck_assert(!station->running && station->end == LOOP_FAILED && station->writing == NULL);
+    ck_assert_int_eq(station->waiting.n, 0);
+    look_at_store(NULL, NULL);
+    ck_assert_str_eq(seen, "00");
+}
+END_TEST
+
+START_TEST(a_full_queue_loses_only_its_oldest_frames)
+{
+    struct effect_queue q = {0};
+    effect_queue_add(&q, &(struct effect){.kind = EFFECT_SYNC});
+    for (uint64_t i = 0; i < 1000; i++) {
+        effect_queue_add(&q, &(struct effect){.kind = EFFECT_SEND, .term = i});
+        effect_queue_add(&q, &(struct effect){.kind = EFFECT_GOAL, .term = i});
+    }
+    ck_assert_int_eq(q.n, EFFECT_QUEUE_MAX);
+    ck_assert_int_eq(q.first->effect.kind, EFFECT_SYNC);
+    ck_assert_uint_eq(q.first->next->effect.term, 1000 - (EFFECT_QUEUE_MAX - 2));
+    effect_queue_discard(&q, EFFECT_SEND);
+    ck_assert_int_eq(q.n, 2);
+    ck_assert_uint_eq(q.first->next->effect.term, 999);
+    effect_queue_clear(&q);
+}
+END_TEST
+
+START_TEST(writes_of_two_files_build_no_backlog)
+{
+    struct effect_queue q = {0};
+    for (uint64_t i = 0; i < 100; i++)
+        effect_queue_add(&q, &(struct effect){.kind = i % 2 ? EFFECT_STORE : EFFECT_STORE_RISKS, .term = i});
+    ck_assert_int_eq(q.n, EFFECT_QUEUE_WRITES);
+    ck_assert_uint_eq(q.first->next->next->effect.term, 98);
+    ck_assert_uint_eq(q.first->next->next->next->effect.term, 99);
+    effect_queue_clear(&q);
 }
 END_TEST
 
@@ -117,6 +159,21 @@ static void count_sync(void *arg, const struct pg_sync_order *order)
     (void)arg, (void)order;
     n_orders++;
 }
+
+START_TEST(an_urgent_goal_discards_those_that_wait)
+{
+    station->hand.goal = count_goal;
+    n_orders = 0;
+    step_with("a");
+    loop.effects->n = 2;
+    loop.effects->e[0] = (struct effect){.kind = EFFECT_GOAL};
+    loop.effects->e[1] = (struct effect){.kind = EFFECT_GOAL, .at_once = true};
+    station_perform(station);
+    ck_assert_int_eq(n_orders, 1);
+    finish_write();
+    ck_assert_int_eq(n_orders, 1);
+}
+END_TEST
 
 /* Frames that the station has handed to its transport, whether a connection took them or not. */
 static uint64_t count_frames(void)
@@ -172,12 +229,12 @@ START_TEST(votes_and_orders_follow_only_a_store_that_worked)
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
         loop.effects->e[loop.effects->n++] =
             (struct effect){.kind = kinds[i], .to = 1, .bytes = loop.effects->arena, .len = 1};
-    station_perform(station, on_thread);
+    station->writes_later = on_thread;
+    station_perform(station);
     if (on_thread) {
-        await_flush();
         ck_assert_uint_eq(count_frames(), 0);
         ck_assert_int_eq(n_orders, 0);
-        station_perform_held(station);
+        finish_write();
     }
     ck_assert_uint_eq(count_frames(), fails ? 0 : 1);
     ck_assert_int_eq(n_orders, fails ? 0 : 3);
@@ -196,7 +253,10 @@ int main(void)
     TCase *tcase = suite_case(suite, "flush");
     tcase_set_timeout(tcase, 60);
     tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_add_test(tcase, effects_keep_their_order_around_flushes);
+    tcase_add_test(tcase, effects_wait_for_the_newest_of_the_stores_that_wait);
+    tcase_add_test(tcase, a_full_queue_loses_only_its_oldest_frames);
+    tcase_add_test(tcase, writes_of_two_files_build_no_backlog);
+    tcase_add_test(tcase, an_urgent_goal_discards_those_that_wait);
     tcase_add_test(tcase, a_vote_that_hangs_and_then_fails_is_never_given);
     tcase_add_loop_test(tcase, votes_and_orders_follow_only_a_store_that_worked, 0, 4);
     return suite_run(suite);

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 static struct steps s;
+static struct step_cache cache;
 static struct problem problem;
 
 static void keep(uint64_t round, member_id by)
@@ -29,7 +30,8 @@ static const char *rounds(uint64_t after, int max)
 {
     static struct step out[100];
     static char text[600];
-    int n = steps_read(&s, (struct ballot){.round = after, .nonce = UINT64_MAX}, out, max);
+    step_cache_load(&cache, &s);
+    int n = step_cache_read(&cache, (struct ballot){.round = after, .nonce = UINT64_MAX}, out, max);
     text[0] = 0;
     for (int i = 0; i < n; i++)
         sprintf(text + strlen(text), "%llu ", (unsigned long long)out[i].ballot.round);
@@ -56,10 +58,9 @@ START_TEST(kept_in_order_and_once)
     ck_assert_str_eq(rounds(0, 3), "1 2 3 ");
     ck_assert_str_eq(rounds(37, 9), "38 39 40 41 ");
     ck_assert_str_eq(rounds(41, 9), "");
-    uint8_t *bytes = steps_find(&s, (struct ballot){.round = 17, .nonce = 9}, &n);
+    const uint8_t *bytes = step_cache_find(&cache, (struct ballot){.round = 17, .nonce = 9}, &n);
     ck_assert(bytes && wire_get_step(&first, bytes, n) && first.ballot.round == 18);
-    free(bytes);
-    ck_assert(!steps_find(&s, (struct ballot){.round = 50}, &n));
+    ck_assert(!step_cache_find(&cache, (struct ballot){.round = 50}, &n));
     ck_assert(steps_open(&s, dir, &problem));
     ck_assert_str_eq(rounds(38, 9), "39 40 41 ");
 }
