@@ -11,6 +11,8 @@ primary=$(primary) before=$(term) master=$(postmaster_of "$primary") starts=0
 rounds=${AGENT_KILLS:-12}
 for _ in $(seq "$rounds"); do
     former=$(agent_of "$primary")
+    # The note is missing if the disk was full when PostgreSQL started.
+    [ "$starts" != 1 ] || rm "$work/mesh/$primary/state/hand.postmaster"
     kill -KILL "$former"
     await 10 has_other_agent "$primary" "$former" && starts=$((starts + 1))
     await 20 whole 2 || break

@@ -4,7 +4,6 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -30,6 +29,7 @@
 #include "node/pg/server/pg_drain.h"
 #include "node/pg/server/pg_environment.h"
 #include "node/pg/server/pg_log.h"
+#include "node/pg/state/pg_origin.h"
 #include "node/pg/server/pg_run.h"
 #include "node/pg/server/pg_version.h"
 
@@ -213,13 +213,6 @@ bool pg_process_control_of(struct hand *h, const char *data_dir, struct pg_contr
 
 /* ---- who runs --------------------------------------------------------------------------------------------------- */
 
-/* When a process started, in clock ticks since boot: a pid alone may have been used again. */
-static uint64_t start_ticks(pid_t pid)
-{
-    struct procfs_stat s;
-    return procfs_read_stat(pid, &s) ? s.start_ticks : 0;
-}
-
 pid_t pg_process_server(struct hand *h)
 {
     struct postmaster_pid file;
@@ -239,12 +232,9 @@ bool pg_process_is_ready(struct hand *h)
 
 static bool is_ours(struct hand *h, pid_t pid)
 {
-    char text[64];
-    int noted_pid;
-    uint64_t ticks;
-    return pg_process_noted(h, "postmaster", text, sizeof text) &&
-           sscanf(text, "%d %" SCNu64, &noted_pid, &ticks) == 2 && noted_pid == pid &&
-           ticks == start_ticks(pid);
+    char noted[PG_ORIGIN_NOTE_SIZE], text[PG_ORIGIN_NOTE_SIZE];
+    return pg_origin_is_agent(&h->setup.fence, pid) || (pg_process_noted(h, "postmaster", noted, sizeof noted) &&
+                                                        strcmp(noted, pg_origin_format_note(text, pid)) == 0);
 }
 
 pid_t pg_process_foreign(struct hand *h)
@@ -503,7 +493,7 @@ static void stale_socket(struct hand *h)
 
 bool pg_process_start(struct hand *h, bool primary, struct problem *err)
 {
-    char path[FILE_PATH_SIZE], text[64], other[LISTENER_NAME_SIZE];
+    char path[FILE_PATH_SIZE], text[PG_ORIGIN_NOTE_SIZE], other[LISTENER_NAME_SIZE];
     if (!pg_version_fits(h, err))
         return false;
     if (port_owner_bars(h->config->socket_dir, h->config->pg_listen, h->config->pg_port, other))
@@ -535,8 +525,8 @@ bool pg_process_start(struct hand *h, bool primary, struct problem *err)
     h->postmaster = pid;
     h->postmaster_fd = (int)syscall(SYS_pidfd_open, pid, 0);
     h->started_primary = primary;
-    snprintf(text, sizeof text, "%d %" PRIu64 "\n", (int)pid, start_ticks(pid));
-    pg_process_note(h, "postmaster", text);
+    if (!pg_process_note(h, "postmaster", pg_origin_format_note(text, pid)))
+        log_event(LOG_LEVEL_WARNING, "postgres", "could not write \"%s/hand.postmaster\"", h->config->state_dir);
     hand_phase(h, PG_STARTING);
     return true;
 }
