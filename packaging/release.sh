@@ -10,6 +10,8 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 umask 022
 export LC_ALL=C.UTF-8 TZ=UTC
+# A release is compiled from its sources alone, so that two equal builds prove something.
+export CCACHE_DISABLE=1
 
 fail() { # error, detail, hint
     printf 'release: ERROR:  %s\nDETAIL:  %s\nHINT:  %s\n' "$@" >&2

@@ -44,6 +44,12 @@ for major in $majors; do
     echo "/usr/lib/postgresql/$major/lib/pgmesh_commit.so" >"$tree/debian/pgmesh-pg$major.install"
 done
 
+# debhelper gives the build an empty home directory, where ccache would find nothing.
+if command -v ccache >/dev/null; then
+    CCACHE_DIR=$(ccache --get-config cache_dir)
+    export CCACHE_DIR
+fi
+
 # What the environment sets for our own builds must not reach these.
 log=$out/build.log
 if ! (cd "$tree" && env -u MAKEFLAGS -u MFLAGS -u MAKELEVEL -u MAKEOVERRIDES -u SAN -u BUILDDIR -u PGMESH_BUILD -u CFLAGS -u LDFLAGS \

@@ -75,7 +75,8 @@ rm -rf "$root" "${out:?}"/{include,lib,build.log}
 mkdir -p "$licenses" "$out"/{include,lib}
 bundle_libraries >"$licenses/BUNDLED"
 describe_libraries
-mapfile -t ccache < <(env | grep '^CCACHE_')
+# With a base directory, ccache takes the paths of the SDK as relative ones, and clones can share their objects.
+mapfile -t ccache < <(CCACHE_BASEDIR=$PWD env | grep '^CCACHE_')
 
 # Debian's gcc searches this system's libraries even under --sysroot, unless -B and -L come first.
 link="-B$sysroot/usr/lib64 -L$out/lib -L$sysroot/usr/lib64"
