@@ -75,6 +75,23 @@ tidy() { # sources...
         touch "${clean[@]}"
 }
 
+# Likewise for shellcheck. SOURCED stands for the scripts that it may follow.
+check_scripts() { # options, scripts...
+    local word found options=() clean=() left=()
+    mkdir -p "$LINT_CACHE"
+    for word in "$@"; do
+        [[ $word != --* ]] || { options+=("$word"); continue; }
+        found=$({ echo "$SHELLCHECK $SOURCED ${options[*]} $word"; cat "$word"; } | sha256sum | cut -c1-40)
+        [ -e "$LINT_CACHE/$found" ] || { left+=("$word"); clean+=("$LINT_CACHE/$found"); }
+    done
+    [ ${#left[@]} -gt 0 ] || return 0
+    shellcheck "${options[@]}" "${left[@]}" && touch "${clean[@]}"
+}
+hash_sourced_scripts() {
+    find . \( -path ./build -o -path ./.git \) -prune -o -type f \( -name '*.sh' -o -name .shellcheckrc \) ! -path './tests/live/test_*' -print0 |
+        LC_ALL=C sort -z | xargs -0 sha256sum | sha256sum
+}
+
 lint() { # files...
     local file sources=() headers=() scripts=() python=() typed=() alone=() followed=()
     for file in "$@"; do
@@ -99,15 +116,17 @@ lint() { # files...
     export JUDGED="/(${headers#|})\$" FLAGS="-std=gnu11 -I. -DPGMESH_VERSION=\"lint\" ${LINT_CFLAGS:-}"
     export LINT_CACHE=${LINT_CACHE:-${XDG_CACHE_HOME:-${HOME:-/tmp}/.cache}/pgmesh-lint}
     export LINT_STEPS=$((${LINT_DEEP:-0} ? 225000 : 15000))
-    export -f tidy
+    export -f tidy check_scripts
+    SHELLCHECK="$(shellcheck --version 2>/dev/null || :) ${SHELLCHECK_OPTS:-}"
+    export SHELLCHECK
     # shellcheck disable=SC2016
     look clang-tidy 4 4 bash -c 'tidy "$@"' clang-tidy "${sources[@]}"
     for file in "${scripts[@]}"; do
         if [[ $file = tests/live/test_* && ${LINT_DEEP:-0} = 0 ]]; then alone+=("$file"); else followed+=("$file"); fi
     done
-    look shellcheck 20 1 shellcheck "${followed[@]}"
+    SOURCED=$(hash_sourced_scripts) look shellcheck 20 4 bash -c 'check_scripts "$@"' shellcheck "${followed[@]}"
     # Without lib.sh, its variables look unset, the subscripts of its arrays look like arithmetic, and "set -e" is unseen.
-    [ ${#alone[@]} -eq 0 ] || look shellcheck 20 3 shellcheck --norc \
+    [ ${#alone[@]} -eq 0 ] || SOURCED='' look shellcheck 20 6 bash -c 'check_scripts "$@"' shellcheck --norc \
         "--exclude=SC1091,SC2004,SC2153,SC2154,SC2164,$(sed -n 's/^disable=//p' .shellcheckrc | paste -sd ,)" "${alone[@]}"
     look pyflakes3 20 1 pyflakes3 "${python[@]}"
     look mypy 20 3 mypy --strict --cache-dir=/dev/null "${typed[@]}"

@@ -57,7 +57,8 @@ one() { # kind, name, model, expected, flags...
     cp "$here"/*.pml . && touch -d @0 ./*.pml # or spin warns of models newer than the trail, in the same second
     # shellcheck disable=SC2086
     if ! spin $flags -a "$model" >log 2>&1 ||
-        ! gcc $optimise -w -DSAFETY -DNOREDUCE -DMEMLIM=1900 $search -o pan pan.c >>log 2>&1; then
+        ! $(command -v ccache) gcc $optimise -w -DSAFETY -DNOREDUCE -DMEMLIM=1900 $search -c pan.c >>log 2>&1 ||
+        ! gcc -o pan pan.o >>log 2>&1; then
         echo "not ok $title: does not compile: $(grep -m 1 -i error log)"
         return
     fi
