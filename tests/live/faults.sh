@@ -14,8 +14,26 @@ FAULTS=$(grep -v "^#" "$LIVE_ROOT/tests/live/faults.txt")
 
 fault_names() { awk -F'|' 'NF == 4 { gsub(/ /, "", $1); print $1 }' <<<"$FAULTS"; }
 fault_field() { # name, number: 2 expectation, 3 hold, 4 text
-    awk -F'|' -v n="$1" -v f="$2" '{ k = $1; gsub(/ /, "", k) }
-        k == n { v = $f; gsub(/^ +| +$/, "", v); print v }' <<<"$FAULTS"
+    local value
+    value=$(awk -F'|' -v n="$1" -v f="$2" '{ k = $1; gsub(/ /, "", k) }
+        k == n { v = $f; gsub(/^ +| +$/, "", v); print v }' <<<"$FAULTS")
+    case $value in
+        silent:*) echo "failover:$((${value#*:} + $(find_added_patience)))" ;;
+        *) echo "$value" ;;
+    esac
+}
+# Prints the seconds by which the next primary waits longer than answer_timeout (3 s). Each term that was given up for
+# silence doubles that time, up to a minute, until ten minutes pass without one.
+find_added_patience() {
+    local at last=0 patience=3
+    # shellcheck disable=SC2154 # The variable belongs to lib.sh.
+    while read -r at _; do
+        at=$(date -d "$at" +%s)
+        [ $((at - last)) -le 600 ] || patience=3
+        last=$at patience=$((patience * 2 > 60 ? 60 : patience * 2))
+    done < <(grep -hs '+primary-failing  PostgreSQL does not answer' "$work"/log/db?.log | sort)
+    [ $((EPOCHSECONDS - last)) -le 600 ] || patience=3
+    echo $((patience - 3))
 }
 begin_fault() { local f=begin_${1//-/_}; shift; "$f" "$@"; }
 end_fault() { local f=end_${1//-/_}; shift; "$f" "$@"; }
