@@ -34,20 +34,11 @@ bool pg_liveness_rest(struct hand *h, int which, int ms)
     return !atomic_load(&h->closing) && poll(&p, 1, ms) > 0 && eventfd_read(h->nudge[which], &count) == 0;
 }
 
-static bool is_disk_stalled(struct hand *h)
-{
-    pthread_mutex_lock(&h->lock);
-    bool stalled =
-        pg_liveness_check(h->sample.phase) && h->sample.disk_test_ms > h->config->core.answer_timeout_ms;
-    pthread_mutex_unlock(&h->lock);
-    return stalled;
-}
-
 void pg_liveness_await_disk(struct hand *h, int fd)
 {
     struct pollfd p = {.fd = fd, .events = POLLIN};
     instant began = fence_now();
-    while (!atomic_load(&h->closing) && is_disk_stalled(h) && hand_ms_since(began) < STALLED_AGAIN_MS)
+    while (!atomic_load(&h->closing) && pg_conn_is_disk_stalled(h) && hand_ms_since(began) < STALLED_AGAIN_MS)
         if (poll(&p, 1, LATE_EVERY_MS) > 0)
             return;
 }

@@ -191,8 +191,25 @@ static PGconn *start(struct hand *h, enum pg_conn_kind kind, const struct hand_m
     return around ? around : c;
 }
 
+bool pg_conn_is_disk_stalled(struct hand *h)
+{
+    pthread_mutex_lock(&h->lock);
+    bool runs = h->sample.phase == PG_PRIMARY || h->sample.phase == PG_RECOVERY;
+    bool stalled = runs && h->sample.disk_test_ms > h->config->core.answer_timeout_ms;
+    pthread_mutex_unlock(&h->lock);
+    return stalled;
+}
+
+/* For the worker only.  A standby's periodic upkeep can wait for the end of a stall, which an election cannot. */
+static bool postpones_upkeep(struct hand *h)
+{
+    return h->goal.kind == GOAL_FOLLOW && h->reached && pg_conn_is_disk_stalled(h);
+}
+
 PGconn *pg_conn_begin(struct hand *h, enum pg_conn_kind kind, const struct hand_member *to)
 {
+    if (!to && postpones_upkeep(h))
+        return NULL;
     return start(h, kind, to, "postgres");
 }
 
@@ -404,7 +421,7 @@ PGconn *pg_conn_open(struct hand *h, enum pg_conn_kind kind, const struct hand_m
 PGconn *pg_conn_open_database(struct hand *h, const char *database, int timeout_ms)
 {
     struct attempt a;
-    if (pg_lock_wait_holds(h, PG_SESSION_SQL))
+    if (pg_lock_wait_holds(h, PG_SESSION_SQL) || postpones_upkeep(h))
         return NULL;
     return finish(h, start(h, PG_CONN_SUPERUSER, NULL, database), timeout_ms, true, &a);
 }

@@ -44,8 +44,11 @@ enum pg_conn_trouble {
     PG_CONN_FAILED, /* it does not answer, or is broken */
 };
 
-/* A connection in two halves: the server prepares it between the calls.  NULL when out of memory, which the second takes
- * for a failure. */
+/* Tells whether the server's disk needs longer than answer_timeout for a test flush.  The backend of a session that is
+ * abandoned then cannot exit. */
+bool pg_conn_is_disk_stalled(struct hand *h);
+/* A connection in two halves: the server prepares it between the calls.  NULL when out of memory, or for a standby's upkeep
+ * while its disk is stalled; the second takes that for a failure.  Only the worker begins one with our own server. */
 PGconn *pg_conn_begin(struct hand *h, enum pg_conn_kind kind, const struct hand_member *to);
 /* NULL, with *trouble and a text, when there is none within the time; the one that was begun is gone then.  `worker`: a new
  * goal interrupts it. */
