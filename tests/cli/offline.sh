@@ -54,6 +54,25 @@ quiet='.healthy = false | .sync.members = ["db2"] | (.members[] | select(.name |
 shows 'status: one that is being decided' 4 'db1 became unreachable 900 ms ago: the other members are electing' healthy "$quiet | .self = \"db3\"" status
 shows 'status: one that takes too long' 4 'no automatic failover: too few' healthy "$quiet | .self = \"db3\" | (.members[] | select(.name == \"db1\")).heard_ms = 4000" status
 
+with() { printf '(.members[] | select(.name | test("^(%s)$"))) += %s' "$1" "$2"; } # names, fields
+stalled=$(with 'db2|db3' '{disk_ms: 4000}') ailing=$(with db1 '{ready: false, ailing: true}')
+shows 'status: no quick takeover on stalled disks' 0 'db[23] takes over only when the disk of db[23] responds' healthy "$stalled" status
+shows 'ready: the same' 1 'would wait for the stalled disk of db[23]' healthy "$stalled" ready
+shows 'status: a stalled disk that is not needed' 0 'takes over in about 0.7 s' healthy "$(with wit1 '{disk_ms: 4000}')" status
+shows 'status: a silent primary is replaced' 4 'does not answer. db[23] takes over after answer_timeout' healthy "$ailing" status
+shows 'status: not while it works' 4 'does not answer. It is still working' healthy "$ailing | .self = \"db1\" | .server.busy = true" status
+shows 'status: not for stalled disks' 4 'would not help, because the disk of db[23] is stalled' healthy "$ailing | $stalled" status
+shows 'status: not without a successor' 4 'does not answer. It is left running' healthy "$ailing | $(lost db2) | $(lost db3)" status
+shows 'status: a primary that gives up' 4 'db1 is giving up its lease: no answer' healthy "$(with db1 '{ready: false, failing: "no answer"}')" status
+shows 'status: a frozen primary' 4 'db1 has no lease, so PostgreSQL is frozen' healthy \
+    "$(with db1 '{ready: false}') | .self = \"db1\" | .lease_left_ms = 0 | .server.frozen = true" status
+recovering="$(with db1 '{ready: false, postgres: "starting"}') | .sync = {k: 0, members: []}"
+shows 'status: the only copy is recovering' 4 'Wait for db1, which has the data' healthy "$recovering" status
+shows 'ready: the same' 2 'Wait for db1, which has the data' healthy "$recovering" ready
+shows 'status: and is then lost' 4 'no standby is known to have every commit' healthy "$recovering | $(lost db1) | .self = \"db2\"" status
+shows 'status: the synchronous standby is recovering' 4 'Wait for db2, which has the data' healthy \
+    "$(lost db1) | $(with db2 '{postgres: "starting"}') | .sync.members = [\"db2\"] | $(lost db3) | .self = \"wit1\"" status
+
 fresh='(.members[] | select(.name | IN("db2", "db3"))).quarantine_ms = 1200'
 shows 'status: when one that was started a moment ago may vote' 0 '^ *db2 .* in 1.2 s ' healthy "$fresh" status
 shows 'status: a takeover waits for it' 0 'takes over in about 1.3 s' healthy "$fresh" status

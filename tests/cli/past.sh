@@ -70,10 +70,40 @@ verdict 'the witness answers again' await "$pgmesh" members "${conf[@]}"
 run history "${conf[@]}" --output json
 holds 'the reason is kept' '.history[1].reason == "planned switchover"'
 
+# ---- causes: the recorded failover, with events before and after its election
+event() { # term, name, fields
+    printf '2026-11-21T15:11:54.000000Z %s\n' "fields {\"fields\":$3}" "event $1 $2 text"
+}
+# What, the reason in the history, the beginning of the sentence of "why", the events before, the events after.
+explains() {
+    { printf '%s\n' "$4" && cat decided && printf '%s\n' "${5:-}"; } | grep . >live/wit1/state/journal
+    run history "${conf[@]}" --output json
+    holds "history: $1" ".history[1].reason == \"$2\""
+    "$pgmesh" why 2 "${conf[@]}" --cluster-file "$saved/cluster" --output json >cause.json 2>/dev/null
+    run why --from cause.json --cluster-file "$saved/cluster"
+    out=$(tr -s ' \n' ' ' <<<"$out")
+    verdict "why: $1" grep -qE "^$3" <<<"$out"
+}
+at='at [0-9:]{8} UTC' silent='PostgreSQL does not answer' expired="the primary's lease expired"
+gives_up=$(event 1 +gives-up "{\"term\":1,\"reason\":\"$silent\"}")
+paused() { event "$1" +was-paused "{\"term\":$2,\"paused_ms\":1500,\"lease_ms\":$3}"; } # now, lost term, lease
+explains 'nothing but the lease was seen' "$expired" "db1's lease expired $at;" ''
+explains 'a reason without a RELEASE' "$silent" "db1 gave up its lease $at \\($silent\\)" "$gives_up"
+explains 'a primary that went on afterwards' "$expired" "db1's lease expired" "$gives_up"$'\n'"$(event 1 -suspect '{"term":1}')"
+explains 'the journal of an earlier release' 'PostgreSQL crashed' "db1 gave up its lease $at \\(PostgreSQL crashed\\)" \
+    '2026-11-21T15:11:54.000000Z event 1 +released db1 gave up term 1: PostgreSQL crashed'
+explains 'a pause, reported two terms later' 'the primary was paused for 1.5 s' 'db1 was paused for 1.5 s' '' "$(paused 3 1 2500)"
+verdict 'why: the lease to set' grep -qF 'set "lease = 2500ms" in node.conf' <<<"$out"
+explains 'a pause is why it was fenced' 'the primary was paused for 1.5 s' 'db1 was paused' \
+    "$(event 1 +released '{"term":1,"reason":"fenced"}')" "$(paused 2 1 3100)"
+verdict 'why: a lease beyond the limit' grep -q 'lease of 3100 ms .* allows at most 3000 ms.*--lease-max' <<<"$out"
+explains 'a pause after it gave up' "$silent" 'db1 gave up' "$gives_up" "$(paused 2 1 2500)"
+explains 'a pause in another term' "$expired" "db1's lease expired" '' "$(paused 3 2 2500)"
+
 # ---- the dossier of a recorded failover, verified offline
 why=(why --from "$saved/why.json" --cluster-file "$saved/cluster")
 expect 'why' 0 '' "${why[@]}"
-verdict 'begins with a plain sentence' grep -qxE "db1's host became unreachable at [0-9:]{8} UTC; [34] of 5 voters agreed; db2 took over after 782 ms; nothing was lost." <(head -n 2 <<<"$out" | tr '\n' ' ' | sed 's/ *$//')
+verdict 'begins with a plain sentence' grep -qxE "db1's lease expired at [0-9:]{8} UTC; [34] of 5 voters agreed; db2 took over after 782 ms; nothing was lost." <(head -n 2 <<<"$out" | tr '\n' ' ' | sed 's/ *$//')
 verdict 'what it cost' grep -q 'no primary for 0.78 s, as measured by app · no acknowledged commit was lost' <<<"$(tr -s ' \n' ' ' <<<"$out")"
 verdict 'how long each phase took' grep -q 'collect seals 0.019 | vote 0.006 | promote 0.088 | first standby streaming 0.204' <<<"$(tr -s ' \n' ' ' <<<"$out")"
 verdict 'why not the other' grep -q '^  skipped  db3 was not chosen' <<<"$out"

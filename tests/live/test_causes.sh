@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # A database whose PostgreSQL does not start: each member tells the cause, whole, in status, members and ready.
+# A primary that was paused: each member gives that as the cause of the failover.
 # LIMIT: 240
 . "$(dirname "$0")/lib.sh"
 live_begin causes
@@ -76,3 +77,20 @@ for name in db1 db2; do cat "$work/$name.conf.was" >"$work/mesh/$name/node.conf"
 start db1 db2
 must 'a primary serves when the cause is mended' await 60 whole 1
 expect 'it is not told any more' await 10 answers_without wit1 'does not start' status
+
+# The pause lasts until the failover is over, as the snapshot of a virtual machine might.
+explains() { pgmesh_as "$1" why 2>/dev/null | tr -s ' \n' ' ' | grep -F -- "$2" >/dev/null; } # member asked, words
+if [ -n "$cgroup" ]; then
+    must 'every voter may vote' await 30 settled 1
+    primary=$(primary)
+    echo 1 >"$cgroup/$primary/cgroup.freeze"
+    replaced() { [ "$(field wit1 .primary)" != "$primary" ]; }
+    expect 'a paused primary is replaced' await 20 replaced
+    expect 'only the lease is named while it is paused' await 10 explains wit1 "$primary's lease expired"
+    echo 0 >"$cgroup/$primary/cgroup.freeze"
+    for asked in wit1 db1 db2; do
+        expect "\"pgmesh why\" on $asked reports the pause" await 20 explains "$asked" "$primary was paused for"
+    done
+    expect 'and a lease that is long enough' explains wit1 'ms would have avoided the failover'
+    expect '"pgmesh history" reports it too' tells wit1 'the primary was paused for' history
+fi

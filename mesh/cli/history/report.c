@@ -132,6 +132,9 @@ void why_report(const struct why *w)
             (unsigned long long)p->record.term);
     if (sentence.n > 0)
         fprintf(to, "%s\n\n", sentence.s);
+    why_explain_pause(w, &sentence);
+    if (sentence.n > 0)
+        fprintf(to, "%s\n\n", sentence.s);
     summary(w, &m);
     fputs("\n## Cause\n\n*(to be filled in: what happened to the old primary, and how that is "
           "known)*\n\n## Resolution\n\n*(to be filled in: any manual steps, and what should change)*\n",

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "mesh/cli/history/why.h"
+#include "mesh/io/storage/failover_cause.h"
 #include "mesh/io/client/loss_report.h"
 #include "mesh/cli/history/past_keys.h"
 #include "mesh/io/cluster/key_history.h"
@@ -82,6 +83,10 @@ static void print_why(const struct why *w)
         output_field(&w->x->out, "why",
                      "the lease of %s expired, and the voters agreed to a failover within %s", why_former(w),
                      text_duration(longest));
+    struct line pause;
+    why_explain_pause(w, &pause);
+    if (pause.n > 0)
+        output_field(&w->x->out, "pause", "%s", pause.s);
     if (j->has_command)
         output_field(
             &w->x->out, "command", "%s%s requested %s%s%s%s · %s", why_name(w, j->command.who),
@@ -391,6 +396,18 @@ static int from_file(struct why *w)
     return read_hex(w, FIELD_TEXT(w->answer, certificate), FIELD_TEXT(w->answer, certificate_before));
 }
 
+/* A member of an earlier release sends no cause, but its events may show one. */
+static void complete_cause(json_t *answer)
+{
+    json_t *causes = json_object(), *one;
+    size_t i;
+    json_array_foreach(FIELD(answer, events), i, one)
+        failover_cause_collect(causes, FIELD_TEXT(one, name), FIELD(one, fields));
+    if (FIELD(answer, cause) == NULL)
+        failover_cause_attach(answer, causes);
+    json_decref(causes);
+}
+
 static int from_member(struct why *w)
 {
     static struct client client;
@@ -420,6 +437,7 @@ static int from_member(struct why *w)
     }
     code = client_ask_any(&client, request, &w->answer);
     event_fields_complete(FIELD(w->answer, events));
+    complete_cause(w->answer);
     if (code == EXIT_OK)
         code = load_roster(w, &client);
     if (code != EXIT_OK)

@@ -56,6 +56,8 @@ const char *why_lost(const struct why *w, const struct why_measured *m);
 /* The takeover in one plain sentence; "": there was none, or the certificate does not hold. */
 struct line;
 void why_sentence(const struct why *w, const struct why_measured *m, struct line *l);
+/* The evidence for a pause, and the lease that would have avoided the failover; "" if there was no pause. */
+void why_explain_pause(const struct why *w, struct line *l);
 
 void why_json(const struct why *w);
 void why_report(const struct why *w);

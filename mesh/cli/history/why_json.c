@@ -123,6 +123,8 @@ void why_json(const struct why *w)
     why_measure(w, &m);
     why_sentence(w, &m, &sentence);
     json_object_set_new(j, "sentence", sentence.n == 0 ? json_null() : json_string(sentence.s));
+    json_t *cause = dossier_takes_over(d) ? FIELD(w->answer, cause) : NULL;
+    json_object_set(j, "cause", cause == NULL ? json_null() : cause);
     json_object_set_new(j, "valid", json_boolean(d->valid));
     json_object_set_new(j, "wrong", d->wrong[0] == '\0' ? json_null() : json_string(d->wrong));
     json_object_set_new(j, "voters_proven", json_boolean(dossier_voters_proven(d)));

@@ -6,6 +6,8 @@
 
 #include "mesh/cli/common/client.h"
 #include "mesh/cli/history/why.h"
+#include "mesh/io/storage/failover_cause.h"
+#include "mesh/io/system/json_fields.h"
 
 /* " at 22:04:15 UTC"; "" where the journal does not tell. */
 static const char *at_time(long long us)
@@ -23,21 +25,73 @@ static long long began_us(const struct why_measured *m)
     return m->outage_ms >= 0 && m->ready_us >= 0 ? m->ready_us - m->outage_ms * 1000 : m->decided_us;
 }
 
+static bool has_verdict(const struct justification *j, enum verdict verdict)
+{
+    for (int i = 0; i < j->n_promises; i++)
+        if (j->promises[i].verdict == verdict)
+            return true;
+    return false;
+}
+
+static bool has_former_voted(const struct certificate *c)
+{
+    const struct justification *j = &c->proposal.why;
+    bool voted = false;
+    for (int i = 0; i < j->n_promises; i++)
+        voted = voted || j->promises[i].who == j->former;
+    for (int i = 0; i < c->n_accepted; i++)
+        voted = voted || c->accepted[i].who == j->former;
+    return voted;
+}
+
+/* An expired lease does not show whether the host, its network or its agent failed, so none of them is named. */
 static void say_cause(const struct why *w, const struct why_measured *m, struct line *l)
 {
     const struct justification *j = &w->dossier.certificate.proposal.why;
-    const char *former = why_former(w), *when = at_time(began_us(m));
-    bool released = false;
-    for (int i = 0; i < j->n_promises; i++)
-        released = released || j->promises[i].verdict == VERDICT_RELEASED;
+    const json_t *cause = FIELD(w->answer, cause);
+    const char *reason = failover_cause_get_reason(cause);
+    const char *former = why_former(w);
+    const char *when = at_time(began_us(m));
     if (justification_reformed(j))
         line_add(l, "a quorum recovery replaced the lost voters%s", when);
     else if (why_classify(w) == WHY_SWITCHOVER)
         line_add(l, "%s stepped down for a planned switchover%s", former, when);
-    else if (released)
-        line_add(l, "PostgreSQL on %s stopped%s", former, when);
+    else if (failover_cause_is_pause(cause))
+        line_add(l, "%s was paused for %s and lost its lease%s", former,
+                 text_duration(FIELD_NUMBER(cause, paused_ms, 0)), when);
+    else if (reason != NULL)
+        line_add(l, "%s gave up its lease%s (%s)", former, when, reason);
+    else if (has_verdict(j, VERDICT_RELEASED))
+        line_add(l, "%s gave up its lease%s", former, when);
+    else if (w->dossier.kind != DOSSIER_RETURN && has_former_voted(&w->dossier.certificate))
+        line_add(l, "%s's lease expired%s, but it voted in the election", former, when);
+    else if (has_verdict(j, VERDICT_UNFENCED))
+        line_add(l, "%s's lease expired%s, but it still showed activity", former, when);
     else
-        line_add(l, "%s's host became unreachable%s", former, when);
+        line_add(l, "%s's lease expired%s", former, when);
+}
+
+void why_explain_pause(const struct why *w, struct line *l)
+{
+    const json_t *cause = FIELD(w->answer, cause);
+    long long lease_ms = FIELD_NUMBER(cause, lease_ms, 0);
+    long long most_ms = w->dossier.certificate.proposal.record.lease_ms_max;
+    *l = (struct line){0};
+    if (!dossier_takes_over(&w->dossier) || !failover_cause_is_pause(cause))
+        return;
+    line_add(l, "The agent of %s did not run for %s, as happens when a virtual machine is paused. ",
+             why_former(w), text_duration(FIELD_NUMBER(cause, paused_ms, 0)));
+    line_add(l, "A lease of %lld ms would have avoided the failover", lease_ms);
+    if (lease_ms <= most_ms)
+        line_add(l,
+                 ". To use it, set \"lease = %lldms\" in node.conf on every member, and restart the members "
+                 "one at a time. A lost primary is then replaced more slowly.",
+                 lease_ms);
+    else
+        line_add(l,
+                 ", but this cluster allows at most %lld ms. That limit is set when a cluster is created, "
+                 "with \"pgmesh init --lease-max\". If you know of a pause in advance, switch over first.",
+                 most_ms);
 }
 
 static const char *lost_text(const struct why *w, const struct why_measured *m)

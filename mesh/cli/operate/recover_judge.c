@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "mesh/cli/common/problems.h"
+#include "mesh/io/client/status_warnings.h"
 #include "mesh/io/system/status_text.h"
 #include "mesh/io/system/json_fields.h"
 #include "policy/durability.h"
@@ -249,8 +250,25 @@ static int choose_data(struct recovery *r)
     return EXIT_OK;
 }
 
+/* Refuses with the advice to wait, if a server whose data would count has not reported its WAL position yet. */
+static int await_recovery(struct recovery *r)
+{
+    for (const struct remnant *m = r->all; m < r->all + r->n && !r->complete && !r->loss && !r->dry; m++) {
+        bool has_commits = m->database && (m->counted || m->m->member.id == base(r)->primary);
+        if (!usable(r, m) && status_warnings_is_recovering(m->heard, has_commits, m->postgres))
+            return output_fail(&r->x->out, EXIT_REFUSED,
+                               text("cannot recover yet: %s is starting or recovering", m->m->member.name),
+                               "It may have commits that the other servers lack.",
+                               "Nothing was changed. Run the command again when that server is up.");
+    }
+    return EXIT_OK;
+}
+
 static int choose_primary(struct recovery *r)
 {
+    int code = await_recovery(r);
+    if (code != EXIT_OK)
+        return code;
     const struct remnant *m = r->to ? find(r, r->to) : r->most;
     if (r->to && (m == NULL || !usable(r, m)))
         return output_fail(&r->x->out, EXIT_UNKNOWN, text("\"%s\" cannot be primary", r->to),

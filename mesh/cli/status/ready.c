@@ -57,6 +57,8 @@ static void judge_database(const struct view *v, const struct view_member *m, js
 static void judge_best(const struct view *v, const struct view_estimate *e, json_t *list)
 {
     const struct view_member *m = e->who;
+    if (e->stalled != NULL)
+        find(list, text("a failover would wait for the stalled disk of %s", e->stalled->name));
     if (e->bytes_at_risk != 0)
         find(list, e->bytes_at_risk < 0
                        ? "the amount of WAL that a failover would lose is not known"

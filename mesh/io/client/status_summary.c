@@ -169,6 +169,8 @@ static void tell_quorum(const struct view *v, summary_line *line, void *arg)
 void summary_lines(const struct view *v, summary_line *line, void *arg)
 {
     tell_quorum(v, line, arg);
+    if (status_warnings_describe_primary(v) != NULL)
+        line(arg, TONE_BAD, status_warnings_describe_primary(v));
     if (view_commits_wait(v) != NULL)
         line(arg, TONE_BAD, view_commits_wait(v));
     for (int i = 0; i < v->n; i++)
@@ -190,10 +192,11 @@ json_t *view_estimate_json(const struct view_estimate *e)
 {
     if (!e->known)
         return json_null();
-    return json_pack("{s:s?,s:o,s:o,s:b,s:s?}", "takes_over", e->who == NULL ? NULL : e->who->name,
+    return json_pack("{s:s?,s:o,s:o,s:b,s:s?,s:s?}", "takes_over", e->who == NULL ? NULL : e->who->name,
                      "estimated_ms", e->who == NULL ? json_null() : json_integer(e->ms), "bytes_at_risk",
                      e->who == NULL || e->bytes_at_risk < 0 ? json_null() : json_integer(e->bytes_at_risk),
-                     "commits_wait", e->commits_wait, "blocked", e->blocked[0] == '\0' ? NULL : e->blocked);
+                     "commits_wait", e->commits_wait, "blocked", e->blocked[0] == '\0' ? NULL : e->blocked,
+                     "stalled_disk", e->stalled == NULL ? NULL : e->stalled->name);
 }
 
 const char *view_second(const struct view *v, const struct view_member *m, const struct view_member *best)
@@ -243,6 +246,9 @@ const char *view_estimate_text(const struct view *v, const struct view_estimate 
     if (follow_summary_applies(v))
         return text("The cluster accepts no writes until \"pgmesh cutover\" makes %s its primary.",
                     v->primary);
+    const char *wait = status_warnings_explain_wait(v, e);
+    if (wait != NULL && !is_starting(v))
+        return wait;
     if (under_way(v, e) != NULL)
         return under_way(v, e);
     if (e->who == NULL)
@@ -251,6 +257,11 @@ const char *view_estimate_text(const struct view *v, const struct view_estimate 
                     v->primary, e->blocked);
     if (!v->serving)
         return text("%s is not accepting writes; %s is next in line to take over.", v->primary, e->who->name);
+    if (e->stalled != NULL)
+        return text(
+            "If %s died now: %s takes over only when the disk of %s responds; a write there has taken %s.",
+            v->primary, e->who->name, e->stalled->name,
+            text_duration(FIELD_NUMBER(e->stalled->json, disk_ms, 0)));
     return text("If %s died now: %s takes over in about %.1f s%s, %s at risk.%s", v->primary, e->who->name,
                 (double)e->ms / 1000,
                 e->replay_bytes ? text(" or more, after replaying %s", text_bytes(e->replay_bytes)) : "",

@@ -7,6 +7,7 @@
 #include "mesh/io/client/status_relays.h"
 #include "mesh/io/system/json_fields.h"
 #include "mesh/io/util/format.h"
+#include "policy/give_up.h"
 
 /* PostgreSQL starts a WAL receiver only when replay has run out of WAL, which never happens during a pause. */
 static bool keeps_from_streaming(const struct view_member *m, const struct finding_row *f)
@@ -118,4 +119,68 @@ json_t *status_warnings_list(const struct view *v, bool notes)
                                "available for strict durability",
                                v->members[i].name)));
     return list;
+}
+
+bool status_warnings_is_recovering(bool is_reachable, bool has_commits, const char *postgres)
+{
+    return is_reachable && has_commits && strcmp(postgres, pg_phase_name(PG_STARTING)) == 0;
+}
+
+static const struct view_member *find_recovering(const struct view *v)
+{
+    for (const struct view_member *m = v->members; m < v->members + v->n; m++) {
+        bool has_commits = m->sealable && (m->is_primary || m->in_sync);
+        if (status_warnings_is_recovering(m->heard, has_commits, m->postgres_text))
+            return m;
+    }
+    return NULL;
+}
+
+/* Heartbeats do not say whether the primary is working, so only the primary itself can state that. */
+static const char *explain_silence(const struct view *v, const struct view_estimate *e, bool is_self)
+{
+    if (e->who == NULL)
+        return text("It is left running, because there is no automatic failover: %s.", e->blocked);
+    if (e->stalled != NULL)
+        return text("A failover would not help, because the disk of %s is stalled.", e->stalled->name);
+    if (is_self && FIELD_FLAG(FIELD(v->json, server), busy))
+        return text("It is still working, so it is given more time; %s is next in line to take over.",
+                    e->who->name);
+    return text("%s takes over after answer_timeout, or later if %s is still working or a recent failover "
+                "had the same cause.",
+                e->who->name, v->primary);
+}
+
+const char *status_warnings_explain_wait(const struct view *v, const struct view_estimate *e)
+{
+    const struct view_member *primary = view_find(v, v->primary);
+    if (v->serving || primary == NULL)
+        return NULL;
+    if (primary->heard && FIELD_FLAG(primary->json, ailing))
+        return text("%s is not accepting writes, because PostgreSQL does not answer. %s", v->primary,
+                    explain_silence(v, e, primary->is_self));
+    if (e->stalled != NULL)
+        return text("%s is not accepting writes; %s is next in line to take over, but must wait for the "
+                    "stalled disk of %s.",
+                    v->primary, e->who->name, e->stalled->name);
+    const struct view_member *recovering = find_recovering(v);
+    if (recovering == NULL || e->who != NULL || !view_quorum(v))
+        return NULL;
+    return text(
+        "%s is not accepting writes. Wait for %s, which has the data and is starting or recovering.%s",
+        v->primary, recovering->name, v->paused ? " Automatic failover is paused." : "");
+}
+
+const char *status_warnings_describe_primary(const struct view *v)
+{
+    const struct view_member *primary = view_find(v, v->primary);
+    if (v->serving || primary == NULL || !primary->heard)
+        return NULL;
+    if (*FIELD_TEXT(primary->json, failing) != '\0')
+        return text("%s is giving up its lease: %s", v->primary, FIELD_TEXT(primary->json, failing));
+    if (primary->is_self && v->lease_left_ms == 0 && FIELD_FLAG(FIELD(v->json, server), frozen))
+        return text("%s has no lease, so PostgreSQL is frozen; its sessions continue if the lease returns "
+                    "within %d s of its expiry",
+                    v->primary, GIVE_UP_FROZEN_MS / 1000);
+    return NULL;
 }

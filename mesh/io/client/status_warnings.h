@@ -13,4 +13,12 @@ bool status_warnings_tells(const struct view_member *m, const struct finding_row
 const char *status_warnings_describe(const struct view *v, const struct view_member *m,
                                      const struct finding_row *f);
 
+/* Tells whether a server will offer its data without help, so that nobody may be advised to accept a loss.
+ * `has_commits` means that it is the primary or a synchronous standby, and `postgres` is its reported state. */
+bool status_warnings_is_recovering(bool is_reachable, bool has_commits, const char *postgres);
+/* Returns why the primary is not being replaced, in whole sentences, or NULL if there is no such wait. */
+const char *status_warnings_explain_wait(const struct view *v, const struct view_estimate *e);
+/* Returns a clause about a primary that is frozen or is giving up, or NULL. */
+const char *status_warnings_describe_primary(const struct view *v);
+
 #endif

@@ -116,6 +116,7 @@ enum { VIEW_DECIDE_AND_PROMOTE_MS = 120 };
 struct view_estimate {
     bool known;                    /* the record names a primary */
     const struct view_member *who; /* takes over, NULL: nobody by itself */
+    const struct view_member *stalled; /* The failover would wait for this member's disk, so `ms` is a lower bound. */
     long long ms, bytes_at_risk;
     long long replay_bytes; /* that it has to replay first, if that takes noticeably long; else 0 */
     bool commits_wait;      /* see view_would_wait() */

@@ -345,6 +345,29 @@ long long view_quarantine_ms(const struct view *v, uint32_t there, const struct 
     return shortest < 0 ? 0 : shortest;
 }
 
+/* Narrows the side to the members whose disks work, if those suffice for a failover.  Otherwise returns a member
+ * whose disk the failover would wait for. */
+static const struct view_member *avoid_stalled_disks(const struct view *v, struct view_side *side)
+{
+    enum { STALLED_MS = 1000 };
+    const struct view_member *stalled = NULL;
+    uint32_t quick = side->there;
+    for (int i = 0; i < v->n; i++) {
+        const struct view_member *m = &v->members[i];
+        if (!(side->there >> i & 1) || FIELD_NUMBER(m->json, disk_ms, 0) <= STALLED_MS)
+            continue;
+        quick &= ~(1U << i);
+        if (stalled == NULL || m == side->who)
+            stalled = m;
+    }
+    struct view_side rest;
+    view_side(v, quick, &rest);
+    if (rest.who == NULL)
+        return stalled;
+    *side = rest;
+    return NULL;
+}
+
 void view_estimate(const struct view *v, struct view_estimate *e)
 {
     const struct view_member *primary = view_find(v, v->primary);
@@ -358,10 +381,13 @@ void view_estimate(const struct view *v, struct view_estimate *e)
     snprintf(e->blocked, sizeof e->blocked, "%s", others.blocked);
     if (e->who == NULL)
         return;
+    e->stalled = avoid_stalled_disks(v, &others);
+    e->who = others.who;
     long long lease_ms = v->lease_ms > 0 ? v->lease_ms : 600;
     long long quarantine_ms = view_quarantine_ms(v, others.there, &e->who);
     e->ms = (quarantine_ms > lease_ms ? quarantine_ms : lease_ms) + VIEW_DECIDE_AND_PROMOTE_MS;
     e->ms += view_distance_ms(v, e->who, others.there);
+    e->ms += e->stalled != NULL ? FIELD_NUMBER(e->stalled->json, disk_ms, 0) : 0;
     e->commits_wait = view_would_wait(v, others.there, e->who);
     e->replay_bytes = view_backlog(e->who);
     e->ms += e->replay_bytes / REPLAY_BYTES_PER_MS;

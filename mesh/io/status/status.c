@@ -225,6 +225,8 @@ static json_t *server_json(const struct core *c)
                   counted ? json_integer(p->connections) : json_null(), KEY(connections_max),
                   counted ? json_integer(p->connections_max) : json_null(), KEY(archive), archive, KEY(slot), slot,
                   KEY(restart_for), json_text_or_null(counted ? p->restart_for : ""));
+    FIELD_SET(out, frozen, json_boolean(p->frozen));
+    FIELD_SET(out, busy, json_boolean(p->busy));
     FIELD_SET(out, guard_late_ms, json_integer(p->guard_late_ms));
     add_identity(out, p, counted);
     return out;

@@ -216,6 +216,10 @@ static void add_database(json_t *out, const struct core *c, const struct sight *
                   json_string(h->pg_ssl == PG_SSL_OFF  ? WORD(tls, off)
                               : h->pg_ssl == PG_SSL_ON ? WORD(tls, on)
                                                        : WORD(tls, unused)));
+    if (h->ailing && h->decided_term == decided(c)->term)
+        FIELD_SET(out, ailing, json_true());
+    if (h->failing[0] && h->decided_term == decided(c)->term)
+        FIELD_SET(out, failing, status_text(h->failing));
     if (h->write_error[0])
         FIELD_SET(out, write_error, status_text(h->write_error));
     if (h->xid_age > 0)
@@ -262,6 +266,7 @@ static json_t *member_json(const struct status_view *v, const struct cluster_mem
     FIELD_SET(out, region, json_string(regions_find(&v->cluster->regions, m->member.site)));
     FIELD_SET(out, hears, status_hears(v, m->member.id));
     FIELD_SET(out, flush_us, json_integer(s.beat.flush_us));
+    FIELD_SET(out, disk_ms, json_integer(s.beat.disk_ms));
     FIELD_SET(out, maintenance, json_boolean(record_rests(decided(c), m->member.id)));
     if (m->member.role != ROLE_OBSERVER)
         FIELD_SET(out, quarantine_ms, json_number_or_null(s.quarantine_ms));

@@ -1,5 +1,6 @@
 /* status_past.c: the past: what the journal holds. */
 #define _GNU_SOURCE
+#include "mesh/io/storage/failover_cause.h"
 #include "mesh/io/client/loss_report.h"
 #include "mesh/io/status/status.h"
 
@@ -102,10 +103,17 @@ static bool read_certificate(struct certificate *cert, uint8_t *bytes, const str
            wire_get_decided(cert, bytes, n);
 }
 
+static bool saw_release(const struct proposal *p)
+{
+    for (int i = 0; i < p->why.n_promises; i++)
+        if (p->why.promises[i].verdict == VERDICT_RELEASED)
+            return true;
+    return false;
+}
+
 /* `planned`: the RELEASE of the term before said so; the record that was decided does not any more. */
 static const char *kind_of(const struct proposal *p, bool planned)
 {
-    int released = 0;
     if (ballot_reforms(p->ballot))
         return WORD_REFORMED;
     if (!p->why.takeover) /* what begins a term without a takeover */
@@ -114,16 +122,13 @@ static const char *kind_of(const struct proposal *p, bool planned)
         return WORD_RETURN;
     if (justification_reformed(&p->why))
         return WORD(takeover, failover);
-    for (int i = 0; i < p->why.n_promises; i++)
-        released += p->why.promises[i].verdict == VERDICT_RELEASED;
-    return released == 0 ? WORD(takeover, failover) : planned ? WORD(takeover, switchover) : WORD(takeover, handover);
+    return !saw_release(p) ? WORD(takeover, failover) : planned ? WORD(takeover, switchover) : WORD(takeover, handover);
 }
 
 /* Why a term was given up: by "+released". */
 struct released {
     uint64_t term;
     bool planned;
-    char reason[TEXT_SIZE];
 };
 
 static void see_released(struct released *r, const struct journal_line *line)
@@ -133,7 +138,15 @@ static void see_released(struct released *r, const struct journal_line *line)
     json_t *fields = journal_line_fields(line);
     r->term = line->term;
     r->planned = FIELD(fields, ordered_by) != NULL;
-    snprintf(r->reason, sizeof r->reason, "%s", FIELD_TEXT(fields, reason));
+    json_decref(fields);
+}
+
+static void see_cause(json_t *causes, const struct journal_line *line)
+{
+    if (line->kind != JOURNAL_EVENT || !failover_cause_takes(line->name))
+        return;
+    json_t *fields = journal_line_fields(line);
+    failover_cause_collect(causes, line->name, fields);
     json_decref(fields);
 }
 
@@ -141,6 +154,7 @@ struct telling {
     const struct status_view *v;
     struct status_phases phases;
     json_t *list, *last; /* last: the newest row */
+    json_t *causes, *unordered; /* unordered: the rows of elections that no operator requested */
     uint64_t term;
     int64_t decided_us;
     struct released released;
@@ -188,8 +202,10 @@ static void tell_certificate(struct telling *t, const struct journal_line *line)
         FIELD_SET(t->last, reason,
                   p->why.has_command                ? ordered_json(t->v->cluster, &p->why.command)
                   : justification_reformed(&p->why) ? status_text("an operator ran a quorum recovery")
-                  : released                        ? status_text(t->released.reason)
+                  : saw_release(p)                  ? status_text("the primary gave up its lease")
                                                     : status_text("the primary's lease expired"));
+        if (!p->why.has_command && !justification_reformed(&p->why))
+            json_array_append(t->unordered, t->last);
     }
     json_array_append_new(t->list, t->last);
     status_phases_tell(&t->phases, &t->cert.proposal.why, line->at_us, t->last);
@@ -234,6 +250,7 @@ static bool tell(void *arg, const struct journal_line *line)
 {
     struct telling *t = arg;
     see_released(&t->released, line);
+    see_cause(t->causes, line);
     if (line->kind == JOURNAL_DECIDED && line->term > t->term && read_certificate(&t->cert, t->bytes, line))
         tell_certificate(t, line);
     if (line->kind == JOURNAL_EVENT && line->term == t->term && t->last)
@@ -422,6 +439,7 @@ static void begin_history(struct past *p, const struct status_view *v)
     const struct record *first = &v->cluster->first;
     p->phase = PAST_HISTORY;
     p->telling.list = json_array();
+    p->telling.unordered = json_array();
     p->telling.term = first->term;
     json_array_append_new(p->telling.list,
                           json_pack("{s:I, s:s, s:i, s:n, s:n, s:s}", KEY(term), (json_int_t)first->term,
@@ -449,6 +467,7 @@ struct past *status_past_begin(const struct status_view *v, const json_t *reques
     size_t most = JOURNAL_ALL;
     if (p == NULL)
         return NULL;
+    p->telling.causes = json_object();
     if (strcmp(command, "history") == 0) {
         begin_history(p, v);
     } else if (strcmp(command, "why") == 0) {
@@ -472,6 +491,8 @@ void status_past_end(struct past **at)
     for (int i = 0; i < STEPS_MAX; i++)
         free(p->search.steps[i]);
     json_decref(p->telling.list);
+    json_decref(p->telling.causes);
+    json_decref(p->telling.unordered);
     json_decref(p->events.list);
     json_decref(p->names);
     json_decref(p->found);
@@ -501,6 +522,8 @@ static json_t *read_history(struct past *p, const struct status_view *v)
     bool more = journal_reading_go(&p->reading, JOURNAL_DECIDED | JOURNAL_EVENT, tell_all, &p->telling);
     if (leaving)
         p->leaving = p->telling.term;
+    for (size_t i = 0; !more && i < json_array_size(p->telling.unordered); i++)
+        failover_cause_explain(json_array_get(p->telling.unordered, i), p->telling.causes);
     return more ? NULL : whole_history(v, p->telling.list);
 }
 
@@ -544,6 +567,7 @@ static bool gather_story(void *arg, const struct journal_line *line)
     struct past *p = arg;
     if (line->kind == JOURNAL_EVENT && loss_report_takes(line->name))
         add_to_loss_report(p->found, line);
+    see_cause(p->telling.causes, line);
     return gather(&p->events, line);
 }
 
@@ -559,6 +583,7 @@ json_t *status_past_go(struct past *p, const struct status_view *v)
     case PAST_STORY:
         if (journal_reading_go(&p->reading, JOURNAL_EVENT, gather_story, p))
             return NULL;
+        failover_cause_attach(p->found, p->telling.causes);
         json_object_set(p->found, "events", p->events.list);
         return json_incref(p->found);
     case PAST_EVENTS:

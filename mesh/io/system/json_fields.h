@@ -30,6 +30,7 @@ struct json_keys {
         replay_lsn, replayed_at, restart_for, role, roster, rule, schedule, self, setting, side,
         signed_at, site, source, start_id, started_at, state, successor, switchover_to, system_id,
         system_identifier, taken, taker, target, text, tls, trouble, turn, two_persons_set, unsafe_settings,
+        failing, released,
         upstream, valid_until, value, verdict, verdict_rule, what, who, why, write_error, wrong, xmin_slots;
     field_number age_ms, age_s, all, archive_wait_s, asked_ms, at_us, attempt, backlog_bytes, bytes,
         cancelled_waits, connected, connecting, connections, connections_max, delay_ms, down_since_us,
@@ -43,14 +44,14 @@ struct json_keys {
         replicas_port, resets, reused, room, round, rtt_us, schema_ms, seal_wait_ms, sealed_round,
         send_failed, sent, sent_back, server_version_num, silent_ms, sql_seen_ms, stagger_ms, stalled, step_s,
         store_us, sum, sync_standbys, term, through, timeline, timeline_max, uptime_ms, used,
-        version, voters_agreed, votes, wait_s, waited_ms, wal_bytes, wal_term, wanted, xid_age;
+        disk_ms, paused_ms, version, voters_agreed, votes, wait_s, waited_ms, wal_bytes, wal_term, wanted, xid_age;
     field_flag active, after, allow_data_loss, answering, blocked, certificate_lacks_app, commits_at_risk,
         commits_held, compacted, confirms, copy, current, direct, done, fails, fatal, final, follows,
         has_primary, healthy, heard, keeps_old_data, key_refused, key_rotating, knows_more, link, listening, logical, login,
         maintenance, near, nothing_lost_proven, observe_only, ok, overdue, overruled, own_rules_differ,
         patroni, pause, pause_enforced, paused, paused_permanently, pending, reachable, readers, ready,
         recovery, restart_pending, revoked, runs, runs_program, sealable, set, store_lost, streaming,
-        supports_restore, two_persons, undecided, unset, valid, verified, vote, voter;
+        ailing, busy, frozen, supports_restore, two_persons, undecided, unset, valid, verified, vote, voter;
     field_other accepted, addresses, apart, archive, archive_command, archiver, backup, ballot, behind,
         collations, commit_library_installed, commit_sites, compaction_barred, counted, counters, course,
         databases, events, evidence, fields, following, hba, hears, history, host, hosts, invitations, joint,
@@ -59,7 +60,7 @@ struct json_keys {
         parameters, persons, pg_hba, pg_installed, planned, postgresql, preflight, promises, record,
         refused_parameters, rejected, relays, replicas, replication_addresses, route, rules, schedules, seals,
         server, sessions, since, sites, slot, slots, steps, sync, unserved_s, unsupported, voters,
-        votes_refused, within;
+        cause, votes_refused, within;
     field_mixed candidate, command, from, id, lsn, member, pending_restart, postgres, settings, to, until, up,
         waiting;
 };

@@ -348,11 +348,27 @@ START_TEST(who_is_silent_and_how_much_is_missing)
 }
 END_TEST
 
+START_TEST(no_loss_is_suggested_while_a_standby_starts)
+{
+    make();
+    survey(&(struct seen){TWO, 0, 0, {0, 90, 0, 70}});
+    json_t *db2 = json_array_get(json_object_get(r.survey, "members"), DB2 - 1);
+    json_object_set_new(db2, "postgres", json_string("starting"));
+    ck_assert_int_eq(recover_judge(&r), EXIT_REFUSED);
+    fclose(x.out.errors);
+    ck_assert_ptr_nonnull(strstr(complained, "db2 is starting or recovering"));
+    ck_assert_ptr_null(strstr(complained, "--allow-data-loss"));
+    free(complained);
+    json_decref(r.survey);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("recover");
     TCase *tcase = suite_case(suite, "judged");
     tcase_add_loop_test(tcase, judged, 0, ROWS(rows));
     tcase_add_test(tcase, who_is_silent_and_how_much_is_missing);
+    tcase_add_test(tcase, no_loss_is_suggested_while_a_standby_starts);
     return suite_run(suite);
 }
