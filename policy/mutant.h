@@ -119,10 +119,10 @@
     X(SLOW_SUCCESSOR, "I13", "a silent primary gives up although the disks that an election needs are stalled too") \
     X(WORK_IGNORED, "I13", "a silent primary gives up although it makes progress") \
     X(UNDAMPED, "I13", "the next primary gives up for silence as quickly as the last one") \
-    X(LEASE_WAITS_FOR_DISK, "I13", "a member sends no heartbeat while it writes its vote file") \
+    X(LEASE_WAITS_FOR_DISK, "L31", "a member sends no heartbeat while it writes its vote file") \
     X(GRANT_UNSETTLED, "L28", "a voter states a grant that only its stored or only its pending vote allows") \
     X(PENDING_ANNOUNCED, "L29", "a heartbeat announces a generation that is not on disk yet") \
-    X(UNSTORED_VOTE_COUNTS, "I3", "a voter counts its own acceptance before it is on disk") \
+    X(UNSTORED_VOTE_COUNTS, "L30", "a voter counts its own acceptance before it is on disk") \
     X(FORMER_DATA_SERVED, "L22", "a directory from before an upgrade keeps its id and stays in use")
 
 enum mutant {

@@ -16,25 +16,30 @@ static instant find_quorum_heard(const struct core *c)
     return quorum_until(&r->voters, heard);
 }
 
+static instant find_last_grant(const struct core *c)
+{
+    const struct grant *g = &c->grant;
+    bool is_known = g->given && g->term >= decided(c)->term && !instant_is_never(g->until);
+    return is_known ? instant_sub(g->until, span_ms(g->length_ms)) : instant_never();
+}
+
 void deafness_observe(struct core *c)
 {
     struct deafness *d = &c->deafness;
+    instant granted = find_last_grant(c);
     instant before = d->quorum_heard;
     d->quorum_heard = instant_max(before, find_quorum_heard(c));
-    if (c->judged.verdict == VERDICT_ALIVE || d->term != decided(c)->term) {
+    /* The primary has been heard since the gap, so any further silence is its own. */
+    if (instant_due_all(granted, d->regrouped) || d->term != decided(c)->term) {
         d->term = decided(c)->term;
         d->ends = d->limit = instant_never();
-        return;
     }
     if (instant_is_never(before))
         return; /* The boot grace covers a member that has just started. */
-
-    int primary = member_index(c, decided(c)->primary);
-    if (primary >= 0 && c->grant.given && c->grant.term == d->term)
-        before = instant_max(before, instant_sub(c->grant.until, span_ms(c->grant.length_ms)));
-    int64_t gap_ms = span_to_ms(instant_elapsed_least(d->quorum_heard, before));
-    if (gap_ms <= (int64_t)c->set.lease_ms * 3 / 4)
+    int64_t gap_ms = span_to_ms(instant_elapsed_least(d->quorum_heard, instant_max(before, granted)));
+    if (gap_ms <= (int64_t)c->set.lease_ms * 2 / 3)
         return;
+    d->regrouped = c->now;
 
     /* TCP backs off, so links return later after a longer gap.  A link that keeps failing must not prevent the
      * failover for ever. */

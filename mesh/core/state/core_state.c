@@ -179,52 +179,6 @@ uint8_t *arena_find_room(struct core *c, size_t n)
     return c->out->arena + c->out->used;
 }
 
-/* Copies the newest counter that we have heard from each member into our vote file, so that we can later tell a member
- * whose counter has decreased that its own vote file was rolled back. */
-static void keep_generations(struct core *c)
-{
-    c->disk.n_known = 0;
-    for (int i = 0; i < c->n_members; i++)
-        if (c->peers[i].counter)
-            c->disk.known[c->disk.n_known++] = (struct generation){
-                .who = c->members[i].id, .counter = c->peers[i].counter, .nonce = c->peers[i].nonce};
-}
-
-static struct vote_summary summarize_vote(const struct durable *d, uint64_t number)
-{
-    return (struct vote_summary){.number = number,
-                                 .counter = d->counter,
-                                 .decided = d->decided.proposal.ballot,
-                                 .accepted = d->accepted.ballot,
-                                 .promised_takeover = d->promised_takeover,
-                                 .sealed_for = d->sealed_for,
-                                 .decided_term = d->decided.proposal.record.term,
-                                 .accepted_term = d->accepted.record.term,
-                                 .accepted_primary = d->accepted.record.primary,
-                                 .epoch = d->epoch,
-                                 .lease_ms_max = d->lease_ms_max,
-                                 .lost = d->lost,
-                                 .dir = d->dir};
-}
-
-void state_store(struct core *c)
-{
-    struct vote_file *f = &c->vote_file;
-    c->disk.counter++;
-    keep_generations(c);
-    uint8_t *bytes = arena_find_room(c, DURABLE_MAX);
-    size_t n = wire_put_durable(bytes, &c->disk);
-    c->out->used += n;
-    struct effect *e = effect_add(c, EFFECT_STORE);
-    e->bytes = bytes;
-    e->len = n;
-    if (f->stored.number == f->newest.number)
-        f->since = c->now;
-    e->vote = f->newest = summarize_vote(&c->disk, f->newest.number + 1);
-    if (!f->stores_later)
-        f->stored = f->newest;
-}
-
 void event_add(struct core *c, enum event_code code, const struct event_values *values,
                const struct command *m)
 {

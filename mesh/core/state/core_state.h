@@ -186,8 +186,9 @@ struct proposer {
 
 struct vote_file {
     bool stores_later;
-    bool heartbeat_owed;                /* One was due while the two states below disagreed. */
+    bool heartbeat_owed;                /* One was due while the states disagreed. */
     struct vote_summary stored, newest; /* on disk; last handed to the caller */
+    uint64_t settles_at;                /* the number of the last STORE that changed what may be granted */
     instant since;                      /* when the current write began, or the last one ended */
     uint32_t took_ms;                   /* the last write */
 };
@@ -195,6 +196,7 @@ struct vote_file {
 struct deafness {
     uint64_t term;
     instant quorum_heard; /* when a quorum without the primary was last heard */
+    instant regrouped;    /* when the last gap in that ended */
     instant ends, limit;  /* of the primary's excuse; no further gap extends it beyond the limit */
 };
 

@@ -9,6 +9,80 @@ static uint32_t count_ms(const struct core *c, instant since)
     return ms < 0 ? 0 : (uint32_t)(ms < INT32_MAX ? ms : INT32_MAX);
 }
 
+/* Copies the newest counter that we have heard from each member into our vote file, so that we can later tell a member
+ * whose counter has decreased that its own vote file was rolled back. */
+static void keep_generations(struct core *c)
+{
+    c->disk.n_known = 0;
+    for (int i = 0; i < c->n_members; i++)
+        if (c->peers[i].counter)
+            c->disk.known[c->disk.n_known++] = (struct generation){
+                .who = c->members[i].id, .counter = c->peers[i].counter, .nonce = c->peers[i].nonce};
+}
+
+static struct vote_summary summarize_vote(const struct durable *d, uint64_t number)
+{
+    return (struct vote_summary){.number = number,
+                                 .counter = d->counter,
+                                 .decided = d->decided.proposal.ballot,
+                                 .accepted = d->accepted.ballot,
+                                 .promised_takeover = d->promised_takeover,
+                                 .sealed_for = d->sealed_for,
+                                 .decided_term = d->decided.proposal.record.term,
+                                 .accepted_term = d->accepted.record.term,
+                                 .accepted_primary = d->accepted.record.primary,
+                                 .epoch = d->epoch,
+                                 .lease_ms_max = d->lease_ms_max,
+                                 .lost = d->lost,
+                                 .dir = d->dir};
+}
+
+static bool is_below_promise(const struct vote_summary *v)
+{
+    return ballot_cmp(v->accepted, v->promised_takeover) < 0;
+}
+
+static bool is_below_seal(const struct vote_summary *v)
+{
+    return ballot_cmp(v->decided, v->sealed_for) < 0;
+}
+
+static bool allow_same_grants(const struct vote_summary *a, const struct vote_summary *b)
+{
+    bool same_primary = a->decided_term == b->decided_term && a->accepted_term == b->accepted_term &&
+                        a->accepted_primary == b->accepted_primary &&
+                        ballot_epoch(a->decided) == ballot_epoch(b->decided);
+    bool same_election = ballot_cmp(a->promised_takeover, b->promised_takeover) == 0 &&
+                         ballot_cmp(a->sealed_for, b->sealed_for) == 0 &&
+                         is_below_promise(a) == is_below_promise(b) && is_below_seal(a) == is_below_seal(b);
+    bool same_member =
+        a->lost == b->lost && a->epoch == b->epoch && a->dir == b->dir && a->lease_ms_max == b->lease_ms_max;
+    return same_primary && same_election && same_member;
+}
+
+void state_store(struct core *c)
+{
+    struct vote_file *f = &c->vote_file;
+    c->disk.counter++;
+    keep_generations(c);
+    uint8_t *bytes = arena_find_room(c, DURABLE_MAX);
+    size_t n = wire_put_durable(bytes, &c->disk);
+    c->out->used += n;
+    struct effect *e = effect_add(c, EFFECT_STORE);
+    e->bytes = bytes;
+    e->len = n;
+    e->vote = summarize_vote(&c->disk, f->newest.number + 1);
+
+    if (!vote_file_is_pending(c))
+        f->since = c->now;
+    /* A crash can leave any of the pending states on disk, so it is not enough that the last one agrees with the first. */
+    if (!allow_same_grants(&f->newest, &e->vote))
+        f->settles_at = e->vote.number;
+    f->newest = e->vote;
+    if (!f->stores_later)
+        f->stored = f->newest;
+}
+
 void vote_file_note_stored(struct core *c, const struct vote_summary *stored)
 {
     struct vote_file *f = &c->vote_file;
@@ -25,31 +99,11 @@ bool vote_file_is_pending(const struct core *c)
     return c->vote_file.stored.number != c->vote_file.newest.number;
 }
 
-static bool is_below_promise(const struct vote_summary *v)
-{
-    return ballot_cmp(v->accepted, v->promised_takeover) < 0;
-}
-
-static bool is_below_seal(const struct vote_summary *v)
-{
-    return ballot_cmp(v->decided, v->sealed_for) < 0;
-}
-
 bool vote_file_is_settled(const struct core *c)
 {
-    const struct vote_summary *a = &c->vote_file.stored;
-    const struct vote_summary *b = &c->vote_file.newest;
-    bool same_primary = a->decided_term == b->decided_term && a->accepted_term == b->accepted_term &&
-                        a->accepted_primary == b->accepted_primary &&
-                        ballot_epoch(a->decided) == ballot_epoch(b->decided);
-    bool same_election = ballot_cmp(a->promised_takeover, b->promised_takeover) == 0 &&
-                         ballot_cmp(a->sealed_for, b->sealed_for) == 0 &&
-                         is_below_promise(a) == is_below_promise(b) && is_below_seal(a) == is_below_seal(b);
-    bool same_member =
-        a->lost == b->lost && a->epoch == b->epoch && a->dir == b->dir && a->lease_ms_max == b->lease_ms_max;
     if (MUTANT(LEASE_WAITS_FOR_DISK))
         return !vote_file_is_pending(c);
-    return (same_primary && same_election && same_member) || MUTANT(GRANT_UNSETTLED);
+    return c->vote_file.stored.number >= c->vote_file.settles_at || MUTANT(GRANT_UNSETTLED);
 }
 
 void vote_file_test(struct core *c)

@@ -2,7 +2,7 @@
  *
  * The caller may write the file in the background (core_setup.stores_later).  Everything that rests on a write waits
  * for it.  Heartbeats do not wait, but they describe the state that is on disk, and none is sent while that state and
- * the pending one disagree about who may hold a lease.  See docs/internals/protocol.md, "Writing the vote file". */
+ * a pending one disagree about who may hold a lease.  See docs/internals/protocol.md, "Writing the vote file". */
 #ifndef PGMESH_MESH_CORE_STATE_VOTE_FILE_H
 #define PGMESH_MESH_CORE_STATE_VOTE_FILE_H
 
@@ -11,7 +11,7 @@
 /* Takes note that the caller has written the STORE with that summary, and every one before it. */
 void vote_file_note_stored(struct core *c, const struct vote_summary *stored);
 bool vote_file_is_pending(const struct core *c);
-/* Tells whether the stored and the pending state agree on everything that a grant or a lease depends on. */
+/* Tells whether the stored state and all pending ones agree on everything that a grant or a lease depends on. */
 bool vote_file_is_settled(const struct core *c);
 /* Writes the file again without a new generation, to learn how quick the disk is. */
 void vote_file_test(struct core *c);
