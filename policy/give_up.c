@@ -30,7 +30,8 @@ static bool silence_is_cured(const struct trouble_facts *f)
     unsigned repeats = MUTANT(UNDAMPED) ? 0 : f->repeats;
     int64_t patience_ms = damp_patience(f->patience_ms, repeats);
     int64_t limit_ms = longer(patience_ms, GIVE_UP_SILENT_MS);
-    bool works = f->idle_ms <= patience_ms && (f->lasted_ms <= limit_ms || repeats > 0) && !MUTANT(WORK_IGNORED);
+    bool works =
+        f->idle_ms <= patience_ms && (f->lasted_ms <= limit_ms || repeats > 0) && !MUTANT(WORK_IGNORED);
     bool has_successor = f->has_successor || MUTANT(ONLY_COPY_KILLED);
     return (has_successor && f->lasted_ms > patience_ms && !works) || is_stuck(f, limit_ms);
 }

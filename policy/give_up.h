@@ -31,10 +31,10 @@ struct trouble_facts {
     int64_t patience_ms; /* the configured time limit for this trouble */
     int64_t idle_ms;     /* since its disk or its processors were last seen to work */
     int64_t own_disk_ms; /* for how long its own disk has completed test writes quickly */
-    bool has_successor;  /* Another server would take over, and every disk that the election needs is quick. */
-    bool needs_order;    /* No election would follow, because of a pause or of observe_only. */
-    bool voters_left;    /* So many voters were shut down that no election is possible. */
-    unsigned repeats;    /* recent terms that were given up for silence */
+    bool has_successor; /* Another server would take over, and every disk that the election needs is quick. */
+    bool needs_order;   /* No election would follow, because of a pause or of observe_only. */
+    bool voters_left;   /* So many voters were shut down that no election is possible. */
+    unsigned repeats;   /* recent terms that were given up for silence */
 };
 
 enum remedy { REMEDY_WAIT, REMEDY_SHUT_DOWN, REMEDY_KILL };

@@ -3,7 +3,7 @@
  *
  * The daemons and the simulator call the same functions.  The caller stamps each event with the time and with
  * fresh randomness, and performs the effects in order: a STORE that precedes a SEND is on disk before the
- * SEND goes out.  The core reads no clock, allocates nothing and does no I/O. */
+ * SEND goes out, unless that is marked `at_once`.  The core reads no clock, allocates nothing and does no I/O. */
 #ifndef PGMESH_MESH_CORE_CORE_H
 #define PGMESH_MESH_CORE_CORE_H
 

@@ -56,7 +56,8 @@ static bool await_seals(struct core *c, const struct record *base)
 void seal_shortage_tell(struct core *c, const struct record *base)
 {
     struct proposer *p = &c->proposer;
-    if (p->told_short || instant_elapsed_most(c->now, p->started).ns < span_ms(2 * (int64_t)c->set.lease_ms).ns)
+    if (p->told_short ||
+        instant_elapsed_most(c->now, p->started).ns < span_ms(2 * (int64_t)c->set.lease_ms).ns)
         return;
     if (primary_is_recovering(c)) {
         tell_recovery(c, decided(c)->primary);

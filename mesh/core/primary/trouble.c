@@ -37,10 +37,12 @@ void trouble_observe(struct core *c, int64_t silent_ms)
         w->worked = c->now;
     if (!give_up_disk_is_quick(vote_file_measure_disks(c), 0, c->set.answer_timeout_ms))
         w->own_disk_slow = c->now;
-    if (quick != all && takeover_is_open_to(c, all) && !takeover_is_open_to(c, quick) && !MUTANT(SLOW_SUCCESSOR))
+    if (quick != all && takeover_is_open_to(c, all) && !takeover_is_open_to(c, quick) &&
+        !MUTANT(SLOW_SUCCESSOR))
         w->successor_slow = c->now;
 
-    bool is_ailing = c->sample.phase == PG_PRIMARY && !give_up_disk_is_quick(silent_ms, 0, c->set.answer_timeout_ms);
+    bool is_ailing =
+        c->sample.phase == PG_PRIMARY && !give_up_disk_is_quick(silent_ms, 0, c->set.answer_timeout_ms);
     c->speech.beat_now |= is_ailing && !w->is_ailing;
     w->is_ailing = is_ailing;
     if (is_ailing && !c->hold.failing)
@@ -63,7 +65,8 @@ static bool have_voters_left(const struct core *c)
     return any && !quorum_reached(v, remain);
 }
 
-static enum remedy choose_remedy(const struct core *c, enum trouble trouble, int64_t lasted_ms, int64_t patience_ms)
+static enum remedy choose_remedy(const struct core *c, enum trouble trouble, int64_t lasted_ms,
+                                 int64_t patience_ms)
 {
     const struct trouble_watch *w = &c->hold.watch;
     /* When a shared stall ends, the standby's disk answers a moment before the primary does. */

@@ -108,7 +108,8 @@ bool vote_file_is_settled(const struct core *c)
 
 void vote_file_test(struct core *c)
 {
-    if (!c->vote_file.stores_later || vote_file_is_pending(c) || count_ms(c, c->vote_file.since) < TEST_EVERY_MS)
+    if (!c->vote_file.stores_later || vote_file_is_pending(c) ||
+        count_ms(c, c->vote_file.since) < TEST_EVERY_MS)
         return;
     c->disk.counter--; /* A new generation would make every other voter write too. */
     state_store(c);
