@@ -28,6 +28,19 @@ void disk_store(struct world *w, int i, const uint8_t *bytes, size_t n)
         keep_copy(d, d->copies < SIM_COPIES ? d->copies : (int)rng_below(&w->rng, SIM_COPIES));
 }
 
+const struct durable *disk_read(const struct world *w, int i)
+{
+    static struct durable d;
+    const struct sim_member *m = &w->m[i];
+    return m->disk.len && wire_get_durable(&d, m->disk.bytes, m->disk.len) ? &d : NULL;
+}
+
+ns_t disk_draw_write_end(struct world *w, int i, ns_t from)
+{
+    const struct disk *d = &w->m[i].disk;
+    return (from > d->stalled_until ? from : d->stalled_until) + rng_range(&w->rng, d->write_ns / 2, d->write_ns * 3 / 2);
+}
+
 void disk_lose(struct world *w, int i)
 {
     w->m[i].disk.len = 0;

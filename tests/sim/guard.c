@@ -1,7 +1,7 @@
 /* guard.c: the fence of one host, as node/guard/guard.h tells it: its own process, its own tick of at most a millisecond.
  *
  * It freezes PostgreSQL at the deadline, thaws it when the deadline rises again within the same term, and kills it one
- * lease later.  It goes on while the agent is stopped, dead or restarting; a paused VM stops it too. */
+ * lease later, unless the agent asks it to wait.  It goes on while the agent is stopped, dead or restarting; a paused VM stops it too. */
 #include "tests/sim/sim.h"
 
 void guard_reset(struct world *w, int i)
@@ -119,11 +119,14 @@ void guard_event(struct world *w, int i, ns_t at)
         return;
     }
     ns_t kill_at = g->froze_at + MS(w->m[i].setup.settings.lease_ms);
+    if (!instant_is_never(g->spared) && clocks_when(w, i, g->spared) > kill_at)
+        kill_at = clocks_when(w, i, g->spared);
     if (w->now < kill_at) {
         look_again(w, i, kill_at);
         return;
     }
-    TELL(w, "guard of %s kills PostgreSQL: no lease for one lease", world_name(w, i));
+    TELL(w, "guard of %s kills PostgreSQL: the lease has not returned", world_name(w, i));
+    inv_i13_guard_kills(w, i);
     g->froze_at = 0;
     pg_kill(w, i);
     hand_changed(w, i);
@@ -135,5 +138,6 @@ void guard_frozen(struct world *w, int i)
     if (!g->froze_at || !pg_primary_mode(w, i))
         return;
     TELL(w, "guard of %s has frozen PostgreSQL: the lease is over", world_name(w, i));
+    lemma_lease_ignores_disks(w, i);
     pg_freeze(w, i, true);
 }

@@ -135,6 +135,8 @@ static void member_reset(struct world *w, int i)
     m->disk.len = 0;
     m->disk.copies = 0;
     m->disk.generation = 0;
+    m->disk.stalled_since = m->disk.stalled_until = 0;
+    writer_reset(i);
     size_t from = offsetof(struct sim_member, pg);
     memset((char *)m + from, 0, sizeof *m - from);
     m->core = core ? core : calloc(1, core_size());
@@ -194,6 +196,8 @@ void layout_make(struct world *w, const struct layout *l)
         struct secret_key secret = m->setup.secret;
         m->setup = roster;
         m->setup.secret = secret;
+        /* Members of released versions stand still while they write, and run beside the others. */
+        m->setup.stores_later = w->bias || w->bad_day || l->quiet || rng_chance(&w->rng, 850);
         m->setup.self = m->id = roster.members[i].id;
         m->role = roster.members[i].role;
         m->site = l->site_of[i];
@@ -323,6 +327,7 @@ void layout_draw(struct world *w)
     }
     l.k = b && b->k ? b->k : l.databases - l.newcomers > 2 && rng_chance(&w->rng, 250) ? 2 : 1;
     l.rule = l.sites == 3 && rng_chance(&w->rng, 200) ? RULE_SITES : RULE_MAJORITY;
+    w->bad_day = !b && w->seed % 16 == 6;
     w->votes_change = !b && w->seed % 64 == 63;
     w->first_start = l.fresh = !b && w->seed % 64 == 31;
     l.fresh |= b && b->directed == plan_cutover;

@@ -71,6 +71,7 @@ struct sim_member {
     int crash_after;   /* armed: the next step with a STORE ends after that many effects; -1 not armed */
     ns_t crash_dark;   /* and stays down for that long */
     bool fatal;
+    bool is_starting; /* The effects of a start are performed without the background writer. */
     struct clock boot, raw;
     struct guard guard;
     struct disk disk;
@@ -95,6 +96,9 @@ struct sim_member {
     member_id route;
     struct ballot decided_seen; /* highest record that this member announced as decided */
     struct book book;
+    ns_t stood_still_at; /* when its agent was last seen dead, paused or blocked */
+    ns_t unfit_since;    /* since when it could not have taken over; 0: it might */
+    ns_t busy_since;     /* since when its PostgreSQL is silent under a load; 0: it is not */
 };
 
 /* ---- network ---------------------------------------------------------------------------------------------------------- */
@@ -207,6 +211,8 @@ struct world {
     bool commanded;               /* any operator's command that moves the primary */
     ns_t linked_since;            /* I5: healthy and linked since */
     bool bearable;                /* I5: nothing in this plan is worth a failover */
+    ns_t harmless_from;           /* I13: from then on, no kill cures anything in this plan */
+    bool bad_day;                 /* the plan is one of those */
     bool link_dirty;
     uint64_t released_term;
     int ready_now; /* index of the newest ready primary, -1 none yet */
@@ -225,6 +231,7 @@ void world_loop(struct world *w, ns_t until);
 void world_push(struct world *w, ns_t at, enum ev_kind kind, int who, int from, uint32_t a, uint64_t b);
 void world_step_member(struct world *w, int i, struct event *e);
 void world_perform(struct world *w, int i);
+void world_digest(struct world *w, uint64_t x);
 void agent_boot(struct world *w, int i);
 void agent_die(struct world *w, int i, ns_t dark);
 void host_die(struct world *w, int i);
@@ -235,6 +242,12 @@ const struct record *world_record(const struct world *w);
 const char *world_name(const struct world *w, int i);
 uint64_t bytes_hash(uint64_t key, const void *bytes, size_t n); /* sign_sim.c */
 
+/* effects.c */
+/* Performs the effects of the last step in order.  A member with a crash armed dies among them, if the step stores. */
+void effects_perform(struct world *w, int i);
+void effects_perform_one(struct world *w, int i, const struct effect *e, ns_t at);
+/* Drops what performed effects have left to do. */
+void effects_forget(void);
 void world_send_as(struct world *w, int i, const struct effect *e);
 
 /* rotate.c */
@@ -330,6 +343,20 @@ void clocks_go(struct world *w, int i);
 void disk_store(struct world *w, int i, const uint8_t *bytes, size_t n);
 void disk_lose(struct world *w, int i);
 bool disk_roll_back(struct world *w, int i);
+
+/* Returns the stored state, which is valid until the next call, or NULL. */
+const struct durable *disk_read(const struct world *w, int i);
+/* Returns when a write that begins at `from` ends. */
+ns_t disk_draw_write_end(struct world *w, int i, ns_t from);
+
+/* writer.c */
+void writer_reset(int i);
+/* Takes an effect that is a STORE or must wait for one.  Returns false if it can be performed now. */
+bool writer_take(struct world *w, int i, const struct effect *e);
+void writer_finish(struct world *w, int i);
+void writer_abandon(struct world *w, int i);
+/* Returns the newest state that the member has handed over and that is not on disk yet, or NULL. */
+const struct vote_summary *writer_find_pending(int i);
 
 /* guard.c */
 void guard_lease(struct world *w, int i, instant until, uint64_t term);

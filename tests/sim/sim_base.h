@@ -73,6 +73,7 @@ enum ev_kind {
     EV_RESUME,  /* who: what was paused goes on */
     EV_TWIN,    /* the twin's own deadline */
     EV_ORPHANS, /* who: somebody notices that the guard is gone */
+    EV_WRITTEN, /* who: a write in the background ends; a: life */
     EV_STOP,    /* end of the seed */
 };
 struct ev {

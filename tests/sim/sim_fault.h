@@ -89,7 +89,9 @@ struct world;
     X(CMD_LEAVE, "pause-permanently", AT_ONCE)          \
     X(SLOW_FLUSH, "slow-flush", HEALED)                 \
     X(WAL_LOST, "wal-lost", HEALED)                     \
-    X(RAN_ALONE, "ran-alone", HEALED)
+    X(RAN_ALONE, "ran-alone", HEALED)                   \
+    X(DISK_STALL, "disk-stall", HEALED)                 \
+    X(LOAD, "load", HEALED)
 enum fault_kind {
 #define X(name, text, end) FAULT_##name,
     FAULT_LIST(X)
@@ -223,6 +225,13 @@ void plan_first_start(struct world *w);
 void plan_frozen_briefly(struct world *w);
 void plan_silent_briefly(struct world *w);
 void plan_role_changed(struct world *w);
+void plan_bad_day(struct world *w);
+void plan_blackout(struct world *w);
+void plan_only_copy_stalls(struct world *w);
+void plan_all_disks_stall(struct world *w);
+void plan_other_disks_stall(struct world *w);
+void plan_load(struct world *w);
+void plan_silence_follows(struct world *w);
 void fault_begin(struct world *w, int f);
 void fault_heal(struct world *w, int f);
 void fault_moment(struct world *w, enum when when, int who);

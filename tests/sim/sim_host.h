@@ -21,6 +21,7 @@ struct guard {
     uint64_t term;
     ns_t froze_at;   /* 0: not frozen, nor freezing */
     ns_t expired_at; /* when it saw the deadline pass */
+    instant spared;  /* The agent has asked it not to kill before then. */
 };
 
 struct disk {
@@ -34,6 +35,7 @@ struct disk {
     int copies;
     uint64_t generation; /* raised by every STORE */
     ns_t write_ns;       /* how long a STORE takes, mean */
+    ns_t stalled_since, stalled_until;
 };
 
 /* ---- PostgreSQL ----------------------------------------------------------------------------------------------------- */
@@ -89,6 +91,7 @@ struct pg {
     bool frozen;
     bool hung;          /* answers nobody, confirms nothing (disk hangs) */
     bool halted;        /* ... because every process of it is: no answer can come */
+    bool busy;          /* ... because of a load, which keeps its disk working */
     bool exists;        /* a data directory */
     bool refuses;       /* its configuration: no start as a primary succeeds */
     bool forbids;       /* an operator's program: no promotion of it is allowed */

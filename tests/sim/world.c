@@ -1,4 +1,4 @@
-/* world.c: the event loop, the agents' processes around their cores, and the effects that they ask for. */
+/* world.c: the event loop, and the agents' processes around their cores. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -58,7 +58,7 @@ static struct ev pop(struct world *w)
     return top;
 }
 
-static void digest(struct world *w, uint64_t x)
+void world_digest(struct world *w, uint64_t x)
 {
     w->digest = (w->digest ^ x) * 0x100000001b3u;
     w->digest ^= w->digest >> 29;
@@ -87,182 +87,6 @@ const struct record *world_record(const struct world *w)
 int world_primary(const struct world *w)
 {
     return world_index(w, world_record(w)->primary);
-}
-
-/* ---- effects ----------------------------------------------------------------------------------------------------------- */
-
-/* What the invariants want to know about the member's own frames. */
-static void look_at_heartbeat(struct world *w, int i, const struct frame *f)
-{
-    static struct heartbeat h;
-    struct sim_member *m = &w->m[i];
-    if (m->role == ROLE_OBSERVER)
-        return;
-    if (!wire_get_heartbeat(&h, f->body, f->body_len))
-        violate(w, "I10", "%s sends a heartbeat that no reader takes", world_name(w, i));
-    lemma_waits(w, i);
-    lemma_heartbeat(w, i, &h);
-    inv_i12_heartbeat(w, i, f);
-    bool ready = h.pg.ready;
-    if (ready && (!m->ready || m->ready_term != h.decided_term)) {
-        TELL(w, "%s is ready in term %llu", world_name(w, i), (unsigned long long)h.decided_term);
-        m->ready_term = h.decided_term;
-        m->ready = true;
-        inv_i12_ready(w, i);
-        inv_i2_ready(w, i);
-    }
-    if (m->ready != ready)
-        w->link_dirty = true;
-    m->ready = ready;
-}
-
-static void look_at_frame(struct world *w, int i, const struct effect *e)
-{
-    struct frame f;
-    struct sim_member *m = &w->m[i];
-    if (next_frame_open(&f, e->bytes, e->len, &w->cluster) != REJECT_NONE)
-        violate(w, "I10", "%s sends what no envelope is", world_name(w, i));
-    if (f.origin != m->id)
-        return;
-    lemma_sent(w, i, &f);
-    if (f.kind != FRAME_HEARTBEAT || m->amnesiac || m->rolled_back)
-        inv_i7_frame(w, i, &f);
-    if (f.kind == FRAME_HEARTBEAT) {
-        look_at_heartbeat(w, i, &f);
-        return;
-    }
-    lemma_frame(w, i, &f);
-    lemma_roles(w, i, &f);
-    inv_i3_frame(w, i, &f);
-    inv_i8_sealed(w, i, &f);
-}
-
-static void effect_send(struct world *w, int i, const struct effect *e, ns_t at)
-{
-    look_at_frame(w, i, e);
-    digest(w, bytes_hash(1, e->bytes, e->len));
-    uint32_t p = packet_make(w, e->bytes, e->len);
-    if (p == UINT32_MAX)
-        return;
-    for (int to = 0; to < w->n; to++)
-        if (to != i && (e->to >> to & 1))
-            net_send(w, i, to, p, at);
-    enemy_note(w, p);
-    packet_drop(w, p);
-    w->m[i].sends++;
-}
-
-/* A frame of another process that speaks as this member. */
-void world_send_as(struct world *w, int i, const struct effect *e)
-{
-    uint32_t p = packet_make(w, e->bytes, e->len);
-    if (p == UINT32_MAX)
-        return;
-    for (int to = 0; to < w->n; to++)
-        if (to != i && (e->to >> to & 1))
-            net_send(w, i, to, p, w->now);
-    packet_drop(w, p);
-}
-
-static void effect_decided(struct world *w, int i, const struct effect *e)
-{
-    static struct certificate c;
-    if (!wire_get_decided(&c, e->bytes, e->len))
-        violate(w, "I4", "%s writes a certificate that no reader takes", world_name(w, i));
-    inv_i3_certificate(w, i, &c);
-}
-
-static void effect_answer(struct world *w, int i, const struct effect *e)
-{
-    if (e->answer.done)
-        lemma_order(w, i, e->answer.id);
-    TELL(w, "%s answers: %s%s%s", world_name(w, i), e->answer.text, e->answer.final ? "" : " ...",
-         e->answer.detail[0] ? " (detail)" : "");
-}
-
-static bool writes(const struct effects *out)
-{
-    for (int k = 0; k < out->n; k++)
-        if (out->e[k].kind == EFFECT_STORE)
-            return true;
-    return false;
-}
-
-/* Performs the effects in order.  A member with a crash armed dies after so many of them, if the step stored anything. */
-static void perform(struct world *w, int i)
-{
-    struct sim_member *m = &w->m[i];
-    struct effects *out = fx;
-    inv_i10_step(w, i, out);
-    ns_t at = w->now;
-    bool stores = writes(out);
-    int end = out->n;
-    uint8_t lines[sizeof w->keys.known[0]]; /* another's roster */
-    size_t lines_len = 0;
-    bool turns = false;
-    uint64_t round = 0;
-    struct step_search search = {.to = MEMBER_NONE};
-    if (m->crash_after >= 0 && stores) {
-        if (m->crash_after < end)
-            end = m->crash_after;
-        TELL(w, "%s dies after effect %d of %d", world_name(w, i), end, out->n);
-    }
-    for (int k = 0; k < end; k++) {
-        const struct effect *e = &out->e[k];
-        switch (e->kind) {
-        case EFFECT_STORE:
-            disk_store(w, i, e->bytes, e->len);
-            at += rng_range(&w->rng, m->disk.write_ns / 2, m->disk.write_ns * 3 / 2);
-            m->busy_until = at;
-            break;
-        case EFFECT_STORE_RISKS: m->setup.risks = e->risks; break;
-        case EFFECT_STEP_KEEP: steps_keep_one(w, i, e->bytes, e->len); break;
-        case EFFECT_STEP_FIND: search = e->search; break;
-        case EFFECT_SEND: effect_send(w, i, e, at); break;
-        case EFFECT_LEASE:
-            lemma_lease(w, i, e->until);
-            guard_lease(w, i, e->until, e->term);
-            break;
-        case EFFECT_GOAL:
-            lemma_goal(w, i, &e->goal);
-            hand_goal(w, i, &e->goal);
-            break;
-        case EFFECT_SYNC: hand_sync(w, i, &e->sync); break;
-        case EFFECT_ROSTER:
-            recover_told(w, i, e->bytes, e->len);
-            lines_len = e->len == sizeof lines ? e->len : 0;
-            memcpy(lines, e->bytes, lines_len);
-            break;
-        case EFFECT_KEY:
-            turns = true;
-            round = e->round;
-            break;
-        case EFFECT_ROUTE: m->route = e->route.primary; break;
-        case EFFECT_DECIDED: effect_decided(w, i, e); break;
-        case EFFECT_EVENT:
-            TELL(w, "%s: %s %s", world_name(w, i), e->name,
-                 event_format((char[EVENT_TEXT_SIZE]){0}, &e->event));
-            break;
-        case EFFECT_ANSWER: effect_answer(w, i, e); break;
-        case EFFECT_FATAL:
-            TELL(w, "%s stops for good: %s", world_name(w, i), e->text);
-            m->fatal = true;
-            break;
-        }
-    }
-    if (m->crash_after >= 0 && stores) {
-        m->crash_after = -1;
-        agent_die(w, i, m->crash_dark);
-    } else if (m->fatal) {
-        agent_die(w, i, SECONDS(1));
-    } else if (end == out->n &&
-               lines_len) { /* steps of their own, of which the list of effects is now free */
-        rotate_roster(w, i, lines, lines_len);
-    } else if (end == out->n && turns) {
-        rotate_turn(w, i, round);
-    } else if (end == out->n && search.to != MEMBER_NONE) {
-        steps_find(w, i, &search);
-    }
 }
 
 /* ---- agents ------------------------------------------------------------------------------------------------------------- */
@@ -294,7 +118,7 @@ static void step(struct world *w, int i, struct event *e)
     e->wall_s = SIM_WALL(w->now);
     m->steps++;
     programs[m->program].step(m->core, e, fx);
-    perform(w, i);
+    effects_perform(w, i);
     arm(w, i);
     if (m->roster_told)
         recover_take(w, i);
@@ -309,7 +133,7 @@ void world_step_member(struct world *w, int i, struct event *e)
 /* Something else than a step has filled the list of effects. */
 void world_perform(struct world *w, int i)
 {
-    perform(w, i);
+    effects_perform(w, i);
     arm(w, i);
 }
 
@@ -319,6 +143,7 @@ void agent_boot(struct world *w, int i)
     if (m->up || !m->host_up)
         return;
     m->life++;
+    m->stood_still_at = w->now;
     m->fatal = false;
     m->paused_until = m->busy_until = 0;
     m->wake_at = NEVER;
@@ -339,7 +164,9 @@ void agent_boot(struct world *w, int i)
     if (!programs[m->program].start(m->core, &m->setup, fx, &why))
         violate(w, "I10", "%s does not start: %s", world_name(w, i), why);
     m->pg.sample_due = false;
-    perform(w, i);
+    m->is_starting = true;
+    effects_perform(w, i);
+    m->is_starting = false;
     arm(w, i);
     if (m->role == ROLE_DATABASE)
         hand_changed(w, i);
@@ -354,6 +181,7 @@ void agent_die(struct world *w, int i, ns_t dark)
     if (!m->up)
         return;
     TELL(w, "%s loses its agent", world_name(w, i));
+    writer_abandon(w, i);
     m->up = false;
     m->ready = false;
     m->wake_at = NEVER;
@@ -401,7 +229,7 @@ static bool waits(struct world *w, const struct ev *e)
         return false;
     struct sim_member *m = &w->m[e->who];
     ns_t until = 0;
-    bool agents = e->kind == EV_PACKET || e->kind == EV_WAKE || e->kind == EV_SAMPLE;
+    bool agents = e->kind == EV_PACKET || e->kind == EV_WAKE || e->kind == EV_SAMPLE || e->kind == EV_WRITTEN;
     bool hosts = agents || e->kind == EV_GUARD || e->kind == EV_ORPHANS || e->kind == EV_FREEZE ||
                  e->kind == EV_OP || e->kind == EV_PG_TICK || e->kind == EV_WAL || e->kind == EV_CONFIRM ||
                  e->kind == EV_CLIENT || e->kind == EV_FLUSHED || e->kind == EV_LEARN || e->kind == EV_BOOT;
@@ -413,6 +241,7 @@ static bool waits(struct world *w, const struct ev *e)
         until = m->busy_until;
     if (!until)
         return false;
+    m->stood_still_at = until;
     world_push(w, until, e->kind, e->who, e->from, e->a, e->b);
     return true;
 }
@@ -515,6 +344,10 @@ static void handle(struct world *w, const struct ev *e)
         twin_step(w, &(struct event){.kind = EVENT_TICK});
         world_push(w, w->now + MS(10), EV_TWIN, e->who, 0, 0, 0);
         break;
+    case EV_WRITTEN:
+        if (w->m[e->who].up && w->m[e->who].life == e->a)
+            writer_finish(w, e->who);
+        break;
     case EV_STOP:
         inv_i6_alive(w);
         if (!w->done)
@@ -531,7 +364,7 @@ void world_loop(struct world *w, ns_t until)
         w->steps++;
         if (waits(w, &e))
             continue;
-        digest(w, (uint64_t)e.at ^ (uint64_t)e.kind << 56 ^ (uint64_t)e.who << 48 ^ e.b);
+        world_digest(w, (uint64_t)e.at ^ (uint64_t)e.kind << 56 ^ (uint64_t)e.who << 48 ^ e.b);
         handle(w, &e);
         if (w->i1_dirty)
             inv_i1_leases(w);
@@ -563,10 +396,11 @@ void world_begin(struct world *w, uint64_t seed, bool trace, FILE *out)
     w->n_faults = 0;
     w->healed_at = 0;
     w->enemy_rate = 0;
-    w->plan_rolls_back = w->votes_change = w->first_start = false;
+    w->plan_rolls_back = w->votes_change = w->first_start = w->bad_day = false;
     w->good_since = 0;
     w->command_seq = 0;
     twin_reset();
+    effects_forget();
     steps_reset();
     net_reset(w);
     inv_reset(w);

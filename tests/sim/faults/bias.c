@@ -13,6 +13,7 @@
 #define CRASHES [FAULT_AGENT_CRASH] = 20, [FAULT_AGENT_CRASH_MID] = 40, [FAULT_AGENTS_RESTART] = 20
 #define CUTS    [FAULT_CUT_MEMBER] = 20, [FAULT_CUT_OUT] = 20, [FAULT_CUT_IN] = 20, [FAULT_CUT_SOME] = 30, [FAULT_CUT_ONE_WAY] = 20
 #define LATE_WAL [FAULT_HOST_CRASH] = 40, [FAULT_CUT_REPLICATION] = 30
+#define STALLS  [FAULT_DISK_STALL] = 60, [FAULT_SLOW_DISK] = 30
 #define CHANGES [FAULT_CMD_PAUSE] = 30, [FAULT_CMD_RESUME] = 30, [FAULT_CMD_READMIT] = 20
 #define ORDERS [FAULT_CMD_ASYNC] = 20, [FAULT_CMD_SYNC] = 20, [FAULT_CMD_REMOVE] = 20, [FAULT_HOST_CRASH] = 20, [FAULT_CMD_FAILOVER_LOSS] = 40
 static const struct bias biases[] = {
@@ -118,6 +119,16 @@ static const struct bias biases[] = {
     {.mutant = MUTANT_LEAF_TRUSTS_STREAM, SYNC, .databases = 4, .witnesses = 1, .k = 1, .regions = 2, .directed = plan_feeder_cut_off},
     {.mutant = MUTANT_FEEDER_KEEPALIVES, ASYNC, .databases = 4, .witnesses = 1, .k = 1, .regions = 1, .directed = plan_region_lost_async},
     {.mutant = MUTANT_LEAF_REWOUND, ASYNC, .databases = 4, .witnesses = 1, .k = 1, .regions = 1, .directed = plan_feeder_promoted},
+    {.mutant = MUTANT_FROZEN_KILLED, .directed = plan_blackout},
+    {.mutant = MUTANT_DEAF_ACCUSES, .directed = plan_blackout},
+    {.mutant = MUTANT_ONLY_COPY_KILLED, .directed = plan_only_copy_stalls},
+    {.mutant = MUTANT_SLOW_SUCCESSOR, .directed = plan_all_disks_stall},
+    {.mutant = MUTANT_WORK_IGNORED, .directed = plan_load},
+    {.mutant = MUTANT_UNDAMPED, SYNC, .databases = 2, .witnesses = 1, .quiet = 1, .directed = plan_silence_follows},
+    {.mutant = MUTANT_LEASE_WAITS_FOR_DISK, SYNC, .directed = plan_other_disks_stall},
+    {.mutant = MUTANT_GRANT_UNSETTLED, ONLY, .weight = {CUTS, CRASHES, STALLS}, .when = 1},
+    {.mutant = MUTANT_PENDING_ANNOUNCED, ONLY, .weight = {CUTS, CRASHES, STALLS, CHANGES}, .when = 1},
+    {.mutant = MUTANT_UNSTORED_VOTE_COUNTS, ONLY, .weight = {CUTS, CRASHES, STALLS, CHANGES}, .when = 1},
     {.mutant = MUTANT_GUARD_SLEEPS, ONLY, .weight = {[FAULT_CUT_MEMBER] = 50, [FAULT_PAUSE_AGENT] = 50}},
 };
 // clang-format on

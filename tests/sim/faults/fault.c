@@ -249,8 +249,23 @@ static void hang(struct world *w, int i, bool on, bool halted)
 {
     w->m[i].pg.hung = on;
     w->m[i].pg.halted = halted;
+    w->m[i].pg.busy = false;
+    w->m[i].busy_since = 0;
     w->link_dirty = true;
     hand_changed(w, i);
+}
+
+/* The disk of the data and of the vote file completes nothing. */
+static void stall_disk(struct world *w, int i, ns_t lasts)
+{
+    struct disk *d = &w->m[i].disk;
+    if (d->stalled_until <= w->now)
+        d->stalled_since = w->now;
+    if (d->stalled_until < w->now + lasts)
+        d->stalled_until = w->now + lasts;
+    if (w->m[i].role == ROLE_DATABASE)
+        hang(w, i, true, false);
+    w->link_dirty = true;
 }
 
 /* An operator goes to a member that answers. */
@@ -325,6 +340,12 @@ static void befall(struct world *w, const struct fault *f, int via)
         break;
     case FAULT_PG_HANG: hang(w, f->who, true, false); break;
     case FAULT_PG_HALT: hang(w, f->who, true, true); break;
+    case FAULT_DISK_STALL: stall_disk(w, f->who, f->lasts); break;
+    case FAULT_LOAD:
+        hang(w, f->who, true, false);
+        m->pg.busy = true;
+        m->busy_since = w->now;
+        break;
     case FAULT_CUT_MEMBER ... FAULT_CUT_REPLICATION: cut(w, f, 1); break;
     case FAULT_LOSS:
     case FAULT_SLOW_NET:
@@ -474,8 +495,14 @@ void fault_heal(struct world *w, int index)
             host_boot(w, i);
         break;
     case FAULT_AGENT_CRASH_MID: m->crash_after = -1; break;
+    case FAULT_DISK_STALL:
+    case FAULT_LOAD:
     case FAULT_PG_HANG:
-    case FAULT_PG_HALT: hang(w, f->who, false, false); break;
+    case FAULT_PG_HALT:
+        if (m->role == ROLE_DATABASE && m->disk.stalled_until <= w->now)
+            hang(w, f->who, false, false);
+        w->link_dirty = true;
+        break;
     case FAULT_CUT_MEMBER ... FAULT_CUT_REPLICATION: cut(w, f, -1); break;
     case FAULT_LOSS:
     case FAULT_SLOW_NET:

@@ -38,6 +38,8 @@ static const uint8_t usual[FAULT_COUNT] = {
     [FAULT_VOID_RELOAD] = 3,     [FAULT_SLOW_FLUSH] = 3,
     [FAULT_CMD_REST_END] = 1,
     [FAULT_WAL_UNREADABLE] = 4,  [FAULT_NO_SESSIONS] = 2,
+    [FAULT_DISK_STALL] = 8,      [FAULT_LOAD] = 2,
+    [FAULT_CUT_ALL] = 2,
 };
 
 static enum fault_kind draw_kind(struct world *w, const uint8_t *weight)
@@ -59,6 +61,7 @@ static enum target draw_target_kind(struct world *w, enum fault_kind k)
     case FAULT_PG_CRASH:
     case FAULT_GUARD_CRASH:
     case FAULT_PG_HALT:
+    case FAULT_LOAD:
     case FAULT_PG_HANG: return rng_chance(&w->rng, 800) ? TARGET_PRIMARY : TARGET_STANDBY;
     case FAULT_VOID_RELOAD:
     case FAULT_SLOW_PROMOTE:
@@ -132,6 +135,10 @@ void plan_draw(struct world *w)
     }
     if (w->votes_change) {
         plan_votes(w);
+        return;
+    }
+    if (w->bad_day) {
+        plan_bad_day(w);
         return;
     }
     if (w->site_lost) {

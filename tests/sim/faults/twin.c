@@ -51,6 +51,7 @@ void twin_start(struct world *w, int i)
     memcpy(twin.store, m->disk.bytes, m->disk.len);
     twin.of = i;
     twin.setup = m->setup;
+    twin.setup.stores_later = false;
     twin.setup.stored = m->disk.len ? twin.store : NULL;
     twin.setup.stored_len = m->disk.len;
     twin.setup.nonce = rng_u64(&w->rng);

@@ -34,6 +34,13 @@ bool inv_i11_stays_home(const struct world *w);
 void inv_i12_acked(struct world *w, int i, lsn_t lsn);
 void inv_i12_heartbeat(struct world *w, int i, const struct frame *f);
 void inv_i12_ready(struct world *w, int i);
+void inv_i13_observe(struct world *w);
+void inv_i13_event(struct world *w, int i, const struct emitted_event *e);
+void inv_i13_guard_kills(struct world *w, int i);
+/* write_lemmas.c */
+void lemma_grant_is_stored(struct world *w, int i, const struct frame *f, const struct heartbeat *h);
+void lemma_vote_is_stored(struct world *w, int i, const struct certificate *c);
+void lemma_lease_ignores_disks(struct world *w, int i);
 /* inv_lemmas.c */
 void lemma_started(struct world *w, int i);
 void lemma_forgets(struct world *w, int i);

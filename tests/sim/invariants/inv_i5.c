@@ -10,7 +10,8 @@ enum { FIRM_MS = 2000 };
 static bool member_well(const struct world *w, int i)
 {
     const struct sim_member *m = &w->m[i];
-    return m->up && m->host_up && !m->vm_until && !m->paused_until && m->disk.write_ns < MS(12);
+    return m->up && m->host_up && !m->vm_until && !m->paused_until && m->disk.write_ns < MS(12) &&
+           m->disk.stalled_until <= w->now;
 }
 
 /* Does a frame pass from a to b in time: directly, or by one hop over a well member? */
@@ -66,7 +67,7 @@ void inv_i5_takeover(struct world *w, const struct decided *d)
 {
     if (w->commanded || w->released_term >= world_record(w)->term || d->why->has_command)
         return;
-    if (w->bearable)
+    if (w->bearable || w->now >= w->harmless_from)
         violate(w, "I5", "%s takes over term %llu, and nothing but a bearable trouble has come to %s",
                 world_name(w, world_index(w, d->record.primary)), (unsigned long long)d->record.term,
                 world_name(w, world_primary(w)));

@@ -34,13 +34,6 @@
 #include "mesh/core/state/core_state.h"
 #include "tests/sim/sim.h"
 
-static struct durable *disk_of(struct world *w, int i)
-{
-    static struct durable d;
-    const struct sim_member *m = &w->m[i];
-    return m->disk.len && wire_get_durable(&d, m->disk.bytes, m->disk.len) ? &d : NULL;
-}
-
 static void raise(struct ballot *to, struct ballot b)
 {
     if (ballot_cmp(b, *to) > 0)
@@ -157,7 +150,7 @@ static void takeover_sealed(struct world *w, const struct decided *d)
     for (int k = 0; k < j->n_seals; k++) {
         const struct sealed_statement *s = &j->seals[k];
         int i = world_index(w, s->sealed.id);
-        const struct durable *disk = disk_of(w, i);
+        const struct durable *disk = disk_read(w, i);
         if (disk && !excused(w, i) && ballot_cmp(disk->sealed_for, j->built) < 0)
             violate(w, "L7", "a takeover shows a seal of %s, whose disk knows nothing of it",
                     world_name(w, i));
@@ -183,7 +176,9 @@ static void takeover_sealed(struct world *w, const struct decided *d)
 static void change_written(struct world *w, int i, const struct decided *d)
 {
     uint8_t hash[HASH_SIZE];
-    const struct durable *disk = disk_of(w, i);
+    const struct durable *disk = disk_read(w, i);
+    if (disk && ballot_cmp(disk->decided.proposal.ballot, d->ballot) > 0)
+        return; /* It was overtaken while it waited for the disk, and can no longer be decided. */
     if (disk && disk->has_own && ballot_cmp(disk->own.ballot, d->ballot) == 0) {
         record_hash(hash, &disk->own.record);
         if (memcmp(hash, d->hash, sizeof d->hash) == 0)
@@ -405,7 +400,7 @@ void lemma_sent(struct world *w, int i, const struct frame *f)
 static void refuses(struct world *w, int i, const struct nack *n)
 {
     int of = world_index(w, n->ballot.member);
-    const struct durable *d = disk_of(w, i);
+    const struct durable *d = disk_read(w, i);
     if (n->reason == NACK_QUARANTINE && of >= 0 && d && d->accepted.record.primary == n->ballot.member &&
         d->accepted.record.term == w->m[of].book.change_term &&
         ballot_cmp(w->m[of].book.change, n->ballot) == 0)
@@ -424,7 +419,7 @@ static void release(struct book *b, uint64_t term)
 /* Data of before an upgrade that it knows of show nothing any more. */
 static void seals_present_data(struct world *w, int i, const struct sealed *s)
 {
-    const struct durable *d = disk_of(w, i);
+    const struct durable *d = disk_read(w, i);
     if (d == NULL)
         return;
     const struct record *r = &d->decided.proposal.record;
@@ -446,7 +441,7 @@ void lemma_frame(struct world *w, int i, const struct frame *f)
         return;
     if (f->kind == FRAME_PREPARE && wire_get_prepare(&prepare, f->body, f->body_len) && !prepare.takeover) {
         w->m[i].book.change = prepare.ballot;
-        w->m[i].book.change_term = disk_of(w, i) ? disk_of(w, i)->decided.proposal.record.term : 0;
+        w->m[i].book.change_term = disk_read(w, i) ? disk_read(w, i)->decided.proposal.record.term : 0;
     } else if (f->kind == FRAME_NACK && wire_get_nack(&n, f->body, f->body_len))
         refuses(w, i, &n);
     if (f->kind == FRAME_PROMISE && wire_get_promised(&p, f->body, f->body_len))
@@ -511,14 +506,15 @@ static void lease_under_change(struct world *w, int i, const struct durable *d, 
 
 void lemma_lease(struct world *w, int i, instant until)
 {
-    const struct durable *d = disk_of(w, i);
+    const struct durable *d = disk_read(w, i);
     if (instant_is_never(until) || excused(w, i) || !d)
         return;
     if (ballot_cmp(d->sealed_for, d->decided.proposal.ballot) > 0)
         violate(w, "L13", "%s counts a lease under a record below the ballot that it sealed for",
                 world_name(w, i));
-    if (ballot_cmp(d->decided.proposal.ballot, w->m[i].book.newest) < 0 &&
-        !same_record(w, d->decided.proposal.ballot, w->m[i].book.newest))
+    const struct vote_summary *pending = writer_find_pending(i); /* A decision is true before it is stored. */
+    struct ballot known = pending ? pending->decided : d->decided.proposal.ballot;
+    if (ballot_cmp(known, w->m[i].book.newest) < 0 && !same_record(w, known, w->m[i].book.newest))
         violate(w, "L14", "%s counts a lease under a record that was not the newest when it started",
                 world_name(w, i));
     if (d->has_own)
@@ -528,7 +524,7 @@ void lemma_lease(struct world *w, int i, instant until)
 /* Whether it goes on with the old data or the new ones is open: what either took now might be lost. */
 static void open_upgrade(struct world *w, int i, const struct pg_goal *goal)
 {
-    const struct durable *d = disk_of(w, i);
+    const struct durable *d = disk_read(w, i);
     if (d == NULL)
         return;
     uint64_t now = d->decided.proposal.record.system_id;
@@ -545,7 +541,7 @@ void lemma_goal(struct world *w, int i, const struct pg_goal *goal)
     member_id primary = goal->upstream ? goal->upstream : w->m[i].id;
     const struct record *r = decided(w->m[i].core);
     const struct sync_member *confirms = sync_set_find(&r->sync[0], w->m[i].id);
-    const struct durable *d = disk_of(w, i);
+    const struct durable *d = disk_read(w, i);
     bool counts = confirms && (d == NULL || d->dir == confirms->dir); /* what a copy streams counts under its own id */
     if (goal->kind == GOAL_SHUTDOWN && record_in_turn(r, w->m[i].id) && r->primary != w->m[i].id &&
         r->durability != DURABILITY_ASYNC && counts)

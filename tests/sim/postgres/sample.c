@@ -70,6 +70,10 @@ void hand_sample(struct world *w, int i, struct pg_sample *s)
         s->upstream_age_ms = (uint32_t)((w->now - p->last_msg) / MS(1));
     }
     s->flush_us = 300;
+    s->busy = p->busy;
+    if (m->disk.stalled_until > w->now)
+        s->disk_test_ms = (uint32_t)((w->now - m->disk.stalled_since) / MS(1));
+    inv_i13_observe(w);
     p->sample_due = false;
     p->sampled_at = w->now;
     disobey_sample(w, i, s);

@@ -1,0 +1,148 @@
+/* A bad day, as one core sees it: what it waits for, and what it tells the others. */
+// LINK: tests/unit/support/rig.c tests/unit/support/rig_word.c
+#include "mesh/core/consensus/heartbeat.h"
+#include "mesh/core/state/trouble_news.h"
+#include "policy/give_up.h"
+#include "tests/unit/support/rig.h"
+#include "tests/unit/support/suite.h"
+
+#include <stdio.h>
+
+/* The rig keeps only a few hundred frames. */
+static void wait_long(struct rig *r, int ms)
+{
+    for (; ms > 0; ms -= 1000) {
+        r->n_sent = r->handled = 0;
+        rig_wait(r, ms < 1000 ? ms : 1000);
+    }
+}
+
+static bool is_spared(const struct rig *r)
+{
+    return !instant_due_any(r->core->now, r->stay_frozen);
+}
+
+START_TEST(a_primary_without_a_lease_is_spared_for_a_bounded_time)
+{
+    struct rig *r = rig_running(DB1);
+    ck_assert(!is_spared(r));
+    r->alive = 0;
+    r->pg.frozen = true;
+    wait_long(r, GIVE_UP_FROZEN_MS);
+    ck_assert(is_spared(r));
+    wait_long(r, 1300);
+    ck_assert(!is_spared(r));
+    ck_assert_int_eq(r->core->goal.kind, GOAL_KEEP);
+}
+END_TEST
+
+START_TEST(it_is_shut_down_cleanly_if_the_voters_were)
+{
+    struct rig *r = rig_running(DB1);
+    r->beat[DB2].farewell = r->beat[W1].farewell = r->beat[W2].farewell = 1;
+    rig_wait(r, 100);
+    r->alive = 0;
+    r->pg.frozen = true;
+    wait_long(r, GIVE_UP_FROZEN_MS);
+    ck_assert_int_eq(r->core->goal.kind, GOAL_KEEP);
+    wait_long(r, 1000);
+    ck_assert(r->core->goal.kind == GOAL_DOWN && r->core->goal.gently && is_spared(r));
+}
+END_TEST
+
+START_TEST(a_shared_stall_must_be_over_before_the_primary_gives_up)
+{
+    struct rig *r = rig_running(DB1);
+    r->pg.answering = false;
+    r->beat[DB2].disk_ms = 5000;
+    wait_long(r, 5000);
+    r->beat[DB2].disk_ms = 1;
+    wait_long(r, 2800);
+    ck_assert(r->core->hold.asking);
+    wait_long(r, 400);
+    ck_assert(rig_said(r, "+primary-failing"));
+    struct heartbeat h;
+    heartbeat_describe_self(r->core, &h);
+    ck_assert_str_eq(h.failing, TROUBLE_NO_ANSWER);
+}
+END_TEST
+
+START_TEST(the_voters_must_be_able_to_store_their_votes)
+{
+    struct rig *r = rig_running(DB1);
+    r->pg.answering = false;
+    r->pg.disk_test_ms = r->beat[W1].disk_ms = r->beat[W2].disk_ms = 5000;
+    wait_long(r, 5000);
+    ck_assert(r->core->hold.asking);
+}
+END_TEST
+
+START_TEST(the_reason_in_a_heartbeat_is_logged_and_damps)
+{
+    struct rig *r = rig_running(DB2);
+    snprintf(r->beat[DB1].failing, sizeof r->beat[DB1].failing, "%s", TROUBLE_NO_ANSWER);
+    rig_run(r, 300);
+    ck_assert(rig_said(r, "+gives-up: primary=db1 term=3 reason=PostgreSQL does not answer"));
+    ck_assert_uint_eq(trouble_news_count_repeats(r->core), 1);
+    r->us += 1000LL * GIVE_UP_DAMPED_MS;
+    rig_tick(r);
+    ck_assert_uint_eq(trouble_news_count_repeats(r->core), 0);
+}
+END_TEST
+
+START_TEST(a_lost_host_does_not_damp)
+{
+    struct rig *r = rig_running(DB2);
+    rig_silence(r);
+    rig_decide(r, rig_takeover(r, 20, DB2));
+    ck_assert_uint_eq(decided(r->core)->term, RIG_TERM + 1);
+    ck_assert_uint_eq(trouble_news_count_repeats(r->core), 0);
+}
+END_TEST
+
+/* The loop's index says whether the lease returned between the pause and the failover. */
+START_TEST(a_pause_is_blamed_only_for_the_failover_that_it_caused)
+{
+    struct rig *r = rig_running(DB1);
+    r->us += 1200000;
+    rig_tick(r);
+    if (_i == 1)
+        rig_wait(r, 300);
+    rig_decide(r, rig_takeover(r, 20, DB2));
+    ck_assert_uint_eq(decided(r->core)->term, RIG_TERM + 1);
+    ck_assert(rig_said(r, "+was-paused: primary=db1 term=3 paused_ms=1200 lease_ms=1600") == (_i == 0));
+}
+END_TEST
+
+START_TEST(no_loss_is_suggested_while_the_primary_recovers)
+{
+    struct rig *r = rig_running(DB2);
+    r->alive &= ~(1U << (DB3 - 1));
+    r->promising = 1U << (W1 - 1) | 1U << (W2 - 1);
+    r->beat[DB1].pg.phase = PG_STARTING;
+    r->beat[DB1].request_term = 0;
+    r->beat[W1].verdict = r->beat[W2].verdict = VERDICT_RELEASED;
+    rig_release(r, DB1, RIG_TERM, DB1);
+    wait_long(r, 9500);
+    ck_assert(rig_said(r, "+recovery-awaited: member=db1"));
+    ck_assert(!rig_said(r, "+operator-needed"));
+    r->alive &= ~(1U << (DB1 - 1));
+    wait_long(r, 3000);
+    ck_assert(rig_said(r, "+operator-needed"));
+}
+END_TEST
+
+int main(void)
+{
+    Suite *s = suite_create("trouble");
+    TCase *t = suite_case(s, "bad day");
+    tcase_add_test(t, a_primary_without_a_lease_is_spared_for_a_bounded_time);
+    tcase_add_test(t, it_is_shut_down_cleanly_if_the_voters_were);
+    tcase_add_test(t, a_shared_stall_must_be_over_before_the_primary_gives_up);
+    tcase_add_test(t, the_voters_must_be_able_to_store_their_votes);
+    tcase_add_test(t, the_reason_in_a_heartbeat_is_logged_and_damps);
+    tcase_add_test(t, a_lost_host_does_not_damp);
+    tcase_add_loop_test(t, a_pause_is_blamed_only_for_the_failover_that_it_caused, 0, 2);
+    tcase_add_test(t, no_loss_is_suggested_while_the_primary_recovers);
+    return suite_run(s);
+}
