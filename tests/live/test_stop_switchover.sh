@@ -102,6 +102,13 @@ start_again
 check_quiet_stop
 
 prepare_stop
+stop_voters
+must 'a primary whose voters have left shuts down by itself' await 30 is_shut_down "$was"
+must 'its member stops later' stop "$was"
+start_again
+check_quiet_stop
+
+prepare_stop
 must 'all members stop at once' stop db1 db2 wit1
 start_again
 must 'writes flow again' await 60 writes_flow
