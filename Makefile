@@ -76,7 +76,7 @@ SIM_SRC     := $(wildcard tests/sim/*.c tests/sim/*/*.c)
 SIM_CORE    := $(filter-out mesh/wire/sign.c mesh/wire/wire_hosts.c mesh/hosts/%,$(CORE_SRC))
 UNIT_SRC    := $(filter-out tests/unit/support/%,$(call below,tests/unit))
 FUZZ_SRC    := $(wildcard tests/fuzz/fuzz_*.c tests/fuzz/*/fuzz_*.c)
-LIVE_SRC    := $(wildcard tests/live/writer.c tests/live/checker.c tests/live/flood.c tests/live/wire.c tests/live/pageout.c tests/live/foe.c tests/live/mute.c tests/live/wal_end.c)
+LIVE_SRC    := $(wildcard tests/live/writer.c tests/live/checker.c tests/live/flood.c tests/live/wire.c tests/live/pageout.c tests/live/foe.c tests/live/mute.c tests/live/wal_end.c tests/live/disks/fuse_disk.c)
 
 object = $(patsubst %.c,$(B)/obj/%.o,$(1))
 
@@ -366,7 +366,7 @@ endif
 
 # ---- the client of the live tests, and what checks its log --------------------------------------------------------
 
-LIVE := $(patsubst tests/live/%.c,$(B)/live/%,$(LIVE_SRC))
+LIVE := $(addprefix $(B)/live/,$(basename $(notdir $(LIVE_SRC))))
 $(foreach source,$(LIVE_SRC),$(eval $(call test_binary,live,$(source))))
 
 $(LIVE): $(B)/live/%: $(B)/flags
