@@ -21,7 +21,7 @@ member db3 database ams
 member wit1 witness lux
 member wit2 witness lux
 member app observer -
-live_cluster "${shared_disk[@]}"
+live_cluster
 writer_start
 begin_with_db1 2
 

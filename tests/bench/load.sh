@@ -3,11 +3,6 @@
 #
 #     BENCH_RATE=1000      the most transactions a second
 
-# All servers share one disk, which stalls for seconds while each of them writes the same bulk load. The vote files must
-# not wait for it.
-# shellcheck disable=SC2034 # for live_cluster
-STATE_IN_MEMORY=1 shared_disk=(--set answer_timeout=1min)
-
 run_pgbench() { in_net app "$PG_BIN/pgbench" -h "${ADDRESS[db1]}" -U app "$@" app; } # options
 make_tables() { logged pgbench.txt run_pgbench -i -q -s "$(jq -n "$1 * 68 | ceil")"; } # gigabytes
 

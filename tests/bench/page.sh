@@ -8,7 +8,7 @@ compgen -G "$dir/*.jsonl" >/dev/null || { echo "page: there is no $dir/*.jsonl" 
 here=$(cd "$(dirname "$0")" && pwd)
 mkdir -p "$to"
 
-query() { cat "$dir"/*.jsonl | jq -L "$here" -rs "include \"page\"; $1"; }
+query() { cat "$dir"/*.jsonl | jq -L "$here" -rs "include \"page\"; include \"ladder\"; $1"; }
 columns() { # lines of tab-separated fields, aligned
     awk -F '\t' '{ for (i = 1; i <= NF; i++) { cell[NR, i] = $i; if (length($i) > width[i]) width[i] = length($i) } if (NF > n) n = NF }
                   END { for (r = 1; r <= NR; r++) { line = ""; for (i = 1; i <= n; i++) line = line sprintf("%-*s  ", width[i], cell[r, i]); sub(/ +$/, "", line); print line } }'
@@ -29,7 +29,7 @@ markdown() { # columns of words: the same as a table
     printf '\n'
     query commits | columns
     printf '\n'
-    for table in drivers hops idle_port regions region_losses region_traffic kubernetes cutover rejoins; do query "$table" | columns && printf '\n'; done
+    for table in drivers hops idle_port regions region_losses region_traffic kubernetes cutover rejoins ladder; do query "$table" | columns && printf '\n'; done
     query proofs
 } >"$to/summary.txt"
 
@@ -50,6 +50,11 @@ section() { # title, query, columns of words, caption: left out if nothing was m
     fi
     query glance | markdown 1
     printf '\n%s\n' "$(query machine)"
+    if [ "$(query ladder_glance | wc -l)" -gt 1 ]; then
+        printf '\n%s\n\n' 'On a bad day, with two servers and default settings. Open sessions survive unless noted:'
+        query ladder_glance | markdown 1
+        printf '\n%s\n' "$(query 'ladder_origin | sub(": .*"; ".")')"
+    fi
 } >"$to/headline.md"
 
 {
@@ -58,6 +63,7 @@ section() { # title, query, columns of words, caption: left out if nothing was m
     printf '![The outage of each run, on a logarithmic scale](../images/outage.svg)\n\n'
     section 'Phases of a failover' phases 2 'Median milliseconds, as the new primary saw them.'
     printf '![Median phases of a failover](../images/phases.svg)\n\n'
+    section 'A bad day' ladder 1 "The longest time without a commit, in seconds. Open sessions survive unless noted. $(query ladder_origin)"
     section 'Rejoining at real size' rejoins 3 'Seconds until the server is a synchronous standby again, and milliseconds without writes, under pgbench.'
     section 'Ordinary drivers' drivers 3 'Milliseconds that the slowest insert took, with its retries, and the errors of a pool of four connections.'
     section 'Cost of the local port' hops 1 'Medians for one client without TLS. The CPU time is that of the proxy alone.'

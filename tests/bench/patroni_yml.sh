@@ -16,6 +16,7 @@ bootstrap:
     loop_wait: $loop_wait
     retry_timeout: $retry_timeout
     synchronous_mode: $synchronous
+    synchronous_mode_strict: ${synchronous_strict:-false}
     postgresql: {use_pg_rewind: true, use_slots: true, parameters: {${3:-}wal_retrieve_retry_interval: 100ms}}
   initdb: [encoding: UTF8, data-checksums]
   pg_hba: ["local all all trust", "host all all 10.77.0.0/16 trust", "host replication all 10.77.0.0/16 trust"]

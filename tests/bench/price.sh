@@ -13,8 +13,7 @@
 # agents, guards and witnesses are halted for less than a lease has left. The moment after a halt counts for neither side: the members then make up
 # for what they have missed, and all speak at once. Every fifth run is followed by one without halts, in which processor time is counted.
 #
-# Six members on one machine cost it what six hosts would each pay a part of. A slow disk hides the price: PGMESH_LIVE_TMP=/dev/shm keeps the files
-# in memory.
+# Six members on one machine cost it what six hosts would each pay a part of. A slow disk hides part of the price.
 . "$(dirname "$0")/../live/lib.sh"
 live_begin price
 . "$(dirname "$0")/common.sh"

@@ -5,6 +5,9 @@
 #
 # It writes tests/bench/results.jsonl, two pictures, and the figures of docs/reference/benchmarks.md and README.md. It refuses
 # measurements from several machines, or from several commits of pgmesh.
+#
+# The results of ladder.sh and all the others are two parts, each with its own machine and commit. If DIRECTORY has only
+# one of them, the other stays as it was published.
 set -euo pipefail
 if [ $# != 1 ] || ! compgen -G "$1/*.jsonl" >/dev/null; then
     echo 'usage: tests/bench/publish.sh DIRECTORY, where DIRECTORY contains *.jsonl files' >&2
@@ -12,12 +15,17 @@ if [ $# != 1 ] || ! compgen -G "$1/*.jsonl" >/dev/null; then
 fi
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-cat "$1"/*.jsonl >"$work/results.jsonl"
+cat "$1"/*.jsonl >"$work/measured"
 cd "$(dirname "$0")/../.."
+
+print_part() { # options of grep that select its lines
+    grep "$@" "$work/measured" || grep "$@" tests/bench/results.jsonl || :
+}
+{ print_part -v '^{"rung":' && print_part '^{"rung":'; } >"$work/results.jsonl"
 
 require_one() { # what, query that lists them
     local found
-    found=$(jq -L tests/bench -cs "include \"page\"; $2" "$work/results.jsonl")
+    found=$(jq -L tests/bench -cs "include \"page\"; include \"ladder\"; $2" "$work/results.jsonl")
     if [ "$(jq 'length == 1 and .[0] != "" and .[0] != "unknown"' <<<"$found")" != true ]; then
         echo "publish: the measurements must be from exactly one $1, but are from $found" >&2
         exit 1
@@ -25,6 +33,10 @@ require_one() { # what, query that lists them
 }
 require_one machine hardware
 require_one commit own_commits
+if grep -q '^{"rung":' "$work/results.jsonl"; then
+    require_one machine 'ladder_series | hardware'
+    require_one commit 'ladder_series | own_commits'
+fi
 tests/bench/page.sh "$work"
 
 replace_figures() { # page, file with the figures

@@ -29,7 +29,7 @@ LIVE_POLL=0.2
 # ---- the two systems ----
 
 pgmesh_begin() {
-    local parameter options=(--set answer_timeout=1min) # The servers share one disk, which the bulk load stalls.
+    local parameter options=()
     for parameter in "${parameters[@]}"; do options+=(--set "pg.$parameter"); done
     member wit1 witness lux
     member app observer -

@@ -2,6 +2,8 @@
 # Failover times and pgbench of this tree, with the commit library, beside those of release 0.2 (f3f98c50). The speed of a virtual
 # machine drifts, so each build has a cluster of its own (release_series.sh) and the two take turns.
 #
+#     BENCH_RELEASE=f3f98c50       the commit to compare with
+#     BENCH_LIBRARY=1              0: this tree runs without the commit library, as the release always does
 #     BENCH_RELEASE_N=10           runs of each fault
 #     BENCH_RELEASE_FAULTS         some of host_cut, postmaster_kill and switchover; by default all three
 #     BENCH_PGBENCH_N              runs of pgbench; by default four times BENCH_RELEASE_N

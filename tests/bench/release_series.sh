@@ -7,7 +7,8 @@
 build=$1 runs=${BENCH_RELEASE_N:-10}
 LIVE_BIN=${2:-$LIVE_BIN}
 live_begin "release_${build// /_}"
-[ $# -gt 1 ] || use_commit_library
+[ $# -eq 1 ] && has_library=${BENCH_LIBRARY:-1} || has_library=0
+[ "$has_library" = 0 ] || use_commit_library
 record() { printf '%s\t%s\t%s\n' "$build" "$1" "$2" >>"$BENCH_OUT"; } # measurement, figure
 in_turn() { read -rt 600 -u 7 && "$@" && echo >&8; }                  # command...
 
@@ -45,7 +46,7 @@ three_databases
 live_cluster
 must 'the cluster is whole' await 30 settled 2
 must 'pgbench makes its tables' logged pgbench-init.txt run_pgbench -i -q -s 2
-[ $# -gt 1 ] || must 'the commit library is loaded' grep -q pgmesh_commit <<<"$(sql "$(primary)" 'SHOW shared_preload_libraries')"
+[ "$has_library" = 0 ] || must 'the commit library is loaded' grep -q pgmesh_commit <<<"$(sql "$(primary)" 'SHOW shared_preload_libraries')"
 # Neither build is measured while the other one is still being set up.
 [ $# -gt 1 ] || echo >&8
 must 'the other cluster is ready' in_turn true

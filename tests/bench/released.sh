@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2034
 # released.sh: what the comparisons with release 0.2 share. To be sourced in the repository's root, with $dir set.
 
-release=f3f98c50
+release=${BENCH_RELEASE:-f3f98c50}
 programs=${PGMESH_RELEASED:-${dir:?}/$release/build/default}
 
 build_release() {

@@ -65,7 +65,7 @@ member wit1 witness lux
 member app observer -
 pgbackrest_configure db1 db2
 sed -i 's/^start-fast=y$/&\ncompress-type=lz4/' "$work"/db[12]/pgbackrest.conf
-live_cluster "${shared_disk[@]}" "${with_pgbackrest[@]}"
+live_cluster "${with_pgbackrest[@]}"
 begin_with_db1 1
 must 'the stanza is created' backrest stanza-create
 must "pgbench makes tables of $gb GB" make_tables "$gb"

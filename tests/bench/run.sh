@@ -24,7 +24,9 @@
 #                                       (port_cost.sh); 0: none
 #     BENCH_SWITCHOVERS=100             switchovers under default pools, beside the last release (port_release.sh); 0: none
 #     BENCH_RELEASE_N=10                runs of each fault, and of pgbench, in turns with the last release (release.sh); 0: none
-#     and those of pgmesh.sh, sites.sh, layouts.sh, daily.sh, patroni.sh and price.sh
+#     BENCH_LADDER=1                    stalls, pauses, blackouts and heavy jobs, beside Patroni and no tool (ladder.sh); 0: none
+#     BENCH_BULK_GB=10                  size of a load into three servers, which must cause no failover (bulk_load.sh); 0: none
+#     and those of ladder.sh, pgmesh.sh, sites.sh, layouts.sh, daily.sh, patroni.sh and price.sh
 #
 # The machine must have nothing else to do. Interrupted, it keeps what was measured; BENCH_KEEP=1 adds to it. The same in
 # pieces: each script below adds its lines to BENCH_OUT, and page.sh makes the page of what is there.
@@ -68,6 +70,8 @@ for megabytes in ${BENCH_REJOIN_MB-1500}; do
     BENCH_MB=$megabytes BENCH_N=3 BENCH_SYSTEMS=$systems tests/bench/rejoin.sh || failed=1
 done
 for gb in ${BENCH_RESTORE_GB-1.5}; do BENCH_GB=$gb BENCH_N=3 BENCH_OUT=$dir/restore.txt tests/bench/restore.sh || failed=1; done
+[ "${BENCH_LADDER:-1}" = 0 ] || BENCH_OUT=$dir/ladder.jsonl tests/bench/ladder.sh || failed=1
+[ "${BENCH_BULK_GB:-10}" = 0 ] || BENCH_GB=${BENCH_BULK_GB:-10} BENCH_OUT=$dir/bulk_load.txt tests/bench/bulk_load.sh || failed=1
 unset BENCH_IDLE
 for peer in ${BENCH_PEERS-fastest default}; do
     BENCH_PEER=$peer BENCH_N=${BENCH_PEER_N:-5} tests/bench/patroni.sh || failed=1
