@@ -83,7 +83,7 @@ measure_rung() { # rung
     read -r gap_ms _ < <(outage "$began" "$(clock)")
     silent_ms=$((($(clock) - $(last_ack time)) / 1000))
     [ "$status" = 0 ] || writes_flow 2000 || resumed=false
-    print_new_logs >"$logs/${1/:/-}.log"
+    print_new_logs >"$logs/${1/:/-}-$EPOCHSECONDS.log"
 
     jq -cn --arg rung "$1" --arg tool "$tool" --argjson servers "${#servers[@]}" --arg durability "$durability" \
         --argjson gap_ms "${gap_ms:-0}" --argjson silent_ms "$silent_ms" --argjson resumed "$resumed" \

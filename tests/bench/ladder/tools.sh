@@ -104,8 +104,11 @@ pgmesh_start_standby() { start "$1"; }
 known_failures=0
 count_failures() { cat "$work"/log/*.log | grep -ac -e '+primary-failing' -e '+gives-up'; }
 has_usual_lease() { [ "$(field "$leader" '.lease_ms <= .settings.lease_ms * 1.05')" = true ]; }
+# A standby whose disk was slow a moment ago does not count as a successor yet.
+has_quick_disks() { [ "$(field "$leader" 'all(.members[]; (.disk_ms // 0) < 500)')" = true ]; }
 pgmesh_forget() {
     local name failures
+    within 10 has_quick_disks || return 1
     failures=$(count_failures)
     if [ "$failures" != "$known_failures" ]; then
         known_failures=$failures
