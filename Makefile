@@ -384,7 +384,8 @@ $(call object,tests/live/test_hand.c): FLAGS_tests/live += -pthread $(IO_CFLAGS)
 
 # Loaded into other programs: position independent, and with no library of its own.
 PRELOADED := $(addprefix $(B)/live/,wallclock.so fserror.so borrowed.so cut.so slow_flush.so jq_start.so cheap_hash.so)
-$(PRELOADED): $(B)/live/%.so: tests/live/%.c $(B)/flags
+vpath %.c tests/live tests/live/speed
+$(PRELOADED): $(B)/live/%.so: %.c $(B)/flags
 	$(call say,LINK,$@)
 	$(Q)mkdir -p $(@D)
 	$(Q)$(CC) -std=gnu11 $(CFLAGS) $(WARNINGS) -fPIC -shared -o $@ $<

@@ -23,7 +23,7 @@ status=0
 # The directories from the lowest layer to the highest, each after its group. A directory may use earlier ones of its own
 # group, and those of the groups that `uses` lists for it. The groups keep the programs from using each other.
 layers='
-pure    policy mesh/wire mesh/core/state mesh/core/consensus mesh/core/primary mesh/core/commands mesh/core mesh/hosts
+pure    policy mesh/wire mesh/core/state mesh/core/trouble mesh/core/consensus mesh/core/primary mesh/core/commands mesh/core mesh/hosts
 io      mesh/io/util mesh/io/config mesh/io/crypto mesh/io/system mesh/io/cluster mesh/io/backup mesh/io/join mesh/io/storage
 io      mesh/io/transport mesh/io/hba mesh/io/client mesh/io/status mesh/io/member
 cli     mesh/cli/common mesh/cli/pgconf mesh/cli/status mesh/cli/history mesh/cli/spec mesh/cli/kubernetes mesh/cli/join

@@ -26,7 +26,7 @@
 #include "mesh/core/state/statement.h"
 #include "mesh/core/primary/syncset.h"
 #include "mesh/core/consensus/takeover.h"
-#include "mesh/core/state/trouble_news.h"
+#include "mesh/core/trouble/trouble_news.h"
 #include "mesh/core/state/version.h"
 #include "mesh/core/commands/schedule_run.h"
 

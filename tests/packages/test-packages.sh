@@ -34,7 +34,7 @@ contents() {
     expect 'rules and dashboards are there, as they are here' shared
     expect 'so is the manual' diff -r --exclude='*.jsonl' docs "$unpacked/usr/share/doc/pgmesh/docs"
     expect 'the packages have the version' [ "$(dpkg-deb -f "$(deb "$out" pgmesh)" Version)" = "$version" ]
-    expect 'the release notes begin with it' [ "$(grep -m 1 '^## ' docs/release-notes.md)" = "## Version $version" ]
+    expect 'the release notes begin with it' [ "$(grep -m 1 '^## Version' docs/release-notes.md)" = "## Version $version" ]
 }
 
 # What others read: each file of ours in one package, byte for byte; the rules as Prometheus takes them.

@@ -174,6 +174,14 @@ void operate_decided(struct core *c)
 
 /* ---- failover by an operator, when there is no primary ------------------------------------------------------------------ */
 
+/* Replaces the hint if a server that may have the data is recovering. */
+static void advise_waiting(const struct core *c, char *hint, size_t size)
+{
+    member_id id = members_find_recovering(c);
+    if (id != MEMBER_NONE)
+        snprintf(hint, size, "Wait for %s, which may have the last commits and is recovering.", member_name(c, id));
+}
+
 /* The operator must hear of a way that keeps the data before accepting its loss. */
 static void refuse_loss(struct core *c, const struct command *m, member_id from)
 {
@@ -190,6 +198,8 @@ static void refuse_loss(struct core *c, const struct command *m, member_id from)
                  member_name(c, decided(c)->primary), accept);
     else
         snprintf(hint, sizeof hint, "To lose nothing, bring the primary back. %s", accept);
+    if (standby == MEMBER_NONE)
+        advise_waiting(c, hint, sizeof hint);
     operation_refuse(c, from, m, ANSWER_LOSS_TOO_LARGE, detail, hint);
 }
 
@@ -287,14 +297,15 @@ static void drive_failover(struct core *c)
         answer_forced_failover(c, m);
         return;
     }
+    char hint[TEXT_SIZE * 2] = "Start the other standbys, or accept possible data loss with --allow-data-loss.";
+    advise_waiting(c, hint, sizeof hint);
     operation_answer(c, c->failover.reply_to, m, false, ANSWER_NOT_DECIDED_IN_TIME,
                      alone ? "No quorum of voters agrees that the primary is down."
                            : "The voters agree that the primary is down, but too few synchronous standbys "
                              "have confirmed where their WAL ends.",
                      alone ? "\"pgmesh status\" shows which members are up. A manual failover also requires "
                              "a quorum."
-                           : "Start the other standbys, or accept possible data loss with "
-                             "--allow-data-loss.");
+                           : hint);
 }
 
 /* ---- dispatch ------------------------------------------------------------------------------------------------------------ */

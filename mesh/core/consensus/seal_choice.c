@@ -178,8 +178,6 @@ bool seals_are_expected(const struct core *c, const struct record *base, member_
         if (g.phase == PG_RECOVERY && g.lsn > g.replay_lsn + BACKLOG_BYTES && (self || !h->delay_ms)) {
             *slow = c->members[i].id;
             *backlog = g.lsn - g.replay_lsn;
-        } else if (g.phase == PG_STARTING && *slow == MEMBER_NONE && g.dir != 0 && seal_needed(base, c->members[i].id)) {
-            *slow = c->members[i].id;
         }
     }
     return n > p->n_seals && seals_prove(c, base, all, n);

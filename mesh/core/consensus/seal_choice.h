@@ -23,8 +23,8 @@ bool seal_is_stuck(const struct core *c, member_id id);
  * where replay stopped if an operator gives up WAL that cannot be read. */
 struct sealed seal_find_fork(const struct core *c, const struct sealed_statement *s);
 /* Tells whether a failover can be proven to lose no commit once all reachable servers have stated their final WAL
- * positions.  Sets *slow to an awaited server that has much WAL to replay, and *backlog to that amount, or to one
- * that is still starting, or to MEMBER_NONE. */
+ * positions.  Sets *slow to an awaited server that has much WAL to replay, and *backlog to that amount, or *slow to
+ * MEMBER_NONE. */
 bool seals_are_expected(const struct core *c, const struct record *base, member_id *slow, uint64_t *backlog);
 /* Tells whether to choose the new primary now, because all servers worth waiting for have stated their final WAL
  * positions or the time is up. */

@@ -26,13 +26,6 @@ static bool tell_replay(struct core *c, member_id ahead)
     return true;
 }
 
-static void tell_recovery(struct core *c, member_id id)
-{
-    if (!c->proposer.told_replay)
-        event_emit(c, EV_RECOVERY_AWAITED, .member = member_name(c, id));
-    c->proposer.told_replay = true;
-}
-
 /* Returns whether it is too early to ask for an operator, because the missing seals are of reachable servers.  One may
  * have to be restarted first, and one of an older version seals only after its replay. */
 static bool await_seals(struct core *c, const struct record *base)
@@ -44,9 +37,7 @@ static bool await_seals(struct core *c, const struct record *base)
         return false;
     if (slow == MEMBER_NONE)
         return instant_elapsed_most(c->now, p->started).ns < span_ms(RESTART_MS).ns;
-    if (backlog == 0) {
-        tell_recovery(c, slow);
-    } else if (!p->told_replay) {
+    if (!p->told_replay) {
         p->told_replay = true;
         event_emit(c, EV_REPLAY_AWAITED, .member = member_name(c, slow), .backlog_bytes = backlog);
     }
@@ -59,8 +50,11 @@ void seal_shortage_tell(struct core *c, const struct record *base)
     if (p->told_short ||
         instant_elapsed_most(c->now, p->started).ns < span_ms(2 * (int64_t)c->set.lease_ms).ns)
         return;
-    if (primary_is_recovering(c)) {
-        tell_recovery(c, decided(c)->primary);
+    member_id recovering = members_find_recovering(c);
+    if (recovering != MEMBER_NONE) {
+        if (!p->told_replay)
+            event_emit(c, EV_RECOVERY_AWAITED, .member = member_name(c, recovering));
+        p->told_replay = true;
         return;
     }
     member_id barred = seals_barred(c, base);

@@ -5,7 +5,7 @@
 #include "mesh/core/consensus/takeover.h"
 
 #include "mesh/core/consensus/data_loss.h"
-#include "mesh/core/consensus/deafness.h"
+#include "mesh/core/trouble/deafness.h"
 #include "mesh/core/state/members.h"
 #include "mesh/core/state/notice.h"
 #include "mesh/core/consensus/proposer.h"
@@ -235,7 +235,7 @@ static bool loss_bars(struct core *c)
         return false;
     bool long_enough =
         instant_elapsed_most(c->now, c->quorum_since).ns >= span_ms(2 * (int64_t)c->set.lease_ms).ns;
-    if (long_enough && !c->written.told && !primary_is_recovering(c)) {
+    if (long_enough && !c->written.told && members_find_recovering(c) == MEMBER_NONE) {
         data_loss_emit(c);
         c->written.told = true;
     }

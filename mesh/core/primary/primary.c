@@ -14,7 +14,7 @@
 #include "mesh/core/state/pace.h"
 #include "mesh/core/consensus/proposer.h"
 #include "mesh/core/state/send.h"
-#include "mesh/core/state/trouble_news.h"
+#include "mesh/core/trouble/trouble_news.h"
 #include "mesh/core/state/vote_file.h"
 #include "mesh/core/consensus/takeover.h"
 

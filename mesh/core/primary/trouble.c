@@ -3,7 +3,7 @@
 
 #include "mesh/core/consensus/takeover.h"
 #include "mesh/core/state/members.h"
-#include "mesh/core/state/trouble_news.h"
+#include "mesh/core/trouble/trouble_news.h"
 #include "mesh/core/state/vote_file.h"
 
 /* The PostgreSQL manager needs a moment to begin a clean shutdown, and the guard must not kill the server before. */

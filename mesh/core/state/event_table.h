@@ -142,8 +142,8 @@
       "A failover waits until the standby with the last commits has replayed them.", \
       "{member} has {backlog_bytes} bytes of WAL to replay; the failover continues when it is done") \
     X(RECOVERY_AWAITED, "+recovery-awaited", INFO, "member", \
-      "A failover waits for a server that has the last commits and is still starting.", \
-      "{member} has the last commits and is recovering; the failover continues when it is done") \
+      "A failover waits for a server that may have the last commits and is still starting.", \
+      "the failover waits for {member}, which may have the last commits and is recovering") \
     X(PRIMARY_GIVES_UP, "+gives-up", INFO, "primary term reason", \
       "The primary reports that it is giving up its term. It cannot release the term while its disk is stalled.", \
       "{primary} is giving up term {term}: {reason}") \

@@ -374,13 +374,25 @@ bool report_can_seal(const struct pg_report *g)
            !(g->preflight & PREFLIGHT_WAL_DISTRUSTED);
 }
 
-bool primary_is_recovering(const struct core *c)
+static bool is_recovering(const struct core *c, member_id id, dir_id dir)
 {
-    int i = member_index(c, decided(c)->primary);
+    int i = member_index(c, id);
     if (i < 0 || (i != c->self_index && !peer_fresh(c, i, span_ms(c->set.lease_ms))))
         return false;
     struct pg_report g = member_report(c, i);
-    return g.phase == PG_STARTING && g.dir == decided(c)->primary_dir && report_can_seal(&g);
+    return g.phase == PG_STARTING && g.dir == dir && report_can_seal(&g);
+}
+
+member_id members_find_recovering(const struct core *c)
+{
+    const struct record *r = decided(c);
+    if (is_recovering(c, r->primary, r->primary_dir))
+        return r->primary;
+    for (int k = 0; k <= (r->joint ? 1 : 0); k++)
+        for (const struct sync_member *m = r->sync[k].m; m < r->sync[k].m + r->sync[k].n; m++)
+            if (is_recovering(c, m->id, m->dir))
+                return m->id;
+    return MEMBER_NONE;
 }
 
 bool member_is_remote(const struct core *c, member_id id, member_id other)

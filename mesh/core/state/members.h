@@ -62,9 +62,9 @@ enum promotion_bar database_bar(const struct core *c, int index);
 bool database_eligible(const struct core *c, int index);
 const char *database_barred(const struct core *c, int index);
 
-/* Tells whether the primary of the decided term is reachable, and is replaying the WAL of the directory with which it
- * was elected.  It has every commit, so a failover loses nothing once it is done. */
-bool primary_is_recovering(const struct core *c);
+/* Returns a reachable server that may have the last commits and is still starting, or MEMBER_NONE.  That is the primary
+ * of the decided term or a synchronous standby.  Nobody is told to accept a loss of data before it is done. */
+member_id members_find_recovering(const struct core *c);
 /* Tells whether two members are in different regions.  Always returns false if the cluster does not use
  * regions. */
 bool member_is_remote(const struct core *c, member_id id, member_id other);

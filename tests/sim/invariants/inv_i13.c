@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "mesh/core/state/core_state.h"
-#include "mesh/core/state/trouble_news.h"
+#include "mesh/core/trouble/trouble_news.h"
 #include "policy/give_up.h"
 #include "tests/sim/sim.h"
 

@@ -1,7 +1,7 @@
 /* A bad day, as one core sees it: what it waits for, and what it tells the others. */
 // LINK: tests/unit/support/rig.c tests/unit/support/rig_word.c
 #include "mesh/core/consensus/heartbeat.h"
-#include "mesh/core/state/trouble_news.h"
+#include "mesh/core/trouble/trouble_news.h"
 #include "policy/give_up.h"
 #include "tests/unit/support/rig.h"
 #include "tests/unit/support/suite.h"

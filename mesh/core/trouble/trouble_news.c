@@ -1,5 +1,5 @@
 /* trouble_news.c: see trouble_news.h. */
-#include "mesh/core/state/trouble_news.h"
+#include "mesh/core/trouble/trouble_news.h"
 
 #include "mesh/core/state/vote_file.h"
 #include "policy/give_up.h"

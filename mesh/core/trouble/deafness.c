@@ -1,5 +1,5 @@
 /* deafness.c: see deafness.h. */
-#include "mesh/core/consensus/deafness.h"
+#include "mesh/core/trouble/deafness.h"
 
 /* Returns when a quorum of voters without the primary was last heard. */
 static instant find_quorum_heard(const struct core *c)

@@ -3,8 +3,8 @@
  * A primary whose disk has stalled cannot store a RELEASE, and one that was paused learns of that only afterwards.
  * Its heartbeats say both, so that the others can explain the failover, test their disks before it, and damp the next
  * one. */
-#ifndef PGMESH_MESH_CORE_STATE_TROUBLE_NEWS_H
-#define PGMESH_MESH_CORE_STATE_TROUBLE_NEWS_H
+#ifndef PGMESH_MESH_CORE_TROUBLE_TROUBLE_NEWS_H
+#define PGMESH_MESH_CORE_TROUBLE_TROUBLE_NEWS_H
 
 #include "mesh/core/state/core_state.h"
 
