@@ -310,7 +310,7 @@ static void leave(struct agent *a)
         hand_leave(a->hand, LEAVE_MS);
     struct loop *loop = atomic_load(&a->loop);
     if (loop)
-        loop_stop(loop);
+        loop_stop_for_reload(loop);
 }
 
 static void reload(struct agent *a)

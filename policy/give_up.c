@@ -42,7 +42,11 @@ enum remedy give_up_choose_remedy(const struct trouble_facts *f)
     switch (f->trouble) {
     case TROUBLE_UNFIT: return REMEDY_KILL;
     case TROUBLE_HALTED: helps = f->has_successor; break;
-    case TROUBLE_SILENT: helps = silence_is_cured(f); break;
+    case TROUBLE_SILENT:
+        if (f->is_forced && f->lasted_ms > f->patience_ms)
+            return REMEDY_KILL;
+        helps = silence_is_cured(f);
+        break;
     case TROUBLE_STARTING:
         /* Such a server has no sessions to lose, so its progress counts only if it is the only copy. */
         helps = (f->has_successor && f->lasted_ms > f->patience_ms) || is_stuck(f, f->patience_ms);

@@ -33,6 +33,7 @@ struct trouble_facts {
     int64_t own_disk_ms; /* for how long its own disk has completed test writes quickly */
     bool has_successor; /* Another server would take over, and every disk that the election needs is quick. */
     bool needs_order;   /* No election would follow, because of a pause or of observe_only. */
+    bool is_forced;     /* An operator has asked for a failover, and accepts a loss of data. */
     bool voters_left;   /* So many voters were shut down that no election is possible. */
     unsigned repeats;   /* recent terms that were given up for silence */
 };

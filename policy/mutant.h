@@ -117,6 +117,7 @@
     X(DEAF_ACCUSES, "I5", "a standby that heard nobody starts a takeover as soon as it hears a quorum") \
     X(ONLY_COPY_KILLED, "I13", "a silent primary is killed although it has no successor") \
     X(SLOW_SUCCESSOR, "I13", "a silent primary gives up although the disks that an election needs are stalled too") \
+    X(STALLED_CANDIDATE, "I13", "a standby whose disk is stalled starts a takeover") \
     X(WORK_IGNORED, "I13", "a silent primary gives up although it makes progress") \
     X(UNDAMPED, "I13", "the next primary gives up for silence as quickly as the last one") \
     X(LEASE_WAITS_FOR_DISK, "L31", "a member sends no heartbeat while it writes its vote file") \

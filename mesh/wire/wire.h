@@ -295,6 +295,7 @@ struct heartbeat {
     uint64_t paused_term;             /* a former primary: the term that it lost while it was paused; 0: none */
     uint32_t paused_ms;
     uint8_t farewell;                 /* its process is being shut down */
+    uint8_t forcing;                  /* databases: an operator has told it to take over, and accepts a loss of data */
 #if defined PGMESH_PROTOCOL_NEXT || defined PGMESH_MUTANTS
     uint32_t
         next; /* what the version to come adds: test builds alone; the simulator looks into cores of both versions */

@@ -155,6 +155,7 @@
     X(LATER, library_state) X(LATER, library_installed) X(LATER, held_commits) X(LATER, unheld_term) \
     X(WORDS, write_error) X(LATER, xid_age) X(LATER, sealed_digest) \
     X(LATER, disk_ms) X(LATER, ailing) X(WORDS, failing) X(LATER, paused_term) X(LATER, paused_ms) X(LATER, farewell) \
+    X(LATER, forcing) \
     HEARTBEAT_NEXT(X) X(REST, )
 /* What the neighbouring version to come adds: in the test build alone (docs/internals/testing.md, "Two versions"). */
 #ifdef PGMESH_PROTOCOL_NEXT

@@ -72,6 +72,9 @@ void hand_goal(struct hand *h, const struct pg_goal *goal)
     pthread_mutex_lock(&h->lock);
     const struct pg_goal *last = h->has_wanted ? &h->wanted : &h->goal;
     bool same = pg_step_same(last, goal);
+    /* An order that waited for the vote file can arrive after its server was stopped, and is void in a later term. */
+    if (goal->term != last->term)
+        h->has_order = false;
     h->wanted = *goal;
     h->has_wanted = true;
     if (!same)

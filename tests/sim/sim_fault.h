@@ -230,6 +230,7 @@ void plan_blackout(struct world *w);
 void plan_only_copy_stalls(struct world *w);
 void plan_all_disks_stall(struct world *w);
 void plan_other_disks_stall(struct world *w);
+void plan_lapse_in_stall(struct world *w);
 void plan_load(struct world *w);
 void plan_silence_follows(struct world *w);
 void fault_begin(struct world *w, int f);

@@ -12,6 +12,7 @@
 #include "mesh/core/commands/first_start.h"
 #include "mesh/core/consensus/data_loss.h"
 #include "mesh/core/state/members.h"
+#include "mesh/core/trouble/trouble_news.h"
 #include "mesh/core/state/operation.h"
 #include "mesh/core/commands/forwarded.h"
 #include "mesh/core/commands/pending.h"
@@ -206,12 +207,16 @@ static void refuse_loss(struct core *c, const struct command *m, member_id from)
 static void failover(struct core *c, const struct command *m, member_id from)
 {
     verdict_update(c);
-    if (!verdict_promises(c->judged.verdict, decided(c)->durability)) {
+    /* A silent primary keeps its lease if no standby is known to do better, until an operator accepts the loss. */
+    bool is_ailing = trouble_news_is_ailing(c);
+    if (!verdict_promises(c->judged.verdict, decided(c)->durability) && !(is_ailing && m->allow_data_loss)) {
         operation_refuse(c, from, m, ANSWER_PRIMARY_NOT_GONE,
                          c->judged.verdict == VERDICT_ALIVE
                              ? "The primary still holds a valid lease from this member."
                              : "This member does not know the state of the primary.",
-                         "Use \"pgmesh switchover\" to replace a running primary.");
+                         is_ailing ? "Its PostgreSQL does not answer, and is replaced as soon as that is known to help. "
+                                     "If it will not recover, --allow-data-loss replaces it regardless."
+                                   : "Use \"pgmesh switchover\" to replace a running primary.");
         return;
     }
     const struct sealed self = {.id = c->self, .dir = c->disk.dir, .lsn = c->sample.lsn};

@@ -517,12 +517,26 @@ static void takeover_accept(struct core *c)
     accept_begin(c);
 }
 
+/* A new attempt would only queue more writes behind the slow ones, so slow disks get more time. */
+static int64_t allow_for_disks(struct core *c)
+{
+    enum { WRITES = 6, MOST_MS = 10000 };
+    struct proposer *p = &c->proposer;
+    for (int i = 0; i < c->n_members; i++) {
+        uint32_t ms = i == c->self_index ? vote_file_measure_write(c) : c->peers[i].beat.disk_ms;
+        if (ms > p->slowest_ms && (i == c->self_index || peer_fresh(c, i, span_ms(c->set.lease_ms))))
+            p->slowest_ms = ms;
+    }
+    return WRITES * (int64_t)p->slowest_ms < MOST_MS ? WRITES * (int64_t)p->slowest_ms : MOST_MS;
+}
+
 void proposer_drive(struct core *c)
 {
     struct proposer *p = &c->proposer;
     if (p->phase == PROPOSER_IDLE)
         return;
     int64_t limit = p->phase == PROPOSER_ACCEPT || !p->takeover ? 4 * (int64_t)c->set.lease_ms : 10000;
+    limit += allow_for_disks(c);
     bool turned =
         p->takeover && p->phase == PROPOSER_PREPARE && !verdict_promises(c->judged.verdict, decided(c)->durability);
     if (turned)

@@ -10,6 +10,8 @@
 #include "mesh/core/state/notice.h"
 #include "mesh/core/consensus/proposer.h"
 #include "mesh/core/consensus/sealing.h"
+#include "mesh/core/state/vote_file.h"
+#include "policy/give_up.h"
 
 #include <string.h>
 
@@ -151,13 +153,13 @@ instant takeover_deadline(const struct core *c)
     return !instant_is_never(at) && instant_due_all(c->now, at) ? instant_never() : at;
 }
 
-/* Do those of the others in the mask suffice that are fit, and in quarantine no longer than that? */
-static bool others_suffice(const struct core *c, uint32_t members, uint32_t quarantine_max_ms)
+/* Do those of the others suffice that are fit, and in quarantine no longer than that? */
+static bool others_suffice(const struct core *c, uint32_t quarantine_max_ms)
 {
     struct sealed alive[DATABASES_MAX];
     size_t n = 0;
     for (int i = 0; i < c->n_members && n < DATABASES_MAX; i++)
-        if (i != c->self_index && (members >> i & 1) && database_eligible(c, i) &&
+        if (i != c->self_index && database_eligible(c, i) &&
             c->peers[i].beat.quarantine_ms <= quarantine_max_ms)
             alive[n++] = (struct sealed){.id = c->members[i].id, .dir = c->peers[i].beat.pg.dir};
     return n && seals_suffice(decided(c), alive, n);
@@ -165,7 +167,38 @@ static bool others_suffice(const struct core *c, uint32_t members, uint32_t quar
 
 bool takeover_possible(const struct core *c)
 {
-    return others_suffice(c, UINT32_MAX, UINT32_MAX);
+    return others_suffice(c, UINT32_MAX);
+}
+
+/* A standby that may not be promoted still helps with its seal, unless it is ahead of those that may. */
+static bool seals_are_open_to(const struct core *c, uint32_t members)
+{
+    struct sealed standbys[DATABASES_MAX];
+    size_t n = 0;
+    member_id candidate = MEMBER_NONE;
+    lsn_t end = 0;
+    for (int i = 0; i < c->n_members; i++) {
+        const struct pg_report *g = &c->peers[i].beat.pg;
+        const struct sealed s = {.id = c->members[i].id, .dir = g->dir, .lsn = g->lsn};
+        if (i != c->self_index && (members >> i & 1) && database_eligible(c, i) && !data_loss_is_too_large(c, &s) &&
+            g->lsn >= end) {
+            candidate = s.id;
+            end = g->lsn;
+        }
+    }
+    for (int i = 0; i < c->n_members && n < DATABASES_MAX; i++) {
+        const struct pg_report *g = &c->peers[i].beat.pg;
+        if (i != c->self_index && (members >> i & 1) && peer_fresh(c, i, span_ms(c->set.lease_ms / 2)) &&
+            g->phase == PG_RECOVERY && report_can_seal(g) && g->lsn <= end)
+            standbys[n++] = (struct sealed){.id = c->members[i].id, .dir = g->dir};
+    }
+    return candidate != MEMBER_NONE && seals_suffice(decided(c), standbys, n);
+}
+
+/* The standbys may lack acknowledged commits. */
+static bool set_is_withdrawn(const struct core *c)
+{
+    return c->drift.withdraw && decided(c)->durability != DURABILITY_ASYNC;
 }
 
 bool takeover_is_open_to(const struct core *c, uint32_t members)
@@ -178,7 +211,7 @@ bool takeover_is_open_to(const struct core *c, uint32_t members)
                                         : m >= 0 && peer_fresh(c, m, span_ms(c->set.lease_ms)) && c->peers[m].beat.votes;
         have |= votes && (members >> m & 1) ? 1u << i : 0;
     }
-    return quorum_reached(v, have) && others_suffice(c, members, UINT32_MAX);
+    return quorum_reached(v, have) && !set_is_withdrawn(c) && seals_are_open_to(c, members);
 }
 
 bool takeover_needs_order(const struct core *c)
@@ -195,10 +228,8 @@ bool takeover_needs_order(const struct core *c)
 
 bool takeover_expected(const struct core *c)
 {
-    if (takeover_needs_order(c))
+    if (takeover_needs_order(c) || set_is_withdrawn(c))
         return false;
-    if (c->drift.withdraw && decided(c)->durability != DURABILITY_ASYNC)
-        return false; /* The standbys may lack acknowledged commits. */
     return data_loss_find_standby(c) != MEMBER_NONE && takeover_possible(c);
 }
 
@@ -223,7 +254,7 @@ enum answer_code takeover_waits(const struct core *c, member_id target)
         return ANSWER_TARGET_STARTED;
     if (!quorum_may_promise(c))
         return ANSWER_VOTERS_STARTED;
-    return others_suffice(c, UINT32_MAX, 0) ? ANSWER_NONE : ANSWER_STANDBYS_STARTED;
+    return others_suffice(c, 0) ? ANSWER_NONE : ANSWER_STANDBYS_STARTED;
 }
 
 /* Too much would be lost here.  Another database may take over meanwhile; if none does, a person has to know why. */
@@ -256,6 +287,13 @@ static void tell_rest(struct core *c)
     c->written.told = true;
 }
 
+/* A candidate that cannot store its own promise wins nothing, and grants no lease to a primary that comes back. */
+static bool own_disk_is_stalled(const struct core *c)
+{
+    return c->judged.verdict != VERDICT_RELEASED && !MUTANT(STALLED_CANDIDATE) &&
+           !give_up_disk_is_quick(vote_file_measure_disks(c), c->judged.silent_ms, c->set.answer_timeout_ms);
+}
+
 void takeover_consider(struct core *c)
 {
     const struct record *r = decided(c);
@@ -281,7 +319,7 @@ void takeover_consider(struct core *c)
                        .reason = r->paused ? "automatic failover is paused" : "observe_only is set on this member");
         return;
     }
-    if (deafness_excuses_primary(c) && !c->failover.armed)
+    if ((deafness_excuses_primary(c) || own_disk_is_stalled(c)) && !c->failover.armed)
         return;
     if (loss_bars(c) || !instant_due_any(c->now, start_at(c)))
         return;

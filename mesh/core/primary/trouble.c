@@ -14,13 +14,13 @@ static int64_t count_ms(const struct core *c, instant since)
     return instant_is_never(since) ? INT64_MAX : span_to_ms(instant_elapsed_least(c->now, since));
 }
 
-/* Returns the members whose disks are quick, as a mask.  A released version does not report its disk, but it falls
+/* Returns the members whose disks are quick, as a mask.  An election needs only our vote, and not our data.  A released version does not report its disk, but it falls
  * silent if its vote file's disk stalls. */
 static uint32_t find_quick_members(const struct core *c, int64_t silent_ms)
 {
     uint32_t mask = 0;
     for (int i = 0; i < c->n_members; i++) {
-        uint32_t ms = i == c->self_index ? vote_file_measure_disks(c) : c->peers[i].beat.disk_ms;
+        uint32_t ms = i == c->self_index ? vote_file_measure_write(c) : c->peers[i].beat.disk_ms;
         if (give_up_disk_is_quick(ms, silent_ms, c->set.answer_timeout_ms))
             mask |= 1U << i;
     }
@@ -65,22 +65,34 @@ static bool have_voters_left(const struct core *c)
     return any && !quorum_reached(v, remain);
 }
 
+static bool is_forced(const struct core *c)
+{
+    for (int i = 0; i < c->n_members; i++) {
+        const struct heartbeat *h = &c->peers[i].beat;
+        if (h->forcing && h->decided_term == decided(c)->term && c->members[i].role == ROLE_DATABASE &&
+            peer_fresh(c, i, span_ms(c->set.lease_ms)))
+            return true;
+    }
+    return false;
+}
+
 static enum remedy choose_remedy(const struct core *c, enum trouble trouble, int64_t lasted_ms,
                                  int64_t patience_ms)
 {
     const struct trouble_watch *w = &c->hold.watch;
     /* When a shared stall ends, the standby's disk answers a moment before the primary does. */
     bool disks_are_quick = count_ms(c, w->successor_slow) > c->set.answer_timeout_ms;
-    return give_up_choose_remedy(&(struct trouble_facts){
-        .trouble = trouble,
-        .lasted_ms = lasted_ms,
-        .patience_ms = patience_ms,
-        .idle_ms = count_ms(c, w->worked),
-        .own_disk_ms = count_ms(c, w->own_disk_slow),
-        .has_successor = disks_are_quick && takeover_expected(c) && takeover_is_open_to(c, UINT32_MAX),
-        .needs_order = takeover_needs_order(c),
-        .voters_left = have_voters_left(c),
-        .repeats = trouble_news_count_repeats(c)});
+    return give_up_choose_remedy(
+        &(struct trouble_facts){.trouble = trouble,
+                                .lasted_ms = lasted_ms,
+                                .patience_ms = patience_ms,
+                                .idle_ms = count_ms(c, w->worked),
+                                .own_disk_ms = count_ms(c, w->own_disk_slow),
+                                .has_successor = disks_are_quick && takeover_is_open_to(c, UINT32_MAX),
+                                .needs_order = takeover_needs_order(c),
+                                .is_forced = is_forced(c),
+                                .voters_left = have_voters_left(c),
+                                .repeats = trouble_news_count_repeats(c)});
 }
 
 bool trouble_needs_kill(const struct core *c, enum trouble trouble, int64_t lasted_ms, int64_t patience_ms)

@@ -168,6 +168,7 @@ struct proposer {
     struct ballot ballot;
     instant started, sent;
     instant backoff;              /* no new attempt before */
+    uint32_t slowest_ms;          /* the longest write that a voter has reported during this attempt */
     struct record want;           /* not a takeover: the change */
     uint32_t epochs[MEMBERS_MAX]; /* by member: the highest that was known when it was begun */
     uint8_t n_promises;

@@ -115,11 +115,15 @@ void vote_file_test(struct core *c)
     state_store(c);
 }
 
-uint32_t vote_file_measure_disks(const struct core *c)
+uint32_t vote_file_measure_write(const struct core *c)
 {
     uint32_t since_ms = count_ms(c, c->vote_file.since);
     uint32_t ms = since_ms < REMEMBER_MS ? c->vote_file.took_ms : 0;
-    if (vote_file_is_pending(c) && since_ms > ms)
-        ms = since_ms;
+    return vote_file_is_pending(c) && since_ms > ms ? since_ms : ms;
+}
+
+uint32_t vote_file_measure_disks(const struct core *c)
+{
+    uint32_t ms = vote_file_measure_write(c);
     return c->sample.disk_test_ms > ms ? c->sample.disk_test_ms : ms;
 }

@@ -1,6 +1,7 @@
 /* trouble_news.c: see trouble_news.h. */
 #include "mesh/core/trouble/trouble_news.h"
 
+#include "mesh/core/state/members.h"
 #include "mesh/core/state/vote_file.h"
 #include "policy/give_up.h"
 
@@ -77,6 +78,7 @@ void trouble_news_fill(const struct core *c, struct heartbeat *h)
 {
     h->disk_ms = vote_file_measure_disks(c);
     h->farewell = c->has_said_farewell;
+    h->forcing = c->failover.armed && !c->failover.decided && c->failover.command.allow_data_loss;
     if (is_primary(c) && !term_is_released(c))
         h->ailing = c->hold.watch.is_ailing && !c->hold.failing;
     if (is_primary(c) && c->hold.failing)
@@ -101,6 +103,12 @@ void trouble_news_hear(struct core *c, member_id from, const struct heartbeat *h
     note_reason(c, h->decided_term, h->failing);
     event_emit(c, EV_PRIMARY_GIVES_UP, .primary = member_name(c, from), .term = h->decided_term,
                .reason = h->failing);
+}
+
+bool trouble_news_is_ailing(const struct core *c)
+{
+    int i = member_index(c, decided(c)->primary);
+    return i >= 0 && peer_fresh(c, i, span_ms(c->set.lease_ms)) && c->peers[i].beat.ailing;
 }
 
 void trouble_news_drive(struct core *c)

@@ -15,6 +15,8 @@ extern const char TROUBLE_NO_ANSWER[];
 void trouble_news_note_step(struct core *c, instant now);
 void trouble_news_fill(const struct core *c, struct heartbeat *h);
 void trouble_news_hear(struct core *c, member_id from, const struct heartbeat *h);
+/* Tells whether the primary, which is another member, says that its PostgreSQL is late. */
+bool trouble_news_is_ailing(const struct core *c);
 void trouble_news_drive(struct core *c);
 /* Returns the number of terms in the current series of those that were given up for silence. */
 unsigned trouble_news_count_repeats(const struct core *c);

@@ -29,7 +29,7 @@
 #include "node/pg/server/pg_drain.h"
 #include "node/pg/server/pg_environment.h"
 #include "node/pg/server/pg_log.h"
-#include "node/pg/state/pg_origin.h"
+#include "node/pg/process/pg_origin.h"
 #include "node/pg/server/pg_run.h"
 #include "node/pg/server/pg_version.h"
 

@@ -123,6 +123,7 @@ static const struct bias biases[] = {
     {.mutant = MUTANT_DEAF_ACCUSES, .directed = plan_blackout},
     {.mutant = MUTANT_ONLY_COPY_KILLED, .directed = plan_only_copy_stalls},
     {.mutant = MUTANT_SLOW_SUCCESSOR, .directed = plan_all_disks_stall},
+    {.mutant = MUTANT_STALLED_CANDIDATE, SYNC, .databases = 3, .witnesses = 2, .quiet = 1, .directed = plan_lapse_in_stall},
     {.mutant = MUTANT_WORK_IGNORED, .directed = plan_load},
     {.mutant = MUTANT_UNDAMPED, SYNC, .databases = 2, .witnesses = 1, .quiet = 1, .directed = plan_silence_follows},
     {.mutant = MUTANT_LEASE_WAITS_FOR_DISK, SYNC, .directed = plan_other_disks_stall},

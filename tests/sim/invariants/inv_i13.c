@@ -67,7 +67,10 @@ void inv_i13_event(struct world *w, int i, const struct emitted_event *e)
         return;
     inv_i13_observe(w);
     ns_t awake = w->now - m->stood_still_at;
-    if (m->busy_since != 0 && w->now - m->busy_since > MS(SAMPLE_MS) && awake > MS(SAMPLE_MS))
+    ns_t busy = m->busy_since != 0 ? w->now - m->busy_since : 0;
+    if (w->commanded)
+        return; /* An operator may have accepted a loss. */
+    if (busy > MS(SAMPLE_MS) && busy < MS(GIVE_UP_SILENT_MS) - MS(NEWS_MS) && awake > MS(SAMPLE_MS))
         violate(w, "I13", "%s gives up although PostgreSQL is working", world_name(w, i));
     if (!might_have_successor(w, i))
         violate(w, "I13", "%s gives up although no other server could do better", world_name(w, i));

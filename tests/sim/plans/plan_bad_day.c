@@ -68,6 +68,15 @@ static void plan_others_paused(struct world *w)
     add_condition(w, rng_chance(&w->rng, 500) ? FAULT_PAUSE_AGENT : FAULT_PAUSE_VM, ~(1U << DB1));
 }
 
+/* All disks stall for longer than a primary may stay frozen, and its lease lapses for a moment meanwhile. */
+void plan_lapse_in_stall(struct world *w)
+{
+    w->harmless_from = MS(BEGIN_MS);
+    for (int i = 0; i < w->n; i++)
+        add_fault(w, FAULT_DISK_STALL, i, MS(BEGIN_MS), SECONDS(15));
+    add_fault(w, FAULT_PAUSE_VM, DB1, MS(BEGIN_MS + 1200 + rng_below(&w->rng, 500)), MS(900));
+}
+
 void plan_bad_day(struct world *w)
 {
     static void (*const plans[])(struct world *) = {

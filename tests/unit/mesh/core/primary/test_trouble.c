@@ -77,6 +77,17 @@ START_TEST(the_voters_must_be_able_to_store_their_votes)
 }
 END_TEST
 
+START_TEST(a_dead_data_disk_does_not_void_the_vote)
+{
+    struct rig *r = rig_running(DB1);
+    r->alive &= ~(1U << (W1 - 1) | 1U << (W2 - 1));
+    r->pg.answering = false;
+    r->pg.disk_test_ms = 5000;
+    wait_long(r, 3500);
+    ck_assert(rig_said(r, "+primary-failing"));
+}
+END_TEST
+
 START_TEST(the_reason_in_a_heartbeat_is_logged_and_damps)
 {
     struct rig *r = rig_running(DB2);
@@ -140,6 +151,7 @@ int main(void)
     tcase_add_test(t, it_is_shut_down_cleanly_if_the_voters_were);
     tcase_add_test(t, a_shared_stall_must_be_over_before_the_primary_gives_up);
     tcase_add_test(t, the_voters_must_be_able_to_store_their_votes);
+    tcase_add_test(t, a_dead_data_disk_does_not_void_the_vote);
     tcase_add_test(t, the_reason_in_a_heartbeat_is_logged_and_damps);
     tcase_add_test(t, a_lost_host_does_not_damp);
     tcase_add_loop_test(t, a_pause_is_blamed_only_for_the_failover_that_it_caused, 0, 2);

@@ -1,6 +1,6 @@
 /* pg_origin.h: tells whether an agent of this member started a running postmaster. */
-#ifndef PGMESH_NODE_PG_STATE_PG_ORIGIN_H
-#define PGMESH_NODE_PG_STATE_PG_ORIGIN_H
+#ifndef PGMESH_NODE_PG_PROCESS_PG_ORIGIN_H
+#define PGMESH_NODE_PG_PROCESS_PG_ORIGIN_H
 
 #include "node/fence/fence.h"
 

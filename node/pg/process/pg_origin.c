@@ -1,5 +1,5 @@
 /* pg_origin.c: see pg_origin.h. */
-#include "node/pg/state/pg_origin.h"
+#include "node/pg/process/pg_origin.h"
 
 #include <inttypes.h>
 #include <stdio.h>
