@@ -73,8 +73,10 @@ void state_store(struct core *c)
     e->len = n;
     e->vote = summarize_vote(&c->disk, f->newest.number + 1);
 
-    if (!vote_file_is_pending(c))
+    if (!vote_file_is_pending(c)) {
+        f->took_ms = vote_file_measure_write(c); /* A stall that is long over must not count again. */
         f->since = c->now;
+    }
     /* A crash can leave any of the pending states on disk, so it is not enough that the last one agrees with the first. */
     if (!allow_same_grants(&f->newest, &e->vote))
         f->settles_at = e->vote.number;

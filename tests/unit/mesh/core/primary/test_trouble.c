@@ -1,6 +1,7 @@
 /* A bad day, as one core sees it: what it waits for, and what it tells the others. */
 // LINK: tests/unit/support/rig.c tests/unit/support/rig_word.c
 #include "mesh/core/consensus/heartbeat.h"
+#include "mesh/core/state/vote_file.h"
 #include "mesh/core/trouble/trouble_news.h"
 #include "policy/give_up.h"
 #include "tests/unit/support/rig.h"
@@ -71,7 +72,8 @@ START_TEST(the_voters_must_be_able_to_store_their_votes)
 {
     struct rig *r = rig_running(DB1);
     r->pg.answering = false;
-    r->pg.disk_test_ms = r->beat[W1].disk_ms = r->beat[W2].disk_ms = 5000;
+    r->beat[W1].disk_ms = r->beat[W2].disk_ms = 5000;
+    r->beat[DB3].votes = false;
     wait_long(r, 5000);
     ck_assert(r->core->hold.asking);
 }
@@ -85,6 +87,23 @@ START_TEST(a_dead_data_disk_does_not_void_the_vote)
     r->pg.disk_test_ms = 5000;
     wait_long(r, 3500);
     ck_assert(rig_said(r, "+primary-failing"));
+}
+END_TEST
+
+START_TEST(a_stall_that_is_over_is_forgotten)
+{
+    struct rig *r = rig_running(W1);
+    r->core->vote_file.stores_later = true;
+    r->beat[DB1].ailing = 1;
+    wait_long(r, 3000);
+    ck_assert_uint_gt(vote_file_measure_disks(r->core), 2000);
+    r->beat[DB1].ailing = 0;
+    vote_file_note_stored(r->core, &r->core->vote_file.newest);
+    wait_long(r, 2000);
+    r->beat[DB1].ailing = 1;
+    wait_long(r, 200);
+    ck_assert(vote_file_is_pending(r->core));
+    ck_assert_uint_le(vote_file_measure_disks(r->core), 200);
 }
 END_TEST
 
@@ -152,6 +171,7 @@ int main(void)
     tcase_add_test(t, a_shared_stall_must_be_over_before_the_primary_gives_up);
     tcase_add_test(t, the_voters_must_be_able_to_store_their_votes);
     tcase_add_test(t, a_dead_data_disk_does_not_void_the_vote);
+    tcase_add_test(t, a_stall_that_is_over_is_forgotten);
     tcase_add_test(t, the_reason_in_a_heartbeat_is_logged_and_damps);
     tcase_add_test(t, a_lost_host_does_not_damp);
     tcase_add_loop_test(t, a_pause_is_blamed_only_for_the_failover_that_it_caused, 0, 2);
