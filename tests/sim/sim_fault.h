@@ -225,6 +225,7 @@ void plan_first_start(struct world *w);
 void plan_frozen_briefly(struct world *w);
 void plan_silent_briefly(struct world *w);
 void plan_role_changed(struct world *w);
+void plan_decided_unheard(struct world *w);
 void plan_bad_day(struct world *w);
 void plan_blackout(struct world *w);
 void plan_only_copy_stalls(struct world *w);
