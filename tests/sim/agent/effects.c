@@ -45,9 +45,17 @@ static void look_at_frame(struct world *w, int i, const struct effect *e)
         return;
     }
     lemma_frame(w, i, &f);
-    lemma_roles(w, i, &f);
     inv_i3_frame(w, i, &f);
     inv_i8_sealed(w, i, &f);
+}
+
+/* These lemmas compare a frame with what its sender knew, which can change while the frame waits for the disk. */
+static void look_at_decision(struct world *w, int i, const struct effect *e)
+{
+    struct frame f;
+    if (e->kind == EFFECT_SEND && !e->at_once &&
+        next_frame_open(&f, e->bytes, e->len, &w->cluster) == REJECT_NONE && f.origin == w->m[i].id)
+        lemma_roles(w, i, &f);
 }
 
 static void effect_send(struct world *w, int i, const struct effect *e, ns_t at)
@@ -170,6 +178,7 @@ void effects_perform(struct world *w, int i)
     ns_t at = w->now;
     for (int k = 0; k < end; k++) {
         const struct effect *e = &out->e[k];
+        look_at_decision(w, i, e);
         if (in_background && writer_take(w, i, e))
             continue;
         effects_perform_one(w, i, e, at);
