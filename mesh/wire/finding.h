@@ -148,6 +148,10 @@ enum finding_effect {
       "default_transaction_read_only is on, so it would refuse writes as the primary", \
       "see docs/runbooks/cannot-write.md", \
       "The server makes [every session read-only](../runbooks/cannot-write.md#read-only-by-default), and would do so as the primary") \
+    X(OLD_DATA_KEPT, 62, "old_data_kept", FINDING_WARNS | FINDING_CAN_WAIT, \
+      "its previous data directory was kept, because it may hold data that the cluster lacks", \
+      "see \"old_data_kept\" in its log, and remove that directory when you no longer need it", \
+      "A clone has kept the previous data directory as [`DATA.old`](files.md#next-to-the-data-directory)") \
     /* Add new rows above this line. */
 
 #define FINDING_BIT(code, bit, ...) PREFLIGHT_##code = 1ULL << (bit),

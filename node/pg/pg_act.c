@@ -13,6 +13,7 @@
 #include "node/pg/archive/pg_checkpoint.h"
 #include "node/pg/replication/pg_delayed.h"
 #include "node/pg/datadir/pg_dir.h"
+#include "node/pg/datadir/pg_old_data.h"
 #include "node/pg/follow/pg_follow.h"
 #include "node/pg/pg_datadir_watch.h"
 #include "node/pg/pg_perform.h"
@@ -182,6 +183,7 @@ static void idle(struct hand *h, enum pg_state state)
         pg_slots_named_keep(h);
         pg_retain_wal_of_leaf(h);
         pg_contents_check(h);
+        hand_set_finding(h, PREFLIGHT_OLD_DATA_KEPT, pg_old_data_has_unmarked(h));
         pg_upgrade_bundle_expire(h);
         if (state == STATE_RECOVERY)
             pg_upgrade_bundle_offer_keeping(h);

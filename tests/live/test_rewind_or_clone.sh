@@ -22,7 +22,7 @@ live_cluster --set pg.wal_keep_size=32MB --set pg.checkpoint_timeout=1h
 count() { grep -c " $1 " "$work/log/$old.log" || :; } # event
 has_caught_up() { [ "$(sql "$1" "SELECT count(*) FROM pg_stat_replication WHERE flush_lsn >= '$2'")" = 1 ]; } # primary, position
 # The standby never receives the last commit, because its sender is stopped.
-diverge() { # [statements that run before that]
+diverge() { # [statements that run before that] [and after it]
     await 60 settled 1 || return 1
     old=$(primary)
     new=$(other_than "$old") rewinds=$(count rewound) clones=$(count cloned)
@@ -30,6 +30,7 @@ diverge() { # [statements that run before that]
     sql "$old" "${1:-SELECT}" >/dev/null && await 30 has_caught_up "$old" "$(sql "$old" 'SELECT pg_current_wal_lsn()')" &&
         kill -STOP "$(sql "$old" 'SELECT pid FROM pg_stat_replication')" &&
         sql "$old" "SET synchronous_commit = local; INSERT INTO ledger VALUES (-1, 'only-here', '')" app &&
+        sql "$old" "SET synchronous_commit = local; ${2:-SELECT}" >/dev/null &&
         crash "$old" && await 60 primary_is "$new"
 }
 # pg_rewind would copy this file, and a clone does not.
@@ -101,7 +102,20 @@ expect 'its old data directory is kept, with the last commit' keeps_commit "$wor
 expect 'every database holds the same rows' await 30 same_everywhere
 
 rm "$work/$old/data.diverged" "$work/$new/data/pg_wal/ballast"
-must 'the primary crashes a sixth time' diverge
+
+# A long-lived primary recycles the WAL after the fork, and its tables are then the only copy of those commits.
+must 'the primary crashes after a checkpoint past the fork' diverge SELECT "$switch_wal; CHECKPOINT"
+mapfile -t segments < <(grep -la only-here "$work/$old"/data/pg_wal/0*)
+rm "$(find "$work/$old/data/pg_wal" -maxdepth 1 -name '0*' ! -name '*.*' | sort | grep -A 1 -Fx "${segments[-1]}" | tail -n 1)"
+mkdir -p "$work/$old/data.old" && touch "$work/$old/data.old/earlier"
+start "$old"
+must 'it is cloned if its diverged WAL has a gap' came_back 0 1
+expect 'its tables are kept beside the earlier directory' keeps_commit "$work/$old/data.old.2/base"
+expect '... which is still there' test -e "$work/$old/data.old/earlier"
+expect 'the log does not count the commits' grep -q 'diverged_not_kept.*commits in it is unknown' "$work/log/$old.log"
+expect 'the status says that it was kept' await 30 status_says 'previous data directory was kept'
+
+must 'the primary crashes once more' diverge
 echo 'delay = 1s' >>"$work/mesh/$old/node.conf"
 start "$old"
 must 'it returns with a delay' await 60 is_standby "$old"

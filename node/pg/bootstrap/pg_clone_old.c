@@ -28,7 +28,9 @@ static struct {
 bool pg_clone_old_is_precious(struct hand *h)
 {
     char text[64];
-    return pg_process_noted(h, "keep_old", text, sizeof text) && strcmp(text, NOT_KEPT) == 0;
+    if (!pg_process_noted(h, "keep_old", text, sizeof text))
+        return errno != ENOENT;
+    return strcmp(text, NOT_KEPT) == 0;
 }
 
 bool pg_clone_note_precious(struct hand *h, bool precious)
@@ -64,12 +66,36 @@ bool pg_clone_is_noted_saved(struct hand *h, const struct pg_control *control, c
     return strchr(noted, ' ') ? strcmp(noted, now) == 0 : strtoul(noted, NULL, 10) == fork->timeline;
 }
 
-/* Tells whether we may have WAL that the primary never had.  That is not the case for a standby that has merely fallen
- * so far behind that the primary no longer has the WAL to compare. */
-static bool has_own_wal(struct hand *h, const struct hand_member *from)
+/* A standby may merely have fallen so far behind that the primary no longer has the WAL to compare.  The timeline
+ * histories then decide, unless the directory is distrusted. */
+enum pg_base pg_clone_old_compare(struct hand *h, const struct hand_member *from, const struct pg_control *control,
+                                  lsn_t limit, int timeout_ms)
 {
-    enum wal_match match = pg_wal_compare(h, from, UINT64_MAX, COMPARE_MS);
-    return match == WAL_INCOMPARABLE ? hand_sample(h).distrusted != 0 : match != WAL_PREFIX;
+    if (pg_wal_trust_ran_alone(h, control))
+        return BASE_DIFFERS;
+    switch (pg_wal_compare(h, from, limit, timeout_ms)) {
+    case WAL_UNANSWERED: break;
+    case WAL_PREFIX: return BASE_SHARED;
+    case WAL_DIVERGED: return BASE_DIFFERS;
+    case WAL_INCOMPARABLE: return hand_sample(h).distrusted ? BASE_DIFFERS : BASE_SHARED;
+    }
+    return BASE_UNKNOWN;
+}
+
+/* Reads the evidence from a directory of this cluster that no rewind has changed. */
+static void examine_wal(struct hand *h, const struct hand_member *from, const struct pg_control *control,
+                        const struct pg_fork *fork, struct pg_evidence *e)
+{
+    lsn_t end;
+    if (pg_clone_is_noted_saved(h, control, fork)) {
+        /* A rewind has compared the WAL before the fork.  What it saved may be incomplete or gone, so read it again. */
+        e->base = BASE_SHARED;
+        pg_diverged_save(h, control, fork, e);
+        return;
+    }
+    e->chain = fork->same_timeline ? CHAIN_EMPTY : pg_diverged_read(h, control, fork, &end);
+    if (e->chain == CHAIN_EMPTY)
+        e->base = pg_clone_old_compare(h, from, control, UINT64_MAX, COMPARE_MS);
 }
 
 struct pg_clone_old pg_clone_old_judge(struct hand *h, const struct hand_member *from)
@@ -77,28 +103,32 @@ struct pg_clone_old pg_clone_old_judge(struct hand *h, const struct hand_member 
     char text[64];
     struct pg_control control;
     struct pg_fork fork;
-    struct pg_clone_old o = {.torn = pg_process_noted(h, "rewinding", text, sizeof text),
-                             .keep = pg_clone_old_is_precious(h)};
-    if (pg_dir_is_empty(h))
-        return (struct pg_clone_old){.ours = false};
-    /* After a major upgrade, keep the old data for a rollback if the directory can be renamed.  Otherwise they are
-     * discarded, unless they include changes that no other server ever had. */
-    if (h->goal.replaced)
-        return (struct pg_clone_old){.ours = true,
-                                     .keep = !pg_dir_is_fixed(h) ||
-                                             pg_process_noted(h, PG_CLONE_UNIQUE, text, sizeof text)};
-    bool known = pg_process_control(h, &control, NULL) &&
-                 pg_diverged_fork(h, from, &control, &fork, text, sizeof text);
-    o.ours = known && fork.same_cluster;
-    /* An earlier rewind may have saved our diverged WAL, and then failed before it changed the directory. */
-    bool saved = o.ours && pg_clone_is_noted_saved(h, &control, &fork);
-    if (o.ours && !o.torn && !saved && !fork.same_timeline)
-        pg_diverged_measure(h, &control, &fork);
-    /* After an interrupted rewind the directory cannot be examined, so the state file "keep_old" alone decides. */
-    if (!o.torn && !saved)
-        o.keep = o.keep || !known || pg_diverged_matters(h, &control, &fork) ||
-                 pg_wal_trust_ran_alone(h, &control) || has_own_wal(h, from);
-    o.serves = o.ours && !o.torn && !saved && !o.keep && !hand_sample(h).distrusted;
+    struct pg_clone_old o = {.ours = false};
+    struct pg_evidence e = {.is_only_copy = pg_clone_old_is_precious(h), .is_fixed = pg_dir_is_fixed(h)};
+    if (pg_dir_is_empty(h)) {
+        e.holding = HOLDING_NOTHING;
+    } else if (h->goal.replaced) {
+        o.ours = true;
+        e.holding = HOLDING_SUPERSEDED;
+        e.is_only_copy = pg_process_noted(h, PG_CLONE_UNIQUE, text, sizeof text) || errno != ENOENT;
+    } else {
+        bool known = pg_process_control(h, &control, NULL) &&
+                     pg_diverged_fork(h, from, &control, &fork, text, sizeof text);
+        o.ours = known && fork.same_cluster;
+        o.torn = pg_process_noted(h, "rewinding", text, sizeof text);
+        if (known && !o.ours)
+            e.holding = HOLDING_FOREIGN;
+        else if (o.torn)
+            e.holding = HOLDING_TORN;
+        else if (known)
+            e.holding = HOLDING_OURS;
+    }
+    if (e.holding == HOLDING_OURS)
+        examine_wal(h, from, &control, &fork, &e);
+    o.keep = pg_evidence_find_objection(&e) != NULL;
+    /* A directory that needed a rewind cannot follow the primary. */
+    o.serves = e.holding == HOLDING_OURS && !o.keep && !pg_clone_is_noted_saved(h, &control, &fork) &&
+               !hand_sample(h).distrusted;
     return o;
 }
 

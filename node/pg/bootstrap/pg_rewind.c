@@ -19,7 +19,6 @@
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/datadir/pg_diverged.h"
 #include "node/pg/datadir/pg_local_files.h"
-#include "node/pg/datadir/pg_wal_compare.h"
 #include "node/pg/datadir/pg_wal_end.h"
 #include "node/pg/datadir/pg_wal_trust.h"
 #include "node/pg/server/pg_process.h"
@@ -410,13 +409,14 @@ enum pg_outcome pg_rewind_directory(struct hand *h)
         !pg_diverged_fork(h, from, &control, &fork, text, sizeof text))
         return await_source(h, from, text);
     /* pg_rewind assumes that both servers have the same WAL before the fork, so verify that first. */
-    enum wal_match match = pg_wal_trust_ran_alone(h, &control)
-                               ? WAL_DIVERGED
-                               : pg_wal_compare(h, from, fork.at ? fork.at : UINT64_MAX, SOURCE_MS);
-    if (match == WAL_UNANSWERED)
+    struct pg_evidence e = {
+        .holding = fork.same_cluster ? HOLDING_OURS : HOLDING_FOREIGN,
+        .base = pg_clone_old_compare(h, from, &control, fork.at ? fork.at : UINT64_MAX, SOURCE_MS),
+        .chain = fork.same_timeline ? CHAIN_EMPTY : CHAIN_UNKNOWN};
+    if (e.base == BASE_UNKNOWN)
         return await_source(h, from, "the server did not send its WAL for comparison");
-    if (match == WAL_DIVERGED)
-        return clone_beside(h, "the WAL differs from the primary's before the timelines fork");
+    if (e.base == BASE_DIFFERS)
+        return clone_beside(h, pg_evidence_find_objection(&e));
     bool clones = !fork.same_timeline && clone_tried_for != h->goal.dir &&
                   is_clone_faster(h, from, estimate_rewind_mb(&source, &control, &fork), text, sizeof text);
     if (!clones && source.checkpointed != fork.theirs && !checkpoint_source(h, from, text, sizeof text))
@@ -424,9 +424,12 @@ enum pg_outcome pg_rewind_directory(struct hand *h)
 
     hand_phase(h, PG_BUSY);
     hand_progress(h, PG_GOAL_RUNNING, "rewinding from %s", from->name);
-    uint64_t lost = UINT64_MAX;
-    if (!fork.same_timeline && !pg_diverged_keep(h, &control, &fork, &lost))
-        return clone_beside(h, "the diverged WAL could not be saved");
+    uint64_t lost = fork.same_timeline ? UINT64_MAX : pg_diverged_save(h, &control, &fork, &e);
+    if (atomic_load(&h->interrupt))
+        return broken_off(h, "%s", "interrupted");
+    const char *objection = pg_evidence_find_objection(&e);
+    if (objection)
+        return clone_beside(h, objection);
     if (!pg_clone_note_precious(h, false))
         return broken_off(h, "could not write to state_dir: %s", strerror(errno));
     if (!clones)

@@ -15,7 +15,8 @@
 #include "mesh/io/system/log.h"
 #include "mesh/io/util/lsn.h"
 #include "mesh/io/util/file_tree.h"
-#include "node/pg/datadir/pg_wal_reader.h"
+#include "node/pg/datadir/pg_wal_end.h"
+#include "node/pg/datadir/pg_wal_trust.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/server/pg_process.h"
@@ -122,28 +123,17 @@ bool pg_diverged_fork(struct hand *h, const struct hand_member *source, const st
 
 /* ---- where our WAL ends -------------------------------------------------------------------------------- */
 
-/* Returns the end of the WAL from pg_waldump's output, whose last error message names that position. */
-static lsn_t end_in(const char *text)
-{
-    lsn_t end = 0;
-    for (const char *p = text; (p = strstr(p, " at ")); p += 4)
-        lsn_parse(p + 4, &end);
-    return end;
-}
-
-/* Runs pg_waldump from `start`, and returns the end of the WAL, or 0 if that cannot be found.  Its statistics
- * stay in `run` for the summary. */
-static lsn_t wal_end(struct hand *h, uint32_t timeline, lsn_t start)
+/* Runs pg_waldump from `start`.  Its statistics stay in `run` for the summary. */
+static void collect_statistics(struct hand *h, uint32_t timeline, lsn_t start)
 {
     char wal[FILE_PATH_SIZE], from[32], number[16];
     if (!hand_path(wal, h->config->data_dir, "pg_wal"))
-        return 0;
+        return;
     snprintf(from, sizeof from, "%X/%X", (unsigned)(start >> 32), (unsigned)start);
     snprintf(number, sizeof number, "%u", timeline);
     run = (struct pg_run){.program = "pg_waldump",
                           .args = {"-p", wal, "-t", number, "-s", from, "--stats=record", NULL}};
     pg_run(h, &run);
-    return end_in(run.output);
 }
 
 bool pg_diverged_has_record(struct hand *h, uint32_t timeline, lsn_t at)
@@ -157,18 +147,6 @@ bool pg_diverged_has_record(struct hand *h, uint32_t timeline, lsn_t at)
                           .steady = true,
                           .args = {"-p", wal, "-t", number, "-s", from, "-n", "1", NULL}};
     return pg_run(h, &run) != 1 || !strstr(run.output, "could not find a valid record");
-}
-
-bool pg_diverged_matters(struct hand *h, const struct pg_control *control, const struct pg_fork *fork)
-{
-    if (!fork->same_cluster)
-        return true;
-    if (fork->same_timeline)
-        return false;
-    if (!fork->at || control->lsn > fork->at)
-        return true;
-    lsn_t end = wal_end(h, fork->timeline, control->lsn);
-    return end == 0 || end > fork->at;
 }
 
 /* ---- how much was lost --------------------------------------------------------------------------------- */
@@ -221,26 +199,48 @@ static lsn_t count_commits(struct hand *h, struct lost_wal *lost, struct wal_rea
     return at;
 }
 
-uint64_t pg_diverged_measure(struct hand *h, const struct pg_control *control, const struct pg_fork *fork)
+/* Tells whether the directory shows that more was written than the WAL up to `end`.  The control file, the last
+ * known flush position and the later WAL files can each show that.  An unfinished clone or rewind has a position in its
+ * control file that it has yet to reach. */
+static bool has_more(struct hand *h, struct wal_reader *r, const struct pg_control *control, uint32_t timeline,
+                     lsn_t end)
+{
+    struct wal_end found;
+    bool lacks_checkpoint = control->standby ? end < control->lsn : end <= control->lsn;
+    if (lacks_checkpoint && !control->in_backup)
+        return true;
+    if (!wal_end_is_reached(r, end, pg_wal_trust_recall_flushed(h, timeline)))
+        return true;
+    return !wal_end_find(r, end, 0, WAL_SEARCH_WRITER, &found) || found.complete > end;
+}
+
+enum pg_chain pg_diverged_read(struct hand *h, const struct pg_control *control, const struct pg_fork *fork,
+                               lsn_t *end)
 {
     struct lost_wal lost = {0};
     struct wal_reader *r = fork->at ? wal_reader_open(h->config->data_dir, fork->timeline) : NULL;
+    *end = fork->at;
     if (!r)
-        return UINT64_MAX;
-    lsn_t end = count_commits(h, &lost, r, fork->at);
-    if (end < control->lsn) /* The WAL that follows the fork has been recycled, or is damaged. */
-        end = count_commits(h, &lost, r, control->lsn);
-    bool has_fork = end > fork->at || wal_reader_has_segment(r, end - 1);
-    bool is_known = has_fork && !r->failed && !atomic_load(&h->interrupt);
+        return CHAIN_UNKNOWN;
+    *end = count_commits(h, &lost, r, fork->at);
+    bool is_broken = has_more(h, r, control, fork->timeline, *end);
+    bool has_fork = *end > fork->at || wal_reader_has_segment(r, *end - 1);
+    /* WAL that ends before the fork must at least include our last checkpoint, or its files were lost. */
+    bool has_wal = has_fork || wal_reader_is_current(r, control->redo);
+    bool is_known = has_wal && !r->failed && !atomic_load(&h->interrupt);
     wal_reader_close(r);
     if (!is_known)
-        return UINT64_MAX;
-    hand_edit(h);
-    h->sample.diverged_timeline = fork->timeline;
-    h->sample.diverged_bytes = end - fork->at;
-    h->sample.diverged_commits = lost.commits;
-    hand_post(h);
-    return end - fork->at;
+        return CHAIN_UNKNOWN;
+    if (is_broken)
+        return CHAIN_BROKEN;
+    if (has_fork) {
+        hand_edit(h);
+        h->sample.diverged_timeline = fork->timeline;
+        h->sample.diverged_bytes = *end - fork->at;
+        h->sample.diverged_commits = lost.commits;
+        hand_post(h);
+    }
+    return *end > fork->at ? CHAIN_WHOLE : CHAIN_EMPTY;
 }
 
 /* ---- saving the diverged WAL --------------------------------------------------------------------------- */
@@ -262,8 +262,8 @@ static void segment_name(char out[static SEGMENT_NAME + 1], uint32_t timeline, l
              (unsigned)(segment % per_id));
 }
 
-/* Copies the segments from `first` to `last` ("" for all), of the timeline of `first` and later ones.
- * Returns their number, or -1 if one could not be copied. */
+/* Copies the segments from `first` to `last`, of the timeline of `first` and later ones, and the history files that
+ * lead to them.  Returns the number of segments, or -1 if a file could not be copied. */
 static int copy_segments(struct hand *h, const char *to, const char *first, const char *last)
 {
     char wal[FILE_PATH_SIZE], from_path[FILE_PATH_SIZE + 64], to_path[FILE_PATH_SIZE + 128];
@@ -275,20 +275,32 @@ static int copy_segments(struct hand *h, const char *to, const char *first, cons
         const char *name = d->d_name;
         bool wanted = strspn(name, "0123456789ABCDEF") >= SEGMENT_NAME && strncmp(name, first, 8) >= 0 &&
                       strncmp(name + 8, first + 8, 16) >= 0 &&
-                      (!last[0] || strncmp(name + 8, last + 8, 16) <= 0);
-        if (!wanted)
+                      strncmp(name + 8, last + 8, 16) <= 0;
+        bool is_history = strspn(name, "0123456789ABCDEF") == 8 && strcmp(name + 8, ".history") == 0 &&
+                          strncmp(name, first, 8) > 0 && strncmp(name, last, 8) <= 0;
+        if (!wanted && !is_history)
             continue;
         snprintf(from_path, sizeof from_path, "%s/%.40s", wal, name);
         snprintf(to_path, sizeof to_path, "%s/%.40s", to, name);
-        copied = copy_file(from_path, to_path) ? copied + 1 : -1;
+        copied = copy_file(from_path, to_path) ? copied + wanted : -1;
     }
     closedir(dir);
     return copied;
 }
 
-/* Tells whether an interrupted rewind has already saved the same WAL, which shows in the first line of its
- * summary. */
-static bool kept_before(const char *base, const char *head, char *folder, size_t size)
+/* Tells whether the files in `folder` hold every record from the fork to `end`. */
+static bool holds_chain(const char *folder, const struct pg_fork *fork, lsn_t end)
+{
+    if (end == fork->at)
+        return true;
+    struct wal_reader *r = wal_reader_open_folder(folder, fork->timeline);
+    bool holds = r && wal_reader_walk_from_redo(r, fork->at, end) == end && !r->failed;
+    wal_reader_close(r);
+    return holds;
+}
+
+/* Tells whether an earlier attempt has already saved the same WAL.  The first line of a summary identifies it. */
+static bool kept_before(const char *base, const char *head, const struct pg_fork *fork, lsn_t end)
 {
     char path[FILE_PATH_SIZE + 80], line[HEAD_SIZE];
     bool found = false;
@@ -299,8 +311,8 @@ static bool kept_before(const char *base, const char *head, char *folder, size_t
         found = f && fgets(line, sizeof line, f) && strncmp(line, head, strlen(head)) == 0;
         if (f)
             fclose(f);
-        if (found)
-            snprintf(folder, size, "%s/%.40s", base, d->d_name);
+        snprintf(path, sizeof path, "%s/%.40s", base, d->d_name);
+        found = found && holds_chain(path, fork, end);
     }
     if (dir)
         closedir(dir);
@@ -343,36 +355,59 @@ static bool write_summary(const char *folder, const char *head, int segments)
     return ok && pg_process_sync_tree(folder);
 }
 
+/* Copies the WAL from the fork to `end` into DATA.diverged, and reads it back. */
+static bool copy_chain(struct hand *h, const struct pg_fork *fork, lsn_t end, uint32_t segment_bytes)
+{
+    char folder[FILE_PATH_SIZE + 48] = "", base[FILE_PATH_SIZE + 16], head[HEAD_SIZE];
+    char first[SEGMENT_NAME + 1], last[SEGMENT_NAME + 1];
+    const unsigned high = (unsigned)(fork->at >> 32), low = (unsigned)fork->at;
+    snprintf(base, sizeof base, "%s.diverged", h->config->data_dir);
+    snprintf(head, sizeof head, "timeline %u, left at %X/%X, ended at %X/%X: %" PRIu64 " bytes; ",
+             fork->timeline, high, low, (unsigned)(end >> 32), (unsigned)end, end - fork->at);
+    if (kept_before(base, head, fork, end))
+        return true;
+    collect_statistics(h, fork->timeline, fork->at > fork->began ? fork->at : fork->began);
+    segment_name(first, fork->ancestor, fork->at, segment_bytes);
+    segment_name(last, fork->timeline, end, segment_bytes);
+    int copied = make_folder(base, folder, sizeof folder) ? copy_segments(h, folder, first, last) : -1;
+    bool is_incomplete = copied >= 0 && !holds_chain(folder, fork, end);
+    if (copied < 0 || is_incomplete || !write_summary(folder, head, copied)) {
+        log_event(LOG_LEVEL_WARNING, "diverged_not_kept",
+                  "could not save the diverged WAL of timeline %u past %X/%X (%" PRIu64 " bytes) in %s: %s",
+                  fork->timeline, high, low, end - fork->at, base,
+                  is_incomplete ? "the copy cannot be read to its end" : strerror(errno));
+        if (folder[0])
+            pg_process_remove_tree(folder);
+        return false;
+    }
+    log_event(LOG_LEVEL_WARNING, "diverged",
+              "saved the diverged WAL of timeline %u past %X/%X (%" PRIu64 " bytes) in %s", fork->timeline, high,
+              low, end - fork->at, folder);
+    return true;
+}
+
+uint64_t pg_diverged_save(struct hand *h, const struct pg_control *control, const struct pg_fork *fork,
+                          struct pg_evidence *e)
+{
+    lsn_t end;
+    e->chain = pg_diverged_read(h, control, fork, &end);
+    bool is_readable = e->chain == CHAIN_WHOLE || e->chain == CHAIN_EMPTY;
+    e->is_copy_read = is_readable && control->segment_bytes && copy_chain(h, fork, end, control->segment_bytes);
+    if (!is_readable && !atomic_load(&h->interrupt))
+        log_event(LOG_LEVEL_WARNING, "diverged_not_kept",
+                  "could not save the diverged WAL of timeline %u past %X/%X: it cannot be read beyond %X/%X, so "
+                  "the number of commits in it is unknown",
+                  fork->timeline, (unsigned)(fork->at >> 32), (unsigned)fork->at, (unsigned)(end >> 32),
+                  (unsigned)end);
+    return end - fork->at;
+}
+
 bool pg_diverged_keep(struct hand *h, const struct pg_control *control, const struct pg_fork *fork,
                       uint64_t *bytes)
 {
-    char folder[FILE_PATH_SIZE + 48] = "", base[FILE_PATH_SIZE + 16], head[HEAD_SIZE];
-    char first[SEGMENT_NAME + 1], last[SEGMENT_NAME + 1] = "", size[48] = "size unknown";
-    snprintf(base, sizeof base, "%s.diverged", h->config->data_dir);
-    if (!fork->at || control->segment_bytes == 0)
-        return false;
-    lsn_t end = wal_end(h, fork->timeline, fork->at > fork->began ? fork->at : fork->began);
-    *bytes = pg_diverged_measure(h, control, fork);
-    if (*bytes != UINT64_MAX)
-        snprintf(size, sizeof size, "%" PRIu64 " bytes", *bytes);
-    snprintf(head, sizeof head, "timeline %u, left at %X/%X, ended at %X/%X: %s; ", fork->timeline,
-             (unsigned)(fork->at >> 32), (unsigned)fork->at, (unsigned)(end >> 32), (unsigned)end, size);
-    if (!kept_before(base, head, folder, sizeof folder)) {
-        segment_name(first, fork->ancestor, fork->at, control->segment_bytes);
-        if (end > fork->at)
-            segment_name(last, fork->timeline, end, control->segment_bytes);
-        int copied = make_folder(base, folder, sizeof folder) ? copy_segments(h, folder, first, last) : -1;
-        if (copied < 0 || !write_summary(folder, head, copied)) {
-            log_event(LOG_LEVEL_WARNING, "diverged_not_kept",
-                      "could not save the diverged WAL of timeline %u past %X/%X (%s) in %s: %s",
-                      fork->timeline, (unsigned)(fork->at >> 32), (unsigned)fork->at, size, base,
-                      strerror(errno));
-            if (folder[0])
-                pg_process_remove_tree(folder);
-            return false;
-        }
-    }
-    log_event(LOG_LEVEL_WARNING, "diverged", "saved the diverged WAL of timeline %u past %X/%X (%s) in %s",
-              fork->timeline, (unsigned)(fork->at >> 32), (unsigned)fork->at, size, folder);
-    return true;
+    /* The standby's own data, which have not been replayed past the fork, are the base. */
+    struct pg_evidence e = {.holding = fork->same_cluster ? HOLDING_OURS : HOLDING_FOREIGN,
+                            .base = control->lsn <= fork->at ? BASE_SHARED : BASE_UNKNOWN};
+    *bytes = pg_diverged_save(h, control, fork, &e);
+    return pg_evidence_find_objection(&e) == NULL;
 }

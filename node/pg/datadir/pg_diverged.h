@@ -11,6 +11,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "node/pg/datadir/pg_evidence.h"
 #include "policy/base.h"
 
 struct hand;
@@ -35,16 +36,17 @@ bool pg_diverged_fork(struct hand *h, const struct hand_member *source, const st
  * none. */
 bool pg_diverged_has_record(struct hand *h, uint32_t timeline, lsn_t at);
 
-/* Tells whether replacing our directory with a clone could lose data.  Also returns true if that cannot be
- * determined. */
-bool pg_diverged_matters(struct hand *h, const struct pg_control *control, const struct pg_fork *fork);
+/* Reads our WAL from the fork on, and sets *end to the end of the last record that can be reached.  The bytes and
+ * commits past the fork are published in the server's status (h->sample), unless the chain is broken or unreadable. */
+enum pg_chain pg_diverged_read(struct hand *h, const struct pg_control *control, const struct pg_fork *fork,
+                               lsn_t *end);
 
-/* Counts the WAL bytes and the commits past the fork, and publishes them in the server's status (h->sample).
- * Returns the bytes, or UINT64_MAX if the end of the WAL cannot be found. */
-uint64_t pg_diverged_measure(struct hand *h, const struct pg_control *control, const struct pg_fork *fork);
+/* Sets e->chain and e->is_copy_read, by reading the WAL past the fork and saving it if it is whole.  Returns its
+ * size in bytes, which means nothing if the chain is broken or unreadable. */
+uint64_t pg_diverged_save(struct hand *h, const struct pg_control *control, const struct pg_fork *fork,
+                          struct pg_evidence *e);
 
-/* Saves the WAL past the fork.  If this returns false, the WAL must not be overwritten.  *bytes is its size,
- * or UINT64_MAX if its end cannot be found. */
+/* Saves the WAL that a standby has received past the fork.  If this returns false, that WAL must not be overwritten. */
 bool pg_diverged_keep(struct hand *h, const struct pg_control *control, const struct pg_fork *fork,
                       uint64_t *bytes);
 

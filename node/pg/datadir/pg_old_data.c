@@ -1,10 +1,12 @@
 #include "node/pg/datadir/pg_old_data.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "mesh/io/system/pg_install.h"
@@ -44,6 +46,35 @@ void pg_old_data_unmark(struct hand *h)
     char path[FILE_PATH_SIZE];
     if (hand_path(path, h->config->data_dir, MARK))
         unlink(path);
+}
+
+/* Tells whether `name` is DATA.old or DATA.old.NUMBER, where `data` is the name of the data directory. */
+static bool is_kept_name(const char *name, const char *data)
+{
+    size_t n = strlen(data);
+    if (strncmp(name, data, n) != 0 || strncmp(name + n, ".old", 4) != 0)
+        return false;
+    const char *rest = name + n + 4;
+    return !rest[0] || (rest[0] == '.' && rest[1] && !rest[1 + strspn(rest + 1, "0123456789")]);
+}
+
+bool pg_old_data_has_unmarked(struct hand *h)
+{
+    char path[PG_DIR_PATH];
+    bool found = false;
+    char *parent = realpath(h->config->data_dir, NULL);
+    char *slash = parent ? strrchr(parent, '/') : NULL;
+    if (slash)
+        *slash = '\0';
+    DIR *dir = slash ? opendir(parent[0] ? parent : "/") : NULL;
+    for (struct dirent *d; dir && !found && (d = readdir(dir));) {
+        snprintf(path, sizeof path, "%s/" MARK, d->d_name);
+        found = is_kept_name(d->d_name, slash + 1) && faccessat(dirfd(dir), path, F_OK, 0) < 0;
+    }
+    if (dir)
+        closedir(dir);
+    free(parent);
+    return found;
 }
 
 bool pg_old_data_find(struct hand *h, enum pg_old_data_kind kind, char path[static PG_DIR_PATH],

@@ -449,11 +449,18 @@ static void fill_crc_table(struct wal_reader *r)
 
 struct wal_reader *wal_reader_open(const char *data_dir, uint32_t timeline)
 {
+    char path[PATH_MAX];
+    snprintf(path, sizeof path, "%s/pg_wal", data_dir);
+    return wal_reader_open_folder(path, timeline);
+}
+
+struct wal_reader *wal_reader_open_folder(const char *folder, uint32_t timeline)
+{
     struct wal_reader *r = calloc(1, sizeof *r);
     if (!r)
         return NULL;
     r->file = -1;
-    r->dir = open_wal_directory(data_dir);
+    r->dir = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     uint32_t newest = r->dir >= 0 ? list_segments(r) : 0;
     if (r->segment_bytes < SEGMENT_MIN || timeline == 0) {
         wal_reader_close(r);

@@ -57,6 +57,8 @@ struct wal_header {
 /* Opens a reader on the pg_wal of `data_dir`, which is known to have reached `timeline`.  The reader also follows a
  * later timeline if its first page is present.  Returns NULL if pg_wal cannot be read or holds no segment. */
 struct wal_reader *wal_reader_open(const char *data_dir, uint32_t timeline);
+/* Does the same for any directory with WAL files. */
+struct wal_reader *wal_reader_open_folder(const char *folder, uint32_t timeline);
 void wal_reader_close(struct wal_reader *r);
 void wal_reader_set_overlay(struct wal_reader *r, const uint8_t *bytes, lsn_t from, lsn_t to);
 

@@ -172,6 +172,12 @@ bool pg_wal_trust_ran_alone(struct hand *h, const struct pg_control *control)
            !control->standby && !is_base_backup(h);
 }
 
+lsn_t pg_wal_trust_recall_flushed(struct hand *h, uint32_t timeline)
+{
+    const struct wal_role role = read_role(h);
+    return role.primary && role.timeline == timeline ? role.flushed : 0;
+}
+
 bool pg_wal_trust_forget_role(struct hand *h)
 {
     return pg_process_note(h, ROLE_NOTE, NULL);

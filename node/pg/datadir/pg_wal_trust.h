@@ -37,5 +37,7 @@ bool pg_wal_trust_forget_role(struct hand *h);
 /* Marks the directory as distrusted if the core asks for that, and clears the mark after a clone, a rewind or an
  * election.  The worker thread calls this before every step. */
 void pg_wal_trust_keep(struct hand *h);
+/* Returns how far this server is known to have flushed WAL as the primary of `timeline`, or 0. */
+lsn_t pg_wal_trust_recall_flushed(struct hand *h, uint32_t timeline);
 
 #endif
