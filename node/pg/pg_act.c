@@ -22,6 +22,7 @@
 #include "node/pg/settings/pg_standby_limits.h"
 #include "node/pg/settings/pg_parameters.h"
 #include "node/pg/server/pg_process.h"
+#include "node/pg/bootstrap/pg_clone.h"
 #include "node/pg/bootstrap/pg_clone_old.h"
 #include "node/pg/bootstrap/pg_roles_repair.h"
 #include "node/pg/health/pg_contents.h"
@@ -115,12 +116,11 @@ static bool has_news(struct hand *h)
 }
 
 /* A copy or a rewind that is done for this directory id is never done twice: the goal then means "follow". */
-static enum pg_goal_kind meaning(const struct hand *h)
+static enum pg_goal_kind meaning(struct hand *h)
 {
     if (h->goal.kind == GOAL_DOWN && h->goal.gently) /* The guard thaws the server for this, or else kills it. */
         return GOAL_SHUTDOWN;
-    bool copied = (h->goal.kind == GOAL_REWIND || h->goal.kind == GOAL_CLONE) && h->goal.dir &&
-                  h->dir_done == h->goal.dir;
+    bool copied = (h->goal.kind == GOAL_REWIND || h->goal.kind == GOAL_CLONE) && pg_clone_is_done(h);
     return copied ? GOAL_FOLLOW : h->goal.kind;
 }
 

@@ -33,3 +33,15 @@ must 'db1 is a standby again' await 60 whole 2
 expect 'it was rewound' grep -q ' rewound ' "$work/log/db1.log"
 expect '... and not cloned' [ "$(copies db1)" = "$before" ]
 expect 'every database holds the same rows' await 30 same_everywhere
+
+# These are the state files that a crash leaves after the new directory id is recorded. Earlier releases name the source.
+state=$work/mesh/db1/state
+crash db1
+echo "for $(cat "$state/hand.directory")" >"$state/hand.rewinding"
+start db1
+must 'db1 returns after a crash at the end of its rewind' await 60 whole 2
+expect '... without a clone' [ "$(copies db1)" = "$before" ]
+crash db1
+printf %s "$next" >"$state/hand.rewinding"
+start db1
+expect 'it is cloned if the rewind is not known to be complete' await 60 copied_since db1 "$before"

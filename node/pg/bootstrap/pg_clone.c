@@ -71,13 +71,41 @@ const struct hand_member *pg_clone_source(struct hand *h)
     return m && m->pg.host[0] && m->id != h->setup.self && h->goal.dir ? m : NULL;
 }
 
+/* Writing "directory" is what completes a rewind or a clone.  The files "rewinding" and "swap" are removed last, because
+ * they make pg_clone_resume() repeat the rest after a crash. */
 static bool note_directory(struct hand *h, dir_id id)
 {
     char text[32];
     snprintf(text, sizeof text, "%016" PRIx64 "\n", id);
-    return pg_process_note(h, "directory", text) && pg_process_note(h, "rewinding", NULL) &&
-           pg_process_note(h, PG_CLONE_WAL_SAVED, NULL) && pg_process_note(h, PG_CLONE_UNIQUE, NULL) &&
-           pg_process_note(h, "wal_end", NULL) && pg_process_note(h, "swap", NULL);
+    return pg_process_note(h, "directory", text) && pg_process_note(h, PG_CLONE_WAL_SAVED, NULL) &&
+           pg_process_note(h, PG_CLONE_UNIQUE, NULL) && pg_process_note(h, "wal_end", NULL) &&
+           pg_clone_note_precious(h, false) && pg_process_note(h, "rewinding", NULL) &&
+           pg_process_note(h, "swap", NULL);
+}
+
+bool pg_clone_note_rewinding(struct hand *h)
+{
+    char text[32];
+    snprintf(text, sizeof text, "for %016" PRIx64 "\n", h->goal.dir);
+    return pg_process_note(h, "rewinding", text);
+}
+
+bool pg_clone_is_done(struct hand *h)
+{
+    char text[32];
+    if (!h->goal.dir || h->dir_done != h->goal.dir)
+        return false;
+    return hand_phase_now(h) != PG_BROKEN || !pg_process_noted(h, "rewinding", text, sizeof text);
+}
+
+/* Finishes a rewind whose directory id was already recorded when the agent ended. */
+static void resume_rewind(struct hand *h)
+{
+    char begun[32], done[32];
+    if (pg_process_noted(h, "rewinding", begun, sizeof begun) && strncmp(begun, "for ", 4) == 0 &&
+        pg_process_noted(h, "directory", done, sizeof done) && strcmp(begun + 4, done) == 0 &&
+        note_directory(h, strtoull(done, NULL, 16)))
+        pg_local_files_forget(h);
 }
 
 enum pg_outcome pg_clone_finished(struct hand *h)
@@ -107,6 +135,8 @@ static enum pg_outcome finish_replacement(struct hand *h)
 void pg_clone_resume(struct hand *h)
 {
     dir_id id;
+    if (!pg_dir_is_between(h))
+        resume_rewind(h);
     if (!pg_dir_resume(h, &id))
         return;
     if (!id) { /* initdb's */

@@ -13,14 +13,19 @@ struct hand;
 struct hand_member;
 
 enum pg_outcome pg_clone_backup(struct hand *h);
-/* At the agent's start: a copy that was about to take the old directory's place does so. */
+/* At the agent's start: a copy that was about to take the old directory's place does so, and a rewind that had
+ * succeeded is finished. */
 void pg_clone_resume(struct hand *h);
+/* Tells whether the goal's clone or rewind is complete.  It never is while the directory is marked as unusable. */
+bool pg_clone_is_done(struct hand *h);
 
 /* ---- what a rewind needs as well ---- */
 
 /* Clones in place of a rewind, and says `why` in the status.  If the directory `may_rewind` and no clone can be
  * made, the goal does not fail, and the directory is as it was. */
 enum pg_outcome pg_clone_instead(struct hand *h, const char *why, bool may_rewind);
+/* Marks the directory as unusable until the goal's directory id is recorded. */
+bool pg_clone_note_rewinding(struct hand *h);
 /* Is it too early to try again?  Then it has waited for a moment, and says what to report. */
 bool pg_clone_waits(struct hand *h, enum pg_outcome *o);
 /* Whom to copy; NULL: there is nobody. */

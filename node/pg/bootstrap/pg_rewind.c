@@ -346,7 +346,7 @@ static enum pg_outcome rewind_from(struct hand *h, const struct hand_member *fro
     hand_edit(h);
     h->conf.last_lines = NULL;
     pthread_mutex_unlock(&h->lock);
-    if (!prepared || !pg_process_signal_file(h, false, &why) || !pg_process_note(h, "rewinding", from->name))
+    if (!prepared || !pg_process_signal_file(h, false, &why) || !pg_clone_note_rewinding(h))
         return broken_off(h, "could not prepare the rewind: %s", why.fact);
     pg_local_files_make_plain(h);
     pg_archive_duplicate_save(h);
