@@ -17,6 +17,13 @@ live_cluster
 begin_with_db1 2
 before=$(copies db1)
 
+# A log inside the data directory, and a file that waits for the archive, exist only on this host.
+add_own_files() { # text
+    as_postgres sh -c 'cd "$1" && mkdir -p log && echo "$2" | tee log/audit.log >pg_wal/0000007F.partial &&
+        touch pg_wal/archive_status/0000007F.partial.ready' sh "$work/db1/data" "$1"
+}
+has_saved() { [ "$(grep -rlx "$1" "$work/db1/data.saved" | sed 's|.*/||' | sort -u | wc -l)" = 2 ]; } # text
+add_own_files before-rewind
 unplug db1
 sql db1 "SET synchronous_commit = local; INSERT INTO ledger VALUES (-1, 'db1', '')" app 2>/dev/null || :
 must 'another database takes over' await 30 eval '[[ $(field db2 .primary) == db[23] ]]'
@@ -32,6 +39,7 @@ start "$now"
 must 'db1 is a standby again' await 60 whole 2
 expect 'it was rewound' grep -q ' rewound ' "$work/log/db1.log"
 expect '... and not cloned' [ "$(copies db1)" = "$before" ]
+expect 'its log and its unarchived WAL were saved' has_saved before-rewind
 expect 'every database holds the same rows' await 30 same_everywhere
 
 # These are the state files that a crash leaves after the new directory id is recorded. Earlier releases name the source.
@@ -41,6 +49,11 @@ echo "for $(cat "$state/hand.directory")" >"$state/hand.rewinding"
 start db1
 must 'db1 returns after a crash at the end of its rewind' await 60 whole 2
 expect '... without a clone' [ "$(copies db1)" = "$before" ]
+add_own_files before-clone
+must 'db1 is re-cloned' pgmesh_as "$next" reinit db1
+must '... and follows' await 60 copied_since db1 "$before"
+expect 'its log and its unarchived WAL were saved again' has_saved before-clone
+before=$(copies db1)
 crash db1
 printf %s "$next" >"$state/hand.rewinding"
 start db1

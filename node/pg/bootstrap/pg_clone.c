@@ -13,6 +13,7 @@
 #include "node/pg/state/hand_state.h"
 #include "node/pg/archive/pg_archive.h"
 #include "node/pg/datadir/pg_dir.h"
+#include "node/pg/datadir/pg_host_only.h"
 #include "node/pg/datadir/pg_local_files.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/server/pg_run.h"
@@ -478,6 +479,7 @@ static enum pg_outcome install_relinked(struct hand *h, const struct hand_member
                                         const struct pg_dir_copy *copy)
 {
     int replaced = open(copy->root, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    pg_host_only_save(h->config->data_dir);
     bool installed = pg_copy_install(h, copy, false, h->goal.dir);
     int error = errno;
     /* A server started on the replaced directory would write into the new one's tables. */
@@ -538,6 +540,8 @@ enum pg_outcome pg_clone_backup(struct hand *h)
     }
     if (h->goal.replaced && old.keep)
         pg_old_data_mark(h, h->goal.system_id); /* without it there is no way back to them, and all else is well */
+    if (!old.keep && !old.torn) /* The rewind has already saved the files of a torn directory. */
+        pg_host_only_save(h->config->data_dir);
     if (!pg_copy_install(h, &copy, old.keep, h->goal.dir)) {
         snprintf(why, sizeof why, "%s", strerror(errno));
         old.serves = old.serves && !pg_dir_is_between(h);

@@ -18,6 +18,7 @@
 #include "node/pg/bootstrap/pg_clone_check.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/datadir/pg_diverged.h"
+#include "node/pg/datadir/pg_host_only.h"
 #include "node/pg/datadir/pg_local_files.h"
 #include "node/pg/datadir/pg_wal_end.h"
 #include "node/pg/datadir/pg_wal_trust.h"
@@ -340,6 +341,7 @@ static enum pg_outcome rewind_from(struct hand *h, const struct hand_member *fro
     char text[PG_DETAIL_SIZE];
     /* Crash recovery ends with a checkpoint, which must not remove the WAL that pg_rewind reads next. */
     struct pg_config_state s = {.nobody = true, .dir = h->goal.dir, .last_lines = "wal_keep_size = 1TB\n"};
+    pg_host_only_save(h->config->data_dir);
     if (!pg_wal_trust_forget_role(h) || !pg_local_files_save(h))
         return broken_off(h, "could not save this host's configuration files: %s", strerror(errno));
     bool prepared = pg_clone_lend_passwords(h) && pg_config_write_all(h, &s, &why);

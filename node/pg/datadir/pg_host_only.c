@@ -1,0 +1,219 @@
+#define _GNU_SOURCE /* scandirat */
+#include "node/pg/datadir/pg_host_only.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "mesh/io/system/log.h"
+#include "mesh/io/util/file.h"
+#include "mesh/io/util/file_tree.h"
+
+enum {
+    COPY_MAX_BYTES = 1 << 30, /* Copying delays the rejoin, whereas renaming does not. */
+    SHARE = 4,
+    DEPTH = 3,
+    /* The agent may be root, so it follows no link that PostgreSQL's user could have made. */
+    FOLDER_FLAGS = O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW
+};
+
+struct saving {
+    char base[FILE_PATH_SIZE + 8], folder[FILE_PATH_SIZE + 48];
+    int fd; /* the folder, or -1 until the first file needs it */
+    uint64_t room_bytes, copied_bytes;
+    unsigned saved, lost;
+    int error;
+};
+
+static uint64_t count_bytes(int at, const char *name, int depth)
+{
+    struct stat s;
+    if (fstatat(at, name, &s, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(s.st_mode))
+        return (uint64_t)s.st_size;
+    uint64_t bytes = 0;
+    int fd = depth > 0 ? openat(at, name, FOLDER_FLAGS) : -1;
+    DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
+    for (struct dirent *d; dir && (d = readdir(dir));)
+        if (d->d_name[0] != '.')
+            bytes += count_bytes(fd, d->d_name, depth - 1);
+    if (dir)
+        closedir(dir);
+    else if (fd >= 0)
+        close(fd);
+    return bytes;
+}
+
+/* Creates DATA.saved/TIME at the first call, and finds how much it may hold. */
+static bool open_folder(struct saving *s)
+{
+    char name[32];
+    struct tm t;
+    struct statvfs disk;
+    if (s->fd >= 0)
+        return true;
+    time_t now = time(NULL);
+    strftime(name, sizeof name, "%Y%m%dT%H%M%SZ", gmtime_r(&now, &t));
+    if ((mkdir(s->base, 0700) < 0 && errno != EEXIST) || statvfs(s->base, &disk) < 0)
+        return false;
+    uint64_t used = count_bytes(AT_FDCWD, s->base, DEPTH);
+    uint64_t limit = ((uint64_t)disk.f_bavail * disk.f_frsize + used) / SHARE;
+    s->room_bytes = limit > used ? limit - used : 0;
+    snprintf(s->folder, sizeof s->folder, "%s/%s", s->base, name);
+    for (int i = 2; mkdir(s->folder, 0700) < 0; i++) {
+        if (errno != EEXIST)
+            return false;
+        snprintf(s->folder, sizeof s->folder, "%s/%s-%d", s->base, name, i);
+    }
+    s->fd = open(s->folder, FOLDER_FLAGS);
+    return s->fd >= 0;
+}
+
+static bool copy_file(struct saving *s, int from, int to, const char *name, uint64_t bytes)
+{
+    if (s->copied_bytes + bytes > COPY_MAX_BYTES) {
+        errno = EFBIG;
+        return false;
+    }
+    s->copied_bytes += bytes;
+    int in = openat(from, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+    int out = in >= 0 ? openat(to, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600) : -1;
+    bool ok = out >= 0 && file_tree_copy_file(in, out);
+    int error = errno;
+    if (in >= 0)
+        close(in);
+    if (out >= 0)
+        close(out);
+    if (out >= 0 && !ok)
+        unlinkat(to, name, 0);
+    errno = error;
+    return ok;
+}
+
+/* Saves a regular file in the subdirectory `part`.  A hard link would not do, because pg_rewind writes in place. */
+static void save_file(struct saving *s, int from, const char *name, const char *part, bool may_move)
+{
+    struct stat file;
+    if (fstatat(from, name, &file, AT_SYMLINK_NOFOLLOW) < 0 || !S_ISREG(file.st_mode))
+        return;
+    uint64_t bytes = (uint64_t)file.st_size;
+    bool ok = open_folder(s);
+    if (ok && bytes > s->room_bytes) {
+        errno = ENOSPC;
+        ok = false;
+    }
+    int to = ok && (mkdirat(s->fd, part, 0700) == 0 || errno == EEXIST) ? openat(s->fd, part, FOLDER_FLAGS) : -1;
+    if (to >= 0 && ((may_move && renameat(from, name, to, name) == 0) || copy_file(s, from, to, name, bytes))) {
+        s->saved++;
+        s->room_bytes -= bytes;
+    } else {
+        s->lost++;
+        s->error = errno;
+    }
+    if (to >= 0)
+        close(to);
+}
+
+/* Saves the files of a log directory, in descending order of their names, which usually puts the newest first. */
+static void save_logs(struct saving *s, int data, const char *path)
+{
+    char rest[FILE_PATH_SIZE], part[FILE_PATH_SIZE], *next = NULL;
+    struct dirent **names = NULL;
+    snprintf(rest, sizeof rest, "%s", path);
+    snprintf(part, sizeof part, "%s", path);
+    for (char *slash; (slash = strchr(part, '/'));)
+        *slash = '_';
+    int fd = openat(data, ".", FOLDER_FLAGS);
+    for (char *step = strtok_r(rest, "/", &next); step && fd >= 0; step = strtok_r(NULL, "/", &next)) {
+        int inner = step[0] == '.' ? -1 : openat(fd, step, FOLDER_FLAGS);
+        close(fd);
+        fd = inner;
+    }
+    for (int n = fd >= 0 ? scandirat(fd, ".", &names, NULL, alphasort) : 0; n-- > 0; free(names[n]))
+        save_file(s, fd, names[n]->d_name, part, true);
+    free(names);
+    if (fd >= 0)
+        close(fd);
+}
+
+/* Returns the log_directory that the server last used, relative to the data directory, or NULL if it lies outside or
+ * holds PostgreSQL's own files too.  The file current_logfiles has lines such as "stderr log/postgresql.log". */
+static const char *find_log_directory(int data, const char *data_dir, char line[static FILE_PATH_SIZE])
+{
+    int fd = openat(data, "current_logfiles", O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+    if (fd < 0)
+        return NULL;
+    ssize_t n = read(fd, line, FILE_PATH_SIZE - 1);
+    close(fd);
+    line[n < 0 ? 0 : n] = '\0';
+    line[strcspn(line, "\n")] = '\0';
+    char *path = strchr(line, ' '), *slash = strrchr(line, '/');
+    if (!path || !slash || slash <= ++path)
+        return NULL;
+    *slash = '\0';
+    size_t length = strlen(data_dir);
+    if (strncmp(path, data_dir, length) == 0 && path[length] == '/')
+        path += length + 1;
+    if (strncmp(path, "./", 2) == 0)
+        path += 2;
+    bool is_servers = strncmp(path, "base", 4) == 0 || strncmp(path, "global", 6) == 0 ||
+                      (strncmp(path, "pg_", 3) == 0 && strcmp(path, "pg_logs") != 0);
+    return !path[0] || path[0] == '/' || is_servers || strcmp(path, "log") == 0 ? NULL : path;
+}
+
+/* Copies the files that are marked as ready, oldest first.  They must stay in pg_wal, because pg_rewind reads them. */
+static void save_unarchived(struct saving *s, int data)
+{
+    struct dirent **names = NULL;
+    int wal = openat(data, "pg_wal", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int n = wal >= 0 ? scandirat(wal, "archive_status", &names, NULL, alphasort) : 0;
+    for (int i = 0; i < n; free(names[i++])) {
+        char *name = names[i]->d_name, *suffix = strrchr(name, '.');
+        if (!suffix || strcmp(suffix, ".ready") != 0 || strspn(name, "0123456789ABCDEF") < 8)
+            continue;
+        *suffix = '\0';
+        save_file(s, wal, name, "pg_wal", false);
+    }
+    free(names);
+    if (wal >= 0)
+        close(wal);
+}
+
+void pg_host_only_save(const char *data_dir)
+{
+    char line[FILE_PATH_SIZE];
+    struct saving s = {.fd = -1};
+    snprintf(s.base, sizeof s.base, "%s.saved", data_dir);
+    int data = open(data_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (data < 0)
+        return;
+    const char *configured = find_log_directory(data, data_dir, line);
+    if (configured)
+        save_logs(&s, data, configured);
+    save_logs(&s, data, "log");
+    save_logs(&s, data, "pg_log");
+    save_unarchived(&s, data);
+    close(data);
+    if (s.saved && syncfs(s.fd) < 0) {
+        s.error = errno;
+        s.lost += s.saved;
+    } else if (s.saved) {
+        log_event(LOG_LEVEL_INFO, "files_saved", "saved %u log files and unarchived WAL files in %s", s.saved,
+                  s.folder);
+    }
+    if (s.lost)
+        log_event(LOG_LEVEL_WARNING, "files_not_saved",
+                  "could not save %u log files and unarchived WAL files in %s: %s", s.lost, s.base,
+                  strerror(s.error));
+    if (s.fd >= 0) {
+        close(s.fd);
+        rmdir(s.folder); /* This succeeds only if nothing was saved. */
+    }
+}
