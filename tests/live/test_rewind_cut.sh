@@ -16,6 +16,8 @@ chmod 755 "$work/slow/bin/pg_rewind"
 live_cluster
 begin_with_db1 2
 before=$(copies db1)
+[ "$(major_of "$PG_BIN")" = 15 ] || expect 'a rewind may use the connections that applications cannot take' \
+    [ "$(sql db1 "SELECT pg_has_role('pgmesh_rewind', 'pg_use_reserved_connections', 'USAGE')")" = t ]
 
 # A log inside the data directory, and a file that waits for the archive, exist only on this host.
 add_own_files() { # text

@@ -215,7 +215,8 @@ static const char GRANTS[] =
     "IF EXISTS (SELECT FROM pg_roles WHERE rolname = 'pg_use_reserved_connections') THEN\n"
     " EXECUTE 'GRANT pg_monitor, pg_signal_backend, pg_checkpoint TO pgmesh WITH INHERIT TRUE';\n"
     " EXECUTE 'GRANT pg_checkpoint TO pgmesh_rewind WITH INHERIT TRUE';\n"
-    " EXECUTE 'GRANT pg_use_reserved_connections TO pgmesh, pgmesh_observer WITH INHERIT TRUE'; END IF;\n"
+    " EXECUTE 'GRANT pg_use_reserved_connections TO pgmesh, pgmesh_rewind, pgmesh_observer"
+    " WITH INHERIT TRUE'; END IF;\n"
     "END $$;\n";
 
 /* What we run is written in PL/pgSQL, which some drop from their databases: then it is there for our transaction only. */
