@@ -68,8 +68,8 @@ bool pg_clone_is_noted_saved(struct hand *h, const struct pg_control *control, c
 
 /* A standby may merely have fallen so far behind that the primary no longer has the WAL to compare.  The timeline
  * histories then decide, unless the directory is distrusted. */
-enum pg_base pg_clone_old_compare(struct hand *h, const struct hand_member *from, const struct pg_control *control,
-                                  lsn_t limit, int timeout_ms)
+enum pg_base pg_clone_old_compare(struct hand *h, const struct hand_member *from,
+                                  const struct pg_control *control, lsn_t limit, int timeout_ms)
 {
     if (pg_wal_trust_ran_alone(h, control))
         return BASE_DIFFERS;

@@ -34,8 +34,8 @@ struct pg_clone_old {
 
 struct pg_clone_old pg_clone_old_judge(struct hand *h, const struct hand_member *from);
 /* Compares our last WAL records up to `limit` with the primary's. */
-enum pg_base pg_clone_old_compare(struct hand *h, const struct hand_member *from, const struct pg_control *control,
-                                  lsn_t limit, int timeout_ms);
+enum pg_base pg_clone_old_compare(struct hand *h, const struct hand_member *from,
+                                  const struct pg_control *control, lsn_t limit, int timeout_ms);
 /* Records in state_dir whether the data directory has diverged WAL that could not be saved.  If it has, a clone keeps
  * the old directory. */
 bool pg_clone_note_precious(struct hand *h, bool precious);

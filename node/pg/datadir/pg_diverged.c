@@ -202,8 +202,8 @@ static lsn_t count_commits(struct hand *h, struct lost_wal *lost, struct wal_rea
 /* Tells whether the directory shows that more was written than the WAL up to `end`.  The control file, the last
  * known flush position and the later WAL files can each show that.  An unfinished clone or rewind has a position in its
  * control file that it has yet to reach. */
-static bool has_more(struct hand *h, struct wal_reader *r, const struct pg_control *control, uint32_t timeline,
-                     lsn_t end)
+static bool has_more(struct hand *h, struct wal_reader *r, const struct pg_control *control,
+                     uint32_t timeline, lsn_t end)
 {
     struct wal_end found;
     bool lacks_checkpoint = control->standby ? end < control->lsn : end <= control->lsn;
@@ -274,8 +274,7 @@ static int copy_segments(struct hand *h, const char *to, const char *first, cons
     for (struct dirent *d; copied >= 0 && (d = readdir(dir));) {
         const char *name = d->d_name;
         bool wanted = strspn(name, "0123456789ABCDEF") >= SEGMENT_NAME && strncmp(name, first, 8) >= 0 &&
-                      strncmp(name + 8, first + 8, 16) >= 0 &&
-                      strncmp(name + 8, last + 8, 16) <= 0;
+                      strncmp(name + 8, first + 8, 16) >= 0 && strncmp(name + 8, last + 8, 16) <= 0;
         bool is_history = strspn(name, "0123456789ABCDEF") == 8 && strcmp(name + 8, ".history") == 0 &&
                           strncmp(name, first, 8) > 0 && strncmp(name, last, 8) <= 0;
         if (!wanted && !is_history)
@@ -381,8 +380,8 @@ static bool copy_chain(struct hand *h, const struct pg_fork *fork, lsn_t end, ui
         return false;
     }
     log_event(LOG_LEVEL_WARNING, "diverged",
-              "saved the diverged WAL of timeline %u past %X/%X (%" PRIu64 " bytes) in %s", fork->timeline, high,
-              low, end - fork->at, folder);
+              "saved the diverged WAL of timeline %u past %X/%X (%" PRIu64 " bytes) in %s", fork->timeline,
+              high, low, end - fork->at, folder);
     return true;
 }
 
@@ -392,13 +391,15 @@ uint64_t pg_diverged_save(struct hand *h, const struct pg_control *control, cons
     lsn_t end;
     e->chain = pg_diverged_read(h, control, fork, &end);
     bool is_readable = e->chain == CHAIN_WHOLE || e->chain == CHAIN_EMPTY;
-    e->is_copy_read = is_readable && control->segment_bytes && copy_chain(h, fork, end, control->segment_bytes);
+    e->is_copy_read =
+        is_readable && control->segment_bytes && copy_chain(h, fork, end, control->segment_bytes);
     if (!is_readable && !atomic_load(&h->interrupt))
-        log_event(LOG_LEVEL_WARNING, "diverged_not_kept",
-                  "could not save the diverged WAL of timeline %u past %X/%X: it cannot be read beyond %X/%X, so "
-                  "the number of commits in it is unknown",
-                  fork->timeline, (unsigned)(fork->at >> 32), (unsigned)fork->at, (unsigned)(end >> 32),
-                  (unsigned)end);
+        log_event(
+            LOG_LEVEL_WARNING, "diverged_not_kept",
+            "could not save the diverged WAL of timeline %u past %X/%X: it cannot be read beyond %X/%X, so "
+            "the number of commits in it is unknown",
+            fork->timeline, (unsigned)(fork->at >> 32), (unsigned)fork->at, (unsigned)(end >> 32),
+            (unsigned)end);
     return end - fork->at;
 }
 

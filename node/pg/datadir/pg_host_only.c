@@ -109,8 +109,10 @@ static void save_file(struct saving *s, int from, const char *name, const char *
         errno = ENOSPC;
         ok = false;
     }
-    int to = ok && (mkdirat(s->fd, part, 0700) == 0 || errno == EEXIST) ? openat(s->fd, part, FOLDER_FLAGS) : -1;
-    if (to >= 0 && ((may_move && renameat(from, name, to, name) == 0) || copy_file(s, from, to, name, bytes))) {
+    int to =
+        ok && (mkdirat(s->fd, part, 0700) == 0 || errno == EEXIST) ? openat(s->fd, part, FOLDER_FLAGS) : -1;
+    if (to >= 0 &&
+        ((may_move && renameat(from, name, to, name) == 0) || copy_file(s, from, to, name, bytes))) {
         s->saved++;
         s->room_bytes -= bytes;
     } else {
