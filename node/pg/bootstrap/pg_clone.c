@@ -13,7 +13,7 @@
 #include "node/pg/state/hand_state.h"
 #include "node/pg/archive/pg_archive.h"
 #include "node/pg/datadir/pg_dir.h"
-#include "node/pg/datadir/pg_host_only.h"
+#include "node/pg/keep/pg_host_only.h"
 #include "node/pg/datadir/pg_local_files.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/server/pg_run.h"

@@ -7,7 +7,7 @@
 
 #include <stdbool.h>
 
-#include "node/pg/datadir/pg_evidence.h"
+#include "node/pg/keep/pg_evidence.h"
 #include "policy/base.h"
 
 /* This state file identifies the WAL saved in DATA.diverged by its timeline, fork point and pg_control position. */

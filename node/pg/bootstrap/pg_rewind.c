@@ -18,7 +18,7 @@
 #include "node/pg/bootstrap/pg_clone_check.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/datadir/pg_diverged.h"
-#include "node/pg/datadir/pg_host_only.h"
+#include "node/pg/keep/pg_host_only.h"
 #include "node/pg/datadir/pg_local_files.h"
 #include "node/pg/datadir/pg_wal_end.h"
 #include "node/pg/datadir/pg_wal_trust.h"

@@ -1,4 +1,4 @@
-#include "node/pg/datadir/pg_evidence.h"
+#include "node/pg/keep/pg_evidence.h"
 
 #include <stddef.h>
 

@@ -2,8 +2,8 @@
  *
  * A rewind, a clone that drops the old directory, and a delayed standby that discards WAL all ask this function.  It
  * does no I/O.  Its callers fill in only what they have read, and the zero value of every field permits nothing. */
-#ifndef PGMESH_NODE_PG_DATADIR_PG_EVIDENCE_H
-#define PGMESH_NODE_PG_DATADIR_PG_EVIDENCE_H
+#ifndef PGMESH_NODE_PG_KEEP_PG_EVIDENCE_H
+#define PGMESH_NODE_PG_KEEP_PG_EVIDENCE_H
 
 #include <stdbool.h>
 

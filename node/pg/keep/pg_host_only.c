@@ -1,5 +1,5 @@
 #define _GNU_SOURCE /* scandirat */
-#include "node/pg/datadir/pg_host_only.h"
+#include "node/pg/keep/pg_host_only.h"
 
 #include <dirent.h>
 #include <errno.h>
