@@ -183,7 +183,8 @@ bool pg_clone_check_serves(const struct hand_member *from, const struct pg_sourc
 /* Reads one byte of every file that a base backup would send.  Empty files are skipped, because opening a
  * named pipe would hang.  Symbolic links can form a loop, which statement_timeout ends. */
 static const char READ_SQL[] =
-    "SET statement_timeout = '30s'; WITH RECURSIVE files(path, size, folder) AS (SELECT f, s.size, s.isdir FROM pg_ls_dir('.', true, false) f,"
+    "SET jit = off;" /* The planner overestimates this query, and compiling it takes half a second. */
+    " SET statement_timeout = '30s'; WITH RECURSIVE files(path, size, folder) AS (SELECT f, s.size, s.isdir FROM pg_ls_dir('.', true, false) f,"
     "  pg_stat_file(f, true) s WHERE f NOT IN ('pg_wal', 'pg_dynshmem', 'pg_notify', 'pg_serial', 'pg_snapshots',"
     "  'pg_stat_tmp', 'pg_subtrans', 'pg_replslot', 'postmaster.pid', 'postmaster.opts') AND f NOT LIKE 'pgsql_tmp%'"
     " UNION ALL SELECT path || '/' || f, s.size, s.isdir FROM files, pg_ls_dir(path, true, false) f,"
