@@ -206,16 +206,24 @@ static void on_sync(void *arg, const struct pg_sync_order *order)
     hand_sync(a->hand, order);
 }
 
+/* A worker holds this while it uses the hand for a backup.  The agent takes it for good before it closes the hand. */
+static pthread_mutex_t backup_lock = PTHREAD_MUTEX_INITIALIZER;
+
 static void on_backup(void *arg, const struct backup_order *order, struct backup_result *result)
 {
     struct agent *a = arg;
+    pthread_mutex_lock(&backup_lock);
     pg_backup_runner_drive(&a->backup, a->hand, order, result);
+    pthread_mutex_unlock(&backup_lock);
 }
 
 static uint32_t on_checkpoint_timeline(void *arg)
 {
     const struct agent *a = arg;
-    return pg_checkpoint_read_timeline(a->hand);
+    pthread_mutex_lock(&backup_lock);
+    uint32_t timeline = pg_checkpoint_read_timeline(a->hand);
+    pthread_mutex_unlock(&backup_lock);
+    return timeline;
 }
 
 static void on_route(void *arg, const struct routing *route)
@@ -510,8 +518,10 @@ int agent_run(struct folder *f, const char *config_path)
     /* Whatever ended it: PostgreSQL lives on under the guard's deadline, unless it was stopped on the way. */
     if (a.leads && hand_is_down(a.hand))
         route_hook_self(a.hook, HOOK_DEMOTE, 0);
+    if (database)
+        pthread_mutex_lock(&backup_lock);
     if (database && hand_is_down(a.hand))
-        on_backup(&a, NULL, &(struct backup_result){0});
+        pg_backup_runner_drive(&a.backup, a.hand, NULL, &(struct backup_result){0});
     /* The observer before the hooks, which it feeds; and a PgBouncer that it holds paused must wait for none of them. */
     observer_close(&a.observer);
     route_hook_close(&a.hook);

@@ -15,6 +15,7 @@ struct backup_result {
     uint8_t exit_status;
     uint64_t finished_at;
     char error[200]; /* the line of its output that best explains a failure */
+    bool is_idle;    /* nothing is left to stop, so another call without an order would do nothing */
 };
 
 /* Starts the command of a run at most once, and stops the command of any other run; with `order` NULL, of every run.  It is

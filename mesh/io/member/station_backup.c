@@ -53,7 +53,7 @@ void station_start_backups(struct station *s)
 {
     struct station_backups *b = &s->backups;
     size_t n;
-    *b = (struct station_backups){.active = -1, .save.mark = s->write.mark};
+    *b = (struct station_backups){.active = -1, .save.mark = s->write.mark, .call.job.mark = s->write.mark};
     b->tended = b->roster_since = b->leads_since = b->active_since = b->unfit_since = instant_never();
     char *text = file_path(b->path, s->folder->config.state_dir, "backups")
                      ? file_read(b->path, FILE_TEXT | FILE_ITSELF, BACKUP_LEDGER_TEXT, &n, NULL)
@@ -103,6 +103,8 @@ void station_save_backups(struct station *s)
 {
     struct station_backups *b = &s->backups;
     job_finish(&b->save);
+    if (!s->running)
+        job_finish(&b->call.job);
     if (!b->is_unsaved || b->save.is_busy)
         return;
     b->is_unsaved = false;
@@ -151,16 +153,17 @@ static member_id choose_standby(const struct core *c, int attempt)
     return c->self;
 }
 
-static void assign_due_run(struct station *s, instant now)
+static void assign_due_run(struct station *s, bool has_timeline, instant now)
 {
     struct station_backups *b = &s->backups;
     const struct core *c = s->core;
     uint64_t wall_s = (uint64_t)(clock_wall_us() / 1000000);
     int due = backup_ledger_find_due(&b->runs, &b->schedules, wall_s);
-    if (due < 0)
+    b->needs_timeline = due >= 0 && !has_timeline;
+    if (due < 0 || !has_timeline)
         return;
     /* pgBackRest refuses a primary until the first checkpoint after its promotion, even to back up a standby. */
-    uint32_t checkpointed = s->hand.checkpoint_timeline(s->hand.arg);
+    uint32_t checkpointed = b->call.timeline;
     if (checkpointed != 0 && checkpointed < decided(c)->timeline) {
         if (b->postponed_in != b->term)
             log_event(LOG_LEVEL_INFO, "backup_postponed",
@@ -224,20 +227,22 @@ static void finish_run(struct station *s, const struct backup_result *result)
     log_problem(LOG_LEVEL_ERROR, "backup_failed", &why);
 }
 
-/* The primary waits for one lease before it starts.  If it still holds the lease then, a quorum has heard a heartbeat with the
- * assignment, and passes it on to the standbys. */
-static void drive_own_run(struct station *s, instant now)
+static bool is_same_run(const struct backup_run *a, const struct backup_run *b)
+{
+    return a->schedule == b->schedule && a->term == b->term && a->serial == b->serial && a->state == b->state;
+}
+
+/* Takes the result of the call that has just ended, unless the ledger has moved on meanwhile. */
+static void judge_own_run(struct station *s, instant now)
 {
     struct station_backups *b = &s->backups;
     const struct core *c = s->core;
     struct backup_run *run = &b->runs.of[b->active];
     bool fit = is_fit(c, run), assigned = run->state == BACKUP_ASSIGNED;
-    bool announced = !run->on_primary || has_lasted(b->active_since, now, c->hold.ask_ms + TEND_MS);
-    struct backup_order order = {&b->schedules.of[b->active], run,
-                                 assigned && fit && announced && run->term == b->term};
-    struct backup_result result;
+    const struct backup_result result = b->call.result;
+    if (!b->call.has_order || !is_same_run(&b->call.run, run))
+        return;
     track_condition(&b->unfit_since, !fit, now);
-    s->hand.backup(s->hand.arg, &order, &result);
     bool exited = result.state == BACKUP_COMMAND_EXITED, failed = exited && result.exit_status != 0;
     track_condition(&b->succeeded_since, exited && !failed, now);
     /* A success is recorded with a WAL position, which must have been read after the backup ended. */
@@ -252,8 +257,45 @@ static void drive_own_run(struct station *s, instant now)
         interrupt_run(s, b->active, assigned ? "the primary changed" : "the backup process no longer exists");
     } else if (result.state == BACKUP_COMMAND_RUNS && assigned) {
         run->state = BACKUP_RUNNING;
-        log_event(LOG_LEVEL_INFO, "backup_started", "backup \"%s\" started", order.schedule->name);
+        log_event(LOG_LEVEL_INFO, "backup_started", "backup \"%s\" started", b->call.schedule.name);
     }
+}
+
+/* The primary waits for one lease before it starts.  If it still holds the lease then, a quorum has heard a heartbeat with the
+ * assignment, and passes it on to the standbys. */
+static bool may_start_own_run(const struct station *s, instant now)
+{
+    const struct station_backups *b = &s->backups;
+    const struct backup_run *run = &b->runs.of[b->active];
+    bool announced = !run->on_primary || has_lasted(b->active_since, now, s->core->hold.ask_ms + TEND_MS);
+    return run->state == BACKUP_ASSIGNED && is_fit(s->core, run) && announced && run->term == b->term;
+}
+
+static void call_agent(void *arg)
+{
+    struct station *s = arg;
+    struct backup_call *call = &s->backups.call;
+    const struct backup_order order = {&call->schedule, &call->run, call->may_start};
+    s->hand.backup(s->hand.arg, call->has_order ? &order : NULL, &call->result);
+    if (call->reads_timeline)
+        call->timeline = s->hand.checkpoint_timeline(s->hand.arg);
+}
+
+static void submit_call(struct station *s, bool has_own_run, instant now)
+{
+    struct station_backups *b = &s->backups;
+    struct backup_call *call = &b->call;
+    if (call->job.is_busy || (call->result.is_idle && !has_own_run && !b->needs_timeline))
+        return;
+    call->has_order = has_own_run;
+    call->reads_timeline = b->needs_timeline;
+    b->needs_timeline = false;
+    if (has_own_run) {
+        call->schedule = b->schedules.of[b->active];
+        call->run = b->runs.of[b->active];
+        call->may_start = may_start_own_run(s, now);
+    }
+    workers_submit(s->loop->chores, &call->job, call_agent, s);
 }
 
 /* ---- each turn ----------------------------------------------------------------------------------------------------- */
@@ -274,10 +316,11 @@ void station_tend_backups(struct station *s, instant now)
 {
     struct station_backups *b = &s->backups;
     const struct core *c = s->core;
-    struct backup_result ignored;
-    if (!instant_is_never(b->tended) && !has_lasted(b->tended, now, TEND_MS))
+    bool has_result = job_finish(&b->call.job);
+    if (!has_result && !instant_is_never(b->tended) && !has_lasted(b->tended, now, TEND_MS))
         return;
-    b->tended = now;
+    if (!has_result)
+        b->tended = now;
     update_ledger(s);
     if (s->hand.backup == NULL)
         return;
@@ -286,14 +329,15 @@ void station_tend_backups(struct station *s, instant now)
     track_condition(&b->roster_since, true, now);
     bool assigns = has_lasted(b->leads_since, now, LISTEN_MS);
     if (assigns && decided(c)->switchover_to == MEMBER_NONE)
-        assign_due_run(s, now);
+        assign_due_run(s, has_result && b->call.reads_timeline, now);
     track_active_run(b, now);
     if (assigns && b->active >= 0)
         watch_other_member(s, now);
-    if (b->active >= 0 && b->runs.of[b->active].member == c->self)
-        drive_own_run(s, now);
-    else
-        s->hand.backup(s->hand.arg, NULL, &ignored);
+    bool has_own_run = b->active >= 0 && b->runs.of[b->active].member == c->self;
+    if (!has_result)
+        submit_call(s, has_own_run, now);
+    else if (has_own_run)
+        judge_own_run(s, now);
     publish_ledger(s, now);
 }
 

@@ -4,12 +4,23 @@
 #define PGMESH_MESH_IO_MEMBER_STATION_BACKUP_H
 
 #include "mesh/io/backup/backup_ledger.h"
+#include "mesh/io/backup/backup_order.h"
 #include "mesh/io/system/workers.h"
 #include "mesh/io/util/file.h"
 #include "policy/instant.h"
 
 struct station;
 struct json_t;
+
+/* One call of the agent's backup functions.  They use files, so a worker calls them, with copies of what they need. */
+struct backup_call {
+    struct job job;
+    bool has_order, may_start, reads_timeline;
+    struct backup_schedule schedule;
+    struct backup_run run;
+    struct backup_result result;
+    uint32_t timeline;
+};
 
 struct station_backups {
     uint64_t roster;      /* digest of the roster from which the schedules were read */
@@ -20,6 +31,8 @@ struct station_backups {
     bool is_unsaved;                /* the disk does not have them yet */
     struct job save;
     char saving[BACKUP_LEDGER_TEXT], path[FILE_PATH_SIZE]; /* of that job */
+    struct backup_call call;
+    bool needs_timeline; /* a run is due, so the next call reads the timeline of the last checkpoint */
     instant tended;
     uint64_t term;
     uint64_t postponed_in; /* the last term in which a postponed run was logged */

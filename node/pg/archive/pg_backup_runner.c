@@ -201,6 +201,7 @@ void pg_backup_runner_drive(struct pg_backup_runner *r, struct hand *h, const st
         r->run[0] = '\0';
         save_run(r, h);
     }
+    result->is_idle = order == NULL && r->group == 0 && r->child == 0;
     if (order == NULL || !order->may_start || r->group != 0 || r->child != 0)
         return;
     if (start_command(r, h, order->schedule)) {

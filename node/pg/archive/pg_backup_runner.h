@@ -7,8 +7,8 @@
  *   backup.status   locked while the command runs, and then holds its exit status
  *   backup.log      the end of its output
  *
- * The command is not fenced together with PostgreSQL, because a failover must never wait for it.  Only the event
- * loop's thread may use this module. */
+ * The command is not fenced together with PostgreSQL, because a failover must never wait for it.  This module
+ * waits for the disk, and only one thread at a time may use it. */
 #ifndef PGMESH_NODE_PG_ARCHIVE_PG_BACKUP_RUNNER_H
 #define PGMESH_NODE_PG_ARCHIVE_PG_BACKUP_RUNNER_H
 

@@ -10,7 +10,7 @@
 struct hand;
 
 /* Returns the timeline of the latest checkpoint, or 0 if pg_control cannot be read.  The file is read directly,
- * because the event loop cannot wait for pg_controldata or for a query. */
+ * which is cheaper than pg_controldata or a query. */
 uint32_t pg_checkpoint_read_timeline(const struct hand *h);
 /* Asks a new primary to complete its first checkpoint now, and does not wait for the result.  The worker thread calls
  * this whenever it has nothing else to do on a primary. */
