@@ -53,6 +53,13 @@ static struct reader *open_reader(const struct station *s, instant now)
     if (r == NULL)
         return NULL;
     r->cluster = s->folder->cluster;
+    /* A change of the roster frees the folder's list of former members. */
+    size_t past_size = r->cluster.n_past * sizeof *r->cluster.past;
+    r->cluster.past = past_size > 0 ? malloc(past_size) : NULL;
+    if (r->cluster.past != NULL)
+        memcpy(r->cluster.past, s->folder->cluster.past, past_size);
+    else
+        r->cluster.n_past = 0;
     r->core = *s->core;
     keys_wipe(&r->core.secret, sizeof r->core.secret);
     snprintf(r->state_dir, sizeof r->state_dir, "%s", s->folder->config.state_dir);
@@ -69,6 +76,7 @@ static void close_reader(struct reader **at)
         return;
     json_decref(r->request);
     json_decref(r->answer);
+    free(r->cluster.past);
     free(r->roster);
     free(r);
     *at = NULL;
