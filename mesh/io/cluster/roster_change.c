@@ -7,8 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Copies a roster.  Only the lines in use are copied, so that the memory pages of the others are never touched. */
-static void copy_roster(struct roster *to, const struct roster *from)
+void roster_copy(struct roster *to, const struct roster *from)
 {
     memcpy(to, from, offsetof(struct roster, line) + (size_t)from->n * sizeof from->line[0]);
     to->n_roots = from->n_roots;
@@ -41,7 +40,7 @@ bool roster_change_apply(struct roster *r, struct cluster *c, const struct roste
     *news = 0;
     if (next == NULL)
         return problem_fact(err, "out of memory");
-    copy_roster(&next->roster, r);
+    roster_copy(&next->roster, r);
     next->roster.judges = true;
     next->cluster = *c;
     bool good =
@@ -56,7 +55,7 @@ bool roster_change_apply(struct roster *r, struct cluster *c, const struct roste
         key_history_store(r, c, &next->cluster, change->state_dir, &(struct problem){0});
     if (count > 0 && change->state_dir != NULL && (good || !change->command)) {
         if (store_roster(&next->roster, r, change->state_dir, err)) {
-            copy_roster(r, &next->roster);
+            roster_copy(r, &next->roster);
             *c = next->cluster;
             *news = count;
         } else {

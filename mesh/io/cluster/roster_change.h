@@ -16,6 +16,9 @@ struct roster_change {
     bool command;
 };
 
+/* Copies a roster.  Only the lines in use are copied, so that the memory pages of the others are never touched. */
+void roster_copy(struct roster *to, const struct roster *from);
+
 /* Merges the change into `r` and `c`.  Returns false if any part was refused or could not be saved.  Sets *news to
  * the number of lines that were stored. */
 bool roster_change_apply(struct roster *r, struct cluster *c, const struct roster_change *change, int *news,

@@ -44,6 +44,14 @@ struct station_past {
     int next_question;
 };
 
+/* The changes of the roster are stored one at a time. */
+struct station_changes {
+    struct job job;
+    struct roster_task *task; /* of that job */
+    struct question requests[CONTROL_CLIENTS_MAX];
+    int n_requests; /* the oldest is first */
+};
+
 /* A relay for application hosts that waits until this member knows more than it has told (station_follow.c). */
 enum { FOLLOWERS_MAX = 4 };
 struct follower {
@@ -95,9 +103,10 @@ struct station {
     instant refused_at;
 
     uint8_t *
-        told; /* a roster that another member sent, kept until the step that received it is over; NULL: none */
+        told; /* a roster that another member sent, kept until a worker can store it; NULL: none */
     size_t told_len;
     struct roster_parts parts;
+    struct station_changes changes;
     struct hba_exchange rules;
     struct job rules_job;
     struct hba_search *rules_search; /* of that job */
@@ -204,17 +213,27 @@ struct json_t;
 void station_peer(struct transport_peer *p, const struct cluster_member *m);
 /* `text` is room for the roster, to which the news then point. */
 void station_news(const struct station *s, struct roster_news *news, char text[static ROSTER_MAX]);
-bool station_take_roster(struct station *s, const char *text, size_t n, const char *from,
-                         struct problem *err);
-/* The same of lines alone, without the heading of a roster. */
-bool station_take_lines(struct station *s, const char *lines, const char *from, struct problem *err);
+/* Tells the links, the log, the core and the hand that the folder has a new roster. */
+void station_announce_roster(struct station *s, const struct roster *former);
+/* Checks that every member can read these lines, and that their signers' keys are valid now. */
+bool station_admit_lines(const struct station *s, const char *lines, struct problem *err);
 /* Persons whose keys have become or ceased to be valid. */
 void station_tend_persons(struct station *s, instant now);
 /* EFFECT_KEY */
 void station_key_turn(struct station *s);
-/* The answers to {"command":"roster"} and {"command":"key"}. */
+/* The answers to {"command":"roster"}, whose line is not looked at, and to {"command":"key"}. */
 struct json_t *station_roster_answer(struct station *s, const struct json_t *request);
 struct json_t *station_key_answer(struct station *s);
+
+/* ---- station_change.c ---- */
+/* Takes {"command":"roster"} with a line, and answers it when that line is on disk or refused. */
+void station_ask_change(struct station *s, control_client client, const struct json_t *request, instant now);
+/* Applies the change that a worker has stored, and submits the next one. */
+void station_tend_changes(struct station *s, instant now);
+/* These two block the loop.  The first completes the change that a worker has, if any.  The second then stores and applies
+ * lines, which have no roster heading. */
+void station_await_change(struct station *s);
+bool station_take_lines(struct station *s, const char *lines, const char *from, struct problem *err);
 
 /* ---- station_hosts.c ---- */
 struct roster_line;

@@ -43,7 +43,6 @@ static void step_search(struct station *s, instant now)
 /* What the effects have left to do, once all of them are performed. */
 static void step_finish(struct station *s, instant now)
 {
-    struct problem problem = {0};
     if (s->search.to != MEMBER_NONE && s->running)
         step_search(s, now);
     if (s->running)
@@ -52,19 +51,6 @@ static void step_finish(struct station *s, instant now)
         s->key_due = false;
         station_key_turn(s);
     }
-    if (s->told == NULL)
-        return;
-    uint8_t *text = s->told;
-    s->told = NULL;
-    bool good = station_take_roster(s, (const char *)text, s->told_len, "roster of another member", &problem);
-    if (!good && station_may_tell(&s->roster_refused_at, now)) {
-        bool forked = s->folder->roster.forked;
-        log_problem(forked ? LOG_LEVEL_ERROR : LOG_LEVEL_WARNING,
-                    forked ? "reformed-twice" : "roster-refused", &problem);
-        if (forked)
-            journal_event(&s->journal, 0, "reformed-twice", problem.fact);
-    }
-    free(text);
 }
 
 void station_step(struct station *s, struct event *e)
@@ -192,7 +178,7 @@ bool station_start(struct station *s, struct problem *err)
     s->running = s->writes_later = s->risks_unsaved = false;
     s->recoverer = 0;
     s->worst_save_us = 0;
-    s->write.mark = s->rules_job.mark = number;
+    s->write.mark = s->rules_job.mark = s->changes.job.mark = number;
     s->past = (struct station_past){.write.mark = number, .flush.mark = number, .read.mark = number};
     s->past.unflushed_since = instant_never();
     s->cluster_text = file_read(c->cluster_file, FILE_TEXT, FILE_TEXT_MAX, &n, NULL);
@@ -245,7 +231,7 @@ void station_stop(struct station *s)
 bool station_is_busy(const struct station *s)
 {
     return s->write.is_busy || s->rules_job.is_busy || s->backups.save.is_busy ||
-           s->backups.call.job.is_busy || station_past_is_busy(s);
+           s->backups.call.job.is_busy || s->changes.job.is_busy || station_past_is_busy(s);
 }
 
 /* The lock is kept while a write runs, so that no later start can be overtaken by it. */
@@ -309,6 +295,7 @@ static void tend_rules(struct station *s, instant now)
 
 void station_tend_files(struct station *s, instant now)
 {
+    station_tend_changes(s, now);
     station_tend_past(s, now);
     station_save_backups(s);
     tend_rules(s, now);
@@ -455,6 +442,7 @@ static void submit(struct station *s, control_client client, const char *hex, in
 static void reform_take(struct station *s, const struct status_view *view, const json_t *request,
                         struct problem *problem)
 {
+    station_await_change(s);
     struct certificate *cert = recover_read(request, problem);
     if (cert == NULL || recover_barred(view, &cert->proposal.record, problem)) {
         free(cert);
@@ -531,6 +519,8 @@ static void on_request(void *arg, control_client client, struct json_t *request,
         answer = status_persons(&view);
     else if (strcmp(command, "rules") == 0)
         answer = hba_exchange_answer(&s->rules, &member, request);
+    else if (strcmp(command, "roster") == 0 && json_is_string(json_object_get(request, "line")))
+        station_ask_change(s, client, request, now);
     else if (strcmp(command, "roster") == 0)
         answer = station_roster_answer(s, request);
     else if (strcmp(command, "recover") == 0)

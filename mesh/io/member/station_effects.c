@@ -78,7 +78,7 @@ static void answer_effect(struct station *s, const struct effect *e, instant now
     }
 }
 
-/* Kept until the step is over: what comes of it is a step of its own. */
+/* A complete roster is kept for a worker.  If a later one replaces it first, its sender repeats it. */
 static void roster_effect(struct station *s, const struct effect *e)
 {
     struct roster_part part = {.text = (const char *)e->bytes, .len = e->len};
@@ -87,8 +87,13 @@ static void roster_effect(struct station *s, const struct effect *e)
             part.from = s->core->members[i].id;
             part.digest = s->core->peers[i].beat.roster;
         }
+    size_t len = 0;
+    uint8_t *whole = (uint8_t *)roster_parts_add(&s->parts, &s->folder->roster, &part, &len);
+    if (whole == NULL)
+        return;
     free(s->told);
-    s->told = (uint8_t *)roster_parts_add(&s->parts, &s->folder->roster, &part, &s->told_len);
+    s->told = whole;
+    s->told_len = len;
 }
 
 /* ---- writes ------------------------------------------------------------------------------------------------------ */

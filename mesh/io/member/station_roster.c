@@ -6,7 +6,6 @@
 #include "mesh/io/system/log.h"
 #include "mesh/io/member/loop_state.h"
 #include "mesh/io/cluster/roster_parameters.h"
-#include "mesh/io/cluster/roster_change.h"
 #include "mesh/io/cluster/roster_space.h"
 #include "mesh/io/system/status_text.h"
 #include "mesh/core/state/members.h"
@@ -130,44 +129,14 @@ static void tell_lines(struct station *s, const struct roster *before)
     }
 }
 
-/* Verified line by line; what is good and new is on disk before anything follows from it.  Lines that are not, wherever they
- * stand, leave what was there. */
-static bool take_change(struct station *s, const char *text, size_t n, const char *from, bool command,
-                        struct problem *err)
+void station_announce_roster(struct station *s, const struct roster *former)
 {
-    struct folder *f = s->folder;
-    struct roster_change change = {text, n, from, f->config.state_dir, command};
-    struct roster_news *news = calloc(1, sizeof *news);
-    struct roster *former = malloc(sizeof *former);
-    char *room = malloc(ROSTER_MAX);
-    int count = 0;
-    bool good = news && room && former;
-    if (good) {
-        *former = f->roster;
-        good = roster_change_apply(&f->roster, &f->cluster, &change, &count, err);
-        if (count > 0) {
-            f->self = cluster_member(&f->cluster, f->cluster.self);
-            if (snapshot_exists(&f->roster))
-                key_history_load_names(&f->cluster, f->config.state_dir);
-            tell_transport(s);
-            cluster_judge_persons(&s->folder->cluster, clock_wall_us() / 1000000);
-            tell_lines(s, former);
-            news_step(s, news, room);
-            if (s->running && s->hand.roster)
-                s->hand.roster(s->hand.arg);
-        }
-    } else {
-        problem_fact(err, "out of memory");
-    }
-    free(news);
-    free(former);
-    free(room);
-    return good;
-}
-
-bool station_take_roster(struct station *s, const char *text, size_t n, const char *from, struct problem *err)
-{
-    return take_change(s, text, n, from, false, err);
+    tell_transport(s);
+    cluster_judge_persons(&s->folder->cluster, clock_wall_us() / 1000000);
+    tell_lines(s, former);
+    tell_core(s);
+    if (s->running && s->hand.roster)
+        s->hand.roster(s->hand.arg);
 }
 
 /* Whoever does not read such lines lacks some already, and one more changes nothing.  So an admin can be revoked while a member is away,
@@ -289,17 +258,9 @@ static bool persons_valid(const struct station *s, const char *lines, struct pro
     return true;
 }
 
-bool station_take_lines(struct station *s, const char *lines, const char *from, struct problem *err)
+bool station_admit_lines(const struct station *s, const char *lines, struct problem *err)
 {
-    if (!everybody_reads(s, lines, err) || !persons_valid(s, lines, err))
-        return false;
-    char *text = malloc(ROSTER_MAX);
-    if (text == NULL)
-        return problem_fact(err, "out of memory");
-    int n = snprintf(text, ROSTER_MAX, "pgmesh-roster 1\n%s\n", lines);
-    bool good = take_change(s, text, n < ROSTER_MAX ? (size_t)n : 0, from, true, err);
-    free(text);
-    return good;
+    return everybody_reads(s, lines, err) && persons_valid(s, lines, err);
 }
 
 /* ---- our own key ------------------------------------------------------------------------------------------------------ */
@@ -370,6 +331,7 @@ json_t *station_key_answer(struct station *s)
     struct key next;
     char public[2 * KEY_SIZE + 1], signature[2 * SIGNATURE_SIZE + 1];
     uint8_t proof[SIGNATURE_SIZE];
+    station_await_change(s);
     if (member_rotates(&f->self->member)) {
         problem_fact(&problem, "a rotation of the key of \"%s\" is in progress", f->config.member);
         problem_hint(&problem,
@@ -418,19 +380,15 @@ static void add_space(json_t *out, const struct station *s)
                         everybody_reads(s, "0 0 snapshot ", &problem) ? json_null() : status_refusal(&problem));
 }
 
-/* The roster as it is, after a line that the request may bring; and, where asked for, the decided record with its proof, from
- * which a new member begins. */
+/* The roster as it is; and, where asked for, the decided record with its proof, from which a new member begins. */
 json_t *station_roster_answer(struct station *s, const json_t *request)
 {
     struct problem problem = {0};
-    const char *line = json_string_value(json_object_get(request, "line"));
     char *text = malloc(ROSTER_MAX);
     json_t *out = NULL;
     if (text == NULL)
         problem_fact(&problem, "out of memory");
-    else if (line != NULL)
-        station_take_lines(s, line, "the submitted change", &problem);
-    if (problem.fact[0] == '\0')
+    else
         out = json_pack("{s:o, s:I, s:I, s:o}", "roster", json_stringn(text, roster_text(&s->folder->roster, text)),
                         "version", (json_int_t)s->folder->roster.version, "free_bytes",
                         (json_int_t)roster_space_free(&s->folder->roster, &s->folder->cluster), "behind",
