@@ -219,10 +219,15 @@ void station_announce_roster(struct station *s, const struct roster *former);
 bool station_admit_lines(const struct station *s, const char *lines, struct problem *err);
 /* Persons whose keys have become or ceased to be valid. */
 void station_tend_persons(struct station *s, instant now);
+/* Gives the core the folder's roster. */
+void station_tell_roster(struct station *s);
+/* The answer to {"command":"roster"}.  A line in the request is not looked at. */
+struct json_t *station_roster_answer(struct station *s, const struct json_t *request);
+
+/* ---- station_key.c ---- */
 /* EFFECT_KEY */
 void station_key_turn(struct station *s);
-/* The answers to {"command":"roster"}, whose line is not looked at, and to {"command":"key"}. */
-struct json_t *station_roster_answer(struct station *s, const struct json_t *request);
+/* The answer to {"command":"key"}. */
 struct json_t *station_key_answer(struct station *s);
 
 /* ---- station_change.c ---- */
