@@ -6,7 +6,7 @@
 #include "mesh/cli/spec/address_check.h"
 #include "mesh/cli/common/problems.h"
 #include "mesh/io/cluster/roster_change.h"
-#include "mesh/io/member/service_user.h"
+#include "mesh/io/service/service_user.h"
 #include "mesh/io/storage/store.h"
 #include "mesh/io/system/status_text.h"
 

@@ -11,7 +11,7 @@
 #include "mesh/cli/pgconf/lint.h"
 #include "mesh/cli/pgconf/parse_check.h"
 #include "mesh/cli/pgconf/passfile.h"
-#include "mesh/io/member/service_user.h"
+#include "mesh/io/service/service_user.h"
 #include "mesh/io/config/pgconf.h"
 #include "mesh/cli/common/problems.h"
 #include "mesh/io/cluster/cluster.h"

@@ -3,7 +3,7 @@
 #define PGMESH_MESH_IO_MEMBER_LOOP_STATE_H
 
 #include "mesh/io/hba/hba_exchange.h"
-#include "mesh/io/member/roster_parts.h"
+#include "mesh/io/transport/roster_parts.h"
 #include "mesh/io/member/station_backup.h"
 #include "mesh/io/util/timer_heap.h"
 #include "mesh/io/system/control.h"

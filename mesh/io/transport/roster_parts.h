@@ -2,8 +2,8 @@
  *
  * A snapshot or a new root key voids lines whose successors may be in a later part.  Taken alone, the first part would switch off
  * parameters, pg_hba rules and site keys until the next one arrives.  So it is held until the lines add up to the sender's digest. */
-#ifndef PGMESH_MESH_IO_MEMBER_ROSTER_PARTS_H
-#define PGMESH_MESH_IO_MEMBER_ROSTER_PARTS_H
+#ifndef PGMESH_MESH_IO_TRANSPORT_ROSTER_PARTS_H
+#define PGMESH_MESH_IO_TRANSPORT_ROSTER_PARTS_H
 
 #include "policy/base.h"
 

@@ -1,6 +1,6 @@
 /* roster_parts.c: see roster_parts.h. */
 #define _GNU_SOURCE
-#include "mesh/io/member/roster_parts.h"
+#include "mesh/io/transport/roster_parts.h"
 
 #include "mesh/io/cluster/roster.h"
 #include "mesh/io/util/text.h"

@@ -1,6 +1,6 @@
 /* A roster that travels in parts never leaves a member without its parameters in between. */
 #define _GNU_SOURCE
-#include "mesh/io/member/roster_parts.h"
+#include "mesh/io/transport/roster_parts.h"
 #include "tests/unit/support/roster_world.h"
 #include "tests/unit/support/suite.h"
 

@@ -2,8 +2,8 @@
  *
  * The packages give a member's key and state to the service's user.  Root takes that user's identity for whatever touches them, so it
  * trusts none of that user's files, creates none that the service could not read, and hands over nothing of its own. */
-#ifndef PGMESH_MESH_IO_MEMBER_SERVICE_USER_H
-#define PGMESH_MESH_IO_MEMBER_SERVICE_USER_H
+#ifndef PGMESH_MESH_IO_SERVICE_SERVICE_USER_H
+#define PGMESH_MESH_IO_SERVICE_SERVICE_USER_H
 
 #include "mesh/io/cluster/folder.h"
 

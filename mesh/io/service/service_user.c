@@ -1,5 +1,5 @@
 #define _GNU_SOURCE
-#include "mesh/io/member/service_user.h"
+#include "mesh/io/service/service_user.h"
 
 #include <errno.h>
 #include <fcntl.h>
