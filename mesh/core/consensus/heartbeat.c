@@ -3,7 +3,7 @@
 
 #include "mesh/core/consensus/acceptor.h"
 #include "mesh/core/consensus/caveats.h"
-#include "mesh/core/consensus/rollback.h"
+#include "mesh/core/trouble/rollback.h"
 #include "mesh/core/state/commit_hold.h"
 #include "mesh/core/consensus/voter_history.h"
 #include "mesh/core/consensus/lease_grants.h"

@@ -1,6 +1,6 @@
 #include "mesh/core/primary/directory_id.h"
 
-#include "mesh/core/consensus/rollback.h"
+#include "mesh/core/trouble/rollback.h"
 #include "policy/lineage.h"
 
 /* How many lease periods the primary must be gone before a standby abandons an unfinished clone or rewind.  An ordinary

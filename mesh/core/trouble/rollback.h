@@ -4,8 +4,8 @@
  * replayed.  While a standby reports a lower position, they put the remembered one into their heartbeats.  That
  * also happens after an ordinary restart, so the standby compares that position only with its seal: the final WAL
  * position that it signs for an election, which is an upper bound of all the WAL that it has. */
-#ifndef PGMESH_MESH_CORE_CONSENSUS_ROLLBACK_H
-#define PGMESH_MESH_CORE_CONSENSUS_ROLLBACK_H
+#ifndef PGMESH_MESH_CORE_TROUBLE_ROLLBACK_H
+#define PGMESH_MESH_CORE_TROUBLE_ROLLBACK_H
 
 #include "mesh/core/state/core_state.h"
 

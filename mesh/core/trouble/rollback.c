@@ -1,4 +1,4 @@
-#include "mesh/core/consensus/rollback.h"
+#include "mesh/core/trouble/rollback.h"
 
 /* Remembers how far a standby has replayed, because that position is the end of a flushed WAL record.  The received
  * position may lie inside a record, which an ordinary crash can remove, and that would look like a rollback. */
