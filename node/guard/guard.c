@@ -218,8 +218,12 @@ static instant watch_lease(struct guard *g)
         perform(g, order);
         set_resume_timer(g, next);
         atomic_store(&g->page->seen_term, armed);
-        if (order == GUARD_ORDER_NONE)
-            return next;
+        if (order != GUARD_ORDER_NONE)
+            continue;
+        /* A process may have been started or resumed since, and must not run for the rest of a long wait. */
+        if (g->watch.state == GUARD_FROZEN)
+            fence_freeze(&g->fence);
+        return next;
     }
 }
 

@@ -508,7 +508,8 @@ bool pg_process_start(struct hand *h, bool primary, struct problem *err)
     /* A primary has adopted its directory once its roles are made: until then a start that failed is repeated. */
     if (!primary && pg_process_adopts(h) && !pg_process_note(h, "adopted", "1\n"))
         return problem_fact(err, "could not write to \"%s\"", h->config->state_dir);
-    fence_thaw(&h->setup.fence);
+    if (!primary || !h->setup.page || !atomic_load(&h->setup.page->frozen)) /* Only a lease may undo the guard's freeze. */
+        fence_thaw(&h->setup.fence);
     int log_fd = pg_log_open(h); /* what its parameters do not send elsewhere */
     pid_t pid = fork_postmaster(h, fence_fd, log_fd);
     int failure = errno;

@@ -232,6 +232,22 @@ START_TEST(freezes_thaws_and_kills)
 }
 END_TEST
 
+START_TEST(freezes_again_what_is_resumed_without_a_lease)
+{
+    struct trial *t = &trial;
+    start(kinds[_i]);
+    lease_for(100, 1);
+    fence_page_stay_frozen(t->page, instant_add(fence_now(), span_ms(20000)), 1);
+    ck_assert(fence_page_arm(t->page, t->bell, 1, 1000));
+    AWAIT(t->page->freezes == 1 && fence_is_frozen(&t->fence));
+    ck_assert(fence_thaw(&t->fence));
+    lease_for(100, 2); /* This wakes the guard, and is of no use in term 1. */
+    AWAIT(fence_is_frozen(&t->fence));
+    ck_assert_uint_eq(t->page->kills, 0);
+    stop();
+}
+END_TEST
+
 START_TEST(fences_although_it_is_suspended)
 {
     struct trial *t = &trial;
@@ -483,6 +499,7 @@ int main(int argc, char **argv)
     Suite *suite = suite_create("guard");
     TCase *real = suite_case(suite, "real");
     tcase_add_loop_test(real, freezes_thaws_and_kills, 0, 2);
+    tcase_add_loop_test(real, freezes_again_what_is_resumed_without_a_lease, 0, 2);
     tcase_add_loop_test(real, fences_although_it_is_suspended, 0, 2);
     tcase_add_loop_test(real, takes_the_lease_back_at_once, 0, 2);
     tcase_add_loop_test(real, holds_the_deadline_for_a_dead_agent_and_starts_another, 0, 2);
