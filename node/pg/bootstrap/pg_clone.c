@@ -96,7 +96,7 @@ bool pg_clone_is_done(struct hand *h)
     char text[32];
     if (!h->goal.dir || h->dir_done != h->goal.dir)
         return false;
-    return hand_phase_now(h) != PG_BROKEN || !pg_process_noted(h, "rewinding", text, sizeof text);
+    return hand_phase_now(h) != PG_BROKEN || (!pg_process_noted(h, "rewinding", text, sizeof text) && errno == ENOENT);
 }
 
 /* Finishes a rewind whose directory id was already recorded when the agent ended. */

@@ -116,7 +116,9 @@ struct pg_clone_old pg_clone_old_judge(struct hand *h, const struct hand_member 
                      pg_diverged_fork(h, from, &control, &fork, text, sizeof text);
         o.ours = known && fork.same_cluster;
         o.torn = pg_process_noted(h, "rewinding", text, sizeof text);
-        if (known && !o.ours)
+        if (!o.torn && errno != ENOENT)
+            e.holding = HOLDING_UNKNOWN;
+        else if (known && !o.ours)
             e.holding = HOLDING_FOREIGN;
         else if (o.torn)
             e.holding = HOLDING_TORN;
