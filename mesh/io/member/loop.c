@@ -438,6 +438,6 @@ enum loop_end loop_run(struct loop *l)
         run_turn(l);
     close_links(l);
     await_files(l);
-    log_drain(STOP_WAIT_MS);
+    log_write_directly(STOP_WAIT_MS);
     return atomic_load(&l->stop) ? LOOP_STOPPED : l->end;
 }

@@ -176,7 +176,7 @@ void log_write_later(void)
         fcntl(copier.pipe[1], F_SETPIPE_SZ, 256 * LINE_SIZE);
 }
 
-void log_drain(int ms)
+static void log_drain(int ms)
 {
     eventfd_t count = 0;
     if (!writes_later)
@@ -184,6 +184,13 @@ void log_drain(int ms)
     eventfd_read(copier.caught_up, &count);
     if (atomic_load(&copier.behind) > 0)
         poll(&(struct pollfd){.fd = copier.caught_up, .events = POLLIN}, 1, ms);
+}
+
+void log_write_directly(int ms)
+{
+    log_drain(ms);
+    if (atomic_load(&copier.behind) == 0) /* Otherwise the disk has stalled, and a direct write would hang. */
+        writes_later = false;
 }
 
 /* While the copier keeps up, the caller waits a moment for it, so that a crash does not take the last line away. */

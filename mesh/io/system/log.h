@@ -33,7 +33,8 @@ void log_checked(const char *program, const char *node_conf, const char *good);
 /* If the log is a regular file, another thread writes the calling thread's lines from now on.  Only one thread of a
  * process can ask for this. */
 void log_write_later(void);
-/* Waits at most so long until those lines are written. */
-void log_drain(int ms);
+/* Waits at most so long until those lines are written, and then ends log_write_later(), so that the last lines of a
+ * process are not lost. */
+void log_write_directly(int ms);
 
 #endif
