@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # A commit waits for a standby that is out of reach, and PostgreSQL crashes. No application sees that commit before the standby has it.
+# LIMIT: 240
 . "$(dirname "$0")/lib.sh"
 live_begin admission
 member db1 database fra
@@ -55,7 +56,8 @@ expect 'they are not admitted by the next agent either' never 3 client 'SELECT 1
 
 # The term changes, and the primary stays the same.
 halt_postgres db1
-must 'a primary that does not answer gives up its term' await 60 has_logged '+release'
+expect 'the only copy is not killed for a short silence' never 10 has_logged '+primary-failing'
+must 'after a minute, it gives up its term' await 80 has_logged '+release'
 is_promoted() { [ "$(sql db1 'SELECT timeline_id > 1 FROM pg_control_checkpoint(), pg_current_wal_lsn()' 2>/dev/null)" = t ]; }
 must 'and is elected again' await 60 eval 'sql db1 CHECKPOINT 2>/dev/null && is_promoted'
 expect 'applications are refused after the promotion as well' never 2 not is_refused

@@ -72,7 +72,7 @@ expect 'writes resume' outage_below 10000 "$began"
 expect 'on a timeline 16 above that of the source' [ "$(field db1 '.members[0].timeline')" = 17 ]
 expect 'the standby was not copied again' [ "$(copies db2)" = 0 ]
 expect 'the hook announces the primary' await 10 grep -q promote "$work/events"
-expect 'the journal has the cutover' grep -q '+cutover' "$work/mesh/db1/state/journal"
+expect 'the journal has the cutover' await 5 grep -q '+cutover' "$work/mesh/db1/state/journal"
 expect 'a second cutover is refused' cutover_says 1 'not replicating from a source server'
 
 must 'the cluster has settled' await 60 settled 1

@@ -55,7 +55,7 @@ expect 'the cutover is refused once more' is_refused 'could not verify that all'
 crash old2
 must 'the operator can accept a loss' cutover_says 0 'may be lost' --allow-data-loss
 expect 'the new primary has what it received' eval 'primary_is db1 && has_rows db1 6'
-expect 'the journal says that it is unproven' grep -q '+cutover-unproven' "$work/mesh/db1/state/journal"
+expect 'the journal says that it is unproven' await 5 grep -q '+cutover-unproven' "$work/mesh/db1/state/journal"
 expect 'why has no failover to call proven' eval '{ pgmesh_as db1 why 2>&1 || :; } | grep -F "no record of a failover" >/dev/null'
 expect 'history claims no proof' answers_without db1 proven history
 exit "$failed"

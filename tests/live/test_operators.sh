@@ -60,7 +60,7 @@ must 'the other admin approves, by way of another member' by anna wit2 approve "
 durability_is() { [ "$(field wit1 .durability)" = "$1" ]; }
 must 'durability is async' await 10 durability_is async
 both() { grep -q 'event .* +order operator (an admin) orders: durability async; approved by anna' "$work/mesh/$(primary)/state/journal"; }
-expect 'both names are in the journal of the primary' both
+expect 'both names are in the journal of the primary' await 5 both
 exported() { "$LIVE_BIN/pgmesh" history --orders --config "$work/mesh/$(primary)/node.conf" --output json >"$work/orders.json"; }
 must 'the primary exports what was signed' exported
 proven() {

@@ -287,7 +287,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Flushing a small test write to disk on {{ $labels.member }} of {{ $labels.cluster }} takes {{ $value | humanizeDuration }}"
-          description: "Every commit takes at least that long. If the test write takes longer than answer_timeout on the primary, pgmesh fails over to a standby."
+          description: "Every commit takes at least that long. If the test write takes longer than answer_timeout on the primary, pgmesh may fail over to a standby."
 
       - alert: PgmeshArchiveLate
         expr: pgmesh_archive_waiting_seconds > 300
