@@ -50,6 +50,7 @@ shows 'status: max_loss = any' 0 'If db1 died now: db[23] takes over' healthy "$
 shows 'ready: strict keeps one that is to confirm no more' 1 'db2 is synchronous despite confirms = off' healthy '.durability = "strict" | (.members[] | select(.name == "db2")).confirms = false' ready
 promoting='.healthy = false | .primary = "db2" | (.members[] | select(.name == "db1")) |= (.state = "silent" | .heard_ms = 900)'
 shows 'status: a takeover that is under way' 4 'db2 is taking over' healthy "$promoting" status
+shows 'status: its promotion takes a while' 4 'db2 is taking over' healthy "$promoting"' | (.members[] | select(.name == "db2")).postgres = "promoting"' status
 quiet='.healthy = false | .sync.members = ["db2"] | (.members[] | select(.name | IN("db1", "db2"))) |= (.state = "silent" | .heard_ms = 900)'
 shows 'status: one that is being decided' 4 'db1 became unreachable 900 ms ago: the other members are electing' healthy "$quiet | .self = \"db3\"" status
 shows 'status: one that takes too long' 4 'no automatic failover: too few' healthy "$quiet | .self = \"db3\" | (.members[] | select(.name == \"db1\")).heard_ms = 4000" status

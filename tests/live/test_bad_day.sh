@@ -41,7 +41,19 @@ expect 'a session survives a blackout of all links' session_survives black_out_f
 freezes=$(count_freezes)
 expect 'a session survives a pause of the other voters' session_survives pause_for 4 db2 wit1
 expect 'the primary is frozen meanwhile' [ "$(count_freezes)" -gt "$freezes" ]
-expect 'a session survives a stall of all disks' session_survives stall_for 5 db1 db2 wit1
+# A command that changes the roster makes every member write, which must not hold up its lease either.
+set_during_stall() {
+    local command status=0
+    stall_disks db1 db2 wit1
+    pgmesh_as db1 set work_mem=8MB >"$work/log/set.txt" 2>&1 &
+    command=$!
+    never 5 grep -q 'primary-failing\|PostgreSQL is killed' "$work/log/db1.log" || status=1
+    mend_disks db1 db2 wit1
+    wait "$command" && return "$status"
+}
+freezes=$(count_freezes)
+expect 'a session survives a stall of all disks, and a command in it' session_survives set_during_stall
+expect 'the primary keeps its lease meanwhile' [ "$(count_freezes)" = "$freezes" ]
 
 must 'db1 is still the primary' primary_is db1
 stop db2

@@ -122,8 +122,10 @@ static const char *why_down(const struct core *c)
 {
     if (!c->sample.clean && c->sample.child_crashed && lease_held(c))
         return CHILD_CRASHED;
+    /* After a long pause of the agent alone, the lease can be back before the guard's kill is seen. */
+    bool was_leased = lease_held(c) && instant_due_any(c->now, c->tilt);
     return c->sample.clean ? "PostgreSQL was stopped"
-           : lease_held(c) ? "PostgreSQL crashed"
+           : was_leased    ? "PostgreSQL crashed"
                            : "the lease expired and PostgreSQL was fenced";
 }
 

@@ -230,7 +230,7 @@ static const char *under_way(const struct view *v, const struct view_estimate *e
     const struct view_member *primary = view_find(v, v->primary);
     if (v->serving || v->paused || primary == NULL)
         return NULL;
-    if (primary->heard && primary->postgres == PG_RECOVERY)
+    if (primary->heard && (primary->postgres == PG_RECOVERY || primary->postgres == PG_PROMOTING))
         return text("%s is taking over: its PostgreSQL is being promoted.", v->primary);
     if (e->who == NULL && !primary->heard && primary->heard_ms >= 0 && primary->heard_ms < DECIDING_MS &&
         view_quorum(v))

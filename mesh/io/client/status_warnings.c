@@ -160,9 +160,10 @@ const char *status_warnings_explain_wait(const struct view *v, const struct view
         return text("%s is not accepting writes, because PostgreSQL does not answer. %s", v->primary,
                     explain_silence(v, e, primary->is_self));
     if (e->stalled != NULL)
-        return text("%s is not accepting writes; %s is next in line to take over, but must wait for the "
-                    "stalled disk of %s.",
-                    v->primary, e->who->name, e->stalled->name);
+        return text("%s is not accepting writes; %s is next in line to take over, but must wait for %s.",
+                    v->primary, e->who->name,
+                    e->stalled == e->who ? "its own stalled disk"
+                                         : text("the stalled disk of %s", e->stalled->name));
     const struct view_member *recovering = find_recovering(v);
     if (recovering == NULL || e->who != NULL || !view_quorum(v))
         return NULL;
