@@ -39,7 +39,8 @@ echo 3200 >"$work/flush-ms"
 must 'the write test is late again' await 15 is_late_again "$before"
 expect 'slow flushes and refused logins: the primary stays' never 12 is_logged primary-failing
 rm "$work/flush-ms"
-sql db1 'ALTER DATABASE postgres CONNECTION LIMIT -1'
+# The refused agent grants itself access to that database again, which updates the same row.
+must 'logins are allowed again' await 20 sql db1 'ALTER DATABASE postgres CONNECTION LIMIT -1'
 must 'all have settled once logins are accepted' await 60 settled 1
 
 must 'the session of the write test is found' await 10 find_tester
