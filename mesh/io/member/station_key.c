@@ -17,8 +17,12 @@ static bool use_next(struct station *s, struct problem *err)
     struct key next;
     struct roster_news *news = calloc(1, sizeof *news);
     char *room = malloc(ROSTER_MAX);
-    bool good = news != NULL && room != NULL ? keys_next(f->config.state_dir, false, &next, err)
-                                             : problem_fact(err, "out of memory");
+    if (news == NULL || room == NULL) {
+        free(news);
+        free(room);
+        return problem_fact(err, "out of memory");
+    }
+    bool good = keys_next(f->config.state_dir, false, &next, err);
     if (good && memcmp(next.public, f->self->member.key, KEY_SIZE) != 0) {
         problem_fact(err, "the new key of \"%s\" does not match the one in its state directory",
                      f->config.member);
