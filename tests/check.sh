@@ -35,10 +35,10 @@ stage() { # name, limit in seconds, command...
     run_interruptibly tests/tally.sh run "${priority[@]}" "$@" || :
 }
 skip() { tests/tally.sh skip "$@"; } # name, why
-# True if there is time for a stage that may be skipped; otherwise it is counted as skipped. None needs nine minutes.
+# True if there is time for a stage that may be skipped; otherwise it is counted as skipped. Few need nine minutes.
 # Once it is false it stays so, and therefore a stage never runs without an earlier one that it needs.
-has_time() { # stage
-    [ -z "${CHECK_DEADLINE:-}" ] || [ $((EPOCHSECONDS + 9 * 60)) -le "$CHECK_DEADLINE" ] || { skip "$1" 'no time was left'; return 1; }
+has_time() { # stage, [minutes]
+    [ -z "${CHECK_DEADLINE:-}" ] || [ $((EPOCHSECONDS + ${2:-9} * 60)) -le "$CHECK_DEADLINE" ] || { skip "$1" 'no time was left'; return 1; }
 }
 skippable_stage() { ! has_time "$1" || stage "$@"; } # as stage
 await_stage() { # stage of the other lane
@@ -111,7 +111,7 @@ compute_more() {
     skippable_stage san-build 1500 "$make" "${parallel[@]}" "${sanitized[@]}" unit-build fuzz-build \
         "$san/pgmesh" "$san/pgmesh-witness" "$san/pgmesh-http" "$san/pgmesh-hosts"
     skippable_stage races-build 900 "$make" "${parallel[@]}" "${sanitized[@]}" SAN=thread "$BUILDDIR/san-thread/pgmesh-node"
-    has_time packages && root_stage packages 1200 "$make" packages-check
+    has_time packages 15 && root_stage packages 1200 "$make" packages-check
     needs portable rpmbuild patchelf && skippable_stage portable 1200 tests/packages/test-portable.sh
 }
 
