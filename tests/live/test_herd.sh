@@ -38,7 +38,7 @@ took_over() { # in every other cluster but the first
     done
 }
 expect "one cluster's disk hangs: the others take over by the witness's votes" await 60 took_over
-expect 'that one says nothing meanwhile' not answers 1
+expect 'that one still answers meanwhile' await 10 answers 1
 timeout 20 cat "$work/c1/wit1/state/store.tmp" >/dev/null # a pipe cannot be flushed
 expect 'its vote fails, which is told' await 20 grep -q 'store-failed' "$work/log/lux.log"
 expect 'and it starts anew' await 30 answers 1
