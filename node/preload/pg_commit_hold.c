@@ -60,7 +60,8 @@ static void disconnect_client(void)
                                  "C08007\0"
                                  "Mthe outcome of the commit is unknown\0"
                                  "DThe commit was interrupted while it was waiting for a standby.\0"
-                                 "HReconnect, and check whether the transaction took effect.\0";
+                                 "HThe commit may still succeed, even if its changes are not visible yet. "
+                                 "Retry only with the same unique key.\0";
     if (whereToSendOutput != DestRemote)
         return;
     whereToSendOutput = DestNone;
