@@ -30,7 +30,7 @@ enum finding_effect {
       "max_connections or a related limit is lower than the primary's", "", \
       "`max_connections` or a [related limit](../guides/configuration.md#parameters-that-need-a-restart) is lower than on the primary") \
     X(RECOVERY_TARGET, 1, "recovery_target", FINDING_BARS, "a recovery_target is set", "", "") \
-    X(RESTORE_SLOW, 2, "restore_slow", 0, \
+    X(RESTORE_SLOW, 2, "restore_slow", FINDING_CAN_WAIT, \
       "restore_command or recovery_end_command is set, and may slow down a promotion", "", "") \
     X(REPLAY_PAUSED, 3, "replay_paused", 0, \
       "WAL replay is paused, so a promotion must first replay the backlog", "run pg_wal_replay_resume() on it", "") \
@@ -97,6 +97,10 @@ enum finding_effect {
       "run \"pgmesh doctor\" on its host", "") \
     X(EXTENSION, 51, "extension", FINDING_DEFECT | FINDING_WARNS, \
       "a database uses an extension that is not installed on this host", "see \"extension_missing\" in its log", "") \
+    X(LOGINS_REFUSED, 55, "logins_refused", FINDING_UNHEALTHY | FINDING_DEFECT | FINDING_WARNS, \
+      "PostgreSQL refuses the agent's new sessions, so its health is unknown", "see \"postgres_refuses\" in its log", "") \
+    X(OLD_PROCESS, 58, "old_process", FINDING_WARNS | FINDING_CAN_WAIT, \
+      "its guard is still that of an earlier release of pgmesh", "run \"pgmesh restart\"", "") \
     X(SUBSCRIPTION, 42, "subscription", FINDING_WARNS_PRIMARY, \
       "a subscription confirms rows to its publisher before a standby has them, so a failover can lose them for good", \
       "run ALTER SUBSCRIPTION name SET (synchronous_commit = on)", \

@@ -43,29 +43,37 @@ static void judge_database(const struct view *v, const struct view_member *m, js
     if (!m->is_database || m->is_primary || m->maintenance || (m->delay_ms > 0 && view_follows(m))) /* it is meant to be so */
         return;
     const char *unfit = view_unfit(v, m, view_up(v));
-    if (unfit != NULL)
+    /* A standby with candidate = off is meant not to take over.  If no other can, the estimate says so. */
+    if (unfit != NULL && !(m->heard && m->bar == BAR_NOT_CANDIDATE))
         find(list, text("%s cannot take over: %s", m->name, unfit));
     else if (!view_may_stream(m))
         find(list, text("%s is not streaming", m->name));
     else if (m->lag_bytes > LAG_BYTES)
         find(list, text("%s is %s behind", m->name, text_bytes(m->lag_bytes)));
-    if (view_backlog(m) > 0)
+    if (view_backlog(m) > 0 && m->bar != BAR_NOT_CANDIDATE)
         find(list, text("%s has %s of WAL to replay before it can be promoted", m->name,
                         text_bytes(view_backlog(m))));
 }
 
+/* Adds the successor's findings that "status" leaves out: either those that can wait, or the others. */
+static void add_untold(const struct view *v, const struct view_member *m, bool notes, json_t *list)
+{
+    for (const struct finding_row *f = finding_rows; m != NULL && f->name != NULL; f++) {
+        bool is_note = f->effects & FINDING_CAN_WAIT;
+        if ((m->findings & f->bit) && is_note == notes && !status_warnings_tells(m, f))
+            find(list, text("%s: %s", m->name, status_warnings_describe(v, m, f)));
+    }
+}
+
 static void judge_best(const struct view *v, const struct view_estimate *e, json_t *list)
 {
-    const struct view_member *m = e->who;
     if (e->stalled != NULL)
         find(list, text("a failover would wait for the stalled disk of %s", e->stalled->name));
     if (e->bytes_at_risk != 0)
         find(list, e->bytes_at_risk < 0
                        ? "the amount of WAL that a failover would lose is not known"
                        : text("a failover could lose %s of WAL (async mode)", text_bytes(e->bytes_at_risk)));
-    for (const struct finding_row *f = finding_rows; f->name != NULL; f++)
-        if ((m->findings & f->bit) && !status_warnings_tells(m, f))
-            find(list, text("%s: %s", m->name, status_warnings_describe(v, m, f)));
+    add_untold(v, e->who, false, list);
 }
 
 enum readiness readiness_judge(const struct view *v, const struct view_estimate *e, json_t **findings)
@@ -187,6 +195,7 @@ int command_ready(struct inspect *x)
     view_estimate(&v, &e);
     enum readiness r = readiness_judge(&v, &e, &findings);
     json_t *notes = status_warnings_list(&v, true);
+    add_untold(&v, e.who, true, notes);
     if (x->out.json)
         output_json(&x->out,
                     json_pack("{s:s,s:I,s:s?,s:s,s:i,s:o,s:O,s:O,s:o}", "cluster", v.cluster, "term",
