@@ -125,10 +125,10 @@ shows 'a missing copy of a slot is explained' 1 'db[23]: a logical replication s
 shows 'a vetoed standby is not fit' 1 'db2 cannot take over' healthy "$(found db2 forbidden)" ready
 of() { printf '(.members[] | select(.name == "%s")) += %s' "$1" "$2"; } # member, fields
 shows 'a restore_command is only a note' 0 'db[23]: restore_command' healthy "$(found db2 restore_slow) | $(found db3 restore_slow)" ready
-reporting=$(of db3 '{promotion_bar: "not_candidate"}')
-shows 'so is a standby with candidate = off' 0 'db3 .* candidate = off' healthy "$reporting" ready
-shows 'unless it does not stream' 1 'db3 is not streaming' healthy "$reporting | $(of db3 '{streaming: false}')" ready
-shows 'or no other standby is left' 2 'no standby is eligible' healthy "$reporting | $(of db2 '{promotion_bar: "not_candidate"}')" ready
+reporting=$(of db2 '{promotion_bar: "not_candidate"}')
+shows 'so is a standby with candidate = off' 0 'db2 .* candidate = off' healthy "$reporting" ready
+shows 'unless it does not stream' 1 'db2 is not streaming' healthy "$reporting | $(of db2 '{streaming: false}')" ready
+shows 'or no other standby is left' 2 'no standby is eligible' healthy "$reporting | $(of db3 '{promotion_bar: "not_candidate"}')" ready
 shows 'the reason of the core is shown, not guessed' 1 "db2 cannot take over: it is not on the primary's timeline" healthy "$(of db2 '{promotion_bar: "timeline"}')" ready
 shows 'a reason of a newer version is one, too' 1 'db2 cannot take over' healthy "$(of db2 '{promotion_bar: "not_invented_yet"}')" ready
 shows 'a standby with a new directory proves nothing' 2 'too few synchronous standbys' healthy "$(of db2 '{sealable: false}')" ready
