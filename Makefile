@@ -383,8 +383,8 @@ $(B)/live/test_hand: $(call object,tests/live/test_hand.c $(NODE_SRC)) $(LIBIO) 
 $(call object,tests/live/test_hand.c): FLAGS_tests/live += -pthread $(IO_CFLAGS)
 
 # Loaded into other programs: position independent, and with no library of its own.
-PRELOADED := $(addprefix $(B)/live/,wallclock.so fserror.so borrowed.so cut.so slow_flush.so jq_start.so cheap_hash.so)
-vpath %.c tests/live tests/live/speed
+PRELOADED := $(addprefix $(B)/live/,wallclock.so fserror.so borrowed.so cut.so slow_flush.so loop_files.so jq_start.so cheap_hash.so)
+vpath %.c tests/live tests/live/speed tests/live/disks
 $(PRELOADED): $(B)/live/%.so: %.c $(B)/flags
 	$(call say,LINK,$@)
 	$(Q)mkdir -p $(@D)

@@ -94,6 +94,15 @@ static void look_at(const char *heard, size_t n)
     }
 }
 
+static void serve_requests(void)
+{
+    station_control(station, clock_now());
+    while (station->errands.first != NULL) {
+        workers_collect(witness->loop->chores);
+        station_tend_files(station, clock_now());
+    }
+}
+
 static void talk(const char *text, size_t n, size_t piece)
 {
     char *heard = NULL;
@@ -103,7 +112,7 @@ static void talk(const char *text, size_t n, size_t piece)
         size_t part = n - done < piece || turns == TURNS_MAX - 2 ? n - done : piece;
         ssize_t sent = part ? send(fd, text + done, part, MSG_NOSIGNAL) : 0;
         done += sent > 0 ? (size_t)sent : 0;
-        station_control(station, clock_now());
+        serve_requests();
         size_t before = got;
         got = gather(fd, &heard, got);
         if (done == n && got == before && turns > 1)
@@ -113,7 +122,7 @@ static void talk(const char *text, size_t n, size_t piece)
     if (heard)
         look_at(heard, got);
     free(heard);
-    station_control(station, clock_now());
+    serve_requests();
     assert(station->running);
 }
 

@@ -24,13 +24,21 @@ static void hear_packet(struct hba_exchange *x, const uint8_t *data, size_t n)
     uint8_t *copy = malloc(n ? n : 1);
     assert(copy);
     const struct packet p = {.from = 2, .bytes = memcpy(copy, data, n), .len = n};
-    if (hba_exchange_is_packet(&p) &&
-        hba_exchange_hear(x, &(struct hba_member){.folder = &folder}, &p, clock_now())) {
+    const struct hba_member member = {.folder = &folder};
+    struct hba_task task = {0};
+    if (hba_exchange_is_packet(&p))
+        hba_exchange_hear(x, &member, &p, &task, clock_now());
+    if (task.kind != HBA_NO_TASK && hba_task_prepare(&task, &folder.roster)) {
+        hba_task_run(&task, folder.config.state_dir);
+        hba_exchange_finish(x, &member, &task, clock_now());
+    }
+    if (task.is_done) {
         char *stored = hba_store_read(folder.config.state_dir, x->fetched.hash);
         assert(stored && strcmp(stored, RULES) == 0);
         free(stored);
     }
     assert(x->fetched.have <= x->fetched.length && x->fetched.length < HBA_LIST_SIZE);
+    hba_task_clear(&task);
     free(copy);
 }
 

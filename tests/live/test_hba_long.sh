@@ -5,6 +5,7 @@ live_begin hba_long
 member db1 database fra
 member db2 database ams
 member wit1 witness lux
+watch_loop_files
 live_cluster
 was=$(primary)
 other=$(other_than "$was")
@@ -69,4 +70,5 @@ expect 'the second one saw the difference' said "^+ $guest"
 expect 'both servers have it' both_have 1000
 expect 'two admins return to a short list' approved hba set - <<<"$guest"
 expect 'both servers have only that' both_have 1
+expect 'no file was used on the thread of a lease' loops_used_no_file
 exit "$failed"

@@ -13,6 +13,7 @@ every=("${MEMBERS[@]}")
 live_network
 MEMBERS=("${first[@]}")
 EXTRA[db1]="http_listen=${ADDRESS[db1]}:8008"
+watch_loop_files
 live_init
 start_all
 must 'a cluster comes up from nothing' await 90 whole 1
@@ -70,4 +71,5 @@ expect 'the journal has it' grep -q "event .* invite-reused host ${ADDRESS[wit1]
 now=$(clock)
 expect 'writes flow' await 20 acks_after "${WRITER_LOGS[0]}" "$now"
 expect 'nobody failed over' [ "$(term)" = 1 ]
+expect 'no file was used on the thread of a lease' loops_used_no_file
 prove

@@ -5,6 +5,7 @@
 . "$(dirname "$0")/lib.sh"
 live_begin keys
 three_databases
+watch_loop_files
 live_cluster
 writer_start app --every-ms 20 || not_ok 'the writer writes'
 must 'the cluster has settled' await 30 settled 2
@@ -25,6 +26,14 @@ expect 'a wrong passphrase opens nothing' not rotate "$p" --root-key "$secret" -
 expect 'nothing has changed' same_term
 open=(--root-key "$secret" --passphrase-file "$work/passphrase")
 
+relay_version() { awk '$3 == "relay" { print $1 }' "$work/mesh/db1/state/roster"; }
+on_host wit1 "$LIVE_BIN/pgmesh-hosts" --relay --config "$work/mesh/wit1/node.conf" </dev/null >>"$work/log/relay.log" 2>&1 &
+relay=$!
+disown
+must 'a relay is in the roster' await 20 grep -qs ' relay ' "$work/mesh/db1/state/roster"
+kill -KILL "$relay"
+signed=$(relay_version)
+
 cp -a "$work/mesh/wit2" "$work/wit2-before"
 writes=$(clock) begun=$(clock)
 must 'the primary gets a new key' rotate "$p" "${open[@]}"
@@ -38,6 +47,7 @@ done
 # The root key is elsewhere: what the member asks for travels by a file.
 must 'wit2 writes what it asks for' "$LIVE_BIN/pgmesh" member rotate wit2 --request "$work/wit2.request" --control "$work/mesh/wit2/state/control.sock"
 must 'it is signed elsewhere' pgmesh_as db1 member rotate wit2 --sign "$work/wit2.request" "${open[@]}"
+expect "the relay's line is signed again with the new key" [ "$(relay_version)" = $((signed + 1)) ]
 expect 'it is not signed twice' not pgmesh_as db1 member rotate wit2 --sign "$work/wit2.request" "${open[@]}"
 expect 'the term is the same after all of them' same_term
 expect 'nobody has doubted the primary' not grep -qE '[+]verdict|frozen' "$work"/log/{db1,db2,db3,wit1,wit2}.log
@@ -118,4 +128,5 @@ expect 'nor by a roster that was altered' not offline --certificate "$work/certi
 
 writes=$(clock)
 expect 'writes flow in the end' await 20 acks_after "${WRITER_LOGS[0]}" "$writes"
+expect 'no file was used on the thread of a lease' loops_used_no_file
 prove

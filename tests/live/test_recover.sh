@@ -6,6 +6,7 @@
 . "$(dirname "$0")/lib.sh"
 live_begin recover
 three_databases
+watch_loop_files
 live_cluster
 writer_start
 must 'the cluster has settled' await 30 settled 2
@@ -74,4 +75,5 @@ must 'it fails over as before' await 30 primary_is_not "$new"
 expect 'writes flow' await 20 writes_flow
 start "$new"
 must 'all follow' await 60 whole 2
+expect 'no file was used on the thread of a lease' loops_used_no_file
 prove

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "mesh/core/state/core_state.h"
+#include "mesh/io/cluster/roster_change.h"
 #include "mesh/io/system/json.h"
 #include "mesh/io/system/log.h"
 #include "mesh/io/system/status_text.h"
@@ -54,13 +55,13 @@ static bool append_piece(struct hba_arrival *a, const struct piece *p)
     return true;
 }
 
-static bool store_arrival(struct hba_arrival *a, const struct folder *f, struct problem *err)
+static void plan_storing(struct hba_arrival *a, enum hba_task_kind kind, struct hba_task *task)
 {
-    bool stored = roster_hba_has_hash(a->text, a->hash)
-                      ? hba_store_save(f->config.state_dir, &f->roster, a->text, err)
-                      : problem_fact(err, "the received pg_hba rules do not match their hash");
+    task->kind = kind;
+    task->text = a->text;
+    memcpy(task->hash, a->hash, HASH_SIZE);
+    a->text = NULL;
     clear_arrival(a);
-    return stored;
 }
 
 void hba_exchange_clear(struct hba_exchange *x)
@@ -90,56 +91,24 @@ static void ask_for_piece(struct hba_exchange *x, const struct hba_member *m, me
     send_piece(m, whom, &question, now);
 }
 
-struct hba_search {
-    char state_dir[FILE_PATH_SIZE];
-    unsigned turn, n_named;
-    uint8_t named[ROSTER_PARAMETERS_MAX][HASH_SIZE];
-    bool has_found;
-    uint8_t missing[HASH_SIZE];
-};
-
-static bool is_missing(const char *state_dir, const uint8_t hash[static HASH_SIZE])
-{
-    char *rules = hba_store_read(state_dir, hash);
-    bool missing = rules == NULL;
-    free(rules);
-    return missing;
-}
-
-struct hba_search *hba_exchange_plan_search(struct hba_exchange *x, const struct hba_member *m, instant now)
+void hba_exchange_plan_search(struct hba_exchange *x, const struct hba_member *m, struct hba_task *task,
+                              instant now)
 {
     const struct roster *r = &m->folder->roster;
     if (x->roster == r->digest && !instant_due_any(now, x->due))
-        return NULL;
-    struct hba_search *s = calloc(1, sizeof *s);
-    if (s == NULL)
-        return NULL;
+        return;
     x->roster = r->digest;
-    s->turn = x->turn++;
-    snprintf(s->state_dir, sizeof s->state_dir, "%s", m->folder->config.state_dir);
-    for (int i = 0; i < r->n && s->n_named < ROSTER_PARAMETERS_MAX; i++)
-        s->n_named += roster_hba_names_list(s->named[s->n_named], &r->line[i]);
-    return s;
+    x->due = instant_add(now, span_ms(ASK_AGAIN_MS));
+    task->kind = HBA_SEARCH;
+    task->turn = x->turn++;
 }
 
-void hba_search_run(struct hba_search *s)
-{
-    uint8_t missing[ROSTER_PARAMETERS_MAX + 1][HASH_SIZE];
-    unsigned n = hba_store_find_accepted(missing[0], s->state_dir) && is_missing(s->state_dir, missing[0]);
-    for (unsigned i = 0; i < s->n_named; i++)
-        if (is_missing(s->state_dir, s->named[i]))
-            memcpy(missing[n++], s->named[i], HASH_SIZE);
-    s->has_found = n > 0;
-    if (n > 0)
-        memcpy(s->missing, missing[s->turn % n], HASH_SIZE);
-}
-
-void hba_exchange_fetch(struct hba_exchange *x, const struct hba_member *m, const struct hba_search *s,
-                        instant now)
+static void fetch_missing(struct hba_exchange *x, const struct hba_member *m, const struct hba_task *search,
+                          instant now)
 {
     const struct core *c = m->core;
-    const uint8_t *hash = s->missing;
-    x->fetching = s->has_found;
+    const uint8_t *hash = search->hash;
+    x->fetching = search->is_done;
     x->due = instant_add(now, span_ms(x->fetching ? ASK_AGAIN_MS : CHECK_EVERY_MS));
     /* After a lost packet the same list is continued, or a lossy link would never deliver a long one. */
     if (!x->fetching || memcmp(hash, x->fetched.hash, HASH_SIZE) != 0)
@@ -153,16 +122,15 @@ void hba_exchange_fetch(struct hba_exchange *x, const struct hba_member *m, cons
             ask_for_piece(x, m, c->members[i].id, now);
 }
 
-static void answer_question(const struct hba_member *m, member_id from, struct piece p, instant now)
+static void answer_question(const struct hba_member *m, const struct hba_task *t, instant now)
 {
-    char *rules = hba_store_read(m->folder->config.state_dir, p.hash);
-    p.length = rules != NULL ? strlen(rules) : 0;
-    if (p.offset < p.length) {
-        p.bytes = rules + p.offset;
-        p.n = p.length - p.offset < PIECE_MAX ? p.length - p.offset : PIECE_MAX;
-        send_piece(m, from, &p, now);
-    }
-    free(rules);
+    struct piece p = {.offset = t->offset, .length = t->text != NULL ? strlen(t->text) : 0};
+    if (p.offset >= p.length)
+        return;
+    memcpy(p.hash, t->hash, HASH_SIZE);
+    p.bytes = t->text + p.offset;
+    p.n = p.length - p.offset < PIECE_MAX ? p.length - p.offset : PIECE_MAX;
+    send_piece(m, t->asker, &p, now);
 }
 
 bool hba_exchange_is_packet(const struct packet *p)
@@ -170,11 +138,10 @@ bool hba_exchange_is_packet(const struct packet *p)
     return p->len >= sizeof(struct header) && memcmp(p->bytes, MAGIC, sizeof MAGIC) == 0;
 }
 
-bool hba_exchange_hear(struct hba_exchange *x, const struct hba_member *m, const struct packet *p,
-                       instant now)
+void hba_exchange_hear(struct hba_exchange *x, const struct hba_member *m, const struct packet *p,
+                       struct hba_task *task, instant now)
 {
     struct header h;
-    struct problem problem = {0};
     memcpy(&h, p->bytes, sizeof h);
     struct piece piece = {.offset = ntohl(h.offset),
                           .length = ntohl(h.length),
@@ -182,24 +149,21 @@ bool hba_exchange_hear(struct hba_exchange *x, const struct hba_member *m, const
                           .bytes = p->bytes + sizeof h};
     memcpy(piece.hash, h.hash, HASH_SIZE);
     if (piece.length == 0) {
-        answer_question(m, p->from, piece, now);
-        return false;
+        *task = (struct hba_task){.kind = HBA_SEND_PIECE, .asker = p->from, .offset = piece.offset};
+        memcpy(task->hash, piece.hash, HASH_SIZE);
+        return;
     }
     x->copied = x->copied || memcmp(piece.hash, x->sought, HASH_SIZE) == 0;
     /* The first member to answer is asked for the next piece.  The same piece from the others is dropped here. */
     if (!x->fetching || !append_piece(&x->fetched, &piece))
-        return false;
+        return;
     x->due = instant_add(now, span_ms(ASK_AGAIN_MS));
     if (x->fetched.have < x->fetched.length) {
         ask_for_piece(x, m, p->from, now);
-        return false;
+        return;
     }
     x->fetching = false;
-    if (store_arrival(&x->fetched, m->folder, &problem))
-        return true;
-    log_problem(LOG_LEVEL_ERROR, "pg_hba-failed", &problem);
-    x->due = instant_add(now, span_ms(CHECK_EVERY_MS));
-    return false;
+    plan_storing(&x->fetched, HBA_STORE_FETCHED, task);
 }
 
 /* ---- from and to the command ---- */
@@ -255,7 +219,7 @@ static bool take_upload(struct hba_arrival *a, const struct hba_member *m, const
         problem_fact(err, "the member did not receive the pg_hba rules in order");
         return problem_hint(err, "Another command may be changing the rules. Run the command again.");
     }
-    return a->have < a->length || store_arrival(a, m->folder, err);
+    return true;
 }
 
 /* Asks the other members for the beginning of the list, because only one that has all of it answers.  Returns true
@@ -279,7 +243,8 @@ static bool seek_copy(struct hba_exchange *x, const struct hba_member *m,
     return x->copied || alone;
 }
 
-json_t *hba_exchange_answer(struct hba_exchange *x, const struct hba_member *m, const json_t *request)
+json_t *hba_exchange_answer(struct hba_exchange *x, const struct hba_member *m, const json_t *request,
+                            struct hba_task *task)
 {
     struct problem problem = {0};
     const char *text = json_text(request, "text");
@@ -291,10 +256,82 @@ json_t *hba_exchange_answer(struct hba_exchange *x, const struct hba_member *m, 
         return json_pack("{s:s}", "error", "field \"hash\" of the request is not a valid hash");
     if (json_is_true(json_object_get(request, "seek")))
         return json_pack("{s:b}", "copy", seek_copy(x, m, p.hash));
-    if (p.n > 0)
-        return take_upload(&x->uploaded, m, &p, &problem) ? json_object() : status_refusal(&problem);
-    char *rules = hba_store_read(m->folder->config.state_dir, p.hash);
-    json_t *answer = json_pack("{s:o}", "text", json_text_or_null(rules));
+    if (p.n == 0) {
+        task->kind = HBA_READ;
+        memcpy(task->hash, p.hash, HASH_SIZE);
+        return NULL;
+    }
+    if (!take_upload(&x->uploaded, m, &p, &problem))
+        return status_refusal(&problem);
+    if (x->uploaded.have < x->uploaded.length)
+        return json_object();
+    plan_storing(&x->uploaded, HBA_STORE_UPLOADED, task);
+    return NULL;
+}
+
+/* ---- the files ---- */
+
+static bool is_missing(const char *state_dir, const uint8_t hash[static HASH_SIZE])
+{
+    char *rules = hba_store_read(state_dir, hash);
+    bool missing = rules == NULL;
     free(rules);
-    return answer;
+    return missing;
+}
+
+static bool find_missing(struct hba_task *t, const char *state_dir)
+{
+    uint8_t missing[ROSTER_PARAMETERS_MAX + 1][HASH_SIZE];
+    unsigned n = hba_store_find_accepted(missing[0], state_dir) && is_missing(state_dir, missing[0]);
+    for (int i = 0; i < t->roster->n && n <= ROSTER_PARAMETERS_MAX; i++)
+        n += roster_hba_names_list(missing[n], &t->roster->line[i]) && is_missing(state_dir, missing[n]);
+    if (n > 0)
+        memcpy(t->hash, missing[t->turn % n], HASH_SIZE);
+    return n > 0;
+}
+
+bool hba_task_prepare(struct hba_task *t, const struct roster *r)
+{
+    t->roster = malloc(sizeof *t->roster);
+    if (t->roster == NULL)
+        return problem_fact(&t->problem, "out of memory");
+    roster_copy(t->roster, r);
+    return true;
+}
+
+void hba_task_run(struct hba_task *t, const char *state_dir)
+{
+    if (t->kind == HBA_SEARCH)
+        t->is_done = find_missing(t, state_dir);
+    else if (t->kind == HBA_SEND_PIECE || t->kind == HBA_READ)
+        t->text = hba_store_read(state_dir, t->hash);
+    else if (roster_hba_has_hash(t->text, t->hash))
+        t->is_done = hba_store_save(state_dir, t->roster, t->text, &t->problem);
+    else
+        problem_fact(&t->problem, "the received pg_hba rules do not match their hash");
+}
+
+json_t *hba_exchange_finish(struct hba_exchange *x, const struct hba_member *m, const struct hba_task *t,
+                            instant now)
+{
+    if (t->kind == HBA_READ)
+        return json_pack("{s:o}", "text", json_text_or_null(t->text));
+    if (t->kind == HBA_STORE_UPLOADED)
+        return t->is_done ? json_object() : status_refusal(&t->problem);
+    if (t->kind == HBA_SEARCH) {
+        fetch_missing(x, m, t, now);
+    } else if (t->kind == HBA_SEND_PIECE) {
+        answer_question(m, t, now);
+    } else if (!t->is_done) {
+        log_problem(LOG_LEVEL_ERROR, "pg_hba-failed", &t->problem);
+        x->due = instant_add(now, span_ms(CHECK_EVERY_MS));
+    }
+    return NULL;
+}
+
+void hba_task_clear(struct hba_task *t)
+{
+    free(t->text);
+    free(t->roster);
+    *t = (struct hba_task){0};
 }

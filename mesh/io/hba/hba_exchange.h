@@ -44,20 +44,46 @@ struct hba_member {
     struct transport *transport;
 };
 
-/* These three look for a list that this member lacks, and ask the others for it.  The first returns NULL if no search is
- * due, and otherwise a search that the caller frees.  Only the second reads files, and it may run on another thread. */
-struct hba_search *hba_exchange_plan_search(struct hba_exchange *x, const struct hba_member *m, instant now);
-void hba_search_run(struct hba_search *s);
-void hba_exchange_fetch(struct hba_exchange *x, const struct hba_member *m, const struct hba_search *s,
-                        instant now);
+/* What the exchange needs from the files.  The caller prepares a task, runs it on any thread, finishes it and frees it.
+ * Tasks must run one at a time. */
+enum hba_task_kind {
+    HBA_NO_TASK,
+    HBA_SEARCH,
+    HBA_SEND_PIECE,
+    HBA_READ,
+    HBA_STORE_FETCHED,
+    HBA_STORE_UPLOADED
+};
+struct hba_task {
+    enum hba_task_kind kind;
+    uint8_t hash[HASH_SIZE];
+    char *text;
+    member_id asker;
+    size_t offset;
+    unsigned turn;
+    struct roster *roster;
+    bool is_done; /* The list is stored, or the search has found a missing one. */
+    struct problem problem;
+};
+bool hba_task_prepare(struct hba_task *t, const struct roster *r);
+void hba_task_run(struct hba_task *t, const char *state_dir);
+/* Returns the answer if a request led to the task, and otherwise NULL. */
+struct json_t *hba_exchange_finish(struct hba_exchange *x, const struct hba_member *m,
+                                   const struct hba_task *t, instant now);
+void hba_task_clear(struct hba_task *t);
+
+/* The functions with a `task` expect it to be all zero, and fill it in if files are needed.  This one plans a search
+ * for a list that this member lacks, if one is due. */
+void hba_exchange_plan_search(struct hba_exchange *x, const struct hba_member *m, struct hba_task *task,
+                              instant now);
 bool hba_exchange_is_packet(const struct packet *p);
-/* Handles such a packet.  Returns true if it completed a list, which is stored by then. */
-bool hba_exchange_hear(struct hba_exchange *x, const struct hba_member *m, const struct packet *p,
-                       instant now);
+void hba_exchange_hear(struct hba_exchange *x, const struct hba_member *m, const struct packet *p,
+                       struct hba_task *task, instant now);
 /* Answers {"command":"rules","hash":HEX}, which returns a list as "text".  With "offset", "length" and "text", the
- * request delivers a piece of a list instead.  With "seek", it returns whether another member has the list, as "copy". */
+ * request delivers a piece of a list instead.  With "seek", it returns whether another member has the list, as "copy".
+ * Returns NULL if the answer comes from the task. */
 struct json_t *hba_exchange_answer(struct hba_exchange *x, const struct hba_member *m,
-                                   const struct json_t *request);
+                                   const struct json_t *request, struct hba_task *task);
 void hba_exchange_clear(struct hba_exchange *x);
 
 #endif

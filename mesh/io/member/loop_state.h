@@ -9,6 +9,7 @@
 #include "mesh/io/system/control.h"
 #include "mesh/io/system/workers.h"
 #include "mesh/io/storage/effect_queue.h"
+#include "mesh/io/storage/errands.h"
 #include "mesh/io/join/invites.h"
 #include "mesh/io/storage/journal.h"
 #include "mesh/io/member/loop.h"
@@ -42,14 +43,6 @@ struct station_past {
     instant unflushed_since;     /* never: all that was written is flushed, or is being flushed */
     struct question questions[CONTROL_CLIENTS_MAX];
     int next_question;
-};
-
-/* The changes of the roster are stored one at a time. */
-struct station_changes {
-    struct job job;
-    struct roster_task *task; /* of that job */
-    struct question requests[CONTROL_CLIENTS_MAX];
-    int n_requests; /* the oldest is first */
 };
 
 /* A relay for application hosts that waits until this member knows more than it has told (station_follow.c). */
@@ -106,10 +99,8 @@ struct station {
         told; /* a roster that another member sent, kept until a worker can store it; NULL: none */
     size_t told_len;
     struct roster_parts parts;
-    struct station_changes changes;
+    struct errands errands;
     struct hba_exchange rules;
-    struct job rules_job;
-    struct hba_search *rules_search; /* of that job */
     const struct certificate
         *reformed;             /* while a line "reform" is taken: the record that belongs to it; else NULL */
     instant roster_refused_at; /* when a wrong line was last told of */
@@ -133,6 +124,7 @@ struct station {
 
     bool key_due;           /* the rotation of our key may go a step further, see mesh/core/consensus/roster.c */
     uint64_t key_round;     /* highest ballot round seen */
+    uint64_t key_roster;    /* the digest of the roster that every voter knew then */
     instant key_refused_at; /* when it was last told that it cannot */
 
     bool posted; /* under loop->lock, as is: */
@@ -190,10 +182,8 @@ instant station_wake(const struct station *s);
 void station_step(struct station *s, struct event *e);
 /* The same, but follow-up work waits for the next step. */
 void station_take_event(struct station *s, struct event *e);
-/* The roster's line for our own relay, or NULL; and a new such line, signed and taken in. */
+/* The roster's line for our own relay, or NULL. */
 const struct roster_line *station_find_relay(const struct station *s);
-bool station_sign_relay(struct station *s, const struct address *at, const uint8_t relay[static KEY_SIZE],
-                        struct problem *err);
 /* For the log, of what others can make happen as often as they like: true once a minute, and then *told is `now`. */
 bool station_may_tell(instant *told, instant now);
 
@@ -221,35 +211,34 @@ bool station_admit_lines(const struct station *s, const char *lines, struct prob
 void station_tend_persons(struct station *s, instant now);
 /* Gives the core the folder's roster. */
 void station_tell_roster(struct station *s);
-/* The answer to {"command":"roster"}.  A line in the request is not looked at. */
+/* The answer to {"command":"roster"}.  A line and "key_history" in the request are not looked at. */
 struct json_t *station_roster_answer(struct station *s, const struct json_t *request);
 
 /* ---- station_key.c ---- */
 /* EFFECT_KEY */
 void station_key_turn(struct station *s);
-/* The answer to {"command":"key"}. */
-struct json_t *station_key_answer(struct station *s);
+/* {"command":"key"} */
+extern const struct errand_kind STATION_MAKE_KEY;
 
 /* ---- station_change.c ---- */
-/* Takes {"command":"roster"} with a line, and answers it when that line is on disk or refused. */
-void station_ask_change(struct station *s, control_client client, const struct json_t *request, instant now);
-/* Applies the change that a worker has stored, and submits the next one. */
-void station_tend_changes(struct station *s, instant now);
-/* These two block the loop.  The first completes the change that a worker has, if any.  The second then stores and applies
- * lines, which have no roster heading. */
-void station_await_change(struct station *s);
-bool station_take_lines(struct station *s, const char *lines, const char *from, struct problem *err);
+/* {"command":"roster"} with "line" or "key_history", and {"command":"recover"} with "line". */
+extern const struct errand_kind STATION_CHANGE_ROSTER, STATION_RECOVER;
+/* Stores the roster in `told`. */
+extern const struct errand_kind STATION_STORE_TOLD;
+/* The three steps of an errand that adds lines, which have no heading, to the roster.  The last returns whether the lines
+ * are stored and the station still runs. */
+bool station_begin_change(struct errand *e, const char *lines, const char *source);
+void station_store_change(struct errand *e);
+bool station_adopt_change(struct errand *e);
 
 /* ---- station_hosts.c ---- */
 struct roster_line;
 /* A line that is new, for the log and the history; other kinds are not told here. */
 void station_tell_hosts(struct station *s, const struct roster_line *line);
-/* Signs the line about our own relay with the key that is in use now; good where there is none. */
-bool station_relay_anew(struct station *s, struct problem *err);
 /* Sums that the relay has not told for a while are forgotten. */
 void station_tend_hosts(struct station *s, instant now);
-/* The answers to {"command":"relay"} and {"command":"hosts"}. */
-struct json_t *station_relay_answer(struct station *s, const struct json_t *request);
+/* The answers to {"command":"relay"} and {"command":"hosts"}.  The first is NULL if an errand answers. */
+struct json_t *station_relay_answer(struct station *s, control_client client, const struct json_t *request);
 struct json_t *station_hosts_answer(struct station *s, const struct json_t *request, instant now);
 
 /* ---- station_names.c ---- */
@@ -284,7 +273,7 @@ void station_close_queries(struct station *s);
 void station_invites_start(struct station *s);
 /* Invitations that have ended. */
 void station_tend_invites(struct station *s, instant now);
-/* The answer to {"command":"invite"}. */
-struct json_t *station_invite_answer(struct station *s, const struct json_t *request, instant now);
+/* The answer to {"command":"invite"}, or NULL if an errand answers. */
+struct json_t *station_invite_answer(struct station *s, control_client client, const struct json_t *request);
 
 #endif

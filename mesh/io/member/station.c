@@ -178,7 +178,8 @@ bool station_start(struct station *s, struct problem *err)
     s->running = s->writes_later = s->risks_unsaved = false;
     s->recoverer = 0;
     s->worst_save_us = 0;
-    s->write.mark = s->rules_job.mark = s->changes.job.mark = number;
+    s->write.mark = number;
+    s->errands = (struct errands){.job.mark = number, .owner = s, .state_dir = c->state_dir};
     s->past = (struct station_past){.write.mark = number, .flush.mark = number, .read.mark = number};
     s->past.unflushed_since = instant_never();
     s->cluster_text = file_read(c->cluster_file, FILE_TEXT, FILE_TEXT_MAX, &n, NULL);
@@ -230,8 +231,8 @@ void station_stop(struct station *s)
 
 bool station_is_busy(const struct station *s)
 {
-    return s->write.is_busy || s->rules_job.is_busy || s->backups.save.is_busy ||
-           s->backups.call.job.is_busy || s->changes.job.is_busy || station_past_is_busy(s);
+    return s->write.is_busy || s->errands.first != NULL || s->backups.save.is_busy ||
+           s->backups.call.job.is_busy || station_past_is_busy(s);
 }
 
 /* The lock is kept while a write runs, so that no later start can be overtaken by it. */
@@ -265,40 +266,83 @@ static struct hba_member hba_member_of(const struct station *s)
     return (struct hba_member){s->folder, s->core, s->transport};
 }
 
+static bool begin_rules(struct errand *e)
+{
+    struct station *s = e->owner;
+    const struct hba_member member = hba_member_of(s);
+    if (e->data == NULL && (e->data = calloc(1, sizeof(struct hba_task))) == NULL)
+        return problem_fact(&e->problem, "out of memory");
+    if (e->request != NULL)
+        e->answer = hba_exchange_answer(&s->rules, &member, e->request, e->data);
+    return e->answer == NULL &&
+           (hba_task_prepare(e->data, &s->folder->roster) || problem_fact(&e->problem, "out of memory"));
+}
+
+static void run_rules(struct errand *e)
+{
+    hba_task_run(e->data, e->state_dir);
+}
+
+static void end_rules(struct errand *e)
+{
+    struct station *s = e->owner;
+    struct hba_task *task = e->data;
+    const struct hba_member member = hba_member_of(s);
+    if (e->has_run && s->running) {
+        e->answer = hba_exchange_finish(&s->rules, &member, task, clock_now());
+        if (task->kind == HBA_STORE_FETCHED && task->is_done && s->hand.roster)
+            s->hand.roster(s->hand.arg);
+    }
+    if (task != NULL)
+        hba_task_clear(task);
+}
+
+static const struct errand_kind SEARCH_RULES = {1, begin_rules, run_rules, end_rules},
+                                EXCHANGE_RULES = {MEMBERS_MAX, begin_rules, run_rules, end_rules},
+                                ANSWER_RULES = {CONTROL_CLIENTS_MAX, begin_rules, run_rules, end_rules};
+
+/* A task for which there is no room is dropped, like a lost packet. */
+static void add_rules_task(struct station *s, const struct errand_kind *kind, struct hba_task *task)
+{
+    struct hba_task *copy = task->kind != HBA_NO_TASK ? malloc(sizeof *copy) : NULL;
+    struct errand *e = copy != NULL ? errands_add(&s->errands, kind) : NULL;
+    if (e == NULL) {
+        free(copy);
+        hba_task_clear(task);
+        return;
+    }
+    *copy = *task;
+    e->data = copy;
+}
+
 static void hear_rules(struct station *s, const struct packet *p, instant now)
 {
-    struct hba_member member = hba_member_of(s);
-    if (hba_exchange_hear(&s->rules, &member, p, now) && s->hand.roster)
-        s->hand.roster(s->hand.arg);
+    const struct hba_member member = hba_member_of(s);
+    struct hba_task task = {0};
+    hba_exchange_hear(&s->rules, &member, p, &task, now);
+    add_rules_task(s, &EXCHANGE_RULES, &task);
 }
 
-static void search_rules(void *arg)
+/* Adds the errands that nobody asks for, unless they are already waiting. */
+static void add_own_errands(struct station *s, instant now)
 {
-    hba_search_run(arg);
-}
-
-static void tend_rules(struct station *s, instant now)
-{
-    struct hba_member member = hba_member_of(s);
-    if (job_finish(&s->rules_job)) {
-        if (s->running)
-            hba_exchange_fetch(&s->rules, &member, s->rules_search, now);
-        free(s->rules_search);
-        s->rules_search = NULL;
-    }
-    if (!s->running || s->rules_job.is_busy)
-        return;
-    s->rules_search = hba_exchange_plan_search(&s->rules, &member, now);
-    if (s->rules_search != NULL)
-        workers_submit(s->loop->chores, &s->rules_job, search_rules, s->rules_search);
+    const struct hba_member member = hba_member_of(s);
+    struct hba_task search = {0};
+    if (s->told != NULL)
+        errands_add(&s->errands, &STATION_STORE_TOLD);
+    if (errands_count(&s->errands, &SEARCH_RULES) == 0)
+        hba_exchange_plan_search(&s->rules, &member, &search, now);
+    add_rules_task(s, &SEARCH_RULES, &search);
 }
 
 void station_tend_files(struct station *s, instant now)
 {
-    station_tend_changes(s, now);
+    do {
+        if (s->running)
+            add_own_errands(s, now);
+    } while (errands_advance(&s->errands, s->loop->chores, s->running ? s->control : NULL));
     station_tend_past(s, now);
     station_save_backups(s);
-    tend_rules(s, now);
 }
 
 void station_drain(struct station *s)
@@ -438,44 +482,6 @@ static void submit(struct station *s, control_client client, const char *hex, in
     }
 }
 
-/* The root's word on new voters, and their record, into this member; all others hear of it from here. */
-static void reform_take(struct station *s, const struct status_view *view, const json_t *request,
-                        struct problem *problem)
-{
-    station_await_change(s);
-    struct certificate *cert = recover_read(request, problem);
-    if (cert == NULL || recover_barred(view, &cert->proposal.record, problem)) {
-        free(cert);
-        return;
-    }
-    s->reformed = cert;
-    station_take_lines(s, json_text(request, "line"), "the submitted change", problem);
-    s->reformed = NULL;
-    if (problem->fact[0] == '\0')
-        roster_save(&s->folder->roster, s->folder->config.state_dir,
-                    problem); /* to be told to who comes back */
-    if (problem->fact[0] == '\0' &&
-        ballot_cmp(s->core->disk.decided.proposal.ballot, cert->proposal.ballot) != 0)
-        problem_fact(problem, "the recovered cluster state does not match the state that was signed with the root key");
-    free(cert);
-}
-
-/* Returns NULL if the answer has to wait until the recovered state is on disk. */
-static json_t *recover_answer(struct station *s, control_client client, const struct status_view *view,
-                              const json_t *request)
-{
-    struct problem p = {0};
-    bool changes = json_object_get(request, "line") != NULL;
-    if (changes)
-        reform_take(s, view, request, &p);
-    if (p.fact[0] != '\0')
-        return status_refusal(&p);
-    if (!changes || s->writing == NULL)
-        return recover_survey(view);
-    s->recoverer = client;
-    return NULL;
-}
-
 /* {"command":"keep","kept":{...}}: something small that pgmesh-http wants to find again; without `kept` it asks for it. */
 static json_t *keep_answer(struct station *s, const json_t *request)
 {
@@ -505,7 +511,7 @@ static void on_request(void *arg, control_client client, struct json_t *request,
     struct station *s = arg;
     const char *command = json_string_value(json_object_get(request, "command"));
     const struct status_view view = station_view(s, now);
-    const struct hba_member member = hba_member_of(s);
+    const struct errand_kind *errand = NULL;
     json_t *answer = NULL;
     if (command == NULL || !s->running)
         answer = json_pack("{s:s}", "error",
@@ -518,19 +524,22 @@ static void on_request(void *arg, control_client client, struct json_t *request,
     else if (strcmp(command, "persons") == 0)
         answer = status_persons(&view);
     else if (strcmp(command, "rules") == 0)
-        answer = hba_exchange_answer(&s->rules, &member, request);
-    else if (strcmp(command, "roster") == 0 && json_is_string(json_object_get(request, "line")))
-        station_ask_change(s, client, request, now);
+        errand = &ANSWER_RULES;
+    else if (strcmp(command, "roster") == 0 &&
+             (json_is_string(json_object_get(request, "line")) || json_flag(request, "key_history")))
+        errand = &STATION_CHANGE_ROSTER;
     else if (strcmp(command, "roster") == 0)
         answer = station_roster_answer(s, request);
+    else if (strcmp(command, "recover") == 0 && json_object_get(request, "line") != NULL)
+        errand = &STATION_RECOVER;
     else if (strcmp(command, "recover") == 0)
-        answer = recover_answer(s, client, &view, request);
+        answer = recover_survey(&view);
     else if (strcmp(command, "key") == 0)
-        answer = station_key_answer(s);
+        errand = &STATION_MAKE_KEY;
     else if (strcmp(command, "invite") == 0)
-        answer = station_invite_answer(s, request, now);
+        answer = station_invite_answer(s, client, request);
     else if (strcmp(command, "relay") == 0)
-        answer = station_relay_answer(s, request);
+        answer = station_relay_answer(s, client, request);
     else if (strcmp(command, "hosts") == 0)
         answer = station_hosts_answer(s, request, now);
     else if (strcmp(command, "follow") == 0)
@@ -544,6 +553,8 @@ static void on_request(void *arg, control_client client, struct json_t *request,
             "{s:s, s:s}", "error", "unknown command", "hint",
             "Valid commands are status, history, why, events, persons, parameters, rules, roster, recover, key, "
             "invite, relay, follow, hosts, keep, submit.");
+    if (errand)
+        errands_add_request(&s->errands, errand, s->control, client, request);
     if (answer)
         control_answer(s->control, client, answer, true, now);
 }

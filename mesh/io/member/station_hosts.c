@@ -32,7 +32,9 @@ static bool read_request(const json_t *request, bool named, bool *listens, struc
     return hex_get(key, KEY_SIZE, hex, strlen(hex)) || problem_fact(err, "the relay's key is invalid");
 }
 
-static bool take_relay(struct station *s, const json_t *request, struct problem *err)
+/* Signs the line that the request asks for.  Returns false if the request is refused, or if the roster already says so. */
+static bool sign_relay(const struct station *s, const json_t *request,
+                       char signed_line[static ROSTER_LINE_SIZE], struct problem *err)
 {
     const struct folder *f = s->folder;
     const struct roster_line *line = station_find_relay(s);
@@ -53,16 +55,45 @@ static bool take_relay(struct station *s, const json_t *request, struct problem 
         relay_line_read(&known, line->text);
     bool same = known.listens == listens &&
                 (!listens || (address_equal(&known.at, &at) && memcmp(known.key, key, KEY_SIZE) == 0));
-    return same || station_sign_relay(s, listens ? &at : NULL, key, err);
+    if (!same)
+        relay_sign(signed_line, &f->cluster, &f->roster, f->self->member.id, listens ? &at : NULL, key,
+                   &f->key);
+    return !same;
 }
 
-json_t *station_relay_answer(struct station *s, const json_t *request)
+static json_t *answer_relay(const struct station *s, const json_t *request, const struct problem *problem)
 {
-    struct problem problem = {0};
-    if (!take_relay(s, request, &problem))
-        return status_refusal(&problem);
+    if (problem->fact[0] != '\0')
+        return status_refusal(problem);
     return json_pack("{s:s, s:O?}", "relay", s->folder->self->member.name, "listen",
                      json_object_get(request, "listen"));
+}
+
+static bool begin_relay(struct errand *e)
+{
+    char line[ROSTER_LINE_SIZE];
+    return sign_relay(e->owner, e->request, line, &e->problem) &&
+           station_begin_change(e, line, "this member's relay entry");
+}
+
+static void end_relay(struct errand *e)
+{
+    station_adopt_change(e);
+    e->answer = answer_relay(e->owner, e->request, &e->problem);
+}
+
+static const struct errand_kind CHANGE_RELAY = {CONTROL_CLIENTS_MAX, begin_relay, station_store_change,
+                                                end_relay};
+
+/* A relay that changes nothing does not wait for the disk. */
+json_t *station_relay_answer(struct station *s, control_client client, const json_t *request)
+{
+    char line[ROSTER_LINE_SIZE];
+    struct problem problem = {0};
+    if (errands_count(&s->errands, &CHANGE_RELAY) == 0 && !sign_relay(s, request, line, &problem))
+        return answer_relay(s, request, &problem);
+    errands_add_request(&s->errands, &CHANGE_RELAY, s->control, client, request);
+    return NULL;
 }
 
 /* ---- its hosts, summed by site ------------------------------------------------------------------------------------------- */

@@ -47,16 +47,63 @@ void station_invites_start(struct station *s)
         log_problem(LOG_LEVEL_WARNING, "invite-damaged", &problem);
 }
 
+/* A worker changes a copy of the invitations, which the member adopts at the end. */
+struct invite_task {
+    struct invites invites;
+    struct invite_ticket ticket;
+    uint8_t taker[HASH_SIZE];
+    char from[INVITE_FROM_SIZE], *base64;
+    struct invite *invite; /* the one that was withdrawn or claimed */
+    enum invite_got got;
+    bool is_kept;
+    int n_expired;
+    struct invite_ticket expired[INVITES_MAX];
+};
+
+static bool open_task(struct errand *e)
+{
+    struct invite_task *t = e->data = calloc(1, sizeof *t);
+    if (t == NULL)
+        return problem_fact(&e->problem, "out of memory");
+    t->invites = ((struct station *)e->owner)->invites;
+    t->invites.dir = e->state_dir;
+    return true;
+}
+
+/* Returns false if there is nothing to report. */
+static bool adopt_invites(const struct errand *e)
+{
+    struct station *s = e->owner;
+    const struct invite_task *t = e->data;
+    if (e->has_run) {
+        s->invites.n = t->invites.n;
+        memcpy(s->invites.of, t->invites.of, (size_t)t->invites.n * sizeof *t->invites.of);
+    }
+    return e->has_run && s->running;
+}
+
+static void expire_invites(struct errand *e)
+{
+    struct invite_task *t = e->data;
+    for (const char *name; (name = invites_tend(&t->invites, wall_s())) != NULL; t->n_expired++)
+        snprintf(t->expired[t->n_expired].name, sizeof t->ticket.name, "%s", name);
+}
+
+static void end_expiry(struct errand *e)
+{
+    const struct invite_task *t = e->data;
+    for (int i = 0, n = adopt_invites(e) ? t->n_expired : 0; i < n; i++)
+        journal_and_log_event(e->owner, LOG_LEVEL_INFO, "invite-ended",
+                              "the join token of %s expired without being used", t->expired[i].name);
+}
+
 void station_tend_invites(struct station *s, instant now)
 {
-    const char *name;
+    static const struct errand_kind EXPIRE = {1, open_task, expire_invites, end_expiry};
     if (s->invites.n == 0 || (!instant_is_never(s->invites_at) && !instant_due_any(now, s->invites_at)))
         return;
     s->invites_at = instant_add(now, span_ms(TEND_MS));
-    while ((name = invites_tend(&s->invites, wall_s())) != NULL)
-        journal_and_log_event(s, LOG_LEVEL_INFO, "invite-ended", "the join token of %s expired without "
-                                                                 "being used",
-                              name);
+    errands_add(&s->errands, &EXPIRE);
 }
 
 static json_t *refusal(const char *reason, const struct problem *p)
@@ -89,43 +136,77 @@ static bool read_ticket(struct invite_ticket *t, const json_t *deposit, struct p
     return good;
 }
 
-static json_t *deposit(struct station *s, const json_t *what)
+static bool begin_deposit(struct errand *e)
 {
-    const struct cluster *c = &s->folder->cluster;
-    char when[CLOCK_TEXT_SIZE];
-    struct invite_ticket t;
-    struct problem problem = {0};
-    if (!read_ticket(&t, what, &problem))
-        return refusal("malformed", &problem);
-    if (!invite_ticket_holds(&t, &c->id, c->root)) {
-        problem_fact(&problem, "the invitation is not signed by the root key of cluster %s", c->name);
-        return refusal("signature", &problem);
+    const struct cluster *c = &((struct station *)e->owner)->folder->cluster;
+    if (!open_task(e))
+        return false;
+    struct invite_task *t = e->data;
+    if (!read_ticket(&t->ticket, json_object_get(e->request, "deposit"), &e->problem)) {
+        e->answer = refusal("malformed", &e->problem);
+    } else if (!invite_ticket_holds(&t->ticket, &c->id, c->root)) {
+        problem_fact(&e->problem, "the invitation is not signed by the root key of cluster %s", c->name);
+        e->answer = refusal("signature", &e->problem);
     }
-    if (!invites_keep(&s->invites, &t, json_text(what, "closed"), wall_s(), &problem))
-        return refusal("refused", &problem);
-    journal_and_log_event(s, LOG_LEVEL_INFO, "invited",
-                          "%s was invited, and can join with its token until %s", t.name,
-                          clock_print(when, t.until * 1000000));
-    return json_pack("{s:b, s:s}", "done", 1, "member", s->folder->config.member);
+    return e->answer == NULL;
 }
 
-static json_t *recall(struct station *s, const json_t *what)
+static void store_deposit(struct errand *e)
 {
-    const struct cluster *c = &s->folder->cluster;
-    uint8_t id[HASH_SIZE], word[SIGNATURE_SIZE];
-    struct problem problem = {0};
-    struct invite *i = NULL;
-    if (!json_hex(what, "id", id, HASH_SIZE) || !json_hex(what, "word", word, SIGNATURE_SIZE) ||
-        !invite_recall_holds(word, &c->id, id, c->root))
-        problem_fact(&problem, "the request to withdraw the invitation is not signed by the root key of "
-                               "cluster %s", c->name);
-    else
-        i = invites_recall(&s->invites, id, &problem);
-    if (i == NULL)
-        return refusal("refused", &problem);
-    journal_and_log_event(s, LOG_LEVEL_INFO, "invite-recalled",
-                          "the invitation of %s was withdrawn, and its join token is no longer valid", i->ticket.name);
-    return json_pack("{s:b, s:s}", "done", 1, "name", i->ticket.name);
+    struct invite_task *t = e->data;
+    const char *closed = json_text(json_object_get(e->request, "deposit"), "closed");
+    t->is_kept = invites_keep(&t->invites, &t->ticket, closed, wall_s(), &e->problem);
+}
+
+static void end_deposit(struct errand *e)
+{
+    struct station *s = e->owner;
+    const struct invite_task *t = e->data;
+    char when[CLOCK_TEXT_SIZE];
+    if (!adopt_invites(e))
+        return;
+    if (!t->is_kept) {
+        e->answer = refusal("refused", &e->problem);
+        return;
+    }
+    journal_and_log_event(s, LOG_LEVEL_INFO, "invited",
+                          "%s was invited, and can join with its token until %s", t->ticket.name,
+                          clock_print(when, t->ticket.until * 1000000));
+    e->answer = json_pack("{s:b, s:s}", "done", 1, "member", s->folder->config.member);
+}
+
+static bool begin_recall(struct errand *e)
+{
+    const struct cluster *c = &((struct station *)e->owner)->folder->cluster;
+    const json_t *what = json_object_get(e->request, "recall");
+    uint8_t word[SIGNATURE_SIZE];
+    if (!open_task(e))
+        return false;
+    uint8_t *id = ((struct invite_task *)e->data)->ticket.id;
+    if (json_hex(what, "id", id, HASH_SIZE) && json_hex(what, "word", word, SIGNATURE_SIZE) &&
+        invite_recall_holds(word, &c->id, id, c->root))
+        return true;
+    problem_fact(&e->problem, "the request to withdraw the invitation is not signed by the root key of "
+                              "cluster %s", c->name);
+    e->answer = refusal("refused", &e->problem);
+    return false;
+}
+
+static void store_recall(struct errand *e)
+{
+    struct invite_task *t = e->data;
+    t->invite = invites_recall(&t->invites, t->ticket.id, &e->problem);
+}
+
+static void end_recall(struct errand *e)
+{
+    if (!adopt_invites(e))
+        return;
+    const struct invite *i = ((struct invite_task *)e->data)->invite;
+    if (i != NULL)
+        journal_and_log_event(e->owner, LOG_LEVEL_INFO, "invite-recalled",
+                              "the invitation of %s was withdrawn, and its join token is no longer valid", i->ticket.name);
+    e->answer = i ? json_pack("{s:b, s:s}", "done", 1, "name", i->ticket.name) : refusal("refused", &e->problem);
 }
 
 /* ---- out -------------------------------------------------------------------------------------------------------------- */
@@ -156,27 +237,36 @@ static void get_from(char from[static INVITE_FROM_SIZE], const json_t *request)
         strcpy(from, "somebody");
 }
 
-static json_t *claim(struct station *s, const json_t *request, instant now)
+static bool begin_claim(struct errand *e)
 {
-    uint8_t shown[HASH_SIZE], number[HASH_SIZE], id[HASH_SIZE], taker[HASH_SIZE];
-    char from[INVITE_FROM_SIZE], *base64 = NULL;
-    struct problem problem = {0};
-    struct invite *i = NULL;
-    json_t *out = NULL;
-    get_from(from, request);
-    if (!json_hex(request, "claim", shown, HASH_SIZE) || !json_hex(request, "taker", number, HASH_SIZE)) {
-        problem_fact(&problem, "\"claim\" and \"taker\" must each be 64 hex digits");
-        return refusal("malformed", &problem);
+    uint8_t shown[HASH_SIZE], number[HASH_SIZE];
+    if (!json_hex(e->request, "claim", shown, HASH_SIZE) || !json_hex(e->request, "taker", number, HASH_SIZE)) {
+        problem_fact(&e->problem, "\"claim\" and \"taker\" must each be 64 hex digits");
+        e->answer = refusal("malformed", &e->problem);
     }
-    invite_id(id, shown);
-    sign_hash(taker, number, sizeof number);
-    switch (invites_take(&s->invites, id, taker, from, wall_s(), &base64, &i, &problem)) {
+    if (e->answer != NULL || !open_task(e))
+        return false;
+    struct invite_task *t = e->data;
+    get_from(t->from, e->request);
+    invite_id(t->ticket.id, shown);
+    sign_hash(t->taker, number, sizeof number);
+    return true;
+}
+
+static void store_claim(struct errand *e)
+{
+    struct invite_task *t = e->data;
+    t->got = invites_take(&t->invites, t->ticket.id, t->taker, t->from, wall_s(), &t->base64, &t->invite, &e->problem);
+}
+
+static json_t *answer_claim(struct station *s, const struct invite_task *t, struct problem problem)
+{
+    const struct invite *i = t->invite;
+    switch (t->got) {
     case INVITE_GIVEN:
         if (is_revoked(s, i))
             break;
-        out = given(s, i, base64);
-        free(base64);
-        return out;
+        return given(s, i, t->base64);
     case INVITE_UNKNOWN:
         problem_fact(&problem, "there is no invitation for this token on this member");
         return refusal("unknown", &problem);
@@ -184,12 +274,12 @@ static json_t *claim(struct station *s, const json_t *request, instant now)
         problem_fact(&problem, "the invitation has expired");
         return refusal("ended", &problem);
     case INVITE_USED:
-        if (station_may_tell(&s->invite_told_at, now))
+        if (station_may_tell(&s->invite_told_at, clock_now()))
             journal_and_log_event(
                 s, LOG_LEVEL_WARNING, "invite-reused",
                 "host %s tried to use the join token of %s, which host %s had already used: the token may "
                 "have been stolen",
-                from, i->ticket.name, i->from);
+                t->from, i->ticket.name, i->from);
         problem_fact(&problem, "the token has already been used");
         return refusal("used", &problem);
     case INVITE_GONE: break;
@@ -198,9 +288,17 @@ static json_t *claim(struct station *s, const json_t *request, instant now)
         problem_fact(&problem, "the member could not record that the token was used");
         return refusal("failed", &problem);
     }
-    free(base64);
     problem_fact(&problem, "the invitation was withdrawn");
     return refusal("recalled", &problem);
+}
+
+static void end_claim(struct errand *e)
+{
+    const struct invite_task *t = e->data;
+    if (adopt_invites(e))
+        e->answer = answer_claim(e->owner, t, e->problem);
+    if (e->has_run)
+        free(t->base64);
 }
 
 static json_t *list(const struct station *s)
@@ -222,12 +320,18 @@ static json_t *list(const struct station *s)
                      s->folder->config.member, "invitations", all);
 }
 
-json_t *station_invite_answer(struct station *s, const json_t *request, instant now)
+json_t *station_invite_answer(struct station *s, control_client client, const json_t *request)
 {
-    const json_t *what = json_object_get(request, "deposit");
-    if (what != NULL)
-        return deposit(s, what);
-    if ((what = json_object_get(request, "recall")) != NULL)
-        return recall(s, what);
-    return json_object_get(request, "claim") != NULL ? claim(s, request, now) : list(s);
+    static const struct {
+        const char *field;
+        struct errand_kind kind;
+    } actions[] = {{"deposit", {CONTROL_CLIENTS_MAX, begin_deposit, store_deposit, end_deposit}},
+                   {"recall", {CONTROL_CLIENTS_MAX, begin_recall, store_recall, end_recall}},
+                   {"claim", {CONTROL_CLIENTS_MAX, begin_claim, store_claim, end_claim}}};
+    for (size_t i = 0; i < sizeof actions / sizeof *actions; i++)
+        if (json_object_get(request, actions[i].field) != NULL) {
+            errands_add_request(&s->errands, &actions[i].kind, s->control, client, request);
+            return NULL;
+        }
+    return list(s);
 }

@@ -310,11 +310,6 @@ json_t *station_roster_answer(struct station *s, const json_t *request)
                         members_behind(s->core));
     if (out != NULL)
         add_space(out, s);
-    if (out != NULL && json_flag(request, "key_history")) {
-        char *history = key_history_read(s->folder->config.state_dir);
-        json_object_set_new(out, "key_history", history ? json_string(history) : json_null());
-        free(history);
-    }
     if (out != NULL && json_flag(request, "record"))
         json_object_set_new(out, "record", status_certificate(&s->core->disk.decided));
     free(text);

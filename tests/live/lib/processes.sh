@@ -66,6 +66,15 @@ start() { # name...
         disown
     done
 }
+# Members that are started after this report each file that the thread of their lease uses.
+watch_loop_files() {
+    local name library
+    library=$(for_others live/loop_files.so)
+    for name in "${MEMBERS[@]}"; do HOST_ENV[$name]+=" LD_PRELOAD=$library"; done
+}
+loops_used_no_file() {
+    grep -qs '^loop_files: watching' "$work"/log/*.log && ! grep -s '^loop_files: used' "$work"/log/*.log
+}
 http_start() { # name: pgmesh-http beside the member, by the same configuration
     on_host "$1" "$LIVE_BIN/pgmesh-http" --config "$work/mesh/$1/node.conf" </dev/null >>"$work/log/http-$1.log" 2>&1 &
     disown

@@ -31,6 +31,19 @@ static void close_member(void)
     scratch_close();
 }
 
+static json_t *ask_member(const json_t *request)
+{
+    struct hba_task task = {0};
+    json_t *answer = hba_exchange_answer(&exchange, &member, request, &task);
+    if (answer != NULL)
+        return answer;
+    ck_assert(hba_task_prepare(&task, &folder.roster));
+    hba_task_run(&task, scratch);
+    answer = hba_exchange_finish(&exchange, &member, &task, instant_never());
+    hba_task_clear(&task);
+    return answer;
+}
+
 /* Delivers `text` as a piece of `rules`, and returns the error, or "". */
 static const char *upload(const char *rules, long long offset, long long length, const char *text)
 {
@@ -38,7 +51,7 @@ static const char *upload(const char *rules, long long offset, long long length,
     roster_hba_name_list(&parts, rules);
     json_t *request = json_pack("{s:s, s:I, s:I, s:s}", "hash", strchr(parts.of[0].value, ':') + 1, "offset",
                                 offset, "length", length, "text", text);
-    json_t *answer = hba_exchange_answer(&exchange, &member, request);
+    json_t *answer = ask_member(request);
     snprintf(error, sizeof error, "%s", json_text(answer, "error"));
     json_decref(request);
     json_decref(answer);
@@ -99,7 +112,7 @@ START_TEST(a_list_on_one_member_is_not_reported_as_copied)
     ck_assert_str_eq(upload(RULES, 0, sizeof RULES - 1, RULES), "");
     core.peers[1].beat.roster_reads = ROSTER_READS_SNAPSHOT;
     json_t *request = json_pack("{s:s, s:b}", "hash", strchr(parts.of[0].value, ':') + 1, "seek", 1);
-    json_t *answer = hba_exchange_answer(&exchange, &member, request);
+    json_t *answer = ask_member(request);
     ck_assert(json_is_false(json_object_get(answer, "copy")));
     json_decref(request);
     json_decref(answer);
