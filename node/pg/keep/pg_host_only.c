@@ -170,8 +170,8 @@ static const char *find_log_directory(int data, const char *data_dir, char line[
     return !path[0] || path[0] == '/' || is_servers || strcmp(path, "log") == 0 ? NULL : path;
 }
 
-/* Copies the files that are marked as ready, oldest first.  They must stay in pg_wal, because pg_rewind reads them. */
-static void save_unarchived(struct saving *s, int data)
+/* Saves the files that are marked as ready, oldest first. */
+static void save_unarchived(struct saving *s, int data, bool may_move)
 {
     struct dirent **names = NULL;
     int wal = openat(data, "pg_wal", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -181,7 +181,7 @@ static void save_unarchived(struct saving *s, int data)
         if (!suffix || strcmp(suffix, ".ready") != 0 || strspn(name, "0123456789ABCDEF") < 8)
             continue;
         *suffix = '\0';
-        save_file(s, wal, name, "pg_wal", false);
+        save_file(s, wal, name, "pg_wal", may_move);
     }
     free(names);
     if (wal >= 0)
@@ -190,10 +190,15 @@ static void save_unarchived(struct saving *s, int data)
 
 void pg_host_only_save(const char *data_dir)
 {
+    pg_host_only_save_from(data_dir, data_dir, false);
+}
+
+void pg_host_only_save_from(const char *data_dir, const char *from, bool moves_wal)
+{
     char line[FILE_PATH_SIZE];
     struct saving s = {.fd = -1};
     snprintf(s.base, sizeof s.base, "%s.saved", data_dir);
-    int data = open(data_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int data = open(from, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (data < 0)
         return;
     const char *configured = find_log_directory(data, data_dir, line);
@@ -201,7 +206,7 @@ void pg_host_only_save(const char *data_dir)
         save_logs(&s, data, configured);
     save_logs(&s, data, "log");
     save_logs(&s, data, "pg_log");
-    save_unarchived(&s, data);
+    save_unarchived(&s, data, moves_wal);
     close(data);
     if (s.saved && syncfs(s.fd) < 0) {
         s.error = errno;

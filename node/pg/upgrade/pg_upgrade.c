@@ -18,6 +18,7 @@
 #include "node/pg/bootstrap/pg_clone_relink.h"
 #include "node/pg/bootstrap/pg_restore_timeline.h"
 #include "node/pg/datadir/pg_dir.h"
+#include "node/pg/keep/pg_host_only.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/server/pg_run.h"
 #include "node/pg/settings/pg_dry_run_dir.h"
@@ -426,6 +427,8 @@ static bool go_back(struct hand *h, const struct pg_upgrade_note *n, const struc
     if (undo && !replays)
         log_event(LOG_LEVEL_WARNING, "backup_needed",
                   "an earlier undo was interrupted, so existing base backups will not reach any later time");
+    if (!replays) /* Recovery without an archive and pg_resetwal both remove WAL that is not archived. */
+        pg_host_only_save_from(h->config->data_dir, c->fresh, false);
     bool ok = replays ? pg_restore_undo(h, c, end.timeline, end.lsn, err)
                       : wake_kept(h, n, c, run, err) && begin_timeline(h, c, stopped, run, err);
     return ok && (!undo || pg_restore_record(h, c, stopped, err));
@@ -445,6 +448,10 @@ static bool upgrade_data(struct hand *h, const struct pg_upgrade_note *n, const 
              pg_upgrade_call(h, t, c->fresh, n->how == PG_UPGRADE_LINK, false, run, err);
         if (ok && n->how == PG_UPGRADE_LINK)
             give_control_back(h); /* The old data stay startable until the cluster commits to the upgrade. */
+        if (ok) { /* pg_upgrade resets the new WAL after it has transferred the files, and so do we next. */
+            pg_upgrade_writes_read(h, &t->writes, h->config->data_dir, stopped->lsn);
+            pg_upgrade_writes_read(h, &t->writes, c->fresh, 0);
+        }
         ok =
             ok && begin_timeline(h, c, stopped, run, err) &&
             pg_upgrade_server_renew_slots(h, t, c->fresh, run, err) &&
@@ -544,6 +551,8 @@ static enum pg_outcome take_place(struct hand *h, const struct pg_upgrade_note *
     if (!find_made(h, &c, n) || find_timeline(h, n, &c) == 0)
         return hand_fail(h, "the new data is not in \"%s\"", c.fresh);
     bool whole = keeps_old_data(n, &c);
+    if (!whole)
+        pg_host_only_save_from(h->config->data_dir, h->config->data_dir, true);
     if ((whole && !pg_old_data_mark(h, n->system_id)) || !pg_dir_replace(h, &c, whole, 0))
         return hand_fail(h, "could not move the new data into place: %s", strerror(errno));
     return OUTCOME_REACHED;

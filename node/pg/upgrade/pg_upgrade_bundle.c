@@ -85,19 +85,29 @@ static int find_complete(struct hand *h, const struct pg_control *stopped, membe
 struct bundle {
     FILE *out;
     int old, fresh; /* the two data directories */
-    struct pg_bundle_relations carried;
+    const struct pg_bundle_relations *carried;
 };
 
-/* Reads the paths that pg_upgrade_server_prepare_standbys() has listed. */
-static bool read_carried(struct bundle *b, const char *work)
+/* Reads the relations that pg_upgrade_server_prepare_standbys() has listed, and checks that none was changed. */
+static bool read_carried(struct hand *h, struct pg_upgrade_program *t, const char *fresh,
+                         struct pg_bundle_relations *carried, struct problem *why)
 {
     char path[64];
     size_t n = 0;
-    snprintf(path, sizeof path, "%s/" PG_UPGRADE_CARRIED, work);
+    snprintf(path, sizeof path, "%s/" PG_UPGRADE_CARRIED, t->work);
+    hand_files_as_postgres(h, true);
     char *text = file_read(path, FILE_TEXT | FILE_ANYBODYS, 1 << 30, &n, NULL);
-    bool ok = text && pg_bundle_read_relations(text, &b->carried);
+    hand_files_as_postgres(h, false);
+    bool ok = text && pg_bundle_read_relations(text, carried);
     free(text);
-    return ok;
+    if (!ok)
+        return problem_fact(why, "the primary could not read the list of the upgraded tables");
+    pg_upgrade_writes_read(h, &t->writes, fresh, 0);
+    for (const uint64_t *key = t->writes.keys; key < t->writes.keys + t->writes.n; key++)
+        if (pg_bundle_has_relation(carried, *key))
+            return problem_fact(why, "the primary wrote to file \"base/%u/%u\" during the upgrade",
+                                (unsigned)(*key >> 32), (unsigned)*key);
+    return !t->writes.doubt.fact[0] || problem_fact(why, "%s", t->writes.doubt.fact);
 }
 
 static bool put_entry(struct bundle *b, enum pg_bundle_kind kind, size_t size, size_t stored,
@@ -138,7 +148,7 @@ static bool put_file(struct bundle *b, const char *path, const struct stat *file
     snprintf(init, sizeof init, "%.*s_init", (int)(suffix - path), path);
     if (fstatat(b->fresh, init, &other, 0) == 0)
         return true;
-    if (!pg_bundle_has_relation(&b->carried, key))
+    if (!pg_bundle_has_relation(b->carried, key))
         return put_contents(b, path, (size_t)file->st_size);
     /* Our list of relations only imitates the one that pg_upgrade uses, so check that the old data directory has a file
      * of the same name and size. */
@@ -187,13 +197,14 @@ static bool put_directory(struct bundle *b, const char *folder)
 
 /* Writes the bundle file into `fresh`.  If `reason` is not empty, the file has only the header and that text, which
  * tells the standbys why they must be cloned.  Returns false with errno on failure. */
-static bool write_bundle(struct hand *h, const char *work, const char *fresh,
+static bool write_bundle(struct hand *h, const struct pg_bundle_relations *carried, const char *fresh,
                          const struct pg_bundle_header *head, const char *reason)
 {
     char path[PG_DIR_PATH + 48];
     snprintf(path, sizeof path, "%s/" PG_BUNDLE_FILE, fresh);
     hand_files_as_postgres(h, true);
     struct bundle b = {.out = fopen(path, "we"),
+                       .carried = carried,
                        .old = open(h->config->data_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC),
                        .fresh = open(fresh, O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
     bool ok = b.out && b.old >= 0 && b.fresh >= 0 && fchmod(fileno(b.out), 0600) == 0 &&
@@ -202,8 +213,7 @@ static bool write_bundle(struct hand *h, const char *work, const char *fresh,
                                        " %" PRIu64 "\n%s\n",
                       head->from, head->to, head->timeline, head->end, head->start, head->keeper,
                       head->checksums, reason) > 0 &&
-              (reason[0] ||
-               (read_carried(&b, work) && put_directory(&b, "") && put_entry(&b, PG_BUNDLE_END, 0, 0, "")));
+              (reason[0] || (put_directory(&b, "") && put_entry(&b, PG_BUNDLE_END, 0, 0, "")));
     ok = b.out && fclose(b.out) == 0 && ok;
     int error = errno;
     hand_files_as_postgres(h, false);
@@ -211,12 +221,11 @@ static bool write_bundle(struct hand *h, const char *work, const char *fresh,
         close(b.old);
     if (b.fresh >= 0)
         close(b.fresh);
-    free(b.carried.keys);
     errno = error;
     return ok;
 }
 
-bool pg_upgrade_bundle_make(struct hand *h, const struct pg_upgrade_program *t, const char *fresh,
+bool pg_upgrade_bundle_make(struct hand *h, struct pg_upgrade_program *t, const char *fresh,
                             const struct pg_control *stopped, bool needs_keeper, struct pg_run *run,
                             struct problem *err)
 {
@@ -247,19 +256,22 @@ bool pg_upgrade_bundle_make(struct hand *h, const struct pg_upgrade_program *t, 
     }
     if (n == 0)
         problem_fact(&why, "%s", why_none);
-    else if (pg_upgrade_server_prepare_standbys(h, t, fresh, stopped, slots, run, &why))
-        why.fact[0] = '\0';
+    bool listed = n > 0 && pg_upgrade_server_prepare_standbys(h, t, fresh, stopped, slots, run, &why);
     if (atomic_load(&h->interrupt) || !pg_process_control_of(h, fresh, &made, err))
         return false;
     if (!made.clean)
         return problem_fact(err, "the new version did not shut down cleanly: %s", why.fact);
+    struct pg_bundle_relations carried = {0};
+    if (listed && read_carried(h, t, fresh, &carried, &why))
+        why.fact[0] = '\0';
     head.to = made.data_id;
     head.start = made.redo;
     why.fact[strcspn(why.fact, "\n")] = '\0';
-    if (!write_bundle(h, t->work, fresh, &head, why.fact)) {
+    if (!write_bundle(h, &carried, fresh, &head, why.fact)) {
         problem_fact(&why, "the primary could not collect the upgraded catalogs: %s", strerror(errno));
-        write_bundle(h, t->work, fresh, &head, why.fact);
+        write_bundle(h, &carried, fresh, &head, why.fact);
     }
+    free(carried.keys);
     return true;
 }
 

@@ -19,7 +19,7 @@ void pg_upgrade_bundle_announce(struct hand *h);
  * is the old control file as it was before pg_upgrade ran, because pg_upgrade writes further checkpoints.  With
  * `needs_keeper`, one standby that has all the old data is told to keep them for a rollback.  Without a bundle the
  * standbys are simply cloned, so this returns false only if `fresh` cannot be put into service. */
-bool pg_upgrade_bundle_make(struct hand *h, const struct pg_upgrade_program *t, const char *fresh,
+bool pg_upgrade_bundle_make(struct hand *h, struct pg_upgrade_program *t, const char *fresh,
                             const struct pg_control *stopped, bool needs_keeper, struct pg_run *run,
                             struct problem *err);
 /* Creates or removes the marker file from which the primary learns, during an upgrade, whether this standby could keep

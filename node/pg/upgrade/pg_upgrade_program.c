@@ -14,7 +14,7 @@
 #include "node/pg/settings/pg_dry_run_dir.h"
 #include "node/pg/upgrade/pg_upgrade_logs.h"
 
-enum { JOBS_MAX = 16, SLOTS_MAX = 1000, FIRST_WITH_STATISTICS = 18 };
+enum { JOBS_MAX = 16, SLOTS_MAX = 1000, FIRST_WITH_LOGIN_TRIGGERS = 17, FIRST_WITH_STATISTICS = 18 };
 
 bool pg_upgrade_find(struct hand *h, struct pg_upgrade_program *t, int major, struct problem *err)
 {
@@ -49,17 +49,22 @@ static void put_option(struct text *t, const char *name, const char *value)
 
 /* The parameters whose configured values we pass to the old server that pg_upgrade starts, and with `new_too` also to
  * the new server.  The old data return to service if the upgrade fails.  So the old server must retain the WAL that
- * standbys and the archive need, and must not change the settings that PostgreSQL records in pg_control and sends to
- * standbys. */
+ * standbys and the archive need, and must not raise or disable the settings that PostgreSQL records in pg_control and
+ * sends to standbys. */
 static const struct {
     const char *name;
     bool new_too;
-} carried[] = {{"shared_preload_libraries", true}, {"wal_level", true},
-               {"max_connections", true},          {"max_locks_per_transaction", true},
-               {"max_replication_slots", false},   {"max_worker_processes", false},
-               {"max_wal_senders", false},         {"max_prepared_transactions", false},
-               {"track_commit_timestamp", false},  {"wal_log_hints", false},
-               {"wal_keep_size", false},           {"archive_mode", false}};
+} carried[] = {{"shared_preload_libraries", true},
+               {"wal_level", true},
+               {"max_connections", true},
+               {"max_locks_per_transaction", true},
+               {"max_replication_slots", false},
+               {"archive_mode", false},
+               {"max_wal_senders", false},
+               {"max_prepared_transactions", false},
+               {"track_commit_timestamp", false},
+               {"wal_log_hints", false},
+               {"wal_keep_size", false}};
 
 /* Raises max_locks_per_transaction if needed: the dumps run in parallel, and each locks all tables of its database. */
 static void put_locks(struct text *t, unsigned tables, unsigned long connections, unsigned long locks)
@@ -69,8 +74,8 @@ static void put_locks(struct text *t, unsigned tables, unsigned long connections
         text_put(t, " -c max_locks_per_transaction=%lu", needed);
 }
 
-/* Builds the options for pg_upgrade's two servers.  They keep subscriptions from applying changes during the upgrade.
- * The servers do not read pgmesh.conf, so their commits wait for no standby. */
+/* Builds the options for pg_upgrade's two servers.  They keep subscriptions, background workers and login triggers from
+ * changing tables.  The servers do not read pgmesh.conf, so their commits wait for no standby. */
 bool pg_upgrade_ask_options(struct hand *h, struct pg_upgrade_program *t, unsigned tables, struct pg_run *run)
 {
     struct text old = {t->old_options, sizeof t->old_options, 0};
@@ -79,9 +84,13 @@ bool pg_upgrade_ask_options(struct hand *h, struct pg_upgrade_program *t, unsign
     text_put(&old, "-c " PG_UPGRADE_NO_CONF " -c hba_file=%s/hba -c max_logical_replication_workers=0",
              t->work);
     /* ALTER SYSTEM may have turned ssl on, but the certificate may be set in a file that these servers do not read. */
-    text_put(&old, " -c ssl=off");
+    text_put(&old, " -c ssl=off -c max_worker_processes=0");
     text_put(&new, "%s -c archive_mode=off -c max_replication_slots=%d", t->old_options, SLOTS_MAX);
     text_put(&old, " -c archive_command= -c archive_library=");
+    if (t->from >= FIRST_WITH_LOGIN_TRIGGERS)
+        text_put(&old, " -c event_triggers=off");
+    if (t->to >= FIRST_WITH_LOGIN_TRIGGERS)
+        text_put(&new, " -c event_triggers=off");
     if (t->to >= PG_UPGRADE_FIRST_WITH_ORIGINS)
         text_put(&new, " -c max_active_replication_origins=%d", SLOTS_MAX);
     for (size_t i = 0; i < sizeof carried / sizeof *carried; i++) {

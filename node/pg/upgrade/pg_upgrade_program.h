@@ -7,6 +7,7 @@
 #include "mesh/io/util/file.h"
 #include "mesh/io/util/problem.h"
 #include "node/pg/server/pg_run.h"
+#include "node/pg/upgrade/pg_upgrade_writes.h"
 
 struct hand;
 struct pg_trial_folder;
@@ -26,6 +27,7 @@ struct pg_upgrade_program {
     char old_options[PG_UPGRADE_OPTIONS], new_options[PG_UPGRADE_OPTIONS];
     unsigned long jobs_max;   /* the limit for --jobs; each job takes a connection */
     char output[PG_RUN_KEEP]; /* the end of what pg_upgrade has printed */
+    struct pg_upgrade_writes writes;
 };
 
 /* Finds the binaries of the data directory's version and of the newer version `major`, and stores their paths in *t. */

@@ -22,7 +22,7 @@ enum { EXIT_DUMP = 10, EXIT_RESTORE = 11 };
     "start() {\n" \
     "    eval \"options=\\\"$options\\\"\"\n" \
     "    \"$bin/pg_ctl\" -s -t 3600 -D \"$data\" -l \"$work/$0-server.log\" start 3>&- \\\n" \
-    "        -o \"-b $options -k $work -c listen_addresses= -c max_worker_processes=0 -c fsync=off\" ||\n" \
+    "        -o \"-b $options -k $work -c listen_addresses= -c fsync=off\" ||\n" \
     "        { cat \"$work/$0-server.log\"; exit 1; }\n" \
     "}\n" \
     "trap 'exit 1' HUP INT PIPE TERM\n"
