@@ -1,6 +1,5 @@
 #include "node/fence/fence.h"
 
-#include "mesh/io/system/postmaster_pid.h"
 #include "mesh/io/system/procfs.h"
 
 #include <errno.h>
@@ -254,7 +253,7 @@ static int ladder_scan(const struct fence *f, struct ladder *l)
 {
     struct stat data_dir;
     l->n = 0;
-    DIR *proc = stat(f->data_dir, &data_dir) == 0 ? opendir("/proc") : NULL;
+    DIR *proc = procfs_identify(f->data_dir, &data_dir) ? opendir("/proc") : NULL;
     if (!proc)
         return 0;
     for (struct dirent *d; (d = readdir(proc)) && l->n < LADDER_MAX;) {
@@ -406,18 +405,6 @@ bool fence_has(const struct fence *f, pid_t pid)
     while (!found && fscanf(procs, "%d", &each) == 1)
         found = each == pid;
     fclose(procs);
-    return found;
-}
-
-int fence_postmaster(const struct fence *f)
-{
-    struct postmaster_pid file;
-    pid_t pid = postmaster_pid_read(f->data_dir, &file) ? file.pid : 0;
-    int found = pid > 1 ? (int)syscall(SYS_pidfd_open, pid, 0) : -1;
-    if (found >= 0 && !fence_has(f, pid)) { /* looked at after it was opened: it is that process and no later one */
-        close(found);
-        return -1;
-    }
     return found;
 }
 

@@ -50,8 +50,6 @@ bool fence_kill_started(const struct fence *f, int postmaster, int wait_ms);
 bool fence_is_empty(const struct fence *f);
 /* Is that process inside? */
 bool fence_has(const struct fence *f, pid_t pid);
-/* A pidfd of the postmaster, as the data directory names it and if it is inside; -1: there is none. */
-int fence_postmaster(const struct fence *f);
 /* The processes inside, the first `max` of them; how many. */
 int fence_list(const struct fence *f, pid_t *pids, int max);
 

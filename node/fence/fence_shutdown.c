@@ -4,11 +4,13 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -19,7 +21,9 @@
 
 enum {
     PROCESSES_MAX = 8192,
+    DESCRIPTORS_MAX = 1024,
     LOOK_MS = 5,
+    READ_MS = 1000,
     WORK_MS = 2500 /* The guard feeds no watchdog meanwhile. */
 };
 
@@ -99,6 +103,60 @@ static bool signal_processes(pid_t postmaster, const pid_t *pids, int n)
     return kill(postmaster, SIGINT) == 0;
 }
 
+/* Only such a child reads the data directory, because its volume may hang.  The child keeps no descriptor but `kept`, so
+ * that it holds neither the guard's lock nor its watchdog while it hangs. */
+static pid_t fork_reader(int kept)
+{
+    pid_t parent = getpid(), child = fork();
+    if (child != 0)
+        return child;
+    if (prctl(PR_SET_PDEATHSIG, SIGKILL) < 0 || getppid() != parent)
+        _exit(1);
+    for (int fd = 0; fd < DESCRIPTORS_MAX; fd++)
+        if (fd != kept)
+            close(fd);
+    return 0;
+}
+
+int fence_shutdown_request(const struct fence *f)
+{
+    struct postmaster_pid file;
+    pid_t child = fork_reader(-1);
+    if (child != 0)
+        return child < 0 ? -1 : (int)syscall(SYS_pidfd_open, child, 0);
+    bool is_named = postmaster_pid_read(f->data_dir, &file) && file.pid > 1;
+    struct pollfd ended = {.fd = is_named ? (int)syscall(SYS_pidfd_open, file.pid, 0) : -1, .events = POLLIN};
+    /* The process is checked after it was opened, so that the signal cannot reach a later one with its number. */
+    if (ended.fd >= 0 && fence_has(f, file.pid) &&
+        syscall(SYS_pidfd_send_signal, ended.fd, SIGINT, NULL, 0) == 0)
+        while (poll(&ended, 1, -1) < 0 && errno == EINTR)
+            continue;
+    _exit(0);
+}
+
+/* Returns 0 if the server has not finished starting, and -1 if its postmaster.pid cannot be read in time. */
+static pid_t find_started_postmaster(const struct fence *f)
+{
+    struct postmaster_pid file;
+    int ends[2];
+    pid_t found = -1;
+    if (pipe2(ends, O_CLOEXEC) < 0)
+        return -1;
+    pid_t child = fork_reader(ends[1]);
+    if (child == 0) {
+        found = postmaster_pid_read(f->data_dir, &file) && (file.ready || file.stopping) ? file.pid : 0;
+        _exit(write(ends[1], &found, sizeof found) < 0);
+    }
+    close(ends[1]);
+    if (poll(&(struct pollfd){.fd = ends[0], .events = POLLIN}, 1, READ_MS) <= 0 ||
+        read(ends[0], &found, sizeof found) != sizeof found)
+        found = -1;
+    close(ends[0]);
+    if (child > 0)
+        kill(child, SIGKILL);
+    return found;
+}
+
 static const char *fail_without_errno(const char *step)
 {
     errno = 0;
@@ -108,7 +166,6 @@ static const char *fail_without_errno(const char *step)
 const char *fence_shutdown_begin(const struct fence *f)
 {
     static pid_t pids[PROCESSES_MAX];
-    struct postmaster_pid file;
     instant end = instant_add(fence_now(), span_ms(WORK_MS));
     /* A process that is still inside a system call could come out of it with a new socket or a new child. */
     while (!fence_is_frozen(f)) {
@@ -116,8 +173,11 @@ const char *fence_shutdown_begin(const struct fence *f)
             return fail_without_errno("its processes are not all frozen");
         poll(NULL, 0, LOOK_MS);
     }
+    pid_t postmaster = find_started_postmaster(f);
+    if (postmaster < 0)
+        return fail_without_errno("could not read its postmaster.pid in time");
     /* A server that is starting may not have opened its sockets yet. */
-    if (!postmaster_pid_read(f->data_dir, &file) || !(file.ready || file.stopping) || !fence_has(f, file.pid))
+    if (postmaster == 0 || !fence_has(f, postmaster))
         return fail_without_errno("it has not finished starting");
     int n = fence_list(f, pids, PROCESSES_MAX);
     if (n == 0 || n == PROCESSES_MAX)
@@ -128,7 +188,7 @@ const char *fence_shutdown_begin(const struct fence *f)
         if (!disconnect_process(pids[i]))
             return "could not disconnect its clients";
     }
-    if (!signal_processes(file.pid, pids, n))
+    if (!signal_processes(postmaster, pids, n))
         return "could not signal its processes";
     return fence_thaw(f) ? NULL : "could not resume its processes";
 }

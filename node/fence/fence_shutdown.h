@@ -14,5 +14,8 @@
 /* Disconnects the frozen server, requests a fast shutdown, and thaws it.  Returns NULL, or else the step that failed, with
  * errno set or 0.  The caller must then kill the server. */
 const char *fence_shutdown_begin(const struct fence *f);
+/* Has a child process ask the postmaster for a fast shutdown.  Returns a pidfd that becomes readable when there is no
+ * postmaster any more, or -1.  The caller reaps the children of both functions. */
+int fence_shutdown_request(const struct fence *f);
 
 #endif

@@ -102,7 +102,7 @@ struct guard {
     struct guard_watch watch;
     int page_fd, bell, self, signals, timer, watchdog, life[2], told[2];
     timer_t resume_timer;
-    int postmaster; /* a pidfd, once it was told to stop; -1 */
+    int postmaster; /* from fence_shutdown_request(), or -1 */
     pid_t agent, anchor, address; /* address: who keeps the virtual addresses; 0: nobody */
     instant anchor_started, agent_started, agent_due; /* agent_due: when to start the next one */
     instant address_due;                              /* the same of who keeps the virtual addresses */
@@ -281,8 +281,8 @@ static void stop_postgres(struct guard *g)
     g->agent_due = instant_never();
     if (g->postmaster >= 0)
         return;
-    g->postmaster = fence_postmaster(&g->fence);
-    if (g->postmaster < 0 || syscall(SYS_pidfd_send_signal, g->postmaster, SIGINT, NULL, 0) < 0)
+    g->postmaster = fence_is_empty(&g->fence) ? -1 : fence_shutdown_request(&g->fence);
+    if (g->postmaster < 0)
         g->status = 0;
     else
         guard_log("stopping PostgreSQL because no agent is running");

@@ -1,10 +1,12 @@
 /* procfs.c: see procfs.h. */
+#define _GNU_SOURCE /* statx */
 #include "mesh/io/system/procfs.h"
 
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 enum { PATH_SIZE = 320, FIELD_STATE = 3, FIELD_START_TIME = 22 };
@@ -50,10 +52,20 @@ bool procfs_read_stat(pid_t pid, struct procfs_stat *out)
     return true;
 }
 
+bool procfs_identify(const char *path, struct stat *out)
+{
+    struct statx found;
+    if (statx(AT_FDCWD, path, AT_STATX_DONT_SYNC, STATX_INO, &found) < 0)
+        return false;
+    *out =
+        (struct stat){.st_dev = makedev(found.stx_dev_major, found.stx_dev_minor), .st_ino = found.stx_ino};
+    return true;
+}
+
 bool procfs_works_in(pid_t pid, const struct stat *directory)
 {
     char path[PATH_SIZE];
     struct stat cwd;
-    return stat(format_path(path, pid, "cwd"), &cwd) == 0 && cwd.st_dev == directory->st_dev &&
+    return procfs_identify(format_path(path, pid, "cwd"), &cwd) && cwd.st_dev == directory->st_dev &&
            cwd.st_ino == directory->st_ino;
 }

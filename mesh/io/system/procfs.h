@@ -19,6 +19,8 @@ size_t procfs_read(pid_t pid, const char *file, char *out, size_t size);
 /* Returns false if the link cannot be read, or if its target was cut to fit. */
 bool procfs_read_link(pid_t pid, const char *file, char *out, size_t size);
 bool procfs_read_stat(pid_t pid, struct procfs_stat *out);
+/* Fills in only the device and inode, for which a network file system need not ask its server. */
+bool procfs_identify(const char *path, struct stat *out);
 /* Is that directory the working directory of the process? */
 bool procfs_works_in(pid_t pid, const struct stat *directory);
 

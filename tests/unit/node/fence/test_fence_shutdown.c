@@ -2,6 +2,7 @@
 // LINK: node/fence/fence.c
 // LINK: node/fence/fence_page.c
 // LINK: node/fence/fence_shutdown.c
+#undef _FORTIFY_SOURCE
 #define _GNU_SOURCE
 #include "node/fence/fence_shutdown.h"
 #include "tests/unit/support/scratch.h"
@@ -13,6 +14,7 @@
 #include <sys/prctl.h>
 #include <sys/sendfile.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <sys/un.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -95,6 +97,28 @@ START_TEST(a_starting_server_stays_frozen)
 }
 END_TEST
 
+/* A test cannot make a volume hang, so this replaces the function that reads from it. */
+static bool volume_hangs;
+ssize_t pread(int fd, void *to, size_t n, off_t at)
+{
+    if (volume_hangs)
+        pause();
+    return syscall(SYS_pread64, fd, to, n, at);
+}
+
+START_TEST(a_hung_volume_does_not_block_the_caller)
+{
+    struct fence fence;
+    start_frozen_server(&fence, "ready   ");
+    volume_hangs = true;
+    ck_assert_int_ge(fence_shutdown_request(&fence), 0);
+    ck_assert_pstr_eq(fence_shutdown_begin(&fence), "could not read its postmaster.pid in time");
+    ck_assert(fence_is_frozen(&fence));
+    volume_hangs = false;
+    ck_assert(fence_kill(&fence, 20000));
+}
+END_TEST
+
 int main(int argc, char **argv)
 {
     (void)argv;
@@ -105,5 +129,6 @@ int main(int argc, char **argv)
     tcase_add_checked_fixture(t, scratch_open, scratch_close);
     tcase_add_test(t, a_thawed_server_reaches_nobody);
     tcase_add_test(t, a_starting_server_stays_frozen);
+    tcase_add_test(t, a_hung_volume_does_not_block_the_caller);
     return suite_run(s);
 }
