@@ -2,7 +2,10 @@
  *
  * The agent vouches for the primary while it has news.  Without that, the server's own member has to answer a
  * question that was sent after the connection was established.  A PostgreSQL that has been the primary becomes a
- * standby only by a restart, which ends the connection, so such an answer is never out of date. */
+ * standby only by a restart, which ends the connection, so such an answer is never out of date.
+ *
+ * A member that has never answered is behind a firewall that drops UDP, or is too old to answer.  Its silence says nothing,
+ * so the last known primary gets the session.  No write is at risk, because a former primary is fenced or read-only. */
 #define _GNU_SOURCE
 #include "node/port/port.h"
 
@@ -13,7 +16,8 @@
 
 enum {
     ASK_MS = 100,     /* between two questions, unless a new connection cannot go on without one */
-    DENIAL_MS = 10000 /* longer than an agent can go on vouching for a former primary */
+    DENIAL_MS = 10000, /* longer than an agent can go on vouching for a former primary */
+    SILENT_ROUNDS = 10
 };
 
 void confirm_set(struct port *p, const struct port_confirmation *wanted, bool new_primary)
@@ -27,6 +31,8 @@ void confirm_set(struct port *p, const struct port_confirmation *wanted, bool ne
     if (new_primary) {
         f->answered = f->asked; /* late answers are about another server */
         f->denied_until = 0;
+        f->has_answered = false;
+        f->silent_rounds = 0;
     }
     f->is = *wanted;
 }
@@ -44,7 +50,9 @@ static bool needs_confirmation(const struct port *p, const struct connection *c)
 
 bool confirm_admits(const struct port *p, const struct connection *c)
 {
-    return !needs_confirmation(p, c) || is_vouched_for(p) || c->question <= p->confirm.confirmed;
+    const struct confirm *f = &p->confirm;
+    bool cannot_ask = !f->has_answered && f->silent_rounds > SILENT_ROUNDS;
+    return !needs_confirmation(p, c) || is_vouched_for(p) || c->question <= f->confirmed || cannot_ask;
 }
 
 static bool open_socket(struct port *p, int family)
@@ -70,6 +78,10 @@ static void send_question(struct port *p, const struct server *s)
         to.v4.sin_port = f->is.member.v4.sin_port; /* both families keep the port in the same place */
     }
     f->asked++;
+    if (!f->has_answered && f->silent_rounds <= SILENT_ROUNDS && p->now - f->counted_at >= ASK_MS) {
+        f->silent_rounds++;
+        f->counted_at = p->now;
+    }
     f->asked_at = p->now;
     memcpy(question, f->is.question, sizeof f->is.question);
     memcpy(question + sizeof f->is.question, &f->asked, sizeof f->asked);
@@ -105,6 +117,7 @@ void confirm_read(struct port *p)
         return;
     bool is_primary = answer[sizeof number] == 1;
     f->answered = number;
+    f->has_answered = true;
     f->denied_until = is_primary ? 0 : p->now + DENIAL_MS;
     if (is_primary)
         f->confirmed = number;

@@ -116,8 +116,10 @@ struct confirm {
     int family;
     struct port_confirmation is;
     uint64_t asked, answered, confirmed; /* the last one that was sent, answered, and answered with yes */
-    port_time asked_at;
+    port_time asked_at, counted_at;
     port_time denied_until; /* the member has said no, which outweighs the agent's word */
+    bool has_answered;      /* since this server became the primary */
+    unsigned silent_rounds; /* questions before that, not counting those in quick succession */
 };
 
 enum { SERVER_SLOTS = 2 * PORT_SERVERS_MAX, BATCHED_MAX = 16 };

@@ -111,7 +111,7 @@ static void send_route(struct local_port *p)
     if (known)
         out.confirmation.member = known->member;
     /* A forwarder of version 0.2 cannot ask.  An address without a family stops its new sessions and keeps the others. */
-    if (p->report.kind != 0 && !p->report.confirms && !p->vouching) {
+    if (p->report.kind != 0 && !p->report.confirms && !p->vouching && !p->route.cannot_ask) {
         memset(out.servers[0].addresses, 0, sizeof out.servers[0].addresses);
         out.servers[0].n_addresses = 1;
     }

@@ -35,6 +35,7 @@ void local_port_update_members(struct local_port *port);
 struct local_port_route {
     struct routing routing;
     bool promoting, doubted, keep_replicas; /* as in struct port_route */
+    bool cannot_ask;                        /* the primary's member has never answered this host directly */
     uint32_t delay_ms;
     long long
         vouched_until; /* by clock_ms(); after that, only the server's own member can confirm the primary */

@@ -175,6 +175,7 @@ static void update_port(const struct followed *f, instant now)
         to.routing.primary = known->record.primary;
         to.routing.successor = MEMBER_NONE;
     }
+    to.cannot_ask = !members_has_answered(f->members, to.routing.primary);
     local_port_set_route(f->port, &to);
 }
 

@@ -291,6 +291,12 @@ bool members_take_addresses(struct members *m, member_id from, const char *addre
     return changed;
 }
 
+bool members_has_answered(const struct members *m, member_id id)
+{
+    int i = find_place(m, id);
+    return i >= 0 && !instant_is_never(m->of[i].answered);
+}
+
 bool members_is_answering(const struct members *m, member_id id, instant now)
 {
     int i = find_place(m, id);

@@ -36,6 +36,7 @@ bool members_receive(struct members *m, struct member_answer *answer, instant no
  * believed; anything else tells where to ask that member.  Returns true if the address book has changed. */
 bool members_take_addresses(struct members *m, member_id from, const char *addresses);
 
+bool members_has_answered(const struct members *m, member_id id);
 /* Did that member answer when it was last asked, or is that question still young? */
 bool members_is_answering(const struct members *m, member_id id, instant now);
 

@@ -70,18 +70,33 @@ START_TEST(word_of_the_agent_ends_with_time_with_the_agent_and_with_a_denial)
 {
     start_with_member(2000);
     struct session s = open_session(false, DB1);
+    answer_question(take_question(), _i != 2);
     if (_i == 0)
         advance_clock(2000);
     else if (_i == 1)
         close(agent);
-    else
-        answer_question(take_question(), false);
     int client = connect_client(false, BYTES(STARTUP));
     put_bytes(accept_packet(DB1, BYTES(STARTUP)), BYTES(IDLE));
+    for (int i = 0; i < 15; i++)
+        advance_clock(100);
     ck_assert(stays_silent(client));
     advance_clock(WAIT_MS);
     expect_error(client, "C57P03", "confirms that server \"db1\" is the primary");
     run_query(s, BYTES(IDLE));
+}
+
+START_TEST(a_member_that_never_answers_stops_no_session_until_it_denies)
+{
+    start_with_member(0);
+    int first = connect_with_tls();
+    struct question late = take_question();
+    ck_assert(stays_silent(first));
+    for (int i = 0; i < 12; i++)
+        advance_clock(100);
+    expect_bytes(first, BYTES("S"));
+    expect_bytes(connect_with_tls(), BYTES("S"));
+    answer_question(late, false);
+    ck_assert(stays_silent(connect_with_tls()));
 }
 
 int main(void)
@@ -91,5 +106,6 @@ int main(void)
     tcase_set_timeout(t, 60);
     tcase_add_test(t, only_an_answer_to_a_later_question_confirms_a_connection);
     tcase_add_loop_test(t, word_of_the_agent_ends_with_time_with_the_agent_and_with_a_denial, 0, 3);
+    tcase_add_test(t, a_member_that_never_answers_stops_no_session_until_it_denies);
     return suite_run(suite);
 }
