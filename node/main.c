@@ -3,6 +3,7 @@
  *   database   checks its configuration, becomes pgmesh-guard (same process), which starts `pgmesh-node --agent`
  *   observer   has no PostgreSQL to fence and runs the agent at once */
 #define _GNU_SOURCE /* environ */
+#include <errno.h>
 #include <getopt.h>
 #include <jansson.h>
 #include <stdio.h>
@@ -123,6 +124,16 @@ static void forget_libpq(void)
     }
 }
 
+/* setpriv and "su -m" leave root's HOME.  libpq looks there for a client certificate, and fails if it may not.  Without the
+ * variable it uses the home directory of our own user. */
+static void forget_foreign_home(void)
+{
+    char path[FILE_PATH_SIZE];
+    const char *home = getenv("HOME");
+    if (home && file_path(path, home, ".postgresql/.") && access(path, X_OK) < 0 && errno == EACCES)
+        unsetenv("HOME");
+}
+
 /* The result of a check; `status`: 0 when it is good. */
 static int tell(const struct arguments *a, int status, const char *good, const struct problem *why)
 {
@@ -191,6 +202,7 @@ int main(int argc, char **argv)
 {
     process_begin();
     forget_libpq();
+    forget_foreign_home();
     spare_libraries(argv);
     struct arguments a = {0};
     struct problem why = {0};

@@ -24,7 +24,7 @@ verdict 'by two years' ends_after_days 729
 
 cp orders/wit1/state/roster before
 expect 'compact: not while a member may be unable to read it' 1 'db1 may not support compacted rosters' root compact "${one[@]}"
-expect 'renew: nor a new key' 1 'db1 may not support compacted rosters' \
+expect 'renew: nor a new key' 1 'cannot give anna a new key' \
     operator renew anna --valid 365 --out anna2.key --no-passphrase "${root[@]}"
 verdict 'no key file is left' [ ! -e anna2.key ]
 verdict 'the roster is unchanged' cmp -s before orders/wit1/state/roster

@@ -47,6 +47,13 @@ verdict 'so are the names in certificates' has 'pg_tls_names = %m.example.org' d
 verdict "another host's certificate is not named" not grep -qE '^pg[.]ssl_(cert|key)_file' db20/node.conf
 verdict 'and it and its key stay there' test ! -e db20/server.crt -a ! -e db20/server.key
 verdict 'what the new host needs is told' grep -q 'db20 has no TLS certificate yet' <<<"$err"
+cp -r etc/db1 etc/placed
+printf '%s\n' 'pg_tls = verify-full' "pg_tls_ca = $PWD/etc/company.crt" 'pg.ssl_cert_file = /etc/ssl/db1/db1.crt' \
+    'pg.ssl_key_file = /etc/ssl/db10/own.key' >>etc/placed/node.conf
+run "${add[@]/%etc\/db1/etc/placed}" "db21,database,fra,$net.41:7400" --out db21
+verdict 'a certificate is expected at the same place, under the new name' has 'pg.ssl_cert_file = /etc/ssl/db21/db21.crt' db21
+verdict 'and a path without the name stays' has 'pg.ssl_key_file = /etc/ssl/db10/own.key' db21
+verdict 'the places are told' grep -q /etc/ssl/db21/db21.crt <<<"$err"
 # What a database was adopted with is in files beside its node.conf, and in its data directory.
 cp -r etc/db1 etc/old
 mkdir data

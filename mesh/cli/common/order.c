@@ -122,7 +122,8 @@ int order_unlock(struct order *o)
 
 bool order_has_key(const struct order *o)
 {
-    return secret_path(o->x, o->client.key_file) != NULL;
+    const char *path = secret_path(o->x, o->client.key_file);
+    return path != NULL && (path != o->client.key_file || access(path, F_OK) == 0);
 }
 
 int order_open(struct order *o, struct inspect *x)

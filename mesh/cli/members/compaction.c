@@ -306,17 +306,27 @@ int compaction_make_room(struct order *o, const struct key *root, enum compactio
     return need != COMPACTION_FOR_ROOT && requires_snapshot(o, need) ? refuse_full(o, need) : EXIT_OK;
 }
 
+int compaction_check_new_key(struct order *o, const char *name)
+{
+    struct problem obstacle = {0};
+    int code = check_versions(o, &obstacle);
+    if (code != EXIT_OK)
+        return code;
+    if (obstacle.fact[0] == '\0') {
+        compaction_warn_of_hosts(o, "a compacted roster");
+        return EXIT_OK;
+    }
+    return output_fail(&o->x->out, EXIT_REFUSED, text("cannot give %s a new key under the same name", name),
+                       text("That needs pgmesh 0.2 or later everywhere, and %s. %s", obstacle.fact, obstacle.detail),
+                       text("%s Or add a key under another name (docs/runbooks/lost-key.md).", obstacle.hint));
+}
+
 int compaction_replace_operator(struct order *o, const struct key *root, member_id replaced,
                                 const struct cluster_member *successor)
 {
     static struct proof proof;
     char line[ROSTER_LINE_SIZE];
-    int code = require_versions(o);
-    if (code == EXIT_REFUSED)
-        output_notice(&o->x->out, "a key under another name can be added without this check",
-                      "See docs/runbooks/lost-key.md.");
-    if (code == EXIT_OK)
-        code = find_record(o, &proof, NULL);
+    int code = find_record(o, &proof, NULL);
     if (code == EXIT_OK)
         code = sign_snapshot(o, root, &proof, replaced);
     if (code != EXIT_OK)

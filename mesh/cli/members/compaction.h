@@ -26,5 +26,7 @@ int compaction_replace_operator(struct order *o, const struct key *root, member_
                                 const struct cluster_member *successor);
 /* Only running application hosts are checked, so until the first snapshot the operator is reminded of those switched off. */
 void compaction_warn_of_hosts(struct order *o, const char *feature);
+/* Checks that the members allow compaction_replace_operator().  Call this first, before any passphrase is asked for. */
+int compaction_check_new_key(struct order *o, const char *name);
 
 #endif

@@ -180,14 +180,20 @@ static void tell_certificate(struct output *out, const struct enlist *e)
     const struct config *other = &e->like.settings;
     bool by_certificate = other->pg_tls_cert[0] != '\0';
     const char *option = by_certificate ? "pg_tls_cert" : "pg.ssl_cert_file";
-    if (m->role != ROLE_DATABASE || !e->like.has_settings || other->pg_tls != CONFIG_TLS_VERIFY ||
-        plan_value(&e->plan, m, option) != NULL)
+    const char *key_option = by_certificate ? "pg_tls_key" : "pg.ssl_key_file";
+    const char *cert = plan_value(&e->plan, m, option), *key = plan_value(&e->plan, m, key_option);
+    if (m->role != ROLE_DATABASE || !e->like.has_settings || other->pg_tls != CONFIG_TLS_VERIFY)
         return;
-    output_notice(out,
-                  text("%s has no TLS certificate yet, but the other database servers require one", m->name),
-                  text("Before you start the member, set its own certificate and key in its node.conf: %s "
-                       "and %s.",
-                       option, by_certificate ? "pg_tls_key" : "pg.ssl_key_file"));
+    if (cert != NULL && key != NULL)
+        output_notice(out, text("%s needs its own TLS certificate before it can start", m->name),
+                      text("On its host, install the certificate as \"%s\" and the key as \"%s\". User %s "
+                           "must own the key.",
+                           cert, key, other->user));
+    else
+        output_notice(
+            out, text("%s has no TLS certificate yet, but the other database servers require one", m->name),
+            text("Before you start the member, set its own certificate and key in its node.conf: %s and %s.",
+                 option, key_option));
 }
 
 /* --sign: nothing secret is in the folder. */

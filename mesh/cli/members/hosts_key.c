@@ -171,11 +171,14 @@ static int update_site_key(struct site_key *k, const struct hosts_asked *a, bool
         k->door.n_keys = 1;
     if (a->revoke_former || is_own(k))
         return EXIT_OK;
+    bool by_other = k->door.who != MEMBER_NONE && k->door.who != k->o->who->member.id;
     return output_fail(
-        out, EXIT_PERMISSION, text("the join token of site %s was created by another admin", k->door.site),
-        "The token is derived from that admin's key and is not stored, so no other admin can print it.",
-        text("Ask %s to print the token, or create a new token: pgmesh hosts key --site %s --new",
-             k->door.who == MEMBER_NONE ? "them" : cluster_member_name(&k->o->cluster, k->door.who),
+        out, EXIT_PERMISSION,
+        text("the join token of site %s was created %s", k->door.site,
+             by_other ? "by another admin" : "with another operator key, or with one that was since replaced"),
+        "The token is derived from that key and is not stored. Hosts that have joined keep working.",
+        text("%sCreate a new token with: pgmesh hosts key --site %s --new",
+             by_other ? text("%s can print the token. ", cluster_member_name(&k->o->cluster, k->door.who)) : "",
              k->door.site));
 }
 

@@ -2,7 +2,9 @@
 #define _GNU_SOURCE
 #include "mesh/cli/spec/inherit.h"
 
+#include <ctype.h>
 #include <errno.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -10,6 +12,7 @@
 #include "mesh/cli/pgconf/hba.h"
 #include "mesh/cli/common/output.h"
 #include "mesh/io/util/file.h"
+#include "mesh/io/util/text.h"
 
 enum { PASS_MAX = 16384 };
 
@@ -67,6 +70,27 @@ static bool is_of_one_host(const struct config *c, enum beside_kind kind)
     return c->pg_tls == CONFIG_TLS_VERIFY && (kind == BESIDE_CERT || kind == BESIDE_KEY);
 }
 
+/* The new host is expected to have its own certificate or key at the same place, with its name instead of the other member's.
+ * A place in the member's directory or data directory cannot be prepared, because those do not exist yet. */
+static bool take_own_path(struct plan *p, const struct config *c, const char *option, const char *path,
+                          struct problem *err)
+{
+    char folder[PATH_MAX];
+    if (path[0] != '/' || strstr(path, text("%s/", c->data_dir)) == path ||
+        (realpath(c->folder, folder) != NULL && strstr(path, text("%s/", folder)) == path))
+        return true;
+    char own[FILE_PATH_SIZE];
+    struct text t = {own, sizeof own, 0};
+    size_t n = strlen(c->member);
+    for (const char *at = path; *at != '\0';) {
+        bool named = strncmp(at, c->member, n) == 0 && !isalnum((unsigned char)at[-1]) &&
+                     !isalnum((unsigned char)at[n]);
+        text_put(&t, named ? "%s" : "%.1s", named ? p->members[0].name : at);
+        at += named ? n : 1;
+    }
+    return put_setting(p, option, own, err);
+}
+
 /* A certificate or key beside node.conf, or elsewhere on this host, goes with the new member; one in the data directory with the data. */
 static bool take_parameter(struct plan *p, const struct config *c, const struct config_parameter *set,
                            struct problem *err)
@@ -75,7 +99,7 @@ static bool take_parameter(struct plan *p, const struct config *c, const struct 
     const char *option = text("pg.%s", set->name), *value = set->value;
     enum beside_kind kind = extra_files_find(option);
     if (is_of_one_host(c, kind))
-        return true;
+        return take_own_path(p, c, option, value, err);
     if (kind != BESIDE_COUNT && value[0] != '\0' && !extra_files_is_everywhere(value) &&
         !is_said(p, option) && file_path(path, c->folder, value) && access(path, F_OK) == 0) {
         if (!extra_files_read(&p->beside, kind, path, err))
@@ -144,6 +168,9 @@ static bool take_settings(struct plan *p, const struct config *c, const struct c
 {
     char value[CONFIG_SHOWN_SIZE], usual[CONFIG_SHOWN_SIZE];
     if (!take_file(p, BESIDE_TLS_CA, c->pg_tls_ca, err) || !take_file(p, BESIDE_CONF, c->pg_conf_file, err))
+        return false;
+    if (p->members[0].role == ROLE_DATABASE && (!take_own_path(p, c, "pg_tls_cert", c->pg_tls_cert, err) ||
+                                                !take_own_path(p, c, "pg_tls_key", c->pg_tls_key, err)))
         return false;
     for (size_t i = 0; i < config_options_n; i++) {
         const struct config_option *o = &config_options[i];

@@ -138,11 +138,22 @@ void station_announce_roster(struct station *s, const struct roster *former)
         s->hand.roster(s->hand.arg);
 }
 
+static bool has_replacement(const struct cluster *c)
+{
+    for (int i = 0; i < c->n; i++)
+        if (cluster_find(c, c->members[i].member.name) != &c->members[i])
+            return true;
+    return false;
+}
+
 /* Whoever does not read such lines lacks some already, and one more changes nothing.  So an admin can be revoked while a member is away,
  * though the root key then signs all parameters anew. */
-static bool is_told(const struct roster *r, uint8_t format)
+static bool is_told(const struct folder *f, uint8_t format)
 {
-    bool told = format <= ROSTER_READS_SNAPSHOT && snapshot_exists(r);
+    const struct roster *r = &f->roster;
+    /* Every release that reads a replacement reads a snapshot too. */
+    bool told = (format <= ROSTER_READS_SNAPSHOT && snapshot_exists(r)) ||
+                (format == ROSTER_READS_SNAPSHOT && has_replacement(&f->cluster));
     for (int i = 0; i < r->n; i++)
         told = told || (format == ROSTER_READS_DATA && r->line[i].kind == ROSTER_DATA) ||
                (format == ROSTER_READS_PARAMETERS && roster_is_parameter(r->line[i].kind)) ||
@@ -196,7 +207,7 @@ static bool everybody_reads(const struct station *s, const char *lines, struct p
         [ROSTER_READS_HOST_NAMES] = {"host names of members",
                                      "It runs a version of pgmesh that accepts only IP addresses."},
         [ROSTER_READS_HOSTS] = {"application hosts", "It runs an older pgmesh version."}};
-    for (int i = 0; reads > 0 && !is_told(&s->folder->roster, reads) && i < c->n_members; i++) {
+    for (int i = 0; reads > 0 && !is_told(s->folder, reads) && i < c->n_members; i++) {
         const struct member *m = &c->members[i];
         const struct peer *p = &c->peers[i];
         if (i == c->self_index || role_is_person(m->role) || m->revoked || (p->heard && p->beat.roster_reads >= reads))
@@ -219,7 +230,7 @@ static bool everybody_reads(const struct station *s, const char *lines, struct p
         return problem_hint(err, "%s, and run the command again.",
                             p->heard ? "Upgrade pgmesh on that member" : "Start that member, or revoke it");
     }
-    return reads <= ROSTER_READS_HOSTS || is_told(&s->folder->roster, reads) ||
+    return reads <= ROSTER_READS_HOSTS || is_told(s->folder, reads) ||
            hosts_read(c, formats[reads].what, err);
 }
 
