@@ -179,6 +179,48 @@ def write_options(pgmesh: str) -> str:
     return "\n".join(parts)
 
 
+# ---- Differences from PostgreSQL ----
+
+PARAMETER_TABLES = "mesh/io/config/config_parameters.c"
+KEEPALIVES = "The session of a client that has vanished ends after a minute"
+DIFFERENCE_EFFECTS = {
+    "max_wal_senders": "Raised further if the members need more",
+    "max_replication_slots": "Raised further if the members need more",
+    "wal_keep_size": "`pg_wal` is larger, so that a former primary can rejoin",
+    "max_slot_wal_keep_size": "A slot that falls further behind is lost, even a logical one",
+    "recovery_init_sync_method": "Crash recovery flushes whole file systems",
+    "tcp_keepalives_idle": KEEPALIVES,
+    "tcp_keepalives_interval": KEEPALIVES,
+    "tcp_keepalives_count": KEEPALIVES,
+    "wal_log_hints": "More WAL without data checksums; `pg_rewind` needs it",
+    "restart_after_crash": "pgmesh handles a crash; see [`on_crash`](configuration.md#on_crash)",
+}
+
+
+def read_table(name: str) -> str:
+    return find_all(rf"\b{name}\[\](?:\[2\])? = (.*?);", read_source(PARAMETER_TABLES), name)[0][1]
+
+
+def write_differences(_: str) -> str:
+    rows: list[list[str]] = []
+    for table, remedy in (("config_pg_defaults", "`pgmesh set`"), ("config_pg_fixed", "Not possible")):
+        for row in find_all(r'\{"(\w+)", "([^"]*)", "([^"]*)"\}', read_table(table), table):
+            if row[2] == row[3]:
+                continue
+            if row[1] not in DIFFERENCE_EFFECTS:
+                raise SourceError(f"DIFFERENCE_EFFECTS lacks {row[1]}")
+            effect = DIFFERENCE_EFFECTS[row[1]]
+            is_repeated = effect in (each[3] for each in rows)
+            rows.append([f"`{row[1]}`", f"`{row[2]}`", f"`{row[3]}`", "As above" if is_repeated else effect, remedy])
+    return format_table(["Parameter", "pgmesh", "PostgreSQL", "Effect", "To change it"], rows)
+
+
+def write_managed(_: str) -> str:
+    options = dict(re.findall(r'\{"(\w+)", "(\w+)"\}', read_table("options")))
+    names = dict.fromkeys(re.sub(r"^recovery_target.*", "recovery_target*", name) for name in re.findall(r'"(\w+)"', read_table("OWNED")))
+    return ", ".join(f"`{name}`" + (f" (`{options[name]}`)" if name in options else "") for name in names) + ".\n"
+
+
 # ---- Limits ----
 
 
@@ -388,12 +430,14 @@ SECTIONS: dict[str, Callable[[str], str]] = {
     "alerts": write_alerts,
     "commands": write_commands,
     "common-options": write_common_options,
+    "differences": write_differences,
     "event-fields": write_event_fields,
     "events": write_events,
     "exit-codes": write_exit_codes,
     "findings": write_findings,
     "http": write_http,
     "limits": write_limits,
+    "managed": write_managed,
     "metrics": write_metrics,
     "options": write_options,
     "patroni-metrics": write_patroni_metrics,

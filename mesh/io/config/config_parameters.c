@@ -10,7 +10,6 @@ const struct config_given config_pg_defaults[] = {{"wal_level", "replica", "repl
                                                   {"max_replication_slots", "16", "10"},
                                                   {"wal_keep_size", "1GB", "0"},
                                                   {"max_slot_wal_keep_size", "8GB", "-1"},
-                                                  {"max_standby_streaming_delay", "5s", "30s"},
                                                   {"logging_collector", "off", "off"},
                                                   {"recovery_init_sync_method", "syncfs", "fsync"},
                                                   {"tcp_keepalives_idle", "30", "0"},
