@@ -156,6 +156,8 @@ enum finding_effect {
       "its previous data directory was kept, because it may hold data that the cluster lacks", \
       "see \"old_data_kept\" in its log, and remove that directory when you no longer need it", \
       "A clone has kept the previous data directory as [`DATA.old`](files.md#next-to-the-data-directory)") \
+    X(UNTESTED, 59, "untested_postgresql", FINDING_WARNS_PRIMARY | FINDING_CAN_WAIT, \
+      "its major version of PostgreSQL is newer than its pgmesh was tested with", "upgrade pgmesh", "") \
     /* Add new rows above this line. */
 
 #define FINDING_BIT(code, bit, ...) PREFLIGHT_##code = 1ULL << (bit),

@@ -161,7 +161,12 @@ static void set_for_transaction(const char *name, const char *value)
 static void prepare_wait(void)
 {
     /* The hook sees only messages that go to the server log, for which LOG ranks above WARNING. */
-    if (log_min_messages > WARNING || log_min_messages == LOG)
+#if PG_VERSION_NUM >= 190000
+    int level = log_min_messages[MyBackendType];
+#else
+    int level = log_min_messages;
+#endif
+    if (level > WARNING || level == LOG)
         set_for_transaction("log_min_messages", "warning");
     if (always_wait && MyBackendType == B_BACKEND && synchronous_commit < SYNCHRONOUS_COMMIT_REMOTE_FLUSH)
         set_for_transaction("synchronous_commit", "on");

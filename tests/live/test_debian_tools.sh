@@ -69,7 +69,7 @@ as_released() { # host
 }
 must 'db1 is as an earlier version left it' as_released db1
 expect 'doctor reports that' reports db1 doctor
-expect 'so does upgrade' reports db1 upgrade --to 30 --dry-run --config /etc/pgmesh/db1/node.conf
+expect 'so does upgrade' reports db1 upgrade --to 30 --allow-untested --dry-run --config /etc/pgmesh/db1/node.conf
 expect 'an upgrade of the package repairs it' eval 'upgrade_package db1 && doctor_is_content db1 && survives db1'
 
 must 'db2 is stopped, and includes the files of its Debian cluster' on db2 "

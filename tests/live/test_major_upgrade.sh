@@ -54,7 +54,9 @@ expect "somebody else's data.new is refused" not upgrade foreign --to "$new" --d
 expect '... by name' says foreign 'data.new" already exists'
 expect '... and left alone' rm "$work/db1/data.new/precious"
 rmdir "$work/db1/data.new"
-expect 'a version that no host has is refused' not upgrade none --to 39 --dry-run
+expect 'an untested version is refused' not upgrade untested --to 39 --dry-run
+expect 'with the option that allows it' grep -rq -- --allow-untested "$work/log"
+expect 'a version that no host has is refused' not upgrade none --to 39 --allow-untested --dry-run
 expect '... with the reason' says none "not installed on every database server"
 # pg_upgrade carries no column of such a type.
 sql db1 'CREATE TABLE odd (r regproc)' app

@@ -16,6 +16,7 @@
 #include "mesh/cli/pgconf/hba.h"
 #include "mesh/io/config/pgconf.h"
 #include "mesh/io/system/pg_install.h"
+#include "mesh/io/util/text.h"
 #include "mesh/io/cluster/listen_check.h"
 
 /* What PostgreSQL reads: its file, and then what ALTER SYSTEM has set, which stays in the data directory. */
@@ -398,6 +399,11 @@ static bool take_data(struct reading *r, struct problem *err)
                             "first.",
                             INSTALLED_OLDEST);
     }
+    const char *untested = plan_value(r->p, r->primary, "pg_allow_untested");
+    bool allowed = false;
+    if (!(untested != NULL && text_on_off(&allowed, untested) && allowed) &&
+        !pg_install_check_tested(version, "add --set pg_allow_untested=on", err))
+        return false;
     if (file_path(signal, f->data, "standby.signal") && access(signal, F_OK) == 0) {
         problem_fact(err, "cannot adopt %s: it is a standby", f->name);
         return problem_hint(err, "Run this command on the primary's host.");

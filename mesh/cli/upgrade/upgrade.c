@@ -25,6 +25,7 @@ enum {
     UPGRADE_TO,
     UPGRADE_LINK,
     UPGRADE_NO_ROLLBACK,
+    UPGRADE_UNTESTED,
     UPGRADE_BACK,
     UPGRADE_DRY,
     UPGRADE_NODE,
@@ -40,6 +41,7 @@ const struct option_row options_upgrade[] = {
                                     "then impossible on this host"},
     [UPGRADE_NO_ROLLBACK] = {"no-rollback", NULL, "with --link: do not clone one standby to keep the old data; "
                                                   "--back may then be impossible on every host"},
+    [UPGRADE_UNTESTED] = {"allow-untested", NULL, "allow a version that is newer than pgmesh was tested with"},
     [UPGRADE_BACK] = {"back", NULL, "return to the data from before the last upgrade; everything written "
                                     "since is lost"},
     [UPGRADE_DRY] = {"dry-run", NULL, "only check whether the upgrade is possible; requires no key"},
@@ -71,6 +73,9 @@ static int read_version(struct upgrade *u)
                  "version.",
                  INSTALLED_OLDEST),
             "\"pgmesh upgrade --back\" returns to the data from before the last upgrade.");
+    struct problem untested = {0};
+    if (!u->allow_untested && !pg_install_check_tested((int)to, "add --allow-untested", &untested))
+        return output_problem(&u->x->out, EXIT_REFUSED, &untested);
     u->to = (int)to;
     return EXIT_OK;
 }
@@ -99,6 +104,7 @@ static bool read_options(struct upgrade *u, int *code)
         case UPGRADE_TO: u->to_text = value; break;
         case UPGRADE_LINK: u->link = true; break;
         case UPGRADE_NO_ROLLBACK: u->no_rollback = true; break;
+        case UPGRADE_UNTESTED: u->allow_untested = true; break;
         case UPGRADE_BACK: u->back = true; break;
         case UPGRADE_DRY: u->dry = true; break;
         case UPGRADE_NODE: u->node = value; break;

@@ -69,6 +69,7 @@ struct config {
     enum config_tls pg_tls;           /* of pgmesh's own sessions between databases */
     bool switchover_on_stop;          /* SIGTERM to the primary begins with a planned switchover */
     bool pg_tls_self_signed;          /* ssl is on by default */
+    bool pg_allow_untested;           /* A new cluster may have a major version above INSTALLED_TESTED. */
     bool hold_commits;                /* PostgreSQL starts with the commit library, if it can load it */
     char pg_tls_ca[FILE_PATH_SIZE];   /* "": none */
     char pg_tls_cert[FILE_PATH_SIZE], pg_tls_key[FILE_PATH_SIZE]; /* "": our roles log in by password */

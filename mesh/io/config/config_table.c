@@ -47,6 +47,7 @@ const struct config_option config_options[] = {
     {"pg_tls_cert", CONFIG_PATH, AT(pg_tls_cert), "", 0, 0, NULL, PG, "a client certificate (PEM) with which pgmesh's roles log in, instead of a password"},
     {"pg_tls_key", CONFIG_PATH, AT(pg_tls_key), "", 0, 0, NULL, PG, "the key (PEM) of pg_tls_cert (mode 0600)"},
     {"pg_tls_names", CONFIG_TEXT, AT(pg_tls_names), "", 0, 0, NULL, PG, "the host names in the servers' certificates: either a pattern such as %m.example.org, in which %m is the member's name, or a list of MEMBER:NAME pairs"},
+    {"pg_allow_untested", CONFIG_BOOL, AT(pg_allow_untested), "off", 0, 0, NULL, PG, "whether a new cluster may use a major version of PostgreSQL that is newer than pgmesh was tested with"},
     {"hold_commits", CONFIG_BOOL, AT(hold_commits), "off", 0, 0, NULL, PG,
      "whether PostgreSQL starts with the commit library where it is installed; \"pgmesh init\" turns this on "
      "(docs/guides/replication.md#canceled-commits)"},

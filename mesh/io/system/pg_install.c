@@ -46,10 +46,23 @@ static bool find_version(char out[static FILE_PATH_SIZE], int major)
 int pg_install_newest(void)
 {
     char folder[FILE_PATH_SIZE];
-    int major = INSTALLED_NEWEST;
-    while (major >= INSTALLED_OLDEST && !find_version(folder, major))
-        major--;
-    return major >= INSTALLED_OLDEST ? major : 0;
+    for (int major = INSTALLED_TESTED; major >= INSTALLED_OLDEST; major--)
+        if (find_version(folder, major))
+            return major;
+    for (int major = INSTALLED_TESTED + 1; major <= INSTALLED_NEWEST; major++)
+        if (find_version(folder, major))
+            return major;
+    return 0;
+}
+
+bool pg_install_check_tested(int major, const char *override, struct problem *err)
+{
+    if (major <= INSTALLED_TESTED)
+        return true;
+    problem_fact(err, "this version of pgmesh was not tested with PostgreSQL %d", major);
+    problem_detail(err, "pgmesh reads PostgreSQL's WAL, files and log, which change between major versions.");
+    return problem_hint(err, "Use PostgreSQL %d to %d, or upgrade pgmesh. To accept the risk, %s.",
+                        INSTALLED_OLDEST, INSTALLED_TESTED, override);
 }
 
 void pg_install_data_dir(char out[static FILE_PATH_SIZE], int major, const char *cluster)
@@ -166,4 +179,11 @@ bool pg_install_programs(char out[static FILE_PATH_SIZE], const char *bin_dir, c
         return false;
     snprintf(out, FILE_PATH_SIZE, "/usr/bin");
     return true;
+}
+
+bool pg_install_check_initdb(const char *bin_dir, struct problem *err)
+{
+    char bin[FILE_PATH_SIZE];
+    return !pg_install_programs(bin, bin_dir, "/nonexistent") ||
+           pg_install_check_tested(read_version(bin), "set pg_allow_untested = on in node.conf", err);
 }

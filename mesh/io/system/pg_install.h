@@ -8,12 +8,17 @@
 #include "mesh/io/util/file.h"
 
 /* Below INSTALLED_OLDEST pgmesh's roles and its way to rewind are not to be had. */
-enum { INSTALLED_OLDEST = 15, INSTALLED_NEWEST = 40 };
+enum { INSTALLED_OLDEST = 15, INSTALLED_TESTED = 18, INSTALLED_NEWEST = 40 };
 
 /* The major version in DATA_DIR/PG_VERSION; 0: there is no such file, or it names none. */
 int pg_install_version_of(const char *data_dir);
-/* The newest major version whose server lies where Debian's, PGDG's or SUSE's packages put it; 0: none. */
+/* The newest major version whose server lies where Debian's, PGDG's or SUSE's packages put it; 0: none.  One above
+ * INSTALLED_TESTED is returned only if there is no other. */
 int pg_install_newest(void);
+/* Returns false if pgmesh was not tested with that version.  The hint names `override`. */
+bool pg_install_check_tested(int major, const char *override, struct problem *err);
+/* The same for the programs with which initdb would run. */
+bool pg_install_check_initdb(const char *bin_dir, struct problem *err);
 /* Where a new cluster of that major version keeps its data, by the custom of this host's packages.  The directory has the
  * cluster's name, because PGDG's own service and other clusters could claim a shared one. */
 void pg_install_data_dir(char out[static FILE_PATH_SIZE], int major, const char *cluster);

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "mesh/io/system/log.h"
+#include "mesh/io/system/pg_install.h"
 #include "mesh/io/util/text.h"
 #include "node/pg/archive/pg_archive_check.h"
 #include "node/pg/state/hand_state.h"
@@ -28,6 +29,9 @@ enum pg_outcome pg_roles_initdb(struct hand *h)
 {
     static struct pg_dir_copy copy; /* the worker's alone */
     static struct pg_run run;
+    struct problem untested = {0};
+    if (!h->config->pg_allow_untested && !pg_install_check_initdb(h->config->bin_dir, &untested))
+        return hand_fail(h, "%s: see pg_allow_untested", untested.fact);
     hand_phase(h, PG_BUSY);
     hand_progress(h, PG_GOAL_RUNNING, "initdb");
     if (!pg_dir_is_empty(h)) { /* data of somebody else stay */

@@ -48,13 +48,32 @@ static bool is_english(const char *locale)
            strncmp(locale, "C.", 2) == 0 || strncmp(locale, "en_", 3) == 0;
 }
 
+/* From PostgreSQL 19 on, the value is a list such as "warning, backend:error", with one level for all other processes. */
+static bool hides_warnings(const char *levels)
+{
+    static const char *const quiet[] = {"error", "log", "fatal", "panic"};
+    static const char backend[] = "backend:";
+    const char *level = "";
+    for (const char *p = levels; *(p += strspn(p, ", ")) != '\0'; p += strcspn(p, ", ")) {
+        if (strncasecmp(p, backend, strlen(backend)) == 0) {
+            level = p + strlen(backend);
+            break;
+        }
+        if (p[strcspn(p, ":, ")] != ':')
+            level = p;
+    }
+    for (size_t i = 0; i < sizeof quiet / sizeof *quiet; i++)
+        if (strncasecmp(level, quiet[i], strlen(quiet[i])) == 0)
+            return true;
+    return false;
+}
+
 bool pg_cancel_is_logged(const char *log_destination, const char *log_min_messages, const char *lc_messages,
                          const char *lang)
 {
     /* Without the collector PostgreSQL writes csvlog and jsonlog to stderr, in the plain format. */
     bool to_file = strcasestr(log_destination, "stderr") || strcasestr(log_destination, "csvlog") ||
                    strcasestr(log_destination, "jsonlog");
-    bool suppressed = strcmp(log_min_messages, "error") == 0 || strcmp(log_min_messages, "log") == 0 ||
-                      strcmp(log_min_messages, "fatal") == 0 || strcmp(log_min_messages, "panic") == 0;
+    bool suppressed = hides_warnings(log_min_messages);
     return to_file && !suppressed && is_english(lc_messages[0] || !lang ? lc_messages : lang);
 }

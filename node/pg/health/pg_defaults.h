@@ -41,7 +41,7 @@ struct hand;
     " current_setting('default_transaction_read_only')::bool AND bool_or(c ^@ 'default_transaction_read_only=') IS NOT TRUE" \
     "  AND (SELECT source = 'configuration file' FROM pg_settings WHERE name = 'default_transaction_read_only')" \
     " AS read_only," \
-    " bool_or(c ~* '^(log_min_messages=(error|log|fatal|panic)|lc_messages=(?!C$|C[.]|POSIX$|en_))')" \
+    " bool_or(c ~* '^(log_min_messages=(.*[ ,])?(backend:)?(error|log|fatal|panic)|lc_messages=(?!C$|C[.]|POSIX$|en_))')" \
     " AS log_override FROM pg_db_role_setting, unnest(setconfig) c"
 #define PG_DEFAULTS_WAITING "('on', 'remote_apply', 'true', 'yes', '1')"
 

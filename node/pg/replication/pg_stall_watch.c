@@ -101,7 +101,7 @@ static enum log_state ask_log_state(struct hand *h)
         "SELECT count(*) = 0 AS plain, bool_or(sourcefile LIKE '%/postgresql.auto.conf') AS overridden"
         " FROM pg_settings WHERE CASE name WHEN 'lc_messages' THEN setting !~ '^(C|POSIX|C[.].*|en_.*)$'"
         " WHEN 'log_destination' THEN setting !~* 'stderr' WHEN 'log_error_verbosity' THEN setting = 'verbose'"
-        " WHEN 'log_min_messages' THEN setting IN ('fatal', 'panic') END",
+        " WHEN 'log_min_messages' THEN setting ~* 'fatal|panic' END",
         ASK_MS, true);
     enum log_state state = pg_conn_bool(r, 0, "plain")        ? LOG_PLAIN
                            : pg_conn_bool(r, 0, "overridden") ? LOG_OVERRIDDEN

@@ -1,4 +1,5 @@
 /* pg_hazards.c: see pg_hazards.h. */
+#include "mesh/io/system/pg_install.h"
 #include "node/pg/settings/pg_hazards.h"
 
 #include <glob.h>
@@ -64,6 +65,7 @@ void pg_hazards_watch(struct hand *h, struct pg_hazards *w)
 {
     pid_t postmaster = h->postmaster;
     hand_set_finding(h, PREFLIGHT_PROGRAM_REPLACED, postmaster != 0 && is_program_replaced(h, postmaster));
+    hand_set_finding(h, PREFLIGHT_UNTESTED, pg_install_version_of(h->config->data_dir) > INSTALLED_TESTED);
     if (hand_phase_now(h) == PG_PRIMARY) {
         find_unlogged(h, w);
     } else {

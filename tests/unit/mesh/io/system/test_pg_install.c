@@ -30,6 +30,12 @@ START_TEST(programs)
     ck_assert(pg_install_programs(out, scratch, "/nowhere"));
     scratch_text("PG_VERSION", "39\n");
     ck_assert(!pg_install_programs(out, "auto", scratch) || strcmp(out, "/usr/bin") == 0);
+    struct problem why = {0};
+    scratch_text("pg_controldata", "pg_controldata (PostgreSQL) 18.1");
+    ck_assert(pg_install_check_initdb(scratch, &why));
+    scratch_text("pg_controldata", "pg_controldata (PostgreSQL) 19beta1");
+    ck_assert(!pg_install_check_initdb(scratch, &why));
+    ck_assert_ptr_nonnull(strstr(why.hint, "pg_allow_untested"));
     int newest = pg_install_newest();
     if (newest == 0)
         return;
