@@ -1,5 +1,6 @@
 #include "node/pg/archive/pg_archive.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <poll.h>
 #include <stdlib.h>
@@ -33,21 +34,16 @@ enum {
     LATE_S = 60,
     FAILS_S = 3,     /* an archiving delay that counts as failure; PostgreSQL has tried three times by then */
     KEPT_MARGIN = 2, /* segments by which fetch_older() stays below the slot's limit, as WAL keeps arriving */
-    DOUBTS_MAX = 256,     /* the most files that one call of settle_doubts() handles */
-    HISTORIES_SIZE = 4096 /* room for 240 names; a quorum recovery alone adds 17 */
 };
 
 /* The primary's last answer to ask_primary(), which tells how far it has archived.  The archive thread writes it,
  * and the worker thread reads it before a promotion, both under answer_lock. */
 struct archived {
-    member_id of;                   /* the primary that answered, or MEMBER_NONE */
-    uint32_t timeline;              /* that primary's timeline when it answered */
-    uint64_t open;                  /* the position of its first unarchived segment */
-    char histories[HISTORIES_SIZE]; /* names of unarchived history files and any WAL gap marker file */
+    member_id of; /* the primary that answered, or MEMBER_NONE */
+    struct archive_answer said;
 };
 static pthread_mutex_t answer_lock = PTHREAD_MUTEX_INITIALIZER;
 static struct archived last_answer;
-static member_id followed; /* our most recent primary, whether or not it has answered */
 
 /* The state of the archive thread, which no other thread touches. */
 struct archive {
@@ -63,11 +59,14 @@ struct archive {
     uint64_t kept_bytes; /* the most WAL that a slot retains; 0 means no limit */
     instant asked;
     int64_t rest_ms;
-    instant moved;         /* when the primary's archive was last seen to advance */
-    bool holds;            /* our slot retains WAL */
-    uint64_t held_to;      /* the slot is dropped when the primary has archived up to here */
-    bool settled;          /* since our promotion, every complete WAL file has been marked .ready or .done */
-    uint32_t tenure_first; /* see struct tenure; valid once settled */
+    instant moved;    /* when the primary's archive was last seen to advance */
+    bool holds;       /* our slot retains WAL */
+    uint64_t held_to; /* the slot is dropped when the primary has archived up to here */
+    bool unsaved;     /* the last answer could not be written to state_dir */
+    bool tenured;     /* since our promotion, begin_tenure() has succeeded */
+    bool settled;     /* since our promotion, every complete WAL file has been marked .ready or .done */
+    member_id former; /* our most recent primary, whether or not it has answered */
+    uint32_t former_timeline;
     instant watched;
 };
 
@@ -75,78 +74,95 @@ struct archive {
 
 /* Saves the primary's answer in memory, and in a file that survives a restart of the agent.  The file is not
  * flushed, because an older answer only means that more files are checked again after a promotion. */
-static void save_archived(struct hand *h, const struct archived *a)
+static void save_archived(struct archive *a, const struct archived *now)
 {
-    char path[FILE_PATH_SIZE], text[HISTORIES_SIZE + 64];
+    char path[FILE_PATH_SIZE], text[ARCHIVE_HISTORIES_SIZE + 64];
     pthread_mutex_lock(&answer_lock);
-    bool news = last_answer.of != a->of || last_answer.timeline != a->timeline ||
-                last_answer.open != a->open || strcmp(last_answer.histories, a->histories) != 0;
-    last_answer = *a;
+    bool news = last_answer.of != now->of || last_answer.said.timeline != now->said.timeline ||
+                last_answer.said.open != now->said.open ||
+                strcmp(last_answer.said.histories, now->said.histories) != 0;
+    last_answer = *now;
     pthread_mutex_unlock(&answer_lock);
-    int n = snprintf(text, sizeof text, "%u %u %016" PRIX64 " %s\n", (unsigned)a->of, (unsigned)a->timeline,
-                     a->open, a->histories);
-    if (news && hand_path(path, h->config->state_dir, "hand.archived"))
-        file_replace_at_once(path, text, (size_t)n, 0600, NULL);
+    int n = snprintf(text, sizeof text, "%u %u %016" PRIX64 " %s\n", (unsigned)now->of,
+                     (unsigned)now->said.timeline, now->said.open, now->said.histories);
+    if ((news || a->unsaved) && hand_path(path, a->h->config->state_dir, "hand.archived"))
+        a->unsaved = !(file_replace_at_once(path, text, (size_t)n, 0600, NULL) || pg_archive_mark_fail(path));
 }
 
+/* An answer that cannot be read counts as none, which puts every file in doubt and is reported at a promotion. */
 static struct archived load_archived(struct hand *h)
 {
-    char text[HISTORIES_SIZE + 64];
+    char text[ARCHIVE_HISTORIES_SIZE + 64];
     unsigned of, timeline;
     int at = 0;
     pthread_mutex_lock(&answer_lock);
     struct archived a = last_answer;
     pthread_mutex_unlock(&answer_lock);
-    if (a.of != MEMBER_NONE || !pg_process_noted(h, "archived", text, sizeof text) ||
-        sscanf(text, "%u %u %" SCNx64 "%n", &of, &timeline, &a.open, &at) != 3)
+    if (a.of != MEMBER_NONE || !pg_process_noted(h, "archived", text, sizeof text) || !strchr(text, '\n') ||
+        sscanf(text, "%u %u %" SCNx64 "%n", &of, &timeline, &a.said.open, &at) != 3)
         return a;
     a.of = (member_id)of;
-    a.timeline = timeline;
+    a.said.timeline = timeline;
     text[strcspn(text, "\n")] = '\0';
-    snprintf(a.histories, sizeof a.histories, "%s", text + at + (text[at] == ' '));
+    snprintf(a.said.histories, sizeof a.said.histories, "%s", text + at + (text[at] == ' '));
     return a;
 }
 
-/* The first and the last timeline of which this server was the primary without a break.  Its predecessor knows nothing
- * about their files: as our standby, it marks them as done when it receives them. */
-struct tenure {
-    unsigned first, last;
-};
-
-static struct tenure load_tenure(struct hand *h)
-{
-    char text[32], *end = text;
-    if (!pg_process_noted(h, "tenure", text, sizeof text))
-        return (struct tenure){0};
-    unsigned first = (unsigned)strtoul(text, &end, 10);
-    return (struct tenure){.first = first, .last = (unsigned)strtoul(end, NULL, 10)};
-}
-
-/* Adds the present timeline to the tenure, and returns its first one. */
-static uint32_t extend_tenure(struct hand *h, unsigned timeline)
+/* The note "tenure" ends with the timeline of which this server is the primary.  Its first number is for earlier
+ * releases, which then trust no predecessor.  Without a readable note, we do not trust our own marks. */
+static bool has_tenure(struct hand *h, uint32_t timeline)
 {
     char text[32];
-    struct tenure t = load_tenure(h);
-    unsigned first = t.first != 0 && t.last <= timeline ? t.first : timeline;
-    snprintf(text, sizeof text, "%u %u\n", first, timeline);
-    if (t.last != timeline)
-        pg_process_note(h, "tenure", text);
-    return first;
+    const char *last = pg_process_noted(h, "tenure", text, sizeof text) ? strchr(text, ' ') : NULL;
+    return last && strtoul(last, NULL, 10) == timeline;
 }
 
-static void end_tenure(struct hand *h)
+static bool begin_tenure(struct hand *h, uint32_t timeline)
 {
-    if (load_tenure(h).last != 0) /* A promotion should not wait for a needless flush. */
-        pg_process_note(h, "tenure", NULL);
+    char text[32];
+    snprintf(text, sizeof text, "1 %u\n", (unsigned)timeline);
+    return pg_archive_mark_replace(h, WAL_ARCHIVED_NONE, NULL) &&
+           (has_tenure(h, timeline) || pg_process_note(h, "tenure", text) ||
+            pg_archive_mark_fail("hand.tenure"));
 }
 
-void pg_archive_forget(struct hand *h)
+static bool end_tenure(struct hand *h)
 {
-    end_tenure(h);
+    char text[32];
+    bool absent = !pg_process_noted(h, "tenure", text, sizeof text) && errno == ENOENT;
+    return absent || pg_process_note(h, "tenure", NULL) || pg_archive_mark_fail("hand.tenure");
+}
+
+bool pg_archive_forget(struct hand *h)
+{
     pthread_mutex_lock(&answer_lock);
     last_answer = (struct archived){.of = MEMBER_NONE};
     pthread_mutex_unlock(&answer_lock);
-    pg_process_note(h, "archived", NULL);
+    return pg_archive_mark_replace(h, WAL_ARCHIVED, WAL_ARCHIVED_NONE) && end_tenure(h) &&
+           (pg_process_note(h, "archived", NULL) || pg_archive_mark_fail("hand.archived"));
+}
+
+struct marking {
+    const struct wal_folder *wal;
+    struct archive_evidence e;
+    bool dry; /* only count the changes */
+    bool failed;
+    int changed[WAL_STATUS_DONE + 1]; /* the number of files that got each status */
+};
+
+static void mark_file(void *arg, const struct wal_file *f)
+{
+    struct marking *m = arg;
+    m->e.placeholder = f->history && wal_is_filler(m->wal->data_dir, f->timeline);
+    enum wal_status now = wal_status(m->wal, f->name), next = pg_archive_rule_mark(f, now, &m->e);
+    m->changed[next] += next != now;
+    if (next != now && !m->dry && !wal_status_set(m->wal, f->name, next))
+        m->failed = !pg_archive_mark_fail(f->name);
+}
+
+static bool mark_files(struct marking *m)
+{
+    return (wal_each(m->wal, mark_file, m) || pg_archive_mark_fail("pg_wal")) && !m->failed;
 }
 
 #define SLOT "pgmesh_archive"
@@ -196,9 +212,9 @@ static const char PRIMARY_SQL[] =
     " SELECT current_setting('archive_mode') = 'on' AS archives, left(file, 8) AS timeline,"
     " (SELECT min(p COLLATE \"C\") FROM (SELECT right(f, 16) FROM open WHERE length(f) = 24"
     "  UNION ALL SELECT right(file, 16)) x(p)) AS place,"
-    " (SELECT coalesce(string_agg(f, ' '), '') FROM (SELECT f FROM open WHERE length(f) = 16 UNION ALL"
-    "  SELECT f FROM pg_ls_dir('pg_wal', true, false) f WHERE f LIKE '" PG_ARCHIVE_LACKS
-    "%') y) AS histories FROM now";
+    " (SELECT coalesce(string_agg(f, ' ' ORDER BY length(f) DESC, f), '') FROM (SELECT f FROM open"
+    "  WHERE length(f) = 16 UNION ALL SELECT f FROM pg_ls_dir('pg_wal', true, false) f"
+    "  WHERE f LIKE '" PG_ARCHIVE_LACKS "%') y) AS histories FROM now";
 
 /* Asks the primary which files it has not archived.  Returns false if it does not answer, or does not
  * archive. */
@@ -211,39 +227,13 @@ static bool ask_primary(struct archive *a, const struct hand_member *up, struct 
     memset(out, 0, sizeof *out);
     if (told) {
         out->of = up->id;
-        out->timeline = (uint32_t)strtoul(pg_conn_text(r, 0, "timeline"), NULL, 16);
-        out->open = strtoull(pg_conn_text(r, 0, "place"), NULL, 16);
-        snprintf(out->histories, sizeof out->histories, "%s", pg_conn_text(r, 0, "histories"));
+        out->said.timeline = (uint32_t)strtoul(pg_conn_text(r, 0, "timeline"), NULL, 16);
+        out->said.open = strtoull(pg_conn_text(r, 0, "place"), NULL, 16);
+        snprintf(out->said.histories, sizeof out->said.histories, "%s", pg_conn_text(r, 0, "histories"));
     }
     PQclear(r);
     PQfinish(c);
     return told;
-}
-
-struct marking {
-    const struct wal_folder *wal;
-    const struct archived *answer;
-    uint64_t end; /* segments from this position on are incomplete */
-    int n;
-};
-
-/* Tells whether the primary had archived the file when it gave this answer. */
-static bool was_archived(const struct archived *a, const struct wal_file *f)
-{
-    struct wal_gap gap;
-    if (f->timeline > a->timeline)
-        return false;
-    if (f->history)
-        return strstr(a->histories, f->name) == NULL;
-    return f->place < a->open &&
-           !(pg_archive_gap_named(a->histories, &gap) && f->place >= gap.from && f->place < gap.to);
-}
-
-static void mark_archived(void *arg, const struct wal_file *f)
-{
-    struct marking *m = arg;
-    if (was_archived(m->answer, f) && wal_status(m->wal, f->name) != WAL_STATUS_DONE)
-        wal_status_set(m->wal, f->name, WAL_STATUS_DONE);
 }
 
 static void find_first(void *arg, const struct wal_file *f)
@@ -282,53 +272,35 @@ static void follow_archiver(struct archive *a)
     bool cascades = h->sample.upstream != MEMBER_NONE && h->sample.upstream == h->goal.feeder;
     const struct hand_member *up = hand_member(h, cascades ? h->goal.upstream : h->sample.upstream);
     lsn_t lsn = h->sample.lsn;
+    /* Until we have reached its timeline, the elected server may still be a standby. */
+    if (up && up->id == h->goal.upstream && h->sample.timeline == h->goal.timeline) {
+        a->former = up->id;
+        a->former_timeline = h->sample.timeline;
+    }
     pthread_mutex_unlock(&h->lock);
     bool same = up && before.of == up->id && !instant_is_never(a->asked);
-    bool late = before.open < wal_place(lsn, a->segment_bytes);
-    if (up) {
-        end_tenure(h);
-        pthread_mutex_lock(&answer_lock);
-        followed = up->id;
-        pthread_mutex_unlock(&answer_lock);
-    }
-    bool all_archived = !late && !before.histories[0] && !a->holds;
+    bool late = before.said.open < wal_place(lsn, a->segment_bytes);
+    if (up)
+        end_tenure(h); /* If this fails, the next turn repeats it. */
+    bool all_archived = !late && !before.said.histories[0] && !a->holds && !a->unsaved;
     if (!up || (same && (all_archived || hand_ms_since(a->asked) < a->rest_ms)))
         return;
     a->asked = fence_now();
-    bool told = ask_primary(a, up, &now), on = told && (now.open != before.open || !same);
+    bool told = ask_primary(a, up, &now), on = told && (now.said.open != before.said.open || !same);
     a->rest_ms = on ? TURN_MS : a->rest_ms < REST_MAX_MS / 2 ? 2 * a->rest_ms : REST_MAX_MS;
     if (!told || hand_phase_now(h) != PG_RECOVERY)
         return;
     if (on)
         a->moved = fence_now();
-    hold_for_archive(a, now.open, wal_place(lsn, a->segment_bytes));
-    save_archived(h, &now);
-    wal_each(&a->wal, mark_archived, &(struct marking){.wal = &a->wal, .answer = &now});
-    fetch_older(a, up, now.open, wal_place(lsn, a->segment_bytes));
+    a->former = now.of;
+    a->former_timeline = now.said.timeline;
+    hold_for_archive(a, now.said.open, wal_place(lsn, a->segment_bytes));
+    save_archived(a, &now);
+    mark_files(&(struct marking){.wal = &a->wal, .e = {.role = ARCHIVE_AS_STANDBY, .answer = &now.said}});
+    fetch_older(a, up, now.said.open, wal_place(lsn, a->segment_bytes));
 }
 
 /* ---- before a promotion -------------------------------------------------------------------------------- */
-
-static void put_in_doubt(void *arg, const struct wal_file *f)
-{
-    struct marking *m = arg;
-    if (!was_archived(m->answer, f) && f->place < m->end && wal_status(m->wal, f->name) != WAL_STATUS_NONE)
-        m->n += wal_status_set(m->wal, f->name, WAL_STATUS_NONE);
-}
-
-/* Returns the range of WAL that neither the archive nor this server has.  `first` is our oldest segment.  The range
- * includes any earlier gap that the primary still reported in `last`. */
-static struct wal_gap gap_of(const struct archived *last, uint64_t first)
-{
-    struct wal_gap gap = {.from = last->open, .to = first}, older;
-    if (!pg_archive_gap_named(last->histories, &older))
-        return gap;
-    if (first <= last->open)
-        gap.to = older.to < first ? older.to : first;
-    gap.from = older.from;
-    gap.inherited = true;
-    return gap;
-}
 
 /* Returns the WAL segment size if this server will archive once it is promoted, and otherwise 0. */
 static uint32_t find_archived_bytes(struct hand *h)
@@ -348,32 +320,31 @@ static uint32_t find_archived_bytes(struct hand *h)
     return archives && pg_process_control(h, &control, NULL) ? control.segment_bytes : 0;
 }
 
-void pg_archive_doubt(struct hand *h)
+bool pg_archive_doubt(struct hand *h)
 {
+    char path[FILE_PATH_SIZE];
     struct wal_folder wal = pg_archive_wal_folder(h);
     struct archived last = load_archived(h);
-    uint32_t bytes = find_archived_bytes(h);
+    uint32_t bytes = find_archived_bytes(h), timeline = hand_sample(h).timeline;
     if (!bytes)
-        return;
-    /* A primary that is elected again knows best what it has archived, up to its own timeline. */
-    const struct archived own = {.timeline = hand_sample(h).timeline, .open = UINT64_MAX};
-    if (load_tenure(h).last == own.timeline) {
-        wal_each(&wal, put_in_doubt, &(struct marking){.wal = &wal, .answer = &own, .end = UINT64_MAX});
-        return;
-    }
-    end_tenure(h);
-    bool answered = last.of != MEMBER_NONE && last.timeline == hand_sample(h).timeline;
-    /* The old primary never told us how far it had archived.  Save its id, so that we can ask it when it returns. */
-    if (!answered) {
-        pthread_mutex_lock(&answer_lock);
-        last.of = followed;
-        pthread_mutex_unlock(&answer_lock);
-        save_archived(h, &last);
-    }
-    wal_each(&wal, put_in_doubt,
-             &(struct marking){.wal = &wal, .answer = &last, .end = wal_place(hand_sample(h).lsn, bytes)});
-    if (answered)
-        pg_archive_gap_note(h, last.timeline, gap_of(&last, first_here(&wal)));
+        return true;
+    struct marking m = {.wal = &wal,
+                        .e = {.role = ARCHIVE_AT_PROMOTION,
+                              .timeline = timeline,
+                              .end = wal_place(hand_sample(h).lsn, bytes),
+                              .reelected = has_tenure(h, timeline),
+                              .answer = &last.said}};
+    /* The directory is flushed, or a power failure would bring the false marks back. */
+    if (!mark_files(&m) || !hand_path(path, wal.data_dir, "pg_wal/archive_status") ||
+        (m.changed[WAL_STATUS_NONE] > 0 && !pg_process_sync_dir(path)))
+        return false;
+    if (!m.e.reelected && last.said.timeline == timeline)
+        pg_archive_gap_note(h, timeline, pg_archive_rule_find_gap(&last.said, first_here(&wal)));
+    else if (!m.e.reelected)
+        log_event(LOG_LEVEL_WARNING, "archive_unverified",
+                  "the previous primary did not report how far it had archived: if its archiving was behind, "
+                  "WAL that this server lacks is missing in the archive, so take a base backup");
+    return true;
 }
 
 /* ---- a former primary, as a standby -------------------------------------------------------------------- */
@@ -419,59 +390,52 @@ void pg_archive_keep_wal(struct hand *h)
 
 /* ---- the new primary ----------------------------------------------------------------------------------- */
 
-struct doubts {
-    const struct wal_folder *wal;
-    uint32_t timeline;
-    uint64_t end;
-    int n;
-    struct wal_file files[DOUBTS_MAX];
-};
-
-static void collect_doubt(void *arg, const struct wal_file *f)
+static void settle_doubts(struct archive *a, uint32_t timeline, lsn_t lsn)
 {
-    struct doubts *d = arg;
-    bool complete = f->history ? f->timeline < d->timeline : f->place < d->end;
-    if (complete && d->n < DOUBTS_MAX && wal_status(d->wal, f->name) == WAL_STATUS_NONE &&
-        !(f->history && wal_is_filler(d->wal->data_dir, f->timeline)))
-        d->files[d->n++] = *f;
-}
-
-static void settle_doubts(struct archive *a)
-{
-    static struct doubts d;
     struct hand *h = a->h;
-    const struct hand_member *former = hand_member(h, load_archived(h).of);
-    int here = 0;
-    pthread_mutex_lock(&h->lock);
-    d = (struct doubts){
-        .wal = &a->wal, .timeline = h->sample.timeline, .end = wal_place(h->sample.lsn, a->segment_bytes)};
-    bool known = h->sample.lsn > 0 && d.timeline > 0, elected = d.timeline == h->goal.timeline;
-    pthread_mutex_unlock(&h->lock);
-    if (!known) /* The agent has just started, and has not queried PostgreSQL yet. */
+    const struct hand_member *former = hand_member(h, a->former);
+    struct marking m = {.wal = &a->wal,
+                        .e = {.role = ARCHIVE_AS_PRIMARY,
+                              .timeline = timeline,
+                              .end = wal_place(lsn, a->segment_bytes),
+                              .former_timeline = a->former_timeline,
+                              .waited = hand_ms_since(a->since) >= DOUBT_MS}};
+    struct marking doubts = m;
+    doubts.dry = doubts.e.waited = true;
+    a->settled = mark_files(&doubts) && doubts.changed[WAL_STATUS_READY] == 0;
+    if (a->settled)
         return;
-    a->tenure_first = elected ? extend_tenure(h, d.timeline) : d.timeline;
-    /* A promoted server needs a moment to get its restore_command back. */
-    if (hand_ms_since(a->since) < TURN_MS)
-        return;
-    bool queued = pg_archive_timeline_queue_fillers(h, &a->wal, d.timeline);
-    wal_each(&a->wal, collect_doubt, &d);
-    char *done = d.n > 0 ? pg_archive_done_by(h, former) : NULL;
-    if (d.n > 0 && !done && hand_ms_since(a->since) < DOUBT_MS)
-        return;
-    for (int i = 0; i < d.n; i++) {
-        const struct wal_file *f = &d.files[i];
-        bool archived = done && f->timeline < a->tenure_first && wal_is_done_in(done, f->name);
-        wal_status_set(&a->wal, f->name, archived ? WAL_STATUS_DONE : WAL_STATUS_READY);
-        here += !archived;
-    }
+    char *done = pg_archive_done_by(h, former);
+    m.e.former = done;
+    a->settled = mark_files(&m) && (done || m.e.waited);
+    int here = m.changed[WAL_STATUS_READY];
+    bool answered = done != NULL;
     free(done);
-    a->settled = queued && d.n < DOUBTS_MAX;
     if (here == 0)
         return;
     log_event(LOG_LEVEL_INFO, "archive_taken_over", "archiving %d WAL files that %s %s archived", here,
-              former ? former->name : "the previous primary", done ? "had not" : "may not have");
+              former ? former->name : "the previous primary", answered ? "had not" : "may not have");
     /* A reload wakes the archiver, which would otherwise sleep for up to a minute. */
     atomic_store(&h->reload, true);
+}
+
+static void lead_archiver(struct archive *a)
+{
+    struct hand *h = a->h;
+    pthread_mutex_lock(&h->lock);
+    uint32_t timeline = h->sample.timeline, elected = h->goal.timeline;
+    lsn_t lsn = h->sample.lsn;
+    pthread_mutex_unlock(&h->lock);
+    if (lsn == 0 || timeline == 0) /* The agent has just started, and has not queried PostgreSQL yet. */
+        return;
+    a->tenured = a->tenured || (timeline == elected && begin_tenure(h, timeline));
+    /* A promoted server needs a moment to get its restore_command back. */
+    if (hand_ms_since(a->since) < TURN_MS)
+        return;
+    if (a->settled)
+        pg_archive_gap_close(h, &a->wal, a->segment_bytes, hand_member(h, a->former));
+    else if (pg_archive_timeline_queue_fillers(h, &a->wal, timeline))
+        settle_doubts(a, timeline, lsn);
 }
 
 /* ---- the thread ---------------------------------------------------------------------------------------- */
@@ -524,7 +488,7 @@ static void watch_backlog(struct archive *a, bool primary)
     if (wait_s >= FAILS_S)
         pg_sandbox_watch(h);
     if (wait_s >= FAILS_S && a->archives && a->settled)
-        pg_archive_duplicate_look(h, &a->wal, hand_member(h, load_archived(h).of), a->tenure_first);
+        pg_archive_duplicate_look(h, &a->wal, hand_member(h, a->former), a->former_timeline);
     tell_far(h, (uint64_t)n * a->segment_bytes, a->archives ? a->kept_bytes : 0);
     bool late = wait_s >= LATE_S;
     if (late == atomic_exchange(&h->archive_late, late))
@@ -545,7 +509,7 @@ static void run_turn(struct archive *a)
         a->phase = phase;
         a->since = fence_now();
         a->known = a->known && (phase == PG_PRIMARY || phase == PG_PROMOTING || phase == PG_RECOVERY);
-        a->settled = false;
+        a->settled = a->tenured = false;
         a->asked = a->watched = instant_never();
         a->rest_ms = TURN_MS;
         a->timelines_at = instant_add(a->since, span_ms(TIMELINES_MS));
@@ -566,16 +530,19 @@ static void run_turn(struct archive *a)
         hold_wal(a, false);
     if (phase == PG_RECOVERY && a->archives)
         follow_archiver(a);
-    else if (phase == PG_PRIMARY && a->archives && !a->settled)
-        settle_doubts(a);
     else if (phase == PG_PRIMARY && a->archives)
-        pg_archive_gap_close(a->h, &a->wal, a->segment_bytes, hand_member(a->h, load_archived(a->h).of));
+        lead_archiver(a);
 }
 
 void *pg_archive_thread(void *hand)
 {
     struct hand *h = hand;
-    struct archive a = {.h = h, .wal = pg_archive_wal_folder(h), .phase = PG_NONE};
+    struct archived last = load_archived(h);
+    struct archive a = {.h = h,
+                        .wal = pg_archive_wal_folder(h),
+                        .phase = PG_NONE,
+                        .former = last.of,
+                        .former_timeline = last.said.timeline};
     struct pollfd nudge = {.fd = h->nudge[HAND_NUDGE_ARCHIVE], .events = POLLIN};
     while (!atomic_load(&h->closing)) {
         eventfd_t count;

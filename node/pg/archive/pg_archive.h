@@ -3,7 +3,8 @@
  * A standby marks the WAL that it receives as archived (NAME.done in pg_wal/archive_status), on the assumption
  * that its primary archives it.  But a primary that fails or stops may have archived less than it has sent, and
  * then nobody archives the rest.  Also, the last segment of a base backup has no status file, so a new primary
- * archives it a second time, which many archive commands refuse forever.  This module corrects the status files:
+ * archives it a second time, which many archive commands refuse forever.  This module corrects the status files,
+ * as pg_archive_rule.h decides:
  *
  * - A standby asks the primary which files are still unarchived, whenever a segment has been completed since the
  *   last answer, and marks the older files as done.  While the primary's archiver is stuck or far behind, the
@@ -37,10 +38,10 @@ bool pg_archive_waits(struct hand *h);
 void pg_archive_keep_wal(struct hand *h);
 
 /* Removes the "done" mark from files that the old primary may not have archived, and records any gap
- * (pg_archive_gap.h).  The worker calls this before a promotion. */
-void pg_archive_doubt(struct hand *h);
+ * (pg_archive_gap.h).  The worker calls this before a promotion, which must not go on if it returns false. */
+bool pg_archive_doubt(struct hand *h);
 /* Forgets how far the primary had archived when it was last asked.  The worker thread calls this after it has
- * replaced the data directory, because that answer does not describe the new WAL. */
-void pg_archive_forget(struct hand *h);
+ * replaced the data directory, because that answer does not describe the new WAL.  Logs a failure. */
+bool pg_archive_forget(struct hand *h);
 
 #endif

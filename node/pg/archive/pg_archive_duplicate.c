@@ -36,7 +36,8 @@ char *pg_archive_done_by(struct hand *h, const struct hand_member *former)
         "SELECT coalesce(string_agg(s, ' '), '') || ' '"
         " || coalesce((SELECT max(f) FROM pg_ls_dir('pg_wal', true, false) f WHERE f LIKE '" WAL_ARCHIVED
         "%'), '') AS done FROM pg_ls_dir('pg_wal/archive_status', true, false) s"
-        " WHERE right(s, 5) = '.done' HAVING pg_is_in_recovery()";
+        " WHERE right(s, 5) = '.done' HAVING pg_is_in_recovery()"
+        " AND '" WAL_ARCHIVED_NONE "' NOT IN (SELECT pg_ls_dir('pg_wal', true, false))";
     enum pg_conn_trouble trouble;
     PGconn *c = former ? pg_conn_open(h, PG_CONN_REWIND, former, ASK_MS, false, &trouble, NULL, 0) : NULL;
     PGresult *r = c ? pg_conn_query(h, c, sql, ASK_MS, false) : NULL;
@@ -62,8 +63,10 @@ static void note_done(void *arg, const struct wal_file *f)
 void pg_archive_duplicate_save(struct hand *h)
 {
     struct wal_folder wal = pg_archive_wal_folder(h);
+    char path[FILE_PATH_SIZE];
     notes.n = 0;
-    wal_each(&wal, note_done, &wal);
+    if (hand_path(path, wal.data_dir, "pg_wal/" WAL_ARCHIVED_NONE) && access(path, F_OK) != 0)
+        wal_each(&wal, note_done, &wal);
 }
 
 void pg_archive_duplicate_restore(struct hand *h)
@@ -113,9 +116,8 @@ static bool is_same(const char *one, const char *other)
     return n == 0 && m == 0;
 }
 
-enum { LACKS_IT, HAS_IT, HAS_ANOTHER };
-
-static int ask_archive(struct hand *h, const char *restore_command, const char *name, int limit_ms)
+enum archive_found pg_archive_duplicate_fetch(struct hand *h, const char *restore_command, const char *name,
+                                              int limit_ms)
 {
     static const char *const nothing_more[] = {NULL};
     static struct pg_run run; /* used only by the archive thread */
@@ -123,7 +125,7 @@ static int ask_archive(struct hand *h, const char *restore_command, const char *
     if (!*restore_command || !expand_command(command, restore_command, name) ||
         !hand_path(fetched, h->config->data_dir, FETCHED) ||
         !hand_path(here, h->config->data_dir, "pg_wal/%s", name))
-        return LACKS_IT;
+        return ARCHIVE_NO_ANSWER;
     run =
         (struct pg_run){.program = "/bin/sh",
                         .args = {"-c", "cd \"$1\" && eval \"$2\"", "sh", h->config->data_dir, command, NULL},
@@ -131,16 +133,11 @@ static int ask_archive(struct hand *h, const char *restore_command, const char *
                         .lasting = true,
                         .limit_ms = limit_ms};
     unlink(fetched);
-    int status = pg_run(h, &run), has = LACKS_IT;
-    if (status == 0 && access(fetched, F_OK) == 0)
-        has = is_same(fetched, here) ? HAS_IT : HAS_ANOTHER;
+    enum archive_found has = ARCHIVE_NO_ANSWER;
+    if (pg_run(h, &run) == 0 && access(fetched, F_OK) == 0)
+        has = is_same(fetched, here) ? ARCHIVE_HAS_IT : ARCHIVE_HAS_ANOTHER;
     unlink(fetched);
     return has;
-}
-
-bool pg_archive_duplicate_fetches(struct hand *h, const char *restore_command, const char *name, int limit_ms)
-{
-    return ask_archive(h, restore_command, name, limit_ms) != LACKS_IT;
 }
 
 /* ---- the file on which archive_command fails ---- */
@@ -173,25 +170,26 @@ void pg_archive_duplicate_look(struct hand *h, const struct wal_folder *wal, con
     struct wal_file file;
     if (!find_refused(h, &file, command) || wal_status(wal, file.name) != WAL_STATUS_READY)
         return;
-    /* Ask the former primary only about segments of earlier timelines.  As a standby it also marks as done what it
-     * received from us, such as history files and the WAL of our timeline. */
-    char *done = file.history || file.timeline >= timeline ? NULL : pg_archive_done_by(h, former);
-    bool known = done && wal_is_done_in(done, file.name);
+    char *done = pg_archive_done_by(h, former);
+    struct archive_evidence e = {.role = ARCHIVE_AS_PRIMARY,
+                                 .former = done,
+                                 .former_timeline = timeline,
+                                 .placeholder = file.history && wal_is_filler(wal->data_dir, file.timeline)};
+    bool news = strcmp(asked, file.name) != 0;
+    if (pg_archive_rule_mark(&file, WAL_STATUS_READY, &e) != WAL_STATUS_DONE &&
+        (news || hand_ms_since(asked_at) >= AGAIN_MS)) {
+        e.found = pg_archive_duplicate_fetch(h, command, file.name, FETCH_MS);
+        memcpy(asked, file.name, sizeof asked);
+        asked_at = fence_now();
+    }
+    bool archived = pg_archive_rule_mark(&file, WAL_STATUS_READY, &e) == WAL_STATUS_DONE;
     free(done);
-    bool again = strcmp(asked, file.name) != 0 || hand_ms_since(asked_at) >= AGAIN_MS;
-    if (!known && !again)
-        return;
-    int has = known ? HAS_IT : ask_archive(h, command, file.name, FETCH_MS);
-    if (has == HAS_ANOTHER && file.history && wal_is_filler(wal->data_dir, file.timeline))
-        has = HAS_IT; /* Any file of that name serves a placeholder's purpose. */
-    if (has == HAS_ANOTHER && strcmp(asked, file.name) != 0)
+    if (!archived && e.found == ARCHIVE_HAS_ANOTHER && news)
         log_event(LOG_LEVEL_WARNING, "archive_differs",
                   "archive_command fails for %s, because the archive has a different file of that name: if "
                   "the archived file is an incomplete copy, remove it from the archive",
                   file.name);
-    memcpy(asked, file.name, sizeof asked);
-    asked_at = fence_now();
-    if (has != HAS_IT || !wal_status_set(wal, file.name, WAL_STATUS_DONE))
+    if (!archived || !wal_status_set(wal, file.name, WAL_STATUS_DONE))
         return;
     log_event(LOG_LEVEL_INFO, "archive_has_it",
               "archive_command fails for %s, but the archive already has that file: marking it as archived",

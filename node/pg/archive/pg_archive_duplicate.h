@@ -7,26 +7,25 @@
 #ifndef PGMESH_NODE_PG_ARCHIVE_PG_ARCHIVE_DUPLICATE_H
 #define PGMESH_NODE_PG_ARCHIVE_PG_ARCHIVE_DUPLICATE_H
 
-#include <stdbool.h>
-#include <stdint.h>
+#include "node/pg/archive/pg_archive_rule.h"
 
 struct hand;
 struct hand_member;
-struct wal_folder;
 
 /* Returns the files that the former primary has marked as archived, as a text for wal_is_done_in(), which the
- * caller frees.  Returns NULL if that server does not answer, or is not a standby yet. */
+ * caller frees.  Returns NULL if that server does not answer, is not a standby yet, or was cloned since. */
 char *pg_archive_done_by(struct hand *h, const struct hand_member *former);
 
 /* Marks the file for which archive_command last failed as archived, if the archive already has it.  The
  * archive thread calls this on a primary whose archive is stuck.  `former` may be NULL.  `timeline` is
- * the one on which we took over from it. */
+ * the one of which it was the primary. */
 void pg_archive_duplicate_look(struct hand *h, const struct wal_folder *wal, const struct hand_member *former,
                                uint32_t timeline);
 
-/* Tells whether restore_command fetches the file within the time limit.  Only the archive thread calls this. */
-bool pg_archive_duplicate_fetches(struct hand *h, const char *restore_command, const char *name,
-                                  int limit_ms);
+/* Fetches a file with `command`, which is a restore_command, and compares it with ours.  The exit status cannot tell an
+ * absent file from a broken archive, so the result is never ARCHIVE_LACKS_IT.  Only the archive thread calls this. */
+enum archive_found pg_archive_duplicate_fetch(struct hand *h, const char *command, const char *name,
+                                              int limit_ms);
 
 /* These functions save and restore the "done" marks around a rewind, which replaces pg_wal with that of the source
  * server.  Otherwise this server would forget what it has archived.  Only the worker thread calls them. */

@@ -1,15 +1,14 @@
 #include "node/pg/archive/pg_archive_gap.h"
 
-#include <dirent.h>
-#include <fcntl.h>
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
-#include <unistd.h>
 
 #include "mesh/io/system/log.h"
 #include "node/pg/state/hand_state.h"
+#include "node/pg/server/pg_archive_mark.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/archive/pg_wal_fetch.h"
@@ -24,81 +23,54 @@ struct gap {
     bool inherited;
 };
 
-/* ---- the marker file that tells standbys about the gap ---- */
+/* The gap that could not be stored.  A failover must not wait for a full state_dir, so it is kept here. */
+static pthread_mutex_t unsaved_lock = PTHREAD_MUTEX_INITIALIZER;
+static struct gap unsaved;
+static bool is_unsaved;
 
-bool pg_archive_gap_named(const char *names, struct wal_gap *out)
+/* Writes the note in state_dir and the marker file that tells standbys, or removes both if the gap is empty. */
+static void store_gap(struct hand *h, const struct gap *g)
 {
-    const char *at = strstr(names, PG_ARCHIVE_LACKS);
-    return at && sscanf(at + strlen(PG_ARCHIVE_LACKS), "%16" SCNx64 "-%16" SCNx64, &out->from, &out->to) == 2;
-}
-
-/* Replaces the marker file in pg_wal with one for this gap, or removes it if `g` is NULL. */
-static void mark_gap(struct hand *h, const struct gap *g)
-{
-    char folder[FILE_PATH_SIZE], path[FILE_PATH_SIZE];
-    if (!hand_path(folder, h->config->data_dir, "pg_wal"))
-        return;
-    hand_files_as_postgres(h, true);
-    DIR *dir = opendir(folder);
-    for (struct dirent *d; dir && (d = readdir(dir));)
-        if (strncmp(d->d_name, PG_ARCHIVE_LACKS, strlen(PG_ARCHIVE_LACKS)) == 0)
-            unlinkat(dirfd(dir), d->d_name, 0);
-    if (dir)
-        closedir(dir);
-    int fd = g && hand_path(path, folder, PG_ARCHIVE_LACKS "%016" PRIX64 "-%016" PRIX64, g->from, g->to)
-                 ? open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600)
-                 : -1;
-    if (fd >= 0)
-        close(fd);
-    hand_files_as_postgres(h, false);
-}
-
-/* ---- the file in state_dir that describes the gap ---- */
-
-static bool write_note(struct hand *h, const struct gap *g)
-{
-    mark_gap(h, g);
-    char text[96];
+    char text[96], name[64], old[96];
+    bool some = g->to > g->from;
+    snprintf(name, sizeof name, PG_ARCHIVE_LACKS "%016" PRIX64 "-%016" PRIX64, g->from, g->to);
     snprintf(text, sizeof text, "%u %016" PRIX64 " %016" PRIX64 " %" PRId64 "%s\n", (unsigned)g->timeline,
              g->from, g->to, g->since, g->inherited ? " inherited" : "");
-    return pg_process_note(h, "archive_gap", text);
+    pthread_mutex_lock(&unsaved_lock);
+    bool same = pg_process_noted(h, "archive_gap", old, sizeof old) ? strcmp(old, text) == 0
+                                                                    : errno == ENOENT && !some;
+    bool noted = same || pg_process_note(h, "archive_gap", some ? text : NULL) ||
+                 pg_archive_mark_fail("hand.archive_gap");
+    is_unsaved = !pg_archive_mark_replace(h, PG_ARCHIVE_LACKS, some ? name : NULL) || !noted;
+    unsaved = *g;
+    pthread_mutex_unlock(&unsaved_lock);
 }
 
-static bool read_note(struct hand *h, struct gap *g)
+/* Reads the gap, which is empty if there is none.  Returns false if that is unknown. */
+static bool load_gap(struct hand *h, struct gap *g)
 {
     char text[96];
-    if (!pg_process_noted(h, "archive_gap", text, sizeof text))
-        return false;
+    pthread_mutex_lock(&unsaved_lock);
+    bool known = is_unsaved;
+    *g = known ? unsaved : (struct gap){0};
+    pthread_mutex_unlock(&unsaved_lock);
+    if (known || !pg_process_noted(h, "archive_gap", text, sizeof text))
+        return known || errno == ENOENT || pg_archive_mark_fail("hand.archive_gap");
     g->inherited = strstr(text, " inherited") != NULL;
+    errno = EBADMSG;
     return sscanf(text, "%" SCNu32 " %" SCNx64 " %" SCNx64 " %" SCNd64, &g->timeline, &g->from, &g->to,
-                  &g->since) == 4;
-}
-
-static void drop_note(struct hand *h)
-{
-    mark_gap(h, NULL);
-    pg_process_note(h, "archive_gap", NULL);
+                  &g->since) == 4 ||
+           pg_archive_mark_fail("hand.archive_gap");
 }
 
 void pg_archive_gap_note(struct hand *h, uint32_t timeline, struct wal_gap gap)
 {
-    struct gap g = {.timeline = timeline,
-                    .from = gap.from,
-                    .to = gap.to,
-                    .since = (int64_t)time(NULL),
-                    .inherited = gap.inherited};
-    if (g.to > g.from)
-        write_note(h, &g);
-    else
-        pg_archive_gap_forget(h);
+    store_gap(h, &(struct gap){timeline, gap.from, gap.to, (int64_t)time(NULL), gap.inherited});
 }
 
 void pg_archive_gap_forget(struct hand *h)
 {
-    struct gap g;
-    mark_gap(h, NULL); /* A rewind may have copied the primary's marker. */
-    if (read_note(h, &g))
-        pg_process_note(h, "archive_gap", NULL);
+    store_gap(h, &(struct gap){0}); /* A rewind may also have copied the primary's marker. */
 }
 
 /* ---- on the primary ------------------------------------------------------------------------------------ */
@@ -175,25 +147,18 @@ void pg_archive_gap_close(struct hand *h, const struct wal_folder *wal, uint32_t
     if (hand_ms_since(looked) < LOOK_MS)
         return;
     looked = fence_now();
-    if (!read_note(h, &g)) {
-        report_gap(h, NULL, segment_bytes);
+    if (!load_gap(h, &g))
         return;
-    }
     before = g;
-    look_for(h, wal, segment_bytes, former, &g);
+    if (g.to > g.from)
+        look_for(h, wal, segment_bytes, former, &g);
     int64_t age_s = (int64_t)time(NULL) - g.since;
-    bool closed = g.to <= g.from, backed_up = wal_last_backup(wal) >= before.to;
-    if (closed && atomic_load(&h->archive_gap))
+    if (g.to <= g.from && atomic_load(&h->archive_gap))
         log_event(LOG_LEVEL_INFO, "archive_gap_closed", "the WAL archive no longer has a gap");
     if (g.to != before.to)
         atomic_store(&h->reload, true); /* A reload wakes the archiver. */
-    if (closed || backed_up || age_s >= TOLD_S) {
-        drop_note(h);
-        report_gap(h, NULL, segment_bytes);
-    } else {
-        if (g.to != before.to || g.from != before.from)
-            write_note(h, &g);
-        if (age_s * 1000 >= TELL_MS)
-            report_gap(h, &g, segment_bytes);
-    }
+    bool over = g.to <= g.from || wal_last_backup(wal) >= before.to || age_s >= TOLD_S;
+    store_gap(h, over ? &(struct gap){0} : &g);
+    if (over || age_s * 1000 >= TELL_MS)
+        report_gap(h, over ? NULL : &g, segment_bytes);
 }

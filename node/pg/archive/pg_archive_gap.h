@@ -8,25 +8,13 @@
 #ifndef PGMESH_NODE_PG_ARCHIVE_PG_ARCHIVE_GAP_H
 #define PGMESH_NODE_PG_ARCHIVE_PG_ARCHIVE_GAP_H
 
-#include <stdbool.h>
-#include <stdint.h>
-
-#define PG_ARCHIVE_LACKS "pgmesh-lacks-" /* the prefix of the marker file's name, followed by FROM-TO */
+#include "node/pg/archive/pg_archive_rule.h"
 
 struct hand;
 struct hand_member;
-struct wal_folder;
-
-/* A range of missing WAL segments, as WAL positions.  `to` is the start of the first segment after the gap. */
-struct wal_gap {
-    uint64_t from, to;
-    bool inherited; /* The former primary lacked this WAL too, and its archiver has gone on without it. */
-};
-/* Parses a gap from the name of its marker file, if the list `names` has one.  Returns false otherwise. */
-bool pg_archive_gap_named(const char *names, struct wal_gap *out);
 
 /* Saves the gap in state_dir and creates its marker file, or removes both if `gap` is empty.  The worker thread
- * calls this before a promotion. */
+ * calls this before a promotion.  If a write fails, pg_archive_gap_close() repeats it. */
 void pg_archive_gap_note(struct hand *h, uint32_t timeline, struct wal_gap gap);
 /* Forgets the gap on a standby, since its primary keeps track of it.  Only the worker thread calls this. */
 void pg_archive_gap_forget(struct hand *h);

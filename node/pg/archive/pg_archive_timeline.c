@@ -24,7 +24,7 @@ static uint32_t find_newest(struct hand *h, const char *command, uint32_t own)
     uint32_t newest = own;
     for (; newest - own < TIMELINES_MAX; newest++) {
         snprintf(name, sizeof name, "%08X.history", newest + 1);
-        if (!pg_archive_duplicate_fetches(h, command, name, FETCH_MS))
+        if (pg_archive_duplicate_fetch(h, command, name, FETCH_MS) == ARCHIVE_NO_ANSWER)
             break;
     }
     return newest;
@@ -71,7 +71,7 @@ static bool queue_filler(struct hand *h, const struct wal_folder *wal, const cha
     bool known = PQresultStatus(r) == PGRES_TUPLES_OK;
     if (known) {
         const char *command = pg_restore_filter_skip(pg_conn_text(r, 0, "restore_command"));
-        bool archived = pg_archive_duplicate_fetches(h, command, name, FETCH_MS);
+        bool archived = pg_archive_duplicate_fetch(h, command, name, FETCH_MS) != ARCHIVE_NO_ANSWER;
         known = wal_status_set(wal, name, archived ? WAL_STATUS_DONE : WAL_STATUS_READY);
     }
     PQclear(r);

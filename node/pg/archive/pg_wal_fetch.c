@@ -90,8 +90,10 @@ static PGresult *list_files(struct fetch *f, const struct wal_range *range)
 {
     static const char format[] =
         "WITH noted AS (SELECT s FROM pg_ls_dir('pg_wal/archive_status', true, false) s)"
-        " SELECT f, f || '.done' IN (SELECT s FROM noted) AS done FROM pg_ls_dir('pg_wal', true, false) f"
-        " WHERE f ~ '^[0-9A-F]{24}$' AND right(f, 16) COLLATE \"C\" >= '%016" PRIX64 "'"
+        " SELECT f, f || '.done' IN (SELECT s FROM noted) AS done,"
+        " '" WAL_ARCHIVED_NONE "' IN (SELECT pg_ls_dir('pg_wal', true, false)) AS copied"
+        " FROM pg_ls_dir('pg_wal', true, false) f WHERE f ~ '^[0-9A-F]{24}$' AND right(f, 16) COLLATE \"C\" >= '%016" PRIX64
+        "'"
         " AND right(f, 16) COLLATE \"C\" < '%016" PRIX64 "'"
         " AND (NOT pg_is_in_recovery() OR pg_last_wal_replay_lsn() >= '%X/%X')"
         " ORDER BY right(f, 16) COLLATE \"C\" DESC, f COLLATE \"C\" DESC LIMIT %d";
@@ -128,7 +130,8 @@ uint64_t pg_wal_fetch(struct hand *h, const struct wal_folder *wal, const struct
          * older file. */
         bool older_timeline = number == last;
         last = number;
-        bool wanted = archived_it ? !pg_conn_bool(r, i, "done") : !older_timeline;
+        bool reliable = archived_it && !pg_conn_bool(r, i, "copied");
+        bool wanted = reliable ? !pg_conn_bool(r, i, "done") : !older_timeline;
         if (wanted && !is_here(wal, file.name)) {
             good = fetch_file(&f, file.name);
             n += good;

@@ -136,7 +136,8 @@ static enum pg_outcome prepare_promotion(struct hand *h)
     pthread_mutex_unlock(&h->lock);
     if (!h->seal.sessionless) /* Without an SQL session, the slots are created after the promotion. */
         pg_slots_keep(h);
-    pg_archive_doubt(h);
+    if (!pg_archive_doubt(h))
+        return hand_fail(h, "could not correct the files in pg_wal/archive_status");
     pg_seal_view_signal(h, proof.startup, SIGCONT); /* A suspended startup process cannot promote. */
     if (!pg_promote_fill_history(h, timeline + 1, h->goal.timeline, &why))
         return hand_fail(h, "%s", why.fact);

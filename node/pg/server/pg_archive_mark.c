@@ -1,18 +1,50 @@
 #include "node/pg/server/pg_archive_mark.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
+#include "mesh/io/system/log.h"
 #include "node/pg/state/hand_state.h"
 
 struct wal_folder pg_archive_wal_folder(const struct hand *h)
 {
     return (struct wal_folder){
         .data_dir = h->config->data_dir, .uid = h->drop ? h->uid : (uid_t)-1, .gid = h->gid};
+}
+
+bool pg_archive_mark_fail(const char *name)
+{
+    static _Atomic time_t told;
+    time_t minute = time(NULL) / 60;
+    if (atomic_exchange(&told, minute) != minute)
+        log_event(LOG_LEVEL_WARNING, "archive_state_failed",
+                  "could not use \"%s\" to track WAL archiving: %s", name, strerror(errno));
+    return false;
+}
+
+/* An existing marker is left alone, so that the directory of a server that accepted no writes stays unchanged. */
+bool pg_archive_mark_replace(struct hand *h, const char *prefix, const char *name)
+{
+    char folder[FILE_PATH_SIZE];
+    hand_files_as_postgres(h, true);
+    DIR *dir = hand_path(folder, h->config->data_dir, "pg_wal") ? opendir(folder) : NULL;
+    bool changed = dir && name && faccessat(dirfd(dir), name, F_OK, 0) != 0;
+    int fd = changed ? openat(dirfd(dir), name, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600) : -1;
+    bool ok = dir && (!changed || (fd >= 0 && close(fd) == 0));
+    for (struct dirent *d; ok && (d = readdir(dir));)
+        if (strncmp(d->d_name, prefix, strlen(prefix)) == 0 && (!name || strcmp(d->d_name, name) != 0))
+            ok = changed = unlinkat(dirfd(dir), d->d_name, 0) == 0;
+    ok = (ok && (!changed || fsync(dirfd(dir)) == 0)) || pg_archive_mark_fail(name ? name : prefix);
+    if (dir)
+        closedir(dir);
+    hand_files_as_postgres(h, false);
+    return ok;
 }
 
 struct archived_until {
@@ -35,31 +67,15 @@ static void find_until(void *arg, const struct wal_file *f)
         u->end = f->place + 1;
 }
 
-/* Records how far `timeline` is archived, in the name of an empty file in pg_wal.  If that file already exists we leave
- * it alone, so that the directory of a server that accepted no writes stays unchanged. */
+/* A failure needs no repair, because without the marker a successor only archives some files again. */
 void pg_archive_mark_write(struct hand *h, uint32_t timeline)
 {
-    char folder[FILE_PATH_SIZE], name[sizeof WAL_ARCHIVED + WAL_NAME_SIZE];
+    char name[sizeof WAL_ARCHIVED + WAL_NAME_SIZE];
     struct wal_folder wal = pg_archive_wal_folder(h);
     struct archived_until u = {.wal = &wal, .timeline = timeline, .first = UINT64_MAX};
-    bool there = false;
-    wal_each(&wal, find_until, &u);
-    if (!u.any || !hand_path(folder, h->config->data_dir, "pg_wal"))
+    if (!wal_each(&wal, find_until, &u) || !u.any)
         return;
     snprintf(name, sizeof name, WAL_ARCHIVED "%08X%016" PRIX64, (unsigned)timeline,
              u.first == UINT64_MAX ? u.end : u.first);
-    hand_files_as_postgres(h, true);
-    DIR *dir = opendir(folder);
-    for (struct dirent *d; dir && (d = readdir(dir));) {
-        if (strcmp(d->d_name, name) == 0)
-            there = true;
-        else if (strncmp(d->d_name, WAL_ARCHIVED, strlen(WAL_ARCHIVED)) == 0)
-            unlinkat(dirfd(dir), d->d_name, 0);
-    }
-    int fd = dir && !there ? openat(dirfd(dir), name, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600) : -1;
-    if (fd >= 0)
-        close(fd);
-    if (dir)
-        closedir(dir);
-    hand_files_as_postgres(h, false);
+    pg_archive_mark_replace(h, WAL_ARCHIVED, name);
 }

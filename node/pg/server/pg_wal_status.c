@@ -1,6 +1,7 @@
 #include "node/pg/server/pg_wal_status.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -113,13 +114,11 @@ bool wal_status_set(const struct wal_folder *w, const char *name, enum wal_statu
     const char *now = status == WAL_STATUS_DONE ? done : ready,
                *other = status == WAL_STATUS_DONE ? ready : done;
     if (status == WAL_STATUS_NONE)
-        return (unlink(ready) == 0) | (unlink(done) == 0);
+        return (unlink(done) == 0 || errno == ENOENT) && (unlink(ready) == 0 || errno == ENOENT);
     if (rename(other, now) != 0 && !make_empty(w, now))
         return false;
-    if (access(file, F_OK) == 0)
-        return true;
-    unlink(now); /* PostgreSQL has removed the WAL file meanwhile, and would never remove this status file. */
-    return false;
+    /* If PostgreSQL has removed the WAL file meanwhile, it would never remove this status file. */
+    return access(file, F_OK) == 0 || unlink(now) == 0 || errno == ENOENT;
 }
 
 /* ---- searching pg_wal ---------------------------------------------------------------------------------- */
@@ -131,15 +130,14 @@ static DIR *open_folder(const struct wal_folder *w, const char *name)
     return n > 0 && n < (int)sizeof path ? opendir(path) : NULL;
 }
 
-void wal_each(const struct wal_folder *w, void (*visit)(void *arg, const struct wal_file *file), void *arg)
+bool wal_each(const struct wal_folder *w, void (*visit)(void *arg, const struct wal_file *file), void *arg)
 {
     struct wal_file file;
     DIR *dir = open_folder(w, "pg_wal");
     for (struct dirent *d; dir && (d = readdir(dir));)
         if (wal_file_parse(&file, d->d_name))
             visit(arg, &file);
-    if (dir)
-        closedir(dir);
+    return dir && closedir(dir) == 0;
 }
 
 static bool describes_clone(DIR *dir, const char *history_file)

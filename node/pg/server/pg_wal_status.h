@@ -46,7 +46,9 @@ enum wal_status wal_status(const struct wal_folder *w, const char *name);
 /* The name prefix of an empty marker file that pgmesh leaves in pg_wal after a primary has stopped cleanly.
  * The rest of the name is the first segment that was not archived.  The marker is needed because the server,
  * once it is a standby, soon removes the archived segments and their status files. */
-#define WAL_ARCHIVED "pgmesh-archived-"
+#define WAL_ARCHIVED      "pgmesh-archived-"
+/* This marker says that the directory is a copy, whose status files prove nothing until it has been a primary. */
+#define WAL_ARCHIVED_NONE WAL_ARCHIVED "none"
 
 /* Tells whether another server has archived the WAL file `name`.  `entries` lists that server's status files,
  * separated by spaces, and may include its WAL_ARCHIVED marker. */
@@ -54,8 +56,8 @@ bool wal_is_done_in(const char *entries, const char *name);
 /* Sets or removes a file's archive status.  No status file is left for a file that PostgreSQL has removed
  * meanwhile. */
 bool wal_status_set(const struct wal_folder *w, const char *name, enum wal_status status);
-/* Calls `visit` for each segment and history file in pg_wal. */
-void wal_each(const struct wal_folder *w, void (*visit)(void *arg, const struct wal_file *file), void *arg);
+/* Calls `visit` for each segment and history file in pg_wal.  Returns false if pg_wal cannot be read. */
+bool wal_each(const struct wal_folder *w, void (*visit)(void *arg, const struct wal_file *file), void *arg);
 
 #define WAL_CLONE_LABEL "pgmesh clone" /* the label of the base backups that become standbys */
 

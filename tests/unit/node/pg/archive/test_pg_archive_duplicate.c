@@ -1,9 +1,10 @@
 /* What a former primary has archived is known after a rewind, which brings another server's notes. */
-// LINK: tests/unit/support/hand_path.c node/fence/fence_page.c node/pg/archive/pg_archive_duplicate.c node/pg/server/pg_archive_mark.c node/pg/server/pg_wal_status.c
+// LINK: tests/unit/support/hand_path.c node/fence/fence_page.c node/pg/archive/pg_archive_duplicate.c node/pg/archive/pg_archive_rule.c node/pg/server/pg_archive_mark.c node/pg/server/pg_wal_status.c
 #define _GNU_SOURCE /* nftw */
 #include "node/pg/archive/pg_archive_duplicate.h"
 
 #include "node/pg/state/hand_state.h"
+#include "node/pg/server/pg_archive_mark.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/server/pg_run.h"
 #include "node/pg/server/pg_wal_status.h"
@@ -45,12 +46,34 @@ START_TEST(all_that_is_kept_is_remembered)
 }
 END_TEST
 
+START_TEST(the_marks_of_a_clone_are_not_remembered)
+{
+    static struct config config;
+    static struct hand hand = {.config = &config};
+    struct wal_folder wal = {.data_dir = config.data_dir, .uid = (uid_t)-1};
+    strcpy(config.data_dir, scratch);
+    ck_assert(!pg_archive_mark_replace(&hand, WAL_ARCHIVED, WAL_ARCHIVED_NONE));
+    ck_assert_int_eq(mkdir(scratch_path("pg_wal"), 0700), 0);
+    ck_assert_int_eq(mkdir(scratch_path("pg_wal/archive_status"), 0700), 0);
+    scratch_text("pg_wal/000000010000000000000003", "");
+    scratch_text("pg_wal/archive_status/000000010000000000000003.done", "");
+    scratch_text("pg_wal/" WAL_ARCHIVED "000000010000000000000004", "");
+    ck_assert(pg_archive_mark_replace(&hand, WAL_ARCHIVED, WAL_ARCHIVED_NONE));
+    ck_assert_int_ne(access(scratch_path("pg_wal/" WAL_ARCHIVED "000000010000000000000004"), F_OK), 0);
+    pg_archive_duplicate_save(&hand);
+    ck_assert(wal_status_set(&wal, name_of(3), WAL_STATUS_NONE));
+    pg_archive_duplicate_restore(&hand);
+    ck_assert_int_eq(wal_status(&wal, name_of(3)), WAL_STATUS_NONE);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("archive known");
     TCase *rewound = suite_case(suite, "rewound");
     tcase_add_checked_fixture(rewound, scratch_open, scratch_close);
     tcase_add_test(rewound, all_that_is_kept_is_remembered);
+    tcase_add_test(rewound, the_marks_of_a_clone_are_not_remembered);
     return suite_run(suite);
 }
 

@@ -115,6 +115,8 @@ START_TEST(a_note_is_made_changed_and_taken_away)
     ck_assert_int_ne(access(scratch_path("pg_wal/archive_status/000000010000000000000003.ready"), F_OK), 0);
     ck_assert(wal_status_set(&folder, name, WAL_STATUS_NONE));
     ck_assert_int_eq(wal_status(&folder, name), WAL_STATUS_NONE);
+    ck_assert(wal_status_set(&folder, name, WAL_STATUS_NONE));
+    ck_assert_int_eq(mkdir(scratch_path("pg_wal/archive_status/000000010000000000000003.done"), 0700), 0);
     ck_assert(!wal_status_set(&folder, name, WAL_STATUS_NONE));
 }
 END_TEST
@@ -122,7 +124,7 @@ END_TEST
 START_TEST(of_a_file_that_is_gone_nothing_is_noted)
 {
     static const char name[] = "000000010000000000000003";
-    ck_assert(!wal_status_set(&folder, name, WAL_STATUS_DONE));
+    ck_assert(wal_status_set(&folder, name, WAL_STATUS_DONE));
     ck_assert_int_eq(wal_status(&folder, name), WAL_STATUS_NONE);
 }
 END_TEST

@@ -1,0 +1,70 @@
+#include "node/pg/archive/pg_archive_rule.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#ifndef BROKEN
+#define BROKEN(rule) false /* The unit test breaks one rule at a time, and must notice each. */
+#endif
+
+static bool parse_gap(const struct archive_answer *a, struct wal_gap *out)
+{
+    const char *at = strstr(a->histories, PG_ARCHIVE_LACKS);
+    return at && sscanf(at + strlen(PG_ARCHIVE_LACKS), "%16" SCNx64 "-%16" SCNx64, &out->from, &out->to) == 2;
+}
+
+static bool is_in_answer(const struct wal_file *f, const struct archive_answer *a)
+{
+    struct wal_gap gap;
+    if (!a || (f->timeline > a->timeline && !BROKEN(ANSWER_TIMELINE)))
+        return false;
+    if (f->history) /* A list that fills its buffer may have been cut off. */
+        return BROKEN(HISTORY) ||
+               (!strstr(a->histories, f->name) && strlen(a->histories) < sizeof a->histories - 1);
+    if (parse_gap(a, &gap) && f->place >= gap.from && f->place < gap.to && !BROKEN(GAP_IS_NOT_DONE))
+        return false;
+    return f->place < a->open + BROKEN(OPEN);
+}
+
+static bool is_archived(const struct wal_file *f, const struct archive_evidence *e)
+{
+    /* Any file of that name serves a placeholder's purpose. */
+    if (e->found == ARCHIVE_HAS_IT || (e->found == ARCHIVE_HAS_ANOTHER && (e->placeholder || BROKEN(SAME))))
+        return true;
+    /* The former primary is a standby now, and marks the files of later timelines as done when it receives them. */
+    if (e->former && (f->timeline <= e->former_timeline || BROKEN(FORMER_TIMELINE)) &&
+        wal_is_done_in(e->former, f->name))
+        return true;
+    return !e->reelected && is_in_answer(f, e->answer);
+}
+
+enum wal_status pg_archive_rule_mark(const struct wal_file *f, enum wal_status now,
+                                     const struct archive_evidence *e)
+{
+    bool complete = f->history || f->place < e->end || BROKEN(COMPLETE);
+    if (is_archived(f, e))
+        return WAL_STATUS_DONE;
+    if (e->role == ARCHIVE_AS_STANDBY || !complete)
+        return now;
+    if (e->role == ARCHIVE_AT_PROMOTION)
+        return (e->reelected && f->timeline <= e->timeline) || BROKEN(DOUBT) ? now : WAL_STATUS_NONE;
+    if (now != WAL_STATUS_NONE || (f->history && f->timeline >= e->timeline))
+        return now;
+    /* Some tools overwrite a history file, so a placeholder is sent only if there is known to be none. */
+    if (e->placeholder)
+        return e->found == ARCHIVE_LACKS_IT || BROKEN(NO_ANSWER) ? WAL_STATUS_READY : now;
+    return e->former || (e->waited && !BROKEN(TAKE_OVER)) ? WAL_STATUS_READY : now;
+}
+
+struct wal_gap pg_archive_rule_find_gap(const struct archive_answer *answer, uint64_t first)
+{
+    struct wal_gap gap = {.from = answer->open + BROKEN(GAP), .to = first}, older;
+    if (!parse_gap(answer, &older) || BROKEN(INHERIT))
+        return gap;
+    if (first <= answer->open)
+        gap.to = older.to < first ? older.to : first;
+    gap.from = older.from;
+    gap.inherited = true;
+    return gap;
+}

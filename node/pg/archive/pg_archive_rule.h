@@ -1,0 +1,49 @@
+/* pg_archive_rule.h: decides the archive status of a file in pg_wal.  Pure.
+ *
+ * A file is "done" only on the word of a server that was responsible for archiving it, or if the archive returns
+ * it.  Everything else ends as "ready", so a mistake causes a visible duplicate rather than a silent hole. */
+#ifndef PGMESH_NODE_PG_ARCHIVE_PG_ARCHIVE_RULE_H
+#define PGMESH_NODE_PG_ARCHIVE_PG_ARCHIVE_RULE_H
+
+#include "node/pg/server/pg_wal_status.h"
+
+#define PG_ARCHIVE_LACKS "pgmesh-lacks-" /* the prefix of a gap's marker file, followed by FROM-TO */
+enum { ARCHIVE_HISTORIES_SIZE = 4096 };  /* room for 240 names; a quorum recovery alone adds 17 */
+
+/* A primary's answer to the question how far it has archived. */
+struct archive_answer {
+    uint32_t timeline; /* that primary's timeline, or 0 if there is no answer */
+    uint64_t open;     /* the position of its first unarchived segment */
+    char histories
+        [ARCHIVE_HISTORIES_SIZE]; /* the marker of its gap, if any, and its unarchived history files */
+};
+
+enum archive_found { ARCHIVE_NO_ANSWER, ARCHIVE_LACKS_IT, ARCHIVE_HAS_IT, ARCHIVE_HAS_ANOTHER };
+
+/* What a server knows about a file.  A member that is zero proves nothing. */
+struct archive_evidence {
+    enum { ARCHIVE_AS_STANDBY, ARCHIVE_AT_PROMOTION, ARCHIVE_AS_PRIMARY } role;
+    uint32_t timeline;                   /* our timeline */
+    uint64_t end;                        /* the position of our first incomplete segment */
+    bool reelected;                      /* we were the primary of that timeline, so our marks are reliable */
+    const struct archive_answer *answer; /* the last answer of our primary */
+    const char *former;                  /* the former primary's marks, as a text for wal_is_done_in() */
+    uint32_t former_timeline;            /* the timeline of which that server was the primary */
+    bool waited;                         /* it has had enough time to answer */
+    bool placeholder;                    /* the file stands for a timeline whose real history we lack */
+    enum archive_found found;            /* what the archive has under the file's name */
+};
+
+/* Returns the status that the file must have.  `now` is its present status. */
+enum wal_status pg_archive_rule_mark(const struct wal_file *f, enum wal_status now,
+                                     const struct archive_evidence *e);
+
+/* A range of missing WAL segments, as WAL positions.  It is empty unless `to`, which is exclusive, exceeds `from`. */
+struct wal_gap {
+    uint64_t from, to;
+    bool inherited; /* The former primary lacked this WAL too, and its archiver has gone on without it. */
+};
+/* Returns the WAL that neither the archive nor this server has, given the position of our oldest segment. */
+struct wal_gap pg_archive_rule_find_gap(const struct archive_answer *answer, uint64_t first);
+
+#endif
