@@ -82,6 +82,10 @@ enum finding_effect {
       "the WAL archive contains a timeline that is not in this cluster's history, and a restore would follow it", \
       "remove that timeline's files, or switch over", \
       "The archive has a [timeline that is not the cluster's](../guides/backup.md#foreign-timelines-in-the-archive)") \
+    X(ARCHIVE_HISTORY, 61, "archive_history", FINDING_WARNS_PRIMARY, \
+      "the WAL archive may lack a timeline history file, so a restore of an older backup could end too early", \
+      "set a restore_command that reads the archive", \
+      "pgmesh could not ask the archive about a [skipped timeline](../guides/backup.md#skipped-timelines)") \
     X(ARCHIVE_SETUP, 30, "archive_setup", FINDING_DEFECT | FINDING_WARNS, \
       "pgBackRest cannot archive on this server", "see \"archive_unusable\" in its log", \
       "[pgBackRest could not archive](../guides/backup.md#set-up-pgbackrest) on this server") \

@@ -7,8 +7,6 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "mesh/io/util/text.h"
-
 enum { OPTIONS_MAX = 64, OPTION_SIZE = 32, REPOSITORIES_MAX = 4, SCRIPT_MAX = 64 * 1024 };
 
 /* From the lowest precedence to the highest. */
@@ -250,4 +248,22 @@ bool pgbackrest_inspect(struct pgbackrest *out, const char *command, const char 
     }
     free(o);
     return found;
+}
+
+void pgbackrest_put_word(struct text *t, const char *word)
+{
+    text_put(t, "'");
+    for (const char *p = word; *p; p++)
+        text_put(t, *p == '\'' ? "'\\''" : "%c", *p);
+    text_put(t, "' ");
+}
+
+bool pgbackrest_put_command(struct text *t, const struct pgbackrest *tool)
+{
+    pgbackrest_put_word(t, tool->program);
+    for (int i = 0; i < tool->n_arguments; i++)
+        pgbackrest_put_word(t, tool->arguments[i]);
+    text_put(t, "--stanza=");
+    pgbackrest_put_word(t, tool->stanza);
+    return !tool->in_script && tool->stanza[0] && text_length(t) > 0;
 }

@@ -5,6 +5,7 @@
 #define PGMESH_MESH_IO_CONFIG_PGBACKREST_H
 
 #include "mesh/io/util/file.h"
+#include "mesh/io/util/text.h"
 
 enum { PGBACKREST_DIRS_MAX = 8, PGBACKREST_ARGUMENTS_MAX = 16, PGBACKREST_STANZA_SIZE = 128 };
 
@@ -25,5 +26,10 @@ struct pgbackrest {
 /* `environment` is a list of NAME=VALUE that ends with NULL.  Returns false if the command does not run archive-push, or if only
  * the shell can tell with which options.  A script that the command begins with is searched too. */
 bool pgbackrest_inspect(struct pgbackrest *out, const char *command, const char *const *environment);
+/* Builds the beginning of a shell command that runs pgBackRest with the same repositories and stanza.  Returns false
+ * if those are unknown, or if it does not fit. */
+bool pgbackrest_put_command(struct text *t, const struct pgbackrest *tool);
+/* Appends one more word to such a command, in quotes and followed by a space. */
+void pgbackrest_put_word(struct text *t, const char *word);
 
 #endif

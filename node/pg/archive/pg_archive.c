@@ -67,6 +67,9 @@ struct archive {
     bool settled;     /* since our promotion, every complete WAL file has been marked .ready or .done */
     member_id former; /* our most recent primary, whether or not it has answered */
     uint32_t former_timeline;
+    uint32_t unfilled; /* the first timeline for which the archive may need a placeholder */
+    instant filled;
+    bool told_unfilled;
     instant watched;
 };
 
@@ -419,6 +422,20 @@ static void settle_doubts(struct archive *a, uint32_t timeline, lsn_t lsn)
     atomic_store(&h->reload, true);
 }
 
+static void report_unfilled(struct archive *a, bool unfilled)
+{
+    if (unfilled == a->told_unfilled)
+        return;
+    a->told_unfilled = unfilled;
+    hand_set_finding(a->h, PREFLIGHT_ARCHIVE_HISTORY, unfilled);
+    if (unfilled)
+        log_event(
+            LOG_LEVEL_WARNING, "archive_history",
+            "could not find out whether the archive has %08X.history, without which a restore of an older "
+            "backup ends too early: set a restore_command that reads the archive",
+            (unsigned)a->unfilled);
+}
+
 static void lead_archiver(struct archive *a)
 {
     struct hand *h = a->h;
@@ -432,10 +449,16 @@ static void lead_archiver(struct archive *a)
     /* A promoted server needs a moment to get its restore_command back. */
     if (hand_ms_since(a->since) < TURN_MS)
         return;
-    if (a->settled)
+    if (a->archives && a->settled)
         pg_archive_gap_close(h, &a->wal, a->segment_bytes, hand_member(h, a->former));
-    else if (pg_archive_timeline_queue_fillers(h, &a->wal, timeline))
+    else if (a->archives)
         settle_doubts(a, timeline, lsn);
+    if (a->unfilled < timeline && hand_ms_since(a->filled) >= (a->told_unfilled ? TIMELINES_MS : 0)) {
+        struct archived last = load_archived(h);
+        a->unfilled = pg_archive_timeline_fill(h, &a->wal, a->unfilled, timeline, last.said.histories);
+        a->filled = fence_now();
+        report_unfilled(a, a->unfilled < timeline && hand_ms_since(a->since) >= DOUBT_MS);
+    }
 }
 
 /* ---- the thread ---------------------------------------------------------------------------------------- */
@@ -510,7 +533,9 @@ static void run_turn(struct archive *a)
         a->since = fence_now();
         a->known = a->known && (phase == PG_PRIMARY || phase == PG_PROMOTING || phase == PG_RECOVERY);
         a->settled = a->tenured = false;
-        a->asked = a->watched = instant_never();
+        a->unfilled = 2;
+        report_unfilled(a, false);
+        a->asked = a->watched = a->filled = instant_never();
         a->rest_ms = TURN_MS;
         a->timelines_at = instant_add(a->since, span_ms(TIMELINES_MS));
         atomic_store(&a->h->archive_foreign, false);
@@ -530,7 +555,7 @@ static void run_turn(struct archive *a)
         hold_wal(a, false);
     if (phase == PG_RECOVERY && a->archives)
         follow_archiver(a);
-    else if (phase == PG_PRIMARY && a->archives)
+    else if (phase == PG_PRIMARY && a->any)
         lead_archiver(a);
 }
 

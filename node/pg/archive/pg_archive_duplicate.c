@@ -1,3 +1,4 @@
+#define _GNU_SOURCE /* environ */
 #include "node/pg/archive/pg_archive_duplicate.h"
 
 #include <dirent.h>
@@ -8,12 +9,14 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "mesh/io/config/pgbackrest.h"
 #include "mesh/io/system/log.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/server/pg_archive_mark.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/server/pg_run.h"
 #include "node/pg/server/pg_wal_status.h"
+#include "node/pg/state/pg_restore_filter.h"
 
 enum {
     ASK_MS = 1000,
@@ -140,35 +143,42 @@ enum archive_found pg_archive_duplicate_fetch(struct hand *h, const char *restor
     return has;
 }
 
-/* ---- the file on which archive_command fails ---- */
-
-/* Finds the file for which archive_command last failed, and the server's restore_command.  Returns false if
- * archiving has succeeded since. */
-static bool find_refused(struct hand *h, struct wal_file *file, char command[static COMMAND_SIZE])
+bool pg_archive_duplicate_find_reader(struct hand *h, struct archive_reader *out)
 {
     static const char sql[] =
-        "SELECT last_failed_wal AS file, current_setting('restore_command') AS command FROM pg_stat_archiver"
-        " WHERE last_failed_time > coalesce(last_archived_time, '-infinity')";
+        "SELECT current_setting('restore_command') AS get, current_setting('archive_command') AS push,"
+        " last_archived_wal AS last, CASE WHEN last_failed_time > coalesce(last_archived_time, '-infinity')"
+        " THEN last_failed_wal END AS refused FROM pg_stat_archiver";
+    static struct pgbackrest tool; /* used only by the archive thread */
+    struct text t = {out->command, sizeof out->command, 0};
     enum pg_conn_trouble trouble;
     PGconn *c = pg_conn_open(h, PG_CONN_LOCAL, NULL, ASK_MS, false, &trouble, NULL, 0);
     PGresult *r = c ? pg_conn_query(h, c, sql, ASK_MS, false) : NULL;
-    bool found = PQresultStatus(r) == PGRES_TUPLES_OK && PQntuples(r) == 1 &&
-                 wal_file_parse(file, pg_conn_text(r, 0, "file"));
-    if (found)
-        snprintf(command, COMMAND_SIZE, "%s", pg_conn_text(r, 0, "command"));
+    bool told = PQresultStatus(r) == PGRES_TUPLES_OK;
+    const char *get = pg_restore_filter_skip(pg_conn_text(r, 0, "get"));
+    if (!get[0] && pgbackrest_inspect(&tool, pg_conn_text(r, 0, "push"), (const char *const *)environ) &&
+        pgbackrest_put_command(&t, &tool))
+        text_put(&t, "--pg1-path=\"$PWD\" --no-archive-async archive-get %%f %%p");
+    else
+        snprintf(out->command, sizeof out->command, "%s", get);
+    snprintf(out->last, sizeof out->last, "%s", pg_conn_text(r, 0, "last"));
+    snprintf(out->refused, sizeof out->refused, "%s", pg_conn_text(r, 0, "refused"));
     PQclear(r);
     PQfinish(c);
-    return found;
+    return told;
 }
+
+/* ---- the file on which archive_command fails ---- */
 
 void pg_archive_duplicate_look(struct hand *h, const struct wal_folder *wal, const struct hand_member *former,
                                uint32_t timeline)
 {
     static char asked[WAL_NAME_SIZE]; /* These two are used only by the archive thread. */
     static instant asked_at;
-    char command[COMMAND_SIZE];
+    struct archive_reader reader;
     struct wal_file file;
-    if (!find_refused(h, &file, command) || wal_status(wal, file.name) != WAL_STATUS_READY)
+    if (!pg_archive_duplicate_find_reader(h, &reader) || !wal_file_parse(&file, reader.refused) ||
+        wal_status(wal, file.name) != WAL_STATUS_READY)
         return;
     char *done = pg_archive_done_by(h, former);
     struct archive_evidence e = {.role = ARCHIVE_AS_PRIMARY,
@@ -178,7 +188,7 @@ void pg_archive_duplicate_look(struct hand *h, const struct wal_folder *wal, con
     bool news = strcmp(asked, file.name) != 0;
     if (pg_archive_rule_mark(&file, WAL_STATUS_READY, &e) != WAL_STATUS_DONE &&
         (news || hand_ms_since(asked_at) >= AGAIN_MS)) {
-        e.found = pg_archive_duplicate_fetch(h, command, file.name, FETCH_MS);
+        e.found = pg_archive_duplicate_fetch(h, reader.command, file.name, FETCH_MS);
         memcpy(asked, file.name, sizeof asked);
         asked_at = fence_now();
     }

@@ -22,6 +22,15 @@ char *pg_archive_done_by(struct hand *h, const struct hand_member *former);
 void pg_archive_duplicate_look(struct hand *h, const struct wal_folder *wal, const struct hand_member *former,
                                uint32_t timeline);
 
+struct archive_reader {
+    char command
+        [4096];    /* restore_command, or else pgBackRest's archive-get as archive_command implies, or "" */
+    char last[64]; /* the file that was archived last, or "" */
+    char refused[64]; /* the file for which archive_command last failed, unless it has succeeded since */
+};
+/* Asks our server how to read the archive.  Only the archive thread calls this. */
+bool pg_archive_duplicate_find_reader(struct hand *h, struct archive_reader *out);
+
 /* Fetches a file with `command`, which is a restore_command, and compares it with ours.  The exit status cannot tell an
  * absent file from a broken archive, so the result is never ARCHIVE_LACKS_IT.  Only the archive thread calls this. */
 enum archive_found pg_archive_duplicate_fetch(struct hand *h, const char *command, const char *name,

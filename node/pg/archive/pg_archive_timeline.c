@@ -1,6 +1,7 @@
 #include "node/pg/archive/pg_archive_timeline.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,13 +9,13 @@
 
 #include "mesh/io/system/log.h"
 #include "node/pg/archive/pg_archive_duplicate.h"
-#include "node/pg/server/pg_conn.h"
+#include "node/pg/datadir/pg_wal_reader.h"
+#include "node/pg/server/pg_archive_mark.h"
 #include "node/pg/server/pg_log.h"
 #include "node/pg/server/pg_wal_status.h"
 #include "node/pg/state/hand_state.h"
-#include "node/pg/state/pg_restore_filter.h"
 
-enum { ASK_MS = 1000, FETCH_MS = 10000, TIMELINES_MAX = 64, SEGMENT_NAME_LENGTH = 24 };
+enum { FETCH_MS = 10000, TIMELINES_MAX = 64, SEGMENT_NAME_LENGTH = 24 };
 
 /* Returns the newest timeline in the archive, or `own` if there is none above it.  Like PostgreSQL, it stops
  * at the first missing history file. */
@@ -30,27 +31,15 @@ static uint32_t find_newest(struct hand *h, const char *command, uint32_t own)
     return newest;
 }
 
-/* Returns the result of SHOW restore_command, or NULL. */
-static PGresult *show_restore_command(struct hand *h)
-{
-    enum pg_conn_trouble trouble;
-    PGconn *c = pg_conn_open(h, PG_CONN_LOCAL, NULL, ASK_MS, false, &trouble, NULL, 0);
-    PGresult *r = c ? pg_conn_query(h, c, "SHOW restore_command", ASK_MS, false) : NULL;
-    PQfinish(c);
-    return r;
-}
-
 void pg_archive_timeline_look(struct hand *h, bool primary)
 {
     pthread_mutex_lock(&h->lock);
     uint32_t own = h->sample.timeline, newest = own;
     bool may_restore = h->sample.preflight & PREFLIGHT_RESTORE_SLOW;
     pthread_mutex_unlock(&h->lock);
-    if (may_restore && own != 0) {
-        PGresult *r = show_restore_command(h);
-        newest = find_newest(h, pg_restore_filter_skip(pg_conn_text(r, 0, "restore_command")), own);
-        PQclear(r);
-    }
+    struct archive_reader reader;
+    if (may_restore && own != 0 && pg_archive_duplicate_find_reader(h, &reader))
+        newest = find_newest(h, reader.command, own);
     if (newest > own && newest > atomic_load(&h->archive_timeline))
         atomic_store(&h->archive_timeline, newest);
     /* A later timeline in the archive is foreign (not this cluster's) only if we are the primary.  A standby may merely
@@ -64,35 +53,68 @@ void pg_archive_timeline_look(struct hand *h, bool primary)
             newest);
 }
 
-/* We do not ask the former primary, because as our standby it marks every history file that it receives as done. */
-static bool queue_filler(struct hand *h, const struct wal_folder *wal, const char *name)
+/* A command fails in the same way for an absent file and for an archive that it cannot reach.  So a file is absent only
+ * if the command fails both before and after it has fetched another file that we have archived. */
+static enum archive_found ask_archive(struct hand *h, const char *name, uint32_t own)
 {
-    PGresult *r = show_restore_command(h);
-    bool known = PQresultStatus(r) == PGRES_TUPLES_OK;
-    if (known) {
-        const char *command = pg_restore_filter_skip(pg_conn_text(r, 0, "restore_command"));
-        bool archived = pg_archive_duplicate_fetch(h, command, name, FETCH_MS) != ARCHIVE_NO_ANSWER;
-        known = wal_status_set(wal, name, archived ? WAL_STATUS_DONE : WAL_STATUS_READY);
-    }
-    PQclear(r);
-    return known;
+    char known[WAL_NAME_SIZE];
+    struct archive_reader r;
+    snprintf(known, sizeof known, "%08X.history", own);
+    if (!pg_archive_duplicate_find_reader(h, &r))
+        return ARCHIVE_NO_ANSWER;
+    enum archive_found found = pg_archive_duplicate_fetch(h, r.command, name, FETCH_MS);
+    if (found != ARCHIVE_NO_ANSWER ||
+        (pg_archive_duplicate_fetch(h, r.command, known, FETCH_MS) != ARCHIVE_HAS_IT &&
+         (!r.last[0] || pg_archive_duplicate_fetch(h, r.command, r.last, FETCH_MS) == ARCHIVE_NO_ANSWER)))
+        return found;
+    instant began = fence_now();
+    found = pg_archive_duplicate_fetch(h, r.command, name, FETCH_MS);
+    bool ended = hand_ms_since(began) < FETCH_MS && !hand_ends(h);
+    return found == ARCHIVE_NO_ANSWER && ended ? ARCHIVE_LACKS_IT : found;
 }
 
-bool pg_archive_timeline_queue_fillers(struct hand *h, const struct wal_folder *wal, uint32_t own)
+/* Returns false if the archive may still lack a history file for `timeline`.  If `owed`, that matters even though we
+ * have no file of that name. */
+static bool fill_timeline(struct hand *h, const struct wal_folder *wal, uint32_t timeline, uint32_t own,
+                          bool owed)
 {
-    bool any = false, ok = true;
-    instant began = fence_now();
-    for (uint32_t timeline = 2; ok && timeline < own; timeline++) {
+    char name[WAL_NAME_SIZE], path[FILE_PATH_SIZE];
+    struct wal_file f;
+    snprintf(name, sizeof name, "%08X.history", timeline);
+    if (!wal_file_parse(&f, name) || !hand_path(path, wal->data_dir, "pg_wal/%s", name))
+        return false;
+    bool absent = access(path, F_OK) != 0 && errno == ENOENT;
+    if (absent ? !owed : !wal_is_filler(wal->data_dir, timeline) || wal_status(wal, name) != WAL_STATUS_NONE)
+        return true;
+    const struct archive_evidence e = {
+        .role = ARCHIVE_AS_PRIMARY, .timeline = own, .placeholder = true, .found = ask_archive(h, name, own)};
+    enum wal_status status = pg_archive_rule_mark(&f, WAL_STATUS_NONE, &e);
+    if (status == WAL_STATUS_NONE || hand_phase_now(h) != PG_PRIMARY)
+        return false;
+    hand_files_as_postgres(h, true);
+    bool made = !absent || status == WAL_STATUS_DONE ||
+                file_replace(path, WAL_FILLER_TEXT, strlen(WAL_FILLER_TEXT), 0600, NULL);
+    hand_files_as_postgres(h, false);
+    if (!made || !wal_status_set(wal, name, status))
+        return pg_archive_mark_fail(path);
+    atomic_store(&h->reload, true); /* A reload wakes the archiver. */
+    return true;
+}
+
+uint32_t pg_archive_timeline_fill(struct hand *h, const struct wal_folder *wal, uint32_t from, uint32_t own,
+                                  const char *unarchived)
+{
+    bool begun = false; /* After a major upgrade, our history does not begin with timeline 1. */
+    for (uint32_t timeline = 1; timeline < own; timeline++) {
         char name[WAL_NAME_SIZE];
         snprintf(name, sizeof name, "%08X.history", timeline);
-        if (!wal_is_filler(wal->data_dir, timeline) || wal_status(wal, name) != WAL_STATUS_NONE)
-            continue;
-        ok = hand_ms_since(began) < FETCH_MS && !atomic_load(&h->closing) && queue_filler(h, wal, name);
-        any = any || ok;
+        bool skipped = wal_reader_is_abandoned(wal->data_dir, own, timeline, 0);
+        begun = begun || !skipped;
+        if (timeline >= from &&
+            !fill_timeline(h, wal, timeline, own, (begun && skipped) || strstr(unarchived, name)))
+            return timeline;
     }
-    if (any)
-        atomic_store(&h->reload, true); /* A reload wakes the archiver. */
-    return ok;
+    return own;
 }
 
 void pg_archive_timeline_set_aside(struct hand *h)

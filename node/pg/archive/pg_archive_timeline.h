@@ -15,10 +15,13 @@ struct wal_folder;
 /* Searches the archive, with restore_command, for timelines later than ours, and raises h->archive_timeline to the
  * newest.  On a primary, also logs a warning about it.  Only the archive thread calls this. */
 void pg_archive_timeline_look(struct hand *h, bool primary);
-/* Has the placeholder history files below timeline `own` archived, unless the archive has a file of that name.  Recovery
- * looks for the newest timeline only up to the first missing history file, and would silently end too early.  The
- * archive thread calls this on a new primary, until it returns true. */
-bool pg_archive_timeline_queue_fillers(struct hand *h, const struct wal_folder *wal, uint32_t own);
+/* Has a placeholder archived for each timeline that the history of `own` skips, if the archive is known to have no
+ * history file for it.  Recovery looks for the newest timeline only up to the first missing history file, and would
+ * silently end too early.  The same is done for files that we lack and that the former primary listed as `unarchived`.
+ * Begins at `from`, and returns the first timeline that could not be settled, or `own`.  Only the archive thread of a
+ * primary calls this. */
+uint32_t pg_archive_timeline_fill(struct hand *h, const struct wal_folder *wal, uint32_t from, uint32_t own,
+                                  const char *unarchived);
 /* If PostgreSQL failed to start because pg_wal has the history file of a foreign timeline, renames that file.  The
  * worker thread calls this before it starts a standby again. */
 void pg_archive_timeline_set_aside(struct hand *h);

@@ -98,31 +98,18 @@ static void inherit_environment(pid_t server)
             putenv(entry);
 }
 
-static void put_word(struct text *t, const char *word)
-{
-    text_put(t, "'");
-    for (const char *p = word; *p; p++)
-        text_put(t, *p == '\'' ? "'\\''" : "%c", *p);
-    text_put(t, "' ");
-}
-
 /* Builds the beginning of a pgBackRest command line, with the repository and the stanza of archive_command. */
 static bool derive_tool(char out[static COMMAND_SIZE], const char *archive_command, struct problem *err)
 {
     static struct pgbackrest tool;
     struct text t = {out, COMMAND_SIZE, 0};
-    if (!pgbackrest_inspect(&tool, archive_command, (const char *const *)environ) || tool.in_script ||
-        !tool.stanza[0]) {
+    if (!pgbackrest_inspect(&tool, archive_command, (const char *const *)environ) ||
+        !pgbackrest_put_command(&t, &tool)) {
         problem_fact(err,
                      "could not tell where the backups are, because archive_command does not run pgBackRest");
         return problem_hint(err, "Specify the base backup with --from. See docs/runbooks/restore.md.");
     }
-    put_word(&t, tool.program);
-    for (int i = 0; i < tool.n_arguments; i++)
-        put_word(&t, tool.arguments[i]);
-    text_put(&t, "--stanza=");
-    put_word(&t, tool.stanza);
-    return text_length(&t) > 0 || problem_fact(err, "archive_command is too long");
+    return true;
 }
 
 /* Builds a "pgbackrest restore" command from archive_command.  Its options override any in pgbackrest.conf
@@ -140,7 +127,7 @@ static bool derive_command(char out[static COMMAND_SIZE], const char *archive_co
              job.timeline);
     if (label[0]) {
         text_put(&t, "--set=");
-        put_word(&t, label);
+        pgbackrest_put_word(&t, label);
     }
     if (job.to[0])
         text_put(&t, "--type=%s '--target=%%t' ", job.by_position ? "lsn" : "time");
