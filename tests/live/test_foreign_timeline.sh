@@ -9,7 +9,7 @@ member db2 database ams
 member wit1 witness lux
 archive=$work/archive trial=$work/trial
 install -d -o postgres "$archive" "$trial"
-live_cluster --set pg.archive_mode=on --set "pg.restore_command=pwd >>$archive/asked-%f; cp $archive/%f %p" \
+live_cluster --set pg.archive_mode=on --set "pg.restore_command=pwd >>$archive/asked-%f; test ! -e $archive/unreadable && cp $archive/%f %p" \
     --set "pg.archive_command=cmp -s %p $archive/%f || { test ! -f $archive/%f && cp %p $archive/%f; }"
 begin_with_db1 1
 writer_start wit1
@@ -60,8 +60,14 @@ cp -p "$archive/00000002.history" "$archive/00000004.history"
 must 'db1 finds another foreign timeline' await 40 grep -qs "$work/db1" "$archive/asked-00000005.history"
 rm "$archive/00000004.history"
 await 30 settled 1
+touch "$archive/unreadable"
 must 'db1 takes over' logged switchover.txt pgmesh_as db2 switchover --to db1
 must '... and skips that number' [ "$(field db1 .timeline)" = 5 ]
+lacks_history() { [[ $(field db1 '.members[] | select(.name == "db1") | .preflight | tostring') == *archive_history* ]]; }
+expect 'an archive that cannot be asked is reported' await 40 lacks_history
+expect '... and gets no placeholder' [ ! -e "$archive/00000004.history" ]
+rm "$archive/unreadable"
 expect 'a placeholder fills the gap in the archive' await 30 is_placeholder 00000004
+expect '... and the warning ends' await 10 not lacks_history
 expect 'db2 follows' await 30 whole 1
 prove

@@ -103,7 +103,11 @@ expect 'until it is corrected' await 30 finding_is wit1 reload_refused 0
 tool() { as_postgres pgbackrest --config="$work/db1.conf" --stanza=orders "$@"; }
 must 'the stanza is created on the primary' logged stanza.txt tool stanza-create
 expect 'only the standby is then reported as unable to archive' await 40 eval 'finding_is db1 archive_setup 0 && finding_is db2 archive_setup 1'
+install -d -o postgres "$work/unmounted"
+sed -i "1a repo2-path=$work/unmounted" "$work/db2.conf"
 rmdir "$work/repo-db2" && ln -s repo-db1 "$work/repo-db2"
+expect 'a second repository is checked too' await 40 grep -q 'archive_unusable.*--repo=2' "$work/log/db2.log"
+sed -i /^repo2/d "$work/db2.conf"
 expect 'until it has the same repository' await 40 finding_is db2 archive_setup 0
 
 expect 'programs that were not replaced are not reported' finding_is db2 program_replaced 0

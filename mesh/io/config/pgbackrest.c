@@ -7,7 +7,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-enum { OPTIONS_MAX = 64, OPTION_SIZE = 32, REPOSITORIES_MAX = 4, SCRIPT_MAX = 64 * 1024 };
+enum { OPTIONS_MAX = 64, OPTION_SIZE = 32, SCRIPT_MAX = 64 * 1024 };
 
 /* From the lowest precedence to the highest. */
 enum source { GLOBAL, GLOBAL_COMMAND, STANZA, STANZA_COMMAND, ENVIRONMENT, COMMAND_LINE };
@@ -215,10 +215,12 @@ static const char *get_repository_option(const struct options *o, int index, con
 
 static void collect_dirs(const struct options *o, struct pgbackrest *out)
 {
-    for (int i = 1; i <= REPOSITORIES_MAX; i++) {
+    for (int i = 1; i <= PGBACKREST_REPOSITORIES_MAX; i++) {
         const char *type = get_repository_option(o, i, "type");
-        if (get_repository_option(o, i, "host") == NULL && (!type || text_choice("posix|cifs", type) >= 0))
-            add_dir(out, get_repository_option(o, i, "path"));
+        const char *host = get_repository_option(o, i, "host"), *path = get_repository_option(o, i, "path");
+        out->has_repository[i] = type || host || path;
+        if (!host && (!type || text_choice("posix|cifs", type) >= 0))
+            add_dir(out, path);
     }
     out->n_repositories = out->n_dirs;
     add_dir(out, get_option(o, "spool-path", NULL));

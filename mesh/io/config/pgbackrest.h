@@ -8,6 +8,7 @@
 #include "mesh/io/util/text.h"
 
 enum { PGBACKREST_DIRS_MAX = 8, PGBACKREST_ARGUMENTS_MAX = 16, PGBACKREST_STANZA_SIZE = 128 };
+enum { PGBACKREST_REPOSITORIES_MAX = 256 };
 
 struct pgbackrest {
     char program[FILE_PATH_SIZE];
@@ -18,8 +19,9 @@ struct pgbackrest {
     char config[FILE_PATH_SIZE];  /* the main configuration file */
     bool configured;              /* some configuration file was read */
     char pg_path[FILE_PATH_SIZE]; /* pg1-path; "": it is not set, or is on another host */
-    int n_repositories;           /* the first of `dirs` are local repositories, */
-    int n_dirs;                   /* and the others its spool, log and lock directories, where they are set */
+    bool has_repository[PGBACKREST_REPOSITORIES_MAX + 1]; /* by number, local or not */
+    int n_repositories;                                   /* the first of `dirs` are local repositories, */
+    int n_dirs; /* and the others its spool, log and lock directories, where they are set */
     char dirs[PGBACKREST_DIRS_MAX][FILE_PATH_SIZE];
 };
 

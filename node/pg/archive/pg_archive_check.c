@@ -77,15 +77,17 @@ static bool check_setup(struct archive_check *c, struct problem *err)
     return true;
 }
 
-/* Checks that the pgBackRest repository contains the configured stanza, without which it accepts no WAL.  A timeout
- * counts as a failure. */
-static bool check_stanza(struct archive_check *c, int limit_ms, struct problem *err)
+/* Checks that repository number `repo`, or the default one if that is 0, contains the stanza.  archive-push fails
+ * unless every repository does.  A timeout counts as a failure. */
+static bool check_stanza(struct archive_check *c, int repo, int limit_ms, struct problem *err)
 {
     static const char *const inherited[] = {NULL};
     static const char script[] =
         "\"$@\" --stanza=\"$0\" --log-level-stderr=error --log-level-console=off repo-ls \"archive/$0\" |"
         " grep -q '^archive.info' || { echo 'ERROR: the repository does not contain the stanza'; exit 1; }";
     const struct pgbackrest *tool = &c->tool;
+    char option[32];
+    snprintf(option, sizeof option, "--repo=%d", repo);
     c->run = (struct pg_run){.program = "/bin/sh",
                              .args = {"-c", script, tool->stanza, tool->program},
                              .environment = inherited,
@@ -93,9 +95,11 @@ static bool check_stanza(struct archive_check *c, int limit_ms, struct problem *
                              .lasting = true};
     for (int i = 0; i < tool->n_arguments; i++)
         c->run.args[4 + i] = tool->arguments[i];
+    c->run.args[4 + tool->n_arguments] = repo ? option : NULL;
     if (pg_run(c->h, &c->run) == 0)
         return true;
-    problem_fact(err, "pgBackRest cannot read stanza \"%s\" when run by the pgmesh service: %s", tool->stanza,
+    problem_fact(err, "pgBackRest cannot read stanza \"%s\"%s%s when run by the pgmesh service: %s",
+                 tool->stanza, repo ? " with " : "", repo ? option : "",
                  c->run.interrupted ? "it did not answer in time" : pg_run_first_error(&c->run));
     return problem_hint(err, "See \"Environment of archive and restore commands\" in docs/guides/backup.md.");
 }
@@ -115,8 +119,11 @@ static bool check_command(struct hand *h, const char *command, int list_ms, stru
             err, "Copy pgbackrest.conf from the primary to this host, and make it readable by user %s.",
             h->config->user);
     }
-    if (good && uses && c->tool.stanza[0] != '\0' && strstr(command, "PGBACKREST_") == NULL)
-        good = check_stanza(c, list_ms, err);
+    bool lists = uses && c->tool.stanza[0] != '\0' && strstr(command, "PGBACKREST_") == NULL;
+    /* The default is the first repository.  Older versions of pgBackRest have no other, and no --repo. */
+    good = good && (!lists || check_stanza(c, 0, list_ms, err));
+    for (int repo = 2; good && lists && repo <= PGBACKREST_REPOSITORIES_MAX; repo++)
+        good = !c->tool.has_repository[repo] || check_stanza(c, repo, list_ms, err);
     free(c);
     return good;
 }
