@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A trial restore writes its timeline into the cluster's archive. No standby follows it, and no promotion takes its number.
-# LIMIT: 200
+# LIMIT: 260
 # shellcheck disable=SC2016 # What is in single quotes is expanded by eval.
 . "$(dirname "$0")/lib.sh"
 live_begin foreign_timeline
@@ -70,4 +70,14 @@ rm "$archive/unreadable"
 expect 'a placeholder fills the gap in the archive' await 30 is_placeholder 00000004
 expect '... and the warning ends' await 10 not lacks_history
 expect 'db2 follows' await 30 whole 1
+
+# A restore skips such a number too.
+as_postgres "$PG_BIN/pg_basebackup" -h "$work/db1" -U pgmesh_replication -c fast -N -D "$trial/backup"
+cp -p "$archive/00000002.history" "$archive/00000006.history"
+must 'db1 finds a third foreign timeline' await 40 grep -qs "$work/db1" "$archive/asked-00000007.history"
+rm "$archive/00000006.history"
+must 'the cluster is restored' logged restore.txt pgmesh_as db1 restore --node "$work/mesh/db1/node.conf" \
+    --root-key "$work/mesh/root.key" --confirm live --to latest --from "$trial/backup"
+expect '... and the number that it skips gets a placeholder' await 30 is_placeholder 00000006
+expect 'db2 follows the restored data' await 60 whole 1
 prove
