@@ -30,6 +30,7 @@ expect 'join: neither request nor folder' 2 'either --request or --folder' join 
 expect 'join: a key and a request' 0 '' join --key new.key --request new.request
 verdict 'the key is a secret' [ "$(stat -c %a new.key)" = 600 ]
 verdict 'it is not in the request' not grep -qF "$(cat new.key)" new.request
+expect 'join: a request does not replace a key' 1 'is not a request' join --key spare.key --request new.key
 expect 'join: a key is not overwritten' 1 'could not create' join --key new.key --request other.request
 sed 's/^join - 0/join - 1/; t; s/^join - ./join - 0/' new.request >bent.request
 spec="wit3,witness,fra,$net.4:7400"

@@ -6,6 +6,7 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 #include <time.h>
 
 #include "mesh/cli/common/problems.h"
@@ -93,6 +94,13 @@ static bool write_request_file(const char *path, const char *kind, const struct 
                                struct problem *err)
 {
     char key[2 * KEY_SIZE + 1], proof[2 * SIGNATURE_SIZE + 1];
+    /* The path may name a key by mistake, so only an earlier request is replaced. */
+    size_t n = 0;
+    char *old = file_read(path, FILE_ANYBODYS, FILE_TEXT_MAX, &n, NULL);
+    bool replaceable = old ? n == 0 || strncmp(old, heading, strlen(heading)) == 0 : access(path, F_OK) != 0;
+    free(old);
+    if (!replaceable)
+        return problem_fact(err, "file \"%s\" already exists, and is not a request", path);
     hex_put(key, q->key, KEY_SIZE);
     hex_put(proof, q->proof, SIGNATURE_SIZE);
     const char *lines = text("%s\n%s %s %s %s\n", heading, kind, q->name, key, proof);
