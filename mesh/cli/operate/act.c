@@ -66,23 +66,6 @@ static int check_takeover(struct order *o, const struct cluster_member *to, cons
     return EXIT_OK;
 }
 
-/* What subscribers and readers of changes will lose. */
-static void notice_slots(struct order *o, const struct view_member *target)
-{
-    const struct view_member *primary = view_find(&o->view, o->view.primary);
-    if (primary != NULL && (primary->findings & PREFLIGHT_SLOTS))
-        output_notice(
-            &o->x->out,
-            text("%s has logical replication slots that will not move to the new primary", primary->name),
-            "Their subscribers must be set up again on the new primary. \"pgmesh doctor\" on the"
-            " old primary lists the slots (docs/guides/logical-replication.md).");
-    if (target != NULL && (target->findings & PREFLIGHT_SLOTS))
-        output_notice(&o->x->out,
-                      text("%s does not yet have a copy of a logical replication slot", target->name),
-                      "The switchover waits up to half of switchover_timeout for the copy, and then "
-                      "continues without the slot.");
-}
-
 /* A script is told of the successor's defects, and a person is asked too. */
 static bool accept_defects(struct order *o, const struct view_member *target, bool yes)
 {
@@ -132,6 +115,7 @@ static const char *propose_target(struct order *o, bool yes, int *code)
         return NULL;
     }
     snprintf(to, sizeof to, "%s", e.who->name);
+    restart_notice_losses(o->x, &o->view, e.who);
     if (yes || restart_agreed(o->x, text("Switch over from %s to %s?", o->view.primary, to)))
         return to;
     *code = isatty(STDIN_FILENO) && !o->x->out.json
@@ -152,7 +136,7 @@ static int switchover_at(struct inspect *x, const char *to, const char *at)
         return code;
     const struct cluster_member *m = to == NULL ? NULL : order_target(&order, to, true, &code);
     snprintf(order.deed, sizeof order.deed, "schedule a switchover");
-    restart_notice_unlogged(x, &order.view);
+    restart_notice_losses(x, &order.view, to == NULL ? NULL : view_find(&order.view, to));
     if (code == EXIT_OK)
         code = restart_plan(&order, COMMAND_SWITCHOVER_AT, m == NULL ? MEMBER_NONE : m->member.id, at);
     order_close(&order);
@@ -190,7 +174,7 @@ int command_switchover(struct inspect *x)
         return code;
     notice_long_transactions(&order);
     notice_relays(&order);
-    restart_notice_unlogged(x, &order.view);
+    bool is_proposed = to == NULL && region == NULL;
     if (to == NULL)
         to = region != NULL ? region_choose_target(&order, region, &code) : propose_target(&order, yes, &code);
     if (to == NULL) {
@@ -210,7 +194,8 @@ int command_switchover(struct inspect *x)
     const char *sorts = target == NULL ? NULL : versions_sort_differently(&order.view, target);
     if (sorts != NULL)
         output_notice(&x->out, sorts, versions_reindex);
-    notice_slots(&order, target);
+    if (!is_proposed)
+        restart_notice_losses(x, &order.view, target);
     if (!accept_defects(&order, target, yes))
         return refuse(&order, EXIT_REFUSED, "the switchover was not confirmed, so nothing was changed", NULL, NULL);
     return order_execute(&order, COMMAND_SWITCHOVER, "switch over to", m->member.id);

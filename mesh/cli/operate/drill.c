@@ -90,7 +90,7 @@ static int begin(struct drill *d)
     snprintf(d->cluster, sizeof d->cluster, "%s", v.cluster);
     bool refused = r == READY_NOT || (r == READY_DEGRADED && !d->even_degraded);
     if (!refused)
-        restart_notice_unlogged(d->x, &v);
+        restart_notice_losses(d->x, &v, view_find(&v, away));
     json_decref(answer);
     if (refused)
         return output_fail(&d->x->out, EXIT_REFUSED,

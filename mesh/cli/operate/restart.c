@@ -236,12 +236,14 @@ static int await_restart(struct order *o)
 
 /* ---- the command -------------------------------------------------------------------------------------------------------- */
 
-void restart_notice_unlogged(struct inspect *x, const struct view *v)
+void restart_notice_losses(struct inspect *x, const struct view *v, const struct view_member *successor)
 {
-    if (view_has_unlogged(v))
-        output_notice(
-            &x->out, text("%s has unlogged tables, which a change of primary empties", v->primary),
-            "To keep a table's rows, first run ALTER TABLE ... SET LOGGED (docs/guides/maintenance.md).");
+    for (const struct planned_loss_row *row = planned_loss_rows; row->text != NULL; row++) {
+        bool is_successors = successor != NULL && row->loss == PLANNED_LOSS_UNCOPIED_SLOT;
+        if (view_find_losses(v, successor) & row->loss)
+            output_notice(&x->out, text("%s %s", is_successors ? successor->name : v->primary, row->text),
+                          row->hint);
+    }
 }
 
 bool restart_notice_defects(struct inspect *x, const struct view *v, const struct view_member *successor,
@@ -288,8 +290,13 @@ static int request_restart(struct inspect *x, const char *name, bool pending, co
     if (name == NULL && !spares_primary) {
         struct view_estimate e;
         view_estimate(&order.view, &e);
-        restart_notice_unlogged(x, &order.view);
-        restart_notice_defects(x, &order.view, e.who, 0);
+        if (view_find_losses(&order.view, e.who) & PLANNED_LOSS_SLOTS) {
+            output_notice(&x->out, "the primary restarts in place if a switchover would lose a logical slot",
+                          "Writes stop until its PostgreSQL has started again.");
+        } else {
+            restart_notice_losses(x, &order.view, e.who);
+            restart_notice_defects(x, &order.view, e.who, 0);
+        }
     }
     const char *what = name != NULL ? text("PostgreSQL on %s", name)
                        : pending    ? "PostgreSQL wherever a changed parameter requires it"

@@ -8,8 +8,8 @@
 int restart_plan(struct order *o, enum command_kind kind, member_id target, const char *at);
 /* Calls off what is planned. */
 int restart_cancel(struct order *o, struct inspect *x);
-/* Warns if a change of primary would empty unlogged tables. */
-void restart_notice_unlogged(struct inspect *x, const struct view *v);
+/* Warns of all that a switchover would destroy.  `successor` is NULL if it is not known yet. */
+void restart_notice_losses(struct inspect *x, const struct view *v, const struct view_member *successor);
 /* Warns of each defect that the successor has and the primary has not, except those already `noticed`.  True if it has any. */
 bool restart_notice_defects(struct inspect *x, const struct view *v, const struct view_member *successor,
                             uint64_t noticed);

@@ -244,7 +244,7 @@ static void end_turn(struct core *c, const struct work *k)
 /* Restarts the primary, preferably by a switchover to a standby that has already restarted.  On a busy host
  * that interrupts writes for less time than waiting for our own server.  The primary restarts in place if no
  * standby can take over, if the command names the primary, or if a switchover would not apply the new
- * values. */
+ * values or would lose a logical slot. */
 static void restart_primary(struct core *c, const struct work *k)
 {
     /* restart_here means that a limit such as max_connections was lowered.  A standby must keep such a limit at least
@@ -253,6 +253,10 @@ static void restart_primary(struct core *c, const struct work *k)
     bool moves = k->target == MEMBER_NONE && decided(c)->n_databases > 1 && !takeover_needs_order(c) &&
                  !c->sample.restart_here;
     member_id to = moves ? successor_choose(c) : MEMBER_NONE;
+    if (switchover_find_losses(c, to) & PLANNED_LOSS_SLOTS) {
+        moves = false;
+        to = MEMBER_NONE;
+    }
     bool waits = moves && to == MEMBER_NONE &&
                  instant_elapsed_least(c->now, c->tending.since).ns < span_ms(SUCCESSOR_MS).ns;
     /* Wait while the synchronous standbys are changing, writes are not accepted yet, or no standby can take over. */

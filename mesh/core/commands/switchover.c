@@ -84,6 +84,12 @@ enum answer_code switchover_barred(const struct core *c, member_id target, char 
     return why;
 }
 
+unsigned switchover_find_losses(const struct core *c, member_id target)
+{
+    int i = member_index(c, target);
+    return planned_loss_find(c->sample.preflight, i < 0 ? 0 : c->peers[i].beat.pg.preflight);
+}
+
 void switchover_restart(struct core *c, const struct command *m)
 {
     operation_begin(c, OPERATION_CHECKPOINT, m, c->self);
@@ -115,8 +121,11 @@ void switchover_begin(struct core *c, const struct command *m, member_id from)
     operation_begin(c, OPERATION_CHECKPOINT, m, from);
     why = takeover_waits(c, m->target);
     event_emit(c, why ? EV_SWITCHOVER_DELAYED : EV_SWITCHOVER, .to = member_name(c, m->target), .code = why);
-    if (c->sample.preflight & PREFLIGHT_UNLOGGED)
+    unsigned losses = switchover_find_losses(c, m->target);
+    if (losses & PLANNED_LOSS_UNLOGGED)
         event_emit(c, EV_UNLOGGED_EMPTIED, .to = member_name(c, m->target));
+    if (losses & PLANNED_LOSS_SLOTS)
+        event_emit(c, EV_SLOTS_AT_RISK, .to = member_name(c, m->target));
 }
 
 /* Before anything was changed. */

@@ -3,11 +3,14 @@
 #define PGMESH_MESH_CORE_COMMANDS_SWITCHOVER_H
 
 #include "mesh/core/state/core_state.h"
+#include "mesh/wire/planned_loss.h"
 
 /* Begins a switchover on the primary, or refuses the command if the target cannot take over now. */
 void switchover_begin(struct core *c, const struct command *m, member_id from);
 /* Returns why a switchover to `target` would be refused now, or ANSWER_NONE. */
 enum answer_code switchover_barred(const struct core *c, member_id target, char *detail, size_t size);
+/* Returns what a switchover to `target`, which may be MEMBER_NONE, would destroy (enum planned_loss). */
+unsigned switchover_find_losses(const struct core *c, member_id target);
 /* Restarts the primary's PostgreSQL without changing the term.  The command's target is not promoted.  Unless it
  * is MEMBER_NONE, the cluster state names it as the successor, only so that poolers hold their clients back. */
 void switchover_restart(struct core *c, const struct command *m);

@@ -269,6 +269,9 @@
     X(UNLOGGED_EMPTIED, "+unlogged-emptied", WARNING, "to", \
       "A switchover has started on a primary that has unlogged tables, which it will empty.", \
       "the switchover to {to} will empty all unlogged tables") \
+    X(SLOTS_AT_RISK, "+slots-at-risk", WARNING, "to", \
+      "A switchover has started although its target has no copy of a logical replication slot.", \
+      "the switchover to {to} will lose the logical replication slots of which it has no copy") \
     X(SWITCHOVER_UNDONE, "-switchover", INFO, "code", \
       "A switchover was canceled or rolled back.", \
       "{code}") \

@@ -24,7 +24,7 @@ struct order {
     enum order_state state;
     struct command command;
     bool shortened; /* the reason */
-    bool unlogged;  /* The command empties unlogged tables. */
+    unsigned losses; /* what the command destroys (enum planned_loss) */
     int tries;
     instant again;
     long long version; /* of the record on which it was given */
@@ -111,8 +111,11 @@ static void end_done(struct order *o, json_t *final, unsigned status)
         json_array_insert_new(o->progress, 0,
                               json_string("the \"reason\" text was too long and has been truncated; the "
                                           "log of pgmesh-http has the full text"));
-    if (o->unlogged)
-        json_array_append_new(o->progress, json_string("a change of primary empties the unlogged tables"));
+    for (const struct planned_loss_row *row = planned_loss_rows; row->text != NULL; row++)
+        if (o->losses & row->loss)
+            json_array_append_new(
+                o->progress, json_sprintf("the %s %s", row->loss == PLANNED_LOSS_UNCOPIED_SLOT ? "target" : "primary",
+                                          row->text));
     reply.json = json_pack("{s:b, s:s, s:s?, s:s, s:I, s:O, s:s?}", "done", 1, "command", o->deed, "code",
                            answer_code_name(answer_code_read(final)), "text", text, "term",
                            (json_int_t)o->command.term, "progress", o->progress, "detail",
@@ -310,8 +313,14 @@ static bool claim(struct http *h, const struct request *r, struct reply *out, co
     o->tries = 0;
     o->progress = json_array();
     o->shortened = !put_reason(&o->command, r);
-    o->unlogged = (c->kind == COMMAND_SWITCHOVER || c->kind == COMMAND_SWITCHOVER_AT) &&
-                  view_has_unlogged(&h->snapshot.view);
+    const struct view *v = &h->snapshot.view;
+    const struct view_member *target =
+        c->target == MEMBER_NONE ? NULL : view_find(v, cluster_member_name(h->cluster, c->target));
+    bool switches = c->kind == COMMAND_SWITCHOVER || c->kind == COMMAND_SWITCHOVER_AT;
+    bool rolls = (c->kind == COMMAND_RESTART || c->kind == COMMAND_RESTART_PENDING) && c->target == MEMBER_NONE;
+    o->losses = view_find_losses(v, target);
+    if (!switches && (!rolls || (o->losses & PLANNED_LOSS_SLOTS)))
+        o->losses = 0;
     snprintf(o->who, sizeof o->who, "%s (%s%s) from %s", r->user->name, token_role_name(r->user->role),
              r->user->certificate ? ", by certificate" : "", r->peer);
     snprintf(o->deed, sizeof o->deed, "%s%s%s", deed, c->target != MEMBER_NONE ? " " : "",

@@ -294,10 +294,10 @@ const struct finding_row *view_writes_fail(const struct view *v)
     return v->serving ? finding_first(view_find(v, v->primary)->findings & refusing) : NULL;
 }
 
-bool view_has_unlogged(const struct view *v)
+unsigned view_find_losses(const struct view *v, const struct view_member *successor)
 {
     const struct view_member *primary = view_find(v, v->primary);
-    return primary != NULL && (primary->findings & PREFLIGHT_UNLOGGED);
+    return primary == NULL ? 0 : planned_loss_find(primary->findings, successor ? successor->findings : 0);
 }
 
 /* ---- sites ------------------------------------------------------------------------------------------------------- */

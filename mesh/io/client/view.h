@@ -8,6 +8,7 @@
 
 #include "mesh/core/state/core_types.h"
 #include "mesh/io/system/json_fields.h"
+#include "mesh/wire/planned_loss.h"
 #include "mesh/wire/promotion_bar.h"
 
 #define PG_OTHER ((enum pg_phase)(PG_BROKEN + 1)) /* an observer's word, or one that only another version knows */
@@ -136,8 +137,8 @@ bool view_may_stream(const struct view_member *m);
 const char *view_commits_wait(const struct view *v);
 /* The finding for which the primary refuses writes although it is ready; NULL: there is none. */
 const struct finding_row *view_writes_fail(const struct view *v);
-/* Would a change of primary empty unlogged tables? */
-bool view_has_unlogged(const struct view *v);
+/* Returns what a switchover would destroy (enum planned_loss).  `successor` is NULL if it is not known yet. */
+unsigned view_find_losses(const struct view *v, const struct view_member *successor);
 /* That commits are in one site although they are to be on two, as a clause; NULL: it is not so. */
 const char *view_one_site(const struct view *v);
 /* Would "a commit on two sites" change anything: may a standby in the primary's site alone confirm commits that one elsewhere could

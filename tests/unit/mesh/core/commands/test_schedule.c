@@ -109,11 +109,14 @@ START_TEST(the_primary_alone_restarts_in_its_term)
 }
 END_TEST
 
-/* max_connections went down: a standby that took over would have as much as before, and all others with it. */
+/* max_connections went down: a standby that took over would have as much as before, and all others with it.  In the
+ * other rounds, a switchover would lose a logical slot. */
 START_TEST(what_went_down_moves_no_primary)
 {
     struct rig *r = running();
-    r->pg.restart_here = true;
+    r->pg.restart_here = _i == 0;
+    r->pg.preflight |= _i == 1 ? PREFLIGHT_SLOTS : 0;
+    r->beat[DB2].pg.preflight = r->beat[DB3].pg.preflight = _i == 2 ? PREFLIGHT_SLOTS : 0;
     rig_sample(r);
     order(r, COMMAND_RESTART, MEMBER_NONE, 0);
     wait(r, 1000);
@@ -507,7 +510,7 @@ static Suite *suite(void)
     suite_add_tcase(s, ends);
     tcase_add_test(turn, standbys_in_turn_and_a_switchover);
     tcase_add_test(turn, the_primary_alone_restarts_in_its_term);
-    tcase_add_test(turn, what_went_down_moves_no_primary);
+    tcase_add_loop_test(turn, what_went_down_moves_no_primary, 0, 3);
     tcase_add_test(turn, nobody_is_next_before_the_former_confirms);
     tcase_add_test(turn, one_that_is_not_heard_is_not_waited_for);
     tcase_add_test(turn, strict_commits_would_wait_and_so_nobody_restarts);
