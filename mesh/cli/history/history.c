@@ -37,7 +37,9 @@ static void row(struct table *t, const json_t *one)
     table_cell(t, TONE_PLAIN, "%s", FIELD_TEXT(one, kind));
     table_cell(t, TONE_PLAIN, "%s%s%s", from, *from == '\0' ? "" : " → ", *to == '\0' ? "nobody" : to);
     table_cell(t, TONE_PLAIN, "%lld", FIELD_NUMBER(one, timeline, 0));
-    bool unmeasured = *from != '\0' && FIELD_NUMBER(one, outage_ms, -1) < 0;
+    bool stopped = *from != '\0' || FIELD_IS(one, kind, WORD(takeover, upgrade)) ||
+                   FIELD_IS(one, kind, WORD(takeover, restore));
+    bool unmeasured = stopped && FIELD_NUMBER(one, outage_ms, -1) < 0;
     table_cell(t, TONE_PLAIN, "%s", unmeasured ? "not measured" : summary_outage(one));
     table_cell(t, TONE_PLAIN, "%s", summary_lost(one));
     table_cell(t, TONE_PLAIN, "%s", summary_ready(one));

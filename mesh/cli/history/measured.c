@@ -70,6 +70,8 @@ static void after_decision(struct why_measured *m, const json_t *event, unsigned
     }
     if (strcmp(name, "+gap") == 0)
         m->gap_bytes = FIELD_NUMBER(fields, gap_bytes, m->gap_bytes);
+    if (strcmp(name, "+unblocked") == 0)
+        m->blocked_ms = FIELD_NUMBER(fields, blocked_ms, 0);
     /* of several observers the one that waited longest */
     if (strcmp(name, "+outage") == 0 && (unsigned long long)FIELD_NUMBER(fields, term, 0) == term &&
         ms > m->outage_ms) {
@@ -96,7 +98,9 @@ void why_measure(const struct why *w, struct why_measured *m)
                 seals_prove_no_loss(&w->dossier.certificate.proposal) && !loss_report_has_caveat(w->answer);
     json_array_foreach((json_t *)events, i, one)
     {
-        if (!why_story(w, one))
+        const char *name = FIELD_TEXT(one, name);
+        bool ends_outage = strcmp(name, "+outage") == 0 || strcmp(name, "+unblocked") == 0;
+        if (!why_story(w, one) && !ends_outage) /* Commits can be blocked for any length of time. */
             continue;
         if (FIELD_NUMBER(one, at_us, -1) <= m->decided_us)
             before_decision(m, FIELD_TEXT(one, name), FIELD_NUMBER(one, at_us, -1));

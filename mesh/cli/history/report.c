@@ -42,7 +42,7 @@ static void summary(const struct why *w, const struct why_measured *m)
         m->outage_ms >= 0
             ? text("%.2f s without a primary, measured by %s", (double)m->outage_ms / 1000, m->observer)
         : m->ready_us >= 0 ? text("not measured; the new primary accepted writes %.2f s after the election",
-                                  (double)(m->ready_us - m->decided_us) / 1e6)
+                                  (double)(m->ready_us + m->blocked_ms * 1000 - m->decided_us) / 1e6)
                            : "not measured");
     row(to, "Data loss (RPO)", why_lost(w, m));
     why_phases(m, &phases);

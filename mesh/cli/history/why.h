@@ -43,6 +43,7 @@ const char *why_skipped(const struct why *w, int i);
 struct why_measured {
     long long decided_us, verdict_us, asked_us, sealed_us, ready_us, follower_us;
     long long outage_ms; /* as an observer saw it */
+    long long blocked_ms; /* the part of it in which the new primary was ready, but no commit could return */
     char observer[NAME_SIZE], follower[NAME_SIZE];
     long long gap_bytes; /* of the former primary's WAL, last heard of beyond */
     bool proven;         /* the seals prove that no acknowledged commit is missing */

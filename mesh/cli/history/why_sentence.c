@@ -22,7 +22,8 @@ static const char *at_time(long long us)
 /* When applications lost their primary; where nobody measured that, the decision, which came within a second or so. */
 static long long began_us(const struct why_measured *m)
 {
-    return m->outage_ms >= 0 && m->ready_us >= 0 ? m->ready_us - m->outage_ms * 1000 : m->decided_us;
+    bool is_known = m->outage_ms >= m->blocked_ms && m->ready_us >= 0;
+    return is_known ? m->ready_us - (m->outage_ms - m->blocked_ms) * 1000 : m->decided_us;
 }
 
 static bool has_verdict(const struct justification *j, enum verdict verdict)
@@ -112,7 +113,9 @@ void why_sentence(const struct why *w, const struct why_measured *m, struct line
     say_cause(w, m, l);
     line_add(l, "; %d of %d voters agreed; %s %s", __builtin_popcount(d->promised), r->voters.n, primary,
              d->kind == DOSSIER_RETURN ? "resumed as primary" : "took over");
-    if (m->outage_ms >= 0)
-        line_add(l, " after %s", text_duration(m->outage_ms));
+    if (m->outage_ms >= m->blocked_ms)
+        line_add(l, " after %s", text_duration(m->outage_ms - m->blocked_ms));
+    if (m->blocked_ms > 0)
+        line_add(l, ", and commits then waited for %s", text_duration(m->blocked_ms));
     line_add(l, "; %s.", lost_text(w, m));
 }

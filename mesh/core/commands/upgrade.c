@@ -11,6 +11,7 @@
 #include "mesh/core/commands/upgrade.h"
 
 #include "mesh/core/state/members.h"
+#include "mesh/core/state/notice.h"
 #include "mesh/core/state/operation.h"
 #include "mesh/core/state/restore.h"
 #include "mesh/core/consensus/proposer.h"
@@ -126,6 +127,8 @@ void upgrade_drive(struct core *c)
     if (decided(c)->term != o->command.term) {
         bool done = is_primary(c) && decided(c)->system_id == o->system_id;
         event_emit(c, done ? EV_UPGRADED : EV_UPGRADE_OVERTAKEN, .term = decided(c)->term);
+        if (done && command_is_restore(&o->command))
+            notice_restore(c);
         memset(&c->operation, 0, sizeof c->operation);
     } else if (upgrade_undecided(c)) {
         return; /* Wait until the voters have decided on our upgrade proposal or on a failover. */

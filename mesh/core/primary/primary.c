@@ -10,6 +10,7 @@
 #include "mesh/core/primary/content.h"
 #include "mesh/core/primary/trouble.h"
 #include "mesh/core/state/members.h"
+#include "mesh/core/state/notice.h"
 #include "mesh/core/state/operation.h"
 #include "mesh/core/state/pace.h"
 #include "mesh/core/consensus/proposer.h"
@@ -438,4 +439,5 @@ void primary_drive(struct core *c)
     repropose(c);
     report(c);
     readiness(c);
+    notice_commits(c);
 }

@@ -398,6 +398,10 @@ struct notice {
     instant served;
     uint64_t outage_term; /* ... and how long none answered before that term's did */
     uint32_t outage_ms;
+    uint64_t ready_term; /* the primary: the last term in which it was ready, and since when */
+    instant ready;
+    uint64_t blocked_term, restored_term; /* the last terms for which the primary has reported these things */
+    uint32_t blocked_ms;                  /* how long it was ready before a commit could return */
     instant considered; /* since when our verdict would promise and no quorum agrees; never: it is not so */
     uint64_t considered_term;
     instant asked;               /* when `opinions` was last looked up */

@@ -40,6 +40,7 @@
     X(opinions,        TEXT,   "each voter's opinion of the primary") \
     X(order,           TEXT,   "the command") \
     X(ordered_by,      TEXT,   "the operator who requested the switchover") \
+    X(blocked_ms,      NUMBER, "how long commits waited after the primary had become ready") \
     X(outage_ms,       NUMBER, "how long no primary accepted writes") \
     X(paused_ms,       NUMBER, "how long the member's agent did not run") \
     X(postgres,        TEXT,   "the observed state of PostgreSQL") \
@@ -153,6 +154,12 @@
     X(DECIDED, "+decided", INFO, "term primary timeline", \
       "The voters have elected a primary for a new term.", \
       "term {term}: primary {primary} on timeline {timeline}") \
+    X(UNBLOCKED, "+unblocked", INFO, "blocked_ms term", \
+      "A new primary had been ready for a second or more before its first commit could return.", \
+      "commits were blocked for {blocked_ms} ms after the primary of term {term} had become ready") \
+    X(RESTORE_TERM, "+restore-term", INFO, "term", \
+      "The term began with a restore.", \
+      "term {term} began with a restore") \
     X(OUTAGE, "+outage", INFO, "outage_ms term observer", \
       "An observer or the local ports measured how long no primary accepted writes.", \
       "no primary accepted writes for {outage_ms} ms before term {term}, as measured by {observer}") \

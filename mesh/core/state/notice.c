@@ -10,7 +10,7 @@
 
 #include <stdio.h>
 
-enum { RTT_WEIGHT = 8, DIRECT_MIN_MS = 250, TELL_LEASES = 2 };
+enum { RTT_WEIGHT = 8, DIRECT_MIN_MS = 250, TELL_LEASES = 2, BLOCKED_TOLD_MS = 1000 };
 
 /* ---- links ----------------------------------------------------------------------------------------------------- */
 
@@ -75,13 +75,73 @@ void notice_sample(struct core *c)
     }
 }
 
+/* Tells whether PostgreSQL has the standbys for which it was told to wait. */
+static bool can_commit(const struct core *c)
+{
+    const struct sync_set *set = &c->upkeep.in_pg;
+    const struct pg_sample *s = &c->sample;
+    int streaming = 0;
+    for (int i = 0; i < s->n_standbys; i++)
+        streaming += s->standbys[i].streaming && sync_set_find(set, s->standbys[i].id) != NULL;
+    bool has_enough = set->k > 0 ? streaming >= set->k : c->upkeep.known;
+    return (has_enough || decided(c)->durability == DURABILITY_ASYNC) && !(s->preflight & PREFLIGHT_STOPS_WRITES);
+}
+
+static void note_unblocked(struct core *c, uint32_t ms)
+{
+    c->notice.blocked_term = decided(c)->term;
+    c->notice.blocked_ms = ms;
+    if (ms >= BLOCKED_TOLD_MS)
+        event_emit(c, EV_UNBLOCKED, .blocked_ms = ms, .term = decided(c)->term);
+}
+
+static uint32_t count_ms_since(const struct core *c, instant then)
+{
+    int64_t ms = span_to_ms(instant_elapsed_least(c->now, then));
+    return ms < 0 ? 0 : ms < INT32_MAX ? (uint32_t)ms : INT32_MAX;
+}
+
+void notice_commits(struct core *c)
+{
+    struct notice *n = &c->notice;
+    uint64_t term = decided(c)->term;
+    if (!c->hold.ready)
+        return;
+    if (n->ready_term != term)
+        n->ready = c->now;
+    n->ready_term = term;
+    if (!can_commit(c))
+        return;
+    if (n->blocked_term != term)
+        note_unblocked(c, count_ms_since(c, n->ready));
+    /* Local ports see no change of primary if we begin the next term too, as after a restore. */
+    if (n->served_term != 0 && n->served_term + 1 == term) {
+        n->outage_term = term;
+        n->outage_ms = count_ms_since(c, n->served);
+        say_outage(c, c->self, n->outage_ms);
+    }
+    n->served_term = term;
+    n->served = c->now;
+}
+
+void notice_restore(struct core *c)
+{
+    if (c->notice.restored_term != decided(c)->term)
+        event_emit(c, EV_RESTORE_TERM, .term = decided(c)->term);
+    c->notice.restored_term = decided(c)->term;
+}
+
+/* A local port cannot see commits, and stops its clock at the first connection.  Its figure therefore counts only once
+ * the primary has said how much longer commits had to wait. */
 void notice_hosts_outage(struct core *c)
 {
     struct notice *n = &c->notice;
-    if (c->hosts.outage_term == 0 || c->hosts.outage_term != decided(c)->term || n->outage_term >= c->hosts.outage_term)
+    uint64_t term = decided(c)->term;
+    if (c->hosts.outage_term != term || n->blocked_term != term || n->outage_term >= term)
         return;
-    n->outage_term = c->hosts.outage_term;
-    n->outage_ms = c->hosts.outage_ms;
+    uint64_t ms = (uint64_t)c->hosts.outage_ms + n->blocked_ms;
+    n->outage_term = term;
+    n->outage_ms = ms < EVIDENCE_NEVER ? (uint32_t)ms : EVIDENCE_NEVER - 1;
     say_outage(c, c->self, n->outage_ms);
 }
 
@@ -97,7 +157,14 @@ void notice_outage(struct core *c, int i)
 {
     struct peer *p = &c->peers[i];
     uint64_t term = decided(c)->term;
-    if (c->members[i].role == ROLE_DATABASE || p->beat.outage_ms == EVIDENCE_NEVER ||
+    bool primary_tells = c->members[i].id == decided(c)->primary && p->beat.decided_term == term;
+    if (primary_tells && p->beat.restored)
+        notice_restore(c);
+    if (primary_tells && p->beat.blocked_ms != 0 && c->notice.blocked_term != term)
+        note_unblocked(c, p->beat.blocked_ms - 1);
+    notice_hosts_outage(c);
+    bool measures = c->members[i].role != ROLE_DATABASE || (primary_tells && p->beat.blocked_ms != 0);
+    if (!measures || p->beat.outage_ms == EVIDENCE_NEVER ||
         p->beat.decided_term != term || (p->outage_term == term && p->beat.outage_ms <= p->outage_ms))
         return;
     p->outage_term = term;

@@ -12,6 +12,10 @@ uint32_t notice_rtt_us(const struct core *c, int i);
 void notice_sample(struct core *c);
 /* Returns how long no primary answered before that of the current term did, or EVIDENCE_NEVER if not measured here. */
 uint32_t notice_outage_ms(const struct core *c);
+/* On the primary, notes when commits can return, which is when an outage ends. */
+void notice_commits(struct core *c);
+/* Journals, once, that the current term began with a restore. */
+void notice_restore(struct core *c);
 /* Takes the duration of the last outage from the application hosts connected to us, unless we measured it ourselves. */
 void notice_hosts_outage(struct core *c);
 void notice_outage(struct core *c, int i);

@@ -27,7 +27,8 @@ void takeover_counts_add(struct takeover_counts *c, const json_t *row)
         return;
     c->through = term;
     if (FIELD_IS(row, kind, WORD(takeover, first)) || FIELD_IS(row, kind, WORD(takeover, change)) ||
-        FIELD_IS(row, kind, WORD(takeover, upgrade)) || FIELD_IS(row, kind, WORD_REFORMED))
+        FIELD_IS(row, kind, WORD(takeover, upgrade)) || FIELD_IS(row, kind, WORD(takeover, restore)) ||
+        FIELD_IS(row, kind, WORD_REFORMED))
         return;
     c->failovers += FIELD_IS(row, kind, WORD(takeover, failover));
     c->planned +=

@@ -227,6 +227,8 @@ static void tell_event(struct telling *t, const struct journal_line *line)
          outage = strcmp(line->name, "+outage") == 0;
     if (ready && FIELD(t->last, ready_ms) == NULL)
         FIELD_SET(t->last, ready_ms, json_integer((line->at_us - t->decided_us) / 1000));
+    if (strcmp(line->name, "+restore-term") == 0)
+        FIELD_SET(t->last, kind, json_string(WORD(takeover, restore)));
     if (!gap && !outage)
         return;
     json_t *fields = journal_line_fields(line);

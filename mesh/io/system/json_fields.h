@@ -26,7 +26,7 @@ struct json_keys {
         finished_at, follower, goal, help, here, hint, how, kept, key, kind, last_transaction, leader, level,
         listen, logs, long_transactions, lost_names, message, name, news, next_at, nonce, not_proven, number,
         observer, old_system_id, on, order, outcome, own_digest, own_hba_digest, paused_why, pg_address,
-        pgmesh_version, pooler, postgres_version, primary, promotion_bar, proof, reason, region, relay,
+        guard_version, pgmesh_version, pooler, postgres_version, primary, promotion_bar, proof, reason, region, relay,
         replay_lsn, replayed_at, restart_for, role, roster, rule, schedule, self, setting, side,
         signed_at, site, source, start_id, started_at, state, successor, switchover_to, system_id,
         system_identifier, taken, taker, target, text, tls, trouble, turn, two_persons_set, unsafe_settings,
@@ -44,14 +44,14 @@ struct json_keys {
         replicas_port, resets, reused, room, round, rtt_us, schema_ms, seal_wait_ms, sealed_round,
         send_failed, sent, sent_back, server_version_num, silent_ms, sql_seen_ms, stagger_ms, stalled, step_s,
         store_us, sum, sync_standbys, term, through, timeline, timeline_max, uptime_ms, used,
-        disk_ms, paused_ms, version, voters_agreed, votes, wait_s, waited_ms, wal_bytes, wal_term, wanted, xid_age;
+        blocked_ms, disk_ms, paused_ms, version, voters_agreed, votes, wait_s, waited_ms, wal_bytes, wal_term, wanted, xid_age;
     field_flag active, after, allow_data_loss, answering, blocked, certificate_lacks_app, commits_at_risk,
         commits_held, compacted, confirms, copy, current, direct, done, fails, fatal, final, follows,
         has_primary, healthy, heard, keeps_old_data, key_refused, key_rotating, knows_more, link, listening, logical, login,
         maintenance, near, nothing_lost_proven, observe_only, ok, overdue, overruled, own_rules_differ,
         patroni, pause, pause_enforced, paused, paused_permanently, pending, reachable, readers, ready,
         recovery, restart_pending, revoked, runs, runs_program, sealable, set, store_lost, streaming,
-        ailing, busy, frozen, supports_restore, two_persons, undecided, unset, valid, verified, vote, voter;
+        acknowledged_kept, ailing, busy, frozen, supports_restore, two_persons, undecided, unset, valid, verified, vote, voter;
     field_other accepted, addresses, apart, archive, archive_command, archiver, backup, ballot, behind,
         collations, commit_library_installed, commit_sites, compaction_barred, counted, counters, course,
         databases, events, evidence, fields, following, hba, hears, history, host, hosts, invitations, joint,
@@ -74,7 +74,7 @@ struct json_words {
     struct { char waits, goes, stopped; } planned;
     struct { char none, open, held; } pooler;
     struct { char none, opening, up; } relay;
-    struct { char first, change, upgrade, failover, switchover, handover; } takeover;
+    struct { char first, change, upgrade, restore, failover, switchover, handover; } takeover;
     struct { char off, on, unused; } tls;
     struct { char switchover, restart; } work;
 };

@@ -105,6 +105,20 @@ START_TEST(a_witness_passes_on_what_its_hosts_measured_in_this_term)
 }
 END_TEST
 
+START_TEST(the_outage_of_hosts_ends_with_a_commit)
+{
+    struct rig *r = rig_running(W1);
+    r->core->hosts = (struct host_sites){.outage_term = RIG_TERM, .outage_ms = 500};
+    rig_run(r, 300);
+    ck_assert_uint_eq(notice_outage_ms(r->core), EVIDENCE_NEVER);
+    r->beat[DB1].blocked_ms = 1 + 20000;
+    r->beat[DB1].restored = true;
+    rig_run(r, 300);
+    ck_assert_uint_eq(notice_outage_ms(r->core), 20500);
+    ck_assert_msg(rig_said(r, "+unblocked: blocked_ms=20000") && rig_said(r, "+restore-term"), "%s", r->events);
+}
+END_TEST
+
 START_TEST(an_outage_of_another_term_is_not_noted)
 {
     struct rig *r = rig_running(DB2);
@@ -219,6 +233,7 @@ int main(void)
     tcase_add_test(tcase, an_observer_measures_an_outage);
     tcase_add_test(tcase, what_an_observer_measured_is_noted_once);
     tcase_add_test(tcase, a_witness_passes_on_what_its_hosts_measured_in_this_term);
+    tcase_add_test(tcase, the_outage_of_hosts_ends_with_a_commit);
     tcase_add_test(tcase, an_outage_of_another_term_is_not_noted);
     tcase = suite_case(suite, "considered");
     tcase_add_test(tcase, a_refused_takeover_tells_who_answered_what);
