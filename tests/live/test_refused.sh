@@ -15,6 +15,7 @@ sql "$was" 'REVOKE CONNECT ON DATABASE postgres FROM PUBLIC' # from everybody, n
 sql "$was" 'ALTER DATABASE postgres CONNECTION LIMIT 0'       # for all but superusers
 expect 'the agent says that it is refused' await 10 refused 1
 expect 'the primary stays in its term' never 5 not not_moved
+expect 'but the cluster is not called healthy' await 10 eval '[ "$(field "$was" .healthy)" = false ]'
 expect 'it is told once' refused 1
 expect 'nobody called PostgreSQL silent' eval '! grep -h postgres_silent "$work"/log/db?.log'
 sql "$was" 'ALTER DATABASE postgres CONNECTION LIMIT -1'
@@ -50,4 +51,11 @@ expect 'roles that are gone are made anew' await 60 has_roles
 expect 'PL/pgSQL stays away' [ "$(sql "$was" "SELECT count(*) FROM pg_language WHERE lanname = 'plpgsql'")" = 0 ]
 expect 'the primary stays in its term' not_moved
 expect 'the cluster is whole' await 60 whole 2
+
+# As logind's RemoveIPC does. Open sessions go on, but not even the superuser can begin one.
+for pid in $(pids_of "$was"); do
+    awk '$6 ~ /^\/dev\/shm\/PostgreSQL\.[0-9]+$/ { print $6 }' "/proc/$pid/maps" 2>/dev/null || :
+done | sort -u | xargs -r rm -f
+expect 'a primary that has lost its shared memory is replaced' await 40 eval '[ "$(term)" != "$term" ]'
+expect 'and rejoins' await 60 whole 2
 prove

@@ -159,7 +159,8 @@ static void candidates_text(struct inspect *x, const struct view *v, const struc
         table_cell(&t, m == e->who ? TONE_STRONG : TONE_PLAIN, "%s", m->name);
         table_cell(&t, TONE_PLAIN, "%s", m->site);
         table_cell(&t, TONE_PLAIN, "%s", m->lag_bytes < 0 ? "–" : text_bytes(m->lag_bytes));
-        table_cell(&t, TONE_PLAIN, "%s", why != NULL ? why : m == e->who ? "would be promoted" : "eligible");
+        const char *fate = e->who != NULL ? "would be promoted" : "would not be promoted automatically";
+        table_cell(&t, TONE_PLAIN, "%s", why != NULL ? why : fate);
     }
     table_print(&x->out, &t);
     table_close(&t);

@@ -230,13 +230,30 @@ static const char *under_way(const struct view *v, const struct view_estimate *e
     const struct view_member *primary = view_find(v, v->primary);
     if (v->serving || v->paused || primary == NULL)
         return NULL;
-    if (primary->heard && (primary->postgres == PG_RECOVERY || primary->postgres == PG_PROMOTING))
+    /* A server that has given up its term, or that cannot get a lease, stays in recovery. */
+    bool holds_term = primary->heard && v->verdict != VERDICT_RELEASED && view_quorum(v);
+    if (holds_term && (primary->postgres == PG_RECOVERY || primary->postgres == PG_PROMOTING))
         return text("%s is taking over: its PostgreSQL is being promoted.", v->primary);
     if (e->who == NULL && !primary->heard && primary->heard_ms >= 0 && primary->heard_ms < DECIDING_MS &&
         view_quorum(v))
         return text("%s became unreachable %s ago: the other members are electing a new primary.", v->primary,
                     text_duration(primary->heard_ms));
     return NULL;
+}
+
+/* Says what keeps a cluster in which no standby takes over from accepting writes, and what to do about it. */
+static const char *explain_standstill(const struct view *v, const struct view_estimate *e)
+{
+    const struct view_member *primary = view_find(v, v->primary);
+    bool holds_term = primary->heard && v->verdict != VERDICT_RELEASED;
+    if (holds_term && view_quorum(v) && *primary->trouble != '\0')
+        return text("%s is not accepting writes, and no standby can take over: %s.", v->primary, primary->trouble);
+    const char *advice = !view_quorum(v) ? " Start the missing voters, or see \"pgmesh recover --dry-run\"."
+                         : holds_term    ? ""
+                                         : " If starting the missing servers does not help, run \"pgmesh failover "
+                                           "--to MEMBER\" (docs/runbooks/standby-not-promoted.md).";
+    return text("%s is not accepting writes, and there is no automatic failover: %s.%s", v->primary, e->blocked,
+                advice);
 }
 
 const char *view_estimate_text(const struct view *v, const struct view_estimate *e)
@@ -252,9 +269,8 @@ const char *view_estimate_text(const struct view *v, const struct view_estimate 
     if (under_way(v, e) != NULL)
         return under_way(v, e);
     if (e->who == NULL)
-        return text(v->serving ? "If %s died now: no automatic failover; %s."
-                               : "%s is not accepting writes, and there is no automatic failover: %s.",
-                    v->primary, e->blocked);
+        return v->serving ? text("If %s died now: no automatic failover; %s.", v->primary, e->blocked)
+                          : explain_standstill(v, e);
     if (!v->serving)
         return text("%s is not accepting writes; %s is next in line to take over.", v->primary, e->who->name);
     if (e->stalled != NULL)

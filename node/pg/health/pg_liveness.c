@@ -17,6 +17,7 @@ enum {
     FRESH_EVERY_MS = 3000,
     FRESH_AGAIN_MS = 1000,
     FRESH_KNOCKS = 3, /* how many connection tests without a login follow each full login */
+    LASTING_REFUSALS = 3, /* how many connection tests in a row must be refused before that is a finding */
     DEADLINE_MIN_MS = 250,
     STALLED_AGAIN_MS = 10000, /* how often a session that timed out is replaced while the disk is stalled */
 };
@@ -78,7 +79,8 @@ void pg_liveness_note(struct hand *h, bool *ok, enum pg_conn_trouble trouble, ui
         return;
     bool writer = ok == &h->writer_ok;
     bool refuses_us = trouble == PG_CONN_REFUSED && !(writer && pg_write_test_fails(h));
-    refusal_tell(h, writer ? REFUSED_WRITER : REFUSED_FRESH, refuses_us, why);
+    if (trouble != PG_CONN_FAILED)
+        refusal_tell(h, writer ? REFUSED_WRITER : REFUSED_FRESH, refuses_us, why);
     bool good = trouble == PG_CONN_OK || trouble == PG_CONN_REFUSED || trouble == PG_CONN_LOCKED;
     hand_edit(h);
     if (good && ok == &h->writer_ok)
@@ -306,19 +308,35 @@ static void tell_locked(struct hand *h, bool locked)
                   "system catalog");
 }
 
+/* Counts the refusals in a row, except those that are expected, and tells whether there have been enough. */
+static bool is_refusal_lasting(struct hand *h, enum pg_conn_trouble trouble, int *refusals)
+{
+    hand_edit(h);
+    bool refused = trouble == PG_CONN_REFUSED && (h->refused & REFUSED_FRESH);
+    pthread_mutex_unlock(&h->lock);
+    *refusals = !refused ? 0 : *refusals + (*refusals < LASTING_REFUSALS);
+    return *refusals == LASTING_REFUSALS;
+}
+
 void *pg_probe_fresh(void *hand)
 {
     struct hand *h = hand;
-    int knocks = 0;
+    int knocks = 0, refusals = 0;
     while (!atomic_load(&h->closing)) {
         enum pg_phase phase = hand_phase_now(h);
         enum pg_conn_trouble trouble = PG_CONN_OK;
+        bool refuses = false;
         if (pg_liveness_check(phase)) {
             char why[PG_DETAIL_SIZE] = "";
             uint32_t epoch = hand_read_epoch(h);
             trouble = come_in(h, &knocks, why, sizeof why);
+            refuses = is_refusal_lasting(h, trouble, &refusals);
+            /* This counts as silence, so policy/give_up.c decides whether another server can do better. */
+            if (refuses && pg_conn_admits_nobody(h, pg_liveness_within_ms(h)))
+                trouble = PG_CONN_FAILED;
             pg_liveness_note(h, &h->fresh_ok, trouble, epoch, phase, "connection test", why);
         }
+        hand_set_finding(h, PREFLIGHT_LOGINS_REFUSED, refuses);
         tell_locked(h, trouble == PG_CONN_LOCKED);
         hand_set_finding(h, PREFLIGHT_NO_SESSIONS, phase == PG_RECOVERY && trouble == PG_CONN_STARTING);
         if (trouble == PG_CONN_FAILED)

@@ -418,6 +418,15 @@ PGconn *pg_conn_open(struct hand *h, enum pg_conn_kind kind, const struct hand_m
     return c;
 }
 
+bool pg_conn_admits_nobody(struct hand *h, int timeout_ms)
+{
+    struct attempt a;
+    PQfinish(log_in_here(h, PG_CONN_LOCAL, timeout_ms, false, &a));
+    if (pg_sqlstate_blames_host(a.sqlstate))
+        PQfinish(log_in_here(h, PG_CONN_SUPERUSER, timeout_ms, false, &a));
+    return pg_sqlstate_blames_host(a.sqlstate);
+}
+
 PGconn *pg_conn_open_database(struct hand *h, const char *database, int timeout_ms)
 {
     struct attempt a;

@@ -84,5 +84,8 @@ const char *pg_conn_text(const PGresult *r, int row, const char *column);
 uint64_t pg_conn_number(const PGresult *r, int row, const char *column);
 lsn_t pg_conn_lsn(const PGresult *r, int row, const char *column);
 bool pg_conn_bool(const PGresult *r, int row, const char *column);
+/* Tells whether a fault of this host, such as missing shared memory, keeps out even the superuser, whose session
+ * depends on no privilege, limit or preloaded library. */
+bool pg_conn_admits_nobody(struct hand *h, int timeout_ms);
 
 #endif
