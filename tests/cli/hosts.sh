@@ -40,7 +40,7 @@ s.sendall(sys.argv[1].encode() + b"\n"); print(s.makefile().readline())' "$1"
 key=$(printf 'ab%.0s' {1..32})
 expect 'key: no relay yet' 1 'has no relay' hosts key --site fra "${admin[@]}"
 out=$(ask "{\"command\":\"relay\",\"listen\":\"$net.2:7410\",\"key\":\"$key\"}")
-holds 'relay: not while a member may not know of them' '.error | test("db1 may not support application hosts")'
+holds 'relay: not while a member may not know of them' '.error | test("db1 must be reachable for this change")'
 out=$(ask "{\"command\":\"relay\",\"listen\":\"relay.example:7410\",\"key\":\"$key\"}")
 holds 'relay: no name' '.error | test("invalid relay address")'
 out=$(ask "{\"command\":\"relay\",\"listen\":\"0.0.0.0:7410\",\"key\":\"$key\"}")

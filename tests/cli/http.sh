@@ -162,7 +162,7 @@ config 'a parameter that is a list' 400 "$admin" '{"postgresql":{"parameters":{"
 config 'one that is named twice' 400 "$admin" '{"postgresql":{"parameters":{"work_mem":"1MB","WORK_MEM":"2MB"}}}'
 config 'a setting of Patroni'\''s' 400 "$admin" '{"ttl":30}'
 config 'a parameter' 409 "$admin" '{"postgresql":{"parameters":{"work_mem":"64MB"}}}'
-verdict 'that a member may not know' says '.error.message | test("db1 may not support")'
+verdict 'that a member may not know' says '.error.message | test("db1 must be reachable")'
 config 'a pause, as patronictl asks for it: no primary' 503 "$operator" '{"pause":true}'
 config 'its end' 503 "$operator" '{"pause":null}'
 is 'a body of 9 kB' 413 -d "{\"reason\":\"$(head -c 9000 /dev/zero | tr '\0' x)\"}" -H "$(bearer "$operator")" "$url/pause"

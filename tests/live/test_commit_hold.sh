@@ -33,7 +33,7 @@ restart_db2() { stop db2 && start db2 && await 60 settled 1; }
 # ---- loading ----
 
 expect 'a new primary and its clone load the library' await 20 eval 'has_library db1 loaded && has_library db2 loaded'
-expect 'status makes the promise' await 10 prints wit1 status 'canceled commits are held'
+expect 'status makes the promise' await 10 prints wit1 status 'commits stay protected'
 expect 'doctor is content' doctor_says 'every database server has loaded the commit library'
 expect 'no configuration file lists it' not grep -q '^shared_preload_libraries.*pgmesh' "$work"/db?/data/*.conf
 

@@ -30,7 +30,7 @@ static const char *lease_text(const struct view *v)
 static const char *describe_held(const struct view_member *primary)
 {
     long long held = primary != NULL ? FIELD_NUMBER(primary->json, held_commits, 0) : 0;
-    return held > 0 ? text(" (%lld so far)", held) : "";
+    return held > 0 ? text(" (%lld canceled so far)", held) : "";
 }
 
 static void print_line(void *output, enum tone tone, const char *line)
@@ -52,7 +52,7 @@ static void headline(struct output *o, const struct view *v, const struct view_e
     if (*writes != '\0')
         print_line(o, summary_state_tone(state), writes);
     if (FIELD_FLAG(v->json, commits_held))
-        output_text(o, 2, "canceled commits are held%s", describe_held(primary));
+        output_text(o, 2, "commits stay protected even if a client cancels them%s", describe_held(primary));
     summary_lines(v, print_line, o);
 }
 

@@ -29,8 +29,12 @@ void loss_report_add(json_t *failover, const char *event, const json_t *fields)
         json_object_set_new(failover, KEY(commits_held), json_true());
     if (FIELD_NUMBER(failover, cancelled_waits, 0) > 0)
         json_object_del(failover, KEY(commits_held));
-    if (loss_report_has_caveat(failover) && FIELD(failover, nothing_lost_proven) != NULL)
-        json_object_set_new(failover, "nothing_lost_proven", json_false());
+    if (loss_report_has_caveat(failover) && FIELD_FLAG(failover, nothing_lost_proven)) {
+        FIELD_SET(failover, nothing_lost_proven, json_false());
+        FIELD_SET(failover, acknowledged_kept, json_true());
+    }
+    if (*FIELD_TEXT(failover, unsafe_settings) != '\0' || FIELD_NUMBER(failover, cancelled_waits, 0) > 0)
+        json_object_del(failover, KEY(acknowledged_kept));
 }
 
 void loss_report_copy(json_t *to, const json_t *from)
@@ -51,9 +55,11 @@ const char *loss_report_cell(const json_t *failover)
 {
     long long bytes = FIELD_NUMBER(failover, lost_bytes, -1), gap = FIELD_NUMBER(failover, gap_bytes, 0);
     long long cancelled = FIELD_NUMBER(failover, cancelled_waits, 0);
-    if (bytes >= 0)
-        return text("%s (%s)", format_count(FIELD_NUMBER(failover, lost_commits, 0), "commit"),
-                    text_bytes(bytes));
+    long long commits = FIELD_NUMBER(failover, lost_commits, 0);
+    if (FIELD_FLAG(failover, acknowledged_kept))
+        return text("%s (%s)", format_count(commits, "unacknowledged commit"), text_bytes(bytes));
+    if (bytes >= 0) /* The count includes commits that were never acknowledged. */
+        return text("%s%s (%s)", commits > 0 ? "up to " : "", format_count(commits, "commit"), text_bytes(bytes));
     if (*FIELD_TEXT(failover, unsafe_settings) != '\0')
         return "unknown (unsafe settings)";
     if (cancelled > 0)

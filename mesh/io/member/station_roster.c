@@ -215,14 +215,13 @@ static bool everybody_reads(const struct station *s, const char *lines, struct p
         if (is_revoked_by(lines, m->id))
             continue;
         bool unset = reads == ROSTER_READS_REPLACEMENT && strstr(lines, " waiting ") != NULL;
-        problem_fact(err, "%s may not support %s", m->name,
-                     unset ? "two-person approval for unsetting a parameter" : formats[reads].what);
-        problem_detail(
-            err, "%s",
-            p->heard
-                ? formats[unset ? ROSTER_READS_PARAMETERS : reads].why
-                : "The member's pgmesh version is unknown, because it has been unreachable since the local "
-                  "member started.");
+        problem_fact(err, p->heard ? "%s must be upgraded before this change" : "%s must be reachable for this change",
+                     m->name);
+        problem_detail(err, "%s may not support %s. %s", m->name,
+                       unset ? "two-person approval for unsetting a parameter" : formats[reads].what,
+                       p->heard ? formats[unset ? ROSTER_READS_PARAMETERS : reads].why
+                                : "Its pgmesh version is unknown, because it has been unreachable since the "
+                                  "local member started.");
         if (!p->heard && reads == ROSTER_READS_ADDRESSES)
             return problem_hint(err, "Start that member, or revoke it, and run the command again. If the members "
                                      "cannot reach each other at their old addresses, stop them and use \"pgmesh "

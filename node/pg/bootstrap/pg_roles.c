@@ -178,8 +178,8 @@ static const char SETTINGS[] =
     /* No empty list: pg_dumpall writes it as SQL that fails.  This library is there, for what you read runs in it. */
     "  ('session_preload_libraries', 'plpgsql'), " PG_ROLES_OPTIONAL_SETTINGS ")"
     " v(name, value) JOIN pg_settings USING (name)"
-    /* The next primary may have the commit library even if this one does not. */
-    " UNION ALL VALUES ('" COMMIT_LIBRARY_ALWAYS_WAIT "', 'off') LOOP\n"
+    /* These libraries may be loaded later or elsewhere, and a setting reaches only the sessions that begin after it. */
+    " UNION VALUES ('pgaudit.log', 'none'), ('" COMMIT_LIBRARY_ALWAYS_WAIT "', 'off') LOOP\n"
     "  EXECUTE format('ALTER ROLE %I SET %I = %L', r, s.name, s.value); END LOOP;\n"
     "END LOOP; END $$;\n";
 

@@ -160,7 +160,10 @@ static const struct past_row {
     {"waits were cancelled", "{\"nothing_lost_proven\":false,\"cancelled_waits\":2}", "–",
      "unknown (2 cancelled waits)", "–"},
     {"the former primary is back", "{\"nothing_lost_proven\":false,\"lost_bytes\":2048,\"lost_commits\":58}",
-     "–", "58 commits (2.0 kB)", "–"},
+     "–", "up to 58 commits (2.0 kB)", "–"},
+    {"no standby had acknowledged them",
+     "{\"nothing_lost_proven\":false,\"acknowledged_kept\":true,\"lost_bytes\":2048,\"lost_commits\":1}", "–",
+     "1 unacknowledged commit (2.0 kB)", "–"},
     {"no change of the primary", "{\"ready_ms\":80}", "–", "–", "80 ms"},
 };
 
