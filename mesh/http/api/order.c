@@ -1,6 +1,7 @@
 #include "mesh/http/api/order.h"
 
 #include "mesh/http/api/answer.h"
+#include "mesh/http/api/order_losses.h"
 #include "mesh/io/client/answer_code.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/client/command_sign.h"
@@ -24,7 +25,7 @@ struct order {
     enum order_state state;
     struct command command;
     bool shortened; /* the reason */
-    unsigned losses; /* what the command destroys (enum planned_loss) */
+    unsigned losses; /* enum planned_loss */
     int tries;
     instant again;
     long long version; /* of the record on which it was given */
@@ -111,11 +112,7 @@ static void end_done(struct order *o, json_t *final, unsigned status)
         json_array_insert_new(o->progress, 0,
                               json_string("the \"reason\" text was too long and has been truncated; the "
                                           "log of pgmesh-http has the full text"));
-    for (const struct planned_loss_row *row = planned_loss_rows; row->text != NULL; row++)
-        if (o->losses & row->loss)
-            json_array_append_new(
-                o->progress, json_sprintf("the %s %s", row->loss == PLANNED_LOSS_UNCOPIED_SLOT ? "target" : "primary",
-                                          row->text));
+    order_losses_add(o->progress, o->losses);
     reply.json = json_pack("{s:b, s:s, s:s?, s:s, s:I, s:O, s:s?}", "done", 1, "command", o->deed, "code",
                            answer_code_name(answer_code_read(final)), "text", text, "term",
                            (json_int_t)o->command.term, "progress", o->progress, "detail",
@@ -313,14 +310,7 @@ static bool claim(struct http *h, const struct request *r, struct reply *out, co
     o->tries = 0;
     o->progress = json_array();
     o->shortened = !put_reason(&o->command, r);
-    const struct view *v = &h->snapshot.view;
-    const struct view_member *target =
-        c->target == MEMBER_NONE ? NULL : view_find(v, cluster_member_name(h->cluster, c->target));
-    bool switches = c->kind == COMMAND_SWITCHOVER || c->kind == COMMAND_SWITCHOVER_AT;
-    bool rolls = (c->kind == COMMAND_RESTART || c->kind == COMMAND_RESTART_PENDING) && c->target == MEMBER_NONE;
-    o->losses = view_find_losses(v, target);
-    if (!switches && (!rolls || (o->losses & PLANNED_LOSS_SLOTS)))
-        o->losses = 0;
+    o->losses = order_losses_find(&h->snapshot.view, c, cluster_member_name(h->cluster, c->target));
     snprintf(o->who, sizeof o->who, "%s (%s%s) from %s", r->user->name, token_role_name(r->user->role),
              r->user->certificate ? ", by certificate" : "", r->peer);
     snprintf(o->deed, sizeof o->deed, "%s%s%s", deed, c->target != MEMBER_NONE ? " " : "",

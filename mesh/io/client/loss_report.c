@@ -31,7 +31,7 @@ void loss_report_add(json_t *failover, const char *event, const json_t *fields)
         json_object_del(failover, KEY(commits_held));
     if (loss_report_has_caveat(failover) && FIELD_FLAG(failover, nothing_lost_proven)) {
         FIELD_SET(failover, nothing_lost_proven, json_false());
-        FIELD_SET(failover, acknowledged_kept, json_true());
+        json_object_set_new(failover, "acknowledged_kept", json_true());
     }
     if (*FIELD_TEXT(failover, unsafe_settings) != '\0' || FIELD_NUMBER(failover, cancelled_waits, 0) > 0)
         json_object_del(failover, KEY(acknowledged_kept));

@@ -1,5 +1,5 @@
 /* A restart that is ordered over HTTP: it is answered when it is done, whatever the member says meanwhile. */
-// LINK: mesh/http/api/order.c mesh/http/model/token.c
+// LINK: mesh/http/api/order.c mesh/http/api/order_losses.c mesh/http/model/token.c
 #include "mesh/http/api/order.h"
 #include "mesh/http/api/answer.h"
 #include "mesh/http/model/member.h"
