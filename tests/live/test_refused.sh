@@ -9,13 +9,15 @@ writer_start app --every-ms 20
 was=$(primary) term=$(term)
 told() { grep -c postgres_refuses "$work/log/$was.log"; }
 refused() { [ "$(told)" = "$1" ]; }
+is_unhealthy() { [ "$(field "$was" '.healthy | tostring')" = false ]; }
+has_new_term() { [ "$(field "$was" .term)" -gt "$term" ]; }
 not_moved() { [ "$(primary) $(term)" = "$was $term" ] && writes_flow 2000; }
 
 sql "$was" 'REVOKE CONNECT ON DATABASE postgres FROM PUBLIC' # from everybody, not from pgmesh by name
 sql "$was" 'ALTER DATABASE postgres CONNECTION LIMIT 0'       # for all but superusers
 expect 'the agent says that it is refused' await 10 refused 1
 expect 'the primary stays in its term' never 5 not not_moved
-expect 'but the cluster is not called healthy' await 10 eval '[ "$(field "$was" .healthy)" = false ]'
+expect 'but the cluster is not called healthy' await 10 is_unhealthy
 expect 'it is told once' refused 1
 expect 'nobody called PostgreSQL silent' eval '! grep -h postgres_silent "$work"/log/db?.log'
 sql "$was" 'ALTER DATABASE postgres CONNECTION LIMIT -1'
@@ -52,10 +54,12 @@ expect 'PL/pgSQL stays away' [ "$(sql "$was" "SELECT count(*) FROM pg_language W
 expect 'the primary stays in its term' not_moved
 expect 'the cluster is whole' await 60 whole 2
 
-# As logind's RemoveIPC does. Open sessions go on, but not even the superuser can begin one.
+# As logind's RemoveIPC does. Open sessions go on, but not even the superuser can begin one. The statistics
+# of a few hundred tables need such a file.
+sql "$was" "$(printf 'CREATE TABLE t%s (id serial PRIMARY KEY, x text);' {1..300})" app
 for pid in $(pids_of "$was"); do
     awk '$6 ~ /^\/dev\/shm\/PostgreSQL\.[0-9]+$/ { print $6 }' "/proc/$pid/maps" 2>/dev/null || :
 done | sort -u | xargs -r rm -f
-expect 'a primary that has lost its shared memory is replaced' await 40 eval '[ "$(term)" != "$term" ]'
+expect 'a primary that has lost its shared memory is replaced' await 40 has_new_term
 expect 'and rejoins' await 60 whole 2
 prove
