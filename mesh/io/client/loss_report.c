@@ -59,7 +59,8 @@ const char *loss_report_cell(const json_t *failover)
     if (FIELD_FLAG(failover, acknowledged_kept))
         return text("%s (%s)", format_count(commits, "unacknowledged commit"), text_bytes(bytes));
     if (bytes >= 0) /* The count includes commits that were never acknowledged. */
-        return text("%s%s (%s)", commits > 0 ? "up to " : "", format_count(commits, "commit"), text_bytes(bytes));
+        return text("%s%s (%s)", commits > 0 ? "up to " : "", format_count(commits, "commit"),
+                    text_bytes(bytes));
     if (*FIELD_TEXT(failover, unsafe_settings) != '\0')
         return "unknown (unsafe settings)";
     if (cancelled > 0)

@@ -247,13 +247,15 @@ static const char *explain_standstill(const struct view *v, const struct view_es
     const struct view_member *primary = view_find(v, v->primary);
     bool holds_term = primary->heard && v->verdict != VERDICT_RELEASED;
     if (holds_term && view_quorum(v) && *primary->trouble != '\0')
-        return text("%s is not accepting writes, and no standby can take over: %s.", v->primary, primary->trouble);
+        return text("%s is not accepting writes, and no standby can take over: %s.", v->primary,
+                    primary->trouble);
     const char *advice = !view_quorum(v) ? " Start the missing voters, or see \"pgmesh recover --dry-run\"."
-                         : holds_term    ? ""
-                                         : " If starting the missing servers does not help, run \"pgmesh failover "
-                                           "--to MEMBER\" (docs/runbooks/standby-not-promoted.md).";
-    return text("%s is not accepting writes, and there is no automatic failover: %s.%s", v->primary, e->blocked,
-                advice);
+                         : holds_term
+                             ? ""
+                             : " If starting the missing servers does not help, run \"pgmesh failover "
+                               "--to MEMBER\" (docs/runbooks/standby-not-promoted.md).";
+    return text("%s is not accepting writes, and there is no automatic failover: %s.%s", v->primary,
+                e->blocked, advice);
 }
 
 const char *view_estimate_text(const struct view *v, const struct view_estimate *e)

@@ -28,7 +28,9 @@ void status_add_versions(json_t *status, const struct status_view *v)
         const struct core *c = v->core;
         member_id id = (member_id)FIELD_NUMBER(member, id, MEMBER_NONE);
         int at = member_index(c, id);
-        const char *guard = id == c->self ? c->sample.guard_version : at < 0 ? "" : c->peers[at].beat.guard_version;
+        const char *guard = id == c->self ? c->sample.guard_version
+                            : at < 0      ? ""
+                                          : c->peers[at].beat.guard_version;
         FIELD_SET(member, pgmesh_version, find_version(c, id));
         if (*guard != '\0')
             FIELD_SET(member, guard_version, status_text(guard));

@@ -16,7 +16,7 @@ enum {
     KEEP_EVERY_MS = 5000, /* how often a standby checks that it has a session ready for a promotion */
     FRESH_EVERY_MS = 3000,
     FRESH_AGAIN_MS = 1000,
-    FRESH_KNOCKS = 3, /* how many connection tests without a login follow each full login */
+    FRESH_KNOCKS = 3,     /* how many connection tests without a login follow each full login */
     LASTING_REFUSALS = 3, /* how many connection tests in a row must be refused before that is a finding */
     DEADLINE_MIN_MS = 250,
     STALLED_AGAIN_MS = 10000, /* how often a session that timed out is replaced while the disk is stalled */
