@@ -103,8 +103,6 @@ enum finding_effect {
       "a database uses an extension that is not installed on this host", "see \"extension_missing\" in its log", "") \
     X(LOGINS_REFUSED, 55, "logins_refused", FINDING_UNHEALTHY | FINDING_DEFECT | FINDING_WARNS, \
       "PostgreSQL refuses the agent's new sessions, so its health is unknown", "see \"postgres_refuses\" in its log", "") \
-    X(OLD_PROCESS, 58, "old_process", FINDING_WARNS | FINDING_CAN_WAIT, \
-      "its guard is still that of an earlier release of pgmesh", "restart its service at a quiet time", "") \
     X(SUBSCRIPTION, 42, "subscription", FINDING_WARNS_PRIMARY, \
       "a subscription confirms rows to its publisher before a standby has them, so a failover can lose them for good", \
       "run ALTER SUBSCRIPTION name SET (synchronous_commit = on)", \

@@ -298,7 +298,6 @@ struct heartbeat {
     uint8_t forcing;                  /* databases: an operator has told it to take over, and accepts a loss of data */
     uint32_t blocked_ms; /* the primary: 1 + how long it was ready before a commit could return; 0: not known yet */
     uint8_t restored;    /* the primary: its term began with a restore */
-    char guard_version[PROGRAM_VERSION_SIZE]; /* databases: as in struct pg_sample; for people */
 #if defined PGMESH_PROTOCOL_NEXT || defined PGMESH_MUTANTS
     uint32_t
         next; /* what the version to come adds: test builds alone; the simulator looks into cores of both versions */

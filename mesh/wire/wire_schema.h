@@ -156,7 +156,7 @@
     X(WORDS, write_error) X(LATER, xid_age) X(LATER, sealed_digest) \
     X(LATER, disk_ms) X(LATER, ailing) X(WORDS, failing) X(LATER, paused_term) X(LATER, paused_ms) X(LATER, farewell) \
     X(LATER, forcing) \
-    X(LATER, blocked_ms) X(LATER, restored) X(WORDS, guard_version) \
+    X(LATER, blocked_ms) X(LATER, restored) \
     HEARTBEAT_NEXT(X) X(REST, )
 /* What the neighbouring version to come adds: in the test build alone (docs/internals/testing.md, "Two versions"). */
 #ifdef PGMESH_PROTOCOL_NEXT

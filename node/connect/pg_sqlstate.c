@@ -22,11 +22,6 @@ enum pg_refusal pg_sqlstate_judge(const char *sqlstate, bool data_there)
     return strcmp(sqlstate, "58P01") == 0 && !data_there ? PG_REFUSAL_BROKEN : PG_REFUSAL_ANSWER;
 }
 
-bool pg_sqlstate_blames_host(const char *sqlstate)
-{
-    return strncmp(sqlstate, "58", 2) == 0;
-}
-
 /* "SEVERITY:  CODE: text", whatever language the severity is in. */
 static const char *code_in(const char *message)
 {

@@ -17,8 +17,6 @@ enum pg_refusal {
 /* `data_there`: is the data directory where it was?  58P01 means a missing file: of the data, or of a library that somebody
  * wanted preloaded. */
 enum pg_refusal pg_sqlstate_judge(const char *sqlstate, bool data_there);
-/* Tells whether the error came from the operating system (class 58), so that another host need not share it. */
-bool pg_sqlstate_blames_host(const char *sqlstate);
 
 /* Takes a message of libpq apart that was made with PQERRORS_VERBOSE: the code ("" when there is none), and the first line
  * that says something, without it. */

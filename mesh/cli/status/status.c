@@ -215,10 +215,7 @@ static void member_text(struct inspect *x, const struct view *v, const struct vi
         : !m->voter       ? "no, not a voter"
         : m->heard_ms < 0 ? "not known"
                           : "NO: this voter lost its vote file; see \"pgmesh readmit --help\"");
-    if (*FIELD_TEXT(m->json, guard_version) != '\0')
-        output_field(&x->out, "version", "pgmesh %s until its service is restarted; only the agent runs %s",
-                     FIELD_TEXT(m->json, guard_version), FIELD_TEXT(m->json, pgmesh_version));
-    else if (*FIELD_TEXT(m->json, pgmesh_version) != '\0')
+    if (*FIELD_TEXT(m->json, pgmesh_version) != '\0')
         output_field(&x->out, "version", "pgmesh %s", FIELD_TEXT(m->json, pgmesh_version));
     output_field(&x->out, "address", "%s", summary_names(m->addresses, "none"));
     if (m->expires_us >= 0 || m->rotating)

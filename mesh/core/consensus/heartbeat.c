@@ -259,7 +259,6 @@ void heartbeat_describe_self(const struct core *c, struct heartbeat *h)
     h->outage_ms = notice_outage_ms(c);
     h->blocked_ms = is_primary(c) && c->notice.blocked_term == h->decided_term ? 1 + c->notice.blocked_ms : 0;
     h->restored = is_primary(c) && c->notice.restored_term == h->decided_term;
-    snprintf(h->guard_version, sizeof h->guard_version, "%s", c->sample.guard_version);
     h->pooler = pooler_now(c);
     h->hosts = c->hosts;
     h->relay = c->hosts.relay;

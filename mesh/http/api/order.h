@@ -35,5 +35,8 @@ bool order_claim(struct http *h, const struct request *r, const char *deed, stru
 /* Calls `resume` after ORDER_LOOK_MS, for a change that must ask again. */
 void order_rest(struct http *h, void (*resume)(void));
 void order_settle(struct http *h, struct reply *reply, const char *text);
+/* Find what a command would destroy (enum planned_loss), and append a sentence for each loss to a list. */
+unsigned order_losses_find(const struct view *v, const struct command *c, const char *target);
+void order_losses_add(json_t *list, unsigned losses);
 
 #endif

@@ -1,4 +1,5 @@
-#include "mesh/http/api/order_losses.h"
+/* order_losses.c: tells a client what its command would destroy by changing the primary. */
+#include "mesh/http/api/order.h"
 
 unsigned order_losses_find(const struct view *v, const struct command *c, const char *target)
 {

@@ -25,14 +25,7 @@ void status_add_versions(json_t *status, const struct status_view *v)
     json_t *members = FIELD(status, members);
     for (size_t i = 0; i < json_array_size(members); i++) {
         json_t *member = json_array_get(members, i);
-        const struct core *c = v->core;
-        member_id id = (member_id)FIELD_NUMBER(member, id, MEMBER_NONE);
-        int at = member_index(c, id);
-        const char *guard = id == c->self ? c->sample.guard_version
-                            : at < 0      ? ""
-                                          : c->peers[at].beat.guard_version;
-        FIELD_SET(member, pgmesh_version, find_version(c, id));
-        if (*guard != '\0')
-            FIELD_SET(member, guard_version, status_text(guard));
+        FIELD_SET(member, pgmesh_version,
+                  find_version(v->core, (member_id)FIELD_NUMBER(member, id, MEMBER_NONE)));
     }
 }

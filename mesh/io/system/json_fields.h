@@ -26,7 +26,7 @@ struct json_keys {
         finished_at, follower, goal, help, here, hint, how, kept, key, kind, last_transaction, leader, level,
         listen, logs, long_transactions, lost_names, message, name, news, next_at, nonce, not_proven, number,
         observer, old_system_id, on, order, outcome, own_digest, own_hba_digest, paused_why, pg_address,
-        guard_version, pgmesh_version, pooler, postgres_version, primary, promotion_bar, proof, reason, region, relay,
+        pgmesh_version, pooler, postgres_version, primary, promotion_bar, proof, reason, region, relay,
         replay_lsn, replayed_at, restart_for, role, roster, rule, schedule, self, setting, side,
         signed_at, site, source, start_id, started_at, state, successor, switchover_to, system_id,
         system_identifier, taken, taker, target, text, tls, trouble, turn, two_persons_set, unsafe_settings,

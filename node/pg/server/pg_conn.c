@@ -422,9 +422,9 @@ bool pg_conn_admits_nobody(struct hand *h, int timeout_ms)
 {
     struct attempt a;
     PQfinish(log_in_here(h, PG_CONN_LOCAL, timeout_ms, false, &a));
-    if (pg_sqlstate_blames_host(a.sqlstate))
+    if (strncmp(a.sqlstate, "58", 2) == 0) /* Class 58 has the errors of the operating system. */
         PQfinish(log_in_here(h, PG_CONN_SUPERUSER, timeout_ms, false, &a));
-    return pg_sqlstate_blames_host(a.sqlstate);
+    return strncmp(a.sqlstate, "58", 2) == 0;
 }
 
 PGconn *pg_conn_open_database(struct hand *h, const char *database, int timeout_ms)

@@ -1,5 +1,5 @@
 /* pg_hazards.c: see pg_hazards.h. */
-#define _GNU_SOURCE /* strverscmp */
+#include "mesh/io/system/pg_install.h"
 #include "node/pg/settings/pg_hazards.h"
 
 #include <glob.h>
@@ -7,14 +7,12 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "mesh/io/system/pg_install.h"
-#include "mesh/io/system/run.h"
 #include "mesh/io/util/text.h"
 #include "node/pg/state/hand_state.h"
 
 /* The search for unlogged tables reads every database's directory, so it runs at most 1/SEARCH_SHARE of the
  * time, unless that would delay the next search beyond SEARCH_PAUSE_MAX_MS. */
-enum { SEARCH_SHARE = 50, SEARCH_PAUSE_MAX_MS = 60000, VERSION_MS = 2000 };
+enum { SEARCH_SHARE = 50, SEARCH_PAUSE_MAX_MS = 60000 };
 
 /* Tells whether the postmaster's executable has been replaced on disk, as by a package upgrade.  The running server
  * would then load libraries of another version.  That can fail during a failover, because a standby must load a library
@@ -63,26 +61,6 @@ static void find_unlogged(struct hand *h, struct pg_hazards *w)
         instant_add(began, span_ms(pause_ms < SEARCH_PAUSE_MAX_MS ? pause_ms : SEARCH_PAUSE_MAX_MS));
 }
 
-/* An upgrade replaces the agent, but not the guard, which is its parent.  Guards do not report their version, so we ask
- * the program that it is running, which the kernel keeps even after the file has been replaced. */
-static void find_old_guard(struct hand *h)
-{
-    char link[32], program[FILE_PATH_SIZE] = "", said[64] = "", version[sizeof h->sample.guard_version];
-    snprintf(link, sizeof link, "/proc/%d/exe", (int)getppid());
-    struct run run = {.program = link,
-                      .args = (const char *const[]){"--version", NULL},
-                      .timeout_ms = VERSION_MS,
-                      .output = {.at = said, .size = sizeof said}};
-    if (readlink(link, program, sizeof program - 1) < 0 || strstr(program, "/pgmesh-guard") == NULL ||
-        !run_program(&run) || sscanf(said, "pgmesh-guard (pgmesh) %15s", version) != 1 ||
-        strverscmp(version, PGMESH_VERSION) >= 0)
-        return;
-    hand_edit(h);
-    memcpy(h->sample.guard_version, version, strlen(version) + 1);
-    pthread_mutex_unlock(&h->lock);
-    hand_set_finding(h, PREFLIGHT_OLD_PROCESS, true);
-}
-
 void pg_hazards_watch(struct hand *h, struct pg_hazards *w)
 {
     pid_t postmaster = h->postmaster;
@@ -94,7 +72,4 @@ void pg_hazards_watch(struct hand *h, struct pg_hazards *w)
         hand_set_finding(h, PREFLIGHT_UNLOGGED, false);
         w->search_at = instant_never();
     }
-    if (!w->knows_guard)
-        find_old_guard(h);
-    w->knows_guard = true;
 }

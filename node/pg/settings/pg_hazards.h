@@ -8,11 +8,10 @@ struct hand;
 
 struct pg_hazards {
     instant search_at; /* The data directory is not searched for unlogged tables before this time. */
-    bool knows_guard;  /* The guard has been asked for its version. */
 };
 
-/* Raises or clears the warnings PREFLIGHT_PROGRAM_REPLACED, PREFLIGHT_UNLOGGED and PREFLIGHT_OLD_PROCESS.  This
- * may block on the disk, so the probe threads must not call it. */
+/* Raises or clears the warnings PREFLIGHT_PROGRAM_REPLACED and PREFLIGHT_UNLOGGED.  This may block on the
+ * disk, so the probe threads must not call it. */
 void pg_hazards_watch(struct hand *h, struct pg_hazards *w);
 
 #endif
