@@ -14,7 +14,7 @@ start_haproxy() {
     sed -e "s,10\.0\.1\.1,${ADDRESS[db1]},; s,10\.0\.2\.1,${ADDRESS[db2]},; s,10\.0\.2\.2,${ADDRESS[db3]}," \
         "$LIVE_ROOT/packaging/haproxy/haproxy.cfg" >"$work/haproxy.cfg"
     run_in_background app haproxy.txt haproxy -db -f "$work/haproxy.cfg"
-    await 20 grep -q 'primary/db. is DOWN' "$work/log/haproxy.txt"
+    await 20 grep -q 'primary_db./db. is DOWN' "$work/log/haproxy.txt"
 }
 port_is_writable() { [ "$(in_net app psql -XAtq 'host=localhost port=5000 user=app' -c 'SELECT pg_is_in_recovery()' 2>/dev/null)" = f ]; }
 all_drivers_write_since() { # ms

@@ -2,6 +2,7 @@
 # HAProxy with the shipped configuration and pgmesh-http's checks: a switchover, a lost host, readers.
 # CORE
 . "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/stalls.sh"
 live_begin route_haproxy
 command -v haproxy >/dev/null || { echo 'ok route_haproxy # SKIP there is no haproxy (packaging/install-deps.sh test)'; exit 0; }
 three_databases
@@ -34,6 +35,16 @@ disown
 must 'a writer goes through it' await 20 acks_in "$log"
 
 await 10 settled 2 || :
+open_proxied_session() { # statement
+    in_net app psql -XAtq 'host=127.0.0.1 port=5000 user=app dbname=app' -c "SELECT 'open'" -c "$1" >"$work/log/session.txt" 2>&1 &
+    await 10 grep -qs '^open' "$work/log/session.txt"
+}
+was=$(primary)
+must 'a session is open' open_proxied_session "SELECT 'kept', pg_sleep(5)"
+black_out_for 2
+expect 'HAProxy saw the primary lose its lease' grep -q "primary_$was/$was is DOWN" "$work/log/haproxy.txt"
+expect 'the session survives the blackout' await 20 grep -q '^kept' "$work/log/session.txt"
+must 'all stand after it' await 60 settled 2
 was=$(primary)
 to=$(other_than "$was")
 at=$(clock)
@@ -45,11 +56,14 @@ expect 'it leads to the new primary' leads_to "$to"
 must 'all stand again' await 60 settled 2
 
 was=$(primary)
+rm "$work/log/session.txt"
+must 'a session waits for an answer' open_proxied_session 'SELECT pg_sleep(600)'
 at=$(clock)
 unplug "$was"
 must "with $was unplugged another takes over" await 20 primary_is_not "$was"
 expect 'writes go on' await 10 acks_after "$log" "$(clock)"
 read -r ms _ < <(outage "$at" "$(clock)")
+expect 'the waiting session is closed' await 10 grep -q 'closed\|lost' "$work/log/session.txt"
 say "a host unplugged: no write through HAProxy for $ms ms"
 expect 'it leads to the new primary' leads_to "$(primary)"
 expect 'readers come to a standby' await 10 reads
