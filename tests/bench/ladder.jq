@@ -2,6 +2,10 @@
 include "page";
 
 def rungs: [.[] | select(.rung)];
+def cell_key: [.rung, .tool, .servers, .durability];
+# Yields the published results, with those of $measured in place of all that belong to the same cells.
+def replace_cells($measured): ($measured | rungs) as $new | (rungs[] | select(cell_key | IN($new[] | cell_key) | not)), $new[];
+def pgmesh_commits: map(select(.tool == "pgmesh") | .measured.commit) | unique;
 
 # The conditions in the order of the table. # stands for a rung's argument.
 def conditions: [
@@ -41,10 +45,11 @@ def cell($unit): if . == [] then "–" else
      (select(any(.sessions_kept | not)) | if any(.failovers > 0) then "failover, sessions lost" else "sessions lost" end),
      (select(any(.job_done == false)) | "job unfinished"),
      (select(all(.job_done)) | "job \(map(.job_s) | max) s")] | join(", ") end;
-def tabulate($corner; $unit): (unique_by(column_order)) as $columns
-    | ([$corner, ($columns[] | column_name)] | @tsv),
+def tabulate($corner; $unit): (unique_by(column_order)) as $columns | (pgmesh_commits | length > 1) as $is_mixed
+    | ([$corner, ($columns[] | column_name), (select($is_mixed) | "commit")] | @tsv),
       (group_by(condition_order)[] | . as $row
-       | [(.[0] | condition_name), ($columns[] | column_order as $column | $row | map(select(column_order == $column)) | cell($unit))] | @tsv);
+       | [(.[0] | condition_name), ($columns[] | column_order as $column | $row | map(select(column_order == $column)) | cell($unit)),
+          (select($is_mixed) | pgmesh_commits | join(", "))] | @tsv);
 
 def ladder: rungs | tabulate("condition"; "");
 def ladder_glance: rungs | map(select(is_usual and (.rung | IN("blackout:1.5", "pause_others:1.5", "pause:3", "disk_all:5", "disk:20", "bulk:25"))))

@@ -7,7 +7,8 @@
 # measurements from several machines, or from several commits of pgmesh.
 #
 # The results of ladder.sh and all the others are two parts, each with its own machine and commit. If DIRECTORY has only
-# one of them, the other stays as it was published.
+# one of them, the other stays as it was published. Of the ladder, only the cells that DIRECTORY has are replaced, and each
+# row of the table then names its commits.
 set -euo pipefail
 if [ $# != 1 ] || ! compgen -G "$1/*.jsonl" >/dev/null; then
     echo 'usage: tests/bench/publish.sh DIRECTORY, where DIRECTORY contains *.jsonl files' >&2
@@ -18,14 +19,13 @@ trap 'rm -rf "$work"' EXIT
 cat "$1"/*.jsonl >"$work/measured"
 cd "$(dirname "$0")/../.."
 
-print_part() { # options of grep that select its lines
-    grep "$@" "$work/measured" || grep "$@" tests/bench/results.jsonl || :
-}
-{ print_part -v '^{"rung":' && print_part '^{"rung":'; } >"$work/results.jsonl"
+{ grep -v '^{"rung":' "$work/measured" || grep -v '^{"rung":' tests/bench/results.jsonl || :; } >"$work/results.jsonl"
+jq -L tests/bench -cs --slurpfile measured "$work/measured" 'include "ladder"; replace_cells($measured)' tests/bench/results.jsonl \
+    >>"$work/results.jsonl"
 
-require_one() { # what, query that lists them
+require_one() { # what, query that lists them, [file]
     local found
-    found=$(jq -L tests/bench -cs "include \"page\"; include \"ladder\"; $2" "$work/results.jsonl")
+    found=$(jq -L tests/bench -cs "include \"page\"; include \"ladder\"; $2" "${3:-$work/results.jsonl}")
     if [ "$(jq 'length == 1 and .[0] != "" and .[0] != "unknown"' <<<"$found")" != true ]; then
         echo "publish: the measurements must be from exactly one $1, but are from $found" >&2
         exit 1
@@ -35,7 +35,9 @@ require_one machine hardware
 require_one commit own_commits
 if grep -q '^{"rung":' "$work/results.jsonl"; then
     require_one machine 'ladder_series | hardware'
-    require_one commit 'ladder_series | own_commits'
+fi
+if grep -q '^{"rung":.*"tool":"pgmesh"' "$work/measured"; then
+    require_one commit 'ladder_series | own_commits' "$work/measured"
 fi
 tests/bench/page.sh "$work"
 
