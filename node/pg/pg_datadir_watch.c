@@ -16,6 +16,7 @@
 #include "node/pg/datadir/pg_volume.h"
 #include "node/pg/datadir/pg_wal_trust.h"
 
+enum { STAMP_REST_FACTOR = 5, STAMP_REST_MAX_MS = 5000 };
 enum { TICK_MS = 250, STAMP_MS = 1000, LOOK_MS = 500, WAIT_MS = 50, KILL_WAIT_MS = 2000 };
 
 static pthread_mutex_t stamping = PTHREAD_MUTEX_INITIALIZER;
@@ -66,15 +67,28 @@ struct last_stamp {
     lsn_t lsn;
     instant at;
     bool running;
+    int64_t took_ms;
+    instant rest_until;
 };
+
+/* PostgreSQL's flushes wait behind those of a stamp, so a disk that was slow twice in a row gets a rest. */
+static void plan_rest(struct last_stamp *now, const struct last_stamp *last)
+{
+    now->took_ms = hand_ms_since(now->at);
+    int64_t rest_ms = STAMP_REST_FACTOR * (now->took_ms < last->took_ms ? now->took_ms : last->took_ms);
+    now->rest_until =
+        instant_add(fence_now(), span_ms(rest_ms < STAMP_REST_MAX_MS ? rest_ms : STAMP_REST_MAX_MS));
+}
 
 static void stamp_if_due(struct hand *h, struct last_stamp *last)
 {
     pthread_mutex_lock(&h->lock);
-    struct last_stamp now = {find_id(h), h->sample.lsn, fence_now(), h->postmaster != 0};
+    struct last_stamp now = {
+        .dir = find_id(h), .lsn = h->sample.lsn, .at = fence_now(), .running = h->postmaster != 0};
     pthread_mutex_unlock(&h->lock);
     bool changed = now.dir != last->dir || now.running != last->running;
-    if (!changed && hand_ms_since(last->at) < STAMP_MS - TICK_MS / 2)
+    bool is_resting = !instant_is_never(last->at) && !instant_due_any(now.at, last->rest_until);
+    if (!changed && (is_resting || hand_ms_since(last->at) < STAMP_MS - TICK_MS / 2))
         return;
     pthread_mutex_lock(&stamping);
     struct pg_stamp_finding f = check_stamp(h);
@@ -90,6 +104,7 @@ static void stamp_if_due(struct hand *h, struct last_stamp *last)
         pg_stamp_write(h, f.dir, false);
     }
     pthread_mutex_unlock(&stamping);
+    plan_rest(&now, last);
     *last = now;
 }
 

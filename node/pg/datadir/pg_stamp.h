@@ -2,8 +2,9 @@
  *
  * The cluster assumes that a directory with a given id still has all the WAL that it has acknowledged.  But the id
  * is stored in state_dir, and so survives a rollback of the data.  Therefore a counter, the "stamp", is written to
- * pg_wal/pgmesh.stamp and then to state_dir: before each start of PostgreSQL, once a second while WAL is written,
- * and after the server has stopped.  A directory whose counter is behind has lost WAL.
+ * pg_wal/pgmesh.stamp and then to state_dir: before each start of PostgreSQL, once a second while WAL is written
+ * (with pauses of up to five seconds on a slow disk), and after the server has stopped.  A directory
+ * whose counter is behind has lost WAL.
  *
  * If the last stamp was written while the server ran, more WAL may have followed it, so a copy with the same
  * counter may still lack WAL.  The stamp file must then also have the same creation time.  A rollback to a

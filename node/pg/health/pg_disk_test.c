@@ -14,6 +14,7 @@
 #include "node/fence/fence_page.h"
 
 enum { DISK_WAL, DISK_DATA, BLOCK_BYTES = 4096, FREE_BYTES = 64 * 1024 * 1024 };
+enum { SLOW_MS = 50, REST_FACTOR = 5 };
 
 bool pg_disk_test_is_full(const char *data_dir)
 {
@@ -94,6 +95,16 @@ static void test_disk(struct pg_disk_test *t, int disk)
     result->took_ms = error == 0 ? span_to_ms(instant_elapsed_least(fence_now(), t->began)) : 0;
 }
 
+/* A request that came during a slow test is dropped, because it would cancel the rest. */
+static void note_duration(struct pg_disk_test *t)
+{
+    int64_t took_ms = t->results[DISK_WAL].took_ms + t->results[DISK_DATA].took_ms;
+    t->usual_ms = took_ms < t->slow_ms ? took_ms : t->slow_ms;
+    t->slow_ms = took_ms;
+    t->ended = fence_now();
+    t->is_requested = t->is_requested && t->usual_ms < SLOW_MS;
+}
+
 static void close_files(struct pg_disk_test *t)
 {
     for (int disk = 0; disk < PG_WORK_DISKS; disk++)
@@ -107,6 +118,7 @@ void pg_disk_test_serve(struct pg_disk_test *t)
         if (t->must_release) {
             t->must_release = false;
             memset(t->results, 0, sizeof t->results);
+            t->slow_ms = t->usual_ms = 0;
             /* Closing a file without a name frees its block, which may wait for the disk like a test. */
             t->began = fence_now();
             t->results[DISK_WAL].is_tested = true;
@@ -118,6 +130,7 @@ void pg_disk_test_serve(struct pg_disk_test *t)
             t->is_requested = false;
             for (int disk = 0; disk < PG_WORK_DISKS; disk++)
                 test_disk(t, disk);
+            note_duration(t);
         } else {
             pthread_cond_wait(&t->changed, &t->lock);
         }
@@ -135,6 +148,15 @@ static void give_order(struct pg_disk_test *t, bool *order)
     *order = true;
     pthread_mutex_unlock(&t->lock);
     pthread_cond_signal(&t->changed);
+}
+
+bool pg_disk_test_is_resting(struct pg_disk_test *t, int64_t most_ms, instant now)
+{
+    pthread_mutex_lock(&t->lock);
+    int64_t rest_ms = REST_FACTOR * t->usual_ms < most_ms ? REST_FACTOR * t->usual_ms : most_ms;
+    bool is_resting = t->usual_ms >= SLOW_MS && span_to_ms(instant_elapsed_most(now, t->ended)) < rest_ms;
+    pthread_mutex_unlock(&t->lock);
+    return is_resting;
 }
 
 void pg_disk_test_request(struct pg_disk_test *t)

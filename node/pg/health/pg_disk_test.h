@@ -22,7 +22,10 @@ struct pg_disk_test {
     pthread_mutex_t lock; /* protects the rest, and is never held during a file operation */
     pthread_cond_t changed;
     bool is_requested, must_release, must_end;
-    instant began; /* of the test that is under way */
+    instant began;    /* of the test that is under way */
+    instant ended;    /* the last test of all disks */
+    int64_t slow_ms;  /* how long that took, */
+    int64_t usual_ms; /* or the one before, if it was quicker */
     struct pg_disk_result {
         dev_t device; /* 0: not known */
         uint64_t tests;
@@ -40,6 +43,9 @@ void pg_disk_test_serve(struct pg_disk_test *t);
 void pg_disk_test_end(struct pg_disk_test *t);
 void pg_disk_test_destroy(struct pg_disk_test *t);
 
+/* Tells whether it is too soon for another test.  On a disk that is steadily slow, tests in a row would make each of
+ * PostgreSQL's flushes wait for one of them.  The rest lasts at most `most_ms`, and none follows a single stall. */
+bool pg_disk_test_is_resting(struct pg_disk_test *t, int64_t most_ms, instant now);
 /* Requests one test of each disk, to begin when no other is under way. */
 void pg_disk_test_request(struct pg_disk_test *t);
 /* Closes the files and forgets the results, so that the directory can be replaced or its volume unmounted. */

@@ -86,8 +86,10 @@ static void observe_server(struct pg_work_watch *w, enum pg_late late, pid_t ser
     w->tested_server = server;
     if (server == 0)
         return;
-    if (late == PG_LATE_NOTHING ? hand_ms_since(w->requested) >= STANDBY_EVERY_MS
-                                : advance_window(w, late, server)) {
+    bool is_due = late == PG_LATE_NOTHING ? hand_ms_since(w->requested) >= STANDBY_EVERY_MS
+                                          : advance_window(w, late, server);
+    /* A disk that stalls during a rest must still be noticed before a silent primary is given up. */
+    if (is_due && !pg_disk_test_is_resting(&w->test, w->h->config->core.answer_timeout_ms / 2, fence_now())) {
         w->requested = fence_now();
         pg_disk_test_request(&w->test);
     }

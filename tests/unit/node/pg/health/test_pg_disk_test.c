@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 static _Atomic bool is_stalled;
-static _Atomic int flush_error, flushed_fd = -1;
+static _Atomic int flush_error, flush_ms, flushed_fd = -1;
 
 /* This takes the place of the C library's function. */
 int fdatasync(int fildes)
@@ -20,6 +20,7 @@ int fdatasync(int fildes)
     flushed_fd = fildes;
     while (is_stalled)
         usleep(1000);
+    usleep((useconds_t)flush_ms * 1000);
     errno = flush_error;
     return errno ? -1 : 0;
 }
@@ -81,6 +82,16 @@ START_TEST(a_disk_stalls_fails_and_recovers)
     ck_assert_uint_eq(run_test(EROFS), PG_DISK_TEST_FAILED_MS);
     ck_assert_uint_eq(run_test(ENOSPC), 0);
     ck_assert_uint_lt(run_test(0), 4000);
+
+    /* Only the second slow test in a row is followed by a rest, and that has a limit. */
+    run_test(ENOSPC);
+    flush_ms = 300;
+    run_test(0);
+    ck_assert(!pg_disk_test_is_resting(&test, 1000, fence_now()));
+    run_test(0);
+    ck_assert(pg_disk_test_is_resting(&test, 1000, test.ended));
+    ck_assert(!pg_disk_test_is_resting(&test, 1000, instant_add(test.ended, span_ms(1001))));
+    flush_ms = 0;
 
     ck_assert_int_eq(rmdir(wal), 0);
     ck_assert_int_eq(rmdir(data_dir), 0);
