@@ -99,7 +99,7 @@ static void write_lines(void *arg)
 
 static void flush_lines(void *arg)
 {
-    const struct station *s = arg;
+    struct station *s = arg;
     journal_flush(&s->journal);
 }
 

@@ -123,21 +123,26 @@ void journal_write_batch(struct journal *j, struct journal_batch *batch)
     *batch = (struct journal_batch){0};
 }
 
-static void flush_path(const char *path)
+/* Returns the file's inode number, or 0 on failure. */
+static uint64_t flush_path(const char *path)
 {
+    struct stat st;
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
-        return;
-    fdatasync(fd);
+        return 0;
+    bool is_flushed = fdatasync(fd) == 0 && fstat(fd, &st) == 0;
     close(fd);
+    return is_flushed ? st.st_ino : 0;
 }
 
-void journal_flush(const struct journal *j)
+/* The directory is flushed only for a new file, because the votes of a failover would wait behind it. */
+void journal_flush(struct journal *j)
 {
     char dir[FILE_PATH_SIZE];
-    flush_path(j->path);
+    uint64_t inode = flush_path(j->path);
     memcpy(dir, j->path, sizeof dir);
-    flush_path(dirname(dir)); /* the file may be new */
+    if (inode != j->flushed_inode && flush_path(dirname(dir)) != 0)
+        j->flushed_inode = inode;
 }
 
 /* One line: `head`, then the bytes in hex. */

@@ -45,6 +45,7 @@ struct journal {
     char path[FILE_PATH_SIZE];
     int fd;
     uint64_t size;
+    uint64_t flushed_inode;  /* the file whose name is on disk; only journal_flush() uses this */
     bool leaving;            /* there is a journal.2 */
     int64_t recent_since_us; /* every event after that is among `recent` */
     uint64_t n_recent;       /* in all; event number i is at i % JOURNAL_RECENT */
@@ -57,7 +58,7 @@ struct journal_batch journal_take_batch(struct journal *j);
 /* Appends the lines to the file, and frees them. */
 void journal_write_batch(struct journal *j, struct journal_batch *batch);
 /* Makes what was written survive a loss of power.  It may run beside journal_write_batch(). */
-void journal_flush(const struct journal *j);
+void journal_flush(struct journal *j);
 /* Removes journal.2. */
 void journal_drop(struct journal *j);
 void journal_decided(struct journal *j, uint64_t term, uint64_t version, const uint8_t *certificate,
