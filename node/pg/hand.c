@@ -25,7 +25,7 @@
 #include "node/pg/pg_act.h"
 #include "node/pg/pg_datadir_watch.h"
 #include "node/pg/archive/pg_archive.h"
-#include "node/pg/bootstrap/pg_clone.h"
+#include "node/pg/pg_data_goal.h"
 #include "node/pg/bootstrap/pg_initdb.h"
 #include "node/pg/follow/pg_follow.h"
 #include "node/pg/settings/pg_parameters.h"
@@ -358,8 +358,7 @@ struct hand *hand_open(const struct hand_setup *setup, struct problem *err)
     h->setup.parameters = NULL;
     bool ok = find_user(h, err) && pg_process_check(h, err);
     if (ok) {
-        pg_clone_resume(h);
-        h->sample.renewed = pg_upgrade_resume(h);
+        pg_data_resume(h);
         pg_datadir_check_volume(h);
         pg_process_find(h);
         pg_follow_resume(h);

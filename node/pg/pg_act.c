@@ -22,7 +22,6 @@
 #include "node/pg/settings/pg_standby_limits.h"
 #include "node/pg/settings/pg_parameters.h"
 #include "node/pg/server/pg_process.h"
-#include "node/pg/bootstrap/pg_clone.h"
 #include "node/pg/bootstrap/pg_clone_old.h"
 #include "node/pg/bootstrap/pg_roles_repair.h"
 #include "node/pg/health/pg_contents.h"
@@ -33,6 +32,8 @@
 #include "node/pg/replication/pg_sync.h"
 #include "node/pg/upgrade/pg_upgrade_bundle.h"
 #include "node/pg/replication/pg_upstream.h"
+#include "node/pg/pg_data_goal.h"
+#include "node/pg/record/pg_record.h"
 
 enum {
     RETRY_MS = 500,
@@ -120,7 +121,7 @@ static enum pg_goal_kind meaning(struct hand *h)
 {
     if (h->goal.kind == GOAL_DOWN && h->goal.gently) /* The guard thaws the server for this, or else kills it. */
         return GOAL_SHUTDOWN;
-    bool copied = (h->goal.kind == GOAL_REWIND || h->goal.kind == GOAL_CLONE) && pg_clone_is_done(h);
+    bool copied = (h->goal.kind == GOAL_REWIND || h->goal.kind == GOAL_CLONE) && h->goal.dir && h->dir_done == h->goal.dir;
     return copied ? GOAL_FOLLOW : h->goal.kind;
 }
 
@@ -236,8 +237,21 @@ static void look_again(struct hand *h)
     pg_process_look(h);
 }
 
+/* What made the directory unusable may have ended: a foreign server, or a damaged record. */
+static void review_directory(struct hand *h)
+{
+    if (!instant_due_any(fence_now(), h->act.review_at))
+        return;
+    h->act.review_at = instant_add(fence_now(), span_ms(UPKEEP_MS));
+    if (h->is_record_unsaved)
+        pg_data_store_again(h);
+    if (hand_phase_now(h) == PG_BROKEN && !pg_process_foreign(h) && !pg_record_get(h->config->state_dir).is_torn)
+        pg_process_find(h);
+}
+
 static void turn(struct hand *h)
 {
+    review_directory(h);
     if (pg_follow_step(h) || !pg_datadir_check(h))
         return;
     enum pg_state state = state_now(h);

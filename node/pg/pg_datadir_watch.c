@@ -8,11 +8,10 @@
 
 #include "mesh/io/system/log.h"
 #include "node/pg/state/hand_state.h"
-#include "node/pg/bootstrap/pg_clone.h"
+#include "node/pg/pg_data_goal.h"
 #include "node/pg/datadir/pg_dir.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/datadir/pg_stamp.h"
-#include "node/pg/upgrade/pg_upgrade.h"
 #include "node/pg/datadir/pg_volume.h"
 #include "node/pg/datadir/pg_wal_trust.h"
 
@@ -148,16 +147,6 @@ static void report_volume(struct hand *h, bool absent)
     hand_post(h);
 }
 
-static void resume_swaps(struct hand *h)
-{
-    pg_clone_resume(h);
-    resume_due = pg_dir_is_empty(h) || pg_dir_is_between(h);
-    uint64_t renewed = pg_upgrade_resume(h);
-    pthread_mutex_lock(&h->lock);
-    h->sample.renewed = renewed;
-    pthread_mutex_unlock(&h->lock);
-}
-
 pthread_t pg_datadir_begin(struct hand *h)
 {
     pthread_t stamper;
@@ -197,8 +186,10 @@ static bool look_for_data(struct hand *h, enum pg_phase before)
         return false;
     looked = fence_now();
     bool resumes = resume_due || pg_dir_is_between(h);
-    if (resumes)
-        resume_swaps(h);
+    if (resumes) {
+        pg_data_resume(h);
+        resume_due = pg_dir_is_empty(h);
+    }
     if (before == PG_ABSENT ? has_control_file(h) : resumes)
         pg_process_find(h);
     report_volume(h, hand_phase_now(h) == PG_ABSENT);
@@ -229,10 +220,9 @@ bool pg_datadir_check(struct hand *h)
     pthread_mutex_lock(&stamping);
     struct pg_stamp_finding f = check_stamp(h);
     pthread_mutex_unlock(&stamping);
-    if (!(f.stale && f.dir == h->goal.dir) && !pg_dir_is_between(h))
+    if (!f.stale || f.dir != h->goal.dir)
         return true;
-    if (f.stale)
-        pg_process_look(h);
+    pg_process_look(h);
     hand_wait(h, -1, 0, WAIT_MS);
     return false;
 }

@@ -10,7 +10,7 @@
 #include "node/pg/datadir/pg_wal_trust.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/archive/pg_archive.h"
-#include "node/pg/bootstrap/pg_clone.h"
+#include "node/pg/pg_data_goal.h"
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/replication/pg_delayed.h"
 #include "node/pg/pg_datadir_watch.h"
@@ -288,7 +288,7 @@ static enum pg_outcome step_promote(struct hand *h)
 
 static enum pg_outcome step_start(struct hand *h, enum pg_step step)
 {
-    enum pg_outcome o = pg_upgrade_settle(h);
+    enum pg_outcome o = pg_data_pursue(h, WANT_SERVER);
     if (o != OUTCOME_REACHED)
         return o;
     if (!pg_wal_trust_examine(h))
@@ -300,12 +300,17 @@ static enum pg_outcome step_start(struct hand *h, enum pg_step step)
     return step == STEP_START_PRIMARY ? step_start_primary(h) : start_standby(h, step == STEP_START_SEALED);
 }
 
-static enum pg_outcome step_copy(struct hand *h, enum pg_step step)
+/* Creates or adopts the first data of the cluster. */
+static enum pg_outcome step_create(struct hand *h, enum pg_step step)
 {
-    enum pg_outcome o = pg_upgrade_settle(h);
+    enum pg_outcome o = pg_data_pursue(h, WANT_NOTHING);
     if (o != OUTCOME_REACHED)
         return o;
-    return step == STEP_REWIND ? pg_rewind_directory(h) : pg_clone_backup(h);
+    if (pg_restore_backup_is_due(h))
+        o = pg_restore_backup(h);
+    else
+        o = step == STEP_INITDB ? pg_roles_initdb(h) : pg_roles_adopt(h);
+    return step == STEP_ADOPT && o == OUTCOME_REACHED ? step_start_primary(h) : o;
 }
 
 enum pg_outcome pg_perform_step(struct hand *h, enum pg_step step)
@@ -324,11 +329,8 @@ enum pg_outcome pg_perform_step(struct hand *h, enum pg_step step)
                          pg_phase_name(hand_phase_now(h)));
     case STEP_WAIT: return step_wait(h);
     case STEP_KILL: return step_kill(h);
-    case STEP_INITDB: return pg_restore_backup_is_due(h) ? pg_restore_backup(h) : pg_roles_initdb(h);
-    case STEP_ADOPT: {
-        enum pg_outcome may = pg_restore_backup_is_due(h) ? pg_restore_backup(h) : pg_roles_adopt(h);
-        return may == OUTCOME_REACHED ? step_start_primary(h) : may;
-    }
+    case STEP_INITDB:
+    case STEP_ADOPT: return step_create(h, step);
     case STEP_START_PRIMARY:
     case STEP_START_STANDBY:
     case STEP_START_SEALED: return step_start(h, step);
@@ -343,13 +345,13 @@ enum pg_outcome pg_perform_step(struct hand *h, enum pg_step step)
         enum pg_outcome o = pg_seal_cut(h);
         return o == OUTCOME_AGAIN ? step_wait(h) : o;
     }
-    case STEP_REWIND:
-    case STEP_CLONE: return step_copy(h, step);
+    case STEP_REWIND: return pg_data_pursue(h, WANT_REWIND);
+    case STEP_CLONE: return pg_data_pursue(h, WANT_CLONE);
     case STEP_SHUTDOWN:
         if (h->goal.kind == GOAL_UPGRADE && hand_phase_now(h) != PG_STOPPING && !pg_upgrade_is_ready(h))
             return hand_fail(h, PG_UPGRADE_NOT_READY);
         return pg_stop_cleanly(h);
-    case STEP_UPGRADE: return pg_upgrade_run(h);
+    case STEP_UPGRADE: return pg_data_pursue(h, WANT_UPGRADE);
     }
     return hand_fail(h, "internal error: the agent has no action for the current state of PostgreSQL");
 }

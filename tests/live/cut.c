@@ -1,7 +1,7 @@
 /* cut.so: stops the agent just before each rename or removal of a major upgrade or a restore, the first time that it comes.
  *
  * Loaded by LD_PRELOAD.  Nothing happens until the directory named by CUT_STEPS exists.  Each step leaves a file there, so an agent that
- * is started again gets one step further.  CUT_ALSO has more names to stop at, such as ",hand.relink,data.old.drop,". */
+ * is started again gets one step further.  CUT_ALSO has more names to stop at, such as ",data.old.drop,". */
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
@@ -15,7 +15,7 @@
 
 static bool is_step(const char *name)
 {
-    static const char *const names[] = {"hand.upgrade", "hand.swap", "data", "data.old"};
+    static const char *const names[] = {"hand.record", "data", "data.old"};
     for (size_t i = 0; i < sizeof names / sizeof *names; i++)
         if (strcmp(name, names[i]) == 0)
             return true;
@@ -25,23 +25,32 @@ static bool is_step(const char *name)
     return also && strstr(also, word);
 }
 
-/* The first bytes of a note tell its steps apart: six, or nine if it begins with the long word "restore". */
+/* Appends the job that a record names, such as "restore made", and whether roles are owed. Other files have neither. */
+static void describe_record(char *out, size_t size, const char *path)
+{
+    char text[4096] = "";
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    ssize_t n = fd < 0 ? 0 : read(fd, text, sizeof text - 1);
+    if (fd >= 0)
+        close(fd);
+    const char *job = n > 0 ? strstr(text, "\njob ") : NULL;
+    if (job)
+        snprintf(out + strlen(out), size - strlen(out), "[%.*s%s]", (int)strcspn(job + 5, "\n"), job + 5,
+                 strstr(text, "\nowes_roles ") ? " roles" : "");
+}
+
+/* A write of the record is told from others by the job before and after it. */
 static void stop_before(const char *verb, const char *content, const char *target)
 {
-    char head[10] = "", path[512];
+    char path[512];
     const char *steps = getenv("CUT_STEPS"), *name = strrchr(target, '/');
-    if (!steps || !name || !is_step(name + 1) || !strstr(program_invocation_name, "pgmesh-node"))
+    if (!steps || !name || !is_step(name + 1) || !strstr(program_invocation_name, "pgmesh-node") ||
+        access(content, F_OK) < 0)
         return;
-    int fd = open(content, O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
-        return;
-    ssize_t n = read(fd, head, sizeof head - 1);
-    close(fd);
-    if (strncmp(head, "restore", 7) != 0)
-        head[6] = '\0';
-    head[strcspn(head, "\n")] = '\0';
-    snprintf(path, sizeof path, "%s/%s %s %s", steps, verb, name + 1, n > 0 ? head : "");
-    fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    snprintf(path, sizeof path, "%s/%s %s ", steps, verb, name + 1);
+    describe_record(path, sizeof path, target);
+    describe_record(path, sizeof path, content);
+    int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd < 0)
         return;
     close(fd);

@@ -48,7 +48,7 @@ sql db1 "CREATE SUBSCRIPTION prices CONNECTION 'host=/nonexistent' PUBLICATION p
 expect 'a dry run finds that it would work' upgrade dry --to "$new" --dry-run
 [ "$old" -ge 17 ] || expect '... and names the subscription that will need attention' says dry 'prices in database app'
 expect '... and tells the size' says dry 'data: '
-expect '... and has left nothing' eval '[ ! -e "$work/db1/data.new" ] && [ ! -e "$work/mesh/db1/state/hand.upgrade" ]'
+expect '... and has left nothing' eval '[ ! -e "$work/db1/data.new" ] && has_no_job db1'
 install -D /dev/null "$work/db1/data.new/precious"
 expect "somebody else's data.new is refused" not upgrade foreign --to "$new" --dry-run
 expect '... by name' says foreign 'data.new" already exists'

@@ -26,7 +26,7 @@ all_have() { whole 1 && [ "$(through_port "$rows")|$(sql db1 "$rows" app)|$(sql 
 timeline() { echo $((16#$(sql "$(primary)" 'SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)'))); }
 now() { sql "$(primary)" 'SELECT clock_timestamp()'; }
 archived() { [ "$(sql "$(primary)" "SELECT last_archived_wal >= '$1' FROM pg_stat_archiver")" = t ]; }
-is_clean() { [ ! -e "$work/$1/data.new" ] && [ ! -e "$work/mesh/$1/state/hand.upgrade" ]; }
+is_clean() { [ ! -e "$work/$1/data.new" ] && has_no_job "$1"; }
 back_up() { logged backrest.txt as_postgres env "PGBACKREST_CONFIG=$work/$1/pgbackrest.conf" pgbackrest --stanza=orders --type=diff backup; }
 
 must 'the stanza is created' backrest stanza-create

@@ -12,7 +12,7 @@ fi
 member db1 database fra
 member db2 database ams
 member wit1 witness lux
-cutting=("LD_PRELOAD=$(for_others live/cut.so)" "CUT_STEPS=$work/steps" 'CUT_ALSO=,data.new,hand.owes_roles,')
+cutting=("LD_PRELOAD=$(for_others live/cut.so)" "CUT_STEPS=$work/steps" 'CUT_ALSO=,data.new,')
 HOST_ENV[db1]=${cutting[*]}
 archive=$work/archive
 install -d -o postgres "$archive"
@@ -27,7 +27,7 @@ at_target=$(digest db1)
 
 is_cut() { [ "$(find "$work/steps" -type f | wc -l)" -gt "$cuts" ]; }
 has_ended() { [ -z "$asked" ] || ! kill -0 "$asked" 2>/dev/null; }
-rests() { has_ended && [ ! -e "$work/mesh/db1/state/hand.upgrade" ] && settled 1; }
+rests() { has_ended && has_no_job db1 && settled 1; }
 was_cut_before() { test -e "$work/steps/$1"; }
 
 # The command runs on db1 and dies with it. It leaves the digest of the replaced rows in $present.
@@ -66,7 +66,7 @@ cut_each_step() { # name of the deed, digest of the rows that it leads to, optio
 }
 
 cut_each_step restore "$at_target" --to "$target" --from "$archive/base"
-expect 'it was cut with the replay done, but not noted' was_cut_before 'rename hand.upgrade restore 1'
+expect 'it was cut with the replay done, but not noted' was_cut_before 'rename hand.record [restore begun][restore made]'
 cut_each_step undo "$present" --undo
-expect 'it was cut with the old data moved and replayed, but not noted' was_cut_before 'rename hand.upgrade back 1'
+expect 'it was cut with the old data moved and replayed, but not noted' was_cut_before 'rename hand.record [back begun][back made]'
 exit "$failed"

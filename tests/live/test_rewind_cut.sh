@@ -44,12 +44,12 @@ expect '... and not cloned' [ "$(copies db1)" = "$before" ]
 expect 'its log and its unarchived WAL were saved' has_saved before-rewind
 expect 'every database holds the same rows' await 30 same_everywhere
 
-# These are the state files that a crash leaves after the new directory id is recorded. Earlier releases name the source.
+# These state files are from before there was a record. The first is left by a crash at the end of a rewind.
 state=$work/mesh/db1/state
 crash db1
 echo "for $(cat "$state/hand.directory")" >"$state/hand.rewinding"
 start db1
-must 'db1 returns after a crash at the end of its rewind' await 60 whole 2
+must 'db1 returns after a crash at the end of its rewind' await 60 settled 2
 expect '... without a clone' [ "$(copies db1)" = "$before" ]
 add_own_files before-clone
 must 'db1 is re-cloned' pgmesh_as "$next" reinit db1

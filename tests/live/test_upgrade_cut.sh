@@ -26,7 +26,7 @@ rows=$(digest db1)
 
 cuts=0 asked=
 is_cut() { [ "$(find "$work/steps" -type f | wc -l)" -gt "$cuts" ]; }
-rests() { [ -z "$asked" ] && [ ! -e "$work/mesh/db1/state/hand.upgrade" ] && settled 1; }
+rests() { [ -z "$asked" ] && has_no_job db1 && settled 1; }
 is_upgraded() { [ "$(cat "$work/db1/data/PG_VERSION")" = "$PG_NEW" ]; }
 mkdir "$work/steps"
 for _ in $(seq 30); do

@@ -18,7 +18,7 @@ fi
 member db1 database fra
 member db2 database ams "wal_dir=$work/db2/wal"
 member wit1 witness lux
-HOST_ENV[db2]="LD_PRELOAD=$(for_others live/cut.so) CUT_STEPS=$work/steps CUT_ALSO=,hand.relink,hand.directory,data.old.drop,relation,"
+HOST_ENV[db2]="LD_PRELOAD=$(for_others live/cut.so) CUT_STEPS=$work/steps CUT_ALSO=,hand.directory,data.old.drop,relation,"
 member web host lux
 live_network
 unset 'MEMBERS[-1]'

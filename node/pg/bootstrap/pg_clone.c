@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -26,7 +25,7 @@
 
 enum { WAIT_MS = 500, SOURCE_SIZE = 4 * FILE_PATH_SIZE };
 
-static struct pg_run run; /* the worker's alone */
+static struct pg_run tool; /* the worker's alone */
 static bool backup_outdated; /* The worker's alone.  copy_command has restored another major version, and no clone has succeeded since. */
 static struct problem not_relinked; /* The worker's alone.  Why this clone is needed after a major upgrade. */
 
@@ -34,8 +33,16 @@ static struct problem not_relinked; /* The worker's alone.  Why this clone is ne
 static struct {
     dir_id dir;
     char why[PG_DETAIL_SIZE];
-    bool may_rewind;
 } instead;
+
+/* What the actions of one run tell each other; the worker's alone. */
+static struct {
+    const struct hand_member *from;
+    struct pg_source source;
+    bool is_ours;   /* The old directory belongs to this cluster. */
+    bool backs_off; /* A failure delays the next attempt, */
+    enum pg_failure failure; /* by a time that depends on this. */
+} attempt;
 
 /* ---- common ---------------------------------------------------------------------------------------------------------- */
 
@@ -72,102 +79,6 @@ const struct hand_member *pg_clone_source(struct hand *h)
     return m && m->pg.host[0] && m->id != h->setup.self && h->goal.dir ? m : NULL;
 }
 
-/* Writing "directory" is what completes a rewind or a clone.  The files "rewinding" and "swap" are removed last, because
- * they make pg_clone_resume() repeat the rest after a crash. */
-static bool note_directory(struct hand *h, dir_id id)
-{
-    char text[32];
-    snprintf(text, sizeof text, "%016" PRIx64 "\n", id);
-    return pg_process_note(h, "directory", text) && pg_process_note(h, PG_CLONE_WAL_SAVED, NULL) &&
-           pg_process_note(h, PG_CLONE_UNIQUE, NULL) && pg_process_note(h, "wal_end", NULL) &&
-           pg_clone_note_precious(h, false) && pg_process_note(h, "rewinding", NULL) &&
-           pg_process_note(h, "swap", NULL);
-}
-
-bool pg_clone_note_rewinding(struct hand *h)
-{
-    char text[32];
-    snprintf(text, sizeof text, "for %016" PRIx64 "\n", h->goal.dir);
-    return pg_process_note(h, "rewinding", text);
-}
-
-bool pg_clone_is_done(struct hand *h)
-{
-    char text[32];
-    if (!h->goal.dir || h->dir_done != h->goal.dir)
-        return false;
-    return hand_phase_now(h) != PG_BROKEN || (!pg_process_noted(h, "rewinding", text, sizeof text) && errno == ENOENT);
-}
-
-/* Finishes a rewind whose directory id was already recorded when the agent ended. */
-static void resume_rewind(struct hand *h)
-{
-    char begun[32], done[32];
-    if (pg_process_noted(h, "rewinding", begun, sizeof begun) && strncmp(begun, "for ", 4) == 0 &&
-        pg_process_noted(h, "directory", done, sizeof done) && strcmp(begun + 4, done) == 0 &&
-        note_directory(h, strtoull(done, NULL, 16)))
-        pg_local_files_forget(h);
-}
-
-enum pg_outcome pg_clone_finished(struct hand *h)
-{
-    hand_forget_conf(h);
-    if (!pg_dir_sync_server(h->config->data_dir) || !note_directory(h, h->goal.dir)) {
-        pg_process_look(h);
-        return hand_fail(h, "could not write the state of the data directory to disk");
-    }
-    pg_local_files_forget(h);
-    pg_archive_forget(h);
-    pg_clone_backoff_done(&h->patience);
-    hand_set_finding(h, PREFLIGHT_CLONE_ABANDONED, false);
-    pthread_mutex_lock(&h->lock); /* The thread that writes the stamps reads it. */
-    h->dir_done = h->goal.dir;
-    pthread_mutex_unlock(&h->lock);
-    pg_process_look(h);
-    return OUTCOME_AGAIN;
-}
-
-static enum pg_outcome finish_replacement(struct hand *h)
-{
-    pg_clone_forget_reinit(h);
-    return pg_clone_finished(h);
-}
-
-void pg_clone_resume(struct hand *h)
-{
-    dir_id id;
-    if (!pg_dir_is_between(h))
-        resume_rewind(h);
-    if (!pg_dir_resume(h, &id))
-        return;
-    if (!id) { /* initdb's */
-        pg_process_note(h, "swap", NULL);
-        return;
-    }
-    pg_clone_forget_reinit(h);
-    if (note_directory(h, id)) {
-        pg_local_files_forget(h);
-        log_event(LOG_LEVEL_INFO, "cloned", "replaced the old data directory with a completed clone");
-    }
-}
-
-/* ---- the directory of before ----------------------------------------------------------------------------------------- */
-
-/* No copy could be made.  Data that are whole and have gone no way of their own follow the primary again, under the new id, which
- * counts nowhere until it is admitted. */
-static enum pg_outcome serve_old(struct hand *h)
-{
-    log_event(LOG_LEVEL_WARNING, "old_data_serve",
-              "could not clone the primary; resuming with the existing data directory");
-    struct pg_patience kept = h->patience;
-    enum pg_outcome o = pg_clone_finished(h);
-    h->patience = kept;
-    pg_clone_abandon_reinit(h);
-    if (o == OUTCOME_AGAIN)
-        hand_progress(h, PG_GOAL_RUNNING, "resuming with the existing data directory");
-    return o;
-}
-
 /* As the core sees it by now: it gives the goal anew when that changes, and we may have looked around for seconds. */
 static instant find_turn(struct hand *h)
 {
@@ -186,22 +97,50 @@ static void tell_paid(struct hand *h)
     hand_post(h);
 }
 
-static enum pg_outcome not_copied(struct hand *h, const struct pg_clone_old *old, enum pg_failure what,
-                                  const char *step, const char *why)
+void pg_clone_back_off(struct hand *h, const struct data_run *run)
 {
-    char text[sizeof h->sample.detail];
-    snprintf(text, sizeof text, "%s%s", step, why);
-    pg_process_look(h);
-    if (atomic_load(&h->interrupt))
-        return OUTCOME_AGAIN;
-    if (instead.may_rewind && !pg_dir_is_between(h)) {
-        log_event(LOG_LEVEL_WARNING, "rewind_resumed", "could not clone the primary, so rewinding after all: %s", text);
-        return OUTCOME_AGAIN;
-    }
-    pg_clone_backoff_failed(&h->patience, h->goal.term, fence_now(), what, text);
+    if (run->facts.results[DATA_EXAMINE_OLD] == RESULT_NOT_TRIED || !attempt.backs_off)
+        return;
+    attempt.backs_off = false;
+    pg_clone_backoff_failed(&h->patience, h->goal.term, fence_now(), attempt.failure, run->why);
     tell_paid(h);
-    hand_fail(h, "%s", text);
-    return old->serves ? serve_old(h) : OUTCOME_FAILED;
+}
+
+void pg_clone_resume_old(struct hand *h, const struct data_run *run)
+{
+    pg_clone_back_off(h, run);
+    hand_fail(h, "%s", run->why);
+    log_event(LOG_LEVEL_WARNING, "old_data_serve",
+              "could not clone the primary; resuming with the existing data directory");
+    pg_clone_abandon_reinit(h);
+}
+
+void pg_clone_report_postponed(struct hand *h, const struct data_run *run)
+{
+    enum data_result examined = run->facts.results[DATA_EXAMINE_OLD];
+    if (run->facts.prefers_clone && examined != RESULT_LATER && !atomic_load(&h->interrupt))
+        log_event(LOG_LEVEL_WARNING, "rewind_resumed", "could not clone the primary, so rewinding after all: %s",
+                  run->why);
+}
+
+void pg_clone_report_done(struct hand *h, const struct data_run *run)
+{
+    const enum data_result *results = run->facts.results;
+    if (results[DATA_RESUME_OLD] == RESULT_DONE) {
+        hand_progress(h, PG_GOAL_RUNNING, "resuming with the existing data directory");
+        return;
+    }
+    pg_clone_backoff_done(&h->patience);
+    hand_set_finding(h, PREFLIGHT_CLONE_ABANDONED, false);
+    if (results[DATA_RELINK] == RESULT_DONE)
+        log_event(LOG_LEVEL_INFO, "relinked",
+                  "kept this standby's table files, and fetched only the upgraded catalogs from %s", attempt.from->name);
+    else if (results[DATA_COPY] == RESULT_DONE)
+        log_event(LOG_LEVEL_INFO, "cloned", "cloned the data directory from %s", attempt.from->name);
+    else if (results[DATA_MOVE_IN] == RESULT_DONE)
+        log_event(LOG_LEVEL_INFO, "cloned", "replaced the old data directory with a completed clone");
+    if (results[DATA_MOVE_IN] == RESULT_DONE && results[DATA_RELINK] != RESULT_DONE)
+        pg_clone_forget_reinit(h);
 }
 
 bool pg_clone_waits(struct hand *h, enum pg_outcome *o)
@@ -289,12 +228,12 @@ static int run_command(struct hand *h, const struct hand_member *from, const str
         for (int i = 0; i < (pg_tls_by_certificate(config) ? 4 : 2); i++)
             environment[VARIABLES + 2 + i] = tls[i];
     }
-    run = (struct pg_run){.program = "/bin/sh",
-                          .in_fence = true,
-                          .progress = show_line,
-                          .environment = environment,
-                          .args = {"-c", config->copy_command, NULL}};
-    int status = pg_run(h, &run);
+    tool = (struct pg_run){.program = "/bin/sh",
+                           .in_fence = true,
+                           .progress = show_line,
+                           .environment = environment,
+                           .args = {"-c", config->copy_command, NULL}};
+    int status = pg_run(h, &tool);
     pg_clone_take_back_passwords(h);
     return status;
 }
@@ -324,35 +263,49 @@ static int run_basebackup(struct hand *h, const struct hand_member *from, const 
     static char info[SOURCE_SIZE]; /* the worker's alone */
     struct text source = {info, sizeof info, 0};
     put_source(&source, h, from, pg_network_address(h, from));
-    run = (struct pg_run){.progress = show_percent};
-    int status = pg_copy_fetch(h, c, s, info, &run);
+    tool = (struct pg_run){.progress = show_percent};
+    int status = pg_copy_fetch(h, c, s, info, &tool);
     pg_clone_take_back_passwords(h);
     return status;
 }
 
-/* Everything that can be known before the primary pays for it. */
-static bool look_ahead(struct hand *h, const struct hand_member *from, struct pg_source *s, struct pg_clone_old *old,
-                       char *why, size_t size)
+enum data_result pg_clone_examine(struct hand *h, struct data_run *run)
 {
-    char text[PG_SOURCE_WHY];
-    if (!pg_clone_check_ask(h, from, NULL, s, text, sizeof text)) {
-        snprintf(why, size, "%s: %s", from->name, text);
-        return false;
+    char why[PG_SOURCE_WHY];
+    enum pg_outcome o;
+    if (run->facts.results[DATA_EXAMINE_FORK] != RESULT_NOT_TRIED) {
+        if (run->facts.results[DATA_REWIND] == RESULT_NOT_TRIED)
+            log_event(LOG_LEVEL_INFO, "rewind_skipped", "taking a base backup instead of a rewind: %s", run->why);
+        instead.dir = h->goal.dir;
+        snprintf(instead.why, sizeof instead.why, ", instead of a rewind: %.*s", (int)sizeof instead.why - 32, run->why);
     }
-    *old = pg_clone_old_judge(h, from);
-    bool is_refused = old->keep && pg_dir_is_fixed(h);
-    pg_process_note(h, PG_CLONE_UNIQUE, is_refused ? "1\n" : NULL);
-    if (is_refused) {
-        snprintf(why, size, "the data directory has data that the cluster lacks, and cannot be renamed to "
-                            "preserve it: %s",
-                 "move its contents elsewhere");
-        return false;
-    }
-    if (old->ours && !old->torn && !pg_local_files_save(h)) {
-        snprintf(why, size, "could not save this host's configuration files: %s", strerror(errno));
-        return false;
-    }
-    return pg_clone_check_serves(from, s, why, size);
+    attempt.backs_off = false;
+    attempt.from = pg_clone_source(h);
+    if (!attempt.from)
+        return pg_data_fail(run, "no member is available to clone from");
+    if (pg_process_foreign(h))
+        return pg_data_fail(run, "a PostgreSQL server not started by pgmesh is using the data directory");
+    pg_clone_backoff_order(&h->patience, h->goal.copy_orders);
+    if (pg_clone_waits(h, &o))
+        return RESULT_LATER;
+    attempt.backs_off = true;
+    bool answers = pg_clone_check_ask(h, attempt.from, NULL, &attempt.source, why, sizeof why);
+    attempt.failure = answers || attempt.source.answers ? PG_FAILED_LOOK : PG_FAILED_REACH;
+    if (!answers)
+        return pg_data_fail(run, "%s: %s", attempt.from->name, why);
+    attempt.is_ours = pg_clone_old_examine(h, attempt.from, run);
+    run->facts.may_relink = h->goal.replaced && attempt.source.major > pg_install_version_of(h->config->data_dir);
+    not_relinked = (struct problem){0};
+    return RESULT_DONE;
+}
+
+/* Everything that can be known before the primary pays for it. */
+static bool look_ahead(struct hand *h, struct data_run *run)
+{
+    if (!attempt.is_ours || run->record.is_torn || pg_local_files_save(h))
+        return pg_clone_check_serves(attempt.from, &attempt.source, run->why, sizeof run->why);
+    pg_data_fail(run, "could not save this host's configuration files: %s", strerror(errno));
+    return false;
 }
 
 static bool is_remote(const struct hand *h, const struct hand_member *m)
@@ -428,11 +381,14 @@ static bool make_copy(struct hand *h, const struct hand_member *from, const stru
         return false;
     }
     int status = (own ? run_command : run_basebackup)(h, from, s, c);
-    if (own) /* it may have made the directory anew */
-        pg_dir_mark(c, c->fresh);
+    if (own && !pg_dir_mark(c, c->fresh) && status == 0) { /* it may have made the directory anew */
+        *what = PG_FAILED_ASIDE;
+        snprintf(why, size, "could not record the directory that copy_command has made: %s", strerror(errno));
+        return false;
+    }
     if (status != 0) {
-        *what = own || s->standby ? PG_FAILED_ASIDE : pg_clone_backoff_classify(run.output);
-        snprintf(why, size, "%s: %s", own ? "copy_command" : "pg_basebackup", pg_run_first_error(&run));
+        *what = own || s->standby ? PG_FAILED_ASIDE : pg_clone_backoff_classify(tool.output);
+        snprintf(why, size, "%s: %s", own ? "copy_command" : "pg_basebackup", pg_run_first_error(&tool));
         return false;
     }
     int major = own ? pg_install_version_of(c->fresh) : 0;
@@ -457,109 +413,57 @@ static bool make_copy(struct hand *h, const struct hand_member *from, const stru
     return !backup_outdated;
 }
 
-/* After a major upgrade, a standby may keep its table files.  Returns false if it must be cloned. */
-static bool relink(struct hand *h, const struct hand_member *from, const struct pg_source *s,
-                   struct pg_dir_copy *copy)
+static enum data_result offer_copy(struct hand *h, struct data_run *run)
 {
-    char text[64];
-    not_relinked = (struct problem){0};
-    if (!h->goal.replaced || s->major <= pg_install_version_of(h->config->data_dir))
-        return false;
-    if (hand_sample(h).distrusted || pg_clone_old_is_precious(h) || pg_process_noted(h, "rewinding", text, sizeof text))
+    if (!pg_copy_finish(h, &run->copy) || !pg_data_offer(run)) {
+        pg_data_fail(run, "could not replace the old data directory with the clone: %s", strerror(errno));
+        pg_dir_discard(&run->copy);
+        return RESULT_FAILED;
+    }
+    /* The rewind has already saved the files of a torn directory. */
+    if (!pg_evidence_find_objection(&run->facts.evidence) && !run->record.is_torn)
+        pg_host_only_save(h->config->data_dir);
+    return RESULT_DONE;
+}
+
+enum data_result pg_clone_make_links(struct hand *h, struct data_run *run)
+{
+    const struct pg_evidence old = run->facts.evidence;
+    if (!look_ahead(h, run) || !pg_clone_relink(h, attempt.from, &run->copy, &not_relinked))
+        return RESULT_FAILED;
+    run->facts.evidence.holding = HOLDING_CARRIED;
+    if (offer_copy(h, run) == RESULT_DONE)
+        return RESULT_DONE;
+    run->facts.evidence = old;
+    problem_fact(&not_relinked, "%s", run->why);
+    return RESULT_FAILED;
+}
+
+enum data_result pg_clone_make_copy(struct hand *h, struct data_run *run)
+{
+    struct pg_source *source = &attempt.source;
+    char why[PG_SOURCE_WHY];
+    if (!look_ahead(h, run))
+        return RESULT_FAILED;
+    if (run->facts.may_relink && !not_relinked.fact[0])
         problem_fact(&not_relinked, "its data may differ from the primary's");
-    else if (pg_clone_relink(h, from, copy, &not_relinked))
-        return true;
-    if (!atomic_load(&h->interrupt))
+    if (run->facts.may_relink)
         log_event(LOG_LEVEL_INFO, "not_relinked", "could not relink this standby, so it is re-cloned: %s",
                   not_relinked.fact);
-    return false;
-}
-
-static enum pg_outcome install_relinked(struct hand *h, const struct hand_member *from, const struct pg_clone_old *old,
-                                        const struct pg_dir_copy *copy)
-{
-    int replaced = open(copy->root, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    pg_host_only_save(h->config->data_dir);
-    bool installed = pg_copy_install(h, copy, false, h->goal.dir);
-    int error = errno;
-    /* A server started on the replaced directory would write into the new one's tables. */
-    hand_files_as_postgres(h, true);
-    if (installed)
-        renameat(replaced, "global/pg_control", replaced, "global/pg_control.old");
-    hand_files_as_postgres(h, false);
-    if (replaced >= 0)
-        close(replaced);
-    if (!installed)
-        return not_copied(h, old, PG_FAILED_LOOK, "could not replace the old data directory: ", strerror(error));
-    log_event(LOG_LEVEL_INFO, "relinked",
-              "kept this standby's table files, and fetched only the upgraded catalogs from %s", from->name);
-    return pg_clone_finished(h);
-}
-
-enum pg_outcome pg_clone_backup(struct hand *h)
-{
-    static struct pg_source source; /* the worker's alone */
-    static struct pg_dir_copy copy;
-    char why[PG_SOURCE_WHY];
-    struct pg_clone_old old = {.ours = false};
-    enum pg_outcome o;
-    enum pg_failure what;
-    dir_id id;
-    const struct hand_member *from = pg_clone_source(h);
-    if (!from)
-        return hand_fail(h, "no member is available to clone from");
-    if (pg_process_foreign(h))
-        return hand_fail(h, "a PostgreSQL server not started by pgmesh is using the data directory");
-    pg_clone_backoff_order(&h->patience, h->goal.copy_orders);
-    if (pg_clone_waits(h, &o))
-        return o;
-    if (pg_dir_is_between(h) && pg_dir_resume(h, &id) && id == h->goal.dir)
-        return finish_replacement(h);
-    if (pg_dir_is_between(h))
-        pg_clone_resume(h);
-    if (pg_dir_is_between(h) && !pg_dir_abandon_swap(h))
-        return hand_fail(h, "an earlier clone is complete, but has not replaced the old data directory yet");
-    if (!look_ahead(h, from, &source, &old, why, sizeof why))
-        return not_copied(h, &old, source.answers ? PG_FAILED_LOOK : PG_FAILED_REACH, "", why);
-    if (relink(h, from, &source, &copy))
-        return install_relinked(h, from, &old, &copy);
-    if (atomic_load(&h->interrupt))
-        return OUTCOME_AGAIN;
-    from = choose_source(h, from, &source);
+    attempt.from = choose_source(h, attempt.from, source);
     bool resumes = uses_command(h);
-    if (!resumes && !source.standby && !may_ask_primary(h, from, &source, why, sizeof why))
-        return not_copied(h, &old, PG_FAILED_LOOK, "", why);
-    unsigned how = (old.ours ? PG_DIR_OURS : 0u) | (resumes ? PG_DIR_AGAIN : 0u);
-    if (!pg_copy_prepare(h, &copy, &source, how, h->goal.dir, why))
-        return not_copied(h, &old, PG_FAILED_LOOK, "", why);
-    if (!make_copy(h, from, &source, &copy, &what, why, sizeof why)) {
+    unsigned how = (attempt.is_ours ? PG_DIR_OURS : 0u) | (resumes ? PG_DIR_AGAIN : 0u);
+    if ((!resumes && !source->standby && !may_ask_primary(h, attempt.from, source, why, sizeof why)) ||
+        !pg_copy_prepare(h, &run->copy, source, how, h->goal.dir, why))
+        return pg_data_fail(run, "%s", why);
+    if (!make_copy(h, attempt.from, source, &run->copy, &attempt.failure, why, sizeof why)) {
         if (!resumes)
-            pg_dir_discard(&copy);
-        old.serves = old.serves && !source.standby; /* the primary is asked first */
-        return not_copied(h, &old, what, "", why);
+            pg_dir_discard(&run->copy);
+        run->facts.may_resume = run->facts.may_resume && !source->standby; /* the primary is asked first */
+        return pg_data_fail(run, "%s", why);
     }
-    if (h->goal.replaced && old.keep)
+    attempt.failure = PG_FAILED_COPY;
+    if (h->goal.replaced && pg_evidence_find_objection(&run->facts.evidence))
         pg_old_data_mark(h, h->goal.system_id); /* without it there is no way back to them, and all else is well */
-    if (!old.keep && !old.torn) /* The rewind has already saved the files of a torn directory. */
-        pg_host_only_save(h->config->data_dir);
-    if (!pg_copy_install(h, &copy, old.keep, h->goal.dir)) {
-        snprintf(why, sizeof why, "%s", strerror(errno));
-        old.serves = old.serves && !pg_dir_is_between(h);
-        return not_copied(h, &old, PG_FAILED_COPY,
-                          "could not replace the old data directory with the clone: ", why);
-    }
-    if (old.keep)
-        pg_process_note(h, "keep_old", PG_CLONE_OLD_KEPT);
-    log_event(LOG_LEVEL_INFO, "cloned", "cloned the data directory from %s", from->name);
-    return finish_replacement(h);
-}
-
-enum pg_outcome pg_clone_instead(struct hand *h, const char *why, bool may_rewind)
-{
-    instead.dir = h->goal.dir;
-    snprintf(instead.why, sizeof instead.why, ", instead of a rewind: %s", why);
-    instead.may_rewind = may_rewind;
-    enum pg_outcome o = pg_clone_backup(h);
-    instead.may_rewind = false;
-    return o;
+    return offer_copy(h, run);
 }

@@ -1,9 +1,6 @@
 #include "node/pg/bootstrap/pg_clone_old.h"
 
 #include <errno.h>
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "mesh/io/system/log.h"
@@ -14,7 +11,7 @@
 #include "node/pg/datadir/pg_wal_compare.h"
 #include "node/pg/datadir/pg_wal_trust.h"
 
-enum { COMPARE_MS = 5000, SAVED_SIZE = 64 };
+enum { COMPARE_MS = 5000 };
 static const char REINIT_NOTE[] = "reinit";
 /* Only the worker uses this. */
 static struct {
@@ -22,48 +19,13 @@ static struct {
     dir_id cloned;
 } reinit;
 
-/* The text of the state file "keep_old" while the data directory has the only copy of its diverged WAL. */
-#define NOT_KEPT "its WAL was not put aside\n"
-
-bool pg_clone_old_is_precious(struct hand *h)
+/* What a rewind has saved is outdated if another failover has moved the fork, or if the server has run since.  Older
+ * versions of pgmesh record only the timeline. */
+static bool is_saved(const struct data_saved_wal *saved, const struct pg_control *control,
+                     const struct pg_fork *fork)
 {
-    char text[64];
-    if (!pg_process_noted(h, "keep_old", text, sizeof text))
-        return errno != ENOENT;
-    return strcmp(text, NOT_KEPT) == 0;
-}
-
-bool pg_clone_note_precious(struct hand *h, bool precious)
-{
-    return precious == pg_clone_old_is_precious(h) ||
-           pg_process_note(h, "keep_old", precious ? NOT_KEPT : PG_CLONE_OLD_KEPT);
-}
-
-static void format_saved(char out[static SAVED_SIZE], const struct pg_control *control,
-                         const struct pg_fork *fork)
-{
-    snprintf(out, SAVED_SIZE, "%u %016" PRIx64 " %016" PRIx64 "\n", fork->timeline, fork->at, control->lsn);
-}
-
-bool pg_clone_note_saved(struct hand *h, const struct pg_fork *fork)
-{
-    char text[SAVED_SIZE];
-    struct pg_control control; /* pg_control is read afresh, because pg_rewind may have run crash recovery. */
-    if (fork->same_timeline)
-        return true;
-    if (!pg_process_control(h, &control, NULL))
-        return false;
-    format_saved(text, &control, fork);
-    return pg_process_note(h, PG_CLONE_WAL_SAVED, text);
-}
-
-bool pg_clone_is_noted_saved(struct hand *h, const struct pg_control *control, const struct pg_fork *fork)
-{
-    char noted[SAVED_SIZE], now[SAVED_SIZE];
-    if (!pg_process_noted(h, PG_CLONE_WAL_SAVED, noted, sizeof noted))
-        return false;
-    format_saved(now, control, fork);
-    return strchr(noted, ' ') ? strcmp(noted, now) == 0 : strtoul(noted, NULL, 10) == fork->timeline;
+    return saved->timeline != 0 && saved->timeline == fork->timeline &&
+           (saved->fork == 0 || (saved->fork == fork->at && saved->control == control->lsn));
 }
 
 /* A standby may merely have fallen so far behind that the primary no longer has the WAL to compare.  The timeline
@@ -84,10 +46,13 @@ enum pg_base pg_clone_old_compare(struct hand *h, const struct hand_member *from
 
 /* Reads the evidence from a directory of this cluster that no rewind has changed. */
 static void examine_wal(struct hand *h, const struct hand_member *from, const struct pg_control *control,
-                        const struct pg_fork *fork, struct pg_evidence *e)
+                        const struct pg_fork *fork, struct data_run *run)
 {
+    struct pg_evidence *e = &run->facts.evidence;
     lsn_t end;
-    if (pg_clone_is_noted_saved(h, control, fork)) {
+    /* A directory that needed a rewind cannot follow the primary. */
+    run->facts.may_resume = !is_saved(&run->record.saved, control, fork);
+    if (!run->facts.may_resume) {
         /* A rewind has compared the WAL before the fork.  What it saved may be incomplete or gone, so read it again. */
         e->base = BASE_SHARED;
         pg_diverged_save(h, control, fork, e);
@@ -98,40 +63,34 @@ static void examine_wal(struct hand *h, const struct hand_member *from, const st
         e->base = pg_clone_old_compare(h, from, control, UINT64_MAX, COMPARE_MS);
 }
 
-struct pg_clone_old pg_clone_old_judge(struct hand *h, const struct hand_member *from)
+bool pg_clone_old_examine(struct hand *h, const struct hand_member *from, struct data_run *run)
 {
-    char text[64];
+    char why[64];
     struct pg_control control;
     struct pg_fork fork;
-    struct pg_clone_old o = {.ours = false};
-    struct pg_evidence e = {.is_only_copy = pg_clone_old_is_precious(h), .is_fixed = pg_dir_is_fixed(h)};
+    const struct data_record *r = &run->record;
+    struct pg_evidence *e = &run->facts.evidence;
+    *e = (struct pg_evidence){.is_only_copy = r->is_only_copy, .is_fixed = run->facts.is_fixed};
     if (pg_dir_is_empty(h)) {
-        e.holding = HOLDING_NOTHING;
-    } else if (h->goal.replaced) {
-        o.ours = true;
-        e.holding = HOLDING_SUPERSEDED;
-        e.is_only_copy = pg_process_noted(h, PG_CLONE_UNIQUE, text, sizeof text) || errno != ENOENT;
-    } else {
-        bool known = pg_process_control(h, &control, NULL) &&
-                     pg_diverged_fork(h, from, &control, &fork, text, sizeof text);
-        o.ours = known && fork.same_cluster;
-        o.torn = pg_process_noted(h, "rewinding", text, sizeof text);
-        if (!o.torn && errno != ENOENT)
-            e.holding = HOLDING_UNKNOWN;
-        else if (known && !o.ours)
-            e.holding = HOLDING_FOREIGN;
-        else if (o.torn)
-            e.holding = HOLDING_TORN;
-        else if (known)
-            e.holding = HOLDING_OURS;
+        e->holding = HOLDING_NOTHING;
+        return false;
     }
-    if (e.holding == HOLDING_OURS)
-        examine_wal(h, from, &control, &fork, &e);
-    o.keep = pg_evidence_find_objection(&e) != NULL;
-    /* A directory that needed a rewind cannot follow the primary. */
-    o.serves = e.holding == HOLDING_OURS && !o.keep && !pg_clone_is_noted_saved(h, &control, &fork) &&
-               !hand_sample(h).distrusted;
-    return o;
+    if (h->goal.replaced) {
+        e->holding = HOLDING_SUPERSEDED;
+        e->is_only_copy = r->is_unique;
+        return true;
+    }
+    bool known =
+        pg_process_control(h, &control, NULL) && pg_diverged_fork(h, from, &control, &fork, why, sizeof why);
+    if (known && !fork.same_cluster)
+        e->holding = HOLDING_FOREIGN;
+    else if (r->is_torn)
+        e->holding = HOLDING_TORN;
+    else if (known)
+        e->holding = HOLDING_OURS;
+    if (e->holding == HOLDING_OURS)
+        examine_wal(h, from, &control, &fork, run);
+    return known && fork.same_cluster;
 }
 
 static void note_reinit(struct hand *h)
@@ -164,5 +123,7 @@ void pg_clone_abandon_reinit(struct hand *h)
 void pg_clone_forget_reinit(struct hand *h)
 {
     reinit.cloned = h->goal.dir;
-    pg_process_note(h, REINIT_NOTE, NULL);
+    if (!pg_process_note(h, REINIT_NOTE, NULL))
+        log_event(LOG_LEVEL_WARNING, "state_not_saved", "could not remove \"%s/hand.reinit\": %s",
+                  h->config->state_dir, strerror(errno));
 }

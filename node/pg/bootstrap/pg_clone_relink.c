@@ -21,9 +21,6 @@ enum {
     CHECKPOINT_BYTES = 256 /* more than a checkpoint record with a page header */
 };
 
-/* This state file exists while the new directory may contain hard links into the current one. */
-#define NOTE "relink"
-
 struct relink {
     struct hand *h;
     PGconn *primary;
@@ -178,7 +175,7 @@ static bool build_directory(struct relink *r, struct pg_dir_copy *copy, struct p
     struct hand *h = r->h;
     hand_phase(h, PG_BUSY);
     hand_progress(h, PG_GOAL_RUNNING, "relinking: fetching the catalogs, and keeping the table files");
-    bool ok = pg_process_note(h, NOTE, "1\n") && pg_dir_prepare(h, copy, NULL, 0, PG_DIR_OURS, h->goal.dir);
+    bool ok = pg_dir_prepare(h, copy, NULL, 0, PG_DIR_OURS, h->goal.dir);
     hand_files_as_postgres(h, true);
     r->old = ok ? open(copy->root, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
     r->fresh = ok ? open(copy->fresh, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
@@ -193,8 +190,6 @@ static bool build_directory(struct relink *r, struct pg_dir_copy *copy, struct p
         close(r->old);
     if (r->fresh >= 0)
         close(r->fresh);
-    if (!ok)
-        pg_clone_relink_forget(h);
     return ok;
 }
 
@@ -219,13 +214,4 @@ bool pg_clone_relink(struct hand *h, const struct hand_member *primary, struct p
     free(buffer);
     PQfinish(r.primary);
     return ok;
-}
-
-void pg_clone_relink_forget(struct hand *h)
-{
-    char text[8];
-    if (!pg_process_noted(h, NOTE, text, sizeof text) || pg_dir_is_between(h))
-        return;
-    pg_dir_discard_unfinished(h);
-    pg_process_note(h, NOTE, NULL);
 }

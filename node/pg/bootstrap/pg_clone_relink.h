@@ -12,11 +12,9 @@
 
 struct hand_member;
 
-/* Builds the new data directory in *copy, ready for pg_copy_install().  If there is any doubt, it leaves nothing
- * behind and returns false with the reason, and the standby must be cloned. */
+/* Builds the new data directory in *copy, ready for pg_copy_finish().  If there is any doubt, it returns false
+ * with the reason, and the standby must be cloned. */
 bool pg_clone_relink(struct hand *h, const struct hand_member *primary, struct pg_dir_copy *copy,
                      struct problem *why);
-/* Removes a new directory left by an interrupted relink, so that no program can write to the data through its links. */
-void pg_clone_relink_forget(struct hand *h);
 
 #endif

@@ -91,14 +91,7 @@ int pg_copy_fetch(struct hand *h, const struct pg_dir_copy *copy, const struct p
     return pg_run(h, run);
 }
 
-bool pg_copy_install(struct hand *h, const struct pg_dir_copy *copy, bool keep, dir_id id)
+bool pg_copy_finish(struct hand *h, const struct pg_dir_copy *copy)
 {
-    if (pg_dir_settle(h, copy) && pg_local_files_restore(h, copy->fresh) && pg_dir_sync(copy) &&
-        pg_dir_replace(h, copy, keep, id))
-        return true;
-    int error = errno;
-    if (!pg_dir_is_between(h))
-        pg_dir_discard(copy);
-    errno = error;
-    return false;
+    return pg_dir_settle(h, copy) && pg_local_files_restore(h, copy->fresh) && pg_dir_sync(copy);
 }

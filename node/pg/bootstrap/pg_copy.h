@@ -18,8 +18,7 @@ bool pg_copy_prepare(struct hand *h, struct pg_dir_copy *copy, const struct pg_s
 int pg_copy_fetch(struct hand *h, const struct pg_dir_copy *copy, const struct pg_source *source,
                   const char *conninfo, struct pg_run *run);
 
-/* Flushes the clone to disk, and replaces the old data directory with it.  If `keep` is set, the old directory is
- * kept as DATA.old.  Returns false and sets errno on failure. */
-bool pg_copy_install(struct hand *h, const struct pg_dir_copy *copy, bool keep, dir_id id);
+/* Gives the clone this host's own files, and flushes it to disk.  Returns false and sets errno on failure. */
+bool pg_copy_finish(struct hand *h, const struct pg_dir_copy *copy) __attribute__((warn_unused_result));
 
 #endif

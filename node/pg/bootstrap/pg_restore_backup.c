@@ -24,6 +24,8 @@
 #include "node/pg/server/pg_process.h"
 #include "node/pg/server/pg_run.h"
 #include "node/pg/server/pg_version.h"
+#include "node/pg/jobs/pg_data.h"
+#include "node/pg/record/pg_record.h"
 
 enum { COMMAND_SIZE = 4 * FILE_PATH_SIZE, KILL_WAIT_MS = 5000, TELL_MS = 1000, PRINT_MS = 5000 };
 /* This file marks a restored data directory until take_restored() has recorded the restore in state_dir. */
@@ -129,7 +131,10 @@ static bool fetch_backup(struct pg_restore_job *r)
         run = (struct pg_run){.program = "/bin/sh",
                               .args = {"-c", "cp -a -- \"$1/.\" \"$2\"", "sh", from, r->copy.fresh, NULL}};
     int status = run_long(r->h);
-    pg_dir_mark(&r->copy, r->copy.fresh); /* The command may have recreated the directory. */
+    if (!pg_dir_mark(&r->copy, r->copy.fresh) &&
+        status == 0) /* The command may have recreated the directory. */
+        return fail_restore(r, "could not record the directory that %s has made: %s", name_source(r),
+                            strerror(errno));
     return status == 0 ||
            fail_restore(r, "%s exited with status %d: %s", name_source(r), status, pg_run_first_error(&run));
 }
@@ -359,8 +364,8 @@ static bool finish_restore(struct pg_restore_job *r, struct pg_control *control)
 
 static bool put_in_place(struct pg_restore_job *r, bool keep)
 {
-    return (pg_dir_sync(&r->copy) && pg_dir_replace(r->h, &r->copy, keep, 0) &&
-            pg_process_note(r->h, "swap", NULL)) ||
+    return (pg_dir_sync(&r->copy) &&
+            pg_data_install(r->h, &r->copy, keep ? ORIGIN_COPY : ORIGIN_LATER_COPY)) ||
            fail_restore(r, "could not move the restored data to \"%s\": %s", r->copy.root, strerror(errno));
 }
 
@@ -434,7 +439,7 @@ static bool run_restore(struct pg_restore_job *r)
 {
     struct pg_control control;
     if (!make_room(r, r->h->goal.dir) || !pg_restore_backup_fetch(r) ||
-        !pg_restore_backup_replay(r, &control) || !put_in_place(r, !pg_dir_is_empty(r->h)))
+        !pg_restore_backup_replay(r, &control) || !put_in_place(r, true))
         return false;
     log_event(LOG_LEVEL_INFO, "restored",
               "restored the backup on timeline %u; time of the last transaction: %s", control.timeline,
@@ -476,15 +481,15 @@ bool pg_restore_backup_for_standby(struct hand *h, bool keep, char why[static PG
 
 bool pg_restore_backup_is_due(struct hand *h)
 {
-    char text[16];
     return h->config->bootstrap == CONFIG_BOOTSTRAP_RESTORE &&
-           !pg_process_noted(h, "initialised", text, sizeof text);
+           !pg_record_get(h->config->state_dir).is_created;
 }
 
 static enum pg_outcome take_restored(struct hand *h, const char *mark)
 {
-    bool good = pg_process_note(h, "owes_roles", "1\n") && pg_process_note(h, "initialised", "1\n");
-    return good && unlink(mark) == 0
+    struct data_record r = pg_record_get(h->config->state_dir);
+    r.owes_roles = r.is_created = true;
+    return pg_record_write(h->config->state_dir, &r) && unlink(mark) == 0
                ? OUTCOME_REACHED
                : hand_fail(h, "could not write to state_dir; check its free space and permissions");
 }
@@ -513,9 +518,6 @@ enum pg_outcome pg_restore_backup(struct hand *h)
     static struct pg_restore_job r;
     char mark[FILE_PATH_SIZE];
     struct problem why = {0};
-    dir_id id;
-    if (pg_dir_is_between(h) && (!pg_dir_resume(h, &id) || !pg_process_note(h, "swap", NULL)))
-        return hand_fail(h, "could not move the restored data into place: %s", strerror(errno));
     if (hand_path(mark, h->config->data_dir, MARK) && access(mark, F_OK) == 0)
         return take_restored(h, mark);
     pid_t foreign = pg_process_foreign(h);

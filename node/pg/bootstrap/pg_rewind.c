@@ -26,6 +26,8 @@
 #include "node/pg/server/pg_run.h"
 #include "node/connect/pg_tls.h"
 #include "node/pg/state/pg_network.h"
+#include "node/pg/record/pg_recall.h"
+#include "node/pg/record/pg_record.h"
 
 enum {
     SOURCE_MS = 3000,
@@ -38,7 +40,13 @@ enum {
         512 /* A clone replaces a rewind only if it saves copying this much, as it needs more disk space. */
 };
 
-static struct pg_run run; /* used only by the worker thread */
+/* Only the worker thread uses these. */
+static struct pg_run program;
+static struct {
+    struct pg_control control;
+    struct pg_fork fork;
+    uint64_t lost; /* The size of the saved WAL past the fork. */
+} examined;
 
 /* ---- before the server is started ---- */
 
@@ -69,12 +77,11 @@ static lsn_t find_wal_end(struct hand *h, const struct pg_sample *s)
 
 /* Saves the end of the WAL in state_dir.  Otherwise a restarted agent would report only the last checkpoint, and the
  * consensus core would turn the requested rewind into a clone. */
-static void note_wal_end(struct hand *h, const struct pg_sample *s, lsn_t end)
+static bool record_wal_end(struct hand *h, const struct pg_sample *s, lsn_t end)
 {
-    char text[64];
-    snprintf(text, sizeof text, "%016" PRIx64 " %08" PRIx32 " %016" PRIx64 " %016" PRIx64 "\n", s->system_id,
-             s->timeline, s->lsn, end);
-    pg_process_note(h, "wal_end", text);
+    struct data_record r = pg_record_get(h->config->state_dir);
+    r.wal_end = (struct data_wal_end){s->system_id, s->timeline, s->lsn, end};
+    return pg_recall_store(h, &r);
 }
 
 bool pg_rewind_await_order(struct hand *h)
@@ -85,9 +92,8 @@ bool pg_rewind_await_order(struct hand *h)
     if (!awaits_seal || !was_replaced || s.clean || h->start_failed)
         return false;
     lsn_t end = find_wal_end(h, &s);
-    if (end <= s.lsn)
+    if (end <= s.lsn || !record_wal_end(h, &s, end))
         return false;
-    note_wal_end(h, &s, end);
     hand_edit(h);
     /* Report the end of the WAL as the replay position too, because the consensus core uses that position for a delayed
      * standby.  This server was a primary, so it has applied all its WAL. */
@@ -169,22 +175,6 @@ static bool is_clone_faster(struct hand *h, const struct hand_member *from, uint
              "the data has %" PRIu64 " MB, and a rewind would take as long as copying %" PRIu64 " MB",
              bytes >> 20, rewind_mb);
     return (bytes >> 20) + MARGIN_MB < rewind_mb;
-}
-
-static enum pg_outcome skip_rewind(struct hand *h, const char *why, bool may_rewind)
-{
-    log_event(LOG_LEVEL_INFO, "rewind_skipped", "taking a base backup instead of a rewind: %s", why);
-    return pg_clone_instead(h, why, may_rewind);
-}
-
-static enum pg_outcome try_clone(struct hand *h, const struct pg_fork *fork, const char *why)
-{
-    pg_clone_note_saved(h, fork); /* Unless this is recorded, the clone keeps the old directory. */
-    enum pg_outcome o = skip_rewind(h, why, true);
-    pg_process_note(h, PG_CLONE_WAL_SAVED, NULL);
-    if (hand_phase_now(h) == PG_BUSY)
-        pg_process_look(h);
-    return o;
 }
 
 /* ---- the WAL that is replayed after a rewind ---- */
@@ -273,50 +263,53 @@ static int run_rewind(struct hand *h, const struct hand_member *from)
              at->port);
     pg_tls_to(&to, h->config, from->name, at->host, hand_member_dial(from, at->host));
     pg_tls_put(&info, &to);
-    run = (struct pg_run){.program = "pg_rewind",
-                          .in_fence = true,
-                          .progress = show_progress,
-                          .args = {"--target-pgdata", h->config->data_dir, "--source-server", source,
-                                   "--config-file", conf, "--no-sync", "--progress", NULL}};
-    int status = pg_run(h, &run);
+    program = (struct pg_run){.program = "pg_rewind",
+                              .in_fence = true,
+                              .progress = show_progress,
+                              .args = {"--target-pgdata", h->config->data_dir, "--source-server", source,
+                                       "--config-file", conf, "--no-sync", "--progress", NULL}};
+    int status = pg_run(h, &program);
     pg_clone_take_back_passwords(h);
     return status;
-}
-
-static enum pg_outcome broken_off(struct hand *h, const char *fmt, const char *what)
-{
-    char text[PG_DETAIL_SIZE];
-    snprintf(text, sizeof text, "%s", what);
-    pg_process_look(h);
-    return atomic_load(&h->interrupt) ? OUTCOME_AGAIN : hand_fail(h, fmt, text);
 }
 
 /* Tells whether pg_rewind may have changed the data directory.  With --progress it prints "need to copy" just
  * before its first write.  Long output counts too, because its beginning may have been dropped from the buffer. */
 static bool has_written(void)
 {
-    return strstr(run.output, "need to copy") || strstr(run.output, " copied") ||
-           run.n_output >= PG_RUN_KEEP / 2;
+    return strstr(program.output, "need to copy") || strstr(program.output, " copied") ||
+           program.n_output >= PG_RUN_KEEP / 2;
 }
 
 static bool lost_source(void)
 {
-    return strstr(run.output, "connection to server") || strstr(run.output, "no connection to") ||
-           pg_clone_backoff_classify(run.output) == PG_FAILED_LINK;
+    return strstr(program.output, "connection to server") || strstr(program.output, "no connection to") ||
+           pg_clone_backoff_classify(program.output) == PG_FAILED_LINK;
 }
 
-/* Undoes our preparations after pg_rewind has failed without writing anything, and removes the state file
- * "rewinding", which marks the data directory as unusable. */
-static bool note_untouched(struct hand *h, const struct pg_fork *fork)
+static struct data_saved_wal describe_saved(const struct pg_control *control)
 {
-    return pg_local_files_restore(h, h->config->data_dir) && pg_process_signal_file(h, true, NULL) &&
-           pg_clone_note_saved(h, fork) && pg_process_note(h, "rewinding", NULL);
+    const struct pg_fork *fork = &examined.fork;
+    return fork->same_timeline ? (struct data_saved_wal){0}
+                               : (struct data_saved_wal){fork->timeline, fork->at, control->lsn};
+}
+
+/* Undoes our preparations after pg_rewind has failed without writing anything. */
+static bool undo_preparations(struct hand *h, struct data_run *run)
+{
+    struct pg_control control;
+    if (!pg_local_files_restore(h, h->config->data_dir) || !pg_process_signal_file(h, true, NULL) ||
+        !pg_process_control(h, &control, NULL))
+        return false;
+    run->facts.saved = describe_saved(&control);
+    return true;
 }
 
 /* Waits before the rewind is tried again, and fails only after TRIES attempts.  A failure leads to a full clone,
  * which would be wasted if the source is merely being replaced in a switchover. */
-static enum pg_outcome await_source(struct hand *h, const struct hand_member *from, const char *why)
+enum pg_outcome pg_rewind_await_source(struct hand *h, const char *why)
 {
+    const struct hand_member *from = pg_clone_source(h);
     static dir_id tried_for; /* used only by the worker thread */
     static int tries;
     tries = tried_for == h->goal.dir ? tries + 1 : 1;
@@ -330,123 +323,117 @@ static enum pg_outcome await_source(struct hand *h, const struct hand_member *fr
     return OUTCOME_AGAIN;
 }
 
-/* Runs pg_rewind, and falls back to a clone if it fails.  `lost` is the size of the saved WAL past the fork. */
-static enum pg_outcome rewind_from(struct hand *h, const struct hand_member *from,
-                                   const struct pg_control *control, const struct pg_fork *fork,
-                                   uint64_t lost)
+static enum data_result postpone(struct data_run *run, const char *why)
 {
-    static struct held_wal held; /* used only by the worker thread */
-    static const char undetected[] = "pg_rewind did not detect that the WAL has diverged";
+    snprintf(run->why, sizeof run->why, "%s", why);
+    return RESULT_LATER;
+}
+
+enum data_result pg_rewind_examine(struct hand *h, struct data_run *run)
+{
+    static dir_id clone_tried_for; /* used only by the worker thread */
+    struct pg_control *control = &examined.control;
+    struct pg_fork *fork = &examined.fork;
+    struct pg_evidence *e = &run->facts.evidence;
+    struct source source;
+    char text[PG_DETAIL_SIZE / 2] = "";
+    const struct hand_member *from = pg_clone_source(h);
+    if (!pg_process_control(h, control, NULL) || control->segment_bytes == 0)
+        return pg_data_fail(run, "pg_control cannot be read");
+    if (!control->rewindable)
+        return pg_data_fail(run, "wal_log_hints and data checksums were both off");
+    if (!ask_source(h, from, &source, text, sizeof text) ||
+        !pg_diverged_fork(h, from, control, fork, text, sizeof text))
+        return postpone(run, text);
+    /* pg_rewind assumes that both servers have the same WAL before the fork, so verify that first. */
+    *e = (struct pg_evidence){
+        .holding = fork->same_cluster ? HOLDING_OURS : HOLDING_FOREIGN,
+        .base = pg_clone_old_compare(h, from, control, fork->at ? fork->at : UINT64_MAX, SOURCE_MS),
+        .chain = fork->same_timeline ? CHAIN_EMPTY : CHAIN_UNKNOWN};
+    if (e->base == BASE_UNKNOWN)
+        return postpone(run, "the server did not send its WAL for comparison");
+    if (e->base == BASE_DIFFERS)
+        return RESULT_DONE;
+    bool clones =
+        !fork->same_timeline && clone_tried_for != h->goal.dir &&
+        is_clone_faster(h, from, estimate_rewind_mb(&source, control, fork), run->why, sizeof run->why);
+    if (!clones && source.checkpointed != fork->theirs && !checkpoint_source(h, from, text, sizeof text))
+        return postpone(run, text);
+
+    hand_phase(h, PG_BUSY);
+    hand_progress(h, PG_GOAL_RUNNING, "rewinding from %s", from->name);
+    examined.lost = fork->same_timeline ? UINT64_MAX : pg_diverged_save(h, control, fork, e);
+    run->facts.saved = describe_saved(control);
+    run->facts.prefers_clone = clones && !pg_evidence_find_objection(e) && !atomic_load(&h->interrupt);
+    if (run->facts.prefers_clone)
+        clone_tried_for = h->goal.dir;
+    return RESULT_DONE;
+}
+
+enum data_result pg_rewind_prepare(struct hand *h, struct data_run *run)
+{
     struct problem why = {0};
-    char text[PG_DETAIL_SIZE];
     /* Crash recovery ends with a checkpoint, which must not remove the WAL that pg_rewind reads next. */
     struct pg_config_state s = {.nobody = true, .dir = h->goal.dir, .last_lines = "wal_keep_size = 1TB\n"};
     pg_host_only_save(h->config->data_dir);
     if (!pg_wal_trust_forget_role(h) || !pg_local_files_save(h))
-        return broken_off(h, "could not save this host's configuration files: %s", strerror(errno));
-    bool prepared = pg_clone_lend_passwords(h) && pg_config_write_all(h, &s, &why);
+        return pg_data_fail(run, "could not save this host's configuration files: %s", strerror(errno));
+    bool prepared = pg_config_write_all(h, &s, &why);
     hand_edit(h);
     h->conf.last_lines = NULL;
     pthread_mutex_unlock(&h->lock);
-    if (!prepared || !pg_process_signal_file(h, false, &why) || !pg_clone_note_rewinding(h))
-        return broken_off(h, "could not prepare the rewind: %s", why.fact);
-    pg_local_files_make_plain(h);
-    pg_archive_duplicate_save(h);
-    hold_wal(h, control, fork, &held);
-    int status = run_rewind(h, from);
-    release_wal(h, &held, status == 0);
-    bool untouched = status != 0 && !has_written() && note_untouched(h, fork);
-    if (run.interrupted)
-        return broken_off(h, "%s", "interrupted");
-    if (untouched && lost_source()) {
-        pg_process_look(h);
-        return await_source(h, from, pg_run_first_error(&run));
-    }
-    if (status != 0) {
-        snprintf(text, sizeof text, "pg_rewind: %s", pg_run_first_error(&run));
-        log_event(LOG_LEVEL_WARNING, "rewind_failed", "%s; taking a base backup instead", text);
-        return pg_clone_instead(h, text, false);
-    }
-    if (strstr(run.output, "no rewind required") && lost != 0) {
-        log_event(LOG_LEVEL_WARNING, "rewind_refused", "%s; taking a base backup instead", undetected);
-        return pg_clone_instead(h, undetected, false);
+    return prepared ? RESULT_DONE : pg_data_fail(run, "could not prepare the rewind: %s", why.fact);
+}
+
+static enum data_result finish_rewind(struct hand *h, struct data_run *run, const struct hand_member *from)
+{
+    if (strstr(program.output, "no rewind required") && examined.lost != 0) {
+        pg_data_fail(run, "pg_rewind did not detect that the WAL has diverged");
+        log_event(LOG_LEVEL_WARNING, "rewind_refused", "%s; taking a base backup instead", run->why);
+        return RESULT_FAILED;
     }
     if (!pg_local_files_restore(h, h->config->data_dir))
-        return broken_off(h, "could not restore this host's configuration files: %s", strerror(errno));
+        return pg_data_fail(run, "could not restore this host's configuration files: %s", strerror(errno));
     pg_archive_duplicate_restore(h);
     if (!pg_archive_timeline_set_aside_segments(h))
-        return skip_rewind(h, "the WAL of an abandoned timeline could not be set aside", false);
+        return pg_data_fail(run, "the WAL of an abandoned timeline could not be set aside");
     log_event(LOG_LEVEL_INFO, "rewound", "rewound the data directory from %s", from->name);
     hand_progress(h, PG_GOAL_RUNNING, "rewound from %s: replaying WAL", from->name);
-    return pg_clone_finished(h);
+    return RESULT_DONE;
 }
 
-/* Clones instead of rewinding, and keeps the old directory, because some of its WAL exists nowhere else. */
-static enum pg_outcome clone_beside(struct hand *h, const char *why)
+enum data_result pg_rewind_run(struct hand *h, struct data_run *run)
 {
-    return pg_clone_note_precious(h, true)
-               ? skip_rewind(h, why, false)
-               : broken_off(h, "%s", "could not write to state_dir; check its free space and permissions");
-}
-
-enum pg_outcome pg_rewind_directory(struct hand *h)
-{
-    static dir_id clone_tried_for; /* used only by the worker thread */
-    enum pg_outcome o;
-    struct pg_control control;
-    struct source source;
-    struct pg_fork fork;
-    char text[PG_DETAIL_SIZE / 2] = "";
+    static struct held_wal held; /* used only by the worker thread */
+    struct problem why = {0};
     const struct hand_member *from = pg_clone_source(h);
-    if (!from)
-        return hand_fail(
-            h, "cannot rewind the data directory: no other database server is available as the source");
-    if (pg_clone_waits(h, &o))
-        return o;
-    if (!pg_process_control(h, &control, NULL) || control.segment_bytes == 0)
-        return skip_rewind(h, "pg_control cannot be read", false);
-    if (!control.rewindable)
-        return skip_rewind(h, "wal_log_hints and data checksums were both off", false);
-    if (!ask_source(h, from, &source, text, sizeof text) ||
-        !pg_diverged_fork(h, from, &control, &fork, text, sizeof text))
-        return await_source(h, from, text);
-    /* pg_rewind assumes that both servers have the same WAL before the fork, so verify that first. */
-    struct pg_evidence e = {
-        .holding = fork.same_cluster ? HOLDING_OURS : HOLDING_FOREIGN,
-        .base = pg_clone_old_compare(h, from, &control, fork.at ? fork.at : UINT64_MAX, SOURCE_MS),
-        .chain = fork.same_timeline ? CHAIN_EMPTY : CHAIN_UNKNOWN};
-    if (e.base == BASE_UNKNOWN)
-        return await_source(h, from, "the server did not send its WAL for comparison");
-    if (e.base == BASE_DIFFERS)
-        return clone_beside(h, pg_evidence_find_objection(&e));
-    bool clones = !fork.same_timeline && clone_tried_for != h->goal.dir &&
-                  is_clone_faster(h, from, estimate_rewind_mb(&source, &control, &fork), text, sizeof text);
-    if (!clones && source.checkpointed != fork.theirs && !checkpoint_source(h, from, text, sizeof text))
-        return await_source(h, from, text);
-
-    hand_phase(h, PG_BUSY);
-    hand_progress(h, PG_GOAL_RUNNING, "rewinding from %s", from->name);
-    uint64_t lost = fork.same_timeline ? UINT64_MAX : pg_diverged_save(h, &control, &fork, &e);
-    if (atomic_load(&h->interrupt))
-        return broken_off(h, "%s", "interrupted");
-    const char *objection = pg_evidence_find_objection(&e);
-    if (objection)
-        return clone_beside(h, objection);
-    if (!pg_clone_note_precious(h, false))
-        return broken_off(h, "could not write to state_dir: %s", strerror(errno));
-    if (!clones)
-        return rewind_from(h, from, &control, &fork, lost);
-    clone_tried_for = h->goal.dir;
-    return try_clone(h, &fork, text);
+    if (!pg_process_signal_file(h, false, &why) || !pg_clone_lend_passwords(h)) {
+        pg_data_fail(run, "could not prepare the rewind: %s", why.fact[0] ? why.fact : strerror(errno));
+        return RESULT_LATER;
+    }
+    pg_local_files_make_plain(h);
+    pg_archive_duplicate_save(h);
+    hold_wal(h, &examined.control, &examined.fork, &held);
+    int status = run_rewind(h, from);
+    release_wal(h, &held, status == 0);
+    if (status == 0)
+        return finish_rewind(h, run, from);
+    bool untouched = !has_written() && undo_preparations(h, run);
+    if (untouched && (program.interrupted || lost_source()))
+        return postpone(run, pg_run_first_error(&program));
+    pg_data_fail(run, "pg_rewind: %s", pg_run_first_error(&program));
+    if (!program.interrupted)
+        log_event(LOG_LEVEL_WARNING, "rewind_failed", "%s; taking a base backup instead", run->why);
+    return untouched ? RESULT_UNTOUCHED : RESULT_FAILED;
 }
 
 void pg_rewind_abandon(struct hand *h)
 {
-    if (!pg_process_note(h, "directory", NULL))
-        return;
-    hand_edit(h);
-    h->dir_done = 0;
-    pthread_mutex_unlock(&h->lock);
-    pg_process_note(h, "rewinding", "abandoned");
+    struct data_record r = pg_record_get(h->config->state_dir);
+    r.id = 0;
+    r.is_torn = true;
+    if (!pg_recall_store(h, &r))
+        return; /* The server is started again, and is found stalled again. */
+    pg_recall_record(h, &r);
     pg_process_look(h);
 }

@@ -19,6 +19,8 @@
 #include "node/pg/server/pg_run.h"
 #include "node/connect/pg_tls.h"
 #include "node/pg/settings/pg_dry_run.h"
+#include "node/pg/jobs/pg_data.h"
+#include "node/pg/record/pg_record.h"
 #include "node/preload/commit_library.h"
 
 enum { SQL_SIZE = 16384, PASSWORD_SIZE = PG_ROLES_PASSWORD_SIZE, LOGIN_MS = 5000, MAKE_MS = 30000 };
@@ -50,9 +52,7 @@ enum pg_outcome pg_roles_initdb(struct hand *h)
         pg_process_look(h);
         return run.interrupted ? OUTCOME_AGAIN : hand_fail(h, "initdb: %s", pg_run_first_error(&run));
     }
-    if (!pg_dir_sync(&copy) || !pg_process_note(h, "initialised", "1\n") ||
-        !pg_process_note(h, "owes_roles", "1\n") || !pg_dir_replace(h, &copy, false, 0) ||
-        !pg_process_note(h, "swap", NULL)) {
+    if (!pg_dir_sync(&copy) || !pg_data_install(h, &copy, ORIGIN_INITDB)) {
         int error = errno;
         pg_process_look(h);
         return hand_fail(h, "could not move the new data to \"%s\": %s", copy.root, strerror(error));
@@ -77,9 +77,9 @@ static enum pg_outcome try_start(struct hand *h, bool running)
 
 enum pg_outcome pg_roles_adopt(struct hand *h)
 {
-    char text[16];
     struct pg_control control;
-    if (pg_process_noted(h, "initialised", text, sizeof text))
+    struct data_record r = pg_record_get(h->config->state_dir);
+    if (r.is_created)
         return try_start(h, false);
     if (h->config->bootstrap != CONFIG_BOOTSTRAP_ADOPT)
         return hand_fail(h, "the data directory is not empty: set bootstrap=adopt to keep its data, or use "
@@ -92,10 +92,11 @@ enum pg_outcome pg_roles_adopt(struct hand *h)
         foreign || instant_is_never(h->adopted_at) ? try_start(h, foreign != 0) : OUTCOME_REACHED;
     if (may != OUTCOME_REACHED)
         return may;
+    r.owes_roles = true;
     if (!foreign)
-        return pg_process_note(h, "owes_roles", "1\n") ? OUTCOME_REACHED
-                                                       : hand_fail(h, "could not write to state_dir; check "
-                                                                      "its free space and permissions");
+        return pg_record_write(h->config->state_dir, &r)
+                   ? OUTCOME_REACHED
+                   : hand_fail(h, "could not write to state_dir; check its free space and permissions");
     if (!pg_process_stop_foreign(h, foreign))
         return atomic_load(&h->interrupt)
                    ? OUTCOME_AGAIN
@@ -325,11 +326,12 @@ static bool note_adopted(struct hand *h)
 
 bool pg_roles_ensure(struct hand *h, struct problem *err)
 {
-    char note[16];
-    if (!pg_process_noted(h, "owes_roles", note, sizeof note))
+    struct data_record r = pg_record_get(h->config->state_dir);
+    if (!r.owes_roles)
         return true;
-    if (!make(h, err) || (pg_process_adopts(h) && !note_adopted(h)) ||
-        !pg_process_note(h, "owes_roles", NULL))
+    r.owes_roles = false;
+    r.is_adopted = r.is_adopted || pg_process_adopts(h);
+    if (!make(h, err) || (pg_process_adopts(h) && !note_adopted(h)) || !pg_record_write(h->config->state_dir, &r))
         return false;
     h->roles.term = h->goal.term;
     return true;

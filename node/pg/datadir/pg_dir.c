@@ -96,7 +96,7 @@ static void find_root(const struct hand *h, struct pg_dir_copy *c)
     pg_dir_find_root(h, h->config->data_dir, c);
 }
 
-static void drop_name(const struct pg_dir_copy *c, char out[static PG_DIR_PATH])
+void pg_dir_name_dropped(const struct pg_dir_copy *c, char out[static PG_DIR_PATH])
 {
     if (c->fixed)
         snprintf(out, PG_DIR_PATH, "%.*s/" INSIDE "old", FILE_PATH_SIZE, c->root);
@@ -176,11 +176,11 @@ bool pg_dir_mark(const struct pg_dir_copy *c, const char *path)
     return c->fixed || pg_remove_mark(c->state_dir, MARK_NEW, path);
 }
 
-void pg_dir_mark_inherited(struct hand *h)
+bool pg_dir_mark_inherited(struct hand *h)
 {
     char path[PG_DIR_PATH];
-    if (!pg_remove_knows_mark(h->config->state_dir, MARK_NEW) && pg_dir_find_foreign(h, path))
-        pg_remove_mark(h->config->state_dir, MARK_NEW, path);
+    return pg_remove_knows_mark(h->config->state_dir, MARK_NEW) || !pg_dir_find_foreign(h, path) ||
+           pg_remove_mark(h->config->state_dir, MARK_NEW, path);
 }
 
 bool pg_dir_is_empty_at(const char *path)
@@ -513,7 +513,7 @@ bool pg_dir_name_old(const struct pg_dir_copy *c, bool keep, char out[static PG_
 {
     if (keep)
         return keep_name(c, out);
-    drop_name(c, out);
+    pg_dir_name_dropped(c, out);
     return c->fixed || pg_remove_mark(c->state_dir, MARK_OLD, c->root);
 }
 
@@ -527,7 +527,7 @@ bool pg_dir_remove_old(const struct pg_dir_copy *c)
 {
     char old[PG_DIR_PATH];
     pthread_mutex_lock(&removal);
-    drop_name(c, old);
+    pg_dir_name_dropped(c, old);
     bool room = remove_marked(c, MARK_OLD, old) || !c->fixed;
     pthread_mutex_unlock(&removal);
     return room;
@@ -543,7 +543,7 @@ static void *remove_dropped(void *copy)
     struct pg_dir_copy *c = copy;
     char old[PG_DIR_PATH];
     pthread_mutex_lock(&removal);
-    drop_name(c, old);
+    pg_dir_name_dropped(c, old);
     if (!remove_marked(c, MARK_OLD, old))
         atomic_store(&refused, pg_remove_read_birth(old));
     pthread_mutex_unlock(&removal);
@@ -580,7 +580,7 @@ void pg_dir_tidy(struct hand *h)
     if (!c)
         return;
     find_root(h, c);
-    drop_name(c, old);
+    pg_dir_name_dropped(c, old);
     bool there = access(old, F_OK) == 0 && is_ours(c, MARK_OLD, old) &&
                  pg_remove_read_birth(old) != atomic_load(&refused);
     if (!there && !c->fixed)

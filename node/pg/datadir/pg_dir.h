@@ -68,10 +68,10 @@ bool pg_dir_is_fixed(struct hand *h);
 bool pg_dir_find_foreign(struct hand *h, char out[static PG_DIR_PATH]);
 /* Marks the directory at `path` as the clone, which allows pgmesh to remove it.  Call this before renaming it
  * to c->fresh, or after a command has recreated it.  NULL clears the mark. */
-bool pg_dir_mark(const struct pg_dir_copy *c, const char *path);
+bool pg_dir_mark(const struct pg_dir_copy *c, const char *path) __attribute__((warn_unused_result));
 /* Marks an unmarked DATA.new as pgmesh's own, so that it can be removed.  The caller must have proof in state_dir
  * that an older version of pgmesh created it. */
-void pg_dir_mark_inherited(struct hand *h);
+bool pg_dir_mark_inherited(struct hand *h) __attribute__((warn_unused_result));
 
 /* Tells whether an earlier attempt has left files in the clone's directory. */
 bool pg_dir_is_begun(const struct pg_dir_copy *c);
@@ -84,18 +84,12 @@ bool pg_dir_sync(const struct pg_dir_copy *c);
 /* Flushes a data directory to disk, with its WAL and its tablespaces. */
 bool pg_dir_sync_server(const char *data_dir);
 /* Flushes the directory that contains `path`, so that a rename or removal of `path` survives a crash. */
-bool pg_dir_sync_parent(const char *path);
-/* Replaces the old directory with the clone, which must be complete and flushed.  With `keep`, the old one is kept
- * as DATA.old.  The caller removes the file hand.swap from state_dir once it has recorded the new directory id.
- * Returns false with errno on failure. */
-bool pg_dir_replace(struct hand *h, const struct pg_dir_copy *c, bool keep, dir_id id);
+bool pg_dir_sync_parent(const char *path) __attribute__((warn_unused_result));
 /* Tells whether a swap of directories has begun but not finished.  PostgreSQL must not be started then. */
 bool pg_dir_is_between(struct hand *h);
-/* Finishes a swap that was interrupted.  Returns true if the clone is now in place, and its directory id in
- * *id. */
-bool pg_dir_resume(struct hand *h, dir_id *id);
-/* Abandons an interrupted swap if both the old and the new directory are gone.  Returns false if either exists. */
-bool pg_dir_abandon_swap(struct hand *h);
+/* Makes the directory that a relink has replaced unable to start, because its server would write into the new one's
+ * tables.  Returns false with errno on failure. */
+bool pg_dir_disable_old(struct hand *h) __attribute__((warn_unused_result));
 
 /* Removes a clone that was not completed. */
 void pg_dir_discard(const struct pg_dir_copy *c);

@@ -11,7 +11,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "node/pg/keep/pg_evidence.h"
+#include "node/pg/plan/pg_evidence.h"
 #include "policy/base.h"
 
 struct hand;

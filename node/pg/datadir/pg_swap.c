@@ -1,14 +1,10 @@
-/* pg_swap.c: replaces the old data directory with a complete new one (node/pg/datadir/pg_dir.h).
+/* pg_swap.c: the two renames that replace the old data directory with a complete new one (node/pg/datadir/pg_dir.h).
  *
- * The file hand.swap in state_dir, the "note", is written first.  It holds the paths, because a symbolic link at
- * data_dir dangles between the two renames.  Each rename is flushed before the note is updated.  After a crash,
- * pg_dir_resume() decides how to continue from which directories exist. */
+ * Each is flushed before it counts as done, and can be repeated after a crash. */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -18,30 +14,10 @@
 #include "node/pg/datadir/pg_dir_parts.h"
 #include "node/pg/datadir/pg_owner.h"
 #include "node/pg/datadir/pg_remove.h"
+#include "node/pg/record/pg_record.h"
 
-enum { NOTE_SIZE = 2 * PG_DIR_PATH + 64 };
-
-/* ---- the file hand.swap ---- */
-
-/* Writes the swap's state and paths to hand.swap.  Older versions of pgmesh use only the first line. */
-static bool write_note(const struct hand *h, const struct pg_dir_copy *c, const struct pg_swap *s)
-{
-    char path[FILE_PATH_SIZE], text[NOTE_SIZE];
-    snprintf(text, sizeof text, "%s %d %016" PRIx64 "\n%s\n%s\n", s->out ? "out" : "in", s->keep, s->id,
-             c->root, c->fresh);
-    return hand_path(path, h->config->state_dir, "hand.swap") &&
-           file_replace(path, text, strlen(text), 0600, NULL);
-}
-
-static void remove_note(const struct hand *h)
-{
-    char path[FILE_PATH_SIZE];
-    if (hand_path(path, h->config->state_dir, "hand.swap") && unlink(path) == 0)
-        pg_dir_sync_parent(path);
-}
-
-/* Derives the swap's paths from the configuration, because older versions of pgmesh do not store them in
- * hand.swap.  A link at data_dir is followed even if its target is missing. */
+/* Derives the swap's paths from the configuration, because older versions of pgmesh do not store them.
+ * A link at data_dir is followed even if its target is missing. */
 static void find_paths(const struct hand *h, struct pg_dir_copy *c)
 {
     char target[FILE_PATH_SIZE], path[PG_DIR_PATH];
@@ -57,33 +33,41 @@ static void find_paths(const struct hand *h, struct pg_dir_copy *c)
         snprintf(c->fresh, sizeof c->fresh, "%.*s.new", FILE_PATH_SIZE, c->root);
 }
 
-bool pg_swap_read_note(const struct hand *h, struct pg_dir_copy *c, struct pg_swap *s)
+static const struct pg_dir_copy *recall_paths(const struct hand *h, const struct data_job *job)
 {
-    char path[FILE_PATH_SIZE], text[NOTE_SIZE], *rest = NULL;
-    FILE *f = hand_path(path, h->config->state_dir, "hand.swap") ? fopen(path, "re") : NULL;
-    if (!f)
-        return false;
-    text[fread(text, 1, sizeof text - 1, f)] = '\0';
-    fclose(f);
-    const char *step = strtok_r(text, " ", &rest), *keep = strtok_r(NULL, " ", &rest);
-    const char *id = strtok_r(NULL, "\n", &rest), *root = strtok_r(NULL, "\n", &rest);
-    const char *fresh = strtok_r(NULL, "\n", &rest);
-    if (!id)
-        return false;
-    *s = (struct pg_swap){strcmp(step, "out") == 0, strcmp(keep, "0") != 0, strtoull(id, NULL, 16)};
-    find_paths(h, c);
-    if (fresh) {
-        snprintf(c->root, sizeof c->root, "%s", root);
-        snprintf(c->fresh, sizeof c->fresh, "%s", fresh);
-        c->fixed = strncmp(fresh, root, strlen(root)) == 0 && fresh[strlen(root)] == '/';
+    static struct pg_dir_copy c; /* Only the worker uses it. */
+    size_t n = strlen(job->root);
+    find_paths(h, &c);
+    if (job->fresh[0]) {
+        snprintf(c.root, sizeof c.root, "%s", job->root);
+        snprintf(c.fresh, sizeof c.fresh, "%s", job->fresh);
+        c.fixed = strncmp(job->fresh, job->root, n) == 0 && job->fresh[n] == '/';
     }
-    return true;
+    return &c;
+}
+
+static enum data_presence find_presence(const char *path, bool is_there)
+{
+    return !is_there ? DATA_ABSENT : access(path, F_OK) == 0 ? DATA_PRESENT : DATA_UNKNOWN;
+}
+
+void pg_swap_observe(struct hand *h, const struct data_record *r, struct data_facts *f)
+{
+    if (!data_is_swapping(r)) {
+        f->is_fixed = pg_dir_is_fixed(h);
+        f->data = find_presence(h->config->data_dir, !pg_dir_is_empty(h));
+        return;
+    }
+    const struct pg_dir_copy *c = recall_paths(h, &r->job);
+    f->is_fixed = c->fixed;
+    f->data = find_presence(c->root, !pg_dir_is_empty_at(c->root));
+    f->fresh = find_presence(c->fresh, access(c->fresh, F_OK) == 0 || errno != ENOENT);
 }
 
 bool pg_dir_is_between(struct hand *h)
 {
-    char path[FILE_PATH_SIZE];
-    return hand_path(path, h->config->state_dir, "hand.swap") && access(path, F_OK) == 0;
+    struct data_record r;
+    return pg_record_read(h->config->state_dir, &r) == RECORD_UNREADABLE || data_is_swapping(&r);
 }
 
 /* ---- the renames ------------------------------------------------------------------------------------- */
@@ -133,11 +117,23 @@ static bool move_out(const struct pg_dir_copy *c, bool keep)
     return pg_dir_sync_parent(c->root);
 }
 
+bool pg_swap_move_out(const struct hand *h, const struct data_job *job)
+{
+    const struct pg_dir_copy *c = recall_paths(h, job);
+    if (move_out(c, job->keeps_old))
+        return true;
+    int error = errno;
+    pg_dir_unmark_old(c);
+    errno = error;
+    return false;
+}
+
 /* Moves the new directory into place.  Inside a mount point its entries are moved, which can leave only a
  * lost+found behind. */
-static bool move_in(const struct hand *h, const struct pg_dir_copy *c)
+bool pg_swap_move_in(const struct hand *h, const struct data_job *job)
 {
-    bool moved = access(c->fresh, F_OK) < 0;
+    const struct pg_dir_copy *c = recall_paths(h, job);
+    bool moved = access(c->fresh, F_OK) < 0 && errno == ENOENT;
     if (!c->fixed)
         return (moved || rename(c->fresh, c->root) == 0) && pg_dir_sync_parent(c->root) &&
                pg_dir_mark(c, NULL);
@@ -146,73 +142,20 @@ static bool move_in(const struct hand *h, const struct pg_dir_copy *c)
            pg_dir_sync_parent(c->fresh);
 }
 
-static bool finish_swap(const struct hand *h, const struct pg_dir_copy *c, struct pg_swap s)
+bool pg_dir_disable_old(struct hand *h)
 {
-    if (s.out) {
-        s.out = false;
-        if (!move_out(c, s.keep) || !write_note(h, c, &s))
-            return false;
-    }
-    return move_in(h, c);
-}
-
-bool pg_dir_replace(struct hand *h, const struct pg_dir_copy *c, bool keep, dir_id id)
-{
-    const struct pg_swap s = {.out = true, .keep = keep, .id = id};
-    if (keep && c->fixed) {
-        errno = EBUSY;
-        return false;
-    }
-    if ((keep || pg_dir_remove_old(c)) && write_note(h, c, &s) && finish_swap(h, c, s))
-        return true;
+    static struct pg_dir_copy c; /* Only the worker uses it. */
+    char old[PG_DIR_PATH];
+    pg_dir_find_root(h, h->config->data_dir, &c);
+    pg_dir_name_dropped(&c, old);
+    int dir = open(old, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    hand_files_as_postgres(h, true);
+    bool ok = (dir >= 0 && renameat(dir, "global/pg_control", dir, "global/pg_control.old") == 0) ||
+              errno == ENOENT;
     int error = errno;
-    if (!c->fixed && access(c->root, F_OK) == 0 && access(c->fresh, F_OK) == 0) { /* Nothing has moved. */
-        pg_dir_unmark_old(c);
-        remove_note(h);
-    }
+    hand_files_as_postgres(h, false);
+    if (dir >= 0)
+        close(dir);
     errno = error;
-    return false;
-}
-
-bool pg_dir_resume(struct hand *h, dir_id *id)
-{
-    static struct pg_dir_copy c; /* Only the worker uses it. */
-    static int told;
-    struct pg_swap s;
-    if (!pg_swap_read_note(h, &c, &s))
-        return false;
-    *id = s.id;
-    bool waits = access(c.fresh, F_OK) == 0;
-    if (!waits && (errno != ENOENT || pg_dir_is_empty_at(c.root)))
-        return false;      /* The volume may not be mounted yet. */
-    if (!waits && s.out) { /* Somebody has removed the new directory. */
-        pg_dir_unmark_old(&c);
-        remove_note(h);
-        return false;
-    }
-    /* Both directories exist although hand.swap says that the old one has been moved away.  Older versions of
-     * pgmesh write that before they flush the rename, so a crash may have undone it.  We cannot be sure of that,
-     * so keep the directory that is in place as DATA.old. */
-    if (!s.out && waits && !c.fixed && !pg_dir_is_empty_at(c.root))
-        s.out = s.keep = true;
-    if (finish_swap(h, &c, s)) {
-        told = 0;
-        return true;
-    }
-    int error = errno;
-    if (error != told)
-        log_event(LOG_LEVEL_ERROR, "swap_failed",
-                  "could not replace the old data directory with the clone: %s", strerror(error));
-    errno = told = error;
-    return false;
-}
-
-bool pg_dir_abandon_swap(struct hand *h)
-{
-    static struct pg_dir_copy c; /* Only the worker uses it. */
-    struct pg_swap s;
-    if (pg_swap_read_note(h, &c, &s) && (access(c.fresh, F_OK) == 0 || !pg_dir_is_empty_at(c.root)))
-        return false;
-    remove_note(h);
-    return true;
+    return ok;
 }

@@ -11,11 +11,11 @@
 #include "node/pg/datadir/pg_wal_end.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/state/hand_state.h"
+#include "node/pg/record/pg_recall.h"
 
 enum { NOTE_SIZE = 64 };
 
 #define ROLE_NOTE     "wal"
-#define DISTRUST_NOTE "distrusted"
 #define LSN_ARGS(lsn) (unsigned)((lsn) >> 32), (unsigned)(lsn)
 
 /* ---- the server's last known role ---- */
@@ -75,51 +75,30 @@ static struct wal_role read_role(struct hand *h)
 
 /* ---- distrust ---- */
 
-static void report_distrust(struct hand *h, dir_id id)
-{
-    hand_edit(h);
-    h->sample.distrusted = id;
-    h->sample.diverged_term = 0;
-    hand_post(h);
-}
-
 /* Marks the data directory as distrusted (pg_wal_trust.h).  Even if the state file cannot be written, the consensus
  * core withdraws the directory's id, so no failover relies on the WAL position that this server reports. */
 static void distrust(struct hand *h, const char *why)
 {
-    char text[NOTE_SIZE];
     log_event(LOG_LEVEL_ERROR, "wal_distrusted",
               "%s; this server is not promoted automatically, and is re-cloned when another is the primary",
               why);
-    h->content.dir_done = h->dir_done;
-    snprintf(text, sizeof text, "%016" PRIx64 " %016" PRIx64 "\n", h->goal.dir, h->dir_done);
-    pg_process_note(h, DISTRUST_NOTE, text);
-    report_distrust(h, h->goal.dir);
-}
-
-static void load_distrust(struct hand *h)
-{
-    char text[NOTE_SIZE], *at = text;
-    h->content.loaded = true;
-    if (!pg_process_noted(h, DISTRUST_NOTE, text, sizeof text))
-        return;
-    dir_id id = strtoull(at, &at, 16);
-    h->content.dir_done = strtoull(at, &at, 16);
-    report_distrust(h, id);
+    pg_recall_set_trust(h, h->goal.dir, hand_sample(h).promoted_by_hand);
 }
 
 void pg_wal_trust_keep(struct hand *h)
 {
-    if (!h->content.loaded)
-        load_distrust(h);
     const struct pg_sample seen = hand_sample(h);
     if (h->postmaster)
         h->content.examined = false;
     /* A distrusted directory is trusted again if a failover elects it under a new id: its WAL is then the cluster's. */
     bool elected = h->goal.kind == GOAL_PROMOTE && h->goal.dir != seen.distrusted;
-    bool outdated = h->dir_done != h->content.dir_done || elected;
-    if (outdated && (seen.distrusted || seen.diverged_term) && pg_process_note(h, DISTRUST_NOTE, NULL))
-        report_distrust(h, 0);
+    if (elected && seen.distrusted)
+        pg_recall_set_trust(h, 0, seen.promoted_by_hand);
+    if (elected && seen.diverged_term) {
+        hand_edit(h);
+        h->sample.diverged_term = 0;
+        hand_post(h);
+    }
     if (h->goal.distrust && h->goal.dir != 0 && !hand_sample(h).distrusted)
         distrust(h, h->goal.upstream == MEMBER_NONE
                         ? "a standby has WAL that this primary has lost"

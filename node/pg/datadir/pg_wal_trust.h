@@ -5,8 +5,8 @@
  * standby rewrites its control file.
  *
  * Such a directory is "distrusted" until it is cloned again or an operator has it promoted.  It loses its directory
- * id, reports no WAL position in a failover, and streams from no primary (mesh/core/primary/content.h).  The state
- * file hand.distrusted preserves the mark across restarts. */
+ * id, reports no WAL position in a failover, and streams from no primary (mesh/core/primary/content.h).  The record of
+ * the data directory preserves the mark across restarts. */
 #ifndef PGMESH_NODE_PG_DATADIR_PG_WAL_TRUST_H
 #define PGMESH_NODE_PG_DATADIR_PG_WAL_TRUST_H
 
@@ -34,8 +34,8 @@ bool pg_wal_trust_ran_alone(struct hand *h, const struct pg_control *control);
 /* Removes the saved role.  Call this before pg_rewind, which recovers a crashed standby as a primary; the directory
  * would otherwise be distrusted. */
 bool pg_wal_trust_forget_role(struct hand *h);
-/* Marks the directory as distrusted if the core asks for that, and clears the mark after a clone, a rewind or an
- * election.  The worker thread calls this before every step. */
+/* Marks the directory as distrusted if the core asks for that, and clears the mark after an election.  The worker
+ * thread calls this before every step. */
 void pg_wal_trust_keep(struct hand *h);
 /* Returns how far this server is known to have flushed WAL as the primary of `timeline`, or 0. */
 lsn_t pg_wal_trust_recall_flushed(struct hand *h, uint32_t timeline);

@@ -1,8 +1,6 @@
 #include "node/pg/follow/pg_cutover.h"
 
-#include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "node/pg/datadir/pg_wal_reader.h"
@@ -11,14 +9,12 @@
 #include "node/pg/server/pg_conn.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/state/hand_state.h"
+#include "node/pg/plan/data_plan.h"
+#include "node/pg/record/pg_record.h"
 
 enum {
     WATCH_GAP_MS = 5000,
     PROOF_MS = 10000,
-    NOTE_SIZE = 64,
-    /* The promotion skips this many timeline numbers, so that a later failover in the old cluster does not reuse
-     * ours. */
-    TIMELINES_SKIPPED = 16,
     CHECKPOINT_BYTES_MAX = 256,
     RECORD_ALIGNMENT = 8,
     SETTLE_MS = 5000,
@@ -124,42 +120,12 @@ const char *pg_cutover_find_obstacle(const struct follower *f)
     return text;
 }
 
-/* ---- the state files ---- */
-
-/* Writes `note` to the state file hand.NAME.  The line begins with a 1, for compatibility with files that contain
- * only that. */
-static bool write_note(struct hand *h, const char *name, const struct cutover_note *note)
-{
-    char text[NOTE_SIZE];
-    snprintf(text, sizeof text, "1 %x %" PRIx64 " %d\n", note->parent, note->fork, note->proven);
-    return pg_process_note(h, name, text);
-}
-
-bool pg_cutover_read_note(struct hand *h, const char *name, struct cutover_note *out)
-{
-    char text[NOTE_SIZE];
-    *out = (struct cutover_note){0};
-    if (!pg_process_noted(h, name, text, sizeof text))
-        return false;
-    char *at = text + strspn(text, "1");
-    out->parent = (uint32_t)strtoul(at, &at, 16);
-    out->fork = strtoull(at, &at, 16);
-    out->proven = strtoul(at, &at, 16) == 1;
-    return true;
-}
-
-/* Undoes the preparations for a promotion.  We never resume an interrupted promotion, because the source may have been
- * restarted since the cutover command.  If the new history file already exists, PostgreSQL can no longer follow the
- * source's timeline.  The state file "stranded" records that, so that the source is cloned again. */
 bool pg_cutover_abandon(struct hand *h)
 {
-    struct cutover_note note;
+    struct data_record r = pg_record_get(h->config->state_dir);
     pg_promote_clean_history(h);
-    if (!pg_cutover_read_note(h, FOLLOWER_NOTE_CUTOVER, &note))
-        return true;
-    bool is_stranded = pg_process_timeline_max(h) >= note.parent + TIMELINES_SKIPPED;
-    return (!is_stranded || write_note(h, FOLLOWER_NOTE_STRANDED, &note)) &&
-           pg_process_note(h, FOLLOWER_NOTE_CUTOVER, NULL);
+    data_abandon_cutover(&r, pg_process_timeline_max(h));
+    return pg_record_write(h->config->state_dir, &r);
 }
 
 /* ---- the promotion ---- */
@@ -200,12 +166,14 @@ static const char *prepare_promotion(struct follower *f, bool proven)
         return "PostgreSQL did not apply the configuration for the promotion in time; see the PostgreSQL log";
     uint32_t top = pg_process_timeline_max(h), own = f->local.timeline;
     top = top > f->source.timeline ? top : f->source.timeline;
-    const struct pg_shortfall expected = {.opened = (top > own ? top : own) + TIMELINES_SKIPPED,
+    const struct pg_shortfall expected = {.opened = (top > own ? top : own) + CUTOVER_TIMELINES_SKIPPED,
                                           .parent = own,
                                           .required = f->local.replayed,
                                           .end = f->local.replayed};
-    const struct cutover_note note = {.parent = own, .fork = f->local.replayed, .proven = proven};
-    if (!pg_fork_check_expect(h, &expected) || !write_note(h, FOLLOWER_NOTE_CUTOVER, &note))
+    struct data_record r = pg_record_get(h->config->state_dir);
+    r.cutover =
+        (struct data_cutover){.is_set = true, .parent = own, .fork = f->local.replayed, .is_proven = proven};
+    if (!pg_fork_check_expect(h, &expected) || !pg_record_write(h->config->state_dir, &r))
         return "could not write to state_dir; check its free space and permissions";
     return pg_promote_fill_history(h, own + 1, expected.opened, &why) ? NULL : why.fact;
 }

@@ -9,13 +9,6 @@
 
 #include "node/pg/follow/pg_follower.h"
 
-struct cutover_note {
-    uint32_t parent; /* the timeline that the promotion leaves, or 0 if unknown */
-    lsn_t fork;
-    bool proven;
-};
-/* Reads a cutover_note from the state file hand.NAME.  Returns false if the file does not exist. */
-bool pg_cutover_read_note(struct hand *h, const char *name, struct cutover_note *out);
 /* Abandons an unfinished promotion.  Call this before the server is started as a standby again.  Returns false if the
  * state files cannot be updated. */
 bool pg_cutover_abandon(struct hand *h);

@@ -25,6 +25,8 @@
 #include "node/pg/settings/pg_standby_limits.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/state/pg_config_file.h"
+#include "node/pg/jobs/pg_data.h"
+#include "node/pg/record/pg_record.h"
 
 enum {
     TICK_MS = 100,
@@ -45,12 +47,6 @@ static bool has_file(const struct hand *h, const char *name)
 {
     char path[FILE_PATH_SIZE];
     return hand_path(path, h->config->data_dir, "%s", name) && access(path, F_OK) == 0;
-}
-
-static bool has_note(struct hand *h, const char *name)
-{
-    char text[16];
-    return pg_process_noted(h, name, text, sizeof text);
 }
 
 /* Publishes our state in h->sample.  This runs at every tick, so it wakes the consensus core only on a change. */
@@ -148,9 +144,12 @@ static bool clone_source(struct follower *f, char why[static PG_DETAIL_SIZE])
         problem_fact(&problem, "%s", pg_run_first_error(&run));
     } else if (pg_config_file_write(h, copy.fresh, "standby.signal", "", 0, &problem) &&
                pg_config_file_write(h, copy.fresh, PG_RESTORE_STANDBY_MARK, "", 0, &problem)) {
-        if (pg_copy_install(h, &copy, f->copy == COPY_KEEPS_OLD, 0) && pg_process_note(h, "swap", NULL))
+        if (pg_copy_finish(h, &copy) &&
+            pg_data_install(h, &copy, f->copy == COPY_REPLACES ? ORIGIN_LATER_COPY : ORIGIN_COPY))
             return true;
         snprintf(why, PG_DETAIL_SIZE, "could not move the copy into place: %s", strerror(errno));
+        if (!pg_dir_is_between(h))
+            pg_dir_discard(&copy);
         return false;
     }
     pg_dir_discard(&copy);
@@ -199,9 +198,8 @@ static void copy_source(struct follower *f)
         pg_source_disconnect(&f->source);
     report_state(f, FOLLOW_COPYING, "%s", "");
     hand_phase(h, PG_BUSY);
-    if (from_backup ? pg_restore_backup_for_standby(h, f->copy == COPY_KEEPS_OLD, why)
+    if (from_backup ? pg_restore_backup_for_standby(h, f->copy != COPY_REPLACES, why)
                     : clone_source(f, why)) {
-        pg_process_note(h, FOLLOWER_NOTE_STRANDED, NULL);
         f->copy = COPY_NOT_NEEDED;
     } else {
         report_state(f, FOLLOW_WAITING, "%s", why);
@@ -357,10 +355,10 @@ static bool lacks_limits(struct follower *f)
 static void examine_stall(struct follower *f)
 {
     const struct follower_position *p = &f->local;
-    struct cutover_note note;
     if (p->paused || p->streaming || f->source.verdict != SOURCE_PRIMARY || find_objection(f))
         return;
-    if (pg_cutover_read_note(f->h, FOLLOWER_NOTE_STRANDED, &note))
+    const struct data_cutover note = pg_record_get(f->h->config->state_dir).stranded;
+    if (note.is_set)
         discard_copy(f,
                      f->source.timeline < note.parent ||
                          pg_source_has_diverged(f->h, &f->source, note.parent, note.fork),
@@ -440,17 +438,18 @@ static bool finish_following(struct follower *f, bool promoted)
 {
     struct hand *h = f->h;
     char mark[FILE_PATH_SIZE];
-    if ((promoted &&
-         !(pg_process_note(h, "owes_roles", "1\n") && pg_process_note(h, "initialised", "1\n"))) ||
-        !pg_process_note(h, FOLLOWER_NOTE_DONE, "1\n")) {
+    struct data_record r = pg_record_get(h->config->state_dir);
+    r.has_followed = true;
+    r.owes_roles = r.owes_roles || promoted;
+    r.is_created = r.is_created || promoted;
+    if (!pg_record_write(h->config->state_dir, &r)) {
         report_state(f, FOLLOW_WAITING, "could not write to state_dir; check its free space and permissions");
         return false;
     }
     if (hand_path(mark, h->config->data_dir, PG_RESTORE_STANDBY_MARK))
         unlink(mark);
-    struct cutover_note note;
-    f->report.cut_over = promoted && pg_cutover_read_note(h, FOLLOWER_NOTE_CUTOVER, &note);
-    f->report.proven = f->report.cut_over && note.proven;
+    f->report.cut_over = promoted && r.cutover.is_set;
+    f->report.proven = f->report.cut_over && r.cutover.is_proven;
     report_state(f, FOLLOW_NONE, "%s", "");
     f->active = false;
     close_session(f);
@@ -473,7 +472,7 @@ static bool finish_following(struct follower *f, bool promoted)
 /* Handles a server that has left recovery.  It must be cloned again unless our cutover promoted it. */
 static void judge_promotion(struct follower *f)
 {
-    if (has_note(f->h, FOLLOWER_NOTE_CUTOVER))
+    if (pg_record_get(f->h->config->state_dir).cutover.is_set)
         finish_following(f, true);
     else
         discard_copy(f, true, "this server was promoted outside pgmesh");
@@ -515,10 +514,11 @@ static void handle_stopped(struct follower *f, bool decided)
     struct hand *h = f->h;
     struct pg_control control;
     char cause[PG_DETAIL_SIZE / 2];
-    dir_id id;
     close_session(f);
-    if (pg_dir_is_between(h) && pg_dir_resume(h, &id))
-        pg_process_note(h, "swap", NULL);
+    if (!pg_data_finish_install(h)) {
+        report_state(f, FOLLOW_WAITING, "could not move the copy into place; check the volume and state_dir");
+        return;
+    }
     bool ours = f->copy == COPY_NOT_NEEDED && has_file(h, PG_RESTORE_STANDBY_MARK);
     if (ours && !pg_process_has_signal_file(h) && pg_process_control(h, &control, NULL) && !control.standby) {
         judge_promotion(f);
@@ -549,7 +549,8 @@ void pg_follow_resume(struct hand *h)
     struct follower *f = &follower;
     *f = (struct follower){.h = h, .joining_since = instant_never()};
     f->probed = f->moved = f->limits_checked = f->retry_at = fence_now();
-    f->active = h->config->bootstrap == CONFIG_BOOTSTRAP_FOLLOW && !has_note(h, FOLLOWER_NOTE_DONE);
+    f->active =
+        h->config->bootstrap == CONFIG_BOOTSTRAP_FOLLOW && !pg_record_get(h->config->state_dir).has_followed;
     if (f->active)
         report_state(f, FOLLOW_WAITING, "waiting for the cluster to start");
     if (!f->active || !has_file(h, PG_RESTORE_STANDBY_MARK))
@@ -558,7 +559,7 @@ void pg_follow_resume(struct hand *h)
     bool requested = has_file(h, "promote") || !pg_process_has_signal_file(h);
     if (!requested) /* An earlier agent may have died just before it requested the promotion. */
         pg_cutover_abandon(h);
-    f->promoting = h->postmaster && requested && has_note(h, FOLLOWER_NOTE_CUTOVER);
+    f->promoting = h->postmaster && requested && pg_record_get(h->config->state_dir).cutover.is_set;
     hand_phase(h, PG_BUSY);
 }
 

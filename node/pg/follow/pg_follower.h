@@ -5,12 +5,6 @@
 
 #include "node/pg/follow/pg_source.h"
 
-/* Names of state files, for pg_process_note(). */
-#define FOLLOWER_NOTE_DONE    "followed" /* Replication from the outside server has ended. */
-#define FOLLOWER_NOTE_CUTOVER "cutover"  /* pgmesh began a promotion; see struct cutover_note. */
-#define FOLLOWER_NOTE_STRANDED \
-    "stranded" /* Our promotion was interrupted after it had begun a new timeline. */
-
 /* The local standby's latest answer about its position and settings. */
 struct follower_position {
     bool known, in_recovery, streaming, paused, shares_archive;

@@ -1,5 +1,6 @@
 #include "node/pg/health/pg_defaults.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -46,6 +47,8 @@ void pg_defaults_write_command(struct hand *h, struct pg_defaults *defaults,
     char text[32];
     if (!defaults->loaded && pg_process_noted(h, WEAK_FROM_NOTE, text, sizeof text))
         defaults->weak_from = strtoll(text, NULL, 10);
+    else if (!defaults->loaded && errno != ENOENT)
+        defaults->weak_from = 1; /* The period may have begun at any time. */
     defaults->loaded = true;
     snprintf(out, PG_DEFAULTS_COMMAND_SIZE, "EXECUTE defaults (%" PRId64 ", %" PRId64 ")",
              defaults->weak_from, defaults->weak_until ? defaults->weak_until : INT64_MAX);
@@ -58,10 +61,11 @@ static bool track_weak_override(struct hand *h, const PGresult *r, struct pg_def
     char text[32];
     int64_t now = time(NULL);
     if (pg_conn_bool(r, 0, "weak_override")) {
-        if (!defaults->weak_from) {
-            defaults->weak_from = defaults->safe_at ? defaults->safe_at : 1;
+        if (!defaults->weak_from || defaults->is_unsaved) {
+            if (!defaults->weak_from)
+                defaults->weak_from = defaults->safe_at ? defaults->safe_at : 1;
             snprintf(text, sizeof text, "%" PRId64 "\n", defaults->weak_from);
-            pg_process_note(h, WEAK_FROM_NOTE, text);
+            defaults->is_unsaved = !pg_process_note(h, WEAK_FROM_NOTE, text);
         }
         defaults->weak_until = 0;
         return true;
@@ -76,8 +80,8 @@ static bool track_weak_override(struct hand *h, const PGresult *r, struct pg_def
         }
         return true;
     }
-    if (defaults->weak_from)
-        pg_process_note(h, WEAK_FROM_NOTE, NULL);
+    if (defaults->weak_from || defaults->is_unsaved)
+        defaults->is_unsaved = !pg_process_note(h, WEAK_FROM_NOTE, NULL);
     defaults->weak_from = defaults->weak_until = 0;
     return false;
 }

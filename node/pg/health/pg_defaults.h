@@ -59,6 +59,7 @@ struct pg_defaults {
     int64_t weak_from;  /* the start of the period, or 0 if no session can have a weak default */
     int64_t weak_until; /* the end of the period, or 0 if a weak default is still in force */
     bool loaded;        /* weak_from has been loaded from the state directory */
+    bool is_unsaved;    /* The state file could not be written, so that is tried again. */
 };
 
 enum { PG_DEFAULTS_COMMAND_SIZE = 80 };

@@ -9,6 +9,7 @@
 #include "node/pg/health/pg_probe.h"
 #include "node/pg/health/pg_write_test.h"
 #include "node/pg/server/pg_process.h"
+#include "node/pg/record/pg_record.h"
 
 enum {
     WRITE_EVERY_MS = 250,
@@ -55,8 +56,7 @@ enum { REFUSED_WRITER = 1, REFUSED_FRESH = 2 };
  * for too many connections, says nothing about the server's health, so it never causes a failover. */
 static void refusal_tell(struct hand *h, unsigned probe, bool refused, const char *why)
 {
-    char owed[16];
-    if (refused && pg_process_noted(h, "owes_roles", owed, sizeof owed))
+    if (refused && pg_record_get(h->config->state_dir).owes_roles)
         return; /* A refusal is expected until our roles have been created. */
     if (refused)
         atomic_store(&h->refused_news, true);

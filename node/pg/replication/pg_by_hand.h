@@ -2,7 +2,7 @@
  * file.
  *
  * We kill the server at once.  The cluster does not know its new timeline, and may later use the same number for
- * another one.  The state file hand.promoted therefore keeps the server from replicating from any primary until it has
+ * another one.  The directory's record therefore keeps the server from replicating from any primary until it has
  * been rewound or cloned.  The core also gives its data directory a new id, so that no failover counts it as a
  * synchronous standby. */
 #ifndef PGMESH_NODE_PG_REPLICATION_PG_BY_HAND_H
@@ -19,8 +19,8 @@ void pg_by_hand_observe(struct hand *h, pid_t postmaster);
 /* Detects a promotion that happened while no agent ran.  The worker calls this when a server first answers as
  * a primary. */
 void pg_by_hand_review(struct hand *h);
-/* Kills a server that was found promoted, and removes hand.promoted once the directory has been rewound, cloned or
- * elected.  The worker thread calls this before each step. */
+/* Kills a server that was found promoted, and trusts its directory again once it is elected.  The worker
+ * thread calls this before each step. */
 void pg_by_hand_fence(struct hand *h);
 
 #endif

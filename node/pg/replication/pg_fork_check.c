@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "mesh/io/system/log.h"
 #include "node/pg/datadir/pg_wal_reader.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/state/hand_state.h"
@@ -72,6 +73,9 @@ bool pg_fork_check_primary(struct hand *h, uint32_t timeline)
         (unsigned)s.required);
     pg_process_kill(h, KILL_MS);
     format_note(text, h->goal.dir, &s);
-    pg_process_note(h, NOTE, text);
+    if (!pg_process_note(h, NOTE,
+                         text)) /* The file is there already, and is written again with each start. */
+        log_event(LOG_LEVEL_WARNING, "state_not_saved", "could not flush \"%s/hand.%s\"",
+                  h->config->state_dir, NOTE);
     return false;
 }

@@ -32,8 +32,13 @@
 #include "node/pg/process/pg_origin.h"
 #include "node/pg/server/pg_run.h"
 #include "node/pg/server/pg_version.h"
+#include "node/pg/plan/data_plan.h"
+#include "node/pg/record/pg_note.h"
+#include "node/pg/record/pg_record.h"
+#include "node/pg/record/pg_recall.h"
 
 enum { KILL_WAIT_MS = 5000 };
+#define DAMAGED_TEXT PG_RECORD_FILE " in state_dir is damaged: see docs/runbooks/troubleshooting.md"
 
 /* ---- files ------------------------------------------------------------------------------------------------------ */
 
@@ -62,26 +67,12 @@ bool pg_process_remove_tree(const char *path)
 
 bool pg_process_note(struct hand *h, const char *name, const char *text)
 {
-    char path[FILE_PATH_SIZE];
-    if (!hand_path(path, h->config->state_dir, "hand.%s", name))
-        return false;
-    if (!text)
-        return (unlink(path) == 0 || errno == ENOENT) && pg_process_sync_dir(h->config->state_dir);
-    return file_replace(path, text, strlen(text), 0600, NULL);
+    return pg_note_write(h->config->state_dir, name, text);
 }
 
 bool pg_process_noted(struct hand *h, const char *name, char *text, size_t size)
 {
-    char path[FILE_PATH_SIZE];
-    if (!hand_path(path, h->config->state_dir, "hand.%s", name))
-        return false;
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
-        return false;
-    ssize_t n = read(fd, text, size - 1);
-    close(fd);
-    text[n < 0 ? 0 : n] = '\0';
-    return n >= 0;
+    return pg_note_read(h->config->state_dir, name, text, size);
 }
 
 bool pg_process_has_signal_file(struct hand *h)
@@ -245,10 +236,10 @@ pid_t pg_process_foreign(struct hand *h)
 
 bool pg_process_adopts(struct hand *h)
 {
-    char text[16];
-    return h->config->bootstrap == CONFIG_BOOTSTRAP_ADOPT &&
-           !pg_process_noted(h, "initialised", text, sizeof text) &&
-           !pg_process_noted(h, "adopted", text, sizeof text);
+    if (h->config->bootstrap != CONFIG_BOOTSTRAP_ADOPT)
+        return false;
+    const struct data_record r = pg_record_get(h->config->state_dir);
+    return !r.is_created && !r.is_adopted;
 }
 
 bool pg_process_stop_foreign(struct hand *h, pid_t pid)
@@ -322,12 +313,9 @@ static void take_over(struct hand *h, pid_t pid)
 
 void pg_process_find(struct hand *h)
 {
-    char text[32];
-    if (pg_process_noted(h, "directory", text, sizeof text)) {
-        pthread_mutex_lock(&h->lock);
-        h->dir_done = strtoull(text, NULL, 16);
-        pthread_mutex_unlock(&h->lock);
-    }
+    struct data_record record;
+    if (pg_record_read(h->config->state_dir, &record) != RECORD_UNREADABLE)
+        pg_recall_record(h, &record);
     pid_t pid = pg_process_server(h);
     if (pid && is_ours(h, pid)) {
         take_over(h, pid);
@@ -340,13 +328,9 @@ void pg_process_find(struct hand *h)
 
 lsn_t pg_process_recall_wal_end(struct hand *h, const struct pg_control *c)
 {
-    char text[64], *at = text;
-    if (c->clean || c->standby || !pg_process_noted(h, "wal_end", text, sizeof text))
-        return c->lsn;
-    bool unchanged = strtoull(at, &at, 16) == c->system_id && strtoul(at, &at, 16) == c->timeline &&
-                     strtoull(at, &at, 16) == c->lsn;
-    lsn_t end = strtoull(at, &at, 16);
-    return unchanged && *at == '\n' ? end : c->lsn;
+    const struct data_wal_end e = pg_record_get(h->config->state_dir).wal_end;
+    bool unchanged = e.system_id == c->system_id && e.timeline == c->timeline && e.control == c->lsn;
+    return !c->clean && !c->standby && unchanged && e.end ? e.end : c->lsn;
 }
 
 void pg_process_look(struct hand *h)
@@ -379,14 +363,14 @@ void pg_process_look(struct hand *h)
     s->answering = s->sealed = false;
     hand_post(h);
 
-    char mark[64];
-    bool torn = present && pg_process_noted(h, "rewinding", mark, sizeof mark);
+    struct data_record record;
+    bool is_damaged = pg_record_read(h->config->state_dir, &record) == RECORD_DAMAGED;
+    bool torn = present && record.is_torn;
     hand_phase(h, (foreign && !pg_process_adopts(h)) || torn ? PG_BROKEN : present ? PG_DOWN : PG_ABSENT);
     hand_edit(h);
     s->confirmed_dead = !foreign || pg_process_adopts(h); /* of ours */
     if (torn)
-        snprintf(s->detail, sizeof s->detail,
-                 "a rewind was interrupted: the data directory must be re-cloned");
+        snprintf(s->detail, sizeof s->detail, "%s", is_damaged ? DAMAGED_TEXT : DATA_TORN_TEXT);
     else if (present && !known)
         snprintf(s->detail, sizeof s->detail, "could not start PostgreSQL: %s", why.fact);
     s->clean = known && control.clean;
@@ -506,8 +490,12 @@ bool pg_process_start(struct hand *h, bool primary, struct problem *err)
         unlink(path);
     stale_socket(h);
     /* A primary has adopted its directory once its roles are made: until then a start that failed is repeated. */
-    if (!primary && pg_process_adopts(h) && !pg_process_note(h, "adopted", "1\n"))
-        return problem_fact(err, "could not write to \"%s\"", h->config->state_dir);
+    if (!primary && pg_process_adopts(h)) {
+        struct data_record record = pg_record_get(h->config->state_dir);
+        record.is_adopted = true;
+        if (!pg_record_write(h->config->state_dir, &record))
+            return problem_fact(err, "could not write to \"%s\"", h->config->state_dir);
+    }
     if (!primary || !h->setup.page || !atomic_load(&h->setup.page->frozen)) /* Only a lease may undo the guard's freeze. */
         fence_thaw(&h->setup.fence);
     int log_fd = pg_log_open(h); /* what its parameters do not send elsewhere */
@@ -554,7 +542,8 @@ static void buried(struct hand *h)
     h->promote_asked = 0;
     pg_conn_cache_forget(h);
     fence_page_disarm(h->setup.page, h->setup.bell);
-    pg_process_note(h, "postmaster", NULL);
+    if (!pg_process_note(h, "postmaster", NULL)) /* It names the process by its start time too, so it misleads nobody. */
+        log_event(LOG_LEVEL_WARNING, "postgres", "could not remove \"%s/hand.postmaster\"", h->config->state_dir);
     pg_process_look(h);
 }
 

@@ -73,7 +73,7 @@ bool pg_process_sync_tree(const char *path);
 bool pg_process_remove_tree(const char *path);
 
 /* Small durable facts of the hand in state_dir: hand.NAME holding one line; NULL removes. */
-bool pg_process_note(struct hand *h, const char *name, const char *text);
+bool pg_process_note(struct hand *h, const char *name, const char *text) __attribute__((warn_unused_result));
 bool pg_process_noted(struct hand *h, const char *name, char *text, size_t size);
 
 #endif

@@ -70,14 +70,10 @@ struct pg_files {
 /* A standby that was promoted outside pgmesh (pg_by_hand.h). */
 struct pg_by_hand {
     _Atomic pid_t seen; /* the postmaster that the probe found promoted; 0: none */
-    bool loaded;        /* the note in the state directory has been read */
-    dir_id dir_done;    /* as it was at the promotion */
 };
 
 /* What is known of the contents of our WAL (pg_wal_trust.h, pg_upstream.h). */
 struct pg_content {
-    bool loaded;             /* the note of a distrusted directory has been read */
-    dir_id dir_done;         /* as it was when the directory was distrusted, or found to have diverged */
     bool examined;           /* the stopped directory, since a server last ran on it */
     uint32_t wrote_timeline; /* on which the directory was a primary when it stopped; 0: it was none */
 
@@ -110,7 +106,7 @@ struct pg_parameters {
 
 /* The worker's loop (pg_act.h). */
 struct pg_act_state {
-    instant retry_at, crashed_at;
+    instant retry_at, crashed_at, review_at;
     int failures;
     int reached_state; /* in which the goal was reached */
 };
@@ -219,6 +215,7 @@ struct hand {
     int stillborn;          /* how many servers in a row ended before they answered */
     bool start_failed;      /* the last one did, whatever was ordered since */
     bool members_unwritten; /* pg_hba could not be written for new members, so it is tried again */
+    bool is_record_unsaved; /* hand.record could not be written, so it is tried again */
     bool reached;           /* the goal was reached */
     uint64_t promote_asked; /* goal term for which pg_promote was called */
     instant adopted_at;  /* when the server that we take over was told to stop; never: none was */

@@ -14,8 +14,6 @@
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/system/log.h"
 #include "node/pg/state/hand_state.h"
-#include "node/pg/archive/pg_archive.h"
-#include "node/pg/bootstrap/pg_clone_relink.h"
 #include "node/pg/bootstrap/pg_restore_timeline.h"
 #include "node/pg/datadir/pg_dir.h"
 #include "node/pg/keep/pg_host_only.h"
@@ -32,6 +30,7 @@
 #include "node/pg/upgrade/pg_upgrade_settings.h"
 #include "node/pg/upgrade/pg_upgrade_space.h"
 #include "node/pg/upgrade/pg_upgrade_survey.h"
+#include "node/pg/record/pg_record.h"
 
 enum { CHECKSUMS_DEFAULT = 18, KILL_WAIT_MS = 5000 };
 
@@ -39,21 +38,23 @@ enum { CHECKSUMS_DEFAULT = 18, KILL_WAIT_MS = 5000 };
 
 /* Restores the old cluster's pg_control, which pg_upgrade --link renames so that nobody starts both clusters.
  * This is safe because the new cluster has not been put into service, so the linked files are unchanged. */
-static void give_control_back(struct hand *h)
+static bool give_control_back(struct hand *h)
 {
     char away[FILE_PATH_SIZE], place[FILE_PATH_SIZE];
-    if (hand_path(away, h->config->data_dir, "global/pg_control.old") &&
-        hand_path(place, h->config->data_dir, "global/pg_control") && access(place, F_OK) < 0 &&
-        rename(away, place) == 0)
-        /* Make the rename durable before the record of the upgrade (hand.upgrade) is removed. */
-        pg_process_sync_tree(h->config->data_dir);
+    if (!hand_path(away, h->config->data_dir, "global/pg_control.old") ||
+        !hand_path(place, h->config->data_dir, "global/pg_control") || access(place, F_OK) == 0)
+        return true;
+    /* The rename must be durable before the job is forgotten. */
+    return rename(away, place) == 0 ? pg_process_sync_tree(h->config->data_dir) : errno == ENOENT;
 }
 
 /* Kills the servers that pg_upgrade started.  They are in sessions of their own, so they survive when it is killed. */
 static void end_servers(struct hand *h, const struct pg_dir_copy *c)
 {
     struct fence fresh;
-    fence_kill(&h->setup.fence, KILL_WAIT_MS);
+    /* Our own server may be running again, if the end of the job could not be recorded. */
+    if (!pg_process_server(h) || pg_process_foreign(h))
+        fence_kill(&h->setup.fence, KILL_WAIT_MS);
     fence_attach(&fresh, "", c->fresh); /* Without a cgroup, each data directory needs its own kill. */
     fence_kill(&fresh, KILL_WAIT_MS);
 }
@@ -76,70 +77,74 @@ static bool keeps_old_data(const struct pg_upgrade_note *n, const struct pg_dir_
     return n->how != PG_UPGRADE_LINK && !c->fixed;
 }
 
-static void forget_upgrade(struct hand *h, const struct pg_upgrade_note *n)
+/* Removes the files of a job.  Returns false with errno if it has to be repeated. */
+static bool remove_files(struct hand *h, const struct data_job *job)
 {
     struct pg_dir_copy c;
-    if (n->how == PG_UPGRADE_BACK && n->step == NOTE_READY) { /* No files were created yet. */
-        pg_process_note(h, "upgrade", NULL);
-        return;
-    }
-    bool there = find_made(h, &c, n);
-    if (n->step == NOTE_UNDER_WAY)
+    struct pg_upgrade_note n;
+    pg_upgrade_note_parse(job, &n);
+    if (job->kind == JOB_BACK && job->step == JOB_READY) /* No files were created yet. */
+        return true;
+    if (!pg_dir_mark_inherited(h))
+        return false;
+    bool there = find_made(h, &c, &n);
+    if (job->step == JOB_BEGUN)
         end_servers(h, &c);
-    give_control_back(h);
-    if (there && n->how == PG_UPGRADE_RESTORE)
+    if (!give_control_back(h))
+        return false;
+    if (there && job->kind == JOB_RESTORE)
         pg_restore_backup_cut_links(h, &c);
     /* In a rollback, c.fresh holds the only copy of the old data, so move it back instead of removing it. */
-    bool stays = n->how == PG_UPGRADE_BACK && pg_dir_is_begun(&c) && rename(c.fresh, n->kept) < 0;
-    if (stays)
+    bool holds_kept = job->kind == JOB_BACK && pg_dir_is_begun(&c);
+    if (holds_kept && rename(c.fresh, n.kept) < 0)
         log_event(LOG_LEVEL_ERROR, "upgrade_kept",
-                  "could not move the data from before the upgrade out of "
-                  "\"%s\": %s",
-                  c.fresh, strerror(errno));
-    /* Make the rename durable before we remove hand.upgrade and the mark that shows c.fresh to be ours. */
-    pg_dir_sync_parent(c.fresh);
-    if (n->how == PG_UPGRADE_BACK && (stays || access(c.fresh, F_OK) < 0))
-        pg_dir_mark(&c, NULL);
-    else if (there)
+                  "could not move the data from before the upgrade out of \"%s\": %s", c.fresh,
+                  strerror(errno));
+    if (holds_kept) /* Without its mark, pgmesh never removes the directory. */
+        return pg_dir_sync_parent(c.fresh) && pg_dir_mark(&c, NULL);
+    if (there)
         pg_dir_discard(&c);
-    pg_process_note(h, "upgrade", NULL);
+    return true;
 }
 
-static void forget_ready(struct hand *h)
+enum data_result pg_upgrade_discard(struct hand *h, struct data_run *run)
 {
-    struct pg_upgrade_note n;
-    if (pg_upgrade_note_read(h, &n) && n.step == NOTE_READY)
-        forget_upgrade(h, &n);
+    const char *deed = run->record.job.kind == JOB_RESTORE ? "restore" : "upgrade";
+    if (run->record.job.step != JOB_BEGUN)
+        log_event(LOG_LEVEL_WARNING, "upgrade_dropped",
+                  "the %s was abandoned: keeping the current data, and removing the files prepared for it",
+                  deed);
+    if (remove_files(h, &run->record.job))
+        return RESULT_DONE;
+    pg_data_fail(run, "could not clean up after the %s: %s", deed, strerror(errno));
+    log_event(LOG_LEVEL_WARNING, "upgrade_kept", "%s", run->why);
+    return RESULT_FAILED;
+}
+
+/* With an `id`, only that job is forgotten.  What fails is repeated by the next command, or the next start. */
+static void forget_ready(struct hand *h, dir_id id)
+{
+    struct data_record r = pg_record_get(h->config->state_dir);
+    if (!data_is_commanded(&r.job) || r.job.step != JOB_READY || (id && r.job.id != id))
+        return;
+    bool is_removed = remove_files(h, &r.job);
+    r.job = (struct data_job){0};
+    if (!is_removed || !pg_record_write(h->config->state_dir, &r))
+        log_event(LOG_LEVEL_WARNING, "upgrade_kept", "could not remove what was prepared: %s",
+                  strerror(errno));
 }
 
 void pg_upgrade_forget(struct hand *h)
 {
     if (!pg_upgrade_note_is_locked(h, false))
-        forget_ready(h);
-}
-
-uint64_t pg_upgrade_resume(struct hand *h)
-{
-    struct pg_upgrade_note n;
-    if (!pg_upgrade_note_read(h, &n))
-        return 0;
-    if (pg_dir_is_empty(h)) /* The volume may not be mounted, so nothing can be undone. */
-        return n.step == NOTE_MADE ? n.system_id : 0;
-    if (n.how != PG_UPGRADE_BACK || n.step != NOTE_READY)
-        pg_dir_mark_inherited(h);
-    /* The previous agent died during the upgrade.  Clean up, or a server that pg_upgrade left running would be mistaken
-     * for one that was started outside pgmesh. */
-    if (n.step == NOTE_UNDER_WAY)
-        forget_upgrade(h, &n);
-    return n.step == NOTE_MADE ? n.system_id : 0;
+        forget_ready(h, 0);
 }
 
 bool pg_upgrade_is_ready(struct hand *h)
 {
-    struct pg_upgrade_note n;
-    return pg_upgrade_note_read(h, &n) &&
-           (n.how == PG_UPGRADE_BACK || n.how == PG_UPGRADE_RESTORE) == h->goal.back &&
-           n.system_id == h->goal.system_id;
+    const struct data_record r = pg_record_get(h->config->state_dir);
+    return data_is_prepared(&r.job,
+                            &(struct data_goal){.system_id = h->goal.system_id, .is_back = h->goal.back});
 }
 
 /* ---- preparing, while the server runs ------------------------------------------------------------------ */
@@ -310,15 +315,17 @@ static bool find_kept(struct hand *h, bool undo, struct pg_upgrade_note *n, json
 bool pg_upgrade_prepare(struct hand *h, const struct pg_upgrade_wish *w, struct json_t **found,
                         struct problem *err)
 {
-    struct pg_upgrade_note other, n = {.how = w->how, .id = (dir_id)time(NULL) << 20 | (dir_id)getpid()};
+    struct pg_upgrade_note n = {.how = w->how, .id = (dir_id)time(NULL) << 20 | (dir_id)getpid()};
     *found = json_object();
     json_object_set_new(*found, "data_dir", json_string(h->config->data_dir));
     if (w->how == PG_UPGRADE_RESTORE && !pg_restore_check_source(w->restore.from, err))
         return false;
     pg_upgrade_forget(h);
-    if (pg_upgrade_note_is_locked(h, false) || pg_upgrade_note_read(h, &other))
-        return problem_fact(
-            err, "an upgrade or a restore is in progress on this host already; wait for it to finish");
+    const struct data_job other = pg_record_get(h->config->state_dir).job;
+    if (pg_upgrade_note_is_locked(h, false) || other.kind != JOB_NONE)
+        return problem_fact(err, "%s is in progress on this host already; wait for it to finish",
+                            other.kind == JOB_NONE || data_is_commanded(&other) ? "an upgrade or a restore"
+                                                                                : "a clone");
     static struct pg_run run;
     static struct pg_upgrade_program t;
     bool ok = w->how == PG_UPGRADE_BACK      ? find_kept(h, w->undo, &n, *found, err)
@@ -337,7 +344,7 @@ bool pg_upgrade_prepare(struct hand *h, const struct pg_upgrade_wish *w, struct 
         json_object_set_new(*found, "system_id", json_string(id));
     }
     if (!ok || w->forget)
-        forget_ready(h);
+        forget_ready(h, n.id);
     return ok;
 }
 
@@ -446,8 +453,8 @@ static bool upgrade_data(struct hand *h, const struct pg_upgrade_note *n, const 
         pg_upgrade_bundle_announce(h);
         ok = pg_upgrade_ask_options(h, t, n->tables, run) &&
              pg_upgrade_call(h, t, c->fresh, n->how == PG_UPGRADE_LINK, false, run, err);
-        if (ok && n->how == PG_UPGRADE_LINK)
-            give_control_back(h); /* The old data stay startable until the cluster commits to the upgrade. */
+        /* The old data stay startable until the cluster commits to the upgrade. */
+        ok = ok && (n->how != PG_UPGRADE_LINK || give_control_back(h));
         if (ok) { /* pg_upgrade resets the new WAL after it has transferred the files, and so do we next. */
             pg_upgrade_writes_read(h, &t->writes, h->config->data_dir, stopped->lsn);
             pg_upgrade_writes_read(h, &t->writes, c->fresh, 0);
@@ -487,13 +494,17 @@ static uint32_t find_timeline(struct hand *h, const struct pg_upgrade_note *n, c
                : 0;
 }
 
-static enum pg_outcome report_made(struct hand *h, const struct pg_upgrade_note *n, uint32_t timeline)
+enum pg_outcome pg_upgrade_report_made(struct hand *h, const struct data_job *job)
 {
+    static struct pg_dir_copy c; /* Only the worker thread uses this. */
+    struct pg_upgrade_note n;
+    pg_upgrade_note_parse(job, &n);
+    uint32_t timeline = find_made(h, &c, &n) ? find_timeline(h, &n, &c) : 0;
     hand_edit(h);
     bool highest = timeline >= h->goal.timeline && timeline >= h->sample.timeline_max &&
                    timeline >= atomic_load(&h->archive_timeline);
     if (highest) {
-        h->sample.renewed = n->system_id;
+        h->sample.renewed = n.system_id;
         h->sample.timeline_max = timeline; /* This value is copied into the cluster state. */
     }
     hand_post(h);
@@ -501,100 +512,46 @@ static enum pg_outcome report_made(struct hand *h, const struct pg_upgrade_note 
                    : hand_fail(h, "timeline %u of the new data is already in use", timeline);
 }
 
-enum pg_outcome pg_upgrade_run(struct hand *h)
+enum data_result pg_upgrade_build(struct hand *h, struct data_run *run)
 {
-    static struct pg_run run; /* Only the worker thread uses these. */
-    static struct pg_dir_copy c;
+    static struct pg_run program; /* Only the worker thread uses this. */
+    struct pg_dir_copy *c = &run->copy;
     struct pg_upgrade_note n;
     struct pg_control control;
     struct problem why = {0};
-    if (!pg_upgrade_is_ready(h) || !pg_upgrade_note_read(h, &n))
-        return hand_fail(h, PG_UPGRADE_NOT_READY);
-    if (n.step == NOTE_MADE) /* An earlier run has finished the new data, so only report them. */
-        return report_made(h, &n, find_made(h, &c, &n) ? find_timeline(h, &n, &c) : 0);
+    pg_upgrade_note_parse(&run->record.job, &n);
     if (!pg_process_control(h, &control, &why) || !control.clean)
-        return hand_fail(h, "PostgreSQL was not shut down cleanly");
+        return pg_data_fail(run, "PostgreSQL was not shut down cleanly");
     hand_phase(h, PG_BUSY);
-    n.step = NOTE_UNDER_WAY;
-    bool ok = find_made(h, &c, &n) && pg_upgrade_note_write(h, &n);
-    ok = ok && make_data(h, &n, &c, &control, &run, &why);
-    uint32_t timeline = ok ? find_timeline(h, &n, &c) : 0;
-    if (!ok && !why.fact[0])
-        problem_fact(&why, "%s", run.n_output ? pg_run_first_error(&run) : strerror(errno));
-    if (ok) {
-        hand_progress(h, PG_GOAL_RUNNING, "syncing the new data to disk");
-        ok = timeline != 0 || problem_fact(&why, "%s does not contain the data that was prepared", c.fresh);
-        struct pg_upgrade_note made = n;
-        made.step = NOTE_MADE;
-        ok = ok && ((pg_dir_sync(&c) && pg_upgrade_note_write(h, &made)) ||
-                    problem_fact(&why, "could not write the files for the upgrade: %s", strerror(errno)));
+    if (!find_made(h, c, &n) || !make_data(h, &n, c, &control, &program, &why)) {
+        if (!why.fact[0])
+            problem_fact(&why, "%s", program.n_output ? pg_run_first_error(&program) : strerror(errno));
+        return pg_data_fail(run, "%s%s%s", why.fact, why.detail[0] ? ": " : "", why.detail);
     }
-    if (!ok)
-        forget_upgrade(h, &n);
-    pg_process_look(h);
-    if (!ok && atomic_load(&h->interrupt))
-        return OUTCOME_AGAIN;
-    if (!ok)
-        return hand_fail(h, "%s%s%s", why.fact, why.detail[0] ? ": " : "", why.detail);
-    return report_made(h, &n, timeline);
+    hand_progress(h, PG_GOAL_RUNNING, "syncing the new data to disk");
+    if (find_timeline(h, &n, c) == 0)
+        return pg_data_fail(run, "%s does not contain the data that was prepared", c->fresh);
+    return pg_dir_sync(c)
+               ? RESULT_DONE
+               : pg_data_fail(run, "could not write the files for the upgrade: %s", strerror(errno));
 }
 
-/* ---- moving the new data into place -------------------------------------------------------------------- */
-
-static enum pg_outcome take_place(struct hand *h, const struct pg_upgrade_note *n)
+enum data_result pg_upgrade_check_made(struct hand *h, struct data_run *run)
 {
-    static struct pg_dir_copy c; /* Only the worker thread uses this. */
-    dir_id id;
-    if (pg_dir_is_between(h))
-        return pg_dir_resume(h, &id) ? OUTCOME_REACHED
-                                     : hand_fail(h, "could not move the new data into place");
-    if (!find_made(h, &c, n) || find_timeline(h, n, &c) == 0)
-        return hand_fail(h, "the new data is not in \"%s\"", c.fresh);
-    bool whole = keeps_old_data(n, &c);
-    if (!whole)
-        pg_host_only_save_from(h->config->data_dir, h->config->data_dir, true);
-    if ((whole && !pg_old_data_mark(h, n->system_id)) || !pg_dir_replace(h, &c, whole, 0))
-        return hand_fail(h, "could not move the new data into place: %s", strerror(errno));
-    return OUTCOME_REACHED;
-}
-
-enum pg_outcome pg_upgrade_settle(struct hand *h)
-{
+    struct pg_dir_copy *c = &run->copy;
     struct pg_upgrade_note n;
-    struct pg_control control = {0};
-    pg_clone_relink_forget(h);
-    if (!pg_upgrade_note_read(h, &n))
-        return OUTCOME_REACHED;
-    /* A restore's backup tool may still be writing to the new directory.  The server can start regardless, but a clone
-     * or rewind needs that path, so it stops the restore command and waits. */
-    bool copies = h->goal.kind == GOAL_CLONE || h->goal.kind == GOAL_REWIND;
-    if (n.step == NOTE_READY && pg_upgrade_note_is_locked(h, copies))
-        return copies ? OUTCOME_LATER : OUTCOME_REACHED;
-    if (n.step == NOTE_MADE && n.system_id == h->goal.system_id) {
-        bool there =
-            !pg_dir_is_between(h) && pg_process_control(h, &control, NULL) && control.data_id == n.system_id;
-        enum pg_outcome o = there ? OUTCOME_REACHED : take_place(h, &n);
-        if (o != OUTCOME_REACHED)
-            return o;
-        hand_forget_conf(h);
-        if (n.how == PG_UPGRADE_RESTORE) /* The backup may have outdated pgmesh roles, or none. */
-            pg_process_note(h, "owes_roles", "1\n");
-        else
-            log_event(LOG_LEVEL_INFO, "upgraded", "the data directory now belongs to PostgreSQL %d",
-                      pg_install_version_of(h->config->data_dir));
-        pg_old_data_unmark(h);
-        pg_archive_forget(h);
-        pg_process_note(h, "swap", NULL);
-        pg_process_note(h, "upgrade", NULL);
-    } else {
-        log_event(LOG_LEVEL_WARNING, "upgrade_dropped",
-                  "the %s was abandoned: keeping the current data, and removing the files prepared for it",
-                  n.how == PG_UPGRADE_RESTORE ? "restore" : "upgrade");
-        forget_upgrade(h, &n);
-    }
-    pg_process_look(h);
-    hand_edit(h);
-    h->sample.renewed = 0;
-    hand_post(h);
-    return OUTCOME_REACHED;
+    struct pg_control control;
+    pg_upgrade_note_parse(&run->record.job, &n);
+    if (pg_process_control(h, &control, NULL) && control.data_id == n.system_id)
+        return RESULT_UNTOUCHED; /* An earlier release has made the swap. */
+    if (!pg_dir_mark_inherited(h) || !find_made(h, c, &n) || find_timeline(h, &n, c) == 0)
+        return pg_data_fail(run, "the new data is not in \"%s\"", c->fresh);
+    run->facts.evidence = (struct pg_evidence){
+        n.how == PG_UPGRADE_LINK ? HOLDING_CARRIED : HOLDING_SUPERSEDED, .is_fixed = c->fixed};
+    bool is_kept = pg_evidence_find_objection(&run->facts.evidence) != NULL;
+    if (!is_kept)
+        pg_host_only_save_from(h->config->data_dir, h->config->data_dir, true);
+    if ((is_kept && !pg_old_data_mark(h, n.system_id)) || !pg_data_offer(run))
+        return pg_data_fail(run, "could not move the new data into place: %s", strerror(errno));
+    return RESULT_DONE;
 }

@@ -8,7 +8,7 @@
  * Step 2 also prepares a file that lets the standbys keep their table files (pg_upgrade_bundle.h).
  *
  * If the server is instead told to start with the current system identifier, the new directory is removed.  The
- * "note", the file hand.upgrade in state_dir, records the progress (pg_upgrade_note.h).  A rollback takes the same
+ * planner decides each step, and records the progress (node/pg/plan/data_plan.h).  A rollback takes the same
  * steps with the DATA.old that an upgrade has left, and a restore takes them with a base backup (pg_restore.h). */
 #ifndef PGMESH_NODE_PG_UPGRADE_PG_UPGRADE_H
 #define PGMESH_NODE_PG_UPGRADE_PG_UPGRADE_H
@@ -17,6 +17,7 @@
 #include "node/pg/state/pg_step.h"
 #include "node/pg/upgrade/pg_restore.h"
 #include "node/pg/upgrade/pg_upgrade_note.h"
+#include "node/pg/jobs/pg_data.h"
 
 struct hand;
 struct json_t;
@@ -41,13 +42,11 @@ void pg_upgrade_forget(struct hand *h);
  * succeed, so the server need not be stopped. */
 #define PG_UPGRADE_NOT_READY "the new data was not prepared on this host"
 bool pg_upgrade_is_ready(struct hand *h);
-/* Builds the new data directory for GOAL_UPGRADE.  The worker thread calls this after stopping the server. */
-enum pg_outcome pg_upgrade_run(struct hand *h);
-/* Finishes or abandons a pending upgrade before the server starts, depending on whether h->goal has the new system
- * identifier.  Returns OUTCOME_REACHED once the right data are in the data directory. */
-enum pg_outcome pg_upgrade_settle(struct hand *h);
-/* Cleans up after an interrupted upgrade.  The agent calls this at startup, before it looks for a running server.
- * Returns the system identifier of upgraded data that wait to be moved into place, or 0 if there are none. */
-uint64_t pg_upgrade_resume(struct hand *h);
+/* These are actions of the planner. */
+enum data_result pg_upgrade_build(struct hand *h, struct data_run *run);
+enum data_result pg_upgrade_check_made(struct hand *h, struct data_run *run);
+enum data_result pg_upgrade_discard(struct hand *h, struct data_run *run);
+/* Tells the cluster that the new data are complete, and on which timeline they are. */
+enum pg_outcome pg_upgrade_report_made(struct hand *h, const struct data_job *job);
 
 #endif

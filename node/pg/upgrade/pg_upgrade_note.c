@@ -1,50 +1,46 @@
 #include "node/pg/upgrade/pg_upgrade_note.h"
 
+#include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "node/pg/server/pg_process.h"
+#include "node/pg/record/pg_record.h"
 #include "node/pg/state/hand_state.h"
 
 #define NO_ROLLBACK "no-rollback"
 
-static const char *const how_names[] = {"copy", "link", "back", "restore"};
-
 bool pg_upgrade_note_write(struct hand *h, const struct pg_upgrade_note *n)
 {
-    char text[PG_DIR_PATH + 96], rest[sizeof n->to + 16];
-    if (n->how == PG_UPGRADE_RESTORE)
-        snprintf(rest, sizeof rest, "%u %s", n->timeline, n->to);
+    struct data_record r = pg_record_get(h->config->state_dir);
+    struct data_job *job = &r.job;
+    if (job->kind != JOB_NONE && (job->id != n->id || job->step != JOB_READY)) {
+        errno = EBUSY;
+        return false;
+    }
+    *job = (struct data_job){
+        .kind = (enum data_job_kind)(JOB_UPGRADE + n->how), .id = n->id, .system_id = n->system_id};
+    if (n->how == PG_UPGRADE_BACK)
+        snprintf(job->details, sizeof job->details, "%s", n->kept);
+    else if (n->how == PG_UPGRADE_RESTORE)
+        snprintf(job->details, sizeof job->details, "%u %s", n->timeline, n->to);
     else
-        snprintf(rest, sizeof rest, "%u%s", n->tables, n->no_rollback ? " " NO_ROLLBACK : "");
-    snprintf(text, sizeof text, "%s %d %" PRIu64 " %016" PRIx64 " %s\n", how_names[n->how], n->step,
-             n->system_id, n->id, n->how == PG_UPGRADE_BACK ? n->kept : rest);
-    return pg_process_note(h, "upgrade", text);
+        snprintf(job->details, sizeof job->details, "%u%s", n->tables, n->no_rollback ? " " NO_ROLLBACK : "");
+    return pg_record_write(h->config->state_dir, &r);
 }
 
-bool pg_upgrade_note_read(struct hand *h, struct pg_upgrade_note *n)
+void pg_upgrade_note_parse(const struct data_job *job, struct pg_upgrade_note *n)
 {
-    char text[PG_DIR_PATH + 96], how[8], *to;
-    int step, end = 0;
-    *n = (struct pg_upgrade_note){.step = NOTE_READY};
-    if (!pg_process_noted(h, "upgrade", text, sizeof text) ||
-        sscanf(text, "%7s %d %" SCNu64 " %" SCNx64 " %n", how, &step, &n->system_id, &n->id, &end) != 4)
-        return false;
-    n->step = step == NOTE_MADE ? NOTE_MADE : step == NOTE_UNDER_WAY ? NOTE_UNDER_WAY : NOTE_READY;
-    for (size_t i = 0; i < sizeof how_names / sizeof *how_names; i++)
-        if (strcmp(how, how_names[i]) == 0)
-            n->how = (enum pg_upgrade_how)i;
-    snprintf(n->kept, sizeof n->kept, "%s", text + end);
-    n->kept[strcspn(n->kept, "\n")] = '\0';
+    char *to;
+    *n = (struct pg_upgrade_note){(enum pg_upgrade_how)(job->kind - JOB_UPGRADE), job->system_id,
+                                  .id = job->id};
+    snprintf(n->kept, sizeof n->kept, "%s", job->details);
     n->timeline = n->tables = (unsigned)strtoul(n->kept, &to, 10);
     snprintf(n->to, sizeof n->to, "%.47s", to + strspn(to, " "));
     n->no_rollback = strcmp(n->to, NO_ROLLBACK) == 0;
-    return true;
 }
 
 static int open_lock(struct hand *h, int flags)

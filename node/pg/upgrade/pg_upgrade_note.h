@@ -1,22 +1,17 @@
-/* pg_upgrade_note.h: the file hand.upgrade in state_dir (the "note"), which records how far an upgrade,
- * rollback or restore has come on this host. */
+/* pg_upgrade_note.h: the options of an upgrade, rollback or restore, which are stored with its job in the record of the
+ * data directory. */
 #ifndef PGMESH_NODE_PG_UPGRADE_PG_UPGRADE_NOTE_H
 #define PGMESH_NODE_PG_UPGRADE_PG_UPGRADE_NOTE_H
 
 #include <sys/types.h>
 
 #include "node/pg/datadir/pg_dir.h"
+#include "node/pg/plan/data_record.h"
 
+/* These are in the order of their kinds of job. */
 enum pg_upgrade_how { PG_UPGRADE_COPY, PG_UPGRADE_LINK, PG_UPGRADE_BACK, PG_UPGRADE_RESTORE };
-/* These values are stored on disk, so they must not be renumbered. */
-enum note_step {
-    NOTE_READY,    /* an empty cluster or a base backup is prepared, and waits for GOAL_UPGRADE */
-    NOTE_MADE,     /* the new data are complete, but have not been moved into place */
-    NOTE_UNDER_WAY /* the new data are being built, so nothing else may touch either directory */
-};
 struct pg_upgrade_note {
     enum pg_upgrade_how how;
-    enum note_step step;
     uint64_t system_id;     /* the system identifier of the new data */
     dir_id id;              /* the ID in pgmesh-ID, the name of the new WAL and tablespace directories */
     char kept[PG_DIR_PATH]; /* for a rollback: the original path of the old data */
@@ -26,8 +21,10 @@ struct pg_upgrade_note {
     char to[48];            /* for a restore: the recovery target */
 };
 
-bool pg_upgrade_note_write(struct hand *h, const struct pg_upgrade_note *n);
-bool pg_upgrade_note_read(struct hand *h, struct pg_upgrade_note *n);
+/* Records that the job is prepared.  Returns false with errno on failure, which is EBUSY if another job has begun. */
+bool pg_upgrade_note_write(struct hand *h, const struct pg_upgrade_note *n)
+    __attribute__((warn_unused_result));
+void pg_upgrade_note_parse(const struct data_job *job, struct pg_upgrade_note *n);
 
 /* Locks restore.lock in state_dir until this process exits, to show that a backup tool may be writing to the
  * new data directory.  Returns false with errno on failure. */

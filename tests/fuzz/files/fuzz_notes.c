@@ -6,13 +6,11 @@
 #include "mesh/io/system/postmaster_pid.h"
 #include "node/pg/archive/pg_archive.h"
 #include "node/pg/archive/pg_archive_gap.h"
-#include "node/pg/bootstrap/pg_clone_old.h"
 #include "node/pg/datadir/pg_dir_parts.h"
-#include "node/pg/datadir/pg_diverged.h"
 #include "node/pg/datadir/pg_stamp.h"
 #include "node/pg/datadir/pg_wal_trust.h"
-#include "node/pg/follow/pg_cutover.h"
 #include "node/pg/health/pg_cancel_log.h"
+#include "node/pg/record/pg_record.h"
 #include "node/pg/replication/pg_fork_check.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/state/hand_state.h"
@@ -55,27 +53,24 @@ static void read_wal_notes(struct hand *h)
     struct pg_shortfall shortfall;
     struct pg_control control = {.system_id = SYSTEM, .timeline = TIMELINE, .lsn = CHECKPOINT};
     lsn_t end = pg_process_recall_wal_end(h, &control);
-    bool saved = pg_clone_is_noted_saved(h, &control, &(struct pg_fork){.timeline = TIMELINE});
     control.timeline++;
     assert(end == CHECKPOINT || pg_process_recall_wal_end(h, &control) == CHECKPOINT);
-    assert(!saved || !pg_clone_is_noted_saved(h, &control, &(struct pg_fork){.timeline = TIMELINE + 1}));
     assert(!pg_wal_trust_ran_alone(h, &(struct pg_control){.standby = true}));
-    pg_wal_trust_keep(h);
-    assert(!h->sample.distrusted || h->content.dir_done == DIRECTORY);
     assert(!pg_fork_check_find(h, &shortfall)); /* No history file shows where the timeline began. */
 }
 
 static void read_other_notes(struct hand *h)
 {
-    static struct pg_dir_copy copy;
     struct pg_upgrade_note note;
-    struct cutover_note cutover;
-    struct pg_swap swap;
-    if (pg_upgrade_note_read(h, &note))
-        assert(note.how <= PG_UPGRADE_RESTORE && note.step <= NOTE_UNDER_WAY && !strchr(note.kept, '\n'));
-    if (pg_swap_read_note(h, &copy, &swap))
-        assert(copy.root[0] && copy.fresh[0]);
-    assert(pg_cutover_read_note(h, "cutover", &cutover));
+    struct data_record record;
+    struct data_facts facts = {0};
+    if (pg_record_read(h->config->state_dir, &record) != RECORD_UNREADABLE)
+        assert(record.job.kind < JOB_KINDS && record.job.step < JOB_STEPS && record.cutover.is_set);
+    if (data_is_commanded(&record.job)) {
+        pg_upgrade_note_parse(&record.job, &note);
+        assert(note.how <= PG_UPGRADE_RESTORE && !strchr(note.kept, '\n'));
+    }
+    pg_swap_observe(h, &record, &facts);
     pg_upgrade_end_read(h, SYSTEM);
     pg_stamp_check(h);
     pg_archive_doubt(h);
@@ -101,11 +96,11 @@ static void read_logs(struct hand *h, const uint8_t *data, size_t size)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static const char *const names[] = {"hand.archived",   "hand.archive_gap", "hand.cutover",
-                                        "hand.distrusted", "hand.promotion",   "hand.stamp",
-                                        "hand.swap",       "hand.upgrade",     "hand.wal",
-                                        "hand.wal_end",    "hand.wal_saved",   "risks",
-                                        "postmaster.pid",  PG_RESTORES_FILE,   HBA_ACCEPTED_FILE};
+    static const char *const names[] = {
+        "hand.archived",  "hand.archive_gap", "hand.cutover",   "hand.distrusted",
+        "hand.promotion", "hand.stamp",       "hand.swap",      "hand.upgrade",
+        "hand.wal",       "hand.wal_end",     "hand.wal_saved", "risks",
+        "hand.record",    "postmaster.pid",   PG_RESTORES_FILE, HBA_ACCEPTED_FILE};
     const char *directory = temporary_open();
     char path[FILE_PATH_SIZE];
     uint8_t hash[HASH_SIZE];

@@ -105,6 +105,7 @@ whole() { # number of standbys
     status "$name" | read_view whole -v n="$1"
 }
 is_standby() { status "$1" | read_view standby -v name="$1"; } # name: a healthy one
+has_no_job() { ! grep -sqP '^job (?!none)' "$work/mesh/$1/state/hand.record"; } # name: no new data directory is being made
 copies() { grep -c ' cloned ' "$work/log/$1.log" || :; } # name: how many it has made of another one's data
 copied_since() { [ "$(copies "$1")" -gt "$2" ] && is_standby "$1"; } # name, copies before
 

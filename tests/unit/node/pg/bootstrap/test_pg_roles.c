@@ -10,6 +10,8 @@
 #include "node/pg/server/pg_process.h"
 #include "node/pg/server/pg_run.h"
 #include "node/pg/settings/pg_dry_run.h"
+#include "node/pg/jobs/pg_data.h"
+#include "node/pg/record/pg_record.h"
 #include "tests/unit/support/suite.h"
 
 #include <stdlib.h>
@@ -93,13 +95,14 @@ NEVER(enum pg_conn_trouble pg_conn_result(struct hand *h, const PGresult *r, cha
 NEVER(void pg_dir_discard(const struct pg_dir_copy *c))
 NEVER(bool pg_dir_is_empty(struct hand *h))
 NEVER(bool pg_dir_prepare(struct hand *h, struct pg_dir_copy *c, const struct pg_dir_space *spaces, int n, unsigned how, dir_id id))
-NEVER(bool pg_dir_replace(struct hand *h, const struct pg_dir_copy *c, bool keep, dir_id id))
+NEVER(bool pg_data_install(struct hand *h, const struct pg_dir_copy *copy, enum pg_data_origin origin))
+NEVER(struct data_record pg_record_get(const char *state_dir))
+NEVER(bool pg_record_write(const char *state_dir, struct data_record *r))
 NEVER(bool pg_dir_sync(const struct pg_dir_copy *c))
 NEVER(int pg_initdb(struct hand *h, const char *folder, const char *wal, struct pg_run *r))
 NEVER(bool pg_process_control(struct hand *h, struct pg_control *out, struct problem *err))
 NEVER(void pg_process_look(struct hand *h))
 NEVER(bool pg_process_note(struct hand *h, const char *name, const char *text))
-NEVER(bool pg_process_noted(struct hand *h, const char *name, char *text, size_t size))
 NEVER(bool pg_process_stop_foreign(struct hand *h, pid_t pid))
 NEVER(const char *pg_run_first_error(struct pg_run *r))
 NEVER(bool pg_dry_run_start(struct hand *h, const struct pg_config_state *s, struct problem *err))

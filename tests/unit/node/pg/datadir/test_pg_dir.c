@@ -1,7 +1,7 @@
 /* What lies beside a data directory that goes, and what a second version needs beside one that stays. */
-// LINK: tests/unit/support/hand_path.c node/pg/datadir/pg_dir.c node/pg/datadir/pg_owner.c node/pg/datadir/pg_remove.c node/pg/datadir/pg_dir_flush.c node/pg/datadir/pg_swap.c node/pg/upgrade/pg_upgrade_space.c
+// LINK: tests/unit/support/hand_path.c node/pg/datadir/pg_dir.c node/pg/datadir/pg_owner.c node/pg/datadir/pg_remove.c node/pg/datadir/pg_dir_flush.c node/pg/datadir/pg_swap.c node/pg/plan/*.c node/pg/record/pg_record*.c node/pg/record/pg_note.c node/pg/upgrade/pg_upgrade_space.c
 #define _GNU_SOURCE
-#include "node/pg/datadir/pg_dir.h"
+#include "node/pg/datadir/pg_dir_parts.h"
 
 #include <jansson.h>
 
@@ -129,7 +129,10 @@ START_TEST(avoids_what_is_not_its_own)
     ck_assert(pg_dir_prepare(&h, &c, &space, 1, PG_DIR_OURS, 1));
     ck_assert_str_eq(c.fresh, scratch_path("data.new.2"));
     ck_assert_str_eq(c.spaces[0], scratch_path("empty/pgmesh-0000000000000001"));
-    ck_assert(pg_dir_replace(&h, &c, false, 1));
+    struct data_job job = {.kind = JOB_CLONE};
+    memcpy(job.root, c.root, sizeof job.root);
+    memcpy(job.fresh, c.fresh, sizeof job.fresh);
+    ck_assert(pg_dir_remove_old(&c) && pg_swap_move_out(&h, &job) && pg_swap_move_in(&h, &job));
     ck_assert_int_eq(run_shell("test -e data.new/a; test -e data.old.drop/a; test -e data.old.drop.2/base"),
                      0);
 }

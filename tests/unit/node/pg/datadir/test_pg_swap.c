@@ -1,22 +1,24 @@
 /* A directory swap is killed before each of its renames and flushes, with and without a loss of power, and is then resumed.
  *
- * Notes and renames are real.  A loss of power is made by undoing the renames in the data's file system that no fsync() has covered,
+ * The record and the renames are real.  A loss of power is made by undoing the renames in the data's file system that no fsync() has covered,
  * while state_dir, as on another disk, keeps everything. */
-// LINK: tests/unit/support/hand_path.c node/pg/datadir/pg_swap.c node/pg/datadir/pg_dir.c node/pg/datadir/pg_owner.c node/pg/datadir/pg_remove.c node/pg/datadir/pg_dir_flush.c
+// LINK: node/pg/*.c node/pg/*/*.c node/connect/*.c node/fence/fence.c node/fence/fence_page.c
 #define _GNU_SOURCE
 #include <fcntl.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 
 #include "node/pg/state/hand_state.h"
-#include "node/pg/datadir/pg_dir.h"
+#include "node/pg/jobs/pg_data.h"
+#include "node/pg/pg_data_goal.h"
 #include "tests/unit/support/scratch.h"
 #include "tests/unit/support/suite.h"
 
 enum { DIR_ID = 9, PENDING_MAX = 16, STEPS_MAX = 100, CUT = 42, NAME = 320 };
 
 static struct hand h;
-static struct config config;
+static struct config config = {.core.fence_ms = 100};
+static struct fence_page page;
 static int steps_left = -1; /* Negative: nothing is cut. */
 static bool power_fails;
 static struct {
@@ -126,10 +128,16 @@ static const struct row {
      false, true},
 };
 
+static void ignore_sample(void *arg, const struct pg_sample *sample)
+{
+    (void)arg, (void)sample;
+}
+
 static void make_directories(const struct row *row, struct pg_dir_copy *c)
 {
     scratch_open();
     h.config = &config;
+    h.setup = (struct hand_setup){.page = &page, .post = ignore_sample};
     snprintf(config.data_dir, sizeof config.data_dir, "%s", scratch_path(row->data_dir));
     snprintf(config.state_dir, sizeof config.state_dir, "%s", scratch_path("state"));
     ck_assert(mkdir(scratch_path("state"), 0700) == 0 && mkdir(scratch_path("disk"), 0700) == 0);
@@ -145,12 +153,12 @@ static void make_directories(const struct row *row, struct pg_dir_copy *c)
 static bool run_until(int steps, const struct pg_dir_copy *c, bool keep)
 {
     int status;
-    dir_id id;
     pid_t pid = fork();
     if (pid == 0) {
         steps_left = steps;
         n_pending = 0;
-        bool ok = c ? pg_dir_replace(&h, c, keep, DIR_ID) : pg_dir_resume(&h, &id);
+        bool ok =
+            c ? pg_data_install(&h, c, keep ? ORIGIN_COPY : ORIGIN_LATER_COPY) : pg_data_finish_install(&h);
         _exit(ok && n_pending == 0 ? 0 : 1);
     }
     ck_assert_int_eq(waitpid(pid, &status, 0), pid);
@@ -168,7 +176,7 @@ START_TEST(survives_every_step)
     for (; !done && step < STEPS_MAX; step++) {
         make_directories(row, &c);
         done = run_until(step, &c, row->keep);
-        bool begun = pg_dir_is_between(&h);
+        bool begun = access(scratch_path("state/hand.record"), F_OK) == 0;
         /* The resumption is cut too, one step later each time. */
         for (int again = 0; begun && !done && !run_until(again, NULL, false); again++)
             ck_assert_int_lt(again, STEPS_MAX);
@@ -184,11 +192,10 @@ END_TEST
 START_TEST(resumes_a_note_without_paths)
 {
     static struct pg_dir_copy c;
-    dir_id id = 0;
     make_directories(&rows[3], &c);
-    scratch_text("state/hand.swap", "in 1 0000000000000009\n");
+    scratch_text("state/hand.swap", "in 1 0000000000000000\n");
     ck_assert_int_eq(run_shell(_i ? "mv disk/data disk/data.old" : ": the rename was lost"), 0);
-    ck_assert(pg_dir_resume(&h, &id) && id == DIR_ID);
+    ck_assert(pg_data_finish_install(&h) && !pg_dir_is_between(&h));
     ck_assert(holds("link", "17\n") && holds("disk/data.old", "15\n"));
     scratch_close();
 }
@@ -197,13 +204,14 @@ END_TEST
 START_TEST(waits_for_its_volume)
 {
     static struct pg_dir_copy c;
-    dir_id id;
     make_directories(&rows[1], &c);
-    ck_assert(!run_until(4, &c, true) && pg_dir_is_between(&h));
+    scratch_text("state/hand.swap", "out 1 0000000000000009\n");
     ck_assert_int_eq(run_shell("mv disk away; mkdir disk"), 0);
-    ck_assert(!pg_dir_resume(&h, &id) && pg_dir_is_between(&h));
+    pg_data_resume(&h);
+    ck_assert(pg_dir_is_between(&h));
     ck_assert_int_eq(run_shell("rmdir disk; mv away disk"), 0);
-    ck_assert(pg_dir_resume(&h, &id) && holds("disk/data", "17\n"));
+    pg_data_resume(&h);
+    ck_assert(holds("disk/data", "17\n") && h.dir_done == DIR_ID);
     scratch_close();
 }
 END_TEST

@@ -1,4 +1,4 @@
-#include "node/pg/keep/pg_evidence.h"
+#include "node/pg/plan/pg_evidence.h"
 
 #include <stddef.h>
 
@@ -23,7 +23,8 @@ const char *pg_evidence_find_objection(const struct pg_evidence *e)
 {
     switch (e->holding) {
     case HOLDING_UNKNOWN: break;
-    case HOLDING_NOTHING: return NULL;
+    case HOLDING_NOTHING:
+    case HOLDING_CARRIED: return NULL;
     case HOLDING_FOREIGN: return "the data directory belongs to another cluster";
     case HOLDING_SUPERSEDED:
         /* The operator has ordered these data to be replaced, so they are kept only where that is possible. */

@@ -1,6 +1,6 @@
 /* Which evidence permits the destruction of a data directory. */
-// LINK: node/pg/keep/pg_evidence.c
-#include "node/pg/keep/pg_evidence.h"
+// LINK: node/pg/plan/pg_evidence.c
+#include "node/pg/plan/pg_evidence.h"
 #include "tests/unit/support/suite.h"
 
 #define OURS(how, wal) .holding = HOLDING_OURS, .base = (how), .chain = (wal)

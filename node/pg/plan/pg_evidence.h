@@ -2,8 +2,8 @@
  *
  * A rewind, a clone that drops the old directory, and a delayed standby that discards WAL all ask this function.  It
  * does no I/O.  Its callers fill in only what they have read, and the zero value of every field permits nothing. */
-#ifndef PGMESH_NODE_PG_KEEP_PG_EVIDENCE_H
-#define PGMESH_NODE_PG_KEEP_PG_EVIDENCE_H
+#ifndef PGMESH_NODE_PG_PLAN_PG_EVIDENCE_H
+#define PGMESH_NODE_PG_PLAN_PG_EVIDENCE_H
 
 #include <stdbool.h>
 
@@ -13,6 +13,7 @@ enum pg_holding {
     HOLDING_NOTHING,
     HOLDING_FOREIGN,    /* It belongs to another cluster. */
     HOLDING_SUPERSEDED, /* An upgrade or a restore has replaced the cluster's data. */
+    HOLDING_CARRIED,    /* The new directory has hard links to its table files, so it cannot run again. */
     HOLDING_TORN,       /* A rewind was permitted, and has not finished. */
     HOLDING_OURS
 };
