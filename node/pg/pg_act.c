@@ -41,21 +41,14 @@ enum {
     UPKEEP_MS = 5000
 };
 
+static struct pg_standing find_standing(struct hand *h)
+{
+    return (struct pg_standing){hand_phase_now(h), h->started_primary, h->dir_done};
+}
+
 static enum pg_state state_now(struct hand *h)
 {
-    switch (hand_phase_now(h)) {
-    case PG_NONE:
-    case PG_ABSENT: return STATE_ABSENT;
-    case PG_DOWN: return STATE_DOWN;
-    case PG_STARTING: return h->started_primary ? STATE_STARTING_PRIMARY : STATE_STARTING_STANDBY;
-    case PG_RECOVERY: return STATE_RECOVERY;
-    case PG_PROMOTING: return STATE_PROMOTING;
-    case PG_PRIMARY: return STATE_PRIMARY;
-    case PG_STOPPING: return STATE_STOPPING;
-    case PG_BUSY: return STATE_BUSY;
-    case PG_BROKEN: return STATE_BROKEN;
-    }
-    return STATE_BROKEN;
+    return pg_step_find_state(find_standing(h));
 }
 
 static bool commands_primary(enum pg_goal_kind k)
@@ -116,13 +109,9 @@ static bool has_news(struct hand *h)
     return news || atomic_load(&h->interrupt);
 }
 
-/* A copy or a rewind that is done for this directory id is never done twice: the goal then means "follow". */
 static enum pg_goal_kind meaning(struct hand *h)
 {
-    if (h->goal.kind == GOAL_DOWN && h->goal.gently) /* The guard thaws the server for this, or else kills it. */
-        return GOAL_SHUTDOWN;
-    bool copied = (h->goal.kind == GOAL_REWIND || h->goal.kind == GOAL_CLONE) && h->goal.dir && h->dir_done == h->goal.dir;
-    return copied ? GOAL_FOLLOW : h->goal.kind;
+    return pg_step_find_meaning(&h->goal, find_standing(h));
 }
 
 /* A new database copies from the primary, so it must be let in. */

@@ -2,6 +2,7 @@
  *
  * It freezes PostgreSQL at the deadline, thaws it when the deadline rises again within the same term, and kills it one
  * lease later, unless the agent asks it to wait.  It goes on while the agent is stopped, dead or restarting; a paused VM stops it too. */
+#include "node/guard/guard.h"
 #include "tests/sim/sim.h"
 
 void guard_reset(struct world *w, int i)
@@ -99,10 +100,14 @@ void guard_event(struct world *w, int i, ns_t at)
     if (g->wake_at != at)
         return;
     g->wake_at = 0;
-    if (!g->armed || g->gone || MUTANT(GUARD_SLEEPS))
+    if (!g->armed || g->gone)
         return;
-    if (guard_holds(w, i) && (g->term == w->m[i].pg.armed_term || !pg_primary_mode(w, i))) {
-        look_again(w, i, clocks_when(w, i, g->deadline));
+    instant next;
+    struct guard_watch watch = {GUARD_WATCH, .term = pg_primary_mode(w, i) ? w->m[i].pg.armed_term : g->term};
+    const struct fence_lease lease = {.term = g->term, .until = g->deadline};
+    if (guard_judge(&watch, watch.term, &lease, 0, clocks_now(w, i), &next) != GUARD_ORDER_FREEZE) {
+        if (!instant_is_never(next))
+            look_again(w, i, clocks_when(w, i, next));
         return;
     }
     if (!pg_primary_mode(w, i))

@@ -1,7 +1,9 @@
-/* hand.c: the hand on PostgreSQL behind mesh/wire/pg.h, as node/ is to be one: it works towards the newest goal from whatever
- * state it finds, one operation at a time, and reports by sampling.  Durations and failures are drawn. */
+/* hand.c: the agent's worker.  Its own table (node/pg/state/pg_step.h) and planner (node/pg/plan/data_plan.h) choose
+ * each step, which is imitated here and in agent/data.c.  Durations and failures are drawn. */
 #include <string.h>
 
+#include "node/pg/state/pg_step.h"
+#include "tests/sim/agent/data.h"
 #include "tests/sim/sim.h"
 
 void hand_changed(struct world *w, int i)
@@ -64,26 +66,28 @@ static void kill_first(struct world *w, int i)
     hand_start_op(w, i, OP_KILL, US(rng_range(&w->rng, 500, 6000)));
 }
 
-/* What an upgrade has made ready takes its place where it is wanted, and goes where the data of before are: all of it is after their end. */
-static void settle(struct world *w, int i)
+static void pursue(struct world *w, int i, enum data_want want)
 {
-    struct pg *p = &w->m[i].pg;
-    if (p->renewed && p->renewed == p->goal.system_id) {
-        p->at.branch = wal_branch(w, p->renewed_timeline, wal_normal(w, p->at), p->goal.term, w->m[i].id);
-        p->at.lsn += 100;
-        p->replay = p->flushed = p->at.lsn;
-        p->history_max = p->renewed_timeline;
-        p->system_id = p->renewed;
-    }
-    p->renewed = 0;
+    enum data_action verdict = sim_data_pursue(w, i, want);
+    if (verdict == DATA_FAIL || verdict == DATA_PROCEED)
+        progress(w, i, verdict == DATA_FAIL ? PG_GOAL_FAILED : PG_GOAL_REACHED);
+}
+
+static bool prepare_start(struct world *w, int i)
+{
+    enum data_action verdict = sim_data_pursue(w, i, WANT_SERVER);
+    if (verdict == DATA_FAIL)
+        progress(w, i, PG_GOAL_FAILED);
+    else if (w->m[i].pg.torn)
+        violate(w, "I3", "%s starts a server on a directory that is half rewound", world_name(w, i));
+    return verdict != DATA_FAIL;
 }
 
 static void start_standby(struct world *w, int i, int upstream)
 {
     struct pg *p = &w->m[i].pg;
-    if (!content_may_start(w, i))
+    if (!content_may_start(w, i) || !prepare_start(w, i))
         return;
-    p->renewed = 0;
     p->started_sealed = upstream < 0;
     p->upstream = upstream;
     p->name_dir = p->goal.feeder ? 0 : p->goal.dir;
@@ -96,10 +100,9 @@ static void start_standby(struct world *w, int i, int upstream)
 static void start_primary(struct world *w, int i)
 {
     struct pg *p = &w->m[i].pg;
-    if (!in_time(w, i) || !content_may_start(w, i))
+    if (!in_time(w, i) || !content_may_start(w, i) || !prepare_start(w, i))
         return;
-    settle(w, i);
-    if (p->refuses) {
+    if (p->refuses || (p->goal.timeline && timeline_now(w, p) != p->goal.timeline)) {
         progress(w, i, PG_GOAL_FAILED);
         return;
     }
@@ -150,17 +153,13 @@ static void promote(struct world *w, int i)
     hand_start_op(w, i, OP_SWITCH, replay + p->promote_ns / 3);
 }
 
-/* ---- goals ---------------------------------------------------------------------------------------------------------------- */
+/* ---- steps ---------------------------------------------------------------------------------------------------------------- */
 
-static void work_seal(struct world *w, int i)
+static void step_seal(struct world *w, int i)
 {
     struct pg *p = &w->m[i].pg;
-    if (pg_primary_mode(w, i))
-        kill_first(w, i);
-    else if (p->phase == PG_DOWN && !p->torn)
-        start_standby(w, i, -1);
-    else if (p->phase == PG_RECOVERY && !p->sealed && !p->started_sealed &&
-             (p->no_sessions || (p->void_reloads && !MUTANT(SEAL_UNVERIFIED))))
+    if (p->phase == PG_RECOVERY && !p->sealed && !p->started_sealed &&
+        (p->no_sessions || !pg_stream_is_cut(p->void_reloads, false)))
         hand_start_op(w, i, OP_KILL, MS(rng_range(&w->rng, 100, 1500))); /* only a start proves the cut */
     else if (p->sealed && p->at.lsn < p->goal.fetch_to && p->fetched_seq != p->goal.seq &&
              seal_replay_state(p) == PG_REPLAY_DONE) {
@@ -175,121 +174,35 @@ static void work_seal(struct world *w, int i)
         hand_start_op(w, i, OP_CUT,
                       MUTANT(LSN_BEFORE_CUT) ? MS(rng_range(&w->rng, 20, 120))
                                              : US(rng_range(&w->rng, 500, 8000)));
-    } else if (p->phase == PG_ABSENT || p->torn)
-        progress(w, i, PG_GOAL_FAILED);
+    }
 }
 
-static void work_follow(struct world *w, int i)
+static int find_upstream(struct world *w, const struct pg *p)
+{
+    return world_index(w, p->goal.feeder ? p->goal.feeder : p->goal.upstream);
+}
+
+static void step_follow(struct world *w, int i)
 {
     struct pg *p = &w->m[i].pg;
-    int upstream = world_index(w, p->goal.feeder ? p->goal.feeder : p->goal.upstream);
+    int upstream = find_upstream(w, p);
     dir_id name_dir = p->goal.feeder ? 0 : p->goal.dir;
-    if (pg_primary_mode(w, i)) {
-        kill_first(w, i);
-    } else if (p->phase == PG_DOWN && !p->torn) {
-        start_standby(w, i, upstream);
-    } else if (p->phase == PG_RECOVERY || p->phase == PG_STARTING) {
-        if (p->upstream != upstream || p->name_dir != name_dir) {
-            wal_disconnect(w, i);
-            p->upstream = upstream;
-            p->name_dir = name_dir;
-            p->retry_at = w->now + MS(rng_below(&w->rng, 20));
-        }
-        p->follows_term = p->goal.term;
-        p->sealed = p->started_sealed = false;
-        if (p->phase == PG_RECOVERY)
-            progress(w, i, PG_GOAL_REACHED);
-    } else if (p->phase == PG_ABSENT || p->torn) {
-        progress(w, i, PG_GOAL_FAILED);
+    if (p->upstream != upstream || p->name_dir != name_dir) {
+        wal_disconnect(w, i);
+        p->upstream = upstream;
+        p->name_dir = name_dir;
+        p->retry_at = w->now + MS(rng_below(&w->rng, 20));
     }
-}
-
-static bool source_serves(const struct world *w, int i, int from)
-{
-    return from >= 0 && from != i && pg_serving(w, from) && !w->m[from].vm_until && !w->m[from].pg.hung &&
-           w->m[from].pg.phase == PG_PRIMARY && !w->repl[i][from].cut && !w->repl[from][i].cut;
-}
-
-static void work_copy(struct world *w, int i)
-{
-    struct pg *p = &w->m[i].pg;
-    int from = world_index(w, p->goal.upstream);
-    if (p->done_seq == p->goal.seq) {
-        work_follow(w, i);
-        return;
-    }
-    if (p->progress == PG_GOAL_FAILED)
-        return;
-    if (pg_runs(w, i)) {
-        kill_first(w, i);
-        return;
-    }
-    bool rewind = p->goal.kind == GOAL_REWIND;
-    if (!source_serves(w, i, from) || (rewind && (p->torn || !p->exists))) {
-        progress(w, i, PG_GOAL_FAILED);
-        return;
-    }
-    p->copy_from = w->m[from].pg.flushed;
-    if (!rewind)
-        p->exists = false;
-    pg_set_phase(w, i, PG_BUSY);
-    hand_start_op(w, i, rewind ? OP_REWIND : OP_CLONE, MS(rng_range(&w->rng, 80, 500)));
-}
-
-static void work_promote(struct world *w, int i)
-{
-    struct pg *p = &w->m[i].pg;
-    if (p->progress == PG_GOAL_FAILED)
-        return;
-    if (p->phase == PG_PRIMARY && timeline_now(w, p) == p->goal.timeline)
+    p->follows_term = p->goal.term;
+    p->sealed = p->started_sealed = false;
+    if (p->phase == PG_RECOVERY)
         progress(w, i, PG_GOAL_REACHED);
-    else if (p->phase == PG_PRIMARY)
-        kill_first(w, i);
-    else if (p->phase == PG_DOWN && p->progress == PG_GOAL_REACHED)
-        return;
-    else if (p->phase == PG_DOWN && !p->torn)
-        start_standby(w, i, -1);
-    else if (p->phase == PG_RECOVERY)
-        promote(w, i);
-    else if (p->phase == PG_ABSENT || p->torn)
-        progress(w, i, PG_GOAL_FAILED);
 }
 
-static void work_primary(struct world *w, int i)
+static void step_shutdown(struct world *w, int i)
 {
     struct pg *p = &w->m[i].pg;
-    if (p->progress == PG_GOAL_FAILED)
-        return;
-    bool renews = p->renewed && p->renewed == p->goal.system_id;
-    bool same = p->goal.timeline == 0 || timeline_now(w, p) == p->goal.timeline || (renews && p->phase == PG_DOWN);
-    if (p->phase == PG_PRIMARY && same)
-        progress(w, i, PG_GOAL_REACHED);
-    else if (p->phase == PG_DOWN && p->progress == PG_GOAL_REACHED)
-        return; /* it died: what follows is decided, not assumed (mesh/wire/pg.h) */
-    else if (p->phase == PG_DOWN && same && !p->torn)
-        start_primary(w, i);
-    else if (p->phase != PG_STARTING && p->phase != PG_PROMOTING && p->phase != PG_STOPPING)
-        progress(w, i, PG_GOAL_FAILED);
-}
-
-static void work_init(struct world *w, int i)
-{
-    if (operator_keeps_following(w, i))
-        return;
-    if (w->m[i].pg.phase == PG_ABSENT) {
-        pg_set_phase(w, i, PG_BUSY);
-        hand_start_op(w, i, OP_INIT, MS(rng_range(&w->rng, 50, 200)));
-    } else {
-        work_primary(w, i);
-    }
-}
-
-static void work_down(struct world *w, int i)
-{
-    struct pg *p = &w->m[i].pg;
-    if (!pg_runs(w, i))
-        progress(w, i, PG_GOAL_REACHED);
-    else if (p->goal.kind == GOAL_DOWN || !p->writable_once)
+    if (!p->writable_once)
         kill_first(w, i);
     else if (p->phase == PG_PRIMARY) {
         memset(p->wait, 0, sizeof p->wait);
@@ -302,38 +215,62 @@ static void work_down(struct world *w, int i)
     }
 }
 
-static void work_upgrade(struct world *w, int i)
+static struct pg_standing find_standing(const struct pg *p)
 {
-    struct pg *p = &w->m[i].pg;
-    if (p->phase == PG_DOWN && p->renewed == p->goal.system_id)
-        progress(w, i, PG_GOAL_REACHED);
-    else if (p->phase == PG_DOWN && p->clean && !p->torn && p->progress != PG_GOAL_FAILED) {
-        pg_set_phase(w, i, PG_BUSY);
-        hand_start_op(w, i, OP_UPGRADE, MS(rng_range(&w->rng, 100, 900)));
-    } else if (p->phase == PG_DOWN)
-        progress(w, i, PG_GOAL_FAILED);
-    else
-        work_down(w, i);
+    return (struct pg_standing){.phase = p->record.is_torn && p->phase == PG_DOWN ? PG_BROKEN : p->phase,
+                                .is_started_primary = p->writable_once,
+                                .dir = data_find_id(&p->record)};
 }
 
 void hand_work(struct world *w, int i)
 {
     struct pg *p = &w->m[i].pg;
-    if (p->op != OP_NONE || !w->m[i].up || w->m[i].paused_until)
+    if (p->op != OP_NONE || !w->m[i].up || w->m[i].paused_until ||
+        (p->goal.kind == GOAL_INIT && operator_keeps_following(w, i)))
         return;
-    switch (p->goal.kind) {
-    case GOAL_NONE:
-    case GOAL_KEEP: break;
-    case GOAL_DOWN:
-    case GOAL_SHUTDOWN: work_down(w, i); break;
-    case GOAL_INIT: work_init(w, i); break;
-    case GOAL_PRIMARY: work_primary(w, i); break;
-    case GOAL_PROMOTE: work_promote(w, i); break;
-    case GOAL_FOLLOW: work_follow(w, i); break;
-    case GOAL_REWIND:
-    case GOAL_CLONE: work_copy(w, i); break;
-    case GOAL_SEAL: work_seal(w, i); break;
-    case GOAL_UPGRADE: work_upgrade(w, i); break;
+    /* The core decides what follows a failure, and the death of a primary (mesh/wire/pg.h). */
+    bool commands_primary = p->goal.kind == GOAL_PRIMARY || p->goal.kind == GOAL_PROMOTE || p->goal.kind == GOAL_INIT;
+    bool has_failed = p->progress == PG_GOAL_FAILED;
+    if (commands_primary && (has_failed || (p->phase == PG_DOWN && p->progress == PG_GOAL_REACHED)))
+        return;
+    bool is_on_timeline = p->goal.timeline == 0 || timeline_now(w, p) == p->goal.timeline;
+    enum pg_step step = pg_step_choose(&p->goal, find_standing(p));
+    switch (step) {
+    case STEP_UNSET:
+    case STEP_COUNT:
+    case STEP_REST:
+    case STEP_WAIT: break;
+    case STEP_REACHED: progress(w, i, PG_GOAL_REACHED); break;
+    case STEP_FAIL: progress(w, i, PG_GOAL_FAILED); break;
+    case STEP_KILL: kill_first(w, i); break;
+    case STEP_INITDB:
+        pg_set_phase(w, i, PG_BUSY);
+        hand_start_op(w, i, OP_INIT, MS(rng_range(&w->rng, 50, 200)));
+        break;
+    case STEP_ADOPT:
+    case STEP_START_PRIMARY: start_primary(w, i); break;
+    case STEP_START_STANDBY: start_standby(w, i, find_upstream(w, p)); break;
+    case STEP_START_SEALED: start_standby(w, i, -1); break;
+    case STEP_PRIMARY: progress(w, i, is_on_timeline ? PG_GOAL_REACHED : PG_GOAL_FAILED); break;
+    case STEP_PROMOTED:
+        if (is_on_timeline)
+            progress(w, i, PG_GOAL_REACHED);
+        else
+            kill_first(w, i);
+        break;
+    case STEP_PROMOTE:
+        if (p->phase == PG_RECOVERY)
+            promote(w, i);
+        break;
+    case STEP_FOLLOW: step_follow(w, i); break;
+    case STEP_SEAL: step_seal(w, i); break;
+    case STEP_SHUTDOWN: step_shutdown(w, i); break;
+    case STEP_REWIND:
+    case STEP_CLONE:
+    case STEP_UPGRADE:
+        if (!has_failed)
+            pursue(w, i, step == STEP_REWIND ? WANT_REWIND : step == STEP_CLONE ? WANT_CLONE : WANT_UPGRADE);
+        break;
     }
 }
 
@@ -374,36 +311,6 @@ static void op_switch(struct world *w, int i)
     p->flushed = p->at.lsn;
     p->history_max = p->promote_timeline;
     hand_start_op(w, i, OP_WRITABLE, p->promote_ns - p->promote_ns / 3);
-}
-
-static void op_copied(struct world *w, int i, bool rewind)
-{
-    struct pg *p = &w->m[i].pg;
-    int from = world_index(w, p->goal.upstream);
-    bool good = source_serves(w, i, from) && !rng_chance(&w->rng, 30);
-    p->phase = PG_BUSY;
-    if (!good) {
-        if (rewind)
-            p->torn = rng_chance(&w->rng, 500);
-        progress(w, i, PG_GOAL_FAILED);
-        pg_set_phase(w, i, p->exists ? PG_DOWN : PG_ABSENT);
-        return;
-    }
-    const struct pg *u = &w->m[from].pg;
-    struct content theirs = {u->at.branch, u->flushed};
-    lsn_t lsn = rewind ? wal_common(w, p->at, theirs) : p->copy_from;
-    p->exists = true;
-    p->torn = false;
-    p->at = wal_normal(w, (struct content){theirs.branch, lsn});
-    p->replay = p->replay_next = p->at.lsn;
-    p->damaged_at = 0;
-    p->consistent = u->flushed;
-    p->system_id = u->system_id;
-    p->history_max = u->history_max;
-    p->done_seq = p->goal.seq;
-    w->m[i].dir_lost = p->restored = p->promoted_by_hand = p->shows_tampering = false;
-    p->distrusted = p->diverged_term = 0;
-    pg_set_phase(w, i, PG_DOWN);
 }
 
 static void op_init(struct world *w, int i)
@@ -467,20 +374,14 @@ void hand_op(struct world *w, int i, uint32_t op_seq)
     case OP_SWITCH: op_switch(w, i); break;
     case OP_WRITABLE: pg_set_phase(w, i, PG_PRIMARY); break;
     case OP_INIT: op_init(w, i); break;
-    case OP_REWIND: op_copied(w, i, true); break;
-    case OP_CLONE: op_copied(w, i, false); break;
+    case OP_REWIND:
+    case OP_CLONE:
     case OP_UPGRADE:
-        pg_set_phase(w, i, PG_DOWN);
-        if (rng_chance(&w->rng, 150)) {
+        if (sim_data_continue(w, i, op) == DATA_FAIL)
             progress(w, i, PG_GOAL_FAILED);
-            break;
-        }
-        p->renewed = p->goal.system_id;
-        p->renewed_timeline = p->goal.timeline;
-        progress(w, i, PG_GOAL_REACHED);
         break;
     case OP_CUT:
-        if (!p->void_reloads || !MUTANT(SEAL_UNVERIFIED))
+        if (!p->void_reloads || p->started_sealed)
             p->upstream = -1;
         wal_disconnect(w, i);
         if (p->sealed)
@@ -528,6 +429,6 @@ void hand_agent_lost(struct world *w, int i)
     p->sample_due = false;
     memset(&p->goal, 0, sizeof p->goal);
     p->goal.kind = GOAL_KEEP; /* a promotion under way ends as it began */
-    p->done_seq = p->fetched_seq = 0;
+    p->fetched_seq = 0;
     p->started_sealed = false;
 }

@@ -88,7 +88,7 @@ void pg_kill(struct world *w, int i)
     struct pg *p = &w->m[i].pg;
     if (p->phase == PG_BUSY) {
         p->torn = p->torn || p->op == OP_REWIND;
-        if (p->op == OP_CLONE || p->op == OP_INIT)
+        if (p->op == OP_INIT)
             p->exists = false;
     }
     down(w, i);

@@ -3,6 +3,8 @@
 #define PGMESH_TESTS_SIM_SIM_HOST_H
 
 #include "mesh/core/state/core_types.h"
+#include "node/pg/plan/data_plan.h"
+#include "node/pg/plan/pg_stream.h"
 #include "tests/sim/sim_base.h"
 
 /* ---- hosts -------------------------------------------------------------------------------------------------------- */
@@ -117,7 +119,10 @@ struct pg {
     struct pg_goal goal;
     enum pg_progress progress;
     enum op op;
-    uint64_t done_seq; /* the goal whose rewind or clone is done */
+    struct data_record record; /* of the data directory, as the agent stores it */
+    enum data_want want;
+    struct data_facts facts;   /* of the planner's current run */
+    bool has_fresh;            /* A complete new directory waits beside the data. */
     lsn_t copy_from;
     ns_t sampled_at, beat_at;
     uint32_t tick_life;

@@ -7,17 +7,11 @@
 #ifndef PGMESH_NODE_PG_DATADIR_PG_WAL_COMPARE_H
 #define PGMESH_NODE_PG_DATADIR_PG_WAL_COMPARE_H
 
+#include "node/pg/plan/pg_stream.h"
 #include "policy/base.h"
 
 struct hand;
 struct hand_member;
-
-enum wal_match {
-    WAL_UNANSWERED, /* The server did not answer, or is not yet the primary on h->goal.timeline. */
-    WAL_PREFIX,
-    WAL_DIVERGED, /* We have a record that the primary lacks, although it was on the same timeline there. */
-    WAL_INCOMPARABLE /* One server has no WAL to compare: it was removed, or is past a timeline fork. */
-};
 
 /* Compares our last WAL records with the primary's, ignoring records that end after `limit`.  Only the worker
  * thread calls this. */

@@ -11,6 +11,7 @@
 #include "node/pg/replication/pg_wal_catchup.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/state/hand_state.h"
+#include "node/pg/plan/pg_stream.h"
 
 enum {
     POLL_MS = 1,
@@ -247,7 +248,7 @@ static enum pg_outcome await_cut(struct hand *h, struct pg_seal_view *v, bool *a
         if (!v->has_source && !signalled)
             pg_seal_view_signal(h, v->startup, SIGHUP);
         signalled = !v->has_source;
-        if (v->has_source || v->receiver || v->restoring)
+        if (!pg_stream_is_cut(v->has_source, v->receiver || v->restoring))
             gone_since = instant_never();
         else if (instant_is_never(gone_since))
             gone_since = fence_now();

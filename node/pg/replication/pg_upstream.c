@@ -131,7 +131,6 @@ static void report_divergence(struct hand *h, const struct hand_member *primary)
 {
     log_event(LOG_LEVEL_ERROR, "wal_differs",
               "this standby has WAL that primary %s lacks, and receives no WAL from it", primary->name);
-    h->content.dir_done = h->dir_done;
     hand_edit(h);
     h->sample.diverged_term = h->goal.term;
     hand_post(h);
@@ -159,9 +158,7 @@ static bool compare_wal(struct hand *h, const struct hand_member *primary)
     c->due = instant_add(fence_now(), span_ms(pause_ms));
     if (match == WAL_DIVERGED)
         report_divergence(h, primary);
-    /* If the WAL cannot be compared, PostgreSQL cannot stream either.  Let it try, so that the stall is detected and
-     * repaired in the usual way. */
-    return match == WAL_PREFIX || match == WAL_INCOMPARABLE;
+    return pg_stream_is_permitted(match);
 }
 
 bool pg_upstream_may_stream(struct hand *h)

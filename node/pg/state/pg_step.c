@@ -67,6 +67,36 @@ enum pg_step pg_step_for(enum pg_goal_kind goal, enum pg_state state)
     return TABLE[goal][state];
 }
 
+enum pg_state pg_step_find_state(struct pg_standing s)
+{
+    switch (s.phase) {
+    case PG_NONE:
+    case PG_ABSENT: return STATE_ABSENT;
+    case PG_DOWN: return STATE_DOWN;
+    case PG_STARTING: return s.is_started_primary ? STATE_STARTING_PRIMARY : STATE_STARTING_STANDBY;
+    case PG_RECOVERY: return STATE_RECOVERY;
+    case PG_PROMOTING: return STATE_PROMOTING;
+    case PG_PRIMARY: return STATE_PRIMARY;
+    case PG_STOPPING: return STATE_STOPPING;
+    case PG_BUSY: return STATE_BUSY;
+    case PG_BROKEN: return STATE_BROKEN;
+    }
+    return STATE_BROKEN;
+}
+
+enum pg_goal_kind pg_step_find_meaning(const struct pg_goal *goal, struct pg_standing s)
+{
+    if (goal->kind == GOAL_DOWN && goal->gently) /* The guard thaws the server for this, or else kills it. */
+        return GOAL_SHUTDOWN;
+    bool is_copied = (goal->kind == GOAL_REWIND || goal->kind == GOAL_CLONE) && goal->dir && s.dir == goal->dir;
+    return is_copied ? GOAL_FOLLOW : goal->kind;
+}
+
+enum pg_step pg_step_choose(const struct pg_goal *goal, struct pg_standing s)
+{
+    return pg_step_for(pg_step_find_meaning(goal, s), pg_step_find_state(s));
+}
+
 /* sync and not_after are read at their point of use from the newest goal; a change of theirs interrupts nothing. */
 bool pg_step_same(const struct pg_goal *a, const struct pg_goal *b)
 {

@@ -56,6 +56,17 @@ enum pg_step {
 };
 enum pg_step pg_step_for(enum pg_goal_kind goal, enum pg_state state);
 
+/* What the choice of a step depends on, apart from the goal. */
+struct pg_standing {
+    enum pg_phase phase;
+    bool is_started_primary; /* The server was started without standby.signal. */
+    dir_id dir;              /* The id of the last complete clone or rewind. */
+};
+enum pg_state pg_step_find_state(struct pg_standing s);
+/* Returns what the goal means now.  A clone or rewind is never made twice for one id, and then means "follow". */
+enum pg_goal_kind pg_step_find_meaning(const struct pg_goal *goal, struct pg_standing s);
+enum pg_step pg_step_choose(const struct pg_goal *goal, struct pg_standing s);
+
 /* Do two goals ask for the same (whatever their seq)? */
 bool pg_step_same(const struct pg_goal *a, const struct pg_goal *b);
 

@@ -214,7 +214,7 @@ static void lose_data(struct world *w, int i)
         return;
     pg_kill(w, i);
     m->pg.exists = false;
-    m->pg.torn = false;
+    m->pg.torn = m->pg.has_fresh = false;
     m->dir_lost = m->ever_lost = true;
     pg_set_phase(w, i, PG_ABSENT);
 }

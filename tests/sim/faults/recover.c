@@ -96,7 +96,7 @@ static bool complete(const struct world *w, int via, const struct record *base, 
     size_t n = 0;
     for (int i = 0; i < w->n_databases; i++) {
         const struct sim_member *m = &w->m[i];
-        if (!survives(w, via, i) || !m->core->disk.dir || !m->pg.exists || m->pg.torn ||
+        if (!survives(w, via, i) || !m->core->disk.dir || !m->pg.exists || m->pg.record.is_torn ||
             !record_is_database(base, m->id))
             continue;
         struct sealed *s = &left[n++];

@@ -13,7 +13,7 @@ static bool intact(const struct world *w, int i, struct sealed *out)
 {
     static struct durable d;
     const struct sim_member *m = &w->m[i];
-    if (!m->host_up || !m->pg.exists || m->pg.torn || !m->disk.len ||
+    if (!m->host_up || !m->pg.exists || m->pg.record.is_torn || !m->disk.len ||
         !wire_get_durable(&d, m->disk.bytes, m->disk.len))
         return false;
     *out = (struct sealed){.id = m->id, .dir = d.dir};

@@ -84,8 +84,9 @@ bool content_may_stream(struct world *w, int standby, struct content theirs)
     /* The hand skips only its first comparison.  Here none is made until the standby is on the new timeline. */
     if (s->goal.same_wal && w->branch[wal_normal(w, s->at).branch].timeline != s->goal.timeline)
         return true;
-    if (MUTANT(FOLLOW_UNCOMPARED) || wal_holds(w, theirs, wal_normal(w, s->at)) ||
-        !has_hidden_fork(w, standby))
+    if (pg_stream_is_permitted(wal_holds(w, theirs, wal_normal(w, s->at)) ? WAL_PREFIX
+                               : has_hidden_fork(w, standby)              ? WAL_DIVERGED
+                                                                          : WAL_INCOMPARABLE))
         return true;
     uint32_t timeline = w->branch[wal_normal(w, theirs).branch].timeline;
     lsn_t common = wal_common(w, wal_normal(w, s->at), theirs);

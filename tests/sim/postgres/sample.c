@@ -38,7 +38,7 @@ void hand_sample(struct world *w, int i, struct pg_sample *s)
         return;
     }
     s->closed = p->closed;
-    s->phase = p->torn && p->phase == PG_DOWN ? PG_BROKEN : p->phase;
+    s->phase = p->record.is_torn && p->phase == PG_DOWN ? PG_BROKEN : p->phase;
     s->answering = !p->frozen && !p->hung && (p->phase == PG_PRIMARY || p->phase == PG_RECOVERY);
     s->frozen = p->frozen;
     s->halted = p->halted || p->frozen; /* a guard without a cgroup stops processes in the same way */

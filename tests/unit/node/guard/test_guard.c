@@ -1,5 +1,5 @@
 /* A real guard over a dummy PostgreSQL, in a cgroup and by the ladder. */
-// LINK: node/guard/guard.c
+// LINK: node/guard/guard.c node/guard/guard_judge.c
 // LINK: node/guard/guard_address.c
 // LINK: node/guard/guard_anchor.c
 // LINK: node/guard/guard_log.c
