@@ -22,8 +22,7 @@ static enum data_result flush_directory(struct hand *h, struct data_run *run)
 {
     if (data_is_commanded(&run->record.job))
         pg_old_data_unmark(h);
-    pg_archive_forget(h);
-    if ((run->record.job.kind == JOB_RELINK && !pg_dir_disable_old(h)) ||
+    if (!pg_archive_forget(h) || (run->record.job.kind == JOB_RELINK && !pg_dir_disable_old(h)) ||
         !pg_dir_sync_server(h->config->data_dir))
         return pg_data_fail(run, "could not flush the data directory to disk: %s", strerror(errno));
     return RESULT_DONE;
