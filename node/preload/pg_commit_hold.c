@@ -6,16 +6,20 @@
 #include <unistd.h>
 
 #include <access/xact.h>
+#include <libpq/auth.h>
 #include <libpq/libpq.h>
 #include <miscadmin.h>
 #include <portability/instr_time.h>
+#include <postmaster/postmaster.h>
 #include <replication/syncrep.h>
+#include <replication/walsender.h>
 #include <storage/latch.h>
 #include <storage/pmsignal.h>
 #include <storage/proc.h>
 #include <storage/procarray.h>
 #include <tcop/tcopprot.h>
 #include <tcop/utility.h>
+#include <utils/acl.h>
 #include <utils/guc.h>
 #include <utils/guc_tables.h>
 #include <utils/wait_event.h>
@@ -29,7 +33,13 @@
 PG_MODULE_MAGIC;
 PGDLLEXPORT void _PG_init(void); /* NOLINT(bugprone-reserved-identifier): PostgreSQL chooses the name. */
 
-enum { DEFAULT_GRACE_MS = 500, POLL_MS = 100, SHUTDOWN_WAIT_MS = 500, EXIT_ORPHANED = 2 };
+enum {
+    DEFAULT_GRACE_MS = 500,
+    POLL_MS = 100,
+    SHUTDOWN_WAIT_MS = 500,
+    EXIT_ORPHANED = 2,
+    RESERVED_CONNECTIONS = 5
+};
 
 static int grace_ms = DEFAULT_GRACE_MS;
 static bool always_wait;
@@ -241,6 +251,22 @@ static void intercept_statement(PlannedStmt *plan, const char *text, bool read_o
 /* ---- loading -------------------------------------------------------------------------------------------- */
 
 #if PG_VERSION_NUM < 160000
+static ClientAuthentication_hook_type next_login_hook;
+
+/* Held commits cannot be terminated, so they must never take the connections that a returning standby needs for its
+ * rewind.  From PostgreSQL 16 on, reserved_connections does this. */
+static void reserve_connections(Port *port, int status)
+{
+    if (next_login_hook != NULL)
+        next_login_hook(port, status);
+    if (status == STATUS_OK && !am_walsender && strcmp(port->user_name, "pgmesh") != 0 &&
+        strcmp(port->user_name, "pgmesh_rewind") != 0 && strcmp(port->user_name, "pgmesh_observer") != 0 &&
+        !HaveNFreeProcs(ReservedBackends + Min(RESERVED_CONNECTIONS, MaxConnections / 4)) &&
+        !superuser_arg(get_role_oid(port->user_name, true)))
+        ereport(FATAL, errcode(ERRCODE_TOO_MANY_CONNECTIONS),
+                errmsg("remaining connection slots are reserved for pgmesh and for superusers"));
+}
+
 #define guc_malloc(level, size) malloc(size)
 #define guc_free(pointer)       free(pointer)
 
@@ -294,6 +320,10 @@ void _PG_init(void) /* NOLINT(bugprone-reserved-identifier) */
     if (added_by_agent)
         ((struct config_string *)preload)->check_hook = complete_preload_list;
 
+#if PG_VERSION_NUM < 160000
+    next_login_hook = ClientAuthentication_hook;
+    ClientAuthentication_hook = reserve_connections;
+#endif
     RegisterXactCallback(intercept_transaction_end, NULL);
     next_log_hook = emit_log_hook;
     emit_log_hook = intercept_message;

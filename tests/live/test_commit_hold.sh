@@ -62,6 +62,8 @@ term=$(term) held=0
 unplug db2
 while [ "$held" -lt 20 ] && hold_commit $((held + 1)); do held=$((held + 1)); done
 expect "$held canceled commits fill max_connections" has_text client.txt 'connection slots are reserved'
+expect 'they leave a connection for a rewind' await 5 yields db1 "SELECT count(*) < 20 - current_setting('superuser_reserved_connections')::int
+    FROM pg_stat_activity WHERE backend_type = 'client backend'" t
 expect 'their rows are hidden' yields db1 'SELECT count(*) FROM ledger' 0 app
 expect 'they are counted as held, and not as at risk' await 20 member_is db1 \
     ".held_commits == $held and .cancelled_waits == 0 and (.commits_at_risk | not)"
