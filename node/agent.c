@@ -209,9 +209,14 @@ static void on_sync(void *arg, const struct pg_sync_order *order)
 /* A worker holds this while it uses the hand for a backup.  The agent takes it for good before it closes the hand. */
 static pthread_mutex_t backup_lock = PTHREAD_MUTEX_INITIALIZER;
 
-static void on_backup(void *arg, const struct backup_order *order, struct backup_result *result)
+static void on_backup(void *arg, enum backup_kind kind, const struct backup_order *order,
+                      struct backup_result *result)
 {
     struct agent *a = arg;
+    if (kind != BACKUP_TAKE) {
+        *result = (struct backup_result){.is_idle = true};
+        return;
+    }
     pthread_mutex_lock(&backup_lock);
     pg_backup_runner_drive(&a->backup, a->hand, order, result);
     pthread_mutex_unlock(&backup_lock);

@@ -368,7 +368,7 @@ void core_step(struct core *c, const struct event *e, struct effects *out)
     case EVENT_PACKET: take_packet(c, e); break;
     case EVENT_SAMPLE: on_sample(c, e->sample); break;
     case EVENT_ROSTER: roster_set(c, e->roster); break;
-    case EVENT_BACKUPS: c->backups = *e->backups; break;
+    case EVENT_BACKUPS: memcpy(c->backups, e->backups, sizeof c->backups); break;
     case EVENT_HOSTS: heartbeat_take_hosts(c, e->hosts); break;
     case EVENT_ADDRESSES: heartbeat_take_addresses(c, e->addresses); break;
     case EVENT_DEPARTURE: departure_begin(c); break;

@@ -6,7 +6,20 @@
 
 enum { BACKUP_SCHEDULES_MAX = 4 };
 
-/* Within one run the state only increases, unless its success is withdrawn. */
+/* Backups and test restores are scheduled alike, and each kind has a ledger of its own. */
+enum backup_kind { BACKUP_TAKE, BACKUP_TEST, BACKUP_KINDS };
+
+/* Whether a backup leads to the present data, or why it is not known to. */
+enum backup_verdict {
+    BACKUP_GOOD,
+    BACKUP_NONE,
+    BACKUP_REPLACED,
+    BACKUP_FORKED,
+    BACKUP_GAP,
+    BACKUP_UNRESTORABLE
+};
+
+/* Within one run the state only increases. */
 enum backup_state {
     BACKUP_NEVER,
     BACKUP_ASSIGNED,
@@ -37,6 +50,10 @@ struct backup_run {
     struct backup_success success;
     uint32_t success_timeline; /* That backup needs no WAL beyond this timeline and position; 0: not known. */
     lsn_t success_lsn;
+    uint64_t success_term, success_system_id; /* when that backup began, and of which data; 0: not known */
+    uint8_t verdict;                          /* enum backup_verdict: what a primary has found against it */
+    uint64_t
+        tested; /* the serial number of the backup that a test restores, or that a backup replaces after its test failed */
 };
 
 struct backup_runs {

@@ -272,7 +272,7 @@ struct heartbeat {
     char addresses[OWN_ADDRESSES_SIZE]; /* the IP addresses behind its own host names; the core does not read them */
     uint32_t hba_own, hba_own_count; /* databases: as in struct pg_sample; for people */
     uint8_t pg_ssl;                  /* likewise */
-    uint8_t runs_backups;       /* databases: its program runs scheduled backups */
+    uint8_t runs_backups;       /* databases: how many kinds of enum backup_kind its program runs */
     struct backup_runs backups; /* databases */
     char program_version[PROGRAM_VERSION_SIZE]; /* for people; "": 0.1, which did not send it */
     uint8_t old_relay;                          /* members with a relay: as in struct host_sites */
@@ -298,6 +298,7 @@ struct heartbeat {
     uint8_t forcing;                  /* databases: an operator has told it to take over, and accepts a loss of data */
     uint32_t blocked_ms; /* the primary: 1 + how long it was ready before a commit could return; 0: not known yet */
     uint8_t restored;    /* the primary: its term began with a restore */
+    struct backup_runs restore_tests; /* databases */
 #if defined PGMESH_PROTOCOL_NEXT || defined PGMESH_MUTANTS
     uint32_t
         next; /* what the version to come adds: test builds alone; the simulator looks into cores of both versions */

@@ -125,7 +125,8 @@
 #define BACKUP_RUN(X) \
     X(NUM, schedule) X(NUM, term) X(NUM, serial) X(NUM, assigned_at) X(NUM, member) X(FLAG, on_primary) X(NUM, state) \
     X(NUM, attempt) X(NUM, exit_status) X(PART, backup_success, success) \
-    X(LATER, success_timeline) X(LATER, success_lsn) X(REST, )
+    X(LATER, success_timeline) X(LATER, success_lsn) X(LATER, success_term) X(LATER, success_system_id) \
+    X(LATER, verdict) X(LATER, tested) X(REST, )
 #define HEARTBEAT(X) \
     X(PART, ballot, decided) X(PART, ballot, accepted) X(PART, ballot, promised) X(PART, ballot, sealed_for) \
     X(NUM, decided_term) X(NUM, accepted_term) X(FLAG, votes) X(FLAG, lost) X(NUM, request_term) X(NUM, request_ms) \
@@ -157,6 +158,7 @@
     X(LATER, disk_ms) X(LATER, ailing) X(WORDS, failing) X(LATER, paused_term) X(LATER, paused_ms) X(LATER, farewell) \
     X(LATER, forcing) \
     X(LATER, blocked_ms) X(LATER, restored) \
+    X(ROWS, backup_run, restore_tests) \
     HEARTBEAT_NEXT(X) X(REST, )
 /* What the neighbouring version to come adds: in the test build alone (docs/internals/testing.md, "Two versions"). */
 #ifdef PGMESH_PROTOCOL_NEXT

@@ -646,6 +646,22 @@ tests:
       - expr: 'count(ALERTS{alertname="PgmeshBackupOverdue", alertstate="firing"}) or vector(0)'
         eval_time: 7m
         exp_samples: [{labels: '{}', value: 0}]
+  - name: "PgmeshNoGoodBackup fires"
+    interval: 1m
+    input_series:
+      - {series: 'pgmesh_backup_none_good{cluster="orders",member="db1"}', values: '0 1+0x20'}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="PgmeshNoGoodBackup", alertstate="firing"}) or vector(0)'
+        eval_time: 7m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: "PgmeshNoGoodBackup stays quiet"
+    interval: 1m
+    input_series:
+      - {series: 'pgmesh_backup_none_good{cluster="orders",member="db1"}', values: '0 1 1 1 0+0x20'}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="PgmeshNoGoodBackup", alertstate="firing"}) or vector(0)'
+        eval_time: 7m
+        exp_samples: [{labels: '{}', value: 0}]
   - name: "PgmeshBackupFailed fires"
     interval: 1m
     input_series:

@@ -183,8 +183,9 @@ static void fill_postgres(const struct core *c, struct heartbeat *h)
     h->delay_ms = c->set.delay_ms;
     h->observe_only = c->set.observe_only;
     h->max_loss = 1 + (uint64_t)c->set.max_loss_kb;
-    h->runs_backups = 1;
-    h->backups = c->backups;
+    h->runs_backups = BACKUP_KINDS;
+    h->backups = c->backups[BACKUP_TAKE];
+    h->restore_tests = c->backups[BACKUP_TEST];
 }
 
 /* Returns the combined state of the poolers on the application hosts that connect to our relay.  The result is

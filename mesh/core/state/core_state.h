@@ -478,7 +478,7 @@ struct core {
     bool reload_refused; /* This process runs with an older configuration than the one in its files. */
     struct host_sites hosts; /* for our heartbeats */
     char addresses[OWN_ADDRESSES_SIZE]; /* likewise */
-    struct backup_runs backups; /* likewise */
+    struct backup_runs backups[BACKUP_KINDS]; /* likewise */
     struct pg_goal goal;
     instant goal_set;
     struct directory directory;

@@ -163,7 +163,7 @@ struct event {
     const struct roster_news *roster; /* ROSTER: members were added or revoked */
     const struct host_sites *hosts;   /* HOSTS: what the relay beside us sums up by now */
     const char *addresses;            /* ADDRESSES: what our heartbeats state from now on */
-    const struct backup_runs *backups; /* BACKUPS: the scheduled backups that this member knows of */
+    const struct backup_runs *backups; /* BACKUPS: the ledger of each enum backup_kind */
     const struct vote_summary *stored; /* STORED: of the STORE that is on disk now */
     struct step_search search;        /* STEP: what EFFECT_STEP_FIND asked for; `bytes` is what was found, NULL: nothing */
 };

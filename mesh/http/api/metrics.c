@@ -261,6 +261,8 @@ static void put_backups(struct text *t, const struct view *v)
     family(t, "pgmesh_backup_overdue", "gauge", "Whether a scheduled backup is overdue.");
     json_array_foreach(schedules, i, one)
         value(t, FIELD_FLAG(one, overdue), "", "schedule=\"%s\"", FIELD_TEXT(one, name));
+    gauge(t, "pgmesh_backup_none_good", "Whether backups are scheduled, but none leads to the present data.",
+          FIELD_FLAG(FIELD(v->json, backup), none_good));
 }
 
 /* ---- the mesh -------------------------------------------------------------------------------------------------------------- */

@@ -1,5 +1,6 @@
 #include "mesh/io/backup/backup_ledger.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 
 #include "mesh/io/util/text.h"
@@ -32,8 +33,10 @@ static bool has_newer_success(const struct backup_run *a, const struct backup_ru
         return a->success.serial > b->success.serial;
     if (a->success.finished_at != b->success.finished_at)
         return a->success.finished_at > b->success.finished_at;
-    /* Version 0.2 passes a success on without its position. */
-    return a->success_timeline > b->success_timeline;
+    if (a->verdict != b->verdict)
+        return a->verdict > b->verdict;
+    /* Older versions pass a success on without its term, or without its position either. */
+    return a->success_timeline > b->success_timeline || a->success_term > b->success_term;
 }
 
 static void copy_success(struct backup_run *to, const struct backup_run *from)
@@ -41,13 +44,16 @@ static void copy_success(struct backup_run *to, const struct backup_run *from)
     to->success = from->success;
     to->success_timeline = from->success_timeline;
     to->success_lsn = from->success_lsn;
+    to->success_term = from->success_term;
+    to->success_system_id = from->success_system_id;
+    to->verdict = from->verdict;
 }
 
 /* Times beyond the year 2106 are refused, so that arithmetic on them cannot overflow. */
 static bool is_plausible(const struct backup_run *run)
 {
     return run->state <= BACKUP_SUCCEEDED && run->assigned_at <= UINT32_MAX &&
-           run->success.finished_at <= UINT32_MAX;
+           run->success.finished_at <= UINT32_MAX && run->verdict <= BACKUP_UNRESTORABLE;
 }
 
 void backup_ledger_merge(struct backup_runs *runs, const struct backup_runs *heard, bool from_primary,
@@ -96,6 +102,8 @@ static uint64_t find_next_regular(const struct backup_schedule *s, uint64_t last
 uint64_t backup_ledger_find_next(const struct backup_schedule *s, const struct backup_run *run, uint64_t now)
 {
     uint64_t regular = find_next_regular(s, run->assigned_at, now), retry = find_retry(run, now);
+    if (s->is_owed && regular > now)
+        return now;
     return retry != 0 && retry < regular ? retry : regular;
 }
 
@@ -108,7 +116,7 @@ int backup_ledger_find_due(const struct backup_runs *runs, const struct backup_s
         return -1;
     for (int i = 0; i < runs->n; i++) {
         uint64_t at = backup_ledger_find_next(&schedules->of[i], &runs->of[i], now);
-        if (at != 0 && at < first_at) {
+        if (at != 0 && at < first_at && !schedules->of[i].is_held) {
             first = i;
             first_at = at;
         }
@@ -119,7 +127,9 @@ int backup_ledger_find_due(const struct backup_runs *runs, const struct backup_s
 void backup_ledger_assign(const struct backup_schedule *s, struct backup_run *run, uint64_t term,
                           uint64_t now)
 {
-    bool repeats = find_retry(run, now) != 0 && find_next_regular(s, run->assigned_at, now) > now;
+    const struct backup_run before = *run;
+    bool repeats =
+        !s->is_owed && find_retry(run, now) != 0 && find_next_regular(s, run->assigned_at, now) > now;
     *run = (struct backup_run){
         .schedule = run->schedule,
         .term = term,
@@ -127,35 +137,63 @@ void backup_ledger_assign(const struct backup_schedule *s, struct backup_run *ru
         .assigned_at = now,
         .state = BACKUP_ASSIGNED,
         .attempt = repeats ? (uint8_t)(run->attempt + 1) : 1,
-        .success = run->success,
-        .success_timeline = run->success_timeline,
-        .success_lsn = run->success_lsn};
+        .tested = before.verdict == BACKUP_UNRESTORABLE ? before.success.serial : 0};
+    copy_success(run, &before);
 }
 
 void backup_ledger_finish(struct backup_run *run, uint8_t exit_status, uint64_t now)
 {
     run->state = exit_status == 0 ? BACKUP_SUCCEEDED : BACKUP_FAILED;
     run->exit_status = exit_status;
+    uint32_t duration_s = now > run->assigned_at ? (uint32_t)(now - run->assigned_at) : 0;
     if (exit_status == 0)
-        run->success = (struct backup_success){
-            .serial = run->serial,
-            .finished_at = now,
-            .duration_s = now > run->assigned_at ? (uint32_t)(now - run->assigned_at) : 0,
-            .member = run->member};
+        copy_success(run, &(struct backup_run){.success = {run->serial, now, duration_s, run->member},
+                                               .success_term = run->term});
 }
 
-bool backup_ledger_withdraw_discarded(struct backup_run *run, const struct record *record)
+enum backup_verdict backup_ledger_judge(const struct backup_run *run, const struct backup_run *test,
+                                        const struct record *record, bool has_gap)
 {
-    /* A later timeline than the record's only means that this member has not learned of it yet. */
-    if (run->success_timeline > record->timeline ||
-        lineage_join(record, run->success_timeline, run->success_lsn) != JOIN_REWIND)
-        return false;
-    if (run->state == BACKUP_SUCCEEDED && run->serial == run->success.serial) {
-        run->state = BACKUP_INTERRUPTED;
-        run->attempt = 1;
-    }
-    copy_success(run, &(struct backup_run){0});
-    return true;
+    /* Older versions did not record the term, which is at most that of the last run. */
+    uint64_t term = run->success_term != 0 ? run->success_term : run->term;
+    bool is_before_timeline = term < record_term_of_timeline(record, record->timeline);
+    if (run->success.serial == 0)
+        return BACKUP_NONE;
+    if (run->verdict != BACKUP_GOOD)
+        return (enum backup_verdict)run->verdict;
+    /* The history begins anew whenever the data are replaced, which may have happened while the backup ran. */
+    if ((run->success_system_id != 0 && run->success_system_id != record->system_id) ||
+        (record->n_history > 0 && term < record->history[0].term))
+        return BACKUP_REPLACED;
+    if (run->success_timeline == 0
+            ? is_before_timeline
+            : lineage_join(record, run->success_timeline, run->success_lsn) != JOIN_FOLLOW)
+        return BACKUP_FORKED;
+    /* A gap is WAL that was missing at a promotion, so it precedes every backup of the present timeline. */
+    if (has_gap && is_before_timeline)
+        return BACKUP_GAP;
+    bool is_disproved = test->state == BACKUP_FAILED && test->exit_status == BACKUP_EXIT_UNRESTORABLE;
+    return is_disproved && test->tested == run->success.serial ? BACKUP_UNRESTORABLE : BACKUP_GOOD;
+}
+
+/* Every backup can make an older one expire.  So there is one attempt in each term, with its usual retries, and none if the
+ * replacement for an unrestorable backup has never passed a test either. */
+bool backup_ledger_is_owed(const struct backup_run *run, const struct backup_run *test, uint64_t term)
+{
+    bool is_repeated = run->tested != 0 && test->success.finished_at < run->success.finished_at;
+    if (run->verdict == BACKUP_UNRESTORABLE && run->serial == run->success.serial && !is_repeated)
+        return true;
+    return run->verdict != BACKUP_GOOD && run->term < term;
+}
+
+const char *backup_ledger_explain(enum backup_verdict verdict)
+{
+    static const char *const reasons[BACKUP_UNRESTORABLE + 1] = {
+        [BACKUP_REPLACED] = "it is older than the last restore or upgrade, or than the recorded history",
+        [BACKUP_FORKED] = "it may end in WAL that the present primary does not have",
+        [BACKUP_GAP] = "the archive has a gap after it",
+        [BACKUP_UNRESTORABLE] = "it failed a test restore"};
+    return reasons[verdict];
 }
 
 /* A run that is in progress, of any schedule, is a reason to be late, but not for ever: it may hang. */
@@ -182,6 +220,9 @@ void backup_ledger_print(char out[static BACKUP_LEDGER_TEXT], const struct backu
     for (int i = 0; i < runs->n; i++)
         text_put(&t, "%u %llu\n", (unsigned)runs->of[i].success_timeline,
                  (unsigned long long)runs->of[i].success_lsn);
+    for (const struct backup_run *r = runs->of; r < runs->of + runs->n; r++)
+        text_put(&t, "%" PRIu64 " %" PRIu64 " %d %" PRIu64 "\n", r->success_term, r->success_system_id,
+                 r->verdict, r->tested);
 }
 
 /* Advances `*text` only if its first line has exactly so many numbers. */
@@ -220,5 +261,11 @@ void backup_ledger_parse(struct backup_runs *runs, const char *text)
     for (int i = 0; i < runs->n && read_row(&text, row, 2); i++) {
         runs->of[i].success_timeline = (uint32_t)row[0];
         runs->of[i].success_lsn = row[1];
+    }
+    for (int i = 0; i < runs->n && read_row(&text, row, 4) && row[2] <= BACKUP_UNRESTORABLE; i++) {
+        runs->of[i].success_term = row[0];
+        runs->of[i].success_system_id = row[1];
+        runs->of[i].verdict = (uint8_t)row[2];
+        runs->of[i].tested = row[3];
     }
 }

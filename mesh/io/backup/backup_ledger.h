@@ -6,13 +6,13 @@
 #ifndef PGMESH_MESH_IO_BACKUP_BACKUP_LEDGER_H
 #define PGMESH_MESH_IO_BACKUP_BACKUP_LEDGER_H
 
-#include "mesh/io/backup/backup_schedule.h"
+#include "mesh/io/backup/backup_order.h"
 #include "policy/record.h"
 
 enum {
     BACKUP_ATTEMPTS_MAX = 5,
     BACKUP_CLOCK_SKEW_S = 3600, /* a run that seems to be further in the future was timed by a wrong clock */
-    BACKUP_LEDGER_TEXT = 1024
+    BACKUP_LEDGER_TEXT = 2048
 };
 
 /* Keeps the runs of these schedules, in their order. */
@@ -33,15 +33,21 @@ int backup_ledger_find_due(const struct backup_runs *runs, const struct backup_s
 void backup_ledger_assign(const struct backup_schedule *s, struct backup_run *run, uint64_t term,
                           uint64_t now);
 void backup_ledger_finish(struct backup_run *run, uint8_t exit_status, uint64_t now);
-/* A backup that ends in WAL which a failover has discarded does not lead to the cluster's present data.  This forgets such a
- * success and marks its run as interrupted, so that it is repeated.  Returns whether it did. */
-bool backup_ledger_withdraw_discarded(struct backup_run *run, const struct record *record);
+/* Decides whether a schedule's last successful backup and the archive lead to the present data.  `test` is the schedule's last
+ * test restore, and `has_gap` tells whether the primary knows of a gap in the archive.  What cannot be shown is not good.
+ * The primary stores the result in run->verdict, because a gap or a failed test is reported only for a while. */
+enum backup_verdict backup_ledger_judge(const struct backup_run *run, const struct backup_run *test,
+                                        const struct record *record, bool has_gap);
+/* Tells whether the stored verdict calls for a new backup at once. */
+bool backup_ledger_is_owed(const struct backup_run *run, const struct backup_run *test, uint64_t term);
+/* Returns why a backup no longer counts, or NULL if it is good or there is none. */
+const char *backup_ledger_explain(enum backup_verdict verdict);
 /* Should there be a newer successful backup by now? */
 bool backup_ledger_is_overdue(const struct backup_runs *runs, const struct backup_schedules *schedules,
                               int index, uint64_t now);
 
-/* The contents of state/backups.  A line that cannot be read ends the list.  The WAL positions follow the runs in lines of
- * their own, because version 0.2 stops at a line of any other length. */
+/* The contents of state/backups.  A line that cannot be read ends the list.  Later fields follow the runs in lines of
+ * their own, because an older version stops at a line of any other length. */
 void backup_ledger_print(char out[static BACKUP_LEDGER_TEXT], const struct backup_runs *runs);
 void backup_ledger_parse(struct backup_runs *runs, const char *text);
 

@@ -4,10 +4,14 @@
 
 #include "mesh/io/backup/backup_schedule.h"
 
+/* The exit statuses of a test restore.  Any other failure says nothing about the backup. */
+enum { BACKUP_EXIT_UNRESTORABLE = 3, BACKUP_EXIT_NO_ROOM = 4 };
+
 struct backup_order {
     const struct backup_schedule *schedule;
     const struct backup_run *run;
-    bool may_start; /* otherwise it only asks what became of the command */
+    const struct backup_run *backup; /* a test restore: the run that holds the success to be tested */
+    bool may_start;                  /* otherwise it only asks what became of the command */
 };
 
 struct backup_result {
@@ -20,6 +24,7 @@ struct backup_result {
 
 /* Starts the command of a run at most once, and stops the command of any other run; with `order` NULL, of every run.  It is
  * called repeatedly, and never waits for a command. */
-typedef void backup_drive(void *arg, const struct backup_order *order, struct backup_result *result);
+typedef void backup_drive(void *arg, enum backup_kind kind, const struct backup_order *order,
+                          struct backup_result *result);
 
 #endif

@@ -8,8 +8,9 @@
 
 #define PREFIX "pgmesh.backup_"
 #define SUFFIX "_command"
+#define TEST   " #test="
 
-enum { EVERY_MAX_DAYS = 366 };
+enum { EVERY_MAX_DAYS = 366, TEST_RATE_MB = 16, TEST_RATE_MAX_MB = 10240 };
 
 bool backup_schedule_set_name(struct backup_schedule *s, const char *name, struct problem *err)
 {
@@ -48,13 +49,40 @@ bool backup_schedule_set_command(struct backup_schedule *s, const char *command,
     size_t n = strlen(command);
     if (strspn(command, " ") == n)
         return problem_fact(err, "the backup command is empty");
-    if (n >= sizeof s->command || !wire_text_valid(command, n)) {
+    if (n >= sizeof s->command || !wire_text_valid(command, n) || strstr(command, TEST) != NULL) {
         problem_fact(err, "the backup command is too long, or is not a single line of text");
         return problem_hint(err, "Put the command in a script on every database server, and schedule that "
                                  "script.");
     }
     memcpy(s->command, command, n + 1);
     return true;
+}
+
+bool backup_schedule_set_test(struct backup_schedule *s, const char *when, const char *rate, const char *from,
+                              struct problem *err)
+{
+    struct backup_schedule times;
+    long long bytes = rate != NULL ? units_bytes(rate, 1 << 20) : TEST_RATE_MB << 20;
+    size_t n = from != NULL ? strlen(from) : 0;
+    if (bytes < 1 << 20 || bytes >> 20 > TEST_RATE_MAX_MB)
+        return problem_fact(err, "the rate of a test restore must be between 1MB and %dMB", TEST_RATE_MAX_MB);
+    if (n > 0 && (n >= sizeof s->test_from || !wire_text_valid(from, n) || !strstr(from, "%d")))
+        return problem_fact(err, "--test-from must be one line with a command that restores into %%d");
+    if (!backup_schedule_set_times(&times, true, when, err))
+        return false;
+    memcpy(s->test_when, times.when, sizeof s->test_when);
+    s->test_rate = (uint32_t)(bytes >> 20);
+    snprintf(s->test_from, sizeof s->test_from, "%s", n > 0 ? from : "");
+    return true;
+}
+
+struct backup_schedule backup_schedule_derive_test(const struct backup_schedule *s)
+{
+    struct backup_schedule test = *s;
+    test.valid = s->valid && backup_schedule_set_times(&test, true, s->test_when, NULL);
+    test.on_standby = true;
+    test.extra_at = s->since; /* The first backup is tested as soon as it exists. */
+    return test;
 }
 
 bool backup_schedule_write(const struct backup_schedule *s, struct config_parameter *out, struct problem *err)
@@ -64,6 +92,9 @@ bool backup_schedule_write(const struct backup_schedule *s, struct config_parame
     int n = snprintf(out->value, sizeof out->value, "%s=%s;on=%s;since=%llu;now=%llu;run=%s",
                      s->every_s ? "every" : "cron", s->when, s->on_standby ? "standby" : "primary",
                      (unsigned long long)s->since, (unsigned long long)now, s->command);
+    if (s->test_when[0] != '\0' && n < (int)sizeof out->value)
+        n += snprintf(out->value + n, sizeof out->value - (size_t)n, TEST "%s;rate=%u;from=%s", s->test_when,
+                      (unsigned)s->test_rate, s->test_from);
     if (n < (int)sizeof out->value)
         return true;
     problem_fact(err, "the backup command is %d bytes too long", n - (int)sizeof out->value + 1);
@@ -82,6 +113,17 @@ static bool read_field(const char **at, const char *key, char value[static BACKU
     return true;
 }
 
+static bool read_command(struct backup_schedule *s, const char *text)
+{
+    char command[CONFIG_PARAMETER_SIZE], when[BACKUP_WHEN_SIZE], rate[BACKUP_WHEN_SIZE];
+    const char *at = strstr(text, TEST);
+    snprintf(command, sizeof command, "%.*s", (int)(at != NULL ? (size_t)(at - text) : strlen(text)), text);
+    return backup_schedule_set_command(s, command, NULL) &&
+           (at == NULL ||
+            (read_field(&at, TEST, when) && read_field(&at, "rate=", rate) && strncmp(at, "from=", 5) == 0 &&
+             backup_schedule_set_test(s, when, rate, at + 5, NULL)));
+}
+
 static bool read_value(struct backup_schedule *s, const char *at)
 {
     char when[BACKUP_WHEN_SIZE], on[BACKUP_WHEN_SIZE], since[BACKUP_WHEN_SIZE], now[BACKUP_WHEN_SIZE], *end;
@@ -94,7 +136,7 @@ static bool read_value(struct backup_schedule *s, const char *at)
     s->extra_at = strcmp(now, "1") == 0 ? s->since : strtoull(now, NULL, 10);
     return *end == '\0' && s->since > 0 && s->since <= UINT32_MAX && s->extra_at <= UINT32_MAX &&
            (s->on_standby || strcmp(on, "primary") == 0) && backup_schedule_set_times(s, every, when, NULL) &&
-           backup_schedule_set_command(s, at + 4, NULL);
+           read_command(s, at + 4);
 }
 
 bool backup_schedule_read(struct backup_schedule *s, const struct config_parameter *p)

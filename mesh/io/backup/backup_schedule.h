@@ -5,7 +5,9 @@
  * "every=6h" can take the place of "cron=".  "now" is the time of one additional run; 0: there is none; 1: it is `since`.  Version 0.2
  * reads any other time as 0.  Every released version treats a parameter whose name ends in "_command" as one
  * that runs a program: it takes an admin, or two, and HTTP can neither set nor read it.  The times are part of the same value,
- * because whoever can run a backup more often can also make the older ones expire. */
+ * because whoever can run a backup more often can also make the older ones expire.
+ *
+ * Test restores add " #test=INTERVAL;rate=MB;from=SOURCE", which older versions pass to the shell as a comment. */
 #ifndef PGMESH_MESH_IO_BACKUP_BACKUP_SCHEDULE_H
 #define PGMESH_MESH_IO_BACKUP_BACKUP_SCHEDULE_H
 
@@ -26,6 +28,10 @@ struct backup_schedule {
     uint64_t since;    /* no regular run is due until after this time */
     uint64_t extra_at; /* when one additional run is due; 0: there is none */
     char command[CONFIG_PARAMETER_SIZE];
+    char test_when[BACKUP_WHEN_SIZE];      /* the interval of its test restores; "": there are none */
+    uint32_t test_rate;                    /* in MB per second */
+    char test_from[CONFIG_PARAMETER_SIZE]; /* as --from of "pgmesh restore"; "": pgBackRest */
+    bool is_owed, is_held; /* These are not stored: a run is due at once; no run can be made for now. */
 };
 struct backup_schedules {
     int n;
@@ -36,6 +42,11 @@ bool backup_schedule_set_name(struct backup_schedule *s, const char *name, struc
 /* `when` is a time span if `every`, and otherwise a cron expression. */
 bool backup_schedule_set_times(struct backup_schedule *s, bool every, const char *when, struct problem *err);
 bool backup_schedule_set_command(struct backup_schedule *s, const char *command, struct problem *err);
+/* `rate` and `from` may be NULL. */
+bool backup_schedule_set_test(struct backup_schedule *s, const char *when, const char *rate, const char *from,
+                              struct problem *err);
+/* Returns the schedule of its test restores, which is not valid if there are none. */
+struct backup_schedule backup_schedule_derive_test(const struct backup_schedule *s);
 /* The parameter that stores it. */
 bool backup_schedule_write(const struct backup_schedule *s, struct config_parameter *out,
                            struct problem *err);

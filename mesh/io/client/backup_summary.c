@@ -1,17 +1,40 @@
 #include "mesh/io/client/backup_summary.h"
 
+#include <limits.h>
 #include <string.h>
 
+#include "mesh/io/backup/backup_order.h"
 #include "mesh/io/system/json_fields.h"
+
+static const char *describe_seconds(long long s)
+{
+    return s < 60 ? text("%lld s", s) : text_duration(s * 1000);
+}
 
 const char *backup_summary_describe_last(const struct view *v)
 {
     const json_t *backup = FIELD(v->json, backup), *last = FIELD(backup, last_success);
     if (!json_is_object(last))
-        return json_is_object(backup) ? "none yet" : "";
-    long long age_s = FIELD_NUMBER(last, age_s, 0);
-    return text("%s ago (%s, on %s)", age_s < 60 ? text("%lld s", age_s) : text_duration(age_s * 1000),
+        return FIELD_FLAG(backup, none_good) ? "none" : json_is_object(backup) ? "none yet" : "";
+    return text("%s ago (%s, on %s)", describe_seconds(FIELD_NUMBER(last, age_s, 0)),
                 FIELD_TEXT(last, schedule), FIELD_TEXT(last, member));
+}
+
+const char *backup_summary_describe_test(const struct view *v)
+{
+    const json_t *schedules = FIELD(FIELD(v->json, backup), schedules), *last = NULL;
+    bool is_scheduled = false;
+    for (size_t i = 0; i < json_array_size(schedules); i++) {
+        const json_t *test = FIELD(json_array_get(schedules, i), restore_test);
+        is_scheduled = is_scheduled || json_is_object(test);
+        if (FIELD_NUMBER(FIELD(test, last_success), age_s, LLONG_MAX) < FIELD_NUMBER(last, age_s, LLONG_MAX))
+            last = FIELD(test, last_success);
+    }
+    if (last == NULL)
+        return is_scheduled ? "none yet" : "";
+    return text("%s ago, took %s (%s, on %s)", describe_seconds(FIELD_NUMBER(last, age_s, 0)),
+                describe_seconds(FIELD_NUMBER(last, duration_s, 0)), FIELD_TEXT(last, schedule),
+                FIELD_TEXT(last, member));
 }
 
 bool backup_summary_has_failed(const json_t *schedule)
@@ -31,7 +54,21 @@ static const char *describe_problem(const json_t *schedule)
                     name, member, FIELD_NUMBER(run, exit_status, 0));
     if (backup_summary_has_failed(schedule))
         return text("backup \"%s\" was interrupted on %s", name, member);
+    if (*FIELD_TEXT(schedule, withdrawn) != '\0')
+        return text("backup \"%s\" no longer counts: %s", name, FIELD_TEXT(schedule, withdrawn));
     return FIELD_FLAG(schedule, overdue) ? text("backup \"%s\" is overdue", name) : NULL;
+}
+
+static const char *describe_test_problem(const json_t *schedule)
+{
+    const json_t *test = FIELD(schedule, restore_test), *run = FIELD(test, last_run);
+    const char *name = FIELD_TEXT(schedule, name), *member = FIELD_TEXT(run, member);
+    if (FIELD_NUMBER(run, exit_status, 0) == BACKUP_EXIT_NO_ROOM)
+        return text("%s has too little disk space for a test restore of backup \"%s\"", member, name);
+    if (FIELD_IS(run, state, WORD(backup, failed)))
+        return text("test restore of backup \"%s\" failed on %s: see state/restore_test.log on that host",
+                    name, member);
+    return FIELD_FLAG(test, overdue) ? text("test restore of backup \"%s\" is overdue", name) : NULL;
 }
 
 void backup_summary_list_warnings(const struct view *v, summary_line *line, void *arg)
@@ -41,6 +78,8 @@ void backup_summary_list_warnings(const struct view *v, summary_line *line, void
     for (size_t i = 0; i < json_array_size(schedules); i++) {
         const char *problem = describe_problem(json_array_get(schedules, i));
         if (problem != NULL)
+            line(arg, TONE_WARN, problem);
+        if ((problem = describe_test_problem(json_array_get(schedules, i))) != NULL)
             line(arg, TONE_WARN, problem);
     }
     for (size_t i = 0; i < json_array_size(unsupported); i++)

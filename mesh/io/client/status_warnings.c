@@ -98,6 +98,9 @@ json_t *status_warnings_list(const struct view *v, bool notes)
     json_t *list = json_array();
     add_membership(list, v, notes);
     status_relays_warn(list, v, notes);
+    if (!notes && FIELD_FLAG(FIELD(v->json, backup), none_good))
+        json_array_append_new(list, json_string("no scheduled backup is known to lead to the present data: "
+                                                "see \"pgmesh backup\""));
     if (!notes && view_one_site(v) != NULL)
         json_array_append_new(list, json_string(view_one_site(v)));
     for (int i = 0; i < v->n; i++) {

@@ -106,7 +106,7 @@ struct station {
     instant roster_refused_at; /* when a wrong line was last told of */
     instant persons_at;        /* when the validity of persons' keys is looked at next */
 
-    struct station_backups backups;
+    struct station_backups backups[BACKUP_KINDS];
 
     struct stored_risks risks; /* what the core last asked to have stored */
     bool risks_unsaved;        /* that has failed, and is tried again at risks_retry_at */

@@ -231,8 +231,8 @@ void station_stop(struct station *s)
 
 bool station_is_busy(const struct station *s)
 {
-    return s->write.is_busy || s->errands.first != NULL || s->backups.save.is_busy ||
-           s->backups.call.job.is_busy || station_past_is_busy(s);
+    return s->write.is_busy || s->errands.first != NULL || station_backups_are_busy(s) ||
+           station_past_is_busy(s);
 }
 
 /* The lock is kept while a write runs, so that no later start can be overtaken by it. */

@@ -49,46 +49,75 @@ static bool is_leading(const struct core *c)
 
 /* ---- the ledger ---------------------------------------------------------------------------------------------------- */
 
-void station_start_backups(struct station *s)
+static const char *name_kind(const struct station_backups *b)
 {
-    struct station_backups *b = &s->backups;
-    size_t n;
-    *b = (struct station_backups){.active = -1, .save.mark = s->write.mark, .call.job.mark = s->write.mark};
-    b->tended = b->roster_since = b->leads_since = b->active_since = b->unfit_since = instant_never();
-    char *text = file_path(b->path, s->folder->config.state_dir, "backups")
-                     ? file_read(b->path, FILE_TEXT | FILE_ITSELF, BACKUP_LEDGER_TEXT, &n, NULL)
-                     : NULL;
-    if (text != NULL)
-        backup_ledger_parse(&b->runs, text);
-    free(text);
-    if (backup_schedules_read(&b->schedules, &s->folder->roster))
-        b->roster = s->folder->roster.digest;
-    backup_ledger_align(&b->runs, &b->schedules);
+    return b->kind == BACKUP_TEST ? "test restore of backup" : "backup";
 }
 
-static void update_ledger(struct station *s)
+static void read_schedules(const struct station *s, struct station_backups *b)
 {
-    struct station_backups *b = &s->backups;
-    const struct core *c = s->core;
-    if (b->roster != s->folder->roster.digest && backup_schedules_read(&b->schedules, &s->folder->roster)) {
-        b->roster = s->folder->roster.digest;
-        b->roster_since = instant_never();
+    if (!backup_schedules_read(&b->schedules, &s->folder->roster))
+        return;
+    for (int i = 0; b->kind == BACKUP_TEST && i < b->schedules.n; i++)
+        b->schedules.of[i] = backup_schedule_derive_test(&b->schedules.of[i]);
+    b->roster = s->folder->roster.digest;
+    b->roster_since = instant_never();
+}
+
+void station_start_backups(struct station *s)
+{
+    for (enum backup_kind kind = 0; kind < BACKUP_KINDS; kind++) {
+        struct station_backups *b = &s->backups[kind];
+        size_t n;
+        *b = (struct station_backups){.station = s, .kind = kind, .active = -1};
+        b->save.mark = b->call.job.mark = s->write.mark;
+        b->tended = b->roster_since = b->leads_since = b->active_since = b->unfit_since = instant_never();
+        char *text = file_path(b->path, s->folder->config.state_dir, kind ? "restore_tests" : "backups")
+                         ? file_read(b->path, FILE_TEXT | FILE_ITSELF, BACKUP_LEDGER_TEXT, &n, NULL)
+                         : NULL;
+        if (text != NULL)
+            backup_ledger_parse(&b->runs, text);
+        free(text);
+        read_schedules(s, b);
         backup_ledger_align(&b->runs, &b->schedules);
     }
-    for (int i = 0; i < b->runs.n; i++)
-        if (backup_ledger_withdraw_discarded(&b->runs.of[i], decided(c)))
-            log_event(LOG_LEVEL_WARNING, "backup_interrupted",
-                      "backup \"%s\" no longer counts: it ends in WAL that the new primary does not have",
-                      b->schedules.of[i].name);
+}
+
+static void merge_ledger(const struct station *s, struct station_backups *b)
+{
+    const struct core *c = s->core;
+    if (b->roster != s->folder->roster.digest) {
+        read_schedules(s, b);
+        backup_ledger_align(&b->runs, &b->schedules);
+    }
     for (int i = 0; b->runs.n > 0 && i < c->n_members; i++) {
         const struct member *m = &c->members[i];
-        if (i == c->self_index || m->role != ROLE_DATABASE || m->revoked || !is_heard(c, i))
-            continue;
-        /* The other member may not know of the failover yet. */
-        struct backup_runs heard = c->peers[i].beat.backups;
-        for (int k = 0; k < heard.n; k++)
-            backup_ledger_withdraw_discarded(&heard.of[k], decided(c));
-        backup_ledger_merge(&b->runs, &heard, m->id == decided(c)->primary, decided(c)->term);
+        const struct heartbeat *h = &c->peers[i].beat;
+        if (i != c->self_index && m->role == ROLE_DATABASE && !m->revoked && is_heard(c, i))
+            backup_ledger_merge(&b->runs, b->kind == BACKUP_TEST ? &h->restore_tests : &h->backups,
+                                m->id == decided(c)->primary, decided(c)->term);
+    }
+}
+
+/* Only a primary that holds the lease stores a verdict, because any other member's record may be out of date. */
+static void update_ledgers(struct station *s)
+{
+    struct station_backups *b = &s->backups[BACKUP_TAKE], *tests = &s->backups[BACKUP_TEST];
+    const struct core *c = s->core;
+    bool has_gap = (c->sample.preflight & PREFLIGHT_ARCHIVE_GAP) != 0;
+    merge_ledger(s, b);
+    merge_ledger(s, tests);
+    for (int i = 0; i < b->runs.n; i++) {
+        struct backup_run *run = &b->runs.of[i];
+        enum backup_verdict verdict =
+            backup_ledger_judge(run, &tests->runs.of[i], decided(c), has_gap && is_leading(c));
+        if (is_leading(c) && verdict != BACKUP_NONE && verdict != run->verdict) {
+            run->verdict = (uint8_t)verdict;
+            log_event(LOG_LEVEL_WARNING, "backup_interrupted", "backup \"%s\" no longer counts: %s",
+                      b->schedules.of[i].name, backup_ledger_explain(verdict));
+        }
+        b->schedules.of[i].is_owed = backup_ledger_is_owed(run, &tests->runs.of[i], decided(c)->term);
+        tests->schedules.of[i].is_held = verdict != BACKUP_GOOD;
     }
 }
 
@@ -101,61 +130,62 @@ static void write_ledger(void *arg)
 
 void station_save_backups(struct station *s)
 {
-    struct station_backups *b = &s->backups;
-    job_finish(&b->save);
-    if (!s->running)
-        job_finish(&b->call.job);
-    if (!b->is_unsaved || b->save.is_busy)
-        return;
-    b->is_unsaved = false;
-    memcpy(b->saving, b->saved, sizeof b->saving);
-    workers_submit(s->loop->chores, &b->save, write_ledger, b);
+    for (struct station_backups *b = s->backups; b < s->backups + BACKUP_KINDS; b++) {
+        job_finish(&b->save);
+        if (!s->running)
+            job_finish(&b->call.job);
+        if (!b->is_unsaved || b->save.is_busy)
+            continue;
+        b->is_unsaved = false;
+        memcpy(b->saving, b->saved, sizeof b->saving);
+        workers_submit(s->loop->chores, &b->save, write_ledger, b);
+    }
 }
 
-static void publish_ledger(struct station *s, instant now)
+static void publish_ledger(struct station *s, struct station_backups *b, instant now)
 {
-    struct station_backups *b = &s->backups;
     char text[BACKUP_LEDGER_TEXT];
     backup_ledger_print(text, &b->runs);
     if (strcmp(text, b->saved) == 0)
         return;
     memcpy(b->saved, text, sizeof text);
     b->is_unsaved = true;
-    station_take_event(s, &(struct event){.kind = EVENT_BACKUPS, .now = now, .backups = &b->runs});
+    const struct backup_runs both[BACKUP_KINDS] = {s->backups[0].runs, s->backups[1].runs};
+    station_take_event(s, &(struct event){.kind = EVENT_BACKUPS, .now = now, .backups = both});
 }
 
-static void interrupt_run(struct station *s, int index, const char *reason)
+static void interrupt_run(struct station *s, struct station_backups *b, int index, const char *reason)
 {
-    struct backup_run *run = &s->backups.runs.of[index];
+    struct backup_run *run = &b->runs.of[index];
     run->state = BACKUP_INTERRUPTED;
-    log_event(LOG_LEVEL_WARNING, "backup_interrupted", "backup \"%s\" on %s was interrupted: %s",
-              s->backups.schedules.of[index].name, member_name(s->core, run->member), reason);
+    log_event(LOG_LEVEL_WARNING, b->kind == BACKUP_TEST ? "restore_test_interrupted" : "backup_interrupted",
+              "%s \"%s\" on %s was interrupted: %s", name_kind(b), b->schedules.of[index].name,
+              member_name(s->core, run->member), reason);
 }
 
 /* ---- on the primary ------------------------------------------------------------------------------------------------ */
 
-static bool is_suitable_standby(const struct core *c, int index)
+static bool is_suitable_standby(const struct core *c, enum backup_kind kind, int index)
 {
     const struct member *m = &c->members[index];
     const struct heartbeat *h = &c->peers[index].beat;
     return index != c->self_index && !m->revoked && record_is_database(decided(c), m->id) &&
-           !record_rests(decided(c), m->id) && is_heard(c, index) && h->runs_backups &&
+           !record_rests(decided(c), m->id) && is_heard(c, index) && h->runs_backups > kind &&
            h->roster == c->roster.digest && h->pg.streaming && h->delay_ms == 0 &&
            h->pg.replay_lsn + STANDBY_LAG_BYTES >= c->sample.lsn;
 }
 
 /* Each attempt goes to another standby, and to the primary when there is no other. */
-static member_id choose_standby(const struct core *c, int attempt)
+static member_id choose_standby(const struct core *c, enum backup_kind kind, int attempt)
 {
     for (int i = 0; i < c->n_members; i++)
-        if (is_suitable_standby(c, i) && --attempt == 0)
+        if (is_suitable_standby(c, kind, i) && --attempt == 0)
             return c->members[i].id;
     return c->self;
 }
 
-static void assign_due_run(struct station *s, bool has_timeline, instant now)
+static void assign_due_run(struct station *s, struct station_backups *b, bool has_timeline, instant now)
 {
-    struct station_backups *b = &s->backups;
     const struct core *c = s->core;
     uint64_t wall_s = (uint64_t)(clock_wall_us() / 1000000);
     int due = backup_ledger_find_due(&b->runs, &b->schedules, wall_s);
@@ -173,18 +203,33 @@ static void assign_due_run(struct station *s, bool has_timeline, instant now)
         return;
     }
     /* A requested run arrives as a change of the roster, and no standby is suitable until it has that change. */
-    if (b->schedules.of[due].on_standby && choose_standby(c, 1) == c->self &&
+    if (b->schedules.of[due].on_standby && choose_standby(c, b->kind, 1) == c->self &&
         !has_lasted(b->roster_since, now, SPREAD_MS))
         return;
     struct backup_run *run = &b->runs.of[due];
     backup_ledger_assign(&b->schedules.of[due], run, b->term, wall_s);
-    run->member = b->schedules.of[due].on_standby ? choose_standby(c, run->attempt) : c->self;
+    run->member = b->schedules.of[due].on_standby ? choose_standby(c, b->kind, run->attempt) : c->self;
     run->on_primary = run->member == c->self;
 }
 
-static void watch_other_member(struct station *s, instant now)
+/* A test restore never runs on the primary. */
+static void assign_due_test(struct station *s, struct station_backups *b)
 {
-    const struct station_backups *b = &s->backups;
+    const struct core *c = s->core;
+    uint64_t wall_s = (uint64_t)(clock_wall_us() / 1000000);
+    int due = backup_ledger_find_due(&b->runs, &b->schedules, wall_s);
+    member_id first = choose_standby(c, b->kind, 1);
+    if (due < 0 || first == c->self)
+        return;
+    struct backup_run *run = &b->runs.of[due];
+    backup_ledger_assign(&b->schedules.of[due], run, b->term, wall_s);
+    member_id next = choose_standby(c, b->kind, run->attempt);
+    run->member = next != c->self ? next : first;
+    run->tested = s->backups[BACKUP_TAKE].runs.of[due].success.serial;
+}
+
+static void watch_other_member(struct station *s, struct station_backups *b, instant now)
+{
     const struct core *c = s->core;
     const struct backup_run *run = &b->runs.of[b->active];
     int index = member_index(c, run->member);
@@ -192,39 +237,41 @@ static void watch_other_member(struct station *s, instant now)
     if (run->member == c->self || !has_lasted(b->active_since, now, limit_ms))
         return;
     if (index < 0 || !peer_fresh(c, index, span_ms(limit_ms)))
-        interrupt_run(s, b->active, "the member is not reachable");
-    else if (run->state == BACKUP_ASSIGNED || !c->peers[index].beat.runs_backups)
-        interrupt_run(s, b->active, "the member is no longer running the backup");
+        interrupt_run(s, b, b->active, "the member is not reachable");
+    else if (run->state == BACKUP_ASSIGNED || c->peers[index].beat.runs_backups <= b->kind)
+        interrupt_run(s, b, b->active, "the member is no longer running the backup");
 }
 
 /* ---- on the assigned member ---------------------------------------------------------------------------------------- */
 
-static bool is_fit(const struct core *c, const struct backup_run *run)
+static bool is_fit(const struct core *c, const struct station_backups *b, const struct backup_run *run)
 {
     if (is_leading(c))
-        return !run->on_primary || run->term == decided(c)->term;
+        return b->kind == BACKUP_TAKE && (!run->on_primary || run->term == decided(c)->term);
     return !run->on_primary && c->sample.phase == PG_RECOVERY &&
            is_heard(c, member_index(c, decided(c)->primary));
 }
 
-static void finish_run(struct station *s, const struct backup_result *result)
+static void finish_run(struct station *s, struct station_backups *b, const struct backup_result *result)
 {
-    struct station_backups *b = &s->backups;
     struct backup_run *run = &b->runs.of[b->active];
     const char *name = b->schedules.of[b->active].name;
+    bool is_test = b->kind == BACKUP_TEST;
     struct problem why = {0};
     backup_ledger_finish(run, result->exit_status, result->finished_at);
     if (result->exit_status == 0) {
         run->success_timeline = s->core->sample.timeline;
         run->success_lsn = s->core->sample.lsn;
-        log_event(LOG_LEVEL_INFO, "backup_succeeded", "backup \"%s\" succeeded after %u s", name,
-                  (unsigned)run->success.duration_s);
+        run->success_system_id = s->core->sample.system_id;
+        log_event(LOG_LEVEL_INFO, is_test ? "restore_test_succeeded" : "backup_succeeded",
+                  "%s \"%s\" succeeded after %u s", name_kind(b), name, (unsigned)run->success.duration_s);
         return;
     }
-    problem_fact(&why, "backup \"%s\" failed with exit status %d", name, result->exit_status);
+    problem_fact(&why, "%s \"%s\" failed with exit status %d", name_kind(b), name, result->exit_status);
     problem_detail(&why, "%s", result->error);
-    problem_hint(&why, "The command's output is in \"%s/backup.log\".", s->folder->config.state_dir);
-    log_problem(LOG_LEVEL_ERROR, "backup_failed", &why);
+    problem_hint(&why, "The command's output is in \"%s/%s.log\".", s->folder->config.state_dir,
+                 is_test ? "restore_test" : "backup");
+    log_problem(LOG_LEVEL_ERROR, is_test ? "restore_test_failed" : "backup_failed", &why);
 }
 
 static bool is_same_run(const struct backup_run *a, const struct backup_run *b)
@@ -233,57 +280,59 @@ static bool is_same_run(const struct backup_run *a, const struct backup_run *b)
 }
 
 /* Takes the result of the call that has just ended, unless the ledger has moved on meanwhile. */
-static void judge_own_run(struct station *s, instant now)
+static void judge_own_run(struct station *s, struct station_backups *b, instant now)
 {
-    struct station_backups *b = &s->backups;
     const struct core *c = s->core;
     struct backup_run *run = &b->runs.of[b->active];
-    bool fit = is_fit(c, run), assigned = run->state == BACKUP_ASSIGNED;
+    bool fit = is_fit(c, b, run), assigned = run->state == BACKUP_ASSIGNED;
     const struct backup_result result = b->call.result;
     if (!b->call.has_order || !is_same_run(&b->call.run, run))
         return;
     track_condition(&b->unfit_since, !fit, now);
     bool exited = result.state == BACKUP_COMMAND_EXITED, failed = exited && result.exit_status != 0;
     track_condition(&b->succeeded_since, exited && !failed, now);
+    /* A server that is being promoted or rebuilt needs its disk, and no test is worth a delay of that. */
+    bool must_yield = b->kind == BACKUP_TEST && c->sample.phase != PG_RECOVERY;
     /* A success is recorded with a WAL position, which must have been read after the backup ended. */
     if (fit && (failed || has_lasted(b->succeeded_since, c->sampled, SAMPLE_AGE_MS))) {
-        finish_run(s, &result);
-    } else if (failed ||
+        finish_run(s, b, &result);
+    } else if (failed || must_yield ||
                has_lasted(b->unfit_since, now, run->on_primary ? PRIMARY_STOPS_MS : STANDBY_STOPS_MS)) {
-        interrupt_run(s, b->active,
+        interrupt_run(s, b, b->active,
                       "the server stopped, was promoted or demoted, or lost contact with the "
                       "cluster");
     } else if (result.state == BACKUP_COMMAND_ABSENT && (!assigned || run->term != b->term)) {
-        interrupt_run(s, b->active, assigned ? "the primary changed" : "the backup process no longer exists");
+        interrupt_run(s, b, b->active,
+                      assigned ? "the primary changed" : "the backup process no longer exists");
     } else if (result.state == BACKUP_COMMAND_RUNS && assigned) {
         run->state = BACKUP_RUNNING;
-        log_event(LOG_LEVEL_INFO, "backup_started", "backup \"%s\" started", b->call.schedule.name);
+        log_event(LOG_LEVEL_INFO, b->kind == BACKUP_TEST ? "restore_test_started" : "backup_started",
+                  "%s \"%s\" started", name_kind(b), b->call.schedule.name);
     }
 }
 
 /* The primary waits for one lease before it starts.  If it still holds the lease then, a quorum has heard a heartbeat with the
  * assignment, and passes it on to the standbys. */
-static bool may_start_own_run(const struct station *s, instant now)
+static bool may_start_own_run(const struct station *s, const struct station_backups *b, instant now)
 {
-    const struct station_backups *b = &s->backups;
     const struct backup_run *run = &b->runs.of[b->active];
     bool announced = !run->on_primary || has_lasted(b->active_since, now, s->core->hold.ask_ms + TEND_MS);
-    return run->state == BACKUP_ASSIGNED && is_fit(s->core, run) && announced && run->term == b->term;
+    return run->state == BACKUP_ASSIGNED && is_fit(s->core, b, run) && announced && run->term == b->term;
 }
 
 static void call_agent(void *arg)
 {
-    struct station *s = arg;
-    struct backup_call *call = &s->backups.call;
-    const struct backup_order order = {&call->schedule, &call->run, call->may_start};
-    s->hand.backup(s->hand.arg, call->has_order ? &order : NULL, &call->result);
+    struct station_backups *b = arg;
+    const struct station *s = b->station;
+    struct backup_call *call = &b->call;
+    const struct backup_order order = {&call->schedule, &call->run, &call->backup, call->may_start};
+    s->hand.backup(s->hand.arg, b->kind, call->has_order ? &order : NULL, &call->result);
     if (call->reads_timeline)
         call->timeline = s->hand.checkpoint_timeline(s->hand.arg);
 }
 
-static void submit_call(struct station *s, bool has_own_run, instant now)
+static void submit_call(struct station *s, struct station_backups *b, bool has_own_run, instant now)
 {
-    struct station_backups *b = &s->backups;
     struct backup_call *call = &b->call;
     if (call->job.is_busy || (call->result.is_idle && !has_own_run && !b->needs_timeline))
         return;
@@ -293,9 +342,10 @@ static void submit_call(struct station *s, bool has_own_run, instant now)
     if (has_own_run) {
         call->schedule = b->schedules.of[b->active];
         call->run = b->runs.of[b->active];
-        call->may_start = may_start_own_run(s, now);
+        call->backup = s->backups[BACKUP_TAKE].runs.of[b->active];
+        call->may_start = may_start_own_run(s, b, now);
     }
-    workers_submit(s->loop->chores, &call->job, call_agent, s);
+    workers_submit(s->loop->chores, &call->job, call_agent, b);
 }
 
 /* ---- each turn ----------------------------------------------------------------------------------------------------- */
@@ -312,38 +362,52 @@ static void track_active_run(struct station_backups *b, instant now)
     b->unfit_since = b->succeeded_since = instant_never();
 }
 
-void station_tend_backups(struct station *s, instant now)
+static void tend_ledger(struct station *s, struct station_backups *b, instant now)
 {
-    struct station_backups *b = &s->backups;
     const struct core *c = s->core;
     bool has_result = job_finish(&b->call.job);
     if (!has_result && !instant_is_never(b->tended) && !has_lasted(b->tended, now, TEND_MS))
         return;
     if (!has_result)
         b->tended = now;
-    update_ledger(s);
+    update_ledgers(s);
     if (s->hand.backup == NULL)
         return;
     track_condition(&b->leads_since, is_leading(c) && c->hold.ready && b->term == decided(c)->term, now);
     b->term = decided(c)->term;
     track_condition(&b->roster_since, true, now);
     bool assigns = has_lasted(b->leads_since, now, LISTEN_MS);
-    if (assigns && decided(c)->switchover_to == MEMBER_NONE)
-        assign_due_run(s, has_result && b->call.reads_timeline, now);
+    if (assigns && b->kind == BACKUP_TEST)
+        assign_due_test(s, b);
+    else if (assigns && decided(c)->switchover_to == MEMBER_NONE)
+        assign_due_run(s, b, has_result && b->call.reads_timeline, now);
     track_active_run(b, now);
     if (assigns && b->active >= 0)
-        watch_other_member(s, now);
+        watch_other_member(s, b, now);
     bool has_own_run = b->active >= 0 && b->runs.of[b->active].member == c->self;
     if (!has_result)
-        submit_call(s, has_own_run, now);
+        submit_call(s, b, has_own_run, now);
     else if (has_own_run)
-        judge_own_run(s, now);
-    publish_ledger(s, now);
+        judge_own_run(s, b, now);
+    publish_ledger(s, b, now);
+}
+
+void station_tend_backups(struct station *s, instant now)
+{
+    tend_ledger(s, &s->backups[BACKUP_TAKE], now);
+    tend_ledger(s, &s->backups[BACKUP_TEST], now);
+}
+
+bool station_backups_are_busy(const struct station *s)
+{
+    const struct station_backups *b = s->backups;
+    return b[0].save.is_busy || b[0].call.job.is_busy || b[1].save.is_busy || b[1].call.job.is_busy;
 }
 
 struct json_t *station_describe_backups(struct station *s)
 {
-    update_ledger(s);
-    return status_backup_describe(s->core, &s->backups.schedules, &s->backups.runs,
+    const struct station_backups *b = &s->backups[BACKUP_TAKE];
+    update_ledgers(s);
+    return status_backup_describe(s->core, &b->schedules, &b->runs, &s->backups[BACKUP_TEST].runs,
                                   (uint64_t)(clock_wall_us() / 1000000));
 }

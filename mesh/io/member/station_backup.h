@@ -17,12 +17,15 @@ struct backup_call {
     struct job job;
     bool has_order, may_start, reads_timeline;
     struct backup_schedule schedule;
-    struct backup_run run;
+    struct backup_run run, backup;
     struct backup_result result;
     uint32_t timeline;
 };
 
+/* The state of one enum backup_kind. */
 struct station_backups {
+    const struct station *station;
+    enum backup_kind kind;
     uint64_t roster;      /* digest of the roster from which the schedules were read */
     instant roster_since; /* when that roster was first seen */
     struct backup_schedules schedules;
@@ -48,6 +51,7 @@ void station_start_backups(struct station *s);
 void station_tend_backups(struct station *s, instant now);
 /* Has a worker write the ledger, if it has changed. */
 void station_save_backups(struct station *s);
+bool station_backups_are_busy(const struct station *s);
 /* The field "backup" of the status. */
 struct json_t *station_describe_backups(struct station *s);
 

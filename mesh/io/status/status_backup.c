@@ -52,29 +52,52 @@ static json_t *list_unsupported(const struct core *c)
     return list;
 }
 
+/* A test may take long, so it is overdue only when a whole further interval has passed. */
+static json_t *describe_test(const struct core *c, const struct backup_schedule *backup,
+                             const struct backup_run *run, uint64_t now)
+{
+    const struct backup_schedule s = backup_schedule_derive_test(backup);
+    uint64_t from = run->success.serial != 0 ? run->success.finished_at : s.since;
+    if (!s.valid)
+        return json_null();
+    return json_pack("{s:s, s:b, s:o, s:o}", KEY(every), s.when, KEY(overdue),
+                     (int)(now > from + 2 * (uint64_t)s.every_s), KEY(last_run), describe_run(c, run),
+                     KEY(last_success), describe_success(c, &s, &run->success, now));
+}
+
 json_t *status_backup_describe(const struct core *c, const struct backup_schedules *schedules,
-                               const struct backup_runs *runs, uint64_t now)
+                               const struct backup_runs *all, const struct backup_runs *tests, uint64_t now)
 {
     if (schedules->n == 0)
         return json_null();
+    struct backup_runs runs = *all;
     json_t *list = json_array();
     int newest = 0;
+    bool is_expected = false;
     for (int i = 0; i < schedules->n; i++) {
         const struct backup_schedule *s = &schedules->of[i];
-        const struct backup_run *run = &runs->of[i];
-        if (run->success.finished_at > runs->of[newest].success.finished_at)
+        struct backup_run *run = &runs.of[i];
+        const char *flaw = backup_ledger_explain(backup_ledger_judge(run, &tests->of[i], decided(c), false));
+        if (flaw != NULL)
+            run->success = (struct backup_success){0};
+        bool is_overdue = backup_ledger_is_overdue(&runs, schedules, i, now);
+        is_expected = is_expected || flaw != NULL || is_overdue;
+        if (run->success.finished_at > runs.of[newest].success.finished_at)
             newest = i;
         json_array_append_new(
-            list,
-            json_pack("{s:s, s:b, s:o, s:o, s:s, s:o, s:b, s:o, s:o}", KEY(name), s->name, KEY(valid),
-                      (int)s->valid, KEY(cron), json_text_or_null(s->valid && !s->every_s ? s->when : ""),
-                      KEY(every), json_text_or_null(s->valid && s->every_s ? s->when : ""), KEY(on),
-                      s->on_standby ? "standby" : "primary", KEY(next_at),
-                      describe_time(backup_ledger_find_next(s, run, now)), KEY(overdue),
-                      (int)backup_ledger_is_overdue(runs, schedules, i, now), KEY(last_run),
-                      describe_run(c, run), KEY(last_success), describe_success(c, s, &run->success, now)));
+            list, json_pack("{s:s, s:b, s:o, s:o, s:s, s:o, s:b, s:o, s:o, s:s?, s:o}", KEY(name), s->name,
+                            KEY(valid), (int)s->valid, KEY(cron),
+                            json_text_or_null(s->valid && !s->every_s ? s->when : ""), KEY(every),
+                            json_text_or_null(s->valid && s->every_s ? s->when : ""), KEY(on),
+                            s->on_standby ? "standby" : "primary", KEY(next_at),
+                            describe_time(backup_ledger_find_next(s, run, now)), KEY(overdue),
+                            (int)is_overdue, KEY(last_run), describe_run(c, run), KEY(last_success),
+                            describe_success(c, s, &run->success, now), KEY(withdrawn), flaw,
+                            KEY(restore_test), describe_test(c, s, &tests->of[i], now)));
     }
-    return json_pack("{s:o, s:o, s:o}", KEY(last_success),
-                     describe_success(c, &schedules->of[newest], &runs->of[newest].success, now),
-                     KEY(schedules), list, KEY(unsupported), list_unsupported(c));
+    const struct backup_success *last = &runs.of[newest].success;
+    return json_pack("{s:o, s:b, s:o, s:o}", KEY(last_success),
+                     describe_success(c, &schedules->of[newest], last, now), KEY(none_good),
+                     (int)(last->serial == 0 && is_expected), KEY(schedules), list, KEY(unsupported),
+                     list_unsupported(c));
 }

@@ -9,6 +9,7 @@ struct json_t;
 
 /* A new reference; null if there is no schedule. */
 struct json_t *status_backup_describe(const struct core *c, const struct backup_schedules *schedules,
-                                      const struct backup_runs *runs, uint64_t now);
+                                      const struct backup_runs *all, const struct backup_runs *tests,
+                                      uint64_t now);
 
 #endif

@@ -309,6 +309,15 @@ groups:
           description: "A scheduled backup has failed, did not start, or has run for more than a day. Run `pgmesh backup` to see the state of each schedule."
           runbook: "docs/guides/backup.md"
 
+      - alert: PgmeshNoGoodBackup
+        expr: min by (cluster) (pgmesh_backup_none_good) == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "No backup of {{ $labels.cluster }} is known to lead to the present data"
+          description: "Run `pgmesh backup` to see the reason, and whether a new backup is running."
+          runbook: "docs/guides/backup.md"
+
       - alert: PgmeshBackupFailed
         expr: min by (cluster, schedule) (pgmesh_backup_failed) == 1
         for: 2m

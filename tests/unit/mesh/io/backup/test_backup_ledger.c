@@ -155,27 +155,95 @@ START_TEST(survives_a_restart_and_a_removed_schedule)
 }
 END_TEST
 
-/* Timeline 3 forks from timeline 1 at position 500. */
+/* The data were replaced in term 4, which began timeline 5.  Timeline 7 forks from that at position 500, in term 6. */
+static const struct record record = {
+    .term = 7, .system_id = 42, .timeline = 7, .n_history = 2, .history = {{5, 0, 4}, {7, 500, 6}}};
 static const struct {
+    uint64_t term, system_id;
     uint32_t timeline;
     lsn_t lsn;
-    bool discarded;
-} ends[] = {{1, 500, false}, {1, 501, true}, {2, 400, true}, {3, 900, false}, {4, 900, false}, {0, 0, false}};
+    bool has_gap;
+    uint8_t test_status;
+    uint64_t tested;
+    enum backup_verdict verdict;
+} backups[] = {
+    {4, 42, 5, 500, .verdict = BACKUP_GOOD},
+    {6, 42, 7, 900, .verdict = BACKUP_GOOD},
+    {4, 42, 5, 501, .verdict = BACKUP_FORKED},
+    {5, 42, 6, 400, .verdict = BACKUP_FORKED}, /* The cluster has abandoned timeline 6. */
+    {6, 42, 8, 900, .verdict = BACKUP_FORKED}, /* A quorum recovery has forgotten timeline 8. */
+    {3, 41, 4, 100, .verdict = BACKUP_REPLACED},
+    {4, 41, 5, 100, .verdict = BACKUP_REPLACED},
+    {3, 42, 5, 100, .verdict = BACKUP_REPLACED}, /* It began before the restore, and ended after it. */
+    {4, 42, 5, 500, true, .verdict = BACKUP_GAP},
+    {5, 42, 7, 900, true, .verdict = BACKUP_GAP}, /* It began before the promotion. */
+    {6, 42, 7, 900, true, .verdict = BACKUP_GOOD},
+    {6, 42, 7, 900, false, BACKUP_EXIT_UNRESTORABLE, 1, BACKUP_UNRESTORABLE},
+    {6, 42, 7, 900, false, BACKUP_EXIT_UNRESTORABLE, 9, BACKUP_GOOD},
+    {6, 42, 7, 900, false, BACKUP_EXIT_NO_ROOM, 1, BACKUP_GOOD},
+    {6, 42, 7, 900, false, 1, 1, BACKUP_GOOD},
+    /* Version 0.3 recorded no system identifier, and version 0.2 no position either. */
+    {4, 0, 5, 500, .verdict = BACKUP_GOOD},
+    {3, 0, 4, 100, .verdict = BACKUP_REPLACED},
+    {6, 0, 0, 0, .verdict = BACKUP_GOOD},
+    {5, 0, 0, 0, .verdict = BACKUP_FORKED},
+};
 
-START_TEST(a_backup_beyond_the_fork_is_repeated)
+static void judge_first(struct backup_runs *runs, const struct backup_run *test, bool has_gap)
 {
-    const struct record record = {.timeline = 3, .n_history = 2, .history = {{1, 0, 1}, {3, 500, 3}}};
+    runs->of[0].verdict = (uint8_t)backup_ledger_judge(&runs->of[0], test, &record, has_gap);
+    schedules.of[0].is_owed = backup_ledger_is_owed(&runs->of[0], test, record.term);
+}
+
+START_TEST(a_backup_that_does_not_lead_to_the_present_is_repeated)
+{
+    const struct backup_run test = {.state = backups[_i].test_status ? BACKUP_FAILED : BACKUP_NEVER,
+                                    .exit_status = backups[_i].test_status,
+                                    .tested = backups[_i].tested};
     char text[BACKUP_LEDGER_TEXT];
-    ck_assert(assign_due(&db1, 1, FIRST));
+    ck_assert_int_eq(backup_ledger_judge(&db1.of[0], &test, &record, true), BACKUP_NONE);
+    ck_assert(assign_due(&db1, backups[_i].term, FIRST));
     backup_ledger_finish(&db1.of[0], 0, FIRST + 9);
     db1.of[0].attempt = BACKUP_ATTEMPTS_MAX;
-    db1.of[0].success_timeline = ends[_i].timeline;
-    db1.of[0].success_lsn = ends[_i].lsn;
+    db1.of[0].success_term = backups[_i].system_id != 0 ? backups[_i].term : 0;
+    db1.of[0].success_system_id = backups[_i].system_id;
+    db1.of[0].success_timeline = backups[_i].timeline;
+    db1.of[0].success_lsn = backups[_i].lsn;
     backup_ledger_print(text, &db1);
     backup_ledger_parse(&db2, text);
-    ck_assert(backup_ledger_withdraw_discarded(&db2.of[0], &record) == ends[_i].discarded);
-    ck_assert((db2.of[0].success.serial == 0) == ends[_i].discarded);
-    ck_assert(assign_due(&db2, 3, FIRST + 10) == ends[_i].discarded);
+    judge_first(&db2, &test, backups[_i].has_gap);
+    ck_assert_int_eq(db2.of[0].verdict, backups[_i].verdict);
+    ck_assert(assign_due(&db2, record.term, FIRST + 10) == (backups[_i].verdict != BACKUP_GOOD));
+
+    /* The verdict outlasts its evidence, a restart, and what another member remembers. */
+    backup_ledger_print(text, &db2);
+    backup_ledger_parse(&db2, text);
+    backup_ledger_merge(&db2, &db1, false, record.term);
+    judge_first(&db2, &(struct backup_run){0}, false);
+    ck_assert_int_eq(db2.of[0].verdict, backups[_i].verdict);
+    backup_ledger_finish(&db2.of[0], 56, FIRST + 11);
+    ck_assert(!assign_due(&db2, record.term, FIRST + 11));
+}
+END_TEST
+
+START_TEST(failing_tests_do_not_use_up_the_retention)
+{
+    struct backup_run test = {.state = BACKUP_FAILED, .exit_status = BACKUP_EXIT_UNRESTORABLE};
+    for (test.tested = 1; test.tested <= 2; test.tested++) {
+        ck_assert(assign_due(&db1, record.term, FIRST + test.tested));
+        backup_ledger_finish(&db1.of[0], 0, FIRST + test.tested);
+        judge_first(&db1, &test, false);
+        ck_assert_int_eq(db1.of[0].verdict, BACKUP_UNRESTORABLE);
+    }
+    ck_assert(!assign_due(&db1, record.term, FIRST + 9));
+}
+END_TEST
+
+START_TEST(reads_the_file_of_version_0_3)
+{
+    backup_ledger_parse(&db1, "1 6 2 1003600 1 1 5 1 0 2 1003609 9 1\n7 900\n");
+    ck_assert_uint_eq(db1.of[0].success_lsn, 900);
+    ck_assert_int_eq(backup_ledger_judge(&db1.of[0], &db2.of[0], &record, false), BACKUP_GOOD);
 }
 END_TEST
 
@@ -203,7 +271,10 @@ int main(void)
     tcase_add_test(all, a_wrong_clock_does_not_stop_later_backups);
     tcase_add_test(all, is_overdue_unless_it_runs_or_succeeds);
     tcase_add_test(all, survives_a_restart_and_a_removed_schedule);
-    tcase_add_loop_test(all, a_backup_beyond_the_fork_is_repeated, 0, sizeof ends / sizeof *ends);
+    tcase_add_loop_test(all, a_backup_that_does_not_lead_to_the_present_is_repeated, 0,
+                        sizeof backups / sizeof *backups);
+    tcase_add_test(all, failing_tests_do_not_use_up_the_retention);
+    tcase_add_test(all, reads_the_file_of_version_0_3);
     tcase_add_test(all, reads_the_file_of_version_0_2);
     return suite_run(suite);
 }
