@@ -51,7 +51,7 @@ struct agent {
     int signals; /* signalfd */
     struct hand_member_tally tracked; /* the loop's own */
     struct agent_reload reload;
-    struct pg_backup_runner backup;
+    struct pg_backup_runner backup[BACKUP_KINDS];
     bool leaves;        /* the watcher's: as soon as no hook runs */
     _Atomic bool again; /* it ends so that another one begins */
 };
@@ -213,12 +213,8 @@ static void on_backup(void *arg, enum backup_kind kind, const struct backup_orde
                       struct backup_result *result)
 {
     struct agent *a = arg;
-    if (kind != BACKUP_TAKE) {
-        *result = (struct backup_result){.is_idle = true};
-        return;
-    }
     pthread_mutex_lock(&backup_lock);
-    pg_backup_runner_drive(&a->backup, a->hand, order, result);
+    pg_backup_runner_drive(&a->backup[kind], a->hand, order, result);
     pthread_mutex_unlock(&backup_lock);
 }
 
@@ -490,6 +486,7 @@ int agent_run(struct folder *f, const char *config_path)
     struct problem why = {0};
     struct loop_options options = {.n = 1, .folders = {f}};
     a = (struct agent){.folder = f, .config_path = config_path, .guard = -1, .address = -1};
+    a.backup[BACKUP_TEST] = (struct pg_backup_runner){.kind = BACKUP_TEST, .config = realpath(config_path, NULL)};
     bool heard = take_signals(&a) && agent_reload_open(&a.reload, &f->config, config_path);
     log_open("pgmesh-node", f->config.log_level, f->config.log_format);
     log_as(f->cluster.name, f->config.member);
@@ -525,8 +522,8 @@ int agent_run(struct folder *f, const char *config_path)
         route_hook_self(a.hook, HOOK_DEMOTE, 0);
     if (database)
         pthread_mutex_lock(&backup_lock);
-    if (database && hand_is_down(a.hand))
-        pg_backup_runner_drive(&a.backup, a.hand, NULL, &(struct backup_result){0});
+    for (int kind = 0; database && hand_is_down(a.hand) && kind < BACKUP_KINDS; kind++)
+        pg_backup_runner_drive(&a.backup[kind], a.hand, NULL, &(struct backup_result){0});
     /* The observer before the hooks, which it feeds; and a PgBouncer that it holds paused must wait for none of them. */
     observer_close(&a.observer);
     route_hook_close(&a.hook);

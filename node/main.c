@@ -172,6 +172,8 @@ static int upgrade(const struct arguments *a)
     struct folder *f =
         service_user_become(a->config, true, &why) ? folder_open(a->config, 1u << ROLE_DATABASE, &why) : NULL;
     bool ok = f && agent_upgrade(f, a->upgrade, &found, &why);
+    if (json_object_get(found, "exit")) /* A test restore has printed its result. */
+        return process_end(program, (int)json_integer_value(json_object_get(found, "exit")));
     if (!found)
         found = json_object();
     json_object_set_new(found, "ok", json_boolean(ok));

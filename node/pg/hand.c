@@ -25,6 +25,7 @@
 #include "node/pg/pg_act.h"
 #include "node/pg/pg_datadir_watch.h"
 #include "node/pg/archive/pg_archive.h"
+#include "node/pg/backup/pg_restore_test.h"
 #include "node/pg/pg_data_goal.h"
 #include "node/pg/bootstrap/pg_initdb.h"
 #include "node/pg/follow/pg_follow.h"
@@ -303,6 +304,8 @@ bool hand_upgrade(const struct hand_setup *setup, const char *what, struct json_
     bool ok = find_user(h, err) && pg_process_check(h, err);
     if (ok && strcmp(what, "forget") == 0)
         pg_upgrade_forget(h);
+    else if (ok && json_flag(restore, "test"))
+        *found = json_pack("{s:i}", "exit", pg_restore_test_run(h, restore));
     else if (ok && strcmp(what, "analyze") == 0)
         ok = pg_upgrade_analyze(h, err);
     else if (ok && strcmp(what, "kept") == 0)

@@ -678,6 +678,30 @@ tests:
       - expr: 'count(ALERTS{alertname="PgmeshBackupFailed", alertstate="firing"}) or vector(0)'
         eval_time: 7m
         exp_samples: [{labels: '{}', value: 0}]
+  - name: "PgmeshRestoreUnproven fires"
+    interval: 1m
+    input_series:
+      - {series: 'pgmesh_restore_test_failing{cluster="orders",member="db1",schedule="full"}', values: '1+0x20'}
+      - {series: 'pgmesh_restore_test_age_seconds{cluster="orders",member="db1",schedule="full"}', values: '7200+0x20'}
+      - {series: 'pgmesh_restore_test_duration_seconds{cluster="orders",member="db1",schedule="full"}', values: '90+0x20'}
+    alert_rule_test:
+      - eval_time: 7m
+        alertname: PgmeshRestoreUnproven
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: orders, schedule: full}
+            exp_annotations:
+              summary: "The test restore of backup full of orders has failed or is overdue"
+              description: "Run `pgmesh backup` to see the reason."
+              last_proven: "2h 0m 0s ago, took 1m 30s"
+              runbook: "docs/guides/backup.md"
+  - name: "PgmeshRestoreUnproven stays quiet"
+    interval: 1m
+    input_series:
+      - {series: 'pgmesh_restore_test_failing{cluster="orders",member="db1",schedule="full"}', values: '0 1 1 0+0x20'}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="PgmeshRestoreUnproven", alertstate="firing"}) or vector(0)'
+        eval_time: 7m
+        exp_samples: [{labels: '{}', value: 0}]
   - name: "PgmeshArchiveFar fires"
     interval: 1m
     input_series:

@@ -10,7 +10,17 @@
 #include "mesh/io/util/local_time.h"
 #include "mesh/io/system/json_fields.h"
 
-enum { OPTION_COMMAND, OPTION_CRON, OPTION_EVERY, OPTION_ON, OPTION_NOW, OPTIONS };
+enum {
+    OPTION_COMMAND,
+    OPTION_CRON,
+    OPTION_EVERY,
+    OPTION_ON,
+    OPTION_NOW,
+    OPTION_TEST_EVERY,
+    OPTION_TEST_RATE,
+    OPTION_TEST_FROM,
+    OPTIONS
+};
 const struct option_row options_backup[] = {
     [OPTION_COMMAND] = {"command", "COMMAND",
                         "shell command that takes the backup; runs as PostgreSQL's "
@@ -19,6 +29,12 @@ const struct option_row options_backup[] = {
     [OPTION_EVERY] = {"every", "TIME", "run the backup at a fixed interval, such as 6h"},
     [OPTION_ON] = {"on", "primary|standby", "where to run the backup (default: primary)"},
     [OPTION_NOW] = {"now", NULL, "also run the backup once immediately"},
+    [OPTION_TEST_EVERY] = {"test-every", "TIME",
+                           "restore the last backup on a standby as a test, such as every 7d"},
+    [OPTION_TEST_RATE] = {"test-rate", "SIZE",
+                          "how much a test restore may write per second (default: 16MB)"},
+    [OPTION_TEST_FROM] = {"test-from", "COMMAND",
+                          "command that restores the last backup into %d; not needed with pgBackRest"},
     {NULL, NULL, NULL},
 };
 
@@ -65,6 +81,8 @@ static void print_schedules(struct output *out, const struct view *v, const json
         add_row(&t, json_array_get(schedules, i));
     table_print(out, &t);
     table_close(&t);
+    if (*backup_summary_describe_test(v) != '\0')
+        output_text(out, 2, "Last proven restore: %s", backup_summary_describe_test(v));
     backup_summary_list_warnings(v, print_warning, out);
 }
 
@@ -111,11 +129,17 @@ static bool read_options(struct backup_schedule *s, const char *const given[stat
         return problem_fact(err, "exactly one of --cron and --every is required");
     if (on < 0)
         return problem_fact(err, "--on must be \"primary\" or \"standby\"");
+    if (given[OPTION_TEST_EVERY] == NULL &&
+        (given[OPTION_TEST_RATE] != NULL || given[OPTION_TEST_FROM] != NULL))
+        return problem_fact(err, "--test-rate and --test-from require --test-every");
     s->on_standby = on == 1;
     s->since = (uint64_t)(clock_wall_us() / 1000000);
     s->extra_at = given[OPTION_NOW] != NULL ? s->since : 0;
     return backup_schedule_set_times(s, every != NULL, every != NULL ? every : cron, err) &&
-           backup_schedule_set_command(s, given[OPTION_COMMAND], err);
+           backup_schedule_set_command(s, given[OPTION_COMMAND], err) &&
+           (given[OPTION_TEST_EVERY] == NULL ||
+            backup_schedule_set_test(s, given[OPTION_TEST_EVERY], given[OPTION_TEST_RATE],
+                                     given[OPTION_TEST_FROM], err));
 }
 
 static uint64_t read_time(const struct order *o, const char *name, const char *part, const char *key)
@@ -270,10 +294,11 @@ int command_backup(struct inspect *x)
     if (action < 0)
         return usage(x, text("unknown action \"%s\"", words[0]), "Use list, schedule, unschedule or run.");
     if (action != ACTION_SCHEDULE && has_options)
-        return usage(x,
-                     "--command, --cron, --every, --on and --now can only be used with \"pgmesh backup "
-                     "schedule\"",
-                     NULL);
+        return usage(
+            x,
+            "--command, --cron, --every, --on, --now and --test-* can only be used with \"pgmesh backup "
+            "schedule\"",
+            NULL);
     if (action == ACTION_LIST)
         return n == 2 ? usage(x, text("unexpected argument \"%s\"", words[1]), NULL) : list_schedules(x);
     if (n < 2 && action != ACTION_RUN)

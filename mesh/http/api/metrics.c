@@ -245,6 +245,11 @@ static void put_databases(struct text *t, const struct view *v)
     standbys(t, v, "failover_standby_healthy", "Whether a standby is streaming.", is_healthy);
 }
 
+static const json_t *find_proven(const json_t *schedule)
+{
+    return FIELD(FIELD(schedule, restore_test), last_success);
+}
+
 static void put_backups(struct text *t, const struct view *v)
 {
     const json_t *schedules = FIELD(FIELD(v->json, backup), schedules);
@@ -261,6 +266,16 @@ static void put_backups(struct text *t, const struct view *v)
     family(t, "pgmesh_backup_overdue", "gauge", "Whether a scheduled backup is overdue.");
     json_array_foreach(schedules, i, one)
         value(t, FIELD_FLAG(one, overdue), "", "schedule=\"%s\"", FIELD_TEXT(one, name));
+    family(t, "pgmesh_restore_test_age_seconds", "gauge", "Time since a schedule's last successful test restore; absent until there is one.");
+    json_array_foreach(schedules, i, one) if (json_is_object(find_proven(one)))
+        value(t, (double)FIELD_NUMBER(find_proven(one), age_s, 0), "", "schedule=\"%s\"", FIELD_TEXT(one, name));
+    family(t, "pgmesh_restore_test_duration_seconds", "gauge", "How long a schedule's last successful test restore took, at its limited rate.");
+    json_array_foreach(schedules, i, one) if (json_is_object(find_proven(one)))
+        value(t, (double)FIELD_NUMBER(find_proven(one), duration_s, 0), "", "schedule=\"%s\"", FIELD_TEXT(one, name));
+    family(t, "pgmesh_restore_test_failing", "gauge", "Whether a schedule's last test restore failed, or none has succeeded for two intervals.");
+    json_array_foreach(schedules, i, one) if (json_is_object(FIELD(one, restore_test)))
+        value(t, FIELD_FLAG(FIELD(one, restore_test), overdue) ||
+ FIELD_IS(FIELD(FIELD(one, restore_test), last_run), state, WORD(backup, failed)), "", "schedule=\"%s\"", FIELD_TEXT(one, name));
     gauge(t, "pgmesh_backup_none_good", "Whether backups are scheduled, but none leads to the present data.",
           FIELD_FLAG(FIELD(v->json, backup), none_good));
 }

@@ -11,7 +11,9 @@ struct backup_order {
     const struct backup_schedule *schedule;
     const struct backup_run *run;
     const struct backup_run *backup; /* a test restore: the run that holds the success to be tested */
-    bool may_start;                  /* otherwise it only asks what became of the command */
+    member_id primary;
+    uint32_t timeline;
+    bool may_start; /* otherwise it only asks what became of the command */
 };
 
 struct backup_result {

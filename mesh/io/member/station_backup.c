@@ -325,8 +325,7 @@ static void call_agent(void *arg)
     struct station_backups *b = arg;
     const struct station *s = b->station;
     struct backup_call *call = &b->call;
-    const struct backup_order order = {&call->schedule, &call->run, &call->backup, call->may_start};
-    s->hand.backup(s->hand.arg, b->kind, call->has_order ? &order : NULL, &call->result);
+    s->hand.backup(s->hand.arg, b->kind, call->has_order ? &call->order : NULL, &call->result);
     if (call->reads_timeline)
         call->timeline = s->hand.checkpoint_timeline(s->hand.arg);
 }
@@ -343,7 +342,12 @@ static void submit_call(struct station *s, struct station_backups *b, bool has_o
         call->schedule = b->schedules.of[b->active];
         call->run = b->runs.of[b->active];
         call->backup = s->backups[BACKUP_TAKE].runs.of[b->active];
-        call->may_start = may_start_own_run(s, b, now);
+        call->order = (struct backup_order){&call->schedule,
+                                            &call->run,
+                                            &call->backup,
+                                            decided(s->core)->primary,
+                                            decided(s->core)->timeline,
+                                            may_start_own_run(s, b, now)};
     }
     workers_submit(s->loop->chores, &call->job, call_agent, b);
 }

@@ -15,7 +15,8 @@ struct json_t;
 /* One call of the agent's backup functions.  They use files, so a worker calls them, with copies of what they need. */
 struct backup_call {
     struct job job;
-    bool has_order, may_start, reads_timeline;
+    bool has_order, reads_timeline;
+    struct backup_order order;
     struct backup_schedule schedule;
     struct backup_run run, backup;
     struct backup_result result;

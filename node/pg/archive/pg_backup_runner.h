@@ -7,6 +7,8 @@
  *   backup.status   locked while the command runs, and then holds its exit status
  *   backup.log      the end of its output
  *
+ * A test restore (node/pg/backup/pg_restore_test.h) is run in the same way, with the files restore_test.*.
+ *
  * The command is not fenced together with PostgreSQL, because a failover must never wait for it.  This module
  * waits for the disk, and only one thread at a time may use it. */
 #ifndef PGMESH_NODE_PG_ARCHIVE_PG_BACKUP_RUNNER_H
@@ -18,8 +20,14 @@
 
 struct hand;
 
-/* The runner's state, which starts as all zeros. */
+#define PG_RESTORE_TEST_MARK "restore_test.copy"
+
+/* The runner's state, which starts as all zeros apart from the first two fields. */
 struct pg_backup_runner {
+    enum backup_kind kind;
+    const char *config; /* the absolute path of node.conf, for a test restore */
+    bool
+        has_cleaned; /* No test has started since the last clean-up, so `group` can only be that of the clean-up. */
     bool loaded;
     char run[64];          /* identifies the backup run that was started; "" if none or stopped */
     pid_t group;           /* the command's process group, or 0 if no process is left */

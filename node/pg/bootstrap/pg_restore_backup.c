@@ -263,6 +263,7 @@ static int watch_replay(struct hand *h, const char *line)
 static bool explain_replay(struct pg_restore_job *r)
 {
     char file[64], commit[64];
+    r->is_archive_failing = strstr(run.output, "ERROR: [") != NULL;
     if (strstr(run.output, "WAL file is from different database system"))
         return fail_restore(r, "the WAL archive and the base backup belong to different database systems");
     if (strstr(run.output, "must specify restore_command"))
@@ -295,6 +296,8 @@ static bool replay_wal(struct pg_restore_job *r)
     snprintf(conf, sizeof conf, "--config_file=%s/pgmesh.restore.conf", r->copy.fresh);
     snprintf(hba, sizeof hba, "--hba_file=%s/pgmesh.restore.hba", r->copy.fresh);
     snprintf(to, sizeof to, "--recovery_target_%s=%s", r->by_position ? "lsn" : "time", r->to);
+    if (strcmp(r->to, PG_RESTORE_IMMEDIATE) == 0)
+        snprintf(to, sizeof to, "--recovery_target=immediate");
     snprintf(named, sizeof named, "--recovery_target_timeline=%u", r->timeline);
     const char *timeline = r->timeline ? named : pg_restore_timeline_choose(r->h, r->copy.fresh, conf, &run);
     /* wal_recycle is off because a discarded segment, once renamed, would pass for WAL of the new timeline. */

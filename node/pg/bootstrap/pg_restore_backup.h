@@ -16,6 +16,8 @@
 struct hand;
 struct pg_control;
 
+#define PG_RESTORE_IMMEDIATE "immediate" /* as a target: the end of the backup */
+
 struct pg_restore_job {
     struct hand *h;
     struct pg_dir_copy copy;
@@ -25,6 +27,7 @@ struct pg_restore_job {
     bool by_position;
     uint32_t timeline;        /* the target timeline, or 0 for a new cluster, which takes the latest */
     bool own_wal;             /* The source is an old data directory, which has all the WAL it needs. */
+    bool is_archive_failing;  /* The replay failed, and pgBackRest reported an error during it. */
     char commit[64];          /* the time of the last replayed transaction, or "" if there was none */
     char why[PG_DETAIL_SIZE]; /* the error message, after a failure */
 };

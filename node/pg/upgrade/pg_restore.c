@@ -135,6 +135,13 @@ static bool derive_command(char out[static COMMAND_SIZE], const char *archive_co
     return text_length(&t) > 0 || problem_fact(err, "archive_command is too long");
 }
 
+bool pg_restore_derive_command(const struct pg_restore_job *r, char out[static PG_RESTORE_COMMAND_SIZE],
+                               const char *archive_command, struct problem *err)
+{
+    job = *r;
+    return derive_command(out, archive_command, err);
+}
+
 static bool names_new_directory(const char *command)
 {
     for (const char *p = command; (p = strchr(p, '%')) != NULL && p[1] != '\0'; p += 2)

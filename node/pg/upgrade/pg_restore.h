@@ -17,6 +17,10 @@ struct pg_restore_wish {
     uint32_t timeline; /* the timeline to replay, or 0 for the one the cluster was on at the target */
 };
 
+enum { PG_RESTORE_COMMAND_SIZE = 4 * FILE_PATH_SIZE };
+/* Builds the pgBackRest command that fetches the backup for the target of `r`, in the form of r->from. */
+bool pg_restore_derive_command(const struct pg_restore_job *r, char out[static PG_RESTORE_COMMAND_SIZE],
+                               const char *archive_command, struct problem *err);
 /* Checks a wish's `from`.  Whatever is not a directory is run by the shell, and a backup tool that is given no
  * directory may restore over the present data. */
 bool pg_restore_check_source(const char *from, struct problem *err);

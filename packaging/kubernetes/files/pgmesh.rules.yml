@@ -327,6 +327,22 @@ groups:
           description: "Run `pgmesh backup` to see where it ran, and read `state/backup.log` on that host."
           runbook: "docs/guides/backup.md"
 
+      # The value is the age of the last proven restore, or -1 if there has never been one.
+      - alert: PgmeshRestoreUnproven
+        expr: >
+          (min by (cluster, schedule) (pgmesh_restore_test_age_seconds) or -min by (cluster, schedule) (pgmesh_restore_test_failing))
+          and min by (cluster, schedule) (pgmesh_restore_test_failing) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The test restore of backup {{ $labels.schedule }} of {{ $labels.cluster }} has failed or is overdue"
+          description: "Run `pgmesh backup` to see the reason."
+          last_proven: >-
+            {{ if lt $value 0.0 }}never{{ else }}{{ $value | humanizeDuration }} ago
+            {{- with printf "max(pgmesh_restore_test_duration_seconds{cluster='%s',schedule='%s'})" $labels.cluster $labels.schedule | query -}}
+            , took {{ . | first | value | humanizeDuration }}{{ end }}{{ end }}
+          runbook: "docs/guides/backup.md"
+
       - alert: PgmeshArchiveFar
         expr: pgmesh_archive_waiting_bytes > pgmesh_archive_kept_bytes / 2
         labels: {severity: critical}

@@ -1,0 +1,215 @@
+#include "node/pg/backup/pg_restore_test.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "mesh/io/system/json.h"
+#include "node/pg/archive/pg_backup_runner.h"
+#include "node/pg/backup/pg_throttle.h"
+#include "node/pg/datadir/pg_owner.h"
+#include "node/pg/datadir/pg_remove.h"
+#include "node/pg/datadir/pg_wal_reader.h"
+#include "node/pg/server/pg_conn.h"
+#include "node/pg/server/pg_process.h"
+#include "node/pg/server/pg_run.h"
+#include "node/pg/server/pg_wal_status.h"
+#include "node/pg/state/hand_state.h"
+#include "node/pg/upgrade/pg_restore.h"
+
+enum { ASK_MS = 5000, MEASURE_MS = 120000, KILL_WAIT_MS = 5000, CLOCK_SLACK_S = 2, RESERVE_MAX_MB = 8192 };
+
+struct restore_test {
+    struct pg_restore_job job;
+    struct pg_throttle throttle;
+    struct pg_control present;
+    char dir[FILE_PATH_SIZE + 32], mark[FILE_PATH_SIZE], command[PG_RESTORE_COMMAND_SIZE];
+    const json_t *order;
+    bool is_disproved;
+};
+
+static bool find_paths(struct restore_test *t, struct problem *err)
+{
+    struct hand *h = t->job.h;
+    struct pg_dir_copy *c = &t->job.copy;
+    char *root = realpath(h->config->data_dir, NULL);
+    snprintf(c->root, sizeof c->root, "%s", root ? root : h->config->data_dir);
+    free(root);
+    snprintf(t->dir, sizeof t->dir, "%.*s%s", FILE_PATH_SIZE, c->root,
+             pg_dir_is_fixed(h) ? "/" PG_REMOVE_INSIDE "test" : ".pgmesh-test");
+    snprintf(c->fresh, sizeof c->fresh, "%s/data", t->dir);
+    c->fixed = true; /* The directory must not be recorded as that of a clone. */
+    return hand_path(t->mark, h->config->state_dir, PG_RESTORE_TEST_MARK) ||
+           problem_fact(err, "the path of the state directory is too long");
+}
+
+static bool remove_copy(struct restore_test *t, struct problem *err)
+{
+    struct fence copy;
+    if (access(t->mark, F_OK) < 0)
+        return true;
+    fence_attach(&copy, "", t->job.copy.fresh);
+    fence_kill(&copy, KILL_WAIT_MS);
+    pg_restore_backup_cut_links(t->job.h, &t->job.copy);
+    struct pg_used *used = pg_used_find(t->job.h->config->data_dir);
+    bool ok = (access(t->dir, F_OK) < 0 || (pg_remove_unused(used, t->dir) && pg_dir_sync_parent(t->dir))) &&
+              unlink(t->mark) == 0;
+    if (!ok)
+        problem_fact(err, "could not remove \"%s\": %s", t->dir, strerror(errno));
+    pg_used_free(used);
+    return ok;
+}
+
+static bool create_dir(struct restore_test *t, struct problem *err)
+{
+    if (access(t->dir, F_OK) == 0)
+        return problem_fact(err, "\"%s\" already exists, and pgmesh did not create it", t->dir);
+    return file_replace(t->mark, "", 0, 0600, err) &&
+           ((pg_owner_make_dir(t->job.h, t->dir) && pg_owner_make_dir(t->job.h, t->job.copy.fresh)) ||
+            problem_fact(err, "could not create \"%s\": %s", t->dir, strerror(errno)));
+}
+
+/* Returns the single value that `sql` selects on member `m`, or on this server if that is NULL.  A failure yields "". */
+static const char *ask_server(struct hand *h, const struct hand_member *m, const char *sql)
+{
+    static char value[PG_RESTORE_COMMAND_SIZE];
+    enum pg_conn_trouble trouble;
+    PGconn *c = pg_conn_open(h, m ? PG_CONN_REWIND : PG_CONN_SUPERUSER, m, ASK_MS, false, &trouble, NULL, 0);
+    PGresult *r = c ? pg_conn_query(h, c, sql, m ? ASK_MS : MEASURE_MS, false) : NULL;
+    snprintf(value, sizeof value, "%s", pg_conn_text(r, 0, "value"));
+    PQclear(r);
+    PQfinish(c);
+    return value;
+}
+
+/* A quarter of the free space, within a limit, is left to the standby at all times. */
+static bool check_room(struct restore_test *t, struct problem *err)
+{
+    uint64_t size = strtoull(
+        ask_server(t->job.h, NULL, "SELECT sum(pg_database_size(oid)) AS value FROM pg_database"), NULL, 10);
+    uint64_t room = pg_throttle_read_free(t->dir), most = (uint64_t)RESERVE_MAX_MB << 20;
+    if (size == 0)
+        return problem_fact(err, "could not ask the standby for the size of its databases");
+    t->throttle.reserve = room / 4 < most ? room / 4 : most;
+    t->throttle.is_full = room < size + size / 10 + t->throttle.reserve;
+    return !t->throttle.is_full;
+}
+
+static bool fetch_backup(struct restore_test *t, struct problem *err)
+{
+    struct pg_restore_job *r = &t->job;
+    struct pg_control backup;
+    r->from = json_text(t->order, "from");
+    if (r->from[0] == '\0') {
+        /* The time only selects the schedule's own backup among those in the repository. */
+        r->to_us = (json_number(t->order, "finished_at", 0) + CLOCK_SLACK_S) * 1000000;
+        const char *archive = ask_server(r->h, NULL, "SELECT current_setting('archive_command') AS value");
+        if (!pg_restore_derive_command(r, t->command, archive, err))
+            return false;
+        size_t n = strlen(t->command);
+        snprintf(t->command + n, sizeof t->command - n, " --process-max=1 '--tablespace-map-all=%%d.spaces'");
+        r->from = t->command;
+        r->to_us = 0;
+    }
+    if (!pg_restore_backup_fetch(r))
+        return problem_fact(err, "%s", r->why);
+    if (!pg_process_control_of(r->h, r->copy.fresh, &backup, err))
+        return false;
+    t->is_disproved = backup.system_id != t->present.system_id;
+    return !t->is_disproved || problem_fact(err, "the base backup belongs to another database system");
+}
+
+/* The target is the start of the last archived segment, or the end of the backup if that is later.  It never lies beyond
+ * what the standby has replayed, because the copy must not create a tablespace that the standby is about to create. */
+static bool choose_target(struct restore_test *t, struct problem *err)
+{
+    struct hand *h = t->job.h;
+    struct wal_file last = {0};
+    const struct hand_member *primary = hand_member_find(h->setup.members, h->setup.n_members,
+                                                         (member_id)json_number(t->order, "primary", 0));
+    lsn_t end = (lsn_t)json_number(t->order, "lsn", 0);
+    const char *name = primary ? ask_server(h, primary,
+                                            "SELECT left(coalesce(last_archived_wal, '-'), 24) AS value"
+                                            " FROM pg_stat_archiver")
+                               : "";
+    if (name[0] == '\0')
+        return problem_fact(err, "could not ask the primary which WAL it has archived");
+    uint32_t bytes = t->present.segment_bytes;
+    lsn_t target = wal_file_parse(&last, name) && !last.history ? wal_number(last.place, bytes) * bytes : 0;
+    lsn_t replayed =
+        strtoull(ask_server(h, NULL, "SELECT pg_last_wal_replay_lsn() - '0/0' AS value"), NULL, 10);
+    target = target < replayed ? target : replayed;
+    t->job.by_position = true;
+    snprintf(t->job.to, sizeof t->job.to, target > end ? "%X/%X" : PG_RESTORE_IMMEDIATE,
+             (unsigned)(target >> 32), (unsigned)target);
+    return replayed >= end || problem_fact(err, "the standby has not replayed to the end of the backup yet");
+}
+
+/* The copy must neither compete for the standby's memory, nor run the commands that maintain the archive. */
+static bool replay_archive(struct restore_test *t, struct problem *err)
+{
+    static const char script[] =
+        "cp -p \"$2\"/pg_wal/*.history \"$1/pg_wal\" 2>/dev/null; cat >>\"$1/postgresql.auto.conf\"";
+    static struct pg_run run;
+    struct pg_control made;
+    run = (struct pg_run){.program = "/bin/sh",
+                          .args = {"-c", script, "sh", t->job.copy.fresh, t->job.copy.root, NULL},
+                          .input =
+                              "\nshared_buffers = 128MB\nhuge_pages = off\nfsync = off\nmax_wal_size = 1GB\n"
+                              "wal_keep_size = 0\nrecovery_min_apply_delay = 0\nexternal_pid_file = ''\n"
+                              "archive_cleanup_command = ''\nrecovery_end_command = ''\n"};
+    if (pg_run(t->job.h, &run) != 0)
+        return problem_fact(err, "%s", pg_run_first_error(&run));
+    return pg_restore_backup_replay(&t->job, &made) || problem_fact(err, "%s", t->job.why);
+}
+
+/* Tells whether a failure lies in the backup or the archive, and not in this host or its network.  pgBackRest exits with
+ * 26 for a wrong checksum, 29 for a file that it cannot decode, and 55 for a missing one. */
+static bool shows_damage(const struct pg_restore_job *r)
+{
+    static const char *const signs[] = {"status 26: ",
+                                        "status 29: ",
+                                        "did not put a base backup",
+                                        "does not reach the",
+                                        "lacks the first WAL",
+                                        "is not in the history of",
+                                        "different database systems"};
+    for (size_t i = 0; i < sizeof signs / sizeof *signs; i++)
+        if (strstr(r->why, signs[i]))
+            return !r->is_archive_failing;
+    return strstr(r->why, "status 55: ") && (strstr(r->why, "/pg_data/") || strstr(r->why, "/bundle/"));
+}
+
+static bool run_test(struct restore_test *t, struct problem *err)
+{
+    if (!pg_process_control(t->job.h, &t->present, err) || !create_dir(t, err) || !check_room(t, err) ||
+        !pg_throttle_start(&t->throttle, err))
+        return false;
+    bool ok = fetch_backup(t, err) && choose_target(t, err) && replay_archive(t, err);
+    pg_throttle_stop(&t->throttle);
+    return ok;
+}
+
+int pg_restore_test_run(struct hand *h, const struct json_t *order)
+{
+    static struct restore_test t;
+    struct problem why = {0};
+    uint64_t rate = (uint64_t)json_number(order, "rate", 0) << 20;
+    h->postmaster =
+        pg_process_server(h); /* Sessions are opened only with a server that is known to be ours. */
+    t.order = order;
+    t.job = (struct pg_restore_job){.h = h, .timeline = (uint32_t)json_number(order, "timeline", 0)};
+    t.throttle = (struct pg_throttle){.h = h, .dir = t.dir, .rate = rate};
+    bool ok = find_paths(&t, &why) && remove_copy(&t, &why) && (rate == 0 || run_test(&t, &why));
+    bool is_interrupted = hand_ends(h);
+    h->end = -1; /* An interrupt must not end the programs that clean up. */
+    if (remove_copy(&t, ok ? &why : NULL) && ok)
+        return 0;
+    if (t.throttle.is_full)
+        problem_fact(&why, "not enough disk space for a second copy of the data in \"%s\"", t.dir);
+    printf("error: %s\n", is_interrupted ? "the test was interrupted" : why.fact);
+    if (t.throttle.is_full)
+        return BACKUP_EXIT_NO_ROOM;
+    return !is_interrupted && (t.is_disproved || shows_damage(&t.job)) ? BACKUP_EXIT_UNRESTORABLE : 1;
+}
