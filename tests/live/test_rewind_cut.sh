@@ -60,3 +60,12 @@ crash db1
 printf %s "$next" >"$state/hand.rewinding"
 start db1
 expect 'it is cloned if the rewind is not known to be complete' await 60 copied_since db1 "$before"
+
+must 'db1 has settled' await 60 settled 2
+before=$(copies db1)
+add_own_files without-room
+rm -r "$work/db1/data.saved"
+touch "$work/db1/data.saved"
+must 'db1 is re-cloned although its files cannot be saved' pgmesh_as "$next" reinit db1
+must '... and follows again' await 60 copied_since db1 "$before"
+expect '... and keeps the directory that has them' grep -qx without-room "$work/db1/data.old/log/audit.log"

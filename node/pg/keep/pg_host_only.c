@@ -18,7 +18,6 @@
 #include "mesh/io/util/file_tree.h"
 
 enum {
-    COPY_MAX_BYTES = 1 << 30, /* Copying delays the rejoin, whereas renaming does not. */
     SHARE = 4,
     DEPTH = 3,
     /* The agent may be root, so it follows no link that PostgreSQL's user could have made. */
@@ -28,7 +27,7 @@ enum {
 struct saving {
     char base[FILE_PATH_SIZE + 8], folder[FILE_PATH_SIZE + 48];
     int fd; /* the folder, or -1 until the first file needs it */
-    uint64_t room_bytes, copied_bytes;
+    uint64_t room_bytes;
     unsigned saved, lost;
     int error;
 };
@@ -78,11 +77,11 @@ static bool open_folder(struct saving *s)
 
 static bool copy_file(struct saving *s, int from, int to, const char *name, uint64_t bytes)
 {
-    if (s->copied_bytes + bytes > COPY_MAX_BYTES) {
-        errno = EFBIG;
+    if (bytes > s->room_bytes) {
+        errno = ENOSPC;
         return false;
     }
-    s->copied_bytes += bytes;
+    s->room_bytes -= bytes;
     int in = openat(from, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
     int out = in >= 0 ? openat(to, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600) : -1;
     bool ok = out >= 0 && file_tree_copy_file(in, out);
@@ -105,16 +104,11 @@ static void save_file(struct saving *s, int from, const char *name, const char *
         return;
     uint64_t bytes = (uint64_t)file.st_size;
     bool ok = open_folder(s);
-    if (ok && bytes > s->room_bytes) {
-        errno = ENOSPC;
-        ok = false;
-    }
     int to =
         ok && (mkdirat(s->fd, part, 0700) == 0 || errno == EEXIST) ? openat(s->fd, part, FOLDER_FLAGS) : -1;
     if (to >= 0 &&
         ((may_move && renameat(from, name, to, name) == 0) || copy_file(s, from, to, name, bytes))) {
         s->saved++;
-        s->room_bytes -= bytes;
     } else {
         s->lost++;
         s->error = errno;
@@ -188,19 +182,19 @@ static void save_unarchived(struct saving *s, int data, bool may_move)
         close(wal);
 }
 
-void pg_host_only_save(const char *data_dir)
+bool pg_host_only_save(const char *data_dir)
 {
-    pg_host_only_save_from(data_dir, data_dir, false);
+    return pg_host_only_save_from(data_dir, data_dir, false);
 }
 
-void pg_host_only_save_from(const char *data_dir, const char *from, bool moves_wal)
+bool pg_host_only_save_from(const char *data_dir, const char *from, bool moves_wal)
 {
     char line[FILE_PATH_SIZE];
     struct saving s = {.fd = -1};
     snprintf(s.base, sizeof s.base, "%s.saved", data_dir);
     int data = open(from, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (data < 0)
-        return;
+        return errno == ENOENT;
     const char *configured = find_log_directory(data, data_dir, line);
     if (configured)
         save_logs(&s, data, configured);
@@ -223,4 +217,5 @@ void pg_host_only_save_from(const char *data_dir, const char *from, bool moves_w
         close(s.fd);
         rmdir(s.folder); /* This succeeds only if nothing was saved. */
     }
+    return s.lost == 0;
 }

@@ -21,6 +21,9 @@ static const char *judge_wal(const struct pg_evidence *e)
 
 const char *pg_evidence_find_objection(const struct pg_evidence *e)
 {
+    /* Where the directory cannot be kept, these files alone must not leave the cluster without its standby. */
+    if (e->has_unsaved && !e->is_fixed && e->holding != HOLDING_CARRIED)
+        return "its logs or its unarchived WAL could not be saved";
     switch (e->holding) {
     case HOLDING_UNKNOWN: break;
     case HOLDING_NOTHING:

@@ -35,6 +35,7 @@ struct pg_evidence {
     enum pg_chain chain;
     bool is_copy_read; /* The whole chain was read back from DATA.diverged. */
     bool is_only_copy; /* An earlier examination found data that exist nowhere else. */
+    bool has_unsaved;  /* Logs or unarchived WAL could not be moved aside. */
     bool is_fixed;     /* The directory cannot be renamed, so it cannot be kept beside a clone. */
 };
 

@@ -210,7 +210,10 @@ static enum data_result perform(struct run *r, enum data_action action, enum fau
     case DATA_CHECK_NEW: return works ? check_new(r) : RESULT_FAILED;
     case DATA_MOVE_OUT:
     case DATA_MOVE_IN: return move(r, action, works);
-    case DATA_SAVE_LOCAL: d->is_local_saved = d->is_local_saved || works; break;
+    case DATA_SAVE_LOCAL: /* A directory that cannot be kept is rewound without them. */
+        d->is_local_saved = d->is_local_saved || works || row->is_fixed;
+        r->facts.evidence.has_unsaved = !works;
+        return fault == LOST_SOURCE ? RESULT_FAILED : RESULT_DONE;
     case DATA_DISCARD:
         if (works && r->state->record.job.kind == JOB_BACK)
             d->has_back = d->has_back || d->fresh != NOTHING;
